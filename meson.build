@@ -6,6 +6,8 @@ project('essaim', 'c',
 
 cc = meson.get_compiler('c')
 add_project_arguments('-D_GNU_SOURCE', '-DESSAIM_VERSION="@0@"'.format(meson.project_version()), language: 'c')
+# Includes name the path from the root: "gossip/lease/voter.h".
+add_project_arguments('-iquote', meson.project_source_root(), language: 'c')
 # Generated code is built without these: it is not ours to mend.
 strict = cc.get_supported_arguments('-Wshadow', '-Wconversion', '-Wstrict-prototypes',
   '-Wmissing-prototypes', '-Wvla', '-Wundef', '-Wwrite-strings', '-Wimplicit-fallthrough',
@@ -28,7 +30,7 @@ libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itse
 threads = dependency('threads')
 cmocka = dependency('cmocka')
 
-# One static library per room; each sees only what it may include (ARCHITECTURE.md).
+# One static library per top-level folder; tests/purity checks which may include which.
 subdir('proto')
 subdir('gossip')
 subdir('actions')

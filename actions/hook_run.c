@@ -6,8 +6,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "programs.h"
-#include "verbs.h"
+#include "actions/programs.h"
+#include "actions/verbs.h"
 
 static int plan(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {

@@ -1,85 +1,24 @@
-# The hands' knowledge: what a node's facts mean, and what is done about it. Pure; includes proto/ only.
-engine_sources = files(
-  'engine.c',
-  'engine_audit.c',
-  'engine_executor.c',
-  'engine_jobs.c',
-  'engine_legs.c',
-  'engine_locks.c',
-  'engine_master.c',
-  'engine_output.c',
-  'engine_propose.c',
-  'engine_requests.c',
-  'engine_rows.c',
-  'engine_rules.c',
-  'engine_steps.c',
-  'engine_watchers.c',
-  'verb.c',
-)
-# What can be asked of it: the table, and a file for each verb.
-verb_sources = files(
-  'guard.c',
-  'vm_elsewhere.c',
-  'files_room.c',
+# Operations, their verbs and the doctor. No I/O; only coupling/ may include gossip/.
+actions_sources = files(
   'hook_run.c',
-  'host_rows.c',
-  'rekeyed_rows.c',
-  'storage_mark.c',
-  'storage_rows.c',
-  'verb_evacuate.c',
-  'verb_host.c',
-  'verb_storage.c',
-  'verb_vm.c',
-  'verb_vm_create.c',
-  'verb_vm_permit.c',
-  'verb_vm_row.c',
-  'verb_vm_set.c',
-  'verb_vm_start.c',
-  'verb_volume.c',
+  'programs.c',
+  'programs_table.c',
   'verbs.c',
   'view_names.c',
-  'vm_choose.c',
-  'vm_disks.c',
-  'vm_leave.c',
-  'vm_plan.c',
-  'vm_ready.c',
-  'vm_rows.c',
-  'vm_since_boot.c',
-  'vm_steps.c',
-  'volume_disks.c',
-  'volume_files.c',
-  'volume_lvm.c',
-  'volume_plan.c',
-  'volume_room.c',
-  'volume_rows.c',
 )
-actions_lib = static_library('essaim-actions', engine_sources, verb_sources,
-  'dir_probe.c',
-  'doctor.c',
-  'doctor_auth.c',
-  'doctor_clock.c',
-  'doctor_rules.c',
-  'doctor_storage.c',
-  'driver.c',
-  'drbd_events.c',
-  'drbd_kernel.c',
-  'drbd_pairs.c',
-  'drbd_show.c',
-  'drbd_verdict.c',
-  'lvm_calls.c',
-  'lvm_report.c',
-  'lvm_rows.c',
-  'marzullo.c',
-  'storage_seen.c',
-  'vm_definition.c',
-  'vm_resize.c',
-  'xml_walk.c',
-  'programs.c', 'programs_table.c',
-  c_args: strict, dependencies: [proto, jansson, expat, yajl])
-actions = declare_dependency(link_with: actions_lib, dependencies: [proto, jansson, expat, yajl],
-  include_directories: include_directories('.'))
-# The simulator's own: rules of the engine and of its verbs can be switched off one by one (engine_weaken.h).
-engine_weakened_lib = static_library('essaim-engine-weakened', engine_sources, verb_sources,
-  c_args: [strict, '-DESSAIM_WEAKEN'], dependencies: proto)
-engine_weakened = declare_dependency(link_with: engine_weakened_lib, dependencies: proto,
-  include_directories: include_directories('.'))
+subdir('engine')
+subdir('drbd')
+subdir('storage')
+subdir('vm')
+subdir('doctor')
+
+actions_dependencies = [proto, jansson, expat, yajl]
+actions_lib = static_library('essaim-actions', actions_sources,
+  c_args: strict, dependencies: actions_dependencies)
+actions = declare_dependency(link_with: actions_lib, dependencies: actions_dependencies)
+# The simulator's build, in which rules can be switched off one by one (engine/engine_weaken.h).
+actions_weakened_lib = static_library('essaim-actions-weakened', actions_sources,
+  c_args: [strict, '-DESSAIM_WEAKEN'], dependencies: actions_dependencies)
+actions_weakened = declare_dependency(link_with: actions_weakened_lib, dependencies: actions_dependencies)
+
+subdir('coupling')

@@ -1,4 +1,4 @@
-#include "programs.h"
+#include "actions/programs.h"
 
 #include <string.h>
 

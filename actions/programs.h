@@ -19,8 +19,8 @@
 #ifndef ESSAIM_PROGRAMS_H
 #define ESSAIM_PROGRAMS_H
 
-#include "error.h"
-#include "words.h"
+#include "proto/error.h"
+#include "proto/words.h"
 
 /* Daemon and hand may be of two releases for a moment: numbers are never reused, only added. */
 enum program {

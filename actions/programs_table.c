@@ -1,4 +1,4 @@
-#include "programs.h"
+#include "actions/programs.h"
 
 /* Apart from what reads it: a test may have a table of programs that misbehave (tests/hand). */
 

@@ -1,4 +1,4 @@
-#include "verbs.h"
+#include "actions/verbs.h"
 
 static const struct verb *const list[] = {
 	&verb_hook_run,

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_VERBS_H
 #define ESSAIM_VERBS_H
 
-#include "verb.h"
+#include "actions/engine/verb.h"
 
 extern const struct verb_table verbs;
 

@@ -1,10 +1,10 @@
-#include "view_names.h"
+#include "actions/view_names.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "storage.h"
+#include "proto/storage.h"
 
 static uint32_t least(uint32_t a, uint32_t b)
 {

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_VIEW_NAMES_H
 #define ESSAIM_VIEW_NAMES_H
 
-#include "verb.h"
+#include "actions/engine/verb.h"
 
 #define NAMES_NEAR_MAX 3
 

@@ -1,4 +1,4 @@
-#include "core.h"
+#include "gossip/core.h"
 
 void *carve(struct carve *c, size_t size)
 {

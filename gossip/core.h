@@ -23,8 +23,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "effects.h"
-#include "gossip.h"
+#include "gossip/effects.h"
+#include "gossip/gossip.h"
 
 /* Memory handed out once at init; the same walk computes the size (data NULL). */
 struct carve {
@@ -33,26 +33,26 @@ struct carve {
 };
 void *carve(struct carve *c, size_t size); /* 16-aligned; NULL while only measuring */
 
-#include "hand_over.h"
-#include "generation.h"
-#include "lease.h"
-#include "learner.h"
-#include "ledger.h"
-#include "level.h"
-#include "life.h"
-#include "log.h"
-#include "membership.h"
-#include "permit.h"
-#include "prng.h"
-#include "quorum.h"
-#include "transaction.h"
-#include "rekey.h"
-#include "route.h"
-#include "rows.h"
-#include "seize.h"
-#include "voters.h"
-#include "weaken.h"
-#include "writes.h"
+#include "gossip/lease/hand_over.h"
+#include "gossip/cluster/generation.h"
+#include "gossip/lease/lease.h"
+#include "gossip/ledger/learner.h"
+#include "gossip/ledger/ledger.h"
+#include "gossip/membership/level.h"
+#include "gossip/cluster/life.h"
+#include "gossip/log.h"
+#include "gossip/membership/membership.h"
+#include "gossip/ledger/permit.h"
+#include "gossip/prng.h"
+#include "gossip/quorum.h"
+#include "gossip/ledger/transaction.h"
+#include "gossip/ledger/rekey.h"
+#include "gossip/ledger/route.h"
+#include "gossip/rows.h"
+#include "gossip/cluster/seize.h"
+#include "gossip/lease/voters.h"
+#include "gossip/weaken.h"
+#include "gossip/ledger/writes.h"
 
 struct gossip {
 	/* (clock origins and deadlines inside the parts are of this node's own clocks) */

@@ -1,4 +1,4 @@
-#include "effects.h"
+#include "gossip/effects.h"
 
 #include <assert.h>
 #include <string.h>

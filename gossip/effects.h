@@ -10,7 +10,7 @@
 #ifndef ESSAIM_EFFECTS_H
 #define ESSAIM_EFFECTS_H
 
-#include "gossip.h"
+#include "gossip/gossip.h"
 
 #define EFFECTS_MAX 4096
 #define EFFECTS_RESERVED 1024 /* of those, kept for what must not be dropped */

@@ -1,7 +1,7 @@
 /*
  * gossip.c: the face: memory, loading, one step, the deadline, the views.
  */
-#include "core.h"
+#include "gossip/core.h"
 
 #define DEFAULT_LEDGER_BYTES (16u * 1024 * 1024)
 #define DEFAULT_LOG_BYTES (4u * 1024 * 1024)

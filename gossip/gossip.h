@@ -20,11 +20,11 @@
 #ifndef ESSAIM_GOSSIP_H
 #define ESSAIM_GOSSIP_H
 
-#include "codec.h"
-#include "rules.h"
-#include "seal.h"
-#include "view.h"
-#include "weaken.h"
+#include "proto/codec.h"
+#include "gossip/rules.h"
+#include "proto/seal.h"
+#include "proto/view.h"
+#include "gossip/weaken.h"
 
 struct gossip;
 

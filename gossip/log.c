@@ -1,9 +1,9 @@
-#include "log.h"
+#include "gossip/log.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "core.h"
+#include "gossip/core.h"
 
 #define LOG_SLOTS 2048u /* a power of two; the window's length in entries */
 

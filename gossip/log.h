@@ -14,7 +14,7 @@
 #ifndef ESSAIM_LOG_H
 #define ESSAIM_LOG_H
 
-#include "message.h"
+#include "proto/message.h"
 
 struct carve;
 

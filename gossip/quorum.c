@@ -1,4 +1,4 @@
-#include "quorum.h"
+#include "gossip/quorum.h"
 
 #include <assert.h>
 

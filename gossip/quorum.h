@@ -4,7 +4,7 @@
 #ifndef ESSAIM_QUORUM_H
 #define ESSAIM_QUORUM_H
 
-#include "words.h"
+#include "proto/words.h"
 
 /* More than half. */
 uint32_t quorum_needed(uint32_t voters);

@@ -1,10 +1,10 @@
-#include "rows.h"
+#include "gossip/rows.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "core.h"
-#include "text.h"
+#include "gossip/core.h"
+#include "proto/text.h"
 
 /*
  * Records lie one behind the other; a record that grew, or was deleted and written to the store, is

@@ -11,7 +11,7 @@
 #ifndef ESSAIM_ROWS_H
 #define ESSAIM_ROWS_H
 
-#include "words.h"
+#include "proto/words.h"
 
 struct carve;
 

@@ -1,4 +1,4 @@
-#include "rules.h"
+#include "gossip/rules.h"
 
 #include <assert.h>
 #include <stddef.h>

@@ -11,7 +11,7 @@
 #ifndef ESSAIM_RULES_H
 #define ESSAIM_RULES_H
 
-#include "words.h"
+#include "proto/words.h"
 
 #define RULES(RULE)                                                                                \
 	/* life */                                                                                 \

@@ -1,7 +1,7 @@
-#include "settings.h"
+#include "gossip/settings.h"
 
-#include "core.h"
-#include "text.h"
+#include "gossip/core.h"
+#include "proto/text.h"
 
 static bool get_row(const struct gossip *g, struct bytes name, struct kv_row *out)
 {

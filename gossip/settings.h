@@ -12,9 +12,9 @@
 #ifndef ESSAIM_SETTINGS_H
 #define ESSAIM_SETTINGS_H
 
-#include "gossip.h"
-#include "ledger.h"
-#include "setting.h"
+#include "gossip/gossip.h"
+#include "gossip/ledger/ledger.h"
+#include "proto/setting.h"
 
 #define SETTING_VALUE_ROOM 256 /* of a committed text: later builds may know longer ones */
 

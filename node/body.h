@@ -16,8 +16,8 @@
 #include <event2/event.h>
 #include <sys/queue.h>
 
-#include "config.h"
-#include "gossip.h"
+#include "node/config.h"
+#include "gossip/gossip.h"
 
 struct udp;
 struct streams;

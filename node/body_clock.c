@@ -1,4 +1,4 @@
-#include "body_clock.h"
+#include "node/body_clock.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #ifndef ESSAIM_BODY_CLOCK_H
 #define ESSAIM_BODY_CLOCK_H
 
-#include "words.h"
+#include "proto/words.h"
 
 void body_clock_read(struct now *out);
 

@@ -1,4 +1,4 @@
-#include "config.h"
+#include "node/config.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net_address.h"
-#include "programs.h"
-#include "text.h"
+#include "node/net/net_address.h"
+#include "actions/programs.h"
+#include "proto/text.h"
 
 enum key_type {
 	TYPE_NAME,

@@ -15,9 +15,9 @@
 
 #include <stdio.h>
 
-#include "error.h"
-#include "journal.h"
-#include "words.h"
+#include "proto/error.h"
+#include "node/journal.h"
+#include "proto/words.h"
 
 #define LISTEN_MAX ADDRESSES_MAX
 #define CONFIG_PATH_SIZE 256

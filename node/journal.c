@@ -1,4 +1,4 @@
-#include "journal.h"
+#include "node/journal.h"
 
 #include <assert.h>
 #include <fcntl.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "body_clock.h"
+#include "node/body_clock.h"
 
 /* One per process, as stderr is. */
 static struct {

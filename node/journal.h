@@ -14,7 +14,7 @@
 #ifndef ESSAIM_JOURNAL_H
 #define ESSAIM_JOURNAL_H
 
-#include "rules.h"
+#include "gossip/rules.h"
 
 enum journal_format { JOURNAL_TEXT = 0, JOURNAL_JSON = 1 };
 

@@ -1,4 +1,4 @@
-#include "loop.h"
+#include "node/loop.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -8,19 +8,19 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#include "body_clock.h"
-#include "control.h"
-#include "engine_body.h"
-#include "journal.h"
-#include "knock.h"
-#include "sentence.h"
-#include "store.h"
-#include "stream.h"
-#include "tunnel.h"
-#include "udp.h"
-#include "vm_guard.h"
-#include "vm_permit.h"
-#include "watch.h"
+#include "node/body_clock.h"
+#include "node/control/control.h"
+#include "node/runner/engine_body.h"
+#include "node/journal.h"
+#include "node/net/knock.h"
+#include "proto/sentence.h"
+#include "node/store/store.h"
+#include "node/net/stream.h"
+#include "node/net/tunnel.h"
+#include "node/net/udp.h"
+#include "node/upkeep/vm_guard.h"
+#include "node/upkeep/vm_permit.h"
+#include "node/requests/watch.h"
 
 #define STOP_PATIENCE_S 2
 

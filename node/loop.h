@@ -4,7 +4,7 @@
 #ifndef ESSAIM_LOOP_H
 #define ESSAIM_LOOP_H
 
-#include "body.h"
+#include "node/body.h"
 
 /* Makes the timer (CLOCK_BOOTTIME: a suspend counts) and the signals. 0 or -errno. */
 int loop_open(struct body *body, struct error *error);

@@ -11,12 +11,12 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "body.h"
-#include "config.h"
-#include "journal.h"
-#include "metrics_page.h"
-#include "resolve_child.h"
-#include "seal.h"
+#include "node/body.h"
+#include "node/config.h"
+#include "node/journal.h"
+#include "node/web/metrics_page.h"
+#include "node/net/resolve_child.h"
+#include "proto/seal.h"
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 

@@ -1,4 +1,4 @@
-#include "random_bytes.h"
+#include "node/random_bytes.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
-#include "rounds.h"
+#include "node/rounds.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>
 
-#include "body_clock.h"
+#include "node/body_clock.h"
 
 #define BEAT SECOND
 #define SHORT_BEAT (50 * MILLISECOND) /* of those who wait less than a second */

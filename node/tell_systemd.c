@@ -1,4 +1,4 @@
-#include "tell_systemd.h"
+#include "node/tell_systemd.h"
 
 #include <stddef.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "turns.h"
+#include "node/turns.h"
 
 #include <signal.h>
 #include <sys/epoll.h>
@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "body_clock.h"
+#include "node/body_clock.h"
 
 #define PERIOD (60 * SECOND)
 

@@ -13,7 +13,7 @@
 #ifndef ESSAIM_TURNS_H
 #define ESSAIM_TURNS_H
 
-#include "words.h"
+#include "proto/words.h"
 
 /* The longest since the daemon's start. */
 duration turns_longest(void);

@@ -1,11 +1,11 @@
 /*
  * arguments.c: packed lists: NUL-ended texts one after the other.
  */
-#include "arguments.h"
+#include "proto/arguments.h"
 
 #include <string.h>
 
-#include "text.h"
+#include "proto/text.h"
 
 /* Appends `first` and `second` as one NUL-ended text. */
 static bool append(char *list, uint32_t *size, uint32_t room, struct bytes first,

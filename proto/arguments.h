@@ -9,7 +9,7 @@
 #ifndef ESSAIM_ARGUMENTS_H
 #define ESSAIM_ARGUMENTS_H
 
-#include "registry.h"
+#include "proto/registry.h"
 
 bool arguments_add(struct arguments *list, const char *name, const char *value);
 /* The value of the first argument of that name; NULL: not given. */

@@ -1,5 +1,5 @@
-#include "checksum.h"
-#include "text.h"
+#include "proto/checksum.h"
+#include "proto/text.h"
 
 #include <sodium.h>
 

@@ -1,7 +1,7 @@
 /*
  * The envelope: its header, the table of message kinds, and the memory that all decoding uses.
  */
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 
 #include <assert.h>
 #include <string.h>

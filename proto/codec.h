@@ -14,7 +14,7 @@
 #ifndef ESSAIM_CODEC_H
 #define ESSAIM_CODEC_H
 
-#include "message.h"
+#include "proto/message.h"
 
 /* Caller's memory, reused by each decode. `used` is reset at the start of each decode. */
 struct arena {

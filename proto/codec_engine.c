@@ -1,7 +1,7 @@
 /*
  * What the engine is asked and answers, and what engines tell each other.
  */
-#include "codec_registry_inside.h"
+#include "proto/codec_registry_inside.h"
 
 #include <string.h>
 

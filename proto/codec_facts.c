@@ -1,12 +1,12 @@
 /*
  * The values of facts as protobuf, checked in both directions.
  */
-#include "facts.h"
+#include "proto/facts.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 #include "facts.pb-c.h"
 
 #define PARTS_ROOM 8192

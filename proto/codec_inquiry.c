@@ -1,7 +1,7 @@
 /*
  * INQUIRY and INQUIRED: what would become of a join.
  */
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 
 void *put_inquiry(struct arena *scratch, const struct envelope *in)
 {

@@ -10,7 +10,7 @@
 #ifndef ESSAIM_CODEC_INTERNAL_H
 #define ESSAIM_CODEC_INTERNAL_H
 
-#include "codec.h"
+#include "proto/codec.h"
 #include "store.pb-c.h"
 #include "wire.pb-c.h"
 

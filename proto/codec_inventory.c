@@ -1,12 +1,12 @@
 /*
  * Pages of an inventory as protobuf, checked in both directions.
  */
-#include "inventory.h"
+#include "proto/inventory.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 #include "inventory.pb-c.h"
 
 #define FLAG(bit, is) ((is) ? 1u << (bit) : 0)

@@ -1,7 +1,7 @@
 /*
  * Gossip items: facts, accusations, refutations, verdicts.
  */
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 
 #include <assert.h>
 

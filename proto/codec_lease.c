@@ -1,7 +1,7 @@
 /*
  * The messages of the lease and the ledger.
  */
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 
 #include <assert.h>
 

@@ -1,7 +1,7 @@
 /*
  * The messages of sessions and membership.
  */
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 
 #include <assert.h>
 

@@ -1,7 +1,7 @@
 /*
  * What several messages share: bytes, times, ballots, owners, configurations, addresses, records.
  */
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 
 #include <assert.h>
 #include <string.h>

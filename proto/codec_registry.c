@@ -1,11 +1,11 @@
 /*
  * The engine's rows, and its journal.
  */
-#include "codec_registry_inside.h"
+#include "proto/codec_registry_inside.h"
 
 #include <string.h>
 
-#include "arguments.h"
+#include "proto/arguments.h"
 
 /* ---- parts ---- */
 

@@ -6,8 +6,8 @@
 #ifndef ESSAIM_CODEC_REGISTRY_H
 #define ESSAIM_CODEC_REGISTRY_H
 
-#include "codec.h"
-#include "engine_words.h"
+#include "proto/codec.h"
+#include "proto/engine_words.h"
 
 #define ENGINE_ARENA_SIZE (192 * 1024) /* enough for every legal one of these */
 

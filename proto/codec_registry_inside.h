@@ -4,8 +4,8 @@
 #ifndef ESSAIM_CODEC_REGISTRY_INSIDE_H
 #define ESSAIM_CODEC_REGISTRY_INSIDE_H
 
-#include "codec_internal.h"
-#include "codec_registry.h"
+#include "proto/codec_internal.h"
+#include "proto/codec_registry.h"
 #include "registry.pb-c.h"
 
 ProtobufCBinaryData put_line(const char *in, size_t max);

@@ -1,7 +1,7 @@
 /*
  * Commands (also the content of the ledger's entries), requests, answers, admission.
  */
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * SURVEY, SURVEY_ANSWER, SEIZED, and the founding record on its own.
  */
-#include "codec_internal.h"
+#include "proto/codec_internal.h"
 
 #include <assert.h>
 

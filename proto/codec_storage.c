@@ -1,11 +1,11 @@
 /*
  * Declared storages, and volumes that were made on them.
  */
-#include "codec_registry_inside.h"
+#include "proto/codec_registry_inside.h"
 
 #include <string.h>
 
-#include "volume.h"
+#include "proto/volume.h"
 
 size_t storage_row_encode(const struct storage_row *in, uint8_t *out, size_t capacity)
 {

@@ -1,8 +1,8 @@
 /*
  * What is stored: the durable record and the values of the ledger's system rows.
  */
-#include "codec_internal.h"
-#include "view.h"
+#include "proto/codec_internal.h"
+#include "proto/view.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /*
  * Tunnels between two bodies.
  */
-#include "codec_internal.h"
-#include "tunnel_words.h"
+#include "proto/codec_internal.h"
+#include "proto/tunnel_words.h"
 
 size_t tunnel_message_encode(const struct tunnel_message *in, uint8_t *out, size_t capacity)
 {

@@ -4,10 +4,10 @@
 #include <assert.h>
 #include <string.h>
 
-#include "codec_registry_inside.h"
-#include "host.h"
+#include "proto/codec_registry_inside.h"
+#include "proto/host.h"
 #include "inventory.pb-c.h"
-#include "vm.h"
+#include "proto/vm.h"
 
 /* What is shown on terminals holds no control characters. */
 static bool take_word(const ProtobufCBinaryData *in, size_t max, char *out)

@@ -18,8 +18,8 @@
 #ifndef ESSAIM_FACTS_H
 #define ESSAIM_FACTS_H
 
-#include "codec.h"
-#include "severity.h"
+#include "proto/codec.h"
+#include "proto/severity.h"
 
 #define FACT_TEXT_MAX 47
 #define FACT_PEERS_MAX 16

@@ -18,7 +18,7 @@
  * nothing. A replayed first message earns only a second: without the ephemeral secret no frame
  * opens.
  */
-#include "handshake.h"
+#include "proto/handshake.h"
 
 #include <assert.h>
 #include <sodium.h>

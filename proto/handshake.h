@@ -18,8 +18,8 @@
 #ifndef ESSAIM_HANDSHAKE_H
 #define ESSAIM_HANDSHAKE_H
 
-#include "error.h"
-#include "seal.h"
+#include "proto/error.h"
+#include "proto/seal.h"
 
 enum stream_kind { STREAM_MEMBER = 1, STREAM_JOIN = 2 };
 

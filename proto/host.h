@@ -8,8 +8,8 @@
 #ifndef ESSAIM_HOST_H
 #define ESSAIM_HOST_H
 
-#include "codec.h"
-#include "registry.h"
+#include "proto/codec.h"
+#include "proto/registry.h"
 
 #define HOST_NAME_SIZE 8
 #define HOST_ROW_MAX 64

@@ -1,12 +1,12 @@
 /*
  * Which page a thing lies on, and the words of inventories.
  */
-#include "inventory.h"
+#include "proto/inventory.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "text.h"
+#include "proto/text.h"
 
 /* FNV-1a, its high bits stirred in. */
 uint32_t page_hash(struct bytes identity)

@@ -25,7 +25,7 @@
 #ifndef ESSAIM_INVENTORY_H
 #define ESSAIM_INVENTORY_H
 
-#include "codec.h"
+#include "proto/codec.h"
 
 #define FACT_KEY_LVM "lvm"
 #define FACT_KEY_DRBD "drbd"

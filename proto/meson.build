@@ -46,5 +46,4 @@ proto_lib = static_library('essaim-proto',
   c_args: strict,
   dependencies: [protobuf_c.partial_dependency(compile_args: true, includes: true), sodium, gmp],
   link_with: wire_lib)
-proto = declare_dependency(link_with: [proto_lib, wire_lib], dependencies: [sodium, gmp, protobuf_c],
-  include_directories: include_directories('.'))
+proto = declare_dependency(link_with: [proto_lib, wire_lib], dependencies: [sodium, gmp, protobuf_c])

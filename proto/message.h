@@ -18,7 +18,7 @@
 #ifndef ESSAIM_MESSAGE_H
 #define ESSAIM_MESSAGE_H
 
-#include "words.h"
+#include "proto/words.h"
 
 enum message_kind {
 	MESSAGE_NONE = 0,

@@ -1,4 +1,4 @@
-#include "montgomery.h"
+#include "proto/montgomery.h"
 
 #include <gmp.h>
 #include <string.h>

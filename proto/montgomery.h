@@ -12,7 +12,7 @@
 
 #include <stdbool.h>
 
-#include "words.h"
+#include "proto/words.h"
 
 /* Writes 32 bytes, little endian. False: the key is no point of the curve, or one that has no such form. */
 bool montgomery_of(const struct node_key *key, uint8_t out[NODE_KEY_SIZE]);

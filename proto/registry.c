@@ -1,7 +1,7 @@
 /*
  * registry.c: names of registry rows and of states.
  */
-#include "registry.h"
+#include "proto/registry.h"
 
 #include <assert.h>
 

@@ -26,7 +26,7 @@
 #ifndef ESSAIM_REGISTRY_H
 #define ESSAIM_REGISTRY_H
 
-#include "message.h"
+#include "proto/message.h"
 
 enum registry_kind {
 	REGISTRY_OPERATION = 'o',

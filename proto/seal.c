@@ -1,5 +1,5 @@
-#include "seal.h"
-#include "montgomery.h"
+#include "proto/seal.h"
+#include "proto/montgomery.h"
 
 #include <assert.h>
 #include <endian.h>

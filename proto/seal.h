@@ -18,7 +18,7 @@
 #ifndef ESSAIM_SEAL_H
 #define ESSAIM_SEAL_H
 
-#include "words.h"
+#include "proto/words.h"
 
 enum seal_mode { SEAL_REAL = 0, SEAL_QUICK = 1 };
 

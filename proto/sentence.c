@@ -1,6 +1,6 @@
-#include "sentence.h"
+#include "proto/sentence.h"
 
-#include "text.h"
+#include "proto/text.h"
 
 #include <stdbool.h>
 #include <stdio.h>

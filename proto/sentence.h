@@ -8,7 +8,7 @@
 #ifndef ESSAIM_SENTENCE_H
 #define ESSAIM_SENTENCE_H
 
-#include "words.h"
+#include "proto/words.h"
 
 #define SENTENCE_MAX 512 /* the longest rule with all of them fits well */
 

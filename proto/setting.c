@@ -1,11 +1,11 @@
-#include "setting.h"
+#include "proto/setting.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "text.h"
+#include "proto/text.h"
 
 #define HOUR (3600 * SECOND)
 

@@ -14,8 +14,8 @@
 #ifndef ESSAIM_SETTING_H
 #define ESSAIM_SETTING_H
 
-#include "error.h"
-#include "words.h"
+#include "proto/error.h"
+#include "proto/words.h"
 
 enum setting {
 	SETTING_VOTERS,

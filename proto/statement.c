@@ -2,7 +2,7 @@
  * What authors sign: a domain, cluster, generation, then the content, all of fixed layout and
  * big-endian. No protobuf here: an old node must rebuild the very bytes that a newer one signed.
  */
-#include "codec.h"
+#include "proto/codec.h"
 
 #include <assert.h>
 #include <string.h>

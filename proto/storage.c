@@ -1,9 +1,9 @@
-#include "storage.h"
+#include "proto/storage.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "checksum.h"
+#include "proto/checksum.h"
 
 /* ---- types ---- */
 

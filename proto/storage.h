@@ -23,9 +23,9 @@
 #ifndef ESSAIM_STORAGE_H
 #define ESSAIM_STORAGE_H
 
-#include "codec.h"
-#include "inventory.h"
-#include "registry.h"
+#include "proto/codec.h"
+#include "proto/inventory.h"
+#include "proto/registry.h"
 
 #define STORAGE_ID_SIZE 16
 #define STORAGE_ID_TEXT (2 * STORAGE_ID_SIZE + 1)

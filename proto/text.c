@@ -1,4 +1,4 @@
-#include "text.h"
+#include "proto/text.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

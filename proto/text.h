@@ -4,8 +4,8 @@
 #ifndef ESSAIM_TEXT_H
 #define ESSAIM_TEXT_H
 
-#include "error.h"
-#include "words.h"
+#include "proto/error.h"
+#include "proto/words.h"
 
 /* "192.0.2.1:7800", "[2001:db8::1]:7800"; "-" for none. Always NUL-ended. */
 void address_format(const struct address *address, char out[ADDRESS_TEXT_SIZE]);

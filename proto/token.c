@@ -1,4 +1,4 @@
-#include "token.h"
+#include "proto/token.h"
 
 #include <assert.h>
 #include <errno.h>

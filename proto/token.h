@@ -9,8 +9,8 @@
 #ifndef ESSAIM_TOKEN_H
 #define ESSAIM_TOKEN_H
 
-#include "error.h"
-#include "words.h"
+#include "proto/error.h"
+#include "proto/words.h"
 
 struct token {
 	struct cluster_id cluster;

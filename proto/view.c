@@ -1,4 +1,4 @@
-#include "view.h"
+#include "proto/view.h"
 
 #include <assert.h>
 

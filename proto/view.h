@@ -7,7 +7,7 @@
 #ifndef ESSAIM_VIEW_H
 #define ESSAIM_VIEW_H
 
-#include "message.h"
+#include "proto/message.h"
 
 enum reachability {
 	REACHABILITY_UNKNOWN = 0, /* never heard since we started */

@@ -1,9 +1,9 @@
-#include "vm.h"
+#include "proto/vm.h"
 
 #include <string.h>
 
-#include "storage.h"
-#include "text.h"
+#include "proto/storage.h"
+#include "proto/text.h"
 
 #define EACH 64 /* machines a page */
 

@@ -17,9 +17,9 @@
 #ifndef ESSAIM_VM_H
 #define ESSAIM_VM_H
 
-#include "codec.h"
-#include "inventory.h"
-#include "registry.h"
+#include "proto/codec.h"
+#include "proto/inventory.h"
+#include "proto/registry.h"
 
 #define FACT_KEY_VM "vm"
 

@@ -1,4 +1,4 @@
-#include "volume.h"
+#include "proto/volume.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -13,7 +13,7 @@
 #ifndef ESSAIM_VOLUME_H
 #define ESSAIM_VOLUME_H
 
-#include "storage.h"
+#include "proto/storage.h"
 
 #define VOLUME_TITLE_MAX 100 /* a volume's own name: with storage and node it fits the name of a row */
 #define VOLUME_TAG_MAX 47

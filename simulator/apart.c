@@ -1,4 +1,4 @@
-#include "apart.h"
+#include "simulator/apart.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_APART_H
 #define ESSAIM_APART_H
 
-#include "run.h"
+#include "simulator/run.h"
 
 /* A run that died has one violation, of the check "crash". */
 void run_apart(const struct run_settings *settings, struct run_result *out);

@@ -9,18 +9,18 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "faults.h"
-#include "ops.h"
-#include "play.h"
-#include "report.h"
-#include "schedule.h"
-#include "seal.h"
-#include "shrink.h"
-#include "swarm_accident.h"
-#include "swarm_report.h"
-#include "sweep.h"
-#include "text.h"
-#include "weakening.h"
+#include "simulator/faults/faults.h"
+#include "simulator/operations/ops.h"
+#include "simulator/play/play.h"
+#include "simulator/report.h"
+#include "simulator/faults/schedule.h"
+#include "proto/seal.h"
+#include "simulator/shrink/shrink.h"
+#include "simulator/swarm/swarm_accident.h"
+#include "simulator/swarm/swarm_report.h"
+#include "simulator/sweep.h"
+#include "proto/text.h"
+#include "simulator/weakening.h"
 
 #ifdef NDEBUG
 #define ASSERTIONS_ON 0

@@ -1,12 +1,12 @@
-#include "report.h"
+#include "simulator/report.h"
 
 #include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
 
-#include "faults.h"
+#include "simulator/faults/faults.h"
 
-#include "weakening.h"
+#include "simulator/weakening.h"
 
 static json_t *failovers(const struct failover *f)
 {

@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "run.h"
+#include "simulator/run.h"
 
 void report_run(const struct run_result *result, FILE *out);
 

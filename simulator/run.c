@@ -1,12 +1,12 @@
-#include "run.h"
+#include "simulator/run.h"
 
 #include <string.h>
 #include <time.h>
 
-#include "foreign.h"
-#include "narrate.h"
-#include "schedule.h"
-#include "world.h"
+#include "simulator/faults/foreign.h"
+#include "simulator/play/narrate.h"
+#include "simulator/faults/schedule.h"
+#include "simulator/world/world.h"
 
 /* The healed part: an eighth of the run, at least a minute, at most ten. */
 #define HEALED_LEAST (60 * SECOND)

@@ -8,12 +8,12 @@
 
 #include <stdio.h>
 
-#include "failover.h"
-#include "faults.h"
-#include "fate.h"
-#include "sometimes.h"
-#include "violation.h"
-#include "weaken.h"
+#include "simulator/checks/failover.h"
+#include "simulator/faults/faults.h"
+#include "simulator/world/fate.h"
+#include "simulator/checks/sometimes.h"
+#include "simulator/checks/violation.h"
+#include "gossip/weaken.h"
 
 struct schedule;
 

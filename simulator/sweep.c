@@ -1,4 +1,4 @@
-#include "sweep.h"
+#include "simulator/sweep.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -12,9 +12,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "error.h"
-#include "report.h"
-#include "tally.h"
+#include "proto/error.h"
+#include "simulator/report.h"
+#include "simulator/tally.h"
 
 #define TWICE_EVERY 50
 #define KEPT_EVERY 5 /* s */

@@ -5,7 +5,7 @@
 #ifndef ESSAIM_SWEEP_H
 #define ESSAIM_SWEEP_H
 
-#include "run.h"
+#include "simulator/run.h"
 
 struct sweep_settings {
 	struct run_settings run; /* its seed is ignored */

@@ -1,4 +1,4 @@
-#include "tally.h"
+#include "simulator/tally.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "error.h"
+#include "proto/error.h"
 
 void tally_init(struct tally *t, uint64_t first)
 {

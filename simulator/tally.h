@@ -8,7 +8,7 @@
 #ifndef ESSAIM_TALLY_H
 #define ESSAIM_TALLY_H
 
-#include "run.h"
+#include "simulator/run.h"
 
 struct error;
 

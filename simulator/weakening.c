@@ -1,4 +1,4 @@
-#include "weakening.h"
+#include "simulator/weakening.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -7,16 +7,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "apart.h"
-#include "engine_weaken.h"
-#include "faults.h"
-#include "play.h"
-#include "play_parse.h"
-#include "report.h"
-#include "schedule.h"
-#include "swarm_accident.h"
-#include "swarm_report.h"
-#include "weaken.h"
+#include "simulator/apart.h"
+#include "actions/engine/engine_weaken.h"
+#include "simulator/faults/faults.h"
+#include "simulator/play/play.h"
+#include "simulator/play/play_parse.h"
+#include "simulator/report.h"
+#include "simulator/faults/schedule.h"
+#include "simulator/swarm/swarm_accident.h"
+#include "simulator/swarm/swarm_report.h"
+#include "gossip/weaken.h"
 
 #define ALL_RULES (WEAK_COUNT + ENGINE_WEAK_COUNT)
 static_assert(ALL_RULES <= WEAKENED_MAX, "a weakened_set has a bit for each");

@@ -14,8 +14,8 @@
 #ifndef ESSAIM_WEAKENING_H
 #define ESSAIM_WEAKENING_H
 
-#include "run.h"
-#include "weaken.h"
+#include "simulator/run.h"
+#include "gossip/weaken.h"
 
 struct error;
 

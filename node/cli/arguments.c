@@ -1,6 +1,6 @@
-#include "arguments.h"
-#include "nearest.h"
-#include "text.h"
+#include "node/cli/arguments.h"
+#include "node/cli/nearest.h"
+#include "proto/text.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -7,8 +7,8 @@
 #ifndef ESSAIM_CLI_ARGUMENTS_H
 #define ESSAIM_CLI_ARGUMENTS_H
 
-#include "commands.h"
-#include "fail.h"
+#include "node/cli/commands.h"
+#include "node/cli/fail.h"
 
 struct words {
 	int count;

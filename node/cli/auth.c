@@ -1,9 +1,9 @@
-#include "auth.h"
-#include "client.h"
-#include "human.h"
-#include "json.h"
-#include "prepare.h"
-#include "request.h"
+#include "node/cli/auth.h"
+#include "node/cli/client.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/prepare.h"
+#include "node/cli/request.h"
 
 #include <stdio.h>
 #include <string.h>

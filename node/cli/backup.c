@@ -1,12 +1,12 @@
-#include "backup.h"
-#include "backup_lines.h"
-#include "client.h"
-#include "human.h"
-#include "json.h"
-#include "knock.h"
-#include "prepare.h"
-#include "request.h"
-#include "seal.h"
+#include "node/cli/backup.h"
+#include "node/requests/backup_lines.h"
+#include "node/cli/client.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/knock.h"
+#include "node/cli/prepare.h"
+#include "node/cli/request.h"
+#include "proto/seal.h"
 
 #include <errno.h>
 #include <limits.h>

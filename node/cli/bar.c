@@ -1,6 +1,6 @@
-#include "bar.h"
-#include "human.h"
-#include "json.h"
+#include "node/cli/bar.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
-#include "client.h"
-#include "control_frame.h"
-#include "human.h"
-#include "json.h"
-#include "spinner.h"
+#include "node/cli/client.h"
+#include "node/control/control_frame.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/spinner.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -12,8 +12,8 @@
 #ifndef ESSAIM_CLI_CLIENT_H
 #define ESSAIM_CLI_CLIENT_H
 
-#include "commands.h"
-#include "fail.h"
+#include "node/cli/commands.h"
+#include "node/cli/fail.h"
 
 struct exchange {
 	const char *socket;

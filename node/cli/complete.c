@@ -1,6 +1,6 @@
-#include "complete.h"
-#include "commands.h"
-#include "setting.h"
+#include "node/cli/complete.h"
+#include "node/cli/commands.h"
+#include "proto/setting.h"
 
 #include <stdio.h>
 #include <string.h>

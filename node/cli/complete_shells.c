@@ -1,8 +1,8 @@
 /*
  * Completion for zsh and fish, from the same table as bash's.
  */
-#include "commands.h"
-#include "complete.h"
+#include "node/cli/commands.h"
+#include "node/cli/complete.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,10 +2,10 @@
  * `vm console`: the daemon's connection goes on as the machine's console (node/tunnel.h), and is tied to this terminal,
  * or to the first VNC client that comes.
  */
-#include "client.h"
-#include "json.h"
-#include "request.h"
-#include "vm.h"
+#include "node/cli/client.h"
+#include "node/cli/json.h"
+#include "node/cli/request.h"
+#include "node/cli/vm.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

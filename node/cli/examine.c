@@ -1,15 +1,15 @@
-#include "examine.h"
+#include "node/cli/examine.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
-#include "doctor_table.h"
-#include "human.h"
-#include "json.h"
-#include "nearest.h"
-#include "request.h"
-#include "show.h"
+#include "node/cli/client.h"
+#include "actions/doctor/doctor_table.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/nearest.h"
+#include "node/cli/request.h"
+#include "node/cli/show/show.h"
 
 #define CODES_MAX 128
 

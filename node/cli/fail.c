@@ -1,7 +1,7 @@
-#include "fail.h"
-#include "human.h"
-#include "json.h"
-#include "reasons.h"
+#include "node/cli/fail.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/reasons.h"
 
 #include <stdarg.h>
 #include <stdio.h>

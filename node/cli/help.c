@@ -1,10 +1,10 @@
-#include "help.h"
-#include "complete.h"
-#include "human.h"
-#include "json.h"
-#include "man.h"
-#include "nearest.h"
-#include "setting.h"
+#include "node/cli/help.h"
+#include "node/cli/complete.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/man.h"
+#include "node/cli/nearest.h"
+#include "proto/setting.h"
 
 #include <assert.h>
 #include <stdlib.h>

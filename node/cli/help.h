@@ -4,8 +4,8 @@
 #ifndef ESSAIM_CLI_HELP_H
 #define ESSAIM_CLI_HELP_H
 
-#include "commands.h"
-#include "fail.h"
+#include "node/cli/commands.h"
+#include "node/cli/fail.h"
 
 /* `essaim help ...`: as in commands.h. Prints its own errors. */
 int help_run(const struct invocation *invocation);

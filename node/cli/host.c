@@ -1,10 +1,10 @@
-#include "host.h"
-#include "client.h"
-#include "human.h"
-#include "json.h"
-#include "operation.h"
-#include "prepare.h"
-#include "request.h"
+#include "node/cli/host.h"
+#include "node/cli/client.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/operation.h"
+#include "node/cli/prepare.h"
+#include "node/cli/request.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,8 +4,8 @@
 #ifndef ESSAIM_CLI_HOST_H
 #define ESSAIM_CLI_HOST_H
 
-#include "commands.h"
-#include "fail.h"
+#include "node/cli/commands.h"
+#include "node/cli/fail.h"
 
 /* `node declare-dead`: somebody types the name, or a fence is asked. */
 int host_dead_perform(struct invocation *in, struct failure *f);

@@ -1,4 +1,4 @@
-#include "human.h"
+#include "node/cli/human.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /*
  * job.c: `job add`: the words after "--" are a command line of their own.
  */
-#include "arguments.h"
-#include "client.h"
-#include "json.h"
-#include "operation.h"
-#include "request.h"
+#include "node/cli/arguments.h"
+#include "node/cli/client.h"
+#include "node/cli/json.h"
+#include "node/cli/operation.h"
+#include "node/cli/request.h"
 
 #include <stdlib.h>
 #include <string.h>

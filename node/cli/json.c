@@ -1,4 +1,4 @@
-#include "json.h"
+#include "node/cli/json.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "knock.h"
+#include "node/cli/knock.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "text.h"
+#include "proto/text.h"
 
 union place {
 	struct sockaddr any;

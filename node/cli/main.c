@@ -2,9 +2,9 @@
  * essaim: the command line. Words -> a row of the table -> a request to the daemon -> a page, a
  * table or JSON.
  */
-#include "arguments.h"
-#include "help.h"
-#include "request.h"
+#include "node/cli/arguments.h"
+#include "node/cli/help.h"
+#include "node/cli/request.h"
 
 #include <errno.h>
 #include <locale.h>

@@ -1,6 +1,6 @@
-#include "man.h"
-#include "commands.h"
-#include "setting.h"
+#include "node/cli/man.h"
+#include "node/cli/commands.h"
+#include "proto/setting.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "nearest.h"
+#include "node/cli/nearest.h"
 
 #include <string.h>
 

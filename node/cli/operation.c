@@ -1,9 +1,9 @@
-#include "operation.h"
-#include "bar.h"
-#include "client.h"
-#include "human.h"
-#include "json.h"
-#include "request.h"
+#include "node/cli/operation.h"
+#include "node/cli/bar.h"
+#include "node/cli/client.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/request.h"
 
 #include <poll.h>
 #include <signal.h>

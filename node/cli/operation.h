@@ -8,8 +8,8 @@
 #ifndef ESSAIM_CLI_OPERATION_H
 #define ESSAIM_CLI_OPERATION_H
 
-#include "commands.h"
-#include "fail.h"
+#include "node/cli/commands.h"
+#include "node/cli/fail.h"
 
 /* A row whose words name a verb of the engine. What does not fit an argument goes as the text "blob". */
 int operation_perform(struct invocation *in, struct failure *f);

@@ -1,9 +1,9 @@
-#include "prepare.h"
-#include "base64.h"
-#include "human.h"
-#include "json.h"
-#include "request.h"
-#include "words.h"
+#include "node/cli/prepare.h"
+#include "node/base64.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/request.h"
+#include "proto/words.h"
 
 #include <ctype.h>
 #include <errno.h>

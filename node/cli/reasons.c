@@ -1,6 +1,6 @@
-#include "reasons.h"
-#include "human.h"
-#include "json.h"
+#include "node/cli/reasons.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
 
 #include <stdlib.h>
 #include <string.h>

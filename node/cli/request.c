@@ -1,7 +1,7 @@
-#include "request.h"
-#include "client.h"
-#include "json.h"
-#include "words.h"
+#include "node/cli/request.h"
+#include "node/cli/client.h"
+#include "node/cli/json.h"
+#include "proto/words.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
-#include "seize.h"
-#include "client.h"
-#include "human.h"
-#include "json.h"
-#include "prepare.h"
-#include "request.h"
-#include "show.h"
+#include "node/cli/seize.h"
+#include "node/cli/client.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/prepare.h"
+#include "node/cli/request.h"
+#include "node/cli/show/show.h"
 
 #include <string.h>
 #include <unistd.h>

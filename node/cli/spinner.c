@@ -1,5 +1,5 @@
-#include "spinner.h"
-#include "human.h"
+#include "node/cli/spinner.h"
+#include "node/cli/human.h"
 
 #include <stdio.h>
 #include <time.h>

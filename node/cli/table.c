@@ -1,5 +1,5 @@
-#include "table.h"
-#include "human.h"
+#include "node/cli/table.h"
+#include "node/cli/human.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
-#include "vm.h"
-#include "client.h"
-#include "human.h"
-#include "json.h"
-#include "operation.h"
-#include "prepare.h"
-#include "reasons.h"
-#include "request.h"
-#include "show.h"
+#include "node/cli/vm.h"
+#include "node/cli/client.h"
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/operation.h"
+#include "node/cli/prepare.h"
+#include "node/cli/reasons.h"
+#include "node/cli/request.h"
+#include "node/cli/show/show.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,4 +1,4 @@
-#include "group.h"
+#include "node/hand/group.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "hand.h"
+#include "node/hand/hand.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -22,7 +22,7 @@
 #ifndef ESSAIM_HAND_H
 #define ESSAIM_HAND_H
 
-#include "watchdog.h"
+#include "node/hand/watchdog.h"
 
 struct hand {
 	int link;      /* -1: no daemon */

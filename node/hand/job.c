@@ -1,4 +1,4 @@
-#include "job.h"
+#include "node/hand/job.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -9,8 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "group.h"
-#include "spawn.h"
+#include "node/hand/group.h"
+#include "node/hand/spawn.h"
 
 /* After its end: what a pipe can hold (64 KiB each), and some; who still writes has escaped. */
 #define DRAIN_READS_MAX 64

@@ -18,7 +18,7 @@
 
 #include <sys/types.h>
 
-#include "hand_message.h"
+#include "node/runner/hand_message.h"
 
 #define JOB_TERM_PATIENCE (2 * SECOND) /* from TERM to KILL */
 #define JOB_KILL_PATIENCE (3 * SECOND) /* from KILL to "stuck" */

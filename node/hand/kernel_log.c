@@ -1,4 +1,4 @@
-#include "kernel_log.h"
+#include "node/hand/kernel_log.h"
 
 #include <stdio.h>
 #include <string.h>

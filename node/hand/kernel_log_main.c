@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "kernel_log.h"
+#include "node/hand/kernel_log.h"
 
 #define LOG "/dev/kmsg"
 #define REFUSED_MAX 1000 /* in a row; each refusal skips a record, so this is no log */

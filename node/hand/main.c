@@ -25,8 +25,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "group.h"
-#include "hand.h"
+#include "node/hand/group.h"
+#include "node/hand/hand.h"
 
 #define LISTENER 3 /* where systemd puts the first socket */
 

@@ -1,30 +1,28 @@
 # The root process: little of its own, and of the others only the table and the words of its link.
-hand_sources = files('group.c', 'hand.c', 'job.c', 'main.c', 'spawn.c', 'watchdog.c', '../hand_message.c')
-hand_includes = include_directories('.', '..')
+hand_sources = files('group.c', 'hand.c', 'job.c', 'main.c', 'spawn.c', 'watchdog.c', '../runner/hand_message.c')
 libexec = get_option('prefix') / 'libexec' / 'essaim'
 essaim_hand = executable('essaim-hand', hand_sources, 'group_signal.c', 'watchdog_device.c',
-  c_args: strict, dependencies: [actions, proto], include_directories: hand_includes,
+  c_args: strict, dependencies: [actions, proto],
   install: true, install_dir: libexec)
 # Its helpers: programs of their own, one process a job.
 files_sources = files('files/folder.c', 'files/in_use.c', 'files/list.c', 'files/main.c', 'files/marker.c',
   'files/probe.c', 'files/room.c', 'files/volume.c')
 essaim_files = executable('essaim-files', files_sources,
-  c_args: strict, dependencies: [actions, proto], include_directories: include_directories('files'),
+  c_args: strict, dependencies: [actions, proto],
   install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.
 virt_sources = files('virt/compose.c', 'virt/domain.c', 'virt/halt.c', 'virt/line.c', 'virt/notes.c', 'virt/question.c', 'virt/ready.c',
   'virt/watch.c', 'virt/words.c')
-virt_includes = include_directories('virt')
 essaim_virt = []
 if libvirt.found()
   essaim_virt = executable('essaim-virt', virt_sources, 'virt/main.c',
-    c_args: strict, dependencies: [actions, proto, libvirt, libxml, threads], include_directories: virt_includes,
+    c_args: strict, dependencies: [actions, proto, libvirt, libxml, threads],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
-  essaim_virt_hook = executable('essaim-virt-hook', 'virt/hook.c', '../control_frame.c',
-    c_args: strict, dependencies: [actions, proto, jansson], include_directories: hand_includes,
+  essaim_virt_hook = executable('essaim-virt-hook', 'virt/hook.c', '../control/control_frame.c',
+    c_args: strict, dependencies: [actions, proto, jansson],
     install: true, install_dir: libexec)
   install_data('../../etc/libvirt-hook', rename: 'essaim', install_mode: 'rwxr-xr-x',
     install_dir: get_option('sysconfdir') / 'libvirt' / 'hooks' / 'qemu.d')

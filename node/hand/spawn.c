@@ -1,4 +1,4 @@
-#include "spawn.h"
+#include "node/hand/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "group.h"
+#include "node/hand/group.h"
 
 /* ---- which file ---- */
 

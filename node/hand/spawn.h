@@ -7,7 +7,7 @@
 #ifndef ESSAIM_SPAWN_H
 #define ESSAIM_SPAWN_H
 
-#include "job.h"
+#include "node/hand/job.h"
 
 #define SPAWN_PATH_SIZE 512
 

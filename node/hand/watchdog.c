@@ -1,11 +1,11 @@
-#include "watchdog.h"
+#include "node/hand/watchdog.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "watchdog_device.h"
+#include "node/hand/watchdog_device.h"
 
 #define JOB_ID UINT64_MAX /* none of the daemon's */
 

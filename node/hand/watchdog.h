@@ -11,8 +11,8 @@
 #ifndef ESSAIM_WATCHDOG_H
 #define ESSAIM_WATCHDOG_H
 
-#include "guard.h"
-#include "job.h"
+#include "actions/vm/guard.h"
+#include "node/hand/job.h"
 
 struct watchdog {
 	const char *path; /* NULL: the first there is */

@@ -1,4 +1,4 @@
-#include "watchdog_device.h"
+#include "node/hand/watchdog_device.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,8 +4,8 @@
 #ifndef ESSAIM_WATCHDOG_DEVICE_H
 #define ESSAIM_WATCHDOG_DEVICE_H
 
-#include "error.h"
-#include "words.h"
+#include "proto/error.h"
+#include "proto/words.h"
 
 /* It counts from now on, PERMIT_WATCHDOG at most. `path` NULL: /dev/watchdog, or /dev/watchdog1. -1: why not. */
 int watchdog_open(const char *path, struct error *error);

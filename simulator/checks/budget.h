@@ -9,7 +9,7 @@
 
 #include <inttypes.h>
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #define BUDGET_WINDOW (10 * SECOND)
 

@@ -1,4 +1,4 @@
-#include "clocks.h"
+#include "simulator/checks/clocks.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
 #ifndef ESSAIM_CHECK_CLOCKS_H
 #define ESSAIM_CHECK_CLOCKS_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #define CLOCKS_NODES_MAX 64
 

@@ -1,4 +1,4 @@
-#include "converge.h"
+#include "simulator/checks/converge.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #ifndef ESSAIM_CHECK_CONVERGE_H
 #define ESSAIM_CHECK_CONVERGE_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 struct converge_view {
 	uint32_t node;

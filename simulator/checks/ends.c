@@ -1,4 +1,4 @@
-#include "ends.h"
+#include "simulator/checks/ends.h"
 
 #include <inttypes.h>
 

@@ -5,8 +5,8 @@
 #ifndef ESSAIM_CHECK_ENDS_H
 #define ESSAIM_CHECK_ENDS_H
 
-#include "registry.h"
-#include "violation.h"
+#include "proto/registry.h"
+#include "simulator/checks/violation.h"
 
 /*
  * One that is still open; `reason`: what it waits for, "" if nobody can say; `whole`: the nodes that it runs on

@@ -1,4 +1,4 @@
-#include "epochs.h"
+#include "simulator/checks/epochs.h"
 
 #include <inttypes.h>
 

@@ -7,7 +7,7 @@
 #ifndef ESSAIM_CHECK_EPOCHS_H
 #define ESSAIM_CHECK_EPOCHS_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 struct epochs {
 	uint64_t last;

@@ -1,4 +1,4 @@
-#include "fact_contents.h"
+#include "simulator/checks/fact_contents.h"
 
 #include <assert.h>
 #include <stdlib.h>

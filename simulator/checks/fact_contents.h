@@ -7,7 +7,7 @@
 #ifndef ESSAIM_CHECK_FACTS_H
 #define ESSAIM_CHECK_FACTS_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 struct fact_made {
 	uint64_t name;    /* hash of owner, incarnation, version; 0: free */

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_CHECK_FAILOVER_H
 #define ESSAIM_CHECK_FAILOVER_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #define FAILOVERS_KEPT 256
 

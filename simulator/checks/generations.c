@@ -1,4 +1,4 @@
-#include "generations.h"
+#include "simulator/checks/generations.h"
 
 #include <assert.h>
 #include <stdlib.h>

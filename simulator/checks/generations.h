@@ -17,8 +17,8 @@
 #ifndef ESSAIM_CHECK_GENERATIONS_H
 #define ESSAIM_CHECK_GENERATIONS_H
 
-#include "linear.h"
-#include "writes.h"
+#include "simulator/checks/linear.h"
+#include "simulator/checks/writes.h"
 
 struct founding {
 	uint64_t tag;   /* names the generation */

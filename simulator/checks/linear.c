@@ -1,4 +1,4 @@
-#include "linear.h"
+#include "simulator/checks/linear.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #ifndef ESSAIM_CHECK_LINEAR_H
 #define ESSAIM_CHECK_LINEAR_H
 
-#include "words.h"
+#include "proto/words.h"
 
 #define LINEAR_STEPS 2000000
 #define LINEAR_UNKNOWN UINT64_MAX /* `end` of an operation whose outcome nobody was told */

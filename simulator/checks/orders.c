@@ -1,4 +1,4 @@
-#include "orders.h"
+#include "simulator/checks/orders.h"
 
 #include <assert.h>
 #include <inttypes.h>

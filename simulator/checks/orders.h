@@ -9,7 +9,7 @@
 #ifndef ESSAIM_CHECK_ORDERS_H
 #define ESSAIM_CHECK_ORDERS_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #define ORDERS_KEPT 64 /* operations that one process is at, or was */
 

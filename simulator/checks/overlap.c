@@ -1,4 +1,4 @@
-#include "overlap.h"
+#include "simulator/checks/overlap.h"
 
 #include <inttypes.h>
 

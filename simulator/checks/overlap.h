@@ -8,7 +8,7 @@
 #ifndef ESSAIM_CHECK_OVERLAP_H
 #define ESSAIM_CHECK_OVERLAP_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #define OVERLAP_MAX 8
 

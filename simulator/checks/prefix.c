@@ -1,4 +1,4 @@
-#include "prefix.h"
+#include "simulator/checks/prefix.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -5,7 +5,7 @@
 #ifndef ESSAIM_CHECK_PREFIX_H
 #define ESSAIM_CHECK_PREFIX_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 struct prefix {
 	uint64_t *hashes; /* by index; 0: not seen yet */

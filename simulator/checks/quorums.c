@@ -1,8 +1,8 @@
-#include "quorums.h"
+#include "simulator/checks/quorums.h"
 
 #include <inttypes.h>
 
-#include "codec.h"
+#include "proto/codec.h"
 
 static bool has(const struct config *c, node_id node)
 {

@@ -8,7 +8,7 @@
 #ifndef ESSAIM_CHECK_QUORUMS_H
 #define ESSAIM_CHECK_QUORUMS_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #define QUORUMS_KEPT 512
 

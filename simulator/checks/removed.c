@@ -1,4 +1,4 @@
-#include "removed.h"
+#include "simulator/checks/removed.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 struct removed {
 	uint32_t observers, members;

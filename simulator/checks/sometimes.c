@@ -1,4 +1,4 @@
-#include "sometimes.h"
+#include "simulator/checks/sometimes.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #ifndef ESSAIM_CHECK_SOMETIMES_H
 #define ESSAIM_CHECK_SOMETIMES_H
 
-#include "rules.h"
+#include "gossip/rules.h"
 
 #define SITUATIONS(S)                                                                              \
 	S(RIVAL_CANDIDATES, "two candidates within one lease time")                                \

@@ -1,4 +1,4 @@
-#include "steps.h"
+#include "simulator/checks/steps.h"
 
 #include <assert.h>
 #include <stdlib.h>

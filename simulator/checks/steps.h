@@ -8,7 +8,7 @@
 #ifndef ESSAIM_CHECK_STEPS_H
 #define ESSAIM_CHECK_STEPS_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #define STEPS_KEPT 8 /* of an operation */
 

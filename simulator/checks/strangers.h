@@ -7,7 +7,7 @@
 #ifndef ESSAIM_CHECK_STRANGERS_H
 #define ESSAIM_CHECK_STRANGERS_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 /* Where it was shown, and whose it is. */
 struct shown {

@@ -1,4 +1,4 @@
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #include <stdarg.h>
 #include <stdio.h>

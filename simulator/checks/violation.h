@@ -7,7 +7,7 @@
 #ifndef ESSAIM_VIOLATION_H
 #define ESSAIM_VIOLATION_H
 
-#include "words.h"
+#include "proto/words.h"
 
 #define VIOLATIONS_KEPT 8
 

@@ -1,4 +1,4 @@
-#include "writes.h"
+#include "simulator/checks/writes.h"
 
 #include <assert.h>
 #include <inttypes.h>

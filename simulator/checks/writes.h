@@ -17,7 +17,7 @@
 #ifndef ESSAIM_CHECK_WRITES_H
 #define ESSAIM_CHECK_WRITES_H
 
-#include "violation.h"
+#include "simulator/checks/violation.h"
 
 #define WRITES_KEYS 16
 

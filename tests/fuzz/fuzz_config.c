@@ -2,12 +2,12 @@
  * A config file: any bytes are either refused with a sentence, or give a config that prints as a
  * file which reads back to the same.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "config.h"
+#include "node/config.h"
 
 static int read_bytes(struct node_config *config, const void *data, size_t size,
                       struct error *error)

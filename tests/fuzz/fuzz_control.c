@@ -2,13 +2,13 @@
  * A control frame as the daemon takes it: length, request, and each argument by type.
  * What was taken must survive being shown again.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "control_frame.h"
-#include "control_request.h"
+#include "node/control/control_frame.h"
+#include "node/control/control_request.h"
 
 static void take_arguments(const json_t *args)
 {

@@ -2,10 +2,10 @@
  * What essaim-files and zpool say of a folder or a pool: any bytes are refused or understood within the limits,
  * and can be told to the others; and what it then means for the storage.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "dir_probe.h"
-#include "storage_seen.h"
+#include "actions/storage/dir_probe.h"
+#include "actions/storage/storage_seen.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -2,9 +2,9 @@
  * What DRBD's tools and the kernel print: the same bytes as events, as the kernel's log, as
  * /proc/drbd and as `drbdsetup show`; then both "sides" are judged.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "drbd.h"
+#include "actions/drbd/drbd.h"
 
 #include <assert.h>
 #include <stdlib.h>

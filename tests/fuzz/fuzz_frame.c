@@ -2,9 +2,9 @@
  * What comes out of a proven stream or the store, and still may be anything: envelopes, commands,
  * the durable record, rows. Whatever is legal must survive another round.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "codec.h"
+#include "proto/codec.h"
 
 #include <assert.h>
 #include <string.h>

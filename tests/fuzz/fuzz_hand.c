@@ -2,12 +2,12 @@
  * A packet between daemon and hand, as either side takes it: what is taken writes the same bytes again, and
  * what the table lets through is within its bounds.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "hand_message.h"
+#include "node/runner/hand_message.h"
 
 static void check_run(const struct hand_run *run)
 {

@@ -1,9 +1,9 @@
 /*
  * Pages of an inventory: any bytes are refused, or say what encodes and reads back to the same.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "inventory.h"
+#include "proto/inventory.h"
 
 #include <assert.h>
 #include <string.h>

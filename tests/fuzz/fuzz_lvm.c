@@ -2,9 +2,9 @@
  * LVM's report and warnings: any bytes are refused with a sentence or understood within the limits.
  * What follows the first NUL is taken as the warnings.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "lvm.h"
+#include "actions/storage/lvm.h"
 
 #include <assert.h>
 #include <string.h>

@@ -2,10 +2,10 @@
  * A packet from anyone. The bytes are tried as they come (nothing may open), and once more as the
  * plain content of a packet sealed in quick mode, so that the decoder is reached too.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "codec.h"
-#include "seal.h"
+#include "proto/codec.h"
+#include "proto/seal.h"
 
 #include <assert.h>
 #include <string.h>

@@ -2,11 +2,11 @@
  * The engine's rows, journal, requests, answers and messages: any bytes are refused, or say what encodes and
  * reads back to the same.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "codec_registry.h"
-#include "storage.h"
-#include "tunnel_words.h"
+#include "proto/codec_registry.h"
+#include "proto/storage.h"
+#include "proto/tunnel_words.h"
 
 #include <assert.h>
 #include <string.h>

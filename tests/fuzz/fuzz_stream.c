@@ -1,9 +1,9 @@
 /*
  * A stream from anyone: the first message, the second message, frames.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "handshake.h"
+#include "proto/handshake.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /*
  * Texts that people type: tokens, and the other words of text.h.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "text.h"
-#include "token.h"
+#include "proto/text.h"
+#include "proto/token.h"
 
 #include <assert.h>
 #include <stdlib.h>

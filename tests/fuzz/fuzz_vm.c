@@ -2,11 +2,11 @@
  * Virtual machines: any bytes as libvirt's XML, as a driver's line, as a page and as a row are refused, or say what
  * reads back to the same.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
-#include "driver.h"
-#include "vm_definition.h"
-#include "vm_resize.h"
+#include "actions/vm/driver.h"
+#include "actions/vm/vm_definition.h"
+#include "actions/vm/vm_resize.h"
 
 #include <assert.h>
 #include <string.h>

@@ -3,14 +3,14 @@
  * every stored record, handshakes and frames, tokens. Run by hand when the wire changes; its
  * output is committed.
  */
-#include "handshake.h"
-#include "arguments.h"
-#include "codec_registry.h"
-#include "inventory.h"
-#include "storage.h"
-#include "samples.h"
-#include "text.h"
-#include "token.h"
+#include "proto/handshake.h"
+#include "proto/arguments.h"
+#include "proto/codec_registry.h"
+#include "proto/inventory.h"
+#include "proto/storage.h"
+#include "tests/unit/samples.h"
+#include "proto/text.h"
+#include "proto/token.h"
 
 #include <stdio.h>
 #include <stdlib.h>

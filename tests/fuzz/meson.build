@@ -44,5 +44,4 @@ endforeach
 
 executable('make_corpus', 'make_corpus.c', '../unit/samples.c',
   c_args: strict,
-  include_directories: include_directories('../unit'),
   dependencies: proto)

@@ -2,7 +2,7 @@
  * replay: runs a fuzz target over every file of the folders given, then over 20,000 deterministic
  * mutations of them. No fuzzer needed, so every build does it.
  */
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
 #include <dirent.h>
 #include <stdio.h>

@@ -21,7 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "programs.h"
+#include "actions/programs.h"
 
 #define ID "0123456789abcdef0123456789abcdef"
 #define OTHER "ffffffffffffffff0123456789abcdef"

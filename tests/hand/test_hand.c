@@ -23,7 +23,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "hand_client.h"
+#include "node/runner/hand_client.h"
 
 static const char *program; /* essaim-hand-test */
 static char folder[64];

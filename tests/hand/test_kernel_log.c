@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "kernel_log.h"
+#include "node/hand/kernel_log.h"
 
 static char line[256];
 

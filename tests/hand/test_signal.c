@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "group.h"
+#include "node/hand/group.h"
 
 void group_signal(const char *base, uint64_t job, pid_t leader, int signal)
 {

@@ -1,5 +1,5 @@
 /* The test hand's table: the same numbers, with programs that misbehave. See programs_table.c. */
-#include "programs.h"
+#include "actions/programs.h"
 
 #define SHELL .paths = {"/bin/sh"}, .output_max = 1 << 20, .deadline = 20 * SECOND
 

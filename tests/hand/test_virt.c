@@ -12,9 +12,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "text.h"
-#include "virt.h"
-#include "vm_definition.h"
+#include "proto/text.h"
+#include "node/hand/virt/virt.h"
+#include "actions/vm/vm_definition.h"
 
 #include <cmocka.h>
 

@@ -1,6 +1,6 @@
 /* The test hand's watchdog: the file of ESSAIM_HAND_WATCHDOG, in which each petting is a dot, and its end a V. Without it
  * the host has none. See node/hand/watchdog_device.c. */
-#include "watchdog_device.h"
+#include "node/hand/watchdog_device.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -15,13 +15,13 @@
 #define body_clock_read real_clock_read
 #define body_clock_wall real_clock_wall
 #define body_clock_sync real_clock_sync
-#include "../../node/body_clock.c" /* NOLINT: the very code, under other names */
+#include "node/body_clock.c" /* NOLINT: the very code, under other names */
 #undef body_clock_read
 #undef body_clock_wall
 #undef body_clock_sync
 
-#include "facts.h"
-#include "gossip.h"
+#include "proto/facts.h"
+#include "gossip/gossip.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 1. What gossip and actions need from outside, less what proto and they themselves define, lies
    within mem*, the assertion handler and the hooks of sanitizers and stack protection; actions,
    which words things for people and reads what tools print, may also compare, format, sort and read
-   JSON and XML in memory. node/coupling, which joins the two for both bodies, may allocate.
+   JSON and XML in memory. actions/coupling, which joins the two for both bodies, may allocate.
    Neither defines a name that shadows one of libc's which it may not use: a linker takes the first.
 2. What proto needs from outside is no clock, no I/O and no dice.
 3. Who may include whom (ARCHITECTURE.md), checked on every #include.
@@ -20,7 +20,7 @@ PURE = re.compile(r"^(_*mem(cpy|set|cmp|move|chr|mem)(_chk)?|__assert_fail|__sta
                   r"|__(asan|ubsan|sanitizer|lsan)_\w+|_GLOBAL_OFFSET_TABLE_)$")
 WORDING = re.compile(r"^(str(len|n?cmp|r?chr|str|c?spn)|(__)?v?snprintf(_chk)?|qsort|__isoc\w*"
                      r"|json_(loadb|delete|object_get|array_(get|size)|string_value)|XML_\w+|yajl_\w+)$")  # in actions: no state, no I/O
-ALLOCATING = re.compile(r"^(malloc|calloc|free|abort)$")  # in node/coupling: what waits is of any number
+ALLOCATING = re.compile(r"^(malloc|calloc|free|abort)$")  # in actions/coupling: what waits is of any number
 IMPURE = re.compile(r"^(time|clock|clock_gettime|gettimeofday|localtime\w*|gmtime\w*|sleep|usleep|nanosleep"
                     r"|rand\w*|random\w*|srand\w*|getrandom|getentropy|arc4random\w*|crypto_\w+_keygen"
                     r"|crypto_\w+(?<!_seed)_keypair|crypto_secretstream_\w+_init_push|f?open\w*|read|write|pread\w*|pwrite\w*"
@@ -31,17 +31,17 @@ LIBC = {"send", "sendto", "recv", "read", "write", "open", "close", "time", "clo
         "listen", "socket", "random", "rand", "puts", "syslog", "sleep"}
 ROOMS = {  # a room: the rooms it may include from
     "proto": (), "gossip": ("proto",), "actions": ("proto",),
-    "node/coupling": ("proto", "gossip", "actions"),
-    "node": ("proto", "gossip", "actions", "node/coupling"),
-    "simulator": ("proto", "gossip", "actions", "node/coupling"),
+    "actions/coupling": ("proto", "gossip", "actions"),
+    "node": ("proto", "gossip", "actions", "actions/coupling"),
+    "simulator": ("proto", "gossip", "actions", "actions/coupling"),
 }
-MORE = {"actions": WORDING, "node/coupling": ALLOCATING}  # what a pure room may need beyond PURE
+MORE = {"actions": WORDING, "actions/coupling": ALLOCATING}  # what a pure room may need beyond PURE
 # For -EINVAL, snprintf, qsort and the reading of JSON and XML in memory: what they may use is checked above.
 SYSTEM_OF_ACTIONS = {"errno.h", "expat.h", "jansson.h", "stdarg.h", "stdio.h", "stdlib.h", "yajl/yajl_parse.h"}
 SYSTEM_OF_PURE = {"assert.h", "limits.h", "stdbool.h", "stddef.h", "stdint.h", "string.h"}
 SYSTEM = {  # what a pure room may include of the system's
     "gossip": SYSTEM_OF_PURE, "actions": SYSTEM_OF_PURE | SYSTEM_OF_ACTIONS,
-    "node/coupling": SYSTEM_OF_PURE | {"stdlib.h", "sys/queue.h"},
+    "actions/coupling": SYSTEM_OF_PURE | {"stdlib.h", "sys/queue.h"},
 }
 
 
@@ -161,7 +161,7 @@ def codes_found(case):
 
 
 def check_codes(root):
-    with open(os.path.join(root, "actions", "doctor_codes.h")) as text:
+    with open(os.path.join(root, "actions", "doctor", "doctor_codes.h")) as text:
         codes = codes_of(text.read())
     made = set()
     for suite in ("net", "lab"):
@@ -180,8 +180,8 @@ def check_itself():
     assert codes_found('c.found(1, "A_B", "n2"); f = c.found(2, "C"); c.over(1, "D"); "E"  # c.found(1, "F")') == {"A_B", "C"}
     assert codes_found('pair.judged("down", "G", "b"); pair.judged("fine"); found(site, "H")') == {"G", "H"}
     headers = {"gossip.h": {"gossip"}, "loop.h": {"node"}, "world.h": {"simulator"}, "codec.h": {"proto"},
-               "coupling.h": {"node/coupling"}}
-    assert impure_needs({"calloc", "time", "gossip_step"}, {"gossip_step"}, "node/coupling") == ["time"]
+               "coupling.h": {"actions/coupling"}}
+    assert impure_needs({"calloc", "time", "gossip_step"}, {"gossip_step"}, "actions/coupling") == ["time"]
     assert impure_needs({"malloc", "memcpy", "codec_encode"}, {"codec_encode"}) == ["malloc"]
     assert impure_needs({"time", "__assert_fail", "__asan_init"}, set()) == ["time"]
     assert impure_needs({"printf", "malloc", "strcmp", "snprintf", "vsnprintf", "vprintf", "strdup", "__errno_location",
@@ -195,7 +195,7 @@ def check_itself():
             ("simulator", "simulator/a.c", '"', "loop.h"), ("gossip", "gossip/a.c", '"', "wire.pb-c.h"),
             ("proto", "proto/seal.c", '"', "wire.pb-c.h"), ("node", "node/a.c", "<", "sodium.h"),
             ("actions", "actions/a.c", "<", "unistd.h"), ("gossip", "gossip/a.c", "<", "stdarg.h"), ("actions", "actions/a.c", '"', "gossip.h"),
-            ("node/coupling", "node/coupling/a.c", '"', "loop.h"), ("node/coupling", "node/coupling/a.c", "<", "time.h"),
+            ("actions/coupling", "actions/coupling/a.c", '"', "loop.h"), ("actions/coupling", "actions/coupling/a.c", "<", "time.h"),
             ("gossip", "gossip/a.c", '"', "coupling.h")):
         assert wrong_include(room, file, bracket, name, headers), f"missed {name} in {file}"
     for room, file, bracket, name in (

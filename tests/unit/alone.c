@@ -1,11 +1,11 @@
-#include "alone.h"
+#include "tests/unit/alone.h"
 
 #include <sys/mman.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "member.h"
-#include "text.h"
+#include "gossip/membership/member.h"
+#include "proto/text.h"
 
 static const struct cluster_id cluster = {{7, 7}};
 

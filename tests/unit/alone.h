@@ -11,7 +11,7 @@
 #ifndef ESSAIM_ALONE_H
 #define ESSAIM_ALONE_H
 
-#include "core.h"
+#include "gossip/core.h"
 
 #define ALONE_MAX 5
 #define SENT_MAX 256

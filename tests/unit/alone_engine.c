@@ -1,14 +1,14 @@
 /*
  * alone_engine.c: see alone_engine.h.
  */
-#include "alone_engine.h"
+#include "tests/unit/alone_engine.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "text.h"
+#include "proto/text.h"
 
 /* ---- a verb of two steps; the first has a probe and an undo ---- */
 

@@ -6,7 +6,7 @@
 #ifndef ESSAIM_ALONE_ENGINE_H
 #define ESSAIM_ALONE_ENGINE_H
 
-#include "engine.h"
+#include "actions/engine/engine.h"
 
 #define SELF 1
 #define OTHER 2

@@ -1,10 +1,10 @@
-#include "band.h"
+#include "tests/unit/band.h"
 
 #include <sys/mman.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "text.h"
+#include "proto/text.h"
 
 #define TICK MILLISECOND
 #define CLIENT 7

@@ -9,7 +9,7 @@
 #ifndef ESSAIM_BAND_H
 #define ESSAIM_BAND_H
 
-#include "core.h"
+#include "gossip/core.h"
 
 #define BAND_MAX 6
 #define BAND_ROWS_MAX 256

@@ -4,8 +4,8 @@
 #ifndef ESSAIM_TEST_CAPTURE_H
 #define ESSAIM_TEST_CAPTURE_H
 
-#include "drbd.h"
-#include "lvm.h"
+#include "actions/drbd/drbd.h"
+#include "actions/storage/lvm.h"
 
 /* The whole file, NUL-ended (size does not count it); freed by the caller. Fails the test if it cannot. */
 struct bytes capture_read(const char *folder, const char *name);

@@ -1,6 +1,6 @@
-#include "samples.h"
+#include "tests/unit/samples.h"
 
-#include "view.h"
+#include "proto/view.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "swarm.h"
+#include "tests/unit/swarm.h"
 
 #include <sys/mman.h>
 #include <assert.h>
@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "membership.h"
-#include "text.h"
+#include "gossip/membership/membership.h"
+#include "proto/text.h"
 
 #define LATENCY MILLISECOND
 #define BOOT_ORIGIN (3600 * SECOND)

@@ -8,7 +8,7 @@
 #ifndef ESSAIM_SWARM_H
 #define ESSAIM_SWARM_H
 
-#include "gossip.h"
+#include "gossip/gossip.h"
 
 #define SWARM_MAX 64
 #define SWARM_NETS_MAX 8

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "add_words.h"
+#include "node/cli/add/add_words.h"
 
 #define KEY "SHA256:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU"
 

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "band.h"
+#include "tests/unit/alone.h"
+#include "tests/unit/band.h"
 
 #define TOKEN 99
 

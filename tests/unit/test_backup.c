@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup_lines.h"
-#include "seal.h"
+#include "node/requests/backup_lines.h"
+#include "proto/seal.h"
 
 #define LINES_MAX 16
 

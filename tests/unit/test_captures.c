@@ -2,7 +2,7 @@
  * What our parsers understand of each file that real tools printed, word for word: the understanding
  * is committed beside the capture. usage: test_captures FOLDER [--rewrite]
  */
-#include "capture.h"
+#include "tests/unit/capture.h"
 
 #include <dirent.h>
 #include <stdio.h>

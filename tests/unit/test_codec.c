@@ -1,7 +1,7 @@
 /*
  * The codec: every message comes back as it was, and nothing illegal comes in.
  */
-#include "samples.h"
+#include "tests/unit/samples.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

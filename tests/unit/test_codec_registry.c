@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "arguments.h"
-#include "codec_registry.h"
-#include "tunnel_words.h"
+#include "proto/arguments.h"
+#include "proto/codec_registry.h"
+#include "proto/tunnel_words.h"
 
 static uint8_t memory[ENGINE_ARENA_SIZE], out[ENGINE_BYTES_MAX];
 

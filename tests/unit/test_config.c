@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config.h"
+#include "node/config.h"
 
 static int read_text(struct node_config *config, const char *text, struct error *error)
 {

@@ -12,9 +12,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base64.h"
-#include "control_frame.h"
-#include "control_request.h"
+#include "node/base64.h"
+#include "node/control/control_frame.h"
+#include "node/control/control_request.h"
 
 #define PATIENCE_MS 5000
 

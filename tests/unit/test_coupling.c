@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "codec_registry.h"
-#include "coupling.h"
-#include "text.h"
+#include "tests/unit/alone.h"
+#include "proto/codec_registry.h"
+#include "actions/coupling/coupling.h"
+#include "proto/text.h"
 
 /* ---- a verb of one step ---- */
 

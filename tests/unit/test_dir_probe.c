@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "dir_probe.h"
-#include "programs.h"
+#include "actions/storage/dir_probe.h"
+#include "actions/programs.h"
 
 static struct storage_row row;
 static struct dir_seen seen;

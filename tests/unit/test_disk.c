@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "dice.h"
-#include "disk.h"
+#include "simulator/world/dice.h"
+#include "simulator/world/disk.h"
 
 struct reports {
 	uint32_t count;

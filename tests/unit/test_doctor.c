@@ -1,7 +1,7 @@
 /*
  * The doctor's rules on hand-made patients, and Marzullo's intervals with liars.
  */
-#include "doctor.h"
+#include "actions/doctor/doctor.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "marzullo.h"
+#include "actions/doctor/marzullo.h"
 
 #define NODES 7
 

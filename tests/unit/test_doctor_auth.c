@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "doctor_auth.h"
+#include "actions/doctor/doctor_auth.h"
 
 /* A blank node with a good token before the door of n1. */
 static struct auth_evidence well(void)

@@ -1,7 +1,7 @@
 /*
  * The doctor's rules of storage on hand-made patients.
  */
-#include "doctor.h"
+#include "actions/doctor/doctor.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
  * What both sides of a DRBD resource say together, by what real ones said in each state, and by
  * examples of what could not be captured. usage: test_drbd FOLDER
  */
-#include "capture.h"
-#include "drbd_pairs.h"
+#include "tests/unit/capture.h"
+#include "actions/drbd/drbd_pairs.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

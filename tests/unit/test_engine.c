@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "alone_engine.h"
+#include "tests/unit/alone_engine.h"
 
 static struct alone *a;
 

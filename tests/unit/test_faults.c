@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "world.h"
+#include "simulator/world/world.h"
 
 #define NODES 5
 

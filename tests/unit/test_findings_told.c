@@ -9,9 +9,9 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "findings_told.h"
-#include "swarm.h"
-#include "text.h"
+#include "node/observe/findings_told.h"
+#include "tests/unit/swarm.h"
+#include "proto/text.h"
 
 #define MEMBERS 40
 

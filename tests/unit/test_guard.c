@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "guard.h"
+#include "actions/vm/guard.h"
 
 static struct now at(duration d)
 {

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "hand_message.h"
+#include "node/runner/hand_message.h"
 
 static uint8_t packet[HAND_PACKET_MAX];
 

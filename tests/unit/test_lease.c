@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "member.h"
+#include "tests/unit/alone.h"
+#include "gossip/membership/member.h"
 
 #define LEASE (1500 * MILLISECOND)     /* D_P of the default profile */
 #define EXCLUSION (1541 * MILLISECOND) /* a little more than D_A = D_Q */

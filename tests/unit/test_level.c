@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "member.h"
-#include "swarm.h"
+#include "tests/unit/alone.h"
+#include "gossip/membership/member.h"
+#include "tests/unit/swarm.h"
 
 /* Node 0 alone votes; its cluster was founded by an older essaim. Two members more. */
 static struct alone *old_cluster(void)

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "core.h"
+#include "gossip/core.h"
 
 #define LOG_BYTES 8192u
 

@@ -1,8 +1,8 @@
 /*
  * What LVM is told, word by word, and what is made of its report beyond the captures.
  */
-#include "lvm.h"
-#include "programs.h"
+#include "actions/storage/lvm.h"
+#include "actions/programs.h"
 
 #include <errno.h>
 #include <setjmp.h>

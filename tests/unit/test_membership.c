@@ -6,8 +6,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "fact.h"
-#include "swarm.h"
+#include "gossip/membership/fact.h"
+#include "tests/unit/swarm.h"
 
 /* ---- packets and items made by the test, with the members' true keys ---- */
 

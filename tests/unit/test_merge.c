@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
+#include "tests/unit/alone.h"
 
 #define SLOTS 2
 #define BALLOTS 3

@@ -6,10 +6,10 @@
 
 #include <cmocka.h>
 
-#include "body.h"
-#include "knock.h"
-#include "observe_links.h"
-#include "rounds.h"
+#include "node/body.h"
+#include "node/net/knock.h"
+#include "node/observe/observe_links.h"
+#include "node/rounds.h"
 
 #define MEMBERS 7
 

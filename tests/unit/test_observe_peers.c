@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "observe_peers.h"
+#include "node/observe/observe_peers.h"
 
 /* Of node 2: what was told, or is measured now. */
 static struct clock_fact of(duration offset, duration error)

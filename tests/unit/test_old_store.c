@@ -12,9 +12,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "old_store.h"
-#include "store_file.h"
-#include "text.h"
+#include "tests/unit/old_store.h"
+#include "node/store/store_file.h"
+#include "proto/text.h"
 
 struct old {
 	char folder[64];

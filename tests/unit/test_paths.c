@@ -7,8 +7,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "swarm.h"
-#include "text.h"
+#include "tests/unit/swarm.h"
+#include "proto/text.h"
 
 static uint32_t count_state(const struct member_view *view, enum path_state state)
 {

@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "band.h"
-#include "text.h"
+#include "tests/unit/alone.h"
+#include "tests/unit/band.h"
+#include "proto/text.h"
 
 /* ---- the host ---- */
 

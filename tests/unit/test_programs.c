@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "programs.h"
+#include "actions/programs.h"
 
 #define COUNT(a) (uint32_t)(sizeof(a) / sizeof(a)[0])
 

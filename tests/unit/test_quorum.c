@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "quorum.h"
+#include "gossip/quorum.h"
 
 static void a_majority_is_more_than_half(void **state)
 {

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "member.h"
+#include "tests/unit/alone.h"
+#include "gossip/membership/member.h"
 
 static struct node_keys next_keys(const struct alone *a, uint8_t which)
 {

@@ -6,8 +6,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "core.h"
-#include "replay.h"
+#include "gossip/core.h"
+#include "gossip/membership/replay.h"
 
 #define SEQUENCES 20000
 

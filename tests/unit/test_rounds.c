@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "rounds.h"
+#include "node/rounds.h"
 
 struct looker {
 	uint32_t again_ms, holds_us, looks;

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "core.h"
+#include "gossip/core.h"
 
 #define KEYS 1500 /* so many that the index grows, twice */
 #define ROWS_BYTES (512 * 1024)

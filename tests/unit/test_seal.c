@@ -1,7 +1,7 @@
 /*
  * Keys, sealed packets, signatures: both modes keep the same promises about shape and refusal.
  */
-#include "seal.h"
+#include "proto/seal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "montgomery.h"
+#include "proto/montgomery.h"
 
 static const enum seal_mode modes[] = {SEAL_REAL, SEAL_QUICK};
 

@@ -1,7 +1,7 @@
 /*
  * The quorum is lost: who may found a new generation, who follows, who is told to stop.
  */
-#include "band.h"
+#include "tests/unit/band.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "text.h"
+#include "proto/text.h"
 
 #define CLIENT 5
 #define ANSWERED (20 * SECOND)

@@ -2,7 +2,7 @@
  * Each rule of a seizure switched off (gossip/weaken.h) does harm that the whole rule prevents; and
  * where a second rule would still prevent it, only with that one off too.
  */
-#include "band.h"
+#include "tests/unit/band.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "text.h"
+#include "proto/text.h"
 
 #define OFF(bit) weakened_with((weakened_set){0}, WEAK_##bit)
 

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "core.h"
-#include "setting.h"
-#include "text.h"
+#include "gossip/core.h"
+#include "proto/setting.h"
+#include "proto/text.h"
 
 /* ---- the table ---- */
 

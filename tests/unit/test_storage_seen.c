@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "storage_seen.h"
+#include "actions/storage/storage_seen.h"
 
 static struct lvm_head lvm;
 static struct drbd_resource resource;

@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "data_folder.h"
-#include "store.h"
+#include "node/store/data_folder.h"
+#include "node/store/store.h"
 
 #define REPORTS_MAX 256
 

@@ -18,8 +18,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "data_folder.h"
-#include "store_file.h"
+#include "node/store/data_folder.h"
+#include "node/store/store_file.h"
 
 #define SECTOR 4096
 #define WAL_HEADER 32

@@ -6,8 +6,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "seal.h"
-#include "swarm_report.h"
+#include "proto/seal.h"
+#include "simulator/swarm/swarm_report.h"
 
 static struct swarm_result result_of(uint32_t nodes, uint64_t seed, bool facts_off)
 {

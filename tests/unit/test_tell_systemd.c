@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "tell_systemd.h"
+#include "node/tell_systemd.h"
 
 static void told_at(const char *name)
 {

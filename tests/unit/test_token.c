@@ -1,9 +1,9 @@
 /*
  * Tokens: what an administrator copies, and what is said when it was copied badly.
  */
-#include "token.h"
+#include "proto/token.h"
 
-#include "seal.h"
+#include "proto/seal.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "text.h"
+#include "tests/unit/alone.h"
+#include "proto/text.h"
 
 /* Node 0 alone votes, and acts. */
 static struct alone *master(void)

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "text.h"
+#include "tests/unit/alone.h"
+#include "proto/text.h"
 
 static bool applies(weakened_set weakened, uint64_t epochs_ago, uint64_t if_version)
 {

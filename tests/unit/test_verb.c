@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "engine.h"
+#include "actions/engine/engine.h"
 
 static void an_argument_is_found_by_its_whole_name(void **state)
 {

@@ -7,16 +7,16 @@
 
 #include <cmocka.h>
 
-#include "arguments.h"
-#include "facts.h"
-#include "host_rows.h"
-#include "rekeyed_rows.h"
-#include "storage_rows.h"
-#include "text.h"
-#include "verbs.h"
-#include "vm_leave.h"
-#include "vm_rows.h"
-#include "volume_rows.h"
+#include "proto/arguments.h"
+#include "proto/facts.h"
+#include "actions/vm/host_rows.h"
+#include "actions/vm/rekeyed_rows.h"
+#include "actions/storage/storage_rows.h"
+#include "proto/text.h"
+#include "actions/verbs.h"
+#include "actions/vm/vm_leave.h"
+#include "actions/vm/vm_rows.h"
+#include "actions/storage/volume_rows.h"
 
 #define ROWS 16
 #define OLD_KEY 0xabc /* what n1 was before its key was changed */

@@ -8,11 +8,11 @@
 
 #include <cmocka.h>
 
-#include "arguments.h"
-#include "programs.h"
-#include "storage_rows.h"
-#include "verbs.h"
-#include "volume.h"
+#include "proto/arguments.h"
+#include "actions/programs.h"
+#include "actions/storage/storage_rows.h"
+#include "actions/verbs.h"
+#include "proto/volume.h"
 
 #define ROWS 64
 

@@ -8,12 +8,12 @@
 
 #include <cmocka.h>
 
-#include "arguments.h"
-#include "lvm.h"
-#include "programs.h"
-#include "verbs.h"
-#include "vm.h"
-#include "volume_steps.h"
+#include "proto/arguments.h"
+#include "actions/storage/lvm.h"
+#include "actions/programs.h"
+#include "actions/verbs.h"
+#include "proto/vm.h"
+#include "actions/storage/volume_steps.h"
 
 #define ROWS 64
 

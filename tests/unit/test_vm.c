@@ -2,11 +2,11 @@
  * Virtual machines in words: libvirt's XML is understood or refused with a reason, and what is told of a machine,
  * on a driver's line, on a page and in a row, is read back as it was.
  */
-#include "driver.h"
-#include "programs.h"
-#include "text.h"
-#include "vm_definition.h"
-#include "vm_resize.h"
+#include "actions/vm/driver.h"
+#include "actions/programs.h"
+#include "proto/text.h"
+#include "actions/vm/vm_definition.h"
+#include "actions/vm/vm_resize.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

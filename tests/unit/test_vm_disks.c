@@ -1,7 +1,7 @@
 /*
  * Two machines write to one disk if they call it by any of its names, and on two nodes only if it is shared.
  */
-#include "vm_disks.h"
+#include "actions/vm/vm_disks.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "arguments.h"
+#include "proto/arguments.h"
 
 /* ---- a ledger with a shared group and a shared folder ---- */
 

@@ -2,7 +2,7 @@
  * A machine leaves the node that it is placed on only if something proves that it does not run there; and which proof
  * that was stays with the operation.
  */
-#include "vm_leave.h"
+#include "actions/vm/vm_leave.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "arguments.h"
+#include "proto/arguments.h"
 
 /* All sixteen: a host that answers is asked, whatever else is known; without any proof the machine stays. */
 static void a_host_that_answers_is_asked_and_one_without_proof_keeps_its_machines(void **state)

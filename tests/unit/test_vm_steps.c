@@ -1,7 +1,7 @@
 /*
  * What the steps of a machine's verbs read in their own node's ledger.
  */
-#include "vm_steps.h"
+#include "actions/vm/vm_steps.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "arguments.h"
+#include "proto/arguments.h"
 
 /* A ledger without machines, that has the operation if there is one. */
 static bool row(void *context, enum registry_kind kind, struct bytes name, struct registry_row *out)

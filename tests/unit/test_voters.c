@@ -7,11 +7,11 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "member.h"
-#include "setting.h"
-#include "settings.h"
-#include "text.h"
+#include "tests/unit/alone.h"
+#include "gossip/membership/member.h"
+#include "proto/setting.h"
+#include "gossip/settings.h"
+#include "proto/text.h"
 
 #define STEP (20 * MILLISECOND)
 #define SICK 8

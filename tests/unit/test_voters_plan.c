@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "quorum.h"
-#include "voters_plan.h"
+#include "gossip/quorum.h"
+#include "gossip/lease/voters_plan.h"
 
 #define MASTER 1
 #define STEPS_MAX 64

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "alone.h"
-#include "text.h"
+#include "tests/unit/alone.h"
+#include "proto/text.h"
 
 static _Alignas(16) uint8_t memory[WRITE_PAGE_ARENA];
 

@@ -21,8 +21,8 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
-#include "programs.h"
-#include "verb.h"
+#include "actions/programs.h"
+#include "actions/engine/verb.h"
 
 #define FILES_NAME_SIZE 192 /* of the longest name we make, with its NUL */
 #define FILES_PENDING ".essaim-"

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "files.h"
+#include "node/hand/files/files.h"
 
 /* ---- what went wrong ---- */
 

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "files.h"
+#include "node/hand/files/files.h"
 
 static bool same(const struct stat *a, const struct stat *b)
 {

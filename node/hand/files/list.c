@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "files.h"
+#include "node/hand/files/files.h"
 
 #define LIST_MAX 4096 /* lines: what they print at most fits the output of the hand's table */
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "files.h"
+#include "node/hand/files/files.h"
 
 #define SECTOR 512 /* what disks are made of */
 #define SIZE_MAX_BYTES (UINT64_C(1) << 60)

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "files.h"
+#include "node/hand/files/files.h"
 
 #define ID_MAX 47
 

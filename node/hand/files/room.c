@@ -5,7 +5,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "files.h"
+#include "node/hand/files/files.h"
 
 #define BLOCK (1 << 20)
 #define COPY_AT_ONCE (64 << 20) /* else a call copies 2 GiB before anything can be told */

@@ -6,7 +6,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "files.h"
+#include "node/hand/files/files.h"
 
 /* ---- common ---- */
 

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "text.h"
-#include "virt.h"
-#include "xml_walk.h"
+#include "proto/text.h"
+#include "node/hand/virt/virt.h"
+#include "actions/vm/xml_walk.h"
 
 /* ---- what this host can run ---- */
 

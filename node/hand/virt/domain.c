@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "virt.h"
-#include "vm_definition.h"
+#include "node/hand/virt/virt.h"
+#include "actions/vm/vm_definition.h"
 
 /* One line, whatever QEMU had to say: a line is a reason. */
 int virt_fail(int code, const char *format, ...)

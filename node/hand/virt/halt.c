@@ -7,7 +7,7 @@
 #include <pthread.h>
 #include <string.h>
 
-#include "virt.h"
+#include "node/hand/virt/virt.h"
 
 #define AT_ONCE 16 /* libvirtd's own standard is 25 calls at a time */
 

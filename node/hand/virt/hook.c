@@ -23,8 +23,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "control_frame.h"
-#include "vm_definition.h"
+#include "node/control/control_frame.h"
+#include "actions/vm/vm_definition.h"
 
 #define PATIENCE_MS 5000
 

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "virt.h"
+#include "node/hand/virt/virt.h"
 
 #define AGAIN (-2) /* as virStreamRecv says it */
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "virt.h"
+#include "node/hand/virt/virt.h"
 
 #define PATIENCE_S 20 /* libvirt may be at its own start */
 

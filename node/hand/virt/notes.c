@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "virt.h"
+#include "node/hand/virt/virt.h"
 
 #define NOTE_MAX (1 << 20)
 #define PID " pid='"

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "virt.h"
-#include "vm_definition.h"
+#include "node/hand/virt/virt.h"
+#include "actions/vm/vm_definition.h"
 
 #define WHOLE (VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE) /* without its passwords it would be another machine */
 

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "virt.h"
+#include "node/hand/virt/virt.h"
 
 /* A device that is mounted, or below another one, is refused to whoever wants it alone. */
 static int look_at_disk(const struct vm_disk *disk)

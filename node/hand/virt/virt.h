@@ -18,8 +18,8 @@
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
 
-#include "driver.h"
-#include "programs.h"
+#include "actions/vm/driver.h"
+#include "actions/programs.h"
 
 #ifndef VIRT_URI /* tests have a build of their own, and the machines there no notes */
 #define VIRT_URI "qemu:///system"

@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "virt.h"
+#include "node/hand/virt/virt.h"
 
 #define SETTLE_MS 15 /* a start is several events; but somebody is told now that it is done, and asks for the list */
 #define REST 4       /* ... or so many times as long as the last look took: where there are many machines */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "virt.h"
-#include "vm_definition.h"
+#include "node/hand/virt/virt.h"
+#include "actions/vm/vm_definition.h"
 
 /* ---- what takes more than one call ---- */
 

@@ -1,0 +1,121 @@
+/*
+ * coupling_view.c: the world as the engine's verbs may look at it: rows, members, facts.
+ */
+#include <string.h>
+
+#include "actions/coupling/coupling_inside.h"
+#include "proto/text.h"
+
+static uint64_t applied(void *context)
+{
+	struct coupling *c = context;
+	return gossip_applied(c->gossip);
+}
+
+static bool decode(struct coupling *c, const struct kv_view *view, struct registry_row *out)
+{
+	if (!registry_row_decode(view->key, view->value, &c->view_arena, &c->view_room, out))
+		return false;
+	out->version = view->version;
+	return true;
+}
+
+static bool row(void *context, enum registry_kind kind, struct bytes name, struct registry_row *out)
+{
+	struct coupling *c = context;
+	uint8_t room[REGISTRY_NAME_MAX + 1];
+	struct kv_view view;
+	if (name.size > REGISTRY_NAME_MAX ||
+	    !gossip_registry(c->gossip, registry_row_key(kind, name, room), &view))
+		return false;
+	bool legal = decode(c, &view, out);
+	out->name = name;
+	return legal;
+}
+
+static bool next_row(void *context, enum registry_kind kind, uint32_t *cursor, struct registry_row *out)
+{
+	struct coupling *c = context;
+	struct kv_view view;
+	while (gossip_registry_at(c->gossip, cursor, &view)) {
+		if (view.key.size > 0 && view.key.data[0] == (uint8_t)kind && decode(c, &view, out))
+			return true;
+	}
+	return false;
+}
+
+/* Those who left keep their place in the mind's list: it is walked on from where it was left. */
+static bool member(void *context, uint32_t position, struct engine_member *out)
+{
+	struct coupling *c = context;
+	struct member_view view;
+	if (position == 0 || position < c->member_position)
+		c->member_position = c->member_index = 0;
+	while (gossip_member_at(c->gossip, &c->now, c->member_index, &view)) {
+		bool gone = view.state == GONE_LEFT || view.state == GONE_REMOVED;
+		if (!gone && c->member_position == position) {
+			*out = (struct engine_member){.id = view.id, .role = view.role,
+				.state = view.self ? REACHABLE : view.state, .since = view.since, .incarnation = view.incarnation};
+			memcpy(out->name, view.name, sizeof out->name);
+			return true;
+		}
+		c->member_position += !gone;
+		c->member_index++;
+	}
+	c->member_position = c->member_index = 0;
+	return false;
+}
+
+static bool fact(void *context, node_id owner, struct bytes key, struct fact_view *out)
+{
+	struct coupling *c = context;
+	for (uint32_t i = 0; gossip_fact_at(c->gossip, &c->now, i, out); i++) {
+		if (out->owner == owner && out->key.size == key.size &&
+		    memcmp(out->key.data, key.data, key.size) == 0)
+			return !out->tombstone;
+	}
+	return false;
+}
+
+static bool hooked(void *context, const char *noun, const char *verb, bool after)
+{
+	struct coupling *c = context;
+	return c->settings.hooked != NULL && c->settings.hooked(c->settings.context, noun, verb, after);
+}
+
+static const char *fence(void *context, node_id host, struct member_view *out)
+{
+	struct coupling *c = context;
+	const char *name = c->settings.fence;
+	return name != NULL && name[0] != '\0' && gossip_member(c->gossip, &c->now, host, out) ? name : NULL;
+}
+
+static bool guarded(void *context, const uint8_t *uuid, struct step_why *why)
+{
+	struct coupling *c = context;
+	struct permit_view permit;
+	gossip_permit(c->gossip, &c->now, &permit);
+	if (!permit.live || !permit.known) {
+		verdict_why(why, STEP_FAILED, permit.live ? "this node's ledger is behind its master's" : "no master permits it to run there");
+		return false;
+	}
+	return c->settings.guarded != NULL && c->settings.guarded(c->settings.context, uuid, why);
+}
+
+static duration permit_wait(void *context, node_id host)
+{
+	struct coupling *c = context;
+	return gossip_permit_wait(c->gossip, &c->now, host);
+}
+
+static node_id known_as(void *context, node_id id)
+{
+	struct coupling *c = context;
+	return gossip_known_as(c->gossip, id);
+}
+
+void view_fill(struct coupling *c)
+{
+	c->view = (struct engine_view){c, applied, row, next_row, member, fact, hooked, fence, guarded, permit_wait, known_as,
+	                               c->settings.engine.weakened};
+}

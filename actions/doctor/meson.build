@@ -1,0 +1,8 @@
+actions_sources += files(
+  'doctor.c',
+  'doctor_auth.c',
+  'doctor_clock.c',
+  'doctor_rules.c',
+  'doctor_storage.c',
+  'marzullo.c',
+)

@@ -1,0 +1,18 @@
+actions_sources += files(
+  'dir_probe.c',
+  'files_room.c',
+  'lvm_calls.c',
+  'lvm_report.c',
+  'lvm_rows.c',
+  'storage_mark.c',
+  'storage_rows.c',
+  'storage_seen.c',
+  'verb_storage.c',
+  'verb_volume.c',
+  'volume_disks.c',
+  'volume_files.c',
+  'volume_lvm.c',
+  'volume_plan.c',
+  'volume_room.c',
+  'volume_rows.c',
+)

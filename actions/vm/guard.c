@@ -1,0 +1,63 @@
+#include "actions/vm/guard.h"
+
+#include "actions/engine/engine_weaken.h"
+
+#define PET_EVERY SECOND
+#define HALT_AGAIN (500 * MILLISECOND)
+
+void guard_permit(struct guard *g, const struct now *now, const struct deadline *until)
+{
+	g->armed = true;
+	g->halting = g->off = false;
+	g->until = *until;
+	g->halt_at = now->boot;
+}
+
+void guard_release(struct guard *g)
+{
+	g->off = g->armed;
+}
+
+void guard_halted(struct guard *g, const struct now *now, bool all_off)
+{
+	if (!g->halting)
+		return; /* there is a new permit */
+	g->halting = false;
+	g->off = all_off;
+	g->halt_at = now->boot + HALT_AGAIN;
+}
+
+static bool permitted(const struct guard *g, const struct now *now)
+{
+	return !deadline_due(&g->until, now) || WEAKENED_IN(g->weakened, ENGINE_WEAK_PERMIT_PETTED);
+}
+
+enum guard_act guard_next(struct guard *g, const struct now *now)
+{
+	if (!g->armed)
+		return GUARD_REST;
+	if (g->off) {
+		*g = (struct guard){.weakened = g->weakened};
+		return GUARD_DISARM;
+	}
+	if (permitted(g, now) && now->boot >= g->pet_at) {
+		g->pet_at = now->boot + PET_EVERY;
+		return GUARD_PET;
+	}
+	if (permitted(g, now) || g->halting || now->boot < g->halt_at)
+		return GUARD_REST;
+	g->halting = true;
+	return GUARD_HALT;
+}
+
+instant guard_due(const struct guard *g, const struct now *now)
+{
+	instant end = deadline_due_at(&g->until, now);
+	if (!g->armed)
+		return NEVER;
+	if (g->off)
+		return now->boot;
+	if (permitted(g, now))
+		return end < g->pet_at ? end : g->pet_at;
+	return g->halting ? NEVER : g->halt_at;
+}

@@ -1,0 +1,147 @@
+/*
+ * verb_vm.c: `vm define | undefine | shutdown | stop | reboot | reset | pause | resume`.
+ *
+ *     plan: which machine, on which node -> look at it there -> one change -> the row, with the outcome
+ *
+ * Each may be given again: what is so already is skipped. A machine is started on the node that the ledger places it
+ * on and nowhere else: the master plans it there, and that node looks into its own ledger before it begins.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/verbs.h"
+#include "actions/vm/vm_steps.h"
+
+/* What leaves no trace that a probe could find. */
+#define NUDGE(title, when, how) {.name = title, .check = when, .act = {how, vm_did}, .harmless = true, .timeout = CHANGING}
+
+/* ---- define ---- */
+
+static int plan_define(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	static struct vm_definition definition; /* large, and used for the length of one call */
+	struct vm_place place;
+	int r = vm_place_new(context, &definition, &place, why);
+	if (r < 0)
+		return r;
+	say(out->told, sizeof out->told, "define the virtual machine '%s' on %s", definition.vm.name, place.node.name);
+	return vm_plan(&place, definition.vm.name, &definition.vm.uuid, out, why);
+}
+
+bool vm_defined_rows(const struct step_context *context, enum operation_state state, struct verb_changes *out,
+                     struct step_why *why)
+{
+	static struct vm_definition read;
+	static char whole[VM_DEFINITION_MAX];
+	struct vm_row row = {.node = context->operation->targets[0], .operation = context->operation->number};
+	char text[8];
+	if (state != OPERATION_DONE)
+		return true;
+	size_t size = vm_given_definition(context, &read, whole, sizeof whole);
+	memcpy(row.name, read.vm.name, sizeof row.name);
+	row.autostart = step_argument(context, "autostart") != NULL || memo_get(context->memo, "auto", text, sizeof text);
+	row.definition = (struct bytes){(const uint8_t *)whole, size};
+	if (size > 0 && vm_memo_uuid(context, &row.uuid) && vm_change(out, &row, false, REGISTRY_ABSENT))
+		return true;
+	verdict_why(why, STEP_FAILED, "it was defined, and there is no room for it in the ledger");
+	return false;
+}
+
+static const struct verb_step define_steps[] = {
+	{.name = "give it a uuid", .check = vm_gets_uuid, .harmless = true},
+	LOOK,
+	{.name = "define it in libvirt", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
+	 .undo = {vm_forget, vm_did}, .timeout = CHANGING},
+	{.name = "replace its definition", .check = vm_defined, .act = {vm_define_given, vm_did}, .repeatable = true, .timeout = CHANGING},
+	{.name = "turn off libvirt's own autostart", .check = vm_starts_itself, .act = {vm_make_manual, vm_did},
+	 .probe = {vm_show, vm_is_manual}, .undo = {vm_make_automatic, vm_did}},
+};
+
+/* ---- undefine ---- */
+
+static int plan_old(const struct plan_context *context, const char *what, struct operation_plan *out, struct step_why *why)
+{
+	struct vm_place place;
+	int r = vm_place_of(context, &place, why);
+	if (r < 0)
+		return r;
+	say(out->told, sizeof out->told, "%s '%s' on %s", what, place.row->name, place.node.name);
+	return vm_plan(&place, place.row->name, &place.row->uuid, out, why);
+}
+
+#define PLAN(name, what)                                                                                                 \
+	static int plan_##name(const struct plan_context *context, struct operation_plan *out, struct step_why *why)     \
+	{                                                                                                                \
+		return plan_old(context, what, out, why);                                                                \
+	}
+PLAN(undefine, "forget the virtual machine")
+PLAN(shutdown, "ask the guest to shut down:")
+PLAN(stop, "pull the plug of")
+PLAN(reboot, "ask the guest to reboot:")
+PLAN(reset, "reset")
+PLAN(pause, "pause")
+PLAN(resume, "resume")
+
+static bool rows_undefine(const struct step_context *context, enum operation_state state, struct verb_changes *out,
+                          struct step_why *why)
+{
+	static struct vm_kept kept;
+	char name[VM_NAME_MAX + 1] = "";
+	uint64_t version;
+	memo_get(context->memo, "name", name, sizeof name);
+	if (state != OPERATION_DONE || !vm_find(context->view, name, &kept, &version))
+		return true;
+	return vm_change(out, &kept.row, true, version);
+}
+
+static const struct verb_step undefine_steps[] = {
+	PLACED,
+	LOOK,
+	{.name = "see that it is off", .check = vm_must_be_off, .harmless = true},
+	{.name = "take it out of libvirt", .check = vm_defined, .act = {vm_forget, vm_did}, .probe = {vm_show, vm_is_gone},
+	 .undo = {vm_define_kept, vm_did}, .timeout = CHANGING},
+};
+
+/* ---- the others ---- */
+
+static const struct verb_step shutdown_steps[] = {
+	PLACED,
+	LOOK,
+	{.name = "ask its guest", .check = vm_hears, .act = {vm_shutdown, vm_was_asked}, .repeatable = true, .harmless = true},
+	ASK_AGAIN(vm_went_off),
+	ASK_AGAIN(vm_went_off),
+	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING},
+};
+
+static const struct verb_step stop_steps[] = {PLACED, LOOK, CHANGE("stop it", vm_alive, vm_stop, vm_is_off)};
+static const struct verb_step reboot_steps[] = {PLACED, LOOK, NUDGE("ask its guest", vm_must_run, vm_reboot)};
+static const struct verb_step reset_steps[] = {PLACED, LOOK, NUDGE("reset it", vm_must_run, vm_reset)};
+static const struct verb_step pause_steps[] = {PLACED, LOOK, CHANGE("pause it", vm_runs, vm_pause, vm_has_paused)};
+static const struct verb_step resume_steps[] = {PLACED, LOOK, CHANGE("resume it", vm_is_paused, vm_resume, vm_has_resumed)};
+
+/* ---- the verbs ---- */
+
+static const struct verb_argument define_arguments[] = {
+	{"node", ARGUMENT_NODE, false, "where; else where it is already, or where the command is given"},
+	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
+};
+static const struct verb_argument name_arguments[] = {{"name", ARGUMENT_TEXT, true, "the machine"}};
+
+#define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
+#define VERB(word, what, ...) \
+	const struct verb verb_vm_##word = {.noun = "vm", .verb = #word, .help = what, LIST(step, word##_steps), \
+	                                    .plan = plan_##word, __VA_ARGS__}
+
+VERB(define, "keep a virtual machine's definition, and give it to libvirt", LIST(argument, define_arguments), .rows = vm_defined_rows);
+const struct verb verb_vm_adopt = { /* with the definition that its libvirt has: node/cli/vm.c */
+	.noun = "vm", .verb = "adopt", .help = "take a virtual machine that a host has into the cluster",
+	LIST(argument, define_arguments), LIST(step, define_steps), .plan = plan_define, .rows = vm_defined_rows,
+};
+VERB(undefine, "forget a virtual machine; its disks stay", LIST(argument, name_arguments), .rows = rows_undefine);
+VERB(shutdown, "ask a guest to switch itself off, and wait", LIST(argument, name_arguments));
+VERB(stop, "switch a virtual machine off at once", LIST(argument, name_arguments));
+VERB(reboot, "ask a guest to reboot", LIST(argument, name_arguments));
+VERB(reset, "reset a virtual machine at once", LIST(argument, name_arguments));
+VERB(pause, "stop a virtual machine's processors", LIST(argument, name_arguments));
+VERB(resume, "let a paused virtual machine go on", LIST(argument, name_arguments));

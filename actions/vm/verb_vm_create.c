@@ -1,0 +1,86 @@
+/*
+ * verb_vm_create.c: `vm create`: a machine and its disk, in one operation: both are there, or nothing of them.
+ *
+ *     definition (made by libvirt's own host: requests_vms.c), volume STORAGE/NAME, size
+ *       --> the steps of `volume create` --> the machine is defined --> both rows, in one transaction
+ *
+ * The disk has the machine's name, so the memo's name= is both's.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/verbs.h"
+#include "actions/vm/vm_steps.h"
+#include "actions/storage/volume_steps.h"
+
+/* Is the disk that will be made the one that the definition names? */
+static int fits(const struct vm_definition *definition, const struct volume_place *disk, struct step_why *why)
+{
+	char path[VM_PATH_MAX + 1];
+	if (strcmp(definition->vm.name, disk->volume.name) != 0) {
+		verdict_why(why, STEP_FAILED, "its disk has to be called as the machine is, '%s'", definition->vm.name);
+		return -EINVAL;
+	}
+	if (storage_volume_path(&disk->storage, disk->volume.name, path, sizeof path) && definition->disk_count > 0 &&
+	    strcmp(definition->vm.disks[0].source, path) == 0)
+		return 0;
+	verdict_why(why, STEP_FAILED, "its definition lies on another disk than '%s/%s': try again", disk->storage.name, disk->volume.name);
+	return -EINVAL;
+}
+
+static int plan_create(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	static struct vm_definition definition; /* large, and used for the length of one call */
+	struct volume_place disk;
+	struct vm_place place;
+	char lock[VM_NAME_MAX + 4], uuid[VM_UUID_TEXT];
+	uint64_t size = 0;
+	int r = volume_size(arguments_get(context->arguments, "size"), 0, &size, why);
+	if (r == 0)
+		r = vm_place_new(context, &definition, &place, why);
+	if (r == 0)
+		r = volume_place_new(context, &disk, why);
+	if (r == 0)
+		r = fits(&definition, &disk, why);
+	if (r == 0)
+		r = volume_plan(&disk, NULL, size, out, why);
+	if (r < 0)
+		return r;
+	say(lock, sizeof lock, "vm %s", definition.vm.name);
+	vm_uuid_text(&definition.vm.uuid, uuid);
+	say(out->subject, sizeof out->subject, "%s on %s", definition.vm.name, place.node.name);
+	say(out->told, sizeof out->told, "make the virtual machine '%s' on %s, with a disk '%s/%s' of %llu bytes", definition.vm.name,
+	    place.node.name, disk.storage.name, disk.volume.name, (unsigned long long)size);
+	if (disk.node.id == place.node.id && locks_add(&out->locks, false, lock) && memo_set(out->memo, "uuid", uuid))
+		return 0;
+	verdict_why(why, STEP_FAILED, disk.node.id == place.node.id ? "its name and its storage's are too long together"
+	                                                           : "its disk would be on another node: say which with --node NAME");
+	return -EINVAL;
+}
+
+static bool rows_create(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+{
+	return volume_created_rows(context, state, out, why) && vm_defined_rows(context, state, out, why);
+}
+
+static const struct verb_step create_steps[] = {
+	VOLUME_CREATE_STEPS,
+	{.name = "give it a uuid", .check = vm_gets_uuid, .harmless = true},
+	LOOK,
+	{.name = "define it in libvirt", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
+	 .undo = {vm_forget, vm_did}, .timeout = CHANGING},
+};
+
+static const struct verb_argument create_arguments[] = {
+	{"volume", ARGUMENT_TEXT, true, "its disk, STORAGE/NAME"},
+	{"size", ARGUMENT_SIZE, true, "of the disk: 20G, 512M"},
+	{"node", ARGUMENT_NODE, true, "where"},
+	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
+};
+
+const struct verb verb_vm_create = {
+	.noun = "vm", .verb = "create", .help = "make a virtual machine and its disk",
+	.arguments = create_arguments, .argument_count = sizeof create_arguments / sizeof create_arguments[0],
+	.steps = create_steps, .step_count = sizeof create_steps / sizeof create_steps[0],
+	.plan = plan_create, .rows = rows_create, .deadline = 8 * 3600 * SECOND,
+};

@@ -1,0 +1,139 @@
+/*
+ * verb_vm_row.c: `vm rename`, and `vm arm`: what the ledger says of a machine and its host does, too.
+ *
+ * `vm arm` is asked by a machine's own host (node/vm_guard.c), after `vm set --ha restart`: from then on the host stops
+ * the machine if no master permits it, so that it may be started elsewhere. Before that it counts for nothing.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/verbs.h"
+#include "proto/text.h"
+#include "actions/vm/vm_steps.h"
+
+static const char *given(const struct plan_context *context, const char *name)
+{
+	return arguments_get(context->arguments, name);
+}
+
+/* ---- rename ---- */
+
+static char definition[VM_DEFINITION_MAX]; /* under its new name; used for the length of one call */
+
+static int plan_rename(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	struct vm_place place;
+	char lock[VM_NAME_MAX + 4];
+	const char *name = given(context, "new");
+	int r = vm_place_of(context, &place, why);
+	if (r == 0)
+		r = vm_name_free(context, &place, name, why);
+	if (r == 0 && vm_definition_renamed(place.row->definition, name, definition, sizeof definition) == 0) {
+		verdict_why(why, STEP_FAILED, "its definition has not just one name, or is too long: undefine it, and define it anew");
+		r = -EINVAL;
+	}
+	if (r == 0)
+		r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
+	if (r < 0)
+		return r;
+	say(lock, sizeof lock, "vm %s", name);
+	say(out->told, sizeof out->told, "call '%s' on %s '%s'", place.row->name, place.node.name, name);
+	if (locks_add(&out->locks, false, lock) && memo_set(out->memo, "new", name))
+		return 0;
+	verdict_why(why, STEP_FAILED, "both names together are too long");
+	return -ENAMETOOLONG;
+}
+
+static bool rows_rename(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+{
+	uint64_t version;
+	if (state != OPERATION_DONE)
+		return true;
+	struct vm_row *row = vm_row_now(context, &version, why);
+	if (row == NULL || !vm_change(out, row, true, version))
+		return false;
+	memo_get(context->memo, "new", row->name, sizeof row->name);
+	row->definition = (struct bytes){(uint8_t *)definition,
+	                                 vm_definition_renamed(row->definition, row->name, definition, sizeof definition)};
+	if (row->definition.size > 0 && vm_change(out, row, false, REGISTRY_ABSENT))
+		return true;
+	verdict_why(why, STEP_FAILED, "it has its new name in libvirt, and there is no room for it in the ledger");
+	return false;
+}
+
+static const struct verb_step rename_steps[] = {
+	PLACED,
+	LOOK,
+	{.name = "see that it is off", .check = vm_must_be_off, .harmless = true},
+	{.name = "rename it in libvirt", .check = vm_defined, .act = {vm_rename, vm_did}, .probe = {vm_show, vm_is_renamed},
+	 .undo = {vm_rename_back, vm_did}, .timeout = CHANGING},
+};
+
+/* ---- arm ---- */
+
+static int plan_arm(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	struct vm_place place;
+	int r = vm_place_of(context, &place, why);
+	if (r == 0 && !place.row->restart) {
+		verdict_why(why, STEP_FAILED, "it is not to be started elsewhere: essaim vm set %s --ha restart", place.row->name);
+		r = -EINVAL;
+	}
+	say(out->told, sizeof out->told, "see that its host stops '%s' without a permit", r == 0 ? place.row->name : "it");
+	return r == 0 ? vm_plan(&place, place.row->name, &place.row->uuid, out, why) : r;
+}
+
+/* The host's own row makes the master's silence towards it begin anew (gossip/permit.h). */
+static bool put_host(node_id host, const char *machine, struct verb_changes *out)
+{
+	uint8_t name[8];
+	for (int i = 0; i < 8; i++)
+		name[i] = (uint8_t)(host >> (56 - 8 * i));
+	struct bytes key = changes_keep(out, (struct bytes){name, sizeof name}), value = changes_keep(out, text_bytes(machine));
+	if (key.data == NULL || value.data == NULL || out->count == VERB_CHANGES_MAX)
+		return false;
+	out->list[out->count++] = (struct registry_change){.row = {.kind = REGISTRY_PERMIT, .name = key, .bytes = value},
+	                                                   .expected = REGISTRY_ANY};
+	return true;
+}
+
+static bool rows_arm(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+{
+	uint64_t version;
+	node_id host = context->operation->targets[0];
+	struct vm_row *row = vm_row_now(context, &version, why);
+	if (row == NULL)
+		return state != OPERATION_DONE;
+	if (state != OPERATION_DONE && row->armed == 0)
+		return true;
+	if (state != OPERATION_DONE) { /* as far as anybody knows it is guarded no more: then it must not be started elsewhere */
+		row->armed = 0;
+		return vm_change(out, row, false, version);
+	}
+	row->armed = host;
+	if (row->restart && row->node == row->armed && put_host(row->armed, row->name, out) && vm_change(out, row, false, version))
+		return true;
+	verdict_why(why, STEP_FAILED, "it was set or placed otherwise meanwhile");
+	return false;
+}
+
+static const struct verb_step arm_steps[] = {{.name = "see that it is guarded there", .check = vm_guarded, .harmless = true}};
+
+/* ---- the verbs ---- */
+
+static const struct verb_argument rename_arguments[] = {
+	{"name", ARGUMENT_TEXT, true, "the machine"}, {"new", ARGUMENT_TEXT, true, "its new name"},
+};
+
+#define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
+
+static const struct verb_argument arm_arguments[] = {{"name", ARGUMENT_TEXT, true, "the machine"}};
+const struct verb verb_vm_arm = {
+	.noun = "vm", .verb = "arm", .help = "commit that a machine's host stops it without a permit",
+	LIST(argument, arm_arguments), LIST(step, arm_steps), .plan = plan_arm, .rows = rows_arm,
+};
+
+const struct verb verb_vm_rename = {
+	.noun = "vm", .verb = "rename", .help = "give a virtual machine another name",
+	LIST(argument, rename_arguments), LIST(step, rename_steps), .plan = plan_rename, .rows = rows_rename,
+};

@@ -1,0 +1,243 @@
+/*
+ * verb_vm_set.c: `vm set`, and `vm keep`: what the ledger keeps of a machine.
+ *
+ *     vm set --tags …                 row
+ *     vm set --memory | --cpus        definition, as its libvirt has it, with another number in it (node/requests_vms.c)
+ *                                       --> its host's libvirt takes it, or refuses --> row
+ *
+ * A machine that runs goes on with what it has until its next start.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/verbs.h"
+#include "proto/text.h"
+#include "actions/vm/vm_resize.h"
+#include "actions/vm/vm_steps.h"
+
+/* ---- what was given ---- */
+
+/* "1" to VM_ORDER_MAX, or "none". */
+static bool take_order(const char *text, uint32_t *out)
+{
+	uint32_t value = 0;
+	size_t i = 0;
+	if (strcmp(text, "none") == 0) {
+		*out = 0;
+		return true;
+	}
+	for (; text[i] >= '0' && text[i] <= '9' && value <= VM_ORDER_MAX; i++)
+		value = value * 10 + (uint32_t)(text[i] - '0');
+	*out = value;
+	return i > 0 && text[i] == '\0' && value > 0 && value <= VM_ORDER_MAX;
+}
+
+static bool is_resized(const struct arguments *arguments)
+{
+	return arguments_get(arguments, "memory") != NULL || arguments_get(arguments, "cpus") != NULL;
+}
+
+/* What was given, into the row. 0, or -EINVAL. */
+static int take_settings(const struct arguments *arguments, struct vm_row *row, struct step_why *why)
+{
+	const char *autostart = arguments_get(arguments, "autostart"), *order = arguments_get(arguments, "order");
+	const char *tags = arguments_get(arguments, "tags"), *ha = arguments_get(arguments, "ha");
+	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && !is_resized(arguments))
+		verdict_why(why, STEP_FAILED, "nothing is to be set: say --memory, --cpus, --autostart, --order, --tags or --ha");
+	else if (ha != NULL && strcmp(ha, "restart") != 0 && strcmp(ha, "no") != 0)
+		verdict_why(why, STEP_FAILED, "--ha is restart or no, not '%.40s'", ha);
+	else if (autostart != NULL && strcmp(autostart, "yes") != 0 && strcmp(autostart, "no") != 0)
+		verdict_why(why, STEP_FAILED, "--autostart is yes or no, not '%.40s'", autostart);
+	else if (order != NULL && !take_order(order, &row->order))
+		verdict_why(why, STEP_FAILED, "--order is 1 to %d, or none, not '%.40s'", VM_ORDER_MAX, order);
+	else if (tags != NULL && (strlen(tags) > VM_TAGS_MAX || !vm_tags_legal(tags)))
+		verdict_why(why, STEP_FAILED, "--tags are words with commas between, of letters, digits and + _ . -, at most %d characters",
+		            VM_TAGS_MAX);
+	else {
+		row->autostart = autostart != NULL ? strcmp(autostart, "yes") == 0 : row->autostart;
+		if (ha != NULL && row->restart != (strcmp(ha, "restart") == 0)) {
+			row->restart = !row->restart;
+			row->armed = 0;
+		}
+		if (tags != NULL)
+			memcpy(row->tags, tags, strlen(tags) + 1);
+		return 0;
+	}
+	return -EINVAL;
+}
+
+/* The definition that the operation brought: is it of that machine, and can it be kept? */
+static int take_definition(const struct plan_context *context, const struct vm_place *place, struct vm_definition *read, struct step_why *why)
+{
+	const char *wrong = vm_definition_read(context->blob, read);
+	if (wrong != NULL || !vm_uuid_equal(&read->vm.uuid, &place->row->uuid) || strcmp(read->vm.name, place->row->name) != 0) {
+		verdict_why(why, STEP_FAILED, "that is no definition of '%s'%s%s", place->row->name, wrong != NULL ? ": " : "", wrong != NULL ? wrong : "");
+		return -EINVAL;
+	}
+	if (vm_definition_kept(read, why) < 0)
+		return -EINVAL;
+	if (context->blob.size <= VM_DEFINITION_MAX)
+		return 0;
+	verdict_why(why, STEP_FAILED, "a definition has at most %d bytes, and this one %zu", VM_DEFINITION_MAX, context->blob.size);
+	return -EFBIG;
+}
+
+static int plan_resized(const struct plan_context *context, const struct vm_place *place, struct operation_plan *out, struct step_why *why)
+{
+	static struct vm_definition read; /* large, and used for the length of one call */
+	char memory[SIZE_SAID];
+	if (context->blob.size == 0) {
+		verdict_why(why, STEP_FAILED, "memory and processors are changed by the command itself, in the definition that it brings");
+		return -EINVAL;
+	}
+	int r = take_definition(context, place, &read, why);
+	if (r == 0)
+		say(out->told, sizeof out->told, "let '%s' on %s have %s of memory and %u processor%s from its next start on", place->row->name,
+		    place->node.name, size_say(read.vm.memory, true, memory), read.vm.cpus, read.vm.cpus == 1 ? "" : "s");
+	return r;
+}
+
+static int plan_set(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	struct vm_place place;
+	struct vm_row wanted;
+	bool resized = is_resized(context->arguments);
+	int r = (resized ? vm_place_of : vm_place_kept)(context, &place, why);
+	if (r < 0)
+		return r;
+	wanted = *place.row;
+	r = take_settings(context->arguments, &wanted, why);
+	if (r == 0)
+		r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
+	if (r == 0 && resized)
+		return plan_resized(context, &place, out, why);
+	say(out->told, sizeof out->told, "change what is kept of '%s'", place.row->name);
+	out->target_count = 1;
+	out->targets[0] = view_anybody(context->view, context->from);
+	return r;
+}
+
+/* Asked behind the hooks, which may take a while. */
+static CHECK(still_ours)
+{
+	uint64_t version;
+	return vm_row_now(context, &version, why) != NULL ? STEP_OK : STEP_FAILED;
+}
+
+#define STILL_OURS {.name = "see that it is ours", .check = still_ours, .harmless = true, .cancellable = true}
+
+static CHECK(gets_resized)
+{
+	return is_resized(&context->operation->arguments) ? vm_placed_here(context, why) : STEP_SKIP;
+}
+
+/* Memo: state=, for who runs on as it is. */
+static JUDGE(was_resized)
+{
+	enum step_verdict verdict = vm_did(context, result, why);
+	return verdict == STEP_OK ? vm_looked(context, result, why) : verdict;
+}
+
+/* The definition that it was given, with the numbers that the ledger has: what else libvirt had of its own stays. */
+static BUILD(size_back)
+{
+	static struct vm_definition given_to, kept;
+	static char whole[VM_DEFINITION_MAX];
+	uint64_t version;
+	size_t given_size = vm_given_definition(context, &given_to, whole, sizeof whole), size;
+	const struct vm_row *row = vm_row_now(context, &version, why);
+	if (given_size == 0 || row == NULL || vm_definition_read(row->definition, &kept) != NULL)
+		return false;
+	const char *wrong = vm_resize((struct bytes){(const uint8_t *)whole, given_size}, kept.vm.memory, kept.vm.cpus, out->input, sizeof out->input, &size);
+	if (wrong != NULL) {
+		verdict_why(why, STEP_FAILED, "%s", wrong);
+		return false;
+	}
+	driver_ask(out, "define", &row->uuid);
+	out->input_size = (uint32_t)size;
+	return true;
+}
+
+static const struct verb_step set_steps[] = {
+	STILL_OURS,
+	{.name = "give its libvirt the definition", .check = gets_resized, .act = {vm_define_given, was_resized}, .undo = {size_back, vm_did},
+	 .repeatable = true, .timeout = CHANGING},
+};
+
+/* The definition that the operation brought, into the row. False: it is gone. */
+static bool keep_given(CONTEXT, struct vm_row *row)
+{
+	static struct vm_definition read;
+	static char whole[VM_DEFINITION_MAX];
+	size_t size = vm_given_definition(context, &read, whole, sizeof whole);
+	row->definition = (struct bytes){(const uint8_t *)whole, size};
+	return size > 0;
+}
+
+static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+{
+	uint64_t version;
+	if (state != OPERATION_DONE)
+		return true;
+	struct vm_row *row = vm_row_now(context, &version, why);
+	if (row == NULL || take_settings(&context->operation->arguments, row, why) < 0 ||
+	    (is_resized(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
+		return false;
+	if (vm_alive(context, why) == STEP_OK)
+		verdict_why(why, STEP_OK, "it runs on with what it had, until it is shut down and started again; a reboot is not enough");
+	return true;
+}
+
+/* ---- keep ---- */
+
+static int plan_keep(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	static struct vm_definition read; /* large, and used for the length of one call */
+	struct vm_place place;
+	int r = vm_place_kept(context, &place, why);
+	if (r == 0)
+		r = take_definition(context, &place, &read, why);
+	if (r < 0)
+		return r;
+	say(out->told, sizeof out->told, "keep '%s' as its libvirt has it", place.row->name);
+	r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
+	out->target_count = 1;
+	out->targets[0] = view_anybody(context->view, context->from);
+	return r;
+}
+
+static const struct verb_step keep_steps[] = {STILL_OURS};
+
+static bool rows_keep(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+{
+	uint64_t version;
+	if (state != OPERATION_DONE)
+		return true;
+	struct vm_row *row = vm_row_now(context, &version, why);
+	return row != NULL && keep_given(context, row) && vm_change(out, row, false, version);
+}
+
+/* ---- the verbs ---- */
+
+static const struct verb_argument set_arguments[] = {
+	{"name", ARGUMENT_TEXT, true, "the machine"},
+	{"memory", ARGUMENT_SIZE, false, "what it has from its next start on: 2G"},
+	{"cpus", ARGUMENT_TEXT, false, "how many processors, from then on"},
+	{"autostart", ARGUMENT_TEXT, false, "yes or no: start it when its node has booted"},
+	{"order", ARGUMENT_TEXT, false, "then the lower ones first: 1 to 999, or none"},
+	{"tags", ARGUMENT_TEXT, false, "words with commas between"},
+	{"ha", ARGUMENT_TEXT, false, "restart or no: start it elsewhere if its host dies"},
+};
+
+#define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
+
+const struct verb verb_vm_set = {
+	.noun = "vm", .verb = "set", .help = "change a machine's memory, processors and tags, and whether and when it starts by itself",
+	LIST(argument, set_arguments), LIST(step, set_steps), .plan = plan_set, .rows = rows_set,
+};
+
+static const struct verb_argument keep_arguments[] = {{"name", ARGUMENT_TEXT, true, "the machine"}};
+const struct verb verb_vm_keep = {
+	.noun = "vm", .verb = "keep", .help = "keep a machine's definition as its libvirt has it now",
+	LIST(argument, keep_arguments), LIST(step, keep_steps), .plan = plan_keep, .rows = rows_keep,
+};

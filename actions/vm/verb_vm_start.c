@@ -1,0 +1,180 @@
+/*
+ * verb_vm_start.c: `vm start`: where the machine is placed, or with --on somewhere else.
+ *
+ *     plan: which machine, where, what speaks against it
+ *       placed there:  start it
+ *       elsewhere:     if its old host answers, its new one says first whether it could run there: else nothing is touched
+ *                      at its old host, if that answers: shut it down, if that is wanted; take it out of libvirt, which
+ *                      refuses if it runs
+ *                      --[placed anew, in one transaction with the next line's beginning]-->
+ *                      at its new one: define it, start it
+ *       it does not start there: all of it back, and it runs where it ran
+ *
+ * Why it may leave, and what that rests on: vm_leave.h.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "proto/arguments.h"
+#include "actions/engine/engine_weaken.h"
+#include "actions/verbs.h"
+#include "actions/vm/vm_choose.h"
+#include "actions/vm/vm_ready.h"
+#include "actions/vm/vm_since_boot.h"
+#include "actions/vm/vm_steps.h"
+
+#define LOOKED_AT (15 * SECOND) /* a node looks at its folders every 5 s */
+
+static int plan_start(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	struct vm_place place;
+	bool anywhere = arguments_get(context->arguments, "anywhere") != NULL;
+	if (!anywhere && arguments_get(context->arguments, "on") == NULL && arguments_get(context->arguments, "shutdown") != NULL) {
+		verdict_why(why, STEP_FAILED, "it is shut down only to be started elsewhere: --on says where");
+		return -EINVAL;
+	}
+	int r = anywhere ? vm_place_best(context, &place, why) : vm_place_on(context, &place, why);
+	if (r == 0 && vm_started_since_boot(context->view, context->who, place.row->name)) {
+		verdict_why(why, STEP_FAILED, "it was started since that boot, and may have been switched off: essaim audit");
+		r = -EALREADY;
+	}
+	if (r == 0 && vm_boot_asked(context->who) && place.row->node != context->from) {
+		verdict_why(why, STEP_FAILED, "it was placed on another node while that one was away");
+		r = -EPERM;
+	}
+	if (r == 0)
+		r = vm_startable(context, &place, why);
+	if (r < 0)
+		return r;
+	say(out->told, sizeof out->told, "%s '%s' on %s", place.leaves == LEAVE_NOT ? "start" : "place and start", place.row->name,
+	    place.node.name);
+	r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
+	if (r == 0 && !vm_locks_disks(context->view, &place, out)) {
+		verdict_why(why, STEP_FAILED, "its disks' names are too long together");
+		r = -ENAMETOOLONG;
+	}
+	return r;
+}
+
+/* ---- the placement ---- */
+
+/* Placed on `from`: now on `to`, if `proof` (NOT: none is needed) holds. False: it does not, it is on neither, or gone. */
+static bool place_on(CONTEXT, node_id from, node_id to, node_id home, enum leave_proof proof, struct verb_changes *out,
+                     struct step_why *why)
+{
+	static struct vm_kept kept; /* large, and used for the length of one call */
+	char name[VM_NAME_MAX + 1] = "";
+	struct vm_uuid uuid;
+	uint64_t version;
+	memo_get(context->memo, "name", name, sizeof name);
+	if (vm_find(context->view, name, &kept, &version) && vm_memo_uuid(context, &uuid) && vm_uuid_equal(&uuid, &kept.row.uuid)) {
+		if (kept.row.node == to)
+			return true;
+		bool there = kept.row.node == from || VIEW_WEAKENED(context->view, ENGINE_WEAK_PERMIT_ANY_STOPPED);
+		if (there && proof != LEAVE_NOT && !leave_is_sure(leave_proof_of_vm(context->view, &kept.row))) {
+			verdict_why(why, STEP_FAILED, "its old host is back: try again");
+			return false;
+		}
+		kept.row.node = to;
+		kept.row.home = home == to ? 0 : home;
+		if (there && vm_change(out, &kept.row, false, version))
+			return true;
+	}
+	verdict_why(why, STEP_FAILED, "it was placed elsewhere meanwhile: essaim vm show %s", name);
+	return false;
+}
+
+static node_id goes_to(CONTEXT)
+{
+	return context->operation->targets[context->operation->target_count - 1];
+}
+
+/* Where `node restore` brings it back to. */
+static node_id home_of(CONTEXT, const struct leave_note *note)
+{
+	if (step_argument(context, "evacuates") == NULL)
+		return 0;
+	return note->home != 0 ? note->home : note->from;
+}
+
+static bool has_left(uint32_t step);
+
+/* Before it is defined at its new host; and before its old one gets it back. */
+static bool start_leg_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
+{
+	const struct leave_note note = leave_read(context->memo);
+	const struct operation_row *row = context->operation;
+	if (note.proof == LEAVE_NOT || (note.proof == LEAVE_ASKED && !has_left(row->step)))
+		return true;
+	if (row->undoing && row->left) {
+		verdict_why(why, STEP_FAILED, "it stays placed on its new host, where it may run");
+		return false;
+	}
+	if (row->undoing)
+		return place_on(context, goes_to(context), note.from, note.home, LEAVE_NOT, out, why);
+	return place_on(context, note.from, goes_to(context), home_of(context, &note),
+	                note.proof == LEAVE_ASKED ? LEAVE_NOT : note.proof, out, why);
+}
+
+/* Nothing of it is left there: it belongs where it was. */
+static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+{
+	const struct leave_note note = leave_read(context->memo);
+	if (state != OPERATION_UNDONE || note.proof == LEAVE_NOT)
+		return true;
+	return place_on(context, goes_to(context), note.from, note.home, LEAVE_NOT, out, why);
+}
+
+/* ---- the steps ---- */
+
+/* A start is one command, as virsh's is. Only if libvirt turns out not to have the machine there are two more. */
+static const struct verb_step start_steps[] = {
+	{.name = "see that it could run there", .where = 1, .check = vm_will_arrive, .act = {vm_accepted, vm_did}, .repeatable = true,
+	 .harmless = true, .cancellable = true},
+	{.name = "look at it at its old host", .where = 0, .check = vm_is_asked, .act = {vm_show, vm_looked}, .repeatable = true,
+	 .harmless = true, .cancellable = true},
+	{.name = "ask its guest to shut down", .where = 0, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, .probe = {vm_show, vm_is_off},
+	 .undo = {vm_start, vm_did}, .timeout = CHANGING},
+	ASK_AGAIN(vm_obeyed),
+	ASK_AGAIN(vm_obeyed),
+	{.name = "wait until it is off", .where = 0, .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING},
+	{.name = "take it out of its old host's libvirt", .where = 0, .check = vm_leaves, .act = {vm_forget, vm_forgotten},
+	 .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}, .timeout = CHANGING},
+	{.name = "see that it may run here", .where = 1, .check = vm_may_start, .harmless = true, .cancellable = true, .timeout = LOOKED_AT},
+	{.name = "start it", .where = 1, .check = vm_stays, .act = {vm_start, vm_started}, .probe = {vm_show, vm_has_started}, .timeout = CHANGING},
+	{.name = "define it in libvirt", .where = 1, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .probe = {vm_show, vm_is_made},
+	 .harmless = true, .timeout = CHANGING}, /* it stays: it belongs here */
+	{.name = "forget what libvirt has of it from before", .where = 1, .check = vm_arrives, .act = {vm_forget, vm_forgotten},
+	 .probe = {vm_show, vm_is_gone}, .harmless = true, .timeout = CHANGING},
+	{.name = "define it in its new host's libvirt", .where = 1, .check = vm_arrives, .act = {vm_define_kept, vm_did}, .probe = {vm_show, vm_is_made},
+	 .undo = {vm_forget, vm_forgotten}, .timeout = CHANGING},
+	{.name = "start it, now that libvirt has it", .where = 1, .check = vm_is_new, .act = {vm_start, vm_did}, .probe = {vm_show, vm_has_started},
+	 .timeout = CHANGING},
+	{.name = "let it run, as libvirt has not", .where = 1, .check = vm_was_held, .act = {vm_resume, vm_did}, .probe = {vm_show, vm_has_resumed},
+	 .timeout = CHANGING},
+};
+
+/* Are the operation's steps from `step` on (the hooks come first) all at its new host? */
+static bool has_left(uint32_t step)
+{
+	for (size_t i = step > 0 ? step - 1 : 0; i < sizeof start_steps / sizeof start_steps[0]; i++) {
+		if (start_steps[i].where == 0)
+			return false;
+	}
+	return true;
+}
+
+static const struct verb_argument start_arguments[] = {
+	{"name", ARGUMENT_TEXT, true, "the machine"},
+	{"on", ARGUMENT_NODE, false, "place it there first; else where it is placed"},
+	{"anywhere", ARGUMENT_FLAG, false, "place it on the node that can take it best"},
+	{"shutdown", ARGUMENT_FLAG, false, "to place it elsewhere, shut it down first if it runs"},
+	{"evacuates", ARGUMENT_FLAG, false, "`node restore` of the node that it leaves brings it back"},
+};
+
+#define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
+
+const struct verb verb_vm_start = {
+	.noun = "vm", .verb = "start", .help = "start a virtual machine where it is placed, or place it elsewhere",
+	LIST(argument, start_arguments), LIST(step, start_steps), .plan = plan_start, .rows = rows_start, .leg_rows = start_leg_rows,
+};

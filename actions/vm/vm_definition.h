@@ -1,0 +1,28 @@
+/*
+ * vm_definition.h: what libvirt's XML says of a virtual machine, as far as essaim needs it: who it is, what it
+ * takes of its host, which disks and bridges. Everything else is libvirt's: the XML is kept whole.
+ */
+#ifndef ESSAIM_VM_DEFINITION_H
+#define ESSAIM_VM_DEFINITION_H
+
+#include "proto/vm.h"
+
+struct vm_definition {
+	struct vm_seen vm; /* state and the like are not its matter */
+	bool has_uuid;
+	uint32_t disk_count;     /* all of them; those beyond VM_DISKS_MAX are not in `vm` */
+	bool too_long;           /* a name or a disk's path is longer than we keep */
+	size_t inside;           /* offset behind <domain …>: an element may be put there */
+};
+
+/* NULL, or what is wrong with it: "it is no definition of a machine: …". */
+const char *vm_definition_read(struct bytes xml, struct vm_definition *out);
+
+/* The same with `<uuid>` in it, if it had none. 0: it does not fit. */
+size_t vm_definition_whole(struct bytes xml, const struct vm_definition *read, const struct vm_uuid *uuid, char *out,
+                           size_t room);
+
+/* The same with another name, a legal one. 0: it has not just one, or it does not fit. */
+size_t vm_definition_renamed(struct bytes xml, const char *name, char *out, size_t room);
+
+#endif

@@ -1,0 +1,273 @@
+#include "actions/vm/vm_plan.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/arguments.h"
+#include "actions/vm/host_rows.h"
+#include "actions/vm/rekeyed_rows.h"
+#include "proto/text.h"
+#include "actions/view_names.h"
+#include "actions/vm/vm_since_boot.h"
+
+#define NO_NAME "'%.120s' is no name: letters, digits and + _ . -, not first a . or -"
+
+static struct vm_kept kept; /* large, and used for the length of one plan */
+
+/* ---- the node ---- */
+
+/* Can anything be done to a machine there? */
+static int node_serves(const struct plan_context *context, const struct engine_member *node, struct step_why *why)
+{
+	if (node->state == UNREACHABLE) {
+		verdict_why(why, STEP_FAILED, "'%s' does not answer, and only it can do that: essaim node show %s", node->name,
+		            node->name);
+		return -EHOSTUNREACH;
+	}
+	switch (vm_libvirt_of(context->view, node->id)) {
+	case INVENTORY_SEEN:
+		return 0;
+	case INVENTORY_NONE:
+		verdict_why(why, STEP_FAILED, "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system",
+		            node->name);
+		break;
+	case INVENTORY_UNKNOWN:
+	case INVENTORY_STUCK:
+		verdict_why(why, STEP_FAILED, "libvirt does not answer on '%s': there, systemctl status libvirtd", node->name);
+		break;
+	case INVENTORY_BLIND:
+	case INVENTORY_STATES:
+		verdict_why(why, STEP_FAILED, "'%s' has not told of its libvirt: its essaimd needs essaim-hand, and [storage] observe = yes",
+		            node->name);
+		break;
+	}
+	return -EHOSTUNREACH;
+}
+
+int vm_place_kept(const struct plan_context *context, struct vm_place *out, struct step_why *why)
+{
+	const char *name = arguments_get(context->arguments, "name");
+	memset(out, 0, sizeof *out);
+	if (!vm_find(context->view, name, &kept, &out->version))
+		return refuse_unknown_vm(context->view, name, why);
+	out->row = &kept.row;
+	if (!view_member_by_id(context->view, kept.row.node, &out->node))
+		out->node.id = 0;
+	return rekeyed_refuse(context->view, kept.row.node, why);
+}
+
+int vm_place_of(const struct plan_context *context, struct vm_place *out, struct step_why *why)
+{
+	int r = vm_place_kept(context, out, why);
+	if (r < 0)
+		return r;
+	if (out->node.id != 0)
+		return node_serves(context, &out->node, why);
+	verdict_why(why, STEP_FAILED, "the node that it is placed on is no member any more: essaim vm start %s --on NODE", out->row->name);
+	return -EHOSTUNREACH;
+}
+
+/* It is placed on `place->node`; may it leave that for another one? */
+static int leave(const struct plan_context *context, struct vm_place *place, struct step_why *why)
+{
+	char id[17];
+	node_id_format(place->row->node, id);
+	place->leaves = leave_proof_of_vm(context->view, place->row);
+	if (place->leaves == LEAVE_ASKED)
+		return node_serves(context, &place->node, why);
+	if (place->leaves != LEAVE_NOT)
+		return 0;
+	if (place->node.id != 0)
+		verdict_why(why, STEP_FAILED, "'%s', where it is placed, does not answer, so nobody can say whether it runs there. If that host is surely "
+		            "off: essaim node declare-dead %s", place->node.name, place->node.name);
+	else
+		verdict_why(why, STEP_FAILED, "the node that it is placed on is no member any more, and nobody can say whether it runs there. If that host "
+		            "is surely off: essaim node declare-dead %s", id);
+	return -EHOSTUNREACH;
+}
+
+int vm_place_at(const struct plan_context *context, const struct engine_member *node, struct vm_place *place, struct step_why *why)
+{
+	int r = 0;
+	place->leaves = LEAVE_NOT;
+	place->shuts_down = arguments_get(context->arguments, "shutdown") != NULL;
+	if (!view_member_by_id(context->view, place->row->node, &place->node))
+		place->node.id = 0;
+	if (node->id != place->row->node)
+		r = leave(context, place, why);
+	if (r < 0)
+		return r;
+	place->node = *node;
+	r = node_serves(context, node, why);
+	return r < 0 ? r : host_takes(context->view, node, why);
+}
+
+int vm_place_on(const struct plan_context *context, struct vm_place *out, struct step_why *why)
+{
+	const char *name = arguments_get(context->arguments, "on");
+	struct engine_member node;
+	int r = name == NULL ? vm_place_of(context, out, why) : vm_place_kept(context, out, why);
+	if (name == NULL && r == -EHOSTUNREACH && out->node.state == UNREACHABLE)
+		verdict_why(why, STEP_FAILED, "'%s', where it is placed, does not answer; on another node it is started by: essaim vm start %s --on NODE",
+		            out->node.name, out->row->name);
+	if (name == NULL)
+		return r < 0 ? r : host_takes(context->view, &out->node, why);
+	if (r == 0 && !view_member_by_name(context->view, name, &node))
+		return refuse_unknown_node(context->view, name, why);
+	return r < 0 ? r : vm_place_at(context, &node, out, why);
+}
+
+/* ---- a new one ---- */
+
+struct search {
+	const struct vm_seen *wanted;
+	struct engine_member node; /* where it is */
+	struct vm_seen found;
+	node_id only; /* only there; 0: anywhere */
+};
+
+static bool same_uuid(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct search *s = context;
+	if (!vm_uuid_equal(&vm->uuid, &s->wanted->uuid) || (s->only != 0 && s->only != node->id))
+		return false;
+	s->node = *node;
+	s->found = *vm;
+	return true;
+}
+
+static bool same_name(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct search *s = context;
+	return node->id == s->only && strcmp(vm->name, s->wanted->name) == 0 && !vm_uuid_equal(&vm->uuid, &s->wanted->uuid);
+}
+
+/* Has that node another machine of that name, which is not ours? What it told last may be older than that we let go of the name. */
+static int free_there(const struct plan_context *context, const struct engine_member *node, const struct vm_seen *wanted,
+                      struct step_why *why)
+{
+	struct search search = {.wanted = wanted, .only = node->id};
+	char last[OPERATION_WORD_MAX + 1];
+	if (!vm_walk(context->view, same_name, &search))
+		return 0;
+	vm_done_lately(context->view, wanted->name, node->name, context->now_wall, last);
+	if (strcmp(last, "undefine") == 0 || strcmp(last, "rename") == 0)
+		return 0;
+	verdict_why(why, STEP_FAILED, "'%s' has another machine called '%s': there, virsh domrename %s NEW", node->name, wanted->name,
+	            wanted->name);
+	return -EEXIST;
+}
+
+/* Where it is already, where it was said, or where the command was given. */
+static int take_node(const struct plan_context *context, const struct search *there, bool is_there, struct engine_member *out,
+                     struct step_why *why)
+{
+	const char *name = arguments_get(context->arguments, "node");
+	if (name != NULL && !view_member_by_name(context->view, name, out))
+		return refuse_unknown_node(context->view, name, why);
+	if (name == NULL && is_there)
+		*out = there->node;
+	else if (name == NULL && !view_member_by_id(context->view, context->from, out))
+		return refuse_unknown_node(context->view, "", why);
+	if (is_there && out->id != there->node.id) {
+		verdict_why(why, STEP_FAILED, "that machine is on '%s' already: leave --node away, or there: virsh undefine %s",
+		            there->node.name, there->found.name);
+		return -EEXIST;
+	}
+	return 0;
+}
+
+static int not_ours_yet(const struct engine_view *view, const struct vm_definition *definition, struct step_why *why)
+{
+	const struct vm_seen *vm = &definition->vm;
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &kept);) {
+		if (strcmp(kept.row.name, vm->name) != 0 && !(definition->has_uuid && vm_uuid_equal(&kept.row.uuid, &vm->uuid)))
+			continue;
+		verdict_why(why, STEP_FAILED, "there is a virtual machine '%s' of ours already%s: essaim vm show %s", kept.row.name,
+		            strcmp(kept.row.name, vm->name) != 0 ? ", with the same uuid" : "", kept.row.name);
+		return -EEXIST;
+	}
+	return 0;
+}
+
+int vm_definition_kept(const struct vm_definition *definition, struct step_why *why)
+{
+	if (definition->too_long)
+		verdict_why(why, STEP_FAILED, "its name is longer than %d characters, or a disk's path longer than %d", VM_NAME_MAX, VM_PATH_MAX);
+	else if (definition->disk_count > VM_DISKS_MAX)
+		verdict_why(why, STEP_FAILED, "it has %u disks: of more than %d nobody here would see that one is in use elsewhere",
+		            definition->disk_count, VM_DISKS_MAX);
+	else
+		return 0;
+	return -EINVAL;
+}
+
+static int understand(const struct plan_context *context, struct vm_definition *out, struct step_why *why)
+{
+	const char *wrong = vm_definition_read(context->blob, out);
+	if (context->blob.size == 0 || context->blob.size > VM_DEFINITION_MAX - 64) /* a uuid may come to it */
+		verdict_why(why, STEP_FAILED, "a definition has 1 to %d bytes, and this one %zu", VM_DEFINITION_MAX - 64, context->blob.size);
+	else if (wrong != NULL)
+		verdict_why(why, STEP_FAILED, "that is no definition of a virtual machine as libvirt has them: %s", wrong);
+	else if (vm_definition_kept(out, why) < 0)
+		return -EINVAL;
+	else if (!vm_name_legal(out->vm.name))
+		verdict_why(why, STEP_FAILED, NO_NAME, out->vm.name);
+	else
+		return 0;
+	return -EINVAL;
+}
+
+int vm_place_new(const struct plan_context *context, struct vm_definition *definition, struct vm_place *out, struct step_why *why)
+{
+	struct search search = {.wanted = &definition->vm};
+	memset(out, 0, sizeof *out);
+	int r = understand(context, definition, why);
+	if (r == 0)
+		r = not_ours_yet(context->view, definition, why);
+	bool there = r == 0 && definition->has_uuid && vm_walk(context->view, same_uuid, &search);
+	if (r == 0)
+		r = take_node(context, &search, there, &out->node, why);
+	if (r == 0)
+		r = node_serves(context, &out->node, why);
+	if (r == 0)
+		r = host_takes(context->view, &out->node, why);
+	return r < 0 ? r : free_there(context, &out->node, &definition->vm, why);
+}
+
+int vm_name_free(const struct plan_context *context, const struct vm_place *place, const char *name, struct step_why *why)
+{
+	static struct vm_kept other;
+	struct vm_seen wanted = {.uuid = place->row->uuid};
+	if (!vm_name_legal(name)) {
+		verdict_why(why, STEP_FAILED, NO_NAME, name);
+		return -EINVAL;
+	}
+	if (vm_find(context->view, name, &other, NULL)) {
+		verdict_why(why, STEP_FAILED, "there is a virtual machine '%s' of ours already: essaim vm show %s", name, name);
+		return -EEXIST;
+	}
+	memcpy(wanted.name, name, strlen(name));
+	return free_there(context, &place->node, &wanted, why);
+}
+
+/* ---- the plan ---- */
+
+int vm_plan(const struct vm_place *place, const char *name, const struct vm_uuid *uuid, struct operation_plan *out,
+            struct step_why *why)
+{
+	char lock[VM_NAME_MAX + 4], text[VM_UUID_TEXT];
+	snprintf(lock, sizeof lock, "vm %s", name);
+	vm_uuid_text(uuid, text);
+	if (place->leaves == LEAVE_ASKED)
+		out->targets[out->target_count++] = place->row->node;
+	out->targets[out->target_count++] = place->node.id;
+	say(out->subject, sizeof out->subject, "%s on %s", name, place->node.name);
+	if (locks_add(&out->locks, false, lock) && locks_add(&out->locks, false, text) && memo_set(out->memo, "name", name) && memo_set(out->memo, "uuid", text) &&
+	    (place->leaves == LEAVE_NOT ||
+	     leave_write(out->memo, &(struct leave_note){place->leaves, place->row->node, place->row->home})))
+		return 0;
+	verdict_why(why, STEP_FAILED, "its name is too long");
+	return -ENAMETOOLONG;
+}

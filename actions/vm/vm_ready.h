@@ -1,0 +1,19 @@
+/*
+ * vm_ready.h: what speaks against a start, as far as the nodes' facts say; before anything is begun.
+ *
+ *     at the master, by facts (this)        runs elsewhere; a disk in use by another machine; its storages there, and
+ *                                           the same as elsewhere
+ *     at its node, by looking (essaim-virt) disks, bridges and memory are there; libvirt takes its processors and type
+ */
+#ifndef ESSAIM_VM_READY_H
+#define ESSAIM_VM_READY_H
+
+#include "actions/vm/vm_plan.h"
+#include "actions/vm/vm_steps.h"
+
+/* 0, or -EBUSY: all reasons at once, each with its command (step_why_more). */
+int vm_startable(const struct plan_context *context, const struct vm_place *place, struct step_why *why);
+/* Nobody else is started on its disks meanwhile. False: the plan has no room for that. */
+bool vm_locks_disks(const struct engine_view *view, const struct vm_place *place, struct operation_plan *out);
+
+#endif

@@ -1,0 +1,126 @@
+#include "actions/vm/vm_rows.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "proto/text.h"
+#include "actions/view_names.h"
+
+/* ---- rows ---- */
+
+static bool decode(struct bytes value, struct vm_kept *out)
+{
+	struct arena arena = {out->memory, sizeof out->memory, 0};
+	return vm_row_decode(value, &arena, &out->row);
+}
+
+bool vm_find(const struct engine_view *view, const char *name, struct vm_kept *out, uint64_t *version)
+{
+	struct registry_row row;
+	if (!view->row(view->context, REGISTRY_MACHINE, text_bytes(name), &row))
+		return false;
+	if (version != NULL)
+		*version = row.version;
+	return decode(row.bytes, out);
+}
+
+bool vm_next(const struct engine_view *view, uint32_t *cursor, struct vm_kept *out)
+{
+	struct registry_row row;
+	while (view->next_row(view->context, REGISTRY_MACHINE, cursor, &row)) {
+		if (decode(row.bytes, out))
+			return true;
+	}
+	return false;
+}
+
+bool vm_change(struct verb_changes *changes, const struct vm_row *row, bool deleted, uint64_t expected)
+{
+	static uint8_t value[VM_ROW_MAX]; /* large, and used for the length of one call */
+	struct bytes key = changes_keep(changes, text_bytes(row->name)), bytes = {NULL, 0};
+	if (!deleted)
+		bytes = changes_keep(changes, (struct bytes){value, vm_row_encode(row, value, sizeof value)});
+	if (key.data == NULL || (!deleted && bytes.size == 0) || changes->count == VERB_CHANGES_MAX)
+		return false;
+	changes->list[changes->count++] = (struct registry_change){
+		.row = {.kind = REGISTRY_MACHINE, .name = key, .bytes = bytes}, .deleted = deleted, .expected = expected};
+	return true;
+}
+
+int refuse_unknown_vm(const struct engine_view *view, const char *name, struct step_why *why)
+{
+	struct names_near near = {.wanted = name};
+	struct vm_kept kept;
+	char meant[NAMES_NEAR_MAX * (NAME_MAX_SIZE + 8) + 24];
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &kept);)
+		names_near_offer(&near, kept.row.name);
+	names_near_say(&near, meant, sizeof meant);
+	verdict_why(why, STEP_FAILED, "no virtual machine of ours is called '%.100s'%s: essaim vm list shows them", name, meant);
+	return -ENOENT;
+}
+
+/* ---- what the nodes see ---- */
+
+static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH]; /* both large, and used for the length of one call */
+static struct vm_page page;
+
+static bool fact_of(const struct engine_view *view, node_id node, const char *key, struct bytes *out)
+{
+	struct fact_view fact;
+	if (view->fact == NULL || !view->fact(view->context, node, text_bytes(key), &fact))
+		return false;
+	*out = fact.value;
+	return out->data != NULL;
+}
+
+static bool head_of(const struct engine_view *view, node_id node, struct vm_head *out)
+{
+	struct arena arena = {scratch, sizeof scratch, 0};
+	struct bytes value;
+	return fact_of(view, node, FACT_KEY_VM, &value) && vm_head_decode(value, &arena, out);
+}
+
+enum inventory_state vm_libvirt_of(const struct engine_view *view, node_id node)
+{
+	struct vm_head head;
+	return head_of(view, node, &head) ? head.state : INVENTORY_BLIND;
+}
+
+bool vm_bridge_on(const struct engine_view *view, node_id node, const char *bridge)
+{
+	struct vm_head head;
+	char wanted[VM_BRIDGE_MAX + 3];
+	say(wanted, sizeof wanted, " %s ", bridge);
+	return !head_of(view, node, &head) || head.bridges[0] == '\0' || strstr(head.bridges, wanted) != NULL;
+}
+
+static bool walk_page(const struct engine_view *view, const struct engine_member *node, uint32_t number, vm_seen_by *seen,
+                      void *context)
+{
+	struct arena arena = {scratch, sizeof scratch, 0};
+	char key[FACT_KEY_MAX + 1];
+	struct bytes value;
+	page_key(FACT_KEY_VM, number, key);
+	if (!fact_of(view, node->id, key, &value) || !vm_page_decode(value, &arena, &page))
+		return false;
+	for (uint32_t i = 0; i < page.count; i++) {
+		if (seen(context, node, &page.list[i]))
+			return true;
+	}
+	return false;
+}
+
+bool vm_walk(const struct engine_view *view, vm_seen_by *seen, void *context)
+{
+	struct engine_member node;
+	struct vm_head head;
+	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
+		if (!head_of(view, node.id, &head))
+			continue;
+		for (uint32_t k = 0; k < head.page_count; k++) {
+			if (walk_page(view, &node, k, seen, context))
+				return true;
+		}
+	}
+	return false;
+}

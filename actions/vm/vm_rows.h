@@ -1,0 +1,34 @@
+/*
+ * vm_rows.h: the ledger's virtual machines, and what the nodes see of theirs, as verbs look at them.
+ */
+#ifndef ESSAIM_VM_ROWS_H
+#define ESSAIM_VM_ROWS_H
+
+#include "actions/engine/verb.h"
+#include "proto/vm.h"
+
+/* A row with room for its definition, which points into it: not to be copied. */
+struct vm_kept {
+	struct vm_row row;
+	_Alignas(16) uint8_t memory[VM_ROW_ARENA];
+};
+
+/* False: there is none. `version` may be NULL. */
+bool vm_find(const struct engine_view *view, const char *name, struct vm_kept *out, uint64_t *version);
+/* Walks them; start with *cursor = 0. */
+bool vm_next(const struct engine_view *view, uint32_t *cursor, struct vm_kept *out);
+/* One change of the row that `row` names; `deleted`: it goes. False: no room. */
+bool vm_change(struct verb_changes *changes, const struct vm_row *row, bool deleted, uint64_t expected);
+
+/* "no virtual machine of ours is called 'x' (did you mean 'y'?): essaim vm list shows them"; returns -ENOENT. */
+int refuse_unknown_vm(const struct engine_view *view, const char *name, struct step_why *why);
+
+/* How that node's libvirt is, by its last word; INVENTORY_BLIND: it has said nothing. */
+enum inventory_state vm_libvirt_of(const struct engine_view *view, node_id node);
+/* Has that node's host such a bridge? True, too, if it does not say. */
+bool vm_bridge_on(const struct engine_view *view, node_id node, const char *bridge);
+/* Each machine that any node sees, until `seen` says that it has enough: then true. `vm` is valid for the call. */
+typedef bool vm_seen_by(void *context, const struct engine_member *node, const struct vm_seen *vm);
+bool vm_walk(const struct engine_view *view, vm_seen_by *seen, void *context);
+
+#endif

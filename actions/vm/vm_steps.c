@@ -1,0 +1,546 @@
+#include "actions/vm/vm_steps.h"
+
+#include <string.h>
+
+#include "proto/arguments.h"
+#include "actions/engine/engine_weaken.h"
+#include "actions/programs.h"
+
+/* ---- the memo ---- */
+
+bool vm_memo_uuid(CONTEXT, struct vm_uuid *out)
+{
+	char text[VM_UUID_TEXT];
+	return memo_get(context->memo, "uuid", text, sizeof text) && vm_uuid_parse(text, out);
+}
+
+/* VM_STATES: libvirt has none. */
+static enum vm_state state_of(CONTEXT)
+{
+	char text[16] = "";
+	enum vm_state state = VM_OFF;
+	memo_get(context->memo, "state", text, sizeof text);
+	while (state < VM_STATES && strcmp(text, vm_state_name(state)) != 0)
+		state++;
+	return state;
+}
+
+/* ---- the ledger ---- */
+
+struct vm_row *vm_row_now(CONTEXT, uint64_t *version, struct step_why *why)
+{
+	static struct vm_kept kept;
+	char name[VM_NAME_MAX + 1] = "";
+	memo_get(context->memo, "name", name, sizeof name);
+	if (vm_find(context->view, name, &kept, version))
+		return &kept.row;
+	verdict_why(why, STEP_FAILED, "it is not ours any more: essaim vm list");
+	return NULL;
+}
+
+/* ---- placed ---- */
+
+bool vm_ledger_follows(CONTEXT)
+{
+	const struct operation_row *sent = context->operation;
+	uint8_t name[OPERATION_NAME_SIZE];
+	struct registry_row row;
+	operation_name(&sent->id, name);
+	return context->view->row(context->view->context, REGISTRY_OPERATION, (struct bytes){name, sizeof name}, &row) &&
+	       row.operation->state != OPERATION_QUEUED && (row.operation->step >= sent->step || row.operation->undoing);
+}
+
+/* A node that has just started may be asked before it has learned what was committed before that. */
+static enum step_verdict behind(struct step_why *why)
+{
+	return verdict_why(why, STEP_WAIT, "this node's ledger does not have it yet");
+}
+
+static enum step_verdict placed_by_ledger(CONTEXT, struct step_why *why)
+{
+	static struct vm_kept kept; /* large, and used for the length of one call */
+	char name[VM_NAME_MAX + 1] = "";
+	struct vm_uuid uuid;
+	memo_get(context->memo, "name", name, sizeof name);
+	if (!vm_find(context->view, name, &kept, NULL) || !vm_memo_uuid(context, &uuid) || !vm_uuid_equal(&uuid, &kept.row.uuid))
+		return verdict_why(why, STEP_FAILED, "it is not ours any more: essaim vm list");
+	if (kept.row.node != context->self)
+		return verdict_why(why, STEP_FAILED, "it is placed on another node: essaim vm show %s", name);
+	return STEP_OK;
+}
+
+CHECK(vm_placed_here)
+{
+	enum step_verdict verdict = placed_by_ledger(context, why);
+	return verdict == STEP_OK || vm_ledger_follows(context) ? verdict : behind(why);
+}
+
+/* ---- a start elsewhere ---- */
+
+/* It is not placed here yet, so only its definition can be looked at. */
+CHECK(vm_will_arrive)
+{
+	if (leave_read(context->memo).proof != LEAVE_ASKED)
+		return STEP_SKIP;
+	return vm_ledger_follows(context) ? STEP_OK : behind(why);
+}
+
+CHECK(vm_leaves)
+{
+	struct leave_note note = leave_read(context->memo);
+	if (note.proof != LEAVE_ASKED || note.from != context->self)
+		return STEP_SKIP;
+	return vm_ledger_follows(context) ? STEP_OK : behind(why);
+}
+
+/* A start elsewhere that shuts it down first. */
+CHECK(vm_is_asked)
+{
+	return step_argument(context, "shutdown") == NULL ? STEP_SKIP : vm_leaves(context, why);
+}
+
+CHECK(vm_was_alive)
+{
+	return vm_is_asked(context, why) == STEP_SKIP ? STEP_SKIP : vm_hears(context, why);
+}
+
+CHECK(vm_obeyed)
+{
+	return vm_was_alive(context, why) == STEP_SKIP ? STEP_SKIP : vm_went_off(context, why);
+}
+
+CHECK(vm_arrives)
+{
+	return leave_read(context->memo).proof == LEAVE_NOT ? STEP_SKIP : STEP_OK;
+}
+
+CHECK(vm_stays)
+{
+	return vm_arrives(context, why) == STEP_SKIP ? STEP_OK : STEP_SKIP;
+}
+
+CHECK(vm_is_new)
+{
+	return vm_arrives(context, why) == STEP_OK ? STEP_OK : vm_was_missing(context, why);
+}
+
+CHECK(vm_guarded)
+{
+	struct vm_uuid uuid;
+	enum step_verdict verdict = vm_placed_here(context, why);
+	if (verdict != STEP_OK)
+		return verdict;
+	verdict_why(why, STEP_FAILED, "its host cannot guard it");
+	return vm_memo_uuid(context, &uuid) && context->view->guarded != NULL &&
+	                       context->view->guarded(context->view->context, uuid.bytes, why)
+	               ? STEP_OK
+	               : STEP_FAILED;
+}
+
+/* ---- asking ---- */
+
+static bool ask(CONTEXT, const char *word, struct command_line *out)
+{
+	struct vm_uuid uuid;
+	if (!vm_memo_uuid(context, &uuid))
+		return false;
+	driver_ask(out, word, &uuid);
+	return true;
+}
+
+#define ASK(name, word)                        \
+	BUILD(name)                            \
+	{                                      \
+		return ask(context, word, out); \
+	}
+ASK(vm_show, "show")
+ASK(vm_make_manual, "manual")
+ASK(vm_make_automatic, "automatic")
+ASK(vm_start, "start")
+ASK(vm_shutdown, "shutdown")
+ASK(vm_stop, "stop")
+ASK(vm_reboot, "reboot")
+ASK(vm_reset, "reset")
+ASK(vm_pause, "pause")
+ASK(vm_resume, "resume")
+
+/* The weakened one leaves it in its old host's libvirt, where anybody may start it. */
+static bool leaves_it_there(CONTEXT)
+{
+	return VIEW_WEAKENED(context->view, ENGINE_WEAK_PERMIT_RESTARTS) && leave_read(context->memo).from == context->self;
+}
+
+BUILD(vm_forget)
+{
+	return ask(context, leaves_it_there(context) ? "show" : "undefine", out);
+}
+
+static bool ask_name(CONTEXT, const char *key, struct command_line *out)
+{
+	char name[VM_NAME_MAX + 1];
+	if (!memo_get(context->memo, key, name, sizeof name) || !ask(context, "rename", out))
+		return false;
+	command_word(out, "%s", name);
+	return true;
+}
+
+BUILD(vm_rename)
+{
+	return ask_name(context, "new", out);
+}
+
+BUILD(vm_rename_back)
+{
+	return ask_name(context, "name", out);
+}
+
+/* All that it said. Several reasons, or one with its command, are a list: step_why_more. */
+static enum step_verdict said(const struct command_result *result, enum step_verdict verdict, struct step_why *why)
+{
+	size_t size = result->err.size;
+	while (size > 0 && result->err.data[size - 1] == '\n')
+		size--;
+	if (size == 0)
+		return verdict_why(why, verdict, "essaim-virt ended with %d and said nothing", result->code);
+	bool list = memchr(result->err.data, '\n', size) != NULL || memchr(result->err.data, '\t', size) != NULL;
+	return verdict_why(why, verdict, "%s%.*s", list ? "\n" : "", (int)size, (const char *)result->err.data);
+}
+
+JUDGE(vm_did)
+{
+	if (result->end != COMMAND_EXITED)
+		return said(result, STEP_UNCERTAIN, why);
+	switch ((enum virt_exit)result->code) {
+	case VIRT_DONE:
+		return STEP_OK;
+	case VIRT_USAGE:
+	case VIRT_MISSING:
+	case VIRT_REFUSED:
+	case VIRT_AWAY:
+		return said(result, STEP_FAILED, why);
+	case VIRT_FAILED:
+		break;
+	}
+	return said(result, STEP_UNCERTAIN, why);
+}
+
+JUDGE(vm_started)
+{
+	if (result->end != COMMAND_EXITED || result->code != VIRT_MISSING)
+		return vm_did(context, result, why);
+	memo_set(context->memo, "state", "none");
+	return STEP_SKIP;
+}
+
+CHECK(vm_was_missing)
+{
+	char text[16];
+	return memo_get(context->memo, "state", text, sizeof text) && strcmp(text, "none") == 0 ? STEP_OK : STEP_SKIP;
+}
+
+/* What `show` or any change answered; DRIVER_GARBLED: it did not. */
+static enum driver_answer answer(const struct command_result *result, struct vm_seen *out)
+{
+	bool whole = result->end == COMMAND_EXITED && result->code == VIRT_DONE && !result->truncated;
+	return whole ? driver_read(result->out, out) : DRIVER_GARBLED;
+}
+
+JUDGE(vm_looked)
+{
+	struct vm_seen vm;
+	enum driver_answer found = answer(result, &vm);
+	if (found == DRIVER_GARBLED)
+		return said(result, STEP_FAILED, why);
+	memo_set(context->memo, "state", found == DRIVER_NONE ? "none" : vm_state_name(vm.state));
+	if (found == DRIVER_VM && vm.autostart)
+		memo_set(context->memo, "auto", "yes");
+	return STEP_OK;
+}
+
+/* A probe: is it so? */
+static enum step_verdict probed(const struct command_result *result, bool (*is)(enum driver_answer found, const struct vm_seen *vm),
+                                struct step_why *why)
+{
+	struct vm_seen vm;
+	enum driver_answer found = answer(result, &vm);
+	if (found == DRIVER_GARBLED)
+		return said(result, STEP_UNCERTAIN, why);
+	return is(found, &vm) ? STEP_THERE : STEP_ABSENT;
+}
+
+/* One that began to run in that very moment is there still, until it is switched off. */
+JUDGE(vm_forgotten)
+{
+	struct vm_seen vm;
+	enum step_verdict verdict = vm_did(context, result, why);
+	if (verdict != STEP_OK || answer(result, &vm) == DRIVER_NONE || (leaves_it_there(context) && !vm_state_alive(vm.state)))
+		return verdict;
+	return verdict_why(why, STEP_UNCERTAIN, "it is there still, and runs");
+}
+
+#define PROBE(name, condition)                                                  \
+	static bool name##_so(enum driver_answer found, const struct vm_seen *vm) \
+	{                                                                       \
+		return condition;                                               \
+	}                                                                       \
+	JUDGE(name)                                                             \
+	{                                                                       \
+		return probed(result, name##_so, why);                          \
+	}
+PROBE(vm_is_made, found == DRIVER_VM)
+PROBE(vm_is_gone, found == DRIVER_NONE)
+PROBE(vm_is_manual, found == DRIVER_NONE || !vm->autostart)
+PROBE(vm_is_off, found == DRIVER_NONE || !vm_state_alive(vm->state))
+PROBE(vm_has_paused, found == DRIVER_VM && vm->state == VM_PAUSED)
+PROBE(vm_has_resumed, found == DRIVER_VM && vm->state == VM_RUNNING)
+
+/* libvirt starts QEMU with a machine that stands still, and lets it run at the end. */
+JUDGE(vm_has_started)
+{
+	struct vm_seen vm;
+	enum driver_answer found = answer(result, &vm);
+	if (found == DRIVER_GARBLED)
+		return said(result, STEP_UNCERTAIN, why);
+	if (found == DRIVER_VM && vm.state == VM_PAUSED)
+		memo_set(context->memo, "held", "yes");
+	return found == DRIVER_VM && vm_state_alive(vm.state) ? STEP_THERE : STEP_ABSENT;
+}
+
+CHECK(vm_was_held)
+{
+	char text[8];
+	return memo_get(context->memo, "held", text, sizeof text) ? STEP_OK : STEP_SKIP;
+}
+
+JUDGE(vm_is_renamed)
+{
+	struct vm_seen vm;
+	char name[VM_NAME_MAX + 1] = "";
+	enum driver_answer found = answer(result, &vm);
+	memo_get(context->memo, "new", name, sizeof name);
+	if (found == DRIVER_GARBLED)
+		return said(result, STEP_UNCERTAIN, why);
+	return found == DRIVER_VM && strcmp(vm.name, name) == 0 ? STEP_THERE : STEP_ABSENT;
+}
+
+/* ---- definitions ---- */
+
+static bool give(struct bytes definition, struct command_line *out)
+{
+	if (definition.size == 0 || definition.size > sizeof out->input)
+		return false;
+	memcpy(out->input, definition.data, definition.size);
+	out->input_size = (uint32_t)definition.size;
+	return true;
+}
+
+static bool give_kept(CONTEXT, const char *word, struct command_line *out)
+{
+	static struct vm_kept kept;
+	char name[VM_NAME_MAX + 1] = "";
+	memo_get(context->memo, "name", name, sizeof name);
+	return vm_find(context->view, name, &kept, NULL) && ask(context, word, out) && give(kept.row.definition, out);
+}
+
+BUILD(vm_define_kept)
+{
+	return give_kept(context, "define", out);
+}
+
+BUILD(vm_accepted)
+{
+	return give_kept(context, "accept", out);
+}
+
+size_t vm_given_definition(CONTEXT, struct vm_definition *read, char *out, size_t room)
+{
+	uint8_t name[OPERATION_NAME_SIZE];
+	struct registry_row row;
+	struct vm_uuid uuid;
+	operation_name(&context->operation->id, name);
+	if (!context->view->row(context->view->context, REGISTRY_BLOB, (struct bytes){name, sizeof name}, &row) ||
+	    vm_definition_read(row.bytes, read) != NULL)
+		return 0;
+	vm_uuid_make(context->operation, &uuid);
+	return vm_definition_whole(row.bytes, read, &uuid, out, room);
+}
+
+BUILD(vm_define_given)
+{
+	static struct vm_definition read;
+	size_t size = vm_given_definition(context, &read, out->input, sizeof out->input);
+	struct vm_uuid uuid = read.vm.uuid;
+	char text[VM_UUID_TEXT];
+	if (size == 0) {
+		verdict_why(why, STEP_FAILED, "its definition is not there any more");
+		return false;
+	}
+	if (!read.has_uuid)
+		vm_uuid_make(context->operation, &uuid);
+	vm_uuid_text(&uuid, text);
+	driver_ask(out, "define", &uuid);
+	out->input_size = (uint32_t)size;
+	return true;
+}
+
+/* The plan cannot know the uuid of one that has none: it is made of the operation's own number. */
+CHECK(vm_gets_uuid)
+{
+	struct vm_uuid uuid, none = {{0}};
+	char text[VM_UUID_TEXT];
+	if (!vm_ledger_follows(context)) /* the next steps look for the definition there */
+		return behind(why);
+	if (!vm_memo_uuid(context, &uuid) || !vm_uuid_equal(&uuid, &none))
+		return STEP_SKIP;
+	vm_uuid_make(context->operation, &uuid);
+	vm_uuid_text(&uuid, text);
+	return memo_set(context->memo, "uuid", text) ? STEP_SKIP : verdict_why(why, STEP_FAILED, "its name is too long");
+}
+
+CHECK(vm_undefined)
+{
+	return state_of(context) == VM_STATES ? STEP_OK : STEP_SKIP;
+}
+
+CHECK(vm_defined)
+{
+	return state_of(context) == VM_STATES ? STEP_SKIP : STEP_OK;
+}
+
+CHECK(vm_starts_itself)
+{
+	char text[8];
+	return memo_get(context->memo, "auto", text, sizeof text) ? STEP_OK : STEP_SKIP;
+}
+
+/* ---- what state it is in ---- */
+
+static enum step_verdict refuse(CONTEXT, struct step_why *why, const char *verb)
+{
+	char name[VM_NAME_MAX + 1] = "";
+	enum vm_state state = state_of(context);
+	memo_get(context->memo, "name", name, sizeof name);
+	return verdict_why(why, STEP_FAILED, "it is %s: essaim vm %s %s", state == VM_STATES ? "off" : vm_state_name(state), verb, name);
+}
+
+static bool alive(CONTEXT)
+{
+	enum vm_state state = state_of(context);
+	return state != VM_STATES && vm_state_alive(state);
+}
+
+CHECK(vm_alive)
+{
+	return alive(context) ? STEP_OK : STEP_SKIP;
+}
+
+CHECK(vm_hears)
+{
+	return state_of(context) == VM_PAUSED ? refuse(context, why, "resume") : vm_alive(context, why);
+}
+
+CHECK(vm_must_be_off)
+{
+	return alive(context) ? refuse(context, why, "shutdown") : STEP_OK;
+}
+
+CHECK(vm_must_run)
+{
+	return state_of(context) == VM_RUNNING ? STEP_OK : refuse(context, why, alive(context) ? "resume" : "start");
+}
+
+CHECK(vm_runs)
+{
+	return state_of(context) == VM_PAUSED ? STEP_SKIP : vm_must_run(context, why);
+}
+
+CHECK(vm_is_paused)
+{
+	if (state_of(context) == VM_RUNNING)
+		return STEP_SKIP;
+	return alive(context) ? STEP_OK : refuse(context, why, "start");
+}
+
+/* By what this node tells of its machines. */
+struct own {
+	CONTEXT;
+	struct vm_uuid uuid;
+};
+
+static bool still_alive(void *in, const struct engine_member *node, const struct vm_seen *vm)
+{
+	const struct own *own = in;
+	return node->id == own->context->self && vm_uuid_equal(&vm->uuid, &own->uuid) && vm_state_alive(vm->state);
+}
+
+CHECK(vm_went_off)
+{
+	struct own own = {.context = context};
+	char name[VM_NAME_MAX + 1] = "";
+	if (!alive(context))
+		return STEP_SKIP;
+	vm_memo_uuid(context, &own.uuid);
+	memo_get(context->memo, "name", name, sizeof name);
+	if (!vm_walk(context->view, still_alive, &own))
+		return STEP_OK;
+	return verdict_why(why, STEP_WAIT, "its guest was asked and has not switched itself off; the plug is pulled by: essaim vm stop %s",
+	                   name);
+}
+
+/* ---- one that was still booting when it was asked ---- */
+
+#define AGAIN (15 * SECOND)
+
+/* Of one length, so that texts compare as their times do. */
+static void time_text(instant wall, char out[24])
+{
+	say(out, 24, "%020lld", (long long)(wall / SECOND));
+}
+
+static void note_asked(CONTEXT)
+{
+	char again[24];
+	time_text(context->now_wall + AGAIN, again);
+	memo_set(context->memo, "again", again);
+}
+
+JUDGE(vm_was_asked)
+{
+	note_asked(context);
+	return vm_did(context, result, why);
+}
+
+/* It may be off by now, and then libvirt refuses: whoever waits for it will see. */
+JUDGE(vm_was_asked_again)
+{
+	note_asked(context);
+	return STEP_OK;
+}
+
+static enum step_verdict for_a_while(CONTEXT, enum step_verdict verdict)
+{
+	char again[24] = "", now[24];
+	memo_get(context->memo, "again", again, sizeof again);
+	time_text(context->now_wall, now);
+	return verdict == STEP_WAIT && strcmp(now, again) >= 0 ? STEP_SKIP : verdict;
+}
+
+CHECK(vm_went_off_soon)
+{
+	return for_a_while(context, vm_went_off(context, why));
+}
+
+CHECK(vm_obeyed_soon)
+{
+	return for_a_while(context, vm_obeyed(context, why));
+}
+
+CHECK(vm_went_off_not)
+{
+	return vm_went_off(context, why) == STEP_WAIT ? STEP_OK : STEP_SKIP;
+}
+
+CHECK(vm_obeyed_not)
+{
+	return vm_obeyed(context, why) == STEP_WAIT ? STEP_OK : STEP_SKIP;
+}

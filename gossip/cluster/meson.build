@@ -1,0 +1,6 @@
+gossip_sources += files(
+  'consent.c',
+  'generation.c',
+  'life.c',
+  'seize.c',
+)

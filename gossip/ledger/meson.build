@@ -1,0 +1,12 @@
+gossip_sources += files(
+  'admit.c',
+  'apply.c',
+  'inquiry.c',
+  'learner.c',
+  'ledger.c',
+  'permit.c',
+  'rekey.c',
+  'route.c',
+  'transaction.c',
+  'writes.c',
+)

@@ -1,0 +1,165 @@
+#include "gossip/ledger/permit.h"
+
+#include "gossip/core.h"
+
+#define PERMIT_LEVEL 4 /* below it a master may not know permits: nobody would depend on them */
+#define ASK_EVERY (PERMIT_LASTS / 6)
+#define ASK_AGAIN SECOND
+/* From the look at the clock to the petting, and the ticks in which a watchdog counts. */
+#define ROUNDING (250 * MILLISECOND)
+
+void permits_init(struct gossip *g, struct carve *memory)
+{
+	g->permits.list = carve(memory, g->settings.members_max * sizeof *g->permits.list);
+	g->permits.ask_at = NEVER;
+}
+
+/* ---- the host ---- */
+
+void permits_wanted(struct gossip *g, bool wanted)
+{
+	struct permits *p = &g->permits;
+	if (wanted && !p->wanted)
+		p->ask_at = g->now.boot;
+	p->wanted = wanted;
+	if (!wanted)
+		p->ask_at = NEVER;
+}
+
+static uint64_t nonce(const struct gossip *g)
+{
+	return (WEAKENED(g, WEAK_PERMIT_NONCE) ? 0 : g->settings.nonce) + g->permits.asked;
+}
+
+/* What was heard of the master a moment ago may be over: it is asked again soon, until it answers. */
+static void ask(struct gossip *g)
+{
+	struct permits *p = &g->permits;
+	struct envelope e = {.kind = MESSAGE_PERMIT_ASK};
+	node_id master = lease_master(g, &g->now);
+	p->ask_at = g->now.boot + ASK_AGAIN;
+	if (master == 0 || level_of(g) < PERMIT_LEVEL || seize_frozen(g))
+		return;
+	p->asked++;
+	p->ask = deadline_in(&g->now, PERMIT_LASTS);
+	e.permit_ask.nonce = nonce(g);
+	if (master == g->self)
+		permits_on_ask(g, g->self, &e.permit_ask);
+	else
+		core_send(g, master, &e);
+}
+
+void permits_on_permit(struct gossip *g, const struct permit *m)
+{
+	struct permits *p = &g->permits;
+	bool open = m->nonce == nonce(g) && !deadline_due(&p->ask, &g->now);
+	if (!p->wanted || p->asked == 0 || (!open && !WEAKENED(g, WEAK_PERMIT_ANY_ASK)) ||
+	    (m->epoch < g->ledger.epoch && !WEAKENED(g, WEAK_PERMIT_EPOCH)))
+		return;
+	if (!p->live)
+		core_trace(g, RULE_PERMIT, lease_master(g, &g->now), 0, 0, 0, 0);
+	p->live = true;
+	p->until = WEAKENED(g, WEAK_PERMIT_RECEIPT) ? deadline_in(&g->now, PERMIT_LASTS) : p->ask;
+	p->index = m->index;
+	p->ask_at = g->now.boot + ASK_EVERY;
+	effects_add(&g->out, EFFECT_PERMIT);
+}
+
+void permits_tick(struct gossip *g)
+{
+	struct permits *p = &g->permits;
+	if (p->live && deadline_due(&p->until, &g->now)) {
+		p->live = false;
+		if (p->wanted)
+			core_trace(g, RULE_PERMIT_OVER, g->self, 0, 0, 0, 0);
+	}
+	if (g->now.boot >= p->ask_at)
+		ask(g);
+}
+
+instant permits_deadline(const struct gossip *g)
+{
+	const struct permits *p = &g->permits;
+	return p->live ? instant_min(p->ask_at, deadline_due_at(&p->until, &g->now)) : p->ask_at;
+}
+
+void gossip_permit(const struct gossip *g, const struct now *now, struct permit_view *out)
+{
+	const struct permits *p = &g->permits;
+	*out = (struct permit_view){.live = p->live && !deadline_due(&p->until, now), .until = p->until};
+	out->known = g->log.applied >= p->index || WEAKENED(g, WEAK_PERMIT_INDEX);
+}
+
+/* ---- the master ---- */
+
+duration permits_wait(const struct gossip *g)
+{
+	int64_t rate = g->durable.config.rate_ppm;
+	duration longest = PERMIT_LASTS + (WEAKENED(g, WEAK_PERMIT_WATCHDOG) ? 0 : PERMIT_WATCHDOG);
+	return longest / (1000000 - rate) * (1000000 + rate) + ROUNDING;
+}
+
+void permits_begin(struct gossip *g)
+{
+	g->permits.count = 0;
+	g->permits.over = WEAKENED(g, WEAK_PERMIT_INHERIT) ? deadline_in(&g->now, 0)
+	                                                   : deadline_in(&g->now, permits_wait(g));
+}
+
+static struct permitted *permitted_of(const struct gossip *g, node_id host)
+{
+	for (uint32_t i = 0; i < g->permits.count; i++) {
+		if (g->permits.list[i].host == host)
+			return &g->permits.list[i];
+	}
+	return NULL;
+}
+
+/* Its silence begins now; if too many have come and gone, everybody's does. */
+static void note(struct gossip *g, node_id host)
+{
+	struct permits *p = &g->permits;
+	struct permitted *h = permitted_of(g, host);
+	if (h == NULL && p->count == g->settings.members_max)
+		permits_begin(g);
+	if (h == NULL) {
+		h = &p->list[p->count++];
+		h->host = host;
+		core_trace(g, RULE_PERMIT_GIVEN, host, 0, 0, 0, 0);
+	}
+	h->over = deadline_in(&g->now, permits_wait(g));
+}
+
+void permits_on_ask(struct gossip *g, node_id from, const struct permit_ask *m)
+{
+	struct envelope e = {.kind = MESSAGE_PERMIT};
+	if (!lease_acts(g, &g->now) || !member_active(g, from))
+		return;
+	note(g, from);
+	e.permit = (struct permit){m->nonce, g->lease.claim_epoch, g->log.last};
+	if (from == g->self)
+		permits_on_permit(g, &e.permit);
+	else
+		core_send(g, from, &e);
+}
+
+/* It may have armed this moment, without a permit. */
+void permits_armed(struct gossip *g, struct bytes key)
+{
+	node_id host = 0;
+	for (size_t i = 1; i < key.size && i <= sizeof host; i++)
+		host = host << 8 | key.data[i];
+	if (lease_acts(g, &g->now) && !WEAKENED(g, WEAK_PERMIT_ARMED))
+		note(g, host);
+}
+
+duration gossip_permit_wait(const struct gossip *g, const struct now *now, node_id host)
+{
+	const struct permitted *h = permitted_of(g, host);
+	if (!lease_acts(g, now) || (!member_active(g, host) && !WEAKENED(g, WEAK_PERMIT_SEIZED)))
+		return NEVER;
+	instant at = deadline_over_at(&g->permits.over, now);
+	if (h != NULL && deadline_over_at(&h->over, now) > at)
+		at = deadline_over_at(&h->over, now);
+	return at > now->boot ? at - now->boot : 0;
+}

@@ -1,0 +1,64 @@
+/*
+ * permit.h: who may run the machines that are started elsewhere when their host dies (`ha = restart`).
+ *
+ *     host     has such machines --PERMIT_ASK{nonce}--> the master --PERMIT{epoch, index}--> permitted until
+ *              PERMIT_LASTS after the *ask*; asks again every sixth of that
+ *     master   active, and has permitted the host nothing, for permits_wait() --> none of them runs there any more
+ *
+ * A host without such machines says nothing and is told nothing. What stops them when the permit is over is the
+ * root process and its watchdog (node/hand/guard.h); who starts them elsewhere is the engine.
+ *
+ * Invariants
+ *   1. A permit ends as an owner counts, from before its ask was sent; the wait for it as a voter does, from when
+ *      it was given. PERMIT_WATCHDOG and the bound of the clocks' rates are in the wait.
+ *   2. A master counts silence only from when it is active itself, and from the commit that the host is armed.
+ *   3. A permit is for the ask that is open, by a nonce that no other ask has, also after a restart.
+ *   4. It names the last entry of the master's log: a host that has applied that knows of every machine that was moved
+ *      away from it before the permit was given.
+ *   5. Waiting proves something only of members: those of the other side of a seizure are none.
+ *
+ * Source: lease.md, "Running a VM"; tests/model/permits.pml, which found half of 2, and 3.
+ */
+#ifndef ESSAIM_PERMIT_H
+#define ESSAIM_PERMIT_H
+
+#include "gossip/gossip.h"
+
+struct carve;
+
+/* A host that asks this master. */
+struct permitted {
+	node_id host;
+	struct deadline over; /* its last permit, its watchdog and the clocks' rates: nothing can run there */
+};
+
+struct permits {
+	/* the host */
+	bool wanted;
+	uint64_t asked;       /* how often, since our start */
+	struct deadline ask;  /* when a permit for the open ask ends */
+	instant ask_at;
+	bool live;
+	struct deadline until;
+	uint64_t index;
+	/* the master */
+	struct deadline over; /* as `permitted.over`, of all that earlier masters gave */
+	struct permitted *list; /* members_max */
+	uint32_t count;
+};
+
+void permits_init(struct gossip *g, struct carve *memory);
+void permits_wanted(struct gossip *g, bool wanted);
+void permits_on_permit(struct gossip *g, const struct permit *m);
+void permits_tick(struct gossip *g);
+instant permits_deadline(const struct gossip *g);
+
+/* This node is master from now on. */
+void permits_begin(struct gossip *g);
+void permits_on_ask(struct gossip *g, node_id from, const struct permit_ask *m);
+/* A row 'h' was written: its host obeys permits from now on. */
+void permits_armed(struct gossip *g, struct bytes key);
+/* How long a master waits, from its last permit. */
+duration permits_wait(const struct gossip *g);
+
+#endif

@@ -1,0 +1,139 @@
+/*
+ * Virtual machines, for people.
+ */
+#include "node/cli/human.h"
+#include "node/cli/json.h"
+#include "node/cli/show/show.h"
+#include "node/cli/table.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void age_text(const json_t *row, char out[HUMAN_SIZE])
+{
+	json_int_t ms = json_number(row, "age_ms");
+	if (ms >= 0 && ms < 10000) /* it would have told of a change */
+		snprintf(out, HUMAN_SIZE, "now");
+	else
+		human_duration(ms, out);
+}
+
+/* Nodes that could not look: what is shown of them is old. */
+static void note_blind(const json_t *nodes)
+{
+	size_t i;
+	json_t *row;
+	json_array_foreach(nodes, i, row)
+	{
+		const char *state = json_text(row, "libvirt");
+		if (strcmp(state, "unknown") == 0 || strcmp(state, "stuck") == 0)
+			show_notice("%s: its libvirt has not answered for %s", json_text(row, "node"), show_duration(row, "age_ms"));
+		else if (strcmp(state, "blind") == 0)
+			show_notice("%s cannot look: its essaimd runs without essaim-hand", json_text(row, "node"));
+	}
+}
+
+/* Most are where they belong, and names of hosts are long. */
+static const char *placed_text(const json_t *row)
+{
+	if (!json_truth(row, "managed"))
+		return "-";
+	return strcmp(json_text(row, "placed"), json_text(row, "node")) == 0 ? "here" : json_text(row, "placed");
+}
+
+void show_vms(const struct invocation *in, const json_t *result)
+{
+	static const struct column columns[] = {
+	    {"VM", COLUMN_TEXT}, {"NODE", COLUMN_WORD}, {"PLACED", COLUMN_WORD}, {"STATE", COLUMN_WORD}, {"CPUS", COLUMN_NUMBER},
+	    {"MEMORY", COLUMN_NUMBER}, {"SEEN", COLUMN_WORD}, {"HA", COLUMN_WORD}, {0},
+	};
+	const json_t *list = json_member(result, "vms");
+	size_t i;
+	json_t *row;
+	if (json_array_size(list) == 0) {
+		printf("%s\n", *json_text(in->args, "tag")    ? "No virtual machine has that tag."
+				: *json_text(in->args, "node") ? "That node sees no virtual machine."
+							       : "No node sees a virtual machine.");
+		note_blind(json_member(result, "nodes"));
+		return;
+	}
+	struct libscols_table *table = table_begin(columns);
+	json_array_foreach(list, i, row)
+	{
+		char memory[HUMAN_SIZE], age[HUMAN_SIZE], cpus[24];
+		human_size(json_number(row, "memory"), memory);
+		snprintf(cpus, sizeof cpus, "%lld", (long long)json_number(row, "cpus"));
+		age_text(row, age);
+		table_row(table, (const char *const[]){json_text(row, "name"), json_text(row, "node"),
+						       placed_text(row), json_text(row, "state"), cpus,
+						       memory, age, *json_text(row, "ha") ? json_text(row, "ha") : "no"});
+	}
+	table_end(table);
+	note_blind(json_member(result, "nodes"));
+	if (json_number(result, "more") > 0)
+		show_notice("%lld more are not shown: a node tells of 512 at most", (long long)json_number(result, "more"));
+}
+
+static void show_disks(const json_t *row)
+{
+	size_t i;
+	json_t *disk;
+	json_array_foreach(json_member(row, "disks"), i, disk)
+		show_field(i == 0 ? "disks" : "", "%s %s%s%s%s", json_text(disk, "target"), json_text(disk, "storage"),
+		           *json_text(disk, "storage") ? ": " : "", *json_text(disk, "source") ? json_text(disk, "source") : "(nothing in it)",
+		           json_truth(disk, "removable") ? ", removable" : "");
+}
+
+static void show_autostart(const json_t *row)
+{
+	json_int_t order = json_number(row, "order");
+	if (json_truth(row, "autostart") && order > 0)
+		show_field("autostart", "yes, order %lld", (long long)order);
+	else
+		show_field("autostart", "%s", json_truth(row, "autostart") ? "yes" : "no");
+}
+
+/* What it has now; and what it is defined with, if that was changed since its start. */
+static void show_sizes(const json_t *row)
+{
+	const json_t *defined = json_member(row, "defined");
+	char memory[HUMAN_SIZE];
+	human_size(json_number(row, "memory"), memory);
+	show_field("takes", "%lld cpu%s, %s", (long long)json_number(row, "cpus"), plural(json_number(row, "cpus")), memory);
+	if (defined == NULL || (json_number(defined, "memory") == json_number(row, "memory") && json_number(defined, "cpus") == json_number(row, "cpus")))
+		return;
+	human_size(json_number(defined, "memory"), memory);
+	show_field("defined", "with %lld cpu%s, %s, as the cluster keeps it", (long long)json_number(defined, "cpus"), plural(json_number(defined, "cpus")), memory);
+}
+
+void show_vm(const struct invocation *in, const json_t *result)
+{
+	size_t i;
+	json_t *row;
+	json_array_foreach(json_member(result, "vms"), i, row)
+	{
+		char age[HUMAN_SIZE], bridges[200];
+		show_names(json_member(row, "bridges"), "none", bridges, sizeof bridges);
+		age_text(row, age);
+		if (i > 0)
+			printf("\n");
+		show_field("vm", "%s", json_text(row, "name"));
+		show_field("uuid", "%s", json_text(row, "uuid"));
+		show_field("node", "%s", json_text(row, "node"));
+		if (json_truth(row, "managed"))
+			show_field("placed", "on %s", json_text(row, "placed"));
+		else
+			show_field("placed", "nowhere, as it is none of the cluster's: essaim vm adopt %s", json_text(row, "name"));
+		show_field("state", "%s, seen %s%s", json_text(row, "state"), age, strcmp(age, "now") == 0 ? "" : " ago");
+		show_sizes(row);
+		show_disks(row);
+		show_field("bridges", "%s", bridges);
+		show_autostart(row);
+		if (*json_text(row, "ha") && strcmp(json_text(row, "ha"), "no") != 0)
+			show_field("ha", "%s", strcmp(json_text(row, "ha"), "restart") == 0
+						       ? "restart: it is started elsewhere if its host dies"
+						       : "restart, but its host does not guard it: see essaim vm why");
+		if (*json_text(row, "tags"))
+			show_field("tags", "%s", json_text(row, "tags"));
+	}
+}

@@ -1,0 +1,185 @@
+#include "node/control/control_verbs.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "node/body_clock.h"
+#include "node/observe/checkup.h"
+#include "node/control/control_request.h"
+#include "node/requests/inquiry.h"
+#include "node/requests/near_names.h"
+#include "node/requests/watch.h"
+
+enum need {
+	ANYTHING,   /* works on a blank node, too */
+	CLUSTER,    /* of a node that is no member any more, too: what it still has can be read */
+	MEMBERSHIP,
+};
+
+struct verb {
+	const char *name;
+	bool writes; /* only for those who may */
+	enum need needs;
+	verb_run *run;
+};
+
+static const struct verb verbs[] = {
+	{"init", true, ANYTHING, verb_init},
+	{"join", true, ANYTHING, verb_join},
+	{"leave", true, MEMBERSHIP, verb_leave},
+	{"status", false, ANYTHING, verb_status},
+	{"events", false, ANYTHING, verb_events},
+	{"version", false, ANYTHING, verb_version},
+	{"token create", true, MEMBERSHIP, verb_token_create},
+	{"token list", false, CLUSTER, verb_token_list},
+	{"token revoke", true, MEMBERSHIP, verb_token_revoke},
+	{"node list", false, CLUSTER, verb_node_list},
+	{"node show", false, CLUSTER, verb_node_show},
+	{"node keys", false, CLUSTER, verb_node_keys}, /* of ssh; asked by `node add` */
+	{"node remove", true, MEMBERSHIP, verb_node_remove},
+	{"node rekey", true, MEMBERSHIP, verb_node_rekey},
+	{"node reset", true, ANYTHING, verb_node_reset},
+	{"clock show", false, CLUSTER, verb_clock},
+	{"dns show", false, CLUSTER, verb_dns},
+	{"storage list", false, CLUSTER, verb_storage_list},
+	{"storage show", false, CLUSTER, verb_storage_show},
+	{"volume list", false, CLUSTER, verb_volume_list},
+	{"volume show", false, CLUSTER, verb_volume_show},
+	{"vm list", false, CLUSTER, verb_vm_list},
+	{"vm show", false, CLUSTER, verb_vm_show},
+	{"vm definition", true, CLUSTER, verb_vm_definition}, /* it has passwords */
+	{"vm resize", true, CLUSTER, verb_vm_resize}, /* as above */
+	{"vm compose", true, MEMBERSHIP, verb_vm_compose}, /* these make a node work, for whoever may */
+	{"vm check", true, MEMBERSHIP, verb_vm_check},
+	{"vm console", true, CLUSTER, verb_vm_console},
+	{"vm why", false, CLUSTER, verb_vm_why},
+	{"vm permit", false, ANYTHING, verb_vm_permit}, /* asked by libvirt's hook */
+	{"vm start", true, MEMBERSHIP, verb_vm_start_alone}, /* without a master; else it is an operation */
+	{"drbd list", false, CLUSTER, verb_drbd_list},
+	{"drbd show", false, CLUSTER, verb_drbd_list},
+	{"doctor examine", false, CLUSTER, verb_doctor},
+	{"doctor auth", true, ANYTHING, verb_doctor_auth}, /* it dials wherever it is told */
+	{"master show", false, CLUSTER, verb_master_show},
+	{"master transfer", true, MEMBERSHIP, verb_master_transfer},
+	{"master seize", true, MEMBERSHIP, verb_master_seize},
+	{"cluster show", false, CLUSTER, verb_cluster_show},
+	{"cluster set", true, MEMBERSHIP, verb_cluster_set},
+	{"cluster backup", true, CLUSTER, verb_cluster_backup}, /* all values at once: not for everybody */
+	{"cluster restore", true, ANYTHING, verb_cluster_restore},
+	{"op start", true, MEMBERSHIP, verb_op_start},
+	{"op wait", true, MEMBERSHIP, verb_op_wait}, /* it is the master's work */
+	{"op cancel", true, MEMBERSHIP, verb_op_cancel},
+	{"op list", false, CLUSTER, verb_op_list},
+	{"op show", false, CLUSTER, verb_op_show},
+	{"audit", false, CLUSTER, verb_audit},
+	{"job list", false, CLUSTER, verb_job_list},
+	{"job show", false, CLUSTER, verb_job_show},
+	{"job add", true, MEMBERSHIP, verb_job_add},
+	{"job run", true, MEMBERSHIP, verb_job_run},
+	{"job remove", true, MEMBERSHIP, verb_job_remove},
+	{"kv get", false, CLUSTER, verb_kv_get},
+	{"kv put", true, MEMBERSHIP, verb_kv_put},
+	{"kv delete", true, MEMBERSHIP, verb_kv_delete},
+	{"kv list", false, CLUSTER, verb_kv_list},
+	{"kv watch", false, CLUSTER, verb_kv_watch},
+};
+
+static const struct verb *find_verb(const char *name)
+{
+	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
+		if (strcmp(verbs[i].name, name) == 0)
+			return &verbs[i];
+	}
+	return NULL;
+}
+
+/* Why a node of that standing cannot do what needs this, with the command that helps; NULL: it can. */
+static const char *lacks(enum standing standing, enum need need, const char **out_hint)
+{
+	*out_hint = standing == STANDING_BLANK ? "essaim init NAME" : "essaim node reset";
+	if (standing == STANDING_BLANK && need != ANYTHING)
+		return "this node belongs to no cluster yet";
+	if (need != MEMBERSHIP)
+		return NULL;
+	if (standing == STANDING_OLD_GENERATION)
+		return "the cluster was founded anew without this node: reset it, then let it join";
+	if (standing == STANDING_REMOVED)
+		return "this node was removed from its cluster: reset it, then let it join";
+	return standing == STANDING_LEFT ? "this node left its cluster: reset it, then let it join" : NULL;
+}
+
+static void run_verb(struct client *client, const struct control_request *request)
+{
+	const struct verb *verb = find_verb(request->verb);
+	if (verb == NULL) {
+		client_refuse(client, 2, "essaim help", "unknown command",
+		              "this daemon does not know '%s'", request->verb);
+		return;
+	}
+	char what[64];
+	struct status_view status;
+	const char *hint;
+	snprintf(what, sizeof what, "'%s' was refused", verb->name);
+	client_status(client, &status);
+	const char *lacking = lacks(status.standing, verb->needs, &hint);
+	if (verb->writes && !client->may_write)
+		client_refuse(client, 1, "sudo essaim ...", what,
+		              "only root and members of group 'essaim' may change anything");
+	else if (lacking != NULL)
+		client_refuse(client, 1, hint, what, "%s", lacking);
+	else
+		verb->run(client, request->args);
+}
+
+bool control_asks_master(const char *json, size_t size)
+{
+	static const char *const asks[] = {"op start", "op wait", "op cancel", "kv get", "kv put", "kv delete"};
+	struct control_request request;
+	struct error error;
+	bool found = false;
+	if (control_request_parse(json, size, &request, &error) < 0)
+		return false;
+	for (size_t i = 0; i < sizeof asks / sizeof asks[0]; i++)
+		found = found || strcmp(asks[i], request.verb) == 0;
+	control_request_free(&request);
+	return found;
+}
+
+void control_dispatch(struct client *client, const char *json, size_t size)
+{
+	struct control_request request;
+	struct error error;
+	if (control_request_parse(json, size, &request, &error) < 0) {
+		client_usage(client, &error);
+		return;
+	}
+	memcpy(client->verb, request.verb, sizeof client->verb);
+	client->patience = request.patience;
+	run_verb(client, &request);
+	control_request_free(&request);
+}
+
+void client_usage(struct client *client, const struct error *error)
+{
+	client_refuse(client, 2, "essaim help", "the command is not understood", "%s", error->text);
+}
+
+void client_status(const struct client *client, struct status_view *out)
+{
+	struct now now;
+	body_clock_read(&now);
+	gossip_status(client->body->gossip, &now, out);
+}
+
+bool client_find_member(struct client *client, const char *name, struct member_view *out)
+{
+	struct now now;
+	body_clock_read(&now);
+	if (gossip_member_named(client->body->gossip, &now, name, out))
+		return true;
+	char near[NEAR_NAMES_TEXT];
+	near_names(client->body->gossip, &now, name, near);
+	client_refuse(client, 1, "essaim node list", "no such node", "no member is called '%s'%s%s%s",
+	              name, near[0] != '\0' ? "; is it " : "", near, near[0] != '\0' ? "?" : "");
+	return false;
+}

@@ -1,0 +1,15 @@
+node_sources += files(
+  'knock.c',
+  'net_address.c',
+  'resolv.c',
+  'resolve_child.c',
+  'stream.c',
+  'stream_accept.c',
+  'stream_flow.c',
+  'stream_life.c',
+  'stream_shake.c',
+  'tunnel.c',
+  'tunnel_far.c',
+  'tunnels.c',
+  'udp.c',
+)

@@ -1,0 +1,131 @@
+#include "node/net/tunnel_inside.h"
+
+#include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "node/runner/hand_client.h"
+#include "actions/programs.h"
+#include "proto/vm.h"
+
+#define FAR_MAX 12 /* helpers for others at once: the hand has other work */
+#define WORDS_MAX 12
+
+/* The helper has ended, and all it said is on its way. */
+void tunnel_settle(struct tunnel *t)
+{
+	bool all = t->near == NULL || evbuffer_get_length(bufferevent_get_input(t->near)) == 0;
+	if (!t->line_ended || !t->job_ended || !all)
+		return;
+	tunnel_say_closed(t, t->why);
+	tunnel_free(t);
+}
+
+static void on_helper_ended(void *context, const struct hand_result *r)
+{
+	struct tunnel *t = context;
+	size_t size = r->error.size;
+	t->job_ended = true;
+	while (size > 0 && r->error.data[size - 1] == '\n')
+		size--;
+	if (r->sentence != NULL && r->sentence[0] != '\0')
+		snprintf(t->why, sizeof t->why, "%s", r->sentence);
+	else if (size > 0 || r->outcome != HAND_EXITED || r->code != 0)
+		snprintf(t->why, sizeof t->why, "%.*s", (int)size, size > 0 ? (const char *)r->error.data : "essaim-virt has failed");
+	if (t->over)
+		tunnel_free(t);
+	else
+		tunnel_settle(t);
+}
+
+static uint32_t far_count(const struct tunnels *ts)
+{
+	const struct tunnel *t;
+	uint32_t count = 0;
+	TAILQ_FOREACH(t, &ts->list, link)
+		count += !t->opener;
+	return count;
+}
+
+/* What `accepts` wants to read: as this node's own ledger has it, so that nobody need send it. False: it has none. */
+static bool give_definition(struct tunnel *t, const char *uuid)
+{
+	static _Alignas(16) uint8_t memory[VM_ROW_ARENA]; /* both large, and one thread */
+	static struct vm_row row;
+	struct vm_uuid wanted;
+	struct kv_view view;
+	bool legal = vm_uuid_parse(uuid, &wanted);
+	for (uint32_t cursor = 0; legal && gossip_registry_at(t->all->body->gossip, &cursor, &view);) {
+		struct arena arena = {memory, sizeof memory, 0};
+		if (view.key.size == 0 || view.key.data[0] != REGISTRY_MACHINE || !vm_row_decode(view.value, &arena, &row) ||
+		    !vm_uuid_equal(&row.uuid, &wanted))
+			continue;
+		return bufferevent_write(t->near, row.definition.data, row.definition.size) == 0 && bufferevent_write(t->near, "", 1) == 0;
+	}
+	return false;
+}
+
+/* Of a serial console libvirt keeps others away, of a screen nobody does. NULL, or who has it. */
+static const char *taken(struct tunnel *t, const char *word, const char *uuid)
+{
+	static char why[NAME_MAX_SIZE + 80];
+	const struct tunnel *other;
+	if (strcmp(word, "serial") != 0 && strcmp(word, "vnc") != 0)
+		return NULL;
+	snprintf(t->console, sizeof t->console, "%s %s", word, uuid);
+	TAILQ_FOREACH(other, &t->all->list, link) {
+		if (other == t || other->opener || other->over || strcmp(other->console, t->console) != 0)
+			continue;
+		snprintf(why, sizeof why, "somebody at '%s' has it open, and one client at a time has it",
+		         gossip_name(t->all->body->gossip, other->peer));
+		return why;
+	}
+	return NULL;
+}
+
+/* NULL, or why not. */
+static const char *start_helper(struct tunnel *t, struct bytes words)
+{
+	const char *list[WORDS_MAX];
+	struct hand_request request = {.program = PROGRAM_VIRT_LINE, .arguments = list};
+	int pair[2];
+	if (words.size == 0 || words.data[words.size - 1] != '\0')
+		return "its words are garbled";
+	for (size_t at = 0; at < words.size && request.count < WORDS_MAX; at += strlen((const char *)words.data + at) + 1)
+		list[request.count++] = (const char *)words.data + at;
+	const char *why = request.count == 2 ? taken(t, list[0], list[1]) : NULL;
+	if (why != NULL)
+		return why;
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
+		return "there are no descriptors left";
+	if (!tunnel_take_near(t, pair[0])) {
+		close(pair[1]);
+		return "there is no memory left";
+	}
+	if (request.count == 2 && strcmp(list[0], "accepts") == 0 && !give_definition(t, list[1])) {
+		close(pair[1]);
+		return "its ledger does not have that machine yet: try again";
+	}
+	request.line = pair[1];
+	t->job = hand_run(t->all->body->hand, &request, on_helper_ended, t);
+	close(pair[1]);
+	return t->job == 0 ? "there is no memory left" : NULL;
+}
+
+void tunnel_accept(struct tunnels *ts, node_id from, const struct tunnel_message *m)
+{
+	const char *why = "it does as much for others as it can at once: close a console";
+	struct tunnel *t = tunnel_create(ts, from, m->number, false);
+	if (t == NULL)
+		return;
+	t->heard = m->order;
+	if (far_count(ts) <= FAR_MAX)
+		why = start_helper(t, m->bytes);
+	if (why == NULL)
+		return;
+	tunnel_say_closed(t, why);
+	tunnel_free(t);
+}

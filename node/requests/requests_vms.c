@@ -1,0 +1,331 @@
+/*
+ * requests_vms.c: what only the libvirt of a machine's own node can answer: its definition, what speaks against its
+ * start there, its console. Asked from any node, by a tunnel; nothing is changed by it.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "node/body_clock.h"
+#include "node/control/control_client.h"
+#include "node/control/control_verbs.h"
+#include "node/runner/engine_body.h"
+#include "node/requests/storages.h"
+#include "node/net/tunnel.h"
+#include "actions/engine/verb.h"
+#include "node/requests/views_engine.h"
+#include "actions/vm/vm_resize.h"
+#include "actions/vm/vm_rows.h"
+
+static const char *text_of(const json_t *args, const char *key)
+{
+	const char *text = json_string_value(json_object_get(args, key));
+	return text == NULL ? "" : text;
+}
+
+/* ---- asking its node ---- */
+
+/* What was typed, of which this question is only the first half. */
+static const char *typed(const char *verb)
+{
+	static const char *const halves[][2] = {
+		{"vm resize", "vm set"}, {"vm compose", "vm create"}, {"vm definition", "vm adopt"}, {"vm check", "vm start"}};
+	for (size_t i = 0; i < sizeof halves / sizeof halves[0]; i++) {
+		if (strcmp(halves[i][0], verb) == 0)
+			return halves[i][1];
+	}
+	return verb;
+}
+
+static void refuse_told(struct client *c, const char *why)
+{
+	char what[80];
+	snprintf(what, sizeof what, "'%s' failed", typed(c->verb));
+	client_refuse(c, 1, "essaim vm list", what, "%s", why);
+}
+
+/* NULL: refused. */
+static struct client *still_there(struct body *body, uint64_t client, const char *why)
+{
+	struct client *c = control_client(body->control, client);
+	if (c != NULL && why[0] != '\0') {
+		refuse_told(c, why);
+		return NULL;
+	}
+	return c;
+}
+
+/* Would that node's libvirt not answer, by its own word, which costs nobody a wait? Then why not. */
+static bool is_silent(struct body *body, const struct member_view *node, char *why, size_t size)
+{
+	struct now now;
+	body_clock_read(&now);
+	enum inventory_state state = vm_libvirt_of(engine_body_view(body->engine, &now), node->id);
+	if (state == INVENTORY_NONE)
+		snprintf(why, size, "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system", node->name);
+	else
+		snprintf(why, size, "libvirt does not answer on '%s': there, systemctl status libvirtd", node->name);
+	return state == INVENTORY_NONE || state == INVENTORY_UNKNOWN || state == INVENTORY_STUCK;
+}
+
+static void ask(struct client *c, const char *node, const char *const *words, uint32_t count, tunnel_told *told, bool goes_on)
+{
+	struct member_view member;
+	char why[256];
+	if (!client_find_member(c, node, &member))
+		return;
+	if (is_silent(c->body, &member, why, sizeof why)) {
+		refuse_told(c, why);
+		return;
+	}
+	client_limit(c, c->patience + ANSWER_GRACE);
+	bool asked = (goes_on ? tunnel_open : tunnel_ask)(c->body->tunnels, member.id, words, count, told, c->id);
+	if (!asked)
+		refuse_told(c, "there is no memory left, or the names are too long");
+}
+
+/* ---- which machine ---- */
+
+/* The one place where that machine is: where it is ours, if it is in several. NULL: refused. */
+static json_t *find(struct client *c, const json_t *args)
+{
+	const char *name = text_of(args, "name"), *node = text_of(args, "node");
+	json_t *rows = vms_called(c->body, node[0] == '\0' ? NULL : node, name), *row, *found = NULL;
+	size_t i, count = json_array_size(rows);
+	json_array_foreach(rows, i, row)
+	{
+		if (found == NULL || strcmp(text_of(row, "placed"), text_of(row, "node")) == 0)
+			found = row;
+	}
+	if (found == NULL)
+		vm_refuse_unknown(c, name);
+	else if (count > 1 && strcmp(text_of(found, "placed"), text_of(found, "node")) != 0) {
+		client_refuse(c, 1, "essaim vm list", "that is not the name of one virtual machine",
+		              "%zu are called '%.100s': say which with --node NAME", count, name);
+		found = NULL;
+	}
+	json_incref(found);
+	json_decref(rows);
+	return found;
+}
+
+/* Asks where it is; its row is kept for the answer. */
+static void ask_about(struct client *c, const json_t *args, const char *word, tunnel_told *told, bool goes_on)
+{
+	json_t *row = find(c, args);
+	if (row == NULL)
+		return;
+	const char *const words[] = {word, text_of(row, "uuid")};
+	c->kept = row;
+	ask(c, text_of(row, "node"), words, 2, told, goes_on);
+}
+
+/* ---- definitions ---- */
+
+static void on_definition(struct body *body, uint64_t client, struct tunnel *none, struct bytes said, const char *why)
+{
+	struct client *c = still_there(body, client, why);
+	json_t *xml = c == NULL ? NULL : json_stringn((const char *)said.data, said.size);
+	if (c == NULL)
+		return;
+	if (xml == NULL) {
+		refuse_told(c, "its definition is no text in UTF-8");
+		return;
+	}
+	json_t *result = json_copy(c->kept);
+	json_object_set_new(result, "definition", xml);
+	client_done(c, result);
+}
+
+void verb_vm_definition(struct client *c, const json_t *args)
+{
+	ask_about(c, args, "definition", on_definition, false);
+}
+
+/* --memory and --cpus, 0 if not given. False: refused. */
+static bool take_sizes(struct client *c, const json_t *args, const char *help, uint64_t *out_memory, uint32_t *out_cpus)
+{
+	const char *memory = json_string_value(json_object_get(args, "memory"));
+	const json_t *given = json_object_get(args, "cpus");
+	json_int_t cpus = json_integer_value(given);
+	const char *wrong = NULL;
+	*out_memory = 0;
+	*out_cpus = cpus > UINT32_MAX ? UINT32_MAX : (uint32_t)cpus;
+	if (memory != NULL && (!verb_size(memory, out_memory) || *out_memory < 1u << 20))
+		wrong = "--memory is a size, as 2G or 512M";
+	else if (given != NULL && cpus < 1)
+		wrong = "--cpus is 1 or more";
+	if (wrong != NULL)
+		client_refuse(c, 2, help, "the command is not understood", "%s", wrong);
+	return wrong == NULL;
+}
+
+static void on_resized(struct body *body, uint64_t client, struct tunnel *none, struct bytes said, const char *why)
+{
+	static char changed[VM_DEFINITION_MAX];
+	struct client *c = still_there(body, client, why);
+	size_t size = 0;
+	if (c == NULL)
+		return;
+	const char *wrong = vm_resize(said, (uint64_t)json_integer_value(json_object_get(c->kept, "new_memory")),
+	                              (uint32_t)json_integer_value(json_object_get(c->kept, "new_cpus")), changed, sizeof changed, &size);
+	if (wrong == NULL) {
+		client_done(c, json_pack("{s:s%}", "definition", changed, size));
+		return;
+	}
+	const char *name = text_of(c->kept, "name"), *node = text_of(c->kept, "node");
+	char command[NAME_MAX_SIZE + 2 * VM_NAME_MAX + 64];
+	snprintf(command, sizeof command, "on %s: virsh edit %s; and then: essaim vm adopt %s", node, name, name);
+	client_refuse(c, 1, command, "'vm set' was refused", "%s: only its XML can say what is wanted", wrong);
+}
+
+/* Its definition, as its libvirt has it, with another size of memory or number of processors: for `vm set`. */
+void verb_vm_resize(struct client *c, const json_t *args)
+{
+	uint64_t memory;
+	uint32_t cpus;
+	json_t *row = take_sizes(c, args, "essaim help vm set", &memory, &cpus) ? find(c, args) : NULL;
+	if (row == NULL)
+		return;
+	json_object_set_new(row, "new_memory", json_integer((json_int_t)memory));
+	json_object_set_new(row, "new_cpus", json_integer(cpus));
+	const char *const words[] = {"definition", text_of(row, "uuid")};
+	c->kept = row;
+	ask(c, text_of(row, "node"), words, 2, on_resized, false);
+}
+
+/* An installer's image as it was downloaded, "vms/debian.iso": a file of that folder, and no volume of ours. */
+static bool image_path(const struct storage_row *row, const char *name, char *out, size_t size)
+{
+	size_t length = strlen(name);
+	bool image = storage_has_path(row->type) && length > 4 && strcmp(name + length - 4, ".iso") == 0 && strchr(name, '/') == NULL;
+	return image && (size_t)snprintf(out, size, "%s/%s", row->path, name) < size;
+}
+
+/* "STORAGE/NAME" on that node: where its bytes are. False: refused. */
+static bool path_of(struct client *c, const char *title, char *out, size_t size)
+{
+	struct storage_row row;
+	char storage[NAME_MAX_SIZE + 1];
+	size_t length = strcspn(title, "/");
+	snprintf(storage, sizeof storage, "%.*s", (int)length, title);
+	for (uint32_t cursor = 0; storages_next(c->body->gossip, &cursor, &row);) {
+		if (strcmp(row.name, storage) != 0 || title[length] != '/')
+			continue;
+		if (image_path(&row, title + length + 1, out, size) || (storage_volume_path(&row, title + length + 1, out, size) && out[0] == '/'))
+			return true;
+		client_refuse(c, 1, "essaim storage list", "there is no such volume", "'%.170s' can be none of that storage's", title);
+		return false;
+	}
+	storage_refuse_unknown(c, storage);
+	return false;
+}
+
+/* "20G@fast" of a machine: the volume "fast/web", and its size. False: refused. */
+static bool take_disk(struct client *c, const json_t *args, char *volume, size_t room, char *size, size_t size_room)
+{
+	const char *disk = text_of(args, "disk"), *at = strchr(disk, '@');
+	if (at == NULL || at == disk || at[1] == '\0' || strchr(disk, '/') != NULL) {
+		client_refuse(c, 2, "essaim help vm create", "the command is not understood",
+		              "a disk is SIZE@STORAGE, as 20G@fast, not '%.60s'", disk);
+		return false;
+	}
+	snprintf(volume, room, "%s/%s", at + 1, text_of(args, "name"));
+	snprintf(size, size_room, "%.*s", (int)(at - disk), disk);
+	return true;
+}
+
+void verb_vm_compose(struct client *c, const json_t *args)
+{
+	char volume[NAME_MAX_SIZE + VM_NAME_MAX + 2], size[32], memory[24], cpus[24], disk[512], iso[512] = "";
+	const char *node = text_of(args, "node");
+	const char *const words[] = {"compose", text_of(args, "name"), memory, cpus, disk, iso, text_of(args, "bridge")};
+	uint64_t bytes;
+	uint32_t count;
+	if (!take_disk(c, args, volume, sizeof volume, size, sizeof size) || !path_of(c, volume, disk, sizeof disk) ||
+	    (text_of(args, "iso")[0] != '\0' && !path_of(c, text_of(args, "iso"), iso, sizeof iso)))
+		return;
+	if (!vm_name_legal(words[1])) {
+		client_refuse(c, 2, "essaim help vm create", "the command is not understood", "a name has letters, digits and + _ . -, not first a . or -");
+		return;
+	}
+	if (!take_sizes(c, args, "essaim help vm create", &bytes, &count))
+		return;
+	snprintf(memory, sizeof memory, "%llu", (unsigned long long)bytes);
+	snprintf(cpus, sizeof cpus, "%u", count);
+	if (node[0] == '\0')
+		node = gossip_name(c->body->gossip, node_key_id(&c->body->keys.public_key));
+	c->kept = json_pack("{s:s, s:s, s:s}", "volume", volume, "size", size, "node", node);
+	ask(c, node, words, 7, on_definition, false);
+}
+
+/* ---- could it be started there? ---- */
+
+/* "REASON\tCOMMAND\n…" */
+static json_t *reasons_of(struct bytes said)
+{
+	json_t *list = json_array();
+	const char *at = (const char *)said.data, *end = at + said.size;
+	for (; at < end;) {
+		const char *line_end = memchr(at, '\n', (size_t)(end - at)), *stop = line_end == NULL ? end : line_end;
+		const char *tab = memchr(at, '\t', (size_t)(stop - at)), *why_end = tab == NULL ? stop : tab;
+		json_array_append_new(list, json_pack("{s:s%, s:s%}", "why", at, (size_t)(why_end - at), "command",
+		                                      tab == NULL ? "" : tab + 1, tab == NULL ? (size_t)0 : (size_t)(stop - tab - 1)));
+		at = stop + 1;
+	}
+	return list;
+}
+
+static void on_checked(struct body *body, uint64_t client, struct tunnel *none, struct bytes said, const char *why)
+{
+	struct client *c = still_there(body, client, why);
+	if (c != NULL)
+		client_done(c, json_pack("{s:O, s:o}", "vm", c->kept, "reasons", reasons_of(said)));
+}
+
+/* "on": another node than its own, whose libvirt does not have it. */
+void verb_vm_check(struct client *c, const json_t *args)
+{
+	const char *on = text_of(args, "on");
+	json_t *row = on[0] == '\0' ? NULL : find(c, args);
+	if (on[0] == '\0')
+		ask_about(c, args, "check", on_checked, false);
+	if (row == NULL)
+		return;
+	const char *const words[] = {"accepts", text_of(row, "uuid")};
+	c->kept = row;
+	ask(c, on, words, 2, on_checked, false);
+}
+
+/* ---- why is it as it is? ---- */
+
+void verb_vm_why(struct client *c, const json_t *args)
+{
+	char lock[VM_NAME_MAX + 4];
+	json_t *row = find(c, args), *holder, *last;
+	if (row == NULL)
+		return;
+	snprintf(lock, sizeof lock, "vm %s", text_of(row, "name"));
+	holder = views_holder(c->body->gossip, lock);
+	last = views_last(c->body->gossip, "vm", text_of(row, "name"));
+	client_done(c, json_pack("{s:o, s:o?, s:o?}", "vm", row, "locked", holder, "last", last));
+}
+
+/* ---- consoles ---- */
+
+static void on_open(struct body *body, uint64_t client, struct tunnel *tunnel, struct bytes said, const char *why)
+{
+	struct client *c = still_there(body, client, why);
+	if (c == NULL && tunnel != NULL)
+		tunnel_drop(tunnel);
+	if (c == NULL || tunnel == NULL)
+		return;
+	c->tunnel = tunnel;
+	client_done(c, json_incref(c->kept));
+}
+
+/* The answer is followed by the console itself, on the same connection. */
+void verb_vm_console(struct client *c, const json_t *args)
+{
+	c->tunnel_text = strcmp(text_of(args, "kind"), "vnc") != 0;
+	ask_about(c, args, c->tunnel_text ? "serial" : "vnc", on_open, true);
+}

@@ -1,0 +1,11 @@
+node_sources += files(
+  'host_back.c',
+  'rekeyed.c',
+  'vm_alone.c',
+  'vm_ask.c',
+  'vm_boot.c',
+  'vm_guard.c',
+  'vm_permit.c',
+  'vm_ran.c',
+  'vm_restart.c',
+)

@@ -1,0 +1,184 @@
+#include "node/upkeep/vm_permit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "proto/arguments.h"
+#include "proto/codec_registry.h"
+#include "node/control/control_client.h"
+#include "node/control/control_request.h"
+#include "node/control/control_verbs.h"
+#include "node/runner/engine_runner.h"
+#include "node/journal.h"
+#include "actions/programs.h"
+#include "proto/vm.h"
+#include "node/upkeep/vm_guard.h"
+
+struct vm_notes {
+	struct body *body;
+	struct event *due;
+	_Alignas(16) uint8_t memory[VM_ROW_ARENA];
+};
+
+static bool next_row(struct vm_notes *n, uint32_t *cursor, struct vm_row *out)
+{
+	struct arena arena = {n->memory, sizeof n->memory, 0};
+	struct kv_view view;
+	while (gossip_registry_at(n->body->gossip, cursor, &view)) {
+		if (view.key.size > 0 && view.key.data[0] == REGISTRY_MACHINE && vm_row_decode(view.value, &arena, out))
+			return true;
+	}
+	return false;
+}
+
+/* ---- the notes ---- */
+
+static bool write_notes(struct vm_notes *n, const char *path)
+{
+	struct vm_row row;
+	char uuid[VM_UUID_TEXT];
+	FILE *out = fopen(path, "we");
+	if (out == NULL)
+		return false;
+	for (uint32_t cursor = 0; next_row(n, &cursor, &row);) {
+		vm_uuid_text(&row.uuid, uuid);
+		fprintf(out, "%s %s %s%s\n", uuid, row.name, gossip_name(n->body->gossip, row.node),
+		        vm_armed(&row) ? VM_NOTE_ARMED : "");
+	}
+	bool good = !ferror(out);
+	return fclose(out) == 0 && good;
+}
+
+/* Not waited for until it is on the disk: the loop has other work, and the next daemon writes it anew. */
+static void on_due(evutil_socket_t none, short what, void *context)
+{
+	struct vm_notes *n = context;
+	char path[CONFIG_PATH_SIZE + 16], fresh[CONFIG_PATH_SIZE + 24];
+	snprintf(path, sizeof path, "%s/" VM_NOTES, n->body->config.data);
+	snprintf(fresh, sizeof fresh, "%s.new", path);
+	if (!write_notes(n, fresh) || rename(fresh, path) < 0)
+		journal_say(LEVEL_warning, "'%s' cannot be written: without this daemon libvirt's hook knows no machine of ours", path);
+}
+
+void vm_notes_changed(struct vm_notes *n, const struct effect *effect)
+{
+	const struct timeval soon = {0, 100000}; /* many rows change at once at the start */
+	bool machine = effect->kind == EFFECT_ROWS || (effect->row.key.size > 0 && effect->row.key.data[0] == REGISTRY_MACHINE);
+	if (n != NULL && machine && !event_pending(n->due, EV_TIMEOUT, NULL))
+		event_add(n->due, &soon);
+}
+
+struct vm_notes *vm_notes_create(struct body *body)
+{
+	struct vm_notes *n = calloc(1, sizeof *n);
+	if (n == NULL)
+		return NULL;
+	n->body = body;
+	n->due = event_new(body->base, -1, 0, on_due, n);
+	if (n->due != NULL)
+		return n;
+	free(n);
+	return NULL;
+}
+
+void vm_notes_destroy(struct vm_notes *n)
+{
+	if (n == NULL)
+		return;
+	event_free(n->due);
+	free(n);
+}
+
+/* ---- the permit ---- */
+
+static void refuse(struct client *c, const char *why)
+{
+	const char *name = json_string_value(c->kept);
+	char hint[VM_NAME_MAX + 48], what[VM_NAME_MAX + 48];
+	snprintf(hint, sizeof hint, "essaim vm why %s", name);
+	snprintf(what, sizeof what, "'%s' is not started here", name);
+	client_refuse(c, 1, hint, what, "%s", why);
+}
+
+static void refuse_alone(struct client *c)
+{
+	const char *name = json_string_value(c->kept);
+	char hint[VM_NAME_MAX + 48], what[VM_NAME_MAX + 48];
+	snprintf(hint, sizeof hint, "essaim vm start %s --without-master", name);
+	snprintf(what, sizeof what, "'%s' is not started here", name);
+	client_refuse(c, 1, hint, what, "no master is heard, so nobody can say whether it runs elsewhere");
+}
+
+/* What the master says. NULL: it was refused. */
+static json_t *judge_answer(struct client *c, const struct answer *answer)
+{
+	static uint8_t memory[ENGINE_ARENA_SIZE];
+	static struct engine_told told; /* large, and one thread */
+	struct arena arena = {memory, sizeof memory, 0};
+	if (!engine_told_decode(answer->value, &arena, &told) || told.is_progress)
+		refuse(c, "the master's essaim speaks another version");
+	else if (told.answer.result == ENGINE_DONE)
+		return json_object();
+	else if (told.answer.result == ENGINE_NOT_MASTER || told.answer.result == ENGINE_UNAVAILABLE)
+		refuse_alone(c);
+	else
+		refuse(c, told.answer.text);
+	return NULL;
+}
+
+static void ask_master(struct client *c, const struct vm_row *row)
+{
+	static struct engine_request request; /* both large, and one thread */
+	static uint8_t bytes[ENGINE_BYTES_MAX];
+	struct command command = {.kind = COMMAND_ENGINE, .if_version = NO_VERSION};
+	request = (struct engine_request){.ask = ASK_START, .dry_run = true, .noun = "vm", .verb = "permit", .who = "libvirt"};
+	arguments_add(&request.arguments, "name", row->name);
+	command.value = (struct bytes){bytes, engine_request_encode(&request, bytes, sizeof bytes)};
+	client_ask(c, &command, judge_answer);
+}
+
+static void judge(struct client *c, const struct vm_row *row, const char *uuid)
+{
+	const struct body *b = c->body;
+	const node_id self = node_key_id(&b->keys.public_key);
+	const char *unguarded;
+	char why[256];
+	struct status_view status;
+	client_status(c, &status);
+	c->kept = json_string(row->name);
+	if (row->node == self && vm_armed(row) && !vm_guards(b->vm_guard, &row->uuid, &unguarded)) {
+		snprintf(why, sizeof why, "it is started elsewhere when its host dies, and %s", unguarded);
+		refuse(c, why);
+	} else if (runner_is_at(PROGRAM_VIRT, "start", uuid) || (b->vm_alone != NULL && strcmp(b->vm_alone, row->name) == 0)) {
+		client_done(c, NULL);
+	} else if (gossip_known_as(b->gossip, row->node) != self) {
+		snprintf(why, sizeof why, "the cluster has placed it on '%s'", gossip_name(b->gossip, row->node));
+		refuse(c, why);
+	} else if (status.master_known) {
+		ask_master(c, row);
+	} else {
+		refuse_alone(c);
+	}
+}
+
+void verb_vm_permit(struct client *c, const json_t *args)
+{
+	const char *text = json_string_value(json_object_get(args, "uuid"));
+	char whole[VM_UUID_TEXT];
+	struct vm_uuid uuid;
+	struct vm_row row;
+	if (text == NULL || !vm_uuid_parse(text, &uuid)) {
+		client_refuse(c, 2, "essaim help", "the command is not understood", "'uuid' is missing, or is none");
+		return;
+	}
+	for (uint32_t cursor = 0; next_row(c->body->vm_notes, &cursor, &row);) {
+		if (vm_uuid_equal(&row.uuid, &uuid)) {
+			vm_uuid_text(&uuid, whole);
+			judge(c, &row, whole);
+			return;
+		}
+	}
+	client_done(c, NULL);
+}

@@ -1,0 +1,6 @@
+node_sources += files(
+  'http.c',
+  'http_call.c',
+  'metrics.c',
+  'metrics_page.c',
+)

@@ -1,0 +1,15 @@
+simulator_sources += files(
+  'expect.c',
+  'narrate.c',
+  'play.c',
+  'play_parse.c',
+  'stage.c',
+  'stage_cluster.c',
+  'stage_links.c',
+  'stage_machines.c',
+  'stage_members.c',
+  'stage_rows.c',
+  'stage_seeded.c',
+  'stage_setup.c',
+  'tape.c',
+)

@@ -1,0 +1,10 @@
+simulator_sources += files(
+  'clients.c',
+  'guests.c',
+  'operations.c',
+  'operators.c',
+  'people.c',
+  'seizing.c',
+  'thing.c',
+  'tool.c',
+)
