@@ -46,7 +46,7 @@ enum program {
 	PROGRAM_VIRT,           /* helper: one word about one virtual machine, see below */
 	PROGRAM_VIRT_WATCH,     /* helper: all of this node's virtual machines, a stream without end */
 	PROGRAM_WIPE,           /* wipefs --all DEVICE: not one that is in use */
-	PROGRAM_VIRT_LINE,      /* helper: what is asked from afar, by a tunnel (node/tunnel.h), see below */
+	PROGRAM_VIRT_LINE,      /* helper: what is asked from afar, by a tunnel (node/net/tunnel.h), see below */
 	PROGRAM_COUNT
 };
 

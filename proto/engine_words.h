@@ -1,5 +1,5 @@
 /*
- * engine_words.h: what engines (actions/engine.h) are asked, answer, say to each other and keep in
+ * engine_words.h: what engines (actions/engine/engine.h) are asked, answer, say to each other and keep in
  * their journals. Plain memory without pointers, unless it says borrowed; the codec makes bytes of it.
  *
  *     user --engine_request--> master --DISPATCH--> executor

@@ -115,7 +115,7 @@ struct dns_fact {
 	enum dns_verdict system_verdict;
 };
 
-/* One thing that is wrong; `code` is the stable number of actions/doctor_codes.h. */
+/* One thing that is wrong; `code` is the stable number of actions/doctor/doctor_codes.h. */
 struct finding {
 	uint32_t code;
 	enum severity severity;

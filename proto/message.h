@@ -53,11 +53,11 @@ enum message_kind {
 	MESSAGE_ANSWER,
 	MESSAGE_JOIN,
 	MESSAGE_JOINED,
-	/* a new generation (gossip/seize.h) */
+	/* a new generation (gossip/cluster/seize.h) */
 	MESSAGE_SURVEY,
 	MESSAGE_SURVEY_ANSWER,
 	MESSAGE_SEIZED,
-	/* the doctor at the door (gossip/inquiry.c) */
+	/* the doctor at the door (gossip/ledger/inquiry.c) */
 	MESSAGE_INQUIRY,
 	MESSAGE_INQUIRED,
 	/* operations: from one node's engine to another's (wire version 3) */
@@ -397,7 +397,7 @@ enum command_kind {
 	COMMAND_TOKEN_REDEEM,
 	COMMAND_MEMBER_REMOVE,
 	COMMAND_MEMBER_LEAVE,
-	/* of wire version 2: refused while the ledger's level is 1 (gossip/level.h) */
+	/* of wire version 2: refused while the ledger's level is 1 (gossip/membership/level.h) */
 	COMMAND_SETTING_PUT,      /* key, value: as text (proto/setting.h) */
 	COMMAND_MASTER_TRANSFER,  /* never in the log: subject, 0: whoever is fit */
 	COMMAND_LEVEL,
@@ -496,7 +496,7 @@ struct joined {
 	uint32_t wire_min, wire_max;
 };
 
-/* ---- a new generation (gossip/seize.h) ---- */
+/* ---- a new generation (gossip/cluster/seize.h) ---- */
 
 struct survey {
 	uint64_t attempt; /* of the sender's: its incarnation and a count, so that later is higher */
@@ -729,7 +729,7 @@ struct kv_row {
 	struct bytes value;
 };
 
-/* The audit of writes (gossip/writes.h). */
+/* The audit of writes (gossip/ledger/writes.h). */
 enum write_ring { WRITES_OF_KEYS = 'k', WRITES_OF_CLUSTER = 'c' };
 
 #define WRITES_PER_PAGE 16

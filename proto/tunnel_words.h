@@ -1,5 +1,5 @@
 /*
- * tunnel_words.h: what the two ends of a tunnel say to each other (node/tunnel.h says what it is for).
+ * tunnel_words.h: what the two ends of a tunnel say to each other (node/net/tunnel.h says what it is for).
  *
  *     OPEN{words} --> PIECE{bytes} <--> PIECE{bytes} … <--> CLOSED{why}
  *                     TAKEN: nothing but how much has come to its end; also said when nothing else is

@@ -198,7 +198,7 @@ struct status_view {
 	uint32_t voters_total, voters_reachable, voters_needed;
 	uint32_t members_total, members_reachable;
 	uint64_t commit, applied;
-	uint32_t level; /* wire version that the whole cluster agreed on (gossip/level.h) */
+	uint32_t level; /* wire version that the whole cluster agreed on (gossip/membership/level.h) */
 	uint32_t health; /* own local health score, 0 is well */
 	bool votes; /* false: quarantine, or disk trouble (see disk_failed) */
 	bool disk_failed;

@@ -10,7 +10,7 @@
  *      pages alone, so a change of one machine changes one page.
  *   2. `node` of a row is the placement: the only node on which essaim ever starts it.
  *   3. `restart` counts only while `armed` is `node`: vm_armed. Then it runs there only while a master permits it
- *      (gossip/permit.h).
+ *      (gossip/ledger/permit.h).
  *   4. Encoded, a page is at most FACT_VALUE_MAX bytes, a row VM_ROW_MAX; what does not fit a page is counted in
  *      `more`. decode refuses what is outside these limits; decode(encode(x)) == x.
  */
@@ -111,7 +111,7 @@ void vm_uuid_make(const struct operation_row *making, struct vm_uuid *out);
 bool vm_name_legal(const char *name);
 /* Such names, with a comma between; "": none. */
 bool vm_tags_legal(const char *tags);
-#define VM_NOTE_ARMED " permit" /* in what is noted for libvirt's hook: node/vm_permit.h */
+#define VM_NOTE_ARMED " permit" /* in what is noted for libvirt's hook: node/upkeep/vm_permit.h */
 
 bool vm_row_legal(const struct vm_row *row);
 

@@ -150,7 +150,7 @@ enum profile { PROFILE_DEFAULT = 0, PROFILE_LAN = 1 };
 enum role { ROLE_NODE = 0, ROLE_WITNESS = 1 };
 
 /*
- * Permits (gossip/permit.h): how long one lets a host run the machines that are started elsewhere when it dies, and
+ * Permits (gossip/ledger/permit.h): how long one lets a host run the machines that are started elsewhere when it dies, and
  * after how long its watchdog resets it at the latest, since it was last petted.
  */
 #define PERMIT_LASTS (30 * SECOND)

@@ -23,7 +23,7 @@
 #define PROPOSALS_MAX 512
 #define RESEND (SECOND)             /* a dispatch without news is repeated */
 #define PROGRESS_EVERY (SECOND / 2) /* a report because of bytes alone */
-#define WATCHER_PATIENCE (30 * SECOND) /* who waits asks again every 5 s (gossip/route.c) */
+#define WATCHER_PATIENCE (30 * SECOND) /* who waits asks again every 5 s (gossip/ledger/route.c) */
 #define TELL_EVERY (SECOND)         /* progress to who asked */
 #define PROPOSE_AGAIN (SECOND)      /* after the ledger refused */
 #define PROBE_AGAIN (2 * SECOND)

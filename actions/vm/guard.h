@@ -12,7 +12,7 @@
  *     or libvirt hangs                 petting, and that was before the end of the permit
  *     the kernel hangs                 a watchdog of the hardware does; softdog may not
  *     the host dies                    nothing runs there
- * The master waits for all of it (gossip/permit.h).
+ * The master waits for all of it (gossip/ledger/permit.h).
  *
  * Invariants
  *   1. While a machine that needs a permit may run, the watchdog is petted only before that permit's end.

@@ -78,7 +78,7 @@ static bool carry_host(const struct engine_view *view, uint32_t *cursor, struct 
 	return false;
 }
 
-/* It has done its work when it was written (gossip/permit.h). */
+/* It has done its work when it was written (gossip/ledger/permit.h). */
 static bool drop_permit(const struct engine_view *view, uint32_t *cursor, struct verb_changes *out)
 {
 	struct registry_row row;

@@ -1,9 +1,9 @@
 /*
- * rekeyed_rows.h: a node changed its key and with it its id (gossip/rekey.h), by which rows still name it.
+ * rekeyed_rows.h: a node changed its key and with it its id (gossip/ledger/rekey.h), by which rows still name it.
  *
  *     `node rekey` is committed: the old id is a tombstone that names its successor
  *       --> whatever such a row is about is refused for a moment (rekeyed_refuse): neither started, changed nor lost
- *       --> the master asks itself for `node carry` (node/rekeyed.h), some rows each time --> no row names the old id
+ *       --> the master asks itself for `node carry` (node/upkeep/rekeyed.h), some rows each time --> no row names the old id
  *
  * Invariants
  *   1. Rows go to the id that the ledger names as the successor, and to no other, whoever asks.

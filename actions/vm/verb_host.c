@@ -6,7 +6,7 @@
  *     it is heard again, and has the row in its own ledger --> it asks to be taken back --> no row
  *
  * Invariants
- *   1. Between the two it is given no machine (host_takes), and libvirt's hook there starts none (node/vm_permit.h).
+ *   1. Between the two it is given no machine (host_takes), and libvirt's hook there starts none (node/upkeep/vm_permit.h).
  *   2. It is not taken back while a machine is being placed elsewhere for that reason.
  *   3. A proof is of the host's life before: if the master has heard of a later one by the time that it is to be committed, or
  *      is another, machines may run there again, and nothing is declared.

@@ -1,7 +1,7 @@
 /*
  * verb_vm_permit.c: `vm permit`: may the node that asks start that machine now, for somebody who went past us to libvirt?
  *
- *     libvirt's hook --> essaimd there (node/vm_permit.h) --a dry run of this--> the master --> yes, or why not
+ *     libvirt's hook --> essaimd there (node/upkeep/vm_permit.h) --a dry run of this--> the master --> yes, or why not
  *
  * Nothing is begun and nothing is written. The master has just heard that node, so whatever it plans from then on asks
  * that node first (vm_leave.h); and what it planned before is in its rows, or holds the machine's lock.

@@ -1,7 +1,7 @@
 /*
  * verb_vm_row.c: `vm rename`, and `vm arm`: what the ledger says of a machine and its host does, too.
  *
- * `vm arm` is asked by a machine's own host (node/vm_guard.c), after `vm set --ha restart`: from then on the host stops
+ * `vm arm` is asked by a machine's own host (node/upkeep/vm_guard.c), after `vm set --ha restart`: from then on the host stops
  * the machine if no master permits it, so that it may be started elsewhere. Before that it counts for nothing.
  */
 #include <errno.h>
@@ -83,7 +83,7 @@ static int plan_arm(const struct plan_context *context, struct operation_plan *o
 	return r == 0 ? vm_plan(&place, place.row->name, &place.row->uuid, out, why) : r;
 }
 
-/* The host's own row makes the master's silence towards it begin anew (gossip/permit.h). */
+/* The host's own row makes the master's silence towards it begin anew (gossip/ledger/permit.h). */
 static bool put_host(node_id host, const char *machine, struct verb_changes *out)
 {
 	uint8_t name[8];

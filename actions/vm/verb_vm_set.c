@@ -2,7 +2,7 @@
  * verb_vm_set.c: `vm set`, and `vm keep`: what the ledger keeps of a machine.
  *
  *     vm set --tags …                 row
- *     vm set --memory | --cpus        definition, as its libvirt has it, with another number in it (node/requests_vms.c)
+ *     vm set --memory | --cpus        definition, as its libvirt has it, with another number in it (node/requests/requests_vms.c)
  *                                       --> its host's libvirt takes it, or refuses --> row
  *
  * A machine that runs goes on with what it has until its next start.

@@ -12,7 +12,7 @@
  *      (verb.h, leg_rows), and only if the proof still holds then.
  *   2. A host that answers is asked, whatever was said of it while it did not.
  *   3. A host that was asked does not start it again: its ledger had the operation before it was asked, libvirt's hook
- *      looks there (node/vm_permit.h), and libvirt has forgotten the machine.
+ *      looks there (node/upkeep/vm_permit.h), and libvirt has forgotten the machine.
  *   4. Between the proof and the new placement its old host is given nothing that lets it start the machine: the
  *      operation holds the machine's lock, and a host whose row says dead gets neither machines nor permits (host_takes).
  *   5. After a seizure a host of the other side hears another master: there declared and fenced count only as long as it

@@ -1,5 +1,5 @@
 /*
- * `vm console`: the daemon's connection goes on as the machine's console (node/tunnel.h), and is tied to this terminal,
+ * `vm console`: the daemon's connection goes on as the machine's console (node/net/tunnel.h), and is tied to this terminal,
  * or to the first VNC client that comes.
  */
 #include "node/cli/client.h"

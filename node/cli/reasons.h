@@ -1,5 +1,5 @@
 /*
- * reasons.h: a daemon's "why" that is a list: "\nREASON\tCOMMAND" for each (actions/verb.h, step_why_more), with a
+ * reasons.h: a daemon's "why" that is a list: "\nREASON\tCOMMAND" for each (actions/engine/verb.h, step_why_more), with a
  * sentence before it or none.
  */
 #ifndef ESSAIM_CLI_REASONS_H

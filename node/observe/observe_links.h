@@ -1,7 +1,7 @@
 /*
  * observe_links.h: do large packets and TCP connections get to each member, as small packets do?
  *
- *     every LOOK_EVERY one member: INPUT_SOUND (gossip/sounding.c), and a knock at its TCP port
+ *     every LOOK_EVERY one member: INPUT_SOUND (gossip/membership/sounding.c), and a knock at its TCP port
  *         the next in turn, or one of those whose last look was not well
  *
  * Invariants

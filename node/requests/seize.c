@@ -1,6 +1,6 @@
 /*
  * seize.c: `master seize`: names to nodes, what will happen, and the operator's word. Whether it may
- * be is for the mind to say (gossip/seize.h).
+ * be is for the mind to say (gossip/cluster/seize.h).
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,7 +81,7 @@ static bool named(const struct dead *dead, node_id node)
 
 /* ---- the plan ---- */
 
-#define SURVEY_ABOUT (2 * SECOND) /* gossip/seize.c */
+#define SURVEY_ABOUT (2 * SECOND) /* gossip/cluster/seize.c */
 
 static json_int_t wait_ms(const struct config *config)
 {
@@ -121,7 +121,7 @@ static json_t *plan_json(const struct client *client, const struct status_view *
 
 /*
  * What is plain to see from here is said before anybody types a name. But whoever consented to a seizer
- * that is dead is freed by naming it, quorum or not (gossip/seize.h).
+ * that is dead is freed by naming it, quorum or not (gossip/cluster/seize.h).
  */
 static bool plainly_wrong(struct client *client, const struct status_view *status,
                           const struct dead *dead)

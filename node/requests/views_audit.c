@@ -1,6 +1,6 @@
 /*
  * views_audit.c: `audit`: what was asked of the engine (proto/registry.h) and what was written
- * otherwise (gossip/writes.h), in one list by the time at which it was asked.
+ * otherwise (gossip/ledger/writes.h), in one list by the time at which it was asked.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  *   lock       flock'ed while a daemon runs; holds its pid, for the sentence a second one gets
  *   node.key   32 bytes, 0600: the seed of the node's Ed25519 key. Whoever has it is this node
- *   key.new    the same of the key that is to take its place (gossip/rekey.h), while that is under way
+ *   key.new    the same of the key that is to take its place (gossip/ledger/rekey.h), while that is under way
  *   store.db   SQLite (store.h), with -wal and -shm beside it
  *
  * Invariants

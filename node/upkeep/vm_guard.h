@@ -1,7 +1,7 @@
 /*
  * vm_guard.h: this host's machines that are started elsewhere when it dies (`ha = restart`): the daemon's part.
  *
- *     rows 'm' --which are placed here--> the mind asks for permits (gossip/permit.h)
+ *     rows 'm' --which are placed here--> the mind asks for permits (gossip/ledger/permit.h)
  *     a permit --until when, and which--> the hand (node/hand/watchdog.h) --guarded, or why not-->
  *         `vm arm NAME`: it is committed that this host obeys permits for it; or, that it does not any more
  *     the permit was over, and there is a new one: those that ran and are still placed here are started again; also if it
@@ -9,7 +9,7 @@
  *
  * Invariants
  *   1. A machine is armed only while the hand guards it, and the hand guards only under a live permit.
- *   2. One that is armed is started here only while it is guarded: by an operation (actions/vm_ready.c), or by whoever asks
+ *   2. One that is armed is started here only while it is guarded: by an operation (actions/vm/vm_ready.c), or by whoever asks
  *      libvirt (vm_permit.h).
  *   3. A daemon that has just started lets none go that the hand guards before its ledger is as new as a permit: what it had
  *      applied may be older than what it armed.

@@ -6,7 +6,7 @@
  *     if its host dies, and not guarded here   no (vm_guard.h)
  *     an operation of ours is starting it      yes: its node was asked to
  *     placed on another node                   no
- *     placed here, and a master is heard       that is asked (actions/verb_vm_permit.c): it may be about to leave, or
+ *     placed here, and a master is heard       that is asked (actions/vm/verb_vm_permit.c): it may be about to leave, or
  *                                              this node's ledger may be behind
  *                  and none is                 no: it may run elsewhere by now; `vm start --without-master` is asked
  *                                              of a person

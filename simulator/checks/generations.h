@@ -12,7 +12,7 @@
  * A row's version is the index of the entry that wrote it. So an answer tells where it was applied, though it
  * was asked for before a founding and came after it, and what is unknown may have happened on either side.
  *
- * Source: lease.md, "Few nodes"; gossip/seize.h, invariant 6.
+ * Source: lease.md, "Few nodes"; gossip/cluster/seize.h, invariant 6.
  */
 #ifndef ESSAIM_CHECK_GENERATIONS_H
 #define ESSAIM_CHECK_GENERATIONS_H

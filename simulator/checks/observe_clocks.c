@@ -21,7 +21,7 @@ void observe_clocks_finish(struct observe_clocks *o)
 	free(o->clocks);
 }
 
-#define RATE_MOST 500 /* ppm: what the clock filter allows for each (gossip/clocks.c) */
+#define RATE_MOST 500 /* ppm: what the clock filter allows for each (gossip/membership/clocks.c) */
 
 /* A clock that nobody touches is the same line through time; one at a wrong rate is touched all the time. */
 static bool touched(struct clock before[CLOCK_NAMES], const struct machine *m)
@@ -45,7 +45,7 @@ static void tell_truth(struct world *w, struct clocks_check *c)
 	clocks_judge(c, w->now);
 }
 
-/* As the daemon's checkup makes it (node/checkup.c), of what the doctor reads about clocks. */
+/* As the daemon's checkup makes it (node/observe/checkup.c), of what the doctor reads about clocks. */
 static uint32_t gather(const struct machine *m, const struct now *now, uint32_t most,
                        struct patient_member *out, uint32_t *self)
 {

@@ -4,7 +4,7 @@
  * An order is taken when the node's journal first names its epoch; it is acted on when a command is run for
  * it. What a node is at already, under an order that was the newest then, it may finish. An older one that
  * arrives must be refused, whether there would be anything to do for it or not.
- * Source: actions/engine.h, invariant 3.
+ * Source: actions/engine/engine.h, invariant 3.
  */
 #ifndef ESSAIM_CHECK_ORDERS_H
 #define ESSAIM_CHECK_ORDERS_H

@@ -3,7 +3,7 @@
  *
  * What is undone is not done again: an operation that went back has ended. Only a node whose disk went back to an
  * earlier state, journal and all, does again what it was at: nothing there tells it that it had begun.
- * Source: actions/engine.h, invariant 4.
+ * Source: actions/engine/engine.h, invariant 4.
  */
 #ifndef ESSAIM_CHECK_STEPS_H
 #define ESSAIM_CHECK_STEPS_H

@@ -99,7 +99,7 @@ duration hosts_dead_ask(struct hosts *w, uint32_t index, struct engine_request *
 
 /*
  * Somebody starts it past us. Until its hook is answered libvirt holds it as started, so nobody can take it out. As
- * node/vm_permit.c does it asks the master only if this node's own ledger places the machine here.
+ * node/upkeep/vm_permit.c does it asks the master only if this node's own ledger places the machine here.
  */
 static bool virsh_start(struct host *h)
 {

@@ -1,5 +1,5 @@
 /*
- * hosts_vms.c: the verbs of virtual machines (actions/verb_vm.c) among hosts that fail: a driver that is a model, and
+ * hosts_vms.c: the verbs of virtual machines (actions/vm/verb_vm.c) among hosts that fail: a driver that is a model, and
  * what must hold of the machines, in true time.
  *
  *     one verb:  'web' is ours, placed on n1 and in the state that the verb begins with

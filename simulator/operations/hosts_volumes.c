@@ -1,5 +1,5 @@
 /*
- * hosts_volumes.c: the volumes' own verbs (actions/verb_volume.h) among hosts that fail: a model of LVM and of
+ * hosts_volumes.c: the volumes' own verbs (actions/storage/verb_volume.h) among hosts that fail: a model of LVM and of
  * essaim-files that does what their words say, and what must hold of the disk and the ledger in the end.
  *
  *     seed: storages 'fast' (lvm) and 'vms' (dir), on each a volume 'old' of ours and one 'foreign' of somebody else

@@ -315,7 +315,7 @@ bool guest_guarded(void *context, const uint8_t *uuid, struct step_why *why)
 	return m->guest.guarded;
 }
 
-/* Somebody at the host: as libvirt's hook would judge it (node/vm_permit.c). */
+/* Somebody at the host: as libvirt's hook would judge it (node/upkeep/vm_permit.c). */
 static void start_by_hand(struct world *w, struct machine *m, const struct now *now)
 {
 	struct guest *g = &m->guest;

@@ -2,7 +2,7 @@
  * guests.h: one virtual machine, `ha = restart`, in a cluster run: its hosts' libvirt, root processes and watchdogs, and who
  * asks for its start. The verbs, the engine, the permits and the rules of the guard are the real ones.
  *
- *     row 'm' --placed here--> permits are asked for --a permit--> guarded (actions/guard.h) --`vm arm`--> it counts
+ *     row 'm' --placed here--> permits are asked for --a permit--> guarded (actions/vm/guard.h) --`vm arm`--> it counts
  *     the permit is over: libvirt switches it off, or hangs: then the watchdog does it, as late as it may
  *     a master: vm_elsewhere --> `vm start web --on …`;  somebody at its host: virsh start, if libvirt's hook lets him
  *
@@ -29,7 +29,7 @@ struct guest {
 	/* its daemon */
 	bool news;          /* rows may have changed, or there is a permit */
 	bool wanted, here, armed, guarded;
-	bool sure;          /* its ledger is as new as a permit of this life: before, what is listed stays so (node/vm_guard.h) */
+	bool sure;          /* its ledger is as new as a permit of this life: before, what is listed stays so (node/upkeep/vm_guard.h) */
 	instant until;      /* boot clock: of the permit that the root process knows */
 	instant ask_at;     /* boot clock: not before */
 	uint32_t told;      /* the state that its facts tell, and one */

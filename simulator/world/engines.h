@@ -1,5 +1,5 @@
 /*
- * engines.h: a machine's operation engine, joined with its core as in the daemon (node/coupling), and the
+ * engines.h: a machine's operation engine, joined with its core as in the daemon (actions/coupling), and the
  * commands that it runs on that host.
  *
  *     command: begun --its effect (things.h)--> --its end--> the engine is told

@@ -385,7 +385,7 @@ def lines(rows):
 
 
 def checksum(rows):
-    """As node/backup_lines.h has it: each line's BLAKE2b-256 hashed together with the sum so far."""
+    """As node/requests/backup_lines.h has it: each line's BLAKE2b-256 hashed together with the sum so far."""
     total = bytes(32)
     for line in lines(rows):
         total = hashlib.blake2b(total + hashlib.blake2b(line, digest_size=32).digest(), digest_size=32).digest()

@@ -1,6 +1,6 @@
 """A daemon that answers canned frames: enough of the control protocol to drive `essaim`.
 
-One connection at a time, in a thread of the test runner; frames as in node/control_frame.h.
+One connection at a time, in a thread of the test runner; frames as in node/control/control_frame.h.
 """
 
 import json

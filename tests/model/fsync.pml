@@ -1,5 +1,5 @@
 /*
- * fsync.pml: V3's order with a store that answers later, as in gossip/voter.c (wait_for, outstanding,
+ * fsync.pml: V3's order with a store that answers later, as in gossip/lease/voter.c (wait_for, outstanding,
  * answer_accepted, voter_persisted) and core.c (persist_entry is lazy, persist_sync is not).
  *
  * Two models in one file.

@@ -1,8 +1,8 @@
 /*
  * merge.pml: the multi-slot ledger: what a candidate makes of several promised logs (P3), what a voter
- * does with entries of a new ballot (V3), and learned entries, as in gossip/candidate.c (merge),
- * gossip/master.c (adopt_suffix, advance_commit), gossip/voter.c (append_entries) and
- * gossip/learner.c (learner_take).
+ * does with entries of a new ballot (V3), and learned entries, as in gossip/lease/candidate.c (merge),
+ * gossip/lease/master.c (adopt_suffix, advance_commit), gossip/lease/voter.c (append_entries) and
+ * gossip/ledger/learner.c (learner_take).
  *
  * Modelled. 3 nodes, each voter and candidate over *one* log of S slots; NB ballots, ballot k belongs
  *   to node (k-1) % 3. A slot holds (label, value): the ballot under which it was accepted or

@@ -1,6 +1,6 @@
 /*
  * profile.pml: changing the times of the lease while it is held (lease.md, Time), as in
- * gossip/voters_terms.c, with V0 (lease_max), V1 and R2.
+ * gossip/lease/voters_terms.c, with V0 (lease_max), V1 and R2.
  *
  * Modelled. 3 voters, ballot 1 of owner A, who changes the config by two versions, one at a time, each
  *   certified before the next; ballot 2 of a rival B, who uses the config of any voter and tries as

@@ -1,6 +1,6 @@
 /*
  * reconfig.pml: changing the voters under the lease: V1, P2, P4 and R1-R4 of lease.md, as in
- * gossip/voters.c and gossip/voter.c (config_passes).
+ * gossip/lease/voters.c and gossip/lease/voter.c (config_passes).
  *
  * Modelled. 4 nodes, the first config is (ballot 0, version 0) of the nodes 0, 1, 2. A config is one
  *   byte: its id (ballot, version), by which it is ordered, and its set. NB ballots, each of whatever
@@ -32,7 +32,7 @@
  * MASTERGOES, the master may be the one that is removed, must hold: it costs the lease, not its exclusion.
  * Options: NB, DP, DA, VERSIONS (changes under one ballot, at most 3); SECOND, THIRD: the only node that takes
  *   ballot 2, 3; FLIGHT: ballot 1 has two rounds in flight, each with its own deadline, config and answers; as
- *   gossip/master.c (count_round), a round counts only while its config is the present one.
+ *   gossip/lease/master.c (count_round), a round counts only while its config is the present one.
  * Bounds and numbers of states: tests/model/run.py.
  */
 #define NB 3

@@ -1,6 +1,6 @@
 /*
- * rounds.pml: several rounds of one owner in flight (V3, P4, P5), as in gossip/master.c (round_begin,
- * count_round, certify) and gossip/voter.c (record_grant).
+ * rounds.pml: several rounds of one owner in flight (V3, P4, P5), as in gossip/lease/master.c (round_begin,
+ * count_round, certify) and gossip/lease/voter.c (record_grant).
  *
  * Modelled. 3 voters, ballot 1 of owner A with up to R numbered rounds, any number of them in flight,
  *   each with one deadline from before its first sending; ballot 2 of a rival B with one round at a

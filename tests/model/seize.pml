@@ -1,6 +1,6 @@
 /*
  * seize.pml: a survivor founds a new generation when the quorum is lost for good ("seize" of lease.md):
- * survey, consent, wait, founding record, followers, rivals. As in gossip/seize.c.
+ * survey, consent, wait, founding record, followers, rivals. As in gossip/cluster/seize.c.
  *
  * Two models in one file. 4 nodes; VOTERS is a mask of the old generation's voters (default 0, 1, 2; 3 learns).
  * (default) Who may act. The old lease is reduced to grants and rounds: without PREPARE a grant is given

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Accidents at every instant: 200 voter changes under kills, a joiner that ends at each of its steps.
 
-accidents.py SIM_BINARY [--seeds N]. Each run is a list of faults (simulator/schedule.h) made here; all
+accidents.py SIM_BINARY [--seeds N]. Each run is a list of faults (simulator/faults/schedule.h) made here; all
 of the simulator's checkers watch it, and after the healing everybody must agree.
 """
 import argparse

@@ -1,4 +1,4 @@
-/* What `node add` reads and writes as text (node/cli/add_words.h), and its three decisions. */
+/* What `node add` reads and writes as text (node/cli/add/add_words.h), and its three decisions. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

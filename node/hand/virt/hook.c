@@ -2,7 +2,7 @@
  * essaim-virt-hook: libvirt's hook for QEMU: refuses to start a machine of ours anywhere but where the cluster has
  * placed it, whoever asks.
  *
- *     libvirtd --NAME prepare begin -, the definition on stdin--> this --its uuid--> essaimd (node/vm_permit.h)
+ *     libvirtd --NAME prepare begin -, the definition on stdin--> this --its uuid--> essaimd (node/upkeep/vm_permit.h)
  *         exit 0: it may be started     exit 1: not, and stderr says why: libvirt shows that to whoever asked
  *
  * When no daemon answers, what it noted last counts: machines that are none of ours are started, ours are not, as nobody
