@@ -1,0 +1,44 @@
+/* Members as hosts of virtual machines: rows of the table in node/cli/commands.c. */
+	{
+		.noun = "node", .verb = "declare-dead", .writes = true, .verify = "essaim node show",
+		.arguments = {NODE_NAME},
+		.options = {{"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "its name again, instead of typing it when asked"},
+			    {"fence", NULL, "fence", OPTION_FLAG, NULL, "have this node's fence switch it off; then nothing is typed"},
+			    DETACH, DRY_RUN},
+		.summary = "say that a node is off, so that its machines may start elsewhere",
+		.help = "For a host that died with virtual machines on it: then 'vm start NAME --on NODE' goes on\n"
+			"where their disks are. Refused while any node hears it.\n"
+			"\n"
+			"YOU promise that it is off. If it only cannot be reached its machines run on, and a second\n"
+			"one on the same disk destroys what is there. With --fence that is proven: the command that\n"
+			"'fence' in this node's essaim.conf names has to end with 0.\n"
+			"\n"
+			"When the node is back it learns first what was placed elsewhere, and that is all.",
+		.examples = {{"essaim node declare-dead n1", "asks for the name on a terminal"},
+			     {"essaim node declare-dead n1 --fence", "power it off, and be sure"}},
+		.perform = host_dead_perform, .show = show_done,
+	},
+	{
+		.noun = "node", .verb = "evacuate", .writes = true, .verify = "essaim vm list",
+		.arguments = {NODE_NAME},
+		.options = {DRY_RUN},
+		.summary = "start a node's virtual machines elsewhere, and give it no more",
+		.help = "Before work on a host. First it is said which of its machines no other node can take, and\n"
+			"why: then nothing is begun. The others are shut down and started elsewhere, one after the\n"
+			"other; their disks have to be on a shared storage. One that is off stays where it is.\n"
+			"\n"
+			"A machine that does not start elsewhere is started again where it was. Broken off in the\n"
+			"middle and given again, the command goes on. 'node restore' brings them back.",
+		.examples = {{"essaim node evacuate n1", NULL}, {"essaim node evacuate n1 --dry-run", "only say what prevents it"}},
+		.perform = host_evacuate_perform, .show = show_done,
+	},
+	{
+		.noun = "node", .verb = "restore", .writes = true, .verify = "essaim vm list",
+		.arguments = {NODE_NAME},
+		.options = {DRY_RUN},
+		.summary = "bring back what 'node evacuate' took from a node",
+		.help = "The node is given machines again. Those that were evacuated from it and still run are shut\n"
+			"down and started there, one after the other.",
+		.examples = {{"essaim node restore n1", NULL}},
+		.perform = host_restore_perform, .show = show_done,
+	},

@@ -1,0 +1,84 @@
+/* Starting and stopping virtual machines: rows of the table in node/cli/commands.c. */
+	{
+		.noun = "vm", .verb = "start", .writes = true, .verify = "essaim vm list",
+		.arguments = {VM_NAME},
+		.options = {{"on", "NODE", "on", OPTION_TEXT, NULL, "place it there and start it; else where it is placed"},
+			    {"shutdown", NULL, "shutdown", OPTION_FLAG, NULL, "with --on: shut it down first, if it runs"},
+			    DETACH, DRY_RUN,
+			    {"without-master", NULL, "without_master", OPTION_FLAG, NULL,
+			     "when there is none: only on its own node, for who knows that it runs nowhere else"},
+			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "its name again, instead of typing it when asked"}},
+		.summary = "start a virtual machine where it is placed, or elsewhere",
+		.help = "From any node. Refused, with every reason and a command for each, if it runs elsewhere,\n"
+			"if a storage or disk is missing or in use by another machine, or if a bridge or memory is\n"
+			"missing. One that runs already is left alone.\n"
+			"\n"
+			"--on places it on another node first. It has to be off (or --shutdown), with its disks on a\n"
+			"shared storage, and the node that it leaves has to answer. The new one is asked first whether\n"
+			"it could run there. If it does not start there, all is as it was.\n"
+			"\n"
+			"Without a master no machine is started, as nobody can say whether it runs elsewhere by now.\n"
+			"--without-master leaves that to you.",
+		.examples = {{"essaim vm start web", NULL},
+			     {"essaim vm start web --on b", "from now on it belongs to b"},
+			     {"essaim vm start web --dry-run", "only say what would be done, or why not"}},
+		.perform = vm_start_perform, .show = show_done,
+	},
+	{
+		.noun = "vm", .verb = "shutdown", .writes = true, .verify = "essaim vm list",
+		.arguments = {VM_NAME},
+		.options = {DETACH, DRY_RUN},
+		.summary = "ask a guest to switch itself off, and wait until it has",
+		.help = "A guest that is still booting does not hear it, so it is asked twice more, 15 seconds later each time.\n"
+			"It may ignore that, too: three minutes later this is said, and nothing else is done.\n"
+			"'vm stop' does not ask, and need not wait for that.",
+		.examples = {{"essaim vm shutdown web", NULL}},
+		.perform = operation_perform, .show = show_done,
+	},
+	{
+		.noun = "vm", .verb = "stop", .writes = true, .verify = "essaim vm list",
+		.arguments = {VM_NAME},
+		.options = {DETACH, DRY_RUN},
+		.summary = "switch a virtual machine off at once, as pulling the plug does",
+		.help = "What the guest has not written to its disks is lost. A 'vm shutdown' that still waits for the guest is\n"
+			"ended first.",
+		.examples = {{"essaim vm stop web", NULL}},
+		.perform = vm_stop_perform, .show = show_done,
+	},
+	{
+		.noun = "vm", .verb = "reboot", .writes = true, .verify = "essaim vm list",
+		.arguments = {VM_NAME},
+		.options = {DETACH, DRY_RUN},
+		.summary = "ask a guest to reboot",
+		.help = "It is not waited for.",
+		.examples = {{"essaim vm reboot web", NULL}},
+		.perform = operation_perform, .show = show_done,
+	},
+	{
+		.noun = "vm", .verb = "reset", .writes = true, .verify = "essaim vm list",
+		.arguments = {VM_NAME},
+		.options = {DETACH, DRY_RUN},
+		.summary = "reset a virtual machine at once, as its reset button does",
+		.help = "What the guest has not written to its disks is lost.",
+		.examples = {{"essaim vm reset web", NULL}},
+		.perform = operation_perform, .show = show_done,
+	},
+	{
+		.noun = "vm", .verb = "pause", .writes = true, .verify = "essaim vm list",
+		.arguments = {VM_NAME},
+		.options = {DETACH, DRY_RUN},
+		.summary = "stop a virtual machine's processors; its memory stays",
+		.help = "Its disks stay in use, and its clock stands still.",
+		.examples = {{"essaim vm pause web", NULL}},
+		.perform = operation_perform, .show = show_done,
+	},
+	{
+		.noun = "vm", .verb = "resume", .writes = true, .verify = "essaim vm list",
+		.arguments = {VM_NAME},
+		.options = {DETACH, DRY_RUN},
+		.summary = "let a paused virtual machine go on",
+		.help = "One that runs is left alone.",
+		.examples = {{"essaim vm resume web", NULL}},
+		.perform = operation_perform, .show = show_done,
+	},
+
