@@ -348,6 +348,9 @@ def main():
         sys.exit(__doc__)
     binary = os.path.abspath(names[0])
     results = []
+    for name in sorted(os.listdir(os.path.dirname(os.path.abspath(__file__)))):
+        if name.startswith("cases_") and name.endswith(".py"):
+            cases.CASES += __import__(name[:-3]).CASES
     for case in cases.CASES:
         results.append(report(case["rule"], check_case, binary, case, rewrite))
     for rule, check in CHECKS:

@@ -10,6 +10,7 @@ from case import case
 from site_of import expect, wait_for
 from whole import users_of
 
+NEEDS_WHOLE_IMAGE = True
 HOSTS = "ab"
 UUID = "22222222-2222-4222-8222-222222222222"
 DOMAIN = f"""<domain type='qemu'><name>web</name><uuid>{UUID}</uuid><memory unit='MiB'>16</memory><vcpu>1</vcpu>

@@ -18,11 +18,9 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "net")]
 import image
 import packages
 import lab  # namespaces of our own: the machines' networks are multicast groups inside them
-from case import CASES
+from case import CASES, load
 
 LIMIT_S = 2400
-GROUPS = ("smoke", "whole", "machines_real", "volumes_real", "drbd_real", "lvm_real", "nfs_real")
-WHOLE = ("whole", "machines_real")  # they need the image of a whole Debian
 BUILD = os.environ.get("ESSAIM_BUILD", os.path.join(os.path.dirname(os.path.dirname(HERE)), "build"))
 
 
@@ -94,8 +92,10 @@ def arguments():
 
 def main():
     asked = arguments()
-    for group in GROUPS if asked.all or asked.list or asked.one or asked.words else GROUPS[:1]:
-        __import__(group)
+    if asked.all or asked.list or asked.one or asked.words:
+        load(HERE)
+    else:
+        __import__("smoke")
     if asked.one:
         lab.enter(LIMIT_S)
         return 0 if run_one(asked.one, next(c for c in CASES if c.sentence == asked.one).function, asked.keep) else 1
@@ -105,7 +105,7 @@ def main():
         return 0
     try:
         image.base()  # these need the outer network, so before the namespaces
-        if any(c.function.__module__ in WHOLE for c in chosen):
+        if any(hasattr(sys.modules[c.function.__module__], "NEEDS_WHOLE_IMAGE") for c in chosen):
             image.whole()
     except image.CannotBuild as reason:
         print(f"the lab cannot run here: {reason}\n0 passed, 0 failed, 1 skipped")

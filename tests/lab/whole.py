@@ -5,6 +5,7 @@ import packages
 from case import case
 from site_of import expect, wait_for
 
+NEEDS_WHOLE_IMAGE = True
 EXPOSURE_MOST = 30  # in tenths, as in tests/package
 
 

@@ -3,7 +3,10 @@
 A case runs in a process and namespaces of its own, beside others. What those do not divide is the
 machine's: block devices, volume groups, the processor. A case that needs one of them for itself is
 `alone`. `lasts` is about how many seconds it takes: the long ones begin first.
+A case marked `long` runs only with --long, or when it is named.
 """
+import importlib
+from pathlib import Path
 from typing import Callable, NamedTuple
 
 CASES = []
@@ -18,11 +21,19 @@ class Case(NamedTuple):
     function: Callable
     lasts: int
     alone: bool
+    long: bool
 
 
-def case(sentence, lasts=5, alone=False):
+def case(sentence, lasts=5, alone=False, long=False):
     def keep(function):
         assert all(sentence != c.sentence for c in CASES), sentence
-        CASES.append(Case(sentence, function, lasts, alone))
+        CASES.append(Case(sentence, function, lasts, alone, long))
         return function
     return keep
+
+
+def load(folder):
+    """Imports every module of the folder that defines cases."""
+    for path in sorted(Path(folder).glob("*.py")):
+        if "\n@case(" in path.read_text():
+            importlib.import_module(path.stem)

@@ -18,15 +18,11 @@ import traceback
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import guest
 import lab
-from case import CASES, Skip
+from case import CASES, Skip, load
 
 LIMIT_S = 2700  # of the whole run: everything in it ends then
 CASE_LIMIT_S = 600  # of one case
 PR_SET_PDEATHSIG = 1
-GROUPS = ("admission", "hand", "mastership", "membership", "storage", "inventory", "control", "intruders", "upgrade", "keys",
-          "handover", "paths", "settings", "seizure", "accidents", "churn", "observing", "finding", "auth", "adding", "web")
-GUESTS = ("vms", "restart")  # these want a kernel from outside, which cases cannot reach
-GROUPS += ("audit", "operations", "storages", "volume_verbs", "vms", "restart")
 ENDS = ("passed", "failed", "skipped")
 FAILED = []  # what each failed case said, told again at the end: logs are cut in the middle
 _libc = ctypes.CDLL(None)
@@ -134,16 +130,15 @@ def arguments():
 
 def main():
     asked = arguments()
-    for group in GROUPS:
-        __import__(group)
+    load(os.path.dirname(os.path.abspath(__file__)))
     if asked.one:
         return run_here(asked.one, asked.keep)
-    chosen = [c for c in CASES if all(w in c.sentence for w in asked.words)]
+    chosen = [c for c in CASES if all(w in c.sentence for w in asked.words)
+              and (asked.long or asked.words or not c.long)]
     if asked.list:
         print("\n".join(c.sentence for c in chosen))
         return 0
-    if any(c.function.__module__ in GUESTS for c in chosen):
-        guest.fetch()
+    guest.fetch()  # cases cannot reach the package archive from their namespaces
     more = ["--keep"] * asked.keep + ["--long"] * asked.long
     until = time.monotonic() + LIMIT_S
     beside = sorted((c for c in chosen if not c.alone), key=lambda c: -c.lasts)
