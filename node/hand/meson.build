@@ -5,16 +5,33 @@ essaim_hand = executable('essaim-hand', hand_sources, 'group_signal.c', 'watchdo
   c_args: strict, dependencies: [actions, proto],
   install: true, install_dir: libexec)
 # Its helpers: programs of their own, one process a job.
-files_sources = files('files/folder.c', 'files/in_use.c', 'files/list.c', 'files/main.c', 'files/marker.c',
-  'files/probe.c', 'files/room.c', 'files/volume.c')
+files_sources = files(
+  'files/folder.c',
+  'files/in_use.c',
+  'files/list.c',
+  'files/main.c',
+  'files/marker.c',
+  'files/probe.c',
+  'files/room.c',
+  'files/volume.c',
+)
 essaim_files = executable('essaim-files', files_sources,
   c_args: strict, dependencies: [actions, proto],
   install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.
-virt_sources = files('virt/compose.c', 'virt/domain.c', 'virt/halt.c', 'virt/line.c', 'virt/notes.c', 'virt/question.c', 'virt/ready.c',
-  'virt/watch.c', 'virt/words.c')
+virt_sources = files(
+  'virt/compose.c',
+  'virt/domain.c',
+  'virt/halt.c',
+  'virt/line.c',
+  'virt/notes.c',
+  'virt/question.c',
+  'virt/ready.c',
+  'virt/watch.c',
+  'virt/words.c',
+)
 essaim_virt = []
 if libvirt.found()
   essaim_virt = executable('essaim-virt', virt_sources, 'virt/main.c',
