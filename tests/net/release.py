@@ -5,11 +5,12 @@ import shutil
 import subprocess
 
 import daemon
+import kernel
 from case import Skip
 
 # The last commit that speaks no later wire version than that.
-COMMITS = {1: "d1ffd02415ff9f8232e6d4c26857d34002b5366c", 2: "19a7cfac12eced78acd5a87c6d608eff706d1c90",
-           3: "a1274a9dff55dd38eb41c50d8115002293c1b25b"}
+COMMITS = {1: "d1ffd02415ff9f8232e6d4c26857d39002b5366c", 2: "19a7cfac12eced78acd5a87c6d608eff706d1c90",
+           3: "a1274a9dff55dd38eb41c50d8115002293c1b25b", 4: "53c4b54b046a0c6900836c679b05faa62beb8e10"}
 BUILD_LIMIT_S = 400
 
 
@@ -43,7 +44,7 @@ def _build(folder, commit):
         return
     _unpack(commit, source)
     shutil.rmtree(build, ignore_errors=True)
-    _run("meson", "setup", build, source, "-Dbuildtype=release", "-Db_ndebug=false")
+    _run("meson", "setup", build, source, "-Dbuildtype=plain", "-Db_ndebug=false")
     _run("ninja", "-C", build, "node/essaimd", "node/essaim")
     with open(done, "w") as out:
         out.write(commit)
@@ -51,7 +52,7 @@ def _build(folder, commit):
 
 def previous(wire=1):
     """(essaimd, essaim) of the last release of that wire version, built once and kept; skips if that cannot be."""
-    folder = os.path.join(daemon.BUILD, f"release-wire-{wire}")
+    folder = os.path.join(kernel.cache_folder(), f"release-wire-{wire}")
     os.makedirs(folder, exist_ok=True)
     with open(os.path.join(folder, "lock"), "w") as lock:  # cases run side by side
         fcntl.flock(lock, fcntl.LOCK_EX)
