@@ -14,7 +14,6 @@ strict = cc.get_supported_arguments('-Wshadow', '-Wconversion', '-Wstrict-protot
   '-Wformat=2', '-Wno-unused-parameter')
 
 sodium = dependency('libsodium')
-gmp = dependency('gmp')
 protobuf_c = dependency('libprotobuf-c')
 libevent = dependency('libevent_core')
 libevent_extra = dependency('libevent_extra')

@@ -1,6 +1,5 @@
 # The daemon: everything with a descriptor or a clock. One library, so that tests can use its parts.
 node_sources = files(
-  'base64.c',
   'body.c',
   'body_clock.c',
   'config.c',
@@ -37,9 +36,9 @@ essaimd = executable('essaimd', 'main.c',
 
 subdir('hand')
 
-# The command line shares with the daemon the framing of the control socket, base64, and proto.
+# The command line shares with the daemon the framing of the control socket and proto.
 subdir('cli')
-essaim = executable('essaim', cli_sources, 'requests/backup_lines.c', 'base64.c', 'control/control_frame.c',
+essaim = executable('essaim', cli_sources, 'requests/backup_lines.c', 'control/control_frame.c',
   c_args: strict,
   dependencies: [jansson, smartcols, libssh, actions, proto],
   install: true)

@@ -10,6 +10,7 @@ wire_lib = static_library('essaim-wire', generated,
   dependencies: protobuf_c)
 proto_sources = files(
   'arguments.c',
+  'base64.c',
   'checksum.c',
   'codec.c',
   'codec_engine.c',
@@ -30,7 +31,6 @@ proto_sources = files(
   'error.c',
   'handshake.c',
   'inventory.c',
-  'montgomery.c',
   'registry.c',
   'seal.c',
   'sentence.c',
@@ -46,6 +46,6 @@ proto_sources = files(
 proto_lib = static_library('essaim-proto', proto_sources,
   generated[1], generated[3], generated[5], generated[7], generated[9],
   c_args: strict,
-  dependencies: [protobuf_c.partial_dependency(compile_args: true, includes: true), sodium, gmp],
+  dependencies: [protobuf_c.partial_dependency(compile_args: true, includes: true), sodium],
   link_with: wire_lib)
-proto = declare_dependency(link_with: [proto_lib, wire_lib], dependencies: [sodium, gmp, protobuf_c])
+proto = declare_dependency(link_with: [proto_lib, wire_lib], dependencies: [sodium, protobuf_c])

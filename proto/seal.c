@@ -1,5 +1,4 @@
 #include "proto/seal.h"
-#include "proto/montgomery.h"
 
 #include <assert.h>
 #include <endian.h>
@@ -146,7 +145,7 @@ static bool real_pair_key(const struct node_keys *own, const struct node_key *pe
 	uint8_t scalar[32], point[32], shared[32];
 	crypto_generichash_state state;
 
-	bool good = montgomery_of(peer, point) &&
+	bool good = crypto_sign_ed25519_pk_to_curve25519(point, peer->bytes) == 0 &&
 	            crypto_sign_ed25519_sk_to_curve25519(scalar, own->secret) == 0 &&
 	            crypto_scalarmult(shared, scalar, point) == 0;
 	if (good) {

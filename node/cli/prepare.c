@@ -1,5 +1,5 @@
 #include "node/cli/prepare.h"
-#include "node/base64.h"
+#include "proto/base64.h"
 #include "node/cli/human.h"
 #include "node/cli/json.h"
 #include "node/cli/request.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base64.h"
+#include "proto/base64.h"
 #include "proto/view.h"
 
 static int take_verb(const json_t *root, struct control_request *out, struct error *error)

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base64.h"
+#include "proto/base64.h"
 #include "node/body_clock.h"
 #include "node/observe/checkup.h"
 #include "node/control/control_verbs.h"

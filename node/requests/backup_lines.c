@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base64.h"
+#include "proto/base64.h"
 #include "proto/seal.h"
 #include "proto/text.h"
 

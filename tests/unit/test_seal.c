@@ -10,8 +10,6 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "proto/montgomery.h"
-
 static const enum seal_mode modes[] = {SEAL_REAL, SEAL_QUICK};
 
 #define EACH_MODE(mode) \
@@ -132,18 +130,6 @@ static void a_key_of_low_order_or_off_the_curve_is_refused(void **state)
 	assert_false(pair_key_compute(SEAL_REAL, &p.a, &off, &p.cluster, &p.generation, &out));
 	assert_false(pair_key_compute(SEAL_REAL, &p.a, &minus_one, &p.cluster, &p.generation, &out));
 	assert_false(pair_key_compute(SEAL_REAL, &p.a, &p_itself, &p.cluster, &p.generation, &out));
-}
-
-static void a_key_has_the_x25519_form_that_libsodium_gives_it(void **state)
-{
-	for (uint32_t i = 0; i < 2000; i++) {
-		uint8_t seed[32] = {(uint8_t)i, (uint8_t)(i >> 8)}, ours[NODE_KEY_SIZE], theirs[NODE_KEY_SIZE];
-		struct node_keys keys;
-		node_keys_from_seed(SEAL_REAL, seed, &keys);
-		assert_int_equal(crypto_sign_ed25519_pk_to_curve25519(theirs, keys.public_key.bytes), 0);
-		assert_true(montgomery_of(&keys.public_key, ours));
-		assert_memory_equal(ours, theirs, sizeof ours);
-	}
 }
 
 static void what_is_sealed_opens_for_its_receiver(void **state)
@@ -347,7 +333,6 @@ int main(void)
 		cmocka_unit_test(two_nodes_compute_one_key_and_a_third_another),
 		cmocka_unit_test(a_pair_key_belongs_to_one_cluster_and_one_generation),
 		cmocka_unit_test(a_key_of_low_order_or_off_the_curve_is_refused),
-	    cmocka_unit_test(a_key_has_the_x25519_form_that_libsodium_gives_it),
 		cmocka_unit_test(what_is_sealed_opens_for_its_receiver),
 		cmocka_unit_test(a_header_reads_back),
 		cmocka_unit_test(a_packet_with_any_bit_changed_does_not_open),
