@@ -205,6 +205,7 @@ static void base64_is_strict(void **state)
 	assert_true(base64_decode("", 0, out, sizeof out, &size));
 	assert_int_equal(size, 0);
 	assert_false(base64_decode("AAAA", 4, out, 2, &size));
+	assert_false(base64_decode("AA\xc3\xa9", 4, out, sizeof out, &size));
 }
 
 int main(void)
