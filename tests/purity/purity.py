@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The rooms keep to themselves.  usage: purity.py SOURCE_ROOT BUILD_ROOT
+"""The rooms keep to themselves.  usage: purity.py SOURCE_ROOT [BUILD_ROOT]
 
 1. What gossip and actions need from outside, less what proto and they themselves define, lies
    within mem*, the assertion handler and the hooks of sanitizers and stack protection; actions,
@@ -15,6 +15,8 @@ import os
 import re
 import subprocess
 import sys
+
+import layers
 
 PURE = re.compile(r"^(_*mem(cpy|set|cmp|move|chr|mem)(_chk)?|__assert_fail|__stack_chk_(fail|guard)"
                   r"|__(asan|ubsan|sanitizer|lsan)_\w+|_GLOBAL_OFFSET_TABLE_)$")
@@ -86,7 +88,7 @@ def sources(root, room):
         if os.path.relpath(folder, root) in ROOMS and os.path.relpath(folder, root) != room:
             continue
         for name in sorted(names):
-            if name.endswith((".c", ".h")):
+            if name.endswith((".c", ".h", ".inc")):
                 yield os.path.join(folder, name)
 
 
@@ -95,8 +97,8 @@ def headers_of(root):
     rooms = {}
     for room in ROOMS:
         for path in sources(root, room):
-            if path.endswith(".h"):
-                rooms.setdefault(os.path.basename(path), set()).add(room)
+            if path.endswith((".h", ".inc")):
+                rooms.setdefault(os.path.relpath(path, root), set()).add(room)
     return rooms
 
 
@@ -111,16 +113,16 @@ def wrong_include(room, file, bracket, name, headers):
     if bracket == "<":
         allowed = name in SYSTEM.get(room, {name})
         return None if allowed else f"{file} includes <{name}>: not in a pure room"
-    owners = headers.get(base, set())
+    owners = headers.get(name, set())
     if not owners:
-        return f"{file} includes \"{name}\", which no room has"
+        return f"{file} includes \"{name}\", which is not the path of a header from the root"
     if not owners & {room, *ROOMS[room]}:
         return f"{file} includes \"{name}\" of {', '.join(sorted(owners))}/"
     return None
 
 
 def check_includes(root):
-    headers, wrong, count = headers_of(root), [], 0
+    headers, wrong, count, edges = headers_of(root), [], 0, set()
     for room in ROOMS:
         for path in sources(root, room):
             with open(path) as text:
@@ -128,9 +130,10 @@ def check_includes(root):
                     match = re.match(r'\s*#\s*include\s*([<"])([^>"]+)', line)
                     if match:
                         count += 1
+                        edges.add((os.path.relpath(path, root), match.group(2)))
                         found = wrong_include(room, os.path.relpath(path, root), *match.groups(), headers)
                         wrong += [found] if found else []
-    return count, wrong
+    return count, wrong + layers.check(edges)
 
 
 # ---- no rule can be switched off in a daemon ----
@@ -204,12 +207,12 @@ def check_itself():
         assert not wrong_include(room, file, bracket, name, headers), f"refused {name} in {file}"
 
 
-def main(root, build):
+def main(root, build=None):
     check_itself()
-    libraries, wrong = check_symbols(build)
+    libraries, wrong = check_symbols(build) if build else (0, [])
     includes, more = check_includes(root)
     codes, missing = check_codes(root)
-    more += missing + check_switches(build)
+    more += missing + (check_switches(build) if build else [])
     for text in wrong + more:
         print(text)
     if not includes:
@@ -218,6 +221,6 @@ def main(root, build):
     return 1 if wrong or more or not includes else 0
 
 
-if len(sys.argv) != 3:
+if len(sys.argv) not in (2, 3):
     sys.exit(__doc__)
 sys.exit(main(*sys.argv[1:]))
