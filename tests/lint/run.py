@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""Runs the linters on every source file that is not listed in exempt.txt.
+
+usage: run.py BUILD [FILE...]
+
+C gets clang-format and clang-tidy, Python flake8 (and mypy outside tests/), shell scripts shellcheck.
+BUILD is a build folder with the generated protobuf headers. Without FILE the linters must also reject planted faults.
+"""
+import functools
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+PLANTED = {  # linter: a file that it must reject
+    "clang-format": ("layout.c", "int  x ;\n"),
+    "clang-tidy": ("null.c", "int main(void)\n{\n\tint *p = 0;\n\treturn *p;\n}\n"),
+    "flake8": ("unused.py", "import os\n"),
+    "mypy": ("untyped.py", "def f(x):\n    return x\n"),
+    "shellcheck": ("unquoted", "#!/bin/sh\nls $1\n"),
+}
+
+
+def output(*command: str) -> str:
+    return subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE).stdout
+
+
+@functools.cache
+def c_flags(build: Path) -> list[str]:
+    """One set for all files, because headers and libraries that tests preload have no compile command."""
+    return ["-xc", "-std=gnu11", "-D_GNU_SOURCE", '-DESSAIM_VERSION="0"', f"-iquote{ROOT}", f"-iquote{build}/proto",
+            *output("pkg-config", "--cflags", "libxml-2.0", "smartcols").split()]
+
+
+def commands(path: Path, build: Path) -> list[list[str]]:
+    """The linters for a file; none if it is not source code."""
+    with path.open("rb") as file:
+        interpreter = file.readline().strip() if file.read(2) == b"#!" else b""
+    if path.suffix in (".c", ".h"):
+        return [["clang-format", f"--style=file:{ROOT}/.clang-format", "--dry-run", "--Werror", str(path)],
+                ["clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy", str(path), "--", *c_flags(build)]]
+    if path.suffix == ".py" or b"python" in interpreter:
+        mypy = ["mypy", "--strict", f"--cache-dir={build}/mypy", str(path)]
+        return [["flake8", f"--config={ROOT}/.flake8", str(path)]] + [mypy] * (ROOT / "tests" not in path.parents)
+    if path.suffix == ".sh" or interpreter.partition(b" -")[0].endswith(b"sh"):
+        return [["shellcheck", str(path)]]
+    return []
+
+
+def complaints(path: Path, build: Path) -> dict[str, str]:
+    """The output of each linter that rejects the file."""
+    runs = [subprocess.run(command, text=True, capture_output=True) for command in commands(path, build)]
+    return {run.args[0]: run.stdout + run.stderr for run in runs if run.returncode}
+
+
+def report(name: str, problem: str) -> bool:
+    print(f"not ok {name}\n{problem}" if problem else f"ok {name}", flush=True)
+    return not problem
+
+
+def check_planted(build: Path) -> list[bool]:
+    results = []
+    with tempfile.TemporaryDirectory() as folder:
+        for linter, (name, text) in PLANTED.items():
+            path = Path(folder, name)
+            path.write_text(text)
+            found = list(complaints(path, build))
+            results.append(report(f"{linter} rejects {name}", "" if found == [linter] else f"rejected by {found}"))
+    return results
+
+
+def main(build: Path, named: list[str]) -> int:
+    lines = Path(__file__).with_name("exempt.txt").read_text().splitlines()
+    exempt = {ROOT / line for line in lines if not line.startswith("#")}
+    files, results = [Path(name).resolve() for name in named], []
+    if not files:
+        listed = output("git", "-c", f"safe.directory={ROOT}", "-C", str(ROOT), "ls-files", "-zco",
+                        "--exclude-standard")
+        files = [ROOT / name for name in listed.split("\0") if (ROOT / name).is_file()]
+        gone = " ".join(sorted(str(path) for path in exempt - set(files)))
+        results = [report("exempt.txt lists only files that exist", gone), *check_planted(build)]
+    for path in files:
+        if path not in exempt and commands(path, build):
+            problem = "".join(f"{linter}: {text}" for linter, text in complaints(path, build).items())
+            results.append(report(os.path.relpath(path, ROOT), problem))
+    print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main(Path(sys.argv[1]).resolve(), sys.argv[2:]) if len(sys.argv) > 1 else __doc__)
