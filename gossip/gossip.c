@@ -644,6 +644,11 @@ uint64_t gossip_commit(const struct gossip *g)
 	return g->log.commit;
 }
 
+uint32_t gossip_level(const struct gossip *g)
+{
+	return level_of(g);
+}
+
 uint64_t gossip_applied(const struct gossip *g)
 {
 	return g->log.applied;

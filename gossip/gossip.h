@@ -442,6 +442,9 @@ duration gossip_permit_wait(const struct gossip *g, const struct now *now, node_
 /* For checkers: does this node believe, at `now`, that it may act as master, and in which epoch? */
 bool gossip_acts(const struct gossip *g, const struct now *now, uint64_t *epoch);
 
+/* The wire version that every member understands (gossip/membership/level.h). */
+uint32_t gossip_level(const struct gossip *g);
+
 /* The highest epoch that was claimed in this node's ledger; 0: none yet. */
 uint64_t gossip_epoch(const struct gossip *g);
 

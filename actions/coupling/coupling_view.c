@@ -114,8 +114,14 @@ static node_id known_as(void *context, node_id id)
 	return gossip_known_as(c->gossip, id);
 }
 
+static uint32_t level(void *context)
+{
+	struct coupling *c = context;
+	return gossip_level(c->gossip);
+}
+
 void view_fill(struct coupling *c)
 {
 	c->view = (struct engine_view){c, applied, row, next_row, member, fact, hooked, fence, guarded, permit_wait, known_as,
-	                               c->settings.engine.weakened};
+	                               c->settings.engine.weakened, level};
 }

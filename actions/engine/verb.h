@@ -77,7 +77,15 @@ struct engine_view {
 	/* The id that this node has now, if its key was changed; else the same. NULL: nobody's was. */
 	node_id (*known_as)(void *context, node_id id);
 	uint32_t weakened; /* simulator's own build: rules switched off (engine_weaken.h) */
+	/* See view_level. NULL: every member runs this release. */
+	uint32_t (*level)(void *context);
 };
+
+/* The wire version that every member understands, as this node has applied it. It never falls. */
+static inline uint32_t view_level(const struct engine_view *view)
+{
+	return view->level == NULL ? WIRE_VERSION_MAX : view->level(view->context);
+}
 
 bool view_member_by_id(const struct engine_view *view, node_id id, struct engine_member *out);
 bool view_member_by_name(const struct engine_view *view, const char *name,

@@ -13,7 +13,7 @@
  * The newest format this build knows. 2 to 4 have the same tables: rows and entries in them may be such
  * as only that wire version understands, and STORE_FORMAT has marked it so that no older essaim opens it.
  */
-#define STORE_FORMAT_MAX 4
+#define STORE_FORMAT_MAX 5
 
 enum store_statement {
 	STATEMENT_BEGIN,

@@ -14,7 +14,7 @@ from case import case
 from cluster import Cluster, expect, wait_for
 from daemon import Refused
 
-OLD_RANGE, NEW_RANGE = [1, 1], [1, 4]
+OLD_RANGE, NEW_RANGE = [1, 1], [1, 5]
 
 
 class MixedCluster(Cluster):
@@ -171,7 +171,7 @@ def _(clusters):
         expect(level(c, i) is None and levels(c) <= {1}, f"before n{i} the level is 1: {levels(c)}")
         change(c, i, daemon.ESSAIMD)
         c.wait_whole()
-    wait_for(lambda: levels(c) == {4}, "the level is 4 everywhere")
+    wait_for(lambda: levels(c) == {5}, "the level is 5 everywhere")
     wait_for(lambda before=len(writer.done): len(writer.done) > before + 20, "writes go on")
     expect_all(c, writer.end())
     old_joiner_is_refused(c, stranger)
@@ -218,7 +218,7 @@ def _(clusters):
     c = mixed(clusters, 1, old=(1,)).start().form()
     c.put(1, "before", "kept")
     change(c, 1, daemon.ESSAIMD)  # alone, so the level rises at once
-    wait_for(lambda: level(c, 1) == 4, "the level is 4")
+    wait_for(lambda: level(c, 1) == 5, "the level is 5")
     c.put(1, "after", "kept too")
     c[1].kill()
     refused_at_start(c, 1, old_essaimd, "was written by a newer essaim")
@@ -240,10 +240,10 @@ def _(clusters):
     wait_for(lambda: all(ranges(c, i).get("n5") == NEW_RANGE for i in (2, 3)), "both heard that n5 is new")
     c[5].terminate()  # its store is still one that the old daemon opens
     change(c, 1, daemon.ESSAIMD)
-    wait_for(lambda: {level(c, i) for i in others} == {4}, "the level rises without n5, last heard new")
+    wait_for(lambda: {level(c, i) for i in others} == {5}, "the level rises without n5, last heard new")
     c[5].essaimd = old_essaimd
     c[5].start()
-    sentence = "n5 speaks wire version 1, the cluster 4: refused"
+    sentence = "n5 speaks wire version 1, the cluster 5: refused"
     wait_for(lambda: any(sentence in c[i].tail(400) for i in others), "it is named")
     c.put(1, "without", "it")
     expect(c.get(2, "without")["value"] == "it", "the others go on")
@@ -253,7 +253,7 @@ def _(clusters):
     expect(c.get(5, "without")["value"] == "it", "upgraded it is back")
 
 
-@case("three nodes of wire version 2 are upgraded one by one under writes and a fail-over, and come to 4", lasts=60)
+@case("three nodes of wire version 2 are upgraded one by one under writes and a fail-over, and come to 5", lasts=60)
 def _(clusters):
     upgraded_one_by_one(clusters, 2)
 
@@ -283,7 +283,7 @@ def upgraded_one_by_one(clusters, wire):
             wait_for(lambda: c.agree([n for n in c.nodes if n != old]), "the survivors agree on a master")
             c[old].start()
             c.wait_whole()
-    wait_for(lambda: levels(c) == {4}, "the level is 4 everywhere")
+    wait_for(lambda: levels(c) == {5}, "the level is 5 everywhere")
     expect_all(c, writer.end())
     write_everywhere(c, "last")
     return c
@@ -301,5 +301,5 @@ def _(clusters):
     c.put(1, "meanwhile", "writes work")
     c.refused(1, "cluster", "set", "voters", "3", says=("upgrade 'n4'",))
     c.essaim(1, "node", "remove", "n4")
-    wait_for(lambda: {level(c, i) for i in (1, 2, 3)} == {4}, "without it the level rises")
+    wait_for(lambda: {level(c, i) for i in (1, 2, 3)} == {5}, "without it the level rises")
     c.essaim(1, "cluster", "set", "voters", "3")

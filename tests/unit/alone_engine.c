@@ -335,7 +335,8 @@ void alone_give(struct alone *a, const struct engine_input *input)
 static const struct engine_view *view_of(struct alone *a)
 {
 	a->view =
-	    (struct engine_view){a, view_applied, view_row, NULL, view_member, NULL, view_hooked, NULL, NULL, NULL, NULL, 0};
+	    (struct engine_view){.context = a, .applied = view_applied, .row = view_row, .member = view_member,
+	                         .hooked = view_hooked};
 	return &a->view;
 }
 
