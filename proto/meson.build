@@ -35,6 +35,7 @@ proto_sources = files(
   'seal.c',
   'sentence.c',
   'setting.c',
+  'shell.c',
   'statement.c',
   'storage.c',
   'text.c',

@@ -29,6 +29,7 @@ virt_sources = files(
   'virt/notes.c',
   'virt/question.c',
   'virt/ready.c',
+  'virt/setup.c',
   'virt/watch.c',
   'virt/words.c',
 )
