@@ -283,6 +283,12 @@ struct verb {
 	 * those that were undone last. False: they are not, and it ends as FAILED.
 	 */
 	bool (*leg_rows)(const struct step_context *context, struct verb_changes *out, struct step_why *why);
+	/*
+	 * Journals and orders number the steps, so a released verb's steps never change. `revised` is the same verb with
+	 * other steps and rows. An operation uses it if its plan has called plan_revised.
+	 */
+	const struct verb *revised;
+	bool brief; /* the daemons ask for it and it ends at once: other operations wait for its locks and are not refused */
 };
 
 struct verb_table {
@@ -291,6 +297,9 @@ struct verb_table {
 };
 
 const struct verb *verb_find(const struct verb_table *table, const char *noun, const char *verb);
+/* Selects the verb's revised steps. False, and nothing is changed: not every member knows them, or the memo is full. */
+bool plan_revised(const struct plan_context *context, struct operation_plan *plan);
+bool operation_is_revised(const struct operation_row *row);
 
 #define SIZE_SAID 16
 /* For people: "124.5 GiB", of 1024. What is needed is rounded up, what is there down, so that the two never lie. */
