@@ -167,13 +167,21 @@
 	CODE(91, DRBD_TOOLS, STORAGE, ERROR, "DRBD runs on {about}, and its tools are not there", \
 	     "Nobody can say what lies below it, so LVM is left alone there, too: nothing of either is seen or changed.", \
 	     "apt install drbd-utils   # on {about}") \
+	CODE(92, DRBD_SUSPENDED, STORAGE, ERROR, "I/O on '{detail}' is suspended on {about}", \
+	     "Reads and writes hang or fail there. The cause is 'drbdadm suspend-io', fencing, lost quorum or no usable disk.", \
+	     "drbdsetup status {detail} --verbose   # on {about}; if it says suspended:user, drbdadm resume-io {detail}") \
 	CODE(95, VM_TWICE, HOST, ERROR, "the virtual machine '{detail}' runs on both {where} and {about}", \
 	     "Both write to the same disks, and destroy what is on them. Nothing is switched off by itself: one of the two may " \
 	     "have the newer data.", \
-	     "essaim vm show {detail}; virsh destroy {detail}   # on one of the two") \
+	     "essaim vm show {quoted}; virsh destroy {quoted}   # on one of the two") \
 	CODE(96, VM_ELSEWHERE, HOST, ERROR, "the virtual machine '{detail}' runs on {where}, and is placed on {about}", \
-	     "It was started by hand. {about} may start it, too, and then both write to the same disks.", \
-	     "virsh shutdown {detail}   # on {where}; then essaim vm start {detail}")
+	     "It was started by hand. The node that it is placed on may start it, too, and then both write to the same disks.", \
+	     "virsh shutdown {quoted}   # on {where}; then essaim vm start {quoted}") \
+	CODE(97, VM_ORPHANED, HOST, WARNING, \
+	     "the virtual machine '{detail}' runs on {where}, and the node that it was placed on has left the cluster", \
+	     "This happens after 'cluster restore', or when a host was removed and joined again. essaim cannot start or stop " \
+	     "the machine until it is adopted again.", \
+	     "essaim vm adopt {quoted} --node {where}")
 
 enum doctor_code {
 #define CODE(number, name, ...) DOCTOR_##name = number,

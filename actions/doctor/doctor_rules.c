@@ -276,7 +276,12 @@ void doctor_hosts(struct exam *exam)
 	judge_unknown(exam, p->dns != NULL && p->dns->unknown,
 	              p->dns == NULL ? 0 : p->dns->since_wall, FACT_KEY_DNS);
 	judge_same_name(exam);
-	for (uint32_t i = 0; i < p->vm_count; i++)
-		exam_find(exam, p->vms[i].twice ? DOCTOR_VM_TWICE : DOCTOR_VM_ELSEWHERE, SEVERITY_ERROR, p->vms[i].other, 0, 0,
-		          p->vms[i].name);
+	for (uint32_t i = 0; i < p->vm_count; i++) {
+		const struct patient_vm *vm = &p->vms[i];
+		if (vm->other == 0)
+			exam_find(exam, DOCTOR_VM_ORPHANED, SEVERITY_WARNING, 0, 0, 0, vm->name);
+		else
+			exam_find(exam, vm->twice ? DOCTOR_VM_TWICE : DOCTOR_VM_ELSEWHERE, SEVERITY_ERROR, vm->other, 0, 0,
+			          vm->name);
+	}
 }
