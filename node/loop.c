@@ -245,6 +245,8 @@ const char *loop_gone(enum standing standing)
 		return "was removed from its cluster";
 	case STANDING_OLD_GENERATION:
 		return "belongs to an old generation of its cluster";
+	case STANDING_COPY:
+		return "runs on a copy of a member's data folder";
 	case STANDING_BLANK:
 	case STANDING_STARTING:
 	case STANDING_JOINING:

@@ -51,6 +51,8 @@ const char *standing_name(enum standing standing)
 		return "left";
 	case STANDING_REMOVED:
 		return "removed";
+	case STANDING_COPY:
+		return "copy";
 	case STANDING_OLD_GENERATION:
 		return "old generation";
 	case STANDING_STOPPED:

@@ -29,6 +29,7 @@ enum standing {
 	STANDING_OLD_GENERATION = 7,
 	STANDING_STOPPED = 8,
 	STANDING_REKEYED = 9, /* goes on with another key, as another id */
+	STANDING_COPY = 10,   /* runs on a copy of a member's data folder; takes no part */
 };
 
 struct accuser_view {
@@ -64,6 +65,7 @@ struct member_view {
 	bool self, voter, master;
 	enum reachability state;
 	uint64_t incarnation; /* number; 0 if never heard */
+	uint64_t commit;      /* the highest commit index that it has reported */
 	duration since;       /* how long in this state */
 	duration heard_ago;   /* since we heard anything sealed by it; -1: never */
 	node_id successor; /* removed because its key was changed: the id it has now; 0: not so */
@@ -194,6 +196,7 @@ struct status_view {
 	char master_name[NAME_MAX_SIZE + 1];
 	uint64_t epoch;
 	bool self_master;
+	node_id relay;         /* the member through which we reach the master; 0: directly */
 	duration lease_left;   /* at the master its authority; elsewhere the grant as this voter sees it */
 	uint32_t voters_total, voters_reachable, voters_needed;
 	uint32_t members_total, members_reachable;
@@ -202,6 +205,8 @@ struct status_view {
 	uint32_t health; /* own local health score, 0 is well */
 	bool votes; /* false: quarantine, or disk trouble (see disk_failed) */
 	bool disk_failed;
+	bool rolled_back;          /* its data folder is older than its last start: it never votes again */
+	struct address moved_from; /* its address in the ledger, if it has left that; else family 0 */
 	duration quarantine_left;
 	enum seize_phase seizing;
 	node_id consented_to; /* its seizure is under way: this node does not vote until it ends; 0: none */

@@ -1,6 +1,7 @@
 #include "gossip/cluster/life.h"
 
 #include "gossip/core.h"
+#include "gossip/membership/addresses.h"
 #include "proto/text.h"
 
 #define JOIN_PATIENCE (12 * SECOND)
@@ -16,6 +17,12 @@
 bool life_member(const struct gossip *g)
 {
 	return g->standing == STANDING_MEMBER || g->standing == STANDING_LEAVING;
+}
+
+void life_status(const struct gossip *g, struct status_view *out)
+{
+	out->rolled_back = g->durable.old_self;
+	addresses_moved(g, &out->moved_from);
 }
 
 static void outcome(struct gossip *g, bool done, struct bytes text)
@@ -142,13 +149,27 @@ static void refuse_not_blank(struct gossip *g)
 	life_outcome(g, "this node belongs to a cluster already, or is joining one");
 }
 
-static void found_generation(struct gossip *g)
+static struct hash founding_hash(const struct gossip *g, const struct node_key *founder)
 {
 	uint8_t record[CLUSTER_ID_SIZE + NODE_KEY_SIZE];
+	struct hash hash;
 	memcpy(record, g->durable.cluster.bytes, CLUSTER_ID_SIZE);
-	memcpy(record + CLUSTER_ID_SIZE, g->settings.keys.public_key.bytes, NODE_KEY_SIZE);
-	g->durable.generation.number = 1;
-	hash_bytes(g->settings.seal, record, sizeof record, &g->durable.generation.hash);
+	memcpy(record + CLUSTER_ID_SIZE, founder->bytes, NODE_KEY_SIZE);
+	hash_bytes(g->settings.seal, record, sizeof record, &hash);
+	return hash;
+}
+
+bool life_is_founder(const struct gossip *g)
+{
+	struct seized second;
+	struct member_view m;
+	struct hash first = generation_record(g, 2, &second) ? second.old.hash : g->durable.generation.hash;
+	for (uint32_t i = 0; membership_view_at(g, &g->now, i, &m); i++) {
+		struct hash hash = founding_hash(g, m.key);
+		if (memcmp(&hash, &first, sizeof hash) == 0)
+			return gossip_known_as(g, m.id) == g->self;
+	}
+	return false;
 }
 
 static void own_record(const struct gossip *g, struct member_record *out)
@@ -192,7 +213,7 @@ void life_init(struct gossip *g, const struct input *input)
 	*d = (struct durable){.cluster = input->init.cluster, .role = ROLE_NODE};
 	d->incarnation = (struct incarnation){1, g->settings.nonce};
 	life_name(g, input->init.name);
-	found_generation(g);
+	d->generation = (struct generation){.number = 1, .hash = founding_hash(g, &g->settings.keys.public_key)};
 	config_times(&d->config, input->init.profile);
 	d->config.version = 1;
 	d->config.voter_count = 1;

@@ -66,6 +66,10 @@ void life_found_rows(struct gossip *g);
 /* STARTING until what was founded is durable: by a blank node, by a member. */
 void life_founded(struct gossip *g);
 void life_write_generation(struct gossip *g);
+/* Fills in `rolled_back` and `moved_from`. */
+void life_status(const struct gossip *g, struct status_view *out);
+/* Whether this node, under its present key or an earlier one, ran the `init` of its cluster. */
+bool life_is_founder(const struct gossip *g);
 /* A member: started, not stopped, not gone. */
 bool life_member(const struct gossip *g);
 

@@ -1,6 +1,8 @@
 /*
  * admit.c: a stranger whose stream proved a token becomes a member by a committed entry.
  */
+#include "gossip/ledger/admit.h"
+
 #include "gossip/core.h"
 #include "proto/text.h"
 
@@ -38,8 +40,7 @@ static bool record_signed(const struct gossip *g, const struct join *m)
 	                        m->member.signature);
 }
 
-/* The codec checks only a name's size: what a name may hold is decided at the door. */
-static bool name_legal(const struct bytes *name)
+bool admit_name_legal(const struct bytes *name)
 {
 	char text[NAME_MAX_SIZE + 1] = {0};
 	if (name->size == 0 || name->size > NAME_MAX_SIZE)
@@ -60,6 +61,22 @@ static const char *role_refusal(const struct gossip *g, uint64_t token, enum rol
 	return row.role == ROLE_WITNESS
 	           ? "this token admits a witness: join with --witness, or take another token"
 	           : "this token admits no witness: make one with 'essaim token create --witness'";
+}
+
+bool admit_key_taken(const struct gossip *g, const struct member_record *who)
+{
+	node_id id = node_key_id(&who->key);
+	return member_active(g, id) && !bytes_are(who->name, gossip_name(g, id));
+}
+
+/*
+ * A node whose answer was lost may ask again with the same key and name. Once it has been heard as a
+ * member it is not blank any more, so a further join with its key comes from another machine.
+ */
+static bool key_in_use(const struct gossip *g, const struct member_record *who)
+{
+	node_id id = node_key_id(&who->key);
+	return admit_key_taken(g, who) || (member_active(g, id) && member_incarnation(g, id) != 0);
 }
 
 /* Joins that wait for their answer: this stream's, or all (0). */
@@ -86,7 +103,7 @@ void admit_join(struct gossip *g, uint64_t stream, uint64_t token, const struct 
 		refuse(g, stream, "the joining node did not prove that it holds its key");
 		return;
 	}
-	if (!name_legal(&m->member.name)) {
+	if (!admit_name_legal(&m->member.name)) {
 		refuse(g, stream, "the joining node's name is not a legal name");
 		return;
 	}
@@ -98,6 +115,11 @@ void admit_join(struct gossip *g, uint64_t stream, uint64_t token, const struct 
 	if (m->member.wire_max < level_of(g)) {
 		core_drop(g, DROP_VERSION);
 		refuse(g, stream, outcome_text(LEDGER_WIRE_OLD));
+		return;
+	}
+	if (key_in_use(g, &m->member)) {
+		refuse(g, stream, "a member already uses this node's key, probably from the same disk image; "
+		                  "make a new key with 'essaim node reset --yes && systemctl restart essaimd'");
 		return;
 	}
 	const char *unfit = role_refusal(g, token, m->member.role);

@@ -3,6 +3,7 @@
  * this member has applied and what it says of itself; nothing is proposed, written or remembered.
  */
 #include "gossip/core.h"
+#include "gossip/ledger/admit.h"
 #include "proto/facts.h"
 #include "gossip/membership/fact.h"
 #include "proto/text.h"
@@ -19,6 +20,8 @@ static enum inquired_token token_state(enum outcome judged)
 static enum inquired_key key_state(struct gossip *g, const struct inquire *m)
 {
 	struct member_record who = {.key = m->key, .name = m->name};
+	if (admit_key_taken(g, &who))
+		return INQUIRED_KEY_TAKEN;
 	enum outcome outcome = ledger_admission(g, &who);
 	if (outcome == LEDGER_ALREADY_MEMBER)
 		return INQUIRED_KEY_MEMBER;

@@ -6,6 +6,7 @@
 
 #define MOVED_PATIENCE (30 * SECOND) /* who passes through leaves no trace in the ledger */
 #define LOOK_AT 16 /* members in one turn: a thousand within two minutes */
+#define LOCATE_BATCH 256 /* hellos to one address at once: they must fit its socket buffer */
 #define FIRST_KEY "address"
 #define ALL_KEY "addresses"
 #define LIST_ROOM (ADDRESSES_MAX * (ADDRESS_TEXT_SIZE + 2))
@@ -176,9 +177,58 @@ static bool moved_for_good(const struct gossip *g, const struct member *m, struc
 	       told(g, m, out) && mark_of(out) != m->ledger_mark;
 }
 
+bool addresses_moved(const struct gossip *g, struct address *out_recorded)
+{
+	uint8_t key[9];
+	struct bytes value;
+	struct member_row row;
+	const struct member *self = member_find(g, g->self);
+	if (self == NULL || addresses_in_ledger(g, self))
+		return false;
+	_Alignas(16) uint8_t memory[2048]; /* The shared row arena may hold a view that is still in use. */
+	struct arena arena = {memory, sizeof memory, 0};
+	if (!rows_get(&g->rows, row_key_id(key, 'm', g->self), &value) ||
+	    !member_row_decode(value.data, value.size, &arena, &row))
+		return false;
+	struct addresses ours = addresses_all(&g->settings.address, &g->settings.more);
+	struct addresses recorded = addresses_all(&row.record.address, &row.record.more);
+	for (uint32_t i = 0; i < recorded.count; i++) {
+		if (listed(&ours, &recorded.list[i]))
+			return false;
+	}
+	*out_recorded = row.record.address;
+	return true;
+}
+
+/* Only the member that is really there can open its hello, and its answer proves the address. */
+void addresses_locate(struct gossip *g, const struct address *address, uint32_t attempt)
+{
+	struct membership *s = &g->membership;
+	for (uint32_t i = 0; i < LOCATE_BATCH && i < s->count; i++) {
+		struct member *m = &s->members[((uint64_t)attempt * LOCATE_BATCH + i) % s->count];
+		if (member_is_active(m) && m->id != g->self && m->state != REACHABLE)
+			session_hello_at(g, m, address);
+	}
+}
+
+/* If we have a lost member's address and no third member can tell where it is, it may have ours. */
+static void look_for_swapped(struct gossip *g)
+{
+	struct membership *s = &g->membership;
+	struct address before;
+	if (s->reachable > 1 || !addresses_moved(g, &before))
+		return;
+	for (uint32_t i = 0; i < s->count; i++) {
+		struct member *m = &s->members[i];
+		if (member_is_active(m) && m->state == UNREACHABLE && paths_has(g, m, &g->settings.address))
+			session_hello_at(g, m, &before);
+	}
+}
+
 void addresses_turn(struct gossip *g)
 {
 	struct membership *s = &g->membership;
+	look_for_swapped(g);
 	if (!lease_acts(g, &g->now) || g->hand_over.offered_to != 0 ||
 	    !level_allows(g, COMMAND_MEMBER_ADDRESSES) || g->log.applied < g->log.last)
 		return;

@@ -29,6 +29,11 @@ void addresses_told(struct gossip *g, struct member *m);
 void addresses_put(struct gossip *g, struct member *m, const struct address *first,
                    const struct addresses *more);
 
+/* Whether this node has none of the addresses that the ledger records for it; then the first of those. */
+bool addresses_moved(const struct gossip *g, struct address *out_recorded);
+/* Greets the members that are not reachable at `address`. Successive attempts cover a large cluster. */
+void addresses_locate(struct gossip *g, const struct address *address, uint32_t attempt);
+
 /* Once per probe tick: the master writes down who has moved. */
 void addresses_turn(struct gossip *g);
 /* What the committed command says goes into the row. */

@@ -256,6 +256,8 @@ void members_put(struct gossip *g, const struct member_row *row)
 	if (m == NULL || memcmp(&m->key, &record->key, sizeof m->key) != 0)
 		return;
 	set_name(g, m, record->name);
+	if (id == g->self && row->state == MEMBER_ACTIVE && member_name(g, id)[0] != '\0')
+		life_name(g, member_name(g, id)); /* It may have been renamed. */
 	addresses_put(g, m, &record->address, &record->more);
 	m->role = record->role;
 	m->successor = row->successor;
@@ -595,8 +597,12 @@ bool membership_view_at(const struct gossip *g, const struct now *now, uint32_t 
 	out->incarnation = member_incarnation(g, m->id);
 	out->since = now->boot - m->since;
 	out->heard_ago = m->ever_heard ? now->boot - m->heard : -1;
-	if (out->self)
+	out->commit = m->commit;
+	if (out->self) {
 		out->heard_ago = 0;
+		out->address = g->settings.address;
+		out->commit = g->log.commit;
+	}
 	out->successor = m->successor;
 	clone_view(g, m, now, out);
 	out->wire_min = m->wire_min;

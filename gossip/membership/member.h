@@ -177,6 +177,8 @@ void sessions_recall(struct gossip *g);
 void sessions_start(struct gossip *g);
 /* Asks who it is now, unless it was asked within the last 200 ms. */
 void session_hello(struct gossip *g, struct member *m);
+/* Greets it at an address that it is not known to have. */
+void session_hello_at(struct gossip *g, struct member *m, const struct address *address);
 /* `by` heard it from there, and could not open it. */
 void session_strayed_to(struct gossip *g, struct member *m, node_id by, const struct address *seen);
 /* Forgets what was learned of a member that is one no more. */

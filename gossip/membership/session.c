@@ -147,6 +147,12 @@ void session_hello(struct gossip *g, struct member *m)
 
 /* ---- who came up elsewhere ---- */
 
+void session_hello_at(struct gossip *g, struct member *m, const struct address *address)
+{
+	struct way way = {.path = paths_socket_for(g, address), .to = *address};
+	greet(g, m, &way);
+}
+
 /* Is it lost to us, and not greeted there a moment ago? */
 static bool strayed(const struct gossip *g, struct member *m, const struct address *seen)
 {
@@ -184,8 +190,7 @@ void session_strayed_to(struct gossip *g, struct member *m, node_id by, const st
 	if (!strayed(g, m, seen))
 		return;
 	core_trace(g, RULE_STRAYED_TOLD, m->id, by, 0, 0, 0);
-	struct way way = {.path = paths_socket_for(g, seen), .to = *seen};
-	greet(g, m, &way);
+	session_hello_at(g, m, seen);
 }
 
 static void answer_hello(struct gossip *g, struct member *m, const struct way *from,
