@@ -173,15 +173,15 @@
 	CODE(95, VM_TWICE, HOST, ERROR, "the virtual machine '{detail}' runs on both {where} and {about}", \
 	     "Both write to the same disks, and destroy what is on them. Nothing is switched off by itself: one of the two may " \
 	     "have the newer data.", \
-	     "essaim vm show {quoted}; virsh destroy {quoted}   # on one of the two") \
+	     "essaim vm show {detail}; virsh destroy {detail}   # on one of the two") \
 	CODE(96, VM_ELSEWHERE, HOST, ERROR, "the virtual machine '{detail}' runs on {where}, and is placed on {about}", \
 	     "It was started by hand. The node that it is placed on may start it, too, and then both write to the same disks.", \
-	     "virsh shutdown {quoted}   # on {where}; then essaim vm start {quoted}") \
+	     "virsh shutdown {detail}   # on {where}; then essaim vm start {detail}") \
 	CODE(97, VM_ORPHANED, HOST, WARNING, \
 	     "the virtual machine '{detail}' runs on {where}, and the node that it was placed on has left the cluster", \
 	     "This happens after 'cluster restore', or when a host was removed and joined again. essaim cannot start or stop " \
 	     "the machine until it is adopted again.", \
-	     "essaim vm adopt {quoted} --node {where}")
+	     "essaim vm adopt {detail} --node {where}")
 
 enum doctor_code {
 #define CODE(number, name, ...) DOCTOR_##name = number,
