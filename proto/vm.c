@@ -72,6 +72,16 @@ bool vm_name_legal(const char *name)
 	return size > 0 && size <= VM_NAME_MAX && name[0] != '-' && name[0] != '.' && strspn(name, legal) == size;
 }
 
+bool vm_name_adoptable(const char *name)
+{
+	size_t size = strnlen(name, VM_NAME_MAX + 1);
+	for (size_t i = 0; i < size; i++) {
+		if ((unsigned char)name[i] < ' ' || name[i] == 127 || name[i] == '/')
+			return false;
+	}
+	return size > 0 && size <= VM_NAME_MAX && name[0] != '-';
+}
+
 bool vm_tags_legal(const char *tags)
 {
 	size_t size;
@@ -84,7 +94,7 @@ bool vm_tags_legal(const char *tags)
 
 bool vm_row_legal(const struct vm_row *row)
 {
-	return vm_name_legal(row->name) && vm_tags_legal(row->tags) && row->order <= VM_ORDER_MAX && row->node != 0 && row->definition.size > 0 &&
+	return vm_name_adoptable(row->name) && vm_tags_legal(row->tags) && row->order <= VM_ORDER_MAX && row->node != 0 && row->definition.size > 0 &&
 	       row->definition.size <= VM_DEFINITION_MAX;
 }
 

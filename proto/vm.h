@@ -109,7 +109,9 @@ void vm_uuid_make(const struct operation_row *making, struct vm_uuid *out);
 
 /* Letters, digits and + _ . - : what a shell, a path and libvirt take for nothing else. */
 bool vm_name_legal(const char *name);
-/* Such names, with a comma between; "": none. */
+/* A name that libvirt already has: any text without '/' and control characters that does not begin with '-'. */
+bool vm_name_adoptable(const char *name);
+/* Legal names, with a comma between; "": none. */
 bool vm_tags_legal(const char *tags);
 #define VM_NOTE_ARMED " permit" /* in what is noted for libvirt's hook: node/upkeep/vm_permit.h */
 

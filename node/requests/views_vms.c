@@ -275,7 +275,8 @@ static void add_page(struct gathering *a, const struct teller *teller, struct by
 	a->more += a->page->more;
 	for (uint32_t i = 0; i < a->page->count; i++) {
 		struct ours *ours = ours_of(a, &a->page->list[i].uuid);
-		if (ours != NULL && ours->row.node == teller->id)
+		struct member_view placed;
+		if (ours != NULL && (ours->row.node == teller->id || !gossip_member(a->g, &a->now, ours->row.node, &placed)))
 			ours->seen = true;
 		add_line(a, teller->id, teller->name, teller->age, &a->page->list[i], ours);
 	}

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/hand/virt/setup.h"
 #include "node/hand/virt/virt.h"
 
 #define PATIENCE_S 20 /* libvirt may be at its own start */
@@ -92,8 +93,9 @@ static int perform(virConnectPtr libvirt, int argc, char **argv)
 		return code;
 	if (argc == 2 && strcmp(argv[1], "watch") == 0)
 		return virt_watch(libvirt);
-	if (argc == 8 && strcmp(argv[1], "compose") == 0)
-		return virt_compose(libvirt, argv + 2);
+	code = virt_setup(libvirt, argc, argv);
+	if (code >= 0)
+		return code;
 	bool rename = argc == 4 && strcmp(argv[1], "rename") == 0;
 	if ((argc != 3 && !rename) || !vm_uuid_parse(argv[2], &uuid))
 		return virt_fail(VIRT_USAGE, "usage: essaim-virt WORD UUID, or essaim-virt watch: a helper of essaim-hand, see "
