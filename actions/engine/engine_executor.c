@@ -18,7 +18,7 @@ struct execution *execution_by_id(struct engine *e, const struct request_id *id)
 
 const struct verb *execution_verb(const struct engine *e, const struct execution *x)
 {
-	return verb_find(e->settings.verbs, x->record.operation.noun, x->record.operation.verb);
+	return operation_verb(e, &x->record.operation);
 }
 
 /* ---- reports ---- */
@@ -292,7 +292,7 @@ static void take_order(struct engine *e, node_id from, uint64_t epoch,
 static const char *wrong_order(struct engine *e, const struct engine_dispatch *d)
 {
 	const struct operation_row *row = &d->operation;
-	const struct verb *verb = verb_find(e->settings.verbs, row->noun, row->verb);
+	const struct verb *verb = operation_verb(e, row);
 	if (!verb || verb_step_count(verb) > STEPS_MAX)
 		return "its node's essaim is too old to know how";
 	if (row->step > verb_step_count(verb) ||

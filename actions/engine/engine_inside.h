@@ -200,6 +200,8 @@ void output_send(struct engine *e, node_id to, const struct engine_message *mess
 #define TURN_BYTES (96 * 1024)
 
 /* ---- engine_legs: a verb's steps with the hooks before and after them ---- */
+/* The verb with the steps that this operation was planned with; NULL: this release does not have them. */
+const struct verb *operation_verb(const struct engine *e, const struct operation_row *row);
 uint32_t verb_step_count(const struct verb *verb);
 const struct verb_step *step_at(const struct verb *verb, uint32_t index);
 struct leg {
@@ -230,7 +232,7 @@ const struct audit_row *audit_read(struct engine *e, uint64_t number);
 /* ---- engine_locks ---- */
 void locks_hash(struct slot *slot);
 /* Who holds a lock that `list` may not wait for? NULL: nobody. */
-struct slot *locks_taken(struct engine *e, const struct lock_list *list, const char **out_name);
+struct slot *locks_taken(struct engine *e, const struct verb *verb, const struct lock_list *list, const char **out_name);
 void locks_say(struct engine *e, const struct slot *holder, const char *name, struct step_why *why);
 /* Calls `begin` for each queued operation that may begin now, in the order of their numbers. */
 void locks_queue(struct engine *e, void (*begin)(struct engine *e, struct slot *slot));

@@ -147,6 +147,25 @@ static const struct verb_step hook_after = {
 
 /* ---- steps and legs ---- */
 
+#define REVISED_LEVEL 5
+
+bool plan_revised(const struct plan_context *context, struct operation_plan *plan)
+{
+	return view_level(context->view) >= REVISED_LEVEL && memo_set(plan->memo, "steps", "5");
+}
+
+bool operation_is_revised(const struct operation_row *row)
+{
+	char level[8];
+	return memo_get(row->memo, "steps", level, sizeof level);
+}
+
+const struct verb *operation_verb(const struct engine *e, const struct operation_row *row)
+{
+	const struct verb *verb = verb_find(e->settings.verbs, row->noun, row->verb);
+	return verb && operation_is_revised(row) ? verb->revised : verb;
+}
+
 uint32_t verb_step_count(const struct verb *verb)
 {
 	return verb->step_count + 2;

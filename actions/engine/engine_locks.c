@@ -36,13 +36,15 @@ static bool holds(const struct slot *slot, const char *wanted)
 	return false;
 }
 
-static struct slot *holder_of(struct engine *e, const char *name)
+static struct slot *holder_of(struct engine *e, const struct verb *verb, const char *name)
 {
 	uint64_t hash = hash_of(name);
 	for (uint32_t i = 0; i < e->slot_count; i++) {
 		struct slot *slot = &e->slots[i];
 		if (!slot->used || (!slot->version && ENGINE_WEAKENED(e, ENGINE_WEAK_PENDING)))
 			continue;
+		if (slot->verb && slot->verb->brief && !verb->brief && verb->step_count)
+			continue; /* it waits in the queue instead */
 		for (uint32_t l = 0; l < slot->lock_count; l++) {
 			if (slot->locks[l] == hash && holds(slot, name))
 				return slot;
@@ -51,12 +53,12 @@ static struct slot *holder_of(struct engine *e, const char *name)
 	return NULL;
 }
 
-struct slot *locks_taken(struct engine *e, const struct lock_list *list, const char **out_name)
+struct slot *locks_taken(struct engine *e, const struct verb *verb, const struct lock_list *list, const char **out_name)
 {
 	bool waits;
 	const char *name;
 	for (uint32_t cursor = 0; locks_next(list, &cursor, &waits, &name);) {
-		struct slot *holder = waits ? NULL : holder_of(e, name);
+		struct slot *holder = waits ? NULL : holder_of(e, verb, name);
 		if (holder) {
 			*out_name = name;
 			return holder;

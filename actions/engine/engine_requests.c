@@ -98,8 +98,8 @@ static enum engine_result propose_operation(struct engine *e, const struct engin
 		return ENGINE_UNAVAILABLE;
 	}
 	p->slot = (uint32_t)(slot - e->slots);
-	slot->verb = verb;
 	row_from(e, request, verb, &e->plan, &slot->row);
+	slot->verb = operation_verb(e, &slot->row);
 	slot->row.number = p->audit = audit_number(e);
 	locks_hash(slot);
 	change_operation(e, &t, &slot->row, REGISTRY_ABSENT);
@@ -181,7 +181,7 @@ enum engine_result operation_begin(struct engine *e, const struct engine_request
 	if (plan(e, request, verb, why) || !targets_there(e, verb, why))
 		return ENGINE_REFUSED;
 	const char *name;
-	struct slot *holder = locks_taken(e, &e->plan.locks, &name);
+	struct slot *holder = locks_taken(e, verb, &e->plan.locks, &name);
 	if (holder) {
 		locks_say(e, holder, name, why);
 		return ENGINE_LOCKED;

@@ -90,7 +90,7 @@ static void operation_applied(struct engine *e, const struct operation_row *row,
 	slot->row = *row;
 	slot->version = version;
 	slot->look = true;
-	slot->verb = verb_find(e->settings.verbs, row->noun, row->verb);
+	slot->verb = operation_verb(e, row);
 	locks_hash(slot);
 	if (!known)
 		order(e, slot);
