@@ -27,7 +27,7 @@ yajl = dependency('yajl')
 libvirt = dependency('libvirt', required: get_option('libvirt'))
 libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itself is linked to
 threads = dependency('threads')
-cmocka = dependency('cmocka')
+cmocka = dependency('cmocka', required: get_option('tests'))
 
 # One static library per top-level folder; tests/purity checks which may include which.
 subdir('proto')
@@ -35,7 +35,11 @@ subdir('gossip')
 subdir('actions')
 subdir('node')
 subdir('simulator')
-subdir('tests')
+alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_kernel_log,
+  libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
+if cmocka.found()
+  subdir('tests')
+endif
 
 # What else is installed: manual pages, completion from the command table, the first configuration.
 install_man('man/essaim.1', 'man/essaim-sim.1', 'man/essaimd.8', 'man/essaim-hand.8', 'man/essaim-metrics.7')

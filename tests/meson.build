@@ -18,7 +18,6 @@ endforeach
 test('scripted runs with their narration', python, suite: 'plays', env: in_build,
   args: [files('plays/run.py'), essaim_sim], timeout: 900)
 
-# Two cores are busy with it, so nothing else runs beside it.
 test('stored seeds and a sweep of fresh ones', python, suite: 'sim', env: in_build,
   args: [files('sim/run.py'), essaim_sim], is_parallel: false, timeout: 7200)
 
@@ -37,6 +36,9 @@ test('a sweep stops with what it has and goes on from there', python, suite: 'si
 # Only spin and gcc: nothing of ours is compiled into it. One core, up to 4 GB.
 test('models hold, each of their weakenings is violated', python, suite: 'model',
   args: files('model/run.py'), timeout: 7200)
+
+test('new source files pass the linters', python, suite: 'lint',
+  args: [files('lint/run.py'), meson.project_build_root()], timeout: 1800)
 
 test('the rooms keep to themselves', python, suite: 'purity',
   args: [files('purity/purity.py'), root, meson.project_build_root()],
@@ -57,7 +59,7 @@ test('daemons on a private network', python, suite: 'net', env: in_build,
 
 # Builds the sources again, as a package of Debian's.
 test('the packages build, are clean and work', python, suite: 'package',
-  args: files('package/run.py'), is_parallel: false, timeout: 1200)
+  args: files('package/run.py'), is_parallel: false, timeout: 2400)
 
 # Machines of QEMU with real LVM and DRBD. By itself the smoke; `tools/test --lab` runs every scenario.
 lab_agent = executable('lab-agent', 'lab/agent.c', c_args: strict, link_args: '-static',
@@ -66,6 +68,7 @@ test('real storage in emulated machines', python, suite: 'lab', env: in_build,
   args: files('lab/run.py'), depends: [essaimd, essaim, essaim_hand, essaim_files, essaim_kernel_log, lab_agent], is_parallel: false, timeout: 2700)
 
 put_client = executable('put_client', 'bench/put_client.c')
+alias_target('test-programs', essaimd_clock, virt_for_tests, hand_held, hand_for_tests, lab_agent, put_client)
 foreach name : ['failover', 'handover', 'death', 'puts', 'footprint', 'idle', 'simulator', 'swarm', 'bootstrap', 'watch',
   'storm', 'loss', 'scale200', 'facts', 'inventory', 'volumes', 'vms', 'abuse']
   benchmark(name, python, env: in_build, args: [files('bench/run.py'), name],

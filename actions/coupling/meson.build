@@ -1,10 +1,12 @@
 # What both bodies share: the mind and the operation engine, joined. Its users bring builds of these two.
-coupling_lib = static_library('essaim-coupling',
+coupling_sources = files(
   'coupling.c',
   'coupling_carries.c',
   'coupling_effects.c',
   'coupling_proposals.c',
   'coupling_told.c',
   'coupling_view.c',
+)
+coupling_lib = static_library('essaim-coupling', coupling_sources,
   c_args: strict)
 coupling = declare_dependency(link_with: coupling_lib)
