@@ -1,160 +1,148 @@
 #!/usr/bin/env python3
-"""Builds, runs the suites through meson, prints the table.  Called by tools/test.
+"""Builds, runs the tests that tests/meson.build registers, and prints a table. Called by tools/test.
 
-A suite that cannot run fails, but for those that MAY_SKIP, which say why: none is skipped in silence.
+A suite that cannot run fails. Only the lab may be skipped, and it says why.
 """
+import argparse
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
 import time
+from pathlib import Path
 
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-SUITES = {  # name: the build it runs in. Sanitizers everywhere but where speed is the point.
-    "unit": "sanitized", "plays": "sanitized", "fuzz": "sanitized", "golden": "sanitized",
-    "purity": "sanitized", "model": "optimized", "sim": "optimized", "net": "sanitized",
-    "package": "optimized", "lab": "optimized",
-}
-MORE = {"--long": {"model": "--long", "net": "--long"}, "--lab": {"lab": "--all"}}  # the words that an option adds to a suite's one test
-SWEEP = "ESSAIM_SWEEP_SECONDS"  # sim has several tests: only one sweeps fresh seeds, and reads this
-LONG = re.compile(r"--long=([1-9][0-9]{0,4})$")  # minutes of processor time for fresh seeds
-LONG_MINUTES = 30
-MAY_SKIP = {"lab"}  # needs an emulator and Debian's archive; whoever has not got them is told
-LIMIT_S = {False: 85 * 60, True: 6 * 3600}  # of everything, and with an option that adds work: besides the seeds
+from job_queue import Job, run_jobs
+
+ROOT = Path(__file__).resolve().parents[1]
+LOGS = Path("build-logs")
 FOLDERS = {"sanitized": "build-sanitized", "optimized": "build"}
+SUITES = {  # name: the build that it runs in, if any. Jobs start in this order.
+    "golden": "sanitized", "plays": "sanitized", "unit": "sanitized", "fuzz": "sanitized", "purity": "sanitized",
+    "net": "sanitized", "lab": "optimized", "model": None, "package": None, "sim": "optimized", "lint": "sanitized",
+}
+BACKGROUND = {"model", "package", "sim", "lint"}
+QUICK = ["golden", "plays", "unit", "fuzz", "purity"]
+TARGETS = {"sanitized": ["all"], "optimized": ["programs", "simulator/essaim-sim-blind", "tests/lab-agent"]}
+SKIPPED = 77  # the exit code of a test that cannot run
+BUILD_LIMIT_S = 3600
+LONG_LIMIT_S = 6 * 3600  # of one job under --long or --lab, besides the minutes of new seeds
 
 
-class OutOfTime(Exception):
-    """What the whole run may last is over."""
-
-
-def run_until(until, command):
-    """Its exit code. At that moment it is asked to end, as meson then ends its tests, and a minute later killed."""
-    left = until - time.monotonic()
-    if left <= 0:
-        raise OutOfTime("not begun: the time of the whole run is over")
-    process = subprocess.Popen(command, start_new_session=True)
-    for patience, sign in ((left, signal.SIGTERM), (60, signal.SIGKILL)):
-        try:
-            code = process.wait(patience)
-            if sign == signal.SIGTERM:
-                return code
-            break
-        except subprocess.TimeoutExpired:
-            os.killpg(process.pid, sign)
-    process.wait()
-    raise OutOfTime("ended in the middle: the time of the whole run is over")
-
-
-def count_cases(entry):
-    """(passed, failed, skipped) inside one meson test; itself if it does not tell of cases."""
-    said = entry.get("stdout", "") + entry.get("stderr", "")
-    good = entry["result"] in ("OK", "SKIP")
-    totals = re.findall(r"^(\d+) passed, (\d+) failed, (\d+) skipped", said, re.M)
+def count_cases(job: Job) -> tuple[int, int, int]:
+    """Passed, failed and skipped cases of a job. A job that prints no count is one case."""
+    output = job.output()
+    totals = re.findall(r"^(\d+) passed, (\d+) failed, (\d+) skipped", output, re.M)
     if totals:
-        passed, failed, skipped = (sum(int(t[k]) for t in totals) for k in range(3))
-        return passed, failed + (not good and not failed), skipped
-    cmocka = [sum(map(int, re.findall(rf"\[  {word}  \] (\d+) test\(s\)", said)))
-              for word in ("PASSED", "FAILED", "SKIPPED")]
-    if any(cmocka):
-        return cmocka[0], cmocka[1] + (not good and not cmocka[1]), cmocka[2]
-    return int(entry["result"] == "OK"), int(not good), int(entry["result"] == "SKIP")
+        passed, failed, skipped = (sum(map(int, column)) for column in zip(*totals))
+    else:
+        passed, failed, skipped = (sum(map(int, re.findall(rf"\[  {word} +\] (\d+) test\(s\)", output)))
+                                   for word in ("PASSED", "FAILED", "SKIPPED"))
+        passed = passed or int(job.code == 0)
+    good = (job.code == 0 and passed) or (job.code == SKIPPED and job.suite == "lab")
+    return passed, failed or int(not good), skipped
 
 
-def build(kinds, until):
-    """Why each build could not be made; empty if it could."""
-    failed = {}
-    for kind in kinds:
-        print(f"=== build {kind}", flush=True)
-        try:
-            if run_until(until, [os.path.join(ROOT, "tools", "build"), kind]) != 0:
-                failed[kind] = f"the {kind} build failed"
-        except OutOfTime as reason:
-            failed[kind] = f"the {kind} build was {reason}"
-    return failed
+def registered_tests(kind: str) -> list[dict]:
+    """Configures that build and returns meson's list of tests."""
+    done = subprocess.run(["tools/build", kind, "--", "build.ninja"], text=True, capture_output=True)
+    if done.returncode:
+        sys.exit(f"{done.stdout}{done.stderr}cannot configure the {kind} build\n0 passed, 1 failed, 0 skipped")
+    return json.loads(subprocess.check_output(["meson", "introspect", "--tests", FOLDERS[kind]]))
 
 
-def log_entries(folder, suite):
-    path = os.path.join(folder, "meson-logs", f"{suite}.json")
-    if not os.path.exists(path):
-        return []
-    with open(path) as log:
-        return [json.loads(line) for line in log]
+def test_job(suite: str, test: dict, asked: argparse.Namespace) -> Job:
+    log = LOGS / (re.sub(r"\W+", "-", f"{suite} {test['name']}") + ".log")
+    job = Job(suite, test["name"], test["cmd"], log, test["timeout"], test["env"],
+              background=suite in BACKGROUND, exclusive=suite in ("net", "lab"))
+    if asked.long:
+        job.command += ["--long"] * (suite in ("model", "net"))
+        job.env["ESSAIM_SWEEP_SECONDS"] = str(60 * asked.long)
+    if asked.lab:
+        job.command += ["--all"] * (suite == "lab")
+    if asked.long or asked.lab:
+        job.limit_s = LONG_LIMIT_S + 60 * asked.long
+    return job
 
 
-def why_skipped(entries):
-    """The line in which a suite said why it cannot run here."""
-    said = re.search(r"^.*cannot run here: .*$", "".join(e.get("stdout", "") for e in entries), re.M)
-    return said.group(0) if said else "it did not say why"
+def plan(suites: list[str], asked: argparse.Namespace) -> list[Job]:
+    builds = {kind: Job("build", f"the {kind} build", ["tools/build", kind, "--", *TARGETS[kind]],
+                        LOGS / f"build-{kind}.log", BUILD_LIMIT_S, background=kind == "optimized")
+              for kind in FOLDERS if any(SUITES[suite] == kind for suite in suites)}
+    tests = {kind: registered_tests(kind) for kind in {SUITES[suite] or "optimized" for suite in suites}}
+    jobs = list(builds.values())
+    for suite in suites:
+        kind = SUITES[suite]
+        own = [test_job(suite, test, asked) for test in tests[kind or "optimized"]
+               if f"essaim:{suite}" in test["suite"]]
+        if not own:
+            sys.exit(f"no test is registered in the suite {suite}\n0 passed, 1 failed, 0 skipped")
+        for job in own:
+            job.needs = [builds[kind]] if kind else []
+        jobs += own
+    return jobs
 
 
-def run_suite(suite, options, minutes, until):
-    """(passed, failed, skipped, why) of one suite."""
-    folder = os.path.join(ROOT, FOLDERS[SUITES[suite]])
-    print(f"=== {suite}", flush=True)
-    log = os.path.join(folder, "meson-logs", f"{suite}.json")
-    if os.path.exists(log):
-        os.unlink(log)
-    words = [MORE[o][suite] for o in sorted(options & MORE.keys()) if suite in MORE[o]]
-    more = ["--timeout-multiplier", "0"] if options & MORE.keys() else []
-    more += ["--test-args", " ".join(words)] if words else []
-    if "--long" in options:
-        os.environ[SWEEP] = str(60 * minutes)
-    try:
-        code = run_until(until, ["meson", "test", "-C", folder, "--no-rebuild", "--suite", suite, "--logbase", suite,
-                                 "--print-errorlogs"] + more)
-    except OutOfTime as reason:
-        return 0, 1, 0, str(reason)
-    entries = log_entries(folder, suite)
-    if not entries:
-        return 0, 1, 0, "nothing to run: no test is registered in it, or meson could not start"
-    passed, failed, skipped = (sum(n) for n in zip(*map(count_cases, entries)))
-    bad = [e["name"].split(" / ")[-1] for e in entries if e["result"] not in ("OK", "EXPECTEDFAIL", "SKIP")]
-    if code != 0 and not failed:
-        failed = 1
-    if skipped and not passed and not failed and suite in MAY_SKIP:
-        return 0, 0, skipped, why_skipped(entries)
-    return passed, failed, skipped, ("failed: " + ", ".join(bad)) if bad or failed else "all of it"
+def report_end(job: Job) -> None:
+    _, failed, skipped = count_cases(job)
+    print(f"{'FAIL' if failed else 'ok':4} {job.seconds:5.0f} s {job.cpu_seconds:5.0f} s CPU  {job.suite}: {job.name}",
+          job.problem, flush=True)
+    if failed or skipped:
+        lines = [line for line in job.output().splitlines() if not re.match(r"ok |\[\d+/\d+\]|\[ +(OK|RUN) ", line)]
+        print("".join(f"   | {line}\n" for line in lines[-300:]) + f"   see {job.log}", flush=True)
 
 
-def table(rows):
-    print(f"\n{'suite':8} {'state':8} {'passed':>7} {'failed':>7} {'skipped':>8} {'seconds':>8}  why")
-    for suite, (passed, failed, skipped, why), seconds in rows:
-        state = "FAILED" if failed else "ran" if passed else "skipped"
-        print(f"{suite:8} {state:8} {passed:7} {failed:7} {skipped:8} {seconds:8.0f}  {why}")
+def report_running(jobs: list[Job]) -> None:
+    print("     running:", ", ".join(f"{job.suite} ({job.seconds:.0f} s)" for job in jobs), flush=True)
 
 
-def asked(arguments):
-    """(suites, options, minutes of fresh seeds)"""
-    minutes = [int(m.group(1)) for m in map(LONG.match, arguments) if m]
-    options = {"--long" if LONG.match(a) else a for a in arguments if a.startswith("--")}
-    return [a for a in arguments if not a.startswith("--")], options, minutes[-1] if minutes else LONG_MINUTES
+def totals(jobs: list[Job]) -> list[int]:
+    return [sum(column) for column in zip(*map(count_cases, jobs))]
 
 
-def main(arguments):
-    words, options, minutes = asked(arguments)
-    unknown = [w for w in words if w not in SUITES] + sorted(options - {"--no-install"} - MORE.keys())
-    if unknown:
-        print(f"unknown: {' '.join(unknown)}; the suites are: {' '.join(SUITES)}; "
-              "the options: --no-install --long[=MINUTES] --lab", file=sys.stderr)
-        return 2
-    chosen = words or (["lab"] if "--lab" in options else list(SUITES))
-    until = time.monotonic() + LIMIT_S[bool(options & MORE.keys())] + 60 * minutes * ("--long" in options)
-    failed_builds = build(sorted({SUITES[s] for s in chosen}, reverse=True), until)
-    rows = []
-    for suite in chosen:
-        started = time.monotonic()
-        reason = failed_builds.get(SUITES[suite])
-        result = (0, 1, 0, reason) if reason else run_suite(suite, options, minutes, until)
-        if not reason and result[0] + result[1] == 0 and not (suite in MAY_SKIP and result[2]):
-            result = (0, 1, result[2], "it ran nothing")
-        rows.append((suite, result, time.monotonic() - started))
-    table(rows)
-    passed, failed, skipped = (sum(row[1][k] for row in rows) for k in range(3))
-    print(f"{passed} passed, {failed} failed, {skipped} skipped")
+def print_table(jobs: list[Job]) -> None:
+    print(f"\n{'suite':8} {'passed':>7} {'failed':>7} {'skipped':>8} {'CPU s':>7}")
+    for suite in dict.fromkeys(job.suite for job in jobs):
+        own = [job for job in jobs if job.suite == suite]
+        passed, failed, skipped = totals(own)
+        names = ", ".join(job.name for job in own if job.process and count_cases(job)[1])
+        print(f"{suite:8} {passed:7} {failed:7} {skipped:8} {sum(job.cpu_seconds for job in own):7.0f}  {names}")
+
+
+def arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="tools/test", allow_abbrev=False)
+    for flag in ("--no-install", "--quick", "--lab"):
+        parser.add_argument(flag, action="store_true")
+    parser.add_argument("--long", type=int, default=0, metavar="MINUTES")
+    parser.add_argument("suites", nargs="*", metavar="SUITE")
+    asked = parser.parse_intermixed_args(["--long=30" if word == "--long" else word for word in sys.argv[1:]])
+    if unknown := [suite for suite in asked.suites if suite not in SUITES]:
+        parser.error(f"unknown suite {unknown[0]}; the suites are: {' '.join(SUITES)}")
+    if asked.long < 0:
+        parser.error("--long takes a number of minutes")
+    return asked
+
+
+def main() -> int:
+    asked, started = arguments(), time.monotonic()
+    chosen = asked.suites + QUICK * asked.quick + ["lab"] * asked.lab
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    os.chdir(ROOT)
+    shutil.rmtree(LOGS, ignore_errors=True)
+    LOGS.mkdir()
+    print(f"building and testing; the output of each job is in {LOGS}/", flush=True)
+    jobs = plan([suite for suite in SUITES if suite in chosen or not chosen], asked)
+    run_jobs(jobs, report_end, report_running)
+    print_table(jobs)
+    passed, failed, skipped = totals([job for job in jobs if job.suite != "build"])
+    print(f"{time.monotonic() - started:.0f} s in all\n{passed} passed, {failed} failed, {skipped} skipped")
     return 1 if failed else 0
 
 
-sys.exit(main(sys.argv[1:]))
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit("interrupted")

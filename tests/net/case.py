@@ -1,8 +1,8 @@
 """case.py: the list of cases. A case is a function named by a sentence of its rule.
 
 A case runs in a process and namespaces of its own, beside others. What those do not divide is the
-machine's: block devices, volume groups, the processor. A case that needs one of them for itself is
-`alone`. `lasts` is about how many seconds it takes: the long ones begin first.
+machine's: block devices and volume groups. A case that uses them is `alone`: such cases run one at a time.
+ `lasts` is about how many seconds it takes: the long ones begin first.
 A case marked `long` runs only with --long, or when it is named.
 """
 import importlib

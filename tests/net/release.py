@@ -1,4 +1,5 @@
 """release.py: daemons of releases before this one, built from the repository's history."""
+import contextlib
 import fcntl
 import os
 import shutil
@@ -58,3 +59,10 @@ def previous(wire=1):
         fcntl.flock(lock, fcntl.LOCK_EX)
         _build(folder, COMMITS[wire])
     return tuple(os.path.join(folder, "build", "node", name) for name in ("essaimd", "essaim"))
+
+
+def build_all():
+    """Fills the cache. A failure is left for the cases that need that release to report."""
+    for wire in COMMITS:
+        with contextlib.suppress(Skip, RuntimeError):
+            previous(wire)

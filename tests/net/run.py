@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Real daemons in network namespaces.  usage: run.py [--list] [--keep] [--long] [--jobs N] [WORD…]
 
-Runs the cases whose sentence holds every WORD, N at a time (one for each core), each in a
-process and namespaces of its own; those that are `alone` at the end, one after the other. What a
+Runs the cases whose sentence holds every WORD, N at a time (five for each core: they mostly wait), each in a
+process and namespaces of its own; those that are `alone` never beside each other. What a
 case says is printed whole when it ends. Ends with `N passed, N failed, N skipped`.
 """
 import argparse
@@ -18,6 +18,7 @@ import traceback
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import guest
 import lab
+import release
 from case import CASES, Skip, load
 
 LIMIT_S = 2700  # of the whole run: everything in it ends then
@@ -48,7 +49,7 @@ def run_one(sentence, function, keep):
         if not keep:
             cluster.forget()
     word = "FAIL" if wrong else "skip" if skipped else "ok"
-    print(f"{word:4} {time.monotonic() - started:6.1f} s  {sentence}", flush=True)
+    print(f"{word:4} {time.monotonic() - started:6.1f} s {sum(os.times()[:4]):5.1f} s CPU  {sentence}", flush=True)
     if skipped:
         print(f"     {skipped}", flush=True)
     for text in wrong:
@@ -100,12 +101,14 @@ def run_all(waiting, jobs, more, until):
                 run.stop()
             print(f"the whole run has {LIMIT_S} s: {len(waiting)} cases were not begun", flush=True)
             return ends + [run.tell() for run in running] + ["failed"] * len(waiting)
-        while waiting and len(running) < jobs:
-            running.append(Run(waiting.pop(0), more))
+        free = [c for c in waiting if not (c.alone and any(run.case.alone for run in running))]
+        if free and len(running) < jobs:  # one per turn: a case computes most while it starts
+            waiting.remove(free[0])
+            running.append(Run(free[0], more))
         for run in [run for run in running if run.over()]:
             running.remove(run)
             ends.append(run.tell())
-        time.sleep(0.02)
+        time.sleep(0.3)
     return ends
 
 
@@ -122,7 +125,7 @@ def arguments():
     parser.add_argument("--list", action="store_true", help="show the sentences, run nothing")
     parser.add_argument("--keep", action="store_true", help="keep the folders of the cases")
     parser.add_argument("--long", action="store_true", help="cases that watch for a while watch for longer")
-    parser.add_argument("--jobs", type=int, default=max(2, os.cpu_count() or 1), help="at a time")
+    parser.add_argument("--jobs", type=int, default=5 * len(os.sched_getaffinity(0)), help="at a time")
     parser.add_argument("--one", help=argparse.SUPPRESS)
     parser.add_argument("words", nargs="*")
     return parser.parse_args()
@@ -141,9 +144,9 @@ def main():
     guest.fetch()  # cases cannot reach the package archive from their namespaces
     more = ["--keep"] * asked.keep + ["--long"] * asked.long
     until = time.monotonic() + LIMIT_S
-    beside = sorted((c for c in chosen if not c.alone), key=lambda c: -c.lasts)
-    ends = run_all(beside, max(1, asked.jobs), more, until)
-    ends += run_all([c for c in chosen if c.alone], 1, more, until)
+    if any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):
+        release.build_all()  # first, so that no compiler competes with daemons
+    ends = run_all(sorted(chosen, key=lambda c: (not c.alone, -c.lasts)), max(1, asked.jobs), more, until)
     passed, failed, skipped = (ends.count(end) for end in ENDS)
     print("".join(["\n--- what failed, without the logs:\n"] * bool(FAILED) + FAILED), end="")
     print(f"{passed} passed, {failed} failed, {skipped} skipped")
