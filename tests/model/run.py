@@ -5,8 +5,13 @@ Each run is one model with some switches. It must hold in its whole (bounded) st
 number of states that stands here, or, weakened, must be violated. --long adds larger
 bounds. --trace looks for the shortest counterexamples, which takes longer, and prints them.
 Needs spin and gcc; each run stays below 4 GB.
+
+A run depends on no C source, so a pass is remembered in ~/.cache/essaim-model under a hash of the model, this file and
+the versions of spin and gcc. With any argument every chosen run is made again.
 """
+import hashlib
 import os
+import pathlib
 import re
 import resource
 import shutil
@@ -158,7 +163,7 @@ RUNS = [
     ("profile", "WRONG", "RAISE WRONG", VIOLATED, False),
     ("profile", "V1VOL", "RAISE V1VOL NOMAX", VIOLATED, False),
 ]
-DEEP = ("lease", "reconfig", "rounds")  # their counterexamples come after many states
+DEEP = ("lease", "reconfig")  # their counterexamples come after many states
 MODELS = list(dict.fromkeys(run[0] for run in RUNS))
 
 
@@ -216,11 +221,14 @@ def verdict(expected, said, states, steps):
 
 def check(run, folder, trace):
     """Prints one line; True if it is as it must be."""
-    model, name, words, expected, _ = run
+    model, name, words, expected, large = run
     switches = [f"-D{word}" for word in words.split()]
-    search = "-DBFS" if expected is VIOLATED and trace else "-DHC4" if expected == COMPACTED else "-DCOLLAPSE"
+    # Only the larger bounds need compressed states to stay below 4 GB; the others use the fast hash function.
+    search = ("-DBFS" if expected is VIOLATED and trace else "-DHC4" if expected == COMPACTED
+              else "-DCOLLAPSE" if large else "-DSFH")
     # A short search is not worth a long compilation.
-    optimize = "-O2" if expected is not VIOLATED else "-O1" if model in DEEP else "-O0"
+    short = model not in DEEP if expected is VIOLATED else expected < 500000
+    optimize = "-O2" if large else "-O0" if short else "-Og"
     started = processor_seconds()
     wrong = build(model, switches, search, optimize, folder)
     said, steps = "", []
@@ -252,6 +260,13 @@ def chosen_runs(arguments):
             and (not run[4] or "--long" in arguments or f"{run[0]}/{run[1]}" in words)]
 
 
+def pass_marker(run, versions):
+    inputs = repr((run, versions, read(HERE, "run.py"), read(HERE, f"{run[0]}.pml")))
+    folder = pathlib.Path.home() / ".cache" / "essaim-model"
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder / hashlib.sha256(inputs.encode()).hexdigest()
+
+
 def main(arguments):
     runs = chosen_runs(arguments)
     if not shutil.which("spin"):
@@ -259,9 +274,18 @@ def main(arguments):
         print(f"0 passed, {len(runs)} failed, 0 skipped")
         return 1
     passed = 0
+    versions = [subprocess.check_output(command) for command in (["spin", "-V"], ["gcc", "--version"])]
     for run in runs:
+        marker = pass_marker(run, versions)
+        if marker.exists() and not arguments:
+            print(f"ok {run[0]}/{run[1]}: cached; it passed on this machine with the same inputs")
+            passed += 1
+            continue
+        marker.unlink(missing_ok=True)
         with tempfile.TemporaryDirectory(prefix="essaim-model-") as folder:
-            passed += check(run, folder, "--trace" in arguments)
+            if check(run, folder, "--trace" in arguments):
+                marker.touch()
+                passed += 1
     print(f"{processor_seconds():.0f} s of one processor")
     print(f"{passed} passed, {len(runs) - passed} failed, 0 skipped")
     return 1 if passed < len(runs) else 0

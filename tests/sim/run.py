@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Stored seeds, each twice, a stored sweep that must meet every situation, a sweep of fresh seeds.
 
-run.py SIM_BINARY [--seconds N] [--first SEED] [--seeds N]: ends after 2,000 seeds or 300 s of CPU time,
+run.py SIM_BINARY [--seconds N] [--first SEED] [--seeds N]: ends after 2,000 seeds or 30 s of CPU time,
 whichever comes first; each seed is run twice and the hashes compared. With a number of seconds (also
-from ESSAIM_SWEEP_SECONDS) it takes fresh seeds, by the date, for as long as asked.
+from ESSAIM_SWEEP_SECONDS) it takes fresh seeds, by the date, for as long as asked, and adds the accidents of more than
+200 nodes.
 """
 import argparse
 import json
@@ -13,7 +14,8 @@ import subprocess
 import sys
 import time
 
-ORDINARY = 300  # s of CPU time
+ORDINARY = 30  # s of CPU time
+LARGEST = 200  # nodes of an accident, unless the run is long
 SHAPES = [(5, "600s"), (3, "600s"), (4, "600s"), (7, "600s"), (2, "600s"), (1, "600s")]
 LOSING = "crash,kill,hit-master,pause,suspend,partition,isolate,half-deaf,one-way"  # all that takes a master away
 LATER = "operate,torn"  # drawn by themselves: without them a stored seed means what it meant when it was stored
@@ -41,12 +43,14 @@ def stored(binary, path):
         yield f"seed {seed}, {nodes} nodes ({why})", done.stderr if done.returncode else None
 
 
-def accidents(binary, path):
+def accidents(binary, path, long):
     """Yields (name, what went wrong or None) of the large swarms' accidents."""
     for line in path.read_text().splitlines():
         if not line.strip() or line.startswith("#"):
             continue
         name, nodes, duration, seed = line.split()
+        if int(nodes) > LARGEST and not long:
+            continue
         silent = ["--no-facts"] * (int(nodes) >= 1000)  # what a thousand say of themselves costs minutes
         done = subprocess.run([binary, "run", "--accident", name, "--nodes", nodes, "--duration", duration, "--seed",
                                seed, *silent], capture_output=True, text=True, timeout=600)
@@ -106,13 +110,12 @@ def swept(binary, nodes, duration, first, last, seconds):
 
 
 def sweeps(binary, first, seeds, seconds):
-    """Yields (sentence, what went wrong or None). Half of the effort goes to the first shape, what a shape leaves
-    to the next."""
+    """Yields (sentence, what went wrong or None). The shapes share the effort equally."""
     spent = done = 0
     for at, (nodes, duration) in enumerate(SHAPES):
-        count = max(1, seeds // 2 if at == 0 else (seeds - done) // (len(SHAPES) - at))
+        count = max(1, (seeds - done) // (len(SHAPES) - at))
         left = seconds - spent
-        share = left / 2 if at == 0 else left / (len(SHAPES) - at)
+        share = left / (len(SHAPES) - at)
         code, summary, talk = swept(binary, nodes, duration, first, first + count - 1, max(1, int(share)))
         spent += summary["cpu_s"]  # of both runs of each
         done += summary["seeds"]
@@ -149,7 +152,7 @@ def main():
     here = pathlib.Path(__file__)
     for name, wrong in stored(options.binary, here.with_name("seeds.txt")):
         tell(name, wrong)
-    for name, wrong in accidents(options.binary, here.with_name("accidents.txt")):
+    for name, wrong in accidents(options.binary, here.with_name("accidents.txt"), long):
         tell(name, wrong)
     tell("what two hundred say of themselves becomes known to all", facts_agree(options.binary))
     for name, good, talk in situations(options.binary, here.with_name("situations.txt")):

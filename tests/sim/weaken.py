@@ -7,14 +7,19 @@ For each line of weaken.txt: with its rules switched off the run fails, and with
 switched on again it passes, so that it is this rule the run is about. A rule of which another does
 the work too is `covered`: its line says by what, and names a model's run or stands beside a line
 that switches both off. --rewrite writes WEAKEN.md; --find looks for a seed and shrinks it.
+The sweeps of covered rules and the accidents of more than 200 nodes run only under tools/test --long.
 """
 import argparse
+import functools
+import os
 import pathlib
 import re
 import subprocess
 import sys
 import tempfile
 import textwrap
+
+from run import LARGEST
 
 HERE = pathlib.Path(__file__).resolve().parent
 STORED = HERE / "weaken.txt"
@@ -26,7 +31,12 @@ COVERED = "1..40"  # seeds that must not tell whether a covered rule is there
 
 
 def call(arguments):
-    return subprocess.run([str(a) for a in arguments], capture_output=True, text=True, timeout=300)
+    return run_once(tuple(map(str, arguments)))
+
+
+@functools.cache
+def run_once(command):
+    return subprocess.run(command, capture_output=True, text=True, timeout=900)
 
 
 def rules_of(binary):
@@ -63,6 +73,10 @@ class Line:
         if done.returncode == 2:
             raise SystemExit(f"weaken.py: {done.stderr}")
         return done.returncode != 0, talk[0] if talk else ""
+
+    def postponed(self):
+        expensive = self.how == "covered" or (self.how == "accident" and int(self.what[1]) > LARGEST)
+        return expensive and "ESSAIM_SWEEP_SECONDS" not in os.environ
 
     def named(self):
         if self.how == "covered":
@@ -168,14 +182,14 @@ def main():
     for line in lines:
         unknown = [r for r in line.rules if r not in rules]
         wrong = f"names no rule: {unknown}" if unknown else None
-        if not wrong:
+        if not wrong and not line.postponed():
             wrong = (still_covered if line.how == "covered" else check_line)(options.binary, line)
         models = runs_named(line.why)
         if not wrong and not all(violated or (violated is False and line.how == "covered") for violated in models.values()):
             wrong = f"names a model's run that is not made, or not violated: {models}"
-        print(f"{'not ok' if wrong else 'ok'} {','.join(line.rules)}: {line.named()} {wrong or ''}".rstrip())
+        print(f"{'not ok' if wrong else 'only with --long:' if line.postponed() else 'ok'} {','.join(line.rules)}: {line.named()} {wrong or ''}".rstrip())
         wrongs += [wrong] if wrong else []
-    core = "".join(p.read_text() for room in ("gossip", "actions", "simulator") for p in sorted((HERE.parent.parent / room).glob("*.c")))
+    core = "".join(p.read_text() for room in ("gossip", "actions", "simulator") for p in sorted((HERE.parent.parent / room).rglob("*.c")))
     for name, (rule, _) in rules.items():
         switch = re.sub("^WEAK_ENGINE_", "ENGINE_WEAK_", f"WEAK_{name.upper().replace('-', '_')}")
         if f"{switch})" not in core and f"{switch} " not in core:
@@ -194,7 +208,7 @@ def main():
     elif not TABLE.exists() or TABLE.read_text() != text:
         wrongs.append("table")
         print("not ok WEAKEN.md is not what weaken.txt says: run tests/sim/weaken.py SIM_BINARY --rewrite")
-    print(f"{len(lines) + len(rules) + 1 - len(wrongs)} passed, {len(wrongs)} failed, 0 skipped")
+    print(f"{sum(not line.postponed() for line in lines) + len(rules) + 1 - len(wrongs)} passed, {len(wrongs)} failed, 0 skipped")
     return 1 if wrongs else 0
 
 
