@@ -40,6 +40,7 @@ proto_sources = files(
   'storage.c',
   'text.c',
   'token.c',
+  'value.c',
   'view.c',
   'vm.c',
   'volume.c',

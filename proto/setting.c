@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "proto/text.h"
 
@@ -88,13 +89,24 @@ static bool parse_word(const struct word *words, struct bytes value, int64_t *ou
 	return false;
 }
 
+/* Every release reads a whole number with one of these units, so only that form is stored. */
+static bool is_stored_duration(const char *text)
+{
+	static const char *const units[] = {"ns", "us", "ms", "s", "m", "h", "d"};
+	for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+		if (strcmp(text + strspn(text, "0123456789"), units[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
 static bool parse_duration(const struct row *row, struct bytes value, int64_t *out)
 {
 	char text[SETTING_VALUE_MAX + 1] = {0};
 	if (value.size == 0 || value.size > SETTING_VALUE_MAX)
 		return false;
 	memcpy(text, value.data, value.size);
-	return strlen(text) == value.size && duration_parse(text, out, NULL) == 0 &&
+	return strlen(text) == value.size && is_stored_duration(text) && duration_parse(text, out, NULL) == 0 &&
 	       *out >= row->least && *out <= row->most;
 }
 
@@ -114,6 +126,27 @@ int setting_check(enum setting setting, struct bytes value, struct error *error)
 	                 (int)(value.size < SETTING_VALUE_MAX ? value.size : SETTING_VALUE_MAX),
 	                 (const char *)value.data, rows[setting].info.name,
 	                 rows[setting].info.legal);
+}
+
+int setting_canonical(enum setting setting, const char *text, char out[SETTING_VALUE_MAX + 1],
+                      struct error *error)
+{
+	const struct word *words = rows[setting].words;
+	const char *stored = text;
+	char canonical[CANONICAL_SIZE];
+	duration length;
+	if (words == NULL && !is_stored_duration(text) && duration_parse(text, &length, NULL) == 0) {
+		duration_canonical(length, canonical);
+		stored = canonical;
+	}
+	for (; words != NULL && words->text != NULL; words++) {
+		if (strcasecmp(text, words->text) == 0)
+			stored = words->text;
+	}
+	int status = setting_check(setting, text_bytes(stored), error);
+	if (status == 0)
+		snprintf(out, SETTING_VALUE_MAX + 1, "%s", stored);
+	return status;
 }
 
 int64_t setting_value(enum setting setting, struct bytes value)

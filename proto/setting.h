@@ -2,7 +2,7 @@
  * setting.h: what a cluster agrees on besides its members: one table of names, legal values and
  * meanings. The mind checks what is asked with it, the command line shows and completes from it.
  *
- * A setting is committed as the text that a person wrote; who reads it parses it again. A build
+ * A setting is committed as text (see setting_canonical), and each reader parses it again. A build
  * that does not know a name keeps its row and lets it be.
  *
  *     name            legal            default    read by
@@ -44,6 +44,10 @@ int setting_find(struct bytes name, enum setting *out, struct error *error);
 
 /* 0, or -EINVAL with a sentence that says what is legal. */
 int setting_check(enum setting setting, struct bytes value, struct error *error);
+
+/* Checks a value as it was typed ("1h30m") and writes the form to store ("90m"). 0 or -EINVAL. */
+int setting_canonical(enum setting setting, const char *text, char out[SETTING_VALUE_MAX + 1],
+                      struct error *error);
 
 /* The value of a legal text: a number, a duration in ns, enum profile; 0 for `auto`. */
 int64_t setting_value(enum setting setting, struct bytes value);

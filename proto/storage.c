@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/checksum.h"
+#include "proto/text.h"
 
 /* ---- types ---- */
 
@@ -149,11 +150,6 @@ bool storage_marked(const struct storage_row *row)
 
 /* ---- names ---- */
 
-static int digit(char c)
-{
-	return c >= 'a' ? c - 'a' + 10 : c - '0';
-}
-
 void storage_id_make(const struct operation_row *adding, struct storage_id *out)
 {
 	char text[160], sum[SHA256_TEXT_SIZE];
@@ -162,18 +158,13 @@ void storage_id_make(const struct operation_row *adding, struct storage_id *out)
 	                    (unsigned long long)adding->id.sequence, (unsigned long long)adding->number,
 	                    (long long)adding->asked_wall);
 	sha256_text(text, (size_t)size, sum);
-	for (size_t i = 0; i < STORAGE_ID_SIZE; i++)
-		out->bytes[i] = (uint8_t)(digit(sum[2 * i]) << 4 | digit(sum[2 * i + 1]));
+	sum[2 * STORAGE_ID_SIZE] = '\0';
+	hex_parse(sum, out->bytes, STORAGE_ID_SIZE);
 }
 
 void storage_id_text(const struct storage_id *id, char out[STORAGE_ID_TEXT])
 {
-	static const char digits[] = "0123456789abcdef";
-	for (size_t i = 0; i < STORAGE_ID_SIZE; i++) {
-		out[2 * i] = digits[id->bytes[i] >> 4];
-		out[2 * i + 1] = digits[id->bytes[i] & 15];
-	}
-	out[STORAGE_ID_TEXT - 1] = '\0';
+	hex_format(id->bytes, STORAGE_ID_SIZE, out);
 }
 
 void storage_lock(const char *storage, char out[STORAGE_LOCK_MAX])

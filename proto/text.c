@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -28,26 +29,15 @@ void address_format(const struct address *address, char out[ADDRESS_TEXT_SIZE])
 /* 1 to 65535 in decimal, nothing else. */
 static bool port_parse(const char *text, uint16_t *out)
 {
-	uint32_t port = 0;
+	uint64_t port;
 
-	if (*text == '\0')
+	if (!decimal_parse(text, UINT16_MAX, &port))
 		return false;
-	for (; *text != '\0'; text++) {
-		if (*text < '0' || *text > '9')
-			return false;
-		port = port * 10 + (uint32_t)(*text - '0');
-		if (port > UINT16_MAX)
-			return false;
-	}
 	*out = (uint16_t)port;
 	return port != 0;
 }
 
-/*
- * Splits "ip", "ip:port", "[ip]" and "[ip]:port". Two colons without brackets are a bare IPv6
- * address. `*port` is NULL if there is none.
- */
-static bool address_split(const char *text, char *ip, size_t capacity, const char **port)
+bool address_split(const char *text, char *ip, size_t capacity, const char **port)
 {
 	const char *start = text, *end, *colon = strchr(text, ':');
 
@@ -109,37 +99,12 @@ bool address_equal(const struct address *a, const struct address *b)
 
 void hex_format(const uint8_t *data, size_t size, char *out)
 {
-	static const char digits[] = "0123456789abcdef";
-
-	for (size_t i = 0; i < size; i++) {
-		out[2 * i] = digits[data[i] >> 4];
-		out[2 * i + 1] = digits[data[i] & 15];
-	}
-	out[2 * size] = '\0';
-}
-
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
+	sodium_bin2hex(out, 2 * size + 1, data, size);
 }
 
 bool hex_parse(const char *text, uint8_t *out, size_t size)
 {
-	if (strlen(text) != 2 * size)
-		return false;
-	for (size_t i = 0; i < size; i++) {
-		int high = hex_digit(text[2 * i]), low = hex_digit(text[2 * i + 1]);
-		if (high < 0 || low < 0)
-			return false;
-		out[i] = (uint8_t)(high << 4 | low);
-	}
-	return true;
+	return strlen(text) == 2 * size && sodium_hex2bin(out, size, text, 2 * size, NULL, NULL, NULL) == 0;
 }
 
 void node_id_format(node_id id, char out[17])
@@ -194,6 +159,29 @@ int name_check(const char *name, struct error *error)
 		return error_set(error, -EINVAL, "the node name '%s' begins or ends with '.' or '-'",
 		                 name);
 	return 0;
+}
+
+static uint32_t least(uint32_t a, uint32_t b)
+{
+	return a < b ? a : b;
+}
+
+/* One row of the table at a time; `b` is cut at what a name can be. */
+uint32_t name_distance(const char *a, const char *b)
+{
+	uint32_t row[NAME_MAX_SIZE + 1], size = (uint32_t)strnlen(b, NAME_MAX_SIZE);
+	for (uint32_t k = 0; k <= size; k++)
+		row[k] = k;
+	for (uint32_t i = 0; a[i] != '\0'; i++) {
+		uint32_t diagonal = row[0];
+		row[0] = i + 1;
+		for (uint32_t k = 0; k < size; k++) {
+			uint32_t replaced = diagonal + (a[i] != b[k]);
+			diagonal = row[k + 1];
+			row[k + 1] = least(replaced, least(diagonal, row[k]) + 1);
+		}
+	}
+	return row[size];
 }
 
 /*
@@ -256,51 +244,15 @@ int key_check(const uint8_t *key, size_t size, struct error *error)
 /* ---- durations ---- */
 
 struct unit {
-	const char *parsed, *shown;
+	const char *shown;
 	duration size;
 };
 
 /* Descending: the first that fits is shown. */
 static const struct unit units[] = {
-	{"d", "d", 24 * 3600 * SECOND}, {"h", "h", 3600 * SECOND},   {"m", "min", 60 * SECOND},
-	{"s", "s", SECOND},             {"ms", "ms", MILLISECOND},   {"us", "us", MICROSECOND},
-	{"ns", "ns", 1},
+	{"d", 24 * 3600 * SECOND}, {"h", 3600 * SECOND}, {"min", 60 * SECOND}, {"s", SECOND},
+	{"ms", MILLISECOND},       {"us", MICROSECOND},  {"ns", 1},
 };
-
-#define UNIT_COUNT (sizeof units / sizeof units[0])
-
-static const struct unit *unit_find(const char *text)
-{
-	for (size_t i = 0; i < UNIT_COUNT; i++)
-		if (strcmp(units[i].parsed, text) == 0)
-			return &units[i];
-	return NULL;
-}
-
-int duration_parse(const char *text, duration *out, struct error *error)
-{
-	const char *end = text;
-	int64_t number = 0;
-
-	for (; *end >= '0' && *end <= '9'; end++)
-		if (__builtin_mul_overflow(number, 10, &number) ||
-		    __builtin_add_overflow(number, *end - '0', &number))
-			return error_set(error, -EINVAL, "the duration '%.32s' is too long", text);
-	if (end == text)
-		return error_set(error, -EINVAL, "'%.32s' is no duration: write '90s', '250ms' or '7d'",
-		                 text);
-	if (*end == '\0')
-		return error_set(error, -EINVAL, "the duration '%.32s' has no unit: add ms, s, m, h or d",
-		                 text);
-	const struct unit *unit = unit_find(end);
-	if (unit == NULL)
-		return error_set(error, -EINVAL,
-		                 "the unit of the duration '%.32s' is none of ns us ms s m h d", text);
-	if (__builtin_mul_overflow(number, unit->size, &number))
-		return error_set(error, -EINVAL, "the duration '%.32s' is too long", text);
-	*out = number;
-	return 0;
-}
 
 void duration_format(duration d, char out[16])
 {

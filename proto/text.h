@@ -1,10 +1,11 @@
 /*
- * text.h: identifiers and addresses as people write them.
+ * text.h: identifiers and addresses as people write them. Other types of value are in value.h.
  */
 #ifndef ESSAIM_TEXT_H
 #define ESSAIM_TEXT_H
 
 #include "proto/error.h"
+#include "proto/value.h"
 #include "proto/words.h"
 
 /* "192.0.2.1:7800", "[2001:db8::1]:7800"; "-" for none. Always NUL-ended. */
@@ -12,6 +13,12 @@ void address_format(const struct address *address, char out[ADDRESS_TEXT_SIZE]);
 
 /* Numeric addresses only; a missing port means DEFAULT_PORT. 0, or -EINVAL with a sentence. */
 int address_parse(const char *text, struct address *out, struct error *error);
+
+/*
+ * Splits "ip", "ip:port", "[ip]" and "[ip]:port". Two colons without brackets are a bare IPv6
+ * address. `*port` is NULL if there is none.
+ */
+bool address_split(const char *text, char *ip, size_t capacity, const char **port);
 
 bool address_equal(const struct address *a, const struct address *b);
 
@@ -27,11 +34,11 @@ bool hex_parse(const char *text, uint8_t *out, size_t size);
 /* A node's name: 1-63 of [a-z0-9.-], no leading or trailing '-' or '.'. 0 or -EINVAL. */
 int name_check(const char *name, struct error *error);
 
+/* Insertions, deletions and replaced letters from one name to the other. */
+uint32_t name_distance(const char *a, const char *b);
+
 /* A kv key: 1-255 bytes of printable UTF-8 without control characters. 0 or -EINVAL. */
 int key_check(const uint8_t *key, size_t size, struct error *error);
-
-/* "3h", "90s", "250ms", "7d"; bare numbers are refused. 0 or -EINVAL. */
-int duration_parse(const char *text, duration *out, struct error *error);
 
 /* "1.5 s", "250 ms", "3 h": at most 15 characters and NUL. */
 void duration_format(duration d, char out[16]);

@@ -150,24 +150,7 @@ const char *size_say(uint64_t bytes, bool up, char out[SIZE_SAID])
 
 bool verb_size(const char *text, uint64_t *out_bytes)
 {
-	static const char units[] = "BKMGTP";
-	uint64_t value = 0;
-	size_t at = 0;
-	for (; text[at] >= '0' && text[at] <= '9'; at++) {
-		if (__builtin_mul_overflow(value, 10, &value) ||
-		    __builtin_add_overflow(value, (uint64_t)(text[at] - '0'), &value))
-			return false;
-	}
-	const char *unit = text[at] ? strchr(units, text[at] & ~0x20) : NULL;
-	if (at == 0 || !unit)
-		return false;
-	int shift = 10 * (int)(unit - units);
-	if (text[at + 1] && (shift == 0 || strcmp(&text[at + 1], "iB") != 0))
-		return false;
-	if (value > UINT64_MAX >> shift)
-		return false;
-	*out_bytes = value << shift;
-	return true;
+	return size_parse(text, out_bytes, NULL) == 0;
 }
 
 static bool is_name(const char *text)
@@ -212,10 +195,9 @@ static bool of_kind(const struct verb_argument *argument, const struct engine_vi
 		refuse_unknown_node(view, value, why);
 		return false;
 	case ARGUMENT_SIZE:
-		if (verb_size(value, &size))
+		if (size_parse(value, &size, &error) == 0)
 			return true;
-		verdict_why(why, STEP_FAILED, "'%s' is no size: 20G, 512M or bytes as 1048576B are",
-		            value);
+		verdict_why(why, STEP_FAILED, "%s", error.text);
 		return false;
 	case ARGUMENT_DURATION:
 		if (duration_parse(value, &length, &error) == 0)

@@ -3,33 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/text.h"
+
 struct near {
 	char name[NAME_MAX_SIZE + 1];
 	uint32_t distance;
 };
-
-static uint32_t least(uint32_t a, uint32_t b)
-{
-	return a < b ? a : b;
-}
-
-/* One row of the table at a time; `b` is cut at what a name can be. */
-uint32_t name_distance(const char *a, const char *b)
-{
-	uint32_t row[NAME_MAX_SIZE + 1], size = (uint32_t)strnlen(b, NAME_MAX_SIZE);
-	for (uint32_t k = 0; k <= size; k++)
-		row[k] = k;
-	for (uint32_t i = 0; a[i] != '\0'; i++) {
-		uint32_t diagonal = row[0];
-		row[0] = i + 1;
-		for (uint32_t k = 0; k < size; k++) {
-			uint32_t replaced = diagonal + (a[i] != b[k]);
-			diagonal = row[k + 1];
-			row[k + 1] = least(replaced, least(diagonal, row[k]) + 1);
-		}
-	}
-	return row[size];
-}
 
 /* A third of the letters may be wrong, and at least one. */
 static bool is_near(const char *name, uint32_t distance)

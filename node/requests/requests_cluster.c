@@ -3,6 +3,7 @@
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "proto/setting.h"
+#include "proto/text.h"
 
 /* ---- settings ---- */
 
@@ -12,7 +13,7 @@ static json_t *render_setting(struct client *client, const struct answer *answer
 }
 
 /* The master judges the value again: it may be of another version. */
-static int take_setting(const json_t *args, struct command *out, struct error *error)
+static int take_setting(const json_t *args, char stored[SETTING_VALUE_MAX + 1], struct command *out, struct error *error)
 {
 	const char *name, *value;
 	enum setting setting;
@@ -22,22 +23,25 @@ static int take_setting(const json_t *args, struct command *out, struct error *e
 	if (status < 0)
 		return status;
 	out->key = (struct bytes){(const uint8_t *)name, strlen(name)};
-	out->value = (struct bytes){(const uint8_t *)value, strlen(value)};
 	status = setting_find(out->key, &setting, error);
-	return status < 0 ? status : setting_check(setting, out->value, error);
+	if (status == 0)
+		status = setting_canonical(setting, value, stored, error);
+	if (status == 0)
+		out->value = text_bytes(stored);
+	return status;
 }
 
 void verb_cluster_set(struct client *client, const json_t *args)
 {
 	struct command command = {.kind = COMMAND_SETTING_PUT, .if_version = NO_VERSION};
 	struct error error;
-	if (take_setting(args, &command, &error) < 0) {
+	char stored[SETTING_VALUE_MAX + 1];
+	if (take_setting(args, stored, &command, &error) < 0) {
 		client_refuse(client, 2, "essaim help cluster set", "'cluster set' is not understood",
 		              "%s", error.text);
 		return;
 	}
-	client->kept = json_pack("{s:O, s:O}", "name", json_object_get(args, "name"), "value",
-	                         json_object_get(args, "value"));
+	client->kept = json_pack("{s:O, s:s}", "name", json_object_get(args, "name"), "value", stored);
 	client_ask(client, &command, render_setting);
 }
 

@@ -16,6 +16,7 @@ fuzz_targets = {
   'drbd': {'deps': [actions], 'corpus': ['tests/captures/drbd']},
   'hand': {'deps': [node]},
   'vm': {'deps': [actions]},
+  'value': {'deps': [proto]},
 }
 
 foreach name, target : fuzz_targets

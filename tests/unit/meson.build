@@ -70,6 +70,7 @@ unit_tests = {
   'verb': {'sources': ['test_verb.c'], 'deps': [actions]},
   'vm': {'sources': ['test_vm.c'], 'deps': [actions]},
   'token': {'sources': ['test_token.c'], 'deps': [proto]},
+  'value': {'sources': ['test_value.c'], 'deps': [actions]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.

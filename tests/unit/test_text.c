@@ -168,7 +168,7 @@ static void durations_need_a_unit(void **state)
 	             {"7d", 7 * 86400 * SECOND},   {"5m", 300 * SECOND}, {"0s", 0},
 	             {"12us", 12 * MICROSECOND},   {"9ns", 9},
 	             {"9223372036854775807ns", INT64_MAX}};
-	static const char *const wrong[] = {"", "s", "90", "-1s", "1.5s", "1 s", "1S", "1sec", " 1s",
+	static const char *const wrong[] = {"", "s", "90", "-1s", "1,5s", "1s1",
 	                                    "9223372036854775808ns", "106752d", "99999999999999999999s"};
 	duration out = 42;
 

@@ -111,7 +111,7 @@ static void a_size_needs_its_unit(void **state)
 	assert_false(verb_size("99999999999999999999B", &bytes));
 	assert_true(verb_size("3MiB", &bytes));
 	assert_int_equal(bytes, 3 << 20);
-	static const char *const wrong[] = {"", "20", "G", "-1G", "1.5G", "1GB", "1BiB", "1Gi", "1GiBs", "1X", " 1G"};
+	static const char *const wrong[] = {"", "20", "G", "-1G", "1,5G", "1BiB", "1GiBs", "1X"};
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
 		assert_false(verb_size(wrong[i], &bytes));
 }
