@@ -38,7 +38,8 @@ subdir('hand')
 
 # The command line shares with the daemon the framing of the control socket and proto.
 subdir('cli')
-essaim = executable('essaim', cli_sources, 'requests/backup_lines.c', 'control/control_frame.c',
+essaim = executable('essaim', cli_sources, 'net/host_lookup.c', 'net/net_address.c',
+  'requests/backup_lines.c', 'control/control_frame.c',
   c_args: strict,
   dependencies: [jansson, smartcols, libssh, actions, proto],
   install: true)

@@ -3,11 +3,11 @@
 #include "proto/text.h"
 
 #include <assert.h>
-#include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define OPTION_NAMES_MAX 16
+#define OPTION_NAMES_MAX (COMMAND_OPTIONS_MAX + 8) /* with the global options */
 
 bool word_is_option(const struct words *words, int i)
 {
@@ -196,40 +196,68 @@ static int unknown_option(struct failure *f, const struct command *command, cons
 	return usage_error(f, command, what, why);
 }
 
-static int parse_number(const char *text, int64_t *out)
-{
-	char *end;
-	errno = 0;
-	*out = strtoll(text, &end, 10);
-	return errno == 0 && *end == '\0' && *text >= '0' && *text <= '9' ? 0 : -EINVAL;
-}
-
-static bool choice_has(const char *choices, const char *value)
-{
-	size_t size = strlen(value);
-	for (const char *at = choices; at != NULL; at = strchr(at, '|')) {
-		at += *at == '|';
-		if (strncmp(at, value, size) == 0 && (at[size] == '|' || at[size] == '\0') &&
-		    size > 0)
-			return true;
-	}
-	return false;
-}
-
-/* "A,B" -> ["A","B"]; NULL if one is empty or no UTF-8. */
+/* "A, B" -> ["A","B"]. */
 static json_t *list_json(const char *value)
 {
 	json_t *list = json_array();
-	for (const char *at = value;; at++) {
-		size_t size = strcspn(at, ",");
-		if (size == 0 || json_array_append_new(list, json_stringn(at, size)) != 0) {
-			json_decref(list);
-			return NULL;
-		}
-		at += size;
-		if (*at == '\0')
-			return list;
+	for (struct bytes item; list_next(&value, &item);)
+		json_array_append_new(list, json_stringn((const char *)item.data, item.size));
+	return list;
+}
+
+/* Appends the items of `more` to a list that is sent as text, "A,B". */
+static json_t *list_text(const char *list, const char *more)
+{
+	json_t *all = json_string(list);
+	for (struct bytes item; list_next(&more, &item);) {
+		json_t *longer = json_sprintf("%s%s%.*s", json_string_value(all), json_string_length(all) > 0 ? "," : "",
+					      (int)item.size, (const char *)item.data);
+		json_decref(all);
+		all = longer;
 	}
+	return all;
+}
+
+static bool is_list(const char *placeholder)
+{
+	return strncmp(placeholder, "A,B", 3) == 0;
+}
+
+/* An empty item is most likely a shell variable that was not set. A list sent as text may be empty. */
+static bool lacks_item(const struct option *o, const char *value)
+{
+	struct bytes first;
+	if (o->kind != OPTION_LIST && (o->value == NULL || !is_list(o->value) || *value == '\0'))
+		return false;
+	return *value == ',' || strstr(value, ",,") != NULL || !list_next(&value, &first);
+}
+
+static bool is_utf8(const char *text)
+{
+	json_t *string = json_string(text);
+	bool valid = string != NULL;
+	json_decref(string);
+	return valid;
+}
+
+/* Spells UTF-8 text as a master of any release reads it. The verb refuses what is not understood here. */
+static json_t *text_json(const char *placeholder, const char *text)
+{
+	char canonical[PATH_MAX];
+	bool relative = *text == '+';
+	uint64_t bytes;
+	if (is_list(placeholder))
+		return list_text("", text);
+	if (strcmp(placeholder, "SIZE") == 0 && size_parse(text + relative, &bytes, NULL) == 0) {
+		size_canonical(bytes, canonical);
+		return json_sprintf("%s%s", relative ? "+" : "", canonical);
+	}
+	if (strcmp(placeholder, "PATH") == 0 && strlen(text) < sizeof canonical) {
+		memcpy(canonical, text, strlen(text) + 1);
+		path_normalize(canonical);
+		return json_string(canonical);
+	}
+	return json_string(text);
 }
 
 /* The option's value as it goes into the request; NULL with *f filled. */
@@ -237,20 +265,31 @@ static json_t *option_json(const struct command *command, const struct option *o
 			   struct failure *f)
 {
 	int64_t number = 0;
-	json_t *list;
 	char why[160];
+	struct error error;
+	uint32_t position;
+	uint64_t count;
+	if (!is_utf8(value)) {
+		bad_option(f, command, o, "its value is no UTF-8");
+		return NULL;
+	}
+	if (lacks_item(o, value)) {
+		bad_option(f, command, o, "wants names with commas between them: A,B");
+		return NULL;
+	}
 	switch (o->kind) {
 	case OPTION_FLAG:
 		return json_true();
 	case OPTION_CHOICE:
-		if (choice_has(o->value, value))
-			return json_string(value);
-		snprintf(why, sizeof why, "'%.40s' is none of %s", value, o->value);
-		bad_option(f, command, o, why);
+		if (choice_parse(o->value, value, &position, &error) == 0) {
+			struct bytes choice = choice_at(o->value, position);
+			return json_stringn((const char *)choice.data, choice.size);
+		}
+		bad_option(f, command, o, error.text);
 		return NULL;
 	case OPTION_NUMBER:
-		if (parse_number(value, &number) == 0)
-			return json_integer(number);
+		if (decimal_parse(value, INT64_MAX, &count))
+			return json_integer((json_int_t)count);
 		snprintf(why, sizeof why, "'%.40s' is no whole number", value);
 		bad_option(f, command, o, why);
 		return NULL;
@@ -259,27 +298,50 @@ static json_t *option_json(const struct command *command, const struct option *o
 			return json_integer(number);
 		return NULL;
 	case OPTION_LIST:
-		if ((list = list_json(value)) == NULL)
-			bad_option(f, command, o, "wants names with commas between them: A,B");
-		return list;
+		return list_json(value);
 	case OPTION_WORD:
 		return json_string(*value ? value : o->name);
 	case OPTION_REQUIRED:
 	case OPTION_TEXT:
+	case OPTION_MANY:
+	case OPTION_REQUIRED_MANY:
 		break;
 	}
-	json_t *text = json_string(value);
-	if (text == NULL)
-		bad_option(f, command, o, "its value is no UTF-8");
-	return text;
+	return text_json(o->value, value);
 }
 
-static int option_set(struct invocation *out, const struct option *o, const char *value,
+/* The value of an option that is given again; NULL if the two values contradict each other. */
+static json_t *option_merge(const struct option *o, json_t *before, json_t *again)
+{
+	if (o->kind == OPTION_MANY || o->kind == OPTION_REQUIRED_MANY) {
+		json_t *all = json_is_array(before) ? json_incref(before) : json_pack("[O]", before);
+		json_array_append(all, again);
+		return all;
+	}
+	if (json_equal(before, again))
+		return json_incref(before);
+	if (o->kind == OPTION_LIST) {
+		json_array_extend(before, again);
+		return json_incref(before);
+	}
+	if (o->value != NULL && is_list(o->value))
+		return list_text(json_string_value(before), json_string_value(again));
+	return NULL;
+}
+
+static int option_set(struct invocation *out, const struct option *o, const char *value, bool repeated,
 		      struct failure *f)
 {
 	json_t *json = option_json(out->command, o, value, f);
 	if (json == NULL)
 		return CODE_USAGE;
+	if (repeated && o->key != NULL) {
+		json_t *merged = option_merge(o, json_object_get(out->args, o->key), json);
+		json_decref(json);
+		if (merged == NULL)
+			return bad_option(f, out->command, o, "is given twice, with different values");
+		json = merged;
+	}
 	if (strcmp(o->name, "wide") == 0)
 		out->wide = true;
 	if (o->key != NULL)
@@ -294,7 +356,7 @@ static int option_defaults(struct invocation *out, struct failure *f)
 	for (const struct option *o = out->command->options; o->name != NULL; o++) {
 		if (o->kind == OPTION_FLAG && o->key != NULL)
 			json_object_set_new(out->args, o->key, json_false());
-		else if (o->fallback != NULL && option_set(out, o, o->fallback, f) != 0)
+		else if (o->fallback != NULL && option_set(out, o, o->fallback, false, f) != 0)
 			return CODE_USAGE;
 	}
 	return 0;
@@ -310,7 +372,7 @@ static int argument_set(struct invocation *out, const struct argument **slot, co
 		snprintf(what, sizeof what, "unexpected word '%.60s'", word);
 		return usage_error(f, out->command, what, "there is no argument left for it");
 	}
-	json_t *text = json_string(word);
+	json_t *text = is_utf8(word) ? text_json(a->word, word) : NULL;
 	if (text == NULL) {
 		snprintf(what, sizeof what, "argument %s", a->word);
 		return usage_error(f, out->command, what,
@@ -347,7 +409,8 @@ static int check_missing(const struct invocation *in, const struct argument *slo
 	    json_object_get(in->args, slot->key) == NULL)
 		return missing(f, in->command, "", slot->word);
 	for (const struct option *o = in->command->options; o->name != NULL; o++)
-		if (o->kind == OPTION_REQUIRED && json_object_get(in->args, o->key) == NULL)
+		if ((o->kind == OPTION_REQUIRED || o->kind == OPTION_REQUIRED_MANY) &&
+		    json_object_get(in->args, o->key) == NULL)
 			return missing(f, in->command, "--", o->name);
 	return 0;
 }
@@ -356,6 +419,7 @@ int arguments_parse(const struct command *command, const struct words *words,
 		    struct invocation *out, struct failure *f)
 {
 	const struct argument *slot = command->arguments;
+	bool given[COMMAND_OPTIONS_MAX] = {false};
 	out->command = command;
 	out->args = json_object();
 	if (option_defaults(out, f) != 0)
@@ -370,8 +434,9 @@ int arguments_parse(const struct command *command, const struct words *words,
 		if (o == NULL)
 			return unknown_option(f, command, words->list[i]);
 		const char *value = option_take(words, &i, command, o, f);
-		if (value == NULL || option_set(out, o, value, f) != 0)
+		if (value == NULL || option_set(out, o, value, given[o - command->options], f) != 0)
 			return CODE_USAGE;
+		given[o - command->options] = true;
 	}
 	return check_missing(out, slot, f);
 }

@@ -192,7 +192,7 @@ int join_perform(struct invocation *in, struct failure *f)
 		code = prepare_token(in, f);
 	if (code == CODE_DONE)
 		code = request_run(in, f);
-	if (code == CODE_DONE || code == CODE_USAGE)
+	if (code == CODE_DONE || code == CODE_USAGE || json_member(in->args, "token") == NULL)
 		return code;
 	json_t *result = ask_doors(in, &ignored);
 	if (result == NULL)

@@ -142,7 +142,7 @@ void command_usage(const struct command *command, char *out, size_t size)
 						   : "");
 	}
 	for (const struct option *o = command->options; o->name != NULL; o++) {
-		bool required = o->kind == OPTION_REQUIRED;
+		bool required = o->kind == OPTION_REQUIRED || o->kind == OPTION_REQUIRED_MANY;
 		append(out, size, required ? " --" : " [--", o->name, o->value ? " " : "");
 		append(out, size, o->value ? o->value : "", required ? "" : "]", "");
 	}

@@ -8,6 +8,8 @@
  *   3. A noun without a verb means its row with `bare` set; no words at all mean `status`.
  *   4. `writes` is set for every verb that may change something: if its answer is lost, the
  *      outcome is unknown (exit code 4), never "failed".
+ *   5. The placeholder of a text argument or option selects its reader (proto/value.h): SIZE, PATH,
+ *      or a list if it begins with "A,B". Repeated lists add up.
  */
 #ifndef ESSAIM_CLI_COMMANDS_H
 #define ESSAIM_CLI_COMMANDS_H
@@ -41,6 +43,8 @@ enum option_kind {
 	OPTION_DURATION, /* the same, as milliseconds */
 	OPTION_LIST,     /* the same, as an array: "A,B" */
 	OPTION_WORD,     /* a flag that sends its own name, or else the default */
+	OPTION_MANY,     /* text; if it is given more than once, an array of the texts */
+	OPTION_REQUIRED_MANY, /* the same, and it must be given */
 };
 
 struct option {
@@ -57,11 +61,13 @@ struct example {
 	const char *means;
 };
 
+#define COMMAND_OPTIONS_MAX 16
+
 struct command {
 	const char *noun; /* NULL: a top-level verb */
 	const char *verb;
 	struct argument arguments[5];
-	struct option options[12];
+	struct option options[COMMAND_OPTIONS_MAX];
 	const char *summary; /* one line, lower case, no full stop */
 	const char *help;    /* paragraphs, with an empty line between; wrapped when printed */
 	struct example examples[5];

@@ -5,6 +5,7 @@
 #include "node/cli/man.h"
 #include "node/cli/nearest.h"
 #include "proto/setting.h"
+#include "proto/value.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -146,6 +147,24 @@ static const struct command *row_with_verb(const char *verb)
 	return NULL;
 }
 
+/* The verb of this noun that means the same as a verb of other tools; NULL if there is none. */
+static const char *synonym(const char *noun, const char *word)
+{
+	static const char *const groups[] = {"put|set|write", "show|get|read|cat|info", "list|ls",
+					     "create|add|put|new", "remove|delete|revoke|rm|del|unset"};
+	uint32_t position;
+	for (size_t i = 0; noun != NULL && i < sizeof groups / sizeof groups[0]; i++) {
+		if (choice_parse(groups[i], word, &position, NULL) < 0)
+			continue;
+		for (const struct command *c = commands; c->verb != NULL; c++) {
+			if (c->noun != NULL && strcmp(c->noun, noun) == 0 &&
+			    choice_parse(groups[i], c->verb, &position, NULL) == 0)
+				return c->verb;
+		}
+	}
+	return NULL;
+}
+
 static const char *nearest_word(const char *noun, const char *word)
 {
 	const char *known[WORDS_MAX];
@@ -159,7 +178,8 @@ static const char *nearest_word(const char *noun, const char *word)
 		assert(count < WORDS_MAX);
 		known[count++] = n->word;
 	}
-	return nearest(word, known, count);
+	const char *same = synonym(noun, word);
+	return same != NULL ? same : nearest(word, known, count);
 }
 
 int unknown_word(const char *noun, const char *word, struct failure *f)

@@ -6,6 +6,7 @@
 #include "node/cli/json.h"
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
+#include "proto/value.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -53,42 +54,44 @@ static int parse_inner(const struct invocation *in, const json_t *words, struct 
 	return code;
 }
 
-/* "14:30" (the next one, local), "2026-03-01T14:30" (local), the same with Z (UTC). 0: not a time. */
-static json_int_t time_ms(const char *text)
+/* The time of day of `t` on `day`. -1 if the change to daylight saving time skips it. */
+static time_t on_day(const struct calendar_time *t, struct tm day)
 {
-	time_t now = time(NULL), at;
-	struct tm tm;
-	localtime_r(&now, &tm);
-	tm.tm_sec = 0;
-	const char *end = strptime(text, "%H:%M", &tm);
-	if (end != NULL && *end == '\0') {
-		tm.tm_isdst = -1;
-		at = mktime(&tm);
-		if (at <= now) {
-			tm.tm_mday++;
-			tm.tm_isdst = -1;
-			at = mktime(&tm);
-		}
-		return (json_int_t)at * 1000;
-	}
-	memset(&tm, 0, sizeof tm);
-	tm.tm_isdst = -1;
-	end = strptime(text, "%Y-%m-%dT%H:%M", &tm);
-	if (end != NULL && *end == ':')
-		end = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
-	if (end == NULL || (*end != '\0' && strcmp(end, "Z") != 0))
-		return 0;
-	tm.tm_isdst = -1;
-	at = *end == 'Z' ? timegm(&tm) : mktime(&tm);
-	return (json_int_t)at * 1000;
+	day.tm_hour = t->hour;
+	day.tm_min = t->minute;
+	day.tm_sec = t->second;
+	day.tm_isdst = -1;
+	time_t at = t->has_zone ? timegm(&day) - t->offset_seconds : mktime(&day);
+	return day.tm_hour == t->hour && day.tm_min == t->minute ? at : -1;
+}
+
+/* A time without a date means its next occurrence. */
+static time_t first_time(const struct calendar_time *t)
+{
+	time_t now = time(NULL), in_zone = now + t->offset_seconds;
+	struct tm day = {.tm_year = t->year - 1900, .tm_mon = t->month - 1, .tm_mday = t->day};
+	if (t->has_date)
+		return on_day(t, day);
+	if (t->has_zone)
+		gmtime_r(&in_zone, &day);
+	else
+		localtime_r(&now, &day);
+	while (on_day(t, day) <= now)
+		day.tm_mday++;
+	return on_day(t, day);
 }
 
 static int take_times(const struct invocation *in, json_t *args, struct failure *f)
 {
 	const char *at = json_text(in->args, "at");
-	json_int_t first = *at ? time_ms(at) : 0, every = json_number(in->args, "every_ms");
+	struct calendar_time parsed;
+	struct error error;
+	if (*at && calendar_parse(at, &parsed, &error) < 0)
+		return not_understood(f, error.text);
+	json_int_t first = *at ? (json_int_t)first_time(&parsed) * 1000 : 0, every = json_number(in->args, "every_ms");
 	if (*at && first <= 0)
-		return not_understood(f, "--at takes 14:30, 2026-03-01T14:30 or 2026-03-01T14:30:00Z");
+		return not_understood(f, parsed.year <= 1970 ? "--at must be after 1970"
+							     : "the change to daylight saving time skips the time of --at");
 	if (!*at && every == 0)
 		return not_understood(f, "when? --every DURATION, --at TIME, or both");
 	json_object_set_new(args, "first_ms", json_integer(first));

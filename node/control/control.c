@@ -358,7 +358,8 @@ static void refuse_without_master(struct client *c, int length, const char *text
 	struct now now;
 	body_clock_read(&now);
 	gossip_status(c->body->gossip, &now, &status);
-	if (status.voters_total == 0)
+	/* With too few voters, the text has the count already. */
+	if (status.voters_total == 0 || status.voters_reachable < status.voters_needed)
 		client_refuse(c, 3, "essaim status", "there is no master", "%.*s", length, text);
 	else
 		client_refuse(c, 3, "essaim status", "there is no master",

@@ -1,4 +1,5 @@
 node_sources += files(
+  'host_lookup.c',
   'knock.c',
   'net_address.c',
   'resolv.c',

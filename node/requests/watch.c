@@ -51,8 +51,8 @@ static json_t *finding_json(const struct body *body, const struct event_kept *ev
 	const struct code_info *info = code_info(f->code);
 	char time[WALL_TEXT_SIZE], sentence[SENTENCE_MAX], text[SENTENCE_MAX + 16];
 	wall_format(event->wall, time);
-	finding_sentence(f, body->config.name, gossip_name(body->gossip, f->about), sentence,
-	                 sizeof sentence);
+	finding_sentence(f, gossip_name(body->gossip, node_key_id(&body->keys.public_key)),
+	                 gossip_name(body->gossip, f->about), sentence, sizeof sentence);
 	snprintf(text, sizeof text, "%s%s", event->over ? "over: " : "", sentence);
 	return json_pack("{s:s, s:s, s:s, s:o, s:n, s:s}", "time", time, "rule",
 	                 info == NULL ? "FINDING" : info->name, "level",
