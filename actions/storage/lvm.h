@@ -24,7 +24,6 @@
 
 #include "proto/error.h"
 #include "proto/inventory.h"
-#include "actions/storage/lvm_rows.h"
 #include "actions/engine/verb.h"
 
 #define LVM_REJECTS_MAX 64
@@ -45,23 +44,7 @@ void lvm_report_call(const struct lvm_filter *filter, struct command_line *out);
 /* Does lvm.conf say global_filter? Its stdout has "global_filter=" if so; it fails if not. */
 void lvm_config_call(struct command_line *out);
 
-/*
- * A report is read piece by piece: a megabyte would hold the daemon's loop for milliseconds. What is beyond the
- * limits is counted in seen->more.
- */
-struct lvm_reading {
-	struct lvm_seen *seen;
-	uint32_t report, within; /* the group of that report, to which the rows behind it belong */
-	struct lvm_rows rows;
-};
-
-void lvm_report_begin(struct lvm_reading *reading, struct lvm_seen *seen);
-/* False: it is refused already, and more of it is not needed. */
-bool lvm_report_more(struct lvm_reading *reading, struct bytes out);
-/* Always, once. 0, or -EBADMSG with a sentence. */
-int lvm_report_end(struct lvm_reading *reading, struct bytes err, struct error *error);
-
-/* All of it at once. */
+/* Returns 0, or -EBADMSG with a message. Rows beyond the limits are counted in seen->more. Thread-safe. */
 int lvm_report_parse(struct bytes out, struct bytes err, struct lvm_seen *seen,
                      struct error *error);
 

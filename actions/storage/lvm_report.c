@@ -4,19 +4,20 @@
 #include "actions/storage/lvm.h"
 
 #include <errno.h>
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* ---- one value ---- */
 
-static const char *text_of(const struct lvm_row *row, const char *key)
+static const char *text_of(const json_t *row, const char *key)
 {
-	const char *text = lvm_row_value(row, key);
+	const char *text = json_string_value(json_object_get(row, key));
 	return text == NULL ? "" : text;
 }
 
 /* Printable ASCII, cut at its room: LVM's own names are nothing else. */
-static void take_text(const struct lvm_row *row, const char *key, char *out, size_t room)
+static void take_text(const json_t *row, const char *key, char *out, size_t room)
 {
 	const char *in = text_of(row, key);
 	size_t at = 0;
@@ -26,7 +27,7 @@ static void take_text(const struct lvm_row *row, const char *key, char *out, siz
 }
 
 /* Digits with an optional B behind; anything else is 0. */
-static uint64_t take_bytes(const struct lvm_row *row, const char *key)
+static uint64_t take_bytes(const json_t *row, const char *key)
 {
 	uint64_t value = 0;
 	for (const char *p = text_of(row, key); *p >= '0' && *p <= '9'; p++) {
@@ -38,7 +39,7 @@ static uint64_t take_bytes(const struct lvm_row *row, const char *key)
 }
 
 /* "12.34" as 1234; -1 if there is none. */
-static int32_t take_percent(const struct lvm_row *row, const char *key)
+static int32_t take_percent(const json_t *row, const char *key)
 {
 	const char *p = text_of(row, key);
 	int32_t value = 0;
@@ -81,7 +82,7 @@ static uint32_t group_named(struct lvm_seen *seen, const char *name)
 	return seen->group_count++;
 }
 
-static uint32_t take_group(const struct lvm_row *row, struct lvm_seen *seen)
+static uint32_t take_group(const json_t *row, struct lvm_seen *seen)
 {
 	struct lvm_group group;
 	memset(&group, 0, sizeof group);
@@ -107,10 +108,10 @@ static uint32_t take_group(const struct lvm_row *row, struct lvm_seen *seen)
 }
 
 /* Rows of lvs and pvs name their group; those of a full report lie in its object. */
-static uint32_t group_of(const struct lvm_row *row, struct lvm_seen *seen, uint32_t within)
+static uint32_t group_of(const json_t *row, struct lvm_seen *seen, uint32_t within)
 {
 	char name[VOLUME_NAME_MAX + 1];
-	if (within != LVM_NO_GROUP || lvm_row_value(row, "vg_name") == NULL)
+	if (within != LVM_NO_GROUP || json_object_get(row, "vg_name") == NULL)
 		return within;
 	take_text(row, "vg_name", name, sizeof name);
 	uint32_t at = group_named(seen, name);
@@ -119,7 +120,7 @@ static uint32_t group_of(const struct lvm_row *row, struct lvm_seen *seen, uint3
 	return at;
 }
 
-static void take_device(const struct lvm_row *row, uint32_t within, struct lvm_seen *seen)
+static void take_device(const json_t *row, uint32_t within, struct lvm_seen *seen)
 {
 	if (seen->device_count == LVM_DEVICES_MAX) {
 		seen->more++;
@@ -169,7 +170,7 @@ static void take_attributes(const char *letters, struct lvm_volume *v)
 	v->sick = strchr("ISMmcC", a[4]) != NULL || (a[8] != '-' && a[8] != 'X');
 }
 
-static void take_volume(const struct lvm_row *row, uint32_t within, struct lvm_seen *seen)
+static void take_volume(const json_t *row, uint32_t within, struct lvm_seen *seen)
 {
 	if (seen->volume_count == LVM_VOLUMES_MAX) {
 		seen->more++;
@@ -191,19 +192,21 @@ static void take_volume(const struct lvm_row *row, uint32_t within, struct lvm_s
 
 /* ---- the report ---- */
 
-static void take_row(void *context, const struct lvm_row *row)
+static void take_report(const json_t *report, struct lvm_seen *seen)
 {
-	struct lvm_reading *t = context;
-	if (row->report != t->report) {
-		t->report = row->report;
-		t->within = LVM_NO_GROUP;
+	uint32_t within = LVM_NO_GROUP;
+	const json_t *row;
+	size_t i;
+	json_array_foreach(json_object_get(report, "vg"), i, row)
+		within = take_group(row, seen);
+	json_array_foreach(json_object_get(report, "pv"), i, row) {
+		if (json_is_object(row))
+			take_device(row, within, seen);
 	}
-	if (row->table[0] == 'v')
-		t->within = take_group(row, t->seen);
-	else if (row->table[0] == 'p')
-		take_device(row, t->within, t->seen);
-	else
-		take_volume(row, t->within, t->seen);
+	json_array_foreach(json_object_get(report, "lv"), i, row) {
+		if (json_is_object(row))
+			take_volume(row, within, seen);
+	}
 }
 
 /* Groups may have been named by rows before their own row came; so order is made at the end. */
@@ -258,34 +261,29 @@ static void take_warnings(struct bytes err, struct lvm_seen *seen)
 	}
 }
 
-void lvm_report_begin(struct lvm_reading *r, struct lvm_seen *seen)
+/* LVM prints device names as they are, and jansson would refuse the whole report for one that is not UTF-8. */
+static size_t read_as_ascii(void *buffer, size_t room, void *context)
 {
-	r->seen = seen;
-	r->report = 0;
-	r->within = LVM_NO_GROUP;
-	seen->group_count = seen->device_count = seen->volume_count = seen->more = 0; /* all of it is a megabyte */
-	lvm_rows_begin(&r->rows, take_row, r);
-}
-
-bool lvm_report_more(struct lvm_reading *r, struct bytes out)
-{
-	return lvm_rows_more(&r->rows, out);
-}
-
-int lvm_report_end(struct lvm_reading *r, struct bytes err, struct error *error)
-{
-	const char *wrong = lvm_rows_end(&r->rows);
-	if (wrong != NULL)
-		return error_set(error, -EBADMSG, "the report of 'lvm' cannot be read: %s", wrong);
-	qsort(r->seen->volumes, r->seen->volume_count, sizeof r->seen->volumes[0], by_group_and_name);
-	take_warnings(err, r->seen);
-	return 0;
+	struct bytes *rest = context;
+	uint8_t *to = buffer;
+	size_t size = 0;
+	for (; size < room && rest->size > 0; rest->data++, rest->size--)
+		to[size++] = *rest->data < 128 ? *rest->data : '?';
+	return size;
 }
 
 int lvm_report_parse(struct bytes out, struct bytes err, struct lvm_seen *seen, struct error *error)
 {
-	struct lvm_reading r;
-	lvm_report_begin(&r, seen);
-	lvm_report_more(&r, out);
-	return lvm_report_end(&r, err, error);
+	json_t *all = json_load_callback(read_as_ascii, &out, 0, NULL);
+	const json_t *reports = json_object_get(all, "report");
+	const char *wrong = all == NULL ? "it is no JSON" : json_is_array(reports) ? NULL : "it has no 'report'";
+	seen->group_count = seen->device_count = seen->volume_count = seen->more = 0; /* all of it is a megabyte */
+	for (size_t i = 0; i < json_array_size(reports); i++)
+		take_report(json_array_get(reports, i), seen);
+	json_decref(all);
+	if (wrong != NULL)
+		return error_set(error, -EBADMSG, "the report of 'lvm' cannot be read: %s", wrong);
+	qsort(seen->volumes, seen->volume_count, sizeof seen->volumes[0], by_group_and_name);
+	take_warnings(err, seen);
+	return 0;
 }

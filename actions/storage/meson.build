@@ -3,7 +3,6 @@ actions_sources += files(
   'files_room.c',
   'lvm_calls.c',
   'lvm_report.c',
-  'lvm_rows.c',
   'storage_mark.c',
   'storage_rows.c',
   'storage_seen.c',

@@ -4,6 +4,7 @@ node_sources += files(
   'drbd_held.c',
   'findings_told.c',
   'host_keys.c',
+  'lvm_parser.c',
   'observe_clock.c',
   'observe_dirs.c',
   'observe_dns.c',

@@ -9,6 +9,7 @@
 
 #include "node/body_clock.h"
 #include "actions/storage/lvm.h"
+#include "node/observe/lvm_parser.h"
 #include "node/observe/observe_storage.h"
 #include "node/observe/observe_tool.h"
 #include "actions/programs.h"
@@ -18,7 +19,6 @@
 #define EVERY_MIN 5 /* s, after a change */
 #define EVERY_MAX 30
 #define FAILING_MAX 60
-#define PIECE (128 * 1024) /* of a report, in one turn of the loop: less than a millisecond */
 #define DRBD_PATIENCE 30 /* s: what lies below DRBD is not known yet, after a start or a loss of its events */
 
 struct lvm_watch {
@@ -34,10 +34,7 @@ struct lvm_watch {
 	bool told;
 	uint8_t *last; /* the report that was parsed last, and its warnings behind it */
 	size_t last_size, last_report;
-	bool reads; /* it is being parsed, a piece in a turn of the loop; `read` of it so far */
-	size_t read;
-	struct lvm_reading reading;
-	struct event *read_on;
+	struct lvm_parser *parser; /* uses `last` and `fresh` while it is busy */
 	/* one look's */
 	instant wall;
 	uint8_t value[FACT_VALUE_MAX];
@@ -169,12 +166,11 @@ static void failed(struct lvm_watch *w)
 	slow_down(w, FAILING_MAX);
 }
 
-static void read_to_end(struct lvm_watch *w)
+static void on_parsed(void *context, int status)
 {
+	struct lvm_watch *w = context;
 	struct lvm_seen *before = w->seen;
-	struct bytes warnings = {w->last + w->last_report, w->last_size - w->last_report};
-	w->reads = false;
-	if (lvm_report_end(&w->reading, warnings, NULL) < 0) {
+	if (status < 0) {
 		failed(w);
 		return;
 	}
@@ -182,19 +178,6 @@ static void read_to_end(struct lvm_watch *w)
 	w->fresh = before;
 	tell_seen(w);
 	w->every = w->wait = EVERY_MIN;
-}
-
-static void on_read_on(evutil_socket_t none, short what, void *context)
-{
-	struct lvm_watch *w = context;
-	const struct timeval next_turn = {0, 0};
-	size_t left = w->last_report - w->read, size = left < PIECE ? left : PIECE;
-	bool good = lvm_report_more(&w->reading, (struct bytes){w->last + w->read, size});
-	w->read += size;
-	if (good && w->read < w->last_report)
-		event_add(w->read_on, &next_turn);
-	else
-		read_to_end(w);
 }
 
 static void on_report(void *context, const struct hand_result *r)
@@ -213,10 +196,10 @@ static void on_report(void *context, const struct hand_result *r)
 		failed(w);
 		return;
 	}
-	lvm_report_begin(&w->reading, w->fresh);
-	w->reads = true;
-	w->read = 0;
-	on_read_on(-1, 0, w);
+	struct bytes report = {w->last, w->last_report};
+	struct bytes warnings = {w->last + w->last_report, w->last_size - w->last_report};
+	if (!lvm_parser_start(w->parser, report, warnings, w->fresh))
+		failed(w);
 }
 
 static void look(struct lvm_watch *w)
@@ -307,7 +290,7 @@ static bool may_look(struct lvm_watch *w, enum hand_standing hand)
 	else if (tool_asked_for(&w->tool) > PATIENCE)
 		tell_state(w, INVENTORY_UNKNOWN, w->wall - tool_asked_for(&w->tool));
 	else
-		return !tool_busy(&w->tool) && !w->reads;
+		return !tool_busy(&w->tool) && !lvm_parser_busy(w->parser);
 	return false;
 }
 
@@ -348,11 +331,11 @@ struct lvm_watch *lvm_watch_create(struct body *body)
 	w->every = EVERY_MIN;
 	w->seen = &w->lists[0];
 	w->fresh = &w->lists[1];
-	w->read_on = event_new(body->base, -1, 0, on_read_on, w);
+	w->parser = lvm_parser_create(body->base, on_parsed, w);
 	tool_open(&w->tool, body);
 	w->scratch.data = malloc(INVENTORY_SCRATCH);
 	w->scratch.size = INVENTORY_SCRATCH;
-	if (w->scratch.data == NULL || w->read_on == NULL) {
+	if (w->scratch.data == NULL || w->parser == NULL) {
 		lvm_watch_destroy(w);
 		return NULL;
 	}
@@ -364,10 +347,7 @@ void lvm_watch_destroy(struct lvm_watch *w)
 	if (w == NULL)
 		return;
 	tool_close(&w->tool);
-	if (w->reads)
-		lvm_report_end(&w->reading, (struct bytes){NULL, 0}, NULL);
-	if (w->read_on != NULL)
-		event_free(w->read_on);
+	lvm_parser_destroy(w->parser);
 	free(w->scratch.data);
 	free(w->last);
 	free(w);

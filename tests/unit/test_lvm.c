@@ -226,35 +226,14 @@ static void a_report_that_was_cut_off_anywhere_is_refused(void **state)
 	assert_int_equal(seen.volumes[0].group, 0);
 }
 
-static void a_report_in_pieces_is_the_same_report(void **state)
+static void a_device_name_that_is_not_utf8_does_not_spoil_the_report(void **state)
 {
-	static const char whole[] = "{\"report\":[{\"vg\":[{\"vg_name\":\"v\",\"vg_size\":\"4096\"}],\"lv\":["
-	                            "{\"lv_name\":\"b\",\"lv_size\":\"1024\"},{\"lv_name\":\"a\",\"lv_size\":\"512\"}]}]}";
-	static struct lvm_reading reading;
-	const struct bytes none = {(const uint8_t *)"", 0};
-	for (size_t piece = 1; piece < sizeof whole; piece++) {
-		lvm_report_begin(&reading, &seen);
-		for (size_t at = 0; at < sizeof whole - 1; at += piece) {
-			size_t left = sizeof whole - 1 - at;
-			assert_true(lvm_report_more(&reading, (struct bytes){(const uint8_t *)whole + at, left < piece ? left : piece}));
-		}
-		assert_int_equal(lvm_report_end(&reading, none, NULL), 0);
-		assert_int_equal(seen.groups[0].size, 4096);
-		assert_int_equal(seen.volume_count, 2);
-		assert_string_equal(seen.volumes[0].name, "a");
-		assert_int_equal(seen.volumes[1].size, 1024);
-	}
-}
-
-static void of_a_refused_report_no_more_is_wanted(void **state)
-{
-	static struct lvm_reading reading;
-	const struct bytes good = {(const uint8_t *)"{\"report\":[", 11}, bad = {(const uint8_t *)"}", 1};
-	lvm_report_begin(&reading, &seen);
-	assert_true(lvm_report_more(&reading, good));
-	assert_false(lvm_report_more(&reading, bad));
-	assert_false(lvm_report_more(&reading, good));
-	assert_int_equal(lvm_report_end(&reading, good, NULL), -EBADMSG);
+	assert_int_equal(parse("{\"report\":[{\"vg\":[{\"vg_name\":\"v\"}],\"pv\":[{\"pv_name\":\"/dev/\xe4\"}],\"lv\":["
+	                       "{\"lv_name\":\"b\",\"lv_size\":\"1024\"},{\"lv_name\":\"a\"}]}]}", ""), 0);
+	assert_string_equal(seen.devices[0].path, "/dev/?");
+	assert_int_equal(seen.volume_count, 2);
+	assert_string_equal(seen.volumes[0].name, "a");
+	assert_int_equal(seen.volumes[1].size, 1024);
 }
 
 static void wrong_types_and_wild_numbers_do_no_harm(void **state)
@@ -308,8 +287,7 @@ int main(void)
 		cmocka_unit_test(a_thin_pool_tells_how_full_it_is),
 		cmocka_unit_test(what_is_no_report_is_refused_with_a_sentence),
 		cmocka_unit_test(a_report_that_was_cut_off_anywhere_is_refused),
-		cmocka_unit_test(a_report_in_pieces_is_the_same_report),
-		cmocka_unit_test(of_a_refused_report_no_more_is_wanted),
+		cmocka_unit_test(a_device_name_that_is_not_utf8_does_not_spoil_the_report),
 		cmocka_unit_test(wrong_types_and_wild_numbers_do_no_harm),
 		cmocka_unit_test(what_is_too_much_is_counted),
 		cmocka_unit_test(the_same_device_twice_is_seen_in_the_warnings),
