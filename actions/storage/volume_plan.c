@@ -231,7 +231,8 @@ static int take_holder(const struct plan_context *context, struct volume_place *
 		return -EINVAL;
 	}
 	if (!view_member_by_id(context->view, node, &out->node)) {
-		verdict_why(why, STEP_FAILED, "the node that had it is no member any more: essaim volume forget %.170s", title);
+		verdict_why(why, STEP_FAILED, "the node that had it is no member any more: essaim volume adopt %.170s --node NODE, or "
+		                              "essaim volume forget %.170s", title, title);
 		return -EHOSTUNREACH;
 	}
 	out->volume.node = node;

@@ -165,4 +165,16 @@
 		.examples = {{"essaim volume forget fast/web", NULL}},
 		.perform = operation_perform, .show = show_done,
 	},
+	{
+		.noun = "volume", .verb = "adopt", .writes = true, .verify = "essaim volume list",
+		.arguments = {{.word = "STORAGE/NAME", .key = "volume"}},
+		.options = {{"node", "NAME", "node", OPTION_REQUIRED, NULL, "the node that has the volume now"},
+			    {"from", "ID", "from", OPTION_TEXT, NULL, "its former node, if several had a volume of that name"},
+			    DETACH, DRY_RUN},
+		.summary = "take back a local volume whose node has left the cluster",
+		.help = "Use it after 'cluster restore', or when a host was removed and has joined again. The node\n"
+			"checks that it has the volume; only the record changes. 'vm adopt' does this for a machine's volumes.",
+		.examples = {{"essaim volume adopt local/db --node b", NULL}},
+		.perform = operation_perform, .show = show_done,
+	},
 
