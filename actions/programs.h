@@ -47,8 +47,19 @@ enum program {
 	PROGRAM_VIRT_WATCH,     /* helper: all of this node's virtual machines, a stream without end */
 	PROGRAM_WIPE,           /* wipefs --all DEVICE: not one that is in use */
 	PROGRAM_VIRT_LINE,      /* helper: what is asked from afar, by a tunnel (node/net/tunnel.h), see below */
+	PROGRAM_VIRT_IMPORT,    /* helper: takes a machine's UEFI variables and TPM state from another host, see below */
+	PROGRAM_VIRT_IMAGE,     /* helper: writes a disk image into a new volume (node/hand/virt/setup.h) */
+	PROGRAM_LVM_READ,       /* helper: lvm fullreport | lvs | vgs, with DRBD's disks hidden */
+	PROGRAM_LVM_WRITE,      /* helper: lvm lvcreate | lvextend | …, likewise */
 	PROGRAM_COUNT
 };
+
+/*
+ * PROGRAM_LVM_READ and PROGRAM_LVM_WRITE (node/hand/lvm/) take lvm's own arguments and end as lvm does, or with
+ * LVM_NOT_RUN and a message. `activate GROUP/NAME…` maps the volumes anew from the current metadata.
+ * PROGRAM_LVM_REPORT and PROGRAM_LVM_CHANGE run lvm directly, for an older daemon that brings its own filter.
+ */
+#define LVM_NOT_RUN 100
 
 /*
  * The words of PROGRAM_FILE (node/hand/files/). FOLDER is absolute and reached without a symbolic link; the
@@ -107,6 +118,8 @@ enum file_exit {
  * now, or {} if there is none.
  *
  *     show UUID            nothing else
+ *     describe UUID        as `show`, with everything that the machine needs (proto/vm_needs.h); `accept` answers likewise
+ *     release UUID DIGEST  as `undefine`, but refused if its definition has another digest
  *     define UUID          its definition is on stdin, and has that uuid; what is there of that uuid is replaced
  *     accept UUID          could that definition, on stdin, be started here? VIRT_REFUSED as of `start`; nothing is changed
  *     undefine UUID        not while it runs; none is fine
@@ -121,6 +134,7 @@ enum file_exit {
  *     manual UUID, automatic UUID
  *                          does libvirt start it by itself when it starts?
  *
+ *     grow PATH BYTES      tells each running machine with that disk its new size; stdout has advice for the user
  *     halt                 switches off at once all whose uuids are on stdin, one a line; VIRT_DONE only if all are off then
  *     off                  only looks whether they are
  *
@@ -135,6 +149,13 @@ enum file_exit {
  *                          the XML of a new machine as this host can run it; MEMORY in bytes, ISO and BRIDGE may be ""
  *     serial UUID          '+', then its serial console, until one of both sides ends
  *     vnc UUID             '+', then its screen, in the protocol of VNC
+ *     describe UUID        as above
+ *     admits UUID          as `accept`, with the definition given as for `accepts`
+ *     users PATH           "REASON\tCOMMAND" for each machine that needs, or may need, that file or device
+ *     running all          the uuids of the machines that are not off, one a line
+ *     export UUID          '+', then its definition, UEFI variables and TPM state
+ *
+ * PROGRAM_VIRT_IMPORT has one word, `import UUID NODE`. The daemon connects its stdin to `export UUID` on that node.
  */
 enum virt_exit {
 	VIRT_DONE = 0,

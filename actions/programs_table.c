@@ -17,7 +17,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.options = "--reportformat --units --nosuffix --config --options -o* --all -a* --binary "
 		           "--noheadings --separator --unquoted --select -S* --readonly --nolocking "
 		           "--driverloaded --configreport",
-		.deadline = MINUTE, .output_max = MEGABYTES(1), /* 2,000 volumes and more; read in one turn of the loop */
+		.deadline = MINUTE, .output_max = MEGABYTES(1), /* 2,000 volumes and more */
 	},
 	[PROGRAM_LVM_CHANGE] = {
 		.name = "lvm", .paths = SBIN("lvm"), .lvm_lock = true, .finish = true,
@@ -115,7 +115,8 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .finish = true, .input = true, .options = "",
-		.words = "show define accept undefine start shutdown stop reboot reset pause resume manual automatic rename halt off",
+		.words = "show define accept undefine start shutdown stop reboot reset pause resume manual automatic rename halt off "
+		         "describe release media grow",
 		.deadline = MINUTE, .output_max = KILOBYTES(64),
 	},
 	[PROGRAM_VIRT_WATCH] = {
@@ -128,6 +129,25 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT_LINE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
-		.words = "definition check accepts compose serial vnc",
+		.words = "definition check accepts compose serial vnc describe admits users running export drives",
+	},
+	[PROGRAM_VIRT_IMPORT] = {
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
+		.words = "import",
+	},
+	[PROGRAM_VIRT_IMAGE] = {
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .words = "image", .options = "",
+		.deadline = 10 * MINUTE, .output_max = MEGABYTES(1),
+	},
+	[PROGRAM_LVM_READ] = {
+		.name = "lvm", .paths = {"essaim-lvm"}, .helper = true, .lvm_lock = true,
+		.words = "fullreport lvs vgs", .options = "--reportformat --units --nosuffix --configreport -o -S",
+		.deadline = MINUTE, .output_max = MEGABYTES(1), /* 2,000 volumes and more */
+	},
+	[PROGRAM_LVM_WRITE] = {
+		.name = "lvm", .paths = {"essaim-lvm"}, .helper = true, .lvm_lock = true, .finish = true,
+		.words = "lvcreate lvextend lvrename lvremove lvchange activate",
+		.options = "--yes --addtag --setautoactivation --refresh -ay -an -kn -Zn -K -L -S -T -V -l -n -s",
+		.deadline = 5 * MINUTE, .output_max = KILOBYTES(64),
 	},
 };
