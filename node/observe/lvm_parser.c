@@ -71,7 +71,8 @@ struct lvm_parser *lvm_parser_create(struct event_base *base, lvm_parser_done *d
 	parser->context = context;
 	parser->finished_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (parser->finished_fd >= 0)
-		parser->finished = event_new(base, parser->finished_fd, EV_READ | EV_PERSIST, on_finished, parser);
+		parser->finished =
+		    event_new(base, parser->finished_fd, EV_READ | EV_PERSIST, on_finished, parser);
 	if (parser->finished != NULL && event_add(parser->finished, NULL) == 0)
 		return parser;
 	lvm_parser_destroy(parser);
