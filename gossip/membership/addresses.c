@@ -7,6 +7,7 @@
 #define MOVED_PATIENCE (30 * SECOND) /* who passes through leaves no trace in the ledger */
 #define LOOK_AT 16 /* members in one turn: a thousand within two minutes */
 #define LOCATE_BATCH 256 /* hellos to one address at once: they must fit its socket buffer */
+#define SWAP_PATIENCE (10 * SECOND) /* A third member's word comes first: it needs no guess. */
 #define FIRST_KEY "address"
 #define ALL_KEY "addresses"
 #define LIST_ROOM (ADDRESSES_MAX * (ADDRESS_TEXT_SIZE + 2))
@@ -220,7 +221,8 @@ static void look_for_swapped(struct gossip *g)
 		return;
 	for (uint32_t i = 0; i < s->count; i++) {
 		struct member *m = &s->members[i];
-		if (member_is_active(m) && m->state == UNREACHABLE && paths_has(g, m, &g->settings.address))
+		if (member_is_active(m) && m->state == UNREACHABLE && g->now.boot - m->since > SWAP_PATIENCE &&
+		    paths_has(g, m, &g->settings.address))
 			session_hello_at(g, m, &before);
 	}
 }
