@@ -218,7 +218,7 @@ size_t packet_seal(enum seal_mode mode, const struct pair_key *key,
 	uint8_t data[DATA_SIZE], *body = out + PACKET_HEADER_SIZE, *tag = body + plain_size;
 	uint64_t top = header->unknown_receiver ? UNKNOWN_RECEIVER : 0;
 
-	assert(plain_size <= PACKET_PLAIN_MAX);
+	assert(plain_size <= FRAME_MAX - PACKET_OVERHEAD); /* a relayed message may fill a frame */
 	assert((header->sequence & UNKNOWN_RECEIVER) == 0);
 	if (plain != body)
 		memmove(body, plain, plain_size);
@@ -243,7 +243,7 @@ bool packet_open(enum seal_mode mode, const struct pair_key *key,
 {
 	uint8_t data[DATA_SIZE], tag[TAG_SIZE], expected[TAG_SIZE];
 
-	if (size < PACKET_OVERHEAD || size > PACKET_MAX)
+	if (size < PACKET_OVERHEAD || size > FRAME_MAX)
 		return false;
 	size_t plain_size = size - PACKET_OVERHEAD;
 	additional_data(packet, header->unknown_receiver, receiver, incarnation, data);
