@@ -26,6 +26,8 @@ def _unpack(commit, into):
         raise Skip("there is no git to take the previous release from")
     archive = _git("archive", "--format=tar", commit)
     if archive.returncode != 0:
+        if _git("rev-parse", "--is-shallow-repository").stdout.strip() == b"false":
+            raise RuntimeError(f"the history has no commit {commit}")
         raise Skip(f"commit {commit[:7]} is not here, a shallow clone? {archive.stderr.decode().strip()}")
     shutil.rmtree(into, ignore_errors=True)
     os.makedirs(into)
