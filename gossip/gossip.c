@@ -2,6 +2,7 @@
  * gossip.c: the face: memory, loading, one step, the deadline, the views.
  */
 #include "gossip/core.h"
+#include "gossip/membership/addresses.h"
 
 #define DEFAULT_LEDGER_BYTES (16u * 1024 * 1024)
 #define DEFAULT_LOG_BYTES (4u * 1024 * 1024)
@@ -336,6 +337,10 @@ static void take_input(struct gossip *g, const struct input *input)
 	case INPUT_PERMITS:
 		permits_wanted(g, input->permits.wanted);
 		break;
+	case INPUT_LOCATE:
+		if (life_member(g))
+			addresses_locate(g, &input->locate.address, input->locate.attempt);
+		break;
 	case INPUT_STOP:
 		life_stop(g);
 		break;
@@ -474,6 +479,7 @@ void gossip_status(const struct gossip *g, const struct now *now, struct status_
 	out->superseded_by_rival = g->durable.superseded_by_rival;
 	out->members_total = members_active(g);
 	out->members_reachable = g->membership.reachable;
+	life_status(g, out);
 	if (!life_member(g))
 		return;
 	voters_status(g, out);

@@ -97,6 +97,7 @@ enum input_kind {
 	                      * effect holds it, and its end is told by INPUT_PERSISTED's body */
 	INPUT_SOUND,     /* do our largest packets get to this member? member_view tells (sounding.c) */
 	INPUT_PERMITS,   /* has this node machines that need permits (permit.h)? Said whenever that changes */
+	INPUT_LOCATE,    /* a member may have moved to this address: greet the lost members there */
 	INPUT_KINDS
 };
 
@@ -193,6 +194,10 @@ struct input {
 		struct {
 			bool wanted;
 		} permits;
+		struct {
+			struct address address;
+			uint32_t attempt;
+		} locate;
 		struct {
 			uint64_t client;
 			const struct node_keys *next; /* durable beside the present one */

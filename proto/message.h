@@ -407,6 +407,8 @@ enum command_kind {
 	/* of wire version 3 */
 	COMMAND_REGISTRY, /* epoch; changes: of the master's engine, whole or not at all */
 	COMMAND_ENGINE,   /* never in the log: value, a user's request to the master's engine */
+	/* of wire version 5 */
+	COMMAND_MEMBER_RENAME, /* subject; key: its new name */
 	COMMAND_KINDS
 };
 

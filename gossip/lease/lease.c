@@ -98,7 +98,7 @@ void lease_start(struct gossip *g)
 		quarantine = g->durable.config.lease / 10;
 	l->mute = true;
 	l->mute_until = deadline_in(&g->now, quarantine);
-	core_trace(g, RULE_QUARANTINE, g->self, 0, quarantine, 0, 0);
+	core_trace(g, g->durable.old_self ? RULE_MUTE_FOR_EVER : RULE_QUARANTINE, g->self, 0, quarantine, 0, 0);
 }
 
 void lease_check(struct gossip *g)

@@ -3,6 +3,7 @@
  */
 #include "gossip/core.h"
 
+#include "gossip/ledger/admit.h"
 #include "gossip/membership/addresses.h"
 #include "gossip/settings.h"
 #include "proto/text.h"
@@ -239,6 +240,9 @@ enum outcome ledger_admission(struct gossip *g, const struct member_record *who)
 		if (row.state == MEMBER_ACTIVE && row.record.name.size == who->name.size &&
 		    memcmp(row.record.name.data, who->name.data, who->name.size) == 0)
 			return LEDGER_ALREADY_MEMBER;
+		/* An admission never changes a member. Older releases apply it, so this waits for the level. */
+		if (row.state == MEMBER_ACTIVE && level_allows(g, COMMAND_MEMBER_RENAME))
+			return LEDGER_ID_TAKEN;
 	} else if (g->ledger.members >= MEMBERS_MAX) {
 		return LEDGER_MEMBERS_FULL;
 	}
@@ -318,6 +322,20 @@ static enum outcome apply_addresses(struct gossip *g, const struct command *c)
 	ledger_put_member(g, &row);
 	members_put(g, &row);
 	core_trace(g, RULE_ADDRESSES, c->subject, 0, 0, 0, 0);
+	return LEDGER_DONE;
+}
+
+static enum outcome apply_rename(struct gossip *g, const struct command *c)
+{
+	struct member_row row;
+	if (!admit_name_legal(&c->key) || !get_member(g, c->subject, &row) || row.state != MEMBER_ACTIVE)
+		return LEDGER_MEMBER_UNKNOWN;
+	if (name_taken(g, &(struct member_record){.key = row.record.key, .name = c->key}))
+		return LEDGER_NAME_TAKEN;
+	get_member(g, c->subject, &row); /* name_taken used the row arena. */
+	row.record.name = c->key;
+	ledger_put_member(g, &row);
+	members_put(g, &row);
 	return LEDGER_DONE;
 }
 
@@ -437,6 +455,8 @@ static enum outcome apply_kind(struct gossip *g, uint64_t index, const struct co
 		return apply_addresses(g, c);
 	case COMMAND_MEMBER_REKEY:
 		return apply_rekey(g, index, c);
+	case COMMAND_MEMBER_RENAME:
+		return apply_rename(g, c);
 	case COMMAND_LEVEL:
 		level_apply(g, c);
 		return LEDGER_DONE;

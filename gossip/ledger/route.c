@@ -373,7 +373,7 @@ static void say_no_master(struct gossip *g, struct pending *p)
 	if (seen >= needed)
 		error_set(&why, 0, "no master was found in time");
 	else
-		error_set(&why, 0, "there is no master: of %u voters %u can be reached from here and %u "
+		error_set(&why, 0, "of %u voters %u can be reached from here and %u "
 		                   "are needed; bring others back, or if they are lost for good see "
 		                   "'essaim help master seize'", c->voter_count, seen, needed);
 	answer_code(g, p, ANSWER_NO_MASTER, why.text);

@@ -53,6 +53,8 @@ static struct words words_of(const struct write_row *w, bool from_backup)
 		return (struct words){"", "leave"};
 	case COMMAND_MEMBER_REKEY:
 		return (struct words){"node", "rekey"};
+	case COMMAND_MEMBER_RENAME:
+		return (struct words){"node", "rename"};
 	case COMMAND_SETTING_PUT:
 		return (struct words){"cluster", "set"};
 	case COMMAND_CLAIM:
