@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/value.h"
 #include "proto/inventory.h"
 #include "actions/storage/volume_steps.h"
 
@@ -68,8 +69,8 @@ void files_say_room(CONTEXT, const struct command_result *result, struct step_wh
 	char storage[NAME_MAX_SIZE + 1];
 	uint64_t missing = 0;
 	const char *at = result->err.size > 0 ? strstr((const char *)result->err.data, "missing ") : NULL;
-	for (at = at == NULL ? "" : at + strlen("missing "); *at >= '0' && *at <= '9'; at++)
-		missing = missing * 10 + (uint64_t)(*at - '0');
+	at = at == NULL ? "" : at + strlen("missing ");
+	decimal_scan(&at, &missing);
 	if (missing == 0 || !memo_get(context->memo, "storage", storage, sizeof storage))
 		return; /* the disk ran full while it was written to: nobody knows by how much */
 	say_source(context, files_folder(context, storage), missing, why);

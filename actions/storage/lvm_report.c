@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/value.h"
+
 /* ---- one value ---- */
 
 static const char *text_of(const json_t *row, const char *key)
@@ -30,12 +32,8 @@ static void take_text(const json_t *row, const char *key, char *out, size_t room
 static uint64_t take_bytes(const json_t *row, const char *key)
 {
 	uint64_t value = 0;
-	for (const char *p = text_of(row, key); *p >= '0' && *p <= '9'; p++) {
-		if (value > (UINT64_MAX - 9) / 10)
-			return 0;
-		value = value * 10 + (uint64_t)(*p - '0');
-	}
-	return value;
+	const char *text = text_of(row, key);
+	return decimal_scan(&text, &value) ? value : 0;
 }
 
 /* "12.34" as 1234; -1 if there is none. */

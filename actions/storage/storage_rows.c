@@ -160,6 +160,12 @@ int storage_row_from(const struct engine_view *view, const struct arguments *arg
 		            "its end; SERVER:/EXPORT; groups, pools and resources are plain names");
 		r = -EINVAL;
 	}
+	for (const char *at = out->path; r == 0 && view_level(view) < 5 && *at != 0; at++) {
+		if ((unsigned char)*at >= 0x80) {
+			verdict_why(why, STEP_FAILED, "a path with non-ASCII characters needs every member upgraded first: essaim node list --wide");
+			r = -ENOTSUP;
+		}
+	}
 	return r;
 }
 

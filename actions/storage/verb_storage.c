@@ -170,8 +170,10 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 	bool mark = r == 0 && storage_find(context->view, row.name, &before, NULL) && !storage_marked(&before);
 	if (r == 0)
 		r = plan_marking(context, &row, mark, out, why);
+	const char *nodes = arguments_get(context->arguments, "nodes");
 	if (r == 0)
-		snprintf(out->told, sizeof out->told, "change the declaration of the storage '%s'", row.name);
+		say(out->told, sizeof out->told, "change the declaration of the storage '%s'%s%s", row.name,
+		    nodes == NULL ? "" : " to the nodes ", nodes == NULL ? "" : nodes);
 	return r;
 }
 

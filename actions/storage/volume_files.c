@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/value.h"
 #include "proto/inventory.h"
 #include "actions/programs.h"
 #include "actions/storage/storage_seen.h"
@@ -17,9 +18,8 @@ uint64_t volume_memo_number(CONTEXT, const char *name)
 	uint64_t value = 0;
 	if (!memo_get(context->memo, name, text, sizeof text))
 		return 0;
-	for (const char *at = text; *at >= '0' && *at <= '9'; at++)
-		value = value * 10 + (uint64_t)(*at - '0');
-	return value;
+	const char *at = text;
+	return decimal_scan(&at, &value) ? value : 0;
 }
 
 bool volume_memo_is(CONTEXT, const char *name, const char *value)
@@ -176,9 +176,7 @@ static uint64_t field(const char *line, int number)
 	uint64_t value = 0;
 	while (number-- > 0 && (line = strchr(line, ' ')) != NULL)
 		line++;
-	for (; line != NULL && *line >= '0' && *line <= '9'; line++)
-		value = value * 10 + (uint64_t)(*line - '0');
-	return value;
+	return line != NULL && decimal_scan(&line, &value) ? value : 0;
 }
 
 static bool read_state(const struct command_result *result, struct seen *out)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/value.h"
 #include "proto/inventory.h"
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
@@ -179,9 +180,7 @@ struct seen {
 static uint64_t number_of(const char *text)
 {
 	uint64_t value = 0;
-	for (; *text >= '0' && *text <= '9'; text++)
-		value = value * 10 + (uint64_t)(*text - '0');
-	return value;
+	return decimal_scan(&text, &value) ? value : 0;
 }
 
 static const char *text_of(const json_t *row, const char *key)

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/value.h"
 #include "proto/inventory.h"
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
@@ -131,9 +132,7 @@ static uint64_t json_bytes(const json_t *row, const char *key)
 {
 	const char *text = json_string_value(json_object_get(row, key));
 	uint64_t value = 0;
-	for (; text != NULL && *text >= '0' && *text <= '9'; text++)
-		value = value * 10 + (uint64_t)(*text - '0');
-	return value;
+	return text != NULL && decimal_scan(&text, &value) ? value : 0;
 }
 
 JUDGE(room_told)
@@ -220,8 +219,8 @@ static uint64_t minimum_of(CONTEXT, const struct command_result *result)
 	static const char before[] = "minimum size of the filesystem: ";
 	const char *at = result->code == 0 && result->out.size > 0 ? strstr((const char *)result->out.data, before) : NULL;
 	uint64_t blocks = 0;
-	for (at = at == NULL ? "" : at + strlen(before); *at >= '0' && *at <= '9'; at++)
-		blocks = blocks * 10 + (uint64_t)(*at - '0');
+	at = at == NULL ? "" : at + strlen(before);
+	decimal_scan(&at, &blocks);
 	return blocks * volume_memo_number(context, "block");
 }
 
