@@ -254,6 +254,22 @@ bool lvm_page_decode(struct bytes in, struct arena *arena, struct lvm_page *out)
 
 /* ---- DRBD ---- */
 
+static size_t put_data_generation(struct arena *scratch, const struct drbd_generation *in, uint64_t **out)
+{
+	const uint64_t parts[4] = {in->current, in->bitmap, in->older[0], in->older[1]};
+	if (!in->known)
+		return 0;
+	*out = memcpy(scratch_take(scratch, sizeof parts), parts, sizeof parts);
+	return 4;
+}
+
+static bool take_data_generation(const uint64_t *in, size_t count, struct drbd_generation *out)
+{
+	if (count == 4)
+		*out = (struct drbd_generation){true, in[0], in[1], {in[2], in[3]}};
+	return count == 0 || count == 4;
+}
+
 static Essaim__Inventory__DrbdVolume *put_drbd_volume(struct arena *scratch,
                                                       const struct drbd_volume *in)
 {
@@ -266,26 +282,19 @@ static Essaim__Inventory__DrbdVolume *put_drbd_volume(struct arena *scratch,
 	w->open = in->open;
 	w->backing = put_text(in->backing);
 	w->holder = put_text(in->holder);
-	if (!in->generation.known)
-		return w;
-	w->generation = scratch_take(scratch, 4 * sizeof(uint64_t));
-	w->n_generation = 4;
-	w->generation[0] = in->generation.current;
-	w->generation[1] = in->generation.bitmap;
-	w->generation[2] = in->generation.older[0];
-	w->generation[3] = in->generation.older[1];
+	w->client = in->client;
+	w->no_quorum = in->no_quorum;
+	w->n_generation = put_data_generation(scratch, &in->generation, &w->generation);
 	return w;
 }
 
 static bool take_drbd_volume(const Essaim__Inventory__DrbdVolume *in, struct drbd_volume *out)
 {
 	*out = (struct drbd_volume){
-		.number = in->number, .minor = in->minor, .size = in->size, .open = in->open};
-	if (in->n_generation != 0 && in->n_generation != 4)
+		.number = in->number, .minor = in->minor, .size = in->size, .open = in->open,
+		.client = in->client, .no_quorum = in->no_quorum};
+	if (!take_data_generation(in->generation, in->n_generation, &out->generation))
 		return false;
-	if (in->n_generation == 4)
-		out->generation = (struct drbd_generation){true, in->generation[0], in->generation[1],
-			{in->generation[2], in->generation[3]}};
 	return take_text(in->disk, out->disk, sizeof out->disk) && take_text(in->holder, out->holder, sizeof out->holder) &&
 	       take_text(in->backing, out->backing, sizeof out->backing);
 }
@@ -313,6 +322,7 @@ static Essaim__Inventory__DrbdPeer *put_drbd_peer(struct arena *scratch, const s
 		part->out_of_sync = v->out_of_sync;
 		part->done = put_fill(v->done);
 		part->suspended = v->suspended;
+		part->n_generation = put_data_generation(scratch, &v->generation, &part->generation);
 		w->volumes[w->n_volumes++] = part;
 	}
 	return w;
@@ -332,7 +342,8 @@ static bool take_drbd_peer(const Essaim__Inventory__DrbdPeer *in, struct drbd_pe
 		v->number = part->number;
 		v->out_of_sync = part->out_of_sync;
 		v->suspended = part->suspended;
-		if (!take_text(part->replication, v->replication, sizeof v->replication) ||
+		if (!take_data_generation(part->generation, part->n_generation, &v->generation) ||
+		    !take_text(part->replication, v->replication, sizeof v->replication) ||
 		    !take_text(part->disk, v->disk, sizeof v->disk) || !take_fill(part->done, &v->done))
 			return false;
 	}
@@ -352,6 +363,7 @@ static Essaim__Inventory__DrbdResource *put_resource(struct arena *scratch,
 	w->name = put_text(in->name);
 	w->role = put_text(in->role);
 	w->suspended = in->suspended;
+	w->incomplete = in->incomplete;
 	w->volumes = list_new(scratch, in->volume_count);
 	w->peers = list_new(scratch, in->peer_count);
 	for (uint32_t i = 0; i < in->volume_count; i++)
@@ -367,6 +379,7 @@ static bool take_resource(const Essaim__Inventory__DrbdResource *in, struct drbd
 		return false;
 	memset(out, 0, sizeof *out);
 	out->suspended = in->suspended;
+	out->incomplete = in->incomplete;
 	out->volume_count = (uint32_t)in->n_volumes;
 	out->peer_count = (uint32_t)in->n_peers;
 	for (uint32_t i = 0; i < out->volume_count; i++) {
@@ -424,8 +437,10 @@ size_t drbd_page_encode(const struct drbd_page *in, struct arena *scratch, uint8
 	w.told = true;
 	w.more = in->more;
 	w.resources = list_new(scratch, in->resource_count);
-	for (uint32_t i = 0; i < in->resource_count; i++)
+	/* The largest resources would not all fit the scratch; half of it is already more than a fact holds. */
+	for (uint32_t i = 0; i < in->resource_count && scratch->used < INVENTORY_SCRATCH / 2; i++)
 		w.resources[w.n_resources++] = put_resource(scratch, &in->resources[i]);
+	w.more += in->resource_count - (uint32_t)w.n_resources;
 	while (w.n_resources > 0 && protobuf_c_message_get_packed_size(&w.base) > room) {
 		size_t fewer = w.n_resources - w.n_resources / 8 - 1;
 		w.more += (uint32_t)(w.n_resources - fewer);

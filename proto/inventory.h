@@ -164,9 +164,11 @@ struct drbd_volume {
 	char disk[DRBD_WORD_MAX + 1]; /* "UpToDate" */
 	uint64_t size;
 	bool open;                         /* 8.4 does not say */
+	bool client;                       /* diskless on purpose, as a tiebreaker is */
+	bool no_quorum;
 	char backing[DEVICE_PATH_MAX + 1]; /* "" unknown */
 	char holder[DRBD_HOLDER_MAX + 1];  /* what lies on it, or where it is mounted; "" nobody that is known */
-	struct drbd_generation generation;
+	struct drbd_generation generation; /* towards the first peer */
 };
 
 /* This side's view of one volume at one peer. */
@@ -177,6 +179,7 @@ struct drbd_peer_volume {
 	uint64_t out_of_sync;
 	int32_t done; /* of a resync or verify; -1: none runs */
 	bool suspended;
+	struct drbd_generation generation; /* DRBD 9: ours towards this peer */
 };
 
 struct drbd_peer {
@@ -196,6 +199,7 @@ struct drbd_resource {
 	char name[DRBD_NAME_MAX + 1];
 	char role[DRBD_WORD_MAX + 1];
 	bool suspended;
+	bool incomplete; /* it has more volumes or peers than fit */
 	uint32_t volume_count, peer_count;
 	struct drbd_volume volumes[DRBD_VOLUMES_MAX];
 	struct drbd_peer peers[DRBD_PEERS_MAX];

@@ -18,6 +18,7 @@
  *      of both sides.
  *   3. What the kernel said of a connection holds until that connection is up again.
  *   4. A verdict that needs both sides is not given for one: it says which side is not known.
+ *   5. A connected pair has the verdict of its worst volume. FINE has to be shown for each; the default is UNKNOWN.
  *
  * Sources: drbd-utils 9.22 (user/v84/drbdsetup.c, user/v9), drbd 8.4.11 drbd_uuid_compare and
  * receive_protocol, DRBD user's guide (troubleshooting).
@@ -88,6 +89,7 @@ enum drbd_verdict {
 	DRBD_EMPTY = 13,       /* never synchronised: both Inconsistent */
 	DRBD_DOWN = 14,        /* configured on one side, not up on the other */
 	DRBD_UNKNOWN = 15,     /* a side is not known, and what the other says does not suffice */
+	DRBD_SUSPENDED = 16,   /* I/O is frozen, or fails for want of quorum */
 	DRBD_VERDICTS
 };
 

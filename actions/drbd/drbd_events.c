@@ -165,8 +165,10 @@ static struct drbd_volume *volume_of(struct drbd_resource *r, const struct words
 		if (r->volumes[i].number == number)
 			return &r->volumes[i];
 	}
-	if (r->volume_count == DRBD_VOLUMES_MAX)
+	if (r->volume_count == DRBD_VOLUMES_MAX) {
+		r->incomplete = true;
 		return NULL;
+	}
 	struct drbd_volume *v = &r->volumes[r->volume_count++];
 	memset(v, 0, sizeof *v);
 	v->number = (uint32_t)number;
@@ -182,8 +184,10 @@ static struct drbd_peer *peer_of(struct drbd_resource *r, const struct words *w)
 		if (r->peers[i].node_id == id)
 			return &r->peers[i];
 	}
-	if (r->peer_count == DRBD_PEERS_MAX)
+	if (r->peer_count == DRBD_PEERS_MAX) {
+		r->incomplete = true;
 		return NULL;
+	}
 	struct drbd_peer *p = &r->peers[r->peer_count++];
 	memset(p, 0, sizeof *p);
 	p->node_id = (uint32_t)id;
@@ -222,7 +226,7 @@ static void on_device(struct drbd_resource *r, const struct words *w)
 {
 	struct drbd_volume *v = volume_of(r, w);
 	uint64_t minor;
-	const char *open = value_of(w, "open");
+	const char *open = value_of(w, "open"), *client = value_of(w, "client"), *quorum = value_of(w, "quorum");
 	if (v == NULL)
 		return;
 	if (number_of(w, "minor", &minor) && minor <= UINT32_MAX)
@@ -232,6 +236,10 @@ static void on_device(struct drbd_resource *r, const struct words *w)
 	take_kib(w, "size", &v->size);
 	if (open != NULL)
 		v->open = strcmp(open, "yes") == 0;
+	if (client != NULL)
+		v->client = strcmp(client, "yes") == 0;
+	if (quorum != NULL)
+		v->no_quorum = strcmp(quorum, "no") == 0;
 }
 
 static void on_connection(struct drbd_resource *r, const struct words *w)
@@ -364,6 +372,19 @@ static void drop_volume(struct drbd_resource *r, const struct words *w)
 	}
 }
 
+static void drop_peer_volume(struct drbd_resource *r, const struct words *w)
+{
+	uint64_t id = 0, number = 0;
+	if (!number_of(w, "peer-node-id", &id) || !number_of(w, "volume", &number))
+		return;
+	for (struct drbd_peer *p = r->peers; p < r->peers + r->peer_count; p++) {
+		for (uint32_t i = 0; p->node_id == id && !only_stands_alone(p) && i < p->volume_count; i++) {
+			if (p->volumes[i].number == number)
+				p->volumes[i--] = p->volumes[--p->volume_count];
+		}
+	}
+}
+
 static enum drbd_line on_destroy(struct drbd_seen *seen, const struct words *w)
 {
 	struct drbd_resource *r = drbd_resource_named(seen, value_of(w, "name"));
@@ -371,6 +392,10 @@ static enum drbd_line on_destroy(struct drbd_seen *seen, const struct words *w)
 		return DRBD_LINE_PASSED;
 	if (strcmp(w->kind, "resource") == 0)
 		drop_resource(seen, r);
+	else if (r->incomplete)
+		return DRBD_LINE_LOST; /* a volume or peer that was left out may fit now */
+	else if (strcmp(w->kind, "peer-device") == 0)
+		drop_peer_volume(r, w);
 	else if (strcmp(w->kind, "connection") == 0)
 		drop_peer(r, w);
 	else if (strcmp(w->kind, "device") == 0)

@@ -26,35 +26,48 @@ static bool same_resource(const struct drbd_holder *a, const struct drbd_holder 
 	return a->node != b->node && strcmp(a->resource->name, b->resource->name) == 0;
 }
 
-/* 1: says so, 0: says nothing, -1: says it is somebody else. */
+static bool has_name(const struct drbd_peer *peer)
+{
+	return peer->name[0] != '\0' && strcmp(peer->name, "peer") != 0; /* what 8.4 calls every peer */
+}
+
+/* Equal, or one is the other followed by a domain. */
+static bool same_host(const char *a, const char *b)
+{
+	for (; *a != '\0' && *a == *b; a++)
+		b++;
+	return *a == *b || (*a == '.' && *b == '\0') || (*a == '\0' && *b == '.');
+}
+
+/* Above 0: says so, and an address counts more than a name. 0: says nothing. -1: says it is somebody else. */
 static int names(const struct drbd_peer *peer, const struct drbd_holder *other)
 {
-	if (peer->name[0] != '\0' && strcmp(peer->name, "peer") != 0) /* what 8.4 calls every peer */
-		return strcmp(peer->name, other->name) == 0 ? 1 : -1;
-	if (peer->address[0] == '\0')
-		return 0;
-	for (uint32_t i = 0; i < other->resource->peer_count; i++) {
+	bool by_name = has_name(peer) && same_host(peer->name, other->name);
+	for (uint32_t i = 0; peer->address[0] != '\0' && i < other->resource->peer_count; i++) {
 		if (strcmp(other->resource->peers[i].local, peer->address) == 0)
-			return 1;
+			return 2 + by_name;
 	}
-	return 0;
+	return by_name ? 1 : has_name(peer) ? -1 : 0;
 }
 
 /* The holder that this peer is; NO_HOLDER if none, or if it cannot be told from a third. */
 static uint32_t other_side(const struct drbd_holder *holders, uint32_t count, uint32_t self,
                            const struct drbd_peer *peer)
 {
-	uint32_t silent = NO_HOLDER, silent_count = 0;
+	uint32_t silent = NO_HOLDER, silent_count = 0, best = NO_HOLDER;
+	int best_word = 0;
 	for (uint32_t i = 0; i < count; i++) {
 		if (!same_resource(&holders[self], &holders[i]))
 			continue;
 		int word = names(peer, &holders[i]);
-		if (word > 0)
-			return i;
+		if (word > best_word) {
+			best = i;
+			best_word = word;
+		}
 		silent_count += word == 0;
 		silent = word == 0 ? i : silent;
 	}
-	return silent_count == 1 ? silent : NO_HOLDER;
+	return best == NO_HOLDER && silent_count == 1 ? silent : best;
 }
 
 /* Which of the other's peers are we? */
@@ -89,12 +102,10 @@ static bool is_at(const char *address, const char *host)
 
 static bool means(const struct drbd_peer *peer, const struct drbd_node *node)
 {
-	if (peer->name[0] != '\0' && strcmp(peer->name, "peer") != 0)
-		return strcmp(peer->name, node->name) == 0;
 	bool at = is_at(peer->address, node->host);
 	for (uint32_t i = 0; !at && i < DRBD_ADDRESSES_MAX && node->others[i][0] != '\0'; i++)
 		at = is_at(peer->address, node->others[i]);
-	return at;
+	return at || (has_name(peer) && same_host(peer->name, node->name));
 }
 
 static bool has_it(const struct scene *c, const struct drbd_node *node, const char *resource)

@@ -1,8 +1,8 @@
 /*
  * drbd_pairs.h: which resource of which node is the other side of which. Pure.
  *
- * Two are a pair if they have one name and one says of the other that it is its peer: by the other
- * node's name, by the address, or, where neither is said (8.4 StandAlone), because there is no third.
+ * Two are a pair if they have one name and one says of the other that it is its peer: by the
+ * address, else by the other node's name, or, where neither is said (8.4 StandAlone), because there is no third.
  * A peer that no node of the cluster is gives a pair with one side only. A node of the cluster that has no
  * such resource, by its own present word, has it down: known by its name, or by the address that is meant.
  */

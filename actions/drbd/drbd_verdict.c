@@ -78,29 +78,38 @@ static const struct drbd_volume *volume_numbered(const struct drbd_side *s, uint
 	return NULL;
 }
 
-static bool replication_begins(const struct drbd_side *s, const char *const *begins)
+static const struct drbd_peer_volume *peer_volume_numbered(const struct drbd_side *s, uint32_t number)
 {
 	const struct drbd_peer *p = peer_in(s);
 	for (uint32_t i = 0; p != NULL && i < p->volume_count; i++) {
-		for (const char *const *b = begins; *b != NULL; b++) {
-			if (strncmp(p->volumes[i].replication, *b, strlen(*b)) == 0)
-				return true;
-		}
+		if (p->volumes[i].number == number)
+			return &p->volumes[i];
 	}
-	return false;
+	return NULL;
 }
 
-static bool resyncs(const struct drbd_side *s)
+/* DRBD 9 keeps a bitmap generation for each peer. A client has no data to compare. */
+static const struct drbd_generation *generation_of(const struct drbd_side *s, uint32_t number)
 {
-	static const char *const begins[] = {
-		"Sync", "PausedSync", "StartingSync", "WFBitMap", "WFSyncUUID", "Ahead", "Behind", NULL};
-	return replication_begins(s, begins);
+	static const struct drbd_generation unknown;
+	const struct drbd_volume *own = volume_numbered(s, number);
+	const struct drbd_peer_volume *towards = peer_volume_numbered(s, number);
+	if (own == NULL || own->client)
+		return &unknown;
+	if (towards != NULL && towards->generation.known)
+		return &towards->generation;
+	return s->peer == 0 ? &own->generation : &unknown;
 }
 
-static bool verifies(const struct drbd_side *s)
+static bool is_suspended(const struct drbd_side *s)
 {
-	static const char *const begins[] = {"Verify", NULL};
-	return replication_begins(s, begins);
+	if (!s->known || s->resource == NULL)
+		return false;
+	for (uint32_t i = 0; i < s->resource->volume_count; i++) {
+		if (s->resource->volumes[i].no_quorum && strcmp(s->resource->role, "Primary") == 0)
+			return true;
+	}
+	return s->resource->suspended;
 }
 
 /* ---- both ---- */
@@ -122,10 +131,9 @@ static bool give(struct case_ *c, enum drbd_verdict verdict, uint32_t side)
 static void compare_all(struct case_ *c)
 {
 	for (uint32_t i = 0; c->sides[0].resource != NULL && i < c->sides[0].resource->volume_count; i++) {
-		const struct drbd_volume *a = &c->sides[0].resource->volumes[i];
-		const struct drbd_volume *b = volume_numbered(&c->sides[1], a->number);
+		uint32_t number = c->sides[0].resource->volumes[i].number;
 		enum drbd_lineage lineage =
-			b == NULL ? LINEAGE_UNKNOWN : drbd_compare(&a->generation, &b->generation);
+			drbd_compare(generation_of(&c->sides[0], number), generation_of(&c->sides[1], number));
 		c->lineage_split |= lineage == LINEAGE_SPLIT;
 		c->lineage_unrelated |= lineage == LINEAGE_UNRELATED;
 	}
@@ -181,6 +189,14 @@ static bool rule_options(struct case_ *c)
 	return judge_said(c, DRBD_SAID_OPTIONS, DRBD_OPTIONS);
 }
 
+/* Diverged data goes first: resuming I/O would make it worse. */
+static bool rule_suspended(struct case_ *c)
+{
+	bool first = is_suspended(&c->sides[0]), second = is_suspended(&c->sides[1]);
+	bool diverged = c->lineage_split && c->sides[0].known && c->sides[1].known && !connection_is(&c->sides[0], "Connected");
+	return (first || second) && !diverged && give(c, DRBD_SUSPENDED, which(first, second));
+}
+
 static bool rule_one_unknown(struct case_ *c)
 {
 	bool first = !c->sides[0].known, second = !c->sides[1].known;
@@ -217,76 +233,81 @@ static bool rule_not_connected(struct case_ *c)
 	return give(c, c->lineage_split ? DRBD_DIVERGED : DRBD_CONNECTING, which(first, second));
 }
 
-static bool rule_resyncing(struct case_ *c)
+/* ---- the volumes of a connected pair ---- */
+
+static bool is_state(const char *state, const char *name)
 {
-	bool first = resyncs(&c->sides[0]), second = resyncs(&c->sides[1]);
-	return (first || second) && give(c, DRBD_RESYNCING, which(first, second));
+	return strcmp(state, name) == 0;
 }
 
-/* Does `s`, connected, believe of the other's volume what it does not say of itself, or know nothing? */
-static bool deceived(const struct drbd_side *s, const struct drbd_side *other, uint32_t *volume)
+static bool resyncs(const struct drbd_peer_volume *v)
 {
-	const struct drbd_peer *p = peer_in(s);
-	for (uint32_t i = 0; p != NULL && i < p->volume_count; i++) {
-		const struct drbd_volume *own = volume_numbered(other, p->volumes[i].number);
-		if (own == NULL)
-			continue;
-		bool stale = strcmp(p->volumes[i].disk, "UpToDate") == 0 && strcmp(own->disk, "UpToDate") != 0;
-		if (stale || strcmp(p->volumes[i].disk, "DUnknown") == 0) {
-			*volume = own->number;
+	static const char *const begins[] = {"Sync", "PausedSync", "StartingSync", "WFBitMap", "WFSyncUUID", "Ahead", "Behind"};
+	for (size_t i = 0; v != NULL && i < sizeof begins / sizeof begins[0]; i++) {
+		if (strncmp(v->replication, begins[i], strlen(begins[i])) == 0)
 			return true;
-		}
 	}
 	return false;
 }
 
-/* About whom the other is deceived. */
-static bool rule_stale(struct case_ *c)
+/* The verdict on side `s` for one volume. */
+static enum drbd_verdict judge_volume(const struct drbd_side *s, const struct drbd_side *other, uint32_t number)
 {
-	bool second = deceived(&c->sides[0], &c->sides[1], &c->out->volume);
-	bool first = deceived(&c->sides[1], &c->sides[0], &c->out->volume);
-	return (first || second) && give(c, DRBD_STALE, which(first, second));
+	const struct drbd_volume *own = volume_numbered(s, number), *theirs = volume_numbered(other, number);
+	const struct drbd_peer_volume *link = peer_volume_numbered(s, number);
+	const struct drbd_peer_volume *believed = peer_volume_numbered(other, number);
+	if (own == NULL)
+		return s->resource->incomplete ? DRBD_UNKNOWN : DRBD_DEGRADED;
+	bool current = is_state(own->disk, "UpToDate"), client = own->client && is_state(own->disk, "Diskless");
+	bool lost = !client && (is_state(own->disk, "Diskless") || is_state(own->disk, "Failed"));
+	if (!lost && (resyncs(link) || resyncs(believed)))
+		return resyncs(link) ? DRBD_RESYNCING : DRBD_FINE; /* the other side's verdict says it */
+	if (believed != NULL && theirs != NULL &&
+	    (is_state(believed->disk, "DUnknown") || (is_state(believed->disk, "UpToDate") && !current)))
+		return DRBD_STALE;
+	if (theirs != NULL && is_state(own->disk, "Inconsistent") && is_state(theirs->disk, "Inconsistent"))
+		return DRBD_EMPTY;
+	if ((!current && !client) || own->no_quorum)
+		return DRBD_DEGRADED;
+	if (theirs == NULL || link == NULL || believed == NULL)
+		return DRBD_UNKNOWN;
+	if (strncmp(link->replication, "Verify", 6) == 0 || strncmp(believed->replication, "Verify", 6) == 0)
+		return DRBD_VERIFYING;
+	if (!client && !theirs->client && (link->out_of_sync > 0 || believed->out_of_sync > 0))
+		return DRBD_DIFFERS;
+	return is_state(link->replication, "Established") && is_state(believed->disk, own->disk) ? DRBD_FINE : DRBD_UNKNOWN;
 }
 
-static bool disk_bad(const struct drbd_side *s, const char *only, uint32_t *volume)
+static void keep_worst(struct case_ *c, enum drbd_verdict verdict, uint32_t side, uint32_t volume)
 {
-	for (uint32_t i = 0; i < s->resource->volume_count; i++) {
-		const struct drbd_volume *v = &s->resource->volumes[i];
-		if (only == NULL ? strcmp(v->disk, "UpToDate") != 0 : strcmp(v->disk, only) == 0) {
-			*volume = v->number;
-			return true;
+	static const uint8_t gravity[DRBD_VERDICTS] = {[DRBD_VERIFYING] = 1, [DRBD_RESYNCING] = 2, [DRBD_UNKNOWN] = 3,
+		[DRBD_DIFFERS] = 4, [DRBD_EMPTY] = 5, [DRBD_DEGRADED] = 6, [DRBD_STALE] = 7};
+	if (gravity[verdict] > gravity[c->out->verdict]) {
+		give(c, verdict, side);
+		c->out->volume = volume;
+	} else if (verdict == c->out->verdict && side != c->out->side) {
+		c->out->side = 2;
+	}
+}
+
+static bool rule_worst_volume(struct case_ *c)
+{
+	for (uint32_t side = 0; side < 2; side++) {
+		const struct drbd_resource *r = c->sides[side].resource;
+		if (r->incomplete || r->volume_count == 0)
+			keep_worst(c, DRBD_UNKNOWN, side, 0);
+		for (uint32_t i = 0; i < r->volume_count; i++) {
+			uint32_t number = r->volumes[i].number;
+			keep_worst(c, judge_volume(&c->sides[0], &c->sides[1], number), 0, number);
+			keep_worst(c, judge_volume(&c->sides[1], &c->sides[0], number), 1, number);
 		}
 	}
-	return false;
-}
-
-static bool rule_empty(struct case_ *c)
-{
-	return disk_bad(&c->sides[0], "Inconsistent", &c->out->volume) &&
-	       disk_bad(&c->sides[1], "Inconsistent", &c->out->volume) && give(c, DRBD_EMPTY, 2);
-}
-
-static bool rule_degraded(struct case_ *c)
-{
-	bool first = disk_bad(&c->sides[0], NULL, &c->out->volume);
-	bool second = disk_bad(&c->sides[1], NULL, &c->out->volume);
-	return (first || second) && give(c, DRBD_DEGRADED, which(first, second));
-}
-
-static bool rule_verifying(struct case_ *c)
-{
-	return (verifies(&c->sides[0]) || verifies(&c->sides[1])) && give(c, DRBD_VERIFYING, 2);
-}
-
-static bool rule_differs(struct case_ *c)
-{
-	return c->out->out_of_sync > 0 && give(c, DRBD_DIFFERS, 2);
+	return true;
 }
 
 static rule *const rules[] = {
-	rule_split_brain, rule_unrelated, rule_authentication, rule_options, rule_one_unknown,
-	rule_down, rule_standalone, rule_not_connected, rule_resyncing, rule_stale, rule_empty,
-	rule_degraded, rule_verifying, rule_differs,
+	rule_split_brain, rule_unrelated, rule_authentication, rule_options, rule_suspended, rule_one_unknown,
+	rule_down, rule_standalone, rule_not_connected, rule_worst_volume,
 };
 
 void drbd_judge(const struct drbd_side sides[2], struct drbd_judgement *out)
@@ -324,7 +345,8 @@ static const struct {
 	[DRBD_DEGRADED] = {"degraded", "a disk is not up to date and nothing mends it"},
 	[DRBD_EMPTY] = {"empty", "never synchronised: neither side has data yet"},
 	[DRBD_DOWN] = {"down", "configured on one side, not up on the other"},
-	[DRBD_UNKNOWN] = {"unknown", "one side is not known, and the other's word alone does not suffice"},
+	[DRBD_UNKNOWN] = {"unknown", "the state of one side or of one volume is not known"},
+	[DRBD_SUSPENDED] = {"suspended", "I/O is frozen, or fails for want of quorum"},
 };
 
 const char *drbd_verdict_name(enum drbd_verdict verdict)

@@ -170,35 +170,54 @@ static void follow_kernel(struct drbd_watch *w)
 
 static void ask_next(struct drbd_watch *w);
 
-/* The volume at that position, counted through all resources. */
-static struct drbd_volume *volume_at(struct drbd_seen *seen, uint32_t position,
-                                     struct drbd_resource **resource)
+struct generation_query {
+	struct drbd_resource *resource;
+	struct drbd_volume *volume;
+	uint32_t peer; /* position */
+};
+
+/* Counts through all resources, their volumes and their peers. */
+static bool query_at(struct drbd_seen *seen, uint32_t position, struct generation_query *out)
 {
 	for (uint32_t i = 0; i < seen->resource_count; i++) {
-		*resource = &seen->resources[i];
-		if (position < (*resource)->volume_count)
-			return &(*resource)->volumes[position];
-		position -= (*resource)->volume_count;
+		struct drbd_resource *r = &seen->resources[i];
+		uint32_t peers = r->peer_count > 0 ? r->peer_count : 1;
+		if (position < r->volume_count * peers) {
+			*out = (struct generation_query){r, &r->volumes[position / peers], position % peers};
+			return true;
+		}
+		position -= r->volume_count * peers;
 	}
-	return NULL;
+	return false;
+}
+
+static void keep_generation(struct drbd_watch *w, const char *text, struct drbd_generation *kept)
+{
+	struct drbd_generation before = *kept;
+	if (drbd_generation_parse(text, kept))
+		w->changed |= memcmp(&before, kept, sizeof before) != 0;
 }
 
 static void on_generation(void *context, const struct hand_result *r)
 {
 	struct drbd_watch *w = context;
-	struct drbd_resource *resource;
-	struct drbd_volume *v = volume_at(&w->seen, w->ask_at, &resource);
-	struct drbd_generation before = v == NULL ? (struct drbd_generation){.known = false} : v->generation;
-	if (v != NULL && tool_well(r) &&
-	    drbd_generation_parse((const char *)r->out.data, &v->generation))
-		w->changed |= memcmp(&before, &v->generation, sizeof before) != 0;
+	struct generation_query query;
+	if (tool_well(r) && query_at(&w->seen, w->ask_at, &query)) {
+		struct drbd_peer *peer = &query.resource->peers[query.peer];
+		if (query.peer == 0)
+			keep_generation(w, (const char *)r->out.data, &query.volume->generation);
+		for (uint32_t i = 0; w->head.version[0] != '8' && i < peer->volume_count; i++) {
+			if (peer->volumes[i].number == query.volume->number)
+				keep_generation(w, (const char *)r->out.data, &peer->volumes[i].generation);
+		}
+	}
 	w->ask_at++;
 	ask_next(w);
 }
 
 /* 8.4 goes by minors; DRBD 9 by resource, peer and volume. */
 static void generation_call(const struct drbd_watch *w, const struct drbd_resource *r,
-                            const struct drbd_volume *v, struct command_line *out)
+                            const struct drbd_volume *v, uint32_t peer, struct command_line *out)
 {
 	memset(out, 0, sizeof *out);
 	out->program = PROGRAM_DRBD_SHOW;
@@ -208,19 +227,18 @@ static void generation_call(const struct drbd_watch *w, const struct drbd_resour
 		return;
 	}
 	command_word(out, "%s", r->name);
-	command_word(out, "%u", r->peer_count > 0 ? r->peers[0].node_id : 0);
+	command_word(out, "%u", r->peer_count > 0 ? r->peers[peer].node_id : 0);
 	command_word(out, "%u", v->number);
 }
 
 static void ask_next(struct drbd_watch *w)
 {
 	struct command_line command;
-	struct drbd_resource *r;
-	const struct drbd_volume *v = volume_at(&w->seen, w->ask_at, &r);
+	struct generation_query query;
 	w->asking = false;
-	if (v == NULL)
+	if (!query_at(&w->seen, w->ask_at, &query))
 		return;
-	generation_call(w, r, v, &command);
+	generation_call(w, query.resource, query.volume, query.peer, &command);
 	w->asking = tool_ask(&w->asker, &command, LIMIT, on_generation, w) == 0;
 }
 

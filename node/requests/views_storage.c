@@ -233,8 +233,8 @@ void verb_volume_list(struct client *client, const json_t *args)
 static json_t *side_json(const struct drbd_holder *h, uint32_t peer)
 {
 	const struct drbd_resource *r = h->resource;
-	json_t *out = json_pack("{s:s, s:b, s:s, s:b}", "node", h->name, "known", h->known, "role", r->role,
-	                        "suspended", r->suspended);
+	json_t *out = json_pack("{s:s, s:b, s:s, s:b, s:b}", "node", h->name, "known", h->known, "role", r->role,
+	                        "suspended", r->suspended, "incomplete", r->incomplete);
 	json_t *volumes = json_array();
 	const struct drbd_peer *p = peer < r->peer_count ? &r->peers[peer] : NULL;
 	json_object_set_new(out, "connection", json_string(p == NULL ? "" : p->connection));

@@ -456,6 +456,127 @@ static void a_resource_without_any_connection_is_in_a_pair_all_the_same(void **s
 	assert_int_equal(pairs[0].judgement.verdict, DRBD_UNKNOWN);
 }
 
+static void two_addresses_pair_whatever_the_hosts_are_called(void **state)
+{
+	struct drbd_pair pairs[4];
+	holder(0, "a", "b.example.org", "", "");
+	holder(1, "b", "a.example.org", "", "");
+	assert_int_equal(drbd_pairs(holders, 2, NULL, 0, pairs, 4), 1);
+	holder(0, "a", "bb.example.org", "", "");
+	drbd_pairs(holders, 2, NULL, 0, pairs, 4);
+	assert_int_equal(pairs[0].holders[1], NO_HOLDER);
+	holder(0, "a", "b", "10.0.0.1:7788", "10.0.0.3:7788");
+	holder(2, "c", "first", "10.0.0.3:7788", "10.0.0.1:7788");
+	drbd_pairs(holders, 3, NULL, 0, pairs, 4);
+	assert_int_equal(pairs[0].holders[1], 2);
+}
+
+/* ---- several volumes, and DRBD 9 ---- */
+
+static void add_volume(int number)
+{
+	char line[160];
+	for (int side = 0; side < 2; side++) {
+		snprintf(line, sizeof line, "create device name:r0 volume:%d disk:UpToDate", number);
+		tell(side, line);
+		snprintf(line, sizeof line,
+		         "create peer-device name:r0 peer-node-id:0 volume:%d replication:Established peer-disk:UpToDate", number);
+		tell(side, line);
+	}
+}
+
+/* Judges what another node would receive. */
+static void judged_from_facts(enum drbd_verdict verdict, uint32_t about)
+{
+	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH], value[FACT_VALUE_MAX];
+	static struct drbd_page pages[2];
+	for (int side = 0; side < 2; side++) {
+		struct arena arena = {memory, sizeof memory, 0};
+		drbd_page_take(&seen[side], 1, 0, &pages[side]);
+		size_t size = drbd_page_encode(&pages[side], &arena, value, sizeof value);
+		assert_true(drbd_page_decode((struct bytes){value, size}, &arena, &pages[side]));
+		sides[side].resource = &pages[side].resources[0];
+	}
+	judged(verdict, about);
+}
+
+static void frozen_io_is_never_fine(void **state)
+{
+	well(0);
+	well(1);
+	tell(1, "change resource name:r0 role:Primary suspended:user");
+	judged_from_facts(DRBD_SUSPENDED, 1);
+	tell(1, "change resource name:r0 suspended:no");
+	judged_from_facts(DRBD_FINE, 2);
+	tell(1, "change device name:r0 volume:0 quorum:no");
+	judged_from_facts(DRBD_SUSPENDED, 1);
+	sides[0].known = false;
+	judged_from_facts(DRBD_SUSPENDED, 1);
+}
+
+static void the_worst_volume_decides(void **state)
+{
+	side_is(0, "Connected", "UpToDate", "PausedSyncS", "Inconsistent");
+	side_is(1, "Connected", "Inconsistent", "PausedSyncT", "UpToDate");
+	add_volume(1);
+	judged(DRBD_RESYNCING, 2);
+	tell(1, "change device name:r0 volume:1 disk:Failed");
+	judged(DRBD_STALE, 1);
+	tell(0, "change peer-device name:r0 peer-node-id:0 volume:1 peer-disk:Failed");
+	judged(DRBD_DEGRADED, 1);
+	assert_int_equal(judgement.volume, 1);
+}
+
+static void what_is_not_shown_to_be_fine_is_unknown(void **state)
+{
+	well(0);
+	side_is(1, "Connected", "UpToDate", "Off", "UpToDate");
+	judged(DRBD_UNKNOWN, 1);
+	well(1);
+	for (int number = 1; number < DRBD_VOLUMES_MAX; number++)
+		add_volume(number);
+	judged_from_facts(DRBD_FINE, 2);
+	tell(1, "create device name:r0 volume:99 disk:Diskless");
+	judged_from_facts(DRBD_UNKNOWN, 1);
+	assert_int_equal(drbd_events_line(&seen[1], "destroy device name:r0 volume:99"), DRBD_LINE_LOST);
+}
+
+static void a_tiebreaker_needs_no_disk(void **state)
+{
+	side_is(0, "Connected", "UpToDate", "Established", "Diskless");
+	side_is(1, "Connected", "Diskless client:yes", "Established", "UpToDate");
+	judged_from_facts(DRBD_FINE, 2);
+}
+
+static void a_removed_volume_leaves_nothing_out_of_sync(void **state)
+{
+	well(0);
+	well(1);
+	add_volume(1);
+	tell(0, "change peer-device name:r0 peer-node-id:0 volume:1 out-of-sync:8");
+	judged(DRBD_DIFFERS, 2);
+	for (int side = 0; side < 2; side++) {
+		tell(side, "destroy peer-device name:r0 peer-node-id:0 volume:1");
+		tell(side, "destroy device name:r0 volume:1");
+		judged(side == 0 ? DRBD_DEGRADED : DRBD_FINE, side == 0 ? 0 : 2);
+	}
+	assert_int_equal(judgement.out_of_sync, 0);
+}
+
+static void each_peer_is_compared_by_its_own_generation(void **state)
+{
+	well(0);
+	alone(1);
+	tell(0, "create connection name:r0 peer-node-id:2 connection:StandAlone");
+	tell(0, "create peer-device name:r0 peer-node-id:2 volume:0 replication:Off");
+	sides[0].peer = 1;
+	generation(0, 0x200, 0, 0); /* towards the first peer; taken for the second it would mean unrelated */
+	generation(1, 0x300, 0x100, 0);
+	judged_from_facts(DRBD_ADMIN, 2);
+	seen[0].resources[0].peers[1].volumes[0].generation = (struct drbd_generation){true, 0x200, 0x100, {0, 0}};
+	judged_from_facts(DRBD_SPLIT_BRAIN, 2);
+}
+
 static void each_verdict_has_its_words(void **state)
 {
 	for (int v = 0; v < DRBD_VERDICTS; v++) {
@@ -491,6 +612,13 @@ int main(int argc, char **argv)
 		cmocka_unit_test(names_and_addresses_tell_who_is_whose_peer),
 		cmocka_unit_test(a_node_that_knows_of_no_such_resource_has_it_down),
 		cmocka_unit_test(a_resource_without_any_connection_is_in_a_pair_all_the_same),
+		cmocka_unit_test(two_addresses_pair_whatever_the_hosts_are_called),
+		cmocka_unit_test(frozen_io_is_never_fine),
+		cmocka_unit_test(the_worst_volume_decides),
+		cmocka_unit_test(what_is_not_shown_to_be_fine_is_unknown),
+		cmocka_unit_test(a_tiebreaker_needs_no_disk),
+		cmocka_unit_test(a_removed_volume_leaves_nothing_out_of_sync),
+		cmocka_unit_test(each_peer_is_compared_by_its_own_generation),
 		cmocka_unit_test(each_verdict_has_its_words),
 	};
 	if (argc != 2)

@@ -5,7 +5,8 @@
 		.help = "Two nodes' views are put side by side. The verdicts: fine, resyncing, verifying;\n"
 			"differs (a verify found blocks), connecting, diverged (a split brain when they\n"
 			"meet), disconnected (by hand), authentication, options, unrelated, split-brain,\n"
-			"stale (believed up to date, and is not), degraded, empty, down, unknown.",
+			"stale (believed up to date, and is not), degraded, empty, down, suspended\n"
+			"(I/O is frozen or has no quorum), unknown. The worst volume decides.",
 		.examples = {{"essaim drbd", "the same: list is the default"}},
 		.show = show_drbds,
 	},
