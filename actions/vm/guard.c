@@ -50,6 +50,11 @@ enum guard_act guard_next(struct guard *g, const struct now *now)
 	return GUARD_HALT;
 }
 
+bool guard_keeps_open(const struct guard *g, const struct now *now)
+{
+	return !g->armed || deadline_due_at(&g->until, now) - now->boot > PERMIT_WATCHDOG;
+}
+
 instant guard_due(const struct guard *g, const struct now *now)
 {
 	instant end = deadline_due_at(&g->until, now);

@@ -18,6 +18,8 @@
  *   1. While a machine that needs a permit may run, the watchdog is petted only before that permit's end.
  *   2. It is stopped only when all of them were seen to be off, or none needs a permit any more: other machines of
  *      the host never suffer for want of a master.
+ *   3. Linux pets a watchdog whose device is closed, as it is when the root process dies. That may happen up to
+ *      PERMIT_WATCHDOG after the last petting, so the device stays open only while the permit lasts at least that long.
  */
 #ifndef ESSAIM_GUARD_H
 #define ESSAIM_GUARD_H
@@ -44,6 +46,8 @@ void guard_halted(struct guard *g, const struct now *now, bool all_off);
 
 /* What is to be done now; once each time. */
 enum guard_act guard_next(struct guard *g, const struct now *now);
+/* After a petting: may the device stay open? Otherwise it is closed at once, and opened again for the next one. */
+bool guard_keeps_open(const struct guard *g, const struct now *now);
 /* When it wants guard_next; NEVER. */
 instant guard_due(const struct guard *g, const struct now *now);
 

@@ -210,7 +210,7 @@ static void take_cancel(struct hand *h, uint64_t id, instant now)
 static void take_guard(struct hand *h, const struct hand_guard *order)
 {
 	struct error why = {.text = ""};
-	bool good = watchdog_guard(&h->watchdog, order, &why);
+	bool good = watchdog_guard(&h->watchdog, &h->places, order, &why);
 	tell(h, &(struct hand_message){.kind = HAND_GUARDED,
 	                               .guarded = {good, {(const uint8_t *)why.text, good ? 0 : strlen(why.text)}}});
 }
@@ -398,6 +398,8 @@ static void stop(struct hand *h, instant now)
 	h->stopping = true;
 	if (h->daemon != 0)
 		kill(h->daemon, SIGTERM);
+	else if (h->watchdog.guard.armed)
+		abandon(h, now); /* the link stays for new permits: a job may take minutes to finish */
 	else
 		drop_daemon(h, now);
 }
@@ -432,7 +434,13 @@ static bool finished(struct hand *h)
 		if (h->jobs[i].state == JOB_RUNNING || h->jobs[i].state == JOB_ENDED)
 			return false;
 	}
+	drop_daemon(h, clock_now()); /* the daemon must allow no start after the last look */
 	return watchdog_ended(&h->watchdog);
+}
+
+static bool accepts_daemon(const struct hand *h)
+{
+	return h->listener >= 0 && (!h->stopping || (h->watchdog.guard.armed && !h->watchdog.ending));
 }
 
 static int sleep_ms(struct hand *h, instant now)
@@ -459,7 +467,7 @@ static void wait_for_something(struct hand *h)
 	fds[count++] = (struct pollfd){.fd = h->signals, .events = POLLIN};
 	if (h->link >= 0)
 		fds[count++] = (struct pollfd){.fd = h->link, .events = h->held_size > 0 ? POLLOUT : POLLIN};
-	else if (h->listener >= 0 && !h->stopping)
+	else if (accepts_daemon(h))
 		fds[count++] = (struct pollfd){.fd = h->listener, .events = POLLIN};
 	for (int i = 0; i < HAND_JOBS_MAX; i++) {
 		const struct job *job = &h->jobs[i];
@@ -489,7 +497,7 @@ void hand_loop(struct hand *h)
 		instant now = clock_now();
 		take_signals(h, now);
 		send_held(h);
-		if (h->link < 0 && h->listener >= 0 && !h->stopping)
+		if (h->link < 0 && accepts_daemon(h))
 			accept_daemon(h);
 		read_link(h, now);
 		for (int i = 0; i < HAND_JOBS_MAX; i++)

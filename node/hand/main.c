@@ -50,7 +50,10 @@ static const char usage[] =
 	"  --hooks DIR     folder of the hooks (/etc/essaim/hooks)\n"
 	"  --cgroup DIR    where each job gets a cgroup; own: below the hand's\n"
 	"  --watchdog DEV  for machines that need a permit (the first that is there)\n"
-	"  --version, --help\n";
+	"  --version, --help\n"
+	"\n"
+	/* debian/essaim-maintain recognizes a hand that keeps this file by this line. */
+	"While the watchdog counts, its state is kept in " WATCHDOG_STATE ".\n";
 
 static int fail(const char *what, const char *subject)
 {

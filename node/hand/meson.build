@@ -1,5 +1,6 @@
 # The root process: little of its own, and of the others only the table and the words of its link.
-hand_sources = files('group.c', 'hand.c', 'job.c', 'main.c', 'spawn.c', 'watchdog.c', '../runner/hand_message.c')
+hand_sources = files('group.c', 'hand.c', 'job.c', 'main.c', 'spawn.c', 'watchdog.c', 'watchdog_state.c',
+  '../runner/hand_message.c')
 libexec = get_option('prefix') / 'libexec' / 'essaim'
 essaim_hand = executable('essaim-hand', hand_sources, 'group_signal.c', 'watchdog_device.c',
   c_args: strict, dependencies: [actions, proto],

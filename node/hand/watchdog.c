@@ -1,13 +1,16 @@
 #include "node/hand/watchdog.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
-#include "node/hand/watchdog_device.h"
+#include "node/hand/spawn.h"
 
 #define JOB_ID UINT64_MAX /* none of the daemon's */
+#define LOOK_MS 10000 /* no permit is renewed during the last look, so it must end well within one */
 
 static instant read_clock(clockid_t clock)
 {
@@ -26,37 +29,109 @@ void watchdog_init(struct watchdog *w, const char *path)
 {
 	*w = (struct watchdog){.path = path, .fd = -1};
 	job_free(&w->job);
+	if (!watchdog_state_load(watchdog_state_path(), &w->state))
+		return;
+	struct now now = clocks();
+	struct deadline until = deadline_in(&now, PERMIT_LASTS);
+	until.boot = w->state.until.boot < until.boot ? w->state.until.boot : until.boot;
+	until.raw = w->state.until.raw < until.raw ? w->state.until.raw : until.raw;
+	guard_permit(&w->guard, &now, &until);
+	if (w->state.size == 0)
+		guard_release(&w->guard);
+	fprintf(stderr, "essaim-hand: taking over '%s'; guarded machines: %zu\n", w->state.device, w->state.size / GUARDED_TEXT);
+}
+
+/* ---- the device ---- */
+
+static void save(const struct watchdog_state *state)
+{
+	if (!watchdog_state_save(watchdog_state_path(), state))
+		fprintf(stderr, "essaim-hand: cannot write '%s': a restart of essaim-hand may reset this host\n", watchdog_state_path());
+}
+
+static bool reopen(struct watchdog *w)
+{
+	if (w->fd < 0)
+		w->fd = watchdog_reopen(w->state.device);
+	return w->fd >= 0;
+}
+
+static void close_device(struct watchdog *w)
+{
+	if (w->fd >= 0)
+		close(w->fd);
+	w->fd = -1;
+}
+
+static void pet(struct watchdog *w)
+{
+	if (!reopen(w))
+		return;
+	watchdog_pet(w->fd);
+	struct now now = clocks();
+	if (!guard_keeps_open(&w->guard, &now))
+		close_device(w);
+}
+
+static bool arm(struct watchdog *w, const struct job_places *places, struct error *error)
+{
+	struct spawn_order helper = {.row = program_row(PROGRAM_VIRT)};
+	char device[WATCHDOG_PATH_SIZE];
+	if (w->guard.armed)
+		return reopen(w) || error_set(error, 0, "cannot open '%s': %s", w->state.device, strerror(errno)) != 0;
+	if (!spawn_find(places, &helper, error))
+		return error_set(error, 0, "this host could not stop the machine: apt install essaim-virt") != 0;
+	close_device(w); /* an unstoppable one needs its short timeout again */
+	w->fd = watchdog_open(w->unstoppable ? w->state.device : w->path, device, error);
+	if (w->fd < 0)
+		return false;
+	memcpy(w->state.device, device, sizeof device);
+	w->unstoppable = false;
+	return true;
+}
+
+static void disarm(struct watchdog *w)
+{
+	w->unstoppable = reopen(w) ? !watchdog_stop(w->fd) : errno == EBUSY;
+	if (w->unstoppable) {
+		struct watchdog_state idle = w->state;
+		idle.size = 0;
+		save(&idle);
+		return;
+	}
+	w->fd = -1;
+	watchdog_state_remove(watchdog_state_path());
 }
 
 /* ---- what the daemon wants ---- */
 
 static void keep_machines(struct watchdog *w, const struct hand_guard *order)
 {
-	w->size = 0;
+	w->state.size = 0;
 	for (uint32_t i = 0; i < order->count; i++) {
 		for (size_t k = 0; k < GUARDED_SIZE; k++)
-			w->size += (size_t)sprintf(w->machines + w->size, "%02x", order->machines.data[i * GUARDED_SIZE + k]);
-		w->machines[w->size++] = '\n';
+			w->state.size += (size_t)sprintf(w->state.machines + w->state.size, "%02x", order->machines.data[i * GUARDED_SIZE + k]);
+		w->state.machines[w->state.size++] = '\n';
 	}
 }
 
-bool watchdog_guard(struct watchdog *w, const struct hand_guard *order, struct error *error)
+bool watchdog_guard(struct watchdog *w, const struct job_places *places, const struct hand_guard *order, struct error *error)
 {
 	struct now now = clocks();
 	if (order->count == 0) {
-		w->size = 0;
+		w->state.size = 0;
 		guard_release(&w->guard);
 		return true;
 	}
 	if (deadline_due(&order->until, &now))
 		return error_set(error, 0, "the permit is over already") != 0;
-	if (w->fd < 0)
-		w->fd = watchdog_open(w->path, error);
-	if (w->fd < 0)
+	if (!arm(w, places, error))
 		return false;
-	w->unstoppable = false;
 	keep_machines(w, order);
 	guard_permit(&w->guard, &now, &order->until);
+	pet(w);
+	w->state.until = order->until;
+	save(&w->state);
 	return true;
 }
 
@@ -68,8 +143,8 @@ static bool is_one(const struct watchdog *w, const char *uuid)
 		if (*uuid != '-')
 			plain[size++] = (char)tolower((unsigned char)*uuid);
 	}
-	for (size_t at = 0; at < w->size; at += GUARDED_TEXT) {
-		if (size == GUARDED_TEXT - 1 && memcmp(w->machines + at, plain, size) == 0)
+	for (size_t at = 0; at < w->state.size; at += GUARDED_TEXT) {
+		if (size == GUARDED_TEXT - 1 && memcmp(w->state.machines + at, plain, size) == 0)
 			return true;
 	}
 	return false;
@@ -94,7 +169,8 @@ static void start_job(struct watchdog *w, const struct job_places *places, const
 	w->job.id = JOB_ID;
 	w->job.row = program_row(PROGRAM_VIRT);
 	w->job.run = (struct hand_run){.job = JOB_ID, .program = PROGRAM_VIRT, .count = 1, .arguments = {word},
-	                               .input = {(const uint8_t *)w->machines, w->size}};
+	                               .deadline_ms = w->ending ? LOOK_MS : 0,
+	                               .input = {(const uint8_t *)w->state.machines, w->state.size}};
 	if (job_start(&w->job, places, now.boot, &error))
 		return;
 	fprintf(stderr, "essaim-hand: cannot run 'essaim-virt %s': %s\n", word, error.text);
@@ -156,18 +232,16 @@ void watchdog_step(struct watchdog *w, const struct job_places *places, bool sta
 	switch (guard_next(&w->guard, &now)) {
 	case GUARD_REST:
 		if (w->unstoppable)
-			watchdog_pet(w->fd);
+			pet(w);
 		return;
 	case GUARD_PET:
-		watchdog_pet(w->fd);
+		pet(w);
 		return;
 	case GUARD_HALT:
 		halt(w, places);
 		return;
 	case GUARD_DISARM:
-		w->unstoppable = !watchdog_stop(w->fd);
-		if (!w->unstoppable)
-			w->fd = -1;
+		disarm(w);
 		return;
 	}
 }

@@ -6,13 +6,14 @@
  *
  * When that is done, and what covers which failure: actions/vm/guard.h. The device is opened only when there is such a
  * machine. When the hand itself is told to end it looks whether they are off, as they are when the host shuts down; if
- * not, the watchdog counts on, and the next hand has PERMIT_WATCHDOG to be told of them by the daemon.
+ * not, the watchdog counts on, and the next hand has PERMIT_WATCHDOG to take over (watchdog_state.h).
  */
 #ifndef ESSAIM_WATCHDOG_H
 #define ESSAIM_WATCHDOG_H
 
 #include "actions/vm/guard.h"
 #include "node/hand/job.h"
+#include "node/hand/watchdog_state.h"
 
 struct watchdog {
 	const char *path; /* NULL: the first there is */
@@ -21,13 +22,13 @@ struct watchdog {
 	bool ending, looked;
 	struct guard guard;
 	struct job job;   /* that switches them off, or looks whether they are */
-	size_t size;      /* of what it reads: a uuid a line */
-	char machines[GUARDED_MAX * GUARDED_TEXT];
+	struct watchdog_state state;
 };
 
+/* Takes over what an earlier process guarded. */
 void watchdog_init(struct watchdog *w, const char *path);
 /* False: they are not guarded, and why. An empty list needs no guard any more. */
-bool watchdog_guard(struct watchdog *w, const struct hand_guard *order, struct error *error);
+bool watchdog_guard(struct watchdog *w, const struct job_places *places, const struct hand_guard *order, struct error *error);
 /* Not the start of one of them while they are not permitted. */
 bool watchdog_allows(const struct watchdog *w, const struct hand_run *run, struct error *error);
 /* `starting`: a machine is being started, so who is off now may not be for long. */

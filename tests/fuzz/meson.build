@@ -17,6 +17,7 @@ fuzz_targets = {
   'hand': {'deps': [node]},
   'vm': {'deps': [actions]},
   'value': {'deps': [proto]},
+  'watchdog_state': {'deps': [proto]},
 }
 
 foreach name, target : fuzz_targets

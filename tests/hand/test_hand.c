@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -641,6 +642,99 @@ static void machines_are_guarded_without_a_daemon_too_until_their_permit_is_over
 	assert_int_equal(last_of(s->watchdog), 'V');
 }
 
+static void await_watchdog(struct scene *s, char mark)
+{
+	for (int i = 0; i < 3000 && last_of(s->watchdog) != mark; i++)
+		usleep(10000);
+	assert_int_equal(last_of(s->watchdog), mark);
+}
+
+/* No daemon speaks to the new hand, and only its own marks are in the watchdog's file. */
+static void replace_hand(struct scene *s, duration pause)
+{
+	hand_close(s->client);
+	s->client = NULL;
+	kill(s->hand, SIGKILL);
+	waitpid(s->hand, NULL, 0);
+	unlink(s->watchdog);
+	usleep((useconds_t)(pause / 1000));
+	start_hand(s);
+}
+
+static void a_new_hand_pets_for_the_permit_of_the_old_one(void **state)
+{
+	struct scene *s = *state;
+	assert_true(guard(s, PERMIT_LASTS).last.code);
+	replace_hand(s, 0);
+	await_watchdog(s, '.');
+}
+
+static void a_new_hand_never_pets_for_an_expired_permit_but_halts_and_disarms(void **state)
+{
+	struct scene *s = *state;
+	struct stat file;
+	assert_true(guard(s, PERMIT_LASTS).last.code);
+	assert_true(guard(s, 2 * SECOND).last.code);
+	replace_hand(s, 2 * SECOND);
+	await_watchdog(s, 'V');
+	assert_int_equal(stat(s->watchdog, &file), 0);
+	assert_int_equal(file.st_size, 1);
+}
+
+static void a_new_hand_pets_a_watchdog_that_cannot_be_stopped(void **state)
+{
+	struct scene *s = *state;
+	char nowayout[160];
+	snprintf(nowayout, sizeof nowayout, "%s.nowayout", s->watchdog);
+	close(creat(nowayout, 0600));
+	assert_true(guard(s, PERMIT_LASTS).last.code);
+	assert_true(hand_guard(s->client, &(struct hand_guard){.machines = {(const uint8_t *)"", 0}}));
+	run(s, PROGRAM_MOUNTS, "true", 0); /* the empty list has arrived when this ends */
+	replace_hand(s, 0);
+	await_watchdog(s, '.');
+	unlink(nowayout);
+	replace_hand(s, 0);
+	await_watchdog(s, 'V');
+}
+
+static bool holds_watchdog(const struct scene *s)
+{
+	int fd = open(s->watchdog, O_RDONLY);
+	bool held = flock(fd, LOCK_EX | LOCK_NB) < 0;
+	close(fd);
+	return held;
+}
+
+static void the_device_is_closed_near_the_end_of_a_permit(void **state)
+{
+	struct scene *s = *state;
+	assert_true(guard(s, PERMIT_LASTS).last.code);
+	assert_true(holds_watchdog(s));
+	assert_true(guard(s, PERMIT_WATCHDOG).last.code);
+	for (int i = 0; i < 3000 && holds_watchdog(s); i++)
+		usleep(10000);
+	assert_int_equal(last_of(s->watchdog), '.'); /* closed, and still counting */
+	assert_true(guard(s, PERMIT_LASTS).last.code);
+	assert_true(holds_watchdog(s));
+}
+
+static void a_stopping_hand_takes_permits_until_its_jobs_are_finished(void **state)
+{
+	struct scene *s = *state;
+	struct heard job = {0};
+	char script[400];
+	assert_true(guard(s, PERMIT_LASTS).last.code);
+	snprintf(script, sizeof script, "touch %s; while [ -e %s ]; do sleep 0.05; done", s->mark, s->mark);
+	ask(s, &job, PROGRAM_LVM_CHANGE, script, 0);
+	await_file(s, s->mark);
+	kill(s->hand, SIGTERM);
+	assert_true(guard(s, PERMIT_LASTS).last.code);
+	assert_int_equal(run(s, PROGRAM_MOUNTS, "true", 0).last.outcome, HAND_REFUSED);
+	assert_true(guard(s, PERMIT_LASTS).last.code);
+	unlink(s->mark);
+	await(s, &job, 1);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -664,6 +758,11 @@ int main(int argc, char **argv)
 		CASE(when_the_hand_dies_what_was_under_way_is_unknown_and_a_new_hand_is_found),
 		CASE(a_full_house_refuses_and_takes_the_next_when_there_is_room),
 		CASE(machines_are_guarded_without_a_daemon_too_until_their_permit_is_over),
+		CASE(a_new_hand_pets_for_the_permit_of_the_old_one),
+		CASE(a_new_hand_never_pets_for_an_expired_permit_but_halts_and_disarms),
+		CASE(a_new_hand_pets_a_watchdog_that_cannot_be_stopped),
+		CASE(the_device_is_closed_near_the_end_of_a_permit),
+		CASE(a_stopping_hand_takes_permits_until_its_jobs_are_finished),
 	};
 	if (argc != 2)
 		return 2;

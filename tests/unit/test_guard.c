@@ -89,6 +89,18 @@ static void it_wants_to_be_asked_again_when_there_is_something_to_do(void **stat
 	assert_int_equal(next(&g, 3500 * MILLISECOND), GUARD_HALT);
 }
 
+static void a_death_that_closes_the_device_never_delays_the_reset_beyond_the_masters_wait(void **state)
+{
+	struct guard g = permitted_for(PERMIT_LASTS);
+	for (duration d = 0; d < PERMIT_LASTS; d += 100 * MILLISECOND) {
+		struct now now = at(d);
+		/* The process pets, hangs, and is killed just before the watchdog would fire. */
+		duration last_petted = guard_keeps_open(&g, &now) ? d + PERMIT_WATCHDOG : d;
+		assert_true(last_petted <= PERMIT_LASTS);
+		assert_true(guard_keeps_open(&g, &now) || d > PERMIT_LASTS / 2); /* each close is a line in the kernel's log */
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -97,6 +109,7 @@ int main(void)
 		cmocka_unit_test(only_when_all_are_off_it_is_stopped_and_until_then_they_are_switched_off_again),
 		cmocka_unit_test(a_permit_that_comes_back_in_time_is_petted_for_and_an_old_halt_does_not_stop_the_watchdog),
 		cmocka_unit_test(it_wants_to_be_asked_again_when_there_is_something_to_do),
+		cmocka_unit_test(a_death_that_closes_the_device_never_delays_the_reset_beyond_the_masters_wait),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
