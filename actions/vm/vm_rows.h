@@ -30,5 +30,11 @@ bool vm_bridge_on(const struct engine_view *view, node_id node, const char *brid
 /* Each machine that any node sees, until `seen` says that it has enough: then true. `vm` is valid for the call. */
 typedef bool vm_seen_by(void *context, const struct engine_member *node, const struct vm_seen *vm);
 bool vm_walk(const struct engine_view *view, vm_seen_by *seen, void *context);
+/* The same for one node. */
+bool vm_walk_node(const struct engine_view *view, const struct engine_member *node, vm_seen_by *seen, void *context);
+/* What the node that the machine is placed on last reported of it. False: nothing. Not to be called during a walk. */
+bool vm_seen_at_home(const struct engine_view *view, const struct vm_row *row, struct vm_seen *out);
+/* The summary of that node's last report. False: there is none. */
+bool vm_head_of(const struct engine_view *view, node_id node, struct vm_head *out);
 
 #endif
