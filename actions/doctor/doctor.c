@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "actions/doctor/doctor_inside.h"
+#include "proto/shell.h"
 #include "proto/text.h"
 
 const struct thresholds thresholds_default = {
@@ -153,7 +154,7 @@ struct blanks {
 };
 
 /* What stands for {word}; NULL if it is none of ours. `room` keeps a number's text. */
-static const char *blank_text(const struct blanks *b, const char *word, size_t length, char room[32])
+static const char *blank_text(const struct blanks *b, const char *word, size_t length, char room[SHELL_WORD_SIZE])
 {
 	static const char *const names[] = {"where", "about", "detail"};
 	const char *const texts[] = {b->where, b->about, b->finding->detail};
@@ -161,6 +162,8 @@ static const char *blank_text(const struct blanks *b, const char *word, size_t l
 		if (strlen(names[i]) == length && memcmp(names[i], word, length) == 0)
 			return texts[i] == NULL || texts[i][0] == '\0' ? "?" : texts[i];
 	}
+	if (length == 6 && memcmp(word, "quoted", 6) == 0) /* the detail, as a word of a command */
+		return shell_word(b->finding->detail, room, SHELL_WORD_SIZE);
 	if (length == 0 || word[0] < '1' || word[0] > '3')
 		return NULL;
 	int64_t number = b->finding->numbers[word[0] - '1'];
@@ -176,7 +179,7 @@ static void fill(const char *pattern, const struct blanks *blanks, char *out, si
 	size_t used = 0;
 	while (*pattern != '\0' && used + 1 < size) {
 		const char *end = *pattern == '{' ? strchr(pattern, '}') : NULL;
-		char room[32];
+		char room[SHELL_WORD_SIZE];
 		const char *text = end == NULL ? NULL
 		                               : blank_text(blanks, pattern + 1,
 		                                            (size_t)(end - pattern - 1), room);
