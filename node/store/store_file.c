@@ -108,7 +108,7 @@ static int check_log(struct store_file *file, struct error *error)
 {
 	char path[sizeof file->path + 8];
 	snprintf(path, sizeof path, "%s-wal", file->path);
-	if (store_wal_whole(path))
+	if (store_wal_whole(path, file->path))
 		return 0;
 	return corrupt(file, "its log is damaged before its end: the disk lost what it had called written",
 	               error);

@@ -2,6 +2,7 @@
 
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define HEADER_SIZE 32
@@ -116,13 +117,71 @@ static bool synced_beyond(struct log *log, struct frame *frame)
 	return false;
 }
 
-static bool check(struct log *log)
+static uint64_t file_size(FILE *file)
+{
+	off_t size = fseeko(file, 0, SEEK_END) == 0 ? ftello(file) : -1;
+	return size < 0 ? UINT64_MAX : (uint64_t)size;
+}
+
+static bool read_at(FILE *file, uint64_t offset, uint8_t *out, size_t size)
+{
+	return fseeko(file, (off_t)offset, SEEK_SET) == 0 && fread(out, 1, size, file) == size;
+}
+
+/*
+ * Compares the last version of each page in the newest round with the database. The first frame shares a sector
+ * with the header, so the second one names the round: SQLite's padding gives every transaction at least two.
+ */
+static bool database_has_round(struct log *log, FILE *database, uint64_t pages, bool *compared)
+{
+	uint8_t frame[FRAME_HEADER_SIZE + PAGE_SIZE_MAX], page[PAGE_SIZE_MAX];
+	size_t size = FRAME_HEADER_SIZE + log->page_size;
+	bool inside = false;
+	if (!read_at(log->file, HEADER_SIZE + size + 8, log->salts, sizeof log->salts))
+		return false;
+	for (uint64_t n = (file_size(log->file) - HEADER_SIZE) / size; n >= 2; n--) {
+		if (!read_at(log->file, HEADER_SIZE + (n - 1) * size, frame, size))
+			return false;
+		if (memcmp(frame + 8, log->salts, sizeof log->salts) != 0) {
+			/* A gap in the round, or a later round (each adds one to the first salt), is other damage. */
+			if (inside || big_endian(frame + 8) == big_endian(log->salts) + 1)
+				return false;
+			continue;
+		}
+		uint64_t number = big_endian(frame);
+		if (number == 0 || number > pages || (!inside && big_endian(frame + 4) != pages))
+			return false;
+		if (!compared[number] && (!read_at(database, (number - 1) * log->page_size, page, log->page_size) ||
+		                          memcmp(page, frame + FRAME_HEADER_SIZE, log->page_size) != 0))
+			return false;
+		compared[number] = inside = true;
+	}
+	return inside;
+}
+
+/* Was a log with an unreadable header completely checkpointed? The database's header has the page size too. */
+static bool checkpointed(struct log *log, const char *database_path)
+{
+	uint8_t field[2];
+	FILE *database = fopen(database_path, "re");
+	if (database == NULL)
+		return false;
+	log->page_size = read_at(database, 16, field, sizeof field) ? (uint32_t)field[0] << 8 | field[1] : 0;
+	uint64_t pages = log->page_size < SECTOR_SIZE ? 0 : file_size(database) / log->page_size;
+	bool *compared = pages == 0 ? NULL : calloc(pages + 1, sizeof *compared);
+	bool complete = compared != NULL && database_has_round(log, database, pages, compared);
+	free(compared);
+	fclose(database);
+	return complete;
+}
+
+static bool check(struct log *log, const char *database_path)
 {
 	struct frame frame;
 	struct sum sum;
 	if (!read_header(log, &sum)) {
-		/* It is synced before the first frame is written: behind a torn one nothing stands. */
-		return fseek(log->file, 0, SEEK_END) == 0 && ftell(log->file) <= HEADER_SIZE;
+		/* It is synced before the first frame is written, so only a checkpointed round can follow a torn one. */
+		return file_size(log->file) <= HEADER_SIZE || checkpointed(log, database_path);
 	}
 	while (read_frame(log, &frame)) {
 		if (!continues(log, &frame, sum))
@@ -132,12 +191,12 @@ static bool check(struct log *log)
 	return true;
 }
 
-bool store_wal_whole(const char *path)
+bool store_wal_whole(const char *path, const char *database_path)
 {
 	struct log log = {.file = fopen(path, "re")};
 	if (log.file == NULL)
 		return true;
-	bool whole = check(&log);
+	bool whole = check(&log, database_path);
 	fclose(log.file);
 	return whole;
 }

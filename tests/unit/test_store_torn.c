@@ -344,6 +344,33 @@ static void a_place_damaged_later_is_refused_and_not_forgotten(void **state)
 	}
 }
 
+static long open_with_start_zeroed(struct fixture *f, const struct moment *m, size_t size)
+{
+	struct image wal = copy_image(m->wal);
+	memset(wal.data, 0, size);
+	long found = open_files(f, m->db, wal);
+	free(wal.data);
+	return found;
+}
+
+static void a_torn_header_is_accepted_only_after_a_complete_checkpoint(void **state)
+{
+	struct fixture *f = *state;
+	uint32_t before = 19, accepted = 0;
+	write_list(f, before, 190000);
+	for (uint32_t n = 1; n <= TRANSACTIONS; n++) {
+		const struct moment *now = &f->after[n];
+		bool checkpointed = !same_image(f->after[n - 1].db, now->db);
+		long expected = checkpointed ? (long)(before + n) : REFUSED;
+		assert_int_equal(open_with_start_zeroed(f, now, 512), expected);
+		assert_int_equal(open_with_start_zeroed(f, now, SECTOR), expected);
+		/* This much damage could hide a whole round of new transactions. */
+		assert_int_equal(open_with_start_zeroed(f, now, 32 * SECTOR), REFUSED);
+		accepted += checkpointed;
+	}
+	assert_int_equal(accepted, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -352,6 +379,7 @@ int main(void)
 		TEST(a_log_cut_anywhere_holds_all_that_had_ended_before_the_cut),
 		TEST(a_torn_write_leaves_what_had_ended),
 		TEST(a_torn_checkpoint_and_a_log_begun_anew_lose_nothing),
+		TEST(a_torn_header_is_accepted_only_after_a_complete_checkpoint),
 		TEST(a_place_damaged_later_is_refused_and_not_forgotten),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
