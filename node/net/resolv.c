@@ -9,8 +9,10 @@
 static void take_server(struct resolv *out, const char *word)
 {
 	struct address address;
+	char bare[FACT_TEXT_MAX + 1]; /* without the zone of a link-local address: fe80::1%eth0 */
+	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(word, "%"), word);
 	if (out->server_count == FACT_SERVERS_MAX || strlen(word) > FACT_TEXT_MAX ||
-	    address_parse(word, &address, NULL) < 0)
+	    address_parse(bare, &address, NULL) < 0)
 		return;
 	snprintf(out->servers[out->server_count++], FACT_TEXT_MAX + 1, "%s", word);
 }

@@ -15,7 +15,7 @@
 
 struct resolv {
 	uint32_t server_count;
-	char servers[FACT_SERVERS_MAX][FACT_TEXT_MAX + 1]; /* numeric addresses */
+	char servers[FACT_SERVERS_MAX][FACT_TEXT_MAX + 1]; /* numeric addresses, IPv6 perhaps with %ZONE */
 	uint32_t search_count;
 	char search[SEARCH_MAX][DOMAIN_SIZE];
 };

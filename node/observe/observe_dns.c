@@ -380,6 +380,7 @@ static void add_server(struct dns_watch *w, const struct resolv *conf, const cha
 		if (s->base != NULL)
 			evdns_base_free(s->base, 0);
 		s->base = NULL;
+		journal_say(LEVEL_warning, "the name server %s of %s is not checked: its interface or address cannot be used", address, RESOLV_FILE);
 		return;
 	}
 	evdns_base_set_option(s->base, "timeout:", ASK_LIMIT);
