@@ -5,7 +5,7 @@
 const char *shell_word(const char *text, char *out, size_t size)
 {
 	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-	                            "0123456789+_.-/:@,";
+				    "0123456789+_.-/:@,";
 	if (text[0] != '\0' && text[strspn(text, plain)] == '\0')
 		return text;
 	size_t needed = sizeof "''", used = 0;

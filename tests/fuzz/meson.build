@@ -18,6 +18,7 @@ fuzz_targets = {
   'vm': {'deps': [actions]},
   'value': {'deps': [proto]},
   'watchdog_state': {'deps': [proto]},
+  'host_certificate': {'deps': [proto, declare_dependency(sources: files('../../node/cli/add/host_certificate.c'))]},
 }
 
 foreach name, target : fuzz_targets

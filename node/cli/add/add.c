@@ -207,6 +207,13 @@ static int take_words(struct adding *a, struct failure *f)
 	struct error error;
 	const json_t *args = a->in->args;
 	const char *text = json_text(args, "target");
+	char user[TARGET_USER_SIZE + 1], with_user[sizeof user + sizeof a->target_text];
+	snprintf(with_user, sizeof with_user, "root@%s", text); /* only to find the host in it */
+	if (strchr(text, '@') == NULL && target_parse(with_user, &a->target, &error) == 0 &&
+	    remote_configured_user(a->target.host, user, sizeof user)) {
+		snprintf(with_user, sizeof with_user, "%s@%s", user, text);
+		text = with_user;
+	}
 	if (target_parse(text, &a->target, &error) != 0) {
 		char what[160];
 		snprintf(what, sizeof what, "'%.120s' is no target", text);

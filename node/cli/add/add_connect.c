@@ -12,7 +12,7 @@ int add_connect(struct adding *a, struct failure *f)
 	if (status != 0)
 		return add_refuse(f, error.text, status == -ENOENT ? "name an address instead: root@192.0.2.7"
 							       : add_ssh_words(a));
-	add_say(a, "port %u of %s", a->target.port, a->target.host);
+	add_say(a, "port %u of %s", remote_target(a->remote)->port, remote_target(a->remote)->host);
 	return 0;
 }
 
@@ -49,11 +49,12 @@ static int key_changed(const struct adding *a, struct failure *f)
 	snprintf(why, sizeof why, "it shows %s (%s), but is known with %s: another machine answers, or it "
 		 "was installed anew", a->key.fingerprint, a->key.kind, a->key.other);
 	failure_set(f, CODE_FAILED, "the key of that machine has changed", why);
-	if (a->target.port == SSH_PORT)
-		failure_hint(f, "ssh-keygen -R %s   # only if its console shows the new key", a->target.host);
+	const struct target *known_as = remote_target(a->remote);
+	if (known_as->port == SSH_PORT)
+		failure_hint(f, "ssh-keygen -R %s   # only if its console shows the new key", known_as->host);
 	else
 		failure_hint(f, "ssh-keygen -R '[%s]:%u'   # only if its console shows the new key",
-			     a->target.host, a->target.port);
+			     known_as->host, known_as->port);
 	return CODE_FAILED;
 }
 
@@ -63,6 +64,13 @@ int add_host_key(struct adding *a, struct failure *f)
 	char why[400];
 	if (remote_key(a->remote, &a->key, &error) != 0)
 		return add_refuse(f, error.text, add_ssh_words(a));
+	if (a->key.revoked_in != NULL) {
+		snprintf(why, sizeof why, "its key %s, or the authority that signed it, is marked @revoked in %.200s",
+			 a->key.fingerprint, a->key.revoked_in);
+		return add_refuse(f, why, "give that machine a new host key");
+	}
+	if (a->key.has_authority && a->key.recorded != RECORDED_SAME && a->given_key == NULL)
+		add_warn(a, "no valid certificate of its @cert-authority was found (the check needs openssh-client and no proxy)");
 	a->met = RECORDED_NOTHING;
 	if (a->given_key == NULL && a->key.recorded == RECORDED_NOTHING)
 		add_ask_members(a);
@@ -77,7 +85,7 @@ int add_host_key(struct adding *a, struct failure *f)
 			add_say(a, "%s (%s), the one that '%s' had", a->key.fingerprint, a->key.kind, a->met_as);
 			return keep_key(a);
 		}
-		add_say(a, "%s (%s), known", a->key.fingerprint, a->key.kind);
+		add_say(a, "%s (%s), %s", a->key.fingerprint, a->key.kind, a->key.certified ? "certified" : "known");
 		return 0;
 	case TRUST_ASK:
 		return ask_for_key(a, f);
@@ -107,7 +115,7 @@ int add_log_in(struct adding *a, struct failure *f)
 	int status = remote_login(a->remote, a->identity, a->somebody_there, how, &error);
 	if (status != 0) {
 		add_refuse(f, error.text, "");
-		failure_hint(f, "ssh-copy-id -p %u %s@%s   # or --identity FILE", a->target.port,
+		failure_hint(f, "ssh-copy-id -p %u %s@%s   # or --identity FILE", remote_target(a->remote)->port,
 			     a->target.user, a->target.host);
 		return CODE_FAILED;
 	}

@@ -23,6 +23,7 @@ struct target {
 	char user[TARGET_USER_SIZE];
 	char host[TARGET_HOST_SIZE]; /* a name, IPv4, or IPv6 without brackets */
 	unsigned port;
+	bool port_given; /* otherwise ~/.ssh/config may name another */
 };
 
 /* "USER@HOST", "USER@HOST:PORT", "USER@[IPv6]:PORT". 0, or -EINVAL with a sentence. */

@@ -8,7 +8,10 @@ cli_sources += files(
   'add_package.c',
   'add_there.c',
   'add_words.c',
+  'host_certificate.c',
   'remote.c',
+  'remote_config.c',
   'remote_dial.c',
   'remote_login.c',
+  'remote_markers.c',
 )

@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <netdb.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,38 +16,24 @@
 
 /* ---- opening ---- */
 
-/* HOME as for everything else the user starts; libssh would ask the password file. */
-static void find_folder(char *out, size_t size)
+static int greet(struct remote *r, struct error *error)
 {
-	const char *home = getenv("HOME");
-	const struct passwd *self = home != NULL && *home == '/' ? NULL : getpwuid(getuid());
-	snprintf(out, size, "%s/.ssh", self != NULL ? self->pw_dir : home != NULL ? home : "");
-}
-
-static int set_options(struct remote *r, int fd)
-{
-	const bool no = false;
-	const long seconds = (r->limit_ms + 999) / 1000;
-	ssh_session s = r->session;
-	return ssh_options_set(s, SSH_OPTIONS_PROCESS_CONFIG, &no) == 0 &&
-	       ssh_options_set(s, SSH_OPTIONS_SSH_DIR, r->folder) == 0 &&
-	       ssh_options_set(s, SSH_OPTIONS_HOST, r->target.host) == 0 &&
-	       ssh_options_set(s, SSH_OPTIONS_PORT, &r->target.port) == 0 &&
-	       ssh_options_set(s, SSH_OPTIONS_USER, r->target.user) == 0 &&
-	       ssh_options_set(s, SSH_OPTIONS_TIMEOUT, &seconds) == 0 &&
-	       ssh_options_set(s, SSH_OPTIONS_FD, &fd) == 0 ? 0 : -EINVAL;
-}
-
-static int greet(struct remote *r, int fd, struct error *error)
-{
-	int64_t begun = monotonic_ms();
-	if (set_options(r, fd) != 0) {
-		close(fd);
-		return error_set(error, -EINVAL, "libssh does not take the target: %.150s",
-				 ssh_get_error(r->session));
+	if (!r->proxied) {
+		int fd = remote_dial(&r->target, r->limit_ms, error);
+		if (fd < 0)
+			return fd;
+		ssh_options_set(r->session, SSH_OPTIONS_FD, &fd);
 	}
-	if (ssh_connect(r->session) == SSH_OK)
+	int64_t begun = monotonic_ms();
+	if (ssh_connect(r->session) == SSH_OK) {
+		/* libssh expands these paths when it connects. */
+		remote_option(r->session, SSH_OPTIONS_KNOWNHOSTS, r->known_hosts[0], REMOTE_PATH_SIZE);
+		remote_option(r->session, SSH_OPTIONS_GLOBAL_KNOWNHOSTS, r->known_hosts[1], REMOTE_PATH_SIZE);
 		return 0;
+	}
+	if (r->proxied)
+		return error_set(error, -EPROTO, "cannot reach '%.100s' through the proxy in ~/.ssh/config: %.150s",
+				 r->target.host, ssh_get_error(r->session));
 	if (monotonic_ms() - begun >= r->limit_ms)
 		return error_set(error, -ETIMEDOUT, "port %u of '%.150s' takes the connection and says "
 				 "nothing for %d s: no ssh server, or one that hangs", r->target.port,
@@ -59,17 +44,14 @@ static int greet(struct remote *r, int fd, struct error *error)
 
 int remote_open(const struct target *target, int limit_ms, struct remote **out, struct error *error)
 {
-	int fd = remote_dial(target, limit_ms, error);
-	if (fd < 0)
-		return fd;
 	struct remote *r = calloc(1, sizeof *r);
 	if (r == NULL || (r->session = ssh_new()) == NULL)
 		abort();
-	ssh_set_log_level(SSH_LOG_NOLOG);
 	r->target = *target;
 	r->limit_ms = limit_ms < 1000 ? 1000 : limit_ms; /* libssh counts seconds */
-	find_folder(r->folder, sizeof r->folder);
-	int status = greet(r, fd, error);
+	int status = remote_configure(r, error);
+	if (status == 0)
+		status = greet(r, error);
 	if (status == 0)
 		*out = r;
 	else
@@ -77,12 +59,17 @@ int remote_open(const struct target *target, int limit_ms, struct remote **out, 
 	return status;
 }
 
+const struct target *remote_target(const struct remote *remote)
+{
+	return &remote->target;
+}
+
 void remote_address(const struct remote *r, char *out, size_t size)
 {
 	struct sockaddr_storage peer;
 	socklen_t length = sizeof peer;
 	*out = '\0';
-	if (getpeername(ssh_get_fd(r->session), (struct sockaddr *)&peer, &length) != 0 ||
+	if (r->proxied || getpeername(ssh_get_fd(r->session), (struct sockaddr *)&peer, &length) != 0 ||
 	    getnameinfo((struct sockaddr *)&peer, length, out, (socklen_t)size, NULL, 0, NI_NUMERICHOST) != 0)
 		*out = '\0';
 }

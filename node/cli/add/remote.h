@@ -13,8 +13,7 @@
  *
  * remote*.c are the only includers of libssh. It runs in the process of the command line, not in the
  * daemon: it is the user's agent, keys and terminal that log in, it may wait for minutes, and a flaw
- * in it can reach neither the lease nor the cluster's keys. ~/.ssh/config is not read: what the
- * command line says is what happens.
+ * in it can reach neither the lease nor the cluster's keys.
  */
 #ifndef ESSAIM_CLI_REMOTE_H
 #define ESSAIM_CLI_REMOTE_H
@@ -31,6 +30,12 @@ struct remote;
 /* Connects and greets; limit_ms for each of the two. 0, or negative errno with a sentence. */
 int remote_open(const struct target *target, int limit_ms, struct remote **out, struct error *error);
 
+/* The User that ~/.ssh/config names for a host. False: it names none. */
+bool remote_configured_user(const char *host, char *out, size_t size);
+
+/* The target with the HostName and Port of ~/.ssh/config applied. */
+const struct target *remote_target(const struct remote *remote);
+
 /* Also after a failure, and with NULL. */
 void remote_close(struct remote *remote);
 
@@ -39,6 +44,9 @@ struct remote_key {
 	char kind[32];                      /* "ED25519", as ssh writes it */
 	enum recorded recorded;             /* what the known_hosts files say */
 	char other[FINGERPRINT_SIZE + 64];  /* RECORDED_OTHER: what they have instead, and where */
+	const char *revoked_in; /* the file that revokes the key or its authority, or NULL; valid until remote_close */
+	bool has_authority;     /* a @cert-authority line applies to the host */
+	bool certified;         /* that authority has certified the key */
 };
 
 int remote_key(struct remote *remote, struct remote_key *out, struct error *error);

@@ -12,7 +12,7 @@
 
 /* ---- the machine's key ---- */
 
-static int fingerprint(ssh_key key, char out[FINGERPRINT_SIZE])
+int remote_fingerprint(ssh_key key, char out[FINGERPRINT_SIZE])
 {
 	unsigned char *hash;
 	size_t size;
@@ -42,7 +42,7 @@ static bool find_recorded(const struct remote *r, const char *path, char *out, s
 		char print[FINGERPRINT_SIZE];
 		line[strcspn(line, "\n")] = '\0';
 		found = ssh_known_hosts_parse_line(place, line, &entry) == SSH_OK && entry != NULL &&
-			fingerprint(entry->publickey, print) == 0;
+			remote_fingerprint(entry->publickey, print) == 0;
 		if (found)
 			snprintf(out, size, "%.63s (in %.50s)", print, path);
 		ssh_knownhosts_entry_free(entry);
@@ -53,10 +53,7 @@ static bool find_recorded(const struct remote *r, const char *path, char *out, s
 
 static void tell_other(const struct remote *r, char *out, size_t size)
 {
-	char path[sizeof r->folder + 16];
-	snprintf(path, sizeof path, "%s/known_hosts", r->folder);
-	if (!find_recorded(r, path, out, size) &&
-	    !find_recorded(r, "/etc/ssh/ssh_known_hosts", out, size))
+	if (!find_recorded(r, r->known_hosts[0], out, size) && !find_recorded(r, r->known_hosts[1], out, size))
 		snprintf(out, size, "another (in known_hosts)");
 }
 
@@ -66,11 +63,16 @@ int remote_key(struct remote *r, struct remote_key *out, struct error *error)
 	*out = (struct remote_key){.recorded = RECORDED_NOTHING};
 	if (ssh_get_server_publickey(r->session, &key) != SSH_OK)
 		return error_set(error, -EPROTO, "it shows no key: %.200s", ssh_get_error(r->session));
-	int status = fingerprint(key, out->fingerprint);
+	int status = remote_fingerprint(key, out->fingerprint);
 	snprintf(out->kind, sizeof out->kind, "%s", ssh_key_type_to_char(ssh_key_type(key)));
 	ssh_key_free(key);
 	if (status != 0)
 		return error_set(error, status, "its key cannot be read");
+	remote_check_markers(r, out);
+	if (out->certified) {
+		out->recorded = RECORDED_SAME;
+		return 0;
+	}
 	switch (ssh_session_is_known_server(r->session)) {
 	case SSH_KNOWN_HOSTS_OK:
 		out->recorded = RECORDED_SAME;
@@ -95,7 +97,7 @@ bool remote_key_print(const char *line, char out[FINGERPRINT_SIZE])
 	ssh_key key = NULL;
 	bool is_key = sscanf(line, "%31s %1023s", kind, text) == 2 &&
 		      ssh_pki_import_pubkey_base64(text, ssh_key_type_from_name(kind), &key) == SSH_OK &&
-		      fingerprint(key, out) == 0;
+		      remote_fingerprint(key, out) == 0;
 	ssh_key_free(key);
 	return is_key;
 }
@@ -104,7 +106,7 @@ int remote_key_keep(struct remote *r, struct error *error)
 {
 	if (ssh_session_update_known_hosts(r->session) == SSH_OK)
 		return 0;
-	return error_set(error, -EIO, "cannot write '%.150s/known_hosts': %.100s", r->folder,
+	return error_set(error, -EIO, "cannot write '%.150s': %.100s", r->known_hosts[0],
 			 ssh_get_error(r->session));
 }
 
