@@ -73,7 +73,7 @@ static bool fact_of(const struct engine_view *view, node_id node, const char *ke
 	return out->data != NULL;
 }
 
-static bool head_of(const struct engine_view *view, node_id node, struct vm_head *out)
+bool vm_head_of(const struct engine_view *view, node_id node, struct vm_head *out)
 {
 	struct arena arena = {scratch, sizeof scratch, 0};
 	struct bytes value;
@@ -83,7 +83,7 @@ static bool head_of(const struct engine_view *view, node_id node, struct vm_head
 enum inventory_state vm_libvirt_of(const struct engine_view *view, node_id node)
 {
 	struct vm_head head;
-	return head_of(view, node, &head) ? head.state : INVENTORY_BLIND;
+	return vm_head_of(view, node, &head) ? head.state : INVENTORY_BLIND;
 }
 
 bool vm_bridge_on(const struct engine_view *view, node_id node, const char *bridge)
@@ -91,7 +91,7 @@ bool vm_bridge_on(const struct engine_view *view, node_id node, const char *brid
 	struct vm_head head;
 	char wanted[VM_BRIDGE_MAX + 3];
 	say(wanted, sizeof wanted, " %s ", bridge);
-	return !head_of(view, node, &head) || head.bridges[0] == '\0' || strstr(head.bridges, wanted) != NULL;
+	return !vm_head_of(view, node, &head) || head.bridges[0] == '\0' || strstr(head.bridges, wanted) != NULL;
 }
 
 static bool walk_page(const struct engine_view *view, const struct engine_member *node, uint32_t number, vm_seen_by *seen,
@@ -110,17 +110,42 @@ static bool walk_page(const struct engine_view *view, const struct engine_member
 	return false;
 }
 
+bool vm_walk_node(const struct engine_view *view, const struct engine_member *node, vm_seen_by *seen, void *context)
+{
+	struct vm_head head;
+	if (!vm_head_of(view, node->id, &head))
+		return false;
+	for (uint32_t k = 0; k < head.page_count; k++) {
+		if (walk_page(view, node, k, seen, context))
+			return true;
+	}
+	return false;
+}
+
 bool vm_walk(const struct engine_view *view, vm_seen_by *seen, void *context)
 {
 	struct engine_member node;
-	struct vm_head head;
 	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
-		if (!head_of(view, node.id, &head))
-			continue;
-		for (uint32_t k = 0; k < head.page_count; k++) {
-			if (walk_page(view, &node, k, seen, context))
-				return true;
-		}
+		if (vm_walk_node(view, &node, seen, context))
+			return true;
 	}
 	return false;
+}
+
+static bool copy_if_same(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct vm_seen *out = context;
+	if (!vm_uuid_equal(&vm->uuid, &out->uuid))
+		return false;
+	*out = *vm;
+	return true;
+}
+
+bool vm_seen_at_home(const struct engine_view *view, const struct vm_row *row, struct vm_seen *out)
+{
+	const struct engine_member node = {.id = view_known_as(view, row->node)};
+	struct vm_head head;
+	out->uuid = row->uuid;
+	return vm_head_of(view, node.id, &head) && head.page_count > 0 &&
+	       walk_page(view, &node, vm_page_of(&row->uuid, head.page_count), copy_if_same, out);
 }
