@@ -2,14 +2,17 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <ini.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
+#include "node/net/host_lookup.h"
 #include "node/net/net_address.h"
 #include "actions/programs.h"
 #include "proto/text.h"
+
+#define HTTP_PORT 7801
 
 enum key_type {
 	TYPE_NAME,
@@ -19,6 +22,7 @@ enum key_type {
 	TYPE_WINDOW, /* one address, or "off" */
 	TYPE_CHOICE,
 	TYPE_COUNT,
+	TYPE_SECONDS,
 	TYPE_SIZE
 };
 
@@ -54,6 +58,8 @@ static const struct key keys[] = {
 	 "ADDRESS:PORT of the web page, the JSON API and the metrics (all read-only), or off"},
 	{"http", "token", TYPE_PATH, AT(http_token), 0, CONFIG_PATH_SIZE, NULL, "",
 	 "file with the token that its readers must bear; a must unless it listens on loopback"},
+	{"kv", "readers", TYPE_CHOICE, AT(kv_readers), 0, 0, "all|group", "all",
+	 "who may read kv values on this node: all, or group (root and the group essaim)"},
 	{"storage", "observe", TYPE_CHOICE, AT(observe), 0, 0, "no|yes", "yes",
 	 "yes or no: look at LVM and DRBD, and tell the cluster what is there"},
 	{"dns", "observe", TYPE_CHOICE, AT(observe_dns), 0, 0, "no|yes", "yes",
@@ -67,10 +73,11 @@ static const struct key keys[] = {
 	/* Less than 1M would not hold the largest values; 1G is far beyond a small ledger. */
 	{"limits", "ledger_size", TYPE_SIZE, AT(ledger_size), 1u << 20, 1u << 30, NULL, "16M",
 	 "capacity of the ledger's rows, in bytes or with K, M, G"},
-	{"limits", "console_idle", TYPE_COUNT, AT(console_idle), 10, 7 * 24 * 3600, NULL, "900",
-	 "seconds after which a virtual machine's console is closed, if nothing was said"},
+	{"limits", "console_idle", TYPE_SECONDS, AT(console_idle), 10, 7 * 24 * 3600, NULL, "900",
+	 "idle time after which a virtual machine's console is closed, in seconds or with a unit"},
 };
 #define KEY_COUNT (sizeof keys / sizeof keys[0])
+static_assert(KEY_COUNT <= CONFIG_KEYS_MAX, "raise CONFIG_KEYS_MAX");
 
 /* ---- values ---- */
 
@@ -84,6 +91,11 @@ static bool prints_back(const char *value, size_t length)
 	return value[0] != ' ' && value[length - 1] != ' ';
 }
 
+static bool needs_quotes(const char *path)
+{
+	return strspn(path, "\"'#") > 0 || strstr(path, " #") != NULL || strstr(path, "\xc2\xa0") != NULL;
+}
+
 static int set_path(char *out, size_t capacity, const char *value, struct error *error)
 {
 	size_t length = strlen(value);
@@ -93,6 +105,8 @@ static int set_path(char *out, size_t capacity, const char *value, struct error 
 		return error_set(error, -EINVAL, "'%s' is longer than %zu bytes", value, capacity - 1);
 	if (!prints_back(value, length))
 		return error_set(error, -EINVAL, "a path may hold no ';', control character or outer blank");
+	if (needs_quotes(value) && strchr(value, '"') != NULL && strchr(value, '\'') != NULL)
+		return error_set(error, -EINVAL, "a path that needs quotes cannot contain both kinds of quote");
 	memset(out, 0, capacity); /* equal configs are equal bytes */
 	memcpy(out, value, length);
 	return 0;
@@ -111,26 +125,60 @@ static int set_name(char *out, const char *value, struct error *error)
 static int set_hook(char *out, const char *value, struct error *error)
 {
 	if (value[0] != '\0' && (strlen(value) > NAME_MAX_SIZE || !program_hook_name(value)))
-		return error_set(error, -EINVAL, "'%.80s' is no name of a hook: letters, digits, - and _ are", value);
+		return error_set(error, -EINVAL, "'%.80s' is no name of a hook: use letters, digits and . - _", value);
 	memset(out, 0, NAME_MAX_SIZE + 1);
 	memcpy(out, value, strlen(value));
 	return 0;
 }
 
-static int set_addresses(struct addresses *out, const char *value, struct error *error)
+static int look_up(const struct node_config *config, const char *text, uint16_t port,
+                   struct host_addresses *out, struct error *error)
 {
-	struct addresses list = {0};
-	char copy[LISTEN_MAX * ADDRESS_TEXT_SIZE];
-	if (strlen(value) >= sizeof copy)
-		return error_set(error, -EINVAL, "too many addresses");
-	memcpy(copy, value, strlen(value) + 1);
-	char *rest = copy;
-	for (char *word; (word = strsep(&rest, ",")) != NULL;) {
-		word += strspn(word, " \t");
-		word[strcspn(word, " \t")] = '\0';
-		if (list.count == LISTEN_MAX)
+	out->count = 0;
+	if (host_is_name(text) && !config->looks_up_names)
+		return error_set(error, -EINVAL, "'%.64s' is not an IP address", text);
+	return host_lookup(text, port, out, error);
+}
+
+static bool has_address(const struct addresses *list, const struct address *address)
+{
+	for (uint32_t i = 0; i < list->count; i++) {
+		if (address_equal(&list->list[i], address))
+			return true;
+	}
+	return false;
+}
+
+/* Adds the addresses of one word to `list`, except those that `earlier` lines gave. */
+static int add_host(const struct node_config *config, const struct addresses *earlier, const char *word,
+                    struct addresses *list, struct error *error)
+{
+	struct host_addresses found;
+	int status = look_up(config, word, DEFAULT_PORT, &found, error);
+	for (uint32_t i = 0; status == 0 && i < found.count; i++) {
+		/* Debian's installer maps the host's own name to 127.0.1.1. */
+		if (host_is_name(word) && address_is_loopback(&found.list[i]) && strncmp(word, "localhost", 9) != 0)
+			return error_set(error, -EINVAL,
+			                 "'%.64s' resolves to a loopback address, which other nodes cannot reach: "
+			                 "give the IP address, or correct /etc/hosts", word);
+		if (has_address(earlier, &found.list[i]))
+			continue;
+		if (list->count == LISTEN_MAX)
 			return error_set(error, -EINVAL, "more than %d addresses", LISTEN_MAX);
-		int status = address_parse(word, &list.list[list.count++], error);
+		list->list[list->count++] = found.list[i];
+	}
+	return status;
+}
+
+static int add_addresses(const struct node_config *config, struct addresses *out, const char *value,
+                         struct error *error)
+{
+	struct addresses list = *out;
+	for (struct bytes item; list_next(&value, &item);) {
+		char *word = strndup((const char *)item.data, item.size);
+		int status = word != NULL ? add_host(config, out, word, &list, error)
+		                          : error_set(error, -ENOMEM, "out of memory");
+		free(word);
 		if (status < 0)
 			return status;
 	}
@@ -138,58 +186,47 @@ static int set_addresses(struct addresses *out, const char *value, struct error 
 	return 0;
 }
 
-static int set_window(struct address *out, const char *value, struct error *error)
+/* The web server has one socket, so a name stands for its first address. */
+static int set_window(const struct node_config *config, struct address *out, const char *value,
+                      struct error *error)
 {
-	if (strcmp(value, "off") != 0)
-		return address_parse(value, out, error);
-	*out = (struct address){0};
-	return 0;
+	struct host_addresses found = {0};
+	bool on;
+	if (boolean_parse(value, &on))
+		value = on ? "127.0.0.1" : NULL;
+	int status = value != NULL ? look_up(config, value, HTTP_PORT, &found, error) : 0;
+	if (status == 0)
+		*out = found.list[0];
+	return status;
 }
 
-static int set_choice(uint32_t *out, const char *choices, const char *value, struct error *error)
+/* A number without a unit means bytes or seconds. */
+static int read_count(const struct key *key, const char *value, uint64_t *out, struct error *error)
 {
-	size_t length = strlen(value);
-	uint32_t position = 0;
-	for (const char *at = choices;; position++) {
-		size_t here = strcspn(at, "|");
-		if (here == length && memcmp(at, value, length) == 0) {
-			*out = position;
-			return 0;
-		}
-		if (at[here] == '\0')
-			return error_set(error, -EINVAL, "'%s' is none of %s", value, choices);
-		at += here + 1;
-	}
-}
-
-static uint64_t unit_of(char letter)
-{
-	switch (letter) {
-	case 'K':
-		return 1u << 10;
-	case 'M':
-		return 1u << 20;
-	case 'G':
-		return 1u << 30;
-	default: /* a letter, not an enum */
+	duration length;
+	if (decimal_parse(value, UINT64_MAX, out))
 		return 0;
-	}
+	if (key->type == TYPE_SIZE)
+		return size_parse(value, out, error);
+	if (key->type != TYPE_SECONDS)
+		return error_set(error, -EINVAL, "'%s' is not a number", value);
+	if (duration_parse(value, &length, error) < 0)
+		return -EINVAL;
+	if (length % SECOND != 0)
+		return error_set(error, -EINVAL, "'%s' is not a whole number of seconds", value);
+	*out = (uint64_t)(length / SECOND);
+	return 0;
 }
 
 static int set_count(uint32_t *out, const struct key *key, const char *value, struct error *error)
 {
-	char *end;
-	errno = 0;
-	unsigned long long number = strtoull(value, &end, 10);
-	if (value[0] < '0' || value[0] > '9' || errno != 0 || number > UINT32_MAX)
-		return error_set(error, -EINVAL, "'%s' is not a number", value);
-	if (key->type == TYPE_SIZE && end[0] != '\0' && end[1] == '\0' && unit_of(end[0]) != 0)
-		number *= unit_of(*end++);
-	if (*end != '\0')
-		return error_set(error, -EINVAL, "'%s' is not a number", value);
+	uint64_t number = 0;
+	if (read_count(key, value, &number, error) < 0)
+		return -EINVAL;
 	if (number < key->min || number > key->max)
-		return error_set(error, -EINVAL, "'%s' is not between %llu and %llu", value,
-		                 (unsigned long long)key->min, (unsigned long long)key->max);
+		return error_set(error, -EINVAL, "'%s' is not between %llu and %llu%s", value,
+		                 (unsigned long long)key->min, (unsigned long long)key->max,
+		                 key->type == TYPE_SIZE ? " bytes" : key->type == TYPE_SECONDS ? " seconds" : "");
 	*out = (uint32_t)number;
 	return 0;
 }
@@ -210,12 +247,13 @@ static int set_key(struct node_config *config, const struct key *key, const char
 		}
 		return set_path(field, (size_t)key->max, value, error);
 	case TYPE_ADDRESSES:
-		return set_addresses(field, value, error);
+		return add_addresses(config, field, value, error);
 	case TYPE_WINDOW:
-		return set_window(field, value, error);
+		return set_window(config, field, value, error);
 	case TYPE_CHOICE:
-		return set_choice(field, key->choices, value, error);
+		return choice_parse(key->choices, value, field, error);
 	case TYPE_COUNT:
+	case TYPE_SECONDS:
 	case TYPE_SIZE:
 		return set_count(field, key, value, error);
 	}
@@ -223,22 +261,33 @@ static int set_key(struct node_config *config, const struct key *key, const char
 	return -EINVAL;
 }
 
-static const struct key *find_key(const char *section, const char *name)
+int node_config_find(const char *section, const char *key, struct error *error)
 {
 	for (size_t i = 0; i < KEY_COUNT; i++) {
-		if (strcmp(keys[i].section, section) == 0 && strcmp(keys[i].name, name) == 0)
-			return &keys[i];
+		if (strcasecmp(keys[i].section, section) == 0 && strcasecmp(keys[i].name, key) == 0)
+			return (int)i;
 	}
-	return NULL;
+	return error_set(error, -EINVAL, "unknown key '%s' in section '%s'", key, section);
+}
+
+bool node_config_is_list(int index)
+{
+	return keys[index].type == TYPE_ADDRESSES;
+}
+
+int node_config_set_at(struct node_config *config, int index, const char *value, bool again,
+                       struct error *error)
+{
+	if (node_config_is_list(index) && !again)
+		memset((char *)config + keys[index].offset, 0, sizeof(struct addresses));
+	return set_key(config, &keys[index], value, error);
 }
 
 int node_config_set(struct node_config *config, const char *section, const char *key,
                     const char *value, struct error *error)
 {
-	const struct key *found = find_key(section, key);
-	if (found == NULL)
-		return error_set(error, -EINVAL, "unknown key '%s' in section '%s'", key, section);
-	return set_key(config, found, value, error);
+	int index = node_config_find(section, key, error);
+	return index < 0 ? index : node_config_set_at(config, index, value, false, error);
 }
 
 void node_config_defaults(struct node_config *out)
@@ -250,76 +299,6 @@ void node_config_defaults(struct node_config *out)
 		int status = set_key(out, &keys[i], keys[i].value, NULL);
 		assert(status == 0); /* the table's own defaults are legal */
 	}
-}
-
-/* ---- reading ---- */
-
-/* inih calls the reader once per line and the handler while that line is the last one read. */
-struct reading {
-	struct node_config *config;
-	FILE *in;
-	int line;
-	int error_line; /* first error of ours; 0: none */
-	struct error error;
-};
-
-static void reading_fail(struct reading *r, const char *text)
-{
-	if (r->error_line != 0)
-		return;
-	r->error_line = r->line;
-	error_set(&r->error, 0, "%s", text);
-}
-
-static char *read_line(char *out, int size, void *stream)
-{
-	struct reading *r = stream;
-	if (r->error_line != 0 || fgets(out, size, r->in) == NULL)
-		return NULL;
-	r->line++;
-	size_t length = strlen(out);
-	if (length + 1 == (size_t)size && out[length - 1] != '\n') {
-		reading_fail(r, "the line is too long");
-		return NULL;
-	}
-	return out;
-}
-
-static int take_key(void *user, const char *section, const char *name, const char *value)
-{
-	struct reading *r = user;
-	struct error error;
-	if (node_config_set(r->config, section, name, value, &error) == 0)
-		return 1;
-	struct error whole;
-	error_set(&whole, 0, "%s: %.250s", name, error.text);
-	reading_fail(r, find_key(section, name) == NULL ? error.text : whole.text);
-	return 0;
-}
-
-int node_config_read_stream(struct node_config *config, FILE *in, const char *name,
-                            struct error *error)
-{
-	struct reading r = {.config = config, .in = in};
-	int bad = ini_parse_stream(read_line, &r, take_key, &r);
-	if (r.error_line != 0 && (bad <= 0 || bad >= r.error_line))
-		return error_set(error, -EINVAL, "%s:%d: %s", name, r.error_line, r.error.text);
-	if (bad > 0)
-		return error_set(error, -EINVAL, "%s:%d: neither '[section]' nor 'key = value'", name,
-		                 bad);
-	if (bad < 0 || ferror(in))
-		return error_set(error, -EIO, "cannot read '%s'", name);
-	return 0;
-}
-
-int node_config_read(struct node_config *config, const char *path, struct error *error)
-{
-	FILE *in = fopen(path, "re");
-	if (in == NULL)
-		return error_set(error, -errno, "cannot open '%s': %s", path, strerror(errno));
-	int status = node_config_read_stream(config, in, path, error);
-	fclose(in);
-	return status;
 }
 
 /* ---- checking ---- */
@@ -449,9 +428,14 @@ static void print_window(const struct address *address, FILE *out)
 
 static void print_choice(const char *choices, uint32_t position, FILE *out)
 {
-	while (position-- > 0)
-		choices += strcspn(choices, "|") + 1;
-	fprintf(out, "%.*s", (int)strcspn(choices, "|"), choices);
+	struct bytes choice = choice_at(choices, position);
+	fwrite(choice.data, 1, choice.size, out);
+}
+
+static void print_text(const char *text, FILE *out)
+{
+	const char *quote = !needs_quotes(text) ? "" : strchr(text, '"') != NULL ? "'" : "\"";
+	fprintf(out, "%s%s%s", quote, text, quote);
 }
 
 static void print_size(uint32_t size, FILE *out)
@@ -471,7 +455,7 @@ static void print_value(const struct node_config *config, const struct key *key,
 	case TYPE_NAME:
 	case TYPE_HOOK:
 	case TYPE_PATH:
-		fputs(field, out);
+		print_text(field, out);
 		break;
 	case TYPE_ADDRESSES:
 		print_addresses(field, out);
@@ -483,6 +467,7 @@ static void print_value(const struct node_config *config, const struct key *key,
 		print_choice(key->choices, *(const uint32_t *)field, out);
 		break;
 	case TYPE_COUNT:
+	case TYPE_SECONDS:
 		fprintf(out, "%u", *(const uint32_t *)field);
 		break;
 	case TYPE_SIZE:

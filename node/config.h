@@ -20,11 +20,13 @@
 #include "proto/words.h"
 
 #define LISTEN_MAX ADDRESSES_MAX
+#define CONFIG_KEYS_MAX 64
 #define CONFIG_PATH_SIZE 256
 /* sun_path holds 108 bytes with its NUL. */
 #define SOCKET_PATH_SIZE 108
 
 enum { OBSERVE_NO, OBSERVE_YES }; /* in the order of the key's choices */
+enum { KV_READERS_ALL, KV_READERS_GROUP };
 
 struct node_config {
 	char name[NAME_MAX_SIZE + 1];
@@ -44,11 +46,15 @@ struct node_config {
 	uint32_t members_max;
 	uint32_t ledger_size; /* bytes */
 	uint32_t console_idle; /* s */
+	uint32_t kv_readers;
+	/* These two are not keys. The caller sets them before reading. */
+	bool looks_up_names; /* addresses may be host names */
+	FILE *warnings;      /* NULL: none are printed */
 };
 
 void node_config_defaults(struct node_config *out);
 
-/* Reads a file over what is in `config`. 0, or -errno / -EINVAL with "file:line: reason". */
+/* Reads a file ("-": standard input) over what is in `config`. 0, or -errno / -EINVAL with "file:line: reason". */
 int node_config_read(struct node_config *config, const char *path, struct error *error);
 /* The same from an open stream; `name` is for the messages. */
 int node_config_read_stream(struct node_config *config, FILE *in, const char *name,
@@ -57,6 +63,13 @@ int node_config_read_stream(struct node_config *config, FILE *in, const char *na
 /* Sets one key as the file would ("node", "name", "web1"). 0, or -EINVAL with the reason. */
 int node_config_set(struct node_config *config, const char *section, const char *key,
                     const char *value, struct error *error);
+
+/* For config_file.c. The index of a key, or -EINVAL with the reason. */
+int node_config_find(const char *section, const char *key, struct error *error);
+bool node_config_is_list(int index);
+/* With `again`, a list is extended instead of replaced. */
+int node_config_set_at(struct node_config *config, int index, const char *value, bool again,
+                       struct error *error);
 
 /* What no single key can see; fills `advertise`. Call once, after everything was set. */
 int node_config_check(struct node_config *config, struct error *error);

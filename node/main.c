@@ -2,6 +2,7 @@
  * main.c: essaimd. Options over the file over the defaults, then the body runs in the foreground.
  * Exit codes: 0 stopped cleanly (or left, removed, reset), 1 the world refused, 2 usage.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
 #include <malloc.h>
@@ -20,7 +21,8 @@
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 
-#define ADDRESSES_TEXT_MAX 512
+#define ADDRESSES_TEXT_MAX 2048 /* more than four host names of the greatest length */
+#define DEFAULT_FILE "/etc/essaim/essaim.conf"
 
 struct options {
 	const char *file;
@@ -48,7 +50,8 @@ static const char usage[] =
 	"  --data DIR             folder of the key and the store (/var/lib/essaim)\n"
 	"  --socket PATH          control socket (/run/essaim/essaim.sock)\n"
 	"  --hand PATH            socket of essaim-hand (none)\n"
-	"  --config FILE          read this file; options override it\n"
+	"  --config FILE          read this file; options override it. Unless --name and\n"
+	"                         --listen are given, the default is " DEFAULT_FILE "\n"
 	"  --check-config         print the effective config and exit\n"
 	"  --metrics-page         print essaim-metrics(7) and exit\n"
 	"  --version, --help\n";
@@ -118,10 +121,21 @@ static const char *given(const char *list)
 	return list[0] != '\0' ? list : NULL;
 }
 
+/* A daemon that is fully described by its options must not pick up the installed node's settings. */
+static const char *file_to_read(const struct options *options)
+{
+	if (options->file != NULL || (options->name != NULL && given(options->listen) != NULL))
+		return options->file;
+	return access(DEFAULT_FILE, F_OK) == 0 || errno != ENOENT ? DEFAULT_FILE : NULL;
+}
+
 static int make_config(const struct options *options, struct node_config *out, struct error *error)
 {
 	node_config_defaults(out);
-	int status = options->file != NULL ? node_config_read(out, options->file, error) : 0;
+	out->looks_up_names = true;
+	out->warnings = stderr;
+	const char *file = file_to_read(options);
+	int status = file != NULL ? node_config_read(out, file, error) : 0;
 	if (status == 0)
 		status = override(out, "name", options->name, error);
 	if (status == 0)

@@ -3,6 +3,7 @@ node_sources = files(
   'body.c',
   'body_clock.c',
   'config.c',
+  'config_file.c',
   'journal.c',
   'loop.c',
   'random_bytes.c',

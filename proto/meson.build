@@ -39,6 +39,7 @@ proto_sources = files(
   'statement.c',
   'storage.c',
   'text.c',
+  'text_file.c',
   'token.c',
   'value.c',
   'view.c',

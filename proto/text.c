@@ -78,8 +78,7 @@ int address_parse(const char *text, struct address *out, struct error *error)
 	else if (inet_pton(AF_INET6, ip, parsed.ip) == 1)
 		parsed.family = 6;
 	else
-		return error_set(error, -EINVAL,
-		                 "'%.64s' is no numeric address: host names are not looked up", text);
+		return error_set(error, -EINVAL, "'%.64s' is no numeric address", text);
 	if (port != NULL && !port_parse(port, &parsed.port))
 		return error_set(error, -EINVAL, "the port of '%.64s' is not within 1 to 65535", text);
 	*out = parsed;

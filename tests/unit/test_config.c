@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "node/config.h"
 
@@ -212,6 +214,71 @@ static void a_missing_file_is_named(void **state)
 	                    "cannot open '/nonexistent/essaim.conf': No such file or directory");
 }
 
+static void means_the_same(const char *typed, const char *plain)
+{
+	struct node_config a, b;
+	node_config_defaults(&a);
+	node_config_defaults(&b);
+	assert_int_equal(read_text(&a, typed, NULL), 0);
+	assert_int_equal(read_text(&b, plain, NULL), 0);
+	assert_memory_equal(&a, &b, sizeof a);
+}
+
+static void nothing_is_dropped_or_glued_to_a_value(void **state)
+{
+	const char *two = "[node]\nlisten = 10.0.0.1,[fd00::1]\n";
+	means_the_same("[node]\nlisten = 10.0.0.1 fd00::1", two);
+	means_the_same("[node]\nlisten = 10.0.0.1\nlisten = fd00::1\nlisten = 10.0.0.1\n", two);
+	means_the_same("[node]\nlisten = 10.0.0.1,\n  [fd00::1] # second\n", two);
+	const char *paths = "[node]\ndata = /srv/e\nsocket = /run/x\n";
+	means_the_same("[node]\ndata = /srv/e # big disk\n  socket = /run/x\n", paths);
+	means_the_same("\xef\xbb\xbf [Node]\r\n\tData = \"/srv/e\" # x\r\n\tsocket = '/run/x'\r\n", paths);
+	means_the_same("[node]\ndata =\xc2\xa0/srv/e\xc2\xa0\nsocket = /run/x\n", paths);
+	means_the_same("[http]\nlisten = 127.0.0.2\n", "[http]\nlisten = 127.0.0.2:7801\n");
+	means_the_same("[limits]\nledger_size = 32 MiB\nconsole_idle = 1h\n[log]\nlevel = WARN\n[dns]\nobserve = off\n",
+	               "[limits]\nledger_size = 32M\nconsole_idle = 3600\n[log]\nlevel = warning\n[dns]\nobserve = no\n");
+	refuses("[node]\ndata = /srv\n  /more\n", "essaim.conf:3: neither");
+	refuses("[node]\ndata = \"/srv\n", "essaim.conf:2: data: the closing quote");
+	refuses("[node]\ndata = \"/srv\"/e\n", "essaim.conf:2: data: text follows");
+	refuses("[node] name = a\n", "essaim.conf:1: text follows");
+}
+
+static void expect_data(const char *text, const char *data, const char *warning)
+{
+	char warnings[512] = "";
+	struct node_config config;
+	node_config_defaults(&config);
+	config.warnings = fmemopen(warnings, sizeof warnings, "w");
+	assert_int_equal(read_text(&config, text, NULL), 0);
+	fclose(config.warnings);
+	assert_string_equal(config.data, data);
+	assert_true(warning != NULL ? strstr(warnings, warning) != NULL : warnings[0] == '\0');
+}
+
+static void a_key_that_is_set_again_gives_a_warning(void **state)
+{
+	expect_data("[node]\ndata = /a\ndata = /b#c\n", "/b#c", "line 2 has no effect");
+}
+
+static void a_store_under_the_old_reading_stays_in_use(void **state)
+{
+	static const char *const cases[][2] = {{"[node]\ndata = h # big disk\n", "h # big disk"},
+	                                       {"[node]\ndata = \"h\"\n", "\"h\""},
+	                                       {"[node]\ndata = h\n socket = x\n", "socket = x"}};
+	char folder[] = "/tmp/essaim-config-XXXXXX", store[64];
+	assert_true(mkdtemp(folder) != NULL && chdir(folder) == 0);
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_int_equal(mkdir(cases[i][1], 0700), 0);
+		expect_data(cases[i][0], "h", NULL);
+		snprintf(store, sizeof store, "%s/store.db", cases[i][1]);
+		FILE *file = fopen(store, "w");
+		assert_true(file != NULL && fputs("x", file) >= 0 && fclose(file) == 0);
+		expect_data(cases[i][0], cases[i][1], "using the existing store");
+		assert_true(unlink(store) == 0 && rmdir(cases[i][1]) == 0);
+	}
+	assert_true(chdir("/") == 0 && rmdir(folder) == 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -227,6 +294,9 @@ int main(void)
 		cmocka_unit_test(what_is_advertised_may_be_elsewhere),
 		cmocka_unit_test(what_is_printed_reads_back_to_the_same),
 		cmocka_unit_test(a_missing_file_is_named),
+		cmocka_unit_test(nothing_is_dropped_or_glued_to_a_value),
+		cmocka_unit_test(a_key_that_is_set_again_gives_a_warning),
+		cmocka_unit_test(a_store_under_the_old_reading_stays_in_use),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
