@@ -77,10 +77,8 @@ static _Noreturn void misused(const char *what, const char *subject)
 
 static uint64_t number_of(const char *text, const char *option)
 {
-	char *rest;
-	errno = 0;
-	unsigned long long value = strtoull(text, &rest, 10);
-	if (errno || *rest || *text < '0' || *text > '9') {
+	uint64_t value;
+	if (!decimal_parse(text, UINT64_MAX, &value)) {
 		fprintf(stderr, "essaim-sim: %s wants a number, not '%s'\n", option, text);
 		exit(2);
 	}

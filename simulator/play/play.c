@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "proto/text_file.h"
 #include "simulator/play/stage.h"
 
 /* The first line after `from` that is no narration. */
@@ -40,6 +42,8 @@ static int step(struct stage *s, uint32_t index, FILE *rewritten)
 	stage_hush(s);
 	if (stage_step(s))
 		return -1;
+	for (uint32_t i = 0; i < s->said_count; i++) /* as the lines of the file were trimmed */
+		s->said[i][text_line_trim(s->said[i], strlen(s->said[i]))] = '\0';
 	if (!rewritten)
 		return compare(s, index + 1, next);
 	fprintf(rewritten, "%s\n", s->line->text);
@@ -79,6 +83,9 @@ static int rewrite_file(const char *path, const struct play_text *t, weakened_se
 {
 	char *text = NULL;
 	size_t size = 0;
+	struct stat file;
+	if (!strcmp(path, "-") || stat(path, &file) || !S_ISREG(file.st_mode))
+		return error_set(error, -1, "cannot rewrite '%s': it is not a regular file", path);
 	FILE *rewritten = open_memstream(&text, &size);
 	int result = perform(t, weakened, rewritten, error);
 	fclose(rewritten);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "proto/text.h"
+#include "proto/text_file.h"
 
 int play_fail(const struct play_text *t, const struct play_line *line, struct error *error,
               const char *format, ...)
@@ -21,6 +22,26 @@ int play_fail(const struct play_text *t, const struct play_line *line, struct er
 }
 
 /* ---- lines ---- */
+
+/* A duration at the end of a step is one word, even with blanks in it: "run 1 min 30 s". */
+static void join_duration(struct play_line *line)
+{
+	uint32_t position;
+	duration length;
+	if (!line->count || choice_parse("run|delay|step|set", line->words[0], &position, NULL))
+		return;
+	const char *end = strchr(line->words[line->count - 1], '\0');
+	for (uint32_t i = 1; i + 1 < line->count; i++) {
+		size_t size = (size_t)(end - line->words[i]);
+		char *tail = strndup(line->text + (line->words[i] - line->split), size);
+		assert(tail);
+		if (!duration_parse(tail, &length, NULL)) {
+			memcpy(line->words[i], tail, size);
+			line->count = i + 1;
+		}
+		free(tail);
+	}
+}
 
 static int split(const struct play_text *t, struct play_line *line, struct error *error)
 {
@@ -36,6 +57,7 @@ static int split(const struct play_text *t, struct play_line *line, struct error
 			                 PLAY_WORDS_MAX);
 		line->words[line->count++] = word;
 	}
+	join_duration(line);
 	if (!line->count)
 		line->kind = PLAY_COMMENT;
 	else if (!strcmp(line->words[0], "|"))
@@ -52,12 +74,13 @@ static int add_line(struct play_text *t, const char *text, size_t size, struct e
 	struct play_line *line = &t->lines[t->count++];
 	*line = (struct play_line){.number = t->count, .text = strndup(text, size)};
 	assert(line->text);
-	return split(t, line, error);
+	const char *problem = text_line_problem(text, size);
+	return problem ? play_fail(t, line, error, "%s", problem) : split(t, line, error);
 }
 
 int play_read(const char *path, struct play_text *out, struct error *error)
 {
-	FILE *file = fopen(path, "r");
+	FILE *file = strcmp(path, "-") ? fopen(path, "r") : stdin;
 	char *text = NULL;
 	size_t capacity = 0;
 	ssize_t size;
@@ -65,15 +88,13 @@ int play_read(const char *path, struct play_text *out, struct error *error)
 	*out = (struct play_text){.path = strdup(path)};
 	if (!file)
 		return error_set(error, -1, "cannot open '%s': %s", path, strerror(errno));
-	while (!result && (size = getline(&text, &capacity, file)) >= 0) {
-		if (size > 0 && text[size - 1] == '\n')
-			size--;
-		result = add_line(out, text, (size_t)size, error);
-	}
+	while (!result && (size = getline(&text, &capacity, file)) >= 0)
+		result = add_line(out, text, text_line_trim(text, (size_t)size), error);
 	if (!result && ferror(file)) /* it is a folder, say */
 		result = error_set(error, -1, "cannot read '%s': %s", path, strerror(errno));
 	free(text);
-	fclose(file);
+	if (file != stdin)
+		fclose(file);
 	return result;
 }
 
@@ -107,10 +128,7 @@ int play_number(const struct play_text *t, const struct play_line *line, uint32_
                 uint64_t *out, struct error *error)
 {
 	const char *text = play_word(line, word);
-	char *rest;
-	errno = 0;
-	*out = strtoull(text, &rest, 10);
-	if (errno || *text < '0' || *text > '9' || *rest)
+	if (!decimal_parse(text, UINT64_MAX, out))
 		return play_fail(t, line, error, "expected a number, not '%s'", text);
 	return 0;
 }
@@ -120,8 +138,7 @@ int play_duration(const struct play_text *t, const struct play_line *line, uint3
 {
 	struct error inner;
 	if (duration_parse(play_word(line, word), out, &inner))
-		return play_fail(t, line, error, "expected a duration such as 5s or 250ms, not '%s'",
-		                 play_word(line, word));
+		return play_fail(t, line, error, "%s", inner.text);
 	return 0;
 }
 

@@ -162,17 +162,51 @@ static int check_sound(struct stage *s)
 	return play_fail(s->text, s->line, s->error, "violation: %s: %s", v->check, v->text);
 }
 
+/* Some steps have several forms. Returns how many words this form has, or 0 if the table decides. */
+static uint32_t words_of_form(const struct play_line *line)
+{
+	static const struct {
+		const char *step, *second, *third; /* NULL matches any word */
+		uint32_t count;
+	} forms[] = {
+		{"expect", "master", NULL, 3}, {"expect", "no", "master", 3}, {"expect", "one", "master", 3},
+		{"expect", "answer", NULL, 3}, {"expect", "no", "answer", 3}, {"expect", "standing", NULL, 4},
+		{"expect", "guest", NULL, 3},  {"expect", "no", "guest", 4},  {"expect", "rule", NULL, 4},
+		{"expect", "no", "value", 5},  {"token", "none", NULL, 2},    {"step", NULL, "back", 4},
+		{"step", NULL, NULL, 3},
+	};
+	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+		if (!strcmp(forms[i].step, line->words[0]) &&
+		    (!forms[i].second || !strcmp(forms[i].second, play_word(line, 1))) &&
+		    (!forms[i].third || !strcmp(forms[i].third, play_word(line, 2))))
+			return forms[i].count;
+	}
+	return !strcmp(line->words[0], "cut") && strchr(play_word(line, 1), '>') ? 2 : 0;
+}
+
+static int check_word_count(struct stage *s, uint32_t least, uint32_t most)
+{
+	const struct play_line *line = s->line;
+	uint32_t exact = words_of_form(line);
+	if (exact)
+		least = most = exact;
+	if (line->count > most)
+		return play_fail(s->text, line, s->error, "unexpected word '%s' after '%s'", line->words[most],
+		                 line->words[most - 1]);
+	if (line->count < least)
+		return play_fail(s->text, line, s->error, "expected %s%u word%s after '%s'",
+		                 least < most ? "at least " : "", least - 1, least == 2 ? "" : "s", line->words[0]);
+	return 0;
+}
+
 int stage_step(struct stage *s)
 {
 	const struct play_line *line = s->line;
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		if (strcmp(steps[i].word, line->words[0]) != 0)
 			continue;
-		if (line->count < steps[i].words_min || line->count > steps[i].words_max)
-			return play_fail(s->text, line, s->error,
-			                 "expected %u to %u words after '%s'",
-			                 steps[i].words_min - 1, steps[i].words_max - 1,
-			                 line->words[0]);
+		if (check_word_count(s, steps[i].words_min, steps[i].words_max))
+			return -1;
 		if (prepare(s, steps[i].time) || steps[i].act(s))
 			return -1;
 		return check_sound(s);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "simulator/play/stage_steps.h"
+#include "proto/setting.h"
 
 int step_set(struct stage *s)
 {
@@ -14,6 +15,10 @@ int step_set(struct stage *s)
 	const char *name = play_word(s->line, 2), *value = play_word(s->line, 3);
 	struct command command = {.kind = COMMAND_SETTING_PUT, .if_version = NO_VERSION};
 	command.key = (struct bytes){(const uint8_t *)name, strlen(name)};
+	enum setting setting;
+	char stored[SETTING_VALUE_MAX + 1];
+	if (!setting_find(command.key, &setting, NULL) && !setting_canonical(setting, value, stored, NULL))
+		value = stored;
 	command.value = (struct bytes){(const uint8_t *)value, strlen(value)};
 	return stage_ask(s, m, &command, "set", name);
 }

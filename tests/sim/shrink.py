@@ -199,7 +199,14 @@ def bad_input(binary, blind, folder):
     refused(binary, folder, "node.play", "nodes 3\ncrash d\n", ["play"], "node.play:2:",
             "expected a node, a to c, not 'd'")
     refused(binary, folder, "time.play", "nodes 1\nrun long\n", ["play"], "time.play:2:",
-            "expected a duration such as 5s or 250ms, not 'long'")
+            "invalid duration 'long'")
+    refused(binary, folder, "few.play", "nodes\n", ["play"], "few.play:1:", "expected 1 word after 'nodes'")
+    for step in ("expect master a", "expect no master", "cut a>b", "token none", "step a 2s"):
+        refused(binary, folder, "surplus.play", f"nodes 3\n{step} c\n", ["play"], "surplus.play:2:",
+                "unexpected word 'c'")
+    # Only the last line is wrong.
+    refused(binary, folder, "windows.play", "\ufeffnodes 1\r\nquiet all\r\ninit a\r\nrun 0.1 min 2 s\r\nexpect no master\r\n",
+            ["play"], "windows.play:5:", "1 act as master")
     refused(binary, folder, "ages.play", "nodes 1\nrun 9223372036s\n", ["play"], "ages.play:2:",
             "expected at most 30d at a time")
     refused(binary, folder, "guest.play", "guest a\nnodes 3\n", ["play"], "guest.play:1:", "expected 'nodes N' first")
