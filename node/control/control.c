@@ -289,7 +289,7 @@ static void on_accept_again(evutil_socket_t none, short what, void *context)
 	event_add(control->acceptable, NULL);
 }
 
-/* Beyond the bound the newest is closed at once: those before it may be waiting for answers. */
+/* Beyond the bound the newest is refused at once: those before it may be waiting for answers. */
 static void on_acceptable(evutil_socket_t listener, short what, void *context)
 {
 	struct control *control = context;
@@ -299,9 +299,10 @@ static void on_acceptable(evutil_socket_t listener, short what, void *context)
 		return;
 	}
 	bool may_write = access_may_write(fd, control->group);
-	if (control->client_count >= CLIENTS_MAX ||
-	    (!may_write && control->reader_count >= READERS_MAX))
-		close(fd);
+	if (control->client_count >= CLIENTS_MAX)
+		control_turn_away(control, fd, CLIENTS_MAX);
+	else if (!may_write && control->reader_count >= READERS_MAX)
+		control_turn_away(control, fd, READERS_MAX);
 	else
 		client_create(control, fd, may_write);
 }
@@ -553,6 +554,8 @@ void control_drain(struct control *control, duration patience)
 		if (c->state == CLIENT_RUNNING)
 			client_refuse(c, c->abandon ? 4 : 1, "essaim status", "no answer",
 			              "the daemon stops");
+		else if (c->state == CLIENT_FOLLOWING)
+			client_refuse(c, 1, "essaim status", "further changes are not shown", "the daemon stops");
 		drain_client(c, until);
 	}
 }

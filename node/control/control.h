@@ -3,7 +3,7 @@
  * control_verbs.c.
  *
  *     READING --request--> RUNNING --answer--> FINISHING --flushed--> closed
- *                             \--events, kv watch--> FOLLOWING --gone or too slow--> closed
+ *                             \--events, kv watch--> FOLLOWING --too slow, or a gap--> FINISHING
  *                             \--cluster restore--> UPLOADING --last frame--> RUNNING
  *     READING --request--> WAITING --the ledger has it, or a second is over--> RUNNING
  *
@@ -11,7 +11,8 @@
  *   1. One request per connection (its verb may want further frames); at most CLIENTS_MAX
  *      connections, READERS_MAX of them of those who may only read; each frame must arrive within
  *      REQUEST_LIMIT; what waits to be read by a client is bounded.
- *   2. Everybody may read. Only uid 0, our own uid and members of group `essaim` may write; the
+ *   2. Everybody may read, but kv values only if `readers` in [kv] allows it.
+ *      Only uid 0, our own uid and members of group `essaim` may write; the
  *      kernel says who they are (SO_PEERCRED, SO_PEERGROUPS).
  *   3. A client that goes away is reported to the mind (INPUT_ABANDON).
  *   4. Who was told that an operation is over finds it so with the next command: unless that is the master's,

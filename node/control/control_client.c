@@ -8,9 +8,13 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <unistd.h>
 
 #include "node/body_clock.h"
+#include "node/journal.h"
 #include "proto/text.h"
+
+#define CLIENTS_HINT "pgrep -ax essaim   # lists the commands that are running"
 
 void client_limit(struct client *client, duration in)
 {
@@ -40,7 +44,7 @@ static bool queue_frame(struct client *client, json_t *frame)
 
 static bool finished(const struct client *client)
 {
-	return client->state == CLIENT_FINISHING || client->state == CLIENT_GONE;
+	return client->state == CLIENT_FINISHING;
 }
 
 static void finish(struct client *client, json_t *frame)
@@ -52,7 +56,9 @@ static void finish(struct client *client, json_t *frame)
 		                              "essaim kv list PREFIX"));
 	client->state = CLIENT_FINISHING;
 	client->abandon = false;
-	client_limit(client, FINISH_LIMIT);
+	/* A follower keeps its place until it has read why its stream ends, however slow it is. */
+	if (client->follow == FOLLOW_NOTHING)
+		client_limit(client, FINISH_LIMIT);
 }
 
 void client_done(struct client *client, json_t *result)
@@ -63,6 +69,35 @@ void client_done(struct client *client, json_t *result)
 		json_decref(result);
 	else
 		finish(client, json_pack("{s:i, s:o}", "code", 0, "result", result));
+}
+
+/* Takes `why` over. */
+static json_t *error_frame(int code, const char *what, json_t *why, const char *hint)
+{
+	return json_pack("{s:i, s:{s:s, s:o, s:s}}", "code", code, "error", "what", what, "why", why, "hint", hint);
+}
+
+void control_log_limit(struct control *control, const char *why)
+{
+	instant now = body_clock_monotonic();
+	if (now < control->quiet_until)
+		return;
+	control->quiet_until = now + 60 * SECOND;
+	journal_say(LEVEL_warning, "a client of the control socket was turned away: %s", why);
+}
+
+void control_turn_away(struct control *control, int fd, int limit)
+{
+	char why[96];
+	snprintf(why, sizeof why, "the limit of %d connections is reached", limit);
+	control_log_limit(control, why);
+	json_t *frame = error_frame(1, "the daemon is busy and did nothing", json_string(why), CLIENTS_HINT);
+	char *text = json_dumps(frame, JSON_COMPACT);
+	if (text != NULL)
+		control_frame_write(fd, text, strlen(text));
+	free(text);
+	json_decref(frame);
+	close(fd);
 }
 
 void client_refuse(struct client *client, int code, const char *hint, const char *what,
@@ -78,8 +113,7 @@ void client_refuse(struct client *client, int code, const char *hint, const char
 	json_t *reason = json_string(text);
 	if (reason == NULL) /* a peer's sentence need not be UTF-8 */
 		reason = json_string("the reason is not readable");
-	finish(client, json_pack("{s:i, s:{s:s, s:o, s:s}}", "code", code, "error", "what", what, "why",
-	                         reason, "hint", hint != NULL ? hint : ""));
+	finish(client, error_frame(code, what, reason, hint != NULL ? hint : ""));
 }
 
 void client_event(struct client *client, json_t *event)
@@ -91,8 +125,9 @@ void client_event(struct client *client, json_t *event)
 	queue_frame(client, json_pack("{s:o}", "event", event));
 	if (client->state == CLIENT_FOLLOWING &&
 	    evbuffer_get_length(client->out) > FOLLOW_QUEUE_MAX) {
-		client->state = CLIENT_GONE;
-		event_active(client->limit, EV_TIMEOUT, 0);
+		const char *why = "the reader is too slow and fell more than 1 MiB behind";
+		control_log_limit(client->control, why);
+		client_refuse(client, 1, "start it again, with a faster reader", "further changes are not shown", "%s", why);
 	}
 }
 
@@ -124,8 +159,30 @@ void client_uploaded(struct client *client)
 	event_del(client->limit);
 }
 
+/* The limit that one more follower would exceed, or 0. */
+static int follower_limit(const struct client *client)
+{
+	const struct client *other;
+	int all = 0, readers = 0;
+	TAILQ_FOREACH(other, &client->control->clients, link) {
+		all += other->follow != FOLLOW_NOTHING;
+		readers += other->follow != FOLLOW_NOTHING && !other->may_write;
+	}
+	if (all >= FOLLOWERS_MAX)
+		return FOLLOWERS_MAX;
+	return !client->may_write && readers >= READING_FOLLOWERS_MAX ? READING_FOLLOWERS_MAX : 0;
+}
+
 void client_follow(struct client *client, enum follow_kind kind)
 {
+	char why[96];
+	int limit = follower_limit(client);
+	if (limit != 0) {
+		snprintf(why, sizeof why, "the limit of %d for 'kv watch' and 'events --follow' is reached", limit);
+		control_log_limit(client->control, why);
+		client_refuse(client, 1, CLIENTS_HINT, "too many watches on this node", "%s", why);
+		return;
+	}
 	client->state = CLIENT_FOLLOWING;
 	client->follow = kind;
 	event_del(client->limit);

@@ -10,8 +10,11 @@
 #include "node/control/control.h"
 #include "node/control/control_frame.h"
 
-#define CLIENTS_MAX 64
-#define READERS_MAX 40 /* of those, who may only read: nobody shuts the administrator out */
+#define CLIENTS_MAX 128
+#define READERS_MAX 48 /* of those, who may only read: nobody shuts the administrator out */
+/* Watches never end by themselves, so they get only a part of each limit. */
+#define FOLLOWERS_MAX 64
+#define READING_FOLLOWERS_MAX 40
 #define REQUEST_LIMIT (5 * SECOND)
 #define FINISH_LIMIT (5 * SECOND)
 #define CATCH_UP_LIMIT SECOND
@@ -25,8 +28,7 @@ enum client_state {
 	CLIENT_UPLOADING, /* the verb wants further frames: client_upload */
 	CLIENT_RUNNING,
 	CLIENT_FOLLOWING,
-	CLIENT_FINISHING,
-	CLIENT_GONE
+	CLIENT_FINISHING
 };
 enum follow_kind { FOLLOW_NOTHING, FOLLOW_EVENTS, FOLLOW_KV };
 
@@ -89,6 +91,7 @@ struct control {
 	struct client_list clients;
 	uint32_t client_count, reader_count;
 	uint64_t last_id;
+	instant quiet_until;     /* refusals at a limit are not logged before this (monotonic) */
 	uint64_t told;           /* the last operation whose end somebody here was told; 0: none */
 	instant told_at;
 	bool behind;             /* this node's ledger may lack it */
@@ -101,13 +104,19 @@ struct control {
 /* The client of that number, if it still waits for its answer; NULL. */
 struct client *control_client(struct control *control, uint64_t id);
 
+/* Logs why a client was turned away, at most once a minute. */
+void control_log_limit(struct control *control, const char *why);
+/* Tells a connection beyond `limit` why it is refused, without waiting, and closes it. */
+void control_turn_away(struct control *control, int fd, int limit);
+
 /* The final frame. Takes `result` over; NULL means {}. */
 void client_done(struct client *client, json_t *result);
 void client_refuse(struct client *client, int code, const char *hint, const char *what,
                    const char *why, ...) __attribute__((format(printf, 5, 6)));
 
-/* An intermediate frame {"event": …}; takes `event` over. A client too slow for it is dropped. */
+/* An intermediate frame {"event": …}; takes `event` over. A follower that is too slow gets an error. */
 void client_event(struct client *client, json_t *event);
+/* Refuses the client if there are too many followers. */
 void client_follow(struct client *client, enum follow_kind kind);
 
 /* An intermediate frame {"progress": {"text"}}: for people who wait. */

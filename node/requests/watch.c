@@ -152,6 +152,19 @@ void watch_changed(struct watch *watch, const struct effect *effect)
 	}
 }
 
+void watch_missed(struct watch *watch)
+{
+	if (watch->body->control == NULL)
+		return;
+	struct client *client;
+	TAILQ_FOREACH(client, &watch->body->control->clients, link) {
+		if (client->follow == FOLLOW_KV)
+			client_refuse(client, 1, "start the watch again, then read the keys with 'essaim kv list'",
+			              "changes may have been missed",
+			              "this node caught up with the cluster in one step instead of change by change");
+	}
+}
+
 void verb_kv_watch(struct client *client, const json_t *args)
 {
 	const char *prefix = "";

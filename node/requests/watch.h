@@ -2,7 +2,7 @@
  * watch.h: who wants to be told: the last events, those who follow them, those who watch kv keys.
  *
  * Invariants: the ring holds the last EVENTS_KEPT events as they were taken (ids and numbers, not
- * text); a follower that does not read is dropped, never waited for.
+ * text); a follower that does not read gets an error and is never waited for.
  */
 #ifndef ESSAIM_WATCH_H
 #define ESSAIM_WATCH_H
@@ -25,6 +25,8 @@ void watch_event(struct watch *watch, instant wall, const struct trace *trace);
 /* The doctor found something here, or (over) does not find it any more. */
 void watch_finding(struct watch *watch, instant wall, const struct finding *finding, bool over);
 void watch_changed(struct watch *watch, const struct effect *effect);
+/* EFFECT_ROWS: keys may have changed without an EFFECT_CHANGED. Ends every `kv watch` with an error. */
+void watch_missed(struct watch *watch);
 
 /* The verbs `events` and `kv watch`. */
 void verb_events(struct client *client, const json_t *args);
