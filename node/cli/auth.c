@@ -4,7 +4,10 @@
 #include "node/cli/json.h"
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"
+#include "node/net/host_lookup.h"
+#include "proto/text.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -154,10 +157,45 @@ static json_t *ask_doors(const struct invocation *in, struct failure *f)
 	return one_report(results, addresses);
 }
 
-static int check_count(const struct invocation *in, struct failure *f)
+/* Appends a numeric address as it was typed, or every address of a host name. */
+static int append_addresses(json_t *list, const char *typed, struct error *error)
 {
+	struct host_addresses found;
+	char text[ADDRESS_TEXT_SIZE];
+	if (!host_is_name(typed)) {
+		json_array_append_new(list, json_string(typed));
+		return 0;
+	}
+	int status = host_lookup(typed, DEFAULT_PORT, &found, error);
+	for (uint32_t i = 0; status == 0 && i < found.count; i++) {
+		address_format(&found.list[i], text);
+		json_array_append_new(list, json_string(text));
+	}
+	return status;
+}
+
+/* The daemon takes numeric addresses only. One member is enough, so one unknown name is a warning. */
+static int resolve_addresses(struct invocation *in, struct failure *f)
+{
+	const json_t *typed = json_member(in->args, "addresses");
+	json_t *list = json_array();
+	struct error error;
 	char why[64];
-	if (json_array_size(json_member(in->args, "addresses")) <= EXCHANGES_MAX)
+	int status = 0;
+	for (size_t i = 0; i < json_array_size(typed) && status != -EINVAL; i++) {
+		status = append_addresses(list, json_string_value(json_array_get(typed, i)), &error);
+		if (status == -ENOENT && json_array_size(typed) > 1)
+			fprintf(stderr, "essaim: warning: %s\n", error.text);
+	}
+	json_object_set_new(in->args, "addresses", list);
+	if (status == -EINVAL)
+		return failure_set(f, CODE_USAGE, "invalid address", error.text);
+	if (status < 0 && json_array_size(list) == 0) {
+		failure_set(f, CODE_USAGE, "no address to try", error.text);
+		failure_hint(f, "the IP address that 'essaim node list' shows on a member");
+		return CODE_USAGE;
+	}
+	if (json_array_size(list) <= EXCHANGES_MAX)
 		return CODE_DONE;
 	snprintf(why, sizeof why, "at most %d can be given", EXCHANGES_MAX);
 	return failure_set(f, CODE_USAGE, "too many addresses", why);
@@ -167,7 +205,7 @@ static int check_count(const struct invocation *in, struct failure *f)
 
 int auth_perform(struct invocation *in, struct failure *f)
 {
-	int code = check_count(in, f);
+	int code = resolve_addresses(in, f);
 	if (code == CODE_DONE)
 		code = prepare_token(in, f);
 	if (code != CODE_DONE)
@@ -187,7 +225,7 @@ int auth_perform(struct invocation *in, struct failure *f)
 int join_perform(struct invocation *in, struct failure *f)
 {
 	struct failure ignored;
-	int code = check_count(in, f);
+	int code = resolve_addresses(in, f);
 	if (code == CODE_DONE)
 		code = prepare_token(in, f);
 	if (code == CODE_DONE)

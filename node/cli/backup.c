@@ -1,4 +1,5 @@
 #include "node/cli/backup.h"
+#include "node/cli/output_file.h"
 #include "node/requests/backup_lines.h"
 #include "node/cli/client.h"
 #include "node/cli/human.h"
@@ -7,32 +8,30 @@
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"
 #include "proto/seal.h"
+#include "proto/text_file.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-static int file_failed(struct failure *f, const char *verb, const char *path, int error)
+static int file_failed(struct failure *f, const char *verb, const char *path, const char *why)
 {
 	char what[256];
 	snprintf(what, sizeof what, "cannot %s '%.200s'", verb, path);
-	return failure_set(f, CODE_FAILED, what, strerror(error));
+	return failure_set(f, CODE_FAILED, what, why);
 }
 
 /* ---- backup ---- */
 
 struct writing {
-	FILE *out;
-	char path[PATH_MAX]; /* FILE with a suffix, until it is whole */
+	struct output_file out;
 	struct backup_sum sum;
 	int error;
 };
 
 static int write_line(struct writing *w, const char *line)
 {
-	if (fputs(line, w->out) < 0 || putc('\n', w->out) == EOF)
+	if (fputs(line, w->out.draft) < 0 || putc('\n', w->out.draft) == EOF)
 		return errno;
 	return 0;
 }
@@ -52,33 +51,13 @@ static bool take_line(void *context, const json_t *event)
 	return w->error == 0;
 }
 
-static int open_beside(struct writing *w, const char *file)
-{
-	if (snprintf(w->path, sizeof w->path, "%s.XXXXXX", file) >= (int)sizeof w->path)
-		return ENAMETOOLONG;
-	int fd = mkstemp(w->path); /* 0600: values may be anybody's secrets */
-	if (fd < 0)
-		return errno;
-	w->out = fdopen(fd, "w");
-	if (w->out != NULL)
-		return 0;
-	int error = errno;
-	close(fd);
-	unlink(w->path);
-	return error;
-}
-
-/* The last line, then everything to the disk, then its name. */
-static int complete(struct writing *w, const json_t *result, const char *file)
+/* Writes the last line and delivers the file. Returns NULL, or why that failed. */
+static const char *complete(struct writing *w, const json_t *result)
 {
 	char *foot = backup_line(result);
 	int error = foot == NULL ? EPROTO : write_line(w, foot);
 	free(foot);
-	if (error == 0 && (fflush(w->out) != 0 || fsync(fileno(w->out)) != 0))
-		error = errno;
-	if (error == 0 && rename(w->path, file) != 0)
-		error = errno;
-	return error;
+	return error == 0 ? output_commit(&w->out) : strerror(error);
 }
 
 static int received(struct writing *w, json_t *result, const char *file, struct failure *f)
@@ -88,9 +67,9 @@ static int received(struct writing *w, json_t *result, const char *file, struct 
 	if (w->error == EPROTO || (w->error == 0 && strcmp(sum, json_text(result, "checksum")) != 0))
 		return failure_set(f, CODE_FAILED, "no backup was written",
 				   "what arrived is not what the daemon summed");
-	int error = w->error == 0 ? complete(w, result, file) : w->error;
-	if (error != 0)
-		return file_failed(f, "write", file, error);
+	const char *why = w->error == 0 ? complete(w, result) : strerror(w->error);
+	if (why != NULL)
+		return file_failed(f, "write", file, why);
 	json_object_set_new(result, "file", json_string(file));
 	return CODE_DONE;
 }
@@ -102,17 +81,13 @@ int backup_perform(struct invocation *in, struct failure *f)
 	json_t *args = json_object(), *result = NULL;
 	struct exchange x = {.verb = "cluster backup", .args = args, .on_event = take_line,
 			     .collects = true, .context = &w};
-	int code = CODE_FAILED, error = seal_start() < 0 ? EIO : open_beside(&w, file);
-	if (error != 0)
-		file_failed(f, "write", file, error);
-	else if ((code = request_exchange(in, &x, &result, f)) == CODE_DONE)
-		code = received(&w, result, file, f);
-	if (error == 0)
-		fclose(w.out);
-	if (error == 0 && code != CODE_DONE)
-		unlink(w.path);
+	const char *why = seal_start() < 0 ? strerror(EIO) : output_open(&w.out, file);
+	int code = why != NULL ? file_failed(f, "write", file, why) : request_exchange(in, &x, &result, f);
 	if (code == CODE_DONE)
+		code = received(&w, result, file, f);
+	if (code == CODE_DONE && w.out.stream != stdout) /* a summary would become part of the backup */
 		request_show(in, result);
+	output_close(&w.out);
 	json_decref(result);
 	json_decref(args);
 	return code;
@@ -125,6 +100,7 @@ int backup_perform(struct invocation *in, struct failure *f)
 
 struct reading {
 	FILE *in;
+	FILE *checked; /* the lines to send: a pipe cannot be read twice */
 	uint32_t knocks;
 	char alive[NAME_MAX_SIZE + 1]; /* a member of the file where somebody takes connections; "": none */
 	char *line; /* BACKUP_LINE_MAX + 1 */
@@ -132,20 +108,20 @@ struct reading {
 };
 
 /* A line without its end; false at the end. One that is too long comes with one byte too much. */
-static bool read_line(struct reading *r, size_t *out_size)
+static bool read_line(struct reading *r, FILE *from, size_t *out_size)
 {
 	size_t size = 0;
 	int c;
-	while ((c = getc_unlocked(r->in)) != EOF && c != '\n' && size <= BACKUP_LINE_MAX)
+	while ((c = getc_unlocked(from)) != EOF && c != '\n' && size <= BACKUP_LINE_MAX)
 		r->line[size++] = (char)c;
-	*out_size = size;
+	*out_size = size > BACKUP_LINE_MAX ? size : text_line_trim(r->line, size);
 	return size > 0 || c != EOF;
 }
 
 static const char *next_line(void *context, size_t *out_size)
 {
 	struct reading *r = context;
-	return read_line(r, out_size) ? r->line : NULL;
+	return read_line(r, r->checked, out_size) ? r->line : NULL;
 }
 
 static void note_member(struct reading *r, const struct backup_row *row)
@@ -179,24 +155,36 @@ static void count_row(void *context, const struct backup_row *row)
 	}
 }
 
+static int not_a_backup(struct failure *f, const char *file, const char *why)
+{
+	char what[256];
+	snprintf(what, sizeof what, "'%.200s' is no whole backup; nothing was changed", file);
+	return failure_set(f, CODE_FAILED, what, why);
+}
+
 static int check_file(struct reading *r, struct backup_check *check, const char *file,
 		      struct failure *f)
 {
 	struct error error;
 	size_t size;
 	int status = 0;
-	while (status == 0 && read_line(r, &size))
+	while (status == 0 && read_line(r, r->in, &size)) {
+		const char *problem = check->state == BACKUP_WANTS_HEAD ? text_line_problem(r->line, size) : NULL;
+		if (problem != NULL)
+			return not_a_backup(f, file, problem);
+		if (size == 0 && check->state == BACKUP_WHOLE)
+			continue;
 		status = backup_check_line(check, r->line, size, count_row, r, &error);
-	if (status == 0 && ferror(r->in))
-		return file_failed(f, "read", file, EIO);
+		fprintf(r->checked, "%.*s\n", (int)size, r->line);
+	}
+	if (status == 0 && (ferror(r->in) || fflush(r->checked) != 0 || ferror(r->checked)))
+		return file_failed(f, "read", file, strerror(errno));
 	if (status == 0)
 		status = backup_check_end(check, &error);
-	rewind(r->in);
+	rewind(r->checked);
 	if (status == 0)
 		return CODE_DONE;
-	char what[256];
-	snprintf(what, sizeof what, "'%.200s' is no whole backup; nothing was changed", file);
-	failure_set(f, CODE_FAILED, what, error.text);
+	not_a_backup(f, file, error.text);
 	failure_hint(f, "another backup; or start a node that still has its data");
 	return CODE_FAILED;
 }
@@ -245,12 +233,13 @@ int restore_perform(struct invocation *in, struct failure *f)
 {
 	struct backup_check check = {0};
 	const char *file = json_text(in->args, "file");
-	struct reading r = {.in = fopen(file, "re")};
+	struct reading r = {.in = strcmp(file, "-") == 0 ? stdin : fopen(file, "re")};
 	if (r.in == NULL)
-		return file_failed(f, "read", file, errno);
+		return file_failed(f, "read", file, strerror(errno));
 	r.line = malloc(BACKUP_LINE_MAX + 1);
-	int code = r.line == NULL || seal_start() < 0 ? file_failed(f, "read", file, ENOMEM)
-						       : check_file(&r, &check, file, f);
+	r.checked = memory_file();
+	bool ready = r.line != NULL && r.checked != NULL && seal_start() >= 0;
+	int code = ready ? check_file(&r, &check, file, f) : file_failed(f, "read", file, strerror(errno));
 	if (code == CODE_DONE && human_listens())
 		tell(&r, &check.head, file);
 	if (code == CODE_DONE)
@@ -260,6 +249,8 @@ int restore_perform(struct invocation *in, struct failure *f)
 	if (code == CODE_DONE)
 		code = send_file(in, &r, f);
 	free(r.line);
+	if (r.checked != NULL)
+		fclose(r.checked);
 	fclose(r.in);
 	return code;
 }

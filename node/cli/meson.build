@@ -20,6 +20,7 @@ cli_sources = files(
   'man.c',
   'nearest.c',
   'operation.c',
+  'output_file.c',
   'prepare.c',
   'reasons.c',
   'request.c',

@@ -4,6 +4,7 @@
 #include "node/cli/human.h"
 #include "node/cli/json.h"
 #include "node/cli/request.h"
+#include "proto/value.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -16,16 +17,15 @@
 int operation_prepare(struct invocation *in, struct failure *f)
 {
 	const char *text = json_text(in->args, "operation");
-	char *end;
-	long long number = strtoll(text, &end, 10);
-	if (*text < '0' || *text > '9' || *end != '\0' || number < 1) {
+	uint64_t number;
+	if (!decimal_parse(text, INT64_MAX, &number) || number < 1) {
 		char why[128];
 		snprintf(why, sizeof why, "'%.60s' is not the number of an operation", text);
 		failure_set(f, CODE_USAGE, "the command is not understood", why);
 		failure_hint(f, "essaim op list");
 		return CODE_USAGE;
 	}
-	json_object_set_new(in->args, "operation", json_integer(number));
+	json_object_set_new(in->args, "operation", json_integer((json_int_t)number));
 	return CODE_DONE;
 }
 

@@ -1,6 +1,6 @@
 /*
- * table.h: a plain table on standard output, never wider than human_width(). What does not fit
- * is wrapped, not cut: an address or a key with its end missing is of no use.
+ * table.h: a plain table on standard output. In a pipe or a file, each row is one line. On a
+ * terminal, text is wrapped at blanks if that makes the table fit. A word is never broken or cut.
  */
 #ifndef ESSAIM_CLI_TABLE_H
 #define ESSAIM_CLI_TABLE_H

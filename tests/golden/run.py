@@ -158,7 +158,9 @@ def too_wide(case, out):
 def check_case(binary, case, rewrite):
     text, out = run_case(binary, case)
     path = os.path.join(EXPECTED, case["name"] + ".txt")
-    complaints = compare(text, path, rewrite) + too_wide(case, out)
+    complaints = compare(text, path, rewrite)
+    if too_wide(case, out):  # tables are wrapped only on a terminal
+        complaints += too_wide(case, run_case(binary, {**case, "terminal": True})[1])
     if "json" in case:
         if json.loads(out) != case["json"]:
             complaints.append("standard output is not the daemon's result unchanged")

@@ -84,7 +84,8 @@
 			"\n"
 			"One JSON object a line, a checksum at the end. Neither keys of nodes\n"
 			"nor tokens are in it. FILE appears when it is whole; an older one is\n"
-			"replaced.",
+			"replaced. A link is followed, a pipe is written into, and '-' is\n"
+			"standard output.",
 		.examples = {{"essaim cluster backup /var/backups/essaim.jsonl", NULL}},
 		.perform = backup_perform, .show = show_backup,
 	},
@@ -99,7 +100,7 @@
 			"becomes the only member of the same cluster in the next generation,\n"
 			"with the keys, values and settings of FILE; the others join anew.\n"
 			"What was written after the backup is lost. FILE is checked as a whole\n"
-			"before anything is changed.\n"
+			"before anything is changed. It may be a pipe; '-' is standard input.\n"
 			"\n"
 			"If any node of the old cluster still has its data, start that one\n"
 			"instead: it knows more than the file. If somebody still takes\n"

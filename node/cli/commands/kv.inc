@@ -20,7 +20,9 @@
 		.help = "VALUE is at most 64 KiB; '-' reads it from standard input, byte for\n"
 			"byte. If it begins with '--', put '--' before it. With --if-version\n"
 			"the write is refused if somebody else was faster: read, change, write\n"
-			"back, try again.",
+			"back, try again.\n\n"
+			"Values are stored unencrypted on every node. Every local account can\n"
+			"read them, unless that node's essaim.conf has 'readers = group' in [kv].",
 		.examples = {{"essaim kv put motd 'back at noon'", NULL},
 			     {"essaim kv put motd - < /etc/motd", "from a file"},
 			     {"essaim kv put lock mine --if-version 0", "only if nobody has it"}},
@@ -50,7 +52,10 @@
 		.arguments = {PREFIX},
 		.summary = "print each change of a key as this node learns of it",
 		.help = "Goes on until Ctrl-C. With --json each change is one line; the value\n"
-			"is null when the key was deleted.",
+			"is null when the key was deleted.\n\n"
+			"It exits with 1 if it cannot show every change: when this node catches\n"
+			"up from a snapshot, or when the output is read too slowly. Start it\n"
+			"again, then read the keys.",
 		.examples = {{"essaim kv watch web/", NULL}},
 		.prepare = prepare_watch, .show = show_change,
 	},
