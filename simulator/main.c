@@ -222,7 +222,7 @@ static void parse(int argc, char **argv, struct options *o)
 	o->sweep.jobs = cores > 0 ? (uint32_t)cores : 1;
 	o->sweep.first = 1, o->sweep.last = 100; /* when rules are weakened; else they must be given */
 	for (int i = 2; i < argc; i++) {
-		if (argv[i][0] != '-') {
+		if (argv[i][0] != '-' || argv[i][1] == '\0') {
 			o->first_file = i;
 			break;
 		}
