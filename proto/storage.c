@@ -92,10 +92,9 @@ static bool path_legal(const char *path)
 	size_t size = strnlen(path, DEVICE_PATH_MAX + 1);
 	if (size < 2 || size > DEVICE_PATH_MAX || path[0] != '/' || path[size - 1] == '/')
 		return false;
-	for (size_t i = 0; i < size; i++) {
-		if (path[i] < ' ' || path[i] == 0x7f)
-			return false;
-	}
+	_Static_assert(DEVICE_PATH_MAX <= KEY_MAX_SIZE, "key_check would refuse long paths");
+	if (key_check((const uint8_t *)path, size, NULL) < 0) /* printable UTF-8 */
+		return false;
 	return strstr(path, "//") == NULL && strstr(path, "/./") == NULL && strstr(path, "/../") == NULL &&
 	       strcmp(path + size - 2, "/.") != 0 && (size < 3 || strcmp(path + size - 3, "/..") != 0);
 }

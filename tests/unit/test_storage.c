@@ -88,14 +88,14 @@ static void a_row_with_texts_of_another_type_is_refused(void **state)
 static void a_path_leads_straight_to_a_folder(void **state)
 {
 	static const char *const wrong[] = {"", "/", "srv", "/srv/", "/srv//iso", "/srv/../etc", "/srv/./a",
-		"/srv/..", "/srv/.", "/srv/a\nb", "/srv/\033[2J"};
+		"/srv/..", "/srv/.", "/srv/a\nb", "/srv/\033[2J", "/srv/\xe9", "/srv/\xc2\x9b"};
 	struct storage_row in = a_dir();
 	assert_true(storage_row_legal(&in));
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		strcpy(in.path, wrong[i]);
 		assert_false(storage_row_legal(&in));
 	}
-	strcpy(in.path, "/srv/..a/my disks");
+	strcpy(in.path, "/srv/..a/mes données");
 	assert_true(storage_row_legal(&in));
 }
 
