@@ -23,7 +23,6 @@ smartcols = dependency('smartcols')
 inih = dependency('inih')
 libssh = dependency('libssh')
 expat = dependency('expat')
-yajl = dependency('yajl')
 libvirt = dependency('libvirt', required: get_option('libvirt'))
 libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itself is linked to
 threads = dependency('threads')
@@ -35,7 +34,7 @@ subdir('gossip')
 subdir('actions')
 subdir('node')
 subdir('simulator')
-alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_kernel_log,
+alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log,
   libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
 if cmocka.found()
   subdir('tests')

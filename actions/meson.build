@@ -12,7 +12,7 @@ subdir('storage')
 subdir('vm')
 subdir('doctor')
 
-actions_dependencies = [proto, jansson, expat, yajl]
+actions_dependencies = [proto, jansson, expat]
 actions_lib = static_library('essaim-actions', actions_sources,
   c_args: strict, dependencies: actions_dependencies)
 actions = declare_dependency(link_with: actions_lib, dependencies: actions_dependencies)

@@ -54,7 +54,7 @@ essaimd_clock = executable('essaimd-clock', '../node/main.c', 'net/essaimd_clock
 
 # Real daemons in network namespaces; needs root for those.
 test('daemons on a private network', python, suite: 'net', env: in_build,
-  args: files('net/run.py'), depends: [essaimd, essaimd_clock, essaim, essaim_hand, essaim_files, essaim_kernel_log, essaim_virt, virt_for_tests, hand_held, hand_for_tests],
+  args: files('net/run.py'), depends: [essaimd, essaimd_clock, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, essaim_virt, virt_for_tests, hand_held, hand_for_tests],
   is_parallel: false, timeout: 3000)
 
 # Builds the sources again, as a package of Debian's.
@@ -65,7 +65,7 @@ test('the packages build, are clean and work', python, suite: 'package',
 lab_agent = executable('lab-agent', 'lab/agent.c', c_args: strict, link_args: '-static',
   override_options: ['b_sanitize=none', 'b_lto=false'])
 test('real storage in emulated machines', python, suite: 'lab', env: in_build,
-  args: files('lab/run.py'), depends: [essaimd, essaim, essaim_hand, essaim_files, essaim_kernel_log, lab_agent], is_parallel: false, timeout: 2700)
+  args: files('lab/run.py'), depends: [essaimd, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, lab_agent], is_parallel: false, timeout: 2700)
 
 put_client = executable('put_client', 'bench/put_client.c')
 alias_target('test-programs', essaimd_clock, virt_for_tests, hand_held, hand_for_tests, lab_agent, put_client)

@@ -19,6 +19,14 @@ files_sources = files(
 essaim_files = executable('essaim-files', files_sources,
   c_args: strict, dependencies: [actions, proto],
   install: true, install_dir: libexec)
+lvm_sources = files(
+  'lvm/drbd_devices.c',
+  'lvm/main.c',
+  'lvm/settings.c',
+  'lvm/tools.c',
+)
+essaim_lvm = executable('essaim-lvm', lvm_sources,
+  c_args: strict, dependencies: [actions, proto], install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.

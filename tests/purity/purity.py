@@ -21,7 +21,7 @@ import layers
 PURE = re.compile(r"^(_*mem(cpy|set|cmp|move|chr|mem)(_chk)?|__assert_fail|__stack_chk_(fail|guard)"
                   r"|__(asan|ubsan|sanitizer|lsan)_\w+|_GLOBAL_OFFSET_TABLE_)$")
 WORDING = re.compile(r"^(str(len|n?cmp|r?chr|str|c?spn)|(__)?v?snprintf(_chk)?|qsort|__isoc\w*"
-                     r"|json_(loadb|delete|object_get|array_(get|size)|string_value)|XML_\w+|yajl_\w+)$")  # in actions: no state, no I/O
+                     r"|json_(loadb|load_callback|delete|object_get|array_(get|size)|string_value)|XML_\w+)$")  # in actions: no state, no I/O
 ALLOCATING = re.compile(r"^(malloc|calloc|free|abort)$")  # in actions/coupling: what waits is of any number
 IMPURE = re.compile(r"^(time|clock|clock_gettime|gettimeofday|localtime\w*|gmtime\w*|sleep|usleep|nanosleep"
                     r"|rand\w*|random\w*|srand\w*|getrandom|getentropy|arc4random\w*|crypto_\w+_keygen"
@@ -39,7 +39,7 @@ ROOMS = {  # a room: the rooms it may include from
 }
 MORE = {"actions": WORDING, "actions/coupling": ALLOCATING}  # what a pure room may need beyond PURE
 # For -EINVAL, snprintf, qsort and the reading of JSON and XML in memory: what they may use is checked above.
-SYSTEM_OF_ACTIONS = {"errno.h", "expat.h", "jansson.h", "stdarg.h", "stdio.h", "stdlib.h", "yajl/yajl_parse.h"}
+SYSTEM_OF_ACTIONS = {"errno.h", "expat.h", "jansson.h", "stdarg.h", "stdio.h", "stdlib.h"}
 SYSTEM_OF_PURE = {"assert.h", "limits.h", "stdbool.h", "stddef.h", "stdint.h", "string.h"}
 SYSTEM = {  # what a pure room may include of the system's
     "gossip": SYSTEM_OF_PURE, "actions": SYSTEM_OF_PURE | SYSTEM_OF_ACTIONS,
