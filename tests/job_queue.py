@@ -25,6 +25,7 @@ class Job:
     log: Path
     limit_s: float
     env: dict[str, str] = field(default_factory=dict)
+    folder: str = "."
     needs: list["Job"] = field(default_factory=list)  # these must succeed first
     background: bool = False
     exclusive: bool = False  # takes all slots of its kind
@@ -40,7 +41,7 @@ class Job:
         with self.log.open("w") as log:
             self.process = subprocess.Popen(["nice", "-n", "19" if self.background else "0", *self.command],
                                             env=os.environ | self.env, stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=subprocess.STDOUT, process_group=0)
+                                            stderr=subprocess.STDOUT, cwd=self.folder, process_group=0)
 
     def send(self, number: int) -> None:
         with contextlib.suppress(ProcessLookupError):

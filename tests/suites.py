@@ -55,7 +55,7 @@ def registered_tests(kind: str) -> list[dict]:
 
 def test_job(suite: str, test: dict, asked: argparse.Namespace) -> Job:
     log = LOGS / (re.sub(r"\W+", "-", f"{suite} {test['name']}") + ".log")
-    job = Job(suite, test["name"], test["cmd"], log, test["timeout"], test["env"],
+    job = Job(suite, test["name"], test["cmd"], log, test["timeout"], test["env"], FOLDERS[SUITES[suite] or "optimized"],
               background=suite in BACKGROUND, exclusive=suite in ("net", "lab"))
     if asked.long:
         job.command += ["--long"] * (suite in ("model", "net"))
