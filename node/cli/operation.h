@@ -15,8 +15,14 @@
 int operation_perform(struct invocation *in, struct failure *f);
 /* One that a row needs beside its own: started, and waited for. Takes `arguments` over; "blob" among them as above. */
 int operation_run(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, struct failure *f);
+/* The same with progress, but nothing on stdout. */
+int operation_run_quietly(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, struct failure *f);
 /* The same without a word: was it done? */
 bool operation_aside(const struct invocation *in, const char *noun, const char *verb, json_t *arguments);
+/* A dry run: appends the master's answer to the array `plans`, which may be NULL. Takes `arguments` over. */
+int operation_plan(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, json_t *plans, struct failure *f);
+/* Prints them as the answer to one --dry-run. */
+void operation_show_plans(const struct invocation *in, const json_t *plans);
 /* Cancels it, and waits until it has ended, however. */
 int operation_end(const struct invocation *in, long long number, struct failure *f);
 /* `op wait` */
