@@ -55,6 +55,7 @@ static void say_farewell_at_interrupt(json_int_t number)
 struct waiting {
 	const struct invocation *in;
 	struct bar bar;
+	bool quiet; /* nothing goes to stdout */
 	bool heard; /* of the operation, once: from then on silence is a pause */
 };
 
@@ -62,9 +63,9 @@ static bool on_progress(void *context, const json_t *event)
 {
 	struct waiting *w = context;
 	w->heard = true;
-	if (w->in->globals->json)
+	if (w->in->globals->json && !w->quiet)
 		json_print_line(event);
-	else
+	else if (!w->in->globals->json)
 		bar_show(&w->bar, event);
 	return fflush(stdout) == 0 && !ferror(stdout);
 }
@@ -94,7 +95,7 @@ static int ask_once(const struct invocation *in, struct waiting *w, json_int_t n
 }
 
 /* What its end means for whoever waited. */
-static int judge(const struct invocation *in, json_t *result, struct failure *f)
+static int judge(const struct invocation *in, json_t *result, bool quiet, struct failure *f)
 {
 	const char *end = json_text(result, "result"), *verb = json_text(result, "what");
 	char what[160], typed[64];
@@ -103,6 +104,8 @@ static int judge(const struct invocation *in, json_t *result, struct failure *f)
 		verb = typed;
 	}
 	if (strcmp(end, "done") == 0) {
+		if (quiet)
+			return CODE_DONE;
 		if (in->globals->json)
 			json_print_line(result);
 		else if (*json_text(result, "text"))
@@ -124,9 +127,9 @@ static int judge(const struct invocation *in, json_t *result, struct failure *f)
 }
 
 /* `begun`: somebody told us that it exists. */
-static int wait_for(const struct invocation *in, json_int_t number, bool begun, struct failure *f)
+static int wait_for(const struct invocation *in, json_int_t number, bool begun, bool quiet, struct failure *f)
 {
-	struct waiting w = {.in = in, .heard = begun};
+	struct waiting w = {.in = in, .quiet = quiet, .heard = begun};
 	json_t *result = NULL;
 	int code;
 	bar_begin(&w.bar, !in->globals->json);
@@ -141,7 +144,7 @@ static int wait_for(const struct invocation *in, json_int_t number, bool begun, 
 	bar_end(&w.bar);
 	signal(SIGINT, SIG_DFL);
 	if (code == CODE_DONE && result != NULL)
-		code = judge(in, result, f);
+		code = judge(in, result, quiet, f);
 	json_decref(result);
 	return code;
 }
@@ -149,7 +152,7 @@ static int wait_for(const struct invocation *in, json_int_t number, bool begun, 
 int operation_wait_perform(struct invocation *in, struct failure *f)
 {
 	int code = operation_prepare(in, f);
-	return code != CODE_DONE ? code : wait_for(in, json_number(in->args, "operation"), false, f);
+	return code != CODE_DONE ? code : wait_for(in, json_number(in->args, "operation"), false, false, f);
 }
 
 /* ---- starting ---- */
@@ -205,16 +208,16 @@ int operation_perform(struct invocation *in, struct failure *f)
 	if (code == CODE_DONE && (only || number == 0))
 		show_started(in, result);
 	else if (code == CODE_DONE)
-		code = wait_for(in, number, true, f);
+		code = wait_for(in, number, true, false, f);
 	json_decref(result);
 	return code;
 }
 
 /* Takes `arguments` over. */
-static int start(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, json_t **out_result, struct failure *f)
+static int start(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, bool dry_run, json_t **out_result, struct failure *f)
 {
-	json_t *args = json_pack("{s:s, s:s, s:O, s:b}", "noun", noun, "verb", verb, "arguments", arguments, "dry_run", false);
-	struct exchange x = {.verb = "op start", .args = args, .writes = true};
+	json_t *args = json_pack("{s:s, s:s, s:O, s:b}", "noun", noun, "verb", verb, "arguments", arguments, "dry_run", dry_run);
+	struct exchange x = {.verb = "op start", .args = args, .writes = !dry_run};
 	if (json_member(arguments, "blob") != NULL) {
 		json_object_set(args, "blob", json_member(arguments, "blob"));
 		json_object_del(arguments, "blob");
@@ -225,21 +228,53 @@ static int start(const struct invocation *in, const char *noun, const char *verb
 	return code;
 }
 
-int operation_run(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, struct failure *f)
+static int run(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, bool quiet, struct failure *f)
 {
 	json_t *result = NULL;
-	int code = start(in, noun, verb, arguments, &result, f);
+	int code = start(in, noun, verb, arguments, false, &result, f);
 	if (code == CODE_DONE)
-		code = wait_for(in, json_number(result, "operation"), true, f);
+		code = wait_for(in, json_number(result, "operation"), true, quiet, f);
 	json_decref(result);
 	return code;
+}
+
+int operation_run(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, struct failure *f)
+{
+	return run(in, noun, verb, arguments, false, f);
+}
+
+int operation_run_quietly(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, struct failure *f)
+{
+	return run(in, noun, verb, arguments, true, f);
+}
+
+int operation_plan(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, json_t *plans, struct failure *f)
+{
+	json_t *result = NULL;
+	int code = start(in, noun, verb, arguments, true, &result, f);
+	bool known = false;
+	for (size_t i = 0; i < json_array_size(plans); i++)
+		known = known || json_equal(json_array_get(plans, i), result);
+	if (code == CODE_DONE && !known)
+		json_array_append(plans, result);
+	json_decref(result);
+	return code;
+}
+
+void operation_show_plans(const struct invocation *in, const json_t *plans)
+{
+	json_t *all = json_array_size(plans) > 0 ? json_copy(json_array_get(plans, 0)) : json_pack("{s:s}", "text", "nothing would be done");
+	for (size_t i = 1; i < json_array_size(plans); i++)
+		json_object_set_new(all, "text", json_pack("s++", json_text(all, "text"), "; ", json_text(json_array_get(plans, i), "text")));
+	show_started(in, all);
+	json_decref(all);
 }
 
 bool operation_aside(const struct invocation *in, const char *noun, const char *verb, json_t *arguments)
 {
 	struct failure none = {0};
 	json_t *result = NULL, *end = NULL;
-	bool done = start(in, noun, verb, arguments, &result, &none) == CODE_DONE;
+	bool done = start(in, noun, verb, arguments, false, &result, &none) == CODE_DONE;
 	json_t *args = json_pack("{s:I}", "operation", json_number(result, "operation"));
 	struct exchange wait = {.verb = "op wait", .args = args, .endless = true};
 	done = done && request_exchange(in, &wait, &end, &none) == CODE_DONE && strcmp(json_text(end, "result"), "done") == 0;
