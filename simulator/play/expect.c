@@ -130,7 +130,7 @@ static int expect_guest(struct stage *s, uint32_t word, bool runs)
 	struct machine *m;
 	if (stage_machine(s, word, &m))
 		return -1;
-	if (m->guest.runs == runs)
+	if ((m->guest.runs != 0) == runs)
 		return 0;
 	return play_fail(s->text, s->line, s->error, "the virtual machine %s on '%s'", runs ? "does not run" : "runs", m->name);
 }

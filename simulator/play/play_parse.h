@@ -8,6 +8,8 @@
  *     rivals                         somebody will lie: two generations may live side by side
  *     profile lan                    or default
  *     guest a                        a virtual machine that is started elsewhere if its host dies, first on a (guests.h)
+ *     another b                      one more such virtual machine, first on b
+ *     unattended     fence           nobody starts virtual machines by hand; every node has a fence
  *     seed 7
  *     init a
  *     token [via A] [uses N]         kept for all joins to come; `token none`: a fresh one each
@@ -38,6 +40,7 @@
  *                                    but not twice within five seconds
  *     ha a restart|no                somebody at a says whether it is started elsewhere if its host dies
  *     dead a b                       somebody at a declares b dead, so that its virtual machine may be placed elsewhere
+ *     shutdown a                     a's orderly shutdown stops its virtual machines
  *     scrap a                        its host crashes, and is never switched on again
  *     run 5s
  *     put a KEY VALUE [if VERSION]   get a KEY        post a KEY VALUE
