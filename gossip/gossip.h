@@ -457,6 +457,8 @@ uint64_t gossip_epoch(const struct gossip *g);
 bool gossip_entry(const struct gossip *g, uint64_t index, struct entry *out);
 uint64_t gossip_commit(const struct gossip *g);
 uint64_t gossip_applied(const struct gossip *g);
+/* Has this node applied every entry that it has heard to be committed? */
+bool gossip_caught_up(const struct gossip *g);
 /* Index of the last entry of the log, committed or not. */
 uint64_t gossip_last(const struct gossip *g);
 

@@ -59,6 +59,8 @@ struct engine_settings {
 	uint32_t audit_max;        /* rows kept; 0: AUDIT_ROWS_MAX */
 	uint32_t jobs_max;         /* 0: JOBS_MAX */
 	uint32_t weakened; /* simulator's own build: rules switched off, by bit (engine_weaken.h) */
+	/* May the journal have lost records of this operation? Called with the view's context. NULL: never. */
+	bool (*journal_lost)(void *context, uint64_t operation);
 };
 
 size_t engine_size(const struct engine_settings *settings);

@@ -96,14 +96,17 @@ static enum outcome check_version(struct gossip *g, const struct command *c)
 static void tell_changed(struct gossip *g, const struct command *c, uint64_t index)
 {
 	core_trace(g, RULE_KV_CHANGED, 0, 0, (int64_t)index, 0, 0);
-	struct effect *effect = effects_add(&g->out, EFFECT_CHANGED);
-	if (effect == NULL)
+	uint8_t *copy = effects_room(&g->out, c->key.size + c->value.size, false);
+	struct effect *effect = copy == NULL ? NULL : effects_add(&g->out, EFFECT_CHANGED);
+	if (effect == NULL) {
+		transaction_rows_anew(g); /* Watchers learn that they missed a change. */
 		return;
-	uint8_t *value = effects_room(&g->out, c->value.size, false);
-	if (value != NULL && c->value.size > 0)
-		memcpy(value, c->value.data, c->value.size);
-	effect->changed.key = effects_copy(&g->out, c->key);
-	effect->changed.value = (struct bytes){value, value == NULL ? 0 : c->value.size};
+	}
+	memcpy(copy, c->key.data, c->key.size);
+	if (c->value.size > 0)
+		memcpy(copy + c->key.size, c->value.data, c->value.size);
+	effect->changed.key = (struct bytes){copy, c->key.size};
+	effect->changed.value = (struct bytes){copy + c->key.size, c->value.size};
 	effect->changed.version = effect->changed.index = index;
 	effect->changed.deleted = c->kind == COMMAND_KV_DELETE;
 }

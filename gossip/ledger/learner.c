@@ -301,3 +301,8 @@ instant learner_deadline(const struct gossip *g)
 		return NEVER;
 	return instant_min(g->learner.fetch_at, g->learner.push_at);
 }
+
+bool gossip_caught_up(const struct gossip *g)
+{
+	return g->log.applied >= g->log.commit && g->log.commit >= g->learner.target;
+}
