@@ -9,6 +9,7 @@
 #include "node/body_clock.h"
 #include "node/net/net_address.h"
 #include "node/random_bytes.h"
+#include "proto/text.h"
 
 /* ---- finding ---- */
 
@@ -29,8 +30,8 @@ static bool leads_to(const struct stream *s, node_id node)
 	       ((s->state == STREAM_OPEN && s->proven) || ours);
 }
 
-/* An open one before one in the making. */
-static struct stream *find_member(struct streams *streams, node_id node)
+/* An open one before one in the making; of those only one to `address`, since the member may have moved. */
+static struct stream *find_member(struct streams *streams, node_id node, const struct address *address)
 {
 	struct stream *s, *found = NULL;
 	TAILQ_FOREACH(s, &streams->list, link) {
@@ -38,7 +39,8 @@ static struct stream *find_member(struct streams *streams, node_id node)
 			continue;
 		if (s->state == STREAM_OPEN)
 			return s;
-		found = s;
+		if (address_equal(&s->address, address))
+			found = s;
 	}
 	return found;
 }
@@ -156,7 +158,7 @@ void streams_frame(struct streams *streams, const struct effect *effect)
 	if (effect->frame.stream != 0)
 		s = find_named(streams, effect->frame.stream);
 	else
-		s = find_member(streams, effect->frame.to);
+		s = find_member(streams, effect->frame.to, &effect->frame.address);
 	if (s == NULL && effect->frame.stream == 0)
 		s = dial_member(streams, effect->frame.to, &effect->frame.address,
 		                effect->frame.path);
