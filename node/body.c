@@ -35,6 +35,7 @@
 #include "node/upkeep/vm_restart.h"
 #include "node/upkeep/rekeyed.h"
 #include "node/upkeep/vm_permit.h"
+#include "node/requests/locate.h"
 #include "node/requests/watch.h"
 
 #define DRAIN_PATIENCE (500 * MILLISECOND)
@@ -77,7 +78,9 @@ static int load_next_key(struct body *b, struct error *error)
 static int load_keys(struct body *b, struct error *error)
 {
 	uint8_t seed[NODE_SEED_SIZE];
-	int status = node_seed_load(b->config.data, seed, error);
+	int status = store_initialised(b->store) ? 0 : node_seed_drop_unused(b->config.data, error);
+	if (status == 0)
+		status = node_seed_load(b->config.data, seed, error);
 	if (status == 0)
 		node_keys_from_seed(SEAL_REAL, seed, &b->keys);
 	if (status == 0)
@@ -229,19 +232,43 @@ int body_open(struct body *b, const struct node_config *config, struct error *er
 
 /* ---- running ---- */
 
+const char *body_name(const struct body *b)
+{
+	const char *name = gossip_name(b->gossip, node_key_id(&b->keys.public_key));
+	return name[0] != '\0' ? name : b->config.name;
+}
+
+static bool stopped_by_itself(const struct body *b, enum standing as)
+{
+	return b->stop_seen && b->stop_standing == as && !b->stop_asked && !b->wipe;
+}
+
+static int give_up(const struct body *b, struct error *error)
+{
+	struct status_view status;
+	struct now now;
+	body_clock_read(&now);
+	gossip_status(b->gossip, &now, &status);
+	if (status.rolled_back)
+		return error_set(error, -ESTALE,
+		                 "the data folder is older than this node's last start: start essaimd again to "
+		                 "run without a vote, then follow 'essaim doctor'");
+	return error_set(error, -ECANCELED, "essaimd cannot go on: see the errors above");
+}
+
 static void say_ready(const struct body *b)
 {
 	char address[ADDRESS_TEXT_SIZE], id[17];
 	address_format(&b->config.advertise.list[0], address);
 	node_id_format(node_key_id(&b->keys.public_key), id);
 	journal_say(LEVEL_info, "essaimd %s: node '%s' with key %s on %s, socket '%s'", ESSAIM_VERSION,
-	            b->config.name, id, address, b->config.socket);
+	            body_name(b), id, address, b->config.socket);
 	tell_systemd("READY=1");
 }
 
 static void say_end(const struct body *b)
 {
-	if (b->idle)
+	if (b->idle || b->again)
 		return; /* said at the start */
 	const char *what = b->stop_seen ? loop_gone(b->stop_standing) : NULL;
 	if (what != NULL && !b->wipe)
@@ -261,12 +288,17 @@ int body_run(struct body *b, struct error *error)
 {
 	say_ready(b);
 	loop_run(b);
-	if (!loop_rekeyed(b))
+	b->again = stopped_by_itself(b, STANDING_COPY); /* It reopens idle, to accept `node reset`. */
+	if (!loop_rekeyed(b) && !b->again)
 		tell_systemd("STOPPING=1");
 	say_end(b);
+	if (stopped_by_itself(b, b->stop_standing) && standing_is_final(b->stop_standing))
+		locate_abort(b->control, loop_gone(b->stop_standing));
 	control_drain(b->control, DRAIN_PATIENCE);
 	if (!store_stop(b->store, STORE_PATIENCE))
 		return error_set(error, -EIO, "the disk did not take the last writes");
+	if (stopped_by_itself(b, STANDING_STOPPED))
+		return give_up(b, error);
 	bool rekeyed = loop_rekeyed(b) && !b->wipe;
 	if (!b->wipe && !rekeyed)
 		return 0;

@@ -102,6 +102,9 @@ int body_run(struct body *body, struct error *error);
 /* Safe after a body_open that failed half-way. */
 void body_close(struct body *body);
 
+/* This node's name in its cluster; without a cluster, the configured name. */
+const char *body_name(const struct body *body);
+
 /* Reads `now`, steps the mind, carries the effects in order, re-arms the timer. */
 void body_step(struct body *body, const struct input *input);
 

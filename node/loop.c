@@ -93,6 +93,8 @@ static void carry(struct body *b, const struct now *now, const struct effect *e)
 		vm_notes_changed(b->vm_notes, e);
 		vm_guard_effect(b->vm_guard, e);
 		control_rows(b->control);
+		if (e->kind == EFFECT_ROWS)
+			watch_missed(b->watch);
 		break;
 	case EFFECT_PERMIT:
 		vm_guard_effect(b->vm_guard, e);
@@ -286,7 +288,7 @@ void loop_run(struct body *b)
 	body_step(b, &(struct input){.kind = INPUT_START});
 	b->starting = false;
 	stay_idle(b);
-	if (!loop_rekeyed(b)) /* found out by the start itself */
+	if (!b->stop_seen || b->idle) /* The start itself may have ended it. */
 		event_base_dispatch(b->base);
 }
 

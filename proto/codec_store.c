@@ -111,7 +111,7 @@ static bool take_durable(const Essaim__Store__Durable *in, struct durable *out)
 	       take_generation(in->generation, &out->generation) &&
 	       take_name(&in->name, out->name) && take_config(in->config, &out->config) &&
 	       in->lease_max >= 0 && in->lease_max <= CONFIG_TERM_MAX &&
-	       in->standing <= STANDING_STOPPED && in->role <= ROLE_WITNESS;
+	       (in->standing <= STANDING_STOPPED || in->standing == STANDING_COPY) && in->role <= ROLE_WITNESS;
 }
 
 bool durable_decode(const uint8_t *in, size_t size, struct arena *arena, struct durable *out)

@@ -34,6 +34,12 @@ const char *reachability_name(enum reachability state)
 	return "?";
 }
 
+bool standing_is_final(enum standing standing)
+{
+	return standing == STANDING_LEFT || standing == STANDING_REMOVED || standing == STANDING_OLD_GENERATION ||
+	       standing == STANDING_COPY;
+}
+
 const char *standing_name(enum standing standing)
 {
 	switch (standing) {

@@ -70,6 +70,7 @@ struct member_view {
 	duration heard_ago;   /* since we heard anything sealed by it; -1: never */
 	node_id successor; /* removed because its key was changed: the id it has now; 0: not so */
 	uint32_t wire_min, wire_max; /* as last heard */
+	bool stopped; /* its daemon announced an orderly stop, and has not been heard since */
 	bool cloned; /* another process spoke under its key, the last time: */
 	struct address clone_address;
 	duration clone_ago;
@@ -157,6 +158,8 @@ enum drop_reason {
 const char *drop_reason_name(enum drop_reason reason);
 const char *reachability_name(enum reachability state);
 const char *standing_name(enum standing standing);
+/* Whether the node is out of its cluster for good: only `node reset` changes such a standing. */
+bool standing_is_final(enum standing standing);
 const char *path_state_name(enum path_state state); /* "unknown", "up", "down" */
 const char *role_name(enum role role);
 const char *profile_name(enum profile profile);
@@ -205,6 +208,7 @@ struct status_view {
 	uint32_t health; /* own local health score, 0 is well */
 	bool votes; /* false: quarantine, or disk trouble (see disk_failed) */
 	bool disk_failed;
+	duration voter_silence[VOTERS_MAX]; /* at the master, as config.voters: how long without its vote */
 	bool rolled_back;          /* its data folder is older than its last start: it never votes again */
 	struct address moved_from; /* its address in the ledger, if it has left that; else family 0 */
 	duration quarantine_left;

@@ -36,6 +36,7 @@ struct patient_member {
 	bool has_time;     /* it has said how its clock is kept */
 	bool synchronised; /* its clock is kept, by its own word */
 	uint32_t shut;     /* attempts in a row to open a connection to it that came to nothing */
+	uint32_t stalls;   /* recent streams to it that opened and then timed out with data unacknowledged */
 };
 
 /* A declared storage on the node that judges. */
@@ -63,6 +64,11 @@ struct patient {
 	const struct status_view *status; /* of the node that judges */
 	uint32_t member_count, self;      /* self: position in members */
 	const struct patient_member *members;
+	const char *configured_name;      /* NULL: unknown */
+	/* The highest commit index known `due_age` ago: every member should have it by now. */
+	uint64_t due_commit;
+	duration due_age;
+	uint32_t voters_impaired; /* reachable, but found not to vote or store by any member */
 	/* what self observed; NULL: nothing yet */
 	const struct usage_fact *usage;
 	const struct clock_fact *clock;

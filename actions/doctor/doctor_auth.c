@@ -268,11 +268,14 @@ static void judge_key(struct work *w)
 	if (e->removed || key == INQUIRED_KEY_REMOVED) {
 		c->state = AUTH_WRONG;
 		SAY(c, "this node's key was removed from its cluster: it never comes back");
-		MEND(c, "essaim node reset   # here, then join anew with a new token");
+		MEND(c, "essaim node reset --yes && systemctl restart essaimd   # here, then join with a new token");
+	} else if (key == INQUIRED_KEY_TAKEN && e->member) {
+		c->state = AUTH_OK;
+		SAY(c, "this key is a member already, under another name than '%s'", e->name);
 	} else if (key == INQUIRED_KEY_TAKEN) {
 		c->state = AUTH_WRONG;
-		SAY(c, "another member's key begins with the same eight bytes");
-		MEND(c, "essaim node reset   # here: it makes a new key");
+		SAY(c, "another member uses this node's key, probably from the same disk image");
+		MEND(c, "essaim node reset --yes && systemctl restart essaimd   # here: it makes a new key");
 	} else if (key == INQUIRED_KEY_MEMBER || (e->member && !answered(w))) {
 		c->state = AUTH_OK;
 		SAY(c, "this key is a member already, as '%s'", e->name);
@@ -295,8 +298,10 @@ static void judge_name(struct work *w)
 	switch (e->answer.key) {
 	case INQUIRED_NAME_TAKEN:
 		c->state = AUTH_WRONG;
-		SAY(c, "another member is called '%s'", e->name);
-		MEND(c, "essaim join %s --name OTHER --token TOKEN", e->address);
+		SAY(c, "another member is called '%s'. If that is this host before a reinstallation, remove it "
+		       "first, which revokes all tokens", e->name);
+		MEND(c, "essaim node remove %s && essaim token create%s   # there; for a different host, join with --name",
+		     e->name, e->answer.role == ROLE_WITNESS ? " --witness" : "");
 		return;
 	case INQUIRED_CLUSTER_FULL:
 		c->state = AUTH_WRONG;

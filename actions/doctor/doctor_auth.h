@@ -68,7 +68,7 @@ struct auth_check {
 	const char *check;
 	enum auth_state state;
 	char what[320];
-	char command[160]; /* empty: nothing to mend */
+	char command[200]; /* empty: nothing to mend */
 };
 
 #define AUTH_CHECKS 12

@@ -54,9 +54,12 @@
 	CODE(17, RESOLVER_STUCK, DNS, ERROR, "a look-up of its own name takes {where} {1ms} or more", \
 	     "This is what ssh, libvirt and log-ins really wait for.",                              \
 	     "time getent ahosts \"$(uname -n)\"; cat /etc/nsswitch.conf   # on {where}")           \
+	CODE(18, NAME_IGNORED, HOST, INFO, "{about} is called '{detail}' in its configuration", \
+	     "A member keeps the name that it joined with. Rename it, or correct 'name' in essaim.conf.", \
+	     "essaim node rename {about} {detail}") \
 	CODE(20, KEY_CLONE, NETWORK, ERROR, "the key of {about} is alive in two places: {detail}",  \
-	     "A copied data folder: two processes vote as one. The younger one is refused.",        \
-	     "essaim node reset   # on the copy, then essaim join")                                 \
+	     "A data folder was copied. The node whose 'essaim status' says 'copy' takes no part in the cluster.",        \
+	     "essaim node reset --yes && systemctl restart essaimd   # on the copy, then essaim join") \
 	CODE(21, MTU_SMALL, NETWORK, WARNING, "packets of {1} bytes do not get from {where} to {about}", \
 	     "Small packets pass and large ones do not: joins and look-ups work, snapshots and bursts hang.", \
 	     "ping -M do -c 3 -s 1232 {detail}; ip link   # on {where}")                                  \
@@ -67,22 +70,41 @@
 	     "The other path carries everything; the next failure cuts the two apart.",             \
 	     "essaim node show {about}   # on {where}")                                             \
 	CODE(24, UNREACHABLE, NETWORK, ERROR, "{about} is unreachable since {1ms}",                 \
-	     "Nobody answers there, as several members agree.",                                     \
+	     "It does not answer the nodes that report this.",                                     \
 	     "essaim node show {about}; systemctl status essaimd   # on {about}")                   \
 	CODE(25, TCP_BLOCKED, NETWORK, ERROR, "{where} cannot open a stream to {about}",            \
 	     "Packets pass but TCP does not: joins, snapshots and big writes need it.",             \
 	     "nft list ruleset   # port 7800 tcp on {about}")                                       \
-	CODE(30, NO_QUORUM, QUORUM, ERROR, "only {1} of {2} voters are reachable, {3} are needed",  \
+	CODE(26, LINK_CUT, NETWORK, ERROR, "{where} cannot reach {about}, which other members can", \
+	     "Nothing passes on the link between the two, though both are running.", \
+	     "ping -c 3 {detail}; nft list ruleset   # on {where}") \
+	CODE(27, STREAM_STALLED, NETWORK, ERROR, "streams from {where} to {about} open, but their data does not arrive", \
+	     "Usually a tunnel or switch drops large packets silently. Lower the MTU of both hosts to what the path carries.", \
+	     "ping -M do -c 3 -s 1452 {detail}; ip link   # on {where}") \
+	CODE(28, ADDRESS_CHANGED, NETWORK, ERROR, "{about} no longer listens on {detail}, its address in the ledger", \
+	     "A master records the new address by itself. If all members have moved, they must be told of each other first.", \
+	     "essaim join ADDRESS   # on {about}, with the new address of another member") \
+	CODE(30, NO_QUORUM, QUORUM, ERROR, "only {1} of {2} voters are reachable from {where}, {3} are needed",  \
 	     "There is no master and nothing can be written until voters come back.",               \
-	     "essaim cluster show; essaim help master seize")                                       \
+	     "essaim status; essaim cluster show; essaim help master seize")                                       \
 	CODE(31, VOTERS_TWO, QUORUM, INFO, "two voters: when either dies there is no master",       \
 	     "Two machines alone cannot tell a dead peer from a cut cable.",                        \
 	     "essaim token create --witness   # and join --witness on any small board")             \
 	CODE(32, VOTER_LOST, QUORUM, WARNING, "the voter {about} is unreachable: {1} more may fail", \
 	     "A voter that is away for five minutes is replaced when another member is there.",     \
 	     "essaim node show {about}; essaim node remove {about}   # if it is gone for good")     \
-	CODE(33, NO_MASTER, QUORUM, ERROR, "there is no master",                                    \
-	     "Nothing can be written.", "essaim status; essaim cluster show")                       \
+	CODE(33, NO_MASTER, QUORUM, ERROR, "{where} reaches no master",                                  \
+	     "Nothing can be written from there.", "essaim status; essaim cluster show")                       \
+	CODE(34, LEDGER_BEHIND, QUORUM, ERROR, "{about} lags: it lacks entries that were committed over {1ms} ago", \
+	     "Its local reads are out of date. As a voter it cannot confirm writes, so the cluster survives one failure less.", \
+	     "essaim doctor --node {about}") \
+	CODE(35, VOTER_SILENT, QUORUM, ERROR, "the voter {about} is running, but the master gets no vote from it", \
+	     "The cluster survives one failure less than the number of reachable voters suggests.", \
+	     "essaim status   # on {about}") \
+	CODE(36, ROLLED_BACK, QUORUM, ERROR, "{about} never votes again: its data folder is older than its last start", \
+	     "The folder was restored, or a copy was started. The node may have forgotten votes, so it needs a new key.", \
+	     "essaim leave --yes && systemctl restart essaimd && essaim node reset --yes && systemctl restart essaimd" \
+	     "   # on {about}, then essaim join") \
 	CODE(40, VERSION_RANGE, VERSION, ERROR, "{about} speaks wire versions that {where} does not", \
 	     "The two cannot talk.", "apt install essaim   # on the older of the two")              \
 	CODE(41, VERSION_MIXED, VERSION, INFO, "{about} runs {detail}, {where} another version",    \
@@ -173,15 +195,15 @@
 	CODE(95, VM_TWICE, HOST, ERROR, "the virtual machine '{detail}' runs on both {where} and {about}", \
 	     "Both write to the same disks, and destroy what is on them. Nothing is switched off by itself: one of the two may " \
 	     "have the newer data.", \
-	     "essaim vm show {detail}; virsh destroy {detail}   # on one of the two") \
+	     "essaim vm show {quoted}; virsh destroy {quoted}   # on one of the two") \
 	CODE(96, VM_ELSEWHERE, HOST, ERROR, "the virtual machine '{detail}' runs on {where}, and is placed on {about}", \
 	     "It was started by hand. The node that it is placed on may start it, too, and then both write to the same disks.", \
-	     "virsh shutdown {detail}   # on {where}; then essaim vm start {detail}") \
+	     "virsh shutdown {quoted}   # on {where}; then essaim vm start {quoted}") \
 	CODE(97, VM_ORPHANED, HOST, WARNING, \
 	     "the virtual machine '{detail}' runs on {where}, and the node that it was placed on has left the cluster", \
 	     "This happens after 'cluster restore', or when a host was removed and joined again. essaim cannot start or stop " \
 	     "the machine until it is adopted again.", \
-	     "essaim vm adopt {detail} --node {where}")
+	     "essaim vm adopt {quoted} --node {where}")
 
 enum doctor_code {
 #define CODE(number, name, ...) DOCTOR_##name = number,

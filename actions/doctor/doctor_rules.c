@@ -8,6 +8,8 @@
 #include "proto/text.h"
 
 #define CLONE_SHOWN (600 * SECOND)
+/* Longer than the quarantine after a restart, and than the gap between two checks of a doubtful link. */
+#define SILENT_LONG (8 * SECOND)
 
 /* ---- quorum ---- */
 
@@ -16,8 +18,36 @@ static void judge_voter(struct exam *exam, const struct patient_member *m)
 	const struct status_view *s = exam->patient->status;
 	if (!m->view.voter || m->view.self || m->view.state != UNREACHABLE)
 		return;
-	int64_t spare = (int64_t)s->voters_reachable - s->voters_needed;
+	int64_t spare = (int64_t)s->voters_reachable - exam->patient->voters_impaired - s->voters_needed;
 	exam_find(exam, DOCTOR_VOTER_LOST, SEVERITY_WARNING, m->view.id, spare < 0 ? 0 : spare, 0, NULL);
+}
+
+/*
+ * Each node judges itself, and the master judges its voters: the findings of a lagging node may not get out.
+ * Only a recent report counts, from a member that has been reachable long enough to catch up.
+ */
+static void judge_lag(struct exam *exam, const struct member_view *v)
+{
+	const struct patient *p = exam->patient;
+	bool reported = v->state == REACHABLE && v->since > p->due_age && v->heard_ago >= 0 &&
+	                v->heard_ago < p->due_age / 2;
+	if (v->commit < p->due_commit && (v->self || (p->status->self_master && v->voter && reported)))
+		exam_find(exam, DOCTOR_LEDGER_BEHIND, v->voter ? SEVERITY_ERROR : SEVERITY_WARNING, v->id, p->due_age, 0,
+		          NULL);
+}
+
+static void judge_vote(struct exam *exam, const struct member_view *v)
+{
+	const struct status_view *s = exam->patient->status;
+	if (v->self && s->rolled_back)
+		exam_find(exam, DOCTOR_ROLLED_BACK, v->voter ? SEVERITY_ERROR : SEVERITY_WARNING, v->id, 0, 0, NULL);
+	/* A dead voter is suspect for a moment only; one behind a cut link is suspect again and again. */
+	bool running = v->state == REACHABLE || (v->state == SUSPECT && exam_before(exam, DOCTOR_VOTER_SILENT, v->id));
+	bool just_back = v->since < SILENT_LONG && v->heard_ago < SILENT_LONG;
+	for (uint32_t i = 0; running && !just_back && i < s->config.voter_count; i++) {
+		if (s->config.voters[i] == v->id && s->voter_silence[i] > SILENT_LONG)
+			exam_find(exam, DOCTOR_VOTER_SILENT, SEVERITY_ERROR, v->id, 0, 0, NULL);
+	}
 }
 
 void doctor_quorum(struct exam *exam)
@@ -33,8 +63,11 @@ void doctor_quorum(struct exam *exam)
 	}
 	if (s->voters_total == 2)
 		exam_find(exam, DOCTOR_VOTERS_TWO, SEVERITY_INFO, 0, 0, 0, NULL);
-	for (uint32_t i = 0; i < p->member_count; i++)
+	for (uint32_t i = 0; i < p->member_count; i++) {
 		judge_voter(exam, &p->members[i]);
+		judge_lag(exam, &p->members[i].view);
+		judge_vote(exam, &p->members[i].view);
+	}
 }
 
 /* ---- dns ---- */
@@ -140,13 +173,32 @@ static void judge_accuser(struct exam *exam, node_id accuser)
 /* Of what single packets do not prove: three times in a row is no mere loss. */
 #define IN_A_ROW 3
 
+/* The member counts as reachable only because others reach it: we hear nothing, and no connection opens. */
+static bool link_is_cut(const struct exam *exam, const struct patient_member *m)
+{
+	const struct member_view *v = &m->view;
+	if (v->heard_ago >= 0 && v->heard_ago < SILENT_LONG)
+		return false;
+	if (v->master && exam->patient->status->relay != 0)
+		return true;
+	if (exam_before(exam, DOCTOR_LINK_CUT, v->id) != NULL)
+		return v->state == REACHABLE || v->state == SUSPECT;
+	return v->state == REACHABLE && m->shut >= 2;
+}
+
 static void judge_link(struct exam *exam, const struct patient_member *m)
 {
 	const struct member_view *v = &m->view;
 	char ip[ADDRESS_TEXT_SIZE];
+	address_ip(&v->address, ip);
+	if (!v->self && link_is_cut(exam, m)) {
+		exam_find(exam, DOCTOR_LINK_CUT, SEVERITY_ERROR, v->id, 0, 0, ip);
+		return;
+	}
 	if (v->self || v->state != REACHABLE)
 		return;
-	address_ip(&v->address, ip);
+	if (m->stalls >= IN_A_ROW)
+		exam_find(exam, DOCTOR_STREAM_STALLED, SEVERITY_ERROR, v->id, 0, 0, ip);
 	if (v->unheard >= IN_A_ROW && exam_found(exam, DOCTOR_ONE_WAY_LINK, v->id) == NULL)
 		exam_find(exam, DOCTOR_ONE_WAY_LINK, SEVERITY_ERROR, v->id, 0, 0, ip);
 	if (v->large_lost >= IN_A_ROW)
@@ -180,6 +232,16 @@ static void judge_clone(struct exam *exam, const struct member_view *v)
 	exam_find(exam, DOCTOR_KEY_CLONE, SEVERITY_ERROR, v->id, 0, 0, detail);
 }
 
+static void judge_own_address(struct exam *exam)
+{
+	const struct status_view *s = exam->patient->status;
+	char recorded[ADDRESS_TEXT_SIZE];
+	if (s->moved_from.family == 0)
+		return;
+	address_format(&s->moved_from, recorded);
+	exam_find(exam, DOCTOR_ADDRESS_CHANGED, s->master_known ? SEVERITY_INFO : SEVERITY_ERROR, s->self, 0, 0, recorded);
+}
+
 void doctor_network(struct exam *exam)
 {
 	const struct patient *p = exam->patient;
@@ -191,6 +253,7 @@ void doctor_network(struct exam *exam)
 		judge_paths(exam, v);
 		judge_clone(exam, v);
 	}
+	judge_own_address(exam);
 	for (uint32_t i = 0; i < self->accuser_count; i++)
 		judge_accuser(exam, self->accusers[i].node);
 	for (uint32_t i = 0; i < p->member_count; i++)
@@ -276,6 +339,8 @@ void doctor_hosts(struct exam *exam)
 	judge_unknown(exam, p->dns != NULL && p->dns->unknown,
 	              p->dns == NULL ? 0 : p->dns->since_wall, FACT_KEY_DNS);
 	judge_same_name(exam);
+	if (p->configured_name != NULL && strcmp(p->configured_name, p->status->name) != 0)
+		exam_find(exam, DOCTOR_NAME_IGNORED, SEVERITY_INFO, self, 0, 0, p->configured_name);
 	for (uint32_t i = 0; i < p->vm_count; i++) {
 		const struct patient_vm *vm = &p->vms[i];
 		if (vm->other == 0)

@@ -23,6 +23,11 @@ void life_status(const struct gossip *g, struct status_view *out)
 {
 	out->rolled_back = g->durable.old_self;
 	addresses_moved(g, &out->moved_from);
+	for (int i = 0; g->lease.phase == PHASE_MASTER && i < VOTERS_MAX; i++) {
+		int position = config_position(&g->durable.config, g->voters.silence[i].node);
+		if (position >= 0)
+			out->voter_silence[position] = g->now.boot - g->voters.silence[i].since;
+	}
 }
 
 static void outcome(struct gossip *g, bool done, struct bytes text)
@@ -83,7 +88,7 @@ void life_start(struct gossip *g)
 		return;
 	}
 	enum standing was = (enum standing)g->durable.standing;
-	if (was == STANDING_LEFT || was == STANDING_REMOVED || was == STANDING_OLD_GENERATION) {
+	if (standing_is_final(was)) {
 		g->standing = was;
 		return;
 	}
@@ -388,7 +393,7 @@ static void write_and_end(struct gossip *g, enum standing as)
 		return;
 	g->life.stop_as = as;
 	g->life.stop_by = g->now.boot + STOP_PATIENCE;
-	if (as == STANDING_LEFT || as == STANDING_REMOVED || as == STANDING_OLD_GENERATION)
+	if (standing_is_final(as))
 		g->durable.standing = (uint32_t)as;
 	if (g->log.applied > g->ledger.checkpointed)
 		ledger_checkpoint(g);
@@ -445,19 +450,23 @@ void life_removed(struct gossip *g, node_id successor)
 #define STARTS_MAX ((uint64_t)1 << 32) /* nobody started so often in between: a lie */
 
 /*
- * An old disk or a clone. The next start is above whatever the others know and may take part, but
- * what this key promised and accepted since is lost here: it never votes again.
+ * At the member's own address this is an old disk. Its next start is above whatever the others know and
+ * may take part, but it has lost what this key promised and accepted since, so it never votes again.
+ * At another address it is a copy. A higher incarnation would displace the original, so it stays out.
  */
 void life_told_old(struct gossip *g, node_id by, uint64_t known)
 {
 	if (!life_member(g) || known < g->durable.incarnation.number || g->durable.old_self ||
 	    known - g->durable.incarnation.number > STARTS_MAX || WEAKENED(g, WEAK_OLD_SELF))
 		return;
-	g->durable.incarnation.number = known;
+	struct address recorded;
+	bool copy = addresses_moved(g, &recorded);
+	if (!copy)
+		g->durable.incarnation.number = known;
 	g->durable.old_self = true;
 	lease_mute_for_ever(g);
 	core_trace(g, RULE_OLD_SELF, g->self, by, (int64_t)known, 0, 0);
-	life_end(g, STANDING_STOPPED);
+	life_end(g, copy ? STANDING_COPY : STANDING_STOPPED);
 }
 
 /* A master first hands over, or releases; a voter's last answers leave before it does. */
@@ -513,9 +522,7 @@ instant life_deadline(const struct gossip *g)
 		return instant_min(l->join_until, l->dial_at);
 	if (g->standing == STANDING_STARTING)
 		return l->start_again != 0 ? l->start_again : NEVER;
-	if (g->standing == STANDING_STOPPED || g->standing == STANDING_LEFT ||
-	    g->standing == STANDING_REMOVED || g->standing == STANDING_REKEYED ||
-	    g->standing == STANDING_OLD_GENERATION)
+	if (g->standing == STANDING_STOPPED || g->standing == STANDING_REKEYED || standing_is_final(g->standing))
 		return NEVER;
 	if (l->stop_persist != 0)
 		return l->stop_by;

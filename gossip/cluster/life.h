@@ -5,6 +5,7 @@
  *     BLANK --join--> JOINING --JOINED--> STARTING    \--told removed--> REMOVED
  *     (durable record) --start--> STARTING             \--stop--> STOPPED (and starts again as MEMBER)
  *                                                      \--key changed--> REKEYED (and goes on with that key)
+ *                                                      \--told old, at another address--> COPY
  *
  * Invariant: nothing is sent before this start's incarnation is durable (JOIN excepted: it is sent
  * by a node that is nobody yet).
@@ -66,7 +67,7 @@ void life_found_rows(struct gossip *g);
 /* STARTING until what was founded is durable: by a blank node, by a member. */
 void life_founded(struct gossip *g);
 void life_write_generation(struct gossip *g);
-/* Fills in `rolled_back` and `moved_from`. */
+/* Fills in `rolled_back`, `moved_from` and `voter_silence`. */
 void life_status(const struct gossip *g, struct status_view *out);
 /* Whether this node, under its present key or an earlier one, ran the `init` of its cluster. */
 bool life_is_founder(const struct gossip *g);

@@ -37,6 +37,7 @@ static const struct verb verbs[] = {
 	{"node show", false, CLUSTER, verb_node_show},
 	{"node keys", false, CLUSTER, verb_node_keys}, /* of ssh; asked by `node add` */
 	{"node remove", true, MEMBERSHIP, verb_node_remove},
+	{"node rename", true, MEMBERSHIP, verb_node_rename},
 	{"node rekey", true, MEMBERSHIP, verb_node_rekey},
 	{"node reset", true, ANYTHING, verb_node_reset},
 	{"clock show", false, CLUSTER, verb_clock},
@@ -96,13 +97,15 @@ static const struct verb *find_verb(const char *name)
 /* Why a node of that standing cannot do what needs this, with the command that helps; NULL: it can. */
 static const char *lacks(enum standing standing, enum need need, const char **out_hint)
 {
-	*out_hint = standing == STANDING_BLANK ? "essaim init NAME" : "essaim node reset";
+	*out_hint = standing == STANDING_BLANK ? "essaim init NAME" : RESET_COMMAND;
 	if (standing == STANDING_BLANK && need != ANYTHING)
 		return "this node belongs to no cluster yet";
 	if (need != MEMBERSHIP)
 		return NULL;
 	if (standing == STANDING_OLD_GENERATION)
 		return "the cluster was founded anew without this node: reset it, then let it join";
+	if (standing == STANDING_COPY)
+		return "this node runs on a copy of a member's data folder: reset it, then let it join";
 	if (standing == STANDING_REMOVED)
 		return "this node was removed from its cluster: reset it, then let it join";
 	return standing == STANDING_LEFT ? "this node left its cluster: reset it, then let it join" : NULL;
@@ -125,6 +128,10 @@ static void run_verb(struct client *client, const struct control_request *reques
 	if (verb->writes && !client->may_write)
 		client_refuse(client, 1, "sudo essaim ...", what,
 		              "only root and members of group 'essaim' may change anything");
+	else if ((verb->run == verb_kv_get || verb->run == verb_kv_watch) && !client->may_write &&
+	         client->body->config.kv_readers == KV_READERS_GROUP)
+		client_refuse(client, 1, "sudo essaim ...", what,
+		              "only root and members of group 'essaim' may read values ('readers' in [kv] of essaim.conf)");
 	else if (lacking != NULL)
 		client_refuse(client, 1, hint, what, "%s", lacking);
 	else

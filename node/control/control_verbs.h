@@ -37,7 +37,7 @@ verb_run verb_node_list, verb_node_show, verb_node_keys, verb_cluster_show;
 
 /* requests.c: what the ledger decides */
 verb_run verb_kv_get, verb_kv_put, verb_kv_delete;
-verb_run verb_token_create, verb_token_revoke, verb_node_remove, verb_leave;
+verb_run verb_token_create, verb_token_revoke, verb_node_remove, verb_node_rename, verb_leave;
 
 /* requests_cluster.c: the same, of the cluster itself */
 verb_run verb_cluster_set, verb_master_transfer;
@@ -55,6 +55,15 @@ void operation_progress(struct client *client, struct bytes bytes);
 bool tell_voters(struct client *client, char *out, size_t size);
 void seize_progress(struct client *client, const struct effect *effect);
 
+/* The daemon exits after a reset, so the advice includes its restart. */
+#define RESET_COMMAND "essaim node reset --yes && systemctl restart essaimd"
+
+/* Whether this node is the only member of its cluster. */
+bool status_is_alone(const struct status_view *status);
+/* The command line that makes a node in this state blank. */
+const char *status_way_out(const struct status_view *status);
+/* The result of `init` and `join`: {cluster, node, changed}. */
+json_t *client_formed(struct client *client, bool changed);
 /* Is this node blank, and is no init, join or restore under way? Else refuses the client. */
 bool client_may_form(struct client *client);
 /* "name" in the request, or the daemon's own. 0, or -EINVAL with a sentence. */

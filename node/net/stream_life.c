@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "node/body_clock.h"
+#include "node/observe/observe_links.h"
 #include "node/requests/inquiry.h"
 
 static void on_readable(evutil_socket_t fd, short what, void *context)
@@ -114,10 +115,20 @@ static void on_limit(evutil_socket_t fd, short what, void *context)
 		stream_arm_limit(s);
 }
 
+/* The peer closes a stream whose first frame does not arrive, often before our own timeout. */
+static bool retransmitting(const struct stream *s)
+{
+	struct tcp_info info;
+	socklen_t size = sizeof info;
+	return getsockopt(s->fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_retransmits >= 2;
+}
+
 void stream_end(struct stream *s, int code)
 {
 	if (s->state == STREAM_ENDED)
 		return;
+	if (s->state == STREAM_OPEN && s->kind == STREAM_MEMBER && (code == ETIMEDOUT || retransmitting(s)))
+		link_watch_note_stall(s->owner->body->links, s->peer);
 	s->state = STREAM_ENDED;
 	s->end_code = code;
 	event_del(s->readable);

@@ -25,7 +25,13 @@
 #define LARGE 100
 #define PAIRS_MAX 512
 
+struct commit_mark {
+	uint64_t generation, commit;
+	instant at;
+};
+
 struct checkup {
+	struct commit_mark marks[2]; /* of the last two examinations, the older one first */
 	struct body *body;
 	struct host_keys *host_keys;
 	struct diagnosis now, before;
@@ -106,7 +112,8 @@ static uint32_t gather(const struct body *body, const struct now *now, struct pa
 			*out = more;
 		}
 		(*out)[count] =
-		    (struct patient_member){.view = view, .shut = link_watch_shut(body->links, view.id)};
+		    (struct patient_member){.view = view, .shut = link_watch_shut(body->links, view.id),
+		                            .stalls = link_watch_stalls(body->links, view.id)};
 		if (view.self)
 			*self = count;
 		count++;
@@ -228,6 +235,27 @@ static uint32_t astray_again(struct checkup *c, const struct now *now, node_id s
 	return kept;
 }
 
+static void add_progress(struct checkup *c, const struct now *now, struct patient *p)
+{
+	struct commit_mark mark = {p->status->generation.number, 0, now->boot};
+	for (uint32_t i = 0; i < p->member_count; i++) {
+		const struct member_view *v = &p->members[i].view;
+		if (v->state == REACHABLE && v->commit > mark.commit)
+			mark.commit = v->commit;
+	}
+	if (c->marks[0].generation == mark.generation) {
+		p->due_commit = c->marks[0].commit;
+		p->due_age = now->boot - c->marks[0].at;
+	}
+	c->marks[0] = c->marks[1];
+	c->marks[1] = mark;
+	if (p->status->voters_reachable == p->status->voters_total)
+		return; /* The count is needed only for the margin that a lost voter leaves. */
+	json_t *impaired = checkup_impaired_voters(c->body);
+	p->voters_impaired = (uint32_t)json_array_size(impaired);
+	json_decref(impaired);
+}
+
 static void examine(struct checkup *c, const struct now *now)
 {
 	const struct gossip *g = c->body->gossip;
@@ -249,6 +277,8 @@ static void examine(struct checkup *c, const struct now *now)
 	if (memory != NULL && patient.member_count > 0) {
 		add_facts(g, now, members, patient.member_count, c->host_keys, &arena);
 		patient.members = members;
+		patient.configured_name = c->body->config.name;
+		add_progress(c, now, &patient);
 		patient.usage = observer_usage(c->body->observer);
 		patient.clock = observer_clock(c->body->observer);
 		patient.dns = dns_watch_fact(c->body->dns);

@@ -34,6 +34,9 @@ const struct host_keys *checkup_host_keys(const struct checkup *checkup);
 /* All that is known in the cluster: [{code, severity, area, about, where:[..], what, why, command, since}]. */
 json_t *checkup_findings(const struct body *body);
 
+/* The voters that count as reachable, but that some member finds not to vote or store: [{name, code, why}]. */
+json_t *checkup_impaired_voters(const struct body *body);
+
 /* {area?, node?, ignore?: [CODE..]} -> {findings, asked, silent: [names]} */
 void verb_doctor(struct client *client, const json_t *args);
 

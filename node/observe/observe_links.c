@@ -10,10 +10,17 @@
 #define LOOK_EVERY 3000 /* ms */
 #define PATIENCE (2 * SECOND) /* a SYN is sent again after one */
 #define DOUBTFUL_MAX 32       /* who of a thousand are shut out all at once need not be listed all */
+#define STALL_MEMORY (15 * SECOND) /* A stalled stream times out, and is dialled again, every few seconds. */
 
 struct doubtful {
 	node_id node;
 	uint32_t shut; /* knocks in a row; 0: free */
+};
+
+struct stalled {
+	node_id node;
+	uint32_t count;
+	instant last; /* monotonic */
 };
 
 struct link_watch {
@@ -21,7 +28,29 @@ struct link_watch {
 	bool begun;
 	uint32_t turn, member_next, doubtful_next;
 	struct doubtful doubtful[DOUBTFUL_MAX];
+	struct stalled stalled[DOUBTFUL_MAX];
 };
+
+/* ---- stalled streams ---- */
+
+uint32_t link_watch_stalls(const struct link_watch *w, node_id node)
+{
+	for (uint32_t i = 0; i < DOUBTFUL_MAX; i++) {
+		if (w->stalled[i].node == node && body_clock_monotonic() - w->stalled[i].last < STALL_MEMORY)
+			return w->stalled[i].count;
+	}
+	return 0;
+}
+
+void link_watch_note_stall(struct link_watch *w, node_id node)
+{
+	struct stalled *place = &w->stalled[0];
+	for (uint32_t i = 1; i < DOUBTFUL_MAX && place->node != node; i++) {
+		if (w->stalled[i].node == node || w->stalled[i].last < place->last)
+			place = &w->stalled[i];
+	}
+	*place = (struct stalled){node, link_watch_stalls(w, node) + 1, body_clock_monotonic()};
+}
 
 /* ---- who is doubtful ---- */
 

@@ -22,4 +22,9 @@ void link_watch_destroy(struct link_watch *watch);
 /* Knocks in a row at its TCP port that nobody opened. */
 uint32_t link_watch_shut(const struct link_watch *watch, node_id node);
 
+/* An open stream to that member timed out with data unacknowledged. */
+void link_watch_note_stall(struct link_watch *watch, node_id node);
+/* How often that happened in close succession, up to now. */
+uint32_t link_watch_stalls(const struct link_watch *watch, node_id node);
+
 #endif

@@ -4,6 +4,7 @@ node_sources += files(
   'drbd_holders.c',
   'forming.c',
   'inquiry.c',
+  'locate.c',
   'near_names.c',
   'rekey.c',
   'requests.c',

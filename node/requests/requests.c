@@ -261,8 +261,50 @@ void verb_node_remove(struct client *client, const json_t *args)
 	ask_to_go(client, &command);
 }
 
+void verb_node_rename(struct client *client, const json_t *args)
+{
+	struct member_view member, holder;
+	struct error error;
+	struct now now;
+	const char *name, *to;
+	if (args_text(args, "name", &name, &error) < 0 || args_text(args, "to", &to, &error) < 0 ||
+	    name_check(to, &error) < 0) {
+		client_usage(client, &error);
+		return;
+	}
+	if (!client_find_member(client, name, &member))
+		return;
+	const struct gossip *g = client->body->gossip;
+	bool changes = strcmp(name, to) != 0, dry_run = args_flag(args, "dry_run");
+	const char *why = NULL;
+	body_clock_read(&now);
+	if (gossip_key(g, member.id) == NULL)
+		why = "that node is no longer a member";
+	else if (changes && gossip_member_named(g, &now, to, &holder) && gossip_key(g, holder.id) != NULL)
+		why = "another member has that name";
+	else if (dry_run && gossip_level(g) < 5)
+		why = "not before every member runs this version of essaim";
+	if (why != NULL) {
+		client_refuse(client, 1, "essaim node list --wide", "'node rename' was refused", "%s", why);
+		return;
+	}
+	struct command command = {.kind = COMMAND_MEMBER_RENAME, .subject = member.id, .key = text_bytes(to)};
+	client->kept = json_pack("{s:s, s:s, s:b}", "old_name", name, "node", to, "changed", changes && !dry_run);
+	if (changes && !dry_run)
+		client_ask(client, &command, render_kept);
+	else
+		client_done(client, json_incref(client->kept));
+}
+
 void verb_leave(struct client *client, const json_t *args)
 {
+	struct status_view status;
+	client_status(client, &status);
+	if (status_is_alone(&status)) {
+		client_refuse(client, 1, status_way_out(&status), "'leave' was refused",
+		              "this is the last node of its cluster; a reset deletes the cluster");
+		return;
+	}
 	struct command command = {.kind = COMMAND_MEMBER_LEAVE};
 	command.subject = node_key_id(&client->body->keys.public_key);
 	ask_to_go(client, &command);

@@ -59,7 +59,7 @@ static void add_own(struct round *s)
 {
 	const struct diagnosis *d = checkup_diagnosis(s->body->checkup);
 	for (uint32_t i = 0; i < d->count; i++)
-		add(s, &d->list[i], s->body->config.name);
+		add(s, &d->list[i], body_name(s->body));
 	s->asked++;
 }
 
@@ -201,6 +201,57 @@ json_t *checkup_findings(const struct body *body)
 	json_decref(s->silent);
 	free(s);
 	return findings;
+}
+
+/* How well a finding explains why a voter is of no use; 0: not at all. */
+static int impairment(const struct finding *f)
+{
+	static const enum doctor_code codes[] = {DOCTOR_VOTER_SILENT, DOCTOR_LEDGER_BEHIND, DOCTOR_STORE_FAILED,
+	                                         DOCTOR_ROLLED_BACK};
+	for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+		if (f->code == codes[i])
+			return (int)i + 1;
+	}
+	return 0;
+}
+
+static void add_impaired(json_t *list, const struct round *s, node_id voter)
+{
+	const struct seen *best = NULL;
+	char why[SENTENCE_MAX];
+	for (uint32_t i = 0; i < s->count; i++) {
+		const struct finding *f = &s->rows[i].finding;
+		if (f->about == voter && impairment(f) > (best == NULL ? 0 : impairment(&best->finding)))
+			best = &s->rows[i];
+	}
+	if (best == NULL)
+		return;
+	finding_sentence(&best->finding, best->where, best->about, why, sizeof why);
+	json_array_append_new(list, json_pack("{s:s, s:s, s:s}", "name", best->about, "code",
+	                                      code_info(best->finding.code)->name, "why", why));
+}
+
+json_t *checkup_impaired_voters(const struct body *body)
+{
+	struct round *s = ask_round(body);
+	struct status_view status;
+	struct member_view voter;
+	struct now now;
+	json_t *list = json_array();
+	if (s == NULL)
+		return list;
+	body_clock_read(&now);
+	gossip_status(body->gossip, &now, &status);
+	for (uint32_t i = 0; i < status.voters_total; i++) {
+		if (gossip_member(body->gossip, &now, status.config.voters[i], &voter) &&
+		    (voter.state == REACHABLE || voter.state == SUSPECT))
+			add_impaired(list, s, voter.id);
+	}
+	for (uint32_t i = 0; i < s->count; i++)
+		json_decref(s->rows[i].witnesses);
+	json_decref(s->silent);
+	free(s);
+	return list;
 }
 
 static int take_filter(const json_t *args, struct filter *out, struct error *error)

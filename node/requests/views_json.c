@@ -4,6 +4,7 @@
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
+#include "node/observe/checkup.h"
 #include "node/runner/hand_client.h"
 #include "proto/text.h"
 #include "node/net/udp.h"
@@ -104,10 +105,30 @@ static json_t *clones_json(const struct gossip *g, const struct now *now)
 	return names;
 }
 
+static void add_health(json_t *out, const struct body *body, const struct status_view *status)
+{
+	const struct diagnosis *own = checkup_diagnosis(body->checkup);
+	json_t *impaired = checkup_impaired_voters(body), *cut = json_array();
+	char recorded[ADDRESS_TEXT_SIZE];
+	for (uint32_t i = 0; i < own->count; i++) {
+		if (own->list[i].code == DOCTOR_LINK_CUT)
+			json_array_append_new(cut, views_name(body->gossip, own->list[i].about));
+	}
+	address_format(&status->moved_from, recorded);
+	json_object_set_new(out, "voters_usable",
+	                    json_integer(status->voters_reachable - (json_int_t)json_array_size(impaired)));
+	json_object_set_new(out, "voters_impaired", impaired);
+	json_object_set_new(out, "cut_from", cut);
+	json_object_set_new(out, "relay", name_or_null(body->gossip, status->relay));
+	json_object_set_new(out, "moved_from", status->moved_from.family != 0 ? json_string(recorded) : json_null());
+	json_object_set_new(out, "configured_name", json_string(body->config.name));
+}
+
 static void add_swarm(json_t *out, const struct client *client, const struct status_view *status)
 {
 	const struct gossip *g = client->body->gossip;
 	add_generation(out, g, status);
+	add_health(out, client->body, status);
 	struct voters_view voters;
 	struct now now;
 	body_clock_read(&now);
@@ -151,7 +172,7 @@ void verb_status(struct client *client, const json_t *args)
 	bool blank = status.standing == STANDING_BLANK;
 	json_t *out = json_pack("{s:o, s:I, s:s, s:o}", "cluster", cluster_json(&status), "generation",
 	                        (json_int_t)status.generation.number, "node",
-	                        status.name[0] != '\0' ? status.name : client->body->config.name,
+	                        body_name(client->body),
 	                        "profile",
 	                        blank ? json_null()
 				      : json_string(profile_name((enum profile)status.config.profile)));

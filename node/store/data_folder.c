@@ -172,6 +172,30 @@ static int seed_take(const char *folder, const char *name, bool make,
 	return status < 0 ? status : 1;
 }
 
+#define OFFERED "join.started"
+
+int node_seed_drop_unused(const char *folder, struct error *error)
+{
+	char path[FOLDER_PATH_SIZE];
+	data_folder_path(folder, OFFERED, path);
+	if (access(path, F_OK) == 0 || errno != ENOENT)
+		return 0;
+	data_folder_path(folder, "node.key", path);
+	if (unlink(path) < 0 && errno != ENOENT)
+		return error_set(error, -errno, "cannot remove '%s': %s", path, strerror(errno));
+	return 0;
+}
+
+int node_seed_keep(const char *folder, struct error *error)
+{
+	char path[FOLDER_PATH_SIZE];
+	data_folder_path(folder, OFFERED, path);
+	int status = write_synced(path, (const uint8_t *)"", 0);
+	if (status == 0)
+		status = sync_folder(folder);
+	return status < 0 ? error_set(error, status, "cannot create '%s': %s", path, strerror(-status)) : 0;
+}
+
 int node_seed_load(const char *folder, uint8_t out_seed[NODE_SEED_SIZE], struct error *error)
 {
 	int status = seed_take(folder, "node.key", true, out_seed, error);
@@ -202,7 +226,7 @@ int data_folder_wipe(const char *folder, struct error *error)
 {
 	/* The key goes first: from then on nobody can speak as this node any more. */
 	static const char *const ours[] = {"node.key", "key.new", UNFINISHED, "vm.boot", "vm.ran", "vm.ran.new", "store.db", "store.db-wal",
-	                                   "store.db-shm"};
+	                                   "store.db-shm", OFFERED};
 	for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++) {
 		char path[FOLDER_PATH_SIZE];
 		data_folder_path(folder, ours[i], path);

@@ -4,6 +4,7 @@
  *   lock       flock'ed while a daemon runs; holds its pid, for the sentence a second one gets
  *   node.key   32 bytes, 0600: the seed of the node's Ed25519 key. Whoever has it is this node
  *   key.new    the same of the key that is to take its place (gossip/ledger/rekey.h), while that is under way
+ *   join.started  node.key was offered to a cluster, which may have admitted it
  *   store.db   SQLite (store.h), with -wal and -shm beside it
  *
  * Invariants
@@ -36,6 +37,14 @@ bool data_folder_has(const char *folder, const char *name);
  * without a key is what a crash at the very first start leaves: fine. 0, or -EINVAL and the way out.
  */
 int data_folder_check(const char *folder, bool had_store, bool initialised, struct error *error);
+
+/*
+ * For a node that belongs to no cluster: removes node.key unless it was offered to one. Machines made
+ * from one disk image then start with different keys. 0 or -errno.
+ */
+int node_seed_drop_unused(const char *folder, struct error *error);
+/* Records durably that node.key is offered to a cluster, so that an interrupted join can be repeated. */
+int node_seed_keep(const char *folder, struct error *error);
 
 /* Reads node.key, or makes it if there is none. 0 or -errno. Caller wipes the seed. */
 int node_seed_load(const char *folder, uint8_t out_seed[NODE_SEED_SIZE], struct error *error);

@@ -97,7 +97,7 @@ void copies_roll_back(struct world *w, struct fault *f, bool begins)
 		take_copy(w, f);
 		return;
 	}
-	if (!w->copies.held || w->copies.of != f->node || !all_know(w) || !expendable(w, m)) {
+	if (!w->copies.held || w->copies.of != f->node || !all_know(w) || !expendable(w, m) || m->moved_at != 0) {
 		forget(w);
 		return;
 	}
@@ -105,6 +105,7 @@ void copies_roll_back(struct world *w, struct fault *f, bool begins)
 	disk_finish(&m->disk);
 	m->disk = take_image(w);
 	w->copies.rollbacks++;
+	w->copies.untold |= (uint64_t)1 << m->index;
 	observe_rolled_back(w, m);
 	machine_start(w, m);
 	ask_later(w);
@@ -118,10 +119,18 @@ void copies_clone(struct world *w, struct fault *f, bool begins)
 		ask_later(w);
 }
 
+bool copies_pin_address(const struct world *w, const struct machine *m)
+{
+	return (w->copies.untold >> m->index & 1) != 0;
+}
+
 /* It was told that its disk is old and ended: its supervisor starts it again. */
 static void supervise(struct world *w)
 {
 	struct machine *m = &w->machines[w->copies.of];
+	struct status_view status;
+	if (operators_status(w, m, &status) && status.rolled_back)
+		w->copies.untold &= ~((uint64_t)1 << m->index);
 	if (m->state == MACHINE_DEAD && m->ended == STANDING_STOPPED)
 		machine_start(w, m);
 	ask_later(w);

@@ -24,6 +24,7 @@ struct copies {
 	bool asked; /* the next look is in the queue */
 	bool cloned;   /* the spare machine runs */
 	uint32_t of;
+	uint64_t untold; /* by machine index: its disk was rolled back, and it does not know yet */
 	uint64_t incarnation; /* the later start's */
 	struct disk image;
 	instant until;
@@ -32,6 +33,11 @@ struct copies {
 
 void copies_roll_back(struct world *w, struct fault *f, bool begins);
 void copies_clone(struct world *w, struct fault *f, bool begins);
+/*
+ * Whether that machine must keep its address for now. An old disk that starts at another address is
+ * taken for a copy and stays out of the cluster: that is the fault CLONE, not ROLLBACK.
+ */
+bool copies_pin_address(const struct world *w, const struct machine *m);
 /* Has everyone heard of the later start by now? */
 void copies_due(struct world *w);
 /* The clone is gone, the copy forgotten. */

@@ -179,7 +179,8 @@ static void swap_addresses(struct world *w, struct fault *f, bool begins)
 		machine_recover(w, a);
 		machine_recover(w, b);
 	}
-	if (!begins || a == b || !a->life || !b->life || !operators_third_tells(w, a, b))
+	if (!begins || a == b || !a->life || !b->life || !operators_third_tells(w, a, b) ||
+	    copies_pin_address(w, a) || copies_pin_address(w, b))
 		return;
 	/* A daemon is told its address when it starts. */
 	machine_kill(w, a);

@@ -205,6 +205,7 @@ def ports(clusters):
 @case("auth: a removed key, a name that is taken and a missing master are named, each with its command")
 def members(clusters):
     c = door(clusters, 4)
+    c.refused(3, "join", c[1].address, "--token", c.create(), "--name", "n1")  # It keeps a key that it has offered.
     c[3].terminate()
     shutil.copytree(c[3].data, c[3].data + ".before")
     c[3].start()

@@ -22,12 +22,32 @@
 		.prepare = prepare_confirmed, .show = show_rekeyed,
 	},
 	{
+		.noun = "node", .verb = "rename", .writes = true, .verify = "essaim node list",
+		.arguments = {NODE_NAME, {.word = "NEW-NAME", .key = "to"}},
+		.options = {DRY_RUN},
+		.summary = "give a member another name",
+		.help = "Run it on any member. The node keeps its key, its vote, its storages and\n"
+			"its virtual machines. Every member must run this version of essaim.\n"
+			"\n"
+			"The host name, DNS, DRBD's configuration and essaim.conf are not changed.\n"
+			"Update jobs, hooks and fence programs that use the old name.",
+		.examples = {{"essaim node rename n2 rack2", NULL}},
+		.show = show_node_renamed,
+	},
+	{
 		.noun = "node", .verb = "reset", .writes = true, .verify = "essaim status",
-		.options = {YES},
-		.summary = "make a removed node blank again, so that it can join anew",
-		.help = "Wipes what essaim keeps on this machine (keys, ledger, peers) and\n"
-			"nothing else. It is refused while the node is a member in good\n"
-			"standing: leave first, or be removed.",
+		.options = {YES, {"force", NULL, "force", OPTION_FLAG, NULL,
+				  "also reset a member, or the only copy of a ledger"}},
+		.summary = "delete this node's key and ledger, so that it can join anew",
+		.help = "Deletes what essaim keeps in its data folder, and stops the daemon. Start\n"
+			"it again before 'essaim join'. Volumes and virtual machines are not\n"
+			"deleted.\n"
+			"\n"
+			"It works on a node that left or was removed, on a copy of a member, and\n"
+			"on the only member of a cluster that holds no data. Any other member\n"
+			"must leave first. If it cannot, use --force, and 'essaim node remove' on\n"
+			"another member. The cluster loses this node's vote, and machines with\n"
+			"'--ha restart' that run here are switched off.",
 		.examples = {{"essaim node reset", "on the machine that was removed"}},
-		.prepare = prepare_confirmed, .show = show_done,
+		.prepare = prepare_confirmed, .show = show_reset,
 	},

@@ -1,35 +1,43 @@
 /* Founding, joining and leaving a cluster: rows of the table in node/cli/commands.c. */
 	{
 		.verb = "init", .writes = true, .verify = "essaim status",
-		.arguments = {{.word = "NAME", .key = "name"}},
-		.options = {{"profile", "default|lan", "profile", OPTION_CHOICE, "default",
+		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
+		.options = {{"profile", "default|lan", "profile", OPTION_CHOICE, NULL,
 			     "how fast a dead master is replaced; equal on all nodes"}},
 		.summary = "found a new cluster with this node as its first member",
-		.help = "NAME becomes this node's name in the cluster: at most 63 of a-z, 0-9,\n"
-			"'.' and '-'. The daemon must not belong to a cluster yet.\n"
+		.help = "NAME is the name of this node, not of the cluster: at most 63 of a-z,\n"
+			"0-9, '.' and '-'. Without it the name in essaim.conf is used. Repeating\n"
+			"the command on the founder succeeds and changes nothing. To undo it on\n"
+			"the wrong host, use 'essaim node reset'.\n"
 			"\n"
-			"The profile is committed once and holds for every node. 'default'\n"
+			"The profile is committed once and holds for every node. 'default',\n"
+			"which a new cluster gets without --profile,\n"
 			"suits machines that are sometimes slow; 'lan' replaces a dead master\n"
 			"faster and wants a quiet, quick network.",
-		.examples = {{"essaim init n1", "found a cluster; this node is n1"},
-			     {"essaim init n1 --profile lan", "the same, with the short lease"}},
+		.examples = {{"essaim init", "found a cluster"},
+			     {"essaim init n1 --profile lan", "as n1, with the short lease"}},
 		.show = show_founded,
 	},
 	{
 		.verb = "join", .writes = true, .verify = "essaim status",
 		.arguments = {{.word = "ADDRESS", .key = "addresses", .count = ARGUMENT_MANY}},
-		.options = {{"token", "TOKEN", "token", OPTION_REQUIRED, NULL,
+		.options = {{"token", "TOKEN", "token", OPTION_TEXT, NULL,
 			     "made by 'essaim token create' on any member; '-' reads it from standard input"},
 			    {"name", "NAME", "name", OPTION_TEXT, NULL,
 			     "this node's name; otherwise the daemon's own --name"},
 			    WITNESS("join as a witness: it votes and keeps the ledger, no more")},
 		.summary = "make this node a member of an existing cluster",
-		.help = "ADDRESS is any member's, as IP or IP:PORT ([IPv6]:PORT); the port is\n"
+		.help = "ADDRESS is any member's, as HOST, IP, HOST:PORT or [IPv6]:PORT; the port is\n"
 			"7800 unless said otherwise. Several addresses are tried in turn. Any\n"
 			"member will do: it need not be the master.\n"
 			"\n"
 			"Both sides prove that they know the token before either says anything\n"
 			"else.\n"
+			"\n"
+			"On a node that is a member already, the command needs no token and no\n"
+			"master. It looks for members of its own cluster at those addresses,\n"
+			"which brings a cluster together after all its addresses have changed.\n"
+			"Repeating a join succeeds and changes nothing.\n"
 			"\n"
 			"A witness is never master and runs nothing. It is the third vote of two\n"
 			"machines, at home on a small board. Its token is made with 'essaim\n"
@@ -41,7 +49,8 @@
 			     {"essaim join 192.0.2.1 192.0.2.2:7801 --token essaim1-... --name n3",
 			      "two members to try, and a name of its own"},
 			     {"essaim join 192.0.2.1 --token essaim1-... --witness",
-			      "only to vote"}},
+			      "only to vote"},
+			     {"essaim join 198.51.100.1", "on a member: a peer has moved there"}},
 		.perform = join_perform, .show = show_founded,
 	},
 	{

@@ -9,6 +9,8 @@
 #include "node/cli/commands.h"
 
 void show_founded(const struct invocation *in, const json_t *result);
+void show_node_renamed(const struct invocation *in, const json_t *result);
+void show_reset(const struct invocation *in, const json_t *result);
 void show_status(const struct invocation *in, const json_t *result);
 void show_event(const struct invocation *in, const json_t *event);
 void show_version(const struct invocation *in, const json_t *result);

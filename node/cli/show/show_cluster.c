@@ -9,8 +9,33 @@ void show_founded(const struct invocation *in, const json_t *result)
 {
 	show_field("cluster", "%s", json_text(result, "cluster"));
 	show_field("node", "%s", json_text(result, "node"));
-	if (human_listens())
+	const char *name = json_text(result, "node"), *configured = json_text(result, "configured_name");
+	const json_t *found = json_member(result, "found");
+	if (found != NULL) {
+		char names[512];
+		show_names(found, "no member at that address", names, sizeof names);
+		show_field("found", "%s", names);
+	}
+	if (*configured && strcmp(configured, name) != 0)
+		fprintf(stderr, "note: '%s' is the name of this node; its configuration says '%s'.\n"
+			"  to use that name: essaim node rename %s %s\n", name, configured, name, configured);
+	if (json_is_false(json_object_get(result, "changed")))
+		fprintf(stderr, "nothing changed: this node is a member already\n");
+	else if (human_listens())
 		fprintf(stderr, "next: essaim status; essaim token create (for the next node)\n");
+}
+
+void show_node_renamed(const struct invocation *in, const json_t *result)
+{
+	printf("%s %s called %s\n", json_text(result, "old_name"),
+	       json_truth(result, "changed") ? "is now" : json_truth(in->args, "dry_run") ? "would be" : "is already",
+	       json_text(result, "node"));
+}
+
+void show_reset(const struct invocation *in, const json_t *result)
+{
+	if (human_listens())
+		fprintf(stderr, "node reset: done, and the daemon stops\nnext: systemctl restart essaimd\n");
 }
 
 /* ---- cluster show ---- */

@@ -51,8 +51,8 @@ void show_why(const json_t *member, char *out, size_t size)
 	if (unknown)
 		snprintf(out, size, "%s was not heard since this daemon started",
 			 json_text(member, "name"));
-	else if (json_number(member, "heard_ms") < 0)
-		snprintf(out, size, "%s is %s, never heard", json_text(member, "name"), state);
+	else if (json_member(member, "heard_ms") == NULL || json_number(member, "heard_ms") < 0)
+		snprintf(out, size, "%s is %s, not heard since this node started", json_text(member, "name"), state);
 	else
 		snprintf(out, size, "%s is %s, last heard %s ago", json_text(member, "name"), state,
 			 show_duration(member, "heard_ms"));

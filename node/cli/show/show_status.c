@@ -22,6 +22,9 @@ static const struct {
     {"old generation",
      "the cluster was founded anew without this node; to bring it back: essaim node "
      "reset, then essaim join with a new token"},
+    {"copy",
+     "this node runs on a copy of a member's data folder and takes no part in the cluster; to make it a "
+     "node of its own: essaim node reset, then essaim join with a new token"},
     {"stopped", "this daemon is stopping"},
 };
 
@@ -36,7 +39,7 @@ static void show_blank(const json_t *status)
 	const char *name = json_text(status, "node");
 	printf("This node%s%s%s belongs to no cluster yet.\n\n", *name ? " (" : "", name,
 	       *name ? ")" : "");
-	printf("  essaim init NAME                      found a new cluster\n");
+	printf("  essaim init                           found a new cluster\n");
 	printf("  essaim join ADDRESS... --token TOKEN  join one; a member makes the token with\n");
 	printf("                                        essaim token create\n");
 	if (json_truth(status, "disk_failed"))
@@ -50,6 +53,9 @@ static void show_node_line(const json_t *status)
 	show_field("node", "%s, %s, up %s, version %s", json_text(status, "node"),
 		   json_truth(status, "self_master") ? "master" : json_text(status, "standing"),
 		   uptime, json_text(status, "version"));
+	const char *configured = json_text(status, "configured_name");
+	if (*configured && strcmp(configured, json_text(status, "node")) != 0)
+		show_field("", "the configured name '%s' is ignored: see essaim node rename", configured);
 }
 
 static void show_master_line(const json_t *status)
@@ -57,6 +63,9 @@ static void show_master_line(const json_t *status)
 	const json_t *master = json_member(status, "master");
 	if (master == NULL)
 		show_field("master", "none");
+	else if (*json_text(status, "relay"))
+		show_field("master", "%s, epoch %lld, reached through %s", json_text(master, "name"),
+			   (long long)json_number(master, "epoch"), json_text(status, "relay"));
 	else
 		show_field("master", "%s, epoch %lld, %s of its lease left",
 			   json_text(master, "name"), (long long)json_number(master, "epoch"),
@@ -71,6 +80,8 @@ static void show_voters(const json_t *status)
 	show_field("voters", "%lld of %lld reachable, %lld needed",
 		   (long long)json_number(voters, "reachable"), total,
 		   (long long)json_number(voters, "needed"));
+	if (json_array_size(json_member(status, "voters_impaired")) > 0)
+		show_field("", "only %lld can vote and store writes", (long long)json_number(status, "voters_usable"));
 	if (wanted != 0 && wanted != total)
 		show_field("", "%lld wanted: %s", wanted, json_text(status, "voters_why"));
 }
@@ -189,7 +200,9 @@ static int notice_own_trouble(const json_t *status)
 			    show_duration(status, "quarantine_ms"));
 		given++;
 	}
-	if (json_number(status, "health") > 0) {
+	/* Failed probes over a cut link raise the health score too. */
+	if (json_number(status, "health") > 0 && !*json_text(status, "relay") &&
+	    json_array_size(json_member(status, "cut_from")) == 0) {
 		show_notice(
 		    "this node is slow or overloaded (health %lld; 0 is well, 8 is worst): it "
 		    "distrusts its own suspicions",
@@ -202,6 +215,37 @@ static int notice_own_trouble(const json_t *status)
 		given++;
 	}
 	return given;
+}
+
+static int notice_links(const json_t *status)
+{
+	char names[256];
+	const char *self = json_text(status, "node"), *relay = json_text(status, "relay");
+	show_names(json_member(status, "cut_from"), "", names, sizeof names);
+	if (*relay)
+		show_notice("%s is master; %s cannot reach it, %s can and relays its requests",
+			    json_text(json_member(status, "master"), "name"), self, relay);
+	if (*names)
+		show_notice("the link from %s to %s is cut", self, names);
+	return (*relay != '\0') + (*names != '\0');
+}
+
+static int notice_voters(const json_t *status)
+{
+	size_t i;
+	json_t *voter, *impaired = json_member(status, "voters_impaired");
+	json_array_foreach(impaired, i, voter) show_notice("%s", json_text(voter, "why"));
+	return (int)json_array_size(impaired);
+}
+
+static int notice_moved(const json_t *status)
+{
+	const json_t *members = json_member(status, "members");
+	if (!*json_text(status, "moved_from") || json_number(members, "reachable") == json_number(members, "total"))
+		return 0;
+	show_notice("the ledger still has this node at %s; if the others have moved too, give it the new address "
+		    "of one of them: essaim join ADDRESS", json_text(status, "moved_from"));
+	return 1;
 }
 
 static void voters_missing(const json_t *nodes, char *out, size_t size)
@@ -226,6 +270,15 @@ static int notice_no_master(const json_t *status, const json_t *nodes)
 	char missing[512];
 	if (json_member(status, "master") != NULL)
 		return 0;
+	if (json_array_size(json_member(status, "cut_from")) > 0 && reachable >= needed) {
+		show_notice("this node reaches no master and cannot write; other members may have one");
+		return 1;
+	}
+	if (json_array_size(json_member(status, "voters_impaired")) > 0 && reachable >= needed &&
+	    json_number(status, "voters_usable") < needed) {
+		show_notice("there is no master: too few of the reachable voters can vote");
+		return 1;
+	}
 	if (reachable >= needed) {
 		show_notice(
 		    "there is no master: enough voters are reachable, an election is under way");
@@ -306,8 +359,13 @@ void show_status(const struct invocation *in, const json_t *status)
 	json_t *nodes = all_present(status) ? NULL : request_quietly(in->globals, "node list");
 	int given = notice_standing(status);
 	/* A node that takes no part has no news of the others. */
-	if (given == 0)
-		given = notice_no_master(status, nodes) + notice_members(nodes);
+	if (given == 0) {
+		given += notice_moved(status);
+		given += notice_no_master(status, nodes);
+		given += notice_members(nodes);
+		given += notice_links(status);
+		given += notice_voters(status);
+	}
 	given += notice_seizures(status) + notice_clones(status);
 	given += notice_own_trouble(status);
 	if (strcmp(json_text(status, "standing"), "member") == 0)
