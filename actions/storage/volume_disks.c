@@ -12,7 +12,7 @@
 #include "actions/vm/vm_definition.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/vm/vm_since_boot.h"
-#include "actions/storage/volume_plan.h"
+#include "actions/storage/volume_disks.h"
 
 void volume_mapped(const char *group, const char *name, char *out, size_t size)
 {
@@ -136,4 +136,16 @@ int volume_unused(const struct plan_context *context, const struct volume_place 
 	verdict_why(why, STEP_FAILED, "it is in use: the virtual machine '%s' on '%s' has it as a disk, even while it is off: "
 	                              "essaim vm show %s", disk.owner, disk.where, disk.owner);
 	return -EBUSY;
+}
+
+uint32_t volume_machine_hosts(const struct engine_view *view, const struct volume_place *place, node_id *out, uint32_t max)
+{
+	const struct plan_context context = {.view = view};
+	struct disk disk = {.context = &context, .node = place->storage.shared ? 0 : place->node.id};
+	struct engine_member node;
+	storage_volume_path(&place->storage, place->volume.name, disk.path, sizeof disk.path);
+	if (max == 0 || (!kept(view, &disk) && !vm_walk(view, seen, &disk)) || !view_member_by_name(view, disk.where, &node))
+		return 0;
+	out[0] = node.id;
+	return 1;
 }

@@ -49,6 +49,8 @@ enum leave_proof leave_proof_of_vm(const struct engine_view *view, const struct 
 	struct leave_evidence evidence = evidence_of(view, row->node);
 	bool armed = vm_armed(row) || VIEW_WEAKENED(view, ENGINE_WEAK_PERMIT_UNARMED);
 	evidence.waited_out = armed && view->permit_wait != NULL && view->permit_wait(view->context, row->node) == 0;
+	if (evidence.waited_out) /* other members may reach it, but this master has not heard it for a whole permit */
+		evidence.answers = false;
 	return leave_judge(&evidence);
 }
 
@@ -59,14 +61,14 @@ bool leave_surely_off(const struct engine_view *view, node_id host)
 
 /* ---- the memo ---- */
 
-static bool write_id(char memo[OPERATION_MEMO_MAX + 1], const char *name, node_id id)
+bool memo_set_hex(char memo[OPERATION_MEMO_MAX + 1], const char *name, uint64_t id)
 {
 	char text[17];
 	node_id_format(id, text);
 	return memo_set(memo, name, text);
 }
 
-static node_id read_id(const char *memo, const char *name)
+uint64_t memo_get_hex(const char *memo, const char *name)
 {
 	char text[17];
 	node_id id;
@@ -75,13 +77,13 @@ static node_id read_id(const char *memo, const char *name)
 
 bool leave_write(char memo[OPERATION_MEMO_MAX + 1], const struct leave_note *note)
 {
-	return write_id(memo, "from", note->from) && (note->home == 0 || write_id(memo, "home", note->home)) &&
+	return memo_set_hex(memo, "from", note->from) && (note->home == 0 || memo_set_hex(memo, "home", note->home)) &&
 	       memo_set(memo, "proof", leave_proof_name(note->proof));
 }
 
 struct leave_note leave_read(const char *memo)
 {
-	struct leave_note note = {.from = read_id(memo, "from"), .home = read_id(memo, "home")};
+	struct leave_note note = {.from = memo_get_hex(memo, "from"), .home = memo_get_hex(memo, "home")};
 	char name[16];
 	bool noted = note.from != 0 && memo_get(memo, "proof", name, sizeof name);
 	for (enum leave_proof proof = LEAVE_ASKED; noted && proof < LEAVE_PROOFS; proof++) {

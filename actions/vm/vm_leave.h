@@ -10,7 +10,7 @@
  * Invariants
  *   1. The ledger places it elsewhere before it is started there: with the beginning of the steps that start it
  *      (verb.h, leg_rows), and only if the proof still holds then.
- *   2. A host that answers is asked, whatever was said of it while it did not.
+ *   2. A host that answers is asked, whatever was said of it while it did not, unless its permit has run out.
  *   3. A host that was asked does not start it again: its ledger had the operation before it was asked, libvirt's hook
  *      looks there (node/upkeep/vm_permit.h), and libvirt has forgotten the machine.
  *   4. Between the proof and the new placement its old host is given nothing that lets it start the machine: the
@@ -65,6 +65,9 @@ static inline bool leave_is_sure(enum leave_proof proof)
 }
 
 /* ---- in an operation's memo: from=, home=, proof= ---- */
+
+bool memo_set_hex(char memo[OPERATION_MEMO_MAX + 1], const char *name, uint64_t id);
+uint64_t memo_get_hex(const char *memo, const char *name); /* 0: there is none */
 
 bool leave_write(char memo[OPERATION_MEMO_MAX + 1], const struct leave_note *note);
 struct leave_note leave_read(const char *memo);

@@ -27,6 +27,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -36,7 +37,9 @@
 #include "node/body_clock.h"
 #include "node/runner/hand_client.h"
 #include "node/journal.h"
+#include "node/net/tunnel.h"
 #include "actions/programs.h"
+#include "proto/text.h"
 
 #define HOOKS_MAX 64 /* in one folder */
 #define OUTPUT_MAX (16 * 1024)
@@ -60,6 +63,7 @@ struct run {
 	int count, next;
 	instant until; /* monotonic: of all its hooks together */
 	uint64_t job; /* of the hand's; 0: none */
+	int line;     /* for the job that is being started; 0: none */
 	pid_t stuck;  /* the hand's child that does not even die; 0: none */
 	pid_t child;  /* of our own; 0: none */
 	int pidfd;    /* of `stuck` or `child`, while it is watched */
@@ -100,6 +104,8 @@ static int list_hooks(const char *folder, char *files[HOOKS_MAX])
 	if (dir == NULL && errno != ENOENT)
 		return -errno;
 	while (dir != NULL && count < HOOKS_MAX && (entry = readdir(dir)) != NULL) {
+		if (strchr(entry->d_name, '.') != NULL)
+			continue; /* as run-parts does, so that x.dpkg-old and x.disabled never run */
 		if (executable(folder, entry->d_name) && (files[count] = strdup(entry->d_name)) != NULL)
 			count++;
 	}
@@ -397,7 +403,7 @@ static bool tells_progress(const struct command_line *command)
 		if (command->program == PROGRAM_FILE && command->word_count > 0 && strcmp(command->words[0], words[i]) == 0)
 			return true;
 	}
-	return false;
+	return command->program == PROGRAM_VIRT_IMAGE;
 }
 
 static void on_progress(void *context, struct bytes piece)
@@ -435,7 +441,7 @@ static void give_next(struct run *r)
 	struct hand_request request = {
 		.program = r->command.program, .count = count, .arguments = arguments,
 		.input = {(const uint8_t *)r->command.input, r->command.input_size},
-		.deadline = left, .output_max = r->command.output_limit,
+		.deadline = left, .output_max = r->command.output_limit, .line = r->line,
 	};
 	r->job = hand_follow(r->body->hand, &request, tells_progress(&r->command) ? on_progress : NULL, on_hand, r);
 	if (r->job == 0)
@@ -447,6 +453,38 @@ static bool by_hand(const struct run *r)
 	struct hand_view hand;
 	hand_look(r->body->hand, &hand);
 	return hand.standing != HAND_STANDING_NONE;
+}
+
+/* ---- with input from another node ---- */
+
+static struct run *run_of(uint64_t id);
+
+static void on_export_open(struct body *body, uint64_t id, struct tunnel *tunnel, struct bytes said, const char *why)
+{
+	struct run *r = run_of(id);
+	int pair[2];
+	if (r != NULL && tunnel != NULL && !r->killed && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0) {
+		tunnel_attach(tunnel, pair[0], false);
+		r->line = pair[1];
+		give_next(r);
+		close(pair[1]);
+		return;
+	}
+	if (tunnel != NULL)
+		tunnel_drop(tunnel);
+	if (r != NULL && r->killed)
+		end(r, COMMAND_KILLED, 0);
+	else if (r != NULL)
+		not_started(r, tunnel == NULL ? why : "there are no descriptors left");
+}
+
+/* `import UUID NODE` reads what `export UUID` writes on that node. */
+static void begin_import(struct run *r)
+{
+	node_id from;
+	if (r->command.word_count != 3 || !node_id_parse(r->command.words[2], &from) ||
+	    !tunnel_open(r->body->tunnels, from, (const char *const[]){"export", r->command.words[1]}, 2, on_export_open, r->id))
+		not_started(r, "its old host cannot be asked");
 }
 
 /* ---- runs ---- */
@@ -501,7 +539,9 @@ static void on_begin(evutil_socket_t none, short what, void *context)
 		return;
 	}
 	if (r->command.program != PROGRAM_HOOK) {
-		if (by_hand(r))
+		if (by_hand(r) && r->command.program == PROGRAM_VIRT_IMPORT)
+			begin_import(r);
+		else if (by_hand(r))
 			give_next(r);
 		else
 			not_started(r, "this node has no hand, which would run it: start it with essaim-hand, see essaim-hand(8)");

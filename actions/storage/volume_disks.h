@@ -1,0 +1,14 @@
+/*
+ * volume_disks.h: what the volume commands ask about virtual machines (actions/vm/volume_disks.c).
+ */
+#ifndef ESSAIM_VOLUME_DISKS_H
+#define ESSAIM_VOLUME_DISKS_H
+
+#include "actions/storage/volume_plan.h"
+
+/* The hosts where a machine with this volume runs, then those where one is placed. Returns how
+ * many. */
+uint32_t volume_machine_hosts(const struct engine_view *view, const struct volume_place *place,
+                              node_id *out, uint32_t max);
+
+#endif
