@@ -17,7 +17,7 @@ static int plan(const struct plan_context *context, struct operation_plan *out, 
 	struct engine_member member;
 	char lock[OPERATION_SUBJECT_MAX + 1];
 	if (!program_hook_name(name)) {
-		verdict_why(why, STEP_FAILED, "'%s' is no name of a hook: letters, digits, - and _ are", name);
+		verdict_why(why, STEP_FAILED, "'%s' is no name of a hook: use letters, digits and . - _", name);
 		return -EINVAL;
 	}
 	if (!view_member_by_name(context->view, node, &member)) {

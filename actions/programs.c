@@ -65,7 +65,7 @@ static bool made_of(const char *name, const char *more)
 
 bool program_hook_name(const char *name)
 {
-	return made_of(name, "-_");
+	return made_of(name, "-_.");
 }
 
 bool program_hook_path(const char *path)
@@ -74,7 +74,8 @@ bool program_hook_path(const char *path)
 	for (uint32_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
 		size_t size = strlen(folders[i]);
 		if (strncmp(path, folders[i], size) == 0)
-			return program_hook_name(path + size);
+			return program_hook_name(path + size) && /* only a hook that is run by name may have a dot */
+			       (strcmp(folders[i], "run.d/") == 0 || strchr(path + size, '.') == NULL);
 	}
 	return false;
 }

@@ -82,3 +82,24 @@ def backup_files(clusters):
     run(*restore, "-", stdin=copies[0].replace(b'"k"', b'"x"'), code=1, says="nothing was changed")
     run(*restore, "-", stdin=b"\xef\xbb\xbf" + copies[0].replace(b"\n", b"\r\n") + b"\r\n")
     expect(c.get(2, "k")["value"] == "v", "the value was restored")
+
+
+@case("input: a storage path may have accents, a size a fraction, and a hook a suffix")
+def ordinary_names(clusters):
+    c = new(clusters, 1)
+    folder, hooks = Path(c.folder, "données"), Path(c.folder, "hooks")
+    folder.mkdir()
+    for name, script in (("run.d/backup.sh", f"touch {hooks}/ran"), ("before.d/refuse.disabled", "exit 1")):
+        (hooks / name).parent.mkdir(parents=True)
+        (hooks / name).write_text(f"#!/bin/sh\n{script}\n")
+        (hooks / name).chmod(0o755)
+    c[1].before = [daemon.HAND, "--hooks", str(hooks), "--"]
+    c[1].more = ["--hooks", str(hooks)]
+    c.start().form()
+    wait_for(lambda: c[1].status()["level"] >= 5, "the level is 5")
+    c.essaim(1, "hook", "run", "n1", "backup.sh", as_json=False)
+    expect((hooks / "ran").exists(), "the hook ran, and the disabled one did not stop it")
+    c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", f"{folder}/", as_json=False)
+    c.essaim(1, "volume", "create", "vms/web", "1.5 MB", as_json=False)
+    sizes = [file.stat().st_size for file in folder.glob("web*")]
+    expect(sizes == [1536 * 1024], f"the volume has 1.5 MiB: {sizes}")
