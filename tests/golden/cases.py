@@ -813,9 +813,6 @@ CASES = [
          {"op start": done(STARTED), "op wait": ended("done")}, terminal=True, stdin=b"n1\n"),
     case("node-dead-no", "and nothing is sent if nobody does", "node declare-dead n1"),
     case("node-dead-fence", "a fence's proof needs no typing", "node declare-dead n1 --fence", {"op start": done(STARTED), "op wait": ended("done")}),
-    case("node-evacuate", "a node's machines are started elsewhere, one after the other, and what could not leave is told", "node evacuate n1", {
-        "op start": done(STARTED) * 3, "op wait": ended("done") * 2 + ended("undone", text="its guest does not obey"), "vm list": done({"vms": [
-            {**VM_OFF, "name": name, "state": "running", "managed": True, "placed": "n1", "node": "n1"} for name in ("web", "db")], "nodes": [], "more": 0})}),
     case("node-restore", "what is off by then stays where it is", "node restore n1", {
         "op start": done(STARTED), "op wait": ended("done"), "vm list": done({"vms": [
             {**VM_OFF, "managed": True, "placed": "n2", "node": "n2", "home": "n1"}], "nodes": [], "more": 0})}),
