@@ -1,5 +1,7 @@
 #include "actions/verbs.h"
 
+#include "actions/vm/verb_vm_sync.h"
+
 static const struct verb *const list[] = {
 	&verb_hook_run,
 	&verb_storage_add,
@@ -24,6 +26,7 @@ static const struct verb *const list[] = {
 	&verb_vm_create,
 	&verb_vm_set,
 	&verb_vm_keep,
+	&verb_vm_sync,
 	&verb_vm_rename,
 	&verb_vm_may_start,
 	&verb_node_declare_dead,
