@@ -151,7 +151,7 @@ enum file_exit {
  *     vnc UUID             '+', then its screen, in the protocol of VNC
  *     describe UUID        as above
  *     admits UUID          as `accept`, with the definition given as for `accepts`
- *     users PATH           "REASON\tCOMMAND" for each machine that needs, or may need, that file or device
+ *     users PATH NODE      a sentence that names a machine which needs, or may need, that file or device
  *     running all          the uuids of the machines that are not off, one a line
  *     export UUID          '+', then its definition, UEFI variables and TPM state
  *
@@ -206,7 +206,7 @@ bool program_check(uint32_t program, uint32_t count, const char *const *argument
 
 /* The parts of it, for tests and for whoever makes arguments. */
 bool program_config_allowed(const char *config); /* the value of lvm's --config */
-bool program_hook_name(const char *name);        /* letters, digits, - and _; not in a sub-folder */
+bool program_hook_name(const char *name);        /* letters, digits, - _ and .; not in a sub-folder */
 bool program_hook_path(const char *path);        /* before.d/NAME, after.d/NAME or run.d/NAME */
 bool program_volume_name(const char *name);      /* letters, digits, - _ . +; not first a . or - */
 

@@ -4,13 +4,9 @@
 #include "actions/storage/lvm.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "actions/programs.h"
-
-/* A reject of 127 bytes grows by its frame and by [.] for each dot. */
-#define FILTER_TEXT_MAX 4096
 
 #define GROUP_FIELDS                                                                               \
 	"vg_name,vg_uuid,vg_attr,vg_size,vg_free,vg_extent_size,vg_missing_pv_count,vg_tags"
@@ -18,92 +14,11 @@
 #define VOLUME_FIELDS                                                                              \
 	"lv_name,lv_uuid,lv_size,lv_attr,origin,pool_lv,data_percent,metadata_percent,lv_tags"
 
-/* ---- the filter ---- */
-
-static bool path_fits(const char *path)
+static void begin(enum program program, const char *command, struct command_line *out)
 {
-	size_t size = strlen(path);
-	static const char legal[] =
-		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/_.:+-@=,";
-	if (size == 0 || size > DEVICE_PATH_MAX || path[0] != '/')
-		return false;
-	for (size_t i = 0; i < size; i++) {
-		if (strchr(legal, path[i]) == NULL)
-			return false;
-	}
-	return true;
-}
-
-bool lvm_filter_reject(struct lvm_filter *filter, const char *path)
-{
-	for (uint32_t i = 0; i < filter->reject_count; i++) {
-		if (strcmp(filter->rejects[i], path) == 0)
-			return true;
-	}
-	if (filter->reject_count == LVM_REJECTS_MAX || !path_fits(path))
-		return false;
-	memcpy(filter->rejects[filter->reject_count++], path, strlen(path) + 1);
-	return true;
-}
-
-struct writer {
-	char text[FILTER_TEXT_MAX];
-	size_t used;
-	bool overflow;
-};
-
-static void put(struct writer *w, const char *text)
-{
-	size_t size = strlen(text);
-	if (size >= sizeof w->text - w->used) {
-		w->overflow = true;
-		return;
-	}
-	memcpy(w->text + w->used, text, size + 1);
-	w->used += size;
-}
-
-/* As a regular expression that means just this path. */
-static void put_reject(struct writer *w, const char *path)
-{
-	put(w, "\"r|^");
-	for (const char *p = path; *p != '\0'; p++) {
-		char one[4] = {*p, '\0'};
-		if (*p == '.' || *p == '+')
-			snprintf(one, sizeof one, "[%c]", *p);
-		put(w, one);
-	}
-	put(w, "$|\"");
-}
-
-static void put_filter(struct writer *w, const struct lvm_filter *filter)
-{
-	put(w, filter->global_taken ? "devices/use_devicesfile=0 devices/filter=["
-	                            : "devices/use_devicesfile=0 devices/global_filter=[");
-	for (uint32_t i = 0; i < filter->reject_count; i++) {
-		put(w, i == 0 ? "" : ",");
-		put_reject(w, filter->rejects[i]);
-	}
-	put(w, "]");
-}
-
-static void begin(const struct lvm_filter *filter, enum program program, const char *command,
-                  struct command_line *out)
-{
-	struct writer w = {.used = 0};
 	memset(out, 0, sizeof *out);
 	out->program = program;
 	command_word(out, "%s", command);
-	if (filter->without_kernel) {
-		command_word(out, "--driverloaded");
-		command_word(out, "n");
-	}
-	if (filter->reject_count == 0)
-		return;
-	put_filter(&w, filter);
-	command_word(out, "--config");
-	command_word(out, "%s", w.text);
-	out->overflow |= w.overflow;
 }
 
 /* ---- looking ---- */
@@ -116,10 +31,10 @@ static void report_of(struct command_line *out, const char *kind, const char *fi
 	command_word(out, "%s", fields);
 }
 
-void lvm_report_call(const struct lvm_filter *filter, struct command_line *out)
+void lvm_report_call(struct command_line *out)
 {
 	static const char *const words[] = {"--reportformat", "json", "--units", "b", "--nosuffix"};
-	begin(filter, PROGRAM_LVM_REPORT, "fullreport", out);
+	begin(PROGRAM_LVM_READ, "fullreport", out);
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
 		command_word(out, "%s", words[i]);
 	report_of(out, "vg", GROUP_FIELDS);
@@ -129,27 +44,22 @@ void lvm_report_call(const struct lvm_filter *filter, struct command_line *out)
 	report_of(out, "seg", "seg_start_pe");
 }
 
-void lvm_config_call(struct command_line *out)
-{
-	memset(out, 0, sizeof *out);
-	out->program = PROGRAM_LVM_REPORT;
-	command_word(out, "lvmconfig");
-	command_word(out, "devices/global_filter");
-}
-
 /* ---- changing ---- */
 
-void lvm_create_call(const struct lvm_filter *filter, const struct lvm_create *create,
+void lvm_create_call(const struct lvm_create *create,
                      struct command_line *out)
 {
-	bool inactive = create->inactive || filter->without_kernel;
-	begin(filter, PROGRAM_LVM_CHANGE, "lvcreate", out);
+	begin(PROGRAM_LVM_WRITE, "lvcreate", out);
 	command_word(out, "--yes");
 	if (create->tag != NULL) {
 		command_word(out, "--addtag");
 		command_word(out, "%s", create->tag);
 	}
-	if (inactive) {
+	if (create->no_autoactivation) {
+		command_word(out, "--setautoactivation");
+		command_word(out, "n");
+	}
+	if (create->inactive) {
 		command_word(out, "-an");
 		if (create->origin == NULL && create->pool == NULL)
 			command_word(out, "-Zn"); /* zeroing needs the device */
@@ -179,49 +89,56 @@ void lvm_create_call(const struct lvm_filter *filter, const struct lvm_create *c
 		command_word(out, "%s", create->group);
 }
 
-void lvm_extend_call(const struct lvm_filter *filter, const char *group, const char *name,
+void lvm_extend_call(const char *group, const char *name,
                      uint64_t extents, struct command_line *out)
 {
-	begin(filter, PROGRAM_LVM_CHANGE, "lvextend", out);
+	begin(PROGRAM_LVM_WRITE, "lvextend", out);
 	command_word(out, "-l");
 	command_word(out, "%llu", (unsigned long long)extents);
 	command_word(out, "%s/%s", group, name);
 }
 
-void lvm_rename_call(const struct lvm_filter *filter, const char *group, const char *from,
+void lvm_rename_call(const char *group, const char *from,
                      const char *to, struct command_line *out)
 {
-	begin(filter, PROGRAM_LVM_CHANGE, "lvrename", out);
+	begin(PROGRAM_LVM_WRITE, "lvrename", out);
 	command_word(out, "%s", group);
 	command_word(out, "%s", from);
 	command_word(out, "%s", to);
 }
 
-void lvm_remove_call(const struct lvm_filter *filter, const char *group, const char *name,
+void lvm_remove_call(const char *group, const char *name,
                      struct command_line *out)
 {
-	begin(filter, PROGRAM_LVM_CHANGE, "lvremove", out);
+	begin(PROGRAM_LVM_WRITE, "lvremove", out);
 	command_word(out, "--yes");
 	command_word(out, "%s/%s", group, name);
 }
 
-void lvm_activate_call(const struct lvm_filter *filter, const char *group, const char *name,
+void lvm_activate_call(const char *group, const char *name,
                        bool active, struct command_line *out)
 {
-	begin(filter, PROGRAM_LVM_CHANGE, "lvchange", out);
+	begin(PROGRAM_LVM_WRITE, "lvchange", out);
 	command_word(out, active ? "-ay" : "-an");
 	command_word(out, "-K");
 	command_word(out, "%s/%s", group, name);
 }
 
+void lvm_refresh_call(const char *group, const char *name, struct command_line *out)
+{
+	begin(PROGRAM_LVM_WRITE, "lvchange", out);
+	command_word(out, "--refresh");
+	command_word(out, "%s/%s", group, name);
+}
+
 /* ---- by tag ---- */
 
-void lvm_tagged_call(const struct lvm_filter *filter, const char *group, const char *tag, const char *origin,
+void lvm_tagged_call(const char *group, const char *tag, const char *origin,
                      struct command_line *out)
 {
 	static const char *const words[] = {"--reportformat", "json", "--units", "b", "--nosuffix", "-o",
 		"lv_name,lv_size,lv_tags,origin,lv_device_open", "-S"};
-	begin(filter, PROGRAM_LVM_REPORT, "lvs", out);
+	begin(PROGRAM_LVM_READ, "lvs", out);
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
 		command_word(out, "%s", words[i]);
 	if (origin == NULL)
@@ -231,29 +148,29 @@ void lvm_tagged_call(const struct lvm_filter *filter, const char *group, const c
 	command_word(out, "%s", group);
 }
 
-void lvm_room_call(const struct lvm_filter *filter, const char *group, struct command_line *out)
+void lvm_room_call(const char *group, struct command_line *out)
 {
 	static const char *const words[] = {"--reportformat", "json", "--units", "b", "--nosuffix", "-o",
 		"vg_free,vg_extent_size"};
-	begin(filter, PROGRAM_LVM_REPORT, "vgs", out);
+	begin(PROGRAM_LVM_READ, "vgs", out);
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
 		command_word(out, "%s", words[i]);
 	command_word(out, "%s", group);
 }
 
-void lvm_grow_call(const struct lvm_filter *filter, const char *group, const char *name, uint64_t bytes,
+void lvm_grow_call(const char *group, const char *name, uint64_t bytes,
                    struct command_line *out)
 {
-	begin(filter, PROGRAM_LVM_CHANGE, "lvextend", out);
+	begin(PROGRAM_LVM_WRITE, "lvextend", out);
 	command_word(out, "-L");
 	command_word(out, "%llub", (unsigned long long)bytes);
 	command_word(out, "%s/%s", group, name);
 }
 
-void lvm_remove_tagged_call(const struct lvm_filter *filter, const char *group, const char *tag,
+void lvm_remove_tagged_call(const char *group, const char *tag,
                             struct command_line *out)
 {
-	begin(filter, PROGRAM_LVM_CHANGE, "lvremove", out);
+	begin(PROGRAM_LVM_WRITE, "lvremove", out);
 	command_word(out, "--yes");
 	command_word(out, "-S");
 	command_word(out, "lv_tags=%s", tag);
@@ -306,4 +223,36 @@ int lvm_name_check(const char *name, struct error *error)
 	if (reserved(name))
 		return error_set(error, -EINVAL, "'%s' is a name that LVM keeps for its own parts", name);
 	return 0;
+}
+
+/* Copies up to the separator. Device-mapper doubles a hyphen that belongs to a name. */
+static const char *take_name(const char *at, char separator, char out[VOLUME_NAME_MAX + 1])
+{
+	size_t size = 0;
+	for (; *at != '\0' && size < VOLUME_NAME_MAX; at++) {
+		if (separator == '-' && at[0] == '-' && at[1] == '-')
+			at++;
+		else if (*at == separator)
+			break;
+		out[size++] = *at;
+	}
+	out[size] = '\0';
+	return at;
+}
+
+bool lvm_name_from_path(const char *path, struct lvm_name *out)
+{
+	static const struct {
+		const char *prefix;
+		char separator;
+	} forms[] = {{"/dev/mapper/", '-'}, {"/dev/disk/by-id/dm-name-", '-'}, {"/dev/", '/'}};
+	for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+		size_t size = strlen(forms[i].prefix);
+		if (strncmp(path, forms[i].prefix, size) != 0)
+			continue;
+		const char *at = take_name(path + size, forms[i].separator, out->group);
+		return *at == forms[i].separator && *take_name(at + 1, forms[i].separator, out->volume) == '\0' &&
+		       program_volume_name(out->group) && program_volume_name(out->volume);
+	}
+	return false;
 }

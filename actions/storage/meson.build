@@ -10,8 +10,10 @@ actions_sources += files(
   'verb_volume.c',
   'volume_disks.c',
   'volume_files.c',
+  'volume_hosts.c',
   'volume_lvm.c',
   'volume_plan.c',
+  'volume_resize.c',
   'volume_room.c',
   'volume_rows.c',
 )

@@ -10,11 +10,20 @@
 #include <string.h>
 
 #include "actions/verbs.h"
-#include "actions/storage/volume_steps.h"
+#include "actions/storage/volume_hosts.h"
+#include "actions/storage/volume_resize.h"
 
 static const char *given(const struct plan_context *context, const char *name)
 {
 	return arguments_get(context->arguments, name);
+}
+
+static int inactive_elsewhere(const struct plan_context *context, const struct volume_place *place, struct step_why *why)
+{
+	if (volume_exclusive(context->view, place, why) == STEP_FAILED)
+		return -EBUSY;
+	why->text[0] = '\0'; /* a step waits for reports that are behind */
+	return 0;
 }
 
 /* ---- create ---- */
@@ -84,7 +93,8 @@ static int plan_extend(const struct plan_context *context, struct operation_plan
 		return r;
 	say(out->told, sizeof out->told, "extend '%s/%s' on %s from %llu to %llu bytes", place.storage.name, place.volume.name,
 	    place.node.name, (unsigned long long)place.volume.size, (unsigned long long)size);
-	return volume_plan(&place, NULL, size, out, why);
+	r = volume_plan(&place, NULL, size, out, why);
+	return r;
 }
 
 /* The row as it is; refused if somebody took it away meanwhile. */
@@ -109,16 +119,15 @@ static bool rows_extend(const struct step_context *context, enum operation_state
 	return volume_change(out, &row, false, version);
 }
 
-static const struct verb_step extend_steps[] = {
-	SEE_STORAGE,
-	LVM_CONFIG,
-	LVM_LOOK,
-	LVM_ROOMS,
-	{.name = "extend the volume", .check = lvm_too_small, .act = {lvm_grow, lvm_made}, .probe = {lvm_find_old, lvm_has_size},
-	 .timeout = LVM_TIMEOUT},
-	{.name = "extend the file", .check = files_only, .act = {files_grow, files_done}, .probe = {files_state_old, files_has_size},
-	 .timeout = WRITING},
-};
+#define EXTEND_STEPS \
+	SEE_STORAGE, LVM_CONFIG, LVM_LOOK, LVM_ROOMS, \
+	{.name = "extend the volume", .check = lvm_too_small, .act = {lvm_grow, resize_extended}, \
+	 .probe = {lvm_find_old, lvm_has_size}, .timeout = LVM_TIMEOUT}, \
+	{.name = "extend the file", .check = files_only, .act = {files_grow, resize_extended}, \
+	 .probe = {files_state_old, files_has_size}, .timeout = WRITING}
+
+static const struct verb_step extend_steps[] = {EXTEND_STEPS};
+static const struct verb_step resize_steps[] = {EXTEND_STEPS, RESIZE_ON(0), RESIZE_ON(1), RESIZE_ON(2), RESIZE_ON(3)};
 
 /* ---- rename ---- */
 
@@ -131,6 +140,8 @@ static int plan_rename(const struct plan_context *context, struct operation_plan
 		r = volume_name_free(context->view, &place, name, why);
 	if (r == 0)
 		r = volume_unused(context, &place, why);
+	if (r == 0)
+		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
 		return r;
 	say(out->told, sizeof out->told, "rename '%s/%s' on %s to '%s'", place.storage.name, place.volume.name, place.node.name, name);
@@ -152,7 +163,7 @@ static bool rows_rename(const struct step_context *context, enum operation_state
 
 static const struct verb_step rename_steps[] = {
 	SEE_STORAGE,
-	LVM_CONFIG,
+	LVM_HOSTS(lvm_exclusive),
 	LVM_LOOK,
 	LVM_UNUSED,
 	{.name = "rename the volume", .check = lvm_only, .act = {lvm_rename, lvm_made}, .probe = {lvm_find_old, lvm_is_renamed},
@@ -191,6 +202,8 @@ static int plan_snapshot(const struct plan_context *context, struct operation_pl
 		r = volume_name_free(context->view, &place, name, why);
 	if (r == 0)
 		r = take_room(context, &place, out, why);
+	if (r == 0)
+		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
 		return r;
 	say(out->told, sizeof out->told, "make a snapshot of '%s/%s' on %s, called '%s'", place.storage.name, place.volume.name,
@@ -214,7 +227,7 @@ static bool rows_snapshot(const struct step_context *context, enum operation_sta
 
 static const struct verb_step snapshot_steps[] = {
 	SEE_STORAGE,
-	LVM_CONFIG,
+	LVM_HOSTS(lvm_exclusive),
 	LVM_LOOK,
 	{.name = "make the snapshot", .check = lvm_only, .act = {lvm_snapshot, lvm_made}, .probe = {lvm_find, lvm_found},
 	 .undo = {lvm_unmake, NULL}, .timeout = LVM_TIMEOUT},
@@ -230,6 +243,8 @@ static int plan_remove(const struct plan_context *context, struct operation_plan
 	int r = volume_place_of(context, &place, why);
 	if (r == 0)
 		r = volume_unused(context, &place, why);
+	if (r == 0)
+		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
 		return r;
 	say(out->told, sizeof out->told, "remove '%s/%s' on %s, with all that is on it", place.storage.name, place.volume.name,
@@ -249,10 +264,10 @@ static bool rows_remove(const struct step_context *context, enum operation_state
 
 static const struct verb_step remove_steps[] = {
 	SEE_STORAGE,
-	LVM_CONFIG,
+	LVM_HOSTS(lvm_exclusive),
 	LVM_LOOK,
 	LVM_UNUSED,
-	{.name = "remove the volume", .check = lvm_only, .act = {lvm_remove, NULL}, .probe = {lvm_find_old, lvm_is_gone},
+	{.name = "remove the volume", .check = lvm_only, .act = {lvm_remove, lvm_made}, .probe = {lvm_find_old, lvm_is_gone},
 	 .timeout = LVM_TIMEOUT},
 	{.name = "take the file's name", .check = files_only, .act = {files_take, files_done},
 	 .probe = {files_state_old, files_is_taken}, .undo = {files_give_back, files_done}},
@@ -343,8 +358,13 @@ const struct verb verb_volume_create = {
 	.plan = plan_create, .rows = volume_created_rows, .deadline = DEADLINE,
 };
 
+static const struct verb extend_and_resize = {
+	.noun = "volume", .verb = "extend", LIST(step, resize_steps), .rows = rows_extend, .deadline = DEADLINE,
+};
+
 const struct verb verb_volume_extend = {
 	.noun = "volume", .verb = "extend", .help = "make a volume larger", PARTS(extend), .deadline = DEADLINE,
+	.revised = &extend_and_resize,
 };
 
 const struct verb verb_volume_rename = {

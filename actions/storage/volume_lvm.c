@@ -9,9 +9,10 @@
 #include "proto/inventory.h"
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
+#include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_steps.h"
 
-/* ---- what is kept from LVM: what lies below DRBD, and what of DRBD's cannot be read ---- */
+/* ---- this node's own reports ---- */
 
 static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
 static struct drbd_page page; /* large, and used for the length of one call */
@@ -50,21 +51,6 @@ const struct lvm_group *lvm_own_group(CONTEXT, const char *name)
 	return NULL;
 }
 
-static bool reject_resource(const struct drbd_resource *r, struct lvm_filter *filter)
-{
-	char path[32];
-	bool all = true;
-	for (uint32_t i = 0; i < r->volume_count; i++) {
-		if (r->volumes[i].backing[0] == '/')
-			all = lvm_filter_reject(filter, r->volumes[i].backing) && all;
-		if (strcmp(r->role, "Primary") == 0 && !r->suspended)
-			continue;
-		snprintf(path, sizeof path, "/dev/drbd%u", r->volumes[i].minor);
-		all = lvm_filter_reject(filter, path) && all;
-	}
-	return all;
-}
-
 /* The page of that number, if there is one. */
 static bool drbd_page_read(CONTEXT, uint32_t number)
 {
@@ -75,70 +61,26 @@ static bool drbd_page_read(CONTEXT, uint32_t number)
 	return lvm_own_fact(context, key, &value) && drbd_page_decode(value, &arena, &page);
 }
 
-/* Can it be said what lies below DRBD here? What was seen before the events broke off still counts. */
-static enum step_verdict drbd_known(CONTEXT, struct step_why *why)
+/* ---- the step before LVM is run ---- */
+
+CHECK(lvm_no_check)
 {
-	struct drbd_head head;
-	struct bytes value;
-	struct arena arena = {scratch, sizeof scratch, 0};
-	bool told = lvm_own_fact(context, FACT_KEY_DRBD, &value) && drbd_head_decode(value, &arena, &head);
-	if (told && head.state == INVENTORY_BLIND)
-		return verdict_why(why, STEP_FAILED, "DRBD runs here without its tools, so nobody can say what LVM must be kept from: "
-		                                     "apt install drbd-utils");
-	if (told && (head.state == INVENTORY_SEEN || head.state == INVENTORY_NONE || head.page_count > 0))
-		return STEP_OK;
-	return verdict_why(why, STEP_WAIT, "this node has not seen yet what lies below DRBD, and LVM must be kept from it: "
-	                                   "is 'observe' of [storage] on?");
+	return STEP_SKIP;
 }
 
-/* False: not everything fits, and then nothing is to be run. */
-static bool filter_of(CONTEXT, struct lvm_filter *filter)
+/* The plan has checked this too, but the operation may have waited for the group's lock since. */
+CHECK(lvm_exclusive)
 {
-	bool all = true;
-	memset(filter, 0, sizeof *filter);
-	filter->global_taken = volume_memo_is(context, "global", "yes");
-	for (uint32_t i = 0; i < DRBD_PAGES_MAX; i++) {
-		if (!drbd_page_read(context, i))
-			continue;
-		for (uint32_t k = 0; k < page.resource_count; k++)
-			all = reject_resource(&page.resources[k], filter) && all;
-	}
-	return all;
+	struct volume_place place;
+	enum step_verdict verdict = volume_place_here(context, &place) ? volume_exclusive(context->view, &place, why) : STEP_OK;
+	return verdict == STEP_OK ? STEP_SKIP : verdict;
 }
 
-bool lvm_own_filter(CONTEXT, struct lvm_filter *filter, struct step_why *why)
+BUILD(lvm_version)
 {
-	if (drbd_known(context, why) != STEP_OK)
-		return false; /* after a crash probes come first: they ask again until it is known */
-	if (filter_of(context, filter))
-		return true;
-	verdict_why(why, STEP_FAILED, "there is more below DRBD than can be kept from LVM, so it is not run");
-	return false;
-}
-
-CHECK(lvm_asks_config)
-{
-	struct lvm_filter filter;
-	if (lvm_only(context, why) == STEP_SKIP)
-		return STEP_SKIP;
-	enum step_verdict known = drbd_known(context, why);
-	if (known != STEP_OK)
-		return known;
-	return filter_of(context, &filter) && filter.reject_count == 0 ? STEP_SKIP : STEP_OK;
-}
-
-BUILD(lvm_config)
-{
-	lvm_config_call(out);
+	out->program = PROGRAM_LVM_REPORT;
+	command_word(out, "version");
 	return true;
-}
-
-JUDGE(lvm_configured)
-{
-	bool taken = result->code == 0 && result->out.size > 0 &&
-	             strstr((const char *)result->out.data, "global_filter=") != NULL;
-	memo_set(context->memo, "global", taken ? "yes" : "no");
-	return STEP_OK;
 }
 
 /* ---- common ---- */
@@ -146,7 +88,6 @@ JUDGE(lvm_configured)
 struct words {
 	char group[VOLUME_NAME_MAX + 1], name[VOLUME_TITLE_MAX + 1], other[VOLUME_TITLE_MAX + 1];
 	char tag[VOLUME_TAG_MAX + 1], own[VOLUME_TAG_MAX + 1], pool[VOLUME_NAME_MAX + 1];
-	struct lvm_filter filter;
 };
 
 static bool read_words(CONTEXT, struct words *w, struct step_why *why)
@@ -160,7 +101,7 @@ static bool read_words(CONTEXT, struct words *w, struct step_why *why)
 	memo_get(context->memo, "tag", w->tag, sizeof w->tag);
 	memo_get(context->memo, "pool", w->pool, sizeof w->pool);
 	volume_tag(context->operation, w->own);
-	return lvm_own_filter(context, &w->filter, why);
+	return true;
 }
 
 CHECK(lvm_only)
@@ -230,6 +171,18 @@ static bool read_seen(const struct command_result *result, const char *tag, stru
 	return good;
 }
 
+/* Did the command end before it could change anything? `why` gets the reason in either case. */
+static bool failed_early(const struct command_result *result, struct step_why *why)
+{
+	const char *said = result->err.size > 0 ? (const char *)result->err.data : "";
+	const char *group = strstr(said, "Volume group \""), *end = group == NULL ? NULL : strstr(group, "\" not found");
+	volume_failed(result, why, STEP_FAILED);
+	if (end != NULL)
+		verdict_why(why, STEP_FAILED, "%.*s\" not found. If it is on DRBD, the resource must be up, Primary and not "
+		            "suspended on this node: essaim storage list; essaim drbd list", (int)(end - group), group);
+	return result->end == COMMAND_EXITED && (result->code == LVM_NOT_RUN || end != NULL);
+}
+
 /* ---- looking ---- */
 
 BUILD(lvm_look)
@@ -237,7 +190,7 @@ BUILD(lvm_look)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_tagged_call(&w.filter, w.group, w.tag, w.name, out);
+	lvm_tagged_call(w.group, w.tag, w.name, out);
 	return true;
 }
 
@@ -248,8 +201,10 @@ JUDGE(lvm_looked)
 	char text[24];
 	if (!read_words(context, &w, why))
 		return STEP_FAILED;
-	if (!read_seen(result, w.tag, &seen))
-		return volume_failed(result, why, STEP_FAILED);
+	if (!read_seen(result, w.tag, &seen)) {
+		failed_early(result, why);
+		return STEP_FAILED;
+	}
 	if (!seen.there)
 		return verdict_why(why, STEP_FAILED, "'%s' has no volume with the tag '%s' any more: it was removed by hand", w.group,
 		                   w.tag);
@@ -331,6 +286,15 @@ JUDGE(lvm_mounted)
 
 /* ---- making ---- */
 
+/* An older member does not activate volumes before a start, so it relies on its boot doing that. */
+static bool activated_on_demand(CONTEXT)
+{
+	char name[NAME_MAX_SIZE + 1];
+	struct storage_row storage;
+	return view_level(context->view) >= 5 && memo_get(context->memo, "storage", name, sizeof name) &&
+	       storage_find(context->view, name, &storage, NULL) && storage_is_shared_group(&storage);
+}
+
 BUILD(lvm_make)
 {
 	struct words w;
@@ -338,8 +302,8 @@ BUILD(lvm_make)
 		return false;
 	struct lvm_create create = {.group = w.group, .name = w.name, .tag = w.own,
 		.pool = w.pool[0] != '\0' ? w.pool : NULL, .bytes = volume_memo_number(context, "size"),
-		.inactive = step_argument(context, "inactive") != NULL};
-	lvm_create_call(&w.filter, &create, out);
+		.inactive = step_argument(context, "inactive") != NULL, .no_autoactivation = activated_on_demand(context)};
+	lvm_create_call(&create, out);
 	return true;
 }
 
@@ -350,7 +314,7 @@ BUILD(lvm_snapshot)
 		return false;
 	struct lvm_create create = {.group = w.group, .name = w.other, .tag = w.own, .origin = w.name,
 		.thin = w.pool[0] != '\0', .bytes = volume_memo_number(context, "room")};
-	lvm_create_call(&w.filter, &create, out);
+	lvm_create_call(&create, out);
 	return true;
 }
 
@@ -401,7 +365,8 @@ JUDGE(lvm_made)
 		memo_get(context->memo, "group", group, sizeof group);
 		return say_room(context, group, needed, available, why);
 	}
-	volume_failed(result, why, STEP_UNCERTAIN);
+	if (failed_early(result, why))
+		return STEP_FAILED;
 	if (strstr(said, "not detected in your kernel") != NULL) /* it may load no modules from where the hand is */
 		say_more(why->text, sizeof why->text, "modprobe -a dm_snapshot dm_thin_pool");
 	return STEP_UNCERTAIN;
@@ -412,7 +377,7 @@ BUILD(lvm_find)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_tagged_call(&w.filter, w.group, w.own, NULL, out);
+	lvm_tagged_call(w.group, w.own, NULL, out);
 	return true;
 }
 
@@ -452,7 +417,7 @@ BUILD(lvm_activate)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_activate_call(&w.filter, w.group, w.name, true, out);
+	lvm_activate_call(w.group, w.name, true, out);
 	return true;
 }
 
@@ -471,7 +436,7 @@ BUILD(lvm_unmake)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_remove_tagged_call(&w.filter, w.group, w.own, out);
+	lvm_remove_tagged_call(w.group, w.own, out);
 	return true;
 }
 
@@ -489,7 +454,7 @@ BUILD(lvm_grow)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_grow_call(&w.filter, w.group, w.name, volume_memo_number(context, "size"), out);
+	lvm_grow_call(w.group, w.name, volume_memo_number(context, "size"), out);
 	return true;
 }
 
@@ -498,7 +463,7 @@ BUILD(lvm_find_old)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_tagged_call(&w.filter, w.group, w.tag, NULL, out);
+	lvm_tagged_call(w.group, w.tag, NULL, out);
 	return true;
 }
 
@@ -523,7 +488,7 @@ BUILD(lvm_rename)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_rename_call(&w.filter, w.group, w.name, w.other, out);
+	lvm_rename_call(w.group, w.name, w.other, out);
 	return true;
 }
 
@@ -532,7 +497,7 @@ BUILD(lvm_rename_back)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_rename_call(&w.filter, w.group, w.other, w.name, out);
+	lvm_rename_call(w.group, w.other, w.name, out);
 	return true;
 }
 
@@ -552,7 +517,7 @@ BUILD(lvm_remove)
 	struct words w;
 	if (!read_words(context, &w, why))
 		return false;
-	lvm_remove_tagged_call(&w.filter, w.group, w.tag, out);
+	lvm_remove_tagged_call(w.group, w.tag, out);
 	return true;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "actions/storage/lvm.h"
+#include "actions/storage/volume_hosts.h"
 #include "actions/vm/rekeyed_rows.h"
 #include "actions/view_names.h"
 
@@ -248,6 +249,12 @@ int volume_place_of(const struct plan_context *context, struct volume_place *out
 	struct volume_row wanted = out->volume;
 	if (r == 0 && !volume_find(context->view, wanted.storage, wanted.name, wanted.node, &out->volume, &out->version))
 		r = refuse_unknown_volume(context->view, arguments_get(context->arguments, "volume"), why);
+	if (r == 0 && !named && out->storage.shared) {
+		struct volume_hosts hosts;
+		volume_hosts_find(context->view, out, &hosts);
+		if (hosts.count > 0)
+			view_member_by_id(context->view, hosts.list[0], &out->node);
+	}
 	return r;
 }
 
@@ -322,4 +329,10 @@ bool volume_of(const struct step_context *context, struct volume_row *out, uint6
 	    !storage_find(context->view, storage, &row, NULL))
 		return false;
 	return volume_find(context->view, storage, name, row.shared ? 0 : context->operation->targets[0], out, version);
+}
+
+bool volume_place_here(const struct step_context *context, struct volume_place *out)
+{
+	return volume_of(context, &out->volume, &out->version) && storage_find(context->view, out->volume.storage, &out->storage, NULL) &&
+	       view_member_by_id(context->view, context->self, &out->node);
 }

@@ -21,7 +21,7 @@ struct volume_place {
 
 /* A volume to be made: only where and how it is called is filled. 0, or -errno with why not. */
 int volume_place_new(const struct plan_context *context, struct volume_place *out, struct step_why *why);
-/* One that is recorded. */
+/* One that is recorded. On shared storage the node is the one that uses it, unless --node is given. */
 int volume_place_of(const struct plan_context *context, struct volume_place *out, struct step_why *why);
 /* One of that STORAGE/NAME whose node is no member any more: it left, or has another key. False: there is none. */
 bool volume_lost(const struct engine_view *view, const char *title, struct volume_row *out);
@@ -42,5 +42,7 @@ int volume_plan(const struct volume_place *place, const char *also, uint64_t siz
 
 /* The row of the volume that a planned operation is about, as it is now. */
 bool volume_of(const struct step_context *context, struct volume_row *out, uint64_t *version);
+/* The same with its storage, and with the node that runs the step. */
+bool volume_place_here(const struct step_context *context, struct volume_place *out);
 
 #endif

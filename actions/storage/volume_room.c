@@ -44,11 +44,10 @@ CHECK(room_doubtful)
 
 BUILD(room_ask)
 {
-	struct lvm_filter filter;
 	char group[VOLUME_NAME_MAX + 1];
-	if (!group_of(context, group, sizeof group) || !lvm_own_filter(context, &filter, why))
+	if (!group_of(context, group, sizeof group))
 		return false;
-	lvm_room_call(&filter, group, out);
+	lvm_room_call(group, out);
 	return true;
 }
 

@@ -27,9 +27,9 @@ bool volume_memo_is(CONTEXT, const char *name, const char *value);
 
 /* ---- volume_lvm.c ---- */
 
-CHECK(lvm_asks_config);  /* only where something has to be kept from LVM; waits until that is known */
-BUILD(lvm_config);
-JUDGE(lvm_configured);
+CHECK(lvm_no_check);
+CHECK(lvm_exclusive);    /* no other host has the shared volume active */
+BUILD(lvm_version);
 CHECK(lvm_only);
 /* Finds it by its tag: memo actual=, open=, snapshots=. */
 BUILD(lvm_look);
@@ -62,8 +62,6 @@ bool lvm_own_fact(CONTEXT, const char *key, struct bytes *out);
 /* Of that, LVM's pages (0 to LVM_PAGES_MAX - 1) and groups; NULL: it told none. What it returned last is gone with the next call. */
 const struct lvm_page *lvm_own_page(CONTEXT, uint32_t number);
 const struct lvm_group *lvm_own_group(CONTEXT, const char *name);
-/* What LVM is kept from; false: not everything fits, or it is not known, and then nothing is run. */
-bool lvm_own_filter(CONTEXT, struct lvm_filter *filter, struct step_why *why);
 
 /* ---- volume_room.c ---- */
 
@@ -112,8 +110,13 @@ JUDGE(files_is_gone);
 
 #define SEE_STORAGE {.name = "see its storage", .check = volume_storage, .harmless = true, .cancellable = true, \
 		     .timeout = LOOKED_AT}
-#define LVM_CONFIG {.name = "read LVM's configuration", .check = lvm_asks_config, .act = {lvm_config, lvm_configured}, \
-		    .repeatable = true, .harmless = true, .cancellable = true}
+/*
+ * Journals number the steps, so every released verb has this one. Its checks never start the command: that only runs
+ * when an older daemon, which asked lvm at this position, left the step open.
+ */
+#define LVM_HOSTS(when) {.name = "check the other hosts", .check = when, .act = {lvm_version, NULL}, \
+			 .repeatable = true, .harmless = true, .cancellable = true}
+#define LVM_CONFIG LVM_HOSTS(lvm_no_check)
 #define LVM_LOOK {.name = "look for it", .check = lvm_only, .act = {lvm_look, lvm_looked}, .repeatable = true, \
 		  .harmless = true, .cancellable = true}
 #define LVM_UNUSED {.name = "see who uses it", .check = lvm_unused, .act = {lvm_mounts, lvm_mounted}, .repeatable = true, \

@@ -12,6 +12,7 @@ actions_sources += files(
   'verb_vm_set.c',
   'verb_vm_start.c',
   'verb_vm_sync.c',
+  'vm_activation.c',
   'vm_choose.c',
   'vm_definition.c',
   'vm_disks.c',

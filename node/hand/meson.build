@@ -31,9 +31,11 @@ essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_
   c_args: strict, install: true, install_dir: libexec)
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.
 virt_sources = files(
+  'virt/block_resize.c',
   'virt/compose.c',
   'virt/domain.c',
   'virt/halt.c',
+  'virt/inactive_volume.c',
   'virt/line.c',
   'virt/notes.c',
   'virt/question.c',

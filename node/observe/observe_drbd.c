@@ -32,7 +32,6 @@ struct drbd_watch {
 	bool told, whole, lost; /* whole: the dump has come to its end; lost: events were left out */
 	uint32_t waited;  /* s for the end of the dump */
 	bool changed;     /* since it was told */
-	bool shown;       /* show was read since the dump */
 	uint32_t ask_in;  /* s until the next round of questions */
 	uint32_t ask_at;  /* the next volume whose generation is asked for */
 	bool asking;
@@ -251,7 +250,6 @@ static void on_show(void *context, const struct hand_result *r)
 	w->told_of = w->seen;
 	drbd_show_parse((const char *)r->out.data, &w->seen);
 	w->changed |= memcmp(&w->told_of, &w->seen, sizeof w->seen) != 0;
-	w->shown = true;
 	w->ask_at = 0;
 	ask_next(w);
 }
@@ -350,7 +348,7 @@ static void on_line(void *context, const char *line)
 
 static void ended(struct drbd_watch *w)
 {
-	w->whole = w->shown = w->lost = false;
+	w->whole = w->lost = false;
 	w->restart_in = w->restart_every;
 	w->restart_every = w->restart_every * 2 < RESTART_MAX ? w->restart_every * 2 : RESTART_MAX;
 	tool_cancel(&w->kernel); /* it is read anew for what the next dump names */
@@ -503,10 +501,4 @@ void drbd_watch_destroy(struct drbd_watch *w)
 const struct drbd_head *drbd_watch_head(const struct drbd_watch *w)
 {
 	return w->told ? &w->head : NULL;
-}
-
-const struct drbd_seen *drbd_watch_seen(const struct drbd_watch *w)
-{
-	bool none = w->told && w->head.state == INVENTORY_NONE;
-	return none || w->shown ? &w->seen : NULL;
 }

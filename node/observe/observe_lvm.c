@@ -1,6 +1,7 @@
 /*
  * LVM, looked at now and then, by the hand: its commands and the engine's go one at a time.
  */
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 #include <unistd.h>
 
 #include "node/body_clock.h"
+#include "node/journal.h"
 #include "actions/storage/lvm.h"
 #include "node/observe/lvm_parser.h"
 #include "node/observe/observe_storage.h"
@@ -19,15 +21,12 @@
 #define EVERY_MIN 5 /* s, after a change */
 #define EVERY_MAX 30
 #define FAILING_MAX 60
-#define DRBD_PATIENCE 30 /* s: what lies below DRBD is not known yet, after a start or a loss of its events */
 
 struct lvm_watch {
 	struct body *body;
 	struct tool tool;
-	struct lvm_filter filter;
-	bool configured; /* lvm.conf was asked */
 	uint32_t wait, every; /* seconds until the next look; and how many after that */
-	uint32_t held_up;     /* seconds for which DRBD has not been known */
+	uint64_t mappings;    /* a digest of the kernel's device-mapper devices */
 	struct timespec backup; /* when LVM's backup folder last changed: each change of metadata does */
 	struct lvm_seen lists[2], *seen, *fresh; /* as last told; what is being read */
 	struct lvm_head head;
@@ -184,6 +183,8 @@ static void on_report(void *context, const struct hand_result *r)
 {
 	struct lvm_watch *w = context;
 	if (!tool_well(r)) {
+		if (r->outcome == HAND_EXITED && r->error.size > 0 && w->head.state != INVENTORY_UNKNOWN)
+			journal_say(LEVEL_warning, "LVM cannot be queried: %.*s", (int)r->error.size - 1, (const char *)r->error.data);
 		failed(w);
 		return;
 	}
@@ -205,33 +206,8 @@ static void on_report(void *context, const struct hand_result *r)
 static void look(struct lvm_watch *w)
 {
 	struct command_line command;
-	lvm_report_call(&w->filter, &command);
+	lvm_report_call(&command);
 	if (tool_ask(&w->tool, &command, LIMIT, on_report, w) < 0)
-		failed(w);
-}
-
-/* It fails where lvm.conf has no such setting; who was not even asked has not said so. */
-static void on_config(void *context, const struct hand_result *r)
-{
-	struct lvm_watch *w = context;
-	if (r->outcome != HAND_EXITED) {
-		failed(w);
-		return;
-	}
-	w->configured = true;
-	w->filter.global_taken = r->code == 0 && strstr((const char *)r->out.data, "global_filter=") != NULL;
-	look(w);
-}
-
-static void begin(struct lvm_watch *w)
-{
-	struct command_line command;
-	if (w->configured) {
-		look(w);
-		return;
-	}
-	lvm_config_call(&command);
-	if (tool_ask(&w->tool, &command, LIMIT, on_config, w) < 0)
 		failed(w);
 }
 
@@ -251,28 +227,18 @@ static bool metadata_changed(struct lvm_watch *w)
 	return true;
 }
 
-/*
- * What lies below DRBD is DRBD's, and DRBD's own devices are looked at only where they can be read.
- * False: something cannot be put into a filter, and then nothing is looked at.
- */
-static bool filter_drbd(struct lvm_watch *w, const struct drbd_seen *drbd)
+/* Activation changes no metadata, and other hosts decide by it. Each new device has a new inode in sysfs. */
+static bool mappings_changed(struct lvm_watch *w)
 {
-	char path[32];
-	bool all = true;
-	w->filter.reject_count = 0;
-	for (uint32_t i = 0; i < drbd->resource_count; i++) {
-		const struct drbd_resource *r = &drbd->resources[i];
-		for (uint32_t k = 0; k < r->volume_count; k++) {
-			const struct drbd_volume *v = &r->volumes[k];
-			if (v->backing[0] == '/')
-				all &= lvm_filter_reject(&w->filter, v->backing);
-			if (strcmp(r->role, "Primary") == 0 && !r->suspended)
-				continue;
-			snprintf(path, sizeof path, "/dev/drbd%u", v->minor);
-			all &= lvm_filter_reject(&w->filter, path);
-		}
-	}
-	return all;
+	uint64_t before = w->mappings;
+	DIR *devices = opendir("/sys/block");
+	if (devices == NULL)
+		return false;
+	w->mappings = 0;
+	for (const struct dirent *entry; (entry = readdir(devices)) != NULL;)
+		w->mappings += strncmp(entry->d_name, "dm-", 3) == 0 ? entry->d_ino : 0;
+	closedir(devices);
+	return w->mappings != before;
 }
 
 /* Can anybody be asked now? What it means if not is told. */
@@ -294,7 +260,7 @@ static bool may_look(struct lvm_watch *w, enum hand_standing hand)
 	return false;
 }
 
-void lvm_watch_again(struct lvm_watch *w, instant wall, const struct drbd_head *head, const struct drbd_seen *drbd)
+void lvm_watch_again(struct lvm_watch *w, instant wall, const struct drbd_head *head)
 {
 	struct hand_view hand;
 	hand_look(w->body->hand, &hand);
@@ -305,19 +271,12 @@ void lvm_watch_again(struct lvm_watch *w, instant wall, const struct drbd_head *
 		tell_state(w, INVENTORY_BLIND, 0); /* it could meet what lies below DRBD */
 		return;
 	}
-	if (metadata_changed(w))
+	bool remapped = mappings_changed(w);
+	if (metadata_changed(w) || remapped)
 		w->wait = 0;
 	if (w->wait > 0 && --w->wait > 0)
 		return;
-	w->held_up = drbd == NULL ? w->held_up + 1 : 0;
-	if (drbd == NULL && w->held_up <= DRBD_PATIENCE) {
-		w->wait = 1;
-		return;
-	}
-	if (drbd == NULL || !filter_drbd(w, drbd))
-		failed(w);
-	else
-		begin(w);
+	look(w);
 }
 
 /* ---- life ---- */

@@ -36,7 +36,7 @@ static uint32_t look(void *context)
 	    s->body->config.observe == OBSERVE_NO)
 		return LOOK_EVERY;
 	drbd_watch_again(s->drbd, now.wall);
-	lvm_watch_again(s->lvm, now.wall, drbd_watch_head(s->drbd), drbd_watch_seen(s->drbd));
+	lvm_watch_again(s->lvm, now.wall, drbd_watch_head(s->drbd));
 	dirs_watch_again(s->dirs, now.wall);
 	vms_watch_again(s->vms, now.wall);
 	return LOOK_EVERY;

@@ -2,7 +2,7 @@
  * observe_storage.h: what this node sees of its storage and its virtual machines, as signed facts
  * (proto/inventory.h).
  *
- *     observe_lvm    fullreport on a timer, at once when LVM's own backup folder changed
+ *     observe_lvm    fullreport on a timer, at once when LVM's own backup folder or the set of active volumes changed
  *     observe_drbd   a long-running `events2`, the kernel's log, `show` and `get-gi`; `events2 --now` while
  *                    something is resynchronised
  *     observe_vms    virtual machines (proto/vm.h): a stream, which tells of each change
@@ -40,8 +40,7 @@ const struct drbd_head *storage_watch_drbd(const struct storage_watch *watch);
 /* The parts; `again` is once a second, as a member. */
 struct lvm_watch *lvm_watch_create(struct body *body);
 void lvm_watch_destroy(struct lvm_watch *watch);
-/* DRBD as it was seen last; `drbd` NULL: what lies below it is not known. */
-void lvm_watch_again(struct lvm_watch *watch, instant wall, const struct drbd_head *head, const struct drbd_seen *drbd);
+void lvm_watch_again(struct lvm_watch *watch, instant wall, const struct drbd_head *head);
 const struct lvm_head *lvm_watch_head(const struct lvm_watch *watch);
 const struct lvm_seen *lvm_watch_seen(const struct lvm_watch *watch);
 
@@ -49,8 +48,6 @@ struct drbd_watch *drbd_watch_create(struct body *body);
 void drbd_watch_destroy(struct drbd_watch *watch);
 void drbd_watch_again(struct drbd_watch *watch, instant wall);
 const struct drbd_head *drbd_watch_head(const struct drbd_watch *watch);
-/* NULL: DRBD is there, but what it has is not known. */
-const struct drbd_seen *drbd_watch_seen(const struct drbd_watch *watch);
 
 struct dirs_watch *dirs_watch_create(struct body *body);
 void dirs_watch_destroy(struct dirs_watch *watch);

@@ -40,6 +40,18 @@ static void check_seen(void)
 	assert(page.volume_count + page.more >= seen.volume_count);
 }
 
+static void check_path(struct bytes in)
+{
+	char path[512];
+	struct lvm_name name;
+	say(path, sizeof path, "/dev/%s%.*s", in.size % 2 == 0 ? "" : "mapper/", (int)in.size, (const char *)in.data);
+	if (!lvm_name_from_path(path, &name))
+		return;
+	check_text(name.group, sizeof name.group);
+	check_text(name.volume, sizeof name.volume);
+	assert(name.group[0] != '-');
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct error error = {""};
@@ -48,6 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct bytes out = {data, report}, err = {data + report, size - report};
 	if (size == 0)
 		return 0;
+	check_path(out);
 	if (lvm_report_parse(out, err, &seen, &error) == 0)
 		check_seen();
 	else

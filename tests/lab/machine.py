@@ -46,7 +46,7 @@ class Machine:
             words += ["-netdev", f"socket,id=n{i},mcast=230.9.0.{i + 1}:{group},localaddr=127.0.0.1", "-device",
                       f"virtio-net-pci,netdev=n{i},id=link{i},mac=52:54:00:09:0{i}:0{self.number},romfile="]
         for i, disk in enumerate(self.disks):
-            words += ["-drive", f"file={disk},if=none,id=d{i},format=raw,cache=unsafe,discard=unmap",
+            words += ["-drive", f"file={disk},if=none,id=d{i},format=raw,cache=unsafe,discard=unmap,file.locking=off",
                       "-device", f"virtio-blk-pci,drive=d{i},serial={self.name}{i}"]
         return words
 

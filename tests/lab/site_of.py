@@ -39,8 +39,9 @@ def expect(truth, what):
 class Site:
     """Machines a, b (and c), each with one empty disk, on two networks."""
 
-    def __init__(self, build, count=2, disk_mib=DISK_MIB, whole=()):
-        """whole: who is a Debian with systemd, without our programs: packages bring those (packages.py)."""
+    def __init__(self, build, count=2, disk_mib=DISK_MIB, whole=(), shared_disk=False):
+        """whole: who is a Debian with systemd, without our programs: packages bring those (packages.py).
+        shared_disk: all machines get the same disk."""
         self.folder = tempfile.mkdtemp(prefix="essaim-lab-")
         kernel, base = image.base(lambda text: print(f"     {text}", flush=True))
         mine, initrd = os.path.join(self.folder, "ours.cpio"), os.path.join(self.folder, "initrd")
@@ -51,7 +52,7 @@ class Site:
                     shutil.copyfileobj(archive, out)
         self.machines = {}
         for number, name in enumerate(NAMES[:count], 1):
-            disk = os.path.join(self.folder, f"{name}.disk")
+            disk = os.path.join(self.folder, "shared.disk" if shared_disk else f"{name}.disk")
             with open(disk, "wb") as out:
                 out.truncate(disk_mib << 20)
             root = self._root(name) if name in whole else None
@@ -137,6 +138,15 @@ class Site:
         except ValueError:
             return {"status": status, "text": output}
 
+    def refused(self, name, words, says):
+        """The command fails, and its error has that text."""
+        try:
+            answer = self.essaim(name, words, limit=120)
+        except Broken as error:
+            expect(says in str(error).partition("\n")[2], f"not refused with '{says}': {error}")
+        else:
+            raise Failure(f"essaim {words} was not refused: {answer}")
+
     def status(self, name):
         return self.essaim(name, "status", check=False)
 
@@ -169,6 +179,8 @@ class Site:
             text += f"--- console of {machine.name} ---\n{machine.console()}\n"
             if machine.whole and machine.answers():
                 text += machine.try_("journalctl -q --no-pager -n 80 -u essaimd -u essaim-hand -u libvirtd")[1]
+            elif machine.answers():
+                text += machine.try_(f"tail -n 40 {LOG}")[1]
         return text
 
     def forget(self):

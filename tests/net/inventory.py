@@ -7,6 +7,7 @@ ours.
 import fcntl
 import json
 import os
+import shutil
 import subprocess
 
 import daemon
@@ -49,6 +50,9 @@ class Disks:
     def belong_to(self, node, hand=daemon.HAND):
         """That node's machine has these disks; its daemon is started by a hand."""
         node.observes = True
+        if hand != daemon.HAND:  # a hand looks for its helpers beside itself
+            shutil.copy(os.path.join(os.path.dirname(daemon.HAND), "essaim-lvm"), self.folder)
+            hand = shutil.copy(hand, self.folder)
         node.before = ["unshare", "-m", "--propagation", "private", "sh", "-c",
                        'mount --bind "$1" /etc/lvm; shift; exec "$@"', "sh", self.system, hand, "--"]
 

@@ -118,7 +118,7 @@ def refused_on_lvm(clusters):
         c.refused(1, "volume", "extend", "fast/web", "4M", says=["nothing is ever shrunk"])
         c.refused(1, "volume", "extend", "fast/web", "8M", says=["already"])
         c.refused(1, "volume", "create", "fast/web", "8M", says=["there is a volume 'fast/web' already"])
-        c.refused(1, "volume", "create", "fast/b", "8", says=["is no size"])
+        c.refused(1, "volume", "create", "fast/b", "8", says=["invalid size", "no unit"])
         c.refused(1, "volume", "create", "fast/b", "1000B", says=["multiple of 512"])
         c.refused(1, "volume", "create", "fast/snapshot1", "8M", says=["LVM keeps"])
         c.refused(1, "volume", "create", "fast/-b", "8M", says=["is no name"])

@@ -41,88 +41,50 @@ static int parse(const char *json, const char *warnings)
 
 /* ---- words ---- */
 
-static void what_lies_below_drbd_or_hangs_is_never_opened(void **state)
+static void a_volume_is_known_by_each_of_its_paths(void **state)
 {
-	struct lvm_filter filter = {.reject_count = 0};
-	assert_true(lvm_filter_reject(&filter, "/dev/sdb1"));
-	assert_true(lvm_filter_reject(&filter, "/dev/drbd0"));
-	assert_true(lvm_filter_reject(&filter, "/dev/sdb1")); /* once is enough */
-	assert_int_equal(filter.reject_count, 2);
-	lvm_remove_call(&filter, "vg0", "one", &call);
-	assert_string_equal(words(),
-	                    "lvremove --config devices/use_devicesfile=0 "
-	                    "devices/global_filter=[\"r|^/dev/sdb1$|\",\"r|^/dev/drbd0$|\"] --yes vg0/one");
-	filter.global_taken = true;
-	lvm_rename_call(&filter, "vg0", "one", "two", &call);
-	assert_non_null(strstr(words(), " devices/filter=["));
-	assert_null(strstr(words(), "global_filter"));
-}
-
-static void a_dot_in_a_path_means_a_dot(void **state)
-{
-	struct lvm_filter filter = {.reject_count = 0};
-	assert_true(lvm_filter_reject(&filter, "/dev/disk/by-id/x.1+2"));
-	lvm_remove_call(&filter, "vg0", "one", &call);
-	assert_non_null(strstr(words(), "r|^/dev/disk/by-id/x[.]1[+]2$|"));
-}
-
-static void a_path_that_no_filter_can_name_is_refused(void **state)
-{
-	static const char *const bad[] = {"", "sdb", "/dev/a b", "/dev/a|b", "/dev/a\"", "/dev/a\n", "/dev/[a]"};
-	struct lvm_filter filter = {.reject_count = 0};
+	static const char *const good[] = {"/dev/my-vg/web-1", "/dev/mapper/my--vg-web--1", "/dev/disk/by-id/dm-name-my--vg-web--1"};
+	static const char *const bad[] = {"", "/dev/sda", "/dev/vg/", "/dev/vg/a/b", "/dev/-f/a", "/dev/mapper/mpatha",
+		"/dev/mapper/vg-web-real", "/dev/vg/a b", "/srv/vg/web"};
+	struct lvm_name name;
+	for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
+		assert_true(lvm_name_from_path(good[i], &name));
+		assert_string_equal(name.group, "my-vg");
+		assert_string_equal(name.volume, "web-1");
+	}
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-		assert_false(lvm_filter_reject(&filter, bad[i]));
-	char path[32];
-	for (int i = 0; i < LVM_REJECTS_MAX; i++) {
-		snprintf(path, sizeof path, "/dev/sd%d", i);
-		assert_true(lvm_filter_reject(&filter, path));
-	}
-	assert_false(lvm_filter_reject(&filter, "/dev/one-too-many"));
-}
-
-static void a_filter_too_long_for_a_call_makes_it_not_run(void **state)
-{
-	struct lvm_filter filter = {.reject_count = 0};
-	char path[DEVICE_PATH_MAX + 1];
-	for (int i = 0; i < LVM_REJECTS_MAX; i++) {
-		snprintf(path, sizeof path, "/dev/%0120d", i);
-		assert_true(lvm_filter_reject(&filter, path));
-	}
-	lvm_report_call(&filter, &call);
-	assert_true(call.overflow);
+		assert_false(lvm_name_from_path(bad[i], &name));
 }
 
 static void each_change_is_one_call_with_exact_sizes(void **state)
 {
-	static const struct lvm_filter none;
 	struct lvm_create create = {.group = "vg0", .name = "one", .extents = 3, .tag = "essaim.7"};
-	lvm_create_call(&none, &create, &call);
+	lvm_create_call(&create, &call);
 	assert_string_equal(words(), "lvcreate --yes --addtag essaim.7 -n one -l 3 vg0");
 	create = (struct lvm_create){.group = "vg0", .name = "t", .pool = "pool", .bytes = 12582912};
-	lvm_create_call(&none, &create, &call);
+	lvm_create_call(&create, &call);
 	assert_string_equal(words(), "lvcreate --yes -n t -V 12582912b -T vg0/pool");
 	create = (struct lvm_create){.group = "vg0", .name = "s", .origin = "one", .extents = 2};
-	lvm_create_call(&none, &create, &call);
+	lvm_create_call(&create, &call);
 	assert_string_equal(words(), "lvcreate --yes -n s -s -l 2 vg0/one");
 	create = (struct lvm_create){.group = "vg0", .name = "s", .origin = "t", .thin = true};
-	lvm_create_call(&none, &create, &call);
+	lvm_create_call(&create, &call);
 	assert_string_equal(words(), "lvcreate --yes -n s -s -kn vg0/t");
-	lvm_extend_call(&none, "vg0", "one", 9, &call);
+	lvm_extend_call("vg0", "one", 9, &call);
 	assert_string_equal(words(), "lvextend -l 9 vg0/one");
-	lvm_report_call(&none, &call);
+	lvm_report_call(&call);
 	assert_non_null(strstr(words(), "fullreport --reportformat json --units b --nosuffix"));
-	lvm_config_call(&call);
-	assert_string_equal(words(), "lvmconfig devices/global_filter");
-	lvm_activate_call(&none, "vg0", "one", false, &call);
+	lvm_refresh_call("vg0", "one", &call);
+	assert_string_equal(words(), "lvchange --refresh vg0/one");
+	lvm_activate_call("vg0", "one", false, &call);
 	assert_string_equal(words(), "lvchange -an -K vg0/one");
 }
 
-static void without_a_kernel_only_metadata_is_written(void **state)
+static void an_inactive_volume_is_not_zeroed(void **state)
 {
-	static const struct lvm_filter filter = {.without_kernel = true};
-	struct lvm_create create = {.group = "vg0", .name = "one", .extents = 3};
-	lvm_create_call(&filter, &create, &call);
-	assert_string_equal(words(), "lvcreate --driverloaded n --yes -an -Zn -n one -l 3 vg0");
+	struct lvm_create create = {.group = "vg0", .name = "one", .extents = 3, .inactive = true};
+	lvm_create_call(&create, &call);
+	assert_string_equal(words(), "lvcreate --yes -an -Zn -n one -l 3 vg0");
 }
 
 static void sizes_are_rounded_up_to_extents(void **state)
@@ -275,12 +237,9 @@ static void the_same_device_twice_is_seen_in_the_warnings(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(what_lies_below_drbd_or_hangs_is_never_opened),
-		cmocka_unit_test(a_dot_in_a_path_means_a_dot),
-		cmocka_unit_test(a_path_that_no_filter_can_name_is_refused),
-		cmocka_unit_test(a_filter_too_long_for_a_call_makes_it_not_run),
+		cmocka_unit_test(a_volume_is_known_by_each_of_its_paths),
 		cmocka_unit_test(each_change_is_one_call_with_exact_sizes),
-		cmocka_unit_test(without_a_kernel_only_metadata_is_written),
+		cmocka_unit_test(an_inactive_volume_is_not_zeroed),
 		cmocka_unit_test(sizes_are_rounded_up_to_extents),
 		cmocka_unit_test(names_that_lvm_refuses_are_refused_before),
 		cmocka_unit_test(each_letter_of_lv_attr_is_understood),

@@ -74,7 +74,6 @@ static bool member(void *context, uint32_t position, struct engine_member *out)
 }
 
 static struct drbd_head drbd; /* of whoever is asked: none */
-static bool drbd_told = true;
 
 static struct dirs_seen folders; /* of whoever is asked */
 
@@ -92,7 +91,7 @@ static bool own_fact(void *context, node_id owner, struct bytes key, struct fact
 		return folders_fact(owner, out);
 	static uint8_t memory[1024], value[256];
 	struct arena arena = {memory, sizeof memory, 0};
-	if (!drbd_told || key.size != 4 || memcmp(key.data, "drbd", 4) != 0)
+	if (key.size != 4 || memcmp(key.data, "drbd", 4) != 0)
 		return false;
 	*out = (struct fact_view){.owner = owner, .value = {value, drbd_head_encode(&drbd, &arena, value, sizeof value)}};
 	return true;
@@ -337,7 +336,8 @@ static void a_virtual_machines_disk_is_in_use_even_while_it_is_off(void **state)
 static void a_shared_volume_that_another_node_has_active_stays(void **state)
 {
 	static struct engine_view with_facts;
-	struct storage_row shared = {.id = {{7}}, .name = "san", .group = "vg0", .type = STORAGE_LVM, .shared = true};
+	struct storage_row shared = {.id = {{7}}, .name = "san", .group = "vg0", .type = STORAGE_LVM, .shared = true,
+		.node_count = 2, .nodes = {1, 2}};
 	with_facts = view;
 	with_facts.fact = fact_of;
 	add_row(REGISTRY_STORAGE, "san", &shared);
@@ -519,28 +519,71 @@ static bool fact_of(void *given, node_id owner, struct bytes key, struct fact_vi
 
 static void lvm_is_not_run_while_nobody_knows_what_lies_below_drbd(void **state)
 {
-	static const struct {
-		enum inventory_state state;
-		uint32_t pages;
-		enum step_verdict verdict;
-	} cases[] = {
-		{INVENTORY_NONE, 0, STEP_SKIP},     {INVENTORY_SEEN, 0, STEP_SKIP},  {INVENTORY_UNKNOWN, 0, STEP_WAIT},
-		{INVENTORY_UNKNOWN, 1, STEP_SKIP}, {INVENTORY_STUCK, 0, STEP_WAIT}, {INVENTORY_BLIND, 1, STEP_FAILED},
-	};
-	struct command_line line;
 	declare("fast", STORAGE_LVM, 2);
 	STEPS(verb_volume_create, "volume=fast/web", "size=8M");
-	const struct verb_step *first = step(&verb_volume_create, "read LVM's configuration");
-	drbd_told = false;
-	assert_int_equal(first->check(&context, &why), STEP_WAIT);
-	drbd_told = true;
-	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		drbd = (struct drbd_head){.state = cases[i].state, .page_count = cases[i].pages};
-		assert_int_equal(first->check(&context, &why), cases[i].verdict);
-	}
-	assert_false(step(&verb_volume_create, "create the volume")->act.build(&context, &line, &why));
+	const struct step_act *act = &step(&verb_volume_create, "create the volume")->act;
+	built(act);
+	assert_int_equal(command.program, PROGRAM_LVM_WRITE);
+	assert_int_equal(judged(act, LVM_NOT_RUN, "", "apt install drbd-utils\n"), STEP_FAILED);
 	assert_true(said("apt install drbd-utils"));
-	drbd = (struct drbd_head){.state = INVENTORY_NONE};
+	assert_int_equal(judged(act, 5, "", "  Volume group \"vg0\" not found\n  Cannot process volume group vg0\n"), STEP_FAILED);
+	assert_true(said("the resource must be up"));
+}
+
+static uint32_t level_four(void *given)
+{
+	return 4;
+}
+
+/* A shared group on node1 and node2; only node2 reports. Commands are given on node1. */
+static int plan_shared(const struct engine_view *with, const struct verb *verb, const char *more, const char *node)
+{
+	struct storage_row shared = {.id = {{7}}, .name = "san", .group = "vg0", .type = STORAGE_LVM, .shared = true,
+		.node_count = 2, .nodes = {1, 2}};
+	struct arguments arguments = words((const char *const[]){"volume=san/srv", more, node, NULL});
+	row_count = 0;
+	add_row(REGISTRY_STORAGE, "san", &shared);
+	record("san", "srv", 0);
+	memset(&planned, 0, sizeof planned);
+	return verb->plan(&(struct plan_context){.view = with, .arguments = &arguments, .from = 1}, &planned, &why);
+}
+
+static void a_snapshot_needs_every_other_host_to_report_the_volume_inactive(void **state)
+{
+	struct engine_view with = view;
+	with.fact = fact_of;
+	srv_active = true;
+	assert_int_equal(plan_shared(&with, &verb_volume_snapshot, "new=old", "node=node1"), -EBUSY);
+	assert_true(said("it is active on 'node2'"));
+	assert_int_equal(plan_shared(&with, &verb_volume_snapshot, "new=old", NULL), -EBUSY);
+	assert_true(said("it may be active on 'node1'"));
+	srv_active = false;
+	assert_int_equal(plan_shared(&with, &verb_volume_snapshot, "new=old", NULL), 0);
+
+	operation = (struct operation_row){.target_count = 1, .targets = {1}};
+	context = (struct step_context){.view = &with, .operation = &operation, .self = 1, .memo = planned.memo};
+	const struct verb_step *again = step(&verb_volume_snapshot, "check the other hosts");
+	assert_int_equal(again->check(&context, &why), STEP_SKIP);
+	record("san", "young", 0);
+	memo_set(planned.memo, "name", "young");
+	assert_int_equal(again->check(&context, &why), STEP_WAIT);
+	states[1] = UNREACHABLE;
+	assert_int_equal(again->check(&context, &why), STEP_FAILED);
+}
+
+static void a_shared_volume_is_extended_on_each_host_that_has_it(void **state)
+{
+	struct engine_view with = view;
+	with.fact = fact_of;
+	srv_active = true;
+	assert_int_equal(plan_shared(&with, &verb_volume_extend, "size=1G", NULL), 0);
+	assert_true(planned.target_count == 1 && planned.targets[0] == 2);
+	assert_int_equal(plan_shared(&with, &verb_volume_extend, "size=1G", "node=node1"), 0);
+	assert_true(planned.target_count == 2 && planned.targets[1] == 2);
+	with.level = level_four;
+	assert_int_equal(plan_shared(&with, &verb_volume_extend, "size=1G", "node=node1"), 0);
+	assert_int_equal(planned.target_count, 1);
+	srv_active = false;
 }
 
 #define VGS(free) "{\"report\":[{\"vg\":[{\"vg_free\":\"" free "\",\"vg_extent_size\":\"4194304\"}]}]}"
@@ -933,6 +976,8 @@ int main(void)
 	    TEST(what_was_cut_off_while_it_was_made_is_wiped_again),
 	    TEST(missing_room_is_certain_and_said_in_numbers),
 	    TEST(lvm_is_not_run_while_nobody_knows_what_lies_below_drbd),
+	    TEST(a_snapshot_needs_every_other_host_to_report_the_volume_inactive),
+	    TEST(a_shared_volume_is_extended_on_each_host_that_has_it),
 	    TEST(missing_room_is_looked_for_before),
 	    TEST(who_cannot_give_room_is_passed_over_for_the_next_largest),
 	    TEST(only_what_was_made_here_is_changed),
