@@ -35,6 +35,9 @@ static const struct verb *const list[] = {
 	&verb_node_restore,
 	&verb_vm_arm,
 	&verb_node_carry,
+	&verb_vm_reclaim,
+	&verb_vm_forget,
+	&verb_volume_adopt,
 };
 
 const struct verb_table verbs = {list, sizeof list / sizeof list[0]};

@@ -8,6 +8,7 @@ actions_sources += files(
   'storage_seen.c',
   'verb_storage.c',
   'verb_volume.c',
+  'verb_volume_adopt.c',
   'volume_disks.c',
   'volume_files.c',
   'volume_hosts.c',

@@ -1,4 +1,5 @@
 actions_sources += files(
+  'disk_image.c',
   'driver.c',
   'guard.c',
   'host_rows.c',
@@ -8,6 +9,7 @@ actions_sources += files(
   'verb_vm.c',
   'verb_vm_create.c',
   'verb_vm_permit.c',
+  'verb_vm_reclaim.c',
   'verb_vm_row.c',
   'verb_vm_set.c',
   'verb_vm_start.c',
@@ -18,6 +20,7 @@ actions_sources += files(
   'vm_disks.c',
   'vm_elsewhere.c',
   'vm_leave.c',
+  'vm_orphan.c',
   'vm_plan.c',
   'vm_ready.c',
   'vm_resize.c',

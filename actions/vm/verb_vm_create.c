@@ -2,13 +2,14 @@
  * verb_vm_create.c: `vm create`: a machine and its disk, in one operation: both are there, or nothing of them.
  *
  *     definition (made by libvirt's own host: requests_vms.c), volume STORAGE/NAME, size
- *       --> the steps of `volume create` --> the machine is defined --> both rows, in one transaction
+ *       --> the steps of `volume create` --> an image is written, if one is given --> the machine is defined --> both rows, in one transaction
  *
  * The disk has the machine's name, so the memo's name= is both's.
  */
 #include <errno.h>
 #include <string.h>
 
+#include "actions/programs.h"
 #include "actions/verbs.h"
 #include "actions/vm/vm_steps.h"
 #include "actions/storage/volume_steps.h"
@@ -46,11 +47,17 @@ static int plan_create(const struct plan_context *context, struct operation_plan
 		r = volume_plan(&disk, NULL, size, out, why);
 	if (r < 0)
 		return r;
+	const char *image = arguments_get(context->arguments, "image");
+	if (image != NULL && !plan_revised(context, out)) {
+		verdict_why(why, STEP_FAILED, "--image needs every member to run this version of essaim");
+		return -EOPNOTSUPP;
+	}
 	say(lock, sizeof lock, "vm %s", definition.vm.name);
 	vm_uuid_text(&definition.vm.uuid, uuid);
 	say(out->subject, sizeof out->subject, "%s on %s", definition.vm.name, place.node.name);
-	say(out->told, sizeof out->told, "make the virtual machine '%s' on %s, with a disk '%s/%s' of %llu bytes", definition.vm.name,
-	    place.node.name, disk.storage.name, disk.volume.name, (unsigned long long)size);
+	say(out->told, sizeof out->told, "make the virtual machine '%s' on %s, with a disk '%s/%s' of %llu bytes%s%s", definition.vm.name,
+	    place.node.name, disk.storage.name, disk.volume.name, (unsigned long long)size, image != NULL ? ", from " : "",
+	    image != NULL ? image : "");
 	if (disk.node.id == place.node.id && locks_add(&out->locks, false, lock) && memo_set(out->memo, "uuid", uuid))
 		return 0;
 	verdict_why(why, STEP_FAILED, disk.node.id == place.node.id ? "its name and its storage's are too long together"
@@ -63,12 +70,39 @@ static bool rows_create(CONTEXT, enum operation_state state, struct verb_changes
 	return volume_created_rows(context, state, out, why) && vm_defined_rows(context, state, out, why);
 }
 
-static const struct verb_step create_steps[] = {
+static BUILD(write_image)
+{
+	char place[DEVICE_PATH_MAX + 1] = "", name[VOLUME_TITLE_MAX + 1];
+	out->program = PROGRAM_VIRT_IMAGE;
+	command_word(out, "image");
+	command_word(out, "%s", step_argument(context, "image"));
+	if (!memo_get(context->memo, "name", name, sizeof name))
+		return false;
+	if (memo_get(context->memo, "path", place, sizeof place))
+		command_word(out, "%s/%s" FILE_VOLUME_SUFFIX, place, name);
+	else if (memo_get(context->memo, "group", place, sizeof place))
+		command_word(out, "/dev/%s/%s", place, name);
+	return place[0] != '\0';
+}
+
+/* However much was written, it goes with the volume when the steps before are undone. */
+static JUDGE(image_written)
+{
+	return result->end == COMMAND_EXITED && result->code == 0 ? STEP_OK : volume_failed(result, why, STEP_FAILED);
+}
+
+#define DEFINE_STEPS \
+	{.name = "give it a uuid", .check = vm_gets_uuid, .harmless = true}, LOOK, \
+	{.name = "define it in libvirt", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, \
+	 .undo = {vm_forget, vm_did}, .timeout = CHANGING}
+
+static const struct verb_step create_steps[] = {VOLUME_CREATE_STEPS, DEFINE_STEPS};
+
+static const struct verb_step image_steps[] = {
 	VOLUME_CREATE_STEPS,
-	{.name = "give it a uuid", .check = vm_gets_uuid, .harmless = true},
-	LOOK,
-	{.name = "define it in libvirt", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
-	 .undo = {vm_forget, vm_did}, .timeout = CHANGING},
+	{.name = "write the image", .act = {write_image, image_written}, .repeatable = true, .harmless = true, .cancellable = true,
+	 .timeout = WRITING},
+	DEFINE_STEPS,
 };
 
 static const struct verb_argument create_arguments[] = {
@@ -76,11 +110,13 @@ static const struct verb_argument create_arguments[] = {
 	{"size", ARGUMENT_SIZE, true, "of the disk: 20G, 512M"},
 	{"node", ARGUMENT_NODE, true, "where"},
 	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
+	{"image", ARGUMENT_TEXT, false, "the path of a qcow2 or raw image to write into the disk"},
 };
 
-const struct verb verb_vm_create = {
-	.noun = "vm", .verb = "create", .help = "make a virtual machine and its disk",
-	.arguments = create_arguments, .argument_count = sizeof create_arguments / sizeof create_arguments[0],
-	.steps = create_steps, .step_count = sizeof create_steps / sizeof create_steps[0],
-	.plan = plan_create, .rows = rows_create, .deadline = 8 * 3600 * SECOND,
-};
+#define CREATE(list) \
+	.noun = "vm", .verb = "create", .help = "make a virtual machine and its disk", \
+	.arguments = create_arguments, .argument_count = sizeof create_arguments / sizeof create_arguments[0], \
+	.steps = list, .step_count = sizeof list / sizeof list[0], .plan = plan_create, .rows = rows_create, .deadline = 8 * 3600 * SECOND
+
+static const struct verb create_from_image = {CREATE(image_steps)};
+const struct verb verb_vm_create = {CREATE(create_steps), .revised = &create_from_image};

@@ -2,15 +2,16 @@
  * verb_vm_set.c: `vm set`, and `vm keep`: what the ledger keeps of a machine.
  *
  *     vm set --tags …                 row
- *     vm set --memory | --cpus        definition, as its libvirt has it, with another number in it (node/requests/requests_vms.c)
+ *     vm set --memory|--cpus|--iso    definition, as its libvirt has it, with that changed (node/requests/requests_vms.c)
  *                                       --> its host's libvirt takes it, or refuses --> row
  *
- * A machine that runs goes on with what it has until its next start.
+ * A machine that runs goes on with its memory and processors until its next start; its CDs change at once.
  */
 #include <errno.h>
 #include <string.h>
 
 #include "actions/verbs.h"
+#include "proto/shell.h"
 #include "proto/text.h"
 #include "actions/vm/vm_resize.h"
 #include "actions/vm/vm_steps.h"
@@ -37,13 +38,18 @@ static bool is_resized(const struct arguments *arguments)
 	return arguments_get(arguments, "memory") != NULL || arguments_get(arguments, "cpus") != NULL;
 }
 
+static bool is_redefined(const struct arguments *arguments)
+{
+	return is_resized(arguments) || arguments_get(arguments, "iso") != NULL;
+}
+
 /* What was given, into the row. 0, or -EINVAL. */
 static int take_settings(const struct arguments *arguments, struct vm_row *row, struct step_why *why)
 {
 	const char *autostart = arguments_get(arguments, "autostart"), *order = arguments_get(arguments, "order");
 	const char *tags = arguments_get(arguments, "tags"), *ha = arguments_get(arguments, "ha");
-	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && !is_resized(arguments))
-		verdict_why(why, STEP_FAILED, "nothing is to be set: say --memory, --cpus, --autostart, --order, --tags or --ha");
+	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && !is_redefined(arguments))
+		verdict_why(why, STEP_FAILED, "nothing is to be set: say --memory, --cpus, --iso, --autostart, --order, --tags or --ha");
 	else if (ha != NULL && strcmp(ha, "restart") != 0 && strcmp(ha, "no") != 0)
 		verdict_why(why, STEP_FAILED, "--ha is restart or no, not '%.40s'", ha);
 	else if (autostart != NULL && strcmp(autostart, "yes") != 0 && strcmp(autostart, "no") != 0)
@@ -70,7 +76,7 @@ static int take_settings(const struct arguments *arguments, struct vm_row *row, 
 static int take_definition(const struct plan_context *context, const struct vm_place *place, struct vm_definition *read, struct step_why *why)
 {
 	const char *wrong = vm_definition_read(context->blob, read);
-	if (wrong != NULL || !vm_uuid_equal(&read->vm.uuid, &place->row->uuid) || strcmp(read->vm.name, place->row->name) != 0) {
+	if (wrong != NULL || !vm_uuid_equal(&read->vm.uuid, &place->row->uuid)) {
 		verdict_why(why, STEP_FAILED, "that is no definition of '%s'%s%s", place->row->name, wrong != NULL ? ": " : "", wrong != NULL ? wrong : "");
 		return -EINVAL;
 	}
@@ -87,13 +93,20 @@ static int plan_resized(const struct plan_context *context, const struct vm_plac
 	static struct vm_definition read; /* large, and used for the length of one call */
 	char memory[SIZE_SAID];
 	if (context->blob.size == 0) {
-		verdict_why(why, STEP_FAILED, "memory and processors are changed by the command itself, in the definition that it brings");
+		verdict_why(why, STEP_FAILED, "memory, processors and CDs are changed by the command itself, in the definition that it brings");
 		return -EINVAL;
 	}
 	int r = take_definition(context, place, &read, why);
-	if (r == 0)
+	if (r == 0 && strcmp(read.vm.name, place->row->name) != 0) {
+		verdict_why(why, STEP_FAILED, "that is no definition of '%s'; after 'virsh domrename': essaim vm adopt %s", place->row->name,
+		            SHELL_WORD(place->row->name));
+		return -EINVAL;
+	}
+	if (r == 0 && is_resized(context->arguments))
 		say(out->told, sizeof out->told, "let '%s' on %s have %s of memory and %u processor%s from its next start on", place->row->name,
 		    place->node.name, size_say(read.vm.memory, true, memory), read.vm.cpus, read.vm.cpus == 1 ? "" : "s");
+	if (r == 0 && arguments_get(context->arguments, "iso") != NULL)
+		say_more(out->told, sizeof out->told, "change what is in its CD drives");
 	return r;
 }
 
@@ -101,7 +114,7 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 {
 	struct vm_place place;
 	struct vm_row wanted;
-	bool resized = is_resized(context->arguments);
+	bool resized = is_redefined(context->arguments);
 	int r = (resized ? vm_place_of : vm_place_kept)(context, &place, why);
 	if (r < 0)
 		return r;
@@ -128,7 +141,19 @@ static CHECK(still_ours)
 
 static CHECK(gets_resized)
 {
-	return is_resized(&context->operation->arguments) ? vm_placed_here(context, why) : STEP_SKIP;
+	return is_redefined(&context->operation->arguments) ? vm_placed_here(context, why) : STEP_SKIP;
+}
+
+static BUILD(redefine)
+{
+	static struct vm_definition read;
+	if (step_argument(context, "iso") == NULL)
+		return vm_define_given(context, out, why);
+	out->input_size = (uint32_t)vm_given_definition(context, &read, out->input, sizeof out->input);
+	driver_ask(out, "media", &read.vm.uuid); /* `define`, and the running guest gets the CDs too */
+	if (out->input_size == 0)
+		verdict_why(why, STEP_FAILED, "its definition is not there any more");
+	return out->input_size > 0;
 }
 
 /* Memo: state=, for who runs on as it is. */
@@ -146,6 +171,10 @@ static BUILD(size_back)
 	uint64_t version;
 	size_t given_size = vm_given_definition(context, &given_to, whole, sizeof whole), size;
 	const struct vm_row *row = vm_row_now(context, &version, why);
+	if (step_argument(context, "iso") != NULL) {
+		verdict_why(why, STEP_FAILED, "some CDs may have been changed: repeat the command");
+		return false;
+	}
 	if (given_size == 0 || row == NULL || vm_definition_read(row->definition, &kept) != NULL)
 		return false;
 	const char *wrong = vm_resize((struct bytes){(const uint8_t *)whole, given_size}, kept.vm.memory, kept.vm.cpus, out->input, sizeof out->input, &size);
@@ -160,7 +189,7 @@ static BUILD(size_back)
 
 static const struct verb_step set_steps[] = {
 	STILL_OURS,
-	{.name = "give its libvirt the definition", .check = gets_resized, .act = {vm_define_given, was_resized}, .undo = {size_back, vm_did},
+	{.name = "give its libvirt the definition", .check = gets_resized, .act = {redefine, was_resized}, .undo = {size_back, vm_did},
 	 .repeatable = true, .timeout = CHANGING},
 };
 
@@ -181,14 +210,28 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 		return true;
 	struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL || take_settings(&context->operation->arguments, row, why) < 0 ||
-	    (is_resized(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
+	    (is_redefined(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
 		return false;
-	if (vm_alive(context, why) == STEP_OK)
+	if (is_resized(&context->operation->arguments) && vm_alive(context, why) == STEP_OK)
 		verdict_why(why, STEP_OK, "it runs on with what it had, until it is shut down and started again; a reboot is not enough");
 	return true;
 }
 
 /* ---- keep ---- */
+
+/* After `virsh domrename` the record follows. Memo: new=. */
+static int plan_new_name(const struct plan_context *context, const struct vm_place *place, const char *name, struct operation_plan *out,
+                         struct step_why *why)
+{
+	char lock[VM_NAME_MAX + 4];
+	if (view_level(context->view) < 5) {
+		verdict_why(why, STEP_FAILED, "libvirt calls it '%s', which cannot be recorded before every member runs this version of essaim", name);
+		return -EOPNOTSUPP;
+	}
+	int r = vm_name_unused(context, place, name, why);
+	say(lock, sizeof lock, "vm %s", name);
+	return r < 0 || (locks_add(&out->locks, false, lock) && memo_set(out->memo, "new", name)) ? r : -ENAMETOOLONG;
+}
 
 static int plan_keep(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {
@@ -201,6 +244,8 @@ static int plan_keep(const struct plan_context *context, struct operation_plan *
 		return r;
 	say(out->told, sizeof out->told, "keep '%s' as its libvirt has it", place.row->name);
 	r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
+	if (r == 0 && strcmp(read.vm.name, place.row->name) != 0)
+		r = plan_new_name(context, &place, read.vm.name, out, why);
 	out->target_count = 1;
 	out->targets[0] = view_anybody(context->view, context->from);
 	return r;
@@ -214,7 +259,15 @@ static bool rows_keep(CONTEXT, enum operation_state state, struct verb_changes *
 	if (state != OPERATION_DONE)
 		return true;
 	struct vm_row *row = vm_row_now(context, &version, why);
-	return row != NULL && keep_given(context, row) && vm_change(out, row, false, version);
+	char name[VM_NAME_MAX + 1];
+	if (row == NULL || !keep_given(context, row))
+		return false;
+	if (!memo_get(context->memo, "new", name, sizeof name))
+		return vm_change(out, row, false, version);
+	if (!vm_change(out, row, true, version))
+		return false;
+	say(row->name, sizeof row->name, "%s", name);
+	return vm_change(out, row, false, REGISTRY_ABSENT);
 }
 
 /* ---- the verbs ---- */
@@ -223,6 +276,7 @@ static const struct verb_argument set_arguments[] = {
 	{"name", ARGUMENT_TEXT, true, "the machine"},
 	{"memory", ARGUMENT_SIZE, false, "what it has from its next start on: 2G"},
 	{"cpus", ARGUMENT_TEXT, false, "how many processors, from then on"},
+	{"iso", ARGUMENT_TEXT, false, "what is in its CD drives, or none"},
 	{"autostart", ARGUMENT_TEXT, false, "yes or no: start it when its node has booted"},
 	{"order", ARGUMENT_TEXT, false, "then the lower ones first: 1 to 999, or none"},
 	{"tags", ARGUMENT_TEXT, false, "words with commas between"},

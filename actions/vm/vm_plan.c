@@ -7,6 +7,7 @@
 #include "proto/arguments.h"
 #include "actions/vm/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
+#include "proto/shell.h"
 #include "proto/text.h"
 #include "actions/view_names.h"
 #include "actions/vm/vm_since_boot.h"
@@ -45,6 +46,14 @@ static int node_serves(const struct plan_context *context, const struct engine_m
 	return -EHOSTUNREACH;
 }
 
+int vm_host_named(const struct plan_context *context, const char *name, struct engine_member *out, struct step_why *why)
+{
+	if (!view_member_by_name(context->view, name, out))
+		return refuse_unknown_node(context->view, name, why);
+	int r = node_serves(context, out, why);
+	return r < 0 ? r : host_takes(context->view, out, why);
+}
+
 int vm_place_kept(const struct plan_context *context, struct vm_place *out, struct step_why *why)
 {
 	const char *name = arguments_get(context->arguments, "name");
@@ -64,7 +73,8 @@ int vm_place_of(const struct plan_context *context, struct vm_place *out, struct
 		return r;
 	if (out->node.id != 0)
 		return node_serves(context, &out->node, why);
-	verdict_why(why, STEP_FAILED, "the node that it is placed on is no member any more: essaim vm start %s --on NODE", out->row->name);
+	verdict_why(why, STEP_FAILED, "the node that it is placed on is no member any more. If its host has joined again: essaim vm adopt %s "
+	            "--node NODE; else: essaim vm start %s --on NODE", SHELL_WORD(out->row->name), SHELL_WORD(out->row->name));
 	return -EHOSTUNREACH;
 }
 
@@ -83,7 +93,7 @@ static int leave(const struct plan_context *context, struct vm_place *place, str
 		            "off: essaim node declare-dead %s", place->node.name, place->node.name);
 	else
 		verdict_why(why, STEP_FAILED, "the node that it is placed on is no member any more, and nobody can say whether it runs there. If that host "
-		            "is surely off: essaim node declare-dead %s", id);
+		            "has joined again: essaim vm adopt %s --node NODE. If it is surely off: essaim node declare-dead %s", SHELL_WORD(place->row->name), id);
 	return -EHOSTUNREACH;
 }
 
@@ -110,7 +120,7 @@ int vm_place_on(const struct plan_context *context, struct vm_place *out, struct
 	int r = name == NULL ? vm_place_of(context, out, why) : vm_place_kept(context, out, why);
 	if (name == NULL && r == -EHOSTUNREACH && out->node.state == UNREACHABLE)
 		verdict_why(why, STEP_FAILED, "'%s', where it is placed, does not answer; on another node it is started by: essaim vm start %s --on NODE",
-		            out->node.name, out->row->name);
+		            out->node.name, SHELL_WORD(out->row->name));
 	if (name == NULL)
 		return r < 0 ? r : host_takes(context->view, &out->node, why);
 	if (r == 0 && !view_member_by_name(context->view, name, &node))
@@ -155,7 +165,7 @@ static int free_there(const struct plan_context *context, const struct engine_me
 	if (strcmp(last, "undefine") == 0 || strcmp(last, "rename") == 0)
 		return 0;
 	verdict_why(why, STEP_FAILED, "'%s' has another machine called '%s': there, virsh domrename %s NEW", node->name, wanted->name,
-	            wanted->name);
+	            SHELL_WORD(wanted->name));
 	return -EEXIST;
 }
 
@@ -172,7 +182,7 @@ static int take_node(const struct plan_context *context, const struct search *th
 		return refuse_unknown_node(context->view, "", why);
 	if (is_there && out->id != there->node.id) {
 		verdict_why(why, STEP_FAILED, "that machine is on '%s' already: leave --node away, or there: virsh undefine %s",
-		            there->node.name, there->found.name);
+		            there->node.name, SHELL_WORD(there->found.name));
 		return -EEXIST;
 	}
 	return 0;
@@ -185,7 +195,7 @@ static int not_ours_yet(const struct engine_view *view, const struct vm_definiti
 		if (strcmp(kept.row.name, vm->name) != 0 && !(definition->has_uuid && vm_uuid_equal(&kept.row.uuid, &vm->uuid)))
 			continue;
 		verdict_why(why, STEP_FAILED, "there is a virtual machine '%s' of ours already%s: essaim vm show %s", kept.row.name,
-		            strcmp(kept.row.name, vm->name) != 0 ? ", with the same uuid" : "", kept.row.name);
+		            strcmp(kept.row.name, vm->name) != 0 ? ", with the same uuid" : "", SHELL_WORD(kept.row.name));
 		return -EEXIST;
 	}
 	return 0;
@@ -194,12 +204,23 @@ static int not_ours_yet(const struct engine_view *view, const struct vm_definiti
 int vm_definition_kept(const struct vm_definition *definition, struct step_why *why)
 {
 	if (definition->too_long)
-		verdict_why(why, STEP_FAILED, "its name is longer than %d characters, or a disk's path longer than %d", VM_NAME_MAX, VM_PATH_MAX);
+		verdict_why(why, STEP_FAILED, "its name is longer than %d bytes (virsh domrename), or a disk's path longer than %d", VM_NAME_MAX, VM_PATH_MAX);
 	else if (definition->disk_count > VM_DISKS_MAX)
 		verdict_why(why, STEP_FAILED, "it has %u disks: of more than %d nobody here would see that one is in use elsewhere",
 		            definition->disk_count, VM_DISKS_MAX);
 	else
 		return 0;
+	return -EINVAL;
+}
+
+/* Members before level 5 cannot read a record with a name that `vm create` would refuse. */
+static int name_recordable(const struct engine_view *view, const char *name, struct step_why *why)
+{
+	if (vm_name_legal(name) || (vm_name_adoptable(name) && view_level(view) >= 5))
+		return 0;
+	verdict_why(why, STEP_FAILED, "'%s' is no name that essaim can record%s. To rename the machine on its host: virsh domrename -- %s NEW", name,
+	            vm_name_adoptable(name) ? " before every member runs this version" : ": it is empty, contains '/' or begins with '-'",
+	            SHELL_WORD(name));
 	return -EINVAL;
 }
 
@@ -212,10 +233,8 @@ static int understand(const struct plan_context *context, struct vm_definition *
 		verdict_why(why, STEP_FAILED, "that is no definition of a virtual machine as libvirt has them: %s", wrong);
 	else if (vm_definition_kept(out, why) < 0)
 		return -EINVAL;
-	else if (!vm_name_legal(out->vm.name))
-		verdict_why(why, STEP_FAILED, NO_NAME, out->vm.name);
 	else
-		return 0;
+		return name_recordable(context->view, out->vm.name, why);
 	return -EINVAL;
 }
 
@@ -238,14 +257,20 @@ int vm_place_new(const struct plan_context *context, struct vm_definition *defin
 
 int vm_name_free(const struct plan_context *context, const struct vm_place *place, const char *name, struct step_why *why)
 {
+	if (vm_name_legal(name))
+		return vm_name_unused(context, place, name, why);
+	verdict_why(why, STEP_FAILED, NO_NAME, name);
+	return -EINVAL;
+}
+
+int vm_name_unused(const struct plan_context *context, const struct vm_place *place, const char *name, struct step_why *why)
+{
 	static struct vm_kept other;
 	struct vm_seen wanted = {.uuid = place->row->uuid};
-	if (!vm_name_legal(name)) {
-		verdict_why(why, STEP_FAILED, NO_NAME, name);
+	if (name_recordable(context->view, name, why) < 0)
 		return -EINVAL;
-	}
 	if (vm_find(context->view, name, &other, NULL)) {
-		verdict_why(why, STEP_FAILED, "there is a virtual machine '%s' of ours already: essaim vm show %s", name, name);
+		verdict_why(why, STEP_FAILED, "there is a virtual machine '%s' of ours already: essaim vm show %s", name, SHELL_WORD(name));
 		return -EEXIST;
 	}
 	memcpy(wanted.name, name, strlen(name));

@@ -28,6 +28,8 @@ cli_sources = files(
   'spinner.c',
   'table.c',
   'vm.c',
+  'vm_adopt.c',
+  'vm_create.c',
 )
 subdir('show')
 subdir('add')

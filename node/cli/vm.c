@@ -7,6 +7,7 @@
 #include "node/cli/reasons.h"
 #include "node/cli/request.h"
 #include "node/cli/show/show.h"
+#include "proto/shell.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -35,27 +36,30 @@ static void keep_whole(const struct invocation *in, const char *name)
 	for (int i = 0; i < HEARS_TRIES && code != CODE_DONE; i++) {
 		if (i > 0)
 			poll(NULL, 0, HEARS_MS);
+		json_decref(found);
+		found = NULL;
 		code = request_exchange(in, &x, &found, &none);
+		if (json_member(found, "definition") == NULL) /* this node may still have the former placement */
+			code = CODE_FAILED;
 	}
 	bool kept = code == CODE_DONE && operation_aside(in, "vm", "keep", json_pack("{s:s, s:O}", "name", name, "blob", json_object_get(found, "definition")));
 	if (!kept && !in->globals->json) {
 		fprintf(stderr, "what libvirt has added to its definition is not kept yet: essaim vm adopt ");
-		human_print(stderr, name);
+		human_print(stderr, SHELL_WORD(name));
 		fputc('\n', stderr);
 	}
 	json_decref(found);
 	json_decref(args);
 }
 
-/* It was made, and waited for. */
-static int made(const struct invocation *in, int code, const char *name)
+int vm_keep_defined(const struct invocation *in, int code, const char *name)
 {
 	if (code == CODE_DONE && *name != '\0' && !json_truth(in->args, "detach") && !json_truth(in->args, "dry_run"))
 		keep_whole(in, name);
 	return code;
 }
 
-/* ---- define, adopt, create ---- */
+/* ---- define ---- */
 
 /* What stands between the first <name> and its end; the daemon has read the rest. */
 static void read_name(const char *xml, char *out, size_t size)
@@ -95,11 +99,10 @@ int vm_define_perform(struct invocation *in, struct failure *f)
 	json_object_del(in->args, "file");
 	text[size] = '\0';
 	read_name(text, name, sizeof name);
-	return made(in, operation_perform(in, f), name);
+	return vm_keep_defined(in, operation_perform(in, f), name);
 }
 
-/* The operation's own arguments: what was typed is for the question before it, but for these. */
-static void take_answer(struct invocation *in, const json_t *answer, const char *const *keys)
+void vm_take_answer(struct invocation *in, const json_t *answer, const char *const *keys)
 {
 	static const char *const stay[] = {"autostart", "detach", "dry_run"};
 	json_t *args = json_object();
@@ -112,47 +115,16 @@ static void take_answer(struct invocation *in, const json_t *answer, const char 
 	in->args = args;
 }
 
-int vm_adopt_perform(struct invocation *in, struct failure *f)
-{
-	static const char *const keys[] = {"node", NULL};
-	json_t *found = NULL;
-	struct exchange x = {.verb = "vm definition", .args = in->args};
-	int code = request_exchange(in, &x, &found, f);
-	if (code == CODE_DONE && json_truth(found, "managed")) {
-		code = operation_run(in, "vm", "keep", json_pack("{s:s, s:O}", "name", json_text(found, "name"), "blob", json_object_get(found, "definition")), f);
-	} else if (code == CODE_DONE) {
-		take_answer(in, found, keys);
-		code = operation_perform(in, f);
-	}
-	json_decref(found);
-	return code;
-}
-
-int vm_create_perform(struct invocation *in, struct failure *f)
-{
-	static const char *const keys[] = {"volume", "size", "node", NULL};
-	json_t *composed = NULL;
-	char name[128];
-	struct exchange x = {.verb = "vm compose", .args = in->args};
-	snprintf(name, sizeof name, "%s", json_text(in->args, "name"));
-	int code = request_exchange(in, &x, &composed, f);
-	if (code == CODE_DONE) {
-		take_answer(in, composed, keys);
-		code = made(in, operation_perform(in, f), name);
-	}
-	json_decref(composed);
-	return code;
-}
-
 /* ---- set ---- */
 
-/* Memory and processors stand in its definition, which is changed as its libvirt has it, and goes with the operation. */
+/* Memory, processors and CDs stand in its definition, which is changed as its libvirt has it, and goes with the operation. */
 int vm_set_perform(struct invocation *in, struct failure *f)
 {
 	json_t *resized = NULL;
 	struct exchange x = {.verb = "vm resize", .args = in->args};
-	if (json_member(in->args, "memory") == NULL && json_member(in->args, "cpus") == NULL)
+	if (json_member(in->args, "memory") == NULL && json_member(in->args, "cpus") == NULL && json_member(in->args, "iso") == NULL)
 		return operation_perform(in, f);
+	vm_make_paths_absolute(in->args);
 	int code = request_exchange(in, &x, &resized, f);
 	if (code == CODE_DONE) {
 		json_object_set(in->args, "blob", json_member(resized, "definition"));
@@ -201,8 +173,9 @@ static json_t *reasons_of(const struct failure *f)
 static int look(const struct invocation *in, const char *name, const char *on, json_t **out_reasons, json_t **out_told,
 		struct failure *f)
 {
-	json_t *plan = json_pack("{s:s, s:s, s:{s:s, s:s*, s:s*}, s:b}", "noun", "vm", "verb", "start", "arguments", "name", name, "on", on,
-				 "shutdown", json_truth(in->args, "shutdown") ? "yes" : NULL, "dry_run", true);
+	json_t *plan = json_pack("{s:s, s:s, s:{s:s, s:s*, s:s*, s:s*}, s:b}", "noun", "vm", "verb", "start", "arguments", "name", name, "on", on,
+				 "shutdown", json_truth(in->args, "shutdown") ? "yes" : NULL,
+				 "without_state", json_truth(in->args, "without_state") ? "yes" : NULL, "dry_run", true);
 	json_t *args = json_pack("{s:s, s:s*}", "name", name, "on", on), *checked = NULL;
 	struct exchange x = {.verb = "op start", .args = plan}, y = {.verb = "vm check", .args = args};
 	int code = request_exchange(in, &x, out_told, f);
@@ -269,7 +242,7 @@ static int let_type(struct invocation *in, struct failure *f)
 	}
 	failure_set(f, CODE_FAILED, "'vm start --without-master' was not confirmed; nothing was started",
 		    "its name has to be typed by somebody who knows that it runs nowhere else");
-	failure_hint(f, "essaim vm start %s --without-master --confirm %s", name, name);
+	failure_hint(f, "essaim vm start %s --without-master --confirm %s", SHELL_WORD(name), SHELL_WORD(name));
 	return CODE_FAILED;
 }
 
@@ -306,7 +279,7 @@ static long long shutdown_of(const struct invocation *in)
 	bool found = request_exchange(in, &x, &result, &none) == CODE_DONE;
 	const json_t *locked = json_member(result, "locked");
 	bool is_it = found && json_is_object(locked) && strcmp(json_text(locked, "noun"), "vm") == 0 &&
-		     strcmp(json_text(locked, "verb"), "shutdown") == 0;
+		     (strcmp(json_text(locked, "verb"), "shutdown") == 0 || strcmp(json_text(locked, "verb"), "start") == 0);
 	long long number = is_it ? (long long)json_number(locked, "operation") : 0;
 	json_decref(result);
 	json_decref(args);

@@ -32,6 +32,7 @@ essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.
 virt_sources = files(
   'virt/block_resize.c',
+  'virt/cd_drives.c',
   'virt/compose.c',
   'virt/domain.c',
   'virt/halt.c',
@@ -43,6 +44,7 @@ virt_sources = files(
   'virt/setup.c',
   'virt/watch.c',
   'virt/words.c',
+  'virt/write_image.c',
 )
 essaim_virt = []
 if libvirt.found()

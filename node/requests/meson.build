@@ -10,6 +10,8 @@ node_sources += files(
   'requests.c',
   'requests_cluster.c',
   'requests_engine.c',
+  'requests_vm_create.c',
+  'requests_vm_orphans.c',
   'requests_vms.c',
   'restore.c',
   'seize.c',

@@ -9,7 +9,9 @@
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
+#include "node/requests/requests_vms.h"
 #include "node/requests/storages.h"
+#include "proto/shell.h"
 #include "node/net/tunnel.h"
 #include "actions/engine/verb.h"
 #include "node/requests/views_engine.h"
@@ -136,13 +138,18 @@ static void on_definition(struct body *body, uint64_t client, struct tunnel *non
 	client_done(c, result);
 }
 
-void verb_vm_definition(struct client *c, const json_t *args)
+void vm_ask_definition(struct client *c, const char *node, const char *const *words, uint32_t count)
 {
-	ask_about(c, args, "definition", on_definition, false);
+	ask(c, node, words, count, on_definition, false);
 }
 
-/* --memory and --cpus, 0 if not given. False: refused. */
-static bool take_sizes(struct client *c, const json_t *args, const char *help, uint64_t *out_memory, uint32_t *out_cpus)
+void verb_vm_definition(struct client *c, const json_t *args)
+{
+	if (!vm_answer_orphans(c, args))
+		ask_about(c, args, "definition", on_definition, false);
+}
+
+bool vm_take_sizes(struct client *c, const json_t *args, const char *help, uint64_t *out_memory, uint32_t *out_cpus)
 {
 	const char *memory = json_string_value(json_object_get(args, "memory"));
 	const json_t *given = json_object_get(args, "cpus");
@@ -173,89 +180,33 @@ static void on_resized(struct body *body, uint64_t client, struct tunnel *none, 
 		return;
 	}
 	const char *name = text_of(c->kept, "name"), *node = text_of(c->kept, "node");
-	char command[NAME_MAX_SIZE + 2 * VM_NAME_MAX + 64];
-	snprintf(command, sizeof command, "on %s: virsh edit %s; and then: essaim vm adopt %s", node, name, name);
+	char command[NAME_MAX_SIZE + 2 * SHELL_WORD_SIZE + 64];
+	snprintf(command, sizeof command, "on %s: virsh edit %s; and then: essaim vm adopt %s", node, SHELL_WORD(name), SHELL_WORD(name));
 	client_refuse(c, 1, command, "'vm set' was refused", "%s: only its XML can say what is wanted", wrong);
 }
 
-/* Its definition, as its libvirt has it, with another size of memory or number of processors: for `vm set`. */
+/* Its definition, as its libvirt has it, with other memory, processors or CDs: for `vm set`. */
 void verb_vm_resize(struct client *c, const json_t *args)
 {
 	uint64_t memory;
 	uint32_t cpus;
-	json_t *row = take_sizes(c, args, "essaim help vm set", &memory, &cpus) ? find(c, args) : NULL;
+	json_t *row = vm_take_sizes(c, args, "essaim help vm set", &memory, &cpus) ? find(c, args) : NULL;
 	if (row == NULL)
 		return;
 	json_object_set_new(row, "new_memory", json_integer((json_int_t)memory));
 	json_object_set_new(row, "new_cpus", json_integer(cpus));
-	const char *const words[] = {"definition", text_of(row, "uuid")};
+	bool cds = json_object_get(args, "iso") != NULL;
+	const char *words[2 + VM_CDS_MAX] = {cds ? "drives" : "definition", text_of(row, "uuid")};
+	json_t *paths = json_array();
 	c->kept = row;
-	ask(c, text_of(row, "node"), words, 2, on_resized, false);
-}
-
-/* An installer's image as it was downloaded, "vms/debian.iso": a file of that folder, and no volume of ours. */
-static bool image_path(const struct storage_row *row, const char *name, char *out, size_t size)
-{
-	size_t length = strlen(name);
-	bool image = storage_has_path(row->type) && length > 4 && strcmp(name + length - 4, ".iso") == 0 && strchr(name, '/') == NULL;
-	return image && (size_t)snprintf(out, size, "%s/%s", row->path, name) < size;
-}
-
-/* "STORAGE/NAME" on that node: where its bytes are. False: refused. */
-static bool path_of(struct client *c, const char *title, char *out, size_t size)
-{
-	struct storage_row row;
-	char storage[NAME_MAX_SIZE + 1];
-	size_t length = strcspn(title, "/");
-	snprintf(storage, sizeof storage, "%.*s", (int)length, title);
-	for (uint32_t cursor = 0; storages_next(c->body->gossip, &cursor, &row);) {
-		if (strcmp(row.name, storage) != 0 || title[length] != '/')
-			continue;
-		if (image_path(&row, title + length + 1, out, size) || (storage_volume_path(&row, title + length + 1, out, size) && out[0] == '/'))
-			return true;
-		client_refuse(c, 1, "essaim storage list", "there is no such volume", "'%.170s' can be none of that storage's", title);
-		return false;
+	if (cds && gossip_level(c->body->gossip) < 5) {
+		refuse_told(c, "--iso needs every member to run this version of essaim");
+	} else if (vm_take_isos(c, args, paths)) {
+		for (size_t i = 0; i < json_array_size(paths); i++)
+			words[2 + i] = json_string_value(json_array_get(paths, i));
+		ask(c, text_of(row, "node"), words, 2 + (uint32_t)json_array_size(paths), on_resized, false);
 	}
-	storage_refuse_unknown(c, storage);
-	return false;
-}
-
-/* "20G@fast" of a machine: the volume "fast/web", and its size. False: refused. */
-static bool take_disk(struct client *c, const json_t *args, char *volume, size_t room, char *size, size_t size_room)
-{
-	const char *disk = text_of(args, "disk"), *at = strchr(disk, '@');
-	if (at == NULL || at == disk || at[1] == '\0' || strchr(disk, '/') != NULL) {
-		client_refuse(c, 2, "essaim help vm create", "the command is not understood",
-		              "a disk is SIZE@STORAGE, as 20G@fast, not '%.60s'", disk);
-		return false;
-	}
-	snprintf(volume, room, "%s/%s", at + 1, text_of(args, "name"));
-	snprintf(size, size_room, "%.*s", (int)(at - disk), disk);
-	return true;
-}
-
-void verb_vm_compose(struct client *c, const json_t *args)
-{
-	char volume[NAME_MAX_SIZE + VM_NAME_MAX + 2], size[32], memory[24], cpus[24], disk[512], iso[512] = "";
-	const char *node = text_of(args, "node");
-	const char *const words[] = {"compose", text_of(args, "name"), memory, cpus, disk, iso, text_of(args, "bridge")};
-	uint64_t bytes;
-	uint32_t count;
-	if (!take_disk(c, args, volume, sizeof volume, size, sizeof size) || !path_of(c, volume, disk, sizeof disk) ||
-	    (text_of(args, "iso")[0] != '\0' && !path_of(c, text_of(args, "iso"), iso, sizeof iso)))
-		return;
-	if (!vm_name_legal(words[1])) {
-		client_refuse(c, 2, "essaim help vm create", "the command is not understood", "a name has letters, digits and + _ . -, not first a . or -");
-		return;
-	}
-	if (!take_sizes(c, args, "essaim help vm create", &bytes, &count))
-		return;
-	snprintf(memory, sizeof memory, "%llu", (unsigned long long)bytes);
-	snprintf(cpus, sizeof cpus, "%u", count);
-	if (node[0] == '\0')
-		node = gossip_name(c->body->gossip, node_key_id(&c->body->keys.public_key));
-	c->kept = json_pack("{s:s, s:s, s:s}", "volume", volume, "size", size, "node", node);
-	ask(c, node, words, 7, on_definition, false);
+	json_decref(paths);
 }
 
 /* ---- could it be started there? ---- */

@@ -19,6 +19,7 @@ fuzz_targets = {
   'value': {'deps': [proto]},
   'watchdog_state': {'deps': [proto]},
   'host_certificate': {'deps': [proto, declare_dependency(sources: files('../../node/cli/add/host_certificate.c'))]},
+  'disk_image': {'deps': [actions]},
 }
 
 foreach name, target : fuzz_targets

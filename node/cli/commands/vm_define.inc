@@ -40,7 +40,7 @@
 	},
 	{
 		.noun = "vm", .verb = "adopt", .writes = true, .verify = "essaim vm list",
-		.arguments = {VM_NAME},
+		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
 		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "on this node; needed if several have one of that name"},
 			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start it by itself when its node has booted"},
 			    DETACH, DRY_RUN},
@@ -49,26 +49,37 @@
 			"ledger, with its passwords. If libvirt starts it by itself after a boot, essaim does so from\n"
 			"then on, once a master was heard.\n"
 			"\n"
-			"One that the cluster has already is kept as its libvirt has it now: after 'virsh edit'.",
-		.examples = {{"essaim vm adopt web", NULL}},
+			"For a machine that the cluster has already, the name and definition that libvirt has now are recorded.\n"
+			"\n"
+			"After 'cluster restore', or when a host was removed and has joined again, it takes the machine back\n"
+			"with its local volumes. Without NAME it takes back every such machine that libvirt has on --node.",
+		.examples = {{"essaim vm adopt web", NULL}, {"essaim vm adopt --node b", "after a restore: all machines of b"}},
 		.perform = vm_adopt_perform, .show = show_done,
 	},
 	{
 		.noun = "vm", .verb = "create", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
-		.options = {{"disk", "SIZE@STORAGE", "disk", OPTION_REQUIRED, NULL, "its disk, a new volume STORAGE/NAME: 20G@fast"},
+		.options = {{"disk", "SIZE@STORAGE", "disk", OPTION_REQUIRED_MANY, NULL, "a new disk: 20G@fast; can be repeated"},
 			    {"memory", "SIZE", "memory", OPTION_TEXT, "1G", "2G, 512M"},
 			    {"cpus", "N", "cpus", OPTION_NUMBER, "1", "how many processors it has"},
-			    {"iso", "STORAGE/NAME", "iso", OPTION_TEXT, NULL, "in its CD drive: a volume, or a file NAME.iso of that folder"},
-			    {"bridge", "NAME", "bridge", OPTION_TEXT, NULL, "the host's bridge that its network card is at; else it has none"},
+			    {"image", "FILE", "image", OPTION_TEXT, NULL, "a qcow2 or raw image to copy into the first disk"},
+			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD drive with this file; can be repeated"},
+			    {"firmware", "bios|uefi", "firmware", OPTION_CHOICE, NULL, "bios by default; uefi uses the q35 machine type"},
+			    {"tpm", NULL, "tpm", OPTION_FLAG, NULL, "an emulated TPM 2.0"},
+			    {"network", "NAME", "network", OPTION_TEXT, NULL, "a network card on this libvirt network"},
+			    {"bridge", "NAME", "bridge", OPTION_TEXT, NULL, "a network card on this bridge of the host"},
 			    {"node", "NAME", "node", OPTION_TEXT, NULL, "where; else here"},
 			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start it by itself when its node has booted"},
 			    DETACH, DRY_RUN},
 		.summary = "make a virtual machine and its disk",
-		.help = "Both are made, or nothing of them is left. It has a serial console and a screen (vm console),\n"
-			"and is off: 'vm start' starts it. For anything else there is 'vm define' with libvirt's XML.",
+		.help = "The disks are new volumes called NAME, NAME-disk2 and so on. If the command fails, it removes them.\n"
+			"The machine has a serial console, a screen (vm console) and a channel for the guest agent, and is off:\n"
+			"'vm start' starts it. For anything else there is 'vm define' with libvirt's XML.\n"
+			"\n"
+			"FILE is STORAGE/FILE, STORAGE/VOLUME or a path on the machine's host. Nothing is uploaded.",
 		.examples = {{"essaim vm create web --memory 2G --cpus 2 --disk 20G@fast --bridge br0", NULL},
-			     {"essaim vm create web --disk 20G@fast --iso vms/debian.iso", "to be installed from vms/debian"}},
+			     {"essaim vm create web --disk 20G@fast --image vms/debian.qcow2", "from a cloud image"},
+			     {"essaim vm create win --disk 80G@fast --firmware uefi --tpm --iso vms/w.iso", NULL}},
 		.perform = vm_create_perform, .show = show_done,
 	},
 	{
@@ -76,9 +87,10 @@
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
 		.summary = "forget a virtual machine; its disks stay",
-		.help = "Refused while it runs. It is taken out of libvirt, too.",
+		.help = "Refused while it runs. It is taken out of libvirt, too. If its node has left the cluster, only\n"
+			"its record is removed.",
 		.examples = {{"essaim vm undefine web", NULL}},
-		.perform = operation_perform, .show = show_done,
+		.perform = vm_undefine_perform, .show = show_done,
 	},
 	{
 		.noun = "vm", .verb = "why",
@@ -109,13 +121,15 @@
 		.arguments = {VM_NAME},
 		.options = {{"memory", "SIZE", "memory", OPTION_TEXT, NULL, "2G, 512M; from its next start on"},
 			    {"cpus", "N", "cpus", OPTION_NUMBER, NULL, "how many processors it has, from its next start on"},
+			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD, as in 'vm create'; can be repeated; none ejects all"},
 			    {"autostart", "yes|no", "autostart", OPTION_CHOICE, NULL, "start it by itself when its node has booted"},
 			    {"order", "N", "order", OPTION_TEXT, NULL, "then the lower ones first: 1 to 999; none: after those"},
 			    {"tags", "A,B", "tags", OPTION_TEXT, NULL, "words of your own; empty: none"},
 			    {"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "start it elsewhere if its host dies"}, DETACH, DRY_RUN},
 		.summary = "change a virtual machine's memory, processors, starts and tags",
 		.help = "Only what is given is changed. Memory and processors are changed in its definition, which its libvirt\n"
-			"has to take: a machine that runs goes on with what it has until it is shut down and started again.\n\n"
+			"has to take: a machine that runs goes on with what it has until it is shut down and started again.\n"
+			"CDs change at once: the files go into its drives in order, and the other drives are emptied.\n\n"
 			"Of those that start by themselves the next ones are started when all of a lower order run, or a\n"
 			"minute later.\n\n"
 			"With --ha restart its host runs it only while a master permits that, and has to have a watchdog: see\n"

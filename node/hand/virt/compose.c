@@ -1,15 +1,14 @@
 /*
  * The definition of a new machine, as libvirt of this host can run it: what is not said is left to libvirt.
  */
-#include <errno.h>
 #include <libxml/xmlwriter.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "proto/text.h"
-#include "node/hand/virt/virt.h"
+#include "node/hand/virt/setup.h"
+#include "proto/shell.h"
 #include "actions/vm/xml_walk.h"
 
 /* ---- what this host can run ---- */
@@ -17,6 +16,7 @@
 struct host {
 	char arch[32], type[16]; /* of its own architecture: "kvm" if it can, else what it names first */
 	bool hvm, same;          /* the guest that is being read: whole machines, of that architecture */
+	bool uefi, tpm;          /* their firmware and emulator are installed */
 };
 
 static void keep(const char *text, char *out, size_t room)
@@ -52,6 +52,75 @@ static int look(virConnectPtr libvirt, struct host *out)
 	return VIRT_DONE;
 }
 
+static bool wants(const json_t *more, const char *key)
+{
+	return json_is_true(json_object_get(more, key));
+}
+
+static const char *text_of(const json_t *value)
+{
+	return json_is_string(value) ? json_string_value(value) : "";
+}
+
+static bool is_pc(const struct host *host)
+{
+	return strcmp(host->arch, "x86_64") == 0 || strcmp(host->arch, "i686") == 0;
+}
+
+/* NULL: libvirt's default. */
+static const char *machine_type(const struct host *host, const json_t *more)
+{
+	return !wants(more, "uefi") ? NULL : is_pc(host) ? "q35" : "virt";
+}
+
+static void on_capability(void *context, const char *path, const char *attribute, const char *value)
+{
+	struct host *h = context;
+	if (value == NULL)
+		return;
+	h->uefi |= strcmp(path, "domainCapabilities/os/enum/value") == 0 && strcmp(value, "efi") == 0;
+	h->tpm |= strcmp(path, "domainCapabilities/devices/tpm/enum/value") == 0 && strcmp(value, "emulator") == 0;
+}
+
+/* libvirt would define the machine without these, and fail when it starts. */
+static int check_installed(virConnectPtr libvirt, struct host *host, const json_t *more)
+{
+	if (!wants(more, "uefi") && !wants(more, "tpm"))
+		return VIRT_DONE;
+	char *text = virConnectGetDomainCapabilities(libvirt, NULL, host->arch, machine_type(host, more), host->type, 0);
+	if (text == NULL)
+		return virt_failed();
+	xml_walk(text_bytes(text), on_capability, host, NULL);
+	free(text);
+	if (wants(more, "uefi") && !host->uefi)
+		return virt_fail(VIRT_REFUSED, "its host has no UEFI firmware: apt install %s", is_pc(host) ? "ovmf" : "qemu-efi-aarch64");
+	if (wants(more, "tpm") && !host->tpm)
+		return virt_fail(VIRT_REFUSED, "its host has no TPM emulator: apt install swtpm swtpm-tools");
+	return VIRT_DONE;
+}
+
+static int check_network(virConnectPtr libvirt, const char *name)
+{
+	if (name[0] == '\0')
+		return VIRT_DONE;
+	virNetworkPtr network = virNetworkLookupByName(libvirt, name);
+	if (network == NULL)
+		return virt_fail(VIRT_REFUSED, "libvirt on its host has no network '%s': virsh net-list --all, or --bridge %s", name, SHELL_WORD(name));
+	virNetworkFree(network);
+	return VIRT_DONE;
+}
+
+static int check_image(const json_t *more)
+{
+	const char *source = text_of(json_object_get(more, "image"));
+	char path[PATH_MAX];
+	struct disk_image image;
+	uint64_t room;
+	if (!verb_size(text_of(json_object_get(more, "size")), &room))
+		room = UINT64_MAX; /* the operation refuses that size */
+	return source[0] == '\0' ? VIRT_DONE : virt_check_image(source, room, path, &image);
+}
+
 /* ---- writing ---- */
 
 #define X(text) ((const xmlChar *)(text))
@@ -70,8 +139,9 @@ static void element(xmlTextWriterPtr w, bool closed, const char *name, const cha
 #define TEXT(w, name, text) xmlTextWriterWriteElement(w, X(name), X(text))
 #define END(w) xmlTextWriterEndElement(w)
 
-static void write_disk(xmlTextWriterPtr w, const char *path, bool iso)
+static void write_disk(xmlTextWriterPtr w, const char *path, bool iso, size_t index)
 {
+	const char target[] = {iso ? 's' : 'v', 'd', (char)('a' + index), '\0'};
 	bool device = strncmp(path, "/dev/", 5) == 0;
 	OPEN(w, "disk", "type", device ? "block" : "file", "device", iso ? "cdrom" : "disk", NULL);
 	if (iso)
@@ -79,39 +149,74 @@ static void write_disk(xmlTextWriterPtr w, const char *path, bool iso)
 	else /* past the host's own cache: another host may go on with it */
 		LEAF(w, "driver", "name", "qemu", "type", "raw", "cache", "none", "discard", "unmap", NULL);
 	LEAF(w, "source", device ? "dev" : "file", path, NULL);
-	LEAF(w, "target", "dev", iso ? "sda" : "vda", "bus", iso ? "sata" : "virtio", NULL);
+	LEAF(w, "target", "dev", target, "bus", iso ? "sata" : "virtio", NULL);
 	if (iso)
 		LEAF(w, "readonly", NULL);
 	END(w);
 }
 
-static void write_devices(xmlTextWriterPtr w, const char *disk, const char *iso, const char *bridge)
+/* `kind`: "bridge" or "network". */
+static void write_interface(xmlTextWriterPtr w, const char *kind, const char *name)
 {
-	OPEN(w, "devices", NULL);
-	write_disk(w, disk, false);
-	if (iso[0] != '\0')
-		write_disk(w, iso, true);
-	if (bridge[0] != '\0') {
-		OPEN(w, "interface", "type", "bridge", NULL);
-		LEAF(w, "source", "bridge", bridge, NULL);
-		LEAF(w, "model", "type", "virtio", NULL);
-		END(w);
-	}
-	LEAF(w, "serial", "type", "pty", NULL); /* `vm console` */
-	LEAF(w, "graphics", "type", "vnc", "port", "-1", "autoport", "yes", "listen", "127.0.0.1", NULL);
+	if (name[0] == '\0')
+		return;
+	OPEN(w, "interface", "type", kind, NULL);
+	LEAF(w, "source", kind, name, NULL);
+	LEAF(w, "model", "type", "virtio", NULL);
 	END(w);
 }
 
-static void write_domain(xmlTextWriterPtr w, const struct host *host, char **words)
+static int write_disks(xmlTextWriterPtr w, const char *first, const json_t *others, bool iso)
 {
+	for (size_t i = 0; first[0] != '\0' && i <= json_array_size(others); i++) {
+		const char *path = i == 0 ? first : text_of(json_array_get(others, i - 1));
+		char found[PATH_MAX];
+		int code = iso ? virt_find_file(VIRT_CD, path, found) : VIRT_DONE;
+		if (code != VIRT_DONE)
+			return code;
+		write_disk(w, iso ? found : path, iso, i);
+	}
+	return VIRT_DONE;
+}
+
+static int write_devices(xmlTextWriterPtr w, const struct host *host, char **words, const json_t *more)
+{
+	OPEN(w, "devices", NULL);
+	write_disks(w, words[3], json_object_get(more, "disks"), false);
+	int code = write_disks(w, words[4], json_object_get(more, "isos"), true);
+	write_interface(w, "bridge", words[5]);
+	write_interface(w, "network", text_of(json_object_get(more, "network")));
+	LEAF(w, "serial", "type", "pty", NULL); /* `vm console` */
+	LEAF(w, "graphics", "type", "vnc", "port", "-1", "autoport", "yes", "listen", "127.0.0.1", NULL);
+	OPEN(w, "channel", "type", "unix", NULL);
+	LEAF(w, "target", "type", "virtio", "name", "org.qemu.guest_agent.0", NULL);
+	END(w);
+	if (is_pc(host)) {
+		LEAF(w, "input", "type", "tablet", "bus", "usb", NULL); /* so that the pointer follows a VNC client's */
+		OPEN(w, "video", NULL);
+		LEAF(w, "model", "type", "vga", NULL);
+		END(w);
+	}
+	if (wants(more, "tpm")) {
+		OPEN(w, "tpm", "model", is_pc(host) ? "tpm-crb" : "tpm-tis", NULL);
+		LEAF(w, "backend", "type", "emulator", "version", "2.0", NULL);
+		END(w);
+	}
+	END(w);
+	return code;
+}
+
+static int write_domain(xmlTextWriterPtr w, const struct host *host, char **words, const json_t *more)
+{
+	const char *machine = machine_type(host, more);
 	OPEN(w, "domain", "type", host->type, NULL);
 	TEXT(w, "name", words[0]);
 	OPEN(w, "memory", "unit", "b", NULL);
 	xmlTextWriterWriteString(w, X(words[1]));
 	END(w);
 	TEXT(w, "vcpu", words[2]);
-	OPEN(w, "os", NULL);
-	OPEN(w, "type", "arch", host->arch, NULL);
+	OPEN(w, "os", wants(more, "uefi") ? "firmware" : NULL, "efi", NULL);
+	OPEN(w, "type", "arch", host->arch, machine != NULL ? "machine" : NULL, machine, NULL);
 	xmlTextWriterWriteString(w, X("hvm"));
 	END(w);
 	LEAF(w, "boot", "dev", "hd", NULL);
@@ -119,20 +224,32 @@ static void write_domain(xmlTextWriterPtr w, const struct host *host, char **wor
 	END(w);
 	OPEN(w, "features", NULL);
 	LEAF(w, "acpi", NULL);
+	if (is_pc(host))
+		LEAF(w, "apic", NULL);
 	END(w);
 	if (strcmp(host->type, "kvm") == 0)
 		LEAF(w, "cpu", "mode", "host-model", NULL);
 	LEAF(w, "clock", "offset", "utc", NULL);
-	write_devices(w, words[3], words[4], words[5]);
+	int code = write_devices(w, host, words, more);
 	END(w);
+	return code;
 }
 
 int virt_compose(virConnectPtr libvirt, char **words)
 {
+	return virt_compose_more(libvirt, words, NULL);
+}
+
+int virt_compose_more(virConnectPtr libvirt, char **words, const json_t *more)
+{
 	struct host host = {.hvm = false};
-	if (words[4][0] != '\0' && access(words[4], F_OK) < 0)
-		return virt_fail(VIRT_REFUSED, "what is to be in its CD drive, %s, cannot be used: %s", words[4], strerror(errno));
 	int code = look(libvirt, &host);
+	if (code == VIRT_DONE)
+		code = check_installed(libvirt, &host, more);
+	if (code == VIRT_DONE)
+		code = check_network(libvirt, text_of(json_object_get(more, "network")));
+	if (code == VIRT_DONE)
+		code = check_image(more);
 	xmlBufferPtr out = code == VIRT_DONE ? xmlBufferCreate() : NULL;
 	xmlTextWriterPtr w = out == NULL ? NULL : xmlNewTextWriterMemory(out, 0);
 	if (code != VIRT_DONE)
@@ -140,10 +257,10 @@ int virt_compose(virConnectPtr libvirt, char **words)
 	if (w == NULL)
 		return virt_fail(VIRT_FAILED, "out of memory");
 	xmlTextWriterSetIndent(w, 1);
-	write_domain(w, &host, words);
-	bool whole = xmlTextWriterEndDocument(w) >= 0;
+	code = write_domain(w, &host, words, more);
+	bool whole = code == VIRT_DONE && xmlTextWriterEndDocument(w) >= 0;
 	xmlFreeTextWriter(w);
 	whole = whole && fputs((const char *)xmlBufferContent(out), stdout) >= 0;
 	xmlBufferFree(out);
-	return whole ? VIRT_DONE : virt_fail(VIRT_FAILED, "the definition cannot be written");
+	return whole || code != VIRT_DONE ? code : virt_fail(VIRT_FAILED, "the definition cannot be written");
 }

@@ -1,12 +1,43 @@
 /*
  * setup.h: the commands of essaim-virt that prepare a machine's definition and disks.
+ *
+ *     compose NAME MEMORY CPUS DISK ISO BRIDGE [MORE]
+ *         Prints the XML of a new machine for this host. MEMORY is in bytes; ISO and BRIDGE may be
+ *         empty. MORE is a JSON object: "disks" and "isos" (further paths), "network", "uefi",
+ *         "tpm", and "image" with the "size" that it must fit into.
+ *     drives UUID [PATH...]
+ *         Prints the machine's XML with these files in its CD drives and the other drives empty.
+ *     media UUID
+ *         Like `define`, but first gives a running guest the CDs of the new definition.
+ *     image SOURCE VOLUME
+ *         Writes an image into a new volume, and prints lines "progress DONE TOTAL".
  */
 #ifndef ESSAIM_VIRT_SETUP_H
 #define ESSAIM_VIRT_SETUP_H
 
+#include <jansson.h>
+#include <limits.h>
+
+#include "actions/vm/disk_image.h"
 #include "node/hand/virt/virt.h"
 
 /* Runs the command in argv[1]. Returns an exit code, or -1 if it is not one of these. */
 int virt_setup(virConnectPtr libvirt, int argc, char **argv);
+
+/* The functions below return an exit code, and explain a failure on stderr. */
+
+int virt_compose_more(virConnectPtr libvirt, char **words, const json_t *more);
+/* `paths` ends with NULL. */
+int virt_drives(virDomainPtr domain, char **paths);
+int virt_change_media(virDomainPtr domain, const char *xml);
+int virt_write_image(const char *source, const char *volume);
+
+/* Finds the file or device `path`, or else the volume `path`.raw. `what` names it in the error. */
+int virt_find_file(const char *what, const char *path, char out[PATH_MAX]);
+/* Checks that an image can be written into a volume of `room_bytes`. */
+int virt_check_image(const char *source, uint64_t room_bytes, char out_path[PATH_MAX],
+                     struct disk_image *out);
+
+#define VIRT_CD "what is to be in its CD drive"
 
 #endif

@@ -1,0 +1,206 @@
+/*
+ * requests_vm_create.c: turns the options of `vm create` into paths, and has the machine's host
+ * compose the definition (node/hand/virt/setup.h). Nothing is changed.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/engine/verb.h"
+#include "node/control/control_verbs.h"
+#include "node/requests/requests_vms.h"
+#include "node/requests/storages.h"
+#include "proto/vm.h"
+
+#define HELP "essaim help vm create"
+#define USAGE(c, ...)                                                                              \
+	(client_refuse(c, 2, HELP, "the command is not understood", __VA_ARGS__), false)
+#define PATH_SIZE 512
+
+static const char *text(const json_t *value)
+{
+	return json_is_string(value) ? json_string_value(value) : "";
+}
+
+/* A repeatable option is a string or an array. Returns NULL after its last value. */
+static const char *value_at(const json_t *option, size_t index)
+{
+	if (json_is_array(option))
+		return json_string_value(json_array_get(option, index));
+	return index == 0 ? json_string_value(option) : NULL;
+}
+
+/* Appends the path of STORAGE/NAME. With `any_file`, NAME is a file in a folder storage. */
+static bool take_stored(struct client *c, const char *title, bool any_file, json_t *out)
+{
+	struct storage_row row;
+	char storage[NAME_MAX_SIZE + 1], path[PATH_SIZE];
+	size_t length = strcspn(title, "/");
+	say(storage, sizeof storage, "%.*s", (int)length, title);
+	for (uint32_t cursor = 0; storages_next(c->body->gossip, &cursor, &row);) {
+		if (strcmp(row.name, storage) != 0 || title[length] != '/')
+			continue;
+		json_t *found = NULL;
+		if (any_file && storage_has_path(row.type))
+			found = json_pack("s+", row.path, title + length);
+		else if (storage_volume_path(&row, title + length + 1, path, sizeof path) &&
+		         path[0] == '/')
+			found = json_string(path);
+		if (json_array_append_new(out, found) == 0)
+			return true;
+		client_refuse(c, 1, "essaim storage list", "there is no such volume",
+		              "'%.170s' cannot be a volume of that storage", title);
+		return false;
+	}
+	storage_refuse_unknown(c, storage);
+	return false;
+}
+
+static bool take_file(struct client *c, const char *name, json_t *out)
+{
+	if (strchr(name, '/') == NULL || strstr(name, "/../") != NULL)
+		return USAGE(
+		    c,
+		    "'%.170s' is not a file here, STORAGE/FILE, or an absolute path without '..'",
+		    name);
+	if (name[0] != '/')
+		return take_stored(c, name, true, out);
+	json_array_append_new(out, json_string(name));
+	return true;
+}
+
+bool vm_take_isos(struct client *c, const json_t *args, json_t *out)
+{
+	const json_t *option = json_object_get(args, "iso");
+	if (json_array_size(option) > VM_CDS_MAX)
+		return USAGE(c, "--iso can be given at most %d times", VM_CDS_MAX);
+	if (json_is_string(option) &&
+	    (strcmp(text(option), "none") == 0 || text(option)[0] == '\0'))
+		return true;
+	for (size_t i = 0; value_at(option, i) != NULL; i++) {
+		if (!take_file(c, value_at(option, i), out))
+			return false;
+	}
+	return true;
+}
+
+/* JSON arrays: of {"volume", "size"}, and of paths. */
+struct machine_files {
+	json_t *volumes, *disks, *isos, *image;
+};
+
+/* "20G@fast" becomes the volume fast/NAME, or fast/NAME-disk2 for the second disk. */
+static bool take_disk(struct client *c, const char *name, const char *disk,
+                      const struct machine_files *out)
+{
+	char volume[PATH_SIZE], suffix[32] = "";
+	const char *at = strchr(disk, '@');
+	if (at == NULL || at == disk || at[1] == '\0' || strchr(disk, '/') != NULL)
+		return USAGE(c, "a disk is SIZE@STORAGE, as 20G@fast, not '%.60s'", disk);
+	if (json_array_size(out->disks) > 0)
+		say(suffix, sizeof suffix, "-disk%zu", json_array_size(out->disks) + 1);
+	say(volume, sizeof volume, "%s/%s%s", at + 1, name, suffix);
+	json_array_append_new(out->volumes, json_pack("{s:s, s:s%}", "volume", volume, "size", disk,
+	                                              (size_t)(at - disk)));
+	return take_stored(c, volume, false, out->disks);
+}
+
+static bool take_files(struct client *c, const json_t *args, const struct machine_files *out)
+{
+	const json_t *disks = json_object_get(args, "disk"),
+		     *image = json_object_get(args, "image");
+	const char *name = text(json_object_get(args, "name"));
+	if (!vm_name_legal(name))
+		return USAGE(
+		    c, "a name has at most %d letters, digits and + _ . -, not first a . or -",
+		    VM_NAME_MAX);
+	if (value_at(disks, 0) == NULL || json_array_size(disks) > VM_NEW_DISKS_MAX)
+		return USAGE(c, "--disk must be given 1 to %d times", VM_NEW_DISKS_MAX);
+	for (size_t i = 0; value_at(disks, i) != NULL; i++) {
+		if (!take_disk(c, name, value_at(disks, i), out))
+			return false;
+	}
+	return vm_take_isos(c, args, out->isos) &&
+	       (image == NULL || take_file(c, text(image), out->image));
+}
+
+static void set_all_but_first(json_t *object, const char *key, json_t *array)
+{
+	if (json_array_size(array) < 2)
+		return;
+	json_t *rest = json_copy(array);
+	json_array_remove(rest, 0);
+	json_object_set_new(object, key, rest);
+}
+
+/* The last argument of `compose`. It is left out if empty, so that an older host understands. */
+static json_t *further_options(const json_t *args, const struct machine_files *files)
+{
+	json_t *more = json_object();
+	set_all_but_first(more, "disks", files->disks);
+	set_all_but_first(more, "isos", files->isos);
+	json_object_set(more, "network", json_object_get(args, "network"));
+	if (strcmp(text(json_object_get(args, "firmware")), "uefi") == 0)
+		json_object_set(more, "uefi", json_true());
+	if (json_is_true(json_object_get(args, "tpm")))
+		json_object_set(more, "tpm", json_true());
+	if (json_object_set(more, "image", json_array_get(files->image, 0)) == 0)
+		json_object_set(more, "size",
+		                json_object_get(json_array_get(files->volumes, 0), "size"));
+	return more;
+}
+
+static void ask_host(struct client *c, const json_t *args, const struct machine_files *files,
+                     const char *more)
+{
+	const char *node = text(json_object_get(args, "node"));
+	char memory[24], cpus[24];
+	const char *const words[] = {"compose",
+	                             text(json_object_get(args, "name")),
+	                             memory,
+	                             cpus,
+	                             text(json_array_get(files->disks, 0)),
+	                             text(json_array_get(files->isos, 0)),
+	                             text(json_object_get(args, "bridge")),
+	                             more};
+	uint64_t bytes = 0;
+	uint32_t count = 0;
+	if (!vm_take_sizes(c, args, HELP, &bytes, &count))
+		return;
+	say(memory, sizeof memory, "%llu", (unsigned long long)bytes);
+	say(cpus, sizeof cpus, "%u", count);
+	if (node[0] == '\0')
+		node = gossip_name(c->body->gossip, node_key_id(&c->body->keys.public_key));
+	c->kept = json_copy(json_array_get(files->volumes, 0));
+	json_object_set_new(c->kept, "node", json_string(node));
+	json_object_set(c->kept, "image", json_array_get(files->image, 0));
+	set_all_but_first(c->kept, "more_volumes", files->volumes);
+	vm_ask_definition(c, node, words, more == NULL ? 7 : 8);
+}
+
+static void compose(struct client *c, const json_t *args, const struct machine_files *files)
+{
+	json_t *more = further_options(args, files);
+	char *word = json_dumps(more, JSON_COMPACT);
+	if (word == NULL)
+		client_refuse(c, 1, "essaim status", "'vm create' failed", "out of memory");
+	else if (json_object_size(more) == 0)
+		ask_host(c, args, files, NULL);
+	else if (gossip_level(c->body->gossip) >= 5)
+		ask_host(c, args, files, word);
+	else
+		client_refuse(c, 1, "essaim node list", "'vm create' was refused",
+		              "these options need every member to run this version of essaim");
+	free(word);
+	json_decref(more);
+}
+
+void verb_vm_compose(struct client *client, const json_t *args)
+{
+	struct machine_files files = {json_array(), json_array(), json_array(), json_array()};
+	if (take_files(client, args, &files))
+		compose(client, args, &files);
+	json_decref(files.volumes);
+	json_decref(files.disks);
+	json_decref(files.isos);
+	json_decref(files.image);
+}

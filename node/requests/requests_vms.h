@@ -1,0 +1,30 @@
+/*
+ * requests_vms.h: what the requests about virtual machines share.
+ */
+#ifndef ESSAIM_REQUESTS_VMS_H
+#define ESSAIM_REQUESTS_VMS_H
+
+#include "node/control/control_client.h"
+
+#define VM_CDS_MAX 4       /* of one command; a SATA controller has six ports */
+#define VM_NEW_DISKS_MAX 8 /* of `vm create`; all paths travel in one tunnel message */
+
+/* Asks a node's helper for XML, and answers with c->kept and that "definition". */
+void vm_ask_definition(struct client *c, const char *node, const char *const *words,
+                       uint32_t count);
+
+/* Reads --memory and --cpus, 0 if not given. False: the client was refused. */
+bool vm_take_sizes(struct client *c, const json_t *args, const char *help, uint64_t *out_memory,
+                   uint32_t *out_cpus);
+
+/* Appends the path of each --iso to `out`; "none" has none. False: the client was refused. */
+bool vm_take_isos(struct client *c, const json_t *args, json_t *out);
+
+/*
+ * Answers `vm adopt` if it names no machine, or one whose node has left. False: it names another.
+ *   without a name: {"orphans": [NAME...], "unseen": [NAME...]}, on that node and on none
+ *   with a name:    {"name", "node", "former": ID, "volumes": [{"volume", "required"}...]}
+ */
+bool vm_answer_orphans(struct client *c, const json_t *args);
+
+#endif
