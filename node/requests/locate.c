@@ -12,11 +12,13 @@ static bool answers_at(const struct member_view *m, const struct address *addres
 {
 	bool there = address_equal(&m->address, address);
 	for (uint32_t i = 0; i < m->path_count; i++)
-		there |= m->paths[i].state == PATH_UP && address_equal(&m->paths[i].remote, address);
+		there |=
+		    m->paths[i].state == PATH_UP && address_equal(&m->paths[i].remote, address);
 	return there && m->state == REACHABLE;
 }
 
-static bool member_at(const struct gossip *g, const struct address *address, struct member_view *out)
+static bool member_at(const struct gossip *g, const struct address *address,
+                      struct member_view *out)
 {
 	struct now now;
 	body_clock_read(&now);
@@ -27,14 +29,16 @@ static bool member_at(const struct gossip *g, const struct address *address, str
 	return false;
 }
 
-/* Returns the names of the members at `addresses`, and greets each address at which there is none. */
+/* Returns the names of the members at `addresses`, and greets each address at which there is none.
+ */
 static json_t *search(struct body *body, const json_t *addresses, uint32_t attempt)
 {
 	json_t *found = json_array();
 	for (size_t i = 0; i < json_array_size(addresses); i++) {
 		struct input input = {.kind = INPUT_LOCATE, .locate.attempt = attempt};
 		struct member_view member;
-		if (address_parse(json_string_value(json_array_get(addresses, i)), &input.locate.address, NULL) < 0)
+		if (address_parse(json_string_value(json_array_get(addresses, i)),
+		                  &input.locate.address, NULL) < 0)
 			continue;
 		if (member_at(body->gossip, &input.locate.address, &member))
 			json_array_append_new(found, json_string(member.name));
@@ -48,10 +52,13 @@ static void finish(struct client *client, json_t *found)
 {
 	struct status_view status;
 	client_status(client, &status);
-	bool as_asked = status.master_known && json_is_true(json_object_get(client->kept, "has_token"));
+	bool as_asked =
+	    status.master_known && json_is_true(json_object_get(client->kept, "has_token"));
 	if (json_array_size(found) == 0 && !as_asked) {
-		client_refuse(client, 1, "essaim status   # there, and compare the cluster id", "'join' failed",
-		              "this node is a member already, and no member of its cluster answers at that address");
+		client_refuse(client, 1, "essaim status   # there, and compare the cluster id",
+		              "'join' failed",
+		              "this node is a member already, and no member of its cluster answers "
+		              "at that address");
 		return;
 	}
 	size_t before = json_array_size(json_object_get(client->kept, "found_before"));
@@ -78,8 +85,9 @@ static bool try_again(struct client *client, char *out, size_t size)
 
 void locate_begin(struct client *client, json_t *addresses, bool has_token)
 {
-	client->kept = json_pack("{s:O, s:b, s:i, s:o}", "addresses", addresses, "has_token", has_token, "attempt", 0,
-	                         "found_before", search(client->body, addresses, 0));
+	client->kept =
+	    json_pack("{s:O, s:b, s:i, s:o}", "addresses", addresses, "has_token", has_token,
+	              "attempt", 0, "found_before", search(client->body, addresses, 0));
 	client_limit(client, client->patience + ANSWER_GRACE);
 	client_tell(client, try_again);
 }
@@ -87,9 +95,11 @@ void locate_begin(struct client *client, json_t *addresses, bool has_token)
 void locate_abort(struct control *control, const char *why)
 {
 	struct client *client;
-	TAILQ_FOREACH(client, &control->clients, link) {
+	TAILQ_FOREACH(client, &control->clients, link)
+	{
 		if (client->progress == try_again)
-			client_refuse(client, 1, "systemctl restart essaimd && " RESET_COMMAND, "'join' failed",
+			client_refuse(client, 1, "systemctl restart essaimd && " RESET_COMMAND,
+			              "'join' failed",
 			              "this node %s: reset it, then join with a token", why);
 	}
 }
