@@ -209,7 +209,8 @@ static uint32_t look(void *context)
 	body_clock_read(&now);
 	clock_watch_tick(&o->watch, &now);
 	gossip_status(o->body->gossip, &now, &status);
-	if (status.standing == STANDING_MEMBER)
+	/* A node that has just joined cannot publish until its own row has arrived with the first snapshot. */
+	if (status.standing == STANDING_MEMBER && gossip_key(o->body->gossip, status.self) != NULL)
 		observe(o, &now, status.members_total);
 	return BEAT;
 }
