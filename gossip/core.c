@@ -72,13 +72,14 @@ static void send_frame(struct gossip *g, node_id to, const struct track *track,
 }
 
 /* A frame says which generation it is of: streams are not bound to one (handshake.h). */
-static void send_whole(struct gossip *g, node_id to, const struct track *track, struct envelope *e)
+static void send_whole(struct gossip *g, node_id to, const struct track *track, struct envelope *e,
+                       uint8_t *room, size_t room_size)
 {
 	e->generation = g->durable.generation.number;
 	e->generation_tag = generation_tag(&g->durable.generation);
-	size_t size = envelope_encode(e, g->scratch, SCRATCH_SIZE);
+	size_t size = envelope_encode(e, room, room_size);
 	assert(size > 0);
-	send_frame(g, to, track, e->kind, g->scratch, size, false);
+	send_frame(g, to, track, e->kind, room, size, false);
 }
 
 static void tell(struct gossip *g, node_id to, const struct track *track, struct envelope *e)
@@ -86,7 +87,7 @@ static void tell(struct gossip *g, node_id to, const struct track *track, struct
 	if (to == g->self || !life_member(g))
 		return;
 	fill_header(g, level_spoken(g, to), e);
-	send_whole(g, to, track, e);
+	send_whole(g, to, track, e, g->scratch, SCRATCH_SIZE);
 }
 
 void core_tell(struct gossip *g, node_id to, struct envelope *e)
@@ -117,10 +118,13 @@ void core_send_by(struct gossip *g, node_id to, const struct way *by, struct env
 	fill_header(g, level_spoken(g, to), e);
 	size_t size = envelope_encode(e, g->scratch, SCRATCH_SIZE);
 	assert(size > 0);
-	if (size > PACKET_PLAIN_MAX) {
+	struct way relayed = {.via = relay_via(g, to)};
+	if (by == NULL && relayed.via != 0)
+		by = &relayed;
+	if (size > PACKET_PLAIN_MAX && (by == NULL || by->via == 0)) {
 		struct track track = {0};
 		if (member_way(g, to, &track.way))
-			send_whole(g, to, &track, e);
+			send_whole(g, to, &track, e, g->scratch, SCRATCH_SIZE);
 		return;
 	}
 	if (size + ITEMS_ROOM_MIN <= PACKET_PLAIN_MAX) {
@@ -130,6 +134,17 @@ void core_send_by(struct gossip *g, node_id to, const struct way *by, struct env
 		assert(size > 0 && size <= PACKET_PLAIN_MAX);
 	}
 	session_send(g, to, by, e->kind, g->scratch, size);
+}
+
+void core_send_direct(struct gossip *g, node_id to, struct envelope *e, uint8_t *room, bool ordered)
+{
+	struct track track = {0};
+	fill_header(g, level_spoken(g, to), e);
+	size_t size = ordered ? 0 : envelope_encode(e, room, PACKET_PLAIN_MAX);
+	if (size > 0)
+		session_send(g, to, NULL, e->kind, room, size);
+	else if (member_way(g, to, &track.way))
+		send_whole(g, to, &track, e, room, FRAME_MAX);
 }
 
 size_t core_room(struct gossip *g, node_id to, struct envelope *e)
@@ -163,7 +178,7 @@ static struct store_op *persist_op(struct gossip *g, enum store_kind kind)
 		g->persist_first = g->out.op_count;
 		g->persist_number++;
 	}
-	assert(g->out.op_count < STORE_OPS_MAX);
+	assert(g->out.op_count < g->out.op_capacity);
 	struct store_op *op = &g->out.ops[g->out.op_count++];
 	memset(op, 0, sizeof *op);
 	op->kind = kind;
@@ -206,8 +221,15 @@ void persist_row(struct gossip *g, struct bytes key, struct bytes value)
 		persist_op(g, STORE_FORMAT)->index = value.data[0];
 }
 
+/* Earlier rows of this step are void, so one step never holds the whole ledger twice. */
 void persist_rows_clear(struct gossip *g)
 {
+	uint32_t kept = 0;
+	for (uint32_t i = 0; i < g->out.op_count; i++) {
+		if (g->out.ops[i].kind != STORE_ROW)
+			g->out.ops[kept++] = g->out.ops[i];
+	}
+	g->out.op_count = kept;
 	persist_op(g, STORE_ROWS_CLEAR);
 	g->entry_number = g->persist_number;
 }

@@ -113,6 +113,9 @@ void core_tell_at(struct gossip *g, node_id to, const struct way *way, struct en
 /* The same by a given way, if it is a packet: probes of a path, and their answers. */
 void core_send_by(struct gossip *g, node_id to, const struct way *by, struct envelope *e);
 
+/* Never through a relay and without gossip items. `room` holds FRAME_MAX; `ordered` forces a frame. */
+void core_send_direct(struct gossip *g, node_id to, struct envelope *e, uint8_t *room, bool ordered);
+
 /* Bytes that a packet with this message would leave free. */
 size_t core_room(struct gossip *g, node_id to, struct envelope *e);
 

@@ -25,7 +25,9 @@ static bool may_be_lost(enum effect_kind kind)
 
 struct effect *effects_add(struct effects_buffer *e, enum effect_kind kind)
 {
-	uint32_t limit = is_send(kind) ? EFFECTS_MAX - EFFECTS_RESERVED : EFFECTS_MAX;
+	uint32_t limit = may_be_lost(kind) ? EFFECTS_LOSSY_MAX : EFFECTS_MAX;
+	if (is_send(kind))
+		limit = EFFECTS_SENDS_MAX;
 	if (e->count >= limit) {
 		/* Debug traces may be lost when the reserve is gone too; nothing else gets there. */
 		assert(may_be_lost(kind));

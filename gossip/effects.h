@@ -2,7 +2,7 @@
  * effects.h: the ordered list of what a step asks the body to do, in memory sized at start.
  *
  * Invariants
- *   1. Persists, answers, traces of level notice and above, and stops are never dropped: room for
+ *   1. Persists, answers and stops are never dropped: room for
  *      them is reserved. A send that finds the output full is dropped and counted (DROP_OUTPUT):
  *      a network may lose anything.
  *   2. Bytes of effects live in `bytes` until the next step begins.
@@ -12,11 +12,12 @@
 
 #include "gossip/gossip.h"
 
-#define EFFECTS_MAX 4096
-#define EFFECTS_RESERVED 1024 /* of those, kept for what must not be dropped */
-#define EFFECT_BYTES_MAX (6 * 1024 * 1024)
-#define EFFECT_BYTES_RESERVED (1024 * 1024)
-#define STORE_OPS_MAX (160 * 1024) /* a snapshot of the fullest ledger in one transaction */
+#define EFFECTS_SENDS_MAX 3072 /* beyond so many effects, sends are dropped, */
+#define EFFECTS_LOSSY_MAX 4096 /* and beyond so many, all that may be lost */
+#define EFFECTS_MAX (EFFECTS_LOSSY_MAX + MEMBERS_MAX + 1024) /* a hang-up per member, and answers */
+#define EFFECT_BYTES_MAX (13 * 1024 * 1024)
+#define EFFECT_BYTES_RESERVED (8 * 1024 * 1024) /* 64 answers of 64 KiB, and checkpoints of a full log */
+#define STORE_OPS_SPARE (32 * 1024) /* besides the rows of a full ledger: a full log and its changes */
 
 struct effects_buffer {
 	struct effect *list;
@@ -24,7 +25,7 @@ struct effects_buffer {
 	uint8_t *bytes;
 	size_t used;
 	struct store_op *ops;
-	uint32_t op_count;
+	uint32_t op_count, op_capacity;
 	uint64_t *dropped; /* counter to raise */
 };
 

@@ -2,6 +2,7 @@
  * gossip.c: the face: memory, loading, one step, the deadline, the views.
  */
 #include "gossip/core.h"
+#include "gossip/ledger/capacity.h"
 #include "gossip/membership/addresses.h"
 
 #define DEFAULT_LEDGER_BYTES (16u * 1024 * 1024)
@@ -20,7 +21,8 @@ static void carve_effects(struct gossip *g, struct carve *c)
 	struct effects_buffer *e = &g->out;
 	e->list = carve(c, EFFECTS_MAX * sizeof *e->list);
 	e->bytes = carve(c, EFFECT_BYTES_MAX);
-	e->ops = carve(c, STORE_OPS_MAX * sizeof *e->ops);
+	e->op_capacity = capacity_memory(&g->settings) / ROWS_RECORD_MIN + STORE_OPS_SPARE;
+	e->ops = carve(c, e->op_capacity * sizeof *e->ops);
 	e->dropped = &g->dropped[DROP_OUTPUT];
 }
 
@@ -33,12 +35,13 @@ static void carve_all(struct gossip *g, struct carve *c)
 	carve_arena(&g->row_arena, COMMAND_ARENA_SIZE, c);
 	g->scratch = carve(c, SCRATCH_SIZE);
 	log_init(&g->log, g->settings.log_bytes, c);
-	rows_init(&g->rows, g->settings.ledger_bytes, c);
+	rows_init(&g->rows, capacity_memory(&g->settings), c);
 	ledger_init(g, c);
 	learner_init(g, c);
 	lease_init(g, c);
 	route_init(g, c);
 	membership_init(g, c);
+	relays_init(g, c);
 	seize_init(g, c);
 	permits_init(g, c);
 	voters_init(g);
@@ -98,6 +101,11 @@ bool gossip_load_row(struct gossip *g, struct bytes key, struct bytes value)
 	return key.size >= 2 && key.size <= KEY_MAX_SIZE + 1 && rows_put(&g->rows, key, value, false);
 }
 
+bool gossip_load_full(const struct gossip *g)
+{
+	return !rows_fit(&g->rows, KEY_MAX_SIZE, COMMAND_MAX_SIZE);
+}
+
 bool gossip_load_entry(struct gossip *g, uint64_t index, const struct ballot *ballot,
                        struct bytes command)
 {
@@ -121,6 +129,7 @@ static void take_message(struct gossip *g, node_id from, const struct envelope *
 	case MESSAGE_INQUIRY:
 	case MESSAGE_INQUIRED:
 	case MESSAGE_SEIZED: /* in frames only: generation_frame */
+	case MESSAGE_RELAY:  /* inside another one: a message crosses one relay at most */
 	case MESSAGE_KINDS:
 		return;
 	case MESSAGE_PROBE:
@@ -179,6 +188,21 @@ static void take_message(struct gossip *g, node_id from, const struct envelope *
 	}
 }
 
+/* A message that came over a direct link, and may wrap one that did not. */
+static void take_direct(struct gossip *g, node_id from, const struct envelope *e, bool by_frame, uint64_t stream)
+{
+	if (e->kind != MESSAGE_RELAY) {
+		take_message(g, from, e, by_frame, stream);
+	} else if (e->relay.to != g->self) {
+		relay_forward(g, &e->relay, from, by_frame);
+	} else {
+		struct envelope inner;
+		node_id sender = session_open(g, &(struct way){.via = from}, e->relay.sealed, &inner);
+		if (sender != 0)
+			take_message(g, sender, &inner, false, 0);
+	}
+}
+
 static void take_packet(struct gossip *g, const struct input *input)
 {
 	struct envelope e;
@@ -186,10 +210,10 @@ static void take_packet(struct gossip *g, const struct input *input)
 		core_drop(g, DROP_NOT_READY);
 		return;
 	}
-	struct way way = {input->packet.path, input->packet.from};
+	struct way way = {.path = input->packet.path, .to = input->packet.from};
 	node_id from = session_open(g, &way, input->packet.bytes, &e);
 	if (from != 0)
-		take_message(g, from, &e, false, 0);
+		take_direct(g, from, &e, false, 0);
 }
 
 /* A stream of a stranger: nothing but JOIN and INQUIRY (to a member) and JOINED (to a joiner). */
@@ -228,7 +252,7 @@ static void take_frame(struct gossip *g, const struct input *input)
 	if (!session_heard_frame(g, from, &e))
 		return; /* of an older incarnation: it counts no more than such a packet */
 	membership_items(g, from, &e);
-	take_message(g, from, &e, true, input->frame.stream);
+	take_direct(g, from, &e, true, input->frame.stream);
 }
 
 static void take_persisted(struct gossip *g, uint64_t number, bool failed)
@@ -362,7 +386,9 @@ static void tick_all(struct gossip *g)
 		ledger_tick(g);
 		route_tick(g);
 		level_tick(g);
+		capacity_tick(g);
 		permits_tick(g);
+		relays_tick(g, lease_master(g, &g->now) == 0 ? g->ledger.claimant.node : 0);
 		seize_tick(g);
 		generation_tick(g);
 	}
@@ -421,6 +447,7 @@ instant gossip_deadline(const struct gossip *g)
 	at = instant_min(at, generation_deadline(g));
 	at = instant_min(at, ledger_deadline(g));
 	at = instant_min(at, level_deadline(g));
+	at = instant_min(at, relays_deadline(g));
 	at = instant_min(at, permits_deadline(g));
 	return instant_min(at, route_deadline(g));
 }
@@ -452,6 +479,7 @@ static void lease_status(const struct gossip *g, const struct now *now, struct s
 	out->master_known = out->master != 0;
 	out->epoch = out->master_known ? g->ledger.epoch : 0;
 	copy_name(out->master_name, out->master_known ? gossip_name(g, out->master) : "");
+	out->relay = relay_via(g, out->master);
 	out->self_master = lease_acts(g, now);
 	out->lease_left = out->master_known ? lease_left(g, now) : 0;
 	out->votes = lease_votes(g, now);
@@ -648,6 +676,11 @@ bool gossip_entry(const struct gossip *g, uint64_t index, struct entry *out)
 uint64_t gossip_commit(const struct gossip *g)
 {
 	return g->log.commit;
+}
+
+node_id gossip_relay(const struct gossip *g, node_id peer)
+{
+	return relay_via(g, peer);
 }
 
 uint32_t gossip_level(const struct gossip *g)

@@ -45,6 +45,7 @@ struct gossip_settings {
 	uint32_t wire_max;       /* tests: speak no version above this; 0: WIRE_VERSION_MAX */
 	uint32_t wire_min;       /* tests: none below this; 0: WIRE_VERSION_MIN */
 	bool membership_only;    /* simulator: no lease, no ledger traffic (large swarms) */
+	bool relays_off;         /* simulator: a cut link stays cut, for scenarios that depend on that */
 	bool facts_off;          /* simulator: nothing is published by the mind itself (larger ones) */
 	weakened_set weakened;   /* simulator's own build only: rules switched off, by bit */
 };
@@ -60,6 +61,8 @@ struct gossip *gossip_init(void *memory, const struct gossip_settings *settings)
 /* The encoded struct durable. False: not decodable (corrupt store). Without it the core is blank. */
 bool gossip_load_durable(struct gossip *g, struct bytes record);
 bool gossip_load_row(struct gossip *g, struct bytes key, struct bytes value);
+/* After a refused row: was it for lack of room? Then the store is intact, and ledger_size is too small. */
+bool gossip_load_full(const struct gossip *g);
 bool gossip_load_entry(struct gossip *g, uint64_t index, const struct ballot *ballot,
                        struct bytes command);
 
@@ -351,6 +354,7 @@ struct effect {
 			uint64_t number;
 			enum answer_code code; /* DONE, REFUSED; nothing came of it: NOT_MASTER, BUSY */
 			bool conflict;         /* REFUSED because a version differed */
+			bool full;             /* REFUSED because the ledger has no room */
 			uint64_t index;        /* DONE: the new version of all its rows */
 			const char *text;      /* one sentence; "" for DONE */
 		} proposed;
@@ -446,6 +450,22 @@ duration gossip_permit_wait(const struct gossip *g, const struct now *now, node_
 
 /* For checkers: does this node believe, at `now`, that it may act as master, and in which epoch? */
 bool gossip_acts(const struct gossip *g, const struct now *now, uint64_t *epoch);
+
+/* The member through which this node reaches `peer` because their link is cut; 0: none is needed or found. */
+node_id gossip_relay(const struct gossip *g, node_id peer);
+
+/* How full the ledger is (gossip/ledger/capacity.h). */
+struct ledger_use {
+	uint32_t used_bytes;
+	uint32_t user_limit_bytes; /* beyond it users' keys cannot grow; the rest is for administration */
+	uint32_t capacity_bytes;
+	uint32_t rows;
+	uint32_t user_limit_rows;      /* 0: none, once every member is upgraded */
+	uint32_t members, members_max; /* former members count, too */
+	node_id smallest;              /* the member whose ledger_size is the capacity; 0: all have the same */
+};
+
+void gossip_ledger_use(const struct gossip *g, struct ledger_use *out);
 
 /* The wire version that every member understands (gossip/membership/level.h). */
 uint32_t gossip_level(const struct gossip *g);

@@ -12,6 +12,7 @@
  * table for the most there can be would be touched all over by a few, and stay in memory.
  */
 #define SLOTS_FIRST 1024
+#define DEAD_BYTES (1024 * 1024) /* beyond the live ones; a small ledger leaves most of its memory untouched */
 
 struct record {
 	uint32_t key_size, value_size;
@@ -37,7 +38,7 @@ static uint8_t *record_value(struct record *r)
 	return record_key(r) + r->key_size;
 }
 
-static uint32_t record_size(uint32_t key_size, uint32_t value_size)
+uint32_t rows_record_size(uint32_t key_size, uint32_t value_size)
 {
 	return ((uint32_t)sizeof(struct record) + key_size + value_size + 7) & ~7u;
 }
@@ -46,7 +47,7 @@ void rows_init(struct rows *rows, uint32_t bytes, struct carve *memory)
 {
 	rows->capacity = bytes & ~7u;
 	uint32_t slots = SLOTS_FIRST;
-	while (slots < rows->capacity / 128)
+	while (slots < rows->capacity / ROWS_RECORD_MIN / 3 * 4) /* never more than three quarters full */
 		slots *= 2;
 	rows->slots_max = slots;
 	rows->index_mask = SLOTS_FIRST - 1;
@@ -58,7 +59,7 @@ void rows_clear(struct rows *rows)
 {
 	memset(rows->index, 0, (rows->index_mask + 1) * sizeof *rows->index);
 	rows->index_mask = SLOTS_FIRST - 1;
-	rows->used = rows->live = rows->count = rows->indexed = rows->dirty_count = 0;
+	rows->used = rows->live = rows->stored = rows->count = rows->indexed = rows->dirty_count = 0;
 	rows->dirty_bytes = 0;
 }
 
@@ -124,13 +125,13 @@ static void widen(struct rows *rows)
 		struct record *r = record_at(rows, at);
 		if (r->state != RECORD_DEAD)
 			rows->index[find_slot(rows, (struct bytes){record_key(r), r->key_size})] = at / 8 + 1;
-		at += record_size(r->key_size, r->value_size);
+		at += rows_record_size(r->key_size, r->value_size);
 	}
 }
 
 static void bury(struct rows *rows, struct record *r)
 {
-	rows->live -= record_size(r->key_size, r->value_size);
+	rows->live -= rows_record_size(r->key_size, r->value_size);
 	r->state = RECORD_DEAD;
 	r->dirty = 0;
 }
@@ -142,7 +143,7 @@ static void squeeze(struct rows *rows)
 	rows->dirty_count = 0;
 	for (uint32_t from = 0, size; from < rows->used; from += size) {
 		struct record *r = record_at(rows, from);
-		size = record_size(r->key_size, r->value_size);
+		size = rows_record_size(r->key_size, r->value_size);
 		if (r->state == RECORD_DEAD)
 			continue;
 		uint32_t slot = find_slot(rows, (struct bytes){record_key(r), r->key_size});
@@ -159,7 +160,7 @@ static void squeeze(struct rows *rows)
 bool rows_fit(const struct rows *rows, size_t key_size, size_t value_size)
 {
 	uint64_t size = sizeof(struct record) + key_size + value_size + 7;
-	return rows->live + size <= rows->capacity && rows->count < rows->slots_max / 4 * 3;
+	return rows->live + size <= rows->capacity;
 }
 
 static void mark(struct rows *rows, uint32_t offset)
@@ -187,8 +188,8 @@ static void unmark(struct rows *rows, const struct record *r)
 
 static uint32_t append(struct rows *rows, struct bytes key, struct bytes value)
 {
-	uint32_t size = record_size((uint32_t)key.size, (uint32_t)value.size);
-	if (rows->used + size > rows->capacity)
+	uint32_t size = rows_record_size((uint32_t)key.size, (uint32_t)value.size);
+	if (rows->used + size > rows->capacity || rows->used - rows->live > rows->live + DEAD_BYTES)
 		squeeze(rows);
 	uint32_t offset = rows->used;
 	struct record *r = record_at(rows, offset);
@@ -204,6 +205,18 @@ static uint32_t append(struct rows *rows, struct bytes key, struct bytes value)
 	return offset;
 }
 
+static void count_in(struct rows *rows, const struct record *r)
+{
+	rows->count++;
+	rows->stored += rows_record_size(r->key_size, r->value_size);
+}
+
+static void count_out(struct rows *rows, const struct record *r)
+{
+	rows->count--;
+	rows->stored -= rows_record_size(r->key_size, r->value_size);
+}
+
 bool rows_put(struct rows *rows, struct bytes key, struct bytes value, bool dirty)
 {
 	if (!rows_fit(rows, key.size, value.size))
@@ -213,14 +226,15 @@ bool rows_put(struct rows *rows, struct bytes key, struct bytes value, bool dirt
 		if (value.size > 0)
 			memmove(record_value(old), value.data, value.size);
 		if (old->state == RECORD_DELETED)
-			rows->count++;
+			count_in(rows, old);
 		old->state = RECORD_LIVE;
 		if (dirty)
 			mark(rows, (uint32_t)((uint8_t *)old - rows->data));
 		return true;
 	}
 	if (old != NULL) {
-		rows->count -= old->state == RECORD_LIVE;
+		if (old->state == RECORD_LIVE)
+			count_out(rows, old);
 		if (old->dirty)
 			unmark(rows, old);
 		bury(rows, old);
@@ -230,7 +244,7 @@ bool rows_put(struct rows *rows, struct bytes key, struct bytes value, bool dirt
 	widen(rows);
 	rows->index[find_slot(rows, key)] = offset / 8 + 1;
 	rows->indexed++;
-	rows->count++;
+	count_in(rows, record_at(rows, offset));
 	if (dirty)
 		mark(rows, offset);
 	return true;
@@ -242,7 +256,7 @@ bool rows_delete(struct rows *rows, struct bytes key)
 	if (r == NULL || r->state != RECORD_LIVE)
 		return false;
 	r->state = RECORD_DELETED; /* stays until a checkpoint has told the store */
-	rows->count--;
+	count_out(rows, r);
 	mark(rows, (uint32_t)((uint8_t *)r - rows->data));
 	return true;
 }
@@ -251,7 +265,7 @@ bool rows_next(const struct rows *rows, uint32_t *cursor, struct bytes *key, str
 {
 	while (*cursor < rows->used) {
 		struct record *r = record_at(rows, *cursor);
-		*cursor += record_size(r->key_size, r->value_size);
+		*cursor += rows_record_size(r->key_size, r->value_size);
 		if (r->state != RECORD_LIVE)
 			continue;
 		*key = (struct bytes){record_key(r), r->key_size};

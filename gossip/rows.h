@@ -15,11 +15,13 @@
 
 struct carve;
 
-#define ROWS_DIRTY_MAX 512
+#define ROWS_DIRTY_MAX (512 + MEMBERS_MAX) /* one entry, a seizure, can remove every member */
+#define ROWS_RECORD_MIN 24                 /* bytes that the smallest row takes */
 
 struct rows {
 	uint8_t *data;
 	uint32_t capacity, used, live;
+	uint32_t stored; /* `live` without deleted rows: equal on all nodes that applied the same entries */
 	uint32_t *index; /* offset / 8 + 1 of a record, open addressing */
 	uint32_t index_mask, slots_max;
 	uint32_t indexed; /* live ones, and deleted ones that the store does not know of */
@@ -37,6 +39,9 @@ bool rows_get(const struct rows *rows, struct bytes key, struct bytes *value);
 /* False if there is no room: nothing changed. `dirty`: to be written by the next checkpoint. */
 bool rows_put(struct rows *rows, struct bytes key, struct bytes value, bool dirty);
 bool rows_delete(struct rows *rows, struct bytes key); /* false: was not there */
+
+/* Bytes that a row takes. */
+uint32_t rows_record_size(uint32_t key_size, uint32_t value_size);
 
 /* Would a row of this size fit? */
 bool rows_fit(const struct rows *rows, size_t key_size, size_t value_size);

@@ -141,8 +141,10 @@
 	RULE(PERMIT_OVER, error, 1, "no master permits it any more: this node's machines that would be started elsewhere stop") \
 	RULE(PERMIT_GIVEN, info, 0, "{subject} is permitted to run its machines that would be started elsewhere") \
 	RULE(KV_CHANGED, debug, 0, "a kv row changed at index {1}")                                \
-	RULE(LEDGER_FULL, error, 1, "the ledger is full: a write was refused") \
-	RULE(MUTE_FOR_EVER, warning, 1, "V0 mute for ever: this node's data folder was restored or copied")
+	RULE(LEDGER_FULL, error, 1, "the cluster's ledger does not fit this node: raise ledger_size in [limits] to that of the other members and start essaimd again") \
+	RULE(MUTE_FOR_EVER, warning, 1, "V0 mute for ever: this node's data folder was restored or copied") \
+	RULE(RELAYED, warning, 1, "the direct link to {subject} is cut: messages are relayed through {other}") \
+	RULE(RELAY_OVER, notice, 1, "the direct link to {subject} works again")
 
 enum rule {
 #define RULE(name, level, event, sentence) RULE_##name,

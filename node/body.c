@@ -161,7 +161,10 @@ static int make_mind(struct body *b, struct error *error)
 	if (b->engine == NULL)
 		return error_set(error, -ENOMEM, "out of memory");
 	struct store_reader reader = {b, load_durable, load_row, load_entry, load_journal};
-	return store_load(b->store, &reader, error);
+	int status = store_load(b->store, &reader, error);
+	if (status < 0 && gossip_load_full(b->gossip))
+		return error_set(error, status, "the stored ledger does not fit this node: raise ledger_size in [limits]");
+	return status;
 }
 
 /* ---- the rest of the body ---- */

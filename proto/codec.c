@@ -112,6 +112,7 @@ static const struct kind kinds[MESSAGE_KINDS] = {
 	[MESSAGE_ENGINE] = KIND(ENGINE, engine),
 	[MESSAGE_PERMIT_ASK] = KIND(PERMIT_ASK, permit_ask),
 	[MESSAGE_PERMIT] = KIND(PERMIT, permit),
+	[MESSAGE_RELAY] = KIND(RELAY, relay),
 };
 
 /* MESSAGE_NONE if this build does not know it: then only the items are taken. */

@@ -104,6 +104,8 @@ put_message put_engine; /* codec_request.c */
 take_message take_engine;
 put_message put_permit_ask, put_permit; /* codec_lease.c */
 take_message take_permit_ask, take_permit;
+put_message put_relay; /* codec_membership.c */
+take_message take_relay;
 
 put_message put_inquiry, put_inquired; /* codec_inquiry.c */
 take_message take_inquiry, take_inquired;

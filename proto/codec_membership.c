@@ -8,7 +8,8 @@
 /* ---- sessions: hello and welcome have one shape ---- */
 
 static Essaim__Wire__Hello *put_greeting(struct arena *scratch, const struct incarnation *own,
-                                         uint64_t challenge, uint32_t wire_min, uint32_t wire_max)
+                                         uint64_t challenge, uint32_t wire_min, uint32_t wire_max,
+                                         struct node_limits limits)
 {
 	Essaim__Wire__Hello *out = part_new(scratch, &essaim__wire__hello__descriptor);
 
@@ -17,6 +18,8 @@ static Essaim__Wire__Hello *put_greeting(struct arena *scratch, const struct inc
 	out->challenge = challenge;
 	out->wire_min = wire_min;
 	out->wire_max = wire_max;
+	out->ledger_bytes = limits.ledger_bytes;
+	out->members_max = limits.members_max;
 	return out;
 }
 
@@ -24,14 +27,14 @@ void *put_hello(struct arena *scratch, const struct envelope *in)
 {
 	const struct hello *m = &in->hello;
 
-	return put_greeting(scratch, &m->incarnation, m->challenge, m->wire_min, m->wire_max);
+	return put_greeting(scratch, &m->incarnation, m->challenge, m->wire_min, m->wire_max, m->limits);
 }
 
 void *put_welcome(struct arena *scratch, const struct envelope *in)
 {
 	const struct welcome *m = &in->welcome;
 
-	return put_greeting(scratch, &m->incarnation, m->challenge, m->wire_min, m->wire_max);
+	return put_greeting(scratch, &m->incarnation, m->challenge, m->wire_min, m->wire_max, m->limits);
 }
 
 bool take_hello(const void *message, struct arena *arena, struct envelope *out)
@@ -39,7 +42,8 @@ bool take_hello(const void *message, struct arena *arena, struct envelope *out)
 	const Essaim__Wire__Hello *in = message;
 
 	out->hello = (struct hello){
-		{in->incarnation, in->nonce}, in->challenge, in->wire_min, in->wire_max};
+		{in->incarnation, in->nonce}, in->challenge, in->wire_min, in->wire_max,
+		{in->ledger_bytes, in->members_max}};
 	return in->wire_min <= in->wire_max;
 }
 
@@ -48,8 +52,26 @@ bool take_welcome(const void *message, struct arena *arena, struct envelope *out
 	const Essaim__Wire__Hello *in = message;
 
 	out->welcome = (struct welcome){
-		{in->incarnation, in->nonce}, in->challenge, in->wire_min, in->wire_max};
+		{in->incarnation, in->nonce}, in->challenge, in->wire_min, in->wire_max,
+		{in->ledger_bytes, in->members_max}};
 	return in->wire_min <= in->wire_max;
+}
+
+void *put_relay(struct arena *scratch, const struct envelope *in)
+{
+	Essaim__Wire__Relay *out = part_new(scratch, &essaim__wire__relay__descriptor);
+
+	out->to = in->relay.to;
+	out->sealed = put_bytes(&in->relay.sealed);
+	return out;
+}
+
+bool take_relay(const void *message, struct arena *arena, struct envelope *out)
+{
+	const Essaim__Wire__Relay *in = message;
+
+	out->relay.to = in->to;
+	return take_bytes(&in->sealed, RELAY_SEALED_MAX, &out->relay.sealed);
 }
 
 /* ---- probes ---- */

@@ -65,21 +65,37 @@ enum message_kind {
 	/* who may run machines that are started elsewhere when their host dies (wire version 4) */
 	MESSAGE_PERMIT_ASK,
 	MESSAGE_PERMIT,
+	/* a sealed envelope on its way through a third member (wire version 5) */
+	MESSAGE_RELAY,
 	MESSAGE_KINDS
 };
 
 /* ---- sessions ---- */
 
+/* What a node has reserved memory for; 0: not reported. */
+struct node_limits {
+	uint32_t ledger_bytes, members_max;
+};
+
+#define RELAY_SEALED_MAX (FRAME_MAX - 1024) /* leaves room for the envelope around it */
+
+struct relay {
+	node_id to;
+	struct bytes sealed; /* like a packet, whose header names the sender */
+};
+
 struct hello {
 	struct incarnation incarnation; /* the sender's */
 	uint64_t challenge;             /* echoed by the answer */
 	uint32_t wire_min, wire_max;
+	struct node_limits limits;
 };
 
 struct welcome {
 	struct incarnation incarnation;
 	uint64_t challenge;
 	uint32_t wire_min, wire_max;
+	struct node_limits limits;
 };
 
 /* ---- membership ---- */
@@ -663,6 +679,7 @@ struct envelope {
 		struct engine_bytes engine;
 		struct permit_ask permit_ask;
 		struct permit permit;
+		struct relay relay;
 	};
 	uint32_t item_count;
 	const struct item *items;

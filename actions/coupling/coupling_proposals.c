@@ -82,7 +82,7 @@ bool proposal_wish(struct coupling *c, const struct engine_effect *effect)
 		fits = put_change(&t->changes[i], &at, c->scratch + ROW_CHANGES_BYTES_MAX,
 		                  &command.changes[i]);
 	if (!fits) {
-		tell_proposed(c, effect->propose.number, PROPOSAL_REFUSED,
+		tell_proposed(c, effect->propose.number, PROPOSAL_TOO_LARGE,
 		              "it is larger than what the ledger takes at once");
 		return false;
 	}
@@ -145,6 +145,10 @@ void proposal_ended(struct coupling *c, const struct effect *effect)
 		c->again_at = c->now.boot + PROPOSE_AGAIN;
 		return;
 	case ANSWER_REFUSED:
+		if (effect->proposed.full) {
+			end(c, p, PROPOSAL_TOO_LARGE, effect->proposed.text);
+			return;
+		}
 		end(c, p, effect->proposed.conflict ? PROPOSAL_CONFLICT : PROPOSAL_REFUSED,
 		    effect->proposed.text);
 		return;

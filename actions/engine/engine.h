@@ -96,8 +96,9 @@ enum engine_input_kind {
 enum proposal_result {
 	PROPOSAL_APPLIED = 1,
 	PROPOSAL_CONFLICT = 2, /* a version differed: nothing was applied */
-	PROPOSAL_REFUSED = 3,  /* the ledger is full, or the level too low: nothing was applied */
+	PROPOSAL_REFUSED = 3,  /* the ledger is busy, or the level too low: nothing was applied */
 	PROPOSAL_UNKNOWN = 4,  /* mastership ended: ENGINE_MASTERSHIP comes too */
+	PROPOSAL_TOO_LARGE = 5, /* the ledger has no room for it: nothing was applied */
 };
 
 struct engine_input {

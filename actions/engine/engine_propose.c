@@ -145,6 +145,9 @@ static void answer_proposal(struct engine *e, const struct proposal *p, enum pro
 	case PROPOSAL_REFUSED:
 		answer_now(e, &p->request, ENGINE_UNAVAILABLE, NULL, text);
 		return;
+	case PROPOSAL_TOO_LARGE:
+		answer_now(e, &p->request, ENGINE_REFUSED, NULL, text);
+		return;
 	case PROPOSAL_UNKNOWN:
 		answer_now(e, &p->request, ENGINE_NOT_MASTER, NULL, "");
 		return;
@@ -161,6 +164,8 @@ static void start_failed(struct engine *e, const struct proposal *p, enum propos
 	slot_drop(e, slot);
 	if (result == PROPOSAL_UNKNOWN)
 		watchers_failed(e, p->audit, ENGINE_NOT_MASTER, "");
+	else if (result == PROPOSAL_TOO_LARGE)
+		watchers_failed(e, p->audit, ENGINE_REFUSED, text);
 	else
 		watchers_failed(e, p->audit, ENGINE_UNAVAILABLE,
 		                result == PROPOSAL_CONFLICT ? meanwhile : text);
@@ -196,7 +201,7 @@ static void settle(struct engine *e, const struct proposal *p, enum proposal_res
 	if (!slot->used || slot->proposal != p->number)
 		return;
 	slot->proposal = 0;
-	slot->propose_at = result == PROPOSAL_REFUSED ? e->now.boot + PROPOSE_AGAIN : 0;
+	slot->propose_at = result == PROPOSAL_REFUSED || result == PROPOSAL_TOO_LARGE ? e->now.boot + PROPOSE_AGAIN : 0;
 	if (result == PROPOSAL_CONFLICT)
 		output_trace(e, ENGINE_RULE_CONFLICT, slot->row.number, 0, 0, NULL);
 }

@@ -1,6 +1,7 @@
 #include "gossip/cluster/generation.h"
 
 #include "gossip/core.h"
+#include "gossip/ledger/capacity.h"
 #include "gossip/membership/member.h"
 #include "gossip/membership/paths.h"
 #include "proto/setting.h"
@@ -195,7 +196,7 @@ static const char *log_unfit(struct gossip *g)
 			       "on another member";
 	}
 	if (room > g->rows.capacity - g->rows.live)
-		return "the ledger is full";
+		return "the ledger is full: raise ledger_size in [limits] and restart essaimd";
 	return log_fits(&g->log, SEIZED_STATEMENT_MAX) ? NULL : "the log is full";
 }
 
@@ -516,9 +517,9 @@ static const char *restore_kv(struct gossip *g, char table, const struct input *
 	if (rows_get(&g->rows, full, &old))
 		return "a row of the backup is there twice";
 	size_t size = kv_row_encode(&row, g->scratch, SCRATCH_SIZE);
-	if (size == 0 || !rows_fit(&g->rows, KEY_MAX_SIZE, VALUE_MAX_SIZE) ||
-	    !rows_put(&g->rows, full, (struct bytes){g->scratch, size}, false))
-		return "the backup does not fit into the ledger";
+	if (size == 0 || !rows_put(&g->rows, full, (struct bytes){g->scratch, size}, false) ||
+	    !capacity_holds_restore(g))
+		return "the backup does not fit into the ledger: raise ledger_size in [limits] and restart essaimd";
 	return NULL;
 }
 

@@ -146,6 +146,19 @@ static void sweep_tokens(struct gossip *g, instant judged)
 		g->ledger.tokens -= rows_delete(&g->rows, (struct bytes){doomed[i], 9});
 }
 
+bool ledger_tokens_full(const struct gossip *g, instant wall)
+{
+	struct bytes key, value;
+	uint32_t valid = 0, cursor = 0;
+	while (g->ledger.tokens >= TOKENS_MAX && rows_next(&g->rows, &cursor, &key, &value)) {
+		struct token_row row;
+		valid += key.data[0] == 't' &&
+		         token_row_decode(value.data, value.size, (struct arena *)&g->row_arena, &row) &&
+		         ledger_token_judge(&row, wall) == LEDGER_DONE;
+	}
+	return valid >= TOKENS_MAX;
+}
+
 static enum outcome apply_token_create(struct gossip *g, const struct command *c)
 {
 	struct token_row row = {.token = c->token,

@@ -14,7 +14,7 @@
 
 void learner_init(struct gossip *g, struct carve *memory)
 {
-	g->learner.capacity = g->settings.ledger_bytes;
+	g->learner.capacity = g->rows.capacity;
 	g->learner.buffer = carve(memory, g->learner.capacity);
 	g->learner.fetch_at = g->learner.push_at = NEVER;
 }
@@ -196,8 +196,13 @@ static void install(struct gossip *g, node_id from, const struct snapshot *m)
 void learner_on_snapshot(struct gossip *g, node_id from, const struct snapshot *m)
 {
 	struct learner *l = &g->learner;
-	if (seize_frozen(g) || m->index <= g->log.applied || m->total > l->capacity)
+	if (seize_frozen(g) || m->index <= g->log.applied)
 		return;
+	if (m->total > l->capacity) {
+		if (from == l->source) /* We asked for it. */
+			ledger_give_up(g);
+		return;
+	}
 	if (m->offset == 0) {
 		l->index = m->index;
 		l->from = from;

@@ -7,7 +7,7 @@
 #define CHECKPOINT_BYTES (256u * 1024) /* copied into the effects at a checkpoint */
 #define CHECKPOINT_ENTRIES 256         /* a start must find room in the log for what came since */
 #define ROW_VALUE_MAX (VALUE_MAX_SIZE + 4096)
-#define ROW_OVERHEAD 24 /* of a record in rows.c, padding included */
+#define ENTRY_GROWTH_MAX (COMMAND_MAX_SIZE + 16 * 1024) /* its rows, an audit page and its answer */
 #define RETAINED_ENTRIES 512 /* applied entries kept in memory for laggards */
 
 const char *outcome_text(enum outcome outcome)
@@ -26,7 +26,7 @@ const char *outcome_text(enum outcome outcome)
 		"another member's key begins with the same 8 bytes",
 		"there is no such member",
 		"it is the last node of the cluster",
-		"the ledger is full",
+		"128 tokens are valid, which is the limit: see 'essaim token list' and 'essaim token revoke'",
 		"the request is too old to tell whether it was applied",
 		"the cluster has as many members as it can have",
 		"the joining node's essaim is too old for this cluster: install the version that the members run, then join",
@@ -56,7 +56,7 @@ struct bytes row_key_id(uint8_t out[9], char table, uint64_t id)
 void ledger_init(struct gossip *g, struct carve *memory)
 {
 	struct ledger *l = &g->ledger;
-	l->snapshot_capacity = g->settings.ledger_bytes;
+	l->snapshot_capacity = g->rows.capacity;
 	l->snapshot = carve(memory, l->snapshot_capacity);
 	l->value = carve(memory, ROW_VALUE_MAX);
 	l->checkpoint_at = NEVER;
@@ -83,15 +83,10 @@ void ledger_loaded(struct gossip *g)
 
 /* ---- applying ---- */
 
-#define HIGH_WATER(g) ((g)->settings.ledger_bytes / 8 * 7)
-
-bool ledger_nearly_full(const struct gossip *g, size_t grows)
+void ledger_give_up(struct gossip *g)
 {
-	return g->rows.live + grows + UINT16_MAX + WRITES_ROOM > HIGH_WATER(g);
-}
-
-static void stop_for_want_of_room(struct gossip *g)
-{
+	if (g->life.stop_persist != 0)
+		return;
 	core_trace(g, RULE_LEDGER_FULL, g->self, 0, 0, 0, 0);
 	life_end(g, STANDING_STOPPED);
 }
@@ -102,8 +97,8 @@ static void apply_one(struct gossip *g, const struct entry *entry)
 	struct result result = {0};
 	if (!command_decode(entry->command.data, entry->command.size, &g->command_arena, &command))
 		command = (struct command){.kind = COMMAND_NOOP}; /* of a later version: same for all */
-	if (!rows_fit(&g->rows, KEY_MAX_SIZE, COMMAND_MAX_SIZE)) { /* a transaction's rows, too */
-		stop_for_want_of_room(g);
+	if (!rows_fit(&g->rows, KEY_MAX_SIZE, ENTRY_GROWTH_MAX)) {
+		ledger_give_up(g);
 		return;
 	}
 	result = ledger_apply(g, entry->index, &command);
@@ -238,14 +233,14 @@ static bool snapshot_row(struct bytes state, size_t *at, struct bytes *key, stru
 	return true;
 }
 
-/* Whole, not empty, and small enough for our rows: looked at before anything is thrown away. */
-static bool snapshot_legal(const struct gossip *g, struct bytes state)
+/* Bytes that its rows need; 0 if it is empty or malformed. */
+static size_t snapshot_room(struct bytes state)
 {
 	struct bytes key, value;
 	size_t at = 0, room = 0;
 	while (snapshot_row(state, &at, &key, &value))
-		room += key.size + value.size + ROW_OVERHEAD;
-	return at == state.size && at > 0 && room <= g->rows.capacity;
+		room += rows_record_size((uint32_t)key.size, (uint32_t)value.size);
+	return at == state.size ? room : 0;
 }
 
 static void install_log(struct gossip *g, const struct snapshot *head)
@@ -266,14 +261,17 @@ bool ledger_install(struct gossip *g, const struct snapshot *head, struct bytes 
 {
 	struct bytes key, value;
 	size_t at = 0;
-	if (head->index <= g->log.applied || !snapshot_legal(g, state))
+	size_t room = snapshot_room(state);
+	if (head->index <= g->log.applied || room == 0)
 		return false;
+	if (room + ENTRY_GROWTH_MAX > g->rows.capacity) {
+		ledger_give_up(g); /* before any row is thrown away */
+		return false;
+	}
 	rows_clear(&g->rows);
 	while (snapshot_row(state, &at, &key, &value)) {
-		if (!rows_put(&g->rows, key, value, false)) {
-			stop_for_want_of_room(g);
-			return true;
-		}
+		bool put = rows_put(&g->rows, key, value, false);
+		assert(put);
 	}
 	install_log(g, head);
 	g->ledger.epoch = head->epoch;

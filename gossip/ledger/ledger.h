@@ -8,7 +8,7 @@
  *     'k' + key     kv_row          'm' + node id (8)  member_row
  *     't' + id (8)  token_row       'o' + node id (8)  origin_row: answers already given
  *     'g' + number (8)  struct seized: the founding record of that generation (generation.h)
- *     's' + "level"  one byte: level.h
+ *     's' + "level"  one byte: level.h      's' + "capacity"  kv_row: capacity.h
  *     'w' + ring + page  writes.h
  *     'r' + kind + name  kv_row: transaction.h
  *
@@ -22,6 +22,7 @@
 #define ESSAIM_LEDGER_H
 
 #include "gossip/gossip.h"
+#include "proto/error.h"
 
 struct carve;
 
@@ -40,7 +41,7 @@ enum outcome {
 	LEDGER_ID_TAKEN = 10,
 	LEDGER_MEMBER_UNKNOWN = 11,
 	LEDGER_LAST_NODE = 12,
-	LEDGER_FULL = 13,
+	LEDGER_FULL = 13, /* of tokens */
 	LEDGER_FORGOTTEN = 14,
 	LEDGER_MEMBERS_FULL = 15,
 	LEDGER_WIRE_OLD = 16,
@@ -74,6 +75,8 @@ struct ledger {
 	uint32_t members; /* member rows, removed ones too */
 	uint8_t names[NAMES_SEEN / 8]; /* a bit for each name that a member has or had, by its hash */
 	uint32_t tokens;
+	instant capacity_at;  /* when the master next compares the members' limits */
+	struct error refusal; /* of the last transaction that did not fit */
 };
 
 /* One sentence for a person; "" for LEDGER_DONE. */
@@ -119,8 +122,10 @@ void ledger_pin_snapshot(struct gossip *g);
 /* Replaces all rows by a complete serialised state. False: malformed, nothing changed. */
 bool ledger_install(struct gossip *g, const struct snapshot *head, struct bytes state);
 
-/* True if that many bytes more would leave too little room for what must always fit. */
-bool ledger_nearly_full(const struct gossip *g, size_t grows);
+/* Whether the most tokens that may be valid at once are valid at that time. */
+bool ledger_tokens_full(const struct gossip *g, instant wall);
+/* Stops this node, because the cluster's ledger does not fit its memory. */
+void ledger_give_up(struct gossip *g);
 /* Writes a member's row; the room was seen to. */
 void ledger_put_member(struct gossip *g, const struct member_row *row);
 /* Someone has that name, or had it: name_taken need not look for any other. */

@@ -1,6 +1,7 @@
 gossip_sources += files(
   'admit.c',
   'apply.c',
+  'capacity.c',
   'inquiry.c',
   'learner.c',
   'ledger.c',

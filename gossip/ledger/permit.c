@@ -5,6 +5,7 @@
 #define PERMIT_LEVEL 4 /* below it a master may not know permits: nobody would depend on them */
 #define ASK_EVERY (PERMIT_LASTS / 6)
 #define ASK_AGAIN SECOND
+#define UNANSWERED_MAX 2 /* asks, before the link to the master is checked */
 /* From the look at the clock to the petting, and the ticks in which a watchdog counts. */
 #define ROUNDING (250 * MILLISECOND)
 
@@ -40,6 +41,8 @@ static void ask(struct gossip *g)
 	p->ask_at = g->now.boot + ASK_AGAIN;
 	if (master == 0 || level_of(g) < PERMIT_LEVEL || seize_frozen(g))
 		return;
+	if (p->unanswered++ >= UNANSWERED_MAX)
+		relay_doubt(g, master, 0);
 	p->asked++;
 	p->ask = deadline_in(&g->now, PERMIT_LASTS);
 	e.permit_ask.nonce = nonce(g);
@@ -59,6 +62,7 @@ void permits_on_permit(struct gossip *g, const struct permit *m)
 	if (!p->live)
 		core_trace(g, RULE_PERMIT, lease_master(g, &g->now), 0, 0, 0, 0);
 	p->live = true;
+	p->unanswered = 0;
 	p->until = WEAKENED(g, WEAK_PERMIT_RECEIPT) ? deadline_in(&g->now, PERMIT_LASTS) : p->ask;
 	p->index = m->index;
 	p->ask_at = g->now.boot + ASK_EVERY;

@@ -38,6 +38,7 @@ struct permits {
 	uint64_t asked;       /* how often, since our start */
 	struct deadline ask;  /* when a permit for the open ask ends */
 	instant ask_at;
+	uint32_t unanswered;  /* asks in a row */
 	bool live;
 	struct deadline until;
 	uint64_t index;

@@ -1,6 +1,7 @@
 #include "gossip/ledger/route.h"
 
 #include "gossip/core.h"
+#include "gossip/ledger/capacity.h"
 #include "gossip/settings.h"
 #include "proto/text.h"
 
@@ -8,6 +9,7 @@
 #define RESEND_TAKEN (5 * SECOND) /* of what the engine works on */
 #define TRY_AGAIN (20 * MILLISECOND)
 #define TURNED_AWAY_MAX 4 /* doublings */
+#define UNANSWERED_MAX 4 /* sends, before the link to the master is checked */
 #define PATIENCE_MAX (600 * SECOND)
 
 void route_init(struct gossip *g, struct carve *memory)
@@ -120,21 +122,6 @@ static enum voters_going may_go(struct gossip *g, const struct command *c, struc
 	return going;
 }
 
-/*
- * Each key that ever was a member's keeps a place in every node's table, and what is proposed may need one
- * more. All nodes are given room for the same number: who has less says MEMBERS_FULL.
- */
-static const char *no_room(const struct gossip *g, const struct command *c, struct error *why)
-{
-	const struct node_key *key = &c->member.key;
-	bool adds = c->kind == COMMAND_TOKEN_REDEEM || c->kind == COMMAND_MEMBER_REKEY;
-	if (!adds || members_room(g) > g->log.last - g->log.applied || member_key(g, node_key_id(key)) != NULL)
-		return NULL;
-	error_set(why, 0, "there is no room for one more key: members_max counts those who left, too; "
-	          "raise it in [limits] on every node and restart them one by one");
-	return why->text;
-}
-
 /* What the master refuses before it stands in the log: the sentence, or NULL. */
 static const char *refusal(struct gossip *g, const struct command *c, struct error *why)
 {
@@ -142,14 +129,7 @@ static const char *refusal(struct gossip *g, const struct command *c, struct err
 		return why->text;
 	if (c->kind == COMMAND_MEMBER_REKEY && members_active(g) == 1)
 		return "the only node cannot change its key, since nobody else could vote for it meanwhile: let another node join first";
-	return no_room(g, c, why);
-}
-
-static bool ledger_too_full(const struct gossip *g, const struct command *c)
-{
-	bool grows = c->kind == COMMAND_KV_PUT || c->kind == COMMAND_TOKEN_CREATE ||
-	             c->kind == COMMAND_TOKEN_REDEEM;
-	return grows && ledger_nearly_full(g, c->value.size);
+	return capacity_admits(g, c, why) ? NULL : why->text;
 }
 
 static void refuse(struct gossip *g, const struct request_id *id, const char *text)
@@ -173,11 +153,6 @@ static void propose(struct gossip *g, const struct command *asked)
 		return;
 	if (!level_allows(g, c.kind)) {
 		answer = (struct answer){.code = ANSWER_REFUSED, .text = level_refusal(g, c.kind)};
-		route_deliver(g, &c.request, &answer);
-		return;
-	}
-	if (ledger_too_full(g, &c)) {
-		from_result(g, &(struct result){LEDGER_FULL, 0, 0}, &answer);
 		route_deliver(g, &c.request, &answer);
 		return;
 	}
@@ -279,6 +254,9 @@ static void send_pending(struct gossip *g, struct pending *p)
 	if (to == 0 || !command_decode(p->command, p->size, &g->command_arena, &c))
 		return;
 	p->moved |= p->may_commit && p->sent_to != to;
+	p->unanswered = p->sent_to == to ? p->unanswered + 1 : 0;
+	if (p->unanswered >= UNANSWERED_MAX)
+		relay_doubt(g, to, 0);
 	p->sent_to = to;
 	if (c.kind != COMMAND_KV_GET)
 		p->may_commit = true;
@@ -435,6 +413,7 @@ void route_on_answer(struct gossip *g, node_id from, const struct answer *m)
 	if (p == NULL || m->request.origin != g->self ||
 	    m->request.incarnation != g->durable.incarnation.number)
 		return;
+	p->unanswered = 0;
 	if (m->code == ANSWER_NOT_MASTER) {
 		g->route.hint = m->master == from || m->master == g->self ? 0 : m->master;
 		/* Slower each time: whoever learns of a master by itself sends at once. */

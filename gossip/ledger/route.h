@@ -35,6 +35,7 @@ struct pending {
 	instant deadline, resend_at;
 	node_id sent_to;
 	uint32_t turned_away; /* times in a row by somebody who is no master */
+	uint32_t unanswered;  /* sends in a row to `sent_to` */
 	bool may_commit;
 	bool busy; /* the last master asked had it wait */
 	bool moved; /* sent to more than one master: what one refuses, another may have kept */

@@ -2,6 +2,9 @@
  * transaction.c: transactions of the master's engine, and what engines say to each other.
  */
 #include "gossip/core.h"
+#include "gossip/ledger/capacity.h"
+
+#define PEER_SILENCE (5 * SECOND) /* before the link to a peer that the engine talks to is checked */
 
 /* ---- applying ---- */
 
@@ -99,14 +102,6 @@ void transaction_applied(struct gossip *g, const struct command *c, const struct
 	effect->proposed.conflict = result->outcome == LEDGER_VERSION;
 }
 
-static bool too_full(const struct gossip *g, const struct command *c)
-{
-	size_t grows = 0;
-	for (uint32_t i = 0; i < c->change_count; i++)
-		grows += c->changes[i].key.size + c->changes[i].value.size;
-	return grows > 0 && ledger_nearly_full(g, grows);
-}
-
 void transaction_propose(struct gossip *g, const struct input *input)
 {
 	struct command c = *input->propose.command;
@@ -121,8 +116,8 @@ void transaction_propose(struct gossip *g, const struct input *input)
 	else if (!level_allows(g, c.kind))
 		tell_proposed(g, c.token, ANSWER_REFUSED, 0,
 		              (const char *)level_refusal(g, c.kind).data);
-	else if (too_full(g, &c))
-		tell_proposed(g, c.token, ANSWER_REFUSED, 0, outcome_text(LEDGER_FULL));
+	else if (!capacity_admits(g, &c, &g->ledger.refusal))
+		tell_proposed(g, c.token, ANSWER_REFUSED, 0, g->ledger.refusal.text)->proposed.full = true;
 	else if (master_propose(g, &c) == 0)
 		tell_proposed(g, c.token, ANSWER_BUSY, 0, "the ledger has too much to do");
 }
@@ -179,7 +174,11 @@ void transaction_send(struct gossip *g, node_id to, struct bytes bytes, bool tun
 	assert(bytes.size <= ENGINE_BYTES_MAX);
 	e.engine.bytes = bytes;
 	e.engine.tunnel = tunnel;
-	if (member_active(g, to))
+	if (!member_heard(g, to, PEER_SILENCE) && member_reachable(g, to, false))
+		relay_doubt(g, to, 0);
+	if (relay_via(g, to) != 0)
+		core_send(g, to, &e);
+	else if (member_active(g, to))
 		core_tell(g, to, &e);
 }
 

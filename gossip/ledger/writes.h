@@ -12,7 +12,7 @@
  * Invariants
  *   1. Below level 4 nothing is recorded: an older member would not, and its rows would differ.
  *   2. Names are kept, values and secrets never.
- *   3. Both rings together never take more than WRITES_ROOM: the ledger keeps that free (ledger.c), since what
+ *   3. Both rings together never take more than WRITES_ROOM: the ledger keeps that free (capacity.c), since what
  *      makes nothing grow is done in a full ledger, too.
  */
 #ifndef ESSAIM_WRITES_H

@@ -293,11 +293,6 @@ void members_hint(struct gossip *g, const struct peer_hint *peer)
 
 /* ---- questions ---- */
 
-uint32_t members_room(const struct gossip *g)
-{
-	return g->membership.capacity - g->membership.count;
-}
-
 bool member_active(const struct gossip *g, node_id id)
 {
 	const struct member *m = member_find(g, id);

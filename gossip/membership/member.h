@@ -63,6 +63,7 @@ struct session {
 	uint8_t hint_salt[SALT_SIZE];
 	struct incarnation hint;
 	uint32_t hint_wire_min, hint_wire_max;
+	struct node_limits hint_limits;
 	struct replay replay; /* of packets under `salt` */
 	uint64_t challenge; /* of our hello, 0: none open */
 	instant hello_at, welcome_at, farewell_at; /* last sent; 0: never */
@@ -106,6 +107,7 @@ struct member {
 	enum reachability state : 8; /* meaningful while active */
 	uint32_t paths;         /* index + 1 into the path sets; 0: there is but one way */
 	uint32_t wire_min, wire_max; /* as last heard; of this very start once session.nonce_known */
+	struct node_limits limits;   /* as last heard */
 	uint64_t ledger_mark;   /* of what the ledger says of its addresses */
 	node_id successor; /* removed because it changed its key: the member it is now; 0: not so */
 	uint64_t commit;
@@ -181,6 +183,10 @@ void session_hello(struct gossip *g, struct member *m);
 void session_hello_at(struct gossip *g, struct member *m, const struct address *address);
 /* `by` heard it from there, and could not open it. */
 void session_strayed_to(struct gossip *g, struct member *m, node_id by, const struct address *seen);
+/* Sends one hello by that way. */
+void session_hello_by(struct gossip *g, struct member *m, const struct way *by);
+/* Reads the header of a packet, or of a relayed message, which may be longer. */
+bool session_header(struct bytes sealed, bool relayed, struct packet_header *out);
 /* Forgets what was learned of a member that is one no more. */
 void session_close(struct member *m);
 

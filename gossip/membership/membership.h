@@ -19,6 +19,7 @@
 #define ESSAIM_MEMBERSHIP_H
 
 #include "gossip/gossip.h"
+#include "gossip/membership/relay.h"
 
 struct carve;
 struct member;
@@ -27,6 +28,7 @@ struct member;
 struct way {
 	uint32_t path; /* index into settings.local */
 	struct address to;
+	node_id via; /* not 0: through this member instead (relay.h) */
 };
 
 /* Defined in member.h; sized by settings.members_max. */
@@ -49,6 +51,7 @@ struct membership {
 	struct clocks *clocks;
 	struct sounding *soundings; /* by slot */
 	struct paths *paths;
+	struct relays relays;
 	uint32_t moved_cursor; /* addresses.c */
 };
 
@@ -90,7 +93,6 @@ uint64_t member_commit(const struct gossip *g, node_id id); /* commit index it l
 uint32_t member_wire_max(const struct gossip *g, node_id id);
 bool member_wire_known(const struct gossip *g, node_id id); /* ... of its present start */
 uint32_t members_active(const struct gossip *g); /* how many, self included */
-uint32_t members_room(const struct gossip *g); /* how many more ids this node can remember */
 /* So many that not everybody can greet, tell or ask everybody at once. */
 bool swarm_large(const struct gossip *g);
 /* Between two bursts of which every member sends its own: at least so long for each active member. */

@@ -14,6 +14,7 @@ gossip_sources += files(
   'paths_set.c',
   'paths_told.c',
   'probe.c',
+  'relay.c',
   'replay.c',
   'session.c',
   'sounding.c',

@@ -50,7 +50,7 @@ static inline struct member *member_of(const struct gossip *g, const struct path
 
 static inline struct way way_of(const struct path_set *s, uint32_t path)
 {
-	return (struct way){path / ADDRESSES_MAX, s->remote.list[path % ADDRESSES_MAX]};
+	return (struct way){.path = path / ADDRESSES_MAX, .to = s->remote.list[path % ADDRESSES_MAX]};
 }
 
 /* It answers, as far as we know. */

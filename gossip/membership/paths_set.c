@@ -79,7 +79,7 @@ static uint32_t count_usable(const struct gossip *g, const struct addresses *all
 	for (uint32_t i = 0; i < paths_local_count(g); i++) {
 		for (uint32_t k = 0; k < all->count; k++) {
 			if (fits(g, i, &all->list[k]) && count++ == 0)
-				*first = (struct way){i, all->list[k]};
+				*first = (struct way){.path = i, .to = all->list[k]};
 		}
 	}
 	return count;
@@ -99,7 +99,7 @@ static void set_fill(struct gossip *g, struct member *m, struct path_set *s,
                      const struct addresses *all)
 {
 	struct path_set before = *s;
-	struct way used = {m->path, m->address};
+	struct way used = {.path = m->path, .to = m->address};
 	paths_due_drop(g, s->slot);
 	s->remote = *all;
 	s->learned = false;
@@ -125,7 +125,7 @@ static void set_fill(struct gossip *g, struct member *m, struct path_set *s,
 
 void paths_put(struct gossip *g, struct member *m, const struct addresses *all)
 {
-	struct way first = {0, all->list[0]};
+	struct way first = {.path = 0, .to = all->list[0]};
 	struct path_set *s = set_of(g, m);
 	if (m->id != g->self && count_usable(g, all, &first) > 1) {
 		if (s == NULL)
@@ -142,7 +142,7 @@ void paths_put(struct gossip *g, struct member *m, const struct addresses *all)
 
 struct way paths_way(const struct member *m)
 {
-	return (struct way){m->path, m->address};
+	return (struct way){.path = m->path, .to = m->address};
 }
 
 bool paths_at(const struct gossip *g, const struct member *m, uint32_t position, struct way *out)

@@ -450,6 +450,8 @@ void probe_on_report(struct gossip *g, struct member *m, const struct probe_repo
 	if (answer->outcome == OUTCOME_ALIVE) {
 		if (q->outcome == OUTCOME_SILENT)
 			probe_health(g, 1); /* others reach it, we do not */
+		if (!swarm_large(g)) /* In a large cluster only links that carry requests are relayed. */
+			relay_doubt(g, answer->target, m->id);
 		suspicion_withdraw(g, inquiry_member(g, q));
 		inquiry_end(g, q);
 		return;

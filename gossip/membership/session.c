@@ -63,26 +63,42 @@ void session_close(struct member *m)
 
 /* ---- sealing ---- */
 
+/* A relayed message is bound to another receiver id, so that a relay cannot pass it off as a direct one. */
+static node_id bound_receiver(node_id id, const struct way *way)
+{
+	return way->via == 0 ? id : ~id;
+}
+
+static struct bytes seal(struct gossip *g, const struct member *m, const struct way *by,
+                         const struct incarnation *receiver, struct bytes plain, uint8_t *out)
+{
+	struct packet_header header = {.sender = g->self, .unknown_receiver = receiver == NULL};
+	memcpy(header.salt, g->settings.salt, SALT_SIZE);
+	header.sequence = ++g->membership.sessions->sequence;
+	return (struct bytes){out, packet_seal(g->settings.seal, &m->session.key, &header, bound_receiver(m->id, by),
+	                                       receiver, plain.data, plain.size, out)};
+}
+
 static bool emit(struct gossip *g, struct member *m, const struct way *by,
                  enum message_kind kind, const struct incarnation *receiver, const uint8_t *plain,
                  size_t size)
 {
-	if (by->to.family == 0 || !key_ready(g, m))
+	if ((by->to.family == 0 && by->via == 0) || size + PACKET_OVERHEAD > RELAY_SEALED_MAX || !key_ready(g, m))
 		return false;
+	if (by->via != 0) {
+		struct relay message = {m->id, seal(g, m, by, receiver, (struct bytes){plain, size}, g->membership.relays.sealed)};
+		relay_send(g, by->via, &message, kind == MESSAGE_ENGINE);
+		return true;
+	}
 	uint8_t *room = effects_room(&g->out, size + PACKET_OVERHEAD, false);
 	struct effect *effect = room == NULL ? NULL : effects_add(&g->out, EFFECT_PACKET);
 	if (effect == NULL)
 		return false;
-	struct packet_header header = {.sender = g->self, .unknown_receiver = receiver == NULL};
-	memcpy(header.salt, g->settings.salt, SALT_SIZE);
-	header.sequence = ++g->membership.sessions->sequence;
 	effect->packet.to = by->to;
 	effect->packet.path = by->path;
 	effect->packet.to_node = m->id;
 	effect->packet.message = kind;
-	effect->packet.bytes.data = room;
-	effect->packet.bytes.size = packet_seal(g->settings.seal, &m->session.key, &header, m->id,
-	                                        receiver, plain, size, room);
+	effect->packet.bytes = seal(g, m, by, receiver, (struct bytes){plain, size}, room);
 	return true;
 }
 
@@ -112,11 +128,17 @@ bool session_send(struct gossip *g, node_id to, const struct way *by, enum messa
 	struct way way = by == NULL ? paths_way(m) : *by;
 	if (!emit(g, m, &way, kind, &m->session.incarnation, plain, size))
 		return false;
-	paths_sent(g, m, &way, kind);
+	if (way.via == 0)
+		paths_sent(g, m, &way, kind);
 	return true;
 }
 
 /* ---- hello, welcome ---- */
+
+static struct node_limits own_limits(const struct gossip *g)
+{
+	return (struct node_limits){g->settings.ledger_bytes, g->settings.members_max};
+}
 
 static void greet(struct gossip *g, struct member *m, const struct way *by)
 {
@@ -127,8 +149,13 @@ static void greet(struct gossip *g, struct member *m, const struct way *by)
 	struct envelope e = {.kind = MESSAGE_HELLO, .commit = UINT64_MAX, .summary = UINT64_MAX};
 	e.refutation = UINT64_MAX;
 	e.hello = (struct hello){g->durable.incarnation, s->challenge, g->settings.wire_min,
-	                         g->settings.wire_max};
+	                         g->settings.wire_max, own_limits(g)};
 	emit_bare(g, m, by, &e, NULL, PACKET_PLAIN_MAX);
+}
+
+void session_hello_by(struct gossip *g, struct member *m, const struct way *by)
+{
+	greet(g, m, by);
 }
 
 void session_hello(struct gossip *g, struct member *m)
@@ -202,7 +229,7 @@ static void answer_hello(struct gossip *g, struct member *m, const struct way *f
 	s->welcome_at = g->now.boot;
 	struct envelope e = {.kind = MESSAGE_WELCOME, .refutation = g->membership.refutation};
 	e.welcome = (struct welcome){g->durable.incarnation, hello->challenge, g->settings.wire_min,
-	                             g->settings.wire_max};
+	                             g->settings.wire_max, own_limits(g)};
 	emit_bare(g, m, from, &e, &hello->incarnation, limit);
 }
 
@@ -213,6 +240,7 @@ static void take_hint(struct session *s, const struct packet_header *header,
 	s->hint = hello->incarnation;
 	s->hint_wire_min = hello->wire_min;
 	s->hint_wire_max = hello->wire_max;
+	s->hint_limits = hello->limits;
 	s->hint_known = true;
 }
 
@@ -229,6 +257,7 @@ static void use_hint(struct member *m)
 	s->nonce_known = true;
 	m->wire_min = s->hint_wire_min;
 	m->wire_max = s->hint_wire_max;
+	m->limits = s->hint_limits;
 }
 
 static void on_welcome(struct gossip *g, struct member *m, const struct welcome *welcome)
@@ -243,6 +272,7 @@ static void on_welcome(struct gossip *g, struct member *m, const struct welcome 
 	s->nonce_known = true;
 	m->wire_min = welcome->wire_min;
 	m->wire_max = welcome->wire_max;
+	m->limits = welcome->limits;
 	/* a hello changed nothing at the peer: this lets it hear us */
 	struct envelope heard = {.kind = MESSAGE_GOSSIP};
 	if (!swarm_large(g))
@@ -302,7 +332,7 @@ static void alarm_clone(struct gossip *g, struct member *m, const struct way *fr
 /* An older start that speaks from elsewhere, while the later one is here: two processes. */
 static bool alive_elsewhere(const struct gossip *g, const struct member *m, const struct way *from)
 {
-	return m->state == REACHABLE && g->now.boot - m->heard < ALIVE_LATELY &&
+	return m->state == REACHABLE && g->now.boot - m->heard < ALIVE_LATELY && from->via == 0 &&
 	       !paths_has(g, m, &from->to);
 }
 
@@ -502,27 +532,35 @@ static struct member *find_sender(struct gossip *g, const struct packet_header *
 static bool unseal(struct gossip *g, struct member *m, const struct way *from,
                    const struct packet_header *header, struct bytes packet, struct envelope *e)
 {
-	uint8_t *plain = g->membership.sessions->plain;
+	/* session_header limits a packet to PACKET_MAX, and the codec a relayed message to RELAY_SEALED_MAX. */
+	uint8_t *plain = from->via == 0 ? g->membership.sessions->plain : g->membership.relays.opened;
 	size_t size = 0;
-	if (!packet_open(g->settings.seal, &m->session.key, header, g->self,
+	if (!packet_open(g->settings.seal, &m->session.key, header, bound_receiver(g->self, from),
 	                 &g->durable.incarnation, packet.data, packet.size, plain, &size)) {
 		core_drop(g, DROP_SEAL);
+		if (from->via != 0)
+			return false; /* There is no address to answer to. */
 		generation_unopened(g, m->id, from);
 		greet_strayed(g, m, from);
 		return false;
 	}
-	if (!envelope_decode(plain, size, &g->packet_arena, e)) {
+	if (!envelope_decode(plain, size, from->via == 0 ? &g->packet_arena : &g->frame_arena, e)) {
 		core_drop(g, DROP_MALFORMED);
 		return false;
 	}
 	return wire_legal(g, e);
 }
 
+bool session_header(struct bytes sealed, bool relayed, struct packet_header *out)
+{
+	return packet_header_read(sealed.data, relayed && sealed.size > PACKET_MAX ? PACKET_MAX : sealed.size, out);
+}
+
 node_id session_open(struct gossip *g, const struct way *from, struct bytes packet,
                      struct envelope *e)
 {
 	struct packet_header header;
-	if (!packet_header_read(packet.data, packet.size, &header)) {
+	if (!session_header(packet, from->via != 0, &header)) {
 		core_drop(g, DROP_SHORT);
 		return 0;
 	}
@@ -555,7 +593,9 @@ node_id session_open(struct gossip *g, const struct way *from, struct bytes pack
 	}
 	if (!take_sequence(g, m, from, &header, e->incarnation))
 		return 0;
-	paths_heard(g, m, from, g->membership.sessions->newest, e);
+	relay_heard(g, m->id, from->via, e->kind);
+	if (from->via == 0)
+		paths_heard(g, m, from, g->membership.sessions->newest, e);
 	if (!m->session.nonce_known && e->kind != MESSAGE_WELCOME)
 		session_hello(g, m);
 	member_note_heard(g, m, e);

@@ -42,17 +42,19 @@ static void send_sounding(struct gossip *g, const struct member *m, uint64_t seq
 	e.probe = (struct probe){.sequence = sequence, .sent_wall = g->now.wall};
 	if (large)
 		e.probe.padding = (uint32_t)core_room(g, m->id, &e) - HEADROOM;
-	core_send(g, m->id, &e);
+	struct way direct;
+	if (member_way(g, m->id, &direct)) /* It measures the link itself, so it is never relayed. */
+		core_send_by(g, m->id, &direct, &e);
 }
 
 /* What the one before has shown, now that there was time enough for its answers. */
-static void close_last(struct sounding *s, const struct member *m)
+static void close_last(const struct gossip *g, struct sounding *s, const struct member *m)
 {
 	if (s->serial == 0 || s->large)
 		return;
 	if (s->small)
 		s->lost++;
-	else if (m->ever_heard && m->heard > s->sent)
+	else if (m->ever_heard && relay_heard_directly(g, m) > s->sent)
 		s->unheard++;
 }
 
@@ -62,7 +64,7 @@ void sounding_start(struct gossip *g, node_id to)
 	if (m == NULL || !member_is_peer(g, m))
 		return;
 	struct sounding *s = sounding_of(g, m);
-	close_last(s, m);
+	close_last(g, s, m);
 	s->serial++;
 	s->sent = g->now.boot;
 	s->small = s->large = false;

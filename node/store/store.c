@@ -53,6 +53,7 @@ struct store {
 	void *context;
 	uint64_t given, reported;
 	uint64_t fail_upto; /* everything up to here is reported as failed, whatever becomes of it */
+	size_t largest_bytes; /* of the largest job so far */
 	bool gapped;
 	bool started;
 	/* shared, under `lock` */
@@ -332,7 +333,10 @@ static struct job *job_create(uint64_t number, bool lazy, uint32_t op_count,
 static bool enqueue(struct store *s, struct job *job)
 {
 	pthread_mutex_lock(&s->lock);
-	bool room = s->jobs < QUEUE_JOBS_MAX && s->bytes + job->size <= QUEUE_BYTES_MAX;
+	/* A snapshot of a large ledger is one job, and may by itself exceed the limit. */
+	if (job->size > s->largest_bytes)
+		s->largest_bytes = job->size;
+	bool room = s->jobs < QUEUE_JOBS_MAX && s->bytes + job->size <= QUEUE_BYTES_MAX + s->largest_bytes;
 	if (room) {
 		list_append(&s->queue, job);
 		s->jobs++;

@@ -15,6 +15,7 @@ struct sample {
 	const struct body *body;
 	struct now now;
 	struct status_view status;
+	struct ledger_use ledger;
 	struct rusage usage;
 	uint32_t findings[SEVERITY_ERROR + 1];
 };
@@ -97,6 +98,41 @@ static double read_commit(const struct sample *s)
 static double read_applied(const struct sample *s)
 {
 	return (double)s->status.applied;
+}
+
+static double read_ledger_used_bytes(const struct sample *s)
+{
+	return s->ledger.used_bytes;
+}
+
+static double read_ledger_user_limit_bytes(const struct sample *s)
+{
+	return s->ledger.user_limit_bytes;
+}
+
+static double read_ledger_capacity_bytes(const struct sample *s)
+{
+	return s->ledger.capacity_bytes;
+}
+
+static double read_ledger_rows(const struct sample *s)
+{
+	return s->ledger.rows;
+}
+
+static double read_ledger_members(const struct sample *s)
+{
+	return s->ledger.members;
+}
+
+static double read_ledger_members_max(const struct sample *s)
+{
+	return s->ledger.members_max;
+}
+
+static double read_relayed(const struct sample *s)
+{
+	return s->status.relay != 0;
 }
 
 static double read_health(const struct sample *s)
@@ -207,6 +243,20 @@ static const struct metric metrics[] = {
 	 read_commit, NULL},
 	{{"essaim_applied_index", "gauge", "", "the last entry of the ledger applied here"},
 	 read_applied, NULL},
+	{{"essaim_ledger_used_bytes", "gauge", "bytes", "how much of the ledger is in use"},
+	 read_ledger_used_bytes, NULL},
+	{{"essaim_ledger_user_limit_bytes", "gauge", "bytes", "the use beyond which keys and values cannot grow"},
+	 read_ledger_user_limit_bytes, NULL},
+	{{"essaim_ledger_capacity_bytes", "gauge", "bytes", "the smallest ledger_size of all members"},
+	 read_ledger_capacity_bytes, NULL},
+	{{"essaim_ledger_rows", "gauge", "", "rows in the ledger"},
+	 read_ledger_rows, NULL},
+	{{"essaim_ledger_members", "gauge", "", "present and former members in the ledger"},
+	 read_ledger_members, NULL},
+	{{"essaim_ledger_members_max", "gauge", "", "the smallest members_max of all members"},
+	 read_ledger_members_max, NULL},
+	{{"essaim_master_relayed", "gauge", "", "1 while this node reaches the master only through another member"},
+	 read_relayed, NULL},
 	{{"essaim_local_health", "gauge", "", "0 is well, 8 is sick (Lifeguard's local health)"},
 	 read_health, NULL},
 	{{"essaim_clock_offset_seconds", "gauge", "seconds", "a member's wall clock less ours"}, NULL,
@@ -252,6 +302,7 @@ static void take_sample(const struct body *body, struct sample *out)
 	*out = (struct sample){.body = body};
 	body_clock_read(&out->now);
 	gossip_status(body->gossip, &out->now, &out->status);
+	gossip_ledger_use(body->gossip, &out->ledger);
 	getrusage(RUSAGE_SELF, &out->usage);
 	for (uint32_t i = 0; i < d->count; i++)
 		out->findings[d->list[i].severity]++;

@@ -74,7 +74,10 @@ struct world_settings;
 	/* drawn by themselves: see FAULTS_FIRST */                                                \
 	KIND(OPERATE, "operate")         /* somebody starts an operation, and may cancel it: operations.h */ \
 	KIND(CLOG_MASTER, "clog-master") /* soon after that: its orders come when there is another */ \
-	KIND(TORN, "torn")               /* the power fails in the middle of a write: disk.h */
+	KIND(TORN, "torn")               /* the power fails in the middle of a write: disk.h */ \
+	/* conditions of a whole run */                                                            \
+	KIND(RELAY, "relay")             /* always drawn: members relay around cut links */        \
+	KIND(TINY_LIMITS, "tiny-limits") /* each node has another tiny ledger, and values are large */
 
 enum fault_kind {
 #define KIND(name, text) FAULT_##name,

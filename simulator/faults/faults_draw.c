@@ -153,6 +153,14 @@ static uint64_t torn_drawn(const struct world_settings *settings)
 	return prng_below(&dice, 2) << FAULT_TORN;
 }
 
+/* Not with older releases, which need a ledger of at least 1 MiB for their own rows. */
+static uint64_t tiny_limits_drawn(const struct world_settings *settings, uint64_t swarm)
+{
+	struct prng dice;
+	dice_seed(&dice, settings->seed, DICE_LIMITS);
+	return prng_below(&dice, 4) == 0 && !(swarm >> FAULT_UPGRADE & 1) ? (uint64_t)1 << FAULT_TINY_LIMITS : 0;
+}
+
 uint64_t faults_swarm_of(const struct world_settings *settings, struct prng *dice)
 {
 	const uint64_t all = FAULTS_OF_OLD, beyond = (uint64_t)1 << FAULT_BEYOND;
@@ -164,6 +172,7 @@ uint64_t faults_swarm_of(const struct world_settings *settings, struct prng *dic
 	if (settings->beyond)
 		swarm |= beyond;
 	swarm |= operations_drawn(settings) | torn_drawn(settings);
+	swarm |= (uint64_t)1 << FAULT_RELAY | tiny_limits_drawn(settings, swarm);
 	return settings->kinds ? swarm & settings->kinds : swarm;
 }
 

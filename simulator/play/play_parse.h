@@ -6,6 +6,7 @@
  *     others 2                       machines of a second cluster in the same network: A, B …
  *     networks 2                     each machine has an address in each of them
  *     rivals                         somebody will lie: two generations may live side by side
+ *     unrelayed                      no member relays around a cut link, as before wire version 5
  *     profile lan                    or default
  *     guest a                        a virtual machine that is started elsewhere if its host dies, first on a (guests.h)
  *     another b                      one more such virtual machine, first on b

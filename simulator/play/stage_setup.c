@@ -54,6 +54,12 @@ int step_networks(struct stage *s)
 	return 0;
 }
 
+int step_unrelayed(struct stage *s)
+{
+	s->settings.relays_off = true;
+	return 0;
+}
+
 int step_rivals(struct stage *s)
 {
 	s->settings.rivals = true;

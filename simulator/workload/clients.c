@@ -11,6 +11,7 @@
 /* Whoever got no word by then, of a process that was not paused meanwhile, is owed one. */
 #define PATIENCE_END (60 * SECOND)
 #define RETRIES 2
+#define PADDING_MAX (TINY_LEDGER_BYTES / 8) /* a few such values fill a tiny ledger */
 
 void clients_init(struct world *w)
 {
@@ -143,6 +144,17 @@ static void got(struct world *w, struct client *client, const struct answer *ans
 	submit(w, client, 0);
 }
 
+/* Users get half of a tiny ledger, however many writes were under way and whoever was master. */
+static void check_room(struct world *w, const struct machine *m)
+{
+	struct kv_view row;
+	size_t bytes = 0;
+	for (uint32_t cursor = 0; gossip_kv_at(m->core, &cursor, &row);)
+		bytes += row.value.size;
+	if (bytes > TINY_LEDGER_BYTES / 2)
+		world_violation(w, "limits", "%s holds %zu bytes of values, more than any master may admit", m->name, bytes);
+}
+
 static void done(struct world *w, struct client *client, const struct answer *answer)
 {
 	if (client->phase == CLIENT_GETS) {
@@ -183,6 +195,12 @@ static bool no_such_key(const struct answer *answer)
 	       memcmp(answer->text.data, text, answer->text.size) == 0;
 }
 
+static bool ledger_full(const struct answer *answer)
+{
+	static const char text[] = "the ledger is full";
+	return answer->text.size >= sizeof(text) - 1 && memcmp(answer->text.data, text, sizeof(text) - 1) == 0;
+}
+
 static bool other_version(const struct answer *answer)
 {
 	static const char text[] = "the row has another version";
@@ -205,6 +223,8 @@ static void refused(struct world *w, struct client *client, const struct answer 
 		return;
 	}
 	writes_of(w)->refused++;
+	if (ledger_full(answer))
+		sometimes_met(&w->observe.sometimes, SOMETIMES_LEDGER_FULL);
 	if (client->phase == CLIENT_PUTS && other_version(answer)) {
 		record(w, client, LINEAR_CONFLICT, true, 0, 0);
 		sometimes_met(&w->observe.sometimes, SOMETIMES_CONFLICT);
@@ -270,9 +290,14 @@ void clients_request(struct world *w, struct machine *m, uint64_t number)
 	struct client *client = find(&w->clients, number);
 	if (!client)
 		return;
-	char key[8], value[24];
+	char key[8], value[24 + PADDING_MAX];
 	int key_size = snprintf(key, sizeof(key), "k%u", client->key);
 	int value_size = snprintf(value, sizeof(value), "%" PRIu64, client->value);
+	if (w->settings.tiny_limits) {
+		int padding = (int)(client->value * 7919 % PADDING_MAX); /* the same when it is asked again */
+		memset(value + value_size, 'x', (size_t)padding);
+		value_size += padding;
+	}
 	bool gets = client->phase == CLIENT_GETS;
 	struct command command = {
 		.kind = gets ? COMMAND_KV_GET : COMMAND_KV_PUT,
@@ -281,6 +306,8 @@ void clients_request(struct world *w, struct machine *m, uint64_t number)
 	};
 	if (!gets)
 		command.value = (struct bytes){(const uint8_t *)value, (size_t)value_size};
+	if (w->settings.tiny_limits)
+		check_room(w, m);
 	struct input input = {.kind = INPUT_REQUEST};
 	input.request.client = number;
 	input.request.command = &command;

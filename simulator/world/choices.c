@@ -45,6 +45,7 @@ static const char *const words[FATE_KINDS] = {
 	[MESSAGE_INQUIRED] = "inquired",
 	[MESSAGE_ENGINE] = "engine",
 	[MESSAGE_PERMIT_ASK] = "permit-ask",
+	[MESSAGE_RELAY] = "relay",
 	[MESSAGE_PERMIT] = "permit",
 	[FATE_KNOCK] = "knock",
 	[FATE_DIAL] = "dial",

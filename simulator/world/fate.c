@@ -11,7 +11,8 @@ static uint32_t dice_kind(uint32_t kind)
 {
 	if (kind < MESSAGE_PERMIT_ASK)
 		return kind;
-	return kind < MESSAGE_KINDS ? kind + FATE_KINDS : kind - (MESSAGE_KINDS - MESSAGE_PERMIT_ASK);
+	const uint32_t kinds_at_version_4 = FATE_KINDS - (MESSAGE_KINDS - MESSAGE_RELAY);
+	return kind < MESSAGE_KINDS ? kind + kinds_at_version_4 : kind - (MESSAGE_KINDS - MESSAGE_PERMIT_ASK);
 }
 
 /* The state of the message's own dice. */

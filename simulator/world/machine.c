@@ -47,8 +47,14 @@ static void settings_of(struct world *w, const struct machine *m, struct gossip_
 		.ledger_bytes = 1024 * 1024 + w->settings.operations * 4096,
 		.log_bytes = 2 * ENTRIES_BYTES_MAX,
 		.membership_only = w->settings.membership_only,
+		.relays_off = w->settings.relays_off,
 		.weakened = w->settings.weakened,
 	};
+	if (w->settings.tiny_limits) {
+		uint32_t less = (uint32_t)((w->settings.seed + m->index) % 3);
+		out->ledger_bytes = TINY_LEDGER_BYTES - less * TINY_LEDGER_BYTES / 16;
+		out->members_max = w->count + 3 - less;
+	}
 	for (uint32_t net = 0; w->settings.networks > 1 && net < w->settings.networks; net++)
 		out->local.list[out->local.count++] = machine_address(m, net);
 	out->more = addresses_rest(&out->local);

@@ -19,6 +19,8 @@
 #include "simulator/workload/operators.h"
 #include "simulator/workload/people.h"
 
+#define TINY_LEDGER_BYTES (32 * 1024)
+
 struct world_settings {
 	uint32_t nodes;
 	uint32_t networks; /* of each machine: 1 to ADDRESSES_MAX; 0 is 1 */
@@ -28,6 +30,8 @@ struct world_settings {
 	bool faults;       /* slow disks and bad weather may be drawn */
 	bool exact_clocks; /* plays: every clock runs at rate 1 until told otherwise */
 	bool membership_only;
+	bool relays_off;  /* no member relays around a cut link */
+	bool tiny_limits; /* ledgers hold at most TINY_LEDGER_BYTES, and hardly more members than there are */
 	uint32_t guest; /* 1 and the machine that it is placed on first: a virtual machine (guests.h), with operations only; 0: none */
 	uint32_t operations; /* that may be open at once; 0: machines have no operation engine */
 	weakened_set weakened; /* rules switched off (weaken.h), and above them the engine's (engine_weaken.h) */

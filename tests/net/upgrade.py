@@ -268,6 +268,28 @@ def _(clusters):
     expect(not any(key.startswith("first/") for key in written), "none from before")
 
 
+@case("three nodes of wire version 4 are upgraded one by one, keep their audit, and are then closed to that release", lasts=30)
+def _(clusters):
+    c = upgraded_one_by_one(clusters, 4)
+    joined = [r["subject"] for r in c[1].ask("audit", {"lines": 1000}) if r["verb"] == "join"]
+    expect(sorted(joined) == ["n2", "n3"], f"the audit from before the upgrade: {joined}")
+    c[3].terminate()
+    refused_at_start(c, 3, release.previous(4)[0], "was written by a newer essaim")
+
+
+@case("beside wire version 4 a new node joins and is master, and can still go back to that release", lasts=15)
+def _(clusters):
+    c = mixed(clusters, 3, old=(1, 3), wire=4).start().form(joined_through={2: 1, 3: 2})
+    c.essaim(2, "master", "transfer", "n2")
+    write_everywhere(c, "mixed")
+    c.essaim(2, "storage", "add", "iso", "--type", "dir", "--path", "/srv/iso", as_json=False)
+    expect(levels(c) == {4}, "the old members hold the level")
+    change(c, 2, release.previous(4)[0])
+    c.wait_whole()
+    write_everywhere(c, "back")
+    expect("/srv/iso" in str(c[2].ask("storage list")), "the old release reads what the new one wrote")
+
+
 def upgraded_one_by_one(clusters, wire):
     c = mixed(clusters, 3, old=(1, 2, 3), wire=wire).start().form()
     write_everywhere(c, "first")

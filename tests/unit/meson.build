@@ -71,6 +71,8 @@ unit_tests = {
   'vm': {'sources': ['test_vm.c'], 'deps': [actions]},
   'token': {'sources': ['test_token.c'], 'deps': [proto]},
   'value': {'sources': ['test_value.c'], 'deps': [actions]},
+  'capacity': {'sources': ['test_capacity.c', 'band.c'], 'deps': [gossip]},
+  'relay': {'sources': ['test_relay.c', 'band.c'], 'deps': [gossip]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.

@@ -428,10 +428,14 @@ static void session_message(struct walk *w, struct envelope *e)
 		incarnation(w, &e->hello.incarnation);
 		u64(w, &e->hello.challenge);
 		wire_versions(w, &e->hello.wire_min, &e->hello.wire_max);
+		range(w, &e->hello.limits.ledger_bytes, 1, 1u << 30);
+		range(w, &e->hello.limits.members_max, 1, MEMBERS_MAX);
 	} else {
 		incarnation(w, &e->welcome.incarnation);
 		u64(w, &e->welcome.challenge);
 		wire_versions(w, &e->welcome.wire_min, &e->welcome.wire_max);
+		range(w, &e->welcome.limits.ledger_bytes, 1, 1u << 30);
+		range(w, &e->welcome.limits.members_max, 1, MEMBERS_MAX);
 	}
 }
 
@@ -656,6 +660,10 @@ static void message(struct walk *w, struct envelope *e)
 	case MESSAGE_ENGINE:
 		bytes(w, &e->engine.bytes, 0, w->small ? 60 : ENGINE_BYTES_MAX);
 		flag(w, &e->engine.tunnel);
+		return;
+	case MESSAGE_RELAY:
+		u64(w, &e->relay.to);
+		bytes(w, &e->relay.sealed, 0, w->small ? 60 : ENGINE_BYTES_MAX);
 		return;
 	case MESSAGE_PERMIT_ASK:
 		u64(w, &e->permit_ask.nonce);

@@ -60,6 +60,8 @@ static struct band *master_out_of_sight(weakened_set off, uint32_t *seizer, uint
 	dead[1] = master == 4 ? 3 : 4;
 	for (int i = 0; i < 2; i++)
 		band_cut(b, *seizer, dead[i]);
+	for (uint32_t i = 0; i < b->count; i++)
+		b->nodes[i].core->settings.relays_off = true; /* A relay would bring the master back into sight. */
 	return b;
 }
 
