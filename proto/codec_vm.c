@@ -42,6 +42,9 @@ static Essaim__Inventory__Vm *put_vm(struct arena *scratch, const struct vm_seen
 	w->bridges = scratch_take(scratch, VM_BRIDGES_MAX * sizeof *w->bridges);
 	for (uint32_t i = 0; i < in->bridge_count; i++)
 		w->bridges[w->n_bridges++] = put_line(in->bridges[i], VM_BRIDGE_MAX);
+	w->digest = in->digest;
+	w->needs_state = in->needs.state;
+	w->needs = put_exact((const uint8_t *)in->needs.packed, in->needs.size);
 	return w;
 }
 
@@ -68,7 +71,8 @@ static bool take_vm(const Essaim__Inventory__Vm *in, struct vm_seen *out)
 		if (!take_word(&in->bridges[i], VM_BRIDGE_MAX, out->bridges[i]))
 			return false;
 	}
-	return true;
+	out->digest = in->digest;
+	return vm_needs_unpack(in->needs_state, (struct bytes){in->needs.data, in->needs.len}, &out->needs);
 }
 
 size_t vm_head_encode(const struct vm_head *in, uint8_t *out, size_t room)
@@ -79,6 +83,7 @@ size_t vm_head_encode(const struct vm_head *in, uint8_t *out, size_t room)
 	w.pages = in->page_count;
 	w.vms = in->vm_count;
 	w.more = in->more;
+	w.describes = in->describes;
 	w.bridges = put_line(in->bridges, VM_HOST_BRIDGES_MAX);
 	return part_pack(&w.base, out, room);
 }
@@ -93,6 +98,7 @@ bool vm_head_decode(struct bytes in, struct arena *arena, struct vm_head *out)
 		.since_wall = take_time(w->since_wall),
 		.page_count = w->pages,
 		.vm_count = w->vms,
+		.describes = w->describes != 0,
 		.more = w->more};
 	return take_word(&w->bridges, VM_HOST_BRIDGES_MAX, out->bridges);
 }
@@ -106,6 +112,15 @@ size_t vm_page_encode(const struct vm_page *in, struct arena *scratch, uint8_t *
 	w.vms = scratch_take(scratch, (in->count + 1) * sizeof *w.vms);
 	for (uint32_t i = 0; i < in->count; i++)
 		w.vms[w.n_vms++] = put_vm(scratch, &in->list[i]);
+	/* A machine without its description is better than a machine that is not listed. */
+	size_t size = protobuf_c_message_get_packed_size(&w.base);
+	for (size_t i = w.n_vms; i-- > 0 && size > room;) {
+		if (w.vms[i]->needs.len == 0)
+			continue;
+		size -= w.vms[i]->needs.len;
+		w.vms[i]->needs.len = 0;
+		w.vms[i]->needs_state = NEEDS_PARTIAL;
+	}
 	while (w.n_vms > 0 && protobuf_c_message_get_packed_size(&w.base) > room) {
 		size_t fewer = w.n_vms - w.n_vms / 8 - 1;
 		w.more += (uint32_t)(w.n_vms - fewer);

@@ -44,6 +44,7 @@ proto_sources = files(
   'value.c',
   'view.c',
   'vm.c',
+  'vm_needs.c',
   'volume.c',
 )
 proto_lib = static_library('essaim-proto', proto_sources,

@@ -1,5 +1,6 @@
 #include "proto/vm.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "proto/storage.h"
@@ -16,6 +17,17 @@ const char *vm_state_name(enum vm_state state)
 bool vm_state_alive(enum vm_state state)
 {
 	return state == VM_RUNNING || state == VM_PAUSED || state == VM_STOPPING || state == VM_ASLEEP;
+}
+
+uint64_t vm_digest(struct bytes definition)
+{
+	static const uint8_t key[crypto_shorthash_KEYBYTES];
+	uint8_t hash[crypto_shorthash_BYTES];
+	uint64_t digest = 0;
+	crypto_shorthash(hash, definition.data, definition.size, key);
+	for (size_t i = 0; i < sizeof hash; i++)
+		digest = digest << 8 | hash[i];
+	return digest | 1;
 }
 
 /* ---- uuids ---- */

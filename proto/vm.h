@@ -20,6 +20,7 @@
 #include "proto/codec.h"
 #include "proto/inventory.h"
 #include "proto/registry.h"
+#include "proto/vm_needs.h"
 
 #define FACT_KEY_VM "vm"
 
@@ -69,12 +70,15 @@ struct vm_seen {
 	uint32_t disk_count, bridge_count;
 	struct vm_disk disks[VM_DISKS_MAX];
 	char bridges[VM_BRIDGES_MAX][VM_BRIDGE_MAX + 1];
+	uint64_t digest; /* vm_digest of the definition for its next start; 0: not known */
+	struct vm_needs needs;
 };
 
 struct vm_head {
 	enum inventory_state state;
 	instant since_wall; /* unknown, stuck: since when */
 	uint32_t page_count, vm_count, more;
+	bool describes; /* this host resolves what its machines need */
 	char bridges[VM_HOST_BRIDGES_MAX + 1]; /* its host's, each with a blank on both sides: " br0 br1 "; "": it does not say */
 };
 
@@ -100,6 +104,9 @@ struct vm_row {
 const char *vm_state_name(enum vm_state state); /* "running"; "?" if there is none */
 /* Is it using its disks? A paused one does. */
 bool vm_state_alive(enum vm_state state);
+
+/* Tells whether two copies of a definition differ. Never 0, and no protection against forgery. */
+uint64_t vm_digest(struct bytes definition);
 
 bool vm_uuid_parse(const char *text, struct vm_uuid *out); /* with or without dashes */
 void vm_uuid_text(const struct vm_uuid *uuid, char out[VM_UUID_TEXT]);

@@ -6,7 +6,7 @@
 
 #include "actions/storage/volume_plan.h"
 
-/* The hosts where a machine with this volume runs, then those where one is placed. Returns how
+/* The hosts where a machine with this volume runs, then those where one is defined. Returns how
  * many. */
 uint32_t volume_machine_hosts(const struct engine_view *view, const struct volume_place *place,
                               node_id *out, uint32_t max);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "actions/programs.h"
+#include "proto/text.h"
 
 void driver_ask(struct command_line *out, const char *word, const struct vm_uuid *uuid)
 {
@@ -55,6 +56,40 @@ static void put_number(struct line *l, const char *name, uint64_t value)
 	put_value(l, name, text);
 }
 
+static void put_needs(struct line *l, const struct vm_needs *needs)
+{
+	struct vm_need need;
+	char numbers[32];
+	const char *comma = "";
+	put_number(l, "described", needs->state);
+	put(l, ", \"needs\": [");
+	for (uint32_t cursor = 0; vm_needs_next(needs, &cursor, &need); comma = ",") {
+		snprintf(numbers, sizeof numbers, "%s[\"%u\",\"%u\",", comma, (unsigned)need.kind, need.flags);
+		put(l, numbers);
+		put_quoted(l, need.label);
+		put(l, ",");
+		put_quoted(l, need.source);
+		put(l, "]");
+	}
+	put(l, "]");
+}
+
+static void put_description(struct line *l, const struct vm_seen *vm)
+{
+	char digest[17];
+	node_id_format(vm->digest, digest);
+	if (vm->digest != 0)
+		put_value(l, "digest", digest);
+	if (vm->needs.state == NEEDS_ABSENT)
+		return;
+	size_t before = l->used;
+	put_needs(l, &vm->needs);
+	if (l->used + 1 >= l->room) {
+		l->used = before;
+		put_number(l, "described", NEEDS_PARTIAL);
+	}
+}
+
 size_t driver_write(const struct vm_seen *vm, char *out, size_t room)
 {
 	struct line l = {.out = out, .room = room};
@@ -80,7 +115,9 @@ size_t driver_write(const struct vm_seen *vm, char *out, size_t room)
 		put(&l, i == 0 ? "" : ", ");
 		put_quoted(&l, vm->bridges[i]);
 	}
-	put(&l, "]}");
+	put(&l, "]");
+	put_description(&l, vm);
+	put(&l, "}");
 	return l.used < room ? l.used : 0;
 }
 
@@ -153,6 +190,26 @@ static bool take_bridges(const json_t *list, struct vm_seen *out)
 	return true;
 }
 
+static bool take_description(const json_t *in, struct vm_seen *out)
+{
+	const json_t *list = json_object_get(in, "needs"), *described = json_object_get(in, "described");
+	const char *digest = json_string_value(json_object_get(in, "digest"));
+	char label[VM_NEED_TEXT_MAX + 1], source[VM_NEED_TEXT_MAX + 1];
+	uint64_t state = NEEDS_ABSENT, kind, flags;
+	if ((digest != NULL && !node_id_parse(digest, &out->digest)) ||
+	    (described != NULL && !take_number(described, NEEDS_STATES - 1, &state)))
+		return false;
+	out->needs.state = (enum vm_needs_state)state;
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *need = json_array_get(list, i);
+		if (!take_number(json_array_get(need, 0), UINT8_MAX, &kind) || !take_number(json_array_get(need, 1), UINT8_MAX, &flags) ||
+		    !take(json_array_get(need, 2), label, sizeof label) || !take(json_array_get(need, 3), source, sizeof source))
+			return false;
+		vm_needs_add(&out->needs, &(struct vm_need){(enum vm_need_kind)kind, (unsigned)flags, label, source});
+	}
+	return true;
+}
+
 static bool take_vm(const json_t *in, struct vm_seen *out)
 {
 	char uuid[VM_UUID_TEXT];
@@ -166,7 +223,7 @@ static bool take_vm(const json_t *in, struct vm_seen *out)
 	            take_flag(json_object_get(in, "autostart"), &out->autostart) &&
 	            take_disks(json_object_get(in, "disks"), out) && take_bridges(json_object_get(in, "bridges"), out);
 	out->cpus = good ? (uint32_t)cpus : 0;
-	return good;
+	return good && take_description(in, out);
 }
 
 enum driver_answer driver_read(struct bytes line, struct vm_seen *out)

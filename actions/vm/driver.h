@@ -7,7 +7,9 @@
  *
  * The words stand in programs.h. A line is a machine as its driver sees it; all its values are texts, as
  * {"uuid": "…", "name": "web", "state": "running", "memory": "1073741824", "cpus": "2", "persistent": "yes",
- *  "autostart": "no", "disks": [["vda", "/srv/vms/web.raw", "disk"], …], "bridges": ["br0"]}
+ *  "autostart": "no", "disks": [["vda", "/srv/vms/web.raw", "disk"], …], "bridges": ["br0"],
+ *  "digest": "HEX", "described": "STATE", "needs": [["KIND", "FLAGS", "vda", "/srv/vms/web.raw"], …]}
+ * with the numbers of proto/vm_needs.h.
  */
 #ifndef ESSAIM_DRIVER_H
 #define ESSAIM_DRIVER_H

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "proto/arguments.h"
+#include "proto/shell.h"
 #include "actions/vm/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
 #include "actions/verbs.h"
@@ -64,7 +65,7 @@ static uint32_t look_for_places(const struct plan_context *context, node_id node
 	static struct vm_kept kept;
 	struct arguments arguments = {0};
 	struct plan_context start = *context;
-	char command[VM_NAME_MAX + 32];
+	char command[SHELL_WORD_SIZE + 32];
 	arguments_add(&arguments, "shutdown", "yes");
 	start.arguments = &arguments;
 	there.node = node;
@@ -73,7 +74,7 @@ static uint32_t look_for_places(const struct plan_context *context, node_id node
 	for (uint32_t i = 0; i < there.count; i++) {
 		struct vm_place place = {.row = &kept.row};
 		struct step_why objection = {""};
-		say(command, sizeof command, "essaim vm adopt %s", there.list[i].name);
+		say(command, sizeof command, "essaim vm adopt %s", SHELL_WORD(there.list[i].name));
 		if (!find_row(context->view, &there.list[i].uuid, &kept))
 			step_why_more(why, command, "'%s' is none of the cluster's", there.list[i].name);
 		else if (rekeyed_refuse(context->view, kept.row.node, &objection) < 0)

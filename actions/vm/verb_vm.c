@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "actions/verbs.h"
+#include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_steps.h"
 
 /* What leaves no trace that a probe could find. */
@@ -75,13 +76,28 @@ static int plan_old(const struct plan_context *context, const char *what, struct
 	{                                                                                                                \
 		return plan_old(context, what, out, why);                                                                \
 	}
-PLAN(undefine, "forget the virtual machine")
 PLAN(shutdown, "ask the guest to shut down:")
 PLAN(stop, "pull the plug of")
 PLAN(reboot, "ask the guest to reboot:")
 PLAN(reset, "reset")
 PLAN(pause, "pause")
 PLAN(resume, "resume")
+
+static int plan_undefine(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	struct vm_place place;
+	struct vm_head head;
+	struct vm_needs needs;
+	int r = vm_place_of(context, &place, why);
+	if (r < 0)
+		return r;
+	vm_needs_written(place.row->definition, &needs);
+	if (vm_needs_find(&needs, NEED_TPM, NULL) && !(vm_head_of(context->view, place.node.id, &head) && head.describes)) {
+		verdict_why(why, STEP_FAILED, "the older essaim on '%s' would delete its TPM state: upgrade that node first", place.node.name);
+		return -EPERM;
+	}
+	return plan_old(context, "forget the virtual machine", out, why);
+}
 
 static bool rows_undefine(const struct step_context *context, enum operation_state state, struct verb_changes *out,
                           struct step_why *why)

@@ -9,6 +9,7 @@
 
 #include "actions/verbs.h"
 #include "proto/text.h"
+#include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_steps.h"
 
 static const char *given(const struct plan_context *context, const char *name)
@@ -117,7 +118,16 @@ static bool rows_arm(CONTEXT, enum operation_state state, struct verb_changes *o
 	return false;
 }
 
-static const struct verb_step arm_steps[] = {{.name = "see that it is guarded there", .check = vm_guarded, .harmless = true}};
+static CHECK(can_be_armed)
+{
+	enum step_verdict verdict = vm_placed_here(context, why);
+	if (verdict != STEP_OK)
+		return verdict;
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	return row != NULL && vm_can_fail_over(context->view, row, why) ? vm_guarded(context, why) : STEP_FAILED;
+}
+
+static const struct verb_step arm_steps[] = {{.name = "see that it is guarded there", .check = can_be_armed, .harmless = true}};
 
 /* ---- the verbs ---- */
 
@@ -130,7 +140,7 @@ static const struct verb_argument rename_arguments[] = {
 static const struct verb_argument arm_arguments[] = {{"name", ARGUMENT_TEXT, true, "the machine"}};
 const struct verb verb_vm_arm = {
 	.noun = "vm", .verb = "arm", .help = "commit that a machine's host stops it without a permit",
-	LIST(argument, arm_arguments), LIST(step, arm_steps), .plan = plan_arm, .rows = rows_arm,
+	LIST(argument, arm_arguments), LIST(step, arm_steps), .plan = plan_arm, .rows = rows_arm, .brief = true,
 };
 
 const struct verb verb_vm_rename = {

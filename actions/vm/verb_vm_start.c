@@ -3,9 +3,10 @@
  *
  *     plan: which machine, where, what speaks against it
  *       placed there:  start it
- *       elsewhere:     if its old host answers, its new one says first whether it could run there: else nothing is touched
- *                      at its old host, if that answers: shut it down, if that is wanted; take it out of libvirt, which
- *                      refuses if it runs
+ *       elsewhere:     if its old host answers, that describes it, and the new one says whether it could run there
+ *                      at its old host: shut it down, if that is wanted; wait until the ledger has its last edits
+ *                      at its new one: copy its UEFI variables and TPM state; the old host keeps its own
+ *                      at its old host: take it out of libvirt, which refuses if it runs or was edited again
  *                      --[placed anew, in one transaction with the next line's beginning]-->
  *                      at its new one: define it, start it
  *       it does not start there: all of it back, and it runs where it ran
@@ -16,14 +17,18 @@
 #include <string.h>
 
 #include "proto/arguments.h"
+#include "proto/shell.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/verbs.h"
+#include "actions/vm/vm_activation.h"
 #include "actions/vm/vm_choose.h"
+#include "actions/vm/vm_move_steps.h"
 #include "actions/vm/vm_ready.h"
 #include "actions/vm/vm_since_boot.h"
 #include "actions/vm/vm_steps.h"
 
 #define LOOKED_AT (15 * SECOND) /* a node looks at its folders every 5 s */
+#define RECORDED (45 * SECOND)  /* and at its machines at least every 30 s */
 
 static int plan_start(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {
@@ -53,6 +58,11 @@ static int plan_start(const struct plan_context *context, struct operation_plan 
 		verdict_why(why, STEP_FAILED, "its disks' names are too long together");
 		r = -ENAMETOOLONG;
 	}
+	if (r == 0 && vm_moves_whole(context->view, place.node.id) &&
+	    (!plan_revised(context, out) || (leave_is_sure(place.leaves) && !vm_note_last_report(context, place.row, out)))) {
+		verdict_why(why, STEP_FAILED, "its name is too long");
+		r = -ENAMETOOLONG;
+	}
 	return r;
 }
 
@@ -80,7 +90,7 @@ static bool place_on(CONTEXT, node_id from, node_id to, node_id home, enum leave
 		if (there && vm_change(out, &kept.row, false, version))
 			return true;
 	}
-	verdict_why(why, STEP_FAILED, "it was placed elsewhere meanwhile: essaim vm show %s", name);
+	verdict_why(why, STEP_FAILED, "it was placed elsewhere meanwhile: essaim vm show %s", SHELL_WORD(name));
 	return false;
 }
 
@@ -97,14 +107,14 @@ static node_id home_of(CONTEXT, const struct leave_note *note)
 	return note->home != 0 ? note->home : note->from;
 }
 
-static bool has_left(uint32_t step);
+static bool has_left(const struct operation_row *row);
 
 /* Before it is defined at its new host; and before its old one gets it back. */
 static bool start_leg_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
 {
 	const struct leave_note note = leave_read(context->memo);
 	const struct operation_row *row = context->operation;
-	if (note.proof == LEAVE_NOT || (note.proof == LEAVE_ASKED && !has_left(row->step)))
+	if (note.proof == LEAVE_NOT || (note.proof == LEAVE_ASKED && !has_left(row)))
 		return true;
 	if (row->undoing && row->left) {
 		verdict_why(why, STEP_FAILED, "it stays placed on its new host, where it may run");
@@ -127,38 +137,83 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 
 /* ---- the steps ---- */
 
+#define OLD 0
+#define NEW 1
+#define QUESTION(title, host, when, ask, judge) \
+	{.name = title, .where = host, .check = when, .act = {ask, judge}, .repeatable = true, .harmless = true, .cancellable = true}
+#define AWAIT_EDITS \
+	{.name = "wait until its edits are recorded", .where = OLD, .check = vm_edits_are_recorded, .harmless = true, .cancellable = true, \
+	 .timeout = RECORDED}
+#define SHUT_DOWN \
+	QUESTION("look at it at its old host", OLD, vm_is_asked, vm_show, vm_looked), \
+	{.name = "ask its guest to shut down", .where = OLD, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
+	 .probe = {vm_show, vm_is_off}, .undo = {vm_start, vm_did}, .timeout = CHANGING}, \
+	ASK_AGAIN(vm_obeyed), \
+	ASK_AGAIN(vm_obeyed), \
+	{.name = "wait until it is off", .where = OLD, .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING}
+#define TAKE_OUT(how) \
+	{.name = "take it out of its old host's libvirt", .where = OLD, .check = vm_leaves, .act = {how, vm_forgotten}, \
+	 .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}, .timeout = CHANGING}
+#define MAY_RUN \
+	{.name = "see that it may run here", .where = NEW, .check = vm_may_start, .harmless = true, .cancellable = true, .timeout = LOOKED_AT}
+/* It stays defined: it belongs there. */
+#define DEFINE_IF_MISSING(host) \
+	{.name = "define it in libvirt", .where = host, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, \
+	 .probe = {vm_show, vm_is_made}, .harmless = true, .timeout = CHANGING}
 /* A start is one command, as virsh's is. Only if libvirt turns out not to have the machine there are two more. */
+#define START_OR_DEFINE \
+	{.name = "start it", .where = NEW, .check = vm_stays, .act = {vm_start, vm_started}, .probe = {vm_show, vm_has_started}, \
+	 .timeout = CHANGING}, \
+	DEFINE_IF_MISSING(NEW), \
+	{.name = "forget what libvirt has of it from before", .where = NEW, .check = vm_arrives, .act = {vm_forget, vm_forgotten}, \
+	 .probe = {vm_show, vm_is_gone}, .harmless = true, .timeout = CHANGING}, \
+	{.name = "define it in its new host's libvirt", .where = NEW, .check = vm_arrives, .act = {vm_define_kept, vm_did}, \
+	 .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_forgotten}, .timeout = CHANGING}
+#define START_DEFINED \
+	{.name = "start it, now that libvirt has it", .where = NEW, .check = vm_is_new, .act = {vm_start, vm_did}, \
+	 .probe = {vm_show, vm_has_started}, .timeout = CHANGING}, \
+	{.name = "let it run, as libvirt has not", .where = NEW, .check = vm_was_held, .act = {vm_resume, vm_did}, \
+	 .probe = {vm_show, vm_has_resumed}, .timeout = CHANGING}
+
+/* For operations that were planned below level 5. Their number and order must not change. */
 static const struct verb_step start_steps[] = {
-	{.name = "see that it could run there", .where = 1, .check = vm_will_arrive, .act = {vm_accepted, vm_did}, .repeatable = true,
-	 .harmless = true, .cancellable = true},
-	{.name = "look at it at its old host", .where = 0, .check = vm_is_asked, .act = {vm_show, vm_looked}, .repeatable = true,
-	 .harmless = true, .cancellable = true},
-	{.name = "ask its guest to shut down", .where = 0, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, .probe = {vm_show, vm_is_off},
-	 .undo = {vm_start, vm_did}, .timeout = CHANGING},
-	ASK_AGAIN(vm_obeyed),
-	ASK_AGAIN(vm_obeyed),
-	{.name = "wait until it is off", .where = 0, .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING},
-	{.name = "take it out of its old host's libvirt", .where = 0, .check = vm_leaves, .act = {vm_forget, vm_forgotten},
-	 .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}, .timeout = CHANGING},
-	{.name = "see that it may run here", .where = 1, .check = vm_may_start, .harmless = true, .cancellable = true, .timeout = LOOKED_AT},
-	{.name = "start it", .where = 1, .check = vm_stays, .act = {vm_start, vm_started}, .probe = {vm_show, vm_has_started}, .timeout = CHANGING},
-	{.name = "define it in libvirt", .where = 1, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .probe = {vm_show, vm_is_made},
-	 .harmless = true, .timeout = CHANGING}, /* it stays: it belongs here */
-	{.name = "forget what libvirt has of it from before", .where = 1, .check = vm_arrives, .act = {vm_forget, vm_forgotten},
-	 .probe = {vm_show, vm_is_gone}, .harmless = true, .timeout = CHANGING},
-	{.name = "define it in its new host's libvirt", .where = 1, .check = vm_arrives, .act = {vm_define_kept, vm_did}, .probe = {vm_show, vm_is_made},
-	 .undo = {vm_forget, vm_forgotten}, .timeout = CHANGING},
-	{.name = "start it, now that libvirt has it", .where = 1, .check = vm_is_new, .act = {vm_start, vm_did}, .probe = {vm_show, vm_has_started},
-	 .timeout = CHANGING},
-	{.name = "let it run, as libvirt has not", .where = 1, .check = vm_was_held, .act = {vm_resume, vm_did}, .probe = {vm_show, vm_has_resumed},
-	 .timeout = CHANGING},
+	QUESTION("see that it could run there", NEW, vm_will_arrive, vm_accepted, vm_did),
+	SHUT_DOWN,
+	TAKE_OUT(vm_forget),
+	MAY_RUN,
+	START_OR_DEFINE,
+	START_DEFINED,
 };
 
-/* Are the operation's steps from `step` on (the hooks come first) all at its new host? */
-static bool has_left(uint32_t step)
+/* The state is copied before the placement changes, so a move that is given up never leaves it placed without its state. */
+static const struct verb_step revised_steps[] = {
+	/* The hooks run where the first step does. */
+	{.name = "reach its new host", .where = NEW, .harmless = true, .cancellable = true},
+	QUESTION("see that it can leave its host", OLD, vm_leaves, vm_describe, vm_judge_departure),
+	DEFINE_IF_MISSING(OLD),
+	QUESTION("see that it can leave its host", OLD, vm_was_missing, vm_describe, vm_judge_defined_departure),
+	AWAIT_EDITS,
+	QUESTION("see that it could run there", NEW, vm_will_arrive, vm_accepted, vm_judge_arrival),
+	SHUT_DOWN,
+	QUESTION("see that it can still leave", OLD, vm_is_asked, vm_describe, vm_judge_defined_departure),
+	AWAIT_EDITS,
+	{.name = "copy its UEFI variables and TPM state", .where = NEW, .check = vm_has_state, .act = {vm_import_state, vm_did},
+	 .repeatable = true, .harmless = true, .cancellable = true, .timeout = CHANGING},
+	DEACTIVATE_VOLUMES(OLD),
+	TAKE_OUT(vm_release),
+	MAY_RUN,
+	ACTIVATE_VOLUMES(NEW),
+	START_OR_DEFINE,
+	QUESTION("see that it has the same disks here", NEW, vm_arrives, vm_describe, vm_judge_arrival),
+	START_DEFINED,
+};
+
+/* Are the operation's remaining steps (the hooks come first) all at its new host? */
+static bool has_left(const struct operation_row *row)
 {
-	for (size_t i = step > 0 ? step - 1 : 0; i < sizeof start_steps / sizeof start_steps[0]; i++) {
-		if (start_steps[i].where == 0)
+	const struct verb *verb = operation_is_revised(row) ? verb_vm_start.revised : &verb_vm_start;
+	for (size_t i = row->step > 0 ? row->step - 1 : 0; i < verb->step_count; i++) {
+		if (verb->steps[i].where == OLD)
 			return false;
 	}
 	return true;
@@ -170,11 +225,17 @@ static const struct verb_argument start_arguments[] = {
 	{"anywhere", ARGUMENT_FLAG, false, "place it on the node that can take it best"},
 	{"shutdown", ARGUMENT_FLAG, false, "to place it elsewhere, shut it down first if it runs"},
 	{"evacuates", ARGUMENT_FLAG, false, "`node restore` of the node that it leaves brings it back"},
+	{"without_state", ARGUMENT_FLAG, false, "its old host is dead: start it without the UEFI variables and TPM state there"},
 };
 
 #define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
 
+static const struct verb revised_start = {
+	.noun = "vm", .verb = "start", LIST(step, revised_steps), .rows = rows_start, .leg_rows = start_leg_rows,
+};
+
 const struct verb verb_vm_start = {
+	.revised = &revised_start,
 	.noun = "vm", .verb = "start", .help = "start a virtual machine where it is placed, or place it elsewhere",
 	LIST(argument, start_arguments), LIST(step, start_steps), .plan = plan_start, .rows = rows_start, .leg_rows = start_leg_rows,
 };

@@ -29,6 +29,16 @@ static uint64_t unit_of(const char *text)
 	return unit;
 }
 
+static uint64_t bytes_of(const char *value, uint64_t unit)
+{
+	return xml_number(value) > UINT64_MAX / unit ? UINT64_MAX : xml_number(value) * unit;
+}
+
+static uint32_t count_of(const char *value)
+{
+	return (uint32_t)(xml_number(value) > UINT32_MAX ? UINT32_MAX : xml_number(value));
+}
+
 /* False: longer than there is room. */
 static bool keep(const char *text, char *out, size_t room)
 {
@@ -73,20 +83,25 @@ static void on_seen(void *context, const char *path, const char *attribute, cons
 	struct reading *r = context;
 	struct vm_definition *d = r->to;
 	r->domain |= is(path, "domain");
+	d->huge_pages |= is(path, "domain/memoryBacking/hugepages");
 	if (strncmp(path, disk, sizeof disk - 1) == 0)
 		on_disk(d, path + sizeof disk - 1, attribute, value);
 	else if (value == NULL)
 		r->unit = 1024;
 	else if (is(path, "domain/devices/interface/source") && is(attribute, "bridge"))
 		on_bridge(d, value);
-	else if (is(path, "domain/memory") && is(attribute, "unit"))
+	else if ((is(path, "domain/memory") || is(path, "domain/currentMemory")) && is(attribute, "unit"))
 		r->unit = unit_of(value);
+	else if (is(path, "domain/vcpu") && is(attribute, "current"))
+		d->current_cpus = count_of(value);
 	else if (attribute != NULL)
 		return;
 	else if (is(path, "domain/memory"))
-		d->vm.memory = xml_number(value) > UINT64_MAX / r->unit ? UINT64_MAX : xml_number(value) * r->unit;
+		d->vm.memory = bytes_of(value, r->unit);
+	else if (is(path, "domain/currentMemory"))
+		d->current_memory = bytes_of(value, r->unit);
 	else if (is(path, "domain/vcpu"))
-		d->vm.cpus = (uint32_t)(xml_number(value) > UINT32_MAX ? UINT32_MAX : xml_number(value));
+		d->vm.cpus = count_of(value);
 	else if (is(path, "domain/name"))
 		d->too_long |= !keep(value, d->vm.name, sizeof d->vm.name);
 	else if (is(path, "domain/uuid"))

@@ -5,6 +5,7 @@
 
 #include "proto/arguments.h"
 #include "actions/storage/storage_rows.h"
+#include "proto/shell.h"
 #include "proto/text.h"
 #include "actions/storage/volume_plan.h"
 
@@ -73,37 +74,93 @@ bool disk_is_shared(const struct engine_view *view, const char *source)
 	return false;
 }
 
-/* ---- whose it is ---- */
-
-static bool writes_to(const struct vm_disk *disk)
+bool need_is_shared(const struct engine_view *view, const struct vm_need *need)
 {
-	return disk->source[0] != '\0' && !disk->removable;
+	char folder[VM_NEED_TEXT_MAX + 2]; /* it may be the storage's own folder */
+	if (need->kind == NEED_REMOTE_DISK)
+		return !(need->flags & NEED_LOOPBACK);
+	snprintf(folder, sizeof folder, "%s/", need->source);
+	return disk_is_shared(view, need->source) || disk_is_shared(view, folder);
 }
 
-static bool has(const struct vm_seen *vm, const struct disk_name *wanted)
+/* ---- whose it is ---- */
+
+uint64_t disk_hash(const char *source, uint64_t seed)
 {
 	struct disk_name name;
-	for (uint32_t i = 0; i < vm->disk_count; i++) {
-		if (!writes_to(&vm->disks[i]))
-			continue;
-		name_disk(vm->disks[i].source, &name);
-		if (strcmp(name.text, wanted->text) == 0)
+	name_disk(source, &name);
+	return text_hash(name.text, seed);
+}
+
+static bool same_disk(const char *one, const char *other)
+{
+	struct disk_name names[2];
+	name_disk(one, &names[0]);
+	name_disk(other, &names[1]);
+	return strcmp(names[0].text, names[1].text) == 0;
+}
+
+/* Walks the description, or the listed disks if there is none. */
+static bool next_need(const struct vm_seen *vm, uint32_t *cursor, struct vm_need *out)
+{
+	if (vm->needs.size > 0)
+		return vm_needs_next(&vm->needs, cursor, out);
+	while (*cursor < vm->disk_count) {
+		const struct vm_disk *disk = &vm->disks[(*cursor)++];
+		*out = (struct vm_need){NEED_DISK, disk->removable ? NEED_REMOVABLE : 0, disk->target, disk->source};
+		if (disk->source[0] != '\0')
 			return true;
 	}
 	return false;
 }
 
-const struct vm_disk *disk_in_common(const struct engine_view *view, const struct vm_seen *vm, const struct vm_seen *other, bool here)
+static bool is_opened(const struct vm_need *need)
 {
-	struct disk_name name;
-	for (uint32_t i = 0; i < vm->disk_count; i++) {
-		if (!writes_to(&vm->disks[i]))
-			continue;
-		name_disk(vm->disks[i].source, &name);
-		if (has(other, &name) && (here || disk_is_shared(view, vm->disks[i].source)))
-			return &vm->disks[i];
+	return vm_need_is_disk(need) && !(need->flags & (NEED_REMOVABLE | NEED_HISTORY));
+}
+
+static bool excludes(const struct vm_seen *other, const struct vm_need *wanted)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; next_need(other, &cursor, &need);) {
+		bool both_share = (need.flags & wanted->flags & (NEED_READONLY | NEED_SHAREABLE)) != 0;
+		if (is_opened(&need) && !both_share && same_disk(need.source, wanted->source))
+			return true;
+	}
+	return false;
+}
+
+const char *disk_in_common(const struct engine_view *view, const struct vm_seen *vm, const struct vm_seen *other, bool here)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; next_need(vm, &cursor, &need);) {
+		if (is_opened(&need) && vm_need_at_next_start(&need) && excludes(other, &need) && (here || need_is_shared(view, &need)))
+			return need.source;
 	}
 	return NULL;
+}
+
+enum disk_use disk_use_by(const struct vm_seen *vm, const char *path, const char **out_reason)
+{
+	struct vm_need need;
+	*out_reason = vm->needs.state == NEEDS_PARTIAL ? VM_PARTIAL_REASON : NULL;
+	for (uint32_t cursor = 0; next_need(vm, &cursor, &need);) {
+		if (vm_need_has_path(&need) && same_disk(need.source, path))
+			return DISK_USED;
+		if (need.kind == NEED_UNKNOWN)
+			*out_reason = need.source;
+	}
+	return *out_reason != NULL ? DISK_USE_UNKNOWN : DISK_UNUSED;
+}
+
+void disk_use_say(enum disk_use use, const char *machine, const char *node, const char *reason, struct step_why *why)
+{
+	if (use == DISK_USED)
+		verdict_why(why, STEP_FAILED, "it is in use: the virtual machine '%s' on '%s' has it as a disk, even while it is off: "
+		            "essaim vm show %s", machine, node, SHELL_WORD(machine));
+	else
+		verdict_why(why, STEP_FAILED, "it may be in use by the virtual machine '%s' on '%s' (%s): essaim vm show %s", machine, node,
+		            reason, SHELL_WORD(machine));
 }
 
 /* ---- locks ---- */
@@ -113,12 +170,13 @@ bool disks_lock(const struct engine_view *view, const struct vm_seen *vm, node_i
 {
 	struct disk_name name;
 	char lock[NAME_SAID + 24];
-	for (uint32_t i = 0; i < vm->disk_count; i++) {
-		if (!writes_to(&vm->disks[i]))
+	struct vm_need need;
+	for (uint32_t cursor = 0; next_need(vm, &cursor, &need);) {
+		if (!is_opened(&need) || (need.flags & (NEED_LIVE | NEED_BACKING | NEED_READONLY | NEED_SHAREABLE)))
 			continue;
-		name_disk(vm->disks[i].source, &name);
+		name_disk(need.source, &name);
 		const char *slash = strrchr(name.text, '/');
-		uint64_t mark = text_hash(name.text, disk_is_shared(view, vm->disks[i].source) ? 0 : node);
+		uint64_t mark = text_hash(name.text, need_is_shared(view, &need) ? 0 : node);
 		snprintf(lock, sizeof lock, "disk %.*s %08x", NAME_SAID, slash == NULL ? name.text : slash + 1,
 		         (unsigned)(mark ^ mark >> 32));
 		if (!locks_add(locks, false, lock))

@@ -21,8 +21,20 @@ bool disk_lies_on(const struct storage_row *storage, const char *source);
 bool disk_title(const struct storage_row *storage, const char *source, char out[DISK_TITLE_MAX + 1]);
 /* Is it on a storage that is declared as shared? */
 bool disk_is_shared(const struct engine_view *view, const char *source);
-/* The first disk of `vm` that `other` writes to as well; NULL: there is none. `here`: both are on one node. */
-const struct vm_disk *disk_in_common(const struct engine_view *view, const struct vm_seen *vm, const struct vm_seen *other, bool here);
+/* The same for a disk or state of a description. A remote disk is shared unless the host itself serves it. */
+bool need_is_shared(const struct engine_view *view, const struct vm_need *need);
+/* Equal for all names of one disk. */
+uint64_t disk_hash(const char *source, uint64_t seed);
+/* The first disk of `vm` that it cannot use while `other` runs; NULL: there is none. `here`: both are on one node. */
+const char *disk_in_common(const struct engine_view *view, const struct vm_seen *vm, const struct vm_seen *other, bool here);
+
+#define VM_PARTIAL_REASON "a file system does not answer, or its paths are too many or too long"
+
+enum disk_use { DISK_UNUSED, DISK_USE_UNKNOWN, DISK_USED };
+/* Does the machine need that file or device, now or later? If that is unknown, *out_reason says why. */
+enum disk_use disk_use_by(const struct vm_seen *vm, const char *path, const char **out_reason);
+/* The reason against removing or renaming it. */
+void disk_use_say(enum disk_use use, const char *machine, const char *node, const char *reason, struct step_why *why);
 /* A lock for each disk that it writes to on that node. False: they do not fit. */
 bool disks_lock(const struct engine_view *view, const struct vm_seen *vm, node_id node, struct lock_list *locks);
 

@@ -8,7 +8,10 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/storage_seen.h"
 #include "proto/text.h"
+#include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_disks.h"
+#include "actions/vm/vm_portable.h"
+#include "proto/shell.h"
 #include "actions/vm/vm_since_boot.h"
 
 struct objections {
@@ -19,7 +22,7 @@ struct objections {
 	bool shuts_down;           /* it may run there now */
 	instant now_wall;
 	struct vm_uuid uuid;
-	struct vm_definition definition;
+	struct vm_seen vm; /* vm_described */
 	struct step_why *why;
 	bool unseen; /* a shared storage of it was not looked at yet */
 };
@@ -100,8 +103,10 @@ static void object_to_storage(struct objections *o, const struct storage_row *st
 
 static bool needs(const struct vm_seen *vm, const struct storage_row *storage)
 {
-	for (uint32_t i = 0; i < vm->disk_count; i++) {
-		if (disk_lies_on(storage, vm->disks[i].source))
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (vm_need_has_path(&need) && vm_need_at_next_start(&need) && !(need.flags & NEED_OPTIONAL) &&
+		    disk_lies_on(storage, need.source))
 			return true;
 	}
 	return false;
@@ -111,21 +116,27 @@ static void object_to_storages(struct objections *o)
 {
 	struct storage_row storage;
 	for (uint32_t cursor = 0; storage_next(o->view, &cursor, &storage);) {
-		if (needs(&o->definition.vm, &storage))
+		if (needs(&o->vm, &storage))
 			object_to_storage(o, &storage);
 	}
 }
 
 /* ---- other machines, and itself elsewhere ---- */
 
-/* On another host it would find nothing there, or something else of that name. */
-static void object_to_own_disks(struct objections *o)
+/* The old host cannot be asked, so its last report decides. The new host resolves the definition again. */
+static void object_to_failover(struct objections *o, const struct vm_row *row, bool without_state)
 {
-	for (uint32_t i = 0; i < o->definition.vm.disk_count; i++) {
-		const struct vm_disk *disk = &o->definition.vm.disks[i];
-		if (disk->source[0] != '\0' && !disk->removable && !disk_is_shared(o->view, disk->source))
-			step_why_more(o->why, "essaim storage list", "its disk %.200s is on no storage that is declared as shared", disk->source);
-	}
+	char command[SHELL_WORD_SIZE + NAME_MAX_SIZE + 64];
+	struct step_why state = {""};
+	bool checked_there = vm_moves_whole(o->view, o->node.id);
+	if (o->vm.needs.state == NEEDS_RESOLVED || !checked_there)
+		vm_object_to_local(o->view, &o->vm, PORTABLE_DISKS | (checked_there ? 0 : PORTABLE_UNDERSTOOD), o->why);
+	if (!without_state && o->vm.needs.state != NEEDS_PARTIAL)
+		vm_object_to_local(o->view, &o->vm, PORTABLE_STATE, &state);
+	say(command, sizeof command, "essaim vm start %s --on %s --without-state", SHELL_WORD(row->name), o->node.name);
+	if (state.text[0] != '\0')
+		step_why_more(o->why, command, "only its old host has its UEFI variables or TPM state; without them the guest may not boot "
+		                               "or unlock its disks");
 }
 
 /* Its own host it asks itself, when it is started. */
@@ -133,9 +144,10 @@ static void object_to_bridges(struct objections *o)
 {
 	char command[NAME_MAX_SIZE + 40];
 	say(command, sizeof command, "on %s: ip link show type bridge", o->node.name);
-	for (uint32_t i = 0; i < o->definition.vm.bridge_count; i++) {
-		if (!vm_bridge_on(o->view, o->node.id, o->definition.vm.bridges[i]))
-			step_why_more(o->why, command, "there is no bridge '%s' on '%s'", o->definition.vm.bridges[i], o->node.name);
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&o->vm.needs, &cursor, &need);) {
+		if (need.kind == NEED_BRIDGE && !vm_bridge_on(o->view, o->node.id, need.source))
+			step_why_more(o->why, command, "there is no bridge '%s' on '%s'", need.source, o->node.name);
 	}
 }
 
@@ -150,13 +162,13 @@ static bool was_just(const struct objections *o, const struct engine_member *nod
 /* Does another machine that is alive write to one of its disks? What its node told last may be older than its start. */
 static void object_to_disks(struct objections *o, const struct engine_member *node, const struct vm_seen *other)
 {
-	char command[VM_NAME_MAX + 32];
-	const struct vm_disk *disk = disk_in_common(o->view, &o->definition.vm, other, node->id == o->node.id);
+	char command[SHELL_WORD_SIZE + 32];
+	const char *disk = disk_in_common(o->view, &o->vm, other, node->id == o->node.id);
 	if (disk == NULL || leave_surely_off(o->view, node->id) || /* whatever it said last */
 	    (!vm_state_alive(other->state) && !was_just(o, node, other->name, "start", "resume")))
 		return;
-	snprintf(command, sizeof command, "essaim vm show %s", other->name);
-	step_why_more(o->why, command, "its disk %.200s is in use by '%s' on '%s'", disk->source, other->name, node->name);
+	snprintf(command, sizeof command, "essaim vm show %s", SHELL_WORD(other->name));
+	step_why_more(o->why, command, "its disk %.200s is in use by '%s' on '%s'", disk, other->name, node->name);
 }
 
 static bool has_disk(const struct vm_seen *vm, const struct vm_disk *wanted)
@@ -168,27 +180,40 @@ static bool has_disk(const struct vm_seen *vm, const struct vm_disk *wanted)
 	return wanted->removable;
 }
 
-/* It would start elsewhere without a disk, or with an old one: somebody has changed it past us. */
-static void object_to_changes(struct objections *o, const struct engine_member *node, const struct vm_seen *there)
+/* A host of an older release reports no digest, only disks. */
+static bool was_edited(const struct vm_row *row, const struct vm_seen *there)
 {
-	const struct vm_seen *kept = &o->definition.vm;
-	char command[VM_NAME_MAX + 32];
+	struct vm_definition kept;
 	bool same = true;
+	if (there->digest != 0)
+		return there->digest != vm_digest(row->definition);
+	vm_definition_read(row->definition, &kept);
 	for (uint32_t i = 0; i < there->disk_count; i++)
-		same = same && has_disk(kept, &there->disks[i]);
-	for (uint32_t i = 0; i < kept->disk_count; i++)
-		same = same && has_disk(there, &kept->disks[i]);
-	snprintf(command, sizeof command, "essaim vm adopt %s", there->name);
-	if (!same)
-		step_why_more(o->why, command, "its disks were changed on '%s', and the cluster keeps them as they were", node->name);
+		same = same && has_disk(&kept.vm, &there->disks[i]);
+	for (uint32_t i = 0; i < kept.vm.disk_count; i++)
+		same = same && has_disk(there, &kept.vm.disks[i]);
+	return !same;
+}
+
+/* During a rolling upgrade a move takes nothing along but the ledger's definition. */
+static void object_to_plain_move(struct objections *o, const struct vm_row *row)
+{
+	char command[SHELL_WORD_SIZE + 32];
+	struct vm_seen there;
+	struct vm_need nvram;
+	vm_object_to_local(o->view, &o->vm, PORTABLE_DISKS | PORTABLE_UNDERSTOOD, o->why);
+	vm_object_to_history(&o->vm, o->why);
+	if (vm_needs_find(&o->vm.needs, NEED_TPM, NULL) || (vm_needs_find(&o->vm.needs, NEED_NVRAM, &nvram) && !need_is_shared(o->view, &nvram)))
+		step_why_more(o->why, "essaim node list", "its UEFI variables or TPM state cannot be moved before every member runs this version of essaim");
+	say(command, sizeof command, "essaim vm adopt %s", SHELL_WORD(row->name));
+	if (vm_seen_at_home(o->view, row, &there) && was_edited(row, &there))
+		step_why_more(o->why, command, "its definition was changed in libvirt, and the cluster has not recorded that");
 }
 
 static bool consider(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct objections *o = context;
-	char command[VM_NAME_MAX + NAME_MAX_SIZE + 32];
-	if (vm_uuid_equal(&vm->uuid, &o->uuid) && node->id == o->placed && node->id != o->node.id && !o->left)
-		object_to_changes(o, node, vm);
+	char command[SHELL_WORD_SIZE + NAME_MAX_SIZE + 32];
 	if (!vm_uuid_equal(&vm->uuid, &o->uuid)) {
 		object_to_disks(o, node, vm);
 	} else if (!vm_state_alive(vm->state)) {
@@ -198,10 +223,10 @@ static bool consider(void *context, const struct engine_member *node, const stru
 	} else if (node->id == o->placed && node->id != o->node.id && (o->shuts_down || was_just(o, node, vm->name, "shutdown", "stop"))) {
 		return false; /* that host is asked, and refuses if it runs */
 	} else if (node->id == o->placed && node->id != o->node.id) {
-		snprintf(command, sizeof command, "essaim vm shutdown %s", vm->name);
+		snprintf(command, sizeof command, "essaim vm shutdown %s", SHELL_WORD(vm->name));
 		step_why_more(o->why, command, "it is %s on '%s'", vm_state_name(vm->state), node->name);
 	} else if (node->id != o->placed) {
-		snprintf(command, sizeof command, "on %s: virsh shutdown %s", node->name, vm->name);
+		snprintf(command, sizeof command, "on %s: virsh shutdown %s", node->name, SHELL_WORD(vm->name));
 		step_why_more(o->why, command, "it is %s on '%s', where it is not placed", vm_state_name(vm->state), node->name);
 	}
 	return false;
@@ -221,8 +246,14 @@ static struct objections *begin(const struct engine_view *view, const struct vm_
 	o->why = why;
 	o->unseen = false;
 	why->text[0] = '\0';
-	vm_definition_read(row->definition, &o->definition);
+	vm_described(view, row, &o->vm);
 	return o;
+}
+
+bool vm_moves_whole(const struct engine_view *view, node_id to)
+{
+	struct vm_head head;
+	return view_level(view) >= VM_SYNC_LEVEL && vm_head_of(view, to, &head) && head.describes;
 }
 
 int vm_startable(const struct plan_context *context, const struct vm_place *place, struct step_why *why)
@@ -234,7 +265,12 @@ int vm_startable(const struct plan_context *context, const struct vm_place *plac
 	vm_walk(context->view, consider, o);
 	object_to_storages(o);
 	if (o->placed != o->node.id) {
-		object_to_own_disks(o);
+		if (o->left)
+			object_to_failover(o, place->row, arguments_get(context->arguments, "without_state") != NULL);
+		else if (!vm_moves_whole(o->view, o->node.id))
+			object_to_plain_move(o, place->row);
+		else if (o->vm.needs.state == NEEDS_RESOLVED) /* the steps ask its host for the rest */
+			vm_object_to_local(o->view, &o->vm, PORTABLE_DISKS, why);
 		object_to_bridges(o);
 	}
 	return why->text[0] == '\0' ? 0 : -EBUSY;
@@ -243,7 +279,7 @@ int vm_startable(const struct plan_context *context, const struct vm_place *plac
 bool vm_locks_disks(const struct engine_view *view, const struct vm_place *place, struct operation_plan *out)
 {
 	struct step_why none;
-	return disks_lock(view, &begin(view, place->row, &none)->definition.vm, place->node.id, &out->locks);
+	return disks_lock(view, &begin(view, place->row, &none)->vm, place->node.id, &out->locks);
 }
 
 CHECK(vm_may_start)

@@ -11,6 +11,8 @@
 #include "actions/vm/vm_plan.h"
 #include "actions/vm/vm_steps.h"
 
+/* Can a start on that node use the steps that take edits, UEFI variables and TPM state along? */
+bool vm_moves_whole(const struct engine_view *view, node_id to);
 /* 0, or -EBUSY: all reasons at once, each with its command (step_why_more). */
 int vm_startable(const struct plan_context *context, const struct vm_place *place, struct step_why *why);
 /* Nobody else is started on its disks meanwhile. False: the plan has no room for that. */

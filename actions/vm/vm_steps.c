@@ -5,6 +5,7 @@
 #include "proto/arguments.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/programs.h"
+#include "proto/shell.h"
 
 /* ---- the memo ---- */
 
@@ -65,7 +66,7 @@ static enum step_verdict placed_by_ledger(CONTEXT, struct step_why *why)
 	if (!vm_find(context->view, name, &kept, NULL) || !vm_memo_uuid(context, &uuid) || !vm_uuid_equal(&uuid, &kept.row.uuid))
 		return verdict_why(why, STEP_FAILED, "it is not ours any more: essaim vm list");
 	if (kept.row.node != context->self)
-		return verdict_why(why, STEP_FAILED, "it is placed on another node: essaim vm show %s", name);
+		return verdict_why(why, STEP_FAILED, "it is placed on another node: essaim vm show %s", SHELL_WORD(name));
 	return STEP_OK;
 }
 
@@ -139,7 +140,7 @@ CHECK(vm_guarded)
 
 /* ---- asking ---- */
 
-static bool ask(CONTEXT, const char *word, struct command_line *out)
+bool vm_ask_driver(CONTEXT, const char *word, struct command_line *out)
 {
 	struct vm_uuid uuid;
 	if (!vm_memo_uuid(context, &uuid))
@@ -151,7 +152,7 @@ static bool ask(CONTEXT, const char *word, struct command_line *out)
 #define ASK(name, word)                        \
 	BUILD(name)                            \
 	{                                      \
-		return ask(context, word, out); \
+		return vm_ask_driver(context, word, out); \
 	}
 ASK(vm_show, "show")
 ASK(vm_make_manual, "manual")
@@ -172,13 +173,13 @@ static bool leaves_it_there(CONTEXT)
 
 BUILD(vm_forget)
 {
-	return ask(context, leaves_it_there(context) ? "show" : "undefine", out);
+	return vm_ask_driver(context, leaves_it_there(context) ? "show" : "undefine", out);
 }
 
 static bool ask_name(CONTEXT, const char *key, struct command_line *out)
 {
 	char name[VM_NAME_MAX + 1];
-	if (!memo_get(context->memo, key, name, sizeof name) || !ask(context, "rename", out))
+	if (!memo_get(context->memo, key, name, sizeof name) || !vm_ask_driver(context, "rename", out))
 		return false;
 	command_word(out, "%s", name);
 	return true;
@@ -339,7 +340,7 @@ static bool give_kept(CONTEXT, const char *word, struct command_line *out)
 	static struct vm_kept kept;
 	char name[VM_NAME_MAX + 1] = "";
 	memo_get(context->memo, "name", name, sizeof name);
-	return vm_find(context->view, name, &kept, NULL) && ask(context, word, out) && give(kept.row.definition, out);
+	return vm_find(context->view, name, &kept, NULL) && vm_ask_driver(context, word, out) && give(kept.row.definition, out);
 }
 
 BUILD(vm_define_kept)
@@ -420,7 +421,7 @@ static enum step_verdict refuse(CONTEXT, struct step_why *why, const char *verb)
 	char name[VM_NAME_MAX + 1] = "";
 	enum vm_state state = state_of(context);
 	memo_get(context->memo, "name", name, sizeof name);
-	return verdict_why(why, STEP_FAILED, "it is %s: essaim vm %s %s", state == VM_STATES ? "off" : vm_state_name(state), verb, name);
+	return verdict_why(why, STEP_FAILED, "it is %s: essaim vm %s %s", state == VM_STATES ? "off" : vm_state_name(state), verb, SHELL_WORD(name));
 }
 
 static bool alive(CONTEXT)
@@ -484,7 +485,7 @@ CHECK(vm_went_off)
 	if (!vm_walk(context->view, still_alive, &own))
 		return STEP_OK;
 	return verdict_why(why, STEP_WAIT, "its guest was asked and has not switched itself off; the plug is pulled by: essaim vm stop %s",
-	                   name);
+	                   SHELL_WORD(name));
 }
 
 /* ---- one that was still booting when it was asked ---- */

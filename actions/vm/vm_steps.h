@@ -103,6 +103,8 @@ bool vm_ledger_follows(CONTEXT);
 
 /* The row as it is now, until the next call; NULL, and why: somebody took it away meanwhile. */
 struct vm_row *vm_row_now(CONTEXT, uint64_t *version, struct step_why *why);
+/* WORD UUID, for the machine in the memo. */
+bool vm_ask_driver(CONTEXT, const char *word, struct command_line *out);
 /* The uuid in the memo. */
 bool vm_memo_uuid(CONTEXT, struct vm_uuid *out);
 /* The definition that the operation brought, with a uuid in it; 0: there is none, or it does not fit. */

@@ -14,7 +14,7 @@
 #include "proto/words.h"
 
 #define XML_VALUE_MAX 511
-#define XML_PATH_MAX 255
+#define XML_PATH_MAX 4095 /* libvirt nests up to 200 <backingStore> elements */
 
 /* `value` NULL: the element begins; `attribute` NULL: its text. Borrowed for the call. */
 typedef void xml_seen(void *context, const char *path, const char *attribute, const char *value);

@@ -11,6 +11,7 @@
 #include "actions/vm/driver.h"
 #include "node/observe/observe_storage.h"
 #include "node/observe/observe_tool.h"
+#include "node/upkeep/definition_sync.h"
 #include "actions/programs.h"
 #include "proto/text.h"
 
@@ -38,6 +39,7 @@ struct vms_watch {
 static void tell_head(struct vms_watch *w)
 {
 	bridges_see(w->head.bridges);
+	w->head.describes = true;
 	size_t size = vm_head_encode(&w->head, w->value, sizeof w->value);
 	inventory_publish(w->body, FACT_KEY_VM, w->value, size);
 	w->told = true;
@@ -83,6 +85,7 @@ static void tell_all(struct vms_watch *w)
 	tell_head(w);
 	w->whole = true;
 	w->restart_every = 1;
+	definition_sync_report(w->body, w->fresh, w->fresh_count);
 }
 
 /* Nobody says when there is another one. */
@@ -155,6 +158,8 @@ void vms_watch_again(struct vms_watch *w, instant wall)
 	hand_look(w->body->hand, &hand);
 	w->wall = wall;
 	look_at_bridges(w);
+	if (w->whole)
+		definition_sync_tick(w->body);
 	if (hand.standing == HAND_STANDING_NONE)
 		tell_state(w, INVENTORY_BLIND, 0);
 	else if (stuck > 0)

@@ -6,6 +6,7 @@ node_sources += files(
   'inquiry.c',
   'locate.c',
   'near_names.c',
+  'preflight.c',
   'rekey.c',
   'requests.c',
   'requests_cluster.c',

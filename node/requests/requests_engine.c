@@ -9,6 +9,7 @@
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "proto/text.h"
+#include "node/requests/preflight.h"
 #include "node/requests/views_engine.h"
 
 #define WAIT_PATIENCE (600 * SECOND) /* as long as the mind waits; then the command line asks anew */
@@ -275,7 +276,7 @@ void verb_op_start(struct client *client, const json_t *args)
 	client_who(client, r.who);
 	if (take_verb(client, args, &r) && take_duration(client, args, "deadline_ms", &r.deadline) &&
 	    take_blob(client, args, &r.blob))
-		ask(client, &r);
+		preflight(client, &r, ask);
 }
 
 static void name_what(struct client *client, uint64_t number)

@@ -21,6 +21,8 @@
 #include "actions/view_names.h"
 #include "actions/vm/vm_definition.h"
 #include "actions/vm/vm_disks.h"
+#include "actions/vm/vm_portable.h"
+#include "actions/vm/vm_rows.h"
 #include "actions/vm/vm_since_boot.h"
 
 #define JUST SECOND
@@ -150,16 +152,80 @@ static void title_disk(const struct gathering *a, node_id node, const char *sour
 	}
 }
 
-static json_t *disks_json(const struct gathering *a, node_id node, const struct vm_seen *vm)
+static void add_disk(const struct gathering *a, node_id node, const char *target, const char *source, bool removable, json_t *list)
 {
 	char title[DISK_TITLE_MAX + 1];
-	json_t *out = json_array();
+	title_disk(a, node, source, title);
+	json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:b}", "target", target, "storage", title, "source", source, "removable", removable));
+}
+
+static bool is_top_image(const struct vm_need *need)
+{
+	return vm_need_is_disk(need) && !(need->flags & (NEED_BACKING | NEED_HISTORY));
+}
+
+/* The list of disks has only paths. Pool volumes, network disks and unknown types are in the description. */
+static const char *source_of(const struct vm_seen *vm, const struct vm_disk *disk)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; disk->source[0] == '\0' && vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (strcmp(need.label, disk->target) != 0 || (need.flags & NEED_HISTORY) || need.kind == NEED_POOL_VOLUME)
+			continue;
+		if (!disk->removable || need.kind != NEED_DISK || !vm_state_alive(vm->state) || vm_needs_find(&vm->needs, NEED_POOL_VOLUME, NULL))
+			return is_top_image(&need) ? need.source : "unknown"; /* else it was ejected from the running machine only */
+	}
+	return disk->source;
+}
+
+static bool is_listed(const struct vm_seen *vm, const char *target)
+{
 	for (uint32_t i = 0; i < vm->disk_count; i++) {
-		title_disk(a, node, vm->disks[i].source, title);
-		json_array_append_new(out, json_pack("{s:s, s:s, s:s, s:b}", "target", vm->disks[i].target, "storage", title, "source",
-		                                     vm->disks[i].source, "removable", vm->disks[i].removable));
+		if (strcmp(vm->disks[i].target, target) == 0)
+			return true;
+	}
+	return false;
+}
+
+static json_t *disks_json(const struct gathering *a, node_id node, const struct vm_seen *vm)
+{
+	struct vm_need need;
+	json_t *out = json_array();
+	for (uint32_t i = 0; i < vm->disk_count; i++)
+		add_disk(a, node, vm->disks[i].target, source_of(vm, &vm->disks[i]), vm->disks[i].removable, out);
+	for (uint32_t cursor = 0; vm->disk_count == VM_DISKS_MAX && vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (is_top_image(&need) && !is_listed(vm, need.label))
+			add_disk(a, node, need.label, need.source, need.flags & NEED_REMOVABLE, out);
 	}
 	return out;
+}
+
+static json_t *needs_json(const struct vm_needs *needs)
+{
+	struct vm_need need;
+	json_t *out = json_array();
+	for (uint32_t cursor = 0; vm_needs_next(needs, &cursor, &need);) {
+		const char *kind = vm_need_is_disk(&need) && (need.flags & NEED_BACKING) ? "backing file" : vm_need_kind_name(need.kind);
+		const char *when = need.flags & NEED_LIVE ? "running" : need.flags & NEED_HISTORY ? "snapshot" : "start";
+		json_array_append_new(out, json_pack("{s:s, s:s, s:s, s:s}", "kind", kind, "target", need.label, "source", need.source, "when", when));
+	}
+	if (needs->state == NEEDS_PARTIAL)
+		json_array_append_new(out, json_pack("{s:s, s:s, s:s, s:s}", "kind", "unknown", "target", "", "source", VM_PARTIAL_REASON, "when", "start"));
+	return out;
+}
+
+/* Only when one machine is asked for, because it is too costly for a list. */
+static void add_details(struct gathering *a, const struct vm_seen *vm, const struct ours *ours, json_t *line)
+{
+	static struct vm_kept kept; /* large, and one thread */
+	const struct engine_view *view = engine_body_view(a->body->engine, &a->now);
+	struct step_why why;
+	json_object_set_new(line, "needs", needs_json(&vm->needs));
+	if (ours == NULL || !vm_find(view, ours->row.name, &kept, NULL))
+		return;
+	json_object_set_new(line, "libvirt_name", json_string(vm->name));
+	json_object_set_new(line, "edited", json_boolean(vm->digest != 0 && !vm_is_recorded(&kept.row, vm->digest, &why)));
+	if (kept.row.restart && !vm_can_fail_over(view, &kept.row, &why))
+		json_object_set_new(line, "ha_obstacles", json_string(why.text));
 }
 
 static json_t *bridges_json(const struct vm_seen *vm)
@@ -199,6 +265,8 @@ static const struct vm_seen *defined(const struct gathering *a, const struct our
 	struct arena arena = {a->arena.data, a->arena.size, 0};
 	bool good = gossip_registry(a->g, registry_row_key(REGISTRY_MACHINE, text_bytes(ours->row.name), room), &view) &&
 	            vm_row_decode(view.value, &arena, &row) && vm_definition_read(row.definition, &definition) == NULL;
+	if (good && definition.current_cpus != 0)
+		definition.vm.cpus = definition.current_cpus;
 	return good ? &definition.vm : NULL;
 }
 
@@ -230,7 +298,8 @@ static void add_line(struct gathering *a, node_id id, const char *node, duration
 	const char *name = ours != NULL ? ours->row.name : vm->name;
 	const struct vm_uuid *uuid = ours != NULL ? &ours->row.uuid : &vm->uuid;
 	char text[VM_UUID_TEXT];
-	if (!wanted(a, node, name, uuid) || (a->tag != NULL && !tagged(ours, a->tag)))
+	bool by_new_name = vm != NULL && a->name != NULL && wanted(a, node, vm->name, uuid); /* after virsh domrename */
+	if (!(by_new_name || wanted(a, node, name, uuid)) || (a->tag != NULL && !tagged(ours, a->tag)))
 		return;
 	vm_uuid_text(uuid, text);
 	if (vm == NULL)
@@ -255,6 +324,9 @@ static void add_line(struct gathering *a, node_id id, const char *node, duration
 	const struct vm_seen *kept = a->name != NULL && ours != NULL ? defined(a, ours) : NULL;
 	if (kept != NULL) /* which may have changed since it was started */
 		json_object_set_new(line, "defined", json_pack("{s:I, s:i}", "memory", (json_int_t)kept->memory, "cpus", (int)kept->cpus));
+	json_object_set_new(line, "saved", json_boolean(vm_needs_find(&vm->needs, NEED_SAVED_MEMORY, NULL)));
+	if (a->name != NULL)
+		add_details(a, vm, ours, line);
 	json_array_append_new(a->list, line);
 }
 

@@ -1,4 +1,5 @@
 node_sources += files(
+  'definition_sync.c',
   'host_back.c',
   'rekeyed.c',
   'vm_alone.c',

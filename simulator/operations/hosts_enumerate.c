@@ -246,8 +246,8 @@ void hosts_enumerate_vms(const char *only, uint32_t weakened, bool stop, struct 
 {
 	static const struct {
 		const char *verb;
-		bool crashes, lost; /* a tool's fault and a crash; a second time, and libvirt has lost it */
-	} list[] = {{"define", true, false}, {"undefine", true, false}, {"start", true, true}, {"on", true, false}, {"away", true, false},
+		bool crashes, lost; /* a tool's fault and a crash; a second time, with an even seed (hosts_vms.c) */
+	} list[] = {{"define", true, false}, {"undefine", true, false}, {"start", true, true}, {"on", true, true}, {"away", true, true},
 	            {"shutdown", false, false},
 	            {"stop", false, false}, {"pause", false, false}, {"resume", false, false}, {"reboot", false, false}, {"reset", false, false},
 	            {"evacuate", false, false}, {"restore", false, false}, {"rename", true, false}, {"set", false, false}, {"keep", false, false},

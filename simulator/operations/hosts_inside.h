@@ -82,6 +82,7 @@ struct model_vm {
 	bool hooked; /* libvirt is at its start, for somebody who went past us, and its hook asks */
 	instant until;
 	uint32_t starts;
+	uint32_t tpm; /* how often its copy of the TPM state was changed; 0: it has none */
 };
 
 struct process {

@@ -14,12 +14,14 @@
  *     boot:      its host has booted and asks for its start again and again, while people switch it off
  *
  *                (start, with an even seed: libvirt has lost it)
+ *     With an even seed the hosts describe their machines, so a start has its revised steps, and a machine that moves has a TPM.
  *
  * What must hold
  *   1. No machine ever runs in two places, and none is started where the committed ledger does not place it.
  *   2. It is placed only where its disk is.
  *   3. One boot starts it once.
  *   4. One verb: DONE: the machine is as the verb says, and so is its row. UNDONE: both are as before.
+ *   5. It starts only with the newest copy of its TPM state.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -89,6 +91,16 @@ static bool goes_elsewhere(const struct hosts *w)
 	return is(w, "on") || is(w, "away") || is(w, "moves") || is_emptied(w) || hosts_die(w);
 }
 
+static bool describes(const struct hosts *w)
+{
+	return w->plan->seed % 2 == 0;
+}
+
+static bool has_tpm(const struct hosts *w)
+{
+	return describes(w) && (is(w, "on") || is(w, "away") || is(w, "moves"));
+}
+
 void hosts_vms_placed(struct hosts *w, const struct registry_row *row)
 {
 	static _Alignas(16) uint8_t memory[VM_ROW_ARENA];
@@ -108,7 +120,10 @@ void hosts_vms_started(struct host *h)
 	for (uint32_t i = 0; i < HOSTS_MAX; i++) {
 		if (i != h->index && vm_state_alive(w->hosts[i].vm.state))
 			hosts_wrong(w, "'web' is started on n%u, and runs on n%u", h->index, i);
+		if (has_tpm(w) && w->hosts[i].vm.tpm > h->vm.tpm)
+			hosts_wrong(w, "'web' is started on n%u, and n%u has a newer TPM state", h->index, i);
 	}
+	h->vm.tpm++;
 	if (!row_now(w, &row) || row.node != host_id(h->index))
 		hosts_wrong(w, "'web' is started on n%u, where it is not placed", h->index);
 }
@@ -182,13 +197,24 @@ static int look(struct host *h)
 	return VIRT_DONE;
 }
 
+static int import(struct host *h, const char *node)
+{
+	node_id id = 0;
+	node_id_parse(node, &id);
+	const struct host *from = &h->world->hosts[id - host_id(0)];
+	if (!from->up || !from->vm.defined || vm_state_alive(from->vm.state) || vm_state_alive(h->vm.state))
+		return VIRT_REFUSED;
+	h->vm.tpm = from->vm.tpm;
+	return VIRT_DONE;
+}
+
 static const struct {
 	const char *word;
 	int (*run)(struct host *h);
 } words[] = {
 	{"show", look}, {"accept", look}, {"define", define}, {"undefine", undefine}, {"start", start}, {"shutdown", switch_off},
 	{"stop", switch_off}, {"pause", pause_it}, {"resume", resume}, {"manual", make_manual}, {"automatic", make_automatic},
-	{"reboot", look}, {"reset", look},
+	{"reboot", look}, {"reset", look}, {"describe", look}, {"release", undefine},
 	{"rename", look}, /* its name: host_vm_effect */
 };
 
@@ -202,6 +228,13 @@ static void see(const struct host *h, struct vm_seen *out)
 	out->autostart = h->vm.autostart;
 	out->disk_count = 1;
 	say(out->disks[0].source, sizeof(out->disks[0].source), "%s", DISK);
+	if (!describes(h->world))
+		return;
+	out->digest = vm_digest(text_bytes(definition));
+	out->needs.state = NEEDS_RESOLVED;
+	vm_needs_add(&out->needs, &(struct vm_need){NEED_DISK, 0, "", DISK});
+	if (has_tpm(h->world))
+		vm_needs_add(&out->needs, &(struct vm_need){NEED_TPM, 0, "", "/var/lib/tpm"});
 }
 
 void host_vm_effect(struct host *h, struct process *p)
@@ -209,6 +242,10 @@ void host_vm_effect(struct host *h, struct process *p)
 	struct vm_seen vm;
 	if (!strcmp(p->words[0], "run")) {
 		hosts_fenced(h->world);
+		return;
+	}
+	if (!strcmp(p->words[0], "import")) {
+		p->code = import(h, p->words[2]);
 		return;
 	}
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
@@ -223,7 +260,7 @@ void host_vm_effect(struct host *h, struct process *p)
 		if (!strcmp(p->words[0], "rename"))
 			h->vm.renamed = !strcmp(p->words[2], "shop");
 		see(h, &vm);
-		if (!h->vm.defined)
+		if (!h->vm.defined && strcmp(p->words[0], "accept"))
 			say(p->out, sizeof(p->out), "{}");
 		else
 			assert(driver_write(&vm, p->out, sizeof(p->out)));
@@ -253,7 +290,7 @@ bool hosts_vms_fact(struct hosts *w, uint32_t node, struct bytes key, struct fac
 	static struct vm_page page;
 	struct arena scratch = {memory, sizeof(memory), 0};
 	const struct host *h = &w->hosts[node];
-	struct vm_head head = {.state = INVENTORY_SEEN, .page_count = 1, .vm_count = h->vm.defined};
+	struct vm_head head = {.state = INVENTORY_SEEN, .page_count = 1, .vm_count = h->vm.defined, .describes = describes(w)};
 	size_t size = 0;
 	page.count = h->vm.defined;
 	see(h, &page.list[0]);
@@ -328,7 +365,7 @@ void hosts_vms_seed(struct hosts *w)
 	hosts_seed(w, &t);
 	if (is(w, "restore"))
 		seed_evacuated(w);
-	w->hosts[AT].vm = (struct model_vm){.defined = !is(w, "start") || w->plan->seed % 2, .state = state_before(w), .memory = 1024 * 1024};
+	w->hosts[AT].vm = (struct model_vm){.defined = !is(w, "start") || w->plan->seed % 2, .state = state_before(w), .memory = 1024 * 1024, .tpm = 1};
 }
 
 static duration ask_create(struct hosts *w, struct engine_request *out)

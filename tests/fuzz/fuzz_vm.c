@@ -6,6 +6,8 @@
 
 #include "actions/vm/driver.h"
 #include "actions/vm/vm_definition.h"
+#include "actions/vm/qcow2_header.h"
+#include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_resize.h"
 
 #include <assert.h>
@@ -66,6 +68,20 @@ static void try_row(struct bytes in)
 		assert(vm_row_encode(&row, packed, sizeof packed) > 0);
 }
 
+static void try_needs(struct bytes in)
+{
+	static struct vm_seen vm;
+	static struct vm_needs back;
+	struct qcow2_header header;
+	vm_needs_written(in, &vm.needs);
+	assert(vm_needs_unpack(vm.needs.state, (struct bytes){(uint8_t *)vm.needs.packed, vm.needs.size}, &back));
+	try_line(&vm);
+	if (vm_needs_unpack(NEEDS_RESOLVED, in, &vm.needs))
+		try_line(&vm);
+	if (qcow2_header_read(in, &header) == QCOW2_READ)
+		assert(strlen(header.backing_file) <= in.size && strlen(header.data_file) <= in.size);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes in = {data, size};
@@ -75,5 +91,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		try_line(&vm);
 	try_page(in);
 	try_row(in);
+	try_needs(in);
 	return 0;
 }

@@ -258,7 +258,9 @@ static void whether_one_could_start_here_is_known_before_libvirt_has_it(void **s
 {
 	refuses("accept", lacking, VIRT_REFUSED);
 	refuses("accept", "<domain type='test'><name>a</name></domain>", VIRT_USAGE);
-	assert_int_equal(captured(perform, "accept", web), VIRT_DONE);
+	does("accept", web, VM_OFF);
+	assert_int_equal(vm.needs.state, NEEDS_RESOLVED);
+	assert_int_equal(captured(perform, "show", ""), VIRT_DONE);
 	assert_string_equal(said, "{}\n"); /* and it still has not */
 }
 

@@ -49,6 +49,8 @@ dynamic_ownership = 0
 remember_owner = 0
 cgroup_controllers = []
 namespaces = []
+swtpm_user = "root"
+swtpm_group = "root"
 stdio_handler = "file"
 """
 DOMAIN = """<domain type='{type}'><name>{name}</name>{uuid}<memory unit='MiB'>{memory}</memory><vcpu>1</vcpu>
@@ -78,7 +80,7 @@ def hand_beside(folder, virt):
     there = os.path.join(folder, "hand")
     if not os.path.isdir(there):
         os.mkdir(there)
-        for name in ("essaim-files", "essaim-lvm", "essaim-kernel-log"):
+        for name in ("essaim-files", "essaim-lvm", "essaim-kernel-log", "essaim-lvm"):
             shutil.copy(os.path.join(os.path.dirname(daemon.HAND), name), there)
         shutil.copy(daemon.HAND_HELD, os.path.join(there, "essaim-hand"))
         shutil.copy(virt, os.path.join(there, "essaim-virt"))
@@ -92,7 +94,7 @@ class Host:
         virt = os.path.join(os.path.dirname(daemon.HAND), "essaim-virt") if emulated else VIRT_FOR_TESTS
         self.uri, self.emulated, self.hand = "qemu:///system" if emulated else "test+unix:///default", emulated, hand_beside(folder, virt)
         self.node, self.folder, self.holder = node, os.path.join(folder, f"machine{node.index}"), None
-        for name in ("etc/hooks", "run", "lib", "cache", "log"):
+        for name in ("etc/hooks", "etc/qemu", "run", "lib", "cache", "log"):
             os.makedirs(os.path.join(self.folder, name))
         self.configure()
         self.install_hook()

@@ -401,7 +401,7 @@ def started_elsewhere(clusters):
     expect((h[1].running(), h[2].running()) == ({"web"}, set()), "and back again")
 
 
-@case("vms: a machine takes its network card's address and what was changed by virsh along to another host, or stays", lasts=50)
+@case("vms: a machine takes its network card's address and what was changed by virsh along to another host", lasts=50)
 def taken_along(clusters):
     h = Hosts(clusters, 3, 2)
     c = h.c
@@ -422,9 +422,6 @@ def taken_along(clusters):
     with open(changed, "w") as out:
         out.write(h[2].virsh("dumpxml", "--inactive", "web").stdout.replace("</devices>", more))
     h[2].virsh("define", changed)
-    wait_for(lambda: len(row_of(h, 3, "web")["disks"]) == 2, "n2 has told of its second disk")
-    c.refused(3, "vm", "start", "web", "--on", "n1", says=["its disks were changed on 'n2'", "essaim vm adopt web"])
-    essaim(h, 3, "adopt", "web")
     essaim(h, 3, "start", "web", "--on", "n1")
     expect("vdb" in h[1].virsh("dumpxml", "web").stdout and card(1) == first, "it has both")
 

@@ -73,6 +73,7 @@ unit_tests = {
   'value': {'sources': ['test_value.c'], 'deps': [actions]},
   'capacity': {'sources': ['test_capacity.c', 'band.c'], 'deps': [gossip]},
   'relay': {'sources': ['test_relay.c', 'band.c'], 'deps': [gossip]},
+  'vm_needs': {'sources': ['test_vm_needs.c'], 'deps': [actions]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.

@@ -182,11 +182,11 @@ static void what_is_no_definition_is_refused_with_a_reason(void **state)
 		if (understand(bad[i]) == NULL)
 			fail_msg("'%s' is taken", bad[i]);
 	}
-	char deep[4096] = "";
-	for (int i = 0; i < 200; i++)
+	char deep[8192] = "";
+	for (int i = 0; i < 2100; i++)
 		strcat(deep, "<a>");
 	assert_string_equal(understand(deep), "its elements lie too deep in each other");
-	strcpy(deep + 3 * 128, "<b/>"); /* stopped in one that ends at once */
+	strcpy(deep + 3 * 2048, "<b/>"); /* stopped in one that ends at once */
 	assert_string_equal(understand(deep), "its elements lie too deep in each other");
 	for (size_t size = 0; size < strlen(web) - 1; size++) /* what was cut off is no whole */
 		assert_non_null(vm_definition_read((struct bytes){(const uint8_t *)web, size}, &read));
@@ -270,7 +270,7 @@ static void a_row_keeps_the_definition_whole(void **state)
 	size = vm_row_encode(&row, value, sizeof value);
 	assert_false(vm_row_decode((struct bytes){value, size}, &arena, &back));
 	row.definition.size = 1;
-	strcpy(row.name, "a b");
+	strcpy(row.name, "a/b");
 	size = vm_row_encode(&row, value, sizeof value);
 	assert_false(vm_row_decode((struct bytes){value, size}, &arena, &back));
 }

@@ -74,7 +74,9 @@ static void waiting_proves_something_only_of_a_machine_that_its_present_host_gua
 	wait = 1;
 	assert_int_equal(leave_proof_of_vm(&view, &row), LEAVE_NOT);
 	wait = 0;
-	row.node = row.armed = 8;
+	row.node = row.armed = 8; /* reachable, but not by the master */
+	assert_int_equal(leave_proof_of_vm(&view, &row), LEAVE_WAITED);
+	wait = 1;
 	assert_int_equal(leave_proof_of_vm(&view, &row), LEAVE_ASKED);
 }
 

@@ -4,6 +4,8 @@
 		.arguments = {VM_NAME},
 		.options = {{"on", "NODE", "on", OPTION_TEXT, NULL, "place it there and start it; else where it is placed"},
 			    {"shutdown", NULL, "shutdown", OPTION_FLAG, NULL, "with --on: shut it down first, if it runs"},
+			    {"without-state", NULL, "without_state", OPTION_FLAG, NULL,
+			     "with --on, if its host is dead: do without the UEFI variables and TPM state there"},
 			    DETACH, DRY_RUN,
 			    {"without-master", NULL, "without_master", OPTION_FLAG, NULL,
 			     "when there is none: only on its own node, for who knows that it runs nowhere else"},
@@ -15,7 +17,8 @@
 			"\n"
 			"--on places it on another node first. It has to be off (or --shutdown), with its disks on a\n"
 			"shared storage, and the node that it leaves has to answer. The new one is asked first whether\n"
-			"it could run there. If it does not start there, all is as it was.\n"
+			"it could run there. If it does not start there, all is as it was. Its UEFI variables, TPM state\n"
+			"and edits made with virsh go along. Snapshots, checkpoints and saved memory prevent the move.\n"
 			"\n"
 			"Without a master no machine is started, as nobody can say whether it runs elsewhere by now.\n"
 			"--without-master leaves that to you.",
@@ -40,8 +43,8 @@
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
 		.summary = "switch a virtual machine off at once, as pulling the plug does",
-		.help = "What the guest has not written to its disks is lost. A 'vm shutdown' that still waits for the guest is\n"
-			"ended first.",
+		.help = "What the guest has not written to its disks is lost. A 'vm shutdown' or a move that still waits for the\n"
+			"guest is ended first.",
 		.examples = {{"essaim vm stop web", NULL}},
 		.perform = vm_stop_perform, .show = show_done,
 	},

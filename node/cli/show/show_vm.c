@@ -3,8 +3,10 @@
  */
 #include "node/cli/human.h"
 #include "node/cli/json.h"
+#include "node/cli/reasons.h"
 #include "node/cli/show/show.h"
 #include "node/cli/table.h"
+#include "proto/shell.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -41,6 +43,11 @@ static const char *placed_text(const json_t *row)
 	return strcmp(json_text(row, "placed"), json_text(row, "node")) == 0 ? "here" : json_text(row, "placed");
 }
 
+static const char *state_text(const json_t *row)
+{
+	return json_truth(row, "saved") && strcmp(json_text(row, "state"), "off") == 0 ? "saved" : json_text(row, "state");
+}
+
 void show_vms(const struct invocation *in, const json_t *result)
 {
 	static const struct column columns[] = {
@@ -65,7 +72,7 @@ void show_vms(const struct invocation *in, const json_t *result)
 		snprintf(cpus, sizeof cpus, "%lld", (long long)json_number(row, "cpus"));
 		age_text(row, age);
 		table_row(table, (const char *const[]){json_text(row, "name"), json_text(row, "node"),
-						       placed_text(row), json_text(row, "state"), cpus,
+						       placed_text(row), state_text(row), cpus,
 						       memory, age, *json_text(row, "ha") ? json_text(row, "ha") : "no"});
 	}
 	table_end(table);
@@ -82,6 +89,49 @@ static void show_disks(const json_t *row)
 		show_field(i == 0 ? "disks" : "", "%s %s%s%s%s", json_text(disk, "target"), json_text(disk, "storage"),
 		           *json_text(disk, "storage") ? ": " : "", *json_text(disk, "source") ? json_text(disk, "source") : "(nothing in it)",
 		           json_truth(disk, "removable") ? ", removable" : "");
+}
+
+static bool is_shown(const json_t *row, const json_t *need)
+{
+	size_t i;
+	json_t *disk;
+	json_array_foreach(json_member(row, "disks"), i, disk)
+	{
+		if (*json_text(disk, "source") && strcmp(json_text(disk, "source"), json_text(need, "source")) == 0)
+			return true;
+	}
+	return strcmp(json_text(need, "kind"), "bridge") == 0;
+}
+
+static void show_needs(const json_t *row)
+{
+	size_t i, shown = 0;
+	json_t *need;
+	json_array_foreach(json_member(row, "needs"), i, need)
+	{
+		const char *target = json_text(need, "target"), *source = json_text(need, "source");
+		if (!is_shown(row, need))
+			show_field(shown++ == 0 ? "needs" : "", "%s%s%s%s%s%s", target, *target ? " " : "", json_text(need, "kind"),
+				   *source ? ": " : "", source, strcmp(json_text(need, "when"), "snapshot") == 0 ? ", for a snapshot" : "");
+	}
+}
+
+static void show_edits(const json_t *row)
+{
+	const char *name = json_text(row, "libvirt_name");
+	if (!json_truth(row, "edited") || strcmp(placed_text(row), "here") != 0)
+		return;
+	show_field("edited", "%s in libvirt, and the cluster has not recorded that:",
+		   strcmp(name, json_text(row, "name")) == 0 ? "changed" : "renamed");
+	show_field("", "essaim vm adopt %s", SHELL_WORD(name));
+}
+
+static void show_obstacles(const json_t *row)
+{
+	json_t *reasons = reasons_json(json_text(row, "ha_obstacles"));
+	show_field("ha", "restart, but no other host could start it:");
+	reasons_print(stdout, reasons);
+	json_decref(reasons);
 }
 
 static void show_autostart(const json_t *row)
@@ -123,13 +173,17 @@ void show_vm(const struct invocation *in, const json_t *result)
 		if (json_truth(row, "managed"))
 			show_field("placed", "on %s", json_text(row, "placed"));
 		else
-			show_field("placed", "nowhere, as it is none of the cluster's: essaim vm adopt %s", json_text(row, "name"));
-		show_field("state", "%s, seen %s%s", json_text(row, "state"), age, strcmp(age, "now") == 0 ? "" : " ago");
+			show_field("placed", "nowhere, as it is none of the cluster's: essaim vm adopt %s", SHELL_WORD(json_text(row, "name")));
+		show_field("state", "%s, seen %s%s", state_text(row), age, strcmp(age, "now") == 0 ? "" : " ago");
 		show_sizes(row);
 		show_disks(row);
 		show_field("bridges", "%s", bridges);
+		show_needs(row);
+		show_edits(row);
 		show_autostart(row);
-		if (*json_text(row, "ha") && strcmp(json_text(row, "ha"), "no") != 0)
+		if (*json_text(row, "ha_obstacles"))
+			show_obstacles(row);
+		else if (*json_text(row, "ha") && strcmp(json_text(row, "ha"), "no") != 0)
 			show_field("ha", "%s", strcmp(json_text(row, "ha"), "restart") == 0
 						       ? "restart: it is started elsewhere if its host dies"
 						       : "restart, but its host does not guard it: see essaim vm why");

@@ -68,18 +68,24 @@ static enum vm_state state_of(int state)
 
 bool domain_see(virDomainPtr domain, struct vm_seen *out)
 {
+	char *xml = virDomainGetXMLDesc(domain, 0);
+	bool seen = xml != NULL && domain_see_xml(domain, xml, out);
+	free(xml);
+	return seen;
+}
+
+bool domain_see_xml(virDomainPtr domain, const char *xml, struct vm_seen *out)
+{
 	struct vm_definition definition;
 	int state, reason, persistent = virDomainIsPersistent(domain), autostart = 0;
-	char *xml = virDomainGetXMLDesc(domain, 0);
-	if (xml == NULL)
-		return false;
 	const char *wrong = vm_definition_read((struct bytes){(const uint8_t *)xml, strlen(xml)}, &definition);
-	free(xml);
 	/* one that is gone when it stops has no autostart to ask for */
 	if (wrong != NULL || persistent < 0 || virDomainGetState(domain, &state, &reason, 0) < 0 ||
 	    (persistent == 1 && virDomainGetAutostart(domain, &autostart) < 0))
 		return false;
 	*out = definition.vm;
+	if (definition.current_cpus != 0)
+		out->cpus = definition.current_cpus;
 	out->state = state_of(state);
 	out->persistent = persistent == 1;
 	out->autostart = autostart == 1;

@@ -7,7 +7,10 @@
 #include <unistd.h>
 
 #include "node/hand/virt/setup.h"
+#include "node/hand/virt/state.h"
+#include "node/hand/virt/survey.h"
 #include "node/hand/virt/virt.h"
+#include "node/hand/virt/volumes.h"
 
 #define PATIENCE_S 20 /* libvirt may be at its own start */
 
@@ -34,7 +37,8 @@ static bool read_definition(char *out, size_t room, size_t *size)
 static const struct {
 	const char *word;
 	int (*answer)(virConnectPtr libvirt, virDomainPtr domain);
-} questions[] = {{"definition", virt_definition}, {"check", virt_check}, {"serial", virt_serial}, {"vnc", virt_vnc}};
+} questions[] = {{"definition", virt_definition}, {"check", virt_check}, {"serial", virt_serial}, {"vnc", virt_vnc},
+                 {"export", virt_export}};
 
 /* -1: it is none. */
 static int answer(virConnectPtr libvirt, const char *word, const struct vm_uuid *uuid)
@@ -73,7 +77,8 @@ static int with_definition(virConnectPtr libvirt, const char *word, const struct
 {
 	static char definition[VM_DEFINITION_MAX + 1];
 	size_t size = 0;
-	bool afar = strcmp(word, "accepts") == 0;
+	struct vm_definition resolved;
+	bool admits = strcmp(word, "admits") == 0, afar = admits || strcmp(word, "accepts") == 0;
 	if (!afar && strcmp(word, "accept") != 0 && strcmp(word, "define") != 0)
 		return -1;
 	if (!read_definition(definition, sizeof definition, &size))
@@ -81,14 +86,24 @@ static int with_definition(virConnectPtr libvirt, const char *word, const struct
 	if (!afar)
 		return virt_perform(libvirt, word, uuid, (struct bytes){(const uint8_t *)definition, size});
 	dup2(STDOUT_FILENO, STDERR_FILENO); /* the reasons are the answer */
-	virt_accept(libvirt, uuid, definition);
+	if (admits)
+		virt_perform(libvirt, "accept", uuid, (struct bytes){(const uint8_t *)definition, size});
+	else
+		virt_accept(libvirt, uuid, definition, &resolved);
 	return VIRT_DONE;
+}
+
+/* The words that have an answer even if `libvirt` is NULL. -1: it is none of them. */
+static int about_all(virConnectPtr libvirt, int argc, char **argv)
+{
+	int code = halt(libvirt, argc, argv);
+	return code >= 0 ? code : virt_survey(libvirt, argc, argv);
 }
 
 static int perform(virConnectPtr libvirt, int argc, char **argv)
 {
 	struct vm_uuid uuid;
-	int code = halt(libvirt, argc, argv);
+	int code = about_all(libvirt, argc, argv);
 	if (code >= 0)
 		return code;
 	if (argc == 2 && strcmp(argv[1], "watch") == 0)
@@ -96,6 +111,12 @@ static int perform(virConnectPtr libvirt, int argc, char **argv)
 	code = virt_setup(libvirt, argc, argv);
 	if (code >= 0)
 		return code;
+	if (argc == 4 && strcmp(argv[1], "release") == 0 && vm_uuid_parse(argv[2], &uuid))
+		return virt_release(libvirt, &uuid, argv[3]);
+	if (argc == 4 && strcmp(argv[1], "import") == 0 && vm_uuid_parse(argv[2], &uuid))
+		return virt_import(libvirt, &uuid);
+	if (argc == 4 && strcmp(argv[1], "grow") == 0)
+		return virt_grow(libvirt, argv[2], argv[3]);
 	bool rename = argc == 4 && strcmp(argv[1], "rename") == 0;
 	if ((argc != 3 && !rename) || !vm_uuid_parse(argv[2], &uuid))
 		return virt_fail(VIRT_USAGE, "usage: essaim-virt WORD UUID, or essaim-virt watch: a helper of essaim-hand, see "
@@ -139,7 +160,7 @@ int main(int argc, char **argv)
 	if (virEventRegisterDefaultImpl() < 0 || virInitialize() < 0)
 		return virt_failed();
 	virConnectPtr libvirt = open_libvirt(argc > 2); /* not of `watch`, `halt`, `off` */
-	int code = libvirt == NULL ? halt(NULL, argc, argv) : perform(libvirt, argc, argv);
+	int code = libvirt == NULL ? about_all(NULL, argc, argv) : perform(libvirt, argc, argv);
 	if (libvirt == NULL)
 		return code >= 0 ? code : virt_fail(VIRT_AWAY, "libvirt does not answer: %s\tsystemctl status libvirtd", virGetLastErrorMessage());
 	virConnectClose(libvirt);

@@ -6,14 +6,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "node/hand/virt/virt.h"
+#include "node/hand/virt/describe.h"
+#include "node/hand/virt/state.h"
+#include "proto/shell.h"
+#include "proto/text.h"
 #include "actions/vm/vm_definition.h"
-
-#define WHOLE (VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE) /* without its passwords it would be another machine */
 
 int virt_definition(virConnectPtr libvirt, virDomainPtr domain)
 {
-	char *xml = virDomainGetXMLDesc(domain, WHOLE);
+	char *xml = virDomainGetXMLDesc(domain, VIRT_WHOLE_XML);
 	if (xml == NULL)
 		return virt_failed();
 	int code = fputs(xml, stdout) >= 0 ? VIRT_DONE : virt_fail(VIRT_FAILED, "nobody listens");
@@ -30,14 +31,32 @@ static int ask_libvirt(virConnectPtr libvirt, const char *xml)
 	return fine ? VIRT_DONE : virt_fail(VIRT_REFUSED, "libvirt would not start it: %s\tvirsh domcapabilities", virGetLastErrorMessage());
 }
 
-int virt_accept(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml)
+int virt_can_replace(virConnectPtr libvirt, const struct vm_seen *vm)
 {
-	static struct vm_definition read;
-	const char *wrong = vm_definition_read((struct bytes){(const uint8_t *)xml, strlen(xml)}, &read);
-	if (wrong != NULL || !read.has_uuid || !vm_uuid_equal(&read.vm.uuid, uuid))
+	struct vm_uuid uuid;
+	int code = VIRT_DONE;
+	virDomainPtr domain = virDomainLookupByName(libvirt, vm->name);
+	if (domain != NULL) {
+		if (virDomainGetUUID(domain, uuid.bytes) == 0 && !vm_uuid_equal(&uuid, &vm->uuid))
+			code = virt_fail(VIRT_REFUSED, "the new host has another machine of that name\tthere: virsh domrename %s NEW", SHELL_WORD(vm->name));
+		virDomainFree(domain);
+	}
+	domain = virDomainLookupByUUID(libvirt, vm->uuid.bytes);
+	if (domain != NULL) {
+		if (virt_is_off(domain) != VIRT_DONE || refuse_history(domain) != VIRT_DONE)
+			code = virt_fail(VIRT_REFUSED, "that is an earlier copy of it on the new host");
+		virDomainFree(domain);
+	}
+	return code == VIRT_DONE ? state_place_is_free(libvirt, vm) : code;
+}
+
+int virt_accept(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml, struct vm_definition *out)
+{
+	const char *wrong = vm_definition_read(text_bytes(xml), out);
+	if (wrong != NULL || !out->has_uuid || !vm_uuid_equal(&out->vm.uuid, uuid))
 		return virt_fail(VIRT_USAGE, "the definition is not of that machine: %s", wrong != NULL ? wrong : "its uuid is another");
-	int code = virt_ready(&read.vm), asked = ask_libvirt(libvirt, xml);
-	return code != VIRT_DONE ? code : asked;
+	int code = virt_ready(libvirt, xml, false, out);
+	return code != VIRT_DONE ? code : ask_libvirt(libvirt, xml);
 }
 
 /* Reasons are said as when it is started, but here they are the answer. */
@@ -49,9 +68,11 @@ int virt_check(virConnectPtr libvirt, virDomainPtr domain)
 	if (vm_state_alive(vm.state))
 		return VIRT_DONE;
 	dup2(STDOUT_FILENO, STDERR_FILENO);
-	virt_ready(&vm);
-	char *xml = virDomainGetXMLDesc(domain, WHOLE);
-	ask_libvirt(libvirt, xml);
+	struct vm_definition resolved;
+	char *xml = virDomainGetXMLDesc(domain, VIRT_WHOLE_XML);
+	if (xml == NULL)
+		return virt_failed();
+	virt_accept(libvirt, &vm.uuid, xml, &resolved);
 	free(xml);
 	return VIRT_DONE;
 }

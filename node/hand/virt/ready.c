@@ -5,21 +5,27 @@
 #include <fcntl.h>
 #include <net/if.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/hand/virt/virt.h"
+#include "node/hand/virt/describe.h"
+#include "node/hand/virt/inspect.h"
+#include "node/hand/virt/volumes.h"
+#include "proto/shell.h"
+#include "proto/text.h"
 
 /* A device that is mounted, or below another one, is refused to whoever wants it alone. */
-static int look_at_disk(const struct vm_disk *disk)
+static int look_at_disk(const struct vm_need *disk, bool starting)
 {
 	struct stat file;
-	if (disk->source[0] == '\0')
+	if (!starting && access(disk->source, F_OK) < 0 && virt_volume_is_inactive(disk->source))
 		return VIRT_DONE;
 	if (stat(disk->source, &file) < 0)
-		return virt_fail(VIRT_REFUSED, "its disk %s cannot be used: %s\tessaim volume list", disk->source, strerror(errno));
-	if (!S_ISBLK(file.st_mode) || disk->removable)
+		return virt_fail(VIRT_REFUSED, "its %s %s cannot be used: %s\tessaim volume list", vm_need_kind_name(disk->kind), disk->source,
+		                 strerror(errno));
+	if (!S_ISBLK(file.st_mode) || (disk->flags & (NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)))
 		return VIRT_DONE;
 	int fd = open(disk->source, O_RDONLY | O_EXCL | O_CLOEXEC);
 	if (fd < 0)
@@ -29,9 +35,65 @@ static int look_at_disk(const struct vm_disk *disk)
 	return VIRT_DONE;
 }
 
-static int look_at_bridge(const char *name)
+static int look_at_link(const struct vm_need *link)
 {
-	return if_nametoindex(name) != 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "there is no bridge '%s'\tip link show type bridge", name);
+	if (if_nametoindex(link->source) != 0)
+		return VIRT_DONE;
+	return virt_fail(VIRT_REFUSED, "there is no %s '%s'\tip link show%s", vm_need_kind_name(link->kind), link->source,
+	                 link->kind == NEED_BRIDGE ? " type bridge" : "");
+}
+
+static int look_at_folder(const struct vm_need *file)
+{
+	char folder[PATH_MAX];
+	if (!path_beside(file->source, "", folder) || folder[0] != '/' || access(folder, F_OK) == 0)
+		return VIRT_DONE;
+	return virt_fail(VIRT_REFUSED, "there is no folder for its %s %s\tmkdir -p %s", vm_need_kind_name(file->kind), file->source,
+	                 SHELL_WORD(folder));
+}
+
+static int look_at_network(virConnectPtr libvirt, const char *name)
+{
+	virNetworkPtr network = virNetworkLookupByName(libvirt, name);
+	if (network == NULL)
+		return virt_fail(VIRT_REFUSED, "libvirt has no network '%s'\tvirsh net-list --all", name);
+	bool active = virNetworkIsActive(network) == 1;
+	virNetworkFree(network);
+	return active ? VIRT_DONE : virt_fail(VIRT_REFUSED, "the network '%s' is not active\tvirsh net-start %s", name, SHELL_WORD(name));
+}
+
+/* libvirt learns of a volume that another host made in a shared pool only when the pool is refreshed. */
+static int look_at_pool(virConnectPtr libvirt, const char *source)
+{
+	char name[VM_NEED_TEXT_MAX + 1];
+	say(name, sizeof name, "%.*s", (int)strcspn(source, "/"), source);
+	virStoragePoolPtr pool = virStoragePoolLookupByName(libvirt, name);
+	if (pool == NULL)
+		return virt_fail(VIRT_REFUSED, "libvirt has no storage pool '%s'\tvirsh pool-list --all", name);
+	bool active = virStoragePoolIsActive(pool) == 1;
+	virStorageVolPtr volume = virStorageVolLookupByName(pool, source + strlen(name) + 1);
+	if (volume != NULL)
+		virStorageVolFree(volume);
+	else if (active)
+		virStoragePoolRefresh(pool, 0);
+	virStoragePoolFree(pool);
+	return active ? VIRT_DONE : virt_fail(VIRT_REFUSED, "the storage pool '%s' is not active\tvirsh pool-start %s", name, SHELL_WORD(name));
+}
+
+static int look_at_secret(virConnectPtr libvirt, const char *name)
+{
+	struct vm_uuid wanted, uuid;
+	virSecretPtr *list = NULL;
+	bool found = false, by_uuid = vm_uuid_parse(name, &wanted);
+	int count = virConnectListAllSecrets(libvirt, &list, 0);
+	for (int i = 0; i < count; i++) {
+		const char *usage = virSecretGetUsageID(list[i]);
+		found = found || (usage != NULL && strcmp(usage, name) == 0) ||
+		        (by_uuid && virSecretGetUUID(list[i], uuid.bytes) == 0 && vm_uuid_equal(&uuid, &wanted));
+		virSecretFree(list[i]);
+	}
+	free(list);
+	return found ? VIRT_DONE : virt_fail(VIRT_REFUSED, "libvirt has no secret '%s'\tvirsh secret-list", name);
 }
 
 /* What the kernel could give without killing somebody, in bytes; 0: it does not say. */
@@ -58,12 +120,48 @@ static int look_at_memory(uint64_t wanted)
 	                 (unsigned long long)(left >> 20));
 }
 
-int virt_ready(const struct vm_seen *vm)
+static int look_at(virConnectPtr libvirt, const struct vm_need *need, bool starting)
 {
-	int code = look_at_memory(vm->memory);
-	for (uint32_t i = 0; i < vm->disk_count; i++)
-		code = look_at_disk(&vm->disks[i]) == VIRT_DONE ? code : VIRT_REFUSED;
-	for (uint32_t i = 0; i < vm->bridge_count; i++)
-		code = look_at_bridge(vm->bridges[i]) == VIRT_DONE ? code : VIRT_REFUSED;
+	switch (need->kind) {
+	case NEED_DISK:
+	case NEED_FILE:
+		return look_at_disk(need, starting);
+	case NEED_POOL_VOLUME:
+		return look_at_pool(libvirt, need->source);
+	case NEED_BRIDGE:
+	case NEED_INTERFACE:
+		return look_at_link(need);
+	case NEED_NETWORK:
+		return look_at_network(libvirt, need->source);
+	case NEED_SECRET:
+		return look_at_secret(libvirt, need->source);
+	case NEED_NVRAM:
+	case NEED_LOG:
+		return look_at_folder(need);
+	case NEED_UNKNOWN: /* a start destroys nothing, so libvirt may try */
+	case NEED_REMOTE_DISK:
+	case NEED_TPM:
+	case NEED_SNAPSHOT:
+	case NEED_CHECKPOINT:
+	case NEED_SAVED_MEMORY:
+	case NEED_HOST_DEVICE:
+	case NEED_KINDS:
+		break;
+	}
+	return VIRT_DONE;
+}
+
+int virt_ready(virConnectPtr libvirt, const char *xml, bool starting, struct vm_definition *out)
+{
+	struct vm_need need;
+	vm_definition_read(text_bytes(xml), out);
+	out->vm.digest = vm_digest(text_bytes(xml));
+	describe_definition(libvirt, xml, &out->vm.needs);
+	/* Huge pages are not part of MemAvailable, and a hook of libvirt may reserve them only at the start. */
+	int code = out->huge_pages ? VIRT_DONE : look_at_memory(out->current_memory != 0 ? out->current_memory : out->vm.memory);
+	for (uint32_t cursor = 0; vm_needs_next(&out->vm.needs, &cursor, &need);) {
+		if (!(need.flags & NEED_OPTIONAL) && look_at(libvirt, &need, starting) != VIRT_DONE)
+			code = VIRT_REFUSED;
+	}
 	return code;
 }

@@ -19,6 +19,7 @@
 #include <libvirt/virterror.h>
 
 #include "actions/vm/driver.h"
+#include "actions/vm/vm_definition.h"
 #include "actions/programs.h"
 
 #ifndef VIRT_URI /* tests have a build of their own, and the machines there no notes */
@@ -28,6 +29,10 @@
 #define VIRT_NOTES "/nonexistent"
 #endif
 
+#define VIRT_DEFINITIONS "/etc/libvirt/qemu"
+/* For its next start. Without its passwords it would be another machine. */
+#define VIRT_WHOLE_XML (VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE)
+
 /* A sentence on stderr (printf form); returns `code`. */
 int virt_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* libvirt's own last error; what it means follows from it. */
@@ -35,9 +40,15 @@ int virt_failed(void);
 
 /* False: libvirt does not say; its last error says why. */
 bool domain_see(virDomainPtr domain, struct vm_seen *out);
+bool domain_see_xml(virDomainPtr domain, const char *xml, struct vm_seen *out); /* with its present XML at hand */
+int virt_is_off(virDomainPtr domain); /* else VIRT_REFUSED */
+int virt_print(const struct vm_seen *vm); /* the driver's line; NULL: there is no such machine */
 
 /* Has this host what it needs? Else VIRT_REFUSED, and "REASON\tCOMMAND" on stderr for each thing that is missing. */
-int virt_ready(const struct vm_seen *vm);
+/* `starting`: else a logical volume may still be inactive. *out is the resolved definition. */
+int virt_ready(virConnectPtr libvirt, const char *xml, bool starting, struct vm_definition *out);
+/* Would its arrival leave alone what this host has: other machines, and an earlier copy of it? Else VIRT_REFUSED. */
+int virt_can_replace(virConnectPtr libvirt, const struct vm_seen *vm);
 
 /* All the words but `watch`. `definition` may be empty, and is followed by a NUL. An exit code; stdout has the line. */
 int virt_perform(virConnectPtr libvirt, const char *word, const struct vm_uuid *uuid, struct bytes definition);
@@ -48,6 +59,7 @@ int virt_halt(virConnectPtr libvirt, char *uuids, bool stop);
 /* Are they off, by what libvirt has noted in that folder? For when it does not answer. */
 int virt_noted_off(const char *folder, const char *uuids);
 
+int virt_release(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *digest);
 int virt_rename(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *name);
 
 /* ---- what is asked from afar: programs.h; stdin and stdout are a line to whoever asked ---- */
@@ -55,7 +67,7 @@ int virt_rename(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *n
 int virt_definition(virConnectPtr libvirt, virDomainPtr domain);
 int virt_check(virConnectPtr libvirt, virDomainPtr domain);
 /* Could that definition be started here? VIRT_REFUSED, as virt_ready says it, also by libvirt's own judgement. */
-int virt_accept(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml);
+int virt_accept(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml, struct vm_definition *out);
 int virt_serial(virConnectPtr libvirt, virDomainPtr domain);
 int virt_vnc(virConnectPtr libvirt, virDomainPtr domain);
 /* NAME MEMORY CPUS DISK ISO BRIDGE */

@@ -5,10 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "node/hand/virt/virt.h"
+#include "node/hand/virt/describe.h"
 
 #define SETTLE_MS 15 /* a start is several events; but somebody is told now that it is done, and asks for the list */
 #define REST 4       /* ... or so many times as long as the last look took: where there are many machines */
@@ -23,31 +24,25 @@ struct watch {
 	bool over;
 };
 
-static void add_line(virDomainPtr domain, FILE *out)
+/* The daemon counts a line that it cannot read as a machine that is not listed. */
+static void add_line(void *out, const char *name, const struct vm_seen *vm)
 {
-	struct vm_seen vm;
 	char line[DRIVER_LINE_MAX];
-	if (domain_see(domain, &vm) && driver_write(&vm, line, sizeof line) > 0) /* else it went meanwhile */
-		fprintf(out, "%s\n", line);
+	fprintf(out, "%s\n", vm != NULL && driver_write(vm, line, sizeof line) > 0 ? line : "?");
 }
 
 int virt_tell(virConnectPtr libvirt, char **before)
 {
-	virDomainPtr *list = NULL;
 	char *text = NULL;
 	size_t size = 0;
-	int count = virConnectListAllDomains(libvirt, &list, 0);
-	if (count < 0)
-		return virt_failed();
 	FILE *out = open_memstream(&text, &size);
-	for (int i = 0; i < count; i++) {
-		if (out != NULL)
-			add_line(list[i], out);
-		virDomainFree(list[i]);
-	}
-	free(list);
+	int code = out == NULL ? VIRT_FAILED : describe_all(libvirt, add_line, out);
 	if (out == NULL || fclose(out) != 0)
-		return virt_fail(VIRT_FAILED, "out of memory");
+		code = virt_fail(VIRT_FAILED, "out of memory");
+	if (code != VIRT_DONE) {
+		free(text);
+		return code;
+	}
 	bool same = *before != NULL && strcmp(*before, text) == 0;
 	free(*before);
 	*before = text;
@@ -75,11 +70,32 @@ static void on_timer(int timer, void *context)
 	virEventUpdateTimeout(timer, ANYWAY_MS);
 }
 
+static void look_soon(struct watch *w)
+{
+	virEventUpdateTimeout(w->timer, w->took_ms * REST > SETTLE_MS ? w->took_ms * REST : SETTLE_MS);
+}
+
 static int on_event(virConnectPtr libvirt, virDomainPtr domain, int event, int detail, void *context)
 {
-	struct watch *w = context;
-	virEventUpdateTimeout(w->timer, w->took_ms * REST > SETTLE_MS ? w->took_ms * REST : SETTLE_MS);
+	look_soon(context);
 	return 0;
+}
+
+static void on_file_changed(int handle, int fd, int events, void *context)
+{
+	char ignored[4096];
+	if (read(fd, ignored, sizeof ignored) > 0)
+		look_soon(context);
+}
+
+/* Many edits, such as `virsh setvcpus --config`, cause no event, but libvirt saves each. If this fails, they are seen later. */
+static void watch_files(struct watch *w)
+{
+	int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	if (fd < 0)
+		return;
+	inotify_add_watch(fd, VIRT_DEFINITIONS, IN_MOVED_TO);
+	virEventAddHandle(fd, VIR_EVENT_HANDLE_READABLE, on_file_changed, w, NULL);
 }
 
 static void on_close(virConnectPtr libvirt, int reason, void *context)
@@ -99,6 +115,7 @@ int virt_watch(virConnectPtr libvirt)
 	    virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
 	                                     VIR_DOMAIN_EVENT_CALLBACK(on_event), &w, NULL) < 0)
 		return virt_failed();
+	watch_files(&w);
 	while (!w.over) {
 		if (virEventRunDefaultImpl() < 0)
 			return virt_failed();

@@ -5,12 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/hand/virt/virt.h"
+#include "node/hand/virt/describe.h"
+#include "node/hand/virt/state.h"
+#include "proto/shell.h"
+#include "proto/text.h"
 #include "actions/vm/vm_definition.h"
 
 /* ---- what takes more than one call ---- */
 
-static int is_off(virDomainPtr domain)
+int virt_is_off(virDomainPtr domain)
 {
 	int active = virDomainIsActive(domain);
 	if (active == 1)
@@ -18,14 +21,29 @@ static int is_off(virDomainPtr domain)
 	return active < 0 ? virt_failed() : VIRT_DONE;
 }
 
-/* Its firmware's variables stay, as its disks do. Not every driver knows of them. */
+static bool may_have_tpm(virDomainPtr domain)
+{
+	char *xml = virDomainGetXMLDesc(domain, 0);
+	bool may = xml == NULL || strstr(xml, "<tpm") != NULL;
+	free(xml);
+	return may;
+}
+
+/*
+ * Its UEFI variables and TPM state stay, as its disks do. Not every driver knows the flags. Without them libvirt refuses to
+ * delete the variables, but it does delete the TPM state.
+ */
 static int undefine(virDomainPtr domain)
 {
-	int code = is_off(domain);
+	int code = virt_is_off(domain);
+	if (code == VIRT_DONE)
+		code = refuse_history(domain);
 	if (code != VIRT_DONE)
 		return code;
-	return virDomainUndefineFlags(domain, VIR_DOMAIN_UNDEFINE_KEEP_NVRAM) < 0 && virDomainUndefine(domain) < 0 ? virt_failed()
-	                                                                                                          : VIRT_DONE;
+	bool tpm = may_have_tpm(domain);
+	if (virDomainUndefineFlags(domain, VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | (tpm ? VIR_DOMAIN_UNDEFINE_KEEP_TPM : 0)) == 0)
+		return VIRT_DONE;
+	return !tpm && virGetLastErrorCode() == VIR_ERR_INVALID_ARG && virDomainUndefine(domain) == 0 ? VIRT_DONE : virt_failed();
 }
 
 static int start(virDomainPtr domain)
@@ -37,8 +55,11 @@ static int start(virDomainPtr domain)
 		return VIRT_DONE;
 	if (vm_state_alive(vm.state))
 		return virt_fail(VIRT_REFUSED, "it is %s\tessaim vm %s %s", vm_state_name(vm.state),
-		                 vm.state == VM_STOPPING ? "show" : "resume", vm.name);
-	int code = virt_ready(&vm);
+		                 vm.state == VM_STOPPING ? "show" : "resume", SHELL_WORD(vm.name));
+	struct vm_definition resolved;
+	char *xml = virDomainGetXMLDesc(domain, VIRT_WHOLE_XML);
+	int code = xml == NULL ? virt_failed() : virt_ready(virDomainGetConnect(domain), xml, true, &resolved);
+	free(xml);
 	return code != VIRT_DONE ? code : virDomainCreate(domain) < 0 ? virt_failed() : VIRT_DONE;
 }
 
@@ -98,23 +119,25 @@ static const struct {
 	{"automatic", make_automatic},
 };
 
+int virt_print(const struct vm_seen *vm)
+{
+	char line[DRIVER_LINE_MAX] = "{}";
+	if (vm != NULL && driver_write(vm, line, sizeof line) == 0)
+		return virt_fail(VIRT_FAILED, "what it is does not fit a line");
+	puts(line);
+	return VIRT_DONE;
+}
+
 /* The machine as it is now. */
-static int tell(virConnectPtr libvirt, const struct vm_uuid *uuid)
+static int tell(virConnectPtr libvirt, const struct vm_uuid *uuid, bool (*see)(virDomainPtr domain, struct vm_seen *out))
 {
 	struct vm_seen vm;
-	char line[DRIVER_LINE_MAX];
 	virDomainPtr domain = virDomainLookupByUUID(libvirt, uuid->bytes);
-	if (domain == NULL && virGetLastErrorCode() != VIR_ERR_NO_DOMAIN)
-		return virt_failed();
-	bool seen = domain != NULL && domain_see(domain, &vm);
-	if (domain != NULL)
-		virDomainFree(domain);
-	if (domain != NULL && !seen)
-		return virt_failed();
-	if (seen && driver_write(&vm, line, sizeof line) == 0)
-		return virt_fail(VIRT_FAILED, "what it is does not fit a line");
-	puts(seen ? line : "{}");
-	return VIRT_DONE;
+	if (domain == NULL)
+		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? virt_print(NULL) : virt_failed();
+	int code = see(domain, &vm) ? virt_print(&vm) : virt_failed();
+	virDomainFree(domain);
+	return code;
 }
 
 static int change(virConnectPtr libvirt, const char *word, const struct vm_uuid *uuid)
@@ -133,22 +156,56 @@ static int change(virConnectPtr libvirt, const char *word, const struct vm_uuid 
 	return virt_fail(VIRT_USAGE, "'%s' is no word of essaim-virt: see essaim-hand(8)", word);
 }
 
+int virt_release(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *digest)
+{
+	uint64_t expected;
+	if (!node_id_parse(digest, &expected))
+		return virt_fail(VIRT_USAGE, "a digest has 16 hexadecimal digits");
+	virDomainPtr domain = virDomainLookupByUUID(libvirt, uuid->bytes);
+	if (domain == NULL)
+		return tell(libvirt, uuid, domain_see);
+	char *xml = virDomainGetXMLDesc(domain, VIRT_WHOLE_XML);
+	int code = xml == NULL ? virt_failed() : VIRT_DONE;
+	if (xml != NULL)
+		code = vm_digest(text_bytes(xml)) == expected ? undefine(domain) : virt_fail(VIRT_REFUSED, "it was edited just now: try again");
+	free(xml);
+	virDomainFree(domain);
+	return code == VIRT_DONE ? tell(libvirt, uuid, domain_see) : code;
+}
+
+static int rename_to(virDomainPtr domain, const char *name)
+{
+	int code = virt_is_off(domain);
+	if (code == VIRT_DONE)
+		code = state_follow_rename(domain, name);
+	return code == VIRT_DONE && virDomainRename(domain, name, 0) < 0 ? virt_failed() : code;
+}
+
 int virt_rename(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *name)
 {
 	virDomainPtr domain = virDomainLookupByUUID(libvirt, uuid->bytes);
 	if (domain == NULL)
 		return virt_failed();
-	int code = strcmp(virDomainGetName(domain), name) == 0 ? VIRT_DONE : is_off(domain);
-	if (code == VIRT_DONE && strcmp(virDomainGetName(domain), name) != 0 && virDomainRename(domain, name, 0) < 0)
-		code = virt_failed();
+	int code = strcmp(virDomainGetName(domain), name) == 0 ? VIRT_DONE : rename_to(domain, name);
 	virDomainFree(domain);
-	return code == VIRT_DONE ? tell(libvirt, uuid) : code;
+	return code == VIRT_DONE ? tell(libvirt, uuid, domain_see) : code;
+}
+
+static int accept_definition(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml)
+{
+	struct vm_definition resolved;
+	int code = virt_accept(libvirt, uuid, xml, &resolved);
+	if (code == VIRT_DONE)
+		code = virt_can_replace(libvirt, &resolved.vm);
+	return code == VIRT_DONE ? virt_print(&resolved.vm) : code;
 }
 
 int virt_perform(virConnectPtr libvirt, const char *word, const struct vm_uuid *uuid, struct bytes definition)
 {
-	int code = strcmp(word, "define") == 0   ? define(libvirt, uuid, definition)
-	           : strcmp(word, "accept") == 0 ? virt_accept(libvirt, uuid, (const char *)definition.data)
-	                                         : change(libvirt, word, uuid);
-	return code == VIRT_DONE ? tell(libvirt, uuid) : code;
+	if (strcmp(word, "describe") == 0)
+		return tell(libvirt, uuid, describe_domain);
+	if (strcmp(word, "accept") == 0)
+		return accept_definition(libvirt, uuid, (const char *)definition.data);
+	int code = strcmp(word, "define") == 0 ? define(libvirt, uuid, definition) : change(libvirt, word, uuid);
+	return code == VIRT_DONE ? tell(libvirt, uuid, domain_see) : code;
 }

@@ -1,0 +1,114 @@
+#include "actions/vm/vm_move_steps.h"
+
+#include "actions/programs.h"
+#include "actions/vm/vm_portable.h"
+#include "proto/text.h"
+
+static bool state_must_be_shared(const struct arguments *arguments, const char *memo)
+{
+	return leave_is_sure(leave_read(memo).proof) &&
+	       arguments_get(arguments, "without_state") == NULL;
+}
+
+bool vm_note_last_report(const struct plan_context *context, const struct vm_row *row,
+                         struct operation_plan *plan)
+{
+	struct vm_seen vm;
+	vm_described(context->view, row, &vm);
+	return vm.needs.state != NEEDS_RESOLVED ||
+	       memo_set_hex(
+		   plan->memo, "files",
+		   vm_fingerprint(&vm, state_must_be_shared(context->arguments, plan->memo)));
+}
+
+BUILD(vm_describe)
+{
+	return vm_ask_driver(context, "describe", out);
+}
+
+JUDGE(vm_judge_departure)
+{
+	struct vm_seen vm;
+	if (vm_looked(context, result, why) != STEP_OK)
+		return STEP_FAILED;
+	if (driver_read(result->out, &vm) != DRIVER_VM || !vm.persistent) {
+		memo_set(context->memo, "state", "none");
+		return STEP_OK;
+	}
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	if (row == NULL || !vm_can_leave(context->view, row, &vm, why))
+		return STEP_FAILED;
+	bool has_state =
+	    vm_needs_find(&vm.needs, NEED_NVRAM, NULL) || vm_needs_find(&vm.needs, NEED_TPM, NULL);
+	if (memo_set_hex(context->memo, "digest", vm.digest) &&
+	    memo_set_hex(context->memo, "files", vm_fingerprint(&vm, false)) &&
+	    (!has_state || memo_set(context->memo, "carry", "yes")))
+		return STEP_OK;
+	return verdict_why(why, STEP_FAILED, "its name is too long");
+}
+
+JUDGE(vm_judge_defined_departure)
+{
+	enum step_verdict verdict = vm_judge_departure(context, result, why);
+	if (verdict == STEP_OK && vm_was_missing(context, why) == STEP_OK)
+		return verdict_why(why, STEP_FAILED, "it was undefined in libvirt meanwhile");
+	return verdict;
+}
+
+JUDGE(vm_judge_arrival)
+{
+	struct vm_seen vm;
+	if (vm_did(context, result, why) != STEP_OK)
+		return STEP_FAILED;
+	if (driver_read(result->out, &vm) != DRIVER_VM)
+		return verdict_why(why, STEP_FAILED, "essaim-virt did not describe it");
+	/* In a move the old host has vouched for the rest, and the volumes may not be active here
+	 * yet. */
+	unsigned checks = leave_is_sure(leave_read(context->memo).proof) ? PORTABLE_UNDERSTOOD : 0;
+	if (state_must_be_shared(&context->operation->arguments, context->memo))
+		checks |= PORTABLE_STATE;
+	return vm_can_arrive(context->view, &vm, memo_get_hex(context->memo, "files"), checks, why)
+	           ? STEP_OK
+	           : STEP_FAILED;
+}
+
+CHECK(vm_edits_are_recorded)
+{
+	enum step_verdict verdict = vm_leaves(context, why);
+	if (verdict != STEP_OK)
+		return verdict;
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	if (row == NULL)
+		return STEP_FAILED;
+	return vm_is_recorded(row, memo_get_hex(context->memo, "digest"), why) ? STEP_OK
+	                                                                       : STEP_WAIT;
+}
+
+CHECK(vm_has_state)
+{
+	char text[8];
+	return memo_get(context->memo, "carry", text, sizeof text) ? STEP_OK : STEP_SKIP;
+}
+
+/* WORD UUID, and a value from the memo. */
+static bool ask_with(CONTEXT, const char *word, const char *key, struct command_line *out)
+{
+	char value[17];
+	if (!memo_get(context->memo, key, value, sizeof value) ||
+	    !vm_ask_driver(context, word, out))
+		return false;
+	command_word(out, "%s", value);
+	return true;
+}
+
+BUILD(vm_import_state)
+{
+	bool built = ask_with(context, "import", "from", out);
+	out->program = PROGRAM_VIRT_IMPORT;
+	return built;
+}
+
+BUILD(vm_release)
+{
+	return ask_with(context, "release", "digest", out);
+}

@@ -1,0 +1,25 @@
+/*
+ * vm_move_steps.h: the steps of `vm start` that take everything along to another host.
+ *
+ * The memo: digest= of the definition that the old host's libvirt has, files= (vm_fingerprint),
+ * and carry=yes if the machine has UEFI variables or TPM state.
+ */
+#ifndef ESSAIM_VM_MOVE_STEPS_H
+#define ESSAIM_VM_MOVE_STEPS_H
+
+#include "actions/vm/vm_steps.h"
+
+/* For a failover: notes what the dead host last reported. False: the memo is full. */
+bool vm_note_last_report(const struct plan_context *context, const struct vm_row *row,
+                         struct operation_plan *plan);
+
+BUILD(vm_describe);
+JUDGE(vm_judge_departure);         /* memo state=none if libvirt has no lasting definition */
+JUDGE(vm_judge_defined_departure); /* the same, but that is a failure */
+JUDGE(vm_judge_arrival);
+CHECK(vm_edits_are_recorded); /* waits for node/upkeep/definition_sync.c */
+CHECK(vm_has_state);
+BUILD(vm_import_state);
+BUILD(vm_release);
+
+#endif

@@ -1,0 +1,186 @@
+/*
+ * volume_disks.c: which virtual machines need a volume, by the hosts' reports and the ledger. LVM and the file system
+ * cannot tell that of a machine that is off. The hosts are also asked afresh: node/requests/preflight.h.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/storage/storage_rows.h"
+#include "actions/storage/volume_disks.h"
+#include "actions/vm/verb_vm_sync.h"
+#include "actions/vm/vm_disks.h"
+#include "actions/vm/vm_leave.h"
+#include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/vm_rows.h"
+#include "actions/vm/vm_since_boot.h"
+#include "proto/text.h"
+
+void volume_mapped(const char *group, const char *name, char *out, size_t size)
+{
+	const char *const parts[] = {group, name};
+	size_t used = (size_t)snprintf(out, size, "/dev/mapper/");
+	for (int i = 0; i < 2; i++) {
+		for (const char *at = parts[i]; *at != '\0' && used + 3 < size; at++) {
+			out[used++] = *at;
+			if (*at == '-')
+				out[used++] = '-';
+		}
+		if (i == 0 && used + 1 < size)
+			out[used++] = '-';
+	}
+	out[used] = '\0';
+}
+
+struct search {
+	const struct engine_view *view;
+	const struct volume_place *place;
+	char path[1024];
+	instant now_wall;
+	enum disk_use use; /* the strongest so far, explained in `why` */
+	struct step_why *why;
+	node_id *hosts;
+	uint32_t host_count, hosts_max;
+};
+
+static struct vm_kept machine; /* both large, and used for the length of one call */
+static struct vm_seen written;
+
+static bool begin(struct search *s)
+{
+	return storage_volume_path(&s->place->storage, s->place->volume.name, s->path,
+	                           sizeof s->path);
+}
+
+/* Does the volume's path mean this volume on that node? */
+static bool reaches(const struct search *s, node_id node)
+{
+	return s->place->storage.shared || s->place->node.id == node;
+}
+
+/* What is unknown about a host without the storage does not matter. */
+static void found(struct search *s, enum disk_use use, const char *name,
+                  const struct engine_member *node, const char *reason)
+{
+	if (use <= s->use || (use == DISK_USE_UNKNOWN && !storage_on(&s->place->storage, node->id)))
+		return;
+	s->use = use;
+	disk_use_say(use, name, node->name, reason, s->why);
+}
+
+/* Why a report that does not name the volume proves nothing; NULL: it does. */
+static const char *doubt(const struct engine_view *view, const struct engine_member *node,
+                         const struct vm_seen *vm)
+{
+	if (node->state == UNREACHABLE && !leave_surely_off(view, node->id))
+		return "that host does not answer, and was not declared dead";
+	if (vm->needs.state == NEEDS_ABSENT && view_level(view) < VM_SYNC_LEVEL)
+		return "the older essaim on that host does not report links, pools and backing "
+		       "files";
+	return NULL;
+}
+
+static bool seen(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct search *s = context;
+	char last[OPERATION_WORD_MAX + 1];
+	const char *reason;
+	if (!reaches(s, node->id))
+		return false;
+	enum disk_use use = disk_use_by(vm, s->path, &reason);
+	if (use == DISK_UNUSED && (reason = doubt(s->view, node, vm)) != NULL)
+		use = DISK_USE_UNKNOWN;
+	if (use <= s->use)
+		return false;
+	vm_done_lately(s->view, vm->name, node->name, s->now_wall, last);
+	if (strcmp(last, "undefine") != 0) /* else that node has not told yet */
+		found(s, use, vm->name, node, reason);
+	return s->use == DISK_USED;
+}
+
+/* The next machine of the ledger that could have the volume, into `machine` and `written`. */
+static bool next_kept(const struct search *s, uint32_t *cursor)
+{
+	while (vm_next(s->view, cursor, &machine)) {
+		machine.row.node = view_known_as(s->view, machine.row.node);
+		if (!reaches(s, machine.row.node))
+			continue;
+		vm_needs_written(machine.row.definition, &written.needs);
+		return true;
+	}
+	return false;
+}
+
+/* Of ours the ledger knows, also while their node is away or libvirt has lost them. */
+static void search_ledger(struct search *s)
+{
+	struct engine_member node;
+	struct vm_seen reported;
+	const char *reason;
+	for (uint32_t cursor = 0; s->use != DISK_USED && next_kept(s, &cursor);) {
+		if (!view_member_by_id(s->view, machine.row.node, &node))
+			node = (struct engine_member){.id = machine.row.node,
+			                              .name = "a node that left"};
+		enum disk_use use = disk_use_by(&written, s->path, &reason);
+		found(s, use, machine.row.name, &node, reason);
+		bool indirect = vm_needs_find(&written.needs, NEED_POOL_VOLUME, NULL) ||
+		                memmem(machine.row.definition.data, machine.row.definition.size,
+		                       "qcow2", 5) != NULL;
+		if (s->use == DISK_UNUSED && indirect &&
+		    !vm_seen_at_home(s->view, &machine.row, &reported))
+			found(s, DISK_USE_UNKNOWN, machine.row.name, &node,
+			      "its host does not report its pools and backing files");
+	}
+}
+
+static void add_host(struct search *s, node_id node, const struct vm_seen *vm)
+{
+	const char *reason;
+	for (uint32_t i = 0; i < s->host_count; i++) {
+		if (s->hosts[i] == node)
+			return;
+	}
+	if (s->host_count < s->hosts_max && reaches(s, node) &&
+	    disk_use_by(vm, s->path, &reason) == DISK_USED)
+		s->hosts[s->host_count++] = node;
+}
+
+static bool add_if_alive(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct search *s = context;
+	if (vm_state_alive(vm->state) && !leave_surely_off(s->view, node->id))
+		add_host(s, node->id, vm);
+	return false;
+}
+
+static bool add_if_reachable(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	if (node->state != UNREACHABLE)
+		add_host(context, node->id, vm);
+	return false;
+}
+
+uint32_t volume_machine_hosts(const struct engine_view *view, const struct volume_place *place,
+                              node_id *out, uint32_t max)
+{
+	struct search s = {.view = view, .place = place, .hosts = out, .hosts_max = max};
+	if (!begin(&s))
+		return 0;
+	vm_walk(view, add_if_alive, &s);
+	for (uint32_t cursor = 0; next_kept(&s, &cursor);)
+		add_host(&s, machine.row.node, &written);
+	vm_walk(view, add_if_reachable, &s);
+	return s.host_count;
+}
+
+int volume_unused(const struct plan_context *context, const struct volume_place *place,
+                  struct step_why *why)
+{
+	struct search s = {
+	    .view = context->view, .place = place, .now_wall = context->now_wall, .why = why};
+	if (!begin(&s))
+		return 0;
+	vm_walk(s.view, seen, &s);
+	search_ledger(&s);
+	return s.use == DISK_UNUSED ? 0 : -EBUSY;
+}

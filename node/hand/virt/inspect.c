@@ -1,0 +1,134 @@
+#include "node/hand/virt/inspect.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "actions/engine/verb.h"
+
+#define PATIENCE_S 5 /* well below the 15 s after which `watch` gives up */
+#define LINKS_MAX 40 /* as in the kernel */
+#define BY_NAME "/dev/disk/by-id/dm-name-"
+
+/* Static, because a thread that hangs outlives the call that started it. */
+static struct {
+	pthread_t thread;
+	bool hangs, with_header;
+	struct inspection result;
+} work;
+
+bool path_beside(const char *path, const char *name, char out[PATH_MAX])
+{
+	const char *slash = name[0] == '/' ? NULL : strrchr(path, '/');
+	return snprintf(out, PATH_MAX, "%.*s%s", slash == NULL ? 0 : (int)(slash + 1 - path), path,
+	                name) < PATH_MAX;
+}
+
+/* A link to an inactive logical volume dangles, but still tells which volume is meant. */
+static void resolve_missing(char path[PATH_MAX])
+{
+	char target[PATH_MAX], next[PATH_MAX];
+	for (int i = 0; i < LINKS_MAX; i++) {
+		ssize_t size = readlink(path, target, sizeof target - 1);
+		if (size < 0)
+			break;
+		target[size] = '\0';
+		if (!path_beside(path, target, next))
+			return;
+		say(path, PATH_MAX, "%s", next);
+	}
+	say(next, sizeof next, "%s", path);
+	if (strncmp(next, BY_NAME, strlen(BY_NAME)) == 0) {
+		say(path, PATH_MAX, "/dev/mapper/%s", next + strlen(BY_NAME));
+		return;
+	}
+	/* Resolves the longest beginning that exists. */
+	for (char *slash = strrchr(next, '/'); slash != NULL; slash = strrchr(next, '/')) {
+		*slash = '\0';
+		if (realpath(next, target) == NULL)
+			continue;
+		say(next, sizeof next, "%s%s", strcmp(target, "/") == 0 ? "" : target,
+		    path + (slash - next));
+		say(path, PATH_MAX, "%s", next);
+		return;
+	}
+}
+
+/* The number in /dev/dm-N differs from host to host. */
+static void name_mapped_device(struct inspection *found)
+{
+	char text[256];
+	say(text, sizeof text, "/sys/dev/block/%u:%u/dm/name", major(found->status.st_rdev),
+	    minor(found->status.st_rdev));
+	FILE *in = fopen(text, "re");
+	if (in == NULL)
+		return;
+	if (fgets(text, sizeof text, in) != NULL)
+		say(found->path, PATH_MAX, "/dev/mapper/%.*s", (int)strcspn(text, "\n"), text);
+	fclose(in);
+}
+
+static void read_header(struct inspection *found)
+{
+	uint8_t start[QCOW2_HEADER_SIZE];
+	int fd = open(found->path, O_RDONLY | O_CLOEXEC);
+	ssize_t size = fd < 0 ? -1 : read(fd, start, sizeof start);
+	if (size < 0)
+		found->error = errno;
+	else
+		found->format =
+		    qcow2_header_read((struct bytes){start, (size_t)size}, &found->header);
+	if (fd >= 0)
+		close(fd);
+}
+
+static void *inspect(void *unused)
+{
+	struct inspection *found = &work.result;
+	char real[PATH_MAX];
+	if (realpath(found->path, real) == NULL || stat(real, &found->status) < 0) {
+		found->error = errno;
+		resolve_missing(found->path);
+		return NULL;
+	}
+	say(found->path, PATH_MAX, "%s", real);
+	if (work.with_header && (S_ISREG(found->status.st_mode) || S_ISBLK(found->status.st_mode)))
+		read_header(found);
+	if (S_ISBLK(found->status.st_mode))
+		name_mapped_device(found);
+	return NULL;
+}
+
+bool inspect_path(const char *path, bool with_header, struct inspection *out)
+{
+	struct timespec until;
+	if (work.hangs && pthread_tryjoin_np(work.thread, NULL) != 0)
+		return false;
+	work.hangs = false;
+	work.with_header = with_header;
+	work.result = (struct inspection){.format = QCOW2_OTHER_FORMAT};
+	say(work.result.path, PATH_MAX, "%s", path);
+	if (pthread_create(&work.thread, NULL, inspect, NULL) != 0)
+		return false;
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += PATIENCE_S;
+	work.hangs = pthread_clockjoin_np(work.thread, NULL, CLOCK_MONOTONIC, &until) != 0;
+	if (!work.hangs)
+		*out = work.result;
+	return !work.hangs;
+}
+
+bool inspections_match(const struct inspection *a, const struct inspection *b)
+{
+	if (a->error != 0 || b->error != 0)
+		return false;
+	if (S_ISBLK(a->status.st_mode) && S_ISBLK(b->status.st_mode))
+		return a->status.st_rdev == b->status.st_rdev;
+	return a->status.st_dev == b->status.st_dev && a->status.st_ino == b->status.st_ino;
+}

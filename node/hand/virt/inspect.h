@@ -1,0 +1,33 @@
+/*
+ * inspect.h: what a path leads to on this host.
+ */
+#ifndef ESSAIM_VIRT_INSPECT_H
+#define ESSAIM_VIRT_INSPECT_H
+
+#include <limits.h>
+#include <sys/stat.h>
+
+#include "actions/vm/qcow2_header.h"
+
+struct inspection {
+	/* Without links, also if it does not exist. A mapped device is /dev/mapper/NAME. */
+	char path[PATH_MAX];
+	int error; /* of stat, or of reading the header */
+	struct stat status;
+	enum qcow2_result format;
+	struct qcow2_header header;
+};
+
+/*
+ * False: a file system hangs. Later calls then fail at once until it answers, so that a dead NFS
+ * server does not keep this host from reporting and stopping its machines.
+ */
+bool inspect_path(const char *path, bool with_header, struct inspection *out);
+
+/* The same inode, or the same block device. */
+bool inspections_match(const struct inspection *a, const struct inspection *b);
+
+/* `name` as seen from the folder that contains `path`. False: too long. */
+bool path_beside(const char *path, const char *name, char out[PATH_MAX]);
+
+#endif

@@ -1,0 +1,22 @@
+/*
+ * survey.h: questions about all machines of this host, asked just before something is changed.
+ */
+#ifndef ESSAIM_VIRT_SURVEY_H
+#define ESSAIM_VIRT_SURVEY_H
+
+#include "actions/vm/vm_disks.h"
+#include "node/hand/virt/virt.h"
+
+struct path_user {
+	enum disk_use use;
+	char name[VM_NAME_MAX + 1], reason[VM_NEED_TEXT_MAX + 1];
+};
+
+/* A machine that needs that file or device, or else one that may. `except` may be NULL. */
+int survey_path(virConnectPtr libvirt, const char *path, const struct vm_uuid *except,
+                struct path_user *out);
+
+/* The words `users` and `running`; -1 for any other. `libvirt` is NULL if it does not answer. */
+int virt_survey(virConnectPtr libvirt, int argc, char **argv);
+
+#endif

@@ -1,0 +1,395 @@
+#include "node/requests/preflight.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/storage/volume_plan.h"
+#include "actions/verbs.h"
+#include "actions/vm/vm_choose.h"
+#include "actions/vm/vm_portable.h"
+#include "actions/vm/vm_ready.h"
+#include "node/body_clock.h"
+#include "node/net/tunnel.h"
+#include "node/runner/engine_body.h"
+#include "proto/shell.h"
+
+#define AGAIN (100 * MILLISECOND)
+#define PARALLEL 16 /* hosts that are asked at once */
+
+struct preflight;
+/* Each of these sets `why` to refuse, or calls ask or start_over. Else the request has passed. */
+typedef void begin_check(struct preflight *p, const struct plan_context *context);
+typedef void take_answer(struct preflight *p, const struct plan_context *context,
+                         struct bytes answer);
+
+struct question {
+	uint64_t number; /* 0: this slot is free */
+	char node[NAME_MAX_SIZE + 1];
+	take_answer *take;
+};
+
+struct preflight {
+	LIST_ENTRY(preflight) link;
+	struct body *body;
+	uint64_t client;
+	struct engine_request request;
+	begin_check *begin;
+	preflight_passed *passed;
+	struct event *timer;
+	instant began, until;
+	struct question questions[PARALLEL];
+	bool due; /* `begin` is to be called */
+	struct step_why why, waits_for;
+	uint32_t next_member;
+	node_id host; /* the machine's new one, or the one to be evacuated */
+	uint64_t digest, fingerprint;
+};
+
+static LIST_HEAD(, preflight) preflights = LIST_HEAD_INITIALIZER(preflights);
+
+/* ---- asking ---- */
+
+static struct plan_context context_of(struct preflight *p)
+{
+	struct now now;
+	body_clock_read(&now);
+	return (struct plan_context){.view = engine_body_view(p->body->engine, &now),
+	                             .noun = p->request.noun,
+	                             .verb = p->request.verb,
+	                             .arguments = &p->request.arguments,
+	                             .who = p->request.who,
+	                             .from = node_key_id(&p->body->keys.public_key),
+	                             .now_wall = now.wall};
+}
+
+static struct question *question_of(struct preflight *p, uint64_t number)
+{
+	for (int i = 0; i < PARALLEL; i++) {
+		if (p->questions[i].number == number)
+			return &p->questions[i];
+	}
+	return NULL;
+}
+
+static bool waits(struct preflight *p)
+{
+	for (int i = 0; i < PARALLEL; i++) {
+		if (p->questions[i].number == 0)
+			continue;
+		if (p->waits_for.text[0] == '\0' && body_clock_monotonic() >= p->until)
+			verdict_why(&p->waits_for, STEP_WAIT,
+			            "'%s' did not answer in time about its virtual machines: try a "
+			            "longer --timeout",
+			            p->questions[i].node);
+		return true;
+	}
+	return p->due;
+}
+
+/* Ends the preflight if it is decided. */
+static void settle(struct preflight *p)
+{
+	char what[64], hint[64];
+	struct client *client = control_client(p->body->control, p->client);
+	bool late = body_clock_monotonic() >= p->until;
+	if (client != NULL && p->why.text[0] == '\0' && waits(p)) {
+		if (!late)
+			return;
+		verdict_why(&p->why, STEP_FAILED, "%s",
+		            p->waits_for.text[0] != '\0' ? p->waits_for.text
+		                                         : "the hosts could not be asked in time");
+	}
+	LIST_REMOVE(p, link);
+	if (client != NULL && p->why.text[0] == '\0') {
+		duration left = p->until - body_clock_monotonic();
+		client->patience = left > AGAIN ? left : AGAIN;
+		p->passed(client, &p->request);
+	} else if (client != NULL) {
+		say(what, sizeof what, "'%s %s' was refused", p->request.noun, p->request.verb);
+		say(hint, sizeof hint, "essaim help %s %s", p->request.noun, p->request.verb);
+		client_refuse(client, 1, hint, what, "%s", p->why.text);
+	}
+	event_free(p->timer);
+	free(p);
+}
+
+static void on_answer(struct body *body, uint64_t number, struct tunnel *none, struct bytes answer,
+                      const char *why)
+{
+	struct preflight *p = LIST_FIRST(&preflights);
+	while (p != NULL && question_of(p, number) == NULL)
+		p = LIST_NEXT(p, link);
+	if (p == NULL)
+		return;
+	struct question *question = question_of(p, number);
+	struct plan_context context = context_of(p);
+	question->number = 0;
+	if (why[0] != '\0')
+		verdict_why(&p->why, STEP_FAILED,
+		            "'%s' could not be asked about its virtual machines: %s",
+		            question->node, why);
+	else
+		question->take(p, &context, answer);
+	settle(p);
+}
+
+/* `more` may be NULL. A slot must be free. */
+static void ask(struct preflight *p, node_id node, const char *word, const char *subject,
+                const char *more, take_answer *take)
+{
+	static uint64_t asked;
+	struct question *question = question_of(p, 0);
+	*question = (struct question){.number = ++asked, .take = take};
+	say(question->node, sizeof question->node, "%s", gossip_name(p->body->gossip, node));
+	if (!tunnel_ask(p->body->tunnels, node, (const char *const[]){word, subject, more},
+	                more == NULL ? 2 : 3, on_answer, asked))
+		verdict_why(&p->why, STEP_FAILED, "'%s' cannot be asked now: try again",
+		            question->node);
+}
+
+static void ask_about(struct preflight *p, node_id node, const char *word,
+                      const struct vm_uuid *uuid, take_answer *take)
+{
+	char text[VM_UUID_TEXT];
+	vm_uuid_text(uuid, text);
+	ask(p, node, word, text, NULL, take);
+}
+
+/* `reason` becomes the refusal if the time runs out. */
+static void start_over(struct preflight *p, const char *reason)
+{
+	verdict_why(&p->waits_for, STEP_WAIT, "%s", reason);
+	p->due = true;
+}
+
+/* The master's plan deals with hosts that are away or run an older release. */
+static bool can_be_asked(const struct engine_view *view, const struct engine_member *node)
+{
+	struct vm_head head;
+	return node->state != UNREACHABLE && vm_head_of(view, node->id, &head) && head.describes &&
+	       head.state != INVENTORY_NONE && head.state != INVENTORY_BLIND;
+}
+
+/* ---- volume remove, rename ---- */
+
+static void take_user(struct preflight *p, const struct plan_context *context, struct bytes answer)
+{
+	verdict_why(&p->why, STEP_FAILED, "%.*s", (int)answer.size, (const char *)answer.data);
+}
+
+static void begin_volume(struct preflight *p, const struct plan_context *context)
+{
+	const struct engine_view *view = context->view;
+	char path[1024];
+	struct volume_place place;
+	struct engine_member node;
+	struct step_why ignored;
+	if (volume_place_of(context, &place, &ignored) < 0 ||
+	    !storage_volume_path(&place.storage, place.volume.name, path, sizeof path))
+		return;
+	for (; view->member(view->context, p->next_member, &node); p->next_member++) {
+		if (question_of(p, 0) == NULL) {
+			p->due = true;
+			return;
+		}
+		if ((place.storage.shared ? storage_on(&place.storage, node.id)
+		                          : node.id == place.node.id) &&
+		    can_be_asked(view, &node))
+			ask(p, node.id, "users", path, node.name, take_user);
+	}
+}
+
+/* ---- node evacuate ---- */
+
+struct comparison {
+	struct bytes running; /* a uuid on each line */
+	size_t matched;
+};
+
+static bool has_stopped(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct comparison *c = context;
+	char uuid[VM_UUID_TEXT];
+	if (!vm_state_alive(vm->state))
+		return false;
+	vm_uuid_text(&vm->uuid, uuid);
+	c->matched++;
+	return memmem(c->running.data, c->running.size, uuid, strlen(uuid)) == NULL;
+}
+
+static void take_running(struct preflight *p, const struct plan_context *context,
+                         struct bytes answer)
+{
+	struct comparison c = {answer, 0};
+	if (vm_walk_node(context->view, &(struct engine_member){.id = p->host}, has_stopped, &c) ||
+	    c.matched != answer.size / VM_UUID_TEXT)
+		start_over(p,
+		           "its report does not yet list the machines that run there: try again");
+}
+
+static void begin_evacuate(struct preflight *p, const struct plan_context *context)
+{
+	const struct engine_view *view = context->view;
+	struct engine_member node;
+	struct registry_row row;
+	if (!view_member_by_name(view, arguments_get(context->arguments, "name"), &node) ||
+	    !can_be_asked(view, &node))
+		return;
+	for (uint32_t cursor = 0;
+	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);) {
+		const struct operation_row *open = row.operation;
+		if (strcmp(open->noun, "vm") == 0 && strcmp(open->verb, "start") == 0 &&
+		    open->target_count > 0 && open->targets[open->target_count - 1] == node.id) {
+			start_over(p, "a virtual machine is being started there: essaim op list");
+			return;
+		}
+	}
+	p->host = node.id;
+	ask(p, node.id, "running", "all", NULL, take_running);
+}
+
+/* ---- vm start, undefine ---- */
+
+/* The answer is a description, or a list of what this host lacks. */
+static void take_arrival(struct preflight *p, const struct plan_context *context,
+                         struct bytes answer)
+{
+	struct vm_seen vm;
+	if (driver_read(answer, &vm) != DRIVER_VM)
+		verdict_why(&p->why, STEP_FAILED, "\n%.*s", (int)answer.size - (answer.size > 0),
+		            (const char *)answer.data);
+	else if (vm.digest != p->digest)
+		start_over(p, "its new host does not have its latest definition yet: try again");
+	else
+		vm_can_arrive(context->view, &vm, p->fingerprint, 0, &p->why);
+}
+
+static void take_departure(struct preflight *p, const struct plan_context *context,
+                           struct bytes answer)
+{
+	struct vm_place place;
+	struct vm_seen vm;
+	struct step_why why;
+	if (vm_place_kept(context, &place, &why) < 0)
+		return;
+	if (driver_read(answer, &vm) == DRIVER_VM && vm.persistent) {
+		if (!vm_can_leave(context->view, place.row, &vm, &p->why))
+			return;
+		if (!vm_is_recorded(place.row, vm.digest, &why)) {
+			start_over(p, why.text);
+			return;
+		}
+		p->fingerprint = vm_fingerprint(&vm, false);
+	}
+	p->digest = vm_digest(place.row->definition);
+	ask_about(p, p->host, "admits", &place.row->uuid, take_arrival);
+}
+
+static void begin_start(struct preflight *p, const struct plan_context *context)
+{
+	struct vm_place place;
+	struct vm_seen vm;
+	struct step_why ignored;
+	bool anywhere = arguments_get(context->arguments, "anywhere") != NULL;
+	if ((anywhere ? vm_place_best : vm_place_on)(context, &place, &ignored) < 0 ||
+	    place.leaves == LEAVE_NOT || !vm_moves_whole(context->view, place.node.id) ||
+	    vm_startable(context, &place, &p->why) < 0)
+		return;
+	p->host = place.node.id;
+	if (place.leaves == LEAVE_ASKED) {
+		ask_about(p, place.row->node, "describe", &place.row->uuid, take_departure);
+		return;
+	}
+	vm_described(context->view, place.row, &vm);
+	p->fingerprint = vm.needs.state == NEEDS_RESOLVED ? vm_fingerprint(&vm, false) : 0;
+	p->digest = vm_digest(place.row->definition);
+	ask_about(p, p->host, "admits", &place.row->uuid, take_arrival);
+}
+
+static void take_history(struct preflight *p, const struct plan_context *context,
+                         struct bytes answer)
+{
+	struct vm_seen vm;
+	if (driver_read(answer, &vm) != DRIVER_VM)
+		return;
+	if (vm_state_alive(vm.state))
+		verdict_why(&p->why, STEP_FAILED, "it is %s: essaim vm shutdown %s",
+		            vm_state_name(vm.state), SHELL_WORD(vm.name));
+	else
+		vm_object_to_history(&vm, &p->why);
+}
+
+static void begin_undefine(struct preflight *p, const struct plan_context *context)
+{
+	struct vm_place place;
+	struct step_why ignored;
+	if (vm_place_of(context, &place, &ignored) == 0 && can_be_asked(context->view, &place.node))
+		ask_about(p, place.node.id, "describe", &place.row->uuid, take_history);
+}
+
+/* ---- all ---- */
+
+static void on_timer(evutil_socket_t none, short what, void *argument)
+{
+	struct preflight *p = argument;
+	struct plan_context context = context_of(p);
+	struct step_why ignored;
+	/* This node's ledger may still lack the end of the user's previous command. */
+	bool behind = p->body->control != NULL && p->body->control->behind &&
+	              body_clock_monotonic() < p->began + CATCH_UP_LIMIT;
+	if (p->due && !behind) {
+		p->due = false;
+		if (verb_arguments_check(verb_find(&verbs, context.noun, context.verb),
+		                         context.view, context.arguments, &ignored) == 0)
+			p->begin(p, &context);
+	}
+	settle(p);
+}
+
+static begin_check *check_of(const struct engine_request *request)
+{
+	const struct verb *verb = verb_find(&verbs, request->noun, request->verb);
+	if (verb == &verb_volume_remove || verb == &verb_volume_rename)
+		return begin_volume;
+	if (verb == &verb_node_evacuate)
+		return begin_evacuate;
+	if (request->dry_run && verb == &verb_vm_start)
+		return begin_start;
+	return request->dry_run && verb == &verb_vm_undefine ? begin_undefine : NULL;
+}
+
+void preflight(struct client *client, const struct engine_request *request,
+               preflight_passed *passed)
+{
+	struct timeval again;
+	if (check_of(request) == NULL) {
+		passed(client, request);
+		return;
+	}
+	struct preflight *p = malloc(sizeof *p);
+	struct event *timer =
+	    p == NULL ? NULL : event_new(client->body->base, -1, EV_PERSIST, on_timer, p);
+	if (timer == NULL) {
+		free(p);
+		client_refuse(client, 1, "essaim status", "out of memory",
+		              "the hosts cannot be asked");
+		return;
+	}
+	instant now = body_clock_monotonic();
+	*p = (struct preflight){.body = client->body,
+	                        .client = client->id,
+	                        .request = *request,
+	                        .begin = check_of(request),
+	                        .passed = passed,
+	                        .timer = timer,
+	                        .began = now,
+	                        .until = now + client->patience,
+	                        .due = true};
+	p->request.blob = (struct bytes){NULL, 0}; /* it was borrowed, and these verbs take none */
+	LIST_INSERT_HEAD(&preflights, p, link);
+	client_limit(client, client->patience + ANSWER_GRACE);
+	control_rows(client->control);
+	duration_timeval(AGAIN, &again);
+	event_add(timer, &again);
+	event_active(timer, EV_TIMEOUT, 0);
+}

@@ -1,0 +1,150 @@
+#include "node/upkeep/definition_sync.h"
+
+#include <string.h>
+
+#include "actions/vm/verb_vm_sync.h"
+#include "actions/vm/vm_portable.h"
+#include "actions/vm/vm_rows.h"
+#include "node/body_clock.h"
+#include "node/net/tunnel.h"
+#include "node/runner/engine_body.h"
+#include "proto/codec_registry.h"
+#include "proto/text.h"
+
+#define AGAIN (5 * SECOND)
+#define NO_CLIENT (UINT64_C(3) << 62) /* nobody waits for the answers */
+
+struct machine {
+	struct vm_uuid uuid;
+	char name[VM_NAME_MAX + 1];
+	uint64_t digest;
+	uint64_t settled; /* the version of its row for which nothing is left to do */
+	instant not_before;
+};
+
+/* One daemon, one thread. */
+static struct machine machines[VMS_MAX];
+static uint32_t machine_count;
+static bool reading;
+static char reading_name[VM_NAME_MAX + 1];
+static struct vm_kept kept;
+
+static const struct engine_view *view_of(struct body *body)
+{
+	struct now now;
+	body_clock_read(&now);
+	return engine_body_view(body->engine, &now);
+}
+
+static struct machine *machine_of(struct body *body, const struct vm_row *row)
+{
+	for (uint32_t i = 0; i < machine_count; i++) {
+		if (vm_uuid_equal(&machines[i].uuid, &row->uuid))
+			return row->node == node_key_id(&body->keys.public_key) ? &machines[i]
+			                                                        : NULL;
+	}
+	return NULL;
+}
+
+static void ask_master(struct body *body, uint64_t version, struct bytes definition)
+{
+	static struct engine_request request;
+	static uint8_t bytes[ENGINE_BYTES_MAX];
+	static uint64_t asked;
+	char text[24];
+	request = (struct engine_request){.ask = ASK_START,
+	                                  .detach = true,
+	                                  .noun = "vm",
+	                                  .verb = "sync",
+	                                  .who = "its own host",
+	                                  .blob = definition};
+	say(text, sizeof text, "%llu", (unsigned long long)version);
+	arguments_add(&request.arguments, "machine", reading_name);
+	arguments_add(&request.arguments, "version", text);
+	struct command command = {
+	    .kind = COMMAND_ENGINE,
+	    .if_version = NO_VERSION,
+	    .value = {bytes, engine_request_encode(&request, bytes, sizeof bytes)}};
+	body_step(body, &(struct input){.kind = INPUT_REQUEST,
+	                                .request = {.client = NO_CLIENT + asked++,
+	                                            .command = &command,
+	                                            .patience = AGAIN}});
+}
+
+static void on_definition(struct body *body, uint64_t version, struct tunnel *none,
+                          struct bytes definition, const char *why)
+{
+	reading = false;
+	if (why[0] != '\0' || !vm_find(view_of(body), reading_name, &kept, NULL))
+		return;
+	struct machine *machine = machine_of(body, &kept.row);
+	if (machine == NULL || vm_digest(definition) == vm_digest(kept.row.definition))
+		return;
+	if (vm_sync_fits(&kept.row, definition))
+		ask_master(body, version, definition);
+	else
+		machine->settled = version; /* the doctor reports it */
+}
+
+static void compare(struct body *body, const struct engine_view *view, struct machine *machine)
+{
+	char uuid[VM_UUID_TEXT];
+	struct registry_row row;
+	if (!view->row(view->context, REGISTRY_MACHINE, text_bytes(machine->name), &row) ||
+	    row.version == machine->settled || body_clock_monotonic() < machine->not_before ||
+	    !vm_find(view, machine->name, &kept, NULL))
+		return;
+	if (vm_digest(kept.row.definition) == machine->digest ||
+	    machine_of(body, &kept.row) != machine) {
+		machine->settled = row.version;
+	} else if (vm_sync_allowed(view, &kept.row)) {
+		vm_uuid_text(&machine->uuid, uuid);
+		memcpy(reading_name, machine->name, sizeof reading_name);
+		machine->not_before = body_clock_monotonic() + AGAIN;
+		reading = tunnel_ask(body->tunnels, kept.row.node,
+		                     (const char *const[]){"definition", uuid}, 2, on_definition,
+		                     row.version);
+	}
+}
+
+void definition_sync_tick(struct body *body)
+{
+	if (machine_count == 0)
+		return;
+	const struct engine_view *view = view_of(body);
+	for (uint32_t i = 0; i < machine_count && !reading; i++)
+		compare(body, view, &machines[i]);
+}
+
+void definition_sync_report(struct body *body, const struct vm_seen *list, uint32_t count)
+{
+	machine_count = 0;
+	for (uint32_t i = 0; i < count; i++) {
+		if (!list[i].persistent || list[i].digest == 0)
+			continue;
+		struct machine *machine = &machines[machine_count++];
+		if (machine->digest == list[i].digest)
+			continue; /* the digest covers its name and uuid */
+		*machine = (struct machine){.uuid = list[i].uuid, .digest = list[i].digest};
+		memcpy(machine->name, list[i].name, sizeof machine->name);
+	}
+	definition_sync_tick(body);
+}
+
+uint32_t definition_sync_warnings(struct body *body, struct vm_warning *out, uint32_t max)
+{
+	const struct engine_view *view = view_of(body);
+	struct step_why why;
+	uint32_t count = 0;
+	for (uint32_t cursor = 0;
+	     machine_count > 0 && count < max && vm_next(view, &cursor, &kept);) {
+		const struct machine *machine = machine_of(body, &kept.row);
+		if (machine == NULL)
+			continue;
+		out[count].unprotected = kept.row.restart && !vm_armed(&kept.row) &&
+		                         !vm_can_fail_over(view, &kept.row, &why);
+		if (out[count].unprotected || !vm_is_recorded(&kept.row, machine->digest, &why))
+			memcpy(out[count++].name, kept.row.name, sizeof out->name);
+	}
+	return count;
+}
