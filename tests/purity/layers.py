@@ -18,7 +18,7 @@ PLACED = {  # files that do not belong to the layer of their folder
     "actions/view_names.h": "actions/engine",
 }
 PROGRAMS = ("node/cli/", "node/hand/")  # programs of their own, which the rest of node/ must not include
-BACK_EDGES = 22  # the length of back_edges.txt; it may only be lowered
+BACK_EDGES = 19  # the length of back_edges.txt; it may only be lowered
 
 
 def layer_of(path: str) -> str:
