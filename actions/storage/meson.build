@@ -9,7 +9,6 @@ actions_sources += files(
   'verb_storage.c',
   'verb_volume.c',
   'verb_volume_adopt.c',
-  'volume_disks.c',
   'volume_files.c',
   'volume_hosts.c',
   'volume_lvm.c',
