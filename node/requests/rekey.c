@@ -8,6 +8,7 @@
 #include "node/store/data_folder.h"
 #include "node/runner/engine_body.h"
 #include "node/random_bytes.h"
+#include "proto/shell.h"
 #include "proto/text.h"
 #include "node/upkeep/vm_guard.h"
 #include "actions/vm/vm_rows.h"
@@ -50,11 +51,11 @@ static void begin(struct client *client, const struct node_keys *next)
 static bool guards_nothing(struct client *client, const struct engine_view *view, node_id self)
 {
 	static struct vm_kept kept; /* large, and used for the length of one call */
-	char hint[VM_NAME_MAX + 32];
+	char hint[SHELL_WORD_SIZE + 32];
 	for (uint32_t cursor = 0; vm_next(view, &cursor, &kept);) {
 		if (!kept.row.restart || view_known_as(view, kept.row.node) != self)
 			continue;
-		snprintf(hint, sizeof hint, "essaim vm set %s --ha no", kept.row.name);
+		snprintf(hint, sizeof hint, "essaim vm set %s --ha no", SHELL_WORD(kept.row.name));
 		client_refuse(client, 1, hint, REFUSED,
 		              "'%s' runs here only while a master permits it to this node's present key, as it is started elsewhere when "
 		              "its host dies", kept.row.name);

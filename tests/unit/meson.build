@@ -74,6 +74,7 @@ unit_tests = {
   'capacity': {'sources': ['test_capacity.c', 'band.c'], 'deps': [gossip]},
   'relay': {'sources': ['test_relay.c', 'band.c'], 'deps': [gossip]},
   'vm_needs': {'sources': ['test_vm_needs.c'], 'deps': [actions]},
+  'vm_names': {'sources': ['test_vm_names.c'], 'deps': [actions]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.
