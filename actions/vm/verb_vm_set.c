@@ -13,6 +13,7 @@
 #include "actions/verbs.h"
 #include "proto/shell.h"
 #include "proto/text.h"
+#include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_resize.h"
 #include "actions/vm/vm_steps.h"
 
@@ -120,6 +121,8 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 		return r;
 	wanted = *place.row;
 	r = take_settings(context->arguments, &wanted, why);
+	if (r == 0 && wanted.restart && arguments_get(context->arguments, "ha") != NULL && !vm_can_fail_over(context->view, &wanted, why))
+		r = -EINVAL;
 	if (r == 0)
 		r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r == 0 && resized)

@@ -322,6 +322,11 @@ static void show_why_of(const json_t *result)
 		show_field("ha", "restart: if its host dies it is started elsewhere");
 	else if (strcmp(json_text(vm, "ha"), "not armed") == 0)
 		show_field("ha", "restart, but its host does not guard it%s", strcmp(json_text(last, "verb"), "arm") == 0 ? ": see below" : " yet");
+	if (*json_text(vm, "ha_obstacles") != '\0') {
+		json_t *obstacles = reasons_json(json_text(vm, "ha_obstacles"));
+		reasons_print(stdout, obstacles);
+		json_decref(obstacles);
+	}
 	if (json_is_object(locked))
 		show_field("locked", "by operation %lld, %s %s of %s, for %s: essaim op show %lld", (long long)json_number(locked, "operation"),
 			   json_text(locked, "noun"), json_text(locked, "verb"), json_text(locked, "who"), show_duration(locked, "age_ms"),
