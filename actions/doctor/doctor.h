@@ -36,6 +36,7 @@ struct patient_member {
 	bool has_time;     /* it has said how its clock is kept */
 	bool synchronised; /* its clock is kept, by its own word */
 	uint32_t shut;     /* attempts in a row to open a connection to it that came to nothing */
+	bool relayed;      /* we reach it only through another member */
 	uint32_t stalls;   /* recent streams to it that opened and then timed out with data unacknowledged */
 };
 
@@ -69,6 +70,8 @@ struct patient {
 	uint64_t due_commit;
 	duration due_age;
 	uint32_t voters_impaired; /* reachable, but found not to vote or store by any member */
+	uint32_t ledger_percent, members_percent; /* of the room for users' keys; of members_max */
+	node_id smallest_ledger;                  /* whose ledger_size limits the cluster; 0: all are equal */
 	/* what self observed; NULL: nothing yet */
 	const struct usage_fact *usage;
 	const struct clock_fact *clock;

@@ -76,7 +76,7 @@
 	     "Packets pass but TCP does not: joins, snapshots and big writes need it.",             \
 	     "nft list ruleset   # port 7800 tcp on {about}")                                       \
 	CODE(26, LINK_CUT, NETWORK, ERROR, "{where} cannot reach {about}, which other members can", \
-	     "Nothing passes on the link between the two, though both are running.", \
+	     "The link between the two is cut. Another member relays essaim's messages if all are upgraded, but not DRBD's or ssh's.", \
 	     "ping -c 3 {detail}; nft list ruleset   # on {where}") \
 	CODE(27, STREAM_STALLED, NETWORK, ERROR, "streams from {where} to {about} open, but their data does not arrive", \
 	     "Usually a tunnel or switch drops large packets silently. Lower the MTU of both hosts to what the path carries.", \
@@ -121,6 +121,15 @@
 	CODE(53, STORE_FAILED, DISK, ERROR, "the store of {about} cannot be written",               \
 	     "It votes for nobody until its disk works again.",                                     \
 	     "dmesg | tail; df -h /var/lib/essaim   # on {about}")                                  \
+	CODE(54, LEDGER_FULL, DISK, ERROR, "the ledger's room for keys is {1} % used", \
+	     "When it is full, writes that add data are refused. Administration keeps working.", \
+	     "essaim kv list   # then delete keys, or raise ledger_size in [limits] on every node and restart them in turn") \
+	CODE(55, MEMBERS_FULL, DISK, WARNING, "the table of members on {about} is {1} % used", \
+	     "Former members and changed keys count too. When it is full, joins and changes of keys are refused.", \
+	     "essaim node list   # then raise members_max in [limits] on every node and restart them in turn") \
+	CODE(56, LEDGER_SIZES, DISK, INFO, "{about} has a smaller ledger_size than other members", \
+	     "The smallest ledger_size is the capacity of the whole cluster.", \
+	     "systemctl restart essaimd   # on {about}, after raising ledger_size in [limits]") \
 	CODE(60, HOST_LOADED, HOST, WARNING, "the daemon of {about} was late by {1ms}",             \
 	     "A machine that starves its daemons answers probes late and loses the lease.",         \
 	     "essaim node show {about}; vmstat 1   # on {about}")                                   \

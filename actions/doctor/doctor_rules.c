@@ -10,6 +10,8 @@
 #define CLONE_SHOWN (600 * SECOND)
 /* Longer than the quarantine after a restart, and than the gap between two checks of a doubtful link. */
 #define SILENT_LONG (8 * SECOND)
+#define CAPACITY_WARNING 80 /* percent */
+#define CAPACITY_ERROR 95
 
 /* ---- quorum ---- */
 
@@ -173,14 +175,14 @@ static void judge_accuser(struct exam *exam, node_id accuser)
 /* Of what single packets do not prove: three times in a row is no mere loss. */
 #define IN_A_ROW 3
 
-/* The member counts as reachable only because others reach it: we hear nothing, and no connection opens. */
+/* Without a relay, as during an upgrade: others reach the member, but we hear nothing and no connection opens. */
 static bool link_is_cut(const struct exam *exam, const struct patient_member *m)
 {
 	const struct member_view *v = &m->view;
+	if (m->relayed)
+		return true;
 	if (v->heard_ago >= 0 && v->heard_ago < SILENT_LONG)
 		return false;
-	if (v->master && exam->patient->status->relay != 0)
-		return true;
 	if (exam_before(exam, DOCTOR_LINK_CUT, v->id) != NULL)
 		return v->state == REACHABLE || v->state == SUSPECT;
 	return v->state == REACHABLE && m->shut >= 2;
@@ -324,6 +326,18 @@ static void judge_unknown(struct exam *exam, bool unknown, instant since, const 
 		          what);
 }
 
+static void judge_capacity(struct exam *exam, node_id self)
+{
+	const struct patient *p = exam->patient;
+	if (p->ledger_percent >= CAPACITY_WARNING)
+		exam_find(exam, DOCTOR_LEDGER_FULL, p->ledger_percent >= CAPACITY_ERROR ? SEVERITY_ERROR : SEVERITY_WARNING,
+		          0, p->ledger_percent, 0, NULL);
+	if (p->members_percent >= CAPACITY_WARNING)
+		exam_find(exam, DOCTOR_MEMBERS_FULL, SEVERITY_WARNING, self, p->members_percent, 0, NULL);
+	if (p->smallest_ledger != 0)
+		exam_find(exam, DOCTOR_LEDGER_SIZES, SEVERITY_INFO, p->smallest_ledger, 0, 0, NULL);
+}
+
 void doctor_hosts(struct exam *exam)
 {
 	const struct patient *p = exam->patient;
@@ -338,6 +352,7 @@ void doctor_hosts(struct exam *exam)
 	              p->clock == NULL ? 0 : p->clock->since_wall, FACT_KEY_CLOCK);
 	judge_unknown(exam, p->dns != NULL && p->dns->unknown,
 	              p->dns == NULL ? 0 : p->dns->since_wall, FACT_KEY_DNS);
+	judge_capacity(exam, self);
 	judge_same_name(exam);
 	if (p->configured_name != NULL && strcmp(p->configured_name, p->status->name) != 0)
 		exam_find(exam, DOCTOR_NAME_IGNORED, SEVERITY_INFO, self, 0, 0, p->configured_name);

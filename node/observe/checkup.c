@@ -113,6 +113,7 @@ static uint32_t gather(const struct body *body, const struct now *now, struct pa
 		}
 		(*out)[count] =
 		    (struct patient_member){.view = view, .shut = link_watch_shut(body->links, view.id),
+		                            .relayed = gossip_relay(body->gossip, view.id) != 0,
 		                            .stalls = link_watch_stalls(body->links, view.id)};
 		if (view.self)
 			*self = count;
@@ -256,6 +257,21 @@ static void add_progress(struct checkup *c, const struct now *now, struct patien
 	json_decref(impaired);
 }
 
+static uint32_t percent(uint32_t used, uint32_t limit)
+{
+	return limit == 0 ? 0 : (uint32_t)((uint64_t)used * 100 / limit);
+}
+
+static void add_capacity(const struct gossip *g, struct patient *p)
+{
+	struct ledger_use use;
+	gossip_ledger_use(g, &use);
+	uint32_t bytes = percent(use.used_bytes, use.user_limit_bytes), rows = percent(use.rows, use.user_limit_rows);
+	p->ledger_percent = bytes > rows ? bytes : rows;
+	p->members_percent = percent(use.members, use.members_max);
+	p->smallest_ledger = use.smallest;
+}
+
 static void examine(struct checkup *c, const struct now *now)
 {
 	const struct gossip *g = c->body->gossip;
@@ -279,6 +295,7 @@ static void examine(struct checkup *c, const struct now *now)
 		patient.members = members;
 		patient.configured_name = c->body->config.name;
 		add_progress(c, now, &patient);
+		add_capacity(g, &patient);
 		patient.usage = observer_usage(c->body->observer);
 		patient.clock = observer_clock(c->body->observer);
 		patient.dns = dns_watch_fact(c->body->dns);

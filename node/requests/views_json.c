@@ -124,11 +124,23 @@ static void add_health(json_t *out, const struct body *body, const struct status
 	json_object_set_new(out, "configured_name", json_string(body->config.name));
 }
 
+static json_t *ledger_json(const struct gossip *g)
+{
+	struct ledger_use use;
+	gossip_ledger_use(g, &use);
+	return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "used_bytes", (json_int_t)use.used_bytes,
+	                 "user_limit_bytes", (json_int_t)use.user_limit_bytes, "capacity_bytes",
+	                 (json_int_t)use.capacity_bytes, "rows", (json_int_t)use.rows, "user_limit_rows",
+	                 (json_int_t)use.user_limit_rows, "members", (json_int_t)use.members, "members_max",
+	                 (json_int_t)use.members_max, "smallest", name_or_null(g, use.smallest));
+}
+
 static void add_swarm(json_t *out, const struct client *client, const struct status_view *status)
 {
 	const struct gossip *g = client->body->gossip;
 	add_generation(out, g, status);
 	add_health(out, client->body, status);
+	json_object_set_new(out, "ledger", ledger_json(g));
 	struct voters_view voters;
 	struct now now;
 	body_clock_read(&now);

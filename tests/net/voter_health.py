@@ -1,4 +1,4 @@
-"""Voters that answer probes but are of no use, as `status` and the doctor show them on every node."""
+"""Useless voters, cut links and a filling ledger, as `status` and the doctor show them on every node."""
 from accidents import roll_back, snapshot_of
 from advice import follow, status_text
 from case import case
@@ -71,8 +71,27 @@ def cut_link(clusters):
         text = status_text(c, a)
         expect(f"the link from {c[a].name} to {c[b].name} is cut" in text, text)
         expect("election" not in text and "overloaded" not in text, text)
-    all_report(c, [(c[cut].name, "VOTER_SILENT")])
-    expect("TCP_BLOCKED" not in c.codes(other), c.findings(other))
+    told = f"{c[master].name} is master; {c[cut].name} cannot reach it, {c[other].name} can"
+    expect(told in status_text(c, cut), status_text(c, cut))
+    c.over(other, "NO_MASTER")
+    expect(not {"TCP_BLOCKED", "ONE_WAY_LINK"} & c.codes(other), c.findings(other))
     c.network.heal()
     c.over(other, "LINK_CUT")
-    all_report(c, [])
+
+
+@case("health: status shows the ledger's use, and the doctor warns before a limit is met", lasts=15)
+def capacity(clusters):
+    c = new(clusters, 2)
+    c[1].settings = roomy = "[limits]\nledger_size = 4M"
+    c[2].settings = "[limits]\nledger_size = 2M\nmembers_max = 2"
+    c.start().form()
+    wait_for(lambda: c[1].status()["ledger"]["smallest"] == "n2", "the smaller size counts")
+    while (use := c[1].status()["ledger"])["used_bytes"] < 0.82 * use["user_limit_bytes"]:
+        c.put(1, f"key{use['used_bytes']}", "x" * 30000)
+    expect("iB used" in status_text(c, 2), status_text(c, 2))
+    follow(c, 1, c.found(1, "LEDGER_FULL")["command"])
+    follow(c, 1, c.found(1, "MEMBERS_FULL", "n2")["command"])
+    c[2].settings = roomy
+    follow(c, 2, c.found(1, "LEDGER_SIZES", "n2")["command"])
+    for code in ("LEDGER_FULL", "MEMBERS_FULL", "LEDGER_SIZES"):
+        c.over(1, code)

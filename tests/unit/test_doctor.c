@@ -171,6 +171,33 @@ static void a_link_that_loses_thrice_in_a_row_has_its_finding_and_not_before(voi
 	assert_null(found(&after, DOCTOR_TCP_BLOCKED));
 }
 
+static void a_cut_link_without_a_relay_is_not_blamed_on_tcp(void **state)
+{
+	struct patient p = healthy(3);
+	members[1].shut = 3;
+	members[1].view.heard_ago = 20 * SECOND;
+	doctor_examine(&p, SECOND, &after);
+	assert_int_equal(after.count, 1);
+	assert_non_null(found(&after, DOCTOR_LINK_CUT));
+}
+
+static void a_voter_lags_only_by_a_recent_report_and_after_time_to_catch_up(void **state)
+{
+	struct patient p = healthy(3);
+	status.self_master = true;
+	p.due_commit = members[0].view.commit = members[2].view.commit = 7;
+	p.due_age = 10 * SECOND;
+	doctor_examine(&p, SECOND, &after);
+	assert_int_equal(after.count, 0); /* It has only just become reachable. */
+	members[1].view.since = members[1].view.heard_ago = 60 * SECOND;
+	doctor_examine(&p, SECOND, &after);
+	assert_int_equal(after.count, 0);
+	members[1].view.heard_ago = SECOND;
+	doctor_examine(&p, SECOND, &after);
+	assert_int_equal(after.count, 1);
+	assert_int_equal(found(&after, DOCTOR_LEDGER_BEHIND)->about, 2);
+}
+
 static void a_link_of_one_direction_is_found_once_whoever_tells_of_it(void **state)
 {
 	struct patient p = healthy(3);
@@ -308,6 +335,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_healthy_swarm_has_nothing),
+		cmocka_unit_test(a_cut_link_without_a_relay_is_not_blamed_on_tcp),
+		cmocka_unit_test(a_voter_lags_only_by_a_recent_report_and_after_time_to_catch_up),
 		cmocka_unit_test(the_one_whose_clock_is_off_is_named_also_if_it_is_us),
 		cmocka_unit_test(nothing_is_found_inside_the_error_of_the_measurement),
 		cmocka_unit_test(of_two_clocks_the_kept_one_is_believed),

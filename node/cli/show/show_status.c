@@ -104,6 +104,19 @@ static void show_versions(const json_t *status)
 		   (long long)json_number(status, "level"));
 }
 
+static void show_ledger_use(const json_t *ledger)
+{
+	char used[HUMAN_SIZE], limit[HUMAN_SIZE];
+	if (ledger == NULL)
+		return;
+	human_size(json_number(ledger, "used_bytes"), used);
+	human_size(json_number(ledger, "user_limit_bytes"), limit);
+	show_field("", "%s of %s used", used, limit);
+	if (json_number(ledger, "user_limit_rows") > 0)
+		show_field("", "%lld of %lld rows used", (long long)json_number(ledger, "rows"),
+			   (long long)json_number(ledger, "user_limit_rows"));
+}
+
 static void show_counts(const json_t *status)
 {
 	const json_t *members = json_member(status, "members");
@@ -114,6 +127,7 @@ static void show_counts(const json_t *status)
 	show_field("ledger", "entry %lld committed, %lld applied",
 		   (long long)json_number(status, "commit"),
 		   (long long)json_number(status, "applied"));
+	show_ledger_use(json_member(status, "ledger"));
 }
 
 static void show_dropped(const json_t *status)
