@@ -124,7 +124,7 @@
 	CODE(54, LEDGER_FULL, DISK, ERROR, "the ledger's room for keys is {1} % used", \
 	     "When it is full, writes that add data are refused. Administration keeps working.", \
 	     "essaim kv list   # then delete keys, or raise ledger_size in [limits] on every node and restart them in turn") \
-	CODE(55, MEMBERS_FULL, DISK, WARNING, "the table of members on {about} is {1} % used", \
+	CODE(55, MEMBERS_FULL, DISK, WARNING, "the table of members is {1} % used", \
 	     "Former members and changed keys count too. When it is full, joins and changes of keys are refused.", \
 	     "essaim node list   # then raise members_max in [limits] on every node and restart them in turn") \
 	CODE(56, LEDGER_SIZES, DISK, INFO, "{about} has a smaller ledger_size than other members", \
@@ -212,7 +212,16 @@
 	     "the virtual machine '{detail}' runs on {where}, and the node that it was placed on has left the cluster", \
 	     "This happens after 'cluster restore', or when a host was removed and joined again. essaim cannot start or stop " \
 	     "the machine until it is adopted again.", \
-	     "essaim vm adopt {quoted} --node {where}")
+	     "essaim vm adopt {quoted} --node {where}") \
+	CODE(98, VM_EDITED, HOST, WARNING, \
+	     "the virtual machine '{detail}' was changed in libvirt on {where}, and the cluster has not recorded that", \
+	     "It was renamed, its definition exceeds a limit, or an upgrade is not finished. It cannot be moved, and another " \
+	     "host would start the old definition.", \
+	     "essaim vm show {quoted}") \
+	CODE(99, VM_UNPROTECTED, HOST, WARNING, \
+	     "the virtual machine '{detail}' has ha = restart, and no host but {where} could start it", \
+	     "A disk, its UEFI variables or its TPM state are not on shared storage, so it is not armed.", \
+	     "essaim vm show {quoted}")
 
 enum doctor_code {
 #define CODE(number, name, ...) DOCTOR_##name = number,

@@ -167,7 +167,7 @@ static void judge_accuser(struct exam *exam, node_id accuser)
 	for (uint32_t i = 0; i < p->member_count; i++) {
 		const struct member_view *v = &p->members[i].view;
 		if (v->id == accuser && v->state == REACHABLE && v->heard_ago >= 0 &&
-		    v->heard_ago < 5 * SECOND)
+		    v->heard_ago < 5 * SECOND && !p->members[i].relayed)
 			exam_find(exam, DOCTOR_ONE_WAY_LINK, SEVERITY_ERROR, accuser, 0, 0, NULL);
 	}
 }
@@ -193,7 +193,8 @@ static void judge_link(struct exam *exam, const struct patient_member *m)
 	const struct member_view *v = &m->view;
 	char ip[ADDRESS_TEXT_SIZE];
 	address_ip(&v->address, ip);
-	if (!v->self && link_is_cut(exam, m)) {
+	bool partly_open = v->unheard >= IN_A_ROW || v->large_lost >= IN_A_ROW;
+	if (!v->self && !partly_open && link_is_cut(exam, m)) {
 		exam_find(exam, DOCTOR_LINK_CUT, SEVERITY_ERROR, v->id, 0, 0, ip);
 		return;
 	}
@@ -206,7 +207,7 @@ static void judge_link(struct exam *exam, const struct patient_member *m)
 	if (v->large_lost >= IN_A_ROW)
 		exam_find(exam, DOCTOR_MTU_SMALL, SEVERITY_WARNING, v->id,
 		          PACKET_MAX + (v->address.family == 6 ? 48 : 28), 0, ip);
-	if (m->shut >= IN_A_ROW)
+	if (m->shut >= IN_A_ROW && !m->relayed)
 		exam_find(exam, DOCTOR_TCP_BLOCKED, SEVERITY_ERROR, v->id, 0, 0, ip);
 }
 
@@ -326,14 +327,14 @@ static void judge_unknown(struct exam *exam, bool unknown, instant since, const 
 		          what);
 }
 
-static void judge_capacity(struct exam *exam, node_id self)
+static void judge_capacity(struct exam *exam)
 {
 	const struct patient *p = exam->patient;
 	if (p->ledger_percent >= CAPACITY_WARNING)
 		exam_find(exam, DOCTOR_LEDGER_FULL, p->ledger_percent >= CAPACITY_ERROR ? SEVERITY_ERROR : SEVERITY_WARNING,
 		          0, p->ledger_percent, 0, NULL);
 	if (p->members_percent >= CAPACITY_WARNING)
-		exam_find(exam, DOCTOR_MEMBERS_FULL, SEVERITY_WARNING, self, p->members_percent, 0, NULL);
+		exam_find(exam, DOCTOR_MEMBERS_FULL, SEVERITY_WARNING, 0, p->members_percent, 0, NULL);
 	if (p->smallest_ledger != 0)
 		exam_find(exam, DOCTOR_LEDGER_SIZES, SEVERITY_INFO, p->smallest_ledger, 0, 0, NULL);
 }
@@ -352,13 +353,15 @@ void doctor_hosts(struct exam *exam)
 	              p->clock == NULL ? 0 : p->clock->since_wall, FACT_KEY_CLOCK);
 	judge_unknown(exam, p->dns != NULL && p->dns->unknown,
 	              p->dns == NULL ? 0 : p->dns->since_wall, FACT_KEY_DNS);
-	judge_capacity(exam, self);
+	judge_capacity(exam);
 	judge_same_name(exam);
 	if (p->configured_name != NULL && strcmp(p->configured_name, p->status->name) != 0)
 		exam_find(exam, DOCTOR_NAME_IGNORED, SEVERITY_INFO, self, 0, 0, p->configured_name);
 	for (uint32_t i = 0; i < p->vm_count; i++) {
 		const struct patient_vm *vm = &p->vms[i];
-		if (vm->other == 0)
+		if (vm->warning != 0)
+			exam_find(exam, (enum doctor_code)vm->warning, SEVERITY_WARNING, 0, 0, 0, vm->name);
+		else if (vm->other == 0)
 			exam_find(exam, DOCTOR_VM_ORPHANED, SEVERITY_WARNING, 0, 0, 0, vm->name);
 		else
 			exam_find(exam, vm->twice ? DOCTOR_VM_TWICE : DOCTOR_VM_ELSEWHERE, SEVERITY_ERROR, vm->other, 0, 0,

@@ -19,6 +19,7 @@
 #include "proto/text.h"
 #include "node/observe/vms_own.h"
 #include "node/requests/watch.h"
+#include "node/upkeep/definition_sync.h"
 
 #define EVERY_S 5
 #define EVERY_LARGE_S (FINDINGS_LOOK / SECOND) /* with many members: the examination costs their number */
@@ -222,10 +223,17 @@ static uint32_t astray_again(struct checkup *c, const struct now *now, node_id s
 {
 	struct patient_vm found[VMS_ASTRAY_MAX];
 	uint32_t count = vms_astray(c->body->gossip, now, self, found), kept = 0;
+	struct vm_warning warnings[VMS_ASTRAY_MAX];
+	uint32_t warning_count = definition_sync_warnings(c->body, warnings, VMS_ASTRAY_MAX - count);
+	for (uint32_t i = 0; i < warning_count; i++) {
+		found[count] = (struct patient_vm){.warning = warnings[i].unprotected ? DOCTOR_VM_UNPROTECTED : DOCTOR_VM_EDITED};
+		memcpy(found[count++].name, warnings[i].name, sizeof warnings[i].name);
+	}
 	for (uint32_t i = 0; i < count; i++) {
 		for (uint32_t k = 0; k < c->astray_count; k++) {
 			const struct patient_vm *before = &c->astray[k];
-			if (before->twice != found[i].twice || before->other != found[i].other || strcmp(before->name, found[i].name) != 0)
+			if (before->warning != found[i].warning || before->twice != found[i].twice ||
+			    before->other != found[i].other || strcmp(before->name, found[i].name) != 0)
 				continue;
 			out[kept++] = found[i];
 			break;

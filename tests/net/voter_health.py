@@ -90,7 +90,7 @@ def capacity(clusters):
         c.put(1, f"key{use['used_bytes']}", "x" * 30000)
     expect("iB used" in status_text(c, 2), status_text(c, 2))
     follow(c, 1, c.found(1, "LEDGER_FULL")["command"])
-    follow(c, 1, c.found(1, "MEMBERS_FULL", "n2")["command"])
+    follow(c, 1, c.found(1, "MEMBERS_FULL")["command"])
     c[2].settings = roomy
     follow(c, 2, c.found(1, "LEDGER_SIZES", "n2")["command"])
     for code in ("LEDGER_FULL", "MEMBERS_FULL", "LEDGER_SIZES"):
