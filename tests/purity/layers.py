@@ -6,7 +6,7 @@ from pathlib import Path
 ORDERS = (
     ("gossip", "gossip/membership", "gossip/lease", "gossip/ledger", "gossip/cluster", "gossip/gossip.c"),
     ("actions", "actions/engine", "actions/storage", "actions/drbd", "actions/vm", "actions/verbs.c", "actions/doctor"),
-    ("actions", "actions/engine", "actions/coupling"),
+    ("actions", "actions/engine", "actions/vm", "actions/coupling"),
 )
 PLACED = {  # files that do not belong to the layer of their folder
     "gossip/gossip.c": "gossip/gossip.c",
@@ -18,7 +18,7 @@ PLACED = {  # files that do not belong to the layer of their folder
     "actions/view_names.h": "actions/engine",
 }
 PROGRAMS = ("node/cli/", "node/hand/")  # programs of their own, which the rest of node/ must not include
-BACK_EDGES = 19  # the length of back_edges.txt; it may only be lowered
+BACK_EDGES = 18  # the length of back_edges.txt; it may only be lowered
 
 
 def layer_of(path: str) -> str:
@@ -45,7 +45,7 @@ def check_planted() -> None:
     back = ("gossip/lease/a.c", "gossip/ledger/b.h")
     assert compare({back}, set()) and compare(set(), {" ".join(back)}) and not compare({back}, {" ".join(back)})
     assert allowed("gossip/ledger/a.c", "gossip/lease/b.h") and allowed("gossip/gossip.c", "gossip/cluster/b.h")
-    assert not allowed("actions/coupling/a.c", "actions/vm/b.h") and not allowed("node/a.c", "node/cli/b.h")
+    assert not allowed("actions/vm/a.c", "actions/coupling/b.h") and not allowed("node/a.c", "node/cli/b.h")
     assert not allowed("actions/unlisted/a.c", "actions/engine/b.h")
 
 
