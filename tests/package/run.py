@@ -3,6 +3,8 @@
 
 usage: run.py
 """
+import filecmp
+import glob
 import os
 import shutil
 import subprocess
@@ -42,11 +44,11 @@ def copy_source(to):
 
 
 @case("the packages build from the sources, without a network")
-def build(folder):
+def build(folder, copy=copy_source):
     source = os.path.join(folder, "essaim")
-    copy_source(source)
-    run("dpkg-buildpackage", "-us", "-uc", "-b", cwd=source,
-        env=dict(os.environ, DEB_BUILD_OPTIONS="nocheck parallel=2 noautodbgsym"))
+    copy(source)
+    run("dpkg-buildpackage", "-us", "-uc", "-b", cwd=source, limit=1800,
+        env={"DEB_CFLAGS_APPEND": "-g0", **os.environ, "DEB_BUILD_OPTIONS": "nocheck parallel=2 noautodbgsym"})
     debs = sorted(name.split("_")[0] for name in os.listdir(folder) if name.endswith(".deb"))
     assert debs == ["essaim", "essaim-sim", "essaim-virt"], debs
 
@@ -87,6 +89,24 @@ def contents(folder):
     with open(config, "w") as out:
         out.write(text)
     assert "name = rack1" in run(os.path.join(there, "usr/sbin/essaimd"), "--config", config, "--check-config")
+
+
+@case("they hold every file of docs/, under the name that the other pages link to")
+def manual(folder):
+    names = run("git", "-C", ROOT, "ls-files", "README.md", "docs").splitlines()
+    assert "docs/high-availability.md" in names, names
+    for name in names:
+        assert filecmp.cmp(os.path.join(ROOT, name), os.path.join(folder, "unpacked/usr/share/doc/essaim", name), False), name
+
+
+@case("only essaim-maintain restarts and stops the units, and both packages ask it before they are removed")
+def maintainer_scripts(folder):
+    for package in ("essaim", "essaim-virt"):
+        deb = glob.glob(os.path.join(folder, f"{package}_*.deb"))[0]
+        prerm, postinst = (run("dpkg-deb", "-I", deb, name) for name in ("prerm", "postinst"))
+        assert "essaim-maintain check-removal" in prerm, prerm
+        assert "deb-systemd-invoke" not in prerm + postinst, prerm + postinst
+    assert os.access(os.path.join(folder, "unpacked/usr/libexec/essaim/essaim-maintain"), os.X_OK)
 
 
 @case("no file is in two of them, and only essaim-virt brings libvirt")
@@ -145,12 +165,22 @@ def never_given_up(folder):
         assert (unit["Restart"], unit["StartLimitIntervalSec"], unit["RestartPreventExitStatus"]) == (["on-failure"], ["0"], ["2"]), unit
 
 
+@case("at a shutdown essaimd is told first, then the guests stop, and only then daemon and hand")
+def shutdown_order(folder):
+    for name, order in (("essaim-shutdown", "After"), ("essaimd", "Before"), ("essaim-hand", "Before")):
+        unit = settings_of(os.path.join(folder, f"unpacked/lib/systemd/system/{name}.service"))
+        assert "libvirt-guests.service" in " ".join(unit[order]).split(), unit
+
+
 @case("the packaged daemon founds a cluster and answers the packaged command")
 def works(folder):
     there = os.path.join(folder, "unpacked")
     socket = os.path.join(folder, "s")
+    config = os.path.join(folder, "quiet.conf")
+    with open(config, "w") as out:
+        out.write("[dns]\nobserve = no\n[storage]\nobserve = no\n")
     daemon = subprocess.Popen([os.path.join(there, "usr/sbin/essaimd"), "--name", "rack1", "--listen", "127.0.0.1:7819",
-                               "--data", os.path.join(folder, "data"), "--socket", socket, "--http", "off"],
+                               "--data", os.path.join(folder, "data"), "--socket", socket, "--http", "off", "--config", config],
                               stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         until = time.monotonic() + 20

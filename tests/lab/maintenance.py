@@ -1,0 +1,189 @@
+"""maintenance.py: upgrade, restart, shutdown and removal of the packages on a host whose watchdog counts.
+
+One Debian with systemd, libvirt and softdog runs two guests: web has `ha = restart`, and own has not.
+"""
+import glob
+import os
+import runpy
+import subprocess
+import tempfile
+
+import packages
+from case import case
+from kernel import cache_folder
+from machines_real import DOMAIN, LIBVIRT, UUID, running
+from site_of import expect, wait_for
+
+NEEDS_WHOLE_IMAGE = True
+RELEASE = "53c4b54"
+CONFIG = "/etc/essaim/essaim.conf"
+STATE = "/run/essaim-hand/guard"
+WATCHDOG_S = 10
+INSTALL = "dpkg -i /root/essaim.deb /root/essaim-virt.deb 2>&1"
+BREAK_CONFIG, FIX_CONFIG = f"echo nonsense >>{CONFIG}", f"sed -i /^nonsense/d {CONFIG}"
+HALTED = "are switched off"
+
+
+def unpack_release(folder):
+    os.mkdir(folder)
+    git = ["git", "-c", "safe.directory=*", "-C", os.path.dirname(packages.TESTS), "archive", RELEASE]
+    subprocess.run(["tar", "-x", "-C", folder], input=subprocess.check_output(git), check=True)
+
+
+def released_packages():
+    """Like packages.of_a_host(), but of the release; they are built once and cached."""
+    found = {}
+    paths = {name: os.path.join(cache_folder(), f"{name}-{RELEASE}.deb") for name in ("essaim", "essaim-virt")}
+    if not all(map(os.path.exists, paths.values())):
+        with tempfile.TemporaryDirectory(dir=cache_folder()) as work:
+            runpy.run_path(os.path.join(packages.TESTS, "package", "run.py"))["build"](work, unpack_release)
+            for name, path in paths.items():
+                os.rename(glob.glob(os.path.join(work, f"{name}_*.deb"))[0], path)
+    for name, path in paths.items():
+        with open(path, "rb") as deb:
+            found[name] = deb.read()
+    return found
+
+
+def install(host, debs):
+    for name, deb in debs.items():
+        host.put(f"/root/{name}.deb", deb)
+    return host.sh(INSTALL, limit=300)
+
+
+def watchdog(host, attribute="state"):
+    return host.sh(f"cat /sys/class/watchdog/watchdog0/{attribute}").strip()
+
+
+def guests(host):
+    return set(host.try_("pidof qemu-system-x86_64")[1].split())
+
+
+def services(host):
+    return set(host.sh("systemctl show -P MainPID essaimd essaim-hand").split())
+
+
+def hand_log(host, boot=0):
+    return host.sh(f"journalctl -q --no-pager -b {boot} -u essaim-hand")
+
+
+def set_ha(host, value):
+    command = f"essaim vm set web --ha {value} --timeout 50s"
+    wait_for(lambda: host.try_(command)[0] == 0, f"web has ha = {value}", 180, 2)
+
+
+def outlive_watchdog(host):
+    """Fails if the host is reset because nobody pets."""
+    host.sh(f"sleep {WATCHDOG_S + 2}")
+
+
+def start_with_release(host, debs):
+    host.put("/etc/modules-load.d/softdog.conf", "softdog\n")
+    host.sh(f"modprobe softdog && systemctl enable --now {LIBVIRT}", limit=240)
+    install(host, debs)
+    host.sh("systemctl start essaimd && essaim init a", limit=180)
+    for name, uuid in (("web", UUID), ("own", UUID.replace("2", "3"))):
+        host.put("/root/vm.xml", DOMAIN.replace("web", name).replace(UUID, uuid))
+        wait_for(lambda: host.try_("essaim vm define /root/vm.xml --node a --timeout 100s", 120)[0] == 0,
+                 f"{name} is defined", 400, 3)
+        host.sh(f"essaim vm start {name} --timeout 120s", limit=180)
+    set_ha(host, "restart")
+    wait_for(lambda: "permit" in host.sh("cat /var/lib/essaim/vm.notes"), "web is armed")
+
+
+def upgrades(host, debs):
+    both, old = guests(host), services(host)
+    expect(len(both) == 2 and watchdog(host) == "active", "two guests run, and the watchdog counts")
+    host.sh(BREAK_CONFIG)
+    said = install(host, debs)
+    expect("keeps running" in said and services(host) == old, f"a wrong configuration prevents the restart: {said}")
+    host.sh(FIX_CONFIG)
+    for count, command in enumerate(("dpkg-reconfigure essaim 2>&1", INSTALL), 1):
+        old = services(host)
+        said = host.sh(command, limit=300)
+        outlive_watchdog(host)
+        expect(not services(host) & (old | {"0"}), f"both services are new: {said}")
+        expect(hand_log(host).count("guarded machines: 1") == count, f"the new hand took over: {hand_log(host)}")
+        expect(guests(host) == both and HALTED not in hand_log(host), "no guest was stopped")
+
+
+def removal_is_refused(host):
+    before = services(host)
+    for command in ("dpkg -r essaim-virt", "dpkg -P --force-depends essaim"):
+        status, said = host.try_(f"{command} 2>&1", 120)
+        expect(status != 0 and "--ha no" in said, f"{command} is refused: {said}")
+    expect(services(host) == before, "nothing was restarted")
+
+
+def hand_acts_alone(host):
+    host.try_(f"{BREAK_CONFIG}; systemctl try-restart essaimd; systemctl stop essaim-hand", 120)
+    wait_for(lambda: watchdog(host) == "inactive", "a new hand stops the watchdog when the permit has expired", step=2)
+    expect(running(host) == ["own"], "it stopped only the guest that needs a permit")
+    host.sh(f"{FIX_CONFIG}; systemctl start essaimd", limit=120)
+    wait_for(lambda: len(guests(host)) == 2 and "web" in running(host), "web is started again", step=2)
+
+
+def shutdown_waits_for_guests(host):
+    """The guests have no operating system and ignore the request, for longer than a permit and the watchdog last."""
+    host.put("/etc/default/libvirt-guests", "ON_SHUTDOWN=shutdown\nPARALLEL_SHUTDOWN=2\nSHUTDOWN_TIMEOUT=40\n")
+    halts = hand_log(host).count(HALTED)
+    host.sh("systemctl poweroff --no-block")
+    wait_for(lambda: not host.is_on(), "the host is off", 600)
+    expect("Power down" in host.console(), f"it was not reset:\n{host.console()}")
+    host.power_on()
+    host.wait_up()
+    wait_for(lambda: guests(host) and running(host) == ["web"], "web is started after the boot", 400, 3)
+    expect(hand_log(host, -1).count(HALTED) == halts, f"the hand stopped no guest: {hand_log(host, -1)}")
+    log = host.sh("journalctl -q --no-pager -b -1 | sed -n '/The host shuts down/I,$p'")
+    expect("Timeout expired" in log, f"essaimd knew of the shutdown, and the guests had all their time: {log}")
+    expect("watchdog did not stop" not in log, f"the hand stopped the watchdog: {log}")
+
+
+def removal_stops_both(host):
+    set_ha(host, "no")
+    wait_for(lambda: watchdog(host) == "inactive", "the watchdog is stopped")
+    host.sh("dpkg -r essaim-virt essaim", limit=300)
+    expect(host.try_("pidof essaimd essaim-hand")[0] != 0 and guests(host), "both services ended, and the guest runs")
+    host.sh(f"{INSTALL} && systemctl start essaimd", limit=300)
+
+
+def nowayout(host):
+    host.sh("rmmod softdog && modprobe softdog nowayout=1")
+    set_ha(host, "restart")
+    wait_for(lambda: watchdog(host) == "active", "the watchdog counts")
+    set_ha(host, "no")
+    wait_for(lambda: int(watchdog(host, "timeout")) > WATCHDOG_S, "it gets time enough for a shutdown")
+    host.sh("systemctl restart essaim-hand", limit=120)
+    wait_for(lambda: holds_watchdog(host), "the new hand pets it")
+    expect("Reboot the host" in host.try_("dpkg -r essaim-virt 2>&1", 120)[1], "the package stays")
+    set_ha(host, "restart")
+    wait_for(lambda: int(watchdog(host, "timeout")) == WATCHDOG_S, "it has its short timeout again")
+
+
+def holds_watchdog(host):
+    return "/dev/watchdog" in host.try_("readlink /proc/$(pidof -s essaim-hand)/fd/*")[1]
+
+
+def death_does_not_pet(host):
+    """libvirt hangs, and the hand is killed again and again after the permit's end. The times are the kernel's own."""
+    host.sh("kill -STOP $(pidof essaimd libvirtd)")
+    outlive_watchdog(host)
+    end = int(host.sh(f"cat {STATE}").split()[1]) // 10**9 + 1
+    host.sh(f"(while sleep 3; do [ $(cut -d. -f1 /proc/uptime) -lt {end + 4} ] || "
+            "kill -KILL $(pidof essaim-hand); done) </dev/null >/dev/null 2>&1 &")
+    wait_for(lambda: not host.is_on(), "the host is reset")
+    line = next(line for line in host.console().splitlines() if "Initiating system reboot" in line)
+    reset = float(line.split("[")[-1].split("]")[0])
+    expect(reset < end + WATCHDOG_S + 2, f"the permit ended at {end} s, and the reset came at {reset} s")
+
+
+@case("maintenance: upgrade from the release, restart, shutdown and removal never trip the watchdog", lasts=600)
+def maintenance(new_site):
+    old, new = released_packages(), packages.of_a_host()
+    host = new_site(count=1, whole=("a",)).boot()["a"]
+    start_with_release(host, old)
+    upgrades(host, new)
+    for part in (removal_is_refused, hand_acts_alone, shutdown_waits_for_guests, removal_stops_both, nowayout,
+                 death_does_not_pet):
+        print(f"     {part.__name__}", flush=True)
+        part(host)
