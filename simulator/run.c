@@ -143,6 +143,16 @@ static void last_look(struct world *w)
 		                (int)w->clients.abandoned);
 }
 
+/* In half of the runs with guests nobody starts them by hand, and the last two hosts have one too. */
+static void add_guests(struct world *w)
+{
+	if (!w->settings.guest || w->settings.seed % 8 < 2 || w->settings.seed % 8 > 5)
+		return;
+	w->operations.guests.unattended = true;
+	for (uint32_t i = 1; i <= 2 && i < w->count; i++)
+		guest_add(w, w->count - i);
+}
+
 static void live(struct world *w, const struct run_settings *settings)
 {
 	instant end = settings->length;
@@ -155,6 +165,7 @@ static void live(struct world *w, const struct run_settings *settings)
 		faults_draw(w, w->now, heal - 1);
 	if (settings->kept)
 		schedule_keep(w, settings, settings->kept);
+	add_guests(w);
 	observe_founded(w);
 	clients_begin(w);
 	world_run(w, heal);

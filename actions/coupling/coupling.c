@@ -14,6 +14,7 @@ struct coupling *coupling_init(void *memory, const struct coupling_settings *set
 	struct coupling *c = memory;
 	c->settings = *settings;
 	c->settings.engine.view = &c->view;
+	c->settings.engine.journal_lost = rollback_journal_lost;
 	c->gossip = settings->gossip;
 	c->arena = (struct arena){c->arena_bytes, sizeof c->arena_bytes, 0};
 	c->view_arena = (struct arena){c->view_bytes, sizeof c->view_bytes, 0};
@@ -121,6 +122,9 @@ static void take_request(struct coupling *c, const struct effect *effect)
 
 static void take_message(struct coupling *c, const struct effect *effect)
 {
+	rollback_assess(c);
+	if (c->rolled_back && !c->assessed)
+		return; /* the master repeats its order */
 	coupling_tell(c, ENGINE_MESSAGE, (struct bytes){0}, effect->engine_message.bytes)->from =
 		effect->engine_message.from;
 }
@@ -187,6 +191,7 @@ bool coupling_next(struct coupling *c, const struct now *now, struct wish *out)
 {
 	c->now = *now;
 	*out = (struct wish){0};
+	rollback_assess(c);
 	do {
 		while (c->carried < c->out.count) {
 			if (effect_wish(c, &c->out.list[c->carried++], out))

@@ -84,6 +84,9 @@ instant coupling_deadline(const struct coupling *c, const struct now *now);
  */
 bool coupling_carries(struct coupling *c, const struct now *now, uint64_t *clean);
 
+/* Has this process heard the master, and applied all that it knows to be committed? */
+bool coupling_ledger_current(const struct gossip *gossip, const struct now *now);
+
 /* ---- for those who show ---- */
 
 const struct engine *coupling_engine(const struct coupling *c);

@@ -50,6 +50,8 @@ struct journaling {
 #define SCRATCH_SIZE (COMMAND_MAX_SIZE + 16 * 1024)
 
 struct coupling {
+	bool assessed, rolled_back; /* coupling_rollback.c */
+	uint64_t lost_up_to;        /* the last operation of which the journal may have lost records */
 	const struct gossip *gossip;
 	struct engine *engine;
 	struct coupling_settings settings;
@@ -104,5 +106,9 @@ void proposals_lost(struct coupling *c);
 
 /* coupling_view.c */
 void view_fill(struct coupling *c);
+
+/* coupling_rollback.c */
+void rollback_assess(struct coupling *c);
+bool rollback_journal_lost(void *context, uint64_t operation);
 
 #endif

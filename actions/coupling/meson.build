@@ -4,8 +4,13 @@ coupling_sources = files(
   'coupling_carries.c',
   'coupling_effects.c',
   'coupling_proposals.c',
+  'coupling_rollback.c',
   'coupling_told.c',
   'coupling_view.c',
+  'ha.c',
+  'ha_boot.c',
+  'ha_failover.c',
+  'ha_guard.c',
 )
 coupling_lib = static_library('essaim-coupling', coupling_sources,
   c_args: strict)

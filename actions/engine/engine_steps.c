@@ -265,10 +265,14 @@ void steps_decide(struct engine *e, struct execution *x)
 	while (x->used && x->state == EXECUTION_DECIDING) {
 		if (!output_room(e, TURN_EFFECTS, TURN_BYTES))
 			return;
-		if (goes_back(x))
+		if (e->settings.journal_lost && e->settings.journal_lost(e->settings.view->context, x->record.number)) {
+			note(x, "", "its node's disk went back to an earlier state, so it is not known which steps were done there");
+			end_leg(e, x, LEG_UNKNOWN);
+		} else if (goes_back(x)) {
 			backward(e, x);
-		else
+		} else {
 			forward(e, x);
+		}
 	}
 }
 

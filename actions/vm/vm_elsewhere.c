@@ -3,30 +3,62 @@
 #include <string.h>
 
 #include "actions/vm/vm_leave.h"
+#include "proto/text.h"
 
 #define HOSTS_MAX 64 /* that are considered */
 
 /* ---- which ---- */
 
+struct bytes vm_stopped_on(const struct engine_view *view, node_id host)
+{
+	struct fact_view fact;
+	bool found = view->fact != NULL && view->fact(view->context, host, text_bytes(FACT_KEY_VM_STOPPED), &fact);
+	return found && fact.value.data != NULL ? fact.value : (struct bytes){0};
+}
+
+static bool was_stopped(const struct engine_view *view, const struct vm_row *row)
+{
+	struct bytes list = vm_stopped_on(view, row->node);
+	for (size_t at = 0; at + VM_UUID_SIZE <= list.size; at += VM_UUID_SIZE) {
+		if (memcmp(list.data + at, row->uuid.bytes, VM_UUID_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
 struct sought {
 	const struct vm_row *row;
-	bool ran;
+	bool alive;
 };
 
-static bool ran_there(void *context, const struct engine_member *node, const struct vm_seen *vm)
+static bool is_sought(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct sought *s = context;
-	s->ran = node->id == s->row->node && vm_uuid_equal(&vm->uuid, &s->row->uuid) && vm_state_alive(vm->state);
-	return s->ran;
+	bool found = vm_uuid_equal(&vm->uuid, &s->row->uuid);
+	s->alive = found && vm_state_alive(vm->state);
+	return found;
+}
+
+/* Without any report of the host, as after a power failure, a machine counts as running; but that justifies no fence. */
+static bool should_run(const struct engine_view *view, const struct vm_row *row, bool free)
+{
+	struct sought sought = {.row = row};
+	struct engine_member host;
+	if (!view_member_by_id(view, row->node, &host))
+		return false;
+	if (was_stopped(view, row))
+		return true;
+	if (vm_walk_node(view, &host, is_sought, &sought))
+		return sought.alive;
+	return free && vm_libvirt_of(view, host.id) != INVENTORY_SEEN;
 }
 
 bool vm_elsewhere_next(const struct engine_view *view, uint32_t *cursor, struct vm_elsewhere *out)
 {
 	static struct vm_kept kept; /* large, and used for the length of one call */
 	while (vm_next(view, cursor, &kept)) {
-		struct sought sought = {.row = &kept.row};
 		enum leave_proof proof = leave_proof_of_vm(view, &kept.row);
-		if (!vm_armed(&kept.row) || proof == LEAVE_ASKED || !vm_walk(view, ran_there, &sought))
+		if (!vm_armed(&kept.row) || proof == LEAVE_ASKED || !should_run(view, &kept.row, proof != LEAVE_NOT))
 			continue;
 		*out = (struct vm_elsewhere){.uuid = kept.row.uuid, .from = kept.row.node, .free = proof != LEAVE_NOT};
 		memcpy(out->name, kept.row.name, sizeof out->name);
@@ -66,7 +98,7 @@ bool vm_elsewhere_host(const struct engine_view *view, node_id from, uint32_t tr
 	struct engine_member member;
 	c.count = 0;
 	for (uint32_t i = 0; c.count < HOSTS_MAX && view->member(view->context, i, &member); i++) {
-		if (member.id != from && member.state == REACHABLE && vm_libvirt_of(view, member.id) == INVENTORY_SEEN)
+		if (member.id != from && member.role != ROLE_WITNESS && member.state == REACHABLE && vm_libvirt_of(view, member.id) == INVENTORY_SEEN)
 			c.list[c.count++] = (struct candidate){.node = member};
 	}
 	if (c.count == 0)

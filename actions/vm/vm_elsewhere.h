@@ -4,13 +4,19 @@
  *     `ha = restart`, its host guarded it and is silent --it surely runs there no more (vm_leave.h)--> the next host to try
  *                                                       \--nobody can say so yet--> a fence may
  *
- * One that was off when its host was last heard stays off. What speaks against a host is found out by the start itself,
- * so they are tried one after the other, those with the fewest machines first.
+ * One that was off when its host was last heard stays off, unless that host lists it as stopped by essaim. What speaks
+ * against a host is found out by the start itself, so they are tried one after the other, those with the fewest machines first.
  */
 #ifndef ESSAIM_VM_ELSEWHERE_H
 #define ESSAIM_VM_ELSEWHERE_H
 
 #include "actions/vm/vm_rows.h"
+
+/* A host's machines that should run, though it has stopped them or is about to: VM_UUID_SIZE bytes for each. */
+#define FACT_KEY_VM_STOPPED "vm.stopped"
+
+/* The value of that fact; empty if the host has none. */
+struct bytes vm_stopped_on(const struct engine_view *view, node_id host);
 
 struct vm_elsewhere {
 	struct vm_uuid uuid;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "node/hand/spawn.h"
+#include "proto/text.h"
 
 #define JOB_ID UINT64_MAX /* none of the daemon's */
 #define LOOK_MS 10000 /* no permit is renewed during the last look, so it must end well within one */
@@ -109,8 +110,8 @@ static void keep_machines(struct watchdog *w, const struct hand_guard *order)
 {
 	w->state.size = 0;
 	for (uint32_t i = 0; i < order->count; i++) {
-		for (size_t k = 0; k < GUARDED_SIZE; k++)
-			w->state.size += (size_t)sprintf(w->state.machines + w->state.size, "%02x", order->machines.data[i * GUARDED_SIZE + k]);
+		hex_format(order->machines.data + (size_t)i * GUARDED_SIZE, GUARDED_SIZE, w->state.machines + w->state.size);
+		w->state.size += GUARDED_TEXT - 1;
 		w->state.machines[w->state.size++] = '\n';
 	}
 }

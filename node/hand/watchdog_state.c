@@ -12,7 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define HEADER_SIZE (WATCHDOG_PATH_SIZE + 48) /* two numbers of at most 19 digits follow the device */
+#define HEADER_SIZE                                                                                \
+	(WATCHDOG_PATH_SIZE + 48) /* two numbers of at most 19 digits follow the device */
 
 /* Cuts the last word off `line`. */
 static bool take_instant(char *line, instant *out)
@@ -34,7 +35,8 @@ static bool is_uuid_list(const char *text, size_t size)
 	for (size_t at = 0; at < size; at += GUARDED_TEXT) {
 		char line[GUARDED_TEXT + 1] = "";
 		memcpy(line, text + at, GUARDED_TEXT);
-		if (strspn(line, "0123456789abcdef") != GUARDED_TEXT - 1 || line[GUARDED_TEXT - 1] != '\n')
+		if (strspn(line, "0123456789abcdef") != GUARDED_TEXT - 1 ||
+		    line[GUARDED_TEXT - 1] != '\n')
 			return false;
 	}
 	return true;
@@ -50,8 +52,8 @@ bool watchdog_state_parse(struct bytes text, struct watchdog_state *out)
 	size_t header_size = (size_t)(end - text.data);
 	size_t size = text.size - header_size - 1;
 	memcpy(header, text.data, header_size);
-	if (!take_instant(header, &until.raw) || !take_instant(header, &until.boot) || header[0] == '\0' ||
-	    strlen(header) >= sizeof out->device)
+	if (!take_instant(header, &until.raw) || !take_instant(header, &until.boot) ||
+	    header[0] == '\0' || strlen(header) >= sizeof out->device)
 		return false;
 	if (size > sizeof out->machines || !is_uuid_list((const char *)end + 1, size))
 		return false;
@@ -62,7 +64,8 @@ bool watchdog_state_parse(struct bytes text, struct watchdog_state *out)
 	return true;
 }
 
-/* The lock lasts until the process ends. A second hand would stop the machines at a deadline that was renewed. */
+/* The lock lasts until the process ends. A second hand would stop the machines at a deadline that
+ * was renewed. */
 static bool lock(const char *path)
 {
 	static int fd = -1;
@@ -86,7 +89,10 @@ bool watchdog_state_load(const char *path, struct watchdog_state *out)
 	fclose(in);
 	if (watchdog_state_parse((struct bytes){text, size}, out))
 		return true;
-	fprintf(stderr, "essaim-hand: '%s' is damaged: without a new permit the watchdog will reset this host\n", path);
+	fprintf(stderr,
+	        "essaim-hand: '%s' is damaged: without a new permit the watchdog will reset this "
+	        "host\n",
+	        path);
 	return false;
 }
 
@@ -95,8 +101,9 @@ static bool write_file(const char *path, const struct watchdog_state *state)
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;
-	int written = dprintf(fd, "%s %" PRId64 " %" PRId64 "\n%.*s", state->device, state->until.boot, state->until.raw,
-	                      (int)state->size, state->machines);
+	int written =
+	    dprintf(fd, "%s %" PRId64 " %" PRId64 "\n%.*s", state->device, state->until.boot,
+	            state->until.raw, (int)state->size, state->machines);
 	return close(fd) == 0 && written > 0;
 }
 

@@ -1,11 +1,13 @@
 /*
- * watchdog_state.h: what one essaim-hand process leaves for the next, because the kernel's watchdog keeps counting.
+ * watchdog_state.h: what one essaim-hand process leaves for the next, because the kernel's watchdog
+ * keeps counting.
  *
  *     DEVICE BOOT RAW      the watchdog, and the end of the permit in nanoseconds of both clocks
  *     UUID                 one line per guarded machine: 32 hexadecimal digits
  *
- * The file exists while the watchdog counts. Without machines it describes a watchdog that cannot be stopped.
- * Later releases, essaim-hand.path and debian/essaim-maintain depend on its name and format.
+ * The file exists while the watchdog counts. Without machines it describes a watchdog that cannot
+ * be stopped. Later releases, essaim-hand.path and debian/essaim-maintain depend on its name and
+ * format.
  */
 #ifndef ESSAIM_WATCHDOG_STATE_H
 #define ESSAIM_WATCHDOG_STATE_H
@@ -20,7 +22,8 @@ struct watchdog_state {
 	char machines[GUARDED_MAX * GUARDED_TEXT];
 };
 
-/* False unless all of `text` is valid: guarding a part of the list would leave the other machines running. */
+/* False unless all of `text` is valid: guarding a part of the list would leave the other machines
+ * running. */
 bool watchdog_state_parse(struct bytes text, struct watchdog_state *out);
 
 /* False if there is nothing to take over, or if the file belongs to a process that still runs. */

@@ -15,7 +15,6 @@ struct look {
 	const struct gossip *g;
 	const struct now *now;
 	node_id self;
-	bool told; /* its libvirt answers */
 	uint32_t count; /* of those that are alive here */
 	struct own own[VMS_MAX];
 	struct vm_page page;
@@ -49,22 +48,18 @@ static struct look *look(const struct gossip *g, const struct now *now, node_id 
 {
 	struct look *l = malloc(sizeof *l); /* megabytes, of which little is used: zeros would hold the loop */
 	struct fact_view fact;
-	struct vm_head head;
 	uint32_t number;
 	if (l == NULL)
 		return NULL;
 	l->g = g;
 	l->now = now;
 	l->self = self;
-	l->told = false;
 	l->count = 0;
 	l->arena = (struct arena){l->memory, sizeof l->memory, 0};
 	for (uint32_t i = 0; gossip_fact_at(g, now, i, &fact); i++) {
 		if (fact.owner != self || fact.tombstone)
 			continue;
-		if (bytes_are(fact.key, FACT_KEY_VM) && vm_head_decode(fact.value, &l->arena, &head))
-			l->told = head.state == INVENTORY_SEEN;
-		else if (page_key_parse(fact.key, FACT_KEY_VM, &number) && vm_page_decode(fact.value, &l->arena, &l->page))
+		if (page_key_parse(fact.key, FACT_KEY_VM, &number) && vm_page_decode(fact.value, &l->arena, &l->page))
 			take_page(l);
 	}
 	return l;
@@ -123,38 +118,8 @@ uint32_t vms_astray(const struct gossip *g, const struct now *now, node_id self,
 	for (uint32_t cursor = 0; next_row(l, &cursor, &row);) {
 		const struct own *own = gossip_known_as(g, row.node) == self ? NULL : own_of(l, &row.uuid);
 		if (own != NULL && own->running)
-			add(out, &count, own->name, false, row.node);
+			add(out, &count, own->name, false, gossip_member(g, now, gossip_known_as(g, row.node), &(struct member_view){0}) ? row.node : 0);
 	}
 	free(l);
 	return count;
-}
-
-int vms_alive(const struct gossip *g, const struct now *now, node_id self, struct vm_uuid out[VMS_MAX])
-{
-	struct look *l = look(g, now, self);
-	int count = l != NULL && l->told ? (int)l->count : -1;
-	for (int i = 0; i < count; i++)
-		out[i] = l->own[i].uuid;
-	free(l);
-	return count;
-}
-
-/* ---- after a boot ---- */
-
-int vms_due(const struct gossip *g, const struct now *now, node_id self, struct vm_due *out, uint32_t max)
-{
-	struct look *l = look(g, now, self);
-	struct vm_row row;
-	uint32_t count = 0;
-	if (l == NULL)
-		return -1;
-	for (uint32_t cursor = 0; count < max && next_row(l, &cursor, &row);) {
-		if (gossip_known_as(g, row.node) != self || !(row.autostart || row.restart) || own_of(l, &row.uuid) != NULL)
-			continue;
-		memcpy(out[count].name, row.name, sizeof out[0].name);
-		out[count++].order = row.order == 0 ? UINT32_MAX : row.order;
-	}
-	bool known = l->told || count == 0;
-	free(l);
-	return known ? (int)count : -1;
 }

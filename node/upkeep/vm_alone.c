@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/shell.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/runner/hand_client.h"
@@ -101,9 +102,9 @@ static bool may_start(struct client *c, struct alone *a, const char *name, const
 {
 	static const char what[] = "'vm start --without-master' was refused";
 	struct status_view status;
-	char hint[2 * VM_NAME_MAX + 64];
+	char hint[2 * SHELL_WORD_SIZE + 64];
 	client_status(c, &status);
-	snprintf(hint, sizeof hint, "essaim vm start %.100s", name);
+	snprintf(hint, sizeof hint, "essaim vm start %s", SHELL_WORD(name));
 	if (!find(a, name)) {
 		client_refuse(c, 1, "essaim vm list", what, "no virtual machine of ours is called '%.100s'", name);
 	} else if (gossip_known_as(a->body->gossip, a->row.node) != node_key_id(&a->body->keys.public_key)) {
@@ -116,7 +117,7 @@ static bool may_start(struct client *c, struct alone *a, const char *name, const
 	} else if (a->body->vm_alone != NULL) {
 		client_refuse(c, 1, "essaim vm list", what, "'%s' is being started in this way: one after the other", a->body->vm_alone);
 	} else if (strcmp(confirm, name) != 0) {
-		snprintf(hint, sizeof hint, "essaim vm start %.100s --without-master --confirm %.100s", name, name);
+		snprintf(hint, sizeof hint, "essaim vm start %s --without-master --confirm %s", SHELL_WORD(name), SHELL_WORD(name));
 		client_refuse(c, 1, hint, what, "its name has to be typed again by somebody who knows that it runs nowhere else");
 	} else {
 		return true;

@@ -4,15 +4,12 @@
 #ifndef ESSAIM_VM_ASK_H
 #define ESSAIM_VM_ASK_H
 
+#include "actions/coupling/ha.h"
 #include "node/body.h"
 
-/* `vm VERB NAME`, and --on `on` if that is not NULL ("": on the host that can take it best), in the name of `who`; given up after `patience`. */
-void vm_ask(struct body *body, const char *who, const char *verb, const char *name, const char *on, duration patience);
-/* `node declare-dead NAME --fence`, by this node's own fence. */
-void vm_ask_fence(struct body *body, const char *who, const char *node, duration patience);
+/* Gives the protocol core whatever the last step of `ha` wants. */
+void vm_ask_ha(struct body *body, struct ha *ha);
 /* `node carry`: rows that name a node by an id that it had before (actions/vm/rekeyed_rows.h). */
 void vm_ask_carry(struct body *body, duration patience);
-/* `node back`: this node has the row that declared it dead, in that version. */
-void vm_ask_back(struct body *body, uint64_t seen, duration patience);
 
 #endif

@@ -7,6 +7,8 @@
 
 #include "proto/arguments.h"
 #include "proto/codec_registry.h"
+#include "proto/shell.h"
+#include "node/body_clock.h"
 #include "node/control/control_client.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
@@ -96,8 +98,8 @@ void vm_notes_destroy(struct vm_notes *n)
 static void refuse(struct client *c, const char *why)
 {
 	const char *name = json_string_value(c->kept);
-	char hint[VM_NAME_MAX + 48], what[VM_NAME_MAX + 48];
-	snprintf(hint, sizeof hint, "essaim vm why %s", name);
+	char hint[SHELL_WORD_SIZE + 48], what[VM_NAME_MAX + 48];
+	snprintf(hint, sizeof hint, "essaim vm why %s", SHELL_WORD(name));
 	snprintf(what, sizeof what, "'%s' is not started here", name);
 	client_refuse(c, 1, hint, what, "%s", why);
 }
@@ -105,8 +107,8 @@ static void refuse(struct client *c, const char *why)
 static void refuse_alone(struct client *c)
 {
 	const char *name = json_string_value(c->kept);
-	char hint[VM_NAME_MAX + 48], what[VM_NAME_MAX + 48];
-	snprintf(hint, sizeof hint, "essaim vm start %s --without-master", name);
+	char hint[SHELL_WORD_SIZE + 48], what[VM_NAME_MAX + 48];
+	snprintf(hint, sizeof hint, "essaim vm start %s --without-master", SHELL_WORD(name));
 	snprintf(what, sizeof what, "'%s' is not started here", name);
 	client_refuse(c, 1, hint, what, "no master is heard, so nobody can say whether it runs elsewhere");
 }
@@ -139,27 +141,47 @@ static void ask_master(struct client *c, const struct vm_row *row)
 	client_ask(c, &command, judge_answer);
 }
 
+static void refuse_elsewhere(struct client *c, const struct now *now, const struct vm_row *row)
+{
+	const struct gossip *g = c->body->gossip;
+	struct member_view member;
+	char text[VM_NAME_MAX + NAME_MAX_SIZE + 48], hint[SHELL_WORD_SIZE + NAME_MAX_SIZE + 48];
+	if (gossip_member(g, now, gossip_known_as(g, row->node), &member) && member.state != GONE_LEFT && member.state != GONE_REMOVED) {
+		snprintf(text, sizeof text, "the cluster has placed it on '%s'", member.name);
+		refuse(c, text);
+		return;
+	}
+	snprintf(hint, sizeof hint, "essaim vm adopt %s --node %s", SHELL_WORD(row->name), gossip_name(g, node_key_id(&c->body->keys.public_key)));
+	snprintf(text, sizeof text, "'%s' is not started here", row->name);
+	client_refuse(c, 1, hint, text, "the node that it was placed on has left the cluster");
+}
+
 static void judge(struct client *c, const struct vm_row *row, const char *uuid)
 {
 	const struct body *b = c->body;
-	const node_id self = node_key_id(&b->keys.public_key);
-	const char *unguarded;
+	bool ordered = runner_is_at(PROGRAM_VIRT, "start", uuid) || (b->vm_alone != NULL && strcmp(b->vm_alone, row->name) == 0);
+	const char *unguarded = "";
 	char why[256];
-	struct status_view status;
-	client_status(c, &status);
+	struct now now;
+	body_clock_read(&now);
 	c->kept = json_string(row->name);
-	if (row->node == self && vm_armed(row) && !vm_guards(b->vm_guard, &row->uuid, &unguarded)) {
+	switch (ha_judge_start(vm_guard_ha(b->vm_guard), &now, row, ordered, &unguarded)) {
+	case HA_START_ALLOWED:
+		client_done(c, NULL);
+		return;
+	case HA_START_UNGUARDED:
 		snprintf(why, sizeof why, "it is started elsewhere when its host dies, and %s", unguarded);
 		refuse(c, why);
-	} else if (runner_is_at(PROGRAM_VIRT, "start", uuid) || (b->vm_alone != NULL && strcmp(b->vm_alone, row->name) == 0)) {
-		client_done(c, NULL);
-	} else if (gossip_known_as(b->gossip, row->node) != self) {
-		snprintf(why, sizeof why, "the cluster has placed it on '%s'", gossip_name(b->gossip, row->node));
-		refuse(c, why);
-	} else if (status.master_known) {
+		return;
+	case HA_START_PLACED_ELSEWHERE:
+		refuse_elsewhere(c, &now, row);
+		return;
+	case HA_START_ASK_MASTER:
 		ask_master(c, row);
-	} else {
+		return;
+	case HA_START_NO_MASTER:
 		refuse_alone(c);
+		return;
 	}
 }
 

@@ -13,15 +13,9 @@
 #ifndef ESSAIM_VM_RAN_H
 #define ESSAIM_VM_RAN_H
 
-#include "proto/vm.h"
+#include "actions/coupling/ha.h"
 
 #define VM_RAN "vm.ran"
-
-struct vm_ran {
-	instant until; /* their last permit, in boot time; it may have been renewed since */
-	uint32_t count;
-	struct vm_uuid list[VMS_MAX];
-};
 
 /* What cannot be read is an empty note. */
 void vm_ran_read(const char *data, struct vm_ran *out);

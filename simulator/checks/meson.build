@@ -1,4 +1,5 @@
 simulator_sources += files(
+  'availability.c',
   'clocks.c',
   'converge.c',
   'ends.c',

@@ -5,6 +5,8 @@
 
 #include "simulator/play/stage_steps.h"
 
+#include "proto/value.h"
+
 static int with_machine(struct stage *s, void (*act)(struct world *, struct machine *))
 {
 	struct machine *m;
@@ -196,6 +198,44 @@ int step_run(struct stage *s)
 	return 0;
 }
 
+int step_another(struct stage *s)
+{
+	struct machine *m;
+	if (stage_machine(s, 1, &m))
+		return -1;
+	if (!s->settings.guest || !guest_add(s->world, m->index))
+		return play_fail(s->text, s->line, s->error, "expected 'guest' first, and at most %d guests", GUESTS_MAX);
+	return 0;
+}
+
+int step_unattended(struct stage *s)
+{
+	s->world->operations.guests.unattended = true;
+	return 0;
+}
+
+int step_fence(struct stage *s)
+{
+	struct world *w = s->world;
+	w->operations.guests.fence = true;
+	for (uint32_t i = 0; i < w->count; i++) {
+		if (machine_runs(&w->machines[i]))
+			guest_begin(w, &w->machines[i]);
+	}
+	return 0;
+}
+
+int step_shutdown(struct stage *s)
+{
+	struct machine *m;
+	if (stage_running(s, 1, &m))
+		return -1;
+	if (m->guest.ha)
+		ha_host_shuts_down(m->guest.ha);
+	m->guest.runs = 0;
+	return 0;
+}
+
 int step_hang(struct stage *s)
 {
 	struct machine *m;
@@ -224,7 +264,8 @@ int step_off(struct stage *s)
 	struct machine *m;
 	if (stage_machine(s, 1, &m))
 		return -1;
-	m->guest.runs = false;
+	s->world->operations.guests.wanted &= ~m->guest.runs;
+	m->guest.runs = 0;
 	return 0;
 }
 
@@ -233,7 +274,10 @@ int step_ha(struct stage *s)
 	struct machine *m;
 	if (stage_running(s, 1, &m))
 		return -1;
-	guest_set_ha(s->world, m, play_word(s->line, 2));
+	uint32_t position;
+	if (choice_parse("restart|no", play_word(s->line, 2), &position, NULL) != 0)
+		return play_fail(s->text, s->line, s->error, "expected restart or no");
+	guest_set_ha(s->world, m, position ? "no" : "restart");
 	return 0;
 }
 

@@ -61,6 +61,10 @@
 	STEP(step, 3, 4, WORLD)					\
 	STEP(disk, 3, 3, WORLD)					\
 	STEP(tear, 2, 2, WORLD)					\
+	STEP(another, 2, 2, WORLD)				\
+	STEP(unattended, 1, 1, WORLD)				\
+	STEP(fence, 1, 1, WORLD)				\
+	STEP(shutdown, 2, 2, WORLD)				\
 	STEP(hang, 2, 2, WORLD)					\
 	STEP(place, 3, 3, WORLD)				\
 	STEP(off, 2, 2, WORLD)					\

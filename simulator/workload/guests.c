@@ -1,28 +1,20 @@
 #include "simulator/workload/guests.h"
 
-#include <assert.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "proto/arguments.h"
 #include "proto/codec_registry.h"
 #include "actions/vm/driver.h"
-#include "simulator/workload/operations.h"
-#include "actions/programs.h"
 #include "proto/text.h"
-#include "actions/vm/vm_elsewhere.h"
+#include "simulator/checks/availability.h"
+#include "simulator/world/memory.h"
 #include "simulator/world/world.h"
 
-#define UUID "11111111-1111-4111-8111-111111111111"
-#define NAME "web"
 #define LOOK_EVERY SECOND
 #define ASK_AGAIN (5 * SECOND)
 #define SOON MILLISECOND
-#define HANGS_PPM 250000 /* libvirts that do not switch a machine off */
-
-static const char definition[] = "<domain><name>" NAME "</name><uuid>" UUID "</uuid><memory>1024</memory></domain>";
-static const uint8_t key[] = {REGISTRY_MACHINE, 'w', 'e', 'b'};
-
-/* ---- the host ---- */
+#define CLIENT (OPERATIONS_CLIENT + OPERATIONS_KEPT) /* nobody reads its answers */
 
 static void schedule(struct world *w, struct machine *m, instant at)
 {
@@ -34,121 +26,22 @@ static void schedule(struct world *w, struct machine *m, instant at)
 	queue_push(&w->queue, at, event);
 }
 
-static bool running(const struct machine *m)
+void guest_look_soon(struct world *w, struct machine *m)
 {
-	return m->guest.runs && !m->asleep;
-}
-
-static void begin_to_run(struct world *w, struct machine *m)
-{
-	m->guest.runs = true;
-	for (uint32_t i = 0; i < w->count; i++) {
-		if (i != m->index && running(&w->machines[i]) && !w->settings.beyond)
-			world_violation(w, "guests", "'" NAME "' is started on '%s', and runs on '%s'", m->name, w->machines[i].name);
-	}
-	sometimes_met(&w->observe.sometimes, SOMETIMES_GUEST_STARTED);
-}
-
-void guest_crashed(struct machine *m)
-{
-	m->guest.runs = m->guest.listed = false;
-	m->guest.guard = (struct guard){0};
-}
-
-static void reset_by_watchdog(struct world *w, struct machine *m)
-{
-	sometimes_met(&w->observe.sometimes, SOMETIMES_GUEST_RESET);
-	guest_crashed(m);
-}
-
-/* The root process. */
-static void guard(struct world *w, struct machine *m, const struct now *now)
-{
-	struct guest *g = &m->guest;
-	g->guard.weakened = engine_weakenings(w);
-	for (enum guard_act act; (act = guard_next(&g->guard, now)) != GUARD_REST;) {
-		if (act == GUARD_PET)
-			g->petted_raw = now->raw;
-		if (act != GUARD_HALT)
-			continue;
-		g->petted_raw = now->raw; /* the last time may have been just before */
-		if (g->hangs || (w->settings.faults && dice_chance(&m->dice, HANGS_PPM)))
-			break;
-		g->runs = false;
-		guard_halted(&g->guard, now, true);
-	}
-	if (g->guard.armed && now->raw - g->petted_raw >= PERMIT_WATCHDOG)
-		reset_by_watchdog(w, m);
-}
-
-static instant next_look(const struct world *w, const struct machine *m)
-{
-	const struct guest *g = &m->guest;
-	instant at = w->now + LOOK_EVERY, ends[3];
-	if (!g->guard.armed || m->asleep)
-		return at;
-	ends[0] = clock_when(&m->clocks[CLOCK_OF_BOOT], g->guard.until.boot);
-	ends[1] = clock_when(&m->clocks[CLOCK_OF_RAW], g->guard.until.raw);
-	ends[2] = clock_when(&m->clocks[CLOCK_OF_RAW], g->petted_raw + PERMIT_WATCHDOG);
-	for (int i = 0; i < 3; i++)
-		at = ends[i] > w->now && ends[i] < at ? ends[i] : at;
-	return at;
-}
-
-/* ---- libvirt ---- */
-
-static void see(const struct guest *g, struct vm_seen *out)
-{
-	*out = (struct vm_seen){.name = NAME, .state = g->runs ? VM_RUNNING : VM_OFF, .persistent = true};
-	vm_uuid_parse(UUID, &out->uuid);
-}
-
-static bool permitted(const struct guest *g, const struct now *now)
-{
-	return !g->listed || (g->guard.armed && !deadline_due(&g->guard.until, now));
-}
-
-static int perform(struct world *w, struct machine *m, const char *word)
-{
-	struct guest *g = &m->guest;
-	struct now now = machine_now(w, m);
-	if (!strcmp(word, "define"))
-		g->defined = true;
-	else if (!strcmp(word, "undefine") && g->runs)
-		return VIRT_REFUSED;
-	else if (!strcmp(word, "undefine"))
-		g->defined = false;
-	else if (!strcmp(word, "start") && !g->defined)
-		return VIRT_MISSING;
-	else if (!strcmp(word, "start") && !permitted(g, &now))
-		return VIRT_REFUSED;
-	else if (!strcmp(word, "start") && !g->runs)
-		begin_to_run(w, m);
-	return VIRT_DONE;
-}
-
-int guest_command(struct world *w, struct machine *m, const char *word, char *out, size_t size)
-{
-	struct vm_seen vm;
-	int code = perform(w, m, word);
-	see(&m->guest, &vm);
-	say(out, size, "%s", "{}");
-	if (m->guest.defined && !driver_write(&vm, out, size))
-		assert(!"what libvirt says of it fits");
-	m->guest.news = true;
 	schedule(w, m, w->now + SOON);
-	return code;
 }
 
-/* ---- its daemon ---- */
-
-static bool read_row(const struct machine *m, struct vm_row *out)
+bool guest_row(const struct machine *m, uint32_t guest, struct vm_row *out)
 {
 	static _Alignas(16) uint8_t memory[VM_ROW_ARENA];
 	struct arena arena = {memory, sizeof(memory), 0};
+	uint8_t key[REGISTRY_NAME_MAX + 1];
 	struct kv_view view;
-	return gossip_registry(m->core, (struct bytes){key, sizeof(key)}, &view) && vm_row_decode(view.value, &arena, out);
+	return gossip_registry(m->core, registry_row_key(REGISTRY_MACHINE, text_bytes(guest_name(guest)), key), &view) &&
+	       vm_row_decode(view.value, &arena, out);
 }
+
+/* ---- users ---- */
 
 static struct engine_request r; /* large, and one thread */
 
@@ -163,30 +56,30 @@ static void ask(struct world *w, struct machine *m, const char *noun, const char
 	say(r.noun, sizeof(r.noun), "%s", noun);
 	say(r.verb, sizeof(r.verb), "%s", verb);
 	command.value = (struct bytes){bytes, engine_request_encode(&r, bytes, sizeof(bytes))};
-	input.request.client = OPERATIONS_CLIENT + OPERATIONS_KEPT;
+	input.request.client = CLIENT;
 	input.request.command = &command;
 	input.request.patience = ASK_AGAIN;
 	machine_input(w, m, &input);
 }
 
-static void ask_vm(struct world *w, struct machine *m, const char *verb, const char *on)
+static void ask_start(struct world *w, struct machine *m, uint32_t guest, const char *on)
 {
 	r = (struct engine_request){0};
-	arguments_add(&r.arguments, "name", NAME);
+	arguments_add(&r.arguments, "name", guest_name(guest));
 	if (on)
 		arguments_add(&r.arguments, "on", on);
-	ask(w, m, "vm", verb);
+	ask(w, m, "vm", "start");
 }
 
 void guest_start(struct world *w, struct machine *m, const struct machine *on)
 {
-	ask_vm(w, m, "start", on->called);
+	ask_start(w, m, 0, on->called);
 }
 
 void guest_set_ha(struct world *w, struct machine *m, const char *ha)
 {
 	r = (struct engine_request){0};
-	arguments_add(&r.arguments, "name", NAME);
+	arguments_add(&r.arguments, "name", guest_name(0));
 	arguments_add(&r.arguments, "ha", ha);
 	ask(w, m, "vm", "set");
 }
@@ -206,6 +99,62 @@ void guest_declare_dead(struct world *w, struct machine *m, const struct machine
 	ask(w, m, "node", "declare-dead");
 }
 
+bool guest_add(struct world *w, uint32_t host)
+{
+	struct guests *all = &w->operations.guests;
+	if (all->more + 1 == GUESTS_MAX)
+		return false;
+	all->first_host[++all->more] = host;
+	return true;
+}
+
+/* On the master itself if its first host is no member, or a witness. */
+static void place(struct world *w, struct machine *m, uint32_t guest, uint64_t epoch)
+{
+	static uint8_t value[VM_ROW_MAX];
+	const struct machine *on = &w->machines[guest == 0 ? w->settings.guest - 1 : w->operations.guests.first_host[guest]];
+	struct now now = machine_now(w, m);
+	struct member_view host;
+	char uuid[VM_UUID_TEXT], definition[160];
+	uint8_t key[REGISTRY_NAME_MAX + 1];
+	struct vm_row row = {.uuid = guest_uuid(guest), .restart = true};
+	struct command command = {.kind = COMMAND_REGISTRY, .epoch = epoch, .change_count = 1};
+	vm_uuid_text(&row.uuid, uuid);
+	say(row.name, sizeof(row.name), "%s", guest_name(guest));
+	say(definition, sizeof(definition), "<domain><name>%s</name><uuid>%s</uuid><memory>1024</memory></domain>", row.name, uuid);
+	row.definition = text_bytes(definition);
+	row.node = gossip_key(m->core, on->id) && gossip_member(m->core, &now, on->id, &host) && host.role != ROLE_WITNESS ? on->id : m->id;
+	command.changes[0].key = registry_row_key(REGISTRY_MACHINE, text_bytes(row.name), key);
+	command.changes[0].value = (struct bytes){value, vm_row_encode(&row, value, sizeof(value))};
+	machine_input(w, m, &(struct input){.kind = INPUT_PROPOSE, .propose = {.command = &command}});
+}
+
+/*
+ * A user starts each guest once. Unless the run is unattended, the user also keeps trying whenever it is off, and at the
+ * worst moment: libvirt's hook takes the start for an operation's, and does not ask the master.
+ */
+static void act_as_user(struct world *w, struct machine *m, const struct now *now)
+{
+	const struct guests *all = &w->operations.guests;
+	struct guest *g = &m->guest;
+	uint32_t leave = g->runs | (all->unattended ? all->started : 0);
+	struct vm_row row;
+	const char *why;
+	char out[DRIVER_LINE_MAX];
+	for (uint32_t guest = 0; guest <= all->more && now->boot >= g->user_at; guest++) {
+		if (leave >> guest & 1 || !guest_row(m, guest, &row) || row.node != m->id)
+			continue;
+		g->user_at = now->boot + ASK_AGAIN;
+		if (!vm_armed(&row) || !(g->defined >> guest & 1))
+			ask_start(w, m, guest, NULL);
+		else if (ha_judge_start(g->ha, now, &row, true, &why) == HA_START_ALLOWED)
+			guest_command(w, m, "start", guest, out, sizeof(out));
+		return;
+	}
+}
+
+/* ---- the daemon ---- */
+
 static void publish(struct world *w, struct machine *m, const char *name, const uint8_t *value, size_t size)
 {
 	struct input input = {.kind = INPUT_PUBLISH};
@@ -214,158 +163,122 @@ static void publish(struct world *w, struct machine *m, const char *name, const 
 	machine_input(w, m, &input);
 }
 
-static void tell_state(struct world *w, struct machine *m)
+static void tell_state(struct world *w, struct machine *m, const struct now *now)
 {
 	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static struct vm_page page;
 	uint8_t value[2048];
 	struct arena scratch = {memory, sizeof(memory), 0};
-	struct vm_head head = {.state = INVENTORY_SEEN, .page_count = 1, .vm_count = m->guest.defined};
-	uint32_t state = 1 + m->guest.defined + 2u * m->guest.runs;
+	uint32_t state = 1 + (m->guest.defined | m->guest.runs << GUESTS_MAX);
 	if (m->guest.told == state || !gossip_key(m->core, m->id))
 		return; /* who does not see yet that it is a member, as after a rekey, has no facts */
 	m->guest.told = state;
-	page.count = m->guest.defined;
-	see(&m->guest, &page.list[0]);
+	page.count = 0;
+	for (uint32_t guest = 0; guest < GUESTS_MAX; guest++) {
+		if (m->guest.defined >> guest & 1)
+			guest_see(m, guest, &page.list[page.count++]);
+	}
+	struct vm_head head = {.state = INVENTORY_SEEN, .page_count = 1, .vm_count = page.count};
 	publish(w, m, FACT_KEY_VM "/0", value, vm_page_encode(&page, &scratch, value, sizeof(value)));
 	if (m->state == MACHINE_UP)
 		publish(w, m, FACT_KEY_VM, value, vm_head_encode(&head, value, sizeof(value)));
 }
 
-/* The cluster has one such machine, once there is somebody to place it. */
-static void place(struct world *w, struct machine *m, uint64_t epoch)
+/* Returns whether there were any. */
+static bool carry_inputs(struct world *w, struct machine *m)
 {
-	static uint8_t value[VM_ROW_MAX];
-	const struct machine *on = &w->machines[w->settings.guest - 1];
-	struct vm_row row = {.name = NAME, .restart = true, .definition = text_bytes(definition)};
-	struct command command = {.kind = COMMAND_REGISTRY, .epoch = epoch, .change_count = 1};
-	struct input input = {.kind = INPUT_PROPOSE, .propose = {.command = &command}};
-	vm_uuid_parse(UUID, &row.uuid);
-	row.node = gossip_key(m->core, on->id) ? on->id : m->id;
-	command.changes[0].key = (struct bytes){key, sizeof(key)};
-	command.changes[0].value = (struct bytes){value, vm_row_encode(&row, value, sizeof(value))};
-	machine_input(w, m, &input);
+	struct input input;
+	bool any = false;
+	while (m->state == MACHINE_UP && ha_next_input(m->guest.ha, &input)) {
+		if (input.kind == INPUT_REQUEST)
+			input.request.client = CLIENT;
+		machine_input(w, m, &input);
+		any = true;
+	}
+	return any;
 }
 
-static void start_elsewhere(struct world *w, struct machine *m, const struct now *now)
+static void guard(struct world *w, struct machine *m, const struct now *now)
 {
 	struct guest *g = &m->guest;
-	struct vm_elsewhere due;
-	char host[NAME_MAX_SIZE + 1];
-	uint32_t cursor = 0;
+	struct ha_guard_effects effects = ha_guard_step(g->ha, coupling_view(m->engine.coupling, now), now);
+	if (effects.tell) {
+		guest_guard(m, now, &effects);
+		ha_guard_answered(g->ha, true, "");
+		guest_look_soon(w, m);
+	}
+	if (effects.save)
+		*g->ran = *ha_ran(g->ha);
+	carry_inputs(w, m);
+}
+
+/* In an attended run a host that was declared dead stays so: the harder case for "never twice". */
+static void after_boot(struct world *w, struct machine *m, const struct now *now)
+{
+	struct guest *g = &m->guest;
 	const struct engine_view *view = coupling_view(m->engine.coupling, now);
-	if (now->boot < g->ask_at || !vm_elsewhere_next(view, &cursor, &due) || !due.free ||
-	    !vm_elsewhere_host(view, due.from, g->tried++, host))
-		return;
-	g->ask_at = now->boot + ASK_AGAIN;
-	sometimes_met(&w->observe.sometimes, SOMETIMES_GUEST_MOVED);
-	ask_vm(w, m, "start", host);
+	if (g->booting && now->boot >= g->boot_at) {
+		g->boot_at = now->boot + SECOND * 9 / 10; /* a slow clock must not skip every second look */
+		g->booting = ha_boot_step(g->ha, view, now) == HA_BOOT_STARTING;
+	}
+	if (w->operations.guests.unattended && now->boot >= g->return_at) {
+		g->return_at = now->boot + HA_RETURN_EVERY;
+		ha_return_step(g->ha, view, now);
+	}
+	carry_inputs(w, m);
 }
 
-static void carry_rows(struct world *w, struct machine *m)
+static void carry_rows(struct world *w, struct machine *m, const struct now *now)
 {
 	struct guest *g = &m->guest;
-	struct now now = machine_now(w, m);
-	if (now.boot < g->carry_at || !coupling_carries(m->engine.coupling, &now, &g->carried))
+	if (now->boot < g->carry_at || !coupling_carries(m->engine.coupling, now, &g->carried))
 		return;
-	g->carry_at = now.boot + LOOK_EVERY;
+	g->carry_at = now->boot + LOOK_EVERY;
 	r = (struct engine_request){0};
 	ask(w, m, "node", "carry");
 }
 
-static void act_as_master(struct world *w, struct machine *m)
+static void act_as_master(struct world *w, struct machine *m, const struct now *now)
 {
-	struct now now = machine_now(w, m);
-	struct status_view status;
 	struct vm_row row;
 	uint64_t epoch;
-	if (!gossip_acts(m->core, &now, &epoch))
+	if (!gossip_acts(m->core, now, &epoch))
 		return;
-	gossip_status(m->core, &now, &status);
-	if (!read_row(m, &row))
-		place(w, m, epoch);
-	else if (status.members_reachable < status.members_total)
-		start_elsewhere(w, m, &now);
-}
-
-static void tell_root_process(struct world *w, struct machine *m, const struct now *now)
-{
-	struct guest *g = &m->guest;
-	struct permit_view permit;
-	gossip_permit(m->core, now, &permit);
-	g->guarded = g->guarded && permit.live;
-	g->sure = g->sure || (permit.live && permit.known);
-	if (!g->sure)
-		return;
-	if (!g->wanted && g->listed) {
-		guard_release(&g->guard);
-		g->listed = false;
-	} else if (g->wanted && permit.live && g->until != permit.until.boot) {
-		guard_permit(&g->guard, now, &permit.until);
-		g->until = permit.until.boot;
-		g->petted_raw = now->raw;
-		g->listed = g->guarded = true;
+	availability_check(w, m, epoch);
+	for (uint32_t guest = 0; guest <= w->operations.guests.more; guest++) {
+		if (!guest_row(m, guest, &row)) {
+			place(w, m, guest, epoch);
+			return;
+		}
 	}
+	ha_failover_step(m->guest.ha, coupling_view(m->engine.coupling, now), now);
+	if (carry_inputs(w, m))
+		sometimes_met(&w->observe.sometimes, SOMETIMES_GUEST_MOVED);
 }
 
 bool guest_guarded(void *context, const uint8_t *uuid, struct step_why *why)
 {
 	const struct machine *m = context;
-	verdict_why(why, STEP_FAILED, "its host does not guard it yet");
-	return m->guest.guarded;
-}
-
-/* Somebody at the host: as libvirt's hook would judge it (node/upkeep/vm_permit.c). */
-static void start_by_hand(struct world *w, struct machine *m, const struct now *now)
-{
-	struct guest *g = &m->guest;
-	struct permit_view permit;
-	char out[DRIVER_LINE_MAX];
-	gossip_permit(m->core, now, &permit);
-	if (g->armed && g->guarded && permit.known && g->defined)
-		guest_command(w, m, "start", out, sizeof(out));
-}
-
-static void look_at_row(struct world *w, struct machine *m)
-{
-	struct guest *g = &m->guest;
-	struct vm_row row;
-	g->news = false;
-	g->here = read_row(m, &row) && row.node == m->id;
-	g->armed = g->here && vm_armed(&row);
-	if (g->wanted == ((g->here && row.restart) || (g->listed && !g->sure)))
-		return;
-	g->wanted = !g->wanted;
-	machine_input(w, m, &(struct input){.kind = INPUT_PERMITS, .permits = {g->wanted}});
-}
-
-static void act_as_host(struct world *w, struct machine *m)
-{
-	struct guest *g = &m->guest;
-	struct now now = machine_now(w, m);
-	tell_root_process(w, m, &now);
-	if (!g->here || now.boot < g->ask_at)
-		return;
-	if (g->guarded && !g->armed)
-		ask_vm(w, m, "arm", NULL);
-	else if (!g->runs && (!g->armed || !g->defined))
-		ask_vm(w, m, "start", NULL);
-	else if (!g->runs)
-		start_by_hand(w, m, &now);
-	else
-		return;
-	g->ask_at = now.boot + ASK_AGAIN;
+	const char *text = "";
+	struct vm_uuid id;
+	memcpy(id.bytes, uuid, sizeof(id.bytes));
+	bool guarded = ha_guards(m->guest.ha, &m->engine.now, &id, &text);
+	verdict_why(why, STEP_FAILED, "%s", text);
+	return guarded;
 }
 
 /* Each may end its process. */
 static void act(struct world *w, struct machine *m)
 {
-	static void (*const acts[])(struct world *w, struct machine *m) = {look_at_row, tell_state, act_as_host, carry_rows, act_as_master};
+	static void (*const acts[])(struct world *w, struct machine *m, const struct now *now) = {
+		tell_state, guard, after_boot, act_as_user, carry_rows, act_as_master};
+	struct now now = machine_now(w, m);
 	struct status_view status;
-	for (size_t i = 0; i < sizeof(acts) / sizeof(acts[0]); i++) {
-		if (operators_status(w, m, &status))
-			acts[i](w, m);
-	}
+	uint32_t life = m->life;
+	if (!operators_status(w, m, &status))
+		return;
+	for (size_t i = 0; i < sizeof(acts) / sizeof(acts[0]) && m->state == MACHINE_UP && m->life == life; i++)
+		acts[i](w, m, &now);
 }
 
 /* ---- events ---- */
@@ -373,21 +286,35 @@ static void act(struct world *w, struct machine *m)
 void guest_begin(struct world *w, struct machine *m)
 {
 	struct guest *g = &m->guest;
+	char boot[16];
 	if (!w->settings.guest)
 		return;
-	g->news = true;
-	g->wanted = g->here = g->armed = g->guarded = g->sure = false;
-	g->until = g->ask_at = g->carry_at = 0;
-	g->carried = 0;
-	g->told = g->tried = 0;
+	if (g->ha) {
+		memory_clear(g->ha, ha_size());
+	} else {
+		g->ha = memory_reserve(ha_size());
+		g->ran = memory_reserve(sizeof(*g->ran));
+	}
+	say(boot, sizeof(boot), "%u-%u", m->index, g->boots);
+	ha_init(g->ha, &(struct ha_settings){.gossip = m->core, .self = m->id, .has_fence = w->operations.guests.fence,
+	                                     .boot = g->booting ? boot : NULL, .ran = g->ran});
+	g->user_at = g->boot_at = g->return_at = g->carry_at = 0;
+	g->carried = g->told = 0;
 	schedule(w, m, w->now + LOOK_EVERY);
+}
+
+void guest_finish(struct machine *m)
+{
+	if (!m->guest.ha)
+		return;
+	munmap(m->guest.ha, ha_size());
+	munmap(m->guest.ran, sizeof(*m->guest.ran));
 }
 
 void guest_effect(struct world *w, struct machine *m, const struct effect *effect)
 {
-	bool row = effect->kind == EFFECT_ROW && effect->row.key.data[0] == REGISTRY_MACHINE;
-	if (w->settings.guest && (row || effect->kind == EFFECT_ROWS || effect->kind == EFFECT_PERMIT))
-		schedule(w, m, w->now + SOON);
+	if (w->settings.guest && ha_effect(m->guest.ha, effect))
+		guest_look_soon(w, m);
 }
 
 void guest_due(struct world *w, struct machine *m, instant at)
@@ -397,9 +324,8 @@ void guest_due(struct world *w, struct machine *m, instant at)
 	m->guest.due_at = 0;
 	if (m->state == MACHINE_DOWN)
 		return; /* guest_begin */
-	struct now now = machine_now(w, m);
 	if (!m->asleep)
-		guard(w, m, &now);
+		guest_host_step(w, m);
 	act(w, m);
-	schedule(w, m, next_look(w, m));
+	schedule(w, m, guest_host_due(w, m, w->now + LOOK_EVERY));
 }

@@ -1,60 +1,93 @@
 /*
- * guests.h: one virtual machine, `ha = restart`, in a cluster run: its hosts' libvirt, root processes and watchdogs, and who
- * asks for its start. The verbs, the engine, the permits and the rules of the guard are the real ones.
+ * guests.h: virtual machines with `ha = restart` in a cluster run. Every decision is the daemon's own code
+ * (actions/coupling/ha.h, actions/vm/guard.h, the verbs). Only the surroundings are simulated:
  *
- *     row 'm' --placed here--> permits are asked for --a permit--> guarded (actions/vm/guard.h) --`vm arm`--> it counts
- *     the permit is over: libvirt switches it off, or hangs: then the watchdog does it, as late as it may
- *     a master: vm_elsewhere --> `vm start web --on …`;  somebody at its host: virsh start, if libvirt's hook lets him
+ *     guest_host.c  libvirt, the root process, and a watchdog that fires as late as it may
+ *     guests.c      what the daemon carries between them and ha.h, and the users
  *
- * What must hold, in true time, unless clocks are beyond the bound: it never runs on two hosts. A host that sleeps runs nothing, and when it wakes its root
- * process comes before its guests: docs/vms.md says that nobody should suspend such a host.
+ * checks/availability.h has what must hold. A suspended host runs nothing, and when it wakes its root process runs before
+ * its guests: docs/high-availability.md says that such a host must not be suspended.
  */
 #ifndef ESSAIM_GUESTS_H
 #define ESSAIM_GUESTS_H
 
-#include "gossip/gossip.h"
+#include "actions/coupling/ha.h"
 #include "actions/vm/guard.h"
-#include "actions/engine/verb.h"
+
+#define GUESTS_MAX 4
 
 struct machine;
 struct world;
 
+/* The state of a run. Here and below, a set of guests has one bit for each. Plays act on the first guest. */
+struct guests {
+	uint32_t more;                  /* guests beside the first */
+	uint32_t first_host[GUESTS_MAX];
+	uint32_t started, wanted;       /* have run at least once; and no user has stopped them since */
+	bool unattended;                /* nobody keeps trying `virsh start` */
+	bool fence;                     /* every node has one */
+	uint64_t epoch;                 /* of the master at the last check */
+	instant checked_at, excused_at[GUESTS_MAX];
+};
+
+/* The state of one host. */
 struct guest {
-	/* the host: what its daemon's end does not touch */
-	bool defined, runs, listed; /* listed: its root process knows that it needs a permit */
-	bool hangs;         /* its libvirt switches nothing off */
+	/* these outlive its daemon */
+	uint32_t defined, runs, listed; /* listed: the root process knows that they need a permit */
+	bool hangs;                     /* libvirt switches nothing off */
+	bool device_open;
 	struct guard guard;
 	instant petted_raw; /* as late as it may have been */
 	instant due_at;     /* true time of its event in the queue; 0: none */
-	/* its daemon */
-	bool news;          /* rows may have changed, or there is a permit */
-	bool wanted, here, armed, guarded;
-	bool sure;          /* its ledger is as new as a permit of this life: before, what is listed stays so (node/upkeep/vm_guard.h) */
-	instant until;      /* boot clock: of the permit that the root process knows */
-	instant ask_at;     /* boot clock: not before */
-	uint32_t told;      /* the state that its facts tell, and one */
-	uint32_t tried;     /* as master: hosts */
-	instant carry_at;   /* as master: boot clock: not before */
-	uint64_t carried;   /* as master: coupling_carries */
+	uint32_t boots;
+	bool booting; /* the machines of this boot are still to be started */
+	struct vm_ran *ran;
+	/* its daemon; instants are in boot time */
+	struct ha *ha;
+	uint32_t told; /* the state that its facts tell, plus one */
+	instant user_at, boot_at, return_at, carry_at;
+	uint64_t carried; /* coupling_carries */
 };
+
+/* ---- guests.c ---- */
 
 /* A process begins, with the host as it is. */
 void guest_begin(struct world *w, struct machine *m);
+void guest_finish(struct machine *m);
 void guest_effect(struct world *w, struct machine *m, const struct effect *effect);
+/* EVENT_GUARD, on a host that has power. */
+void guest_due(struct world *w, struct machine *m, instant at);
+void guest_look_soon(struct world *w, struct machine *m);
+/* For the coupling's view. */
+bool guest_guarded(void *context, const uint8_t *uuid, struct step_why *why);
+/* A guest's row in the ledger of `m`, valid until the next call. */
+bool guest_row(const struct machine *m, uint32_t guest, struct vm_row *out);
+
+/* One more guest, first placed on that host. False if there are GUESTS_MAX. */
+bool guest_add(struct world *w, uint32_t host);
 /* Asks through `m` for its start on that machine. */
 void guest_start(struct world *w, struct machine *m, const struct machine *on);
 /* `vm set --ha`: "restart" or "no". */
 void guest_set_ha(struct world *w, struct machine *m, const char *ha);
 /* Somebody at `m` types the name of a host that is off. */
 void guest_declare_dead(struct world *w, struct machine *m, const struct machine *host);
-/* EVENT_GUARD, on a host that has power. */
-void guest_due(struct world *w, struct machine *m, instant at);
+
+/* ---- guest_host.c ---- */
+
+const char *guest_name(uint32_t guest);
+struct vm_uuid guest_uuid(uint32_t guest);
+uint32_t guest_of(const struct vm_uuid *uuid);
+void guest_see(const struct machine *m, uint32_t guest, struct vm_seen *out);
+/* A command for libvirt has its effect: its exit code (programs.h), and what it says. */
+int guest_command(struct world *w, struct machine *m, const char *word, uint32_t guest, char *out, size_t size);
+/* The root process takes an order. */
+void guest_guard(struct machine *m, const struct now *now, const struct ha_guard_effects *order);
+/* The root process and the watchdog act. */
+void guest_host_step(struct world *w, struct machine *m);
+/* When they must act next, in true time, but no later than `latest`. */
+instant guest_host_due(const struct world *w, const struct machine *m, instant latest);
 /* The host has lost its power. */
 void guest_crashed(struct machine *m);
-
-/* A command for libvirt has its effect: its exit code (programs.h), and what it says. */
-int guest_command(struct world *w, struct machine *m, const char *word, char *out, size_t size);
-/* For the coupling's view. */
-bool guest_guarded(void *context, const uint8_t *uuid, struct step_why *why);
+void guest_fence(struct world *w, const char *host);
 
 #endif

@@ -7,6 +7,7 @@
 #ifndef ESSAIM_OPERATIONS_H
 #define ESSAIM_OPERATIONS_H
 
+#include "simulator/workload/guests.h"
 #include "simulator/faults/faults.h"
 #include "gossip/prng.h"
 
@@ -17,6 +18,7 @@ struct answer;
 #define OPERATIONS_KEPT 1024 /* that are told apart: of a longer list of faults some cancel another's */
 
 struct operations {
+	struct guests guests;
 	struct prng dice;
 	uint64_t numbers[OPERATIONS_KEPT]; /* by place, as all that follows; 0: not known to be taken on */
 	bool answered[OPERATIONS_KEPT];

@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 
 #include "proto/codec_registry.h"
+#include "simulator/checks/availability.h"
 #include "simulator/world/memory.h"
 #include "actions/programs.h"
 #include "proto/text.h"
@@ -15,6 +16,7 @@
 
 #define WORK_MIN (2 * MILLISECOND)
 #define WORK_MAX (1900 * MILLISECOND) /* less than a command may take */
+#define SCRIPTED_WORK (25 * MILLISECOND) /* of libvirt, in plays that time a user against an operation */
 #define ODD_TOOLS_PPM 100000 /* that do not simply work */
 #define KILL_TAKES MILLISECOND
 #define SOON MILLISECOND /* as in the daemon */
@@ -22,7 +24,7 @@
 /* ---- life ---- */
 
 static const struct verb *const list[] = {&verb_thing_make, &verb_thing_move, &verb_vm_start, &verb_vm_arm, &verb_vm_set, &verb_node_declare_dead,
-                                          &verb_node_carry};
+                                          &verb_node_carry, &verb_node_back};
 static const struct verb_table things = {list, sizeof(list) / sizeof(list[0])};
 
 uint32_t engine_weakenings(const struct world *w)
@@ -37,7 +39,7 @@ uint32_t engine_weakenings(const struct world *w)
 static struct coupling_settings settings_of(const struct world *w, const struct machine *m)
 {
 	uint32_t operations = w->settings.operations;
-	struct coupling_settings settings = {.gossip = m->core, .guarded = guest_guarded, .context = (void *)m};
+	struct coupling_settings settings = {.gossip = m->core, .guarded = guest_guarded, .context = (void *)m, .fence = "off"};
 	settings.engine = (struct engine_settings){
 		.self = m->id,
 		.verbs = &things,
@@ -90,6 +92,7 @@ void engine_end(struct machine *m)
 void engine_finish(struct machine *m)
 {
 	engine_end(m);
+	guest_finish(m);
 	if (m->engine.memory)
 		munmap(m->engine.memory, m->engine.memory_size);
 }
@@ -133,6 +136,16 @@ static void begin_virt(struct running *r, const struct engine_effect *effect)
 {
 	*r = (struct running){.run = effect->run.run, .code = VIRT_AWAY};
 	say(r->word, sizeof(r->word), "%s", effect->run.command->words[0]);
+	struct vm_uuid uuid;
+	if (vm_uuid_parse(effect->run.command->words[1], &uuid))
+		r->guest = guest_of(&uuid);
+}
+
+/* Its words: "run", the fence, the host. */
+static void begin_fence(struct running *r, const struct engine_effect *effect)
+{
+	*r = (struct running){.run = effect->run.run};
+	say(r->fenced, sizeof(r->fenced), "%s", effect->run.command->words[2]);
 }
 
 static void run_command(struct world *w, struct machine *m, const struct engine_effect *effect)
@@ -141,11 +154,17 @@ static void run_command(struct world *w, struct machine *m, const struct engine_
 	struct running *r = running_of(m, 0);
 	duration works = dice_magnitude(&m->dice, WORK_MIN, WORK_MAX);
 	assert(r);
+	if (command->program == PROGRAM_VIRT && !w->settings.faults && !w->operations.guests.unattended)
+		works = SCRIPTED_WORK;
 	if (command->program == PROGRAM_VIRT)
 		begin_virt(r, effect);
+	else if (command->program == PROGRAM_HOOK)
+		begin_fence(r, effect);
 	else
 		begin_thing(w, m, r, effect);
 	r->behaviour = behaviour_of(w, m);
+	if (r->word[0] && r->behaviour != TOOL_WORKS)
+		availability_excuse(w, r->guest);
 	r->end = tool_end(r->behaviour);
 	if (tool_has_effect(r->behaviour))
 		schedule(w, m, EVENT_WORKED, r->run, works);
@@ -169,7 +188,9 @@ static void worked(struct world *w, struct machine *m, uint64_t run)
 	if (!r || r->over)
 		return;
 	if (r->word[0])
-		r->code = guest_command(w, m, r->word, r->out, sizeof(r->out));
+		r->code = guest_command(w, m, r->word, r->guest, r->out, sizeof(r->out));
+	else if (r->fenced[0])
+		guest_fence(w, r->fenced);
 	else if (r->what == 'a')
 		observe_effect(w, m, r->operation, r->step);
 	else if (r->what == 'u')
@@ -245,6 +266,7 @@ void engine_turn(struct world *w, struct machine *m)
 		return;
 	e->turning = true;
 	struct now now = machine_now(w, m);
+	e->now = now;
 	while (coupling_next(e->coupling, &now, &wish)) {
 		carry(w, m, &wish);
 		if (m->life != life || !e->coupling)

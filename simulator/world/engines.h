@@ -30,6 +30,8 @@ struct running {
 	enum command_end end;
 	bool over; /* killed before its time */
 	char word[16]; /* libvirt's, or "": then it is a thing's */
+	uint32_t guest;
+	char fenced[8]; /* the host that this command powers off, or "" */
 	int code;
 	char out[512];
 };
@@ -39,6 +41,7 @@ struct machine_engine {
 	void *memory;
 	size_t memory_size;
 	bool turning;
+	struct now now; /* of the present turn */
 	instant timer_at; /* as machine.timer_at */
 	struct running running[RUNNING_MAX];
 };

@@ -24,6 +24,7 @@ def armed(h, viewer, name, what="restart"):
 def permit_over(clusters):
     h = Hosts(clusters, 3, 1, emulated=True)
     c = h.c
+    c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
     for name in ("web", "own"):
         essaim(h, 3, "define", h.definition(name), "--node", "n1")
         essaim(h, 3, "start", name)

@@ -1,0 +1,155 @@
+#include "actions/coupling/ha_internal.h"
+
+#include <string.h>
+
+#include "actions/vm/vm_elsewhere.h"
+#include "actions/vm/vm_since_boot.h"
+#include "proto/arguments.h"
+#include "proto/codec_registry.h"
+#include "proto/text.h"
+
+#define PATIENCE (5 * SECOND) /* a request that found no master by then is made again */
+
+size_t ha_size(void)
+{
+	return sizeof(struct ha);
+}
+
+struct ha *ha_init(void *memory, const struct ha_settings *settings)
+{
+	struct ha *ha = memory;
+	ha->gossip = settings->gossip;
+	ha->self = settings->self;
+	ha->failover.has_fence = settings->has_fence;
+	ha->guard.ran = *settings->ran;
+	ha->guard.accepted = (struct deadline){settings->ran->until, NEVER};
+	ha->guard.told = settings->ran->count == 0;
+	ha->guard.rows_changed = true;
+	ha->guard.seen_since = NEVER;
+	if (settings->boot != NULL) {
+		ha->boot.state = HA_BOOT_STARTING;
+		vm_boot_asks(settings->boot, ha->boot.who);
+	}
+	return ha;
+}
+
+bool ha_effect(struct ha *ha, const struct effect *effect)
+{
+	bool rows = effect->kind == EFFECT_ROWS ||
+	            (effect->kind == EFFECT_ROW && effect->row.key.size > 0 &&
+	             effect->row.key.data[0] == REGISTRY_MACHINE);
+	ha->guard.rows_changed = ha->guard.rows_changed || rows;
+	return rows || effect->kind == EFFECT_PERMIT;
+}
+
+/* ---- this host's machines ---- */
+
+bool ha_listed(const struct vm_uuid *list, uint32_t count, const struct vm_uuid *uuid)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		if (vm_uuid_equal(&list[i], uuid))
+			return true;
+	}
+	return false;
+}
+
+static bool note_alive(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct ha *ha = context;
+	if (vm_state_alive(vm->state))
+		ha->alive[ha->alive_count++] = vm->uuid;
+	return ha->alive_count == VMS_MAX;
+}
+
+bool ha_read_alive(struct ha *ha, const struct engine_view *view)
+{
+	ha->alive_count = 0;
+	if (vm_libvirt_of(view, ha->self) != INVENTORY_SEEN)
+		return false;
+	vm_walk_node(view, &(struct engine_member){.id = ha->self}, note_alive, ha);
+	return true;
+}
+
+const struct vm_row *ha_next_local(struct ha *ha, const struct engine_view *view, uint32_t *cursor)
+{
+	while (vm_next(view, cursor, &ha->kept)) {
+		if (view_known_as(view, ha->kept.row.node) == view_known_as(view, ha->self))
+			return &ha->kept.row;
+	}
+	return NULL;
+}
+
+enum ha_start ha_judge_start(const struct ha *ha, const struct now *now, const struct vm_row *row,
+                             bool ordered, const char **out_why)
+{
+	struct status_view status;
+	if (row->node == ha->self && vm_armed(row) && !ha_guards(ha, now, &row->uuid, out_why))
+		return HA_START_UNGUARDED;
+	if (ordered)
+		return HA_START_ALLOWED;
+	if (gossip_known_as(ha->gossip, row->node) != ha->self)
+		return HA_START_PLACED_ELSEWHERE;
+	gossip_status(ha->gossip, now, &status);
+	return status.master_known ? HA_START_ASK_MASTER : HA_START_NO_MASTER;
+}
+
+/* ---- inputs for the protocol core ---- */
+
+void ha_request(struct ha *ha, struct ha_request request, const char *name, const char *value)
+{
+	say(request.name, sizeof request.name, "%s", name);
+	say(request.value, sizeof request.value, "%s", value);
+	if (ha->request_count < VMS_MAX)
+		ha->requests[ha->request_count++] = request;
+}
+
+void ha_request_start(struct ha *ha, const char *who, const char *name, const char *host)
+{
+	struct ha_request request = {.who = who, .noun = "vm", .verb = "start"};
+	bool named = host != NULL && host[0] != '\0';
+	if (host != NULL)
+		request.option = named ? "on" : "anywhere";
+	ha_request(ha, request, name, named ? host : "yes");
+}
+
+static const struct command *encode(const struct ha_request *queued)
+{
+	static struct engine_request request; /* too large for the stack */
+	static uint8_t bytes[ENGINE_BYTES_MAX];
+	static struct command command;
+	request = (struct engine_request){.ask = ASK_START, .detach = true};
+	say(request.who, sizeof request.who, "%s", queued->who);
+	say(request.noun, sizeof request.noun, "%s", queued->noun);
+	say(request.verb, sizeof request.verb, "%s", queued->verb);
+	if (queued->name[0] != '\0')
+		arguments_add(&request.arguments, "name", queued->name);
+	if (queued->option != NULL)
+		arguments_add(&request.arguments, queued->option, queued->value);
+	command = (struct command){.kind = COMMAND_ENGINE, .if_version = NO_VERSION};
+	command.value = (struct bytes){bytes, engine_request_encode(&request, bytes, sizeof bytes)};
+	return &command;
+}
+
+bool ha_next_input(struct ha *ha, struct input *out)
+{
+	const struct ha_guard *guard = &ha->guard;
+	if (ha->permits_due) {
+		ha->permits_due = false;
+		*out = (struct input){.kind = INPUT_PERMITS, .permits = {guard->wants_permits}};
+	} else if (ha->fact_due) {
+		size_t size = guard->interrupted_count * sizeof *guard->interrupted;
+		ha->fact_due = false;
+		*out = (struct input){.kind = INPUT_PUBLISH};
+		out->publish.key = text_bytes(FACT_KEY_VM_STOPPED);
+		out->publish.value =
+		    (struct bytes){size > 0 ? (const uint8_t *)guard->interrupted : NULL, size};
+	} else if (ha->requests_sent < ha->request_count) {
+		*out = (struct input){.kind = INPUT_REQUEST};
+		out->request.command = encode(&ha->requests[ha->requests_sent++]);
+		out->request.patience = PATIENCE;
+	} else {
+		ha->request_count = ha->requests_sent = 0;
+		return false;
+	}
+	return true;
+}

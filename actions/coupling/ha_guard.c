@@ -1,0 +1,347 @@
+/*
+ * ha_guard.c: a host's part of `ha = restart`.
+ *
+ *     rows placed here --> permits are requested --> the hand gets the list and the deadline -->
+ * `vm arm` the hand's permit expires, or the host shuts down --> the running machines are published
+ * as interrupted a new permit --> `vm start` for each that is still placed here; on another host if
+ * that keeps failing
+ */
+#include "actions/coupling/ha_internal.h"
+
+#include <string.h>
+
+#include "actions/vm/vm_elsewhere.h"
+#include "actions/vm/vm_portable.h"
+#include "proto/text.h"
+
+#define WHO "its own host"
+#define RETRY (10 * SECOND)
+#define DISARM_AFTER (5 * SECOND) /* a restarted hand is back by then */
+#define STABLE_AFTER                                                                               \
+	(5 *                                                                                       \
+	 SECOND) /* a machine that is still seen running may be in the middle of being stopped */
+#define FACT_DELAY (2 * SECOND) /* until a new fact has reached the master */
+#define LOCAL_RESTARTS 3        /* before another host is tried */
+#define CHECKS_PER_STEP 16      /* each parses a definition */
+
+/* ---- the list ---- */
+
+/* Returns `count` if the machine is not in the list. */
+static uint32_t index_in(const struct ha_machine *list, uint32_t count, const struct vm_uuid *uuid)
+{
+	uint32_t i = 0;
+	while (i < count && !vm_uuid_equal(&list[i].uuid, uuid))
+		i++;
+	return i;
+}
+
+struct ha_machine *ha_machine_of(struct ha *ha, const struct vm_uuid *uuid)
+{
+	uint32_t i = index_in(ha->guard.list, ha->guard.count, uuid);
+	return i < ha->guard.count ? &ha->guard.list[i] : NULL;
+}
+
+static void add(struct ha *ha, const struct vm_row *row, uint32_t previous_count)
+{
+	struct ha_guard *g = &ha->guard;
+	struct ha_machine *m = &g->list[g->count++];
+	uint32_t old = index_in(g->previous, previous_count, &row->uuid);
+	if (old < previous_count) {
+		*m = g->previous[old];
+	} else {
+		*m = (struct ha_machine){.uuid = row->uuid,
+		                         .ran = ha_listed(g->ran.list, g->ran.count, &row->uuid)};
+		g->told = false;
+	}
+	memcpy(m->name, row->name, sizeof m->name);
+	m->armed = vm_armed(row);
+	m->current_key = row->node == ha->self;
+}
+
+static void read_rows(struct ha *ha, const struct engine_view *view)
+{
+	struct ha_guard *g = &ha->guard;
+	uint32_t previous_count = g->count;
+	uint32_t cursor = 0;
+	memcpy(g->previous, g->list, previous_count * sizeof *g->list);
+	g->rows_changed = false;
+	g->count = 0;
+	/* Armed machines come first, so that a full list never drops one. */
+	for (int armed = 1; armed >= 0; armed--, cursor = 0) {
+		for (const struct vm_row *row; (row = ha_next_local(ha, view, &cursor)) != NULL;) {
+			if (row->restart && vm_armed(row) == (armed == 1) && g->count < VMS_MAX)
+				add(ha, row, previous_count);
+		}
+	}
+	g->told = g->told && g->count == previous_count;
+	if (g->synced && previous_count == 0) { /* the hand's last answer was about an empty list */
+		g->accepted = (struct deadline){0};
+		g->answered = false;
+	}
+}
+
+/* ---- machines that could not run elsewhere ---- */
+
+static void check_movable(struct ha *ha, const struct engine_view *view, instant now)
+{
+	uint32_t checks = 0;
+	for (uint32_t i = 0; i < ha->guard.count && checks < CHECKS_PER_STEP; i++) {
+		struct ha_machine *m = &ha->guard.list[i];
+		struct step_why why = {""};
+		if (now < m->check_at || !vm_find(view, m->name, &ha->kept, NULL))
+			continue;
+		checks++;
+		m->check_at = now + RETRY / 2 + ha->guard.count / CHECKS_PER_STEP * SECOND;
+		if (!m->immovable)
+			m->immovable_since = now;
+		m->immovable = !vm_can_fail_over(view, &ha->kept.row, &why);
+	}
+}
+
+static bool arming_is_open(const struct engine_view *view)
+{
+	struct registry_row row;
+	for (uint32_t cursor = 0;
+	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);) {
+		if (bytes_are(text_bytes(row.operation->verb), "arm"))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A `vm arm` that passed its check before the machine became immovable may still commit. A permit
+ * that was requested later proves that this node's ledger shows that operation or its result.
+ */
+static void update_exempt(struct ha_guard *g, const struct engine_view *view,
+                          const struct permit_view *permit)
+{
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct ha_machine *m = &g->list[i];
+		bool proven = permit->until.boot - PERMIT_LASTS > m->immovable_since;
+		bool exempt =
+		    m->immovable && !m->armed && (m->exempt || (proven && !arming_is_open(view)));
+		g->told = g->told && exempt == m->exempt;
+		m->exempt = exempt;
+	}
+}
+
+/* ---- the hand ---- */
+
+static void tell_hand(struct ha_guard *g, const struct permit_view *permit,
+                      struct ha_guard_effects *out)
+{
+	g->told = g->told && g->offered.boot == permit->until.boot;
+	if (g->told || !g->synced || (g->count > 0 && !permit->live))
+		return;
+	for (uint32_t i = 0; i < g->count; i++) {
+		if (!g->list[i].exempt)
+			g->guarded[out->count++] = g->list[i].uuid;
+	}
+	out->machines = g->guarded;
+	out->until = g->offered = permit->until;
+	out->tell = g->told = true;
+}
+
+void ha_guard_answered(struct ha *ha, bool good, const char *why)
+{
+	struct ha_guard *g = &ha->guard;
+	g->answered = true;
+	g->good = good;
+	g->told = g->told && good;
+	say(g->why, sizeof g->why, "%s", why);
+	if (good)
+		g->accepted = g->offered;
+}
+
+/* A `vm arm` that fails disarms the machine, and records why. */
+static void arm(struct ha *ha, struct ha_machine *m, instant now)
+{
+	const struct ha_guard *g = &ha->guard;
+	bool possible = g->good && !m->immovable;
+	bool due =
+	    m->armed ? m->immovable || now >= g->good_at + DISARM_AFTER : possible || !m->reported;
+	if (!due || !g->answered || !m->current_key || now < m->arm_at ||
+	    now - FACT_DELAY < g->seen_since)
+		return;
+	m->reported = !possible;
+	m->arm_at = now + RETRY;
+	ha_request(ha, (struct ha_request){.who = WHO, .noun = "vm", .verb = "arm"}, m->name, "");
+}
+
+/* ---- interrupted machines ---- */
+
+void ha_host_shuts_down(struct ha *ha)
+{
+	ha->guard.shuts_down = true;
+}
+
+/* The hand's deadline counts, not the newest permit: the hand may not have received that one in
+ * time. */
+static bool hand_stops_machines(const struct ha_guard *g, const struct now *now)
+{
+	struct now soon = {.boot = now->boot + FACT_DELAY, .raw = now->raw + FACT_DELAY};
+	return g->accepted.boot != 0 && deadline_due(&g->accepted, &soon);
+}
+
+static void track(struct ha *ha, struct ha_machine *m, bool stopping, instant now)
+{
+	bool seen = ha->guard.seen_since != NEVER;
+	bool runs = seen && ha_listed(ha->alive, ha->alive_count, &m->uuid);
+	m->ran = m->ran || runs;
+	if (stopping && m->ran)
+		m->interrupted = true;
+	if (stopping || !runs)
+		m->stable_at = now + STABLE_AFTER;
+	if (now >= m->stable_at) {
+		m->interrupted = false;
+		m->restarts = 0;
+	}
+	if (seen && !runs && !m->interrupted)
+		m->ran = false;
+}
+
+static void restart(struct ha *ha, struct ha_machine *m, instant now)
+{
+	if (!m->interrupted || !ha->guard.good || now < m->start_at ||
+	    ha_listed(ha->alive, ha->alive_count, &m->uuid))
+		return;
+	m->start_at = now + RETRY;
+	m->restarts++;
+	ha_request_start(ha, WHO, m->name, m->restarts % (LOCAL_RESTARTS + 1) == 0 ? "" : NULL);
+}
+
+/* After a boot every machine counts as interrupted until it has been started. */
+static void publish(struct ha *ha, const struct engine_view *view)
+{
+	struct ha_guard *g = &ha->guard;
+	const struct ha_boot *boot = &ha->boot;
+	g->interrupted_count = 0;
+	for (uint32_t i = 0; i < g->count; i++) {
+		const struct ha_machine *m = &g->list[i];
+		if (m->interrupted || (boot->state == HA_BOOT_STARTING &&
+		                       !ha_listed(boot->started, boot->started_count, &m->uuid)))
+			g->interrupted[g->interrupted_count++] = m->uuid;
+	}
+	struct bytes published = vm_stopped_on(view, ha->self);
+	size_t size = g->interrupted_count * sizeof *g->interrupted;
+	ha->fact_due = published.size != size ||
+	               (size > 0 && memcmp(published.data, g->interrupted, size) != 0);
+}
+
+/* Returns whether the list has changed. The deadline stays in the past until every interrupted
+ * machine runs again. */
+static bool update_ran(struct ha_guard *g)
+{
+	uint32_t count = 0;
+	bool changed = false;
+	bool interrupted = false;
+	for (uint32_t i = 0; i < g->count; i++) {
+		const struct ha_machine *m = &g->list[i];
+		if (!m->ran && !m->interrupted)
+			continue;
+		interrupted = interrupted || m->interrupted;
+		changed = changed || count >= g->ran.count ||
+		          !vm_uuid_equal(&g->ran.list[count], &m->uuid);
+		g->ran.list[count++] = m->uuid;
+	}
+	changed = changed || count != g->ran.count;
+	g->ran.count = count;
+	if (!interrupted || g->ran.until == 0) {
+		changed = changed || (g->ran.until == 0 && g->accepted.boot != 0);
+		g->ran.until = g->accepted.boot;
+	}
+	return changed;
+}
+
+/* ---- the step ---- */
+
+static void observe(struct ha *ha, const struct engine_view *view, const struct now *now)
+{
+	struct ha_guard *g = &ha->guard;
+	bool stopping = hand_stops_machines(g, now);
+	if (!ha_read_alive(ha, view))
+		g->seen_since = NEVER;
+	else if (g->seen_since == NEVER)
+		g->seen_since = now->boot;
+	for (uint32_t i = 0; i < g->count; i++)
+		track(ha, &g->list[i], g->shuts_down || (stopping && !g->list[i].exempt),
+		      now->boot);
+	if (g->synced && now->boot > g->accepted.boot + PERMIT_LASTS)
+		g->accepted = (struct deadline){
+		    0}; /* a hand that takes no new permit has long stopped what it guarded */
+	publish(ha, view);
+}
+
+/* Needs a ledger that is as new as the permit: otherwise the list may hold a machine that was
+ * placed elsewhere. */
+static void act(struct ha *ha, const struct engine_view *view, const struct permit_view *permit,
+                instant now)
+{
+	struct ha_guard *g = &ha->guard;
+	g->synced = true;
+	check_movable(ha, view, now);
+	update_exempt(g, view, permit);
+	for (uint32_t i = 0; i < g->count && g->seen_since != NEVER && !g->shuts_down; i++) {
+		restart(ha, &g->list[i], now);
+		arm(ha, &g->list[i], now);
+	}
+}
+
+struct ha_guard_effects ha_guard_step(struct ha *ha, const struct engine_view *view,
+                                      const struct now *now)
+{
+	struct ha_guard *g = &ha->guard;
+	struct ha_guard_effects effects = {0};
+	struct permit_view permit;
+	if (ha_guard_idle(ha))
+		return effects;
+	if (g->rows_changed)
+		read_rows(ha, view);
+	bool wanted = g->count > 0 || (!g->synced && (g->ran.count > 0 || g->wants_permits));
+	ha->permits_due = ha->permits_due || wanted != g->wants_permits;
+	g->wants_permits = wanted;
+	gossip_permit(ha->gossip, now, &permit);
+	g->good = g->good && !deadline_due(&g->accepted, now);
+	if (g->good || !permit.live || !g->answered)
+		g->good_at = now->boot;
+	observe(ha, view, now);
+	if (permit.live && permit.known)
+		act(ha, view, &permit, now->boot);
+	tell_hand(g, &permit, &effects);
+	effects.save = g->synced && update_ran(g);
+	return effects;
+}
+
+const struct vm_ran *ha_ran(const struct ha *ha)
+{
+	return &ha->guard.ran;
+}
+
+bool ha_guards(const struct ha *ha, const struct now *now, const struct vm_uuid *uuid,
+               const char **out_why)
+{
+	const struct ha_guard *g = &ha->guard;
+	uint32_t i = index_in(g->list, g->count, uuid);
+	struct permit_view permit;
+	gossip_permit(ha->gossip, now, &permit);
+	*out_why = "its host does not guard it yet";
+	if (!permit.live)
+		*out_why = "no master permits it to run here";
+	else if (!permit.known)
+		*out_why = "this node's ledger is behind its master's, so it may have been placed "
+			   "elsewhere";
+	else if (!g->good && g->why[0] != '\0')
+		*out_why = g->why;
+	else if (i < g->count && (g->list[i].exempt || (g->list[i].immovable && !g->list[i].armed)))
+		*out_why = "it could not run on another host";
+	else
+		return i < g->count && g->good && !deadline_due(&g->accepted, now);
+	return false;
+}
+
+bool ha_guard_idle(const struct ha *ha)
+{
+	const struct ha_guard *g = &ha->guard;
+	return !g->rows_changed && !g->wants_permits && (g->told || !g->synced);
+}

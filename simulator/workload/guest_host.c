@@ -1,0 +1,179 @@
+#include "simulator/workload/guests.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "actions/programs.h"
+#include "actions/vm/driver.h"
+#include "simulator/checks/availability.h"
+#include "simulator/world/world.h"
+
+#define HANGS_PPM 250000 /* libvirts that do not switch a machine off */
+
+const char *guest_name(uint32_t guest)
+{
+	static const char *const names[GUESTS_MAX] = {"web", "db", "mail", "dns"};
+	return names[guest];
+}
+
+struct vm_uuid guest_uuid(uint32_t guest)
+{
+	struct vm_uuid uuid;
+	vm_uuid_parse("11111111-1111-4111-8111-111111111111", &uuid);
+	uuid.bytes[0] = (uint8_t)guest;
+	return uuid;
+}
+
+uint32_t guest_of(const struct vm_uuid *uuid)
+{
+	return uuid->bytes[0];
+}
+
+/* ---- power ---- */
+
+void guest_crashed(struct machine *m)
+{
+	struct guest *g = &m->guest;
+	g->runs = g->listed = 0;
+	g->guard = (struct guard){0};
+	g->boots++;
+	g->booting = true;
+	if (g->ran != NULL)
+		*g->ran = (struct vm_ran){0};
+}
+
+void guest_fence(struct world *w, const char *host)
+{
+	for (uint32_t i = 0; i < w->count; i++) {
+		if (strcmp(w->machines[i].called, host) != 0)
+			continue;
+		machine_crash(w, &w->machines[i]);
+		guest_crashed(&w->machines[i]); /* its guests run even if its daemon does not */
+	}
+}
+
+/* The protocol core keeps running: the checks of the lease expect only the crashes that the run has
+ * drawn. */
+static void reset_by_watchdog(struct world *w, struct machine *m)
+{
+	sometimes_met(&w->observe.sometimes, SOMETIMES_GUEST_RESET);
+	guest_crashed(m);
+	if (machine_runs(m))
+		guest_begin(w, m);
+}
+
+/* ---- the root process ---- */
+
+static void pet(struct guest *g, const struct now *now)
+{
+	g->petted_raw = now->raw;
+	g->device_open = guard_keeps_open(&g->guard, now);
+}
+
+void guest_guard(struct machine *m, const struct now *now, const struct ha_guard_effects *order)
+{
+	struct guest *g = &m->guest;
+	g->listed = 0;
+	for (uint32_t i = 0; i < order->count; i++)
+		g->listed |= 1U << guest_of(&order->machines[i]);
+	if (order->count == 0) {
+		guard_release(&g->guard);
+		return;
+	}
+	guard_permit(&g->guard, now, &order->until);
+	pet(g, now);
+}
+
+void guest_host_step(struct world *w, struct machine *m)
+{
+	struct guest *g = &m->guest;
+	struct now now = machine_now(w, m);
+	g->guard.weakened = engine_weakenings(w);
+	for (enum guard_act act; (act = guard_next(&g->guard, &now)) != GUARD_REST;) {
+		if (act == GUARD_PET)
+			pet(g, &now);
+		if (act != GUARD_HALT)
+			continue;
+		g->petted_raw = now.raw; /* the last time may have been just before */
+		if (g->hangs || (w->settings.faults && dice_chance(&m->dice, HANGS_PPM)))
+			break;
+		g->runs &= ~g->listed;
+		guard_halted(&g->guard, &now, true);
+	}
+	if (!g->guard.armed || now.raw - g->petted_raw < PERMIT_WATCHDOG)
+		return;
+	if (g->hangs && g->device_open) { /* the root process dies at the last moment, and closing
+		                             the device pets it */
+		g->petted_raw = now.raw;
+		g->device_open = false;
+	} else {
+		reset_by_watchdog(w, m);
+	}
+}
+
+instant guest_host_due(const struct world *w, const struct machine *m, instant latest)
+{
+	const struct guest *g = &m->guest;
+	if (!g->guard.armed || m->asleep)
+		return latest;
+	const instant ends[] = {
+	    clock_when(&m->clocks[CLOCK_OF_BOOT], g->guard.until.boot),
+	    clock_when(&m->clocks[CLOCK_OF_RAW], g->guard.until.raw),
+	    clock_when(&m->clocks[CLOCK_OF_RAW], g->petted_raw + PERMIT_WATCHDOG),
+	};
+	for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++)
+		latest = ends[i] > w->now && ends[i] < latest ? ends[i] : latest;
+	return latest;
+}
+
+/* ---- libvirt ---- */
+
+void guest_see(const struct machine *m, uint32_t guest, struct vm_seen *out)
+{
+	*out = (struct vm_seen){.uuid = guest_uuid(guest), .persistent = true};
+	out->state = m->guest.runs >> guest & 1 ? VM_RUNNING : VM_OFF;
+	say(out->name, sizeof out->name, "%s", guest_name(guest));
+}
+
+static int start(struct world *w, struct machine *m, uint32_t guest)
+{
+	struct guest *g = &m->guest;
+	struct now now = machine_now(w, m);
+	uint32_t bit = 1U << guest;
+	if (!(g->defined & bit))
+		return VIRT_MISSING;
+	if (g->listed & bit && (!g->guard.armed || deadline_due(&g->guard.until, &now)))
+		return VIRT_REFUSED;
+	if (!(g->runs & bit))
+		availability_started(w, m, guest);
+	g->runs |= bit;
+	return VIRT_DONE;
+}
+
+static int perform(struct world *w, struct machine *m, const char *word, uint32_t guest)
+{
+	struct guest *g = &m->guest;
+	uint32_t bit = 1U << guest;
+	if (strcmp(word, "start") == 0)
+		return start(w, m, guest);
+	if (strcmp(word, "undefine") == 0 && g->runs & bit)
+		return VIRT_REFUSED;
+	if (strcmp(word, "undefine") == 0)
+		g->defined &= ~bit;
+	if (strcmp(word, "define") == 0)
+		g->defined |= bit;
+	return VIRT_DONE;
+}
+
+int guest_command(struct world *w, struct machine *m, const char *word, uint32_t guest, char *out,
+                  size_t size)
+{
+	struct vm_seen vm;
+	int code = perform(w, m, word, guest);
+	guest_see(m, guest, &vm);
+	say(out, size, "%s", "{}");
+	if (m->guest.defined >> guest & 1 && !driver_write(&vm, out, size))
+		assert(!"what libvirt says of it fits");
+	guest_look_soon(w, m);
+	return code;
+}

@@ -1,0 +1,73 @@
+#!/usr/bin/env python3
+"""Random plays in which faults outlast a permit: failover.py SIM_BINARY [--first SEED] [--seeds N].
+
+Three machines run on three to six nodes, of which some do not vote and one may be a witness. Nobody starts a machine
+by hand. The simulator itself checks that none runs twice or on a witness, and that each runs somewhere in time.
+"""
+import argparse
+import random
+import subprocess
+import sys
+import tempfile
+
+ROUNDS = 4
+
+
+def fault(draw, nodes):
+    """The steps that begin a fault, and those that end it."""
+    one, other = draw.sample(nodes, 2)
+    rest = [node for node in nodes if node != one]
+    return draw.choice([
+        ([f"cut {one} {other}"], ["heal"]),
+        ([f"cut {one}>{other}"], ["heal"]),
+        ([f"cut {one} {node}" for node in rest], ["heal"]),
+        ([f"cut {one} {node}" for node in rest if node != other], ["heal"]),
+        ([f"cut {one}>{node}" for node in rest], ["heal"]),
+        ([f"cut {node}>{one}" for node in rest], ["heal"]),
+        ([f"hang {one}"] + [f"cut {one} {node}" for node in rest], ["heal"]),
+        ([f"crash {one}"], [f"start {one}"]),
+        ([f"kill {one}"], [f"start {one}"]),
+        ([f"pause {one}"], [f"resume {one}"]),
+    ])
+
+
+def play(seed):
+    draw = random.Random(seed)
+    nodes = list("abcdef"[:draw.randint(3, 6)])
+    witness = draw.choice([None, "c"])
+    hosts = [node for node in nodes if node != witness]
+    steps = [f"nodes {len(nodes)}", f"seed {seed}", f"guest {hosts[-1]}", "quiet all", "unattended"]
+    steps += draw.choice([[], [], ["fence"]]) + ["init a"]
+    steps += [f"join {node} via a" + " witness" * (node == witness) for node in nodes[1:]]
+    steps += [f"another {draw.choice(hosts)}" for _ in range(2)] + ["run 40s"]
+    for _ in range(ROUNDS):
+        faults = [fault(draw, nodes) for _ in range(draw.randint(1, 2))]
+        for begin, _ in faults:
+            steps += begin + [f"run {draw.randint(6000, 50000)}ms"]
+        steps += draw.choice([[], ["run 110s"]]) + [step for _, end in faults for step in end]
+        steps += [f"start {node}" for node in nodes] + [f"run {draw.randint(1, 40)}s"]
+    return "\n".join(steps + ["run 80s", "expect one master", ""])
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary")
+    parser.add_argument("--first", type=int, default=1)
+    parser.add_argument("--seeds", type=int, default=40)
+    options = parser.parse_args()
+    failed = 0
+    for seed in range(options.first, options.first + options.seeds):
+        with tempfile.NamedTemporaryFile("w", suffix=".play") as file:
+            file.write(play(seed))
+            file.flush()
+            done = subprocess.run([options.binary, "play", "--rewrite", file.name], capture_output=True, text=True,
+                                  timeout=600)
+        if done.returncode:
+            failed += 1
+            print(f"not ok seed {seed}: {done.stdout}{done.stderr}{'; '.join(play(seed).splitlines())}")
+    print(f"{options.seeds - failed} passed, {failed} failed, 0 skipped")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
