@@ -16,15 +16,21 @@ from vms import essaim, row_of
 PERMIT_S, WATCHDOG_S = 30, 10
 
 
+def sharing_hosts(*arguments, **options):
+    """Only a machine on a shared storage is armed."""
+    h = Hosts(*arguments, **options)
+    h.c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
+    return h
+
+
 def armed(h, viewer, name, what="restart"):
     wait_for(lambda: (row_of(h, viewer, name) or {}).get("ha") == what, f"'{name}' is {what}", 30)
 
 
 @case("restart: a machine without a permit stops, the others go on, and it is started again when there is one", lasts=90)
 def permit_over(clusters):
-    h = Hosts(clusters, 3, 1, emulated=True)
+    h = sharing_hosts(clusters, 3, 1, emulated=True)
     c = h.c
-    c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
     for name in ("web", "own"):
         essaim(h, 3, "define", h.definition(name), "--node", "n1")
         essaim(h, 3, "start", name)
@@ -51,7 +57,7 @@ def permit_over(clusters):
 
 @case("restart: what was switched off while essaimd was away is started again when it is back, and nothing else is", lasts=90)
 def permit_over_without_daemon(clusters):
-    h = Hosts(clusters, 3, 1, apart=True)
+    h = sharing_hosts(clusters, 3, 1, apart=True)
     c = h.c
     for name in ("web", "db", "idle"):
         essaim(h, 3, "define", h.definition(name), "--node", "n1")
@@ -78,7 +84,7 @@ def permit_over_without_daemon(clusters):
 
 @case("restart: a machine that is guarded since its host changes its key is started again, and guarded under the new one", lasts=90)
 def guarded_while_key_changes(clusters):
-    h = Hosts(clusters, 3, 1, apart=True)
+    h = sharing_hosts(clusters, 3, 1, apart=True)
     c = h.c
     essaim(h, 3, "define", h.definition("web"), "--node", "n1")
     essaim(h, 3, "start", "web")
@@ -100,7 +106,7 @@ def guarded_while_key_changes(clusters):
 
 @case("restart: a host without a watchdog says so, and its machine is never stopped nor started elsewhere", lasts=30)
 def no_watchdog(clusters):
-    h = Hosts(clusters, 3, 1)
+    h = sharing_hosts(clusters, 3, 1)
     essaim(h, 3, "define", h.definition("web"), "--node", "n1")
     essaim(h, 3, "start", "web")
     h.c[1].terminate()
@@ -114,9 +120,8 @@ def no_watchdog(clusters):
 
 @case("restart: a host is cut off: its machine stops there, then and only then it is started on the other", lasts=100)
 def elsewhere(clusters):
-    h = Hosts(clusters, 3, 2, emulated=True)
+    h = sharing_hosts(clusters, 3, 2, emulated=True)
     c = h.c
-    c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
     for name in ("web", "own"):
         essaim(h, 3, "define", h.definition(name), "--node", "n1")
         essaim(h, 3, "start", name)
@@ -149,7 +154,7 @@ def elsewhere(clusters):
 
 @case("restart: with a fence the machine of a dead host is started elsewhere at once", lasts=40)
 def fenced(clusters):
-    h = Hosts(clusters, 3, 3)
+    h = sharing_hosts(clusters, 3, 3)
     c = h.c
     for node in (1, 3):  # on n2, which has the fewest machines, it could not run
         add = ["ip", "link", "add", "br0", "type", "bridge"]
@@ -160,7 +165,6 @@ def fenced(clusters):
     c[3].before[-1:-1] = hooks  # its hand runs them
     c[3].start()
     hook(c, 3, "run", "off", 'echo "$3" >> ran\n')
-    c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
     wait_for(lambda: all(h.libvirt(i).get("n3") == "seen" for i in (1, 2, 3)), "n3 sees its machines again", 30)
     essaim(h, 2, "define", h.definition("own"), "--node", "n3")
     essaim(h, 2, "start", "own")
