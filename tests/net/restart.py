@@ -82,8 +82,8 @@ def permit_over_without_daemon(clusters):
     expect(h[1].running() == set(), f"once: {h[1].running()}")
 
 
-@case("restart: a machine that is guarded since its host changes its key is started again, and guarded under the new one", lasts=90)
-def guarded_while_key_changes(clusters):
+def race_with_rekey(clusters):
+    """Hosts of which n1 began to guard a machine during its change of key, and died. None if the change was quicker."""
     h = sharing_hosts(clusters, 3, 1, apart=True)
     c = h.c
     essaim(h, 3, "define", h.definition("web"), "--node", "n1")
@@ -97,7 +97,14 @@ def guarded_while_key_changes(clusters):
     time.sleep(0.005)  # it was looked whether anything is guarded, and the change is not committed yet
     c[3].ask("op start", {"noun": "vm", "verb": "set", "arguments": {"name": "web", "ha": "restart"}})
     c[1].process.wait(60)
-    expect("." in h[1].petted(), "its host had just begun to guard it")
+    return h if "." in h[1].petted() else None
+
+
+@case("restart: a machine that is guarded since its host changes its key is started again, and guarded under the new one", lasts=90)
+def guarded_while_key_changes(clusters):
+    h = next(filter(None, (race_with_rekey(clusters) for _ in range(5))), None)
+    expect(h, "its host had just begun to guard it")
+    c = h.c
     wait_for(lambda: h[1].running() == set(), "its permit is over", 60)
     c[1].start()
     wait_for(lambda: h[1].running() == {"web"}, "with a new one it runs again", 60)
