@@ -142,7 +142,7 @@ static bool is_new(const struct world *w, const struct machine *m)
 /*
  * Keys are changed one after the other: whoever is away while all that it knows change theirs, or die,
  * has nobody left to believe, and must be reset. So must a newcomer of whom only the dead had heard, and
- * who restarts from a disk that could not take what changed (ARCHITECTURE.md, what stays lost).
+ * who restarts from a disk that could not take what changed (docs/protocol.md, "Changed addresses and keys").
  */
 bool operators_all_know_the_new(const struct world *w)
 {
