@@ -264,9 +264,27 @@ static void take_schedule(struct options *o, struct schedule *schedule)
 	o->run.schedule_path = o->faults_from;
 }
 
+static FILE *data_output; /* the real standard output, if an output file is "-" */
+
+static bool is_dash(const char *path)
+{
+	return path && !strcmp(path, "-");
+}
+
+/* A file on standard output must not be mixed with the report, which then goes to standard error. */
+static void reserve_stdout(const struct options *o)
+{
+	if (is_dash(o->faults_to) && is_dash(o->play_to))
+		misused("only one output file can be", "-");
+	if (!is_dash(o->faults_to) && !is_dash(o->play_to))
+		return;
+	data_output = fdopen(dup(STDOUT_FILENO), "w");
+	dup2(STDERR_FILENO, STDOUT_FILENO);
+}
+
 static FILE *open_faults(const char *path)
 {
-	FILE *file = path ? fopen(path, "w") : NULL;
+	FILE *file = is_dash(path) ? data_output : path ? fopen(path, "w") : NULL;
 	if (path && !file) {
 		fprintf(stderr, "essaim-sim: cannot write '%s': %s\n", path, strerror(errno));
 		exit(1);
@@ -306,6 +324,7 @@ static int verb_run(struct options *o)
 	struct run_result result;
 	struct schedule used = {0};
 	take_schedule(o, &used);
+	reserve_stdout(o);
 	o->run.kept = open_faults(o->faults_to);
 	run(&o->run, &result);
 	report_run(&result, stdout);
@@ -334,6 +353,7 @@ static int verb_shrink(struct options *o)
 	char list[SHRUNK_NAME_MAX], play[SHRUNK_NAME_MAX];
 	take_schedule(o, &used);
 	name_shrunk(o, list, play);
+	reserve_stdout(o);
 	struct shrink_settings settings = {.run = o->run, .budget = o->sweep.budget,
 	                                   .path = o->faults_to};
 	if (!settings.budget)

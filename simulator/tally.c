@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "proto/error.h"
 
@@ -193,6 +194,10 @@ static int read_lines(struct tally *t, FILE *in, const char *path, const char *s
 
 int tally_read(struct tally *t, const char *path, const char *shape, struct error *error)
 {
+	/* Each checkpoint replaces the file, which must not happen to a link, pipe or device. */
+	struct stat file;
+	if (!strcmp(path, "-") || (!lstat(path, &file) && !S_ISREG(file.st_mode)))
+		return error_set(error, -1, "cannot read '%s': --resume needs a regular file", path);
 	FILE *in = fopen(path, "r");
 	if (!in && errno == ENOENT)
 		return 0;

@@ -13,6 +13,7 @@ cli_sources = files(
   'help.c',
   'host.c',
   'human.c',
+  'input_file.c',
   'job.c',
   'json.c',
   'knock.c',

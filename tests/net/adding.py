@@ -161,9 +161,9 @@ class Adding(Cluster):
                  *map(str, args)], dict(env=kept | {"HOME": self.home, "RES_OPTIONS": "timeout:1 attempts:1"} | env,
                                         preexec_fn=lambda: lab.enter_namespace(namespace)))
 
-    def add(self, *args, where=None, env={}):
+    def add(self, *args, where=None, env={}, stdin=b""):
         command, more = self.words(args, where, env)
-        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=LIMIT_S, **more)
+        return subprocess.run(command, input=stdin, capture_output=True, timeout=LIMIT_S, **more)
 
     def added(self, *args, **more):
         done = self.add(*args, "--json", **more)
@@ -253,6 +253,10 @@ def package(clusters):
     c.not_added("--no-install", says=("install:", "is not there", "--no-install", "nothing was changed"))
     c.not_added(says=("install:", "no package to install", "--package"))
     c.not_added("--package", os.path.join(c.folder, "other.deb"), says=("the package 'other', not 'essaim'",))
+    for pipe in ("-", "/dev/stdin"):
+        with open(os.path.join(c.folder, "other.deb"), "rb") as other, open(c.identity, "rb") as key:
+            c.not_added("--package", pipe, stdin=other.read(), says=(f"'{pipe}' is the package 'other'",))
+            c.not_added("--identity", pipe, "--no-install", stdin=key.read(), says=("install:", "is not there"))
     c.not_added("--package", c.identity, says=("is no Debian package",))
     c.not_added("--package", "/nowhere", says=("cannot read '/nowhere'",))
     c.not_added("--package", deb, "--no-install", says=("only one of them",), code=2)

@@ -140,6 +140,18 @@ def bad_files(binary, path):
          nowhere.returncode == 2 and not nowhere.stdout, nowhere.stderr)
 
 
+def special_files(binary):
+    written = call([binary, "run", "--nodes", "3", "--duration", "60s", "--write-faults", "-"])
+    again = subprocess.run([binary, "run", "--faults", "-"], input=written.stdout, capture_output=True, text=True)
+    test("a fault list passes through a pipe", again.returncode == 0 and
+         json.loads(again.stdout)["trace_hash"] == json.loads(written.stderr)["trace_hash"], again.stderr)
+    with tempfile.TemporaryDirectory() as folder:
+        link = os.path.join(folder, "link")
+        os.symlink("state", link)
+        done = call([binary, "sweep", "--seeds", "1..1", "--resume", link])
+        test("--resume does not replace a link", "regular file" in done.stderr and os.path.islink(link), done.stderr)
+
+
 def read_all(terminal):
     said = b""
     try:
@@ -211,6 +223,7 @@ def main():
         findings(binary, folder)
         bad_files(binary, path)
         progress(binary)
+        special_files(binary)
         weakened(binary)
         all_cores(binary)
     print(f"{passed} passed, {failed} failed, 0 skipped")

@@ -1,5 +1,6 @@
 #include "node/cli/add/add_package.h"
 #include "node/cli/add/add_words.h"
+#include "node/cli/input_file.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -39,11 +40,11 @@ static int read_whole(const char *path, struct package *out, struct error *error
 }
 
 /* What the package says of itself. */
-static int read_control(const char *path, struct package *out, struct error *error)
+static int read_control(const char *path, const char *readable, struct package *out, struct error *error)
 {
 	char command[4096 + 128], line[256], name[64] = "";
 	strcpy(command, "2>/dev/null dpkg-deb -W --showformat='${Package} ${Version} ${Architecture}\\n' --");
-	if (!quote_append(command, sizeof command, path))
+	if (!quote_append(command, sizeof command, readable))
 		return error_set(error, -ENAMETOOLONG, "the name '%.100s...' is too long", path);
 	first_line(command, line, sizeof line);
 	if (sscanf(line, "%63s %63s %31s", name, out->version, out->architecture) != 3)
@@ -56,9 +57,13 @@ static int read_control(const char *path, struct package *out, struct error *err
 int package_read(const char *path, struct package *out, struct error *error)
 {
 	*out = (struct package){0};
-	int status = read_whole(path, out, error);
+	char buffer[INPUT_FILE_PATH_SIZE];
+	const char *readable = input_file_path(path, PACKAGE_SIZE_MAX, buffer, error);
+	if (readable == NULL)
+		return -EIO;
+	int status = read_whole(readable, out, error);
 	if (status == 0)
-		status = read_control(path, out, error);
+		status = read_control(path, readable, out, error);
 	if (status == 0)
 		sha256_text(out->data, out->size, out->sum);
 	else

@@ -1,4 +1,5 @@
 #include "node/cli/add/remote_inside.h"
+#include "node/cli/input_file.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,6 +9,7 @@
 #include <unistd.h>
 
 #define PASSWORD_SIZE 256
+#define KEY_FILE_MAX 65536 /* five times an RSA key of 16,384 bits */
 #define PASSWORDS 3 /* as ssh asks */
 
 /* ---- the machine's key ---- */
@@ -155,11 +157,17 @@ static int ask_passphrase(const char *prompt, char *out, size_t size, int echo, 
 static bool try_identity(struct login *l, const char *file, struct error *error, int *out_status)
 {
 	ssh_key key = NULL;
-	if (access(file, R_OK) != 0) {
+	char buffer[INPUT_FILE_PATH_SIZE];
+	const char *readable = input_file_path(file, KEY_FILE_MAX, buffer, error);
+	if (readable == NULL) {
+		*out_status = -EIO;
+		return false;
+	}
+	if (access(readable, R_OK) != 0) {
 		*out_status = error_set(error, -errno, "cannot read '%.200s': %s", file, strerror(errno));
 		return false;
 	}
-	if (ssh_pki_import_privkey_file(file, NULL, ask_passphrase, l, &key) != SSH_OK) {
+	if (ssh_pki_import_privkey_file(readable, NULL, ask_passphrase, l, &key) != SSH_OK) {
 		*out_status = error_set(error, -EINVAL, "'%.200s' is no private key, or its passphrase is "
 					"missing or wrong", file);
 		return false;
