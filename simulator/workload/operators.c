@@ -22,17 +22,20 @@ static bool drawn(const struct world *w, enum fault_kind kind)
 	return faults_on(&w->faults, kind);
 }
 
-/* Versions 1 to 3 and the present one. A fixed number, so that a new version changes no stored run. */
-#define VERSIONS_DRAWN 4
+/* Stored runs, which have no relays, draw from four: versions 1 to 3 and the present one. */
+static uint32_t versions_drawn(const struct world *w)
+{
+	return drawn(w, FAULT_RELAY) ? WIRE_VERSION_MAX : 4;
+}
 
 void operators_begin(struct world *w)
 {
 	/* The founder is old, for a cluster begins with what it speaks; the others speak that or more. */
 	uint32_t founder = WIRE_VERSION_MIN;
 	for (uint32_t i = 0; drawn(w, FAULT_UPGRADE) && i < w->count; i++) {
-		uint32_t versions = VERSIONS_DRAWN - founder + (i > 0);
+		uint32_t versions = versions_drawn(w) - founder + (i > 0);
 		uint32_t wire = founder + (uint32_t)prng_below(&w->people.dice, versions);
-		w->machines[i].wire_max = wire < VERSIONS_DRAWN ? wire : 0;
+		w->machines[i].wire_max = wire < versions_drawn(w) ? wire : 0;
 		founder = i == 0 ? wire : founder;
 	}
 }
@@ -232,7 +235,7 @@ static void upgrade(struct world *w, struct machine *m, const struct fault *f, b
 		return;
 	w->operators.upgrades++;
 	w->operators.mixed += operators_versions(w) > 2;
-	bool next = f->strength & 1 && m->wire_max + 1 < VERSIONS_DRAWN;
+	bool next = f->strength & 1 && m->wire_max + 1 < versions_drawn(w);
 	m->wire_max = next ? m->wire_max + 1 : 0;
 	machine_kill(w, m);
 }
