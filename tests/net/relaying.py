@@ -1,8 +1,7 @@
 """Two rooms and a witness: the link between the rooms is cut, and the witness relays."""
 from case import case
 from cluster import expect, new, wait_for
-from hosts import Hosts
-from restart import armed
+from restart import armed, sharing_hosts
 from vms import essaim
 
 
@@ -30,7 +29,7 @@ def two_rooms(clusters):
 
 @case("relay: a host that is cut from the master gets its permit and its orders through a third node", lasts=25)
 def permits_and_orders(clusters):
-    h = Hosts(clusters, 3, 1)
+    h = sharing_hosts(clusters, 3, 1)
     c = h.c
     c.essaim(1, "master", "transfer", "n2")
     c.network.cut(1, 2)
