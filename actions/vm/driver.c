@@ -140,10 +140,7 @@ static bool take(const json_t *value, char *out, size_t room)
 static bool take_number(const json_t *value, uint64_t max, uint64_t *out)
 {
 	const char *text = json_string_value(value);
-	*out = 0;
-	for (; text != NULL && *text >= '0' && *text <= '9' && *out <= max / 10; text++)
-		*out = *out * 10 + (uint64_t)(*text - '0');
-	return text != NULL && *text == '\0' && *out <= max;
+	return text != NULL && decimal_parse(text, max, out);
 }
 
 static bool take_flag(const json_t *value, bool *out)

@@ -259,7 +259,9 @@ void hosts_enumerate_vms(const char *only, uint32_t weakened, bool stop, struct 
 		uint64_t done = out->ended[OPERATION_DONE];
 		for (uint64_t seed = 1; wanted(only, list[i].verb) && seed <= 1u + list[i].lost; seed++) {
 			struct hosts_plan plan = {.verb = list[i].verb, .vms = true, .weakened = weakened, .operations = 1, .seed = seed};
-			if (!mishaps(&plan, true, stop, out) || !tools(&plan, list[i].crashes, stop, out))
+			/* For the many steps of a revised move that product takes minutes, so it is tried only with --verb. */
+			bool crashes = list[i].crashes && (seed == 1 || only || !strcmp(list[i].verb, "start"));
+			if (!mishaps(&plan, true, stop, out) || !tools(&plan, crashes, stop, out))
 				return;
 		}
 		if (wanted(only, list[i].verb) && out->ended[OPERATION_DONE] == done && !out->violations++)

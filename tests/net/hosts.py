@@ -201,9 +201,9 @@ class Host:
 
 class Hosts:
     """A cluster of which the first `count` nodes have a machine that runs virtual machines: emulated ones with a guest, or
-    those of libvirt's test driver. `apart`: their hands outlive their daemons."""
+    those of libvirt's test driver. `apart`: their hands outlive their daemons. `daemons`: {node: essaimd of another release}."""
 
-    def __init__(self, clusters, nodes, count, emulated=False, apart=False):
+    def __init__(self, clusters, nodes, count, emulated=False, apart=False, daemons=None):
         possible()
         self.c, self.emulated = new(clusters, nodes), emulated
         self.shared = os.path.join(self.c.folder, "shared")
@@ -211,6 +211,8 @@ class Hosts:
         self.hosts = {i: Host(self.c[i], self.c.folder, emulated) for i in range(1, count + 1)}
         for host in self.hosts.values() if apart else ():
             host.set_hand_apart()
+        for node, essaimd in (daemons or {}).items():
+            self.c[node].essaimd = essaimd
         self.c.start().form()
         wait_for(lambda: all(n.status().get("level", 0) >= 3 for n in self.c), "the level is 3")
         for node in self.c:

@@ -5,21 +5,24 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import daemon
+import release
 from case import Skip, case
 from cluster import expect, wait_for
 from hosts import Hosts
 from vms import die, essaim, row_of
 
-DOMAIN = """<domain type='qemu'><name>{name}</name>{sizes}<os{firmware}><type arch='x86_64' machine='q35'>hvm</type></os>
+DOMAIN = """<domain type='qemu'><name>{name}</name>{sizes}
+<os{firmware}><type arch='x86_64' machine='q35'>hvm</type></os>
 <features><acpi/></features><devices>{devices}<controller type='usb' model='none'/></devices></domain>"""
 TPM = "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>"
 LOCAL = "/var/cache/libvirt"  # each host has its own
 
 
-def two_hosts(clusters, nodes=2, emulated=True):
+def two_hosts(clusters, nodes=2, emulated=True, daemons=None):
     if not (shutil.which("qemu-img") and shutil.which("swtpm_setup") and os.path.isdir("/usr/share/OVMF")):
         raise Skip("qemu-utils, swtpm-tools or ovmf is not installed: tools/install-deps")
-    h = Hosts(clusters, nodes, 2, emulated=emulated)
+    h = Hosts(clusters, nodes, 2, emulated=emulated, daemons=daemons)
     share(h, "vms", h.shared)
     return h
 
@@ -232,3 +235,77 @@ def starts(clusters):
     essaim(h, 2, "start", "a")
     h.c.essaim(2, "node", "evacuate", "n1", as_json=False)
     expect((h[1].running(), h[2].running()) == (set(), {"a", "b"}), "a machine that has just started is evacuated")
+
+
+@case("vm needs: ha = restart holds only while another host could start the machine", lasts=35)
+def failover_promise(clusters):
+    h = two_hosts(clusters, emulated=False)
+    local = disk(f"{LOCAL}/db.img", "vdb")
+    essaim(h, 1, "define", h.definition("db", more=local))
+    refused_both_ways(h, "vm", "set", "db", "--ha", "restart", says=[f"{LOCAL}/db.img is on no storage"])
+    h[1].virsh("domrename", "db", "other")
+
+    uuid = "11111111-1111-4111-8111-111111111111"
+    essaim(h, 1, "define", h.definition("web", uuid=uuid))
+    for _ in range(3):  # each command may meet the host's own `vm arm`, and then waits for it
+        for words in ("stop web", "set web --ha no", "set web --ha restart", "start web"):
+            essaim(h, 2, *words.split())
+    wait_for(lambda: row_of(h, 2, "web")["ha"] == "restart" and h[1].petted().endswith("."), "it is armed")
+
+    h[1].virsh("define", h.definition("web", uuid=uuid, more=local))
+    wait_for(lambda: row_of(h, 2, "web")["ha"] == "not armed", "a local disk disarms it")
+    wait_for(lambda: h[1].petted().endswith("V"), "its host no longer stops it without a permit")
+    expect("db.img" in shown(h, "web")["ha_obstacles"] and h[1].running() == {"web"}, "it runs on, with the reason")
+    h.c.found(2, "VM_UNPROTECTED", says=("web",))
+    h.c.found(2, "VM_EDITED", says=("db",))
+
+
+@case("vm needs: after its host's death a machine has its shared TPM and edits, and local state is asked for", lasts=40)
+def failover_state(clusters):
+    h = two_hosts(clusters, nodes=3)
+    define(h, "uefi", disk(h.disk("uefi")), firmware=" firmware='efi'")
+    define(h, "m", disk(h.disk("m")) + TPM)
+    folder, server = "/var/lib/libvirt/swtpm", Path(h.c.folder, "tpm-server")
+    h.c.refused(2, "vm", "set", "m", "--ha", "restart", says=[f"storage add tpm --type dir --path {folder} --shared"])
+    server.mkdir()
+    for node in (1, 2):
+        subprocess.run([*h[node].within(), "mount", "--mkdir", "--bind", str(server), folder], check=True)
+    share(h, "tpm", folder)
+    essaim(h, 2, "set", "m", "--ha", "restart")
+    wait_for(lambda: row_of(h, 2, "m")["ha"] == "restart", "it is armed")
+    essaim(h, 2, "start", "m")
+    h[1].virsh("setmaxmem", "m", "80M", "--config")
+    wait_for(lambda: shown(h, "m")["defined"]["memory"] == 80 << 20, "the edit is recorded")
+    h.become(3, "m", {"n1": "running"})
+
+    die(h, 1, "m")
+    state, arrived = server / shown(h, "m")["uuid"] / "tpm2/tpm2-00.permall", Path(h.c.folder, "arrived")
+    before = state.read_bytes()
+    before_start(h, 2, f"cat {folder}/*/tpm2/tpm2-00.permall > {arrived}")
+    wait_for(lambda: succeeds(h, 2, "node", "declare-dead", "n1", "--confirm", "n1"), "n1 is declared dead")
+    wait_for(lambda: h[2].running() == {"m"} and not h.c.essaim(2, "op", "list"), "it is restarted on n2")
+    expect(arrived.read_bytes() == before, "with its TPM state")
+    expect(">81920</memory>" in h[2].virsh("dumpxml", "m").stdout, "and with the edit")
+    refused_both_ways(h, "vm", "start", "uefi", "--on", "n2", says=["--on n2 --without-state"])
+    for dry_run in (["--dry-run"], []):
+        essaim(h, 2, "start", "uefi", "--on", "n2", "--without-state", *dry_run)
+
+
+@case("vm needs: during an upgrade plain machines move, and those with state wait for its end", lasts=40, long=True)
+def during_upgrade(clusters):
+    h = two_hosts(clusters, nodes=3, daemons={1: release.previous(4)[0]})
+    define(h, "plain", disk(h.disk("plain")))
+    define(h, "m", disk(h.disk("m")) + TPM)
+    h.c.essaim(2, "master", "transfer", "n3", as_json=False)  # an upgraded master plans
+    for node in ("n2", "n1"):
+        essaim(h, 1, "start", "plain", "--on", node)
+        essaim(h, 1, "stop", "plain")
+    h.c.refused(3, "vm", "start", "m", "--on", "n2", says=["before every member runs this version"])
+    h.c.refused(3, "vm", "undefine", "m", says=["would delete its TPM state"])
+    h.c.essaim(1, "volume", "create", "vms/spare", "1M", as_json=False)
+    h.c.refused(3, "volume", "remove", "vms/spare", says=["the older essaim on that host"])
+    h.c[1].terminate()
+    h.c[1].essaimd = daemon.ESSAIMD
+    h.c[1].start()
+    wait_for(lambda: succeeds(h, 1, "vm", "start", "m", "--on", "n2"), "it moves after the upgrade")
+    wait_for(lambda: succeeds(h, 1, "volume", "remove", "vms/spare"), "and the volume can be removed")
