@@ -1,4 +1,5 @@
 """essaim-lvm with real LVM on loop devices. A script stands in for drbdadm; the lab has the real one."""
+import hashlib
 import json
 import os
 import subprocess
@@ -15,7 +16,7 @@ SETUP = """set -e
 cd "$1"; devices=$2; shift 2
 mkdir -p dev; mount -t tmpfs dev dev; mkdir dev/disk; cp -a /dev/null /dev/urandom $devices dev
 for device in $devices; do ln -s $device "dev/disk/my.${device##*/}"; done
-mount --move dev /dev; mount --bind lvm /etc/lvm; mount -t tmpfs run /run
+cp -a links dev; mount --move dev /dev; mount --bind lvm /etc/lvm; mount -t tmpfs run /run
 mount -t overlay tools -o lowerdir=tools:/usr/sbin /usr/sbin
 exec "$@"
 """
@@ -26,7 +27,8 @@ class Host:
 
     def __init__(self, disks):
         self.disks = disks
-        os.mkdir(os.path.join(disks.folder, "tools"))
+        for name in ("tools", "links"):
+            os.mkdir(os.path.join(disks.folder, name))
         for name, device in zip(("drbd", "plain", "private"), disks.devices):
             disks.lvm("vgcreate", name, device)
         disks.create("plain", "r1", 1)
@@ -73,6 +75,17 @@ def adds_to_the_administrators_filters(host):
     host.expect_groups({"plain"})
 
 
+def hides_many_long_names(host):
+    """As much text as the links of 256 resources. With both filters set, every link has to be rejected."""
+    links = [os.path.join(host.disks.folder, "links", hashlib.sha512(b"%d" % i).hexdigest()) for i in range(512)]
+    for link in links:
+        os.symlink(host.disks.devices[0], link)
+    host.configure('filter=["a|^/dev/|"] global_filter=["a|^/dev/|"]')
+    host.expect_groups({"plain", "private"})
+    for link in links:
+        os.unlink(link)
+
+
 def protects_backing_volumes(host):
     host.configure()
     host.expect_refusal("backing disk of a DRBD resource", "lvremove", "--yes", "-S", "lv_tags=t", "plain")
@@ -98,6 +111,7 @@ def lvm_filter(clusters):
     try:
         host = Host(disks)
         adds_to_the_administrators_filters(host)
+        hides_many_long_names(host)
         protects_backing_volumes(host)
         keeps_warnings_on_stderr(host)
     finally:

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/hand/lvm/lvm_helper.h"
@@ -30,6 +31,7 @@ static const char output_settings[] =
     "report/binary_values_as_numeric=0 report/list_item_separator=\",\" report/prefixes=0 "
     "report/columns_as_rows=0 report/buffered=1 report/two_word_unknown_device=0";
 
+#define ENDING_MIN 4 /* characters; unlikely to match a device that appears meanwhile */
 #define ACCEPT_ALL "\"a|.*|\""
 
 /* Values as lvmconfig prints them; lists are without their brackets. */
@@ -77,24 +79,76 @@ static void put_pattern(FILE *out, const char *path)
 	}
 }
 
-/* One rule for all devices: LVM's matcher needs memory quadratic in the total length of the rules.
+struct device_name {
+	char *path;
+	bool link, hidden;
+};
+
+static size_t list_block_devices(const struct hidden_devices *hidden, bool with_links,
+                                 struct device_name **out)
+{
+	char root[] = "/dev";
+	struct stat file;
+	size_t count = 0;
+	FTS *tree = allocated(
+	    fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL));
+	*out = NULL;
+	for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
+		const char *path = entry->fts_path;
+		bool link = entry->fts_info == FTS_SL;
+		if ((link && !with_links) || stat(path, &file) < 0 || !S_ISBLK(file.st_mode))
+			continue;
+		*out = allocated(reallocarray(*out, count + 1, sizeof **out));
+		(*out)[count++] = (struct device_name){allocated(strdup(path)), link,
+		                                       hidden_devices_have(hidden, path)};
+	}
+	fts_close(tree);
+	return count;
+}
+
+static bool ends_with(const char *path, const char *ending)
+{
+	size_t size = strlen(path), ending_size = strlen(ending);
+	return size >= ending_size && strcmp(path + size - ending_size, ending) == 0;
+}
+
+/* The shortest ending of `path` that no name of a visible device has. */
+static const char *distinct_ending(const char *path, const struct device_name *names, size_t count)
+{
+	const char *ending = path + strlen(path) - ENDING_MIN;
+	for (size_t i = 0; i < count; i++) {
+		while (ending > path && !names[i].hidden && ends_with(names[i].path, ending))
+			ending--;
+	}
+	return ending;
+}
+
+/*
+ * LVM's matcher needs memory quadratic in the length of its rules: udev's links to the devices of
+ * 256 resources, written out, take gigabytes. So there is one rule, and links go by their endings.
  */
 static void put_rejects(FILE *out, const struct hidden_devices *hidden, bool with_links)
 {
-	char root[] = "/dev";
-	FTS *tree = allocated(
-	    fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL));
-	fputs("\"r#^/dev/(null", out); /* The list of alternatives must not be empty. */
-	for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
-		bool wanted =
-		    entry->fts_info == FTS_DEFAULT || (with_links && entry->fts_info == FTS_SL);
-		if (wanted && hidden_devices_have(hidden, entry->fts_path)) {
+	struct device_name *names;
+	size_t count = list_block_devices(hidden, with_links, &names);
+	fputs("\"r#(^/dev/(null", out); /* The list of alternatives must not be empty. */
+	for (size_t i = 0; i < count; i++) {
+		if (names[i].hidden && !names[i].link) {
 			fputc('|', out);
-			put_pattern(out, entry->fts_path + strlen("/dev/"));
+			put_pattern(out, names[i].path + strlen("/dev/"));
+		}
+	}
+	fputc(')', out);
+	for (size_t i = 0; i < count; i++) {
+		if (names[i].hidden && names[i].link) {
+			fputc('|', out);
+			put_pattern(out, distinct_ending(names[i].path, names, count));
 		}
 	}
 	fputs(")$#\"", out);
-	fts_close(tree);
+	for (size_t i = 0; i < count; i++)
+		free(names[i].path);
+	free(names);
 }
 
 static void put_devices_file(FILE *out, const char *lvm)
