@@ -94,7 +94,7 @@ static int plan_extend(const struct plan_context *context, struct operation_plan
 	say(out->told, sizeof out->told, "extend '%s/%s' on %s from %llu to %llu bytes", place.storage.name, place.volume.name,
 	    place.node.name, (unsigned long long)place.volume.size, (unsigned long long)size);
 	r = volume_plan(&place, NULL, size, out, why);
-	return r;
+	return r < 0 ? r : resize_plan(context, &place, out, why);
 }
 
 /* The row as it is; refused if somebody took it away meanwhile. */

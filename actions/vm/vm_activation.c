@@ -17,6 +17,7 @@ struct shared_volumes {
 	const struct step_context *context;
 	struct vm_uuid machine;
 	uint32_t count;
+	uint32_t written_count; /* the first ones are named in the ledger's definition */
 	bool too_many;
 	struct shared_volume list[VM_SHARED_VOLUMES_MAX];
 };
@@ -64,9 +65,37 @@ static void on_definition(void *context, const char *path, const char *attribute
 static bool on_reported(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct shared_volumes *volumes = context;
-	for (uint32_t i = 0; vm_uuid_equal(&vm->uuid, &volumes->machine) && i < vm->disk_count; i++)
-		add_path(volumes, vm->disks[i].source);
+	struct vm_need need;
+	if (!vm_uuid_equal(&vm->uuid, &volumes->machine))
+		return false;
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK && (need.flags & NEED_HISTORY) == 0)
+			add_path(volumes, need.source);
+	}
 	return false;
+}
+
+/* The old host's report goes away during a move, so the memo keeps what only that report names. */
+static bool remember_resolved(const struct shared_volumes *volumes)
+{
+	char list[OPERATION_MEMO_MAX + 1] = "";
+	for (uint32_t i = volumes->written_count; i < volumes->count; i++) {
+		const struct lvm_name *name = &volumes->list[i].lvm;
+		size_t used = strlen(list);
+		say(list + used, sizeof list - used, "%s/%s,", name->group, name->volume);
+	}
+	return list[0] == '\0' || memo_set(volumes->context->memo, "lvs", list);
+}
+
+static void add_remembered(struct shared_volumes *volumes)
+{
+	char list[OPERATION_MEMO_MAX + 1], path[OPERATION_MEMO_MAX + 1];
+	if (!memo_get(volumes->context->memo, "lvs", list, sizeof list))
+		return;
+	for (const char *at = list, *end; (end = strchr(at, ',')) != NULL; at = end + 1) {
+		say(path, sizeof path, "/dev/%.*s", (int)(end - at), at);
+		add_path(volumes, path);
+	}
 }
 
 static void find_volumes(CONTEXT, struct shared_volumes *out)
@@ -82,6 +111,8 @@ static void find_volumes(CONTEXT, struct shared_volumes *out)
 		return;
 	out->machine = row->uuid;
 	xml_walk(row->definition, on_definition, out, NULL);
+	out->written_count = out->count;
+	add_remembered(out);
 	vm_walk(context->view, on_reported, out);
 }
 
@@ -170,6 +201,11 @@ CHECK(vm_must_deactivate)
 	if (leave_read(context->memo).proof != LEAVE_ASKED)
 		return STEP_SKIP;
 	find_volumes(context, &volumes);
+	if (!remember_resolved(&volumes))
+		return verdict_why(
+		    why, STEP_FAILED,
+		    "too many of its shared volumes are named indirectly: write them as "
+		    "/dev/GROUP/NAME with virsh edit, then run essaim vm adopt");
 	return any_volume(&volumes, why);
 }
 

@@ -117,8 +117,9 @@
 		.arguments = {VOLUME_NAME, {.word = "SIZE", .key = "size"}},
 		.options = {VOLUME_NODE, DETACH, DRY_RUN},
 		.summary = "make a volume larger, also while it is used",
-		.help = "SIZE is the new size, or +SIZE for that much more. Nothing is ever shrunk. What is on\n"
-			"the volume learns of its size by itself: resize2fs, xfs_growfs or the machine.",
+		.help = "SIZE is the new size, or +SIZE for that much more. Nothing is ever shrunk. A running\n"
+			"machine gets the new size at once. Partitions and file systems on the volume do not\n"
+			"grow: use growpart, resize2fs or xfs_growfs in the guest.",
 		.examples = {{"essaim volume extend fast/web 40G", NULL}, {"essaim volume extend fast/web +5G", NULL}},
 		.perform = operation_perform, .show = show_done,
 	},
