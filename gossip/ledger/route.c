@@ -258,6 +258,7 @@ static void send_pending(struct gossip *g, struct pending *p)
 	if (p->unanswered >= UNANSWERED_MAX)
 		relay_doubt(g, to, 0);
 	p->sent_to = to;
+	p->copies++;
 	if (c.kind != COMMAND_KV_GET)
 		p->may_commit = true;
 	if (to == g->self) {
@@ -376,7 +377,10 @@ static void say_waits(struct gossip *g, struct pending *p)
 
 static void give_up(struct gossip *g, struct pending *p)
 {
-	if (waits_for_voters(p))
+	if (p->refused)
+		answer_code(g, p, ANSWER_UNKNOWN,
+		            "the master refused the write, but a delayed copy of the request may still be applied");
+	else if (waits_for_voters(p))
 		say_waits(g, p);
 	else if (p->may_commit && !WEAKENED(g, WEAK_P6_UNKNOWN))
 		answer_code(g, p, ANSWER_UNKNOWN,
@@ -414,6 +418,7 @@ void route_on_answer(struct gossip *g, node_id from, const struct answer *m)
 	    m->request.incarnation != g->durable.incarnation.number)
 		return;
 	p->unanswered = 0;
+	p->copies -= p->copies > 0;
 	if (m->code == ANSWER_NOT_MASTER) {
 		g->route.hint = m->master == from || m->master == g->self ? 0 : m->master;
 		/* Slower each time: whoever learns of a master by itself sends at once. */
@@ -434,6 +439,12 @@ void route_on_answer(struct gossip *g, node_id from, const struct answer *m)
 	bool judged = p->kind == COMMAND_ENGINE; /* by the rows, which hold all that an earlier one did */
 	if (answer.code == ANSWER_REFUSED && answer.index == 0 && p->moved && !judged) {
 		give_up(g, p); /* this master refused it unread: it may stand in an earlier one's log */
+		return;
+	}
+	bool logged = p->may_commit && !judged && p->kind != COMMAND_MASTER_TRANSFER;
+	if (answer.code == ANSWER_REFUSED && answer.index == 0 && logged && p->copies > 0) {
+		p->refused = true;
+		p->resend_at = g->now.boot + RESEND_TAKEN;
 		return;
 	}
 	answer_user(g, p, &answer);
@@ -462,7 +473,7 @@ void route_tick(struct gossip *g)
 		left--;
 		bool moved = master != 0 && master != p->sent_to &&
 		             p->kind != COMMAND_MASTER_TRANSFER; /* the old one is about to answer */
-		if (g->now.boot >= p->deadline)
+		if (g->now.boot >= p->deadline || (p->refused && g->now.boot >= p->resend_at))
 			give_up(g, p);
 		else if (g->now.boot >= p->resend_at || moved)
 			send_pending(g, p);

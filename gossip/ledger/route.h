@@ -10,6 +10,8 @@
  *   1. NO_MASTER is answered only if nothing was sent that may still commit.
  *   2. A request keeps its id over every resend; the ledger applies an id once.
  *   3. The table is bounded: a request beyond it is refused at once, nothing sent.
+ *   4. A refusal that is not in the log is final only when every copy of the request is answered.
+ *      Its cause, such as a full ledger, may be gone when a delayed copy arrives.
  */
 #ifndef ESSAIM_ROUTE_H
 #define ESSAIM_ROUTE_H
@@ -36,6 +38,8 @@ struct pending {
 	node_id sent_to;
 	uint32_t turned_away; /* times in a row by somebody who is no master */
 	uint32_t unanswered;  /* sends in a row to `sent_to` */
+	uint32_t copies;      /* sends minus answers: each of them may still reach a master */
+	bool refused;         /* one copy was refused; the answers to the others are awaited */
 	bool may_commit;
 	bool busy; /* the last master asked had it wait */
 	bool moved; /* sent to more than one master: what one refuses, another may have kept */

@@ -252,11 +252,29 @@ static void one_entry_can_remove_the_largest_number_of_members(void **state)
 	band_free(b);
 }
 
+/* The first copy is lost here, but the sender cannot tell that from a delay. */
+static void a_refusal_is_not_final_while_a_copy_is_unanswered(void **state)
+{
+	struct band *b = running(3, 3);
+	fill(b, "a");
+	uint32_t sender = (band_master(b) + 1) % 3;
+	assert_int_equal(band_put(b, sender, "new", "1"), ANSWER_REFUSED);
+	band_cut(b, sender, band_master(b));
+	submit(b, sender, (struct command){.kind = COMMAND_KV_PUT, .key = text_bytes("new")});
+	band_run(b, 50 * MILLISECOND);
+	band_heal(b);
+	assert_true(band_wait(b, sender, 2 * SECOND));
+	assert_int_equal(b->nodes[sender].code, ANSWER_UNKNOWN);
+	assert_non_null(strstr(b->nodes[sender].text, "delayed copy"));
+	band_free(b);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_full_ledger_takes_what_does_not_grow_and_administration),
 	    cmocka_unit_test(an_open_operation_goes_on_when_no_new_one_fits),
+	    cmocka_unit_test(a_refusal_is_not_final_while_a_copy_is_unanswered),
 	    cmocka_unit_test(entries_under_way_count),
 	    cmocka_unit_test(the_capacity_rises_with_the_last_member_even_if_that_is_away),
 	    cmocka_unit_test(a_member_that_is_too_small_stops_alone),
