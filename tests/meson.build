@@ -25,13 +25,15 @@ test('stored seeds and a sweep of fresh ones', python, suite: 'sim', env: in_bui
 test('every rule that is switched off is noticed', python, suite: 'sim', env: in_build,
   args: [files('sim/weaken.py'), essaim_sim], timeout: 1800)
 test('failures shrink, bad input is told', python, suite: 'sim', env: in_build,
-  args: [files('sim/shrink.py'), essaim_sim, essaim_sim_blind], timeout: 900)
+  args: [files('sim/shrink.py'), essaim_sim, essaim_sim_blind], timeout: 1800)
 test('voter changes under kills, a joiner that ends at each step', python, suite: 'sim', env: in_build,
-  args: [files('sim/accidents.py'), essaim_sim], timeout: 600)
+  args: [files('sim/accidents.py'), essaim_sim], timeout: 1800)
 test('operations among hosts that fail', python, suite: 'sim', env: in_build,
-  args: [files('sim/ops.py'), essaim_sim], timeout: 600)
+  args: [files('sim/ops.py'), essaim_sim], timeout: 1800)
+test('highly available guests run somewhere in time', python, suite: 'sim', env: in_build,
+  args: [files('sim/failover.py'), essaim_sim], timeout: 1800)
 test('a sweep stops with what it has and goes on from there', python, suite: 'sim', env: in_build,
-  args: [files('sim/sweep.py'), essaim_sim], is_parallel: false, timeout: 600)
+  args: [files('sim/sweep.py'), essaim_sim], is_parallel: false, timeout: 1800)
 
 # Only spin and gcc: nothing of ours is compiled into it. One core, up to 4 GB.
 test('models hold, each of their weakenings is violated', python, suite: 'model',

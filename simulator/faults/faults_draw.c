@@ -153,6 +153,14 @@ static uint64_t torn_drawn(const struct world_settings *settings)
 	return prng_below(&dice, 2) << FAULT_TORN;
 }
 
+/* Relays hide partial partitions from the lease, which must survive those too: half of the runs have none. */
+static uint64_t relay_drawn(const struct world_settings *settings)
+{
+	struct prng dice;
+	dice_seed(&dice, settings->seed, DICE_RELAY);
+	return prng_below(&dice, 2) << FAULT_RELAY;
+}
+
 /* Not with older releases, which need a ledger of at least 1 MiB for their own rows. */
 static uint64_t tiny_limits_drawn(const struct world_settings *settings, uint64_t swarm)
 {
@@ -172,7 +180,7 @@ uint64_t faults_swarm_of(const struct world_settings *settings, struct prng *dic
 	if (settings->beyond)
 		swarm |= beyond;
 	swarm |= operations_drawn(settings) | torn_drawn(settings);
-	swarm |= (uint64_t)1 << FAULT_RELAY | tiny_limits_drawn(settings, swarm);
+	swarm |= relay_drawn(settings) | tiny_limits_drawn(settings, swarm);
 	return settings->kinds ? swarm & settings->kinds : swarm;
 }
 

@@ -11,7 +11,7 @@
 /* Whoever got no word by then, of a process that was not paused meanwhile, is owed one. */
 #define PATIENCE_END (60 * SECOND)
 #define RETRIES 2
-#define PADDING_MAX (TINY_LEDGER_BYTES / 8) /* a few such values fill a tiny ledger */
+#define PADDING_MAX (TINY_LEDGER_BYTES / WRITES_KEYS) /* on average the keys fill the users' half */
 
 void clients_init(struct world *w)
 {
