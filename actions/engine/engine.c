@@ -68,6 +68,15 @@ struct engine *engine_init(void *memory, const struct engine_settings *settings)
 	return e;
 }
 
+struct engine *engine_reset(void *memory, const struct engine_settings *settings)
+{
+	/* The effects and their arena are most of the memory, and are written before they are read. */
+	size_t after = offsetof(struct engine, out.arena) + ARENA_SIZE;
+	memset(memory, 0, offsetof(struct engine, out.list));
+	memset((uint8_t *)memory + after, 0, engine_size(settings) - after);
+	return engine_init(memory, settings);
+}
+
 static void heard_of_epoch(struct engine *e, uint64_t epoch)
 {
 	if (epoch > e->epoch_heard)

@@ -68,6 +68,8 @@ size_t engine_size(const struct engine_settings *settings);
 /* `memory`: engine_size() zeroed bytes aligned to 16; `settings` is copied, what it points to is
  * not. */
 struct engine *engine_init(void *memory, const struct engine_settings *settings);
+/* The same for memory that is not zeroed. Faster than zeroing all of it. */
+struct engine *engine_reset(void *memory, const struct engine_settings *settings);
 
 /* Before ENGINE_START, in any number: what this node's journal holds. False: no room (E.g. too
  * many). */

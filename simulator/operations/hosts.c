@@ -284,8 +284,7 @@ static void load_rows(struct host *h)
 static void start(struct host *h)
 {
 	struct hosts *w = h->world;
-	memset(h->engine, 0, w->engine_bytes);
-	engine_init(h->engine, &w->settings[h->index]);
+	engine_reset(h->engine, &w->settings[h->index]);
 	for (uint32_t i = 0; i < h->record_count; i++)
 		engine_load_journal(h->engine, h->records[i]);
 	load_rows(h);
@@ -615,7 +614,7 @@ static void begin(struct hosts *w)
 		    .weakened = w->plan->weakened,
 		};
 		w->engine_bytes = engine_size(&w->settings[i]);
-		h->engine = calloc(1, w->engine_bytes);
+		h->engine = malloc(w->engine_bytes);
 		start(h);
 	}
 	hosts_elect(w, HOSTS_MAX - 1);

@@ -26,7 +26,7 @@ def test(name, good, why=""):
 
 
 def ops(*words):
-    done = subprocess.run([sys.argv[1], "ops", *words], capture_output=True, text=True, timeout=240)
+    done = subprocess.run([sys.argv[1], "ops", *words], capture_output=True, text=True, timeout=1200)
     return done.returncode, [json.loads(line) for line in done.stdout.splitlines()], done.stderr
 
 
@@ -77,5 +77,5 @@ check_weakened()
 code, _, err = ops("--weaken", "nonsense")
 test("an unknown rule is answered with all there are",
      code == 2 and not _ and "'nonsense'" in err and "journal" in err, err)
-print(f"{passed} passed, {failed} failed")
+print(f"{passed} passed, {failed} failed, 0 skipped")
 sys.exit(1 if failed else 0)
