@@ -45,7 +45,8 @@ def names(clusters):
     h[1].virsh("domrename", "Windows 10", "Windows 11")
     essaim(h, 1, "adopt", "Windows 10", "--dry-run")
     expect(row_of(h, 1, "Windows 10"), "a dry run changes nothing")
-    essaim(h, 1, "adopt", "Windows 10")
+    wait_for(lambda: h.c.essaim(1, "vm", "show", "Windows 11", check=False).returncode == 0, "the new name is seen")
+    essaim(h, 1, "adopt", "Windows 11")
     expect(row_of(h, 1, "Windows 11")["tags"] == "office" and not row_of(h, 1, "Windows 10"), "the record follows")
     define(h, "dash", "-x")
     h.c.refused(1, "vm", "adopt", "--", "-x", says=["virsh domrename -- -x NEW"])
@@ -92,6 +93,7 @@ def after_restore(clusters):
     restore(h)
 
     orphans = [(name, "a node that left") for name in ("db", "obsolete", "reinstalled", "unproven", "web")]
+    c.found(1, "VM_ORPHANED", says=("db",))
     c.refused(1, "vm", "stop", "db", says=["essaim vm adopt db --node NODE"])
     c.refused(1, "vm", "adopt", "db", "--node", "n2", says=["it runs on 'n1'"])
     c.refused(1, "vm", "adopt", "web", "--node", "n2", says=["it is defined on 'n1'"])
