@@ -434,13 +434,14 @@ static bool finished(struct hand *h)
 		if (h->jobs[i].state == JOB_RUNNING || h->jobs[i].state == JOB_ENDED)
 			return false;
 	}
-	drop_daemon(h, clock_now()); /* the daemon must allow no start after the last look */
+	if (!h->watchdog.ending)
+		drop_daemon(h, clock_now()); /* the daemon must allow no start after the last look */
 	return watchdog_ended(&h->watchdog);
 }
 
 static bool accepts_daemon(const struct hand *h)
 {
-	return h->listener >= 0 && (!h->stopping || (h->watchdog.guard.armed && !h->watchdog.ending));
+	return h->listener >= 0 && (!h->stopping || h->watchdog.guard.armed);
 }
 
 static int sleep_ms(struct hand *h, instant now)

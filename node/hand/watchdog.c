@@ -11,7 +11,8 @@
 #include "proto/text.h"
 
 #define JOB_ID UINT64_MAX /* none of the daemon's */
-#define LOOK_MS 10000 /* no permit is renewed during the last look, so it must end well within one */
+#define STOPPING "the hand is being stopped"
+#define LOOK_MS 10000 /* essaimd may be stopped during the last look, so that must end well within a permit */
 
 static instant read_clock(clockid_t clock)
 {
@@ -126,6 +127,8 @@ bool watchdog_guard(struct watchdog *w, const struct job_places *places, const s
 	}
 	if (deadline_due(&order->until, &now))
 		return error_set(error, 0, "the permit is over already") != 0;
+	if (w->ending && !w->guard.armed)
+		return error_set(error, 0, STOPPING) != 0;
 	if (!arm(w, places, error))
 		return false;
 	keep_machines(w, order);
@@ -133,7 +136,8 @@ bool watchdog_guard(struct watchdog *w, const struct job_places *places, const s
 	pet(w);
 	w->state.until = order->until;
 	save(&w->state);
-	return true;
+	/* During the last look the permit is kept for the next hand, but no machine may be started on it. */
+	return !w->ending || error_set(error, 0, STOPPING) != 0;
 }
 
 static bool is_one(const struct watchdog *w, const char *uuid)

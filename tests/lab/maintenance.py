@@ -79,6 +79,8 @@ def outlive_watchdog(host):
 
 def start_with_release(host, debs):
     host.put("/etc/modules-load.d/softdog.conf", "softdog\n")
+    # After a reset only the console is left to tell what the hand did.
+    host.put("/etc/systemd/system/essaim-hand.service.d/lab.conf", "[Service]\nStandardError=kmsg\nSyslogLevel=err\n")
     host.sh(f"modprobe softdog && systemctl enable --now {LIBVIRT}", limit=240)
     install(host, debs)
     host.sh("systemctl start essaimd && essaim init a", limit=180)

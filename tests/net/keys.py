@@ -28,6 +28,7 @@ def id_of(c, i, viewer=None):
 def owner(clusters):
     h = Hosts(clusters, 3, 1)
     c = h.c
+    c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
     folder = os.path.join(c.folder, "own")
     os.mkdir(folder)
     c.essaim(3, "storage", "add", "own", "--type", "dir", "--path", folder, "--nodes", "n1", as_json=False)

@@ -23,6 +23,12 @@ def sharing_hosts(*arguments, **options):
     return h
 
 
+def halted(host):
+    """What still runs once the hand has stopped the watchdog. Asking virsh all that time would cost much CPU."""
+    wait_for(lambda: host.petted().endswith("V"), "the permit is over, and the watchdog stopped", 60)
+    return host.running()
+
+
 def armed(h, viewer, name, what="restart"):
     wait_for(lambda: (row_of(h, viewer, name) or {}).get("ha") == what, f"'{name}' is {what}", 30)
 
@@ -41,10 +47,9 @@ def permit_over(clusters):
     time.sleep(6)  # a permit is renewed meanwhile
     c.network.isolate(1)
     cut = time.monotonic()
-    wait_for(lambda: h[1].running() == {"own"}, "the one stops that needs a permit", 60)
+    expect(halted(h[1]) == {"own"}, "the one stops that needs a permit")
     lasted = time.monotonic() - cut
     expect(PERMIT_S - 8 < lasted < PERMIT_S + WATCHDOG_S, f"when its permit is over: after {lasted:.1f} s")
-    wait_for(lambda: h[1].petted().endswith("V"), "the watchdog is stopped: the others need none")
     refused = h[1].virsh("start", "web", check=False)
     expect("no master permits it" in refused.stderr, f"nor does anybody start it there: {refused.stderr}")
     c.network.heal()
@@ -73,7 +78,7 @@ def permit_over_without_daemon(clusters):
     time.sleep(10)
     expect(h[1].running() == {"web"}, f"its permit was never over, and somebody switched it off: {h[1].running()}")
     c[1].kill()
-    wait_for(lambda: h[1].running() == set(), "the permit is over", 60)
+    expect(halted(h[1]) == set(), "the permit is over")
     c[1].start()
     wait_for(lambda: "web" in h[1].running(), "there is a new one, and it runs again", 60)
     time.sleep(8)  # so long it is not sure that it goes on
@@ -105,7 +110,7 @@ def guarded_while_key_changes(clusters):
     h = next(filter(None, (race_with_rekey(clusters) for _ in range(5))), None)
     expect(h, "its host had just begun to guard it")
     c = h.c
-    wait_for(lambda: h[1].running() == set(), "its permit is over", 60)
+    expect(halted(h[1]) == set(), "its permit is over")
     c[1].start()
     wait_for(lambda: h[1].running() == {"web"}, "with a new one it runs again", 60)
     armed(h, 3, "web")
@@ -144,7 +149,7 @@ def elsewhere(clusters):
     cut = time.monotonic()
     while "web" in h[1].running():
         expect("web" not in h[2].running(), "it does not run on both")
-        time.sleep(0.1)
+        time.sleep(0.5)
     stopped = time.monotonic() - cut
     wait_for(lambda: "web" in h[2].running(), "it is started on the other host", 60)
     started = time.monotonic() - cut
