@@ -1,4 +1,5 @@
 """restart.py: machines that are started elsewhere when their host dies (`vm set --ha restart`), on real libvirt daemons."""
+import contextlib
 import os
 import subprocess
 import threading
@@ -8,6 +9,7 @@ import lab
 
 from case import case
 from cluster import expect, wait_for
+from daemon import Refused
 from hosts import Hosts
 from keys import dying_at, try_rekey
 from operations import hook, ran
@@ -100,7 +102,8 @@ def race_with_rekey(clusters):
     changing = threading.Thread(target=lambda: try_rekey(c, 1), daemon=True)
     changing.start()
     time.sleep(0.005)  # it was looked whether anything is guarded, and the change is not committed yet
-    c[3].ask("op start", {"noun": "vm", "verb": "set", "arguments": {"name": "web", "ha": "restart"}})
+    with contextlib.suppress(Refused):  # the change of key was first
+        c[3].ask("op start", {"noun": "vm", "verb": "set", "arguments": {"name": "web", "ha": "restart"}})
     c[1].process.wait(60)
     return h if "." in h[1].petted() else None
 
