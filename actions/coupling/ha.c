@@ -70,13 +70,9 @@ bool ha_read_alive(struct ha *ha, const struct engine_view *view)
 	return true;
 }
 
-const struct vm_row *ha_next_local(struct ha *ha, const struct engine_view *view, uint32_t *cursor)
+bool ha_is_self(const struct ha *ha, node_id id)
 {
-	while (vm_next(view, cursor, &ha->kept)) {
-		if (view_known_as(view, ha->kept.row.node) == view_known_as(view, ha->self))
-			return &ha->kept.row;
-	}
-	return NULL;
+	return id != 0 && gossip_known_as(ha->gossip, id) == gossip_known_as(ha->gossip, ha->self);
 }
 
 enum ha_start ha_judge_start(const struct ha *ha, const struct now *now, const struct vm_row *row,

@@ -33,9 +33,11 @@ static void note_started(struct ha_boot *b, const struct vm_uuid *uuid)
 static void find_due(struct ha *ha, const struct engine_view *view)
 {
 	struct ha_boot *b = &ha->boot;
-	uint32_t cursor = 0;
+	const struct vm_row *row = &ha->kept.row;
 	b->due_count = 0;
-	for (const struct vm_row *row; (row = ha_next_local(ha, view, &cursor)) != NULL;) {
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &ha->kept);) {
+		if (!ha_is_self(ha, row->node))
+			continue;
 		if (ha_listed(ha->alive, ha->alive_count, &row->uuid))
 			note_started(b, &row->uuid);
 		if (!(row->autostart || row->restart) || was_started(b, &row->uuid) ||
@@ -120,7 +122,7 @@ enum ha_boot_state ha_boot_step(struct ha *ha, const struct engine_view *view,
 	find_due(ha, view);
 	if (seen && b->due_count > 0)
 		start_due(ha, view);
-	if (b->due_count == 0 && b->caught_up)
+	if (b->due_count == 0 && b->caught_up && !ha->guard.rows_changed)
 		b->state = HA_BOOT_DONE;
 	else if (++b->rounds == GIVE_UP)
 		b->state = HA_BOOT_GAVE_UP;

@@ -54,6 +54,10 @@ static void add(struct ha *ha, const struct vm_row *row, uint32_t previous_count
 		g->told = false;
 	}
 	memcpy(m->name, row->name, sizeof m->name);
+	bool leaving = !ha_is_self(ha, row->node);
+	g->told = g->told && leaving == m->leaving;
+	m->leaving = leaving;
+	m->interrupted = m->interrupted || (leaving && ha->boot.state == HA_BOOT_STARTING);
 	m->armed = vm_armed(row);
 	m->current_key = row->node == ha->self;
 }
@@ -62,14 +66,16 @@ static void read_rows(struct ha *ha, const struct engine_view *view)
 {
 	struct ha_guard *g = &ha->guard;
 	uint32_t previous_count = g->count;
-	uint32_t cursor = 0;
+	const struct vm_row *row = &ha->kept.row;
 	memcpy(g->previous, g->list, previous_count * sizeof *g->list);
 	g->rows_changed = false;
 	g->count = 0;
 	/* Armed machines come first, so that a full list never drops one. */
-	for (int armed = 1; armed >= 0; armed--, cursor = 0) {
-		for (const struct vm_row *row; (row = ha_next_local(ha, view, &cursor)) != NULL;) {
-			if (row->restart && vm_armed(row) == (armed == 1) && g->count < VMS_MAX)
+	for (int armed = 1; armed >= 0; armed--) {
+		for (uint32_t cursor = 0;
+		     g->count < VMS_MAX && vm_next(view, &cursor, &ha->kept);) {
+			if (row->restart && vm_armed(row) == (armed == 1) &&
+			    (ha_is_self(ha, row->node) || ha_is_self(ha, row->armed)))
 				add(ha, row, previous_count);
 		}
 	}
@@ -88,7 +94,7 @@ static void check_movable(struct ha *ha, const struct engine_view *view, instant
 	for (uint32_t i = 0; i < ha->guard.count && checks < CHECKS_PER_STEP; i++) {
 		struct ha_machine *m = &ha->guard.list[i];
 		struct step_why why = {""};
-		if (now < m->check_at || !vm_find(view, m->name, &ha->kept, NULL))
+		if (now < m->check_at || m->leaving || !vm_find(view, m->name, &ha->kept, NULL))
 			continue;
 		checks++;
 		m->check_at = now + RETRY / 2 + ha->guard.count / CHECKS_PER_STEP * SECOND;
@@ -135,7 +141,7 @@ static void tell_hand(struct ha_guard *g, const struct permit_view *permit,
 	if (g->told || !g->synced || (g->count > 0 && !permit->live))
 		return;
 	for (uint32_t i = 0; i < g->count; i++) {
-		if (!g->list[i].exempt)
+		if (!g->list[i].exempt && !g->list[i].leaving)
 			g->guarded[out->count++] = g->list[i].uuid;
 	}
 	out->machines = g->guarded;
@@ -188,6 +194,8 @@ static void track(struct ha *ha, struct ha_machine *m, bool stopping, instant no
 {
 	bool seen = ha->guard.seen_since != NEVER;
 	bool runs = seen && ha_listed(ha->alive, ha->alive_count, &m->uuid);
+	if (runs && !m->ran && m->arm_at > now + SECOND)
+		m->arm_at = now + SECOND; /* its start held the lock that `vm arm` needs */
 	m->ran = m->ran || runs;
 	if (stopping && m->ran)
 		m->interrupted = true;
@@ -203,7 +211,7 @@ static void track(struct ha *ha, struct ha_machine *m, bool stopping, instant no
 
 static void restart(struct ha *ha, struct ha_machine *m, instant now)
 {
-	if (!m->interrupted || !ha->guard.good || now < m->start_at ||
+	if (!m->interrupted || m->leaving || !ha->guard.good || now < m->start_at ||
 	    ha_listed(ha->alive, ha->alive_count, &m->uuid))
 		return;
 	m->start_at = now + RETRY;
@@ -336,7 +344,8 @@ bool ha_guards(const struct ha *ha, const struct now *now, const struct vm_uuid 
 	else if (i < g->count && (g->list[i].exempt || (g->list[i].immovable && !g->list[i].armed)))
 		*out_why = "it could not run on another host";
 	else
-		return i < g->count && g->good && !deadline_due(&g->accepted, now);
+		return i < g->count && !g->list[i].leaving && g->good &&
+		       !deadline_due(&g->accepted, now);
 	return false;
 }
 

@@ -8,11 +8,12 @@
 #include "actions/vm/vm_rows.h"
 #include "proto/error.h"
 
-/* A machine with `ha = restart` that is placed on this host. */
+/* A machine with `ha = restart` that is placed on this host, or is leaving it. */
 struct ha_machine {
 	struct vm_uuid uuid;
 	char name[VM_NAME_MAX + 1];
-	bool armed;       /* according to the ledger */
+	bool armed;   /* according to the ledger */
+	bool leaving; /* placed elsewhere but not armed there: if that start fails, it comes back */
 	bool current_key; /* its row names this node's present key; until then nothing is committed
 	                     about it */
 	bool reported;    /* the audit log says why it cannot be armed */
@@ -97,11 +98,10 @@ void ha_request(struct ha *ha, struct ha_request request, const char *name, cons
 void ha_request_start(struct ha *ha, const char *who, const char *name, const char *host);
 /* Fills `alive` from this node's own facts. False if its libvirt does not answer. */
 bool ha_read_alive(struct ha *ha, const struct engine_view *view);
-/* Walks the rows of this host, under either key while it changes its key. Start with *cursor = 0.
- */
-const struct vm_row *ha_next_local(struct ha *ha, const struct engine_view *view, uint32_t *cursor);
+/* While this node changes its key, both ids are its own. */
+bool ha_is_self(const struct ha *ha, node_id id);
 bool ha_listed(const struct vm_uuid *list, uint32_t count, const struct vm_uuid *uuid);
-/* NULL unless the machine has `ha = restart` and is placed here. */
+/* NULL unless the machine has `ha = restart` and is in this host's list. */
 struct ha_machine *ha_machine_of(struct ha *ha, const struct vm_uuid *uuid);
 
 #endif

@@ -101,6 +101,8 @@ static bool operation_is_stuck(struct world *w, const struct machine *master,
 static bool libvirt_misbehaves(const struct world *w, uint32_t guest)
 {
 	for (uint32_t i = 0; i < w->count; i++) {
+		if (w->machines[i].guest.broken)
+			return true;
 		for (uint32_t k = 0; k < RUNNING_MAX; k++) {
 			const struct running *r = &w->machines[i].engine.running[k];
 			if (r->run != 0 && r->word[0] != '\0' && r->guest == guest &&

@@ -236,6 +236,15 @@ int step_shutdown(struct stage *s)
 	return 0;
 }
 
+int step_broken(struct stage *s)
+{
+	struct machine *m;
+	if (stage_machine(s, 1, &m))
+		return -1;
+	m->guest.broken = true;
+	return 0;
+}
+
 int step_hang(struct stage *s)
 {
 	struct machine *m;

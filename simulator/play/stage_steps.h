@@ -65,6 +65,7 @@
 	STEP(unattended, 1, 1, WORLD)				\
 	STEP(fence, 1, 1, WORLD)				\
 	STEP(shutdown, 2, 2, WORLD)				\
+	STEP(broken, 2, 2, WORLD)				\
 	STEP(hang, 2, 2, WORLD)					\
 	STEP(place, 3, 3, WORLD)				\
 	STEP(off, 2, 2, WORLD)					\

@@ -142,6 +142,8 @@ static int start(struct world *w, struct machine *m, uint32_t guest)
 	uint32_t bit = 1U << guest;
 	if (!(g->defined & bit))
 		return VIRT_MISSING;
+	if (g->broken)
+		return VIRT_REFUSED;
 	if (g->listed & bit && (!g->guard.armed || deadline_due(&g->guard.until, &now)))
 		return VIRT_REFUSED;
 	if (!(g->runs & bit))

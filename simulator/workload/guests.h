@@ -35,6 +35,7 @@ struct guest {
 	/* these outlive its daemon */
 	uint32_t defined, runs, listed; /* listed: the root process knows that they need a permit */
 	bool hangs;                     /* libvirt switches nothing off */
+	bool broken;                    /* libvirt starts nothing */
 	bool device_open;
 	struct guard guard;
 	instant petted_raw; /* as late as it may have been */

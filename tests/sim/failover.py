@@ -36,7 +36,8 @@ def play(seed):
     nodes = list("abcdef"[:draw.randint(3, 6)])
     witness = draw.choice([None, "c"])
     hosts = [node for node in nodes if node != witness]
-    steps = [f"nodes {len(nodes)}", f"seed {seed}", f"guest {hosts[-1]}", "quiet all", "unattended"]
+    steps = ["unrelayed"] * (seed % 2)
+    steps += [f"nodes {len(nodes)}", f"seed {seed}", f"guest {hosts[-1]}", "quiet all", "unattended"]
     steps += draw.choice([[], [], ["fence"]]) + ["init a"]
     steps += [f"join {node} via a" + " witness" * (node == witness) for node in nodes[1:]]
     steps += [f"another {draw.choice(hosts)}" for _ in range(2)] + ["run 40s"]
