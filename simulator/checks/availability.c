@@ -66,11 +66,33 @@ static bool has_link(struct world *w, const struct machine *master, node_id id)
 	       !network_link(&w->network, m->index, master->index)->cut;
 }
 
+static bool is_cut(struct world *w, uint32_t from, uint32_t to)
+{
+	return network_link(&w->network, from, to)->cut;
+}
+
+/* Each request for a permit starts the master's wait anew, even if the answer is lost. */
+static bool answers_are_lost(struct world *w, const struct machine *master, node_id id)
+{
+	const struct machine *host = world_find(w, id);
+	bool relays = !w->settings.relays_off && gossip_level(master->core) >= 5;
+	if (host == NULL || host->state != MACHINE_UP || is_cut(w, host->index, master->index) ||
+	    !is_cut(w, master->index, host->index))
+		return false;
+	for (uint32_t i = 0; relays && i < w->count; i++) {
+		if (has_link(w, master, w->machines[i].id) && !is_cut(w, i, host->index) &&
+		    !is_cut(w, host->index, i))
+			return false;
+	}
+	struct status_view status;
+	return operators_status(w, host, &status) && status.master_known;
+}
+
 static bool has_host(struct world *w, const struct machine *master, const struct engine_view *view,
                      const struct vm_row *row)
 {
 	struct engine_member member;
-	if (!view_member_by_id(view, row->node, &member))
+	if (!view_member_by_id(view, row->node, &member) || answers_are_lost(w, master, row->node))
 		return false;
 	for (uint32_t i = 0; view->member(view->context, i, &member); i++) {
 		if (member.role != ROLE_WITNESS && (vm_armed(row) || member.id == row->node) &&

@@ -8,6 +8,7 @@
  * messages or disks;
  *   - the master has no working link to a host that may take it: its own host, or any host if it is
  * armed;
+ *   - its host keeps asking for permits, but no answer can reach it, directly or through a relay;
  *   - an operation on it waits for a node that is dead or cut off, or its host has left the
  * cluster.
  */
