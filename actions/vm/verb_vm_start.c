@@ -147,7 +147,7 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 #define SHUT_DOWN \
 	QUESTION("look at it at its old host", OLD, vm_is_asked, vm_show, vm_looked), \
 	{.name = "ask its guest to shut down", .where = OLD, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
-	 .probe = {vm_show, vm_is_off}, .undo = {vm_start, vm_did}, .timeout = CHANGING}, \
+	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_did}, .timeout = CHANGING}, \
 	ASK_AGAIN(vm_obeyed), \
 	ASK_AGAIN(vm_obeyed), \
 	{.name = "wait until it is off", .where = OLD, .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING}

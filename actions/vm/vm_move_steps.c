@@ -84,6 +84,21 @@ CHECK(vm_edits_are_recorded)
 	                                                                       : STEP_WAIT;
 }
 
+JUDGE(vm_is_halted)
+{
+	bool paused = vm_has_paused(context, result, why) == STEP_THERE;
+	if (paused)
+		memo_set(context->memo, "paused", "yes");
+	return paused ? STEP_THERE : vm_is_off(context, result, why);
+}
+
+BUILD(vm_run_again)
+{
+	char text[8];
+	bool paused = memo_get(context->memo, "paused", text, sizeof text);
+	return vm_ask_driver(context, paused ? "resume" : "start", out);
+}
+
 CHECK(vm_has_state)
 {
 	char text[8];

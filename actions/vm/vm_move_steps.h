@@ -18,6 +18,9 @@ JUDGE(vm_judge_departure);         /* memo state=none if libvirt has no lasting 
 JUDGE(vm_judge_defined_departure); /* the same, but that is a failure */
 JUDGE(vm_judge_arrival);
 CHECK(vm_edits_are_recorded); /* waits for node/upkeep/definition_sync.c */
+/* Probe and undo of the shutdown. A start that libvirt broke off leaves the machine paused. */
+JUDGE(vm_is_halted);
+BUILD(vm_run_again);
 CHECK(vm_has_state);
 BUILD(vm_import_state);
 BUILD(vm_release);

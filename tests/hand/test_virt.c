@@ -82,6 +82,7 @@ static void a_machine_lives_and_is_forgotten(void **state)
 	does("pause", "", VM_PAUSED);
 	refuses("start", "", VIRT_REFUSED);
 	does("resume", "", VM_RUNNING);
+	does("resume", "", VM_RUNNING);
 	does("reboot", "", VM_RUNNING);
 	does("stop", "", VM_OFF);
 	refuses("stop", "", VIRT_REFUSED);

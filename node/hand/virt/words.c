@@ -101,9 +101,18 @@ ONE_CALL(stop, virDomainDestroy(domain))
 ONE_CALL(ask_reboot, virDomainReboot(domain, 0))
 ONE_CALL(reset, virDomainReset(domain, 0))
 ONE_CALL(pause_it, virDomainSuspend(domain))
-ONE_CALL(resume, virDomainResume(domain))
 ONE_CALL(make_manual, virDomainSetAutostart(domain, 0))
 ONE_CALL(make_automatic, virDomainSetAutostart(domain, 1))
+
+/* A slow start may have let it run by now. */
+static int resume(virDomainPtr domain)
+{
+	int state;
+	if (virDomainResume(domain) == 0)
+		return VIRT_DONE;
+	int code = virt_failed();
+	return virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_RUNNING ? VIRT_DONE : code;
+}
 
 static int show(virDomainPtr domain)
 {
