@@ -474,15 +474,35 @@ static bool still_alive(void *in, const struct engine_member *node, const struct
 	return node->id == own->context->self && vm_uuid_equal(&vm->uuid, &own->uuid) && vm_state_alive(vm->state);
 }
 
-CHECK(vm_went_off)
+static bool reported_alive(CONTEXT)
 {
 	struct own own = {.context = context};
+	vm_memo_uuid(context, &own.uuid);
+	return vm_walk(context->view, still_alive, &own);
+}
+
+/* Just after a start the report still says "off". That counts only once the report has shown this run. */
+static bool report_lags(CONTEXT)
+{
+	char text[8];
+	return memo_get(context->memo, "lags", text, sizeof text) && strcmp(text, "yes") == 0;
+}
+
+static void note_lag(CONTEXT, bool lags)
+{
+	if (lags != report_lags(context))
+		memo_set(context->memo, "lags", lags ? "yes" : "no");
+}
+
+CHECK(vm_went_off)
+{
 	char name[VM_NAME_MAX + 1] = "";
 	if (!alive(context))
 		return STEP_SKIP;
-	vm_memo_uuid(context, &own.uuid);
 	memo_get(context->memo, "name", name, sizeof name);
-	if (!vm_walk(context->view, still_alive, &own))
+	if (reported_alive(context))
+		note_lag(context, false);
+	else if (!report_lags(context))
 		return STEP_OK;
 	return verdict_why(why, STEP_WAIT, "its guest was asked and has not switched itself off; the plug is pulled by: essaim vm stop %s",
 	                   SHELL_WORD(name));
@@ -498,23 +518,25 @@ static void time_text(instant wall, char out[24])
 	say(out, 24, "%020lld", (long long)(wall / SECOND));
 }
 
-static void note_asked(CONTEXT)
+static void note_asked(CONTEXT, const struct command_result *result)
 {
 	char again[24];
+	struct vm_seen vm;
+	note_lag(context, answer(result, &vm) == DRIVER_VM && vm_state_alive(vm.state) && !reported_alive(context));
 	time_text(context->now_wall + AGAIN, again);
 	memo_set(context->memo, "again", again);
 }
 
 JUDGE(vm_was_asked)
 {
-	note_asked(context);
+	note_asked(context, result);
 	return vm_did(context, result, why);
 }
 
 /* It may be off by now, and then libvirt refuses: whoever waits for it will see. */
 JUDGE(vm_was_asked_again)
 {
-	note_asked(context);
+	note_asked(context, result);
 	return STEP_OK;
 }
 

@@ -1,6 +1,7 @@
 /*
  * What the steps of a machine's verbs read in their own node's ledger.
  */
+#include "actions/programs.h"
 #include "actions/vm/vm_steps.h"
 
 #include <setjmp.h>
@@ -38,9 +39,31 @@ static void a_ledger_that_is_behind_is_waited_for_and_not_believed(void **state)
 	assert_int_equal(vm_gets_uuid(&context, &why), STEP_SKIP);
 }
 
+static bool no_member(void *context, uint32_t position, struct engine_member *out)
+{
+	return false;
+}
+
+static void a_report_from_before_its_start_does_not_end_a_shutdown(void **state)
+{
+	char memo[OPERATION_MEMO_MAX + 1] = "", line[DRIVER_LINE_MAX];
+	const struct engine_view view = {.member = no_member};
+	const struct step_context context = {.view = &view, .memo = memo};
+	struct command_result result = {.end = COMMAND_EXITED};
+	struct step_why why;
+	memo_set(memo, "state", "running");
+	result.out = (struct bytes){(uint8_t *)line, driver_write(&(struct vm_seen){.state = VM_RUNNING}, line, sizeof line)};
+	assert_int_equal(vm_was_asked(&context, &result, &why), STEP_OK);
+	assert_int_equal(vm_went_off(&context, &why), STEP_WAIT);
+	result.code = VIRT_REFUSED; /* it is off by now */
+	vm_was_asked_again(&context, &result, &why);
+	assert_int_equal(vm_went_off(&context, &why), STEP_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_report_from_before_its_start_does_not_end_a_shutdown),
 		cmocka_unit_test(a_ledger_that_is_behind_is_waited_for_and_not_believed),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
