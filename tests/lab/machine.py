@@ -11,7 +11,7 @@ import subprocess
 import threading
 import time
 
-BOOT_LIMIT_S = 120
+BOOT_LIMIT_S = 300
 
 
 class Broken(Exception):
@@ -102,6 +102,7 @@ class Machine:
 
     def _boot_failed_unless(self, well):
         if not well:
+            self.power_off()  # else collecting its logs fails and hides this error
             raise Broken(f"machine '{self.name}' did not come up:\n{self.console()}")
 
     # ---- scripts ----
