@@ -77,20 +77,22 @@ def outlive_watchdog(host):
     host.sh(f"sleep {WATCHDOG_S + 2}")
 
 
-def start_with_release(host, debs):
+def armed_host(new_site, debs, names):
+    host = new_site(count=1, whole=("a",)).boot()["a"]
     host.put("/etc/modules-load.d/softdog.conf", "softdog\n")
     # After a reset only the console is left to tell what the hand did.
     host.put("/etc/systemd/system/essaim-hand.service.d/lab.conf", "[Service]\nStandardError=kmsg\nSyslogLevel=err\n")
     host.sh(f"modprobe softdog && systemctl enable --now {LIBVIRT}", limit=240)
     install(host, debs)
     host.sh("systemctl start essaimd && essaim init a", limit=180)
-    for name, uuid in (("web", UUID), ("own", UUID.replace("2", "3"))):
+    for name, uuid in zip(names, (UUID, UUID.replace("2", "3"))):
         host.put("/root/vm.xml", DOMAIN.replace("web", name).replace(UUID, uuid))
         wait_for(lambda: host.try_("essaim vm define /root/vm.xml --node a --timeout 100s", 120)[0] == 0,
                  f"{name} is defined", 400, 3)
         host.sh(f"essaim vm start {name} --timeout 120s", limit=180)
     set_ha(host, "restart")
     wait_for(lambda: "permit" in host.sh("cat /var/lib/essaim/vm.notes"), "web is armed")
+    return host
 
 
 def upgrades(host, debs):
@@ -136,7 +138,7 @@ def shutdown_waits_for_guests(host):
     host.wait_up()
     wait_for(lambda: guests(host) and running(host) == ["web"], "web is started after the boot", 400, 3)
     expect(hand_log(host, -1).count(HALTED) == halts, f"the hand stopped no guest: {hand_log(host, -1)}")
-    log = host.sh("journalctl -q --no-pager -b -1 | sed -n '/The host shuts down/I,$p'")
+    log = host.sh("journalctl -q --no-pager -b -1 | sed -n '/essaimd.*shuts down:/,$p'")
     expect("Timeout expired" in log, f"essaimd knew of the shutdown, and the guests had all their time: {log}")
     expect("watchdog did not stop" not in log, f"the hand stopped the watchdog: {log}")
 
@@ -179,13 +181,19 @@ def death_does_not_pet(host):
     expect(reset < end + WATCHDOG_S + 2, f"the permit ended at {end} s, and the reset came at {reset} s")
 
 
-@case("maintenance: upgrade from the release, restart, shutdown and removal never trip the watchdog", lasts=600)
-def maintenance(new_site):
-    old, new = released_packages(), packages.of_a_host()
-    host = new_site(count=1, whole=("a",)).boot()["a"]
-    start_with_release(host, old)
-    upgrades(host, new)
-    for part in (removal_is_refused, hand_acts_alone, shutdown_waits_for_guests, removal_stops_both, nowayout,
-                 death_does_not_pet):
-        print(f"     {part.__name__}", flush=True)
-        part(host)
+@case("maintenance: an upgrade from the release, restarts and a shutdown never trip the watchdog", lasts=500)
+def upgrade_and_shutdown(new_site):
+    debs = packages.of_a_host()
+    host = armed_host(new_site, released_packages(), ("web", "own"))
+    upgrades(host, debs)
+    removal_is_refused(host)
+    hand_acts_alone(host)
+    shutdown_waits_for_guests(host)
+
+
+@case("maintenance: removal stops the services, nowayout is petted, and a dying hand delays no reset", lasts=300)
+def removal_and_reset(new_site):
+    host = armed_host(new_site, packages.of_a_host(), ("web",))
+    removal_stops_both(host)
+    nowayout(host)
+    death_does_not_pet(host)
