@@ -1,6 +1,7 @@
 /*
  * gossip.c: the face: memory, loading, one step, the deadline, the views.
  */
+#include "gossip/cluster/copy_check.h"
 #include "gossip/core.h"
 #include "gossip/ledger/capacity.h"
 #include "gossip/membership/addresses.h"
@@ -206,6 +207,8 @@ static void take_direct(struct gossip *g, node_id from, const struct envelope *e
 static void take_packet(struct gossip *g, const struct input *input)
 {
 	struct envelope e;
+	if (copy_check_receive(g, input))
+		return;
 	if (!life_member(g)) {
 		core_drop(g, DROP_NOT_READY);
 		return;

@@ -144,7 +144,8 @@
 	RULE(LEDGER_FULL, error, 1, "the cluster's ledger does not fit this node: raise ledger_size in [limits] to that of the other members and start essaimd again") \
 	RULE(MUTE_FOR_EVER, warning, 1, "V0 mute for ever: this node's data folder was restored or copied") \
 	RULE(RELAYED, warning, 1, "the direct link to {subject} is cut: messages are relayed through {other}") \
-	RULE(RELAY_OVER, notice, 1, "the direct link to {subject} works again")
+	RULE(RELAY_OVER, notice, 1, "the direct link to {subject} works again") \
+	RULE(ORIGINAL_RUNS, error, 1, "{subject} still runs at its recorded address: this node is a copy and stays idle")
 
 enum rule {
 #define RULE(name, level, event, sentence) RULE_##name,

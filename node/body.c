@@ -99,7 +99,8 @@ static void fill_settings(const struct body *b, struct gossip_settings *out)
 	                                .local = b->config.listen,
 	                                .next = b->next_key,
 	                                .members_max = b->config.members_max,
-	                                .ledger_bytes = b->config.ledger_size};
+	                                .ledger_bytes = b->config.ledger_size,
+	                                .copy_check = true};
 	random_bytes(out->seed, sizeof out->seed);
 	random_bytes(out->salt, sizeof out->salt);
 	out->nonce = random_number();

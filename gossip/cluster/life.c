@@ -1,5 +1,6 @@
 #include "gossip/cluster/life.h"
 
+#include "gossip/cluster/copy_check.h"
 #include "gossip/core.h"
 #include "gossip/membership/addresses.h"
 #include "proto/text.h"
@@ -126,7 +127,7 @@ static void starting_failed(struct gossip *g)
 void life_persisted(struct gossip *g, uint64_t number, bool failed)
 {
 	if (g->standing != STANDING_STARTING || number < g->life.starting_persist ||
-	    g->life.start_again != 0)
+	    g->life.start_again != 0 || g->life.copy_check_at != 0)
 		return;
 	if (failed) {
 		starting_failed(g);
@@ -136,7 +137,7 @@ void life_persisted(struct gossip *g, uint64_t number, bool failed)
 	if (g->generation.entering) {
 		g->standing = STANDING_MEMBER;
 		generation_entered(g);
-	} else {
+	} else if (!copy_check_ask(g)) {
 		become_member(g);
 	}
 }
@@ -502,6 +503,9 @@ void life_tick(struct gossip *g)
 		else
 			wait_until_durable(g);
 	}
+	if (g->standing == STANDING_STARTING && l->copy_check_at != 0 && g->now.boot >= l->copy_check_at &&
+	    !copy_check_ask(g))
+		become_member(g);
 	if (l->left && life_member(g))
 		life_end(g, STANDING_LEFT);
 	if (l->rekeyed && life_member(g))
@@ -521,7 +525,7 @@ instant life_deadline(const struct gossip *g)
 	if (g->standing == STANDING_JOINING)
 		return instant_min(l->join_until, l->dial_at);
 	if (g->standing == STANDING_STARTING)
-		return l->start_again != 0 ? l->start_again : NEVER;
+		return l->start_again != 0 ? l->start_again : l->copy_check_at != 0 ? l->copy_check_at : NEVER;
 	if (g->standing == STANDING_STOPPED || g->standing == STANDING_REKEYED || standing_is_final(g->standing))
 		return NEVER;
 	if (l->stop_persist != 0)

@@ -20,6 +20,8 @@
 struct life {
 	uint64_t starting_persist; /* STARTING until this is durable */
 	instant start_again;       /* after the store failed; 0: not waiting */
+	instant copy_check_at;     /* the next question of copy_check.h; 0: not asking */
+	uint32_t copy_checks;      /* questions sent */
 	bool outcome_wanted;
 	bool founding;
 	/* joining */

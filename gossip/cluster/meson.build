@@ -1,5 +1,6 @@
 gossip_sources += files(
   'consent.c',
+  'copy_check.c',
   'generation.c',
   'life.c',
   'seize.c',

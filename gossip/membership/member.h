@@ -181,6 +181,10 @@ void sessions_start(struct gossip *g);
 void session_hello(struct gossip *g, struct member *m);
 /* Greets it at an address that it is not known to have. */
 void session_hello_at(struct gossip *g, struct member *m, const struct address *address);
+/* Packets between two processes that hold this node's key (gossip/cluster/copy_check.h). */
+void session_send_self(struct gossip *g, const struct way *by, struct bytes plain);
+/* `out_plain` has room for packet.size - PACKET_OVERHEAD bytes. */
+bool session_open_self(struct gossip *g, struct bytes packet, struct packet_header *out_header, uint8_t *out_plain);
 /* `by` heard it from there, and could not open it. */
 void session_strayed_to(struct gossip *g, struct member *m, node_id by, const struct address *seen);
 /* Sends one hello by that way. */

@@ -336,6 +336,23 @@ static bool alive_elsewhere(const struct gossip *g, const struct member *m, cons
 	       !paths_has(g, m, &from->to);
 }
 
+/* ---- another process with our own key ---- */
+
+void session_send_self(struct gossip *g, const struct way *by, struct bytes plain)
+{
+	emit(g, member_find(g, g->self), by, MESSAGE_NONE, NULL, plain.data, plain.size);
+}
+
+bool session_open_self(struct gossip *g, struct bytes packet, struct packet_header *out_header, uint8_t *out_plain)
+{
+	struct member *self = member_find(g, g->self);
+	size_t size;
+	return self != NULL && session_header(packet, false, out_header) && out_header->sender == g->self &&
+	       key_ready(g, self) &&
+	       packet_open(g->settings.seal, &self->session.key, out_header, g->self, &g->durable.incarnation,
+	                   packet.data, packet.size, out_plain, &size);
+}
+
 /* ---- the last start of every voter ---- */
 
 void sessions_recall(struct gossip *g)
