@@ -15,6 +15,7 @@ from lab import Lab
 
 LIMIT_S = 60
 FOUND_S = 60
+SLOWEST_POLL_S = 0  # run.py lets long waits poll less often; benchmarks need every step
 
 
 class Failure(AssertionError):
@@ -30,7 +31,7 @@ def wait_for(condition, what, limit=LIMIT_S, step=0.02):
             return value
         if time.monotonic() > until:
             raise Failure(f"not within {limit} s: {what}")
-        time.sleep(step)
+        time.sleep(max(step, min(SLOWEST_POLL_S, (time.monotonic() - until + limit) / 8)))
 
 
 def expect(truth, what):

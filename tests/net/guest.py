@@ -52,5 +52,5 @@ def folder():
 
 def boots(obeys):
     """What libvirt's XML says of it, in <os>."""
-    words = "console=ttyS0 quiet" + ("" if obeys else " deaf")
+    words = "console=ttyS0 quiet cryptomgr.notests mitigations=off" + ("" if obeys else " deaf")
     return f"<kernel>{folder()}/vmlinuz</kernel><initrd>{folder()}/initrd</initrd><cmdline>{words}</cmdline>"

@@ -6,12 +6,14 @@ that its libvirtd and its guests outlive every essaimd. Folders of the case are 
 Its guests are real ones, emulated by QEMU (guest.py): they count three seconds after their start. With libvirt's test driver,
 for cases in which no guest matters, there are none: a start is done at once, and takes nothing.
 """
+import contextlib
 import ctypes
 import os
 import shutil
 import signal
 import socket
 import subprocess
+import tempfile
 
 import daemon
 import guest
@@ -34,6 +36,7 @@ exec sleep infinity
 # is the first of its namespace and does not.
 UNDERTAKER = "libvirtd -f /etc/libvirt/libvirtd.conf -p /run/libvirt/lab.pid & while :; do sleep 3600 & wait; done"
 VIRT_FOR_TESTS = os.path.join(daemon.BUILD, "tests", "hand", "essaim-virt-test")
+CAPABILITIES = os.path.join(daemon.BUILD, "qemu-capabilities")
 PR_SET_CHILD_SUBREAPER = 36
 _libc = ctypes.CDLL(None)
 
@@ -80,7 +83,7 @@ def hand_beside(folder, virt):
     there = os.path.join(folder, "hand")
     if not os.path.isdir(there):
         os.mkdir(there)
-        for name in ("essaim-files", "essaim-lvm", "essaim-kernel-log", "essaim-lvm"):
+        for name in ("essaim-files", "essaim-lvm", "essaim-kernel-log"):
             shutil.copy(os.path.join(os.path.dirname(daemon.HAND), name), there)
         shutil.copy(daemon.HAND_HELD, os.path.join(there, "essaim-hand"))
         shutil.copy(virt, os.path.join(there, "essaim-virt"))
@@ -98,7 +101,18 @@ class Host:
             os.makedirs(os.path.join(self.folder, name))
         self.configure()
         self.install_hook()
+        probed = os.path.join(self.folder, "cache/qemu/capabilities")
+        if os.path.isdir(CAPABILITIES):
+            shutil.copytree(CAPABILITIES, probed)
         self.boot()
+        if emulated and not os.path.isdir(CAPABILITIES):
+            self.keep_capabilities(probed)
+
+    def keep_capabilities(self, probed):
+        """Probing QEMU takes libvirt seconds, so later hosts get this one's result. libvirt checks that it is current."""
+        self.virsh("capabilities")
+        with tempfile.TemporaryDirectory(dir=daemon.BUILD) as work, contextlib.suppress(OSError):  # another case was first
+            os.rename(shutil.copytree(probed, os.path.join(work, "copy")), CAPABILITIES)
 
     def install_hook(self):
         """As the package does, for this node's own daemon."""

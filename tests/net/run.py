@@ -16,6 +16,7 @@ import time
 import traceback
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import cluster
 import guest
 import lab
 import release
@@ -92,9 +93,22 @@ class Run:
         self.process.wait()
 
 
+def pause_and_measure():
+    """Sleeps one turn. Returns the share of CPU time that was idle, or used at low priority, meanwhile."""
+    def ticks():
+        with open("/proc/stat") as stat:
+            user, nice, system, idle, iowait = map(int, stat.readline().split()[1:6])
+        return nice + idle + iowait, user + nice + system + idle + iowait
+    before = ticks()
+    time.sleep(0.3)
+    spare, total = (now - then for now, then in zip(ticks(), before))
+    return spare / max(total, 1)
+
+
 def run_all(waiting, jobs, more, until):
     """How each ended, at most so many of them at a time, until that moment; `more`: options for each."""
     waiting, running, ends = list(waiting), [], []
+    spare = 1
     while waiting or running:
         if time.monotonic() > until:
             for run in running:
@@ -102,19 +116,20 @@ def run_all(waiting, jobs, more, until):
             print(f"the whole run has {LIMIT_S} s: {len(waiting)} cases were not begun", flush=True)
             return ends + [run.tell() for run in running] + ["failed"] * len(waiting)
         free = [c for c in waiting if not (c.alone and any(run.case.alone for run in running))]
-        if free and len(running) < jobs:  # one per turn: a case computes most while it starts
+        # Daemons that starve miss their deadlines, so a busy machine runs fewer cases.
+        if free and len(running) < (jobs if spare > 0.2 else min(jobs, 3)):
             waiting.remove(free[0])
             running.append(Run(free[0], more))
         for run in [run for run in running if run.over()]:
             running.remove(run)
             ends.append(run.tell())
-        time.sleep(0.3)
+        spare = (spare + pause_and_measure()) / 2
     return ends
 
 
 def run_here(sentence, keep):
     """The process of one case."""
-    lab.enter(CASE_LIMIT_S)
+    cluster.SLOWEST_POLL_S = 0.3
     chosen = next(c for c in CASES if c.sentence == sentence)
     end = run_one(sentence, chosen.function, keep)
     return next(code for code, word in Run.CODES.items() if word == end)
@@ -133,6 +148,8 @@ def arguments():
 
 def main():
     asked = arguments()
+    if asked.one:
+        lab.enter(CASE_LIMIT_S)
     load(os.path.dirname(os.path.abspath(__file__)))
     if asked.one:
         return run_here(asked.one, asked.keep)
