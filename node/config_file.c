@@ -128,6 +128,12 @@ static int set_value(struct reading *r, int key, const char *name, const char *w
 	    node_config_set_at(r->config, key, value, earlier != 0, &why) < 0)
 		return error_set(&r->error, -EINVAL, "%s: %.250s", name, why.text);
 	/* A refusal would stop a daemon that has been running with this file. */
+	bool curly_quote = strncmp(value, "\xe2\x80", 2) == 0;
+	if ((*value == '~' || curly_quote || strchr(value, '=') != NULL) &&
+	    r->config->warnings != NULL)
+		fprintf(r->config->warnings,
+		        "%s:%d: warning: the value '%s' of '%s' is taken literally\n", r->name,
+		        r->line, value, name);
 	if (earlier != 0 && !r->after_list && r->config->warnings != NULL)
 		fprintf(r->config->warnings,
 		        "%s:%d: warning: '%s' is set again, so line %d has no effect\n", r->name,

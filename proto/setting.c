@@ -139,6 +139,10 @@ int setting_canonical(enum setting setting, const char *text, char out[SETTING_V
 		duration_canonical(length, canonical);
 		stored = canonical;
 	}
+	struct error why;
+	if (words == NULL && duration_parse(text, &length, &why) < 0)
+		return error_set(error, -EINVAL, "%.200s; '%s' is %s", why.text, rows[setting].info.name,
+		                 rows[setting].info.legal);
 	for (; words != NULL && words->text != NULL; words++) {
 		if (strcasecmp(text, words->text) == 0)
 			stored = words->text;

@@ -56,7 +56,7 @@
 	     "time getent ahosts \"$(uname -n)\"; cat /etc/nsswitch.conf   # on {where}")           \
 	CODE(18, NAME_IGNORED, HOST, INFO, "{about} is called '{detail}' in its configuration", \
 	     "A member keeps the name that it joined with. Rename it, or correct 'name' in essaim.conf.", \
-	     "essaim node rename {about} {detail}") \
+	     "essaim node rename {about} {detail}   # or, to keep the name, set name = {about} in essaim.conf") \
 	CODE(20, KEY_CLONE, NETWORK, ERROR, "the key of {about} is alive in two places: {detail}",  \
 	     "A data folder was copied. The node whose 'essaim status' says 'copy' takes no part in the cluster.",        \
 	     "essaim node reset --yes && systemctl restart essaimd   # on the copy, then essaim join") \

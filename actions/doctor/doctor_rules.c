@@ -229,6 +229,11 @@ static void judge_clone(struct exam *exam, const struct member_view *v)
 	char here[ADDRESS_TEXT_SIZE], there[ADDRESS_TEXT_SIZE], detail[FACT_DETAIL_MAX + 1];
 	if (!v->cloned || v->clone_ago > CLONE_SHOWN)
 		return;
+	for (uint32_t i = 0; i < exam->patient->member_count; i++) {
+		const struct member_view *other = &exam->patient->members[i].view;
+		if (other->id != v->id && other->state == REACHABLE && address_equal(&other->address, &v->clone_address))
+			return; /* The copy was reset and has joined with a key of its own. */
+	}
 	address_format(&v->address, here);
 	address_format(&v->clone_address, there);
 	snprintf(detail, sizeof detail, "%.34s and %.34s", here, there);

@@ -260,7 +260,7 @@ static void add_progress(struct checkup *c, const struct now *now, struct patien
 	c->marks[1] = mark;
 	if (p->status->voters_reachable == p->status->voters_total)
 		return; /* The count is needed only for the margin that a lost voter leaves. */
-	json_t *impaired = checkup_impaired_voters(c->body);
+	json_t *impaired = checkup_impaired_voters(c->body, NULL);
 	p->voters_impaired = (uint32_t)json_array_size(impaired);
 	json_decref(impaired);
 }

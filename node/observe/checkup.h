@@ -35,7 +35,8 @@ const struct host_keys *checkup_host_keys(const struct checkup *checkup);
 json_t *checkup_findings(const struct body *body);
 
 /* The voters that count as reachable, but that some member finds not to vote or store: [{name, code, why}]. */
-json_t *checkup_impaired_voters(const struct body *body);
+/* The same pass appends the cut links between other members to the array `out_cut_links`, unless NULL. */
+json_t *checkup_impaired_voters(const struct body *body, json_t *out_cut_links);
 
 /* {area?, node?, ignore?: [CODE..]} -> {findings, asked, silent: [names]} */
 void verb_doctor(struct client *client, const json_t *args);

@@ -47,7 +47,7 @@ const char *status_way_out(const struct status_view *status)
 	if (standing_is_final(status->standing) || status_is_alone(status))
 		return RESET_COMMAND;
 	if (status->master_known)
-		return "essaim leave --yes && systemctl restart essaimd && " RESET_COMMAND;
+		return "essaim leave --yes && systemctl restart essaimd && " RESET_COMMAND "   # only to give up this cluster";
 	return FORCED_RESET "   # only if its cluster will not come back";
 }
 

@@ -14,7 +14,7 @@ static bool answers_at(const struct member_view *m, const struct address *addres
 	for (uint32_t i = 0; i < m->path_count; i++)
 		there |=
 		    m->paths[i].state == PATH_UP && address_equal(&m->paths[i].remote, address);
-	return there && m->state == REACHABLE;
+	return there && !m->self && m->state == REACHABLE;
 }
 
 static bool member_at(const struct gossip *g, const struct address *address,

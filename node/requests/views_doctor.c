@@ -231,7 +231,16 @@ static void add_impaired(json_t *list, const struct round *s, node_id voter)
 	                                      code_info(best->finding.code)->name, "why", why));
 }
 
-json_t *checkup_impaired_voters(const struct body *body)
+static void add_cut_links(json_t *list, const struct round *s, const char *self)
+{
+	for (uint32_t i = 0; i < s->count; i++) {
+		const struct seen *row = &s->rows[i];
+		if (row->finding.code == DOCTOR_LINK_CUT && strcmp(row->where, self) != 0 && strcmp(row->about, self) != 0)
+			json_array_append_new(list, json_pack("{s:s, s:s}", "from", row->where, "to", row->about));
+	}
+}
+
+json_t *checkup_impaired_voters(const struct body *body, json_t *out_cut_links)
 {
 	struct round *s = ask_round(body);
 	struct status_view status;
@@ -242,6 +251,7 @@ json_t *checkup_impaired_voters(const struct body *body)
 		return list;
 	body_clock_read(&now);
 	gossip_status(body->gossip, &now, &status);
+	add_cut_links(out_cut_links, s, status.name);
 	for (uint32_t i = 0; i < status.voters_total; i++) {
 		if (gossip_member(body->gossip, &now, status.config.voters[i], &voter) &&
 		    (voter.state == REACHABLE || voter.state == SUSPECT))

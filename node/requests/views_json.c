@@ -108,7 +108,8 @@ static json_t *clones_json(const struct gossip *g, const struct now *now)
 static void add_health(json_t *out, const struct body *body, const struct status_view *status)
 {
 	const struct diagnosis *own = checkup_diagnosis(body->checkup);
-	json_t *impaired = checkup_impaired_voters(body), *cut = json_array();
+	json_t *cut_elsewhere = json_array();
+	json_t *impaired = checkup_impaired_voters(body, cut_elsewhere), *cut = json_array();
 	char recorded[ADDRESS_TEXT_SIZE];
 	for (uint32_t i = 0; i < own->count; i++) {
 		if (own->list[i].code == DOCTOR_LINK_CUT)
@@ -119,6 +120,7 @@ static void add_health(json_t *out, const struct body *body, const struct status
 	                    json_integer(status->voters_reachable - (json_int_t)json_array_size(impaired)));
 	json_object_set_new(out, "voters_impaired", impaired);
 	json_object_set_new(out, "cut_from", cut);
+	json_object_set_new(out, "cut_elsewhere", cut_elsewhere);
 	json_object_set_new(out, "relay", name_or_null(body->gossip, status->relay));
 	json_object_set_new(out, "moved_from", status->moved_from.family != 0 ? json_string(recorded) : json_null());
 	json_object_set_new(out, "configured_name", json_string(body->config.name));

@@ -27,6 +27,7 @@ def move(c, *which):
     for i in which:
         c[i].nets = [1]
     c.start(*which)
+    wait_for(lambda: all(c[i].status()["standing"] != "starting" for i in which), "they have started")
 
 
 def stopped_on_first_network(clusters):
@@ -82,6 +83,25 @@ def copied(clusters):
     c.essaim(4, *join_words(c))
     c.wait_whole()
     wait_for(lambda: c[3].status()["votes"], "the original still votes")
+    c.over(1, "KEY_CLONE")
+
+
+@case("life: a copy taken while the member runs does not displace it", lasts=12)
+def copied_running(clusters):
+    c = new(clusters, 4)
+    copy = c.nodes.pop(4)
+    c.start().form()
+    c[3].stop()  # as a snapshot does
+    shutil.copytree(c[3].data, copy.data)
+    c[3].cont()
+    c.nodes[4] = copy
+    for _ in range(2):
+        restart(copy)
+        wait_for(lambda: copy.status().get("standing") == "copy", "it knows that it is a copy")
+    follow(c, 4, c.found(1, "KEY_CLONE", "n3", says=(c[3].address, copy.address))["command"])
+    c.essaim(4, *join_words(c))
+    c.wait_whole()
+    wait_for(lambda: c[3].status()["votes"], "the original still votes")
 
 
 @case("life: after all addresses changed, join on the members brings the cluster together", lasts=20)
@@ -91,6 +111,7 @@ def renumbered(clusters):
     expect(members(c, 2)["n2"][1] == c[2].address, "a node shows its own new address")
     expect("essaim join ADDRESS" in status_text(c, 2), status_text(c, 2))
     c.refused(2, "join", c[1].address_in(0), says=("no member of its cluster answers",))
+    c.refused(2, "join", c[2].address, says=("no member of its cluster answers",))
     wait_for(lambda: "n1 is unreachable, not heard since this node started" in status_text(c, 2), "never heard", step=1)
     talk = c.refused(2, "kv", "put", "k", "w", "--timeout", "1s", code=3)
     expect(talk.count("there is no master") == 1 and talk.count("needed") == 1, talk)
@@ -133,7 +154,7 @@ def repeated(clusters):
     expect(c.essaim(2, *join)["changed"], "it joins")
     wait_for(lambda: c.agree([1, 2]), "both know the master")
     expect(not c.essaim(2, *join)["changed"], "a second join changes nothing, though the token is used up")
-    refusal(c, 2, *join, "--witness")
+    expect("used up" not in c.refused(2, *join, "--witness"), "the token is not blamed")
     refusal(c, 2, "init")
 
     c.essaim(3, "init")

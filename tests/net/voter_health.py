@@ -73,6 +73,7 @@ def cut_link(clusters):
         expect("election" not in text and "overloaded" not in text, text)
     told = f"{c[master].name} is master; {c[cut].name} cannot reach it, {c[other].name} can"
     expect(told in status_text(c, cut), status_text(c, cut))
+    wait_for(lambda: " is cut" in status_text(c, other), "the third node names the cut link", step=1)
     c.over(other, "NO_MASTER")
     expect(not {"TCP_BLOCKED", "ONE_WAY_LINK"} & c.codes(other), c.findings(other))
     c.network.heal()

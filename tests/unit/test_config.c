@@ -257,6 +257,7 @@ static void expect_data(const char *text, const char *data, const char *warning)
 
 static void a_key_that_is_set_again_gives_a_warning(void **state)
 {
+	expect_data("[node]\ndata = ~/x\n", "~/x", "taken literally");
 	expect_data("[node]\ndata = /a\ndata = /b#c\n", "/b#c", "line 2 has no effect");
 }
 

@@ -206,8 +206,8 @@ static int notice_own_trouble(const json_t *status)
 		    "daemon's log and the space left");
 		given++;
 	} else if (json_number(status, "quarantine_ms") > QUARANTINE_MOST_MS) {
-		show_notice("this node's disk went back in time, and it never votes again: remove it on another "
-			    "member, then here: essaim node reset");
+		show_notice("this node's disk went back in time, and it never votes again: it must leave, be reset "
+			    "and join again (essaim doctor explain ROLLED_BACK)");
 		given++;
 	} else if (json_number(status, "quarantine_ms") > 0) {
 		show_notice("this node does not vote for another %s: quarantine after a restart",
@@ -241,7 +241,11 @@ static int notice_links(const json_t *status)
 			    json_text(json_member(status, "master"), "name"), self, relay);
 	if (*names)
 		show_notice("the link from %s to %s is cut", self, names);
-	return (*relay != '\0') + (*names != '\0');
+	size_t i;
+	json_t *link, *others = json_member(status, "cut_elsewhere");
+	json_array_foreach(others, i, link)
+		show_notice("the link from %s to %s is cut", json_text(link, "from"), json_text(link, "to"));
+	return (*relay != '\0') + (*names != '\0') + (int)json_array_size(others);
 }
 
 static int notice_voters(const json_t *status)
