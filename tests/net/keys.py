@@ -196,9 +196,9 @@ def _(clusters):
     expect(before, "it was a member before each attempt")
 
 
-def try_rekey(c, i):
+def try_rekey(c, i, patience=10):
     try:
-        c[i].ask("node rekey", {}, 10)
+        c[i].ask("node rekey", {}, patience)
     except (OSError, ConnectionError, Refused):
         pass
 

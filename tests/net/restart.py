@@ -1,5 +1,4 @@
 """restart.py: machines that are started elsewhere when their host dies (`vm set --ha restart`), on real libvirt daemons."""
-import contextlib
 import os
 import subprocess
 import threading
@@ -9,7 +8,6 @@ import lab
 
 from case import case
 from cluster import expect, wait_for
-from daemon import Refused
 from hosts import Hosts
 from keys import dying_at, try_rekey
 from operations import hook, ran
@@ -89,8 +87,12 @@ def permit_over_without_daemon(clusters):
     expect(h[1].running() == set(), f"once: {h[1].running()}")
 
 
-def race_with_rekey(clusters):
-    """Hosts of which n1 began to guard a machine during its change of key, and died. None if the change was quicker."""
+def firewall(c, node, rules):
+    subprocess.run(["nft", rules], check=True, preexec_fn=lambda: lab.enter_namespace(c.network.namespace(node)))
+
+
+@case("restart: a machine that is guarded since its host changes its key is started again, and guarded under the new one", lasts=90)
+def guarded_while_key_changes(clusters):
     h = sharing_hosts(clusters, 3, 1, apart=True)
     c = h.c
     essaim(h, 3, "define", h.definition("web"), "--node", "n1")
@@ -99,20 +101,18 @@ def race_with_rekey(clusters):
     c[1].start(dying_at(c, "before node.key"))
     wait_for(lambda: c[1].status().get("votes") and c[3].status()["voters"]["total"] == 3, "it votes, so that the change takes a while")
     h.become(3, "web", {"n1": "running"})
-    changing = threading.Thread(target=lambda: try_rekey(c, 1), daemon=True)
-    changing.start()
-    time.sleep(0.005)  # it was looked whether anything is guarded, and the change is not committed yet
-    with contextlib.suppress(Refused):  # the change of key was first
-        c[3].ask("op start", {"noun": "vm", "verb": "set", "arguments": {"name": "web", "ha": "restart"}})
+    if c.master() != 3:
+        c.essaim(3, "master", "transfer", "n3", as_json=False)
+    wait_for(lambda: c.master() == 3 and not c.essaim(1, "op", "list"), "n3 is master, and n1 is idle")
+    # n1's request to change its key has a key and two signatures. It is held back, while those for permits pass.
+    firewall(c, 1, "add table inet hold; add chain inet hold out { type filter hook output priority 0; }; "
+                   "add rule inet hold out meta length > 270 drop")
+    threading.Thread(target=try_rekey, args=(c, 1, 60), daemon=True).start()
+    wait_for(lambda: os.path.exists(os.path.join(c[1].data, "key.new")), "n1 has begun to change its key")
+    essaim(h, 3, "set", "web", "--ha", "restart")
+    wait_for(lambda: "." in h[1].petted() and os.path.exists(os.path.join(c[1].data, "vm.ran")), "its host begins to guard it")
+    firewall(c, 1, "delete table inet hold")
     c[1].process.wait(60)
-    return h if "." in h[1].petted() else None
-
-
-@case("restart: a machine that is guarded since its host changes its key is started again, and guarded under the new one", lasts=90)
-def guarded_while_key_changes(clusters):
-    h = next(filter(None, (race_with_rekey(clusters) for _ in range(5))), None)
-    expect(h, "its host had just begun to guard it")
-    c = h.c
     expect(halted(h[1]) == set(), "its permit is over")
     c[1].start()
     wait_for(lambda: h[1].running() == {"web"}, "with a new one it runs again", 60)
