@@ -53,12 +53,12 @@ def full_ledger(clusters):
     expect(fits(c, "k0", LARGE), "a write that does not grow is taken")
     c.essaim(2, "token", "create")
     c.essaim(2, "storage", "add", "iso", "--type", "dir", "--path", "/srv/iso", as_json=False)
-    restart_with(c, 1, "16M")
+    for i in (3, 1):
+        restart_with(c, i, "16M")
     wait_for(lambda: c.master() == 1 or c.essaim(1, "master", "transfer", "n1", check=False).returncode == 0,
              "the larger node is master", step=0.5)
     c.refused(2, "kv", "put", "more", "x" * LARGE, says=("of 1024 KiB", "smallest: n2"))
-    for i in (2, 3):
-        restart_with(c, i, "16M")
+    restart_with(c, 2, "16M")
     wait_for(lambda: fits(c, "more", LARGE), "the capacity has risen", step=0.2)
 
 
