@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "actions/verbs.h"
+#include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_resize.h"
 
@@ -87,6 +88,8 @@ static int plan_extend(const struct plan_context *context, struct operation_plan
 		verdict_why(why, STEP_FAILED, "it is a snapshot of '%s': it stays as large as that was", place.volume.origin);
 		r = -EINVAL;
 	}
+	if (r == 0)
+		r = volume_may_grow(context->view, &place, why);
 	if (r == 0)
 		r = volume_size(given(context, "size"), place.volume.size, &size, why);
 	if (r < 0)

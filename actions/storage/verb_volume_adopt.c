@@ -38,7 +38,9 @@ static int find_former(const struct plan_context *context, struct volume_place *
 		            from == NULL ? "a node" : "that node");
 	else if (count > 1)
 		verdict_why(why, STEP_FAILED,
-		            "%u former nodes had a volume of that name, choose one: %s", count,
+		            "%u former nodes had a volume of that name, choose one for 'essaim "
+		            "volume adopt %s/%s --node %s': %s",
+		            count, place->volume.storage, place->volume.name, place->node.name,
 		            choices);
 	return count == 1 ? 0 : -ENOENT;
 }

@@ -210,6 +210,8 @@ static const struct {
     {"/os/initrd", NULL, NEED_FILE, NEED_READONLY, ""},
     {"/os/dtb", NULL, NEED_FILE, NEED_READONLY, ""},
     {"/os/loader", NULL, NEED_FILE, NEED_READONLY, ""},
+    {"/os/acpi/table", NULL, NEED_FILE, NEED_READONLY, ""},
+    {"/sysinfo/entry", "file", NEED_FILE, NEED_READONLY, ""},
     {"/os/nvram", NULL, NEED_NVRAM, 0, ""},
     {"/memory", "file", NEED_FILE, NEED_READONLY, ""}, /* of an external snapshot */
     {"/devices/interface/source", "bridge", NEED_BRIDGE, 0, ""},
@@ -246,6 +248,18 @@ static void on_state(struct reading *r, const char *path, const char *attribute,
 		report(r, NEED_HOST_DEVICE, 0, "", "tpm");
 }
 
+/* What QEMU does with these files is unknown, so they are protected but not required. */
+static void on_qemu_argument(struct reading *r, const char *argument)
+{
+	char file[TEXT_SIZE];
+	for (const char *at = strchr(argument, '/'); at != NULL; at = strchr(at + 1, '/')) {
+		if (at != argument && at[-1] != '=' && at[-1] != ':')
+			continue;
+		say(file, sizeof file, "%.*s", (int)strcspn(at, ","), at);
+		report(r, NEED_FILE, NEED_OPTIONAL, "", file);
+	}
+}
+
 static void on_value(struct reading *r, const char *path, const char *attribute, const char *value)
 {
 	for (size_t i = 0; i < sizeof simple / sizeof simple[0]; i++) {
@@ -264,6 +278,10 @@ static void on_value(struct reading *r, const char *path, const char *attribute,
 	         is_one_of(value,
 	                   " -drive -blockdev -hda -hdb -hdc -hdd -fda -fdb -cdrom -pflash "))
 		report(r, NEED_UNKNOWN, 0, "", "a disk is given in <qemu:commandline>");
+	else if (is(path, "/qemu:commandline/qemu:arg"))
+		on_qemu_argument(r, value);
+	else if (ends_with(path, "/rom") && is(attribute, "file") && value[0] == '/')
+		report(r, NEED_FILE, NEED_READONLY, "", value);
 	else
 		on_state(r, path, attribute, value);
 }

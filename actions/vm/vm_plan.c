@@ -206,7 +206,7 @@ int vm_definition_kept(const struct vm_definition *definition, struct step_why *
 	if (definition->too_long)
 		verdict_why(why, STEP_FAILED, "its name is longer than %d bytes (virsh domrename), or a disk's path longer than %d", VM_NAME_MAX, VM_PATH_MAX);
 	else if (definition->disk_count > VM_DISKS_MAX)
-		verdict_why(why, STEP_FAILED, "it has %u disks: of more than %d nobody here would see that one is in use elsewhere",
+		verdict_why(why, STEP_FAILED, "it has %u disks: a machine of the cluster has at most %d; detach some with virsh detach-disk",
 		            definition->disk_count, VM_DISKS_MAX);
 	else
 		return 0;

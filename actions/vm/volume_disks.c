@@ -14,6 +14,7 @@
 #include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/vm/vm_since_boot.h"
+#include "proto/shell.h"
 #include "proto/text.h"
 
 void volume_mapped(const char *group, const char *name, char *out, size_t size)
@@ -183,4 +184,38 @@ int volume_unused(const struct plan_context *context, const struct volume_place 
 	vm_walk(s.view, seen, &s);
 	search_ledger(&s);
 	return s.use == DISK_UNUSED ? 0 : -EBUSY;
+}
+
+static bool holds_variables(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct search *s = context;
+	struct vm_need need;
+	if (!reaches(s, node->id) || !vm_needs_find(&vm->needs, NEED_NVRAM, &need) || strcmp(need.source, s->path) != 0)
+		return false;
+	verdict_why(s->why, STEP_FAILED, "it holds the UEFI variables of '%s', which would not start with a larger file", vm->name);
+	return true;
+}
+
+int volume_may_grow(const struct engine_view *view, const struct volume_place *place, struct step_why *why)
+{
+	struct search s = {.view = view, .place = place, .why = why};
+	return begin(&s) && vm_walk(view, holds_variables, &s) ? -EINVAL : 0;
+}
+
+static bool holds_open(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	struct search *s = context;
+	const char *reason;
+	if (!reaches(s, node->id) || !vm_state_alive(vm->state) || leave_surely_off(s->view, node->id) ||
+	    disk_use_by(vm, s->path, &reason) != DISK_USED)
+		return false;
+	verdict_why(s->why, STEP_FAILED, "it is in use by '%s' on '%s': essaim vm shutdown %s", vm->name, node->name,
+	            SHELL_WORD(vm->name));
+	return true;
+}
+
+int volume_closed(const struct engine_view *view, const struct volume_place *place, struct step_why *why)
+{
+	struct search s = {.view = view, .place = place, .why = why};
+	return begin(&s) && vm_walk(view, holds_open, &s) ? -EBUSY : 0;
 }

@@ -23,6 +23,8 @@ static int perform_as(const struct invocation *in, const char *verb, json_t *arg
 	json_object_set(arguments, "detach", json_object_get(in->args, "detach"));
 	json_object_set(arguments, "dry_run", json_object_get(in->args, "dry_run"));
 	int code = operation_perform(&other, f);
+	if (code != CODE_DONE && strncmp(f->hint, "essaim help ", strlen("essaim help ")) == 0)
+		failure_hint(f, "essaim help vm %s", in->command->verb); /* `verb` has no help. */
 	json_decref(arguments);
 	return code;
 }

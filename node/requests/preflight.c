@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/verbs.h"
 #include "actions/vm/vm_choose.h"
@@ -199,6 +200,15 @@ static void begin_volume(struct preflight *p, const struct plan_context *context
 	}
 }
 
+/* The real copy refuses a file that is open. */
+static void begin_snapshot(struct preflight *p, const struct plan_context *context)
+{
+	struct volume_place place;
+	struct step_why ignored;
+	if (volume_place_of(context, &place, &ignored) == 0 && place.storage.type != STORAGE_LVM)
+		volume_closed(context->view, &place, &p->why);
+}
+
 /* ---- node evacuate ---- */
 
 struct comparison {
@@ -353,6 +363,8 @@ static begin_check *check_of(const struct engine_request *request)
 		return begin_volume;
 	if (verb == &verb_node_evacuate)
 		return begin_evacuate;
+	if (request->dry_run && verb == &verb_volume_snapshot)
+		return begin_snapshot;
 	if (request->dry_run && verb == &verb_vm_start)
 		return begin_start;
 	return request->dry_run && verb == &verb_vm_undefine ? begin_undefine : NULL;

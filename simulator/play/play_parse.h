@@ -42,6 +42,7 @@
  *     ha a restart|no                somebody at a says whether it is started elsewhere if its host dies
  *     dead a b                       somebody at a declares b dead, so that its virtual machine may be placed elsewhere
  *     shutdown a                     a's orderly shutdown stops its virtual machines
+ *     broken a                       virtual machines fail to start on a
  *     scrap a                        its host crashes, and is never switched on again
  *     run 5s
  *     put a KEY VALUE [if VERSION]   get a KEY        post a KEY VALUE

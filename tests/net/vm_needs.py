@@ -309,3 +309,40 @@ def during_upgrade(clusters):
     h.c[1].start()
     wait_for(lambda: succeeds(h, 1, "vm", "start", "m", "--on", "n2"), "it moves after the upgrade")
     wait_for(lambda: succeeds(h, 1, "volume", "remove", "vms/spare"), "and the volume can be removed")
+
+
+@case("vm needs: ROMs, firmware and QEMU's own files are protected, and a new machine gets new variables", lasts=15)
+def other_files(clusters):
+    h = two_hosts(clusters)
+    c, vms, files = h.c, h.shared, ("rom", "config", "memory", "vars")
+    for name in files:
+        c.essaim(1, "volume", "create", f"vms/{name}", "1M", as_json=False)
+    h[1].virsh("define", xml_file(h, f"""<domain type='qemu' xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'>
+        <name>odd</name><memory>65536</memory><features><acpi/></features>
+        <os firmware='efi'><type arch='x86_64' machine='q35'>hvm</type><nvram>{vms}/vars.raw</nvram></os>
+        <sysinfo type='fwcfg'><entry name='opt/x/y' file='{vms}/config.raw'/></sysinfo>
+        <devices><interface type='user'><rom file='{vms}/rom.raw'/></interface></devices>
+        <qemu:commandline><qemu:arg value='-object'/>
+        <qemu:arg value='memory-backend-file,mem-path={vms}/memory.raw,id=m'/></qemu:commandline></domain>"""))
+    for name in files:
+        c.refused(2, "volume", "remove", f"vms/{name}", says=["'odd'"])
+    wait_for(lambda: row_of(h, 1, "odd") and row_of(h, 2, "odd"), "its host reports it")
+    refused_both_ways(h, "volume", "extend", "vms/vars", "+8M", says=["UEFI variables"])
+
+    earlier = state_files(h, 1, "k", "")[0]
+    earlier.write_text("of an earlier machine")
+    essaim(h, 2, "create", "k", "--memory", "64M", "--disk", "1M@vms", "--firmware", "uefi", "--node", "n1")
+    essaim(h, 2, "start", "k")
+    essaim(h, 2, "pause", "k")
+    h.become(2, "k", {"n1": "paused"})
+    refused_both_ways(h, "volume", "snapshot", "vms/k", "copy", says=["in use"])
+    essaim(h, 2, "stop", "k")
+    h[1].virsh("domrename", "k", "other")
+    expect("k_VARS.2.fd" in h[1].virsh("dumpxml", "other").stdout, "it keeps its own variables under another name")
+    expect(earlier.read_text() == "of an earlier machine", "the earlier file is untouched")
+
+    essaim(h, 2, "create", "j", "--memory", "64M", "--disk", "1M@vms", "--firmware", "uefi", "--node", "n1")
+    essaim(h, 2, "rename", "j", "former")
+    wait_for(lambda: not row_of(h, 1, "j") and not row_of(h, 2, "j"), "the name is free")
+    define(h, "j", "", node=2, firmware=" firmware='efi'")
+    refused_both_ways(h, "vm", "start", "j", "--on", "n1", says=["'former'", "UEFI variables"])

@@ -5,10 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "proto/text.h"
 #include "node/hand/virt/setup.h"
 #include "proto/shell.h"
+#include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/xml_walk.h"
 
 /* ---- what this host can run ---- */
@@ -206,6 +208,16 @@ static int write_devices(xmlTextWriterPtr w, const struct host *host, char **wor
 	return code;
 }
 
+/* Left to libvirt, the path would change with `virsh domrename`, and could be the file of an earlier machine of that name. */
+static void write_nvram(xmlTextWriterPtr w, const char *name)
+{
+	char path[PATH_MAX];
+	snprintf(path, sizeof path, VM_NVRAM_PATH, name);
+	for (unsigned number = 2; access(path, F_OK) == 0; number++)
+		snprintf(path, sizeof path, VM_NVRAM_FOLDER "/%s_VARS.%u.fd", name, number);
+	TEXT(w, "nvram", path);
+}
+
 static int write_domain(xmlTextWriterPtr w, const struct host *host, char **words, const json_t *more)
 {
 	const char *machine = machine_type(host, more);
@@ -219,6 +231,8 @@ static int write_domain(xmlTextWriterPtr w, const struct host *host, char **word
 	OPEN(w, "type", "arch", host->arch, machine != NULL ? "machine" : NULL, machine, NULL);
 	xmlTextWriterWriteString(w, X("hvm"));
 	END(w);
+	if (wants(more, "uefi"))
+		write_nvram(w, words[0]);
 	LEAF(w, "boot", "dev", "hd", NULL);
 	LEAF(w, "boot", "dev", "cdrom", NULL); /* an empty disk boots nothing: then its installer */
 	END(w);

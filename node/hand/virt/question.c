@@ -31,10 +31,38 @@ static int ask_libvirt(virConnectPtr libvirt, const char *xml)
 	return fine ? VIRT_DONE : virt_fail(VIRT_REFUSED, "libvirt would not start it: %s\tvirsh domcapabilities", virGetLastErrorMessage());
 }
 
+struct variables_search {
+	const struct vm_seen *arriving;
+	struct vm_need variables;
+	int code;
+};
+
+static void compare_variables(void *context, const char *name, const struct vm_seen *other)
+{
+	struct variables_search *s = context;
+	struct vm_need theirs;
+	if (other == NULL)
+		s->code = virt_fail(VIRT_REFUSED, "cannot tell where '%s' on the new host has its UEFI variables", name);
+	else if (!vm_uuid_equal(&other->uuid, &s->arriving->uuid) && vm_needs_find(&other->needs, NEED_NVRAM, &theirs) &&
+	         strcmp(theirs.source, s->variables.source) == 0)
+		s->code = virt_fail(VIRT_REFUSED, "'%s' on the new host has its UEFI variables in %s too\trename that file, then: virsh edit %s",
+		                    name, theirs.source, SHELL_WORD(name));
+}
+
+/* A renamed machine keeps its file, so two machines can have the same path on different hosts. */
+static int variables_are_free(virConnectPtr libvirt, const struct vm_seen *vm)
+{
+	struct variables_search search = {.arriving = vm, .code = VIRT_DONE};
+	if (!vm_needs_find(&vm->needs, NEED_NVRAM, &search.variables))
+		return VIRT_DONE;
+	int code = describe_all(libvirt, compare_variables, &search);
+	return code != VIRT_DONE ? code : search.code;
+}
+
 int virt_can_replace(virConnectPtr libvirt, const struct vm_seen *vm)
 {
 	struct vm_uuid uuid;
-	int code = VIRT_DONE;
+	int code = variables_are_free(libvirt, vm);
 	virDomainPtr domain = virDomainLookupByName(libvirt, vm->name);
 	if (domain != NULL) {
 		if (virDomainGetUUID(domain, uuid.bytes) == 0 && !vm_uuid_equal(&uuid, &vm->uuid))
