@@ -119,7 +119,7 @@ static int bare_value(const char *value, char out[INI_MAX_LINE], struct error *e
 
 static int set_value(struct reading *r, int key, const char *name, const char *written)
 {
-	char value[INI_MAX_LINE];
+	char value[INI_MAX_LINE] = "";
 	struct error why;
 	int earlier = r->set_at[key];
 	r->set_at[key] = r->line;

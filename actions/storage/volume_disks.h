@@ -12,8 +12,10 @@ uint32_t volume_machine_hosts(const struct engine_view *view, const struct volum
                               node_id *out, uint32_t max);
 
 /* -EINVAL if a machine has its UEFI variables in the volume: their size is fixed. */
-int volume_may_grow(const struct engine_view *view, const struct volume_place *place, struct step_why *why);
+int volume_may_grow(const struct engine_view *view, const struct volume_place *place,
+                    struct step_why *why);
 /* -EBUSY if a machine that has the volume was running or paused at its host's last report. */
-int volume_closed(const struct engine_view *view, const struct volume_place *place, struct step_why *why);
+int volume_closed(const struct engine_view *view, const struct volume_place *place,
+                  struct step_why *why);
 
 #endif

@@ -326,7 +326,8 @@ def other_files(clusters):
         <qemu:arg value='memory-backend-file,mem-path={vms}/memory.raw,id=m'/></qemu:commandline></domain>"""))
     for name in files:
         c.refused(2, "volume", "remove", f"vms/{name}", says=["'odd'"])
-    wait_for(lambda: row_of(h, 1, "odd") and row_of(h, 2, "odd"), "its host reports it")
+    for viewer in (1, 2):
+        h.become(viewer, "odd", {"n1": "off"})
     refused_both_ways(h, "volume", "extend", "vms/vars", "+8M", says=["UEFI variables"])
 
     earlier = state_files(h, 1, "k", "")[0]
