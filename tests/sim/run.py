@@ -7,6 +7,7 @@ from ESSAIM_SWEEP_SECONDS) it takes fresh seeds, by the date, for as long as ask
 200 nodes.
 """
 import argparse
+import collections
 import json
 import os
 import pathlib
@@ -66,20 +67,26 @@ def facts_agree(binary):
 
 
 def situations(binary, path):
-    """Yields (sentence, how often) over the sweep that situations.txt names, and its own result first."""
-    nodes, duration, first, last = [line.split() for line in path.read_text().splitlines()
-                                    if line.strip() and not line.startswith("#")][0]
-    done = subprocess.run(
-        [binary, "sweep", "--seeds", f"{first}..{last}", "--nodes", nodes, "--duration", duration,
-         "--keep-going"], capture_output=True, text=True, timeout=3600)
-    summary = json.loads(done.stdout) if done.stdout.strip() else {"situations": {}}
-    yield f"sweep of seeds {first}..{last} for the situations", done.returncode == 0, done.stderr
-    for sentence, count in summary["situations"].items():
+    """Yields (sentence, good, why not) for each sweep of situations.txt, then for what they met together."""
+    met, faults, undecided = collections.Counter(), collections.Counter(), 0
+    for line in path.read_text().splitlines():
+        if not line.strip() or line.startswith("#"):
+            continue
+        nodes, duration, first, last, *options = line.split()
+        done = subprocess.run(
+            [binary, "sweep", "--seeds", f"{first}..{last}", "--nodes", nodes, "--duration", duration,
+             "--keep-going", *options], capture_output=True, text=True, timeout=3600)
+        yield f"sweep of seeds {first}..{last}, {nodes} nodes, for the situations", done.returncode == 0, done.stderr
+        summary = json.loads(done.stdout or "{}")
+        met.update(summary.get("situations", {}))
+        faults.update(summary.get("faults_by_kind", {"all": 0}))
+        undecided += summary.get("undecided_histories", 1)
+    for sentence, count in met.items():
         yield f"sometimes: {sentence} ({count} times)", count > 0, "never met in the stored sweep"
-    idle = [kind for kind, count in summary.get("faults_by_kind", {"all": 0}).items()
+    idle = [kind for kind, count in faults.items()
             if count == 0 and kind not in ("beyond", "relay", "tiny-limits")]  # conditions of a whole run
     yield "every kind of fault befell somebody in it", not idle, f"never: {idle}"
-    yield "and every history of the ledger was decided", summary.get("undecided_histories") == 0, summary
+    yield "and every history of the ledger was decided", undecided == 0, f"{undecided} were not"
 
 
 def beyond(binary):
