@@ -21,7 +21,7 @@ LOGS = Path("build-logs")
 FOLDERS = {"sanitized": "build-sanitized", "optimized": "build"}
 SUITES = {  # name: the build that it runs in, if any. Jobs start in this order.
     "golden": "sanitized", "plays": "sanitized", "unit": "sanitized", "fuzz": "sanitized", "purity": "sanitized",
-    "net": "sanitized", "lab": "optimized", "model": None, "package": None, "sim": "optimized", "lint": "sanitized",
+    "net": "sanitized", "lab": "optimized", "model": None, "package": None, "lint": "sanitized", "sim": "optimized",
 }
 BACKGROUND = {"model", "package", "sim", "lint"}
 QUICK = ["golden", "plays", "unit", "fuzz", "purity"]

@@ -200,7 +200,7 @@ def main():
     if missing:
         print(f"skipped: {', '.join(missing)} not installed (tools/install-deps)")
         return SKIPPED
-    folder = tempfile.mkdtemp(prefix="essaim-package-")
+    folder = tempfile.mkdtemp(prefix="essaim-debs-")
     failed = 0
     for sentence, function in CASES:
         started = time.monotonic()
