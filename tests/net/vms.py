@@ -180,14 +180,17 @@ def started_at_once(clusters):
         expect(at_once(h, *both) == 1, f"one start was done: {both}")
         running = [(node, name) for node in (1, 2) for name in h[node].running()]
         expect(len(running) == 1, f"and one runs: {running}")
+        for viewer in (1, 2, 3):  # or the "off" below could be a report from before the start
+            h.become(viewer, running[0][1], {f"n{running[0][0]}": "running"})
         essaim(h, 3, "stop", running[0][1])
         if i < 2:  # what that host told last may still be that it runs: nobody has to wait for it
             essaim(h, 3, "start", "one", "--on", f"n{3 - running[0][0]}")
             essaim(h, 3, "stop", "one")
             essaim(h, 3, "start", "one", "--on", "n1")
             essaim(h, 3, "stop", "one")
-        h.become(3, "one", {"n1": "off"})
-        h.become(3, "other", {"n2": "off"})
+        for viewer in (1, 2, 3):  # the master judges the next start by its own view
+            h.become(viewer, "one", {"n1": "off"})
+            h.become(viewer, "other", {"n2": "off"})
     essaim(h, 1, "start", "one")  # and n1 has told nobody yet
     essaim(h, 1, "set", "one", "--tags", "new")
     h.c.refused(2, "vm", "start", "other", says=["one.raw is in use by 'one' on 'n1'"])
