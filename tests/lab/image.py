@@ -6,6 +6,7 @@
 Both archives go to the kernel as one initrd, so a machine has no disk but those a test gives it. Kernel and cache:
 kernel.py of tests/net.
 """
+import glob
 import os
 import re
 import shutil
@@ -16,19 +17,22 @@ from kernel import KERNEL, CannotBuild, cache_folder, copy_modules, fingerprint,
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PACKAGES = ("lvm2", "thin-provisioning-tools", "drbd-utils", "kpartx", "iproute2", "nftables", "kmod", "udev",
-            "fdisk", "xfsprogs", "e2fsprogs", "nfs-kernel-server")
+            "fdisk", "xfsprogs", "e2fsprogs", "nfs-kernel-server", "qemu-utils", "libnbd0")
 PROGRAMS = ("/sbin/lvm", "/sbin/dmsetup", "/sbin/kpartx", "/sbin/thin_check", "/usr/sbin/thin_check",
             "/usr/sbin/drbdadm", "/usr/sbin/drbdsetup", "/usr/sbin/drbdmeta", "/lib/drbd/drbdadm-84",
             "/lib/drbd/drbdsetup-84", "/sbin/blkid", "/sbin/wipefs", "/sbin/sfdisk", "/usr/sbin/nft", "/bin/ip",
             "/sbin/mkfs.ext4", "/sbin/resize2fs", "/sbin/e2fsck", "/sbin/mkfs.xfs", "/bin/findmnt", "/sbin/losetup",
-            "/sbin/mount.nfs", "/usr/sbin/exportfs", "/usr/sbin/rpc.nfsd", "/usr/sbin/rpc.mountd")
+            "/sbin/mount.nfs", "/usr/sbin/exportfs", "/usr/sbin/rpc.nfsd", "/usr/sbin/rpc.mountd",
+            "/usr/bin/qemu-img", "/usr/bin/qemu-nbd", "/sbin/blkdiscard", "/sbin/blockdev", "/sbin/dumpe2fs", "/sbin/fdisk",
+            "/sbin/fsfreeze", "/sbin/tc")
 MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "virtio_console", "dm-mod", "dm-snapshot", "dm-thin-pool",
-           "dm-mirror", "loop", "drbd", "nf_tables", "ext4", "xfs", "nfsd", "nfsv4", "softdog")
+           "dm-mirror", "loop", "drbd", "nf_tables", "ext4", "xfs", "nfsd", "nfsv4", "softdog",
+           "crc32c_generic", "sch_tbf")
 # A whole Debian, for what only systemd and dpkg can show: what it has beside the packages above.
 WHOLE = ("systemd", "systemd-sysv", "dbus", "libevent-core-2.1-7", "libevent-extra-2.1-7", "libsodium23",
          "libprotobuf-c1", "libsqlite3-0", "libjansson4", "libsmartcols1", "libinih1", "libssh-4",
          "libexpat1", "libvirt0", "libxml2", "libpam-systemd", "libvirt-daemon-system", "qemu-system-x86",
-         "qemu-utils", "ovmf", "swtpm", "swtpm-tools")
+         "apparmor", "ovmf", "swtpm", "swtpm-tools")
 WHOLE_MIB = 2000
 AGENT_UNIT = """[Unit]
 DefaultDependencies=no
@@ -165,11 +169,13 @@ def whole(say=print):
 def ours(build, target):
     """What the run itself brings: daemons, command line, agent, init."""
     with tempfile.TemporaryDirectory() as tree:
-        for program in ("essaimd", "essaim", "hand/essaim-hand", "hand/essaim-files", "hand/essaim-kernel-log", "hand/essaim-lvm"):
-            path = os.path.join(build, "node", program)
+        helpers = glob.glob(os.path.join(build, "node", "**", "essaim-*"), recursive=True)
+        for path in [os.path.join(build, "node", name) for name in ("essaimd", "essaim")] + helpers:
+            if not os.path.isfile(path) or "virt" in os.path.basename(path):  # the small image has no libvirt
+                continue
             for one in ldd(path):
                 copy_into_host(tree, one)
-            copy_into_host(tree, path, "/usr/sbin/" + os.path.basename(program))
+            copy_into_host(tree, path, "/usr/sbin/" + os.path.basename(path))
         copy_into_host(tree, os.path.join(build, "tests", "lab-agent"), "/bin/lab-agent")
         copy_into_host(tree, os.path.join(HERE, "init.sh"), "/init")
         os.chmod(tree + "/init", 0o755)

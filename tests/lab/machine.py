@@ -38,7 +38,7 @@ class Machine:
         words = ["qemu-system-x86_64", "-name", self.name, "-machine", "q35", "-cpu", "qemu64", "-accel",
                  "tcg,thread=multi,tb-size=128", "-m", str(self.memory_mib), "-smp", "1", "-nodefaults", "-no-user-config",
                  "-display", "none", "-no-reboot", "-kernel", self.kernel, "-initrd", self.initrd,
-                 "-append", f"console=ttyS0 quiet panic=-1 mitigations=off no_timer_check lab.name={self.name} lab.number={self.number}{self.words}",
+                 "-append", f"console=ttyS0 quiet panic=-1 mitigations=off no_timer_check apparmor=0 lab.name={self.name} lab.number={self.number}{self.words}",
                  "-serial", f"file:{self._path('console')}", "-qmp", f"unix:{control},server=on,wait=off",
                  "-device", "virtio-serial-pci", "-chardev", f"socket,id=agent,path={agent},server=on,wait=off",
                  "-device", "virtserialport,chardev=agent,name=agent"]
