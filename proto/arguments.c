@@ -127,6 +127,13 @@ static bool memo_line(const char *memo, const char *name, size_t *from, size_t *
 	return false;
 }
 
+static size_t memo_limit(const char *memo)
+{
+	size_t from, at, to;
+	bool is_long = memo_line(memo, MEMO_COMMITTED, &from, &at, &to) || memo_line(memo, MEMO_REVISED, &from, &at, &to);
+	return is_long ? OPERATION_MEMO_MAX : MEMO_SHORT_MAX;
+}
+
 bool memo_set(char memo[OPERATION_MEMO_MAX + 1], const char *name, const char *value)
 {
 	size_t from, at, to, old = 0, all = text_size(memo);
@@ -134,7 +141,7 @@ bool memo_set(char memo[OPERATION_MEMO_MAX + 1], const char *name, const char *v
 	if (there)
 		old = to + 1 - from;
 	size_t name_size = text_size(name), value_size = text_size(value);
-	if (all - old + name_size + value_size + 2 > OPERATION_MEMO_MAX ||
+	if (all - old + name_size + value_size + 2 > memo_limit(memo) ||
 	    memchr(value, '\n', value_size))
 		return false;
 	if (there) {

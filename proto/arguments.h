@@ -29,4 +29,9 @@ bool memo_set(char memo[OPERATION_MEMO_MAX + 1], const char *name, const char *v
 /* False: not there. `out` is cut at size. */
 bool memo_get(const char *memo, const char *name, char *out, size_t size);
 
+/* Wire versions below 5 read only short memos. One of these names marks an operation that was planned later. */
+#define MEMO_SHORT_MAX 512
+#define MEMO_COMMITTED "committed"
+#define MEMO_REVISED "steps"
+
 #endif

@@ -234,6 +234,14 @@ static bool same_leg(const struct journal_record *r, const struct engine_dispatc
 	return r->from == d->from && r->to == d->to && r->undoing == d->operation.undoing;
 }
 
+bool execution_superseded(struct engine *e, const struct execution *x)
+{
+	const struct journal_record *r = &x->record;
+	const struct slot *slot = slot_by_id(e, &r->id);
+	return slot && slot->verb && slot->verb->silence && slot->version > r->version &&
+	       (slot->row.step != r->operation.step || slot->row.undoing != r->undoing);
+}
+
 /* What is at it, or was, hears the order again: perhaps of another master, perhaps to stop. */
 static void again(struct engine *e, struct execution *x, uint64_t epoch,
                   const struct engine_dispatch *d)
@@ -248,7 +256,7 @@ static void again(struct engine *e, struct execution *x, uint64_t epoch,
 		output_trace(e, ENGINE_RULE_RESUMED, r->number, 0, r->step, NULL);
 		x->state = EXECUTION_DECIDING;
 	}
-	if (stop)
+	if (stop && !memo_is_committed(r->memo))
 		steps_cancel(e, x);
 	execution_report(e, x);
 }
@@ -273,7 +281,7 @@ static void take_order(struct engine *e, node_id from, uint64_t epoch,
 		again(e, x, epoch, d);
 		return;
 	}
-	if (x && (x->state != EXECUTION_RESTING || x->record.phase != JOURNAL_ENDED)) {
+	if (x && (x->state != EXECUTION_RESTING || (x->record.phase != JOURNAL_ENDED && !execution_superseded(e, x)))) {
 		refuse(e, from, d, LEG_WAITING, "its node is still at another part of it");
 		return;
 	}
@@ -360,6 +368,8 @@ void executor_row(struct engine *e, const struct request_id *id)
 	struct execution *x = execution_by_id(e, id);
 	if (x && x->state == EXECUTION_WAITING && x->task == TASK_DECIDE)
 		x->at = e->now.boot;
+	if (x && execution_superseded(e, x))
+		steps_cancel(e, x);
 }
 
 /* Its row was gone before this node's ledger could show it going. */

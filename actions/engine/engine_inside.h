@@ -281,6 +281,7 @@ void watchers_not_master(struct engine *e);
 void master_turn(struct engine *e);
 void master_report(struct engine *e, node_id from, const struct engine_report *report);
 void master_gained(struct engine *e);
+bool master_may_abandon(const struct slot *slot, struct step_why *why);
 void master_progress(const struct engine *e, const struct slot *slot, struct engine_progress *out);
 
 /* ---- engine_jobs ---- */
@@ -298,6 +299,8 @@ void executor_journaled(struct engine *e, uint64_t number, bool failed);
 void executor_turn(struct engine *e);
 void executor_started(struct engine *e);
 struct execution *execution_by_id(struct engine *e, const struct request_id *id);
+/* Has the master gone on without waiting for the end of this leg? */
+bool execution_superseded(struct engine *e, const struct execution *x);
 void execution_report(struct engine *e, struct execution *x);
 void execution_journal(struct engine *e, struct execution *x, enum execution_task then);
 void execution_wait(struct execution *x, instant at, enum execution_task task);

@@ -151,13 +151,13 @@ static const struct verb_step hook_after = {
 
 bool plan_revised(const struct plan_context *context, struct operation_plan *plan)
 {
-	return view_level(context->view) >= REVISED_LEVEL && memo_set(plan->memo, "steps", "5");
+	return view_level(context->view) >= REVISED_LEVEL && memo_set(plan->memo, MEMO_REVISED, "5");
 }
 
 bool operation_is_revised(const struct operation_row *row)
 {
 	char level[8];
-	return memo_get(row->memo, "steps", level, sizeof level);
+	return memo_get(row->memo, MEMO_REVISED, level, sizeof level);
 }
 
 const struct verb *operation_verb(const struct engine *e, const struct operation_row *row)

@@ -23,15 +23,21 @@ static void propose_with(struct engine *e, struct slot *slot)
 	if (!p)
 		return;
 	p->slot = (uint32_t)(slot - e->slots);
-	change_operation(e, &t, &e->row, slot->version);
+	change_operation(e, &t, e->changes.more ? &slot->row : &e->row, slot->version);
 	change_others(e, &t, &e->changes);
 	proposal_send(e, p, &t);
 	slot->proposal = p->number;
 }
 
-static void propose_change(struct engine *e, struct slot *slot)
+static void clear_changes(struct engine *e)
 {
 	e->changes.count = e->changes.used = 0;
+	e->changes.more = false;
+}
+
+static void propose_change(struct engine *e, struct slot *slot)
+{
+	clear_changes(e);
 	propose_with(e, slot);
 }
 
@@ -41,7 +47,7 @@ static bool leg_changes(struct engine *e, const struct slot *slot, struct step_w
 	struct operation_row *row = &e->row;
 	struct step_context context = {e->settings.view, row, e->settings.self, e->now.wall, row->memo, 0, e->epoch};
 	why->text[0] = '\0';
-	e->changes.count = e->changes.used = 0;
+	clear_changes(e);
 	return !slot->verb->leg_rows || slot->verb->leg_rows(&context, &e->changes, why);
 }
 
@@ -65,11 +71,15 @@ static void propose_end(struct engine *e, struct slot *slot, enum operation_stat
 		memcpy(row->memo, memo, sizeof(row->memo));
 	struct step_context context = {e->settings.view, row, e->settings.self, e->now.wall, row->memo, 0, e->epoch};
 	struct step_why why = {""};
-	e->changes.count = e->changes.used = 0;
+	clear_changes(e);
 	if (slot->verb && slot->verb->rows &&
 	    !slot->verb->rows(&context, state, &e->changes, &why)) {
 		state = disallowed(slot->verb);
-		e->changes.count = 0;
+		clear_changes(e);
+	}
+	if (e->changes.more) {
+		propose_with(e, slot);
+		return;
 	}
 	struct registry_transaction t;
 	struct proposal *p = proposal_begin(e, PROPOSE_END, &t);
@@ -129,24 +139,40 @@ static void begin(struct engine *e, struct slot *slot)
 
 /* ---- reports become rows ---- */
 
+/* Ends it with the memo of the last report. */
+static void end_from_report(struct engine *e, struct slot *slot, enum operation_state state)
+{
+	char text[OPERATION_TEXT_MAX + 1] = "";
+	if (slot->verb->level || state != OPERATION_DONE)
+		memcpy(text, slot->row.text, sizeof(text));
+	if (slot->row.state == OPERATION_CANCELLING && memo_is_committed(slot->report.memo))
+		say_more(text, sizeof(text), "it was too late to stop");
+	say_more(text, sizeof(text), slot->report.text);
+	propose_end(e, slot, state, slot->report.memo, text);
+}
+
 static void forward_done(struct engine *e, struct slot *slot, const struct leg *leg)
 {
 	const struct engine_report *report = &slot->report;
 	if (leg->to == verb_step_count(slot->verb)) {
-		propose_end(e, slot, OPERATION_DONE, report->memo, report->text);
+		end_from_report(e, slot, OPERATION_DONE);
 		return;
 	}
 	e->row = slot->row;
 	e->row.step = leg->to;
-	e->row.undoing = slot->row.state == OPERATION_CANCELLING;
+	e->row.undoing = slot->row.state == OPERATION_CANCELLING && !memo_is_committed(report->memo);
+	if (slot->verb->level)
+		say_more(e->row.text, sizeof(e->row.text), report->text);
 	memcpy(e->row.memo, report->memo, sizeof(e->row.memo));
 	struct step_why why = {""};
-	if (e->row.undoing || !leg_changes(e, slot, &why)) {
+	if (!e->row.undoing && leg_changes(e, slot, &why)) {
+		propose_with(e, slot);
+	} else if (memo_is_committed(report->memo)) {
+		propose_end(e, slot, OPERATION_FAILED, report->memo, why.text);
+	} else {
 		e->row.undoing = true;
 		say_more(e->row.text, sizeof(e->row.text), why.text);
 		propose_change(e, slot);
-	} else {
-		propose_with(e, slot);
 	}
 	output_trace(e, ENGINE_RULE_LEG_DONE, slot->row.number, slot->row.targets[leg->where], 0,
 	             NULL);
@@ -171,8 +197,14 @@ static uint32_t nothing_below(const struct verb *verb, struct operation_row *row
 static void gone_back(struct engine *e, struct slot *slot, const struct leg *leg)
 {
 	const struct engine_report *report = &slot->report;
+	if (memo_is_committed(report->memo)) {
+		end_from_report(e, slot, OPERATION_FAILED);
+		return;
+	}
 	e->row = slot->row;
 	say_more(e->row.text, sizeof(e->row.text), report->text);
+	if (slot->verb->level)
+		memcpy(e->row.memo, report->memo, sizeof(e->row.memo));
 	e->row.left = e->row.left || report->state == LEG_FAILED;
 	e->row.undoing = true;
 	e->row.step = leg->from;
@@ -219,7 +251,10 @@ static bool report_decides(struct engine *e, struct slot *slot, const struct leg
 		gone_back(e, slot, leg);
 		return true;
 	case LEG_UNKNOWN:
-		end_from_row(e, slot, OPERATION_UNKNOWN, report->text);
+		if (slot->verb->level)
+			end_from_report(e, slot, OPERATION_UNKNOWN);
+		else
+			end_from_row(e, slot, OPERATION_UNKNOWN, report->text);
 		return true;
 	}
 	return false;
@@ -335,14 +370,42 @@ static void give_up(struct engine *e, struct slot *slot)
 	end_from_row(e, slot, OPERATION_UNKNOWN, text);
 }
 
+bool master_may_abandon(const struct slot *slot, struct step_why *why)
+{
+	return !slot->verb || !slot->verb->may_abandon || slot->verb->may_abandon(&slot->row, why);
+}
+
+/* True: the verb does not wait for this leg's node, and its decision takes the place of a report. */
+static bool silence_decides(struct engine *e, struct slot *slot, const struct leg *leg)
+{
+	if (!slot->verb->silence || slot->dispatch_at > e->now.boot)
+		return false;
+	struct engine_report report = {.from = leg->from, .to = leg->to, .undoing = leg->undoing};
+	struct step_context context = {e->settings.view, &slot->row, e->settings.self, e->now.wall, report.memo, 0, e->epoch};
+	struct step_why why = {""};
+	memcpy(report.memo, slot->row.memo, sizeof(report.memo));
+	enum silence_action action = slot->verb->silence(&context, slot->row.targets[leg->where], &why);
+	if (action == SILENCE_WAIT)
+		return false;
+	report.state = action == SILENCE_SKIP ? LEG_DONE : LEG_FAILED;
+	if (!strstr(slot->row.text, why.text))
+		memcpy(report.text, why.text, sizeof(report.text));
+	slot->report = report;
+	slot->reported = true;
+	report_decides(e, slot, leg);
+	slot->reported = false; /* if the proposal fails, the verb is asked again */
+	return true;
+}
+
 static void consider_running(struct engine *e, struct slot *slot)
 {
 	struct leg leg = leg_of(slot->verb, &slot->row);
-	if (slot->abandon) {
+	struct step_why why;
+	if (slot->abandon && master_may_abandon(slot, &why)) {
 		give_up(e, slot);
 		return;
 	}
-	if (target_gone(e, slot, &leg) || report_decides(e, slot, &leg))
+	if (target_gone(e, slot, &leg) || report_decides(e, slot, &leg) || silence_decides(e, slot, &leg))
 		return;
 	bool stops = (slot->cancel || past_deadline(e, slot)) && !slot->row.undoing;
 	if (slot->row.state == OPERATION_RUNNING && stops) {

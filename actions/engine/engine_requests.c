@@ -26,7 +26,7 @@ static void row_from(struct engine *e, const struct engine_request *request,
 	row->locks = plan->locks;
 	row->target_count = plan->target_count;
 	memcpy(row->targets, plan->targets, sizeof(row->targets));
-	row->blob_size = (uint32_t)request->blob.size;
+	row->blob_size = plan->blob_size ? plan->blob_size : (uint32_t)request->blob.size;
 	row->state = OPERATION_QUEUED;
 	row->asked_wall = e->now.wall;
 	duration deadline = request->deadline ? request->deadline : plan->deadline;
@@ -38,7 +38,7 @@ static void row_from(struct engine *e, const struct engine_request *request,
 static int plan(struct engine *e, const struct engine_request *request, const struct verb *verb,
                 struct step_why *why)
 {
-	memset(&e->plan, 0, sizeof(e->plan));
+	memset(&e->plan, 0, offsetof(struct operation_plan, blob));
 	const struct plan_context context = {
 	    .view = e->settings.view,
 	    .noun = request->noun,
@@ -49,6 +49,12 @@ static int plan(struct engine *e, const struct engine_request *request, const st
 	    .from = request->from,
 	    .now_wall = e->now.wall,
 	};
+	if (view_level(e->settings.view) < verb->level) {
+		verdict_why(why, STEP_FAILED, "not before every member runs this version of essaim: essaim node list");
+		return -EPROTO;
+	}
+	if (verb->level)
+		memo_set(e->plan.memo, MEMO_COMMITTED, "0");
 	int r = verb_arguments_check(verb, e->settings.view, &request->arguments, why);
 	if (r == 0)
 		r = verb->plan(&context, &e->plan, why);
@@ -105,11 +111,13 @@ static enum engine_result propose_operation(struct engine *e, const struct engin
 	change_operation(e, &t, &slot->row, REGISTRY_ABSENT);
 	struct audit_row audit = audit_of(&slot->row);
 	change_audit(e, &t, &audit, true);
-	if (request->blob.size) {
+	if (slot->row.blob_size) {
 		uint8_t name[OPERATION_NAME_SIZE];
 		operation_name(&request->id, name);
 		struct registry_row blob = {
 		    .kind = REGISTRY_BLOB, .name = {name, sizeof(name)}, .bytes = request->blob};
+		if (e->plan.blob_size)
+			blob.bytes = (struct bytes){e->plan.blob, e->plan.blob_size};
 		change_put(e, &t, &blob, REGISTRY_ABSENT);
 	}
 	if (job) {
@@ -252,6 +260,11 @@ static void about_one(struct engine *e, const struct engine_request *request)
 			answer_ended(e, &request->id, row);
 		else
 			answer_now(e, &request->id, ENGINE_NOT_FOUND, NULL, text);
+		return;
+	}
+	struct step_why why;
+	if (request->ask == ASK_ABANDON && !master_may_abandon(slot, &why)) {
+		answer_now(e, &request->id, ENGINE_REFUSED, slot, why.text);
 		return;
 	}
 	if (!watcher_add(e, &request->id, request->number, false, request->ask == ASK_CANCEL)) {

@@ -74,6 +74,25 @@ static void next_step(struct execution *x)
 	x->state = EXECUTION_DECIDING;
 }
 
+static void step_passed(struct engine *e, struct execution *x)
+{
+	struct step_context context = context_of(e, x);
+	if (step_of(e, x)->pivot)
+		step_commit(&context);
+	next_step(x);
+}
+
+static bool is_under_way(const struct engine *e, const struct execution *x)
+{
+	return step_of(e, x)->resumable && x->record.attempt > 0;
+}
+
+static bool is_cancelled(const struct engine *e, const struct execution *x)
+{
+	return x->record.operation.state == OPERATION_CANCELLING && step_of(e, x)->cancellable &&
+	       !memo_is_committed(x->record.memo);
+}
+
 /* From here on what this leg did is undone. `also`: the present step may have had an effect. */
 static void turn_back(struct execution *x, bool also)
 {
@@ -92,7 +111,22 @@ static void fail(struct engine *e, struct execution *x, const char *why, bool al
 	say(head, sizeof(head), "%s: ", step_of(e, x)->name);
 	note(x, head, why);
 	output_trace(e, ENGINE_RULE_STEP_FAILED, x->record.number, 0, index_of(x), why);
-	turn_back(x, also);
+	bool committed = memo_is_committed(x->record.memo);
+	also = also || is_under_way(e, x);
+	if (step_of(e, x)->optional || (committed && index_of(x) > execution_verb(e, x)->step_count)) {
+		x->record.skipped |= also ? 0 : 1ull << x->record.step;
+		next_step(x);
+	} else if (committed) {
+		end_leg(e, x, LEG_FAILED);
+	} else {
+		turn_back(x, also);
+	}
+}
+
+static void halt(struct engine *e, struct execution *x, const char *why)
+{
+	note(x, "", why);
+	end_leg(e, x, LEG_UNKNOWN);
 }
 
 static void leave_behind(struct engine *e, struct execution *x, const char *why)
@@ -132,6 +166,10 @@ static void probe(struct engine *e, struct execution *x)
 
 static void begin_act(struct engine *e, struct execution *x)
 {
+	if (is_under_way(e, x)) {
+		begin(e, x, TASK_ACT);
+		return;
+	}
 	if (x->record.attempt >= ATTEMPTS_MAX) {
 		fail(e, x,
 		     "it was begun three times, and each time its node stopped before it ended",
@@ -169,6 +207,10 @@ static void consider(struct engine *e, struct execution *x, const struct verb_st
 			return;
 		}
 		break; /* the check was all of it */
+	case STEP_HALT:
+		halt(e, x, why.text);
+		return;
+	case STEP_AGAIN:
 	case STEP_WAIT:
 		check_again(e, x, step, why.text);
 		return;
@@ -181,8 +223,9 @@ static void consider(struct engine *e, struct execution *x, const struct verb_st
 	case STEP_THERE:
 		break;
 	}
-	x->record.skipped |= 1ull << x->record.step;
-	next_step(x);
+	if (!is_under_way(e, x))
+		x->record.skipped |= 1ull << x->record.step;
+	step_passed(e, x);
 }
 
 /* The record is of an earlier life: was the step done? */
@@ -207,12 +250,13 @@ static void forward(struct engine *e, struct execution *x)
 		return;
 	}
 	const struct verb_step *step = step_of(e, x);
+	x->recover = x->recover && !step->resumable;
 	if (x->recover) {
 		x->recover = false;
 		recover_forward(e, x, step);
-	} else if (r->operation.state == OPERATION_CANCELLING && step->cancellable) {
+	} else if (is_cancelled(e, x)) {
 		r->cancelled = true;
-		turn_back(x, false);
+		turn_back(x, is_under_way(e, x));
 	} else {
 		consider(e, x, step);
 	}
@@ -244,6 +288,7 @@ static void backward(struct engine *e, struct execution *x)
 		return;
 	}
 	const struct verb_step *step = step_of(e, x);
+	x->recover = x->recover && !step->resumable;
 	if (x->recover) {
 		x->recover = false;
 		recover_backward(e, x, step);
@@ -251,7 +296,7 @@ static void backward(struct engine *e, struct execution *x)
 		next_step(x);
 	} else if (!step->undo.build) {
 		leave_behind(e, x, "");
-	} else if (r->attempt >= ATTEMPTS_MAX) {
+	} else if (r->attempt >= ATTEMPTS_MAX && !step->resumable) {
 		struct step_why why = x->why;
 		leave_behind(e, x, why.text);
 	} else {
@@ -267,6 +312,8 @@ void steps_decide(struct engine *e, struct execution *x)
 			return;
 		if (e->settings.journal_lost && e->settings.journal_lost(e->settings.view->context, x->record.number)) {
 			note(x, "", "its node's disk went back to an earlier state, so it is not known which steps were done there");
+			end_leg(e, x, LEG_UNKNOWN);
+		} else if (execution_superseded(e, x)) {
 			end_leg(e, x, LEG_UNKNOWN);
 		} else if (goes_back(x)) {
 			backward(e, x);
@@ -292,11 +339,22 @@ static void undo_ended(struct engine *e, struct execution *x, enum step_verdict 
 static void probe_ended(struct engine *e, struct execution *x, enum step_verdict verdict,
                         const char *why);
 
+static void run_again(struct engine *e, struct execution *x, duration pause, const char *why)
+{
+	say(x->waits, sizeof(x->waits), "%.*s", (int)sizeof(x->waits) - 1, why);
+	x->waits_until = 0;
+	execution_wait(x, e->now.boot + pause, TASK_DECIDE);
+}
+
 static void ended(struct engine *e, struct execution *x, enum execution_task task,
                   enum step_verdict verdict, const char *why)
 {
 	if (task == TASK_PROBE)
 		probe_ended(e, x, verdict, why);
+	else if (verdict == STEP_HALT)
+		halt(e, x, why);
+	else if (step_of(e, x)->resumable && (verdict == STEP_AGAIN || verdict == STEP_WAIT))
+		run_again(e, x, verdict == STEP_AGAIN || x->killed ? 0 : CHECK_AGAIN, why);
 	else if (task == TASK_UNDO)
 		undo_ended(e, x, verdict, why);
 	else
@@ -401,6 +459,10 @@ static enum step_verdict judge(struct engine *e, struct execution *x,
 {
 	const struct step_act *act = act_of(step_of(e, x), x->task);
 	struct step_context context = context_of(e, x);
+	if (result->end != COMMAND_EXITED && step_of(e, x)->resumable) {
+		say_end(result, why);
+		return STEP_WAIT;
+	}
 	if (result->end == COMMAND_NOT_STARTED) {
 		say_end(result, why);
 		return STEP_FAILED;
@@ -425,14 +487,14 @@ static void act_ended(struct engine *e, struct execution *x, enum step_verdict v
 		note(x, "", why);
 		output_trace(e, ENGINE_RULE_STEP_DONE, x->record.number, 0, index_of(x),
 		             step->name);
-		next_step(x);
+		step_passed(e, x);
 	} else if (verdict == STEP_FAILED || ENGINE_WEAKENED(e, ENGINE_WEAK_LOST)) {
 		fail(e, x, why, false);
 	} else if (step->probe.build) {
 		verdict_why(&x->why, STEP_UNCERTAIN, "%s",
 		            *why ? why : "it is not clear how it ended");
 		probe(e, x);
-	} else if (step->repeatable) {
+	} else if (step->repeatable || step->resumable) {
 		fail(e, x, why, !step->harmless);
 	} else {
 		verdict_why(&x->why, STEP_UNCERTAIN, "%s", why);
@@ -462,7 +524,7 @@ static void found_there(struct engine *e, struct execution *x)
 	if (goes_back(x)) /* still there: undo it (again) */
 		execution_wait(x, e->now.boot + (x->why.text[0] ? PROBE_AGAIN : 0), TASK_DECIDE);
 	else
-		next_step(x);
+		step_passed(e, x);
 }
 
 static void found_absent(struct engine *e, struct execution *x)
@@ -470,8 +532,7 @@ static void found_absent(struct engine *e, struct execution *x)
 	output_trace(e, ENGINE_RULE_FOUND_ABSENT, x->record.number, 0, index_of(x), NULL);
 	if (goes_back(x)) {
 		next_step(x);
-	} else if (x->record.operation.state == OPERATION_CANCELLING &&
-	           step_of(e, x)->cancellable) {
+	} else if (is_cancelled(e, x)) {
 		x->record.cancelled = true;
 		turn_back(x, false);
 	} else if (x->why.text[0]) {

@@ -108,6 +108,17 @@ const char *step_argument(const struct step_context *context, const char *name)
 	return arguments_get(&context->operation->arguments, name);
 }
 
+void step_commit(const struct step_context *context)
+{
+	memo_set(context->memo, MEMO_COMMITTED, "1");
+}
+
+bool memo_is_committed(const char *memo)
+{
+	char value[2];
+	return memo_get(memo, MEMO_COMMITTED, value, sizeof value) && value[0] == '1';
+}
+
 struct bytes changes_keep(struct verb_changes *changes, struct bytes in)
 {
 	if (in.size > sizeof(changes->memory) - changes->used)

@@ -144,6 +144,8 @@ enum step_verdict {
 	STEP_WAIT = 5,  /* check: not yet (a fact is still old); asked again each second */
 	STEP_THERE = 6, /* probe: the effect is there */
 	STEP_ABSENT = 7, /* probe: it is not */
+	STEP_AGAIN = 8,  /* do, undo of a resumable step: run it again at once. STEP_WAIT: in a second */
+	STEP_HALT = 9,   /* check, do, undo: neither way is safe. The operation ends as UNKNOWN, and nothing more is undone */
 };
 
 struct step_why {
@@ -180,6 +182,13 @@ struct step_context {
 const char *step_argument(const struct step_context *context,
                           const char *name); /* NULL: not given */
 
+/*
+ * The point of no return, noted in the memo. From here on a cancel is ignored and nothing is undone: a step that fails
+ * ends the operation as FAILED. Only for a verb with a `level`, whose memo has room for it.
+ */
+void step_commit(const struct step_context *context);
+bool memo_is_committed(const char *memo);
+
 struct step_act {
 	/* False: cannot be built (explained): the step fails without effect. NULL: there is no such
 	 * act. */
@@ -202,6 +211,13 @@ struct verb_step {
 	                     it begins */
 	bool repeatable;  /* without a probe: doing it twice does no harm */
 	bool harmless;    /* changes nothing: nothing to undo */
+	/*
+	 * Without a probe: its act and undo continue their earlier work. They are run again, without limit, after a crash,
+	 * after a command that did not exit, and on STEP_AGAIN or STEP_WAIT. Once begun, it is undone even if it failed.
+	 */
+	bool resumable;
+	bool optional; /* a failure is reported, and the operation goes on */
+	bool pivot;    /* step_commit is called once it is done or skipped */
 };
 
 /* ---- the verb ---- */
@@ -233,6 +249,8 @@ struct operation_plan {
 	duration deadline; /* of the whole; 0: the verb's */
 	char memo[OPERATION_MEMO_MAX + 1];
 	char told[OPERATION_TEXT_MAX + 1]; /* --dry-run: what would be done */
+	uint32_t blob_size;                /* not 0: `blob` is stored instead of the request's */
+	uint8_t blob[OPERATION_BLOB_MAX];
 };
 
 struct plan_context {
@@ -252,11 +270,18 @@ struct verb_changes {
 	uint32_t count;
 	struct registry_change list[VERB_CHANGES_MAX]; /* names and bytes point into `memory` */
 	uint32_t used;
+	bool more; /* these are committed alone, and the function is asked again: it must leave out what is so already */
 	uint8_t memory[OPERATION_BLOB_MAX + 4096];
 };
 
 /* A copy that lives as long as `changes`; data NULL if there is no room. */
 struct bytes changes_keep(struct verb_changes *changes, struct bytes in);
+
+enum silence_action {
+	SILENCE_WAIT,
+	SILENCE_SKIP, /* go on as if the leg were done */
+	SILENCE_FAIL, /* the leg failed, and what it did stays */
+};
 
 struct verb {
 	const char *noun, *verb, *help;
@@ -289,6 +314,21 @@ struct verb {
 	 */
 	const struct verb *revised;
 	bool brief; /* the daemons ask for it and it ends at once: other operations wait for its locks and are not refused */
+	/*
+	 * A verb that older releases lack: it is refused below this view_level. Its memo may grow to OPERATION_MEMO_MAX and
+	 * is passed on while undoing too. The remarks of all its legs reach the outcome.
+	 */
+	uint32_t level;
+	/*
+	 * At the master, before each dispatch of a leg to `node`, so every second while that is silent. It may write the
+	 * memo. A node that is only cut off goes on with its leg until its ledger shows the decision. NULL: wait.
+	 */
+	enum silence_action (*silence)(const struct step_context *context, node_id node, struct step_why *why);
+	/* At the master. False: `op abandon` is not safe at this step, and is refused. NULL: it always is. */
+	bool (*may_abandon)(const struct operation_row *operation, struct step_why *why);
+	/* The command that serves the data channel `name`, which `peer` opens to this node. NULL or false: it is refused. */
+	bool (*far_end)(const struct step_context *context, node_id peer, const char *name, struct command_line *out,
+	                struct step_why *why);
 };
 
 struct verb_table {

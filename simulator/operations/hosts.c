@@ -8,8 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/verbs.h"
 #include "simulator/world/dice.h"
-#include "simulator/operations/hosts_inside.h"
+#include "simulator/operations/model.h"
 
 bool hosts_chance(struct hosts *w, uint32_t percent)
 {
@@ -250,7 +251,9 @@ void host_crash(struct host *h, duration down)
 	h->life++;
 	h->believes = false;
 	h->timer_at = 0;
-	memset(h->processes, 0, sizeof(h->processes));
+	if (w->plan->model && w->plan->model->crashed)
+		w->plan->model->crashed(h);
+	host_tools_forget(h);
 	hosts_schedule(w, down,
 	               (struct event){.kind = EVENT_START, .node = h->index, .life = h->life});
 	if (w->master == h->index) {
@@ -351,6 +354,8 @@ static void add_client(struct hosts *w, enum engine_ask ask, uint64_t number)
 	say(c->request.noun, sizeof(c->request.noun), w->plan->volumes ? "volume" : "thing");
 	say(c->request.verb, sizeof(c->request.verb), "%s", w->plan->verb);
 	duration in = w->plan->vms && c->starts ? hosts_vms_ask(w, w->client_count, &c->request) : 0;
+	if (w->plan->model && c->starts)
+		in = w->plan->model->ask(w, w->client_count, &c->request);
 	c->starts = c->starts && !c->request.dry_run;
 	hosts_schedule(w, in, (struct event){.kind = EVENT_ASK, .number = w->client_count++});
 }
@@ -360,7 +365,7 @@ static void add_starter(struct hosts *w, uint32_t index)
 	char text[32];
 	struct arguments *arguments = &w->clients[w->client_count].request.arguments;
 	add_client(w, ASK_START, 0);
-	if (w->plan->vms)
+	if (w->plan->vms || w->plan->model)
 		return;
 	if (w->plan->volumes) {
 		hosts_volumes_ask(w->plan, arguments);
@@ -601,10 +606,17 @@ static void begin(struct hosts *w)
 		h->world = w;
 		h->index = i;
 		host_view(h, &w->views[i]);
+	}
+	if (w->plan->model) {
+		w->state = calloc(1, w->plan->model->state_size);
+		w->plan->model->seed(w);
+	}
+	for (uint32_t i = 0; i < HOSTS_MAX; i++) {
+		struct host *h = &w->hosts[i];
 		uint32_t operations = w->plan->operations < 8 ? 8 : w->plan->operations;
 		w->settings[i] = (struct engine_settings){
 		    .self = host_id(i),
-		    .verbs = &hosts_verbs,
+		    .verbs = w->plan->model ? &verbs : &hosts_verbs,
 		    .view = &w->views[i],
 		    .operations_max = operations,
 		    .executing_max = operations < 32 ? operations : 32,
@@ -631,12 +643,14 @@ static void end(struct hosts *w)
 	w->result->took = w->now;
 	for (uint32_t i = 0; i < HOSTS_MAX; i++) {
 		free(w->hosts[i].engine);
+		host_tools_forget(&w->hosts[i]);
 		for (uint32_t r = 0; r < w->hosts[i].record_count; r++)
 			free(w->hosts[i].records[r]);
 	}
 	hosts_forget(w);
 	free(w->events);
 	free(w->clients);
+	free(w->state);
 	free(w);
 }
 

@@ -48,6 +48,8 @@ struct mishap {
 };
 
 struct hosts_plan {
+	const struct hosts_model *model; /* model.h; NULL: one of the kinds below */
+	bool unreachable;                /* a crashed node is seen as unreachable until it is back */
 	const char *verb; /* "make": one node; "move": legs on two; of volumes: the real ones' names */
 	bool volumes, files; /* the verbs of volumes, on LVM or in a folder (hosts_volumes.c); one operation */
 	bool disks;          /* with vms: "create", a machine with its disk; on LVM or in a folder (`files`) */

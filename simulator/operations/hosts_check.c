@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "simulator/operations/hosts_inside.h"
+#include "simulator/operations/model.h"
 
 void hosts_wrong(struct hosts *w, const char *format, ...)
 {
@@ -64,6 +64,8 @@ static void check_pair(struct hosts *w, const struct operation_row *a,
 
 void hosts_check_commit(struct hosts *w, const struct registry_transaction *t)
 {
+	if (w->plan->model && w->plan->model->check)
+		w->plan->model->check(w);
 	if (w->plan->vms)
 		hosts_fence_check(w);
 	for (uint32_t c = 0; c < t->count; c++) {
@@ -126,6 +128,10 @@ static void check_effects(struct hosts *w, uint32_t index, const struct audit_ro
 	if (row->state != OPERATION_DONE && !explained(row))
 		hosts_wrong(w, "request %u is %s, and nothing says why", index,
 		            operation_state_name(row->state));
+	if (w->plan->model) {
+		w->plan->model->check_end(w, row->state);
+		return;
+	}
 	if (w->plan->volumes) {
 		hosts_volumes_check(w, row->state);
 		return;

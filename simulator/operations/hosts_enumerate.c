@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "simulator/operations/hosts.h"
+#include "simulator/operations/model.h"
 
 static const char *const kinds[] = {"none", "crash", "transfer", "cancel", "abandon"};
 static const char *const behaviours[] = {"works",       "fails", "fails after", "hangs",
@@ -46,6 +46,11 @@ static bool run(const struct hosts_plan *plan, bool stop, struct hosts_tally *t,
 		t->ended[i] += r->ended[i];
 	if (r->violations && !t->violations++)
 		tell(plan, r, t);
+	if (r->violations && plan->model && !plan->weakened) { /* once more, to show what happened */
+		struct hosts_plan traced = *plan;
+		traced.trace = stderr;
+		hosts_run(&traced, r);
+	}
 	return !(r->violations && stop);
 }
 
@@ -101,6 +106,28 @@ static bool tools(const struct hosts_plan *plan, bool crashes, bool stop, struct
 		}
 	}
 	return true;
+}
+
+bool hosts_try_once(const struct hosts_plan *plan, struct hosts_tally *tally)
+{
+	struct hosts_result r;
+	return run(plan, true, tally, &r);
+}
+
+bool hosts_try_mishap(const struct hosts_plan *plan, enum mishap_kind kind, duration down, struct hosts_tally *tally)
+{
+	struct hosts_result r;
+	return run(plan, true, tally, &r) && at_every_point(plan, kind, down, r.points, true, tally);
+}
+
+bool hosts_try_mishaps(const struct hosts_plan *plan, struct hosts_tally *tally)
+{
+	return mishaps(plan, true, true, tally);
+}
+
+bool hosts_try_tools(const struct hosts_plan *plan, bool crashes, struct hosts_tally *tally)
+{
+	return tools(plan, crashes, true, tally);
 }
 
 /* Cancelled at a drawn point, and then everything may crash too. */

@@ -89,7 +89,8 @@ struct process {
 	bool used, done_effect, ended;
 	bool modelled; /* a tool of hosts_volumes.c or hosts_vms.c: */
 	uint32_t word_count;
-	char words[MODEL_WORDS_MAX][64], out[512];
+	char words[MODEL_WORDS_MAX][64], out[2048];
+	struct command_line *command; /* owned; only with a model */
 	uint64_t memory; /* of the machine's definition on its stdin */
 	int code;
 	uint64_t run;
@@ -142,6 +143,7 @@ struct client {
 struct hosts {
 	const struct hosts_plan *plan;
 	struct hosts_result *result;
+	void *state; /* the model's */
 	struct prng dice;
 	instant now;
 	uint64_t orders, epoch;
@@ -191,6 +193,7 @@ node_id host_id(uint32_t index);
 struct client *hosts_client(struct hosts *w, uint32_t number);
 struct client *hosts_client_of(struct hosts *w, const struct request_id *id);
 void host_tool_run(struct host *h, const struct engine_effect *effect);
+void host_tools_forget(struct host *h);
 void host_tool_kill(struct host *h, uint64_t run);
 void host_tool_effect(struct host *h, uint64_t run);
 void host_tool_result(struct host *h, uint64_t run);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "simulator/operations/hosts_inside.h"
+#include "simulator/operations/model.h"
 #include "proto/inventory.h"
 #include "proto/text.h"
 
@@ -235,6 +235,13 @@ void hosts_apply(struct host *h, uint64_t index)
 	}
 }
 
+void hosts_seed_row(struct hosts *w, enum registry_kind kind, struct bytes name, struct bytes value)
+{
+	struct registry_transaction t = {.count = 1};
+	t.changes[0].row = (struct registry_row){.kind = kind, .name = name, .bytes = value};
+	hosts_seed(w, &t);
+}
+
 void hosts_forget(struct hosts *w)
 {
 	for (uint32_t i = 0; i < w->log_count; i++)
@@ -298,7 +305,7 @@ static bool view_member(void *context, uint32_t position, struct engine_member *
 	out->name[0] = 'n';
 	out->name[1] = (char)('0' + position);
 	const struct hosts *w = ((struct host *)context)->world;
-	bool dead = !w->hosts[position].up && hosts_die(w);
+	bool dead = !w->hosts[position].up && (hosts_die(w) || w->plan->unreachable);
 	out->state = dead ? UNREACHABLE : REACHABLE; /* a daemon that only starts anew is back before anybody notices */
 	out->since = dead ? w->now - w->hosts[position].died : 0;
 	out->incarnation = w->hosts[position].life + w->hosts[position].up;
@@ -316,6 +323,9 @@ static bool view_fact(void *context, node_id owner, struct bytes key, struct fac
 		if (host_id(i) == owner && hosts_vms_fact(w, i, key, out))
 			return true;
 	}
+	const struct hosts_model *model = w->plan->model;
+	if (model && model->fact && owner - host_id(0) < HOSTS_MAX && model->fact(w, (uint32_t)(owner - host_id(0)), key, out))
+		return true;
 	if (!bytes_are(key, FACT_KEY_DRBD))
 		return false;
 	*out = (struct fact_view){.owner = owner, .value = {value, drbd_head_encode(&none, &arena, value, sizeof(value))}};

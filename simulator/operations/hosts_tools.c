@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "simulator/operations/hosts_inside.h"
+#include "simulator/operations/model.h"
 #include "proto/text.h"
 #include "actions/verbs.h"
 
@@ -75,6 +75,27 @@ static struct event about(const struct host *h, enum event_kind kind, uint64_t r
 	return (struct event){.kind = kind, .node = h->index, .life = h->life, .number = run};
 }
 
+static struct command_line *copy_command(const struct command_line *command)
+{
+	struct command_line *copy = malloc(sizeof(*copy));
+	*copy = *command;
+	for (uint32_t i = 0; i < copy->word_count; i++) {
+		if (command->words[i] >= command->text && command->words[i] < command->text + sizeof(command->text))
+			copy->words[i] = copy->text + (command->words[i] - command->text);
+	}
+	return copy;
+}
+
+void host_tools_forget(struct host *h)
+{
+	for (uint32_t i = 0; i < PROCESSES_MAX; i++) {
+		if (!h->processes[i].used)
+			continue;
+		free(h->processes[i].command);
+		h->processes[i].used = false;
+	}
+}
+
 void host_tool_run(struct host *h, const struct engine_effect *effect)
 {
 	struct hosts *w = h->world;
@@ -86,7 +107,10 @@ void host_tool_run(struct host *h, const struct engine_effect *effect)
 	memset(p, 0, sizeof(*p));
 	p->used = true;
 	p->run = effect->run.run;
-	if (w->plan->volumes || w->plan->vms) {
+	if (w->plan->model) {
+		p->modelled = true;
+		p->command = copy_command(command);
+	} else if (w->plan->volumes || w->plan->vms) {
 		host_volume_tool(p, command);
 		while (!w->clients[p->client].starts) /* who cancels may have asked first */
 			p->client++;
@@ -130,6 +154,13 @@ void host_tool_effect(struct host *h, uint64_t run)
 		return;
 	struct client *client = hosts_client(h->world, p->client);
 	p->done_effect = true;
+	const struct hosts_model *model = h->world->plan->model;
+	if (model) {
+		model->perform(h, p);
+		if (model->check)
+			model->check(h->world);
+		return;
+	}
 	if (p->modelled) {
 		(is_virt(h->world, p) ? host_vm_effect : host_volume_effect)(h, p);
 		return;
@@ -150,15 +181,17 @@ void host_tool_result(struct host *h, uint64_t run)
 	if (!p)
 		return;
 	struct process ended = *p;
+	bool is_volume_tool = !p->command && !is_virt(h->world, p);
+	free(p->command);
 	p->used = false;
 	bool there = hosts_client(h->world, ended.client)->present[ended.step];
 	bool fails = tool_fails(ended.behaviour);
 	struct command_result result = {.end = ended.end, .code = fails ? 5 : 0};
 	result.out = ended.what == 'p' ? text_bytes(there ? "there" : "absent") : text_bytes("");
-	if (ended.modelled && ended.behaviour == TOOL_WORKS && ended.end == COMMAND_EXITED && !is_virt(h->world, &ended))
+	if (ended.modelled && ended.behaviour == TOOL_WORKS && ended.end == COMMAND_EXITED && is_volume_tool)
 		host_volume_ended(h, &ended);
 	if (ended.modelled) { /* 1: of our helpers' codes the one that is certain of nothing */
-		result.code = !fails ? ended.code : h->world->plan->files || is_virt(h->world, &ended) ? 1 : 5;
+		result.code = !fails ? ended.code : h->world->plan->files || !is_volume_tool ? 1 : 5;
 		result.out = text_bytes(ended.end == COMMAND_EXITED && !fails ? ended.out : "");
 	}
 	result.err = text_bytes(result.code ? "no such luck\n" : "");

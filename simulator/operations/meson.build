@@ -9,5 +9,6 @@ simulator_sources += files(
   'hosts_vms.c',
   'hosts_volumes.c',
   'hosts_wire.c',
+  'model_list.c',
   'ops.c',
 )

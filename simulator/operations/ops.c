@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "simulator/operations/crowd.h"
-#include "simulator/operations/hosts.h"
+#include "simulator/operations/model.h"
 
 const char ops_usage[] =
-    "  essaim-sim ops [enumerate | volumes | vms | sweep | thousand | list]... [--seeds A..B] [--weaken RULE] [--verb VERB]\n"
+    "  essaim-sim ops [enumerate | volumes | vms | model NAME | sweep | thousand | list]... [--seeds A..B] [--weaken RULE] [--verb VERB]\n"
     "      the operation engine among hosts whose tools hang, fail after they worked or lose "
     "their\n"
     "      answers: every crash point of every step for every node, every cancel and change of\n"
@@ -68,14 +68,33 @@ struct asked {
 	bool enumerate, volumes, vms, sweep, thousand;
 	uint64_t first, last;
 	uint32_t weakened;
+	const char *model; /* a name, or "all" */
 	const char *verb; /* of virtual machines: only that one */
 };
+
+static int run_models(const struct asked *asked)
+{
+	bool all = !strcmp(asked->model, "all"), found = all;
+	int bad = 0;
+	for (const struct hosts_model *const *model = hosts_models; *model; model++) {
+		if (!all && strcmp(asked->model, (*model)->name))
+			continue;
+		struct hosts_tally t = {0};
+		struct hosts_plan base = {.model = *model, .verb = asked->verb, .operations = 1, .seed = 1, .weakened = asked->weakened};
+		(*model)->enumerate(&base, &t);
+		if (!t.ended[OPERATION_DONE] && !t.violations++)
+			say(t.first, sizeof(t.first), "no operation succeeded");
+		bad |= print((*model)->name, &t);
+		found = true;
+	}
+	return found ? bad : misused(asked->model);
+}
 
 static int go(const struct asked *asked)
 {
 	struct hosts_tally t;
 	bool stop = asked->weakened != 0;
-	int bad = 0;
+	int bad = asked->model ? run_models(asked) : 0;
 	if (asked->enumerate) {
 		hosts_enumerate(asked->weakened, stop, &t);
 		bad |= print("enumerate", &t);
@@ -120,6 +139,8 @@ int verb_ops(int argc, char **argv)
 			asked.sweep = true;
 		else if (!strcmp(argv[i], "thousand"))
 			asked.thousand = true;
+		else if (!strcmp(argv[i], "model") && i + 1 < argc)
+			asked.model = argv[++i];
 		else if (!strcmp(argv[i], "list"))
 			return list();
 		else if (!strcmp(argv[i], "--seeds") && i + 1 < argc &&
@@ -137,7 +158,7 @@ int verb_ops(int argc, char **argv)
 			return misused(argv[i]);
 		}
 	}
-	if (!asked.enumerate && !asked.volumes && !asked.vms && !asked.sweep && !asked.thousand)
+	if (!asked.model && !asked.enumerate && !asked.volumes && !asked.vms && !asked.sweep && !asked.thousand)
 		asked.enumerate = asked.volumes = asked.vms = asked.sweep = asked.thousand = true;
 	return go(&asked);
 }

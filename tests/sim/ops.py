@@ -53,6 +53,14 @@ def check_strong():
          many.get("done") == 1000 * many.get("runs", 0) and many.get("adopted", 0) >= many.get("runs", 1))
 
 
+def check_models():
+    code, parts, err = ops("model", "all")
+    for part in parts:
+        test(f"the model '{part['part']}' holds at every crash point", part["violations"] == 0, part["first"])
+        print(f"# {part}")
+    test("every model ran to its end", code == 0, err)
+
+
 def check_weakened():
     listed = subprocess.run([sys.argv[1], "ops", "list"], capture_output=True, text=True, timeout=60).stdout
     names = [name for name, of, *_ in map(str.split, listed.splitlines()) if of == "engine"]
@@ -73,6 +81,7 @@ def check_weakened():
 if len(sys.argv) != 2:
     sys.exit(__doc__)
 check_strong()
+check_models()
 check_weakened()
 code, _, err = ops("--weaken", "nonsense")
 test("an unknown rule is answered with all there are",
