@@ -51,6 +51,9 @@ enum program {
 	PROGRAM_VIRT_IMAGE,     /* helper: writes a disk image into a new volume (node/hand/virt/setup.h) */
 	PROGRAM_LVM_READ,       /* helper: lvm fullreport | lvs | vgs, with DRBD's disks hidden */
 	PROGRAM_LVM_WRITE,      /* helper: lvm lvcreate | lvextend | …, likewise */
+	PROGRAM_DRBD,           /* helper: changes managed DRBD resources (actions/drbd/drbd_call.h) */
+	PROGRAM_DRBD_LVM,       /* its words that run LVM */
+	PROGRAM_DRBD_WAIT,      /* its long words, which report progress */
 	PROGRAM_COUNT
 };
 

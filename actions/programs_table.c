@@ -139,6 +139,19 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .words = "image", .options = "",
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(1),
 	},
+	/* The helper checks its own words. */
+	[PROGRAM_DRBD] = {
+		.name = "drbd", .paths = {"essaim-drbd"}, .helper = true, .input = true, .finish = true, .options = "",
+		.deadline = 2 * MINUTE, .output_max = KILOBYTES(256),
+	},
+	[PROGRAM_DRBD_LVM] = {
+		.name = "drbd", .paths = {"essaim-drbd"}, .helper = true, .input = true, .finish = true, .lvm_lock = true,
+		.options = "", .deadline = 5 * MINUTE, .output_max = KILOBYTES(256),
+	},
+	[PROGRAM_DRBD_WAIT] = {
+		.name = "drbd", .paths = {"essaim-drbd"}, .helper = true, .input = true, .options = "",
+		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
+	},
 	[PROGRAM_LVM_READ] = {
 		.name = "lvm", .paths = {"essaim-lvm"}, .helper = true, .lvm_lock = true,
 		.words = "fullreport lvs vgs", .options = "--reportformat --units --nosuffix --configreport -o -S",

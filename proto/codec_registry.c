@@ -312,6 +312,7 @@ bool registry_row_decode(struct bytes key, struct bytes value, struct arena *are
 	case REGISTRY_BLOB:
 	case REGISTRY_STORAGE:
 	case REGISTRY_VOLUME:
+	case REGISTRY_DRBD:
 	case REGISTRY_MACHINE:
 	case REGISTRY_HOST:
 	case REGISTRY_PERMIT:
@@ -333,6 +334,7 @@ size_t registry_row_encode(const struct registry_row *row, uint8_t *out, size_t 
 	case REGISTRY_BLOB:
 	case REGISTRY_STORAGE:
 	case REGISTRY_VOLUME:
+	case REGISTRY_DRBD:
 	case REGISTRY_MACHINE:
 	case REGISTRY_HOST:
 	case REGISTRY_PERMIT:

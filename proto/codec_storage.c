@@ -19,6 +19,8 @@ size_t storage_row_encode(const struct storage_row *in, uint8_t *out, size_t cap
 	wire.source = put_line(in->source, DEVICE_PATH_MAX);
 	wire.group = put_line(in->group, VOLUME_NAME_MAX);
 	wire.pool = put_line(in->pool, VOLUME_NAME_MAX);
+	wire.network = put_line(in->network, IP_NETWORK_TEXT_MAX);
+	wire.port = in->port;
 	wire.n_nodes = in->node_count;
 	wire.nodes = (uint64_t *)in->nodes;
 	return part_pack(&wire.base, out, capacity);
@@ -38,7 +40,9 @@ bool storage_row_decode(struct bytes in, struct arena *arena, struct storage_row
 	out->node_count = (uint32_t)wire->n_nodes;
 	for (uint32_t i = 0; i < out->node_count; i++)
 		out->nodes[i] = wire->nodes[i];
+	out->port = wire->port;
 	return take_line(&wire->name, NAME_MAX_SIZE, out->name) &&
+	       take_line(&wire->network, IP_NETWORK_TEXT_MAX, out->network) &&
 	       take_line(&wire->path, DEVICE_PATH_MAX, out->path) &&
 	       take_line(&wire->source, DEVICE_PATH_MAX, out->source) &&
 	       take_line(&wire->group, VOLUME_NAME_MAX, out->group) &&

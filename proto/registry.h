@@ -12,6 +12,7 @@
  *     'm' + name              bytes           a virtual machine of ours (vm.h)
  *     'n' + host_name         bytes           a node declared dead, or evacuated (host.h)
  *     'h' + node id (8)       bytes           that host stops its machines without a permit: which of them came last
+ *     'd' + name              bytes           a managed DRBD resource (drbd_row.h)
  *
  * Invariants
  *   1. An operation's row is made with its audit row, and deleted with the change that ends its
@@ -38,6 +39,7 @@ enum registry_kind {
 	REGISTRY_MACHINE = 'm',
 	REGISTRY_HOST = 'n',
 	REGISTRY_PERMIT = 'h',
+	REGISTRY_DRBD = 'd',
 };
 
 #define REGISTRY_NAME_MAX 200

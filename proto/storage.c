@@ -18,6 +18,7 @@ static const struct {
 	[STORAGE_LVM] = {"lvm", .group = true},
 	[STORAGE_LVM_THIN] = {"lvm-thin", .group = true, .pool = true},
 	[STORAGE_DRBD_LVM] = {"drbd-lvm", .source = true, .group = true},
+	[STORAGE_DRBD] = {"drbd", .source = true},
 };
 
 static bool known(uint32_t type)
@@ -124,6 +125,9 @@ static bool nodes_legal(const struct storage_row *row)
 
 bool storage_row_legal(const struct storage_row *row)
 {
+	struct ip_network network;
+	if (row->port > UINT16_MAX || (row->network[0] != '\0' && !ip_network_parse(row->network, &network)))
+		return false;
 	if (!known(row->type) || !storage_name_legal(row->name) || !nodes_legal(row))
 		return false;
 	return text_legal(types[row->type].path, path_legal(row->path), row->path) &&
@@ -184,5 +188,7 @@ bool storage_volume_path(const struct storage_row *row, const char *volume, char
 		used = snprintf(out, size, "%s/%s.raw", row->path, volume);
 	else if (storage_has_group(row->type))
 		used = snprintf(out, size, "/dev/%s/%s", row->group, volume);
+	else if (row->type == STORAGE_DRBD)
+		used = snprintf(out, size, STORAGE_DRBD_LINKS "/%s/%s", row->name, volume);
 	return used >= 0 && (size_t)used < size;
 }

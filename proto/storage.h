@@ -12,6 +12,7 @@
  *     lvm                                       VG                     /dev/VG/NAME
  *     lvm-thin                                  VG      its thin pool  /dev/VG/NAME
  *     drbd-lvm                 DRBD's resource  VG                     /dev/VG/NAME, at its primary
+ *     drbd                     the storage below                       /dev/essaim/STORAGE/NAME (drbd_row.h)
  *
  * Invariants
  *   1. `id` is given once and never changes: the marker file of a shared folder holds it as text. It is
@@ -25,6 +26,7 @@
 
 #include "proto/codec.h"
 #include "proto/inventory.h"
+#include "proto/ip_network.h"
 #include "proto/registry.h"
 
 #define STORAGE_ID_SIZE 16
@@ -33,6 +35,7 @@
 #define STORAGES_MAX DIRS_MAX /* declared: all folders of a node fit its fact */
 #define STORAGE_ROW_MAX 2048  /* bytes that each of them fits */
 #define STORAGE_LOCK_MAX (NAME_MAX_SIZE + 9)
+#define STORAGE_DRBD_LINKS "/dev/essaim"
 
 /* Stored: never renumber. */
 enum storage_type {
@@ -42,6 +45,7 @@ enum storage_type {
 	STORAGE_LVM = 4,
 	STORAGE_LVM_THIN = 5,
 	STORAGE_DRBD_LVM = 6,
+	STORAGE_DRBD = 7,
 	STORAGE_TYPES
 };
 
@@ -60,6 +64,8 @@ struct storage_row {
 	char pool[VOLUME_NAME_MAX + 1];
 	uint32_t node_count; /* 0: all */
 	node_id nodes[STORAGE_NODES_MAX];
+	char network[IP_NETWORK_TEXT_MAX + 1]; /* drbd: for replication; "": the nodes' cluster addresses */
+	uint32_t port;                         /* drbd: the first of its ports */
 };
 
 const char *storage_type_name(enum storage_type type); /* "lvm-thin"; "?" if there is none */

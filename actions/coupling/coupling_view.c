@@ -57,6 +57,7 @@ static bool member(void *context, uint32_t position, struct engine_member *out)
 			*out = (struct engine_member){.id = view.id, .role = view.role,
 				.state = view.self ? REACHABLE : view.state, .since = view.since, .incarnation = view.incarnation};
 			memcpy(out->name, view.name, sizeof out->name);
+			out->address = view.address;
 			return true;
 		}
 		c->member_position += !gone;

@@ -1,7 +1,9 @@
 actions_sources += files(
+  'drbd_call.c',
   'drbd_events.c',
   'drbd_kernel.c',
   'drbd_pairs.c',
+  'drbd_rows.c',
   'drbd_show.c',
   'drbd_verdict.c',
 )

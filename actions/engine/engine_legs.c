@@ -162,6 +162,15 @@ bool operation_is_revised(const struct operation_row *row)
 
 const struct verb *operation_verb(const struct engine *e, const struct operation_row *row)
 {
+	char variant[OPERATION_WORD_MAX + 1];
+	if (memo_get(row->memo, "variant", variant, sizeof variant)) {
+		for (uint32_t i = 0; i < e->settings.verbs->count; i++) {
+			const struct verb *v = e->settings.verbs->list[i];
+			if (v->variant && !strcmp(v->variant, variant) && !strcmp(v->noun, row->noun) && !strcmp(v->verb, row->verb))
+				return v;
+		}
+		return NULL;
+	}
 	const struct verb *verb = verb_find(e->settings.verbs, row->noun, row->verb);
 	return verb && operation_is_revised(row) ? verb->revised : verb;
 }

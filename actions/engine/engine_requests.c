@@ -35,6 +35,17 @@ static void row_from(struct engine *e, const struct engine_request *request,
 	row->deadline_wall = e->now.wall + deadline;
 }
 
+static int plan_variant(struct engine *e, const struct plan_context *context, const struct verb *verb, struct step_why *why)
+{
+	for (uint32_t i = 0; i < e->settings.verbs->count; i++) {
+		const struct verb *v = e->settings.verbs->list[i];
+		if (v->variant && !strcmp(v->noun, verb->noun) && !strcmp(v->verb, verb->verb) && v->applies(context) &&
+		    plan_revised(context, &e->plan) && memo_set(e->plan.memo, "variant", v->variant))
+			return v->plan(context, &e->plan, why);
+	}
+	return verb->plan(context, &e->plan, why);
+}
+
 static int plan(struct engine *e, const struct engine_request *request, const struct verb *verb,
                 struct step_why *why)
 {
@@ -57,7 +68,7 @@ static int plan(struct engine *e, const struct engine_request *request, const st
 		memo_set(e->plan.memo, MEMO_COMMITTED, "0");
 	int r = verb_arguments_check(verb, e->settings.view, &request->arguments, why);
 	if (r == 0)
-		r = verb->plan(&context, &e->plan, why);
+		r = plan_variant(e, &context, verb, why);
 	if (r == 0 && !locks_legal(&e->plan.locks)) {
 		verdict_why(why, STEP_FAILED,
 		            "it would need more locks than an operation can have");

@@ -178,6 +178,7 @@ void rows_input(struct engine *e, const struct engine_input *input)
 	case REGISTRY_BLOB:
 	case REGISTRY_STORAGE:
 	case REGISTRY_VOLUME:
+	case REGISTRY_DRBD:
 	case REGISTRY_MACHINE:
 	case REGISTRY_HOST:
 	case REGISTRY_PERMIT:

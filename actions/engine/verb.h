@@ -43,6 +43,7 @@ struct engine_member {
 	enum reachability state;
 	duration since;       /* how long in this state */
 	uint64_t incarnation; /* of its daemon, as last heard; 0: never */
+	struct address address;
 };
 
 struct step_why;
@@ -313,6 +314,12 @@ struct verb {
 	 * other steps and rows. An operation uses it if its plan has called plan_revised.
 	 */
 	const struct verb *revised;
+	/*
+	 * A variant is listed after the plain verb of the same name and takes its arguments. It replaces that verb for
+	 * the requests to which it applies. Its name is stored in the memo.
+	 */
+	const char *variant;
+	bool (*applies)(const struct plan_context *context);
 	bool brief; /* the daemons ask for it and it ends at once: other operations wait for its locks and are not refused */
 	/*
 	 * A verb that older releases lack: it is refused below this view_level. Its memo may grow to OPERATION_MEMO_MAX and

@@ -4,6 +4,7 @@ actions_sources += files(
   'lvm_calls.c',
   'lvm_report.c',
   'storage_mark.c',
+  'storage_mirror.c',
   'storage_rows.c',
   'storage_seen.c',
   'verb_storage.c',

@@ -87,6 +87,7 @@ static const struct place {
 	{"path", "the folder, as --path /srv/vm", storage_has_path, 0, PLACE(path)},
 	{"source", "what is mounted there, as --source SERVER:/EXPORT", storage_has_source, STORAGE_NFS, PLACE(source)},
 	{"resource", "DRBD's resource below it, as --resource r0", storage_has_source, STORAGE_DRBD_LVM, PLACE(source)},
+	{"on", "the LVM storage that will hold the copies, as --on fast", storage_has_source, STORAGE_DRBD, PLACE(source)},
 	{"vg", "its volume group, as --vg vg0", storage_has_group, 0, PLACE(group)},
 	{"pool", "its pool, as --pool thin (zfs: --pool tank/vm)", storage_has_pool, 0, PLACE(pool)},
 #undef PLACE
@@ -122,7 +123,7 @@ static int take_type(const char *text, struct storage_row *out, struct step_why 
 {
 	if (storage_type_parse(text, &out->type))
 		return 0;
-	verdict_why(why, STEP_FAILED, "'%.40s' is no type: dir, nfs, zfs, lvm, lvm-thin and drbd-lvm are", text);
+	verdict_why(why, STEP_FAILED, "'%.40s' is no type: dir, nfs, zfs, drbd, lvm, lvm-thin and drbd-lvm are", text);
 	return -EINVAL;
 }
 
@@ -155,6 +156,12 @@ int storage_row_from(const struct engine_view *view, const struct arguments *arg
 		r = take_shared(arguments, out, why);
 	if (r == 0 && nodes != NULL)
 		r = storage_take_nodes(view, nodes, out, why);
+	if (r == 0 && out->type == STORAGE_DRBD) {
+		r = storage_take_mirror(view, arguments, out, why);
+	} else if (r == 0 && (arguments_get(arguments, "network") != NULL || arguments_get(arguments, "port") != NULL)) {
+		verdict_why(why, STEP_FAILED, "--network and --port are for storages of type drbd");
+		r = -EINVAL;
+	}
 	if (r == 0 && !storage_row_legal(out)) {
 		verdict_why(why, STEP_FAILED, "its place is not well-formed: a path is absolute, without '..' and a '/' at "
 		            "its end; SERVER:/EXPORT; groups, pools and resources are plain names");
@@ -184,6 +191,8 @@ static bool nodes_meet(const struct storage_row *a, const struct storage_row *b)
 
 bool storage_same_place(const struct storage_row *a, const struct storage_row *b)
 {
+	if (a->type == STORAGE_DRBD) /* several may keep their copies on one storage */
+		return false;
 	return nodes_meet(a, b) && strcmp(a->path, b->path) == 0 && strcmp(a->group, b->group) == 0 &&
 	       strcmp(a->pool, b->pool) == 0;
 }

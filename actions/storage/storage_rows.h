@@ -22,6 +22,19 @@ int storage_take_nodes(const struct engine_view *view, const char *list, struct 
 /* Do two storages claim the same place on one node? */
 bool storage_same_place(const struct storage_row *a, const struct storage_row *b);
 
+/* ---- type drbd (storage_mirror.c); each returns 0, or -errno with the reason ---- */
+
+/* Fills a zeroed row, except for its name, from the arguments nodes, on, network and port. */
+int storage_take_mirror(const struct engine_view *view, const struct arguments *arguments,
+                        struct storage_row *out, struct step_why *why);
+/* Checks the wire version, the two nodes and the storage below. */
+int storage_mirror_check(const struct engine_view *view, const struct storage_row *row, struct step_why *why);
+/* Can the storage `name` hold DRBD's backing volumes on that node? */
+int storage_holds_copies(const struct engine_view *view, const char *name, node_id node, struct step_why *why);
+/* May the storage `name` become `changed` (NULL: be removed), given the drbd storages on top of it? */
+int storage_mirrors_allow(const struct engine_view *view, const char *name, const struct storage_row *changed,
+                          struct step_why *why);
+
 /* One change of a storage's row; false: no room. `row` NULL: it is deleted. */
 bool storage_change(struct verb_changes *changes, const char *name, const struct storage_row *row,
                     uint64_t expected);

@@ -27,6 +27,15 @@ lvm_sources = files(
 )
 essaim_lvm = executable('essaim-lvm', lvm_sources,
   c_args: strict, dependencies: [actions, proto], install: true, install_dir: libexec)
+drbd_sources = files(
+  'drbd/build.c',
+  'drbd/main.c',
+  'drbd/resource.c',
+  'drbd/run.c',
+  'drbd/state.c',
+)
+essaim_drbd = executable('essaim-drbd', drbd_sources, 'lvm/tools.c', '../control/control_frame.c',
+  c_args: strict, dependencies: [actions, proto, jansson], install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.

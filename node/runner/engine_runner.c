@@ -403,7 +403,7 @@ static bool tells_progress(const struct command_line *command)
 		if (command->program == PROGRAM_FILE && command->word_count > 0 && strcmp(command->words[0], words[i]) == 0)
 			return true;
 	}
-	return command->program == PROGRAM_VIRT_IMAGE;
+	return command->program == PROGRAM_VIRT_IMAGE || command->program == PROGRAM_DRBD_WAIT;
 }
 
 static void on_progress(void *context, struct bytes piece)

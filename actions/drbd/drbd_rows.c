@@ -1,0 +1,148 @@
+#include "actions/drbd/drbd_rows.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "actions/view_names.h"
+#include "proto/text.h"
+
+static bool decode(const struct registry_row *row, struct drbd_row *out, uint64_t *out_version)
+{
+	if (out_version != NULL)
+		*out_version = row->version;
+	return drbd_row_decode(row->bytes, out);
+}
+
+bool drbd_find(const struct engine_view *view, const char *name, struct drbd_row *out,
+               uint64_t *out_version)
+{
+	struct registry_row row;
+	return view->row(view->context, REGISTRY_DRBD, text_bytes(name), &row) &&
+	       decode(&row, out, out_version);
+}
+
+bool drbd_next(const struct engine_view *view, uint32_t *cursor, struct drbd_row *out,
+               uint64_t *out_version)
+{
+	struct registry_row row;
+	while (view->next_row(view->context, REGISTRY_DRBD, cursor, &row)) {
+		if (decode(&row, out, out_version))
+			return true;
+	}
+	return false;
+}
+
+bool drbd_of_volume(const struct engine_view *view, const char *storage, const char *volume,
+                    struct drbd_row *out, uint64_t *out_version)
+{
+	for (uint32_t cursor = 0; drbd_next(view, &cursor, out, out_version);) {
+		if (out->kind == DRBD_PER_DISK && strcmp(out->storage, storage) == 0 &&
+		    strcmp(out->volume, volume) == 0)
+			return true;
+	}
+	return false;
+}
+
+const char *drbd_title(const struct drbd_row *row, char out[DRBD_TITLE_SIZE])
+{
+	if (row->kind == DRBD_PER_DISK)
+		say(out, DRBD_TITLE_SIZE, "%s/%s", row->storage, row->volume);
+	else
+		say(out, DRBD_TITLE_SIZE, "%s", row->name);
+	return out;
+}
+
+bool drbd_of_path(const struct engine_view *view, const char *path, struct drbd_row *out,
+                  uint64_t *out_version)
+{
+	char link[sizeof STORAGE_DRBD_LINKS + DRBD_TITLE_SIZE], device[24];
+	for (uint32_t cursor = 0; drbd_next(view, &cursor, out, out_version);) {
+		say(link, sizeof link, STORAGE_DRBD_LINKS "/%s/%s", out->storage, out->volume);
+		say(device, sizeof device, "/dev/drbd%u", out->minor);
+		if (out->kind == DRBD_PER_DISK &&
+		    (strcmp(path, link) == 0 || strcmp(path, device) == 0))
+			return true;
+	}
+	return false;
+}
+
+int drbd_named(const struct engine_view *view, const char *text, struct drbd_row *out,
+               struct step_why *why)
+{
+	struct names_near near = {.wanted = text};
+	char title[DRBD_TITLE_SIZE], meant[NAMES_NEAR_MAX * (NAME_MAX_SIZE + 8) + 24];
+	for (uint32_t cursor = 0; drbd_next(view, &cursor, out, NULL);) {
+		if (strcmp(text, drbd_title(out, title)) == 0 || strcmp(text, out->name) == 0)
+			return 0;
+		names_near_offer(&near, title);
+	}
+	names_near_say(&near, meant, sizeof meant);
+	verdict_why(why, STEP_FAILED,
+	            "essaim manages no DRBD resource or volume '%.170s'%s; a resource made by hand "
+	            "must be adopted first: essaim drbd list",
+	            text, meant);
+	return -ENOENT;
+}
+
+bool drbd_change(struct verb_changes *changes, const struct drbd_row *row, bool deleted,
+                 uint64_t expected)
+{
+	uint8_t value[DRBD_ROW_MAX];
+	struct bytes key = changes_keep(changes, text_bytes(row->name)), bytes = {NULL, 0};
+	if (!deleted && drbd_row_legal(row))
+		bytes = changes_keep(
+		    changes, (struct bytes){value, drbd_row_encode(row, value, sizeof value)});
+	if (key.data == NULL || (!deleted && bytes.size == 0) || changes->count == VERB_CHANGES_MAX)
+		return false;
+	changes->list[changes->count++] =
+	    (struct registry_change){.row = {.kind = REGISTRY_DRBD, .name = key, .bytes = bytes},
+	                             .deleted = deleted,
+	                             .expected = expected};
+	return true;
+}
+
+int drbd_side_of(const struct engine_view *view, const struct drbd_row *row, node_id node)
+{
+	for (int side = 0; side < 2; side++) {
+		if (view_known_as(view, row->copies[side].node) == view_known_as(view, node))
+			return side;
+	}
+	return -1;
+}
+
+bool drbd_member(const struct engine_view *view, const struct drbd_row *row, int side,
+                 struct engine_member *out)
+{
+	return view_member_by_id(view, view_known_as(view, row->copies[side].node), out);
+}
+
+bool drbd_lock(struct operation_plan *plan, const char *name)
+{
+	char lock[DRBD_NAME_MAX + 8];
+	say(lock, sizeof lock, "drbd %s", name);
+	return locks_add(&plan->locks, false, lock);
+}
+
+const struct drbd_resource *drbd_reported(const struct engine_view *view, node_id node,
+                                          const char *name)
+{
+	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
+	static struct drbd_page page;
+	struct arena arena = {memory, sizeof memory, 0};
+	struct drbd_head head;
+	struct fact_view fact;
+	char key[FACT_KEY_MAX + 1];
+	if (!view->fact(view->context, node, text_bytes(FACT_KEY_DRBD), &fact) ||
+	    !drbd_head_decode(fact.value, &arena, &head) || head.state != INVENTORY_SEEN ||
+	    head.page_count == 0)
+		return NULL;
+	page_key(FACT_KEY_DRBD, drbd_page_of(name, head.page_count), key);
+	if (!view->fact(view->context, node, text_bytes(key), &fact) ||
+	    !drbd_page_decode(fact.value, &arena, &page))
+		return NULL;
+	for (uint32_t i = 0; i < page.resource_count; i++) {
+		if (strcmp(page.resources[i].name, name) == 0)
+			return &page.resources[i];
+	}
+	return NULL;
+}

@@ -1,0 +1,124 @@
+/*
+ * storage_mirror.c: the declaration of a storage of type drbd.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/storage/storage_rows.h"
+#include "actions/view_names.h"
+#include "proto/drbd_row.h"
+
+#define PORT_MIN 1024
+#define PORT_MAX (UINT16_MAX + 1 - DRBD_SLOTS)
+
+int storage_holds_copies(const struct engine_view *view, const char *name, node_id node,
+                         struct step_why *why)
+{
+	struct storage_row below;
+	struct engine_member member;
+	if (!storage_find(view, name, &below, NULL))
+		return refuse_unknown_storage(view, name, why);
+	if (below.shared || (below.type != STORAGE_LVM && below.type != STORAGE_LVM_THIN))
+		verdict_why(why, STEP_FAILED,
+		            "DRBD needs a local storage of type lvm or lvm-thin, but '%s' is %sof "
+		            "type %s: essaim storage list",
+		            name, below.shared ? "shared and " : "", storage_type_name(below.type));
+	else if (!view_member_by_id(view, view_known_as(view, node), &member))
+		verdict_why(why, STEP_FAILED,
+		            "one of the two nodes has left the cluster: essaim help drbd replace");
+	else if (member.role == ROLE_WITNESS)
+		verdict_why(why, STEP_FAILED, "'%s' is a witness and stores no data", member.name);
+	else if (!storage_on(&below, member.id))
+		verdict_why(why, STEP_FAILED,
+		            "the storage '%s' is not on '%s': essaim storage set %s --nodes NODES",
+		            name, member.name, name);
+	else
+		return 0;
+	return -EINVAL;
+}
+
+int storage_mirror_check(const struct engine_view *view, const struct storage_row *row,
+                         struct step_why *why)
+{
+	if (view_level(view) < DRBD_LEVEL) {
+		verdict_why(
+		    why, STEP_FAILED,
+		    "managing DRBD needs every member upgraded first: essaim node list --wide");
+		return -ENOTSUP;
+	}
+	if (row->node_count != 2) {
+		verdict_why(
+		    why, STEP_FAILED,
+		    "DRBD replicates between exactly two nodes: name them, as in --nodes a,b");
+		return -EINVAL;
+	}
+	int r = storage_holds_copies(view, row->source, row->nodes[0], why);
+	return r < 0 ? r : storage_holds_copies(view, row->source, row->nodes[1], why);
+}
+
+static int take_link(const struct arguments *arguments, struct storage_row *out,
+                     struct step_why *why)
+{
+	const char *network = arguments_get(arguments, "network");
+	const char *port = arguments_get(arguments, "port");
+	struct ip_network parsed;
+	char *end = NULL;
+	unsigned long long number = port == NULL ? DRBD_FIRST_PORT : strtoull(port, &end, 10);
+	if (number < PORT_MIN || number > PORT_MAX || (end != NULL && *end != '\0')) {
+		verdict_why(
+		    why, STEP_FAILED,
+		    "--port is the first of %d ports and must be from %d to %d, not '%.40s'",
+		    DRBD_SLOTS, PORT_MIN, PORT_MAX, port);
+		return -EINVAL;
+	}
+	if (network != NULL && !ip_network_parse(network, &parsed)) {
+		verdict_why(why, STEP_FAILED,
+		            "--network must look like 10.0.1.0/24 or fd00:1::/64, not '%.80s'",
+		            network);
+		return -EINVAL;
+	}
+	out->port = (uint32_t)number;
+	say(out->network, sizeof out->network, "%s", network == NULL ? "" : network);
+	return 0;
+}
+
+int storage_take_mirror(const struct engine_view *view, const struct arguments *arguments,
+                        struct storage_row *out, struct step_why *why)
+{
+	const char *nodes = arguments_get(arguments, "nodes"), *on = arguments_get(arguments, "on");
+	if (on == NULL) {
+		verdict_why(why, STEP_FAILED,
+		            "name the LVM storage that will hold the copies, as in --on fast");
+		return -EINVAL;
+	}
+	out->type = STORAGE_DRBD;
+	out->shared = true;
+	say(out->source, sizeof out->source, "%s", on);
+	int r = storage_take_nodes(view, nodes == NULL ? "all" : nodes, out, why);
+	if (r == 0)
+		r = take_link(arguments, out, why);
+	return r < 0 ? r : storage_mirror_check(view, out, why);
+}
+
+int storage_mirrors_allow(const struct engine_view *view, const char *name,
+                          const struct storage_row *changed, struct step_why *why)
+{
+	struct storage_row mirror;
+	struct engine_member member;
+	for (uint32_t cursor = 0; storage_next(view, &cursor, &mirror);) {
+		if (mirror.type != STORAGE_DRBD || strcmp(mirror.source, name) != 0)
+			continue;
+		bool kept = changed != NULL && !changed->shared;
+		for (uint32_t i = 0; kept && i < mirror.node_count; i++)
+			kept = storage_on(changed, mirror.nodes[i]) ||
+			       !view_member_by_id(view, mirror.nodes[i], &member);
+		if (kept)
+			continue;
+		verdict_why(why, STEP_FAILED,
+		            "the storage '%s' keeps its copies on it: essaim storage show %s",
+		            mirror.name, mirror.name);
+		return -EBUSY;
+	}
+	return 0;
+}

@@ -1,0 +1,95 @@
+/*
+ * drbd_helper.h: essaim-drbd, the helper through which the hand changes managed DRBD resources.
+ * actions/drbd/drbd_call.h describes how it is called.
+ *
+ * Invariants
+ *   1. Every word decides from the kernel's present state, and can be repeated after a crash.
+ *   2. LVM runs through essaim-lvm, so it never opens a disk beneath DRBD.
+ *   3. No output contains a shared secret.
+ */
+#ifndef ESSAIM_DRBD_HELPER_H
+#define ESSAIM_DRBD_HELPER_H
+
+#include "actions/drbd/drbd.h"
+#include "actions/drbd/drbd_call.h"
+#include "node/hand/lvm/lvm_helper.h" /* refuse, allocated, tool_run */
+
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* A managed resource as seen from this host. */
+struct resource {
+	struct drbd_row row;
+	const struct drbd_copy *own, *peer;
+	char minor[12];  /* "1000" */
+	char device[24]; /* "/dev/drbd1000" */
+};
+
+struct helper_word {
+	const char *name; /* NULL ends a table */
+	/* Returns an enum drbd_exit, or calls refuse or fail. `arguments` ends with NULL. */
+	int (*run)(const struct resource *resource, char **arguments);
+	int arguments_min, arguments_max;
+	bool without_resource; /* runs once, with NULL */
+};
+
+/* The tables that main.c searches. */
+extern const struct helper_word build_words[];
+
+/* ---- run.c ---- */
+
+/* Prints one line on stderr and exits with DRBD_EXIT_FAILED. Use refuse if nothing has changed. */
+_Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/*
+ * Runs a system tool, as in WORDS("drbdadm", "up", name); "lvm" and "virt" are our helpers. Returns
+ * stdout and stderr together, valid until the next tool runs.
+ */
+const char *run_try(const char *const *words, bool *out_succeeded);
+/* The same, but fails with the tool's message. */
+const char *run(const char *const *words);
+/* A decimal argument; refuses anything else. */
+uint64_t number_argument(const char *text);
+void report_progress(uint64_t done, uint64_t total);
+void sleep_ms(unsigned milliseconds);
+instant monotonic_now(void);
+/* The folder of this program and the other helpers. */
+const char *helper_folder(void);
+
+/* ---- state.c ---- */
+
+/* The first volume and the first peer of a resource, in the words of `drbdsetup events2`. */
+struct resource_state {
+	bool exists; /* if not, the texts are "" */
+	bool primary, peer_primary, connected, suspended;
+	char connection[DRBD_WORD_MAX + 1], replication[DRBD_WORD_MAX + 1];
+	char disk[DRBD_WORD_MAX + 1], peer_disk[DRBD_WORD_MAX + 1];
+	uint64_t size, out_of_sync; /* bytes */
+	int32_t done;               /* as in struct drbd_peer_volume */
+};
+
+/* The module's major version, 8 or 9. Refuses if the module or the tools are missing. */
+int module_version(void);
+struct resource_state resource_state(const char *name);
+/* Connected and UpToDate on both sides, with no resync or verification running. */
+bool state_is_settled(const struct resource_state *state);
+
+/* ---- resource.c ---- */
+
+/* Writes /etc/drbd.d/NAME.res atomically if it differs. Does nothing for an adopted resource. */
+void resource_file_write(const struct resource *resource);
+/* Whether the file exists and was written for this very resource, not just one of that name. */
+bool resource_file_is_ours(const struct resource *resource);
+void resource_file_remove(const struct resource *resource);
+/* Makes /dev/essaim/STORAGE/VOLUME the only link to a per-disk resource. */
+void resource_link(const struct resource *resource);
+/* Brings up a resource that has its file and is down. */
+void resource_start(const struct resource *resource);
+/*
+ * Writes the file, activates the backing volume (LVM runs only if it is inactive), brings the
+ * resource up and links /dev/essaim/STORAGE/VOLUME. It never promotes, and it leaves a resource
+ * that is up as it is, even StandAlone or Diskless.
+ */
+void resource_up(const struct resource *resource);
+/* Takes the resource down and removes its link. Refuses if the device is open. */
+void resource_down(const struct resource *resource);
+
+#endif
