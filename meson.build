@@ -35,14 +35,15 @@ subdir('actions')
 subdir('node')
 subdir('simulator')
 alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log,
-  essaim_drbd,
+  essaim_drbd, pveca,
   libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
 if cmocka.found()
   subdir('tests')
 endif
 
 # What else is installed: manual pages, completion from the command table, the first configuration.
-install_man('man/essaim.1', 'man/essaim-sim.1', 'man/essaimd.8', 'man/essaim-hand.8', 'man/essaim-metrics.7')
+install_man('man/essaim.1', 'man/essaim-sim.1', 'man/pveca.1',
+  'man/essaimd.8', 'man/essaim-hand.8', 'man/essaim-metrics.7')
 install_data('etc/essaim.conf', install_dir: get_option('datadir') / 'essaim')
 completions = {
   'bash': ['essaim', 'bash-completion/completions'],

@@ -54,6 +54,7 @@ enum program {
 	PROGRAM_DRBD,           /* helper: changes managed DRBD resources (actions/drbd/drbd_call.h) */
 	PROGRAM_DRBD_LVM,       /* its words that run LVM */
 	PROGRAM_DRBD_WAIT,      /* its long words, which report progress */
+	PROGRAM_SHRINK,         /* helper: checks or shrinks a file system; too slow to hold the LVM lock */
 	PROGRAM_COUNT
 };
 

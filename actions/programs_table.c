@@ -157,9 +157,14 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.words = "fullreport lvs vgs", .options = "--reportformat --units --nosuffix --configreport -o -S",
 		.deadline = MINUTE, .output_max = MEGABYTES(1), /* 2,000 volumes and more */
 	},
+	[PROGRAM_SHRINK] = {
+		.name = "shrink", .paths = {"essaim-lvm"}, .helper = true, .finish = true,
+		.words = "shrink-check shrink-file-system", .options = "",
+		.deadline = PROGRAM_DEADLINE_MAX, .output_max = KILOBYTES(64),
+	},
 	[PROGRAM_LVM_WRITE] = {
 		.name = "lvm", .paths = {"essaim-lvm"}, .helper = true, .lvm_lock = true, .finish = true,
-		.words = "lvcreate lvextend lvrename lvremove lvchange activate",
+		.words = "lvcreate lvextend lvrename lvremove lvchange activate shrink-volume",
 		.options = "--yes --addtag --setautoactivation --refresh -ay -an -kn -Zn -K -L -S -T -V -l -n -s",
 		.deadline = 5 * MINUTE, .output_max = KILOBYTES(64),
 	},

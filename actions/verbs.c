@@ -37,6 +37,7 @@ static const struct verb *const list[] = {
 	&verb_node_carry,
 	&verb_vm_reclaim,
 	&verb_vm_forget,
+	&verb_volume_shrink,
 	&verb_volume_adopt,
 };
 

@@ -22,6 +22,7 @@ extern const struct verb verb_vm_may_start; /* verb_vm_permit.c */
 extern const struct verb verb_vm_create; /* verb_vm_create.c */
 extern const struct verb verb_vm_set, verb_vm_rename, verb_vm_keep, verb_vm_arm; /* verb_vm_row.c */
 extern const struct verb verb_vm_reclaim, verb_vm_forget; /* verb_vm_reclaim.c */
+extern const struct verb verb_volume_shrink;
 extern const struct verb verb_volume_adopt; /* verb_volume_adopt.c */
 
 #endif

@@ -44,3 +44,5 @@ essaim = executable('essaim', cli_sources, 'net/host_lookup.c', 'net/net_address
   c_args: strict,
   dependencies: [jansson, smartcols, libssh, actions, proto],
   install: true)
+pveca = executable('pveca', 'cli/pveca/main.c', 'cli/json.c',
+  c_args: strict, dependencies: [jansson, proto], install: true)

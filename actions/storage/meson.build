@@ -10,6 +10,7 @@ actions_sources += files(
   'verb_storage.c',
   'verb_volume.c',
   'verb_volume_adopt.c',
+  'verb_volume_shrink.c',
   'volume_files.c',
   'volume_hosts.c',
   'volume_lvm.c',

@@ -235,8 +235,7 @@ JUDGE(room_computed)
 	snprintf(reason, sizeof reason, "needs at least %s of its %s", size_say(least, true, needed), size_say(had, false, all));
 	if (least > left)
 		return pass_on(context, reason, why);
-	snprintf(more, sizeof more, "%s can give them; unused, and after a backup: umount %s; e2fsck -f %s; resize2fs %s %lluK; "
-	         "lvreduce -L %llub %s. ", path, path, path, path, (unsigned long long)(left / 1024),
-	         (unsigned long long)left, path);
+	snprintf(more, sizeof more, "%s can give them; unused, and after a backup, on that node: umount %s; "
+	         "essaim volume shrink %s %lluB. ", path, path, path, (unsigned long long)left);
 	return say_missing(context, more, why);
 }

@@ -3,6 +3,8 @@
 #include "node/cli/auth.h"
 #include "node/cli/examine.h"
 #include "node/cli/backup.h"
+#include "node/cli/catch_up.h"
+#include "node/cli/confirm.h"
 #include "node/cli/help.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"

@@ -45,7 +45,7 @@ static void show_rows(const char *noun)
 
 void help_overview(void)
 {
-	printf("essaim: a swarm of equal nodes that elect one master by lease\n\n"
+	printf("essaim: cluster membership for the hosts of virtual machines\n\n"
 	       "usage: essaim [VERB | NOUN [VERB]] [ARGUMENT...] [OPTION...]\n\n");
 	show_rows(NULL);
 	for (const struct noun *n = nouns; n->word != NULL; n++) {

@@ -61,6 +61,7 @@ static const struct verb verbs[] = {
 	{"doctor examine", false, CLUSTER, verb_doctor},
 	{"doctor auth", true, ANYTHING, verb_doctor_auth}, /* it dials wherever it is told */
 	{"master show", false, CLUSTER, verb_master_show},
+	{"master position", false, CLUSTER, verb_master_position},
 	{"master transfer", true, MEMBERSHIP, verb_master_transfer},
 	{"master seize", true, MEMBERSHIP, verb_master_seize},
 	{"cluster show", false, CLUSTER, verb_cluster_show},

@@ -40,7 +40,7 @@ verb_run verb_kv_get, verb_kv_put, verb_kv_delete;
 verb_run verb_token_create, verb_token_revoke, verb_node_remove, verb_node_rename, verb_leave;
 
 /* requests_cluster.c: the same, of the cluster itself */
-verb_run verb_cluster_set, verb_master_transfer;
+verb_run verb_cluster_set, verb_master_transfer, verb_master_position;
 
 /* forming.c: this node's own life; rekey.c, seize.c, restore.c, backup.c: a verb each */
 verb_run verb_init, verb_join, verb_node_reset, verb_node_rekey;

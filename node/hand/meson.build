@@ -23,6 +23,7 @@ lvm_sources = files(
   'lvm/drbd_devices.c',
   'lvm/main.c',
   'lvm/settings.c',
+  'lvm/shrink.c',
   'lvm/tools.c',
 )
 essaim_lvm = executable('essaim-lvm', lvm_sources,

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "proto/setting.h"
@@ -46,6 +47,28 @@ void verb_cluster_set(struct client *client, const json_t *args)
 }
 
 /* ---- the master's seat ---- */
+
+static json_t *render_position(struct client *client, const struct answer *answer)
+{
+	const struct gossip *g = client->body->gossip;
+	struct status_view status;
+	struct member_view master;
+	struct now now;
+	body_clock_read(&now);
+	gossip_status(g, &now, &status);
+	if (!gossip_member(g, &now, status.master, &master)) {
+		client_refuse(client, 3, "essaim status", "there is no master", "it was lost during the request");
+		return NULL;
+	}
+	return json_pack("{s:I, s:I}", "commit", (json_int_t)master.commit, "applied", (json_int_t)status.applied);
+}
+
+/* Every message carries its sender's commit index, so any read from the master brings that up to date. */
+void verb_master_position(struct client *client, const json_t *args)
+{
+	struct command read = {.kind = COMMAND_KV_GET, .key = {(const uint8_t *)"position", 8}};
+	client_ask(client, &read, render_position);
+}
 
 /* `version` is the gap as the old master measured it, in ns: from its stop to the applied CLAIM.
  * Unknown (0) if the lease had moved before it was asked. */

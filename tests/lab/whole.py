@@ -51,7 +51,7 @@ def makes_volumes(machine):
     seen = lambda: any(v["name"] == "srv" for v in json.loads(machine.sh("essaim --json volume list"))["volumes"])
     wait_for(seen, "what was made by hand is seen")
     status, said = machine.try_("essaim volume create fast/huge 400M --timeout 60s 2>&1", 120)
-    expect(status == 1 and "resize2fs /dev/vg0/srv" in said, f"who could give the room was looked at: {said}")
+    expect(status == 1 and "volume shrink /dev/vg0/srv" in said, f"who could give the room was looked at: {said}")
     for name in ("monday", "web"):
         volume(f"remove fast/{name}")
     volume("create vms/disk 4M")

@@ -617,7 +617,7 @@ static void missing_room_is_looked_for_before(void **state)
 	assert_int_equal(judged(&what->act, 0, "BLOCK_SIZE=4096\nTYPE=ext4\n", ""), STEP_OK);
 	assert_string_equal(built(&least->act), "-P /dev/vg0/srv");
 	assert_int_equal(judged(&least->act, 0, "Estimated minimum size of the filesystem: 9216\n", ""), STEP_FAILED);
-	assert_true(said("umount /dev/vg0/srv; e2fsck -f /dev/vg0/srv; resize2fs /dev/vg0/srv 36864K; lvreduce -L 37748736b /dev/vg0/srv. With"));
+	assert_true(said("umount /dev/vg0/srv; essaim volume shrink /dev/vg0/srv 37748736B. With"));
 	assert_int_equal(judged(&least->act, 0, "Estimated minimum size of the filesystem: 9217\n", ""), STEP_FAILED);
 	assert_true(said("needs at least 36.1 MiB of its 40.0 MiB"));
 	assert_int_equal(judged(&least->act, 1, "", "no"), STEP_FAILED);

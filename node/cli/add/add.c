@@ -202,11 +202,10 @@ static int take_package(struct adding *a, struct failure *f)
 	return CODE_FAILED;
 }
 
-static int take_words(struct adding *a, struct failure *f)
+int add_take_target(struct adding *a, const char *text, struct failure *f)
 {
 	struct error error;
 	const json_t *args = a->in->args;
-	const char *text = json_text(args, "target");
 	char user[TARGET_USER_SIZE + 1], with_user[sizeof user + sizeof a->target_text];
 	snprintf(with_user, sizeof with_user, "root@%s", text); /* only to find the host in it */
 	if (strchr(text, '@') == NULL && target_parse(with_user, &a->target, &error) == 0 &&
@@ -226,10 +225,10 @@ static int take_words(struct adding *a, struct failure *f)
 	a->identity = json_string_value(json_object_get(args, "identity"));
 	a->witness = strcmp(json_text(args, "role"), "witness") == 0;
 	a->somebody_there = isatty(STDIN_FILENO) && human_listens() && !a->in->globals->json;
-	return take_package(a, f);
+	return 0;
 }
 
-static void finish(struct adding *a)
+void add_free(struct adding *a)
 {
 	remote_close(a->remote);
 	package_free(&a->package);
@@ -249,7 +248,9 @@ int add_perform(struct invocation *in, struct failure *f)
 		abort();
 	a->in = in;
 	a->stop = &interrupted;
-	int code = take_words(a, f);
+	int code = add_take_target(a, json_text(in->args, "target"), f);
+	if (code == 0)
+		code = take_package(a, f);
 	if (code == 0 && json_truth(in->args, "dry_run")) {
 		show_plan(a);
 	} else if (code == 0) {
@@ -262,6 +263,6 @@ int add_perform(struct invocation *in, struct failure *f)
 			request_show(in, result);
 		json_decref(result);
 	}
-	finish(a);
+	add_free(a);
 	return code;
 }

@@ -21,6 +21,8 @@
 #include "node/cli/fail.h"
 
 int add_perform(struct invocation *in, struct failure *f);
+/* `join`, which with --ssh fetches its token from a member. */
+int join_by_ssh_perform(struct invocation *in, struct failure *f);
 void show_added(const struct invocation *in, const json_t *result);
 
 #endif

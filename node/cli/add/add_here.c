@@ -123,7 +123,7 @@ void add_ask_members(struct adding *a)
 
 /* ---- the token ---- */
 
-static int keep_token(struct adding *a, const char *text, struct failure *f)
+int add_keep_token(struct adding *a, const char *text, struct failure *f)
 {
 	struct token token;
 	struct error error;
@@ -145,7 +145,7 @@ int add_token(struct adding *a, struct failure *f)
 				 TOKEN_LIFE_MS, "uses", 1);
 	int code = ask(a, "token create", args, true, &result, f);
 	if (code == 0)
-		code = keep_token(a, json_text(result, "token"), f);
+		code = add_keep_token(a, json_text(result, "token"), f);
 	if (code == 0)
 		add_say(a, "%s, for one %s, ten minutes", a->token_id, a->witness ? "witness" : "node");
 	json_decref(result);

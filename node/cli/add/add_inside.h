@@ -45,6 +45,12 @@ struct adding {
 	char done[400]; /* what is changed already; "": nothing */
 };
 
+/* Reads USER@HOST and the options for ssh. 0, or an exit code. */
+int add_take_target(struct adding *a, const char *text, struct failure *f);
+/* Checks a token and sets a->token and a->token_id. 0, or an exit code. */
+int add_keep_token(struct adding *a, const char *text, struct failure *f);
+void add_free(struct adding *a);
+
 /* What a step found, in printf form. */
 void add_say(struct adding *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -9,6 +9,7 @@ cli_sources += files(
   'add_there.c',
   'add_words.c',
   'host_certificate.c',
+  'join_by_ssh.c',
   'remote.c',
   'remote_config.c',
   'remote_dial.c',

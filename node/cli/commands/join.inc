@@ -25,7 +25,10 @@
 			     "made by 'essaim token create' on any member; '-' reads it from standard input"},
 			    {"name", "NAME", "name", OPTION_TEXT, NULL,
 			     "this node's name; otherwise the daemon's own --name"},
-			    WITNESS("join as a witness: it votes and keeps the ledger, no more")},
+			    WITNESS("join as a witness: it votes and keeps the ledger, no more"),
+			    {"ssh", "USER@HOST", "ssh", OPTION_TEXT, NULL, "create the token on that member, over ssh"},
+			    {"host-key", "SHA256:...", "host_key", OPTION_TEXT, NULL, "with --ssh: the fingerprint of its host key"},
+			    {"identity", "FILE", "identity", OPTION_TEXT, NULL, "with --ssh: the private key to log in with"}},
 		.summary = "make this node a member of an existing cluster",
 		.help = "ADDRESS is any member's, as HOST, IP, HOST:PORT or [IPv6]:PORT; the port is\n"
 			"7800 unless said otherwise. Several addresses are tried in turn. Any\n"
@@ -51,7 +54,7 @@
 			     {"essaim join 192.0.2.1 --token essaim1-... --witness",
 			      "only to vote"},
 			     {"essaim join 198.51.100.1", "on a member: a peer has moved there"}},
-		.perform = join_perform, .show = show_founded,
+		.perform = join_by_ssh_perform, .show = show_founded,
 	},
 	{
 		.verb = "leave", .writes = true, .verify = "essaim node list (on another member)",

@@ -28,6 +28,14 @@
 		.show = show_node,
 	},
 	{
+		.noun = "node", .verb = "sync",
+		.summary = "wait until this node has caught up with the master",
+		.help = "Nodes catch up by themselves. This command returns once this node has applied\n"
+			"everything that was committed when it started. It needs a master.",
+		.examples = {{"essaim node sync --timeout 1m", NULL}},
+		.perform = catch_up_perform, .show = show_caught_up,
+	},
+	{
 		.noun = "node", .verb = "add", .writes = true, .verify = "essaim node list",
 		.arguments = {{.word = "USER@HOST[:PORT]", .key = "target"}},
 		.options = {{"host-key", "SHA256:...", "host_key", OPTION_TEXT, NULL,

@@ -124,6 +124,23 @@
 		.perform = operation_perform, .show = show_done,
 	},
 	{
+		.noun = "volume", .verb = "shrink", .writes = true, .verify = "essaim volume list",
+		.arguments = {VOLUME_NAME, {.word = "SIZE", .key = "size"}},
+		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "the node that has it; default: the storage's only node, or this one"},
+			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the volume's name again"},
+			    DETACH, DRY_RUN},
+		.summary = "shrink an unmounted ext3 or ext4 file system and its volume",
+		.help = "Frees room in a volume group: checks the file system, shrinks it, then shrinks\n"
+			"the logical volume. SIZE is the new size, rounded up to whole extents. A volume\n"
+			"that essaim did not create is named as GROUP/NAME or /dev/GROUP/NAME.\n"
+			"\n"
+			"It refuses any other contents, a volume that is in use, thin, shared or has\n"
+			"snapshots, a machine's disk, and a disk beneath DRBD. A power cut while the\n"
+			"file system shrinks can damage it, so make a backup first.",
+		.examples = {{"essaim volume shrink pve/data 10G", "asks you to type pve/data"}},
+		.perform = shrink_perform, .show = show_done,
+	},
+	{
 		.noun = "volume", .verb = "rename", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME, {.word = "NEW", .key = "new"}},
 		.options = {VOLUME_NODE, DETACH, DRY_RUN},

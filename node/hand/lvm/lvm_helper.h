@@ -19,6 +19,8 @@
 
 /* ---- tools.c ---- */
 
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
 /* Prints one line on stderr and exits with LVM_NOT_RUN. */
 _Noreturn void refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Returns `memory`, or refuses if it is NULL. */
@@ -53,5 +55,10 @@ bool hidden_devices_have(const struct hidden_devices *hidden, const char *path);
 
 /* The value of lvm's --config; the caller frees it. */
 char *lvm_settings(const char *lvm, const struct hidden_devices *hidden);
+
+/* ---- shrink.c ---- */
+
+/* shrink-check | shrink-file-system | shrink-volume, GROUP/NAME, BYTES. Returns on success. */
+void shrink_step(const char *lvm, const char *settings, char *const words[3]);
 
 #endif

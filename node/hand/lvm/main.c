@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "actions/programs.h"
 #include "node/hand/lvm/lvm_helper.h"
 
 #define ADDED_WORDS_MAX 16
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 struct lvm_call {
 	const char *lvm, *settings;
@@ -48,6 +48,11 @@ static void refuse_backing_disks(struct lvm_call *call, const struct hidden_devi
 	free(text);
 }
 
+static bool is_shrink_step(int argc, char **argv)
+{
+	return argc == 4 && strncmp(argv[1], "shrink-", 7) == 0;
+}
+
 static void protect_backing_disks(struct lvm_call *call, const struct hidden_devices *hidden,
                                   int argc, char **argv)
 {
@@ -56,6 +61,8 @@ static void protect_backing_disks(struct lvm_call *call, const struct hidden_dev
 		return;
 	if (strcmp(argv[1], "lvremove") == 0)
 		refuse_backing_disks(call, hidden, argv + 2);
+	if (is_shrink_step(argc, argv))
+		refuse_backing_disks(call, hidden, (char *[]){argv[2], NULL});
 	if (strcmp(argv[1], "lvrename") == 0 && argc == 5) {
 		snprintf(volume, sizeof volume, "%s/%s", argv[2], argv[3]);
 		refuse_backing_disks(call, hidden, (char *[]){volume, NULL});
@@ -88,6 +95,10 @@ int main(int argc, char **argv)
 	call.settings = lvm_settings(call.lvm, &hidden);
 	protect_backing_disks(&call, &hidden, argc, argv);
 	hidden_devices_free(&hidden);
+	if (is_shrink_step(argc, argv)) {
+		shrink_step(call.lvm, call.settings, argv + 1);
+		_exit(0);
+	}
 	if (strcmp(argv[1], "activate") == 0)
 		activate(&call, argv + 2);
 	tool_exec(compose(&call, WORDS(argv[1]), argv + 2));

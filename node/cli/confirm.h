@@ -1,0 +1,18 @@
+/*
+ * confirm.h: operations that can lose data, for which the user types the subject's name.
+ */
+#ifndef ESSAIM_CLI_CONFIRM_H
+#define ESSAIM_CLI_CONFIRM_H
+
+#include "node/cli/commands.h"
+
+/*
+ * Fills the argument "confirm" with the command's first argument once the user has typed it.
+ * Asks nothing after --confirm or --dry-run; the verb's plan compares the two. Returns an exit
+ * code.
+ */
+int confirm_by_name(struct invocation *in, const char *warning, struct failure *f);
+
+int shrink_perform(struct invocation *in, struct failure *f);
+
+#endif
