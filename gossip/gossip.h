@@ -111,7 +111,7 @@ enum input_kind {
  * Nothing is durable before END: who reads the file checks it as a whole, then says END or ABANDON.
  */
 enum restore_step { RESTORE_BEGIN, RESTORE_ROW, RESTORE_END, RESTORE_ABANDON };
-enum restore_table { RESTORE_KV, RESTORE_SETTING, RESTORE_REGISTRY };
+enum restore_table { RESTORE_KV, RESTORE_SETTING, RESTORE_REGISTRY, RESTORE_TAGS };
 
 enum knock_result { KNOCK_OPEN = 1, KNOCK_REFUSED = 2, KNOCK_SILENT = 3 };
 
@@ -227,6 +227,7 @@ struct input {
 			struct bytes key, value;
 			uint64_t version;     /* KV, REGISTRY: at most `index` */
 			instant changed_wall; /* KV, REGISTRY */
+			instant expires_wall; /* KV; 0: never */
 		} restore;
 	};
 };
@@ -243,7 +244,7 @@ enum effect_kind {
 	EFFECT_HANG_UP, /* close every stream of this member */
 	EFFECT_PATH_DOWN, /* close its streams on this path: what follows is sent by another */
 	EFFECT_TRACE,   /* a decision: log it */
-	EFFECT_CHANGED, /* a kv row changed: tell whoever watches */
+	EFFECT_CHANGED, /* for programs that watch the cluster: enum change_kind */
 	EFFECT_OUTCOME, /* of INPUT_INIT, INPUT_JOIN: done, or why not */
 	EFFECT_STOP,    /* this process may end now */
 	EFFECT_PROGRESS, /* of INPUT_SEIZE, about once a second */
@@ -254,6 +255,13 @@ enum effect_kind {
 	EFFECT_ENGINE_PROGRESS, /* where it was asked */
 	EFFECT_ENGINE_MESSAGE,  /* from another node's engine, or its body's tunnels */
 	EFFECT_PERMIT,   /* this node has a new permit: gossip_permit */
+};
+
+enum change_kind {
+	CHANGE_KEY,    /* a kv row was written or deleted */
+	CHANGE_MEMBER, /* the tags or the name of `node` may have changed */
+	CHANGE_EVENT,  /* `node` sent a user event: key and value are its name and payload */
+	CHANGE_LOCK,   /* a hint that the ticket in `version` was granted its lock */
 };
 
 enum store_kind {
@@ -332,6 +340,8 @@ struct effect {
 			uint64_t version, index;
 			bool deleted;
 			struct bytes value;
+			enum change_kind kind;
+			node_id node;
 		} changed;
 		struct {
 			bool done;
@@ -480,6 +490,14 @@ uint64_t gossip_commit(const struct gossip *g);
 uint64_t gossip_applied(const struct gossip *g);
 /* Has this node applied every entry that it has heard to be committed? */
 bool gossip_caught_up(const struct gossip *g);
+/*
+ * An entry's position grows even across a seizure or a restore, which may use an index again. In the
+ * first generation it equals the index. The factor keeps it readable, and exact in a double.
+ */
+static inline uint64_t ledger_position(uint64_t generation, uint64_t index)
+{
+	return (generation > 0 ? generation - 1 : 0) * UINT64_C(1000000000000) + index;
+}
 /* Index of the last entry of the log, committed or not. */
 uint64_t gossip_last(const struct gossip *g);
 

@@ -7,6 +7,7 @@ gossip_sources = files(
   'rows.c',
   'rules.c',
   'settings.c',
+  'tags.c',
 )
 subdir('membership')
 subdir('lease')

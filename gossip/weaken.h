@@ -146,6 +146,8 @@
 	WEAK(PERMIT_RECEIPT, "permit-receipt", "permits", "a permit lasts from its receipt")       \
 	WEAK(PERMIT_ANY_ASK, "permit-any-ask", "permits",                                          \
 	     "a permit of an older ask counts for the present one")                                \
+	WEAK(LOCK_INHERIT, "lock-inherit", "locks", "a new master does not restart the timers of locks") \
+	WEAK(LOCK_EXPIRING, "lock-expiring", "locks", "a lock is renewed while its expiry is being committed") \
 	WEAK(PERMIT_NONCE, "permit-nonce", "permits", "the nonces of a host's asks begin anew after its start") \
 	WEAK(PERMIT_INDEX, "permit-index", "permits",                                              \
 	     "a host starts a machine before its ledger has what the permit's master had")         \

@@ -41,6 +41,10 @@ struct storage_watch;
 struct http;
 struct engine_body;
 struct knock;
+struct cluster_events;
+struct kv_history;
+struct auto_join;
+struct config_tags;
 
 struct body {
 	struct node_config config;
@@ -57,6 +61,10 @@ struct body {
 	struct store *store;
 	struct control *control;
 	struct watch *watch;
+	struct cluster_events *events;
+	struct kv_history *kv_history;
+	struct auto_join *auto_join;
+	struct config_tags *config_tags;
 	struct observer *observer;
 	struct dns_watch *dns;
 	struct link_watch *links;

@@ -102,6 +102,7 @@ static Essaim__Wire__Command *put_command(struct arena *scratch, const struct co
 		out->member = put_member_record(scratch, &in->member);
 	out->subject = in->subject;
 	out->level = in->level;
+	out->ttl = in->ttl;
 	put_changes(scratch, in, out);
 	return out;
 }
@@ -120,6 +121,7 @@ static bool take_command(const Essaim__Wire__Command *in, struct command *out)
 	take_owner(in->owner, &out->owner);
 	take_ballot(in->ballot, &out->ballot);
 	out->if_version = in->expect - 1;
+	out->ttl = in->ttl;
 	out->token = in->token;
 	out->token_expires_wall = in->token_expires_wall;
 	out->token_uses = in->token_uses;

@@ -425,6 +425,13 @@ enum command_kind {
 	COMMAND_ENGINE,   /* never in the log: value, a user's request to the master's engine */
 	/* of wire version 5 */
 	COMMAND_MEMBER_RENAME, /* subject; key: its new name */
+	COMMAND_MEMBER_TAGS,   /* subject; value: changes (proto/tag.h); key: see TAGS_FROM_FILE */
+	COMMAND_EVENT,         /* key: its name; value: its payload */
+	COMMAND_KV_PUT_TTL,    /* as COMMAND_KV_PUT; ttl */
+	/* Locks. key: the name; token: the ticket; epoch: the generation, filled in by the master. */
+	COMMAND_LOCK_ACQUIRE, /* ttl; if_version 0: refuse instead of queueing */
+	COMMAND_LOCK_RENEW,   /* never in the log */
+	COMMAND_LOCK_RELEASE,
 	COMMAND_KINDS
 };
 
@@ -467,6 +474,7 @@ struct command {
 	struct bytes key;
 	struct bytes value;
 	uint64_t if_version; /* NO_VERSION: none; 0: must not exist */
+	duration ttl;
 	/* tokens */
 	uint64_t token;
 	struct hash token_hash;

@@ -2,6 +2,8 @@
 
 #include "gossip/core.h"
 #include "gossip/ledger/capacity.h"
+#include "gossip/ledger/expiry.h"
+#include "gossip/tags.h"
 #include "gossip/membership/member.h"
 #include "gossip/membership/paths.h"
 #include "proto/setting.h"
@@ -518,6 +520,7 @@ static const char *restore_kv(struct gossip *g, char table, const struct input *
 		return "a row of the backup is there twice";
 	size_t size = kv_row_encode(&row, g->scratch, SCRATCH_SIZE);
 	if (size == 0 || !rows_put(&g->rows, full, (struct bytes){g->scratch, size}, false) ||
+	    (table == 'k' && !expiry_set(g, name, input->restore.expires_wall, false)) ||
 	    !capacity_holds_restore(g))
 		return "the backup does not fit into the ledger: raise ledger_size in [limits] and restart essaimd";
 	return NULL;
@@ -553,6 +556,10 @@ static void restore_row(struct gossip *g, const struct input *input)
 		break;
 	case RESTORE_REGISTRY:
 		why = restore_kv(g, 'r', input);
+		break;
+	case RESTORE_TAGS:
+		if (!tags_restore(g, input->restore.key, input->restore.value))
+			why = "the tags of a member in the backup are not legal, or do not fit into the ledger";
 		break;
 	case RESTORE_SETTING:
 		why = restore_setting(g, input);

@@ -4,8 +4,11 @@
 #include "gossip/core.h"
 
 #include "gossip/ledger/admit.h"
+#include "gossip/ledger/expiry.h"
+#include "gossip/ledger/locks.h"
 #include "gossip/membership/addresses.h"
 #include "gossip/settings.h"
+#include "gossip/tags.h"
 #include "proto/text.h"
 
 #define TOKENS_MAX 128
@@ -93,16 +96,18 @@ static enum outcome check_version(struct gossip *g, const struct command *c)
 	return (there ? row.version : 0) == c->if_version ? LEDGER_DONE : LEDGER_VERSION;
 }
 
-static void tell_changed(struct gossip *g, const struct command *c, uint64_t index)
+static void tell_changed(struct gossip *g, enum change_kind kind, const struct command *c, uint64_t index)
 {
-	core_trace(g, RULE_KV_CHANGED, 0, 0, (int64_t)index, 0, 0);
 	uint8_t *copy = effects_room(&g->out, c->key.size + c->value.size, false);
 	struct effect *effect = copy == NULL ? NULL : effects_add(&g->out, EFFECT_CHANGED);
 	if (effect == NULL) {
 		transaction_rows_anew(g); /* Watchers learn that they missed a change. */
 		return;
 	}
-	memcpy(copy, c->key.data, c->key.size);
+	effect->changed.kind = kind;
+	effect->changed.node = kind == CHANGE_MEMBER ? c->subject : c->request.origin;
+	if (c->key.size > 0)
+		memcpy(copy, c->key.data, c->key.size);
 	if (c->value.size > 0)
 		memcpy(copy + c->key.size, c->value.data, c->value.size);
 	effect->changed.key = (struct bytes){copy, c->key.size};
@@ -117,13 +122,18 @@ static enum outcome apply_kv(struct gossip *g, uint64_t index, const struct comm
 	enum outcome outcome = check_version(g, c);
 	if (outcome != LEDGER_DONE)
 		return outcome;
+	bool expires = c->kind == COMMAND_KV_PUT_TTL;
+	if (expires && (c->ttl < KEY_TTL_MIN || c->ttl > KEY_TTL_MAX || c->judged_wall > NEVER - c->ttl))
+		return LEDGER_MALFORMED;
+	expiry_set(g, c->key, expires ? c->judged_wall + c->ttl : 0, true);
 	struct bytes name = row_key(key, 'k', c->key);
 	if (c->kind == COMMAND_KV_DELETE) {
 		rows_delete(&g->rows, name);
 	} else {
 		ledger_put_kv(g, name, &(struct kv_row){index, c->judged_wall, c->value});
 	}
-	tell_changed(g, c, index);
+	core_trace(g, RULE_KV_CHANGED, 0, 0, (int64_t)index, 0, 0);
+	tell_changed(g, CHANGE_KEY, c, index);
 	return LEDGER_DONE;
 }
 
@@ -317,6 +327,8 @@ static enum outcome apply_member_gone(struct gossip *g, uint64_t index, const st
 		return LEDGER_LAST_NODE;
 	/* count_active used the row arena: read again */
 	get_member(g, c->subject, &row);
+	if (row.state == MEMBER_ACTIVE) /* Otherwise another member may have its name by now. */
+		tags_move(g, row.record.name, text_bytes(""));
 	row.state = removed ? MEMBER_REMOVED : MEMBER_LEFT;
 	row.changed_index = index;
 	row.changed_wall = c->judged_wall;
@@ -341,7 +353,18 @@ static enum outcome apply_addresses(struct gossip *g, const struct command *c)
 	return LEDGER_DONE;
 }
 
-static enum outcome apply_rename(struct gossip *g, const struct command *c)
+static enum outcome apply_tags(struct gossip *g, uint64_t index, const struct command *c)
+{
+	struct member_row row;
+	if (!get_member(g, c->subject, &row) || row.state != MEMBER_ACTIVE)
+		return LEDGER_MEMBER_UNKNOWN;
+	if (!tags_apply(g, row.record.name, c))
+		return LEDGER_TAGS_FULL;
+	tell_changed(g, CHANGE_MEMBER, c, index);
+	return LEDGER_DONE;
+}
+
+static enum outcome apply_rename(struct gossip *g, uint64_t index, const struct command *c)
 {
 	struct member_row row;
 	if (!admit_name_legal(&c->key) || !get_member(g, c->subject, &row) || row.state != MEMBER_ACTIVE)
@@ -349,6 +372,8 @@ static enum outcome apply_rename(struct gossip *g, const struct command *c)
 	if (name_taken(g, &(struct member_record){.key = row.record.key, .name = c->key}))
 		return LEDGER_NAME_TAKEN;
 	get_member(g, c->subject, &row); /* name_taken used the row arena. */
+	tags_move(g, row.record.name, c->key);
+	tell_changed(g, CHANGE_MEMBER, c, index);
 	row.record.name = c->key;
 	ledger_put_member(g, &row);
 	members_put(g, &row);
@@ -459,6 +484,7 @@ static enum outcome apply_kind(struct gossip *g, uint64_t index, const struct co
 	case COMMAND_KV_GET:
 	case COMMAND_MASTER_TRANSFER:
 	case COMMAND_ENGINE:
+	case COMMAND_LOCK_RENEW:
 	case COMMAND_KINDS:
 		return LEDGER_DONE;
 	case COMMAND_SEIZED:
@@ -472,13 +498,23 @@ static enum outcome apply_kind(struct gossip *g, uint64_t index, const struct co
 	case COMMAND_MEMBER_REKEY:
 		return apply_rekey(g, index, c);
 	case COMMAND_MEMBER_RENAME:
-		return apply_rename(g, c);
+		return apply_rename(g, index, c);
+	case COMMAND_MEMBER_TAGS:
+		return apply_tags(g, index, c);
+	case COMMAND_EVENT:
+		tell_changed(g, CHANGE_EVENT, c, index);
+		return LEDGER_DONE;
+	case COMMAND_LOCK_ACQUIRE:
+		return locks_acquire(g, index, c);
+	case COMMAND_LOCK_RELEASE:
+		return locks_release(g, index, c);
 	case COMMAND_LEVEL:
 		level_apply(g, c);
 		return LEDGER_DONE;
 	case COMMAND_CLAIM:
 		return apply_claim(g, c);
 	case COMMAND_KV_PUT:
+	case COMMAND_KV_PUT_TTL:
 	case COMMAND_KV_DELETE:
 		return apply_kv(g, index, c);
 	case COMMAND_TOKEN_CREATE:

@@ -1,6 +1,8 @@
 #include "gossip/ledger/capacity.h"
 
+#include "gossip/ledger/expiry.h"
 #include "gossip/membership/member.h"
+#include "proto/lock.h"
 #include "proto/registry.h"
 #include "proto/text.h"
 
@@ -212,6 +214,16 @@ static struct demand demand_of(const struct gossip *g, const struct command *c)
 {
 	if (c->kind == COMMAND_KV_PUT)
 		return put_demand(g, c);
+	if (c->kind == COMMAND_KV_PUT_TTL && gossip_kv_expiry(g, c->key) != 0)
+		return put_demand(g, c);
+	if (c->kind == COMMAND_KV_PUT_TTL)
+		return (struct demand){WRITE_USER,
+		                       put_demand(g, c).bytes + c->key.size + ROW_OVERHEAD};
+	if (c->kind == COMMAND_MEMBER_TAGS)
+		return (struct demand){WRITE_OPERATION,
+		                       2 * (NAME_MAX_SIZE + c->value.size + ROW_OVERHEAD)};
+	if (c->kind == COMMAND_LOCK_ACQUIRE)
+		return (struct demand){WRITE_OPERATION, LOCK_ROW_MAX + ROW_OVERHEAD};
 	if (c->kind == COMMAND_REGISTRY)
 		return transaction_demand(g, c);
 	if (c->kind == COMMAND_TOKEN_CREATE || adds_member(g, c))

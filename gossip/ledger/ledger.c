@@ -1,6 +1,8 @@
 #include "gossip/ledger/ledger.h"
 
 #include "gossip/core.h"
+#include "gossip/ledger/expiry.h"
+#include "gossip/ledger/locks.h"
 
 #define CHECKPOINT_EVERY SECOND
 #define CHECKPOINT_ROWS 200            /* one command dirties at most TOKENS_MAX rows and a few */
@@ -32,6 +34,12 @@ const char *outcome_text(enum outcome outcome)
 		"the joining node's essaim is too old for this cluster: install the version that the members run, then join",
 		"the change of key is not signed by the old and by the new key",
 		"it was proposed under an epoch that is over",
+		"the request is malformed",
+		"a node's tags would exceed the limit of 1024 bytes",
+		"the lock is held",
+		"the ticket has expired or was released",
+		"the lock has reached the limit of 128 waiters",
+		"the cluster has reached the limit of 1024 lock holders and waiters",
 	};
 	assert(outcome >= 0 && outcome < LEDGER_OUTCOMES);
 	return texts[outcome];
@@ -60,6 +68,7 @@ void ledger_init(struct gossip *g, struct carve *memory)
 	l->snapshot = carve(memory, l->snapshot_capacity);
 	l->value = carve(memory, ROW_VALUE_MAX);
 	l->checkpoint_at = NEVER;
+	locks_init(g, memory);
 }
 
 void ledger_loaded(struct gossip *g)
@@ -67,6 +76,8 @@ void ledger_loaded(struct gossip *g)
 	struct bytes key, value;
 	uint32_t cursor = 0;
 	g->ledger.members = g->ledger.tokens = 0;
+	g->ledger.expiry = (struct expiry){0};
+	locks_loaded(g);
 	level_loaded(g);
 	transaction_rows_anew(g);
 	while (rows_next(&g->rows, &cursor, &key, &value)) {
@@ -169,13 +180,15 @@ void ledger_checkpoint(struct gossip *g)
 
 void ledger_tick(struct gossip *g)
 {
+	locks_tick(g);
+	expiry_tick(g);
 	if (g->now.boot >= g->ledger.checkpoint_at && g->log.applied > g->ledger.checkpointed)
 		ledger_checkpoint(g);
 }
 
 instant ledger_deadline(const struct gossip *g)
 {
-	return g->ledger.checkpoint_at;
+	return instant_min(g->ledger.checkpoint_at, locks_deadline(g));
 }
 
 /* ---- snapshots: key size 2, value size 4, key, value; again and again ---- */

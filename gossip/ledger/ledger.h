@@ -11,6 +11,7 @@
  *     's' + "level"  one byte: level.h      's' + "capacity"  kv_row: capacity.h
  *     'w' + ring + page  writes.h
  *     'r' + kind + name  kv_row: transaction.h
+ *     'n', 'c' + name  tags.h       'e' + key  expiry.h       'l' + ticket (8)  locks.h
  *
  * Invariants
  *   1. Two nodes that applied the same index hold the same rows, epoch and claimant.
@@ -47,6 +48,12 @@ enum outcome {
 	LEDGER_WIRE_OLD = 16,
 	LEDGER_UNSIGNED = 17,
 	LEDGER_EPOCH = 18,
+	LEDGER_MALFORMED = 19,
+	LEDGER_TAGS_FULL = 20,
+	LEDGER_LOCK_HELD = 21,
+	LEDGER_LOCK_LOST = 22,
+	LEDGER_WAITERS_FULL = 23,
+	LEDGER_LOCKS_FULL = 24,
 	LEDGER_OUTCOMES
 };
 
@@ -57,7 +64,17 @@ struct result {
 
 #define NAMES_SEEN 32768 /* bits: with a thousand members one new name in thirty is looked for in vain */
 
+struct expiry {
+	instant next_wall; /* no key expires before this */
+	instant scan_at;
+	uint64_t proposed; /* index of the last delete that this node proposed */
+};
+
+struct locks;
+
 struct ledger {
+	struct locks *locks;
+	struct expiry expiry;
 	uint64_t epoch;
 	struct owner claimant; /* of that epoch */
 	struct ballot applied_ballot;

@@ -2,6 +2,7 @@
 
 #include "gossip/core.h"
 #include "gossip/ledger/capacity.h"
+#include "gossip/ledger/locks.h"
 #include "gossip/settings.h"
 #include "proto/text.h"
 
@@ -162,6 +163,8 @@ static void propose(struct gossip *g, const struct command *asked)
 		return;
 	}
 	c.judged_wall = g->now.wall;
+	if (c.kind == COMMAND_LOCK_ACQUIRE || c.kind == COMMAND_LOCK_RELEASE)
+		c.epoch = g->durable.generation.number;
 	uint64_t expected = g->log.last + 1;
 	g->route.inflight[expected % INFLIGHT_MAX] = c.request;
 	enum voters_going going = may_go(g, &c, &why);
@@ -183,6 +186,8 @@ static void master_takes(struct gossip *g, const struct command *c)
 		route_deliver(g, &c->request, &answer);
 	} else if (c->kind == COMMAND_KV_GET) {
 		read_row(g, c);
+	} else if (c->kind == COMMAND_LOCK_RENEW) {
+		locks_renew(g, c);
 	} else if (c->kind == COMMAND_MASTER_TRANSFER) {
 		hand_over_ask(g, c);
 	} else if (c->kind == COMMAND_ENGINE) {
@@ -196,7 +201,7 @@ static void master_takes(struct gossip *g, const struct command *c)
 static bool request_legal(node_id from, const struct command *c)
 {
 	bool kv = c->kind == COMMAND_KV_PUT || c->kind == COMMAND_KV_DELETE ||
-	          c->kind == COMMAND_KV_GET;
+	          c->kind == COMMAND_KV_GET || c->kind == COMMAND_KV_PUT_TTL;
 	if (c->kind == COMMAND_MEMBER_REKEY && c->subject != from)
 		return false;
 	return c->request.origin == from && c->kind != COMMAND_CLAIM && c->kind != COMMAND_NOOP &&
@@ -259,7 +264,7 @@ static void send_pending(struct gossip *g, struct pending *p)
 		relay_doubt(g, to, 0);
 	p->sent_to = to;
 	p->copies++;
-	if (c.kind != COMMAND_KV_GET)
+	if (c.kind != COMMAND_KV_GET && c.kind != COMMAND_LOCK_RENEW)
 		p->may_commit = true;
 	if (to == g->self) {
 		master_takes(g, &c);
@@ -414,7 +419,7 @@ void route_engine_answer(struct gossip *g, const struct input *input)
 void route_on_answer(struct gossip *g, node_id from, const struct answer *m)
 {
 	struct pending *p = pending_of(g, m->request.sequence);
-	if (p == NULL || m->request.origin != g->self ||
+	if (locks_on_notice(g, m) || p == NULL || m->request.origin != g->self ||
 	    m->request.incarnation != g->durable.incarnation.number)
 		return;
 	p->unanswered = 0;

@@ -74,10 +74,16 @@ static bool asked_for(const struct gossip *g, const struct command *c, uint64_t 
 	return c->kind == COMMAND_SEIZED || c->request.origin != 0;
 }
 
+/* Programs send these in large numbers, which must not displace the records of administration. */
+static bool is_user_data(const struct command *c)
+{
+	return c->kind == COMMAND_KV_PUT || c->kind == COMMAND_KV_PUT_TTL || c->kind == COMMAND_KV_DELETE ||
+	       c->kind == COMMAND_EVENT || c->kind == COMMAND_LOCK_ACQUIRE || c->kind == COMMAND_LOCK_RELEASE;
+}
+
 static bool names_a_key(const struct command *c)
 {
-	return c->kind == COMMAND_KV_PUT || c->kind == COMMAND_KV_DELETE ||
-	       c->kind == COMMAND_SETTING_PUT;
+	return is_user_data(c) || c->kind == COMMAND_SETTING_PUT;
 }
 
 static node_id subject_of(const struct command *c)
@@ -108,8 +114,7 @@ void writes_note(struct gossip *g, uint64_t index, const struct command *c, enum
 	if (names_a_key(c))
 		row.key = (struct bytes){c->key.data,
 			c->key.size < WRITE_KEY_MAX ? c->key.size : WRITE_KEY_MAX};
-	bool keys = c->kind == COMMAND_KV_PUT || c->kind == COMMAND_KV_DELETE;
-	add(g, keys ? WRITES_OF_KEYS : WRITES_OF_CLUSTER, &row);
+	add(g, is_user_data(c) ? WRITES_OF_KEYS : WRITES_OF_CLUSTER, &row);
 }
 
 /* ---- views ---- */

@@ -37,6 +37,15 @@ struct words {
 static struct words words_of(const struct write_row *w, bool from_backup)
 {
 	switch (w->kind) {
+	case COMMAND_MEMBER_TAGS:
+		return (struct words){"node", "set"};
+	case COMMAND_EVENT:
+		return (struct words){"event", "send"};
+	case COMMAND_LOCK_ACQUIRE:
+		return (struct words){"lock", "acquire"};
+	case COMMAND_LOCK_RELEASE:
+		return (struct words){"lock", "release"};
+	case COMMAND_KV_PUT_TTL:
 	case COMMAND_KV_PUT:
 		return (struct words){"kv", "put"};
 	case COMMAND_KV_DELETE:
@@ -64,6 +73,7 @@ static struct words words_of(const struct write_row *w, bool from_backup)
 		                   : (struct words){"master", "seize"};
 	case COMMAND_NOOP:
 	case COMMAND_KV_GET:
+	case COMMAND_LOCK_RENEW:
 	case COMMAND_MASTER_TRANSFER:
 	case COMMAND_LEVEL:
 	case COMMAND_MEMBER_ADDRESSES:

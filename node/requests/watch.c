@@ -143,7 +143,7 @@ static json_t *change_json(const struct effect *e)
 
 void watch_changed(struct watch *watch, const struct effect *effect)
 {
-	if (watch->body->control == NULL)
+	if (watch->body->control == NULL || effect->changed.kind != CHANGE_KEY)
 		return;
 	struct client *client;
 	TAILQ_FOREACH(client, &watch->body->control->clients, link) {

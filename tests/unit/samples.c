@@ -257,6 +257,7 @@ void walk_command(struct walk *w, struct command *c)
 	for (uint32_t i = 0; i < c->change_count; i++)
 		change(w, &c->changes[i]);
 	bytes(w, &c->who, 0, WHO_MAX_SIZE);
+	any_i64(w, &c->ttl);
 }
 
 static void grant(struct walk *w, struct grant *g)
