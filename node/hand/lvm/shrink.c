@@ -99,7 +99,9 @@ static void examine_file_system(struct shrink *s)
 		refuse("only ext3 and ext4 can be shrunk, and %s holds %.40s(see: wipefs %s)",
 		       s->path, found ? text : "unknown data ", s->path);
 	free(text);
-	text = tool_output(WORDS(required_tool(PROGRAM_EXT_HEADER), "-h", s->path));
+	text = tool_run(WORDS(required_tool(PROGRAM_EXT_HEADER), "-h", s->path), &found);
+	if (!found)
+		refuse("the file system is damaged: e2fsck -f %s", s->path);
 	/* The label and the mount point come first, and are anybody's text. */
 	const char *header = text;
 	while (strstr(header, "\nFilesystem magic number:") != NULL)
