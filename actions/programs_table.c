@@ -115,12 +115,13 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .finish = true, .input = true, .options = "",
-		.words = "show define accept undefine start shutdown stop reboot reset pause resume manual automatic rename halt off "
+		.words = "attach-state detach-state drop-state "
+		         "show define accept undefine start shutdown stop reboot reset pause resume manual automatic rename halt off "
 		         "describe release media grow",
 		.deadline = MINUTE, .output_max = KILOBYTES(64),
 	},
 	[PROGRAM_VIRT_WATCH] = {
-		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .words = "watch", .options = "",
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .words = "watch watch-state", .options = "",
 	},
 	/* Never --force: without it the device is opened for itself alone. */
 	[PROGRAM_WIPE] = {

@@ -1,5 +1,6 @@
 #include "actions/verbs.h"
 
+#include "actions/vm/verb_drbd_fence.h"
 #include "actions/vm/verb_vm_sync.h"
 
 static const struct verb *const list[] = {
@@ -31,6 +32,9 @@ static const struct verb *const list[] = {
 	&verb_vm_may_start,
 	&verb_node_declare_dead,
 	&verb_node_back,
+	&verb_drbd_outdate,
+	&verb_drbd_resynced,
+	&verb_drbd_use_copy,
 	&verb_node_evacuate,
 	&verb_node_restore,
 	&verb_vm_arm,

@@ -29,6 +29,7 @@
 #include "proto/text.h"
 #include "node/net/tunnel.h"
 #include "node/net/udp.h"
+#include "node/upkeep/drbd_upkeep.h"
 #include "node/upkeep/host_back.h"
 #include "node/upkeep/vm_boot.h"
 #include "node/upkeep/vm_guard.h"
@@ -208,7 +209,7 @@ static int open_parts(struct body *b, struct error *error)
 	b->rekeyed = rekeyed_create(b);
 	if (b->hand == NULL || b->watch == NULL || b->observer == NULL || b->dns == NULL || b->links == NULL || b->storage == NULL ||
 	    b->checkup == NULL || b->vm_boot == NULL || b->host_back == NULL || b->tunnels == NULL || b->vm_notes == NULL ||
-	    b->vm_guard == NULL || b->vm_restart == NULL || b->rekeyed == NULL)
+	    b->vm_guard == NULL || b->vm_restart == NULL || b->rekeyed == NULL || !drbd_upkeep_start(b))
 		return error_set(error, -ENOMEM, "out of memory");
 	b->http = http_open(b);
 	return 0;

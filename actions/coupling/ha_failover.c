@@ -6,6 +6,7 @@
 #include "actions/coupling/ha_internal.h"
 
 #include "actions/vm/vm_elsewhere.h"
+#include "actions/vm/vm_replicas.h"
 #include "proto/text.h"
 
 #define WHO "master, its host being silent"
@@ -54,8 +55,11 @@ static void start_elsewhere(struct ha *ha, const struct engine_view *view,
 	if (attempt == NULL || now < attempt->again_at ||
 	    !vm_elsewhere_host(view, due->from, attempt->tried, host))
 		return;
+	/* A machine on DRBD has only one other host, which the operation finds. */
+	bool replicated = vm_find(view, due->name, &ha->kept, NULL) &&
+	                  vm_replicas_of(view, &ha->kept.row)->count > 0;
 	ha_request_start(ha, WHO, due->name,
-	                 attempt->tried == 0 && !any_in_doubt(view) ? "" : host);
+	                 replicated || (attempt->tried == 0 && !any_in_doubt(view)) ? "" : host);
 	attempt->tried++;
 	attempt->again_at = now + RETRY;
 }

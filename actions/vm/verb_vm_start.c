@@ -203,6 +203,7 @@ static const struct verb_step revised_steps[] = {
 	TAKE_OUT(vm_release),
 	MAY_RUN,
 	ACTIVATE_VOLUMES(NEW),
+	ATTACH_STATE(NEW),
 	START_OR_DEFINE,
 	QUESTION("see that it has the same disks here", NEW, vm_arrives, vm_describe, vm_judge_arrival),
 	START_DEFINED,

@@ -1,11 +1,12 @@
 /*
  * vm_activation.h: steps that map a machine's shared logical volumes on the host where it starts,
- * and unmap them on the host that it leaves. They skip a machine without such volumes.
+ * and unmap them on the host that it leaves. They also promote and demote its DRBD disks, and
+ * skip a machine that has neither.
  */
 #ifndef ESSAIM_VM_ACTIVATION_H
 #define ESSAIM_VM_ACTIVATION_H
 
-#include "actions/vm/vm_steps.h"
+#include "actions/vm/vm_replica_steps.h"
 
 #define VM_SHARED_VOLUMES_MAX 40 /* one command line names them all */
 
@@ -18,6 +19,7 @@ BUILD(vm_deactivate_volumes);
 JUDGE(vm_volumes_deactivated);
 
 #define ACTIVATE_VOLUMES(target)                                                                   \
+	PROMOTE_REPLICAS(target),                                                                  \
 	{                                                                                          \
 		.name = "activate its shared volumes", .where = (target),                          \
 		.check = vm_may_activate, .act = {vm_activate_volumes, NULL},                      \
@@ -25,6 +27,7 @@ JUDGE(vm_volumes_deactivated);
 		.timeout = CHANGING                                                                \
 	}
 #define DEACTIVATE_VOLUMES(target)                                                                 \
+	DEMOTE_REPLICAS(target),                                                                   \
 	{                                                                                          \
 		.name = "deactivate its shared volumes", .where = (target),                        \
 		.check = vm_must_deactivate,                                                       \

@@ -4,6 +4,7 @@
 
 #include "actions/vm/vm_disks.h"
 #include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/shell.h"
 #include "proto/text.h"
@@ -67,7 +68,7 @@ void vm_object_to_local(const struct engine_view *view, const struct vm_seen *vm
 			step_why_more(why, edit, "a %s device of its host is passed through to it",
 			              need.source);
 		else if ((checks & PORTABLE_STATE) && vm_need_is_state(&need) &&
-		         !need_is_shared(view, &need))
+		         !need_is_shared(view, &need) && !vm_state_is_replicated(view, vm))
 			object_to_state(&need, why);
 		else if ((checks & PORTABLE_UNDERSTOOD) && need.kind == NEED_UNKNOWN)
 			step_why_more(why, edit, "not everything that it needs is known: %s",
@@ -160,6 +161,7 @@ bool vm_can_fail_over(const struct engine_view *view, const struct vm_row *row,
 	if (vm_armed(row) && vm.needs.state != NEEDS_RESOLVED)
 		return true;
 	vm_object_to_local(view, &vm, PORTABLE_DISKS | PORTABLE_STATE | PORTABLE_UNDERSTOOD, why);
+	vm_object_to_restart(view, row, vm_state_alive(vm.state), why);
 	return why->text[0] == '\0';
 }
 

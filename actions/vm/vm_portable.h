@@ -3,7 +3,7 @@
  *
  *                                  move                      failover (the old host is dead)
  *     disks, backing files         must be shared            must be shared
- *     UEFI variables, TPM state    are copied                must be shared
+ *     UEFI variables, TPM state    are copied                must be shared, or replicated by DRBD
  *     snapshots, checkpoints       refuse the move           their metadata stays behind
  *     saved memory                 refuses the move          stays behind
  *     host devices, unknown parts  refuse the move           refuse it

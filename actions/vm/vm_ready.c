@@ -11,6 +11,7 @@
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_disks.h"
 #include "actions/vm/vm_portable.h"
+#include "actions/vm/vm_replicas.h"
 #include "proto/shell.h"
 #include "actions/vm/vm_since_boot.h"
 
@@ -264,6 +265,7 @@ int vm_startable(const struct plan_context *context, const struct vm_place *plac
 	o->shuts_down = place->shuts_down;
 	vm_walk(context->view, consider, o);
 	object_to_storages(o);
+	vm_object_to_replicas(o->view, place->row, o->node.id, false, why);
 	if (o->placed != o->node.id) {
 		if (o->left)
 			object_to_failover(o, place->row, arguments_get(context->arguments, "without_state") != NULL);

@@ -1,6 +1,7 @@
 #include "node/cli/commands.h"
 #include "node/cli/add/add.h"
 #include "node/cli/auth.h"
+#include "node/cli/drbd_override.h"
 #include "node/cli/examine.h"
 #include "node/cli/backup.h"
 #include "node/cli/catch_up.h"
@@ -83,6 +84,7 @@ const struct command commands[] = {
 #include "node/cli/commands/vm_define.inc"
 #include "node/cli/commands/vm_power.inc"
 #include "node/cli/commands/drbd.inc"
+#include "node/cli/commands/drbd_override.inc"
 #include "node/cli/commands/doctor.inc"
 	{0},
 };

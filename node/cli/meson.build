@@ -10,6 +10,7 @@ cli_sources = files(
   'complete_shells.c',
   'confirm.c',
   'console.c',
+  'drbd_override.c',
   'examine.c',
   'fail.c',
   'help.c',

@@ -55,6 +55,7 @@ static const struct verb verbs[] = {
 	{"vm console", true, CLUSTER, verb_vm_console},
 	{"vm why", false, CLUSTER, verb_vm_why},
 	{"vm permit", false, ANYTHING, verb_vm_permit}, /* asked by libvirt's hook */
+	{"drbd resume", true, MEMBERSHIP, verb_drbd_resume},
 	{"vm start", true, MEMBERSHIP, verb_vm_start_alone}, /* without a master; else it is an operation */
 	{"drbd list", false, CLUSTER, verb_drbd_list},
 	{"drbd show", false, CLUSTER, verb_drbd_list},

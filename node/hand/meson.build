@@ -30,8 +30,10 @@ essaim_lvm = executable('essaim-lvm', lvm_sources,
   c_args: strict, dependencies: [actions, proto], install: true, install_dir: libexec)
 drbd_sources = files(
   'drbd/build.c',
+  'drbd/fence.c',
   'drbd/main.c',
   'drbd/resource.c',
+  'drbd/roles.c',
   'drbd/run.c',
   'drbd/state.c',
 )
@@ -55,6 +57,8 @@ virt_sources = files(
   'virt/ready.c',
   'virt/setup.c',
   'virt/state.c',
+  'virt/state_mirror.c',
+  'virt/state_slots.c',
   'virt/survey.c',
   'virt/watch.c',
   'virt/words.c',

@@ -2,6 +2,7 @@ node_sources += files(
   'backup.c',
   'backup_lines.c',
   'drbd_holders.c',
+  'drbd_resume.c',
   'forming.c',
   'inquiry.c',
   'locate.c',

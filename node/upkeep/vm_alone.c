@@ -18,11 +18,15 @@
 #include "node/journal.h"
 #include "actions/programs.h"
 #include "proto/vm.h"
+#include "actions/vm/vm_replica_steps.h"
+#include "node/body_clock.h"
+#include "node/runner/engine_body.h"
+#include "node/upkeep/drbd_upkeep.h"
 
 struct alone {
 	struct body *body;
 	uint64_t client;
-	enum { STARTS, DEFINES, STARTS_AGAIN } step;
+	enum { STARTS, DEFINES, STARTS_AGAIN, PROMOTES, LOADS_STATE } step;
 	char name[VM_NAME_MAX + 1], uuid[VM_UUID_TEXT];
 	_Alignas(16) uint8_t memory[VM_ROW_ARENA];
 	struct vm_row row;
@@ -50,6 +54,36 @@ static bool run(struct alone *a, const char *word, struct bytes input)
 	return hand_run(a->body->hand, &request, on_ended, a) != 0;
 }
 
+static const struct engine_view *view_of(const struct alone *a)
+{
+	struct now now;
+	body_clock_read(&now);
+	return engine_body_view(a->body->engine, &now);
+}
+
+/* Its DRBD resources come first. Without a master they are promoted only while their peer is connected. */
+static bool begin(struct alone *a)
+{
+	struct command_line command = {.program = PROGRAM_DRBD};
+	const struct engine_view *view = view_of(a);
+	command_word(&command, "promote");
+	vm_replicas_add(view, vm_replicas_of(view, &a->row), a->row.node, true, &command);
+	a->step = command.input_size > 0 ? PROMOTES : STARTS;
+	a->body->vm_alone = a->name;
+	return a->step == STARTS ? run(a, "start", (struct bytes){NULL, 0}) : drbd_upkeep_run(a->body, &command, on_ended, a);
+}
+
+static bool load_state_or_start(struct alone *a)
+{
+	struct command_line command = {0};
+	const struct vm_replicas *replicas = vm_replicas_of(view_of(a), &a->row);
+	a->step = a->step == PROMOTES && replicas->has_state ? LOADS_STATE : STARTS;
+	if (a->step == STARTS)
+		return run(a, "start", (struct bytes){NULL, 0});
+	vm_call_attach_state(&a->row, &replicas->state, "start", &command);
+	return drbd_upkeep_run(a->body, &command, on_ended, a);
+}
+
 static void finish(struct alone *a, const struct hand_result *r)
 {
 	struct client *c = control_client(a->body->control, a->client);
@@ -75,6 +109,8 @@ static void on_ended(void *context, const struct hand_result *r)
 	} else if (r->outcome == HAND_EXITED && r->code == VIRT_DONE && a->step == DEFINES) {
 		a->step = STARTS_AGAIN;
 		goes_on = run(a, "start", (struct bytes){NULL, 0});
+	} else if (r->outcome == HAND_EXITED && r->code == 0 && (a->step == PROMOTES || a->step == LOADS_STATE)) {
+		goes_on = load_state_or_start(a);
 	}
 	if (!goes_on)
 		finish(a, r);
@@ -146,7 +182,7 @@ void verb_vm_start_alone(struct client *c, const json_t *args)
 	client_limit(c, c->patience + ANSWER_GRACE);
 	if (node != NULL)
 		client_refuse(c, 1, "essaim vm show NAME", "'vm start --without-master' was refused", "when '%s' was last heard it ran there", node);
-	else if (run(a, "start", (struct bytes){NULL, 0}))
+	else if (begin(a))
 		a = NULL;
 	else
 		client_refuse(c, 1, "essaim status", "'vm start' failed", "out of memory");

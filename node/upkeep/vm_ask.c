@@ -19,12 +19,19 @@ void vm_ask_ha(struct body *body, struct ha *ha)
 		submit(body, &input);
 }
 
-void vm_ask_carry(struct body *body, duration patience)
+void vm_ask_operation(struct body *body, const char *noun, const char *verb, const struct arguments *arguments, duration patience)
 {
 	static struct engine_request request; /* both large, and one thread */
 	static uint8_t bytes[ENGINE_BYTES_MAX];
 	struct command command = {.kind = COMMAND_ENGINE, .if_version = NO_VERSION};
-	request = (struct engine_request){.ask = ASK_START, .detach = true, .who = "essaimd", .noun = "node", .verb = "carry"};
+	request = (struct engine_request){.ask = ASK_START, .detach = true, .who = "essaimd", .arguments = *arguments};
+	say(request.noun, sizeof request.noun, "%s", noun);
+	say(request.verb, sizeof request.verb, "%s", verb);
 	command.value = (struct bytes){bytes, engine_request_encode(&request, bytes, sizeof bytes)};
 	submit(body, &(struct input){.kind = INPUT_REQUEST, .request = {.command = &command, .patience = patience}});
+}
+
+void vm_ask_carry(struct body *body, duration patience)
+{
+	vm_ask_operation(body, "node", "carry", &(struct arguments){0}, patience);
 }

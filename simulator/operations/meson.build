@@ -1,5 +1,6 @@
 simulator_sources += files(
   'crowd.c',
+  'fencing.c',
   'hosts.c',
   'hosts_check.c',
   'hosts_dead.c',

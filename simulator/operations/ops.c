@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "simulator/operations/crowd.h"
+#include "simulator/operations/fencing.h"
 #include "simulator/operations/model.h"
 
 const char ops_usage[] =
@@ -17,7 +18,9 @@ const char ops_usage[] =
     "their\n"
     "      answers: every crash point of every step for every node, every cancel and change of\n"
     "      master; drawn ones of all kinds; a thousand operations and a killed master; list: the\n"
-    "      rules that --weaken can switch off\n";
+    "      rules that --weaken can switch off\n"
+    "  essaim-sim ops fencing\n"
+    "      every order of link cuts, crashes and late commits on a DRBD pair: no machine starts on a stale copy\n";
 
 static const struct {
 	const char *name, *of, *sentence;
@@ -141,6 +144,8 @@ int verb_ops(int argc, char **argv)
 			asked.thousand = true;
 		else if (!strcmp(argv[i], "model") && i + 1 < argc)
 			asked.model = argv[++i];
+		else if (!strcmp(argv[i], "fencing") && argc == 3)
+			return fencing_explore();
 		else if (!strcmp(argv[i], "list"))
 			return list();
 		else if (!strcmp(argv[i], "--seeds") && i + 1 < argc &&

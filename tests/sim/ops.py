@@ -61,6 +61,12 @@ def check_models():
     test("every model ran to its end", code == 0, err)
 
 
+def check_fencing():
+    code, parts, err = ops("fencing")
+    test("no machine starts on a stale DRBD copy, unless a rule of fencing is switched off",
+         code == 0 and [part["violations"] for part in parts] == [0, 1, 1, 1, 1], f"{parts} {err}")
+
+
 def check_weakened():
     listed = subprocess.run([sys.argv[1], "ops", "list"], capture_output=True, text=True, timeout=60).stdout
     names = [name for name, of, *_ in map(str.split, listed.splitlines()) if of == "engine"]
@@ -83,6 +89,7 @@ if len(sys.argv) != 2:
 check_strong()
 check_models()
 check_weakened()
+check_fencing()
 code, _, err = ops("--weaken", "nonsense")
 test("an unknown rule is answered with all there are",
      code == 2 and not _ and "'nonsense'" in err and "journal" in err, err)

@@ -75,6 +75,8 @@ unit_tests = {
   'relay': {'sources': ['test_relay.c', 'band.c'], 'deps': [gossip]},
   'vm_needs': {'sources': ['test_vm_needs.c'], 'deps': [actions]},
   'vm_names': {'sources': ['test_vm_names.c'], 'deps': [actions]},
+  'replicas': {'sources': ['test_replicas.c'], 'deps': [actions]},
+  'state_slots': {'sources': ['test_state_slots.c', '../../node/hand/virt/state_slots.c'], 'deps': [actions]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.

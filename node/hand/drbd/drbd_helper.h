@@ -68,6 +68,8 @@ struct resource_state {
 
 /* The module's major version, 8 or 9. Refuses if the module or the tools are missing. */
 int module_version(void);
+/* NULL: it is not up. Valid until the next call of this or resource_state. */
+const struct drbd_resource *resource_report(const char *name);
 struct resource_state resource_state(const char *name);
 /* Connected and UpToDate on both sides, with no resync or verification running. */
 bool state_is_settled(const struct resource_state *state);

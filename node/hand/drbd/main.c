@@ -5,9 +5,12 @@
 #include <string.h>
 
 #include "node/hand/drbd/drbd_helper.h"
+#include "node/hand/drbd/fence.h"
 
 static const struct helper_word *const tables[] = {
     build_words,
+    fence_words,
+    role_words,
 };
 
 static const struct helper_word *find_word(const char *name)

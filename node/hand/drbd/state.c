@@ -41,7 +41,7 @@ static struct resource_state summarize(const struct drbd_resource *resource)
 	return state;
 }
 
-struct resource_state resource_state(const char *name)
+const struct drbd_resource *resource_report(const char *name)
 {
 	static struct drbd_seen seen;
 	bool complete = false;
@@ -53,7 +53,12 @@ struct resource_state resource_state(const char *name)
 		complete |= drbd_events_line(&seen, text) == DRBD_LINE_COMPLETE;
 	if (!complete)
 		fail("'drbdsetup events2' did not report the whole state of '%s'", name);
-	const struct drbd_resource *resource = drbd_resource_named(&seen, name);
+	return drbd_resource_named(&seen, name);
+}
+
+struct resource_state resource_state(const char *name)
+{
+	const struct drbd_resource *resource = resource_report(name);
 	return resource == NULL ? (struct resource_state){.done = -1} : summarize(resource);
 }
 

@@ -8,6 +8,7 @@
 
 #include "node/hand/virt/setup.h"
 #include "node/hand/virt/state.h"
+#include "node/hand/virt/state_mirror.h"
 #include "node/hand/virt/survey.h"
 #include "node/hand/virt/virt.h"
 #include "node/hand/virt/volumes.h"
@@ -156,6 +157,9 @@ static virConnectPtr open_libvirt(bool limited)
 
 int main(int argc, char **argv)
 {
+	int mirrored = state_mirror_main(argc, argv);
+	if (mirrored >= 0)
+		return mirrored;
 	virSetErrorFunc(NULL, keep_silent);
 	if (virEventRegisterDefaultImpl() < 0 || virInitialize() < 0)
 		return virt_failed();

@@ -28,6 +28,8 @@ static int look_at_disk(const struct vm_need *disk, bool starting)
 	if (!S_ISBLK(file.st_mode) || (disk->flags & (NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)))
 		return VIRT_DONE;
 	int fd = open(disk->source, O_RDONLY | O_EXCL | O_CLOEXEC);
+	if (fd < 0 && errno == EMEDIUMTYPE && !starting) /* a DRBD Secondary, which a start promotes */
+		return VIRT_DONE;
 	if (fd < 0)
 		return virt_fail(VIRT_REFUSED, "its disk %s cannot be used: %s%s", disk->source, strerror(errno),
 		                 errno == EBUSY ? "\tlsblk" : "");

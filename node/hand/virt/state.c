@@ -70,7 +70,7 @@ static int read_entry(const FTSENT *entry, const char *name, json_t *files)
 }
 
 /* A file or a folder, as an object from relative names to contents. NULL: the error is printed. */
-static json_t *read_state(const char *path)
+json_t *read_state(const char *path)
 {
 	char *const roots[] = {(char *)path, NULL};
 	json_t *files = json_object();
@@ -193,7 +193,7 @@ static int replace_file(const char *root, const char *name, const json_t *conten
 	           : virt_fail(VIRT_FAILED, "cannot write %s: %s", path, strerror(errno));
 }
 
-static int write_state(const char *root, json_t *files)
+int write_state(const char *root, json_t *files)
 {
 	const char *name;
 	json_t *contents;

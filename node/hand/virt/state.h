@@ -15,7 +15,13 @@
 #ifndef ESSAIM_VIRT_STATE_H
 #define ESSAIM_VIRT_STATE_H
 
+#include <jansson.h>
+
 #include "node/hand/virt/virt.h"
+
+/* One file or folder, in the format above. NULL: the error is printed. */
+json_t *read_state(const char *path);
+int write_state(const char *root, json_t *files);
 
 int virt_export(virConnectPtr libvirt, virDomainPtr domain);
 int virt_import(virConnectPtr libvirt, const struct vm_uuid *uuid);

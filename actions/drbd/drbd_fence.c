@@ -1,0 +1,95 @@
+#include "actions/drbd/drbd_fence.h"
+
+#include <string.h>
+
+static bool is(const char *a, const char *b)
+{
+	return strcmp(a, b) == 0;
+}
+
+static enum drbd_disk disk_of(const char *state)
+{
+	if (is(state, "UpToDate"))
+		return DRBD_DISK_UP_TO_DATE;
+	if (is(state, "Consistent"))
+		return DRBD_DISK_CONSISTENT;
+	return is(state, "Outdated") ? DRBD_DISK_OUTDATED : DRBD_DISK_UNUSABLE;
+}
+
+struct drbd_local drbd_local_of(const struct drbd_resource *resource)
+{
+	if (resource == NULL || resource->volume_count == 0)
+		return (struct drbd_local){0};
+	const struct drbd_peer *peer = &resource->peers[0];
+	const struct drbd_peer_volume *copy = &peer->volumes[0];
+	bool has_peer = resource->peer_count > 0;
+	struct drbd_local local = {
+	    .up = true,
+	    .disk = disk_of(resource->volumes[0].disk),
+	    .primary = is(resource->role, "Primary"),
+	    .suspended = resource->suspended,
+	    .connected = has_peer && is(peer->connection, "Connected"),
+	    .standalone = !has_peer || is(peer->connection, "StandAlone"),
+	    .options_rejected = has_peer && peer->said == DRBD_SAID_OPTIONS,
+	};
+	if (!local.connected || peer->volume_count == 0)
+		return local;
+	local.peer_primary = is(peer->role, "Primary");
+	local.peer_diskless = is(copy->disk, "Diskless") || is(copy->disk, "Failed");
+	local.in_sync =
+	    local.disk == DRBD_DISK_UP_TO_DATE && is(copy->disk, "UpToDate") &&
+	    copy->out_of_sync == 0 &&
+	    (is(copy->replication, "Established") || strncmp(copy->replication, "Verify", 6) == 0);
+	return local;
+}
+
+bool drbd_is_frozen(const struct drbd_local *local)
+{
+	return local->primary && local->suspended && !local->connected &&
+	       local->disk == DRBD_DISK_UP_TO_DATE;
+}
+
+bool drbd_peer_misses_writes(const struct drbd_local *local)
+{
+	if (local->disk != DRBD_DISK_UP_TO_DATE)
+		return false;
+	return local->connected ? local->peer_diskless : local->primary && !local->suspended;
+}
+
+enum drbd_answer drbd_outdate_peer(struct drbd_row *row, uint64_t version, int side,
+                                   enum drbd_request request, bool peer_has_machine)
+{
+	bool per_disk = row->kind == DRBD_PER_DISK;
+	uint64_t *mark = &row->copies[1 - side].outdated;
+	if (row->copies[side].outdated != 0 && (per_disk || request == DRBD_CLAIM))
+		return DRBD_SELF_OUTDATED;
+	/* If the link breaks during a live migration, both sides claim. The guest's side must win.
+	 */
+	if (per_disk && request == DRBD_CLAIM && peer_has_machine)
+		return DRBD_PEER_HAS_MACHINE;
+	*mark = (*mark > version ? *mark : version) + 1;
+	return DRBD_GRANTED;
+}
+
+bool drbd_clear_peer(struct drbd_row *row, int side, uint64_t mark)
+{
+	if (mark == 0 || row->copies[1 - side].outdated != mark)
+		return false;
+	row->copies[1 - side].outdated = 0;
+	return true;
+}
+
+enum drbd_promotion drbd_judge_promotion(const struct drbd_row *row, int side,
+                                         const struct drbd_local *local)
+{
+	/* Its mark stays while there is no master, but the stack is needed to start machines. */
+	if (row->kind == DRBD_CLASSIC && local->in_sync)
+		return DRBD_PROMOTE;
+	if (row->copies[side].outdated != 0 || local->disk == DRBD_DISK_OUTDATED)
+		return DRBD_REFUSE_OUTDATED;
+	if (local->disk == DRBD_DISK_UNUSABLE)
+		return DRBD_REFUSE_DISK;
+	if (local->peer_primary && row->kind == DRBD_PER_DISK)
+		return DRBD_PEER_IS_PRIMARY;
+	return local->connected && !local->peer_diskless ? DRBD_PROMOTE : DRBD_CLAIM_FIRST;
+}

@@ -1,0 +1,73 @@
+/*
+ * drbd_fence.h: decides which copy of a managed DRBD resource may be used. The master, the daemon,
+ * essaim-drbd and the simulator all decide with these functions.
+ *
+ * A disconnected Secondary still calls itself UpToDate, so the resource's row marks the copy that
+ * lacks writes as outdated.
+ *
+ * Invariants
+ *   1. A per-disk resource completes no write without its peer, and no resource is promoted without
+ *      its peer, until a claim is committed. A claim marks the peer and fails on a marked copy.
+ *   2. Every commit gives the mark a new value, even if the copy was marked already.
+ *   3. Only the other host clears a mark. It reads the value, then sees both copies in sync, and
+ *      names the value in its request. A request that a later claim overtook therefore fails.
+ *   4. A classic stack does not freeze, so both its copies can be marked.
+ */
+#ifndef ESSAIM_DRBD_FENCE_H
+#define ESSAIM_DRBD_FENCE_H
+
+#include "proto/drbd_row.h"
+
+#define DRBD_PEER_WAIT (30 * SECOND) /* after a boot; DRBD tries to connect every 10 s */
+
+/* ---- one host's kernel ---- */
+
+enum drbd_disk {
+	DRBD_DISK_UNUSABLE, /* missing, failed or partly synchronized */
+	DRBD_DISK_OUTDATED,
+	DRBD_DISK_CONSISTENT, /* attached, and has not met its peer since */
+	DRBD_DISK_UP_TO_DATE,
+};
+
+struct drbd_local {
+	enum drbd_disk disk;
+	bool up, primary, suspended;
+	bool connected, standalone, options_rejected;
+	bool peer_primary, peer_diskless;
+	bool in_sync; /* connected, both UpToDate, and no block is known to differ */
+};
+
+/* `resource` may be NULL: it is not up. */
+struct drbd_local drbd_local_of(const struct drbd_resource *resource);
+bool drbd_is_frozen(const struct drbd_local *local);
+/* Whether writes can complete here that the peer does not store. */
+bool drbd_peer_misses_writes(const struct drbd_local *local);
+
+/* ---- the ledger; `side` is the requester's position in the row ---- */
+
+enum drbd_request {
+	DRBD_CLAIM,  /* may this copy go on alone? */
+	DRBD_REPORT, /* it already does: DRBD calls no handler for an orderly disconnect */
+};
+
+enum drbd_answer { DRBD_GRANTED, DRBD_SELF_OUTDATED, DRBD_PEER_HAS_MACHINE };
+
+/* `version` is the row's. `peer_has_machine`: the disk's machine is placed on the other host. */
+enum drbd_answer drbd_outdate_peer(struct drbd_row *row, uint64_t version, int side,
+                                   enum drbd_request request, bool peer_has_machine);
+bool drbd_clear_peer(struct drbd_row *row, int side, uint64_t mark);
+
+/* ---- promotion ---- */
+
+enum drbd_promotion {
+	DRBD_PROMOTE,
+	DRBD_CLAIM_FIRST,
+	DRBD_REFUSE_OUTDATED,
+	DRBD_REFUSE_DISK,
+	DRBD_PEER_IS_PRIMARY,
+};
+
+enum drbd_promotion drbd_judge_promotion(const struct drbd_row *row, int side,
+                                         const struct drbd_local *local);
+
+#endif

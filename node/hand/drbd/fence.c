@@ -1,0 +1,151 @@
+#include "node/hand/drbd/fence.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "node/control/control_frame.h"
+#include "proto/text.h"
+
+#define DEFAULT_SOCKET "/run/essaim/essaim.sock"
+#define PATIENCE_MS 5000
+#define ATTEMPTS 3 /* two requests for one row can collide, and the master can change */
+#define HANDLER_PEER_IS_OUTDATED 4
+
+/* ---- asking the master, through the daemon ---- */
+
+static json_t *exchange(const char *request)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	const struct timeval limit = {PATIENCE_MS / 1000, 0};
+	json_t *answer = NULL;
+	char *text = NULL;
+	size_t size;
+	say(address.sun_path, sizeof address.sun_path, "%s",
+	    access(FENCE_SOCKET, F_OK) == 0 ? FENCE_SOCKET : DEFAULT_SOCKET);
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return NULL;
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+	bool waiting = connect(fd, (struct sockaddr *)&address, sizeof address) == 0 &&
+	               control_frame_write(fd, request, strlen(request)) == 0;
+	while (waiting && control_frame_read(fd, &text, &size, PATIENCE_MS + 1000) == 0) {
+		json_decref(answer);
+		answer = json_loadb(text, size, 0, NULL);
+		free(text);
+		waiting = json_object_get(answer, "code") == NULL;
+	}
+	close(fd);
+	return answer;
+}
+
+/* Takes over `arguments`. Refuses unless the operation was committed. */
+static void commit(const char *verb, json_t *arguments)
+{
+	char reason[OPERATION_TEXT_MAX + 1] = "";
+	json_t *request =
+	    json_pack("{s:s, s:i, s:{s:s, s:s, s:o}}", "verb", "op start", "timeout_ms",
+	              PATIENCE_MS, "args", "noun", "drbd", "verb", verb, "arguments", arguments);
+	char *text = allocated(json_dumps(request, JSON_COMPACT));
+	bool committed = false;
+	for (unsigned attempt = 0; !committed && attempt < ATTEMPTS; attempt++) {
+		sleep_ms(attempt * 100);
+		json_t *answer = exchange(text);
+		const json_t *code = json_object_get(answer, "code");
+		const char *why =
+		    json_string_value(json_object_get(json_object_get(answer, "error"), "why"));
+		committed = json_is_integer(code) && json_integer_value(code) == 0;
+		say(reason, sizeof reason, "%s", why != NULL ? why : "essaimd does not answer");
+		json_decref(answer);
+	}
+	free(text);
+	json_decref(request);
+	if (!committed)
+		refuse("the state of the other copy was not recorded: %s", reason);
+}
+
+void ledger_claim(const char *name)
+{
+	commit("outdate", json_pack("{s:s}", "name", name));
+}
+
+/* ---- the words ---- */
+
+struct drbd_local resource_lock(const struct resource *resource)
+{
+	static int fd = -1;
+	char path[PATH_MAX];
+	if (fd >= 0)
+		close(fd);
+	mkdir(FENCE_FOLDER, 0700);
+	say(path, sizeof path, FENCE_FOLDER "/%s.lock", resource->row.name);
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || flock(fd, LOCK_EX) != 0)
+		refuse("cannot lock %s: %s", path, strerror(errno));
+	return drbd_local_of(resource_report(resource->row.name));
+}
+
+/* With any other exit code I/O stays frozen, and the daemon goes on with `resume`. */
+static int fence_peer(const struct resource *none, char **arguments)
+{
+	const char *name = getenv("DRBD_RESOURCE");
+	if (name == NULL || !drbd_name_legal(name))
+		refuse("fence-peer is a handler of DRBD and needs DRBD_RESOURCE");
+	ledger_claim(name);
+	return HANDLER_PEER_IS_OUTDATED;
+}
+
+static int resume(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (drbd_is_frozen(&local)) {
+		ledger_claim(resource->row.name);
+		run(WORDS("drbdsetup", "resume-io", resource->minor));
+	}
+	return DRBD_EXIT_DONE;
+}
+
+static int force_resume(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (!drbd_is_frozen(&local))
+		refuse("its I/O is not frozen on this host");
+	run(WORDS("drbdsetup", "resume-io", resource->minor));
+	return DRBD_EXIT_DONE;
+}
+
+static int report_peer(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (drbd_peer_misses_writes(&local))
+		commit("outdate",
+		       json_pack("{s:s, s:s}", "name", resource->row.name, "report", "yes"));
+	return DRBD_EXIT_DONE;
+}
+
+static int clear_peer(const struct resource *resource, char **arguments)
+{
+	char mark[17];
+	node_id_format(resource->peer->outdated, mark);
+	if (resource_lock(resource).in_sync)
+		commit("resynced",
+		       json_pack("{s:s, s:s}", "name", resource->row.name, "mark", mark));
+	return DRBD_EXIT_DONE;
+}
+
+const struct helper_word fence_words[] = {
+    {.name = "fence-peer", .run = fence_peer, .without_resource = true},
+    {.name = "resume", .run = resume},
+    {.name = "force-resume", .run = force_resume},
+    {.name = "report-peer", .run = report_peer},
+    {.name = "clear-peer", .run = clear_peer},
+    {0},
+};

@@ -1,0 +1,38 @@
+/*
+ * fence.h: the words of essaim-drbd that change roles, and that keep the ledger's record of
+ * outdated copies true (actions/drbd/drbd_fence.h).
+ *
+ *     bring-up SOCKET   brings the resource up, and notes it and the daemon's socket in
+ * FENCE_FOLDER take-down         the reverse, when the host shuts down promote           makes it
+ * Primary; without the peer, only after a claim promote-second    the same, beside the source of a
+ * live migration take-over         the same, after cutting off a Primary whose machine has
+ * certainly stopped demote share, unshare    allows and forbids two primaries reconnect         if
+ * it is StandAlone use-copy          makes an Outdated disk UpToDate
+ *
+ *     fence-peer        DRBD's handler: claims the resource in DRBD_RESOURCE
+ *     resume            if I/O is frozen, claims the resource and resumes
+ *     force-resume      resumes without a claim
+ *     report-peer       marks the peer if it misses writes
+ *     clear-peer        clears the peer's mark if both copies are in sync
+ *
+ * Invariants
+ *   1. `clear-peer` never runs between a claim and the action that relies on it. The handler needs
+ *      no lock for that, because DRBD ignores its answer if the peer was connected meanwhile.
+ */
+#ifndef ESSAIM_DRBD_HELPER_FENCE_H
+#define ESSAIM_DRBD_HELPER_FENCE_H
+
+#include "actions/drbd/drbd_fence.h"
+#include "node/hand/drbd/drbd_helper.h"
+
+#define FENCE_FOLDER "/run/essaim-drbd" /* debian/essaim-maintain reads its *.row files */
+#define FENCE_SOCKET FENCE_FOLDER "/socket"
+
+extern const struct helper_word fence_words[], role_words[];
+
+/* Locks the resource until the next call or the end of the process, and reads its state. */
+struct drbd_local resource_lock(const struct resource *resource);
+/* Returns only if the ledger has committed that the peer is outdated. */
+void ledger_claim(const char *name);
+
+#endif

@@ -1,0 +1,217 @@
+/*
+ * roles.c: brings a resource up and down, and changes its role. fence.h lists the words.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/hand/drbd/fence.h"
+
+#define POLL_MS 250
+#define CLOSE_WAIT (5 * SECOND) /* udev opens a device for a moment after its last writer */
+
+static int side_of(const struct resource *resource)
+{
+	return (int)(resource->own - resource->row.copies);
+}
+
+static struct drbd_local read_again(const struct resource *resource)
+{
+	sleep_ms(POLL_MS);
+	return drbd_local_of(resource_report(resource->row.name));
+}
+
+/* ---- up and down ---- */
+
+static void note_for_shutdown(const struct resource *resource)
+{
+	static struct command_line call;
+	char path[PATH_MAX];
+	call.input_size = 0;
+	drbd_call_add(&call, &resource->row, side_of(resource));
+	say(path, sizeof path, FENCE_FOLDER "/%s.row", resource->row.name);
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0 || write(fd, call.input, call.input_size) != (ssize_t)call.input_size)
+		fail("cannot write %s: %s", path, strerror(errno));
+	close(fd);
+}
+
+static void note_socket(const char *path)
+{
+	unlink(FENCE_SOCKET ".new");
+	if (symlink(path, FENCE_SOCKET ".new") != 0 ||
+	    rename(FENCE_SOCKET ".new", FENCE_SOCKET) != 0)
+		fail("cannot create " FENCE_SOCKET ": %s", strerror(errno));
+}
+
+static int bring_up(const struct resource *resource, char **arguments)
+{
+	resource_lock(resource);
+	note_socket(arguments[0]);
+	resource_up(resource);
+	note_for_shutdown(resource);
+	return DRBD_EXIT_DONE;
+}
+
+static int take_down(const struct resource *resource, char **arguments)
+{
+	/* It may have been removed since it was noted, and its name given to another resource. */
+	if (!resource->row.adopted && !resource_file_is_ours(resource))
+		return DRBD_EXIT_DONE;
+	resource_down(resource);
+	return DRBD_EXIT_DONE;
+}
+
+/* ---- roles ---- */
+
+/* After a boot the peer may be about to connect, which keeps both copies current. */
+static struct drbd_local await_peer(const struct resource *resource)
+{
+	static instant until; /* one wait for all disks of a machine */
+	struct drbd_local local = resource_lock(resource);
+	if (until == 0)
+		until = monotonic_now() + DRBD_PEER_WAIT;
+	if (!local.up) {
+		resource_up(resource);
+		local = read_again(resource);
+	}
+	while (local.disk != DRBD_DISK_UP_TO_DATE &&
+	       (local.connected || local.disk == DRBD_DISK_CONSISTENT) && !local.standalone &&
+	       resource->own->outdated == 0 && resource->peer->outdated == 0 &&
+	       monotonic_now() < until)
+		local = read_again(resource);
+	return local;
+}
+
+static int make_primary(const struct resource *resource, const struct drbd_local *local,
+                        bool second)
+{
+	char title[DRBD_TITLE_SIZE];
+	const char *name = resource->row.name;
+	drbd_title(&resource->row, title);
+	switch (drbd_judge_promotion(&resource->row, side_of(resource), local)) {
+	case DRBD_REFUSE_OUTDATED:
+		refuse("this host's copy of %s is outdated: essaim drbd show %s", title, name);
+	case DRBD_REFUSE_DISK:
+		refuse("this host has no complete copy of %s: essaim drbd show %s", title, name);
+	case DRBD_PEER_IS_PRIMARY:
+		if (!second)
+			refuse("%s is Primary on the other host; if nothing uses it, run there: "
+			       "drbdadm secondary %s",
+			       title, name);
+		break;
+	case DRBD_CLAIM_FIRST:
+		ledger_claim(name);
+		break;
+	case DRBD_PROMOTE:
+		break;
+	}
+	if (!local->primary)
+		run(WORDS("drbdadm", "primary", name));
+	return DRBD_EXIT_DONE;
+}
+
+static int promote(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = await_peer(resource);
+	return make_primary(resource, &local, false);
+}
+
+static int promote_second(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = await_peer(resource);
+	return make_primary(resource, &local, true);
+}
+
+/* If only the old host's daemon died, its kernel is still connected and nobody demotes it. */
+static int take_over(const struct resource *resource, char **arguments)
+{
+	const char *name = resource->row.name;
+	struct drbd_local local = await_peer(resource);
+	bool connecting;
+	if (drbd_judge_promotion(&resource->row, side_of(resource), &local) != DRBD_PEER_IS_PRIMARY)
+		return make_primary(resource, &local, false);
+	ledger_claim(name);
+	run(WORDS("drbdadm", "disconnect", "--force", name));
+	run(WORDS("drbdadm", "primary", name));
+	run_try(WORDS("drbdadm", "connect", name), &connecting);
+	return DRBD_EXIT_DONE;
+}
+
+static int demote(const struct resource *resource, char **arguments)
+{
+	bool secondary = !resource_lock(resource).primary;
+	instant until = monotonic_now() + CLOSE_WAIT;
+	while (!secondary) {
+		const char *said =
+		    run_try(WORDS("drbdadm", "secondary", resource->row.name), &secondary);
+		if (secondary)
+			break;
+		if (strstr(said, "held open") == NULL)
+			fail("'drbdadm secondary %s' failed: %s", resource->row.name, said);
+		if (monotonic_now() > until)
+			refuse("%s stays Primary because it is in use: fuser -v %s",
+			       resource->row.name, resource->device);
+		sleep_ms(POLL_MS);
+	}
+	return DRBD_EXIT_DONE;
+}
+
+static int use_copy(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (local.disk == DRBD_DISK_UNUSABLE)
+		refuse("this copy is down, or a resync has left it incomplete: essaim drbd show %s",
+		       resource->row.name);
+	if (local.connected && !local.peer_diskless)
+		refuse("the other copy is connected: essaim drbd show %s", resource->row.name);
+	if (local.disk != DRBD_DISK_OUTDATED)
+		return DRBD_EXIT_DONE;
+	run(WORDS("drbdadm", "primary", "--force", resource->row.name));
+	return demote(resource, arguments);
+}
+
+/* ---- the connection ---- */
+
+static int share(const struct resource *resource, char **arguments)
+{
+	if (!resource_lock(resource).in_sync)
+		refuse("the copies are not connected and in sync: essaim drbd show %s",
+		       resource->row.name);
+	run(WORDS("drbdadm", "net-options", "--allow-two-primaries=yes", resource->row.name));
+	return DRBD_EXIT_DONE;
+}
+
+/* The next `connect` takes its options from the resource file. */
+static int unshare_resource(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (local.up && !(local.standalone && module_version() == 8))
+		run(WORDS("drbdadm", "net-options", "--allow-two-primaries=no",
+		          resource->row.name));
+	return DRBD_EXIT_DONE;
+}
+
+static int reconnect(const struct resource *resource, char **arguments)
+{
+	if (resource_lock(resource).standalone)
+		run(WORDS("drbdadm", "connect", resource->row.name));
+	return DRBD_EXIT_DONE;
+}
+
+const struct helper_word role_words[] = {
+    {.name = "bring-up", .run = bring_up, .arguments_min = 1, .arguments_max = 1},
+    {.name = "take-down", .run = take_down},
+    {.name = "promote", .run = promote},
+    {.name = "promote-second", .run = promote_second},
+    {.name = "take-over", .run = take_over},
+    {.name = "demote", .run = demote},
+    {.name = "use-copy", .run = use_copy},
+    {.name = "share", .run = share},
+    {.name = "unshare", .run = unshare_resource},
+    {.name = "reconnect", .run = reconnect},
+    {0},
+};

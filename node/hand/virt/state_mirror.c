@@ -1,0 +1,314 @@
+#include "node/hand/virt/state_mirror.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "actions/vm/vm_needs_xml.h"
+#include "node/hand/virt/state.h"
+#include "node/hand/virt/state_slots.h"
+
+/* A file for each attached machine: {"device": PATH, "paths": {"nvram": PATH, "tpm": PATH}}. */
+#define FOLDER "/run/essaim-state"
+#define POLL_US 100000
+#define RETRY_S 2
+#define READS_MAX 50
+#define TIMESTAMP_STEP (20 * MILLISECOND) /* file times advance with the kernel's tick */
+
+struct mirror {
+	char uuid[VM_UUID_TEXT], note_path[sizeof FOLDER + VM_UUID_TEXT];
+	json_t *note;   /* NULL: not attached */
+	json_t *record; /* {"files": as in state.h, "closed": wall time or 0}; NULL: none */
+	int device;
+};
+
+static instant wall_now(void)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_REALTIME, &now);
+	return now.tv_sec * SECOND + now.tv_nsec;
+}
+
+/* ---- the files ---- */
+
+struct file_times {
+	instant newest;
+	uint64_t sum; /* changes even if the clock was set back */
+};
+
+static struct file_times times_of(const json_t *note)
+{
+	struct file_times times = {0};
+	const char *key;
+	json_t *path;
+	json_object_foreach(json_object_get(note, "paths"), key, path)
+	{
+		char *const roots[] = {(char *)json_string_value(path), NULL};
+		FTS *walk = fts_open(roots, FTS_LOGICAL, NULL);
+		for (const FTSENT *entry; walk != NULL && (entry = fts_read(walk)) != NULL;) {
+			if (entry->fts_info != FTS_F)
+				continue;
+			const struct timespec *time = &entry->fts_statp->st_mtim;
+			instant changed = time->tv_sec * SECOND + time->tv_nsec;
+			times.newest = changed > times.newest ? changed : times.newest;
+			times.sum += (uint64_t)changed;
+		}
+		if (walk != NULL)
+			fts_close(walk);
+	}
+	return times;
+}
+
+/* The guest may be writing. Two equal reads show a state that a power failure could have left. */
+static json_t *read_stable(const char *path)
+{
+	json_t *files = read_state(path);
+	for (int i = 0; i < READS_MAX; i++) {
+		json_t *again = read_state(path);
+		bool stable = json_equal(files, again) || (files == NULL && again == NULL);
+		json_decref(files);
+		files = again;
+		if (stable)
+			return files;
+	}
+	json_decref(files);
+	virt_fail(VIRT_FAILED, "%s keeps changing", path);
+	return NULL;
+}
+
+/* ---- the device ---- */
+
+static int device_failed(const struct mirror *m, int error)
+{
+	return virt_fail(VIRT_REFUSED, "cannot use the state volume %s: %s",
+	                 json_string_value(json_object_get(m->note, "device")),
+	                 error == EFBIG ? "the state is larger than 3 MB" : strerror(error));
+}
+
+static int open_device(struct mirror *m)
+{
+	const char *path = json_string_value(json_object_get(m->note, "device"));
+	m->device = open(path == NULL ? "" : path, O_RDWR | O_CLOEXEC);
+	int error = m->device < 0 ? errno : state_slots_read(m->device, m->uuid, &m->record);
+	return error == 0 ? VIRT_DONE : device_failed(m, error);
+}
+
+static int save(struct mirror *m, instant closed)
+{
+	const char *key;
+	json_t *path;
+	bool changed =
+	    m->record == NULL || json_integer_value(json_object_get(m->record, "closed")) != closed;
+	if (m->record == NULL)
+		m->record = json_pack("{s:{}}", "files");
+	json_t *saved = json_object_get(m->record, "files");
+	json_object_foreach(json_object_get(m->note, "paths"), key, path)
+	{
+		json_t *files = read_stable(json_string_value(path));
+		if (files == NULL)
+			return VIRT_FAILED;
+		if (json_object_size(files) > 0 &&
+		    !json_equal(files, json_object_get(saved, key))) {
+			json_object_set(saved, key, files);
+			changed = true;
+		}
+		json_decref(files);
+	}
+	json_object_set_new(m->record, "closed", json_integer(closed));
+	int error = changed ? state_slots_write(m->device, m->uuid, m->record) : 0;
+	return error == 0 ? VIRT_DONE : device_failed(m, error);
+}
+
+static int restore(const struct mirror *m)
+{
+	const char *key;
+	json_t *path;
+	json_object_foreach(json_object_get(m->note, "paths"), key, path)
+	{
+		json_t *files = json_object_get(json_object_get(m->record, "files"), key);
+		if (files != NULL && write_state(json_string_value(path), files) != VIRT_DONE)
+			return VIRT_FAILED;
+	}
+	return VIRT_DONE;
+}
+
+/* ---- one machine ---- */
+
+/* The lock is held until the process ends. */
+static int mirror_lock(const char *uuid_text, struct mirror *out)
+{
+	char path[PATH_MAX];
+	struct vm_uuid uuid;
+	if (!vm_uuid_parse(uuid_text, &uuid))
+		return virt_fail(VIRT_USAGE, "'%.40s' is not a UUID", uuid_text);
+	vm_uuid_text(&uuid, out->uuid);
+	say(out->note_path, sizeof out->note_path, FOLDER "/%s", out->uuid);
+	say(path, sizeof path, FOLDER "/.%s", out->uuid);
+	mkdir(FOLDER, 0700);
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || flock(fd, LOCK_EX) != 0)
+		return virt_fail(VIRT_REFUSED, "cannot lock %s: %s", path, strerror(errno));
+	out->note = json_load_file(out->note_path, 0, NULL);
+	return VIRT_DONE;
+}
+
+static json_t *paths_of_definition(void)
+{
+	static uint8_t xml[VM_DEFINITION_MAX];
+	struct vm_needs needs;
+	struct vm_need need;
+	json_t *paths = json_object();
+	vm_needs_written((struct bytes){xml, fread(xml, 1, sizeof xml, stdin)}, &needs);
+	if (vm_needs_find(&needs, NEED_NVRAM, &need))
+		json_object_set_new(paths, "nvram", json_string(need.source));
+	if (vm_needs_find(&needs, NEED_TPM, &need))
+		json_object_set_new(paths, "tpm", json_string(need.source));
+	return paths;
+}
+
+static bool device_wins(const struct mirror *m, const char *mode, bool attached)
+{
+	instant closed = json_integer_value(json_object_get(m->record, "closed"));
+	if (strcmp(mode, "start") != 0)
+		return strcmp(mode, "failover") == 0;
+	return m->record != NULL && (closed == 0 ? !attached : times_of(m->note).newest <= closed);
+}
+
+static int attach(struct mirror *m, const char *minor, const char *mode)
+{
+	bool attached = m->note != NULL;
+	json_decref(m->note);
+	m->note =
+	    json_pack("{s:s+, s:o}", "device", "/dev/drbd", minor, "paths", paths_of_definition());
+	if (minor[strspn(minor, "0123456789")] != '\0' ||
+	    json_object_size(json_object_get(m->note, "paths")) == 0)
+		return virt_fail(VIRT_USAGE,
+		                 "attach-state needs a minor, and a definition with UEFI or a TPM");
+	int code = open_device(m);
+	if (code == VIRT_DONE && device_wins(m, mode, attached))
+		code =
+		    m->record != NULL
+			? restore(m)
+			: virt_fail(VIRT_REFUSED, "its old host has not replicated them; to start "
+		                                  "it without them, add --without-state");
+	if (code == VIRT_DONE)
+		code = save(m, 0);
+	if (code == VIRT_DONE && json_dump_file(m->note, m->note_path, JSON_COMPACT) != 0)
+		return virt_fail(VIRT_FAILED, "cannot write %s: %s", m->note_path, strerror(errno));
+	return code;
+}
+
+static int save_attached(struct mirror *m, instant closed)
+{
+	if (m->note == NULL)
+		return VIRT_DONE;
+	int code = open_device(m);
+	return code == VIRT_DONE ? save(m, closed) : code;
+}
+
+/* ---- all attached machines ---- */
+
+static _Noreturn void save_in_child(const char *uuid)
+{
+	struct mirror m = {0};
+	dup2(STDOUT_FILENO, STDERR_FILENO); /* the daemon logs each line */
+	int code = mirror_lock(uuid, &m);
+	_exit(code == VIRT_DONE ? save_attached(&m, 0) : code);
+}
+
+struct watched {
+	char uuid[VM_UUID_TEXT];
+	pid_t child;
+	uint64_t saved; /* the sum of file times that the last child saw; 0: save again */
+	unsigned pause; /* polls */
+};
+
+static void poll_machine(struct watched *w)
+{
+	char path[PATH_MAX];
+	int status = 0;
+	if (w->child > 0 && waitpid(w->child, &status, WNOHANG) == 0)
+		return;
+	if (status != 0 || w->child < 0) {
+		w->saved = 0;
+		w->pause = RETRY_S * 1000000 / POLL_US;
+	}
+	w->child = 0;
+	if (w->pause > 0 && --w->pause > 0)
+		return;
+	say(path, sizeof path, FOLDER "/%s", w->uuid);
+	json_t *note = json_load_file(path, 0, NULL);
+	struct file_times times = times_of(note);
+	if (note == NULL) {
+		*w = (struct watched){0};
+	} else if (times.sum != w->saved) {
+		w->saved = llabs(wall_now() - times.newest) < TIMESTAMP_STEP ? 0 : times.sum;
+		w->child = fork();
+		if (w->child == 0)
+			save_in_child(w->uuid);
+	}
+	json_decref(note);
+}
+
+static void add_machine(struct watched list[DRBD_RESOURCES_MAX], const char *uuid)
+{
+	struct watched *unused = NULL;
+	for (size_t i = 0; i < DRBD_RESOURCES_MAX; i++) {
+		if (strcmp(list[i].uuid, uuid) == 0)
+			return;
+		if (unused == NULL && list[i].uuid[0] == '\0')
+			unused = &list[i];
+	}
+	if (unused != NULL)
+		say(unused->uuid, sizeof unused->uuid, "%s", uuid);
+}
+
+static _Noreturn void watch(void)
+{
+	static struct watched list[DRBD_RESOURCES_MAX];
+	for (;; usleep(POLL_US)) {
+		DIR *folder = opendir(FOLDER);
+		if (folder == NULL)
+			continue;
+		for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+			if (entry->d_name[0] != '.')
+				add_machine(list, entry->d_name);
+		}
+		closedir(folder);
+		for (size_t i = 0; i < DRBD_RESOURCES_MAX; i++) {
+			if (list[i].uuid[0] != '\0')
+				poll_machine(&list[i]);
+		}
+	}
+}
+
+int state_mirror_main(int argc, char **argv)
+{
+	struct mirror m = {0};
+	bool attaches = argc == 5 && strcmp(argv[1], "attach-state") == 0;
+	bool drops = argc == 3 && strcmp(argv[1], "drop-state") == 0;
+	if (argc == 2 && strcmp(argv[1], "watch-state") == 0)
+		watch();
+	if (!attaches && !drops && (argc != 3 || strcmp(argv[1], "detach-state") != 0))
+		return -1;
+	int code = mirror_lock(argv[2], &m);
+	if (code == VIRT_DONE && attaches) {
+		code = attach(&m, argv[3], argv[4]);
+	} else if (code == VIRT_DONE) {
+		unlink(m.note_path);
+		code = drops ? VIRT_DONE : save_attached(&m, wall_now());
+	}
+	json_decref(m.note);
+	json_decref(m.record);
+	return code;
+}

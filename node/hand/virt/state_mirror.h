@@ -1,0 +1,27 @@
+/*
+ * state_mirror.h: keeps a copy of a machine's UEFI variables and TPM state on a DRBD device.
+ * libvirt needs them as files on both hosts during a live migration, so they cannot live there.
+ *
+ *     attach-state UUID MINOR MODE   makes files and device equal; the definition is on stdin
+ *     watch-state                    saves each change of every attached machine; never ends
+ *     detach-state UUID              saves for the last time, and marks the record as closed
+ *     drop-state UUID                detaches without saving, for a device that is frozen
+ *
+ *     MODE       which side wins
+ *     running    the files
+ *     failover   the device; refused if it is empty
+ *     start      the files if the machine is attached, or if they changed after the record was
+ *                closed; otherwise the device, because a power failure can damage the files
+ *
+ * Invariants
+ *   1. State that has vanished from the host, as after a migration, stays on the device.
+ *   2. A file that is replaced is kept (state.h).
+ *   3. These words do not need libvirt, and a frozen device delays no other machine.
+ */
+#ifndef ESSAIM_STATE_MIRROR_H
+#define ESSAIM_STATE_MIRROR_H
+
+/* Returns an enum virt_exit, or -1 if the word is none of these. */
+int state_mirror_main(int argc, char **argv);
+
+#endif

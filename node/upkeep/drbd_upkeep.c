@@ -1,0 +1,187 @@
+#include "node/upkeep/drbd_upkeep.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/coupling/coupling.h"
+#include "actions/vm/replica_users.h"
+#include "actions/vm/vm_replica_steps.h"
+#include "node/body_clock.h"
+#include "node/journal.h"
+#include "node/observe/observe_tool.h"
+#include "node/rounds.h"
+#include "node/runner/engine_body.h"
+#include "node/upkeep/state_volumes.h"
+
+#define ROUND_MS 1000
+#define SLICE_MS 50
+#define SLICE 8                   /* resources in one turn of the event loop */
+#define JOBS 8                    /* at a time; operations need the hand too */
+#define REPEAT_AFTER (2 * SECOND) /* the reports show a task's effect within a second */
+#define RETRY_MAX (30 * SECOND)
+
+static const struct {
+	enum program program;
+	const char *word, *action;
+} tasks[] = {
+    [DRBD_TASK_BRING_UP] = {PROGRAM_DRBD_LVM, "bring-up", "bring it up"},
+    [DRBD_TASK_PROMOTE] = {PROGRAM_DRBD, "promote", "promote it"},
+    [DRBD_TASK_MAP_STACK] = {PROGRAM_DRBD_LVM, "stack-up", "map its partitions"},
+    [DRBD_TASK_RESUME] = {PROGRAM_DRBD, "resume", "resume its I/O"},
+    [DRBD_TASK_REPORT] = {PROGRAM_DRBD, "report-peer", "mark the other copy as outdated"},
+    [DRBD_TASK_CLEAR] = {PROGRAM_DRBD, "clear-peer", "mark the other copy as current"},
+    [DRBD_TASK_DEMOTE] = {PROGRAM_DRBD, "demote", "demote it"},
+    [DRBD_TASK_UNSHARE] = {PROGRAM_DRBD, "unshare", "forbid two primaries"},
+    [DRBD_TASK_RECONNECT] = {PROGRAM_DRBD, "reconnect", "connect it"},
+    [DRBD_TASK_ATTACH_STATE] = {PROGRAM_VIRT, NULL, "replicate UEFI variables and TPM state"},
+    [DRBD_TASK_DETACH_STATE] = {PROGRAM_VIRT, NULL, "save UEFI variables and TPM state"},
+};
+
+struct tracked {
+	char name[DRBD_NAME_MAX + 1];
+	uint64_t operation; /* tells it from an earlier resource of that name */
+	uint64_t round;     /* in which it was last seen */
+	struct drbd_progress progress;
+	enum drbd_task task; /* the last one */
+	bool running;
+	uint32_t failures;
+	instant repeat_at;
+};
+
+/* One daemon, one thread. */
+static struct {
+	struct body *body;
+	uint64_t round, rounds_with_master;
+	uint32_t cursor, jobs, count;
+	struct replica_users users;
+	struct tracked list[2 * DRBD_SLOTS];
+} upkeep;
+
+bool drbd_upkeep_run(struct body *body, const struct command_line *command, hand_done *done,
+                     void *context)
+{
+	const struct hand_request request = {
+	    .program = command->program,
+	    .count = command->word_count,
+	    .arguments = command->words,
+	    .input = {(const uint8_t *)command->input, command->input_size},
+	};
+	return !command->overflow && hand_run(body->hand, &request, done, context) != 0;
+}
+
+static struct tracked *track(const struct drbd_row *row)
+{
+	struct tracked *unused = NULL;
+	for (uint32_t i = 0; i < upkeep.count; i++) {
+		struct tracked *t = &upkeep.list[i];
+		if (t->operation == row->operation && strcmp(t->name, row->name) == 0)
+			return t;
+		if (!t->running && t->round + 2 < upkeep.round)
+			unused = t;
+	}
+	if (unused == NULL && upkeep.count == sizeof upkeep.list / sizeof upkeep.list[0])
+		return NULL;
+	if (unused == NULL)
+		unused = &upkeep.list[upkeep.count++];
+	/* No earlier daemon has left anything behind on a resource that was created just now. */
+	*unused = (struct tracked){.operation = row->operation,
+	                           .progress = {.had_master = upkeep.rounds_with_master > 1}};
+	memcpy(unused->name, row->name, sizeof unused->name);
+	return unused;
+}
+
+static void on_done(void *context, const struct hand_result *result)
+{
+	struct tracked *t = context;
+	instant now = body_clock_monotonic();
+	const char *reason =
+	    result->error.size > 0 ? (const char *)result->error.data : result->sentence;
+	t->running = false;
+	upkeep.jobs--;
+	if (tool_well(result)) {
+		t->failures = 0;
+		drbd_task_done(&t->progress, t->task, now);
+	} else if (t->failures++ == 0) {
+		reason = reason == NULL || reason[0] == '\0' ? "the helper did not finish" : reason;
+		journal_say(LEVEL_warning,
+		            "DRBD resource '%s': cannot %s, and will try again: %.*s", t->name,
+		            tasks[t->task].action, (int)strcspn(reason, "\n"), reason);
+	}
+	duration pause = REPEAT_AFTER * (t->task == DRBD_TASK_RESUME ? 1 : t->failures + 1);
+	t->repeat_at = now + (pause < RETRY_MAX ? pause : RETRY_MAX);
+}
+
+static bool build(const struct engine_view *view, const struct drbd_situation *s,
+                  enum drbd_task task, struct command_line *out)
+{
+	char socket[PATH_MAX];
+	*out = (struct command_line){.program = tasks[task].program};
+	if (tasks[task].word == NULL)
+		return state_volumes_call(view, s, task == DRBD_TASK_ATTACH_STATE, out);
+	command_word(out, "%s", tasks[task].word);
+	drbd_call_add(out, s->row, s->side);
+	if (task == DRBD_TASK_BRING_UP && realpath(upkeep.body->config.socket, socket) != NULL)
+		command_word(out, "%s", socket);
+	return true;
+}
+
+static void tend(const struct engine_view *view, const struct drbd_row *row, bool has_master)
+{
+	static struct command_line command; /* too large for the stack */
+	struct tracked *t = track(row);
+	if (t == NULL)
+		return;
+	t->round = upkeep.round;
+	if (t->running)
+		return;
+	struct drbd_situation s = replica_situation(view, &upkeep.users, row);
+	s.now = body_clock_monotonic();
+	s.has_master = has_master;
+	s.locked |= upkeep.body->vm_alone != NULL; /* that start is no operation */
+	if (s.holds_state)
+		state_volumes_watch();
+	enum drbd_task task = drbd_next_task(&s, &t->progress);
+	if (task == DRBD_TASK_NONE || upkeep.jobs == JOBS ||
+	    (task == t->task && s.now < t->repeat_at) || !build(view, &s, task, &command))
+		return;
+	t->failures = task == t->task ? t->failures : 0;
+	t->task = task;
+	t->running = drbd_upkeep_run(upkeep.body, &command, on_done, t);
+	upkeep.jobs += t->running;
+}
+
+static uint32_t look(void *context)
+{
+	struct body *body = context;
+	node_id self = node_key_id(&body->keys.public_key);
+	struct drbd_row row;
+	struct now now;
+	uint32_t tended = 0;
+	body_clock_read(&now);
+	const struct engine_view *view = engine_body_view(body->engine, &now);
+	bool has_master = coupling_ledger_current(body->gossip, &now);
+	while (drbd_next(view, &upkeep.cursor, &row, NULL)) {
+		if (drbd_side_of(view, &row, self) < 0)
+			continue;
+		if (tended == 0)
+			replica_users_find(view, self, &upkeep.users);
+		tend(view, &row, has_master);
+		if (++tended == SLICE)
+			return SLICE_MS;
+	}
+	upkeep.cursor = 0;
+	upkeep.round++;
+	upkeep.rounds_with_master += has_master;
+	if (upkeep.count > 0 && has_master)
+		state_volumes_create_missing(view, self);
+	return ROUND_MS;
+}
+
+bool drbd_upkeep_start(struct body *body)
+{
+	upkeep.body = body;
+	state_volumes_start(body);
+	return body->config.observe == OBSERVE_NO ||
+	       rounds_join(body->rounds, ROUND_MS, look, body);
+}

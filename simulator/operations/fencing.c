@@ -1,0 +1,355 @@
+#include "simulator/operations/fencing.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "actions/drbd/drbd_tasks.h"
+
+#define TABLE_BITS 22
+#define STATES_MAX (3U << (TABLE_BITS - 2))
+
+enum variant { INTACT, NO_FREEZE, OWN_MARK_IGNORED, ANY_MARK_CLEARS, NO_LOCK, VARIANTS };
+
+static const char *const variant_names[] = {"none", "freeze", "own-mark", "mark-value", "lock"};
+
+/* Marks are renumbered after each commit, which keeps the number of states finite. */
+enum mark { NO_MARK, PRESENT_MARK, EARLIER_MARK };
+/* What essaim-drbd is about to do under the resource's lock. */
+enum job { IDLE, PROMOTING, RESUMING };
+
+struct side {
+	unsigned on : 1, primary : 1, frozen : 1, connected : 1, disk : 2;
+	unsigned peer_fenced : 1; /* in DRBD's metadata: no handler is called */
+	unsigned stale : 1;       /* the truth, which no decision may read */
+	unsigned mark : 2, job : 2, handler_granted : 1;
+	unsigned mark_read : 2, mark_sent : 2; /* by clear-peer */
+	unsigned placed : 1, runs : 1;
+	unsigned unused : 13;
+};
+
+union pair {
+	struct side sides[2];
+	uint64_t bits;
+};
+
+struct move {
+	struct side *self, *peer;
+	enum variant variant;
+};
+
+static struct drbd_row row_of(const struct move *m)
+{
+	return (struct drbd_row){
+	    .kind = DRBD_PER_DISK,
+	    .phase = DRBD_READY,
+	    .copies = {{.outdated = m->self->mark}, {.outdated = m->peer->mark}}};
+}
+
+static struct drbd_local local_of(const struct move *m)
+{
+	const struct side *s = m->self;
+	return (struct drbd_local){
+	    .up = s->on,
+	    .disk = s->disk,
+	    .primary = s->primary,
+	    .suspended = s->frozen,
+	    .connected = s->connected,
+	    .peer_primary = s->connected && m->peer->primary,
+	    .in_sync = s->connected && s->disk == DRBD_DISK_UP_TO_DATE && !s->peer_fenced,
+	};
+}
+
+static bool linked(const struct move *m)
+{
+	return m->self->connected && m->peer->connected;
+}
+
+/* ---- the ledger ---- */
+
+static void commit(const struct move *m, const struct drbd_row *row)
+{
+	if (row->copies[1].outdated == m->peer->mark)
+		return;
+	m->peer->mark = row->copies[1].outdated == 0 ? NO_MARK : PRESENT_MARK;
+	m->self->mark_read = m->self->mark_read == NO_MARK ? NO_MARK : EARLIER_MARK;
+	m->self->mark_sent = m->self->mark_sent == NO_MARK ? NO_MARK : EARLIER_MARK;
+}
+
+static bool outdate(const struct move *m, enum drbd_request request)
+{
+	struct drbd_row row = row_of(m);
+	if (m->variant == OWN_MARK_IGNORED)
+		row.copies[0].outdated = 0;
+	bool granted =
+	    drbd_outdate_peer(&row, EARLIER_MARK, 0, request, m->peer->placed) == DRBD_GRANTED;
+	commit(m, &row);
+	return granted;
+}
+
+/* Any claim or report can commit long after it was sent. */
+static bool commit_late(const struct move *m)
+{
+	return outdate(m, DRBD_REPORT);
+}
+
+static bool commit_clear(const struct move *m)
+{
+	struct drbd_row row = row_of(m);
+	if (m->self->mark_sent == NO_MARK)
+		return false;
+	drbd_clear_peer(&row, 0, m->variant == ANY_MARK_CLEARS ? PRESENT_MARK : m->self->mark_sent);
+	m->self->mark_sent = NO_MARK;
+	commit(m, &row);
+	return true;
+}
+
+/* ---- DRBD; an event that returns false is not possible, and its changes are dropped ---- */
+
+static bool lose_link(const struct move *m)
+{
+	struct side *s = m->self;
+	bool was_connected = s->connected;
+	s->connected = false;
+	s->frozen = s->primary && !s->peer_fenced && m->variant != NO_FREEZE;
+	return was_connected;
+}
+
+static bool disconnect(const struct move *m)
+{
+	if (!linked(m) || m->self->primary || !m->peer->primary)
+		return false;
+	m->self->connected = m->peer->connected = false;
+	m->self->disk =
+	    m->self->disk == DRBD_DISK_UNUSABLE ? DRBD_DISK_UNUSABLE : DRBD_DISK_OUTDATED;
+	m->peer->peer_fenced = true;
+	return true;
+}
+
+static bool connect_as_source(const struct move *m)
+{
+	struct side *s = m->self, *p = m->peer;
+	if (!s->on || !p->on || s->connected || p->connected || s->stale || p->primary)
+		return false;
+	s->connected = p->connected = true;
+	s->frozen = p->frozen = s->handler_granted = p->handler_granted = p->peer_fenced = false;
+	s->peer_fenced = p->stale;
+	s->disk = DRBD_DISK_UP_TO_DATE;
+	p->disk = p->stale ? DRBD_DISK_UNUSABLE : DRBD_DISK_UP_TO_DATE;
+	return true;
+}
+
+static bool finish_resync(const struct move *m)
+{
+	m->self->stale = m->peer->peer_fenced = false;
+	m->self->disk = DRBD_DISK_UP_TO_DATE;
+	return linked(m);
+}
+
+static bool handler_claims(const struct move *m)
+{
+	m->self->handler_granted = true;
+	return m->self->frozen && outdate(m, DRBD_CLAIM);
+}
+
+static bool handler_returns(const struct move *m)
+{
+	bool granted = m->self->handler_granted;
+	m->self->handler_granted = m->self->frozen = false;
+	m->self->peer_fenced = true;
+	return granted;
+}
+
+static bool toggle_power(const struct move *m)
+{
+	struct side *s = m->self;
+	s->on = !s->on;
+	s->primary = s->frozen = s->connected = s->handler_granted = s->runs = false;
+	s->job = IDLE;
+	s->mark_read = NO_MARK;
+	if (s->disk == DRBD_DISK_UP_TO_DATE && !s->peer_fenced)
+		s->disk = DRBD_DISK_CONSISTENT;
+	return true;
+}
+
+/* ---- the daemon and essaim-drbd ---- */
+
+static bool begin_task(const struct move *m)
+{
+	const struct drbd_row row = row_of(m);
+	const struct drbd_situation situation = {.row = &row,
+	                                         .now = DRBD_PEER_WAIT,
+	                                         .local = local_of(m),
+	                                         .has_master = true,
+	                                         .machine_runs = m->self->runs};
+	enum drbd_task task =
+	    drbd_next_task(&situation, &(struct drbd_progress){.brought_up = true});
+	if (task == DRBD_TASK_CLEAR) {
+		m->self->mark_read = m->peer->mark;
+		return true;
+	}
+	bool idle = m->self->job == IDLE;
+	m->self->job = RESUMING;
+	return idle && task == DRBD_TASK_RESUME && outdate(m, DRBD_CLAIM);
+}
+
+static bool send_clear(const struct move *m)
+{
+	if (local_of(m).in_sync)
+		m->self->mark_sent = m->self->mark_read;
+	m->self->mark_read = NO_MARK;
+	return m->self->job == IDLE || m->variant == NO_LOCK;
+}
+
+/* The host's own ledger may be behind, so it is given no marks. */
+static bool begin_promotion(const struct move *m)
+{
+	const struct drbd_local local = local_of(m);
+	if (!m->self->on || m->self->job != IDLE)
+		return false;
+	m->self->job = PROMOTING;
+	enum drbd_promotion promotion =
+	    drbd_judge_promotion(&(struct drbd_row){.kind = DRBD_PER_DISK}, 0, &local);
+	return promotion == DRBD_CLAIM_FIRST
+	           ? outdate(m, DRBD_CLAIM)
+	           : promotion == DRBD_PROMOTE || promotion == DRBD_PEER_IS_PRIMARY;
+}
+
+static bool finish_job(const struct move *m)
+{
+	struct side *s = m->self;
+	enum job job = s->job;
+	s->job = IDLE;
+	if (job == RESUMING)
+		s->frozen = false;
+	if (job != PROMOTING || s->primary || s->disk < DRBD_DISK_CONSISTENT)
+		return true;
+	if (s->connected ? !linked(m) : !s->peer_fenced && !outdate(m, DRBD_CLAIM))
+		return true;
+	s->peer_fenced |= !s->connected;
+	s->disk = DRBD_DISK_UP_TO_DATE;
+	s->primary = true;
+	return true;
+}
+
+/* ---- the machine ---- */
+
+/* A failover, a move, or the switch of a live migration. */
+static bool place_here(const struct move *m)
+{
+	m->self->placed = true;
+	m->peer->placed = m->peer->runs = false;
+	return m->self->mark == NO_MARK || m->variant == OWN_MARK_IGNORED;
+}
+
+static bool start(const struct move *m)
+{
+	m->self->runs = true;
+	return m->self->placed && m->self->primary;
+}
+
+static bool stop_and_demote(const struct move *m)
+{
+	m->self->runs = m->self->primary = false;
+	return m->self->job == IDLE;
+}
+
+static bool write_alone(const struct move *m)
+{
+	m->peer->stale = true;
+	return m->self->runs && !m->self->frozen && !m->self->connected;
+}
+
+/* ---- breadth-first search ---- */
+
+static const struct {
+	bool (*happen)(const struct move *m);
+	const char *name;
+} events[] = {
+    {lose_link, "loses the link"},
+    {disconnect, "disconnects"},
+    {connect_as_source, "connects"},
+    {finish_resync, "is resynchronized"},
+    {handler_claims, "claims"},
+    {handler_returns, "is unfrozen"},
+    {toggle_power, "is switched on or off"},
+    {begin_task, "begins a task"},
+    {send_clear, "asks to clear"},
+    {commit_clear, "clears"},
+    {commit_late, "marks its peer"},
+    {begin_promotion, "begins to promote"},
+    {finish_job, "promotes or resumes"},
+    {place_here, "gets the machine"},
+    {start, "starts it"},
+    {stop_and_demote, "demotes"},
+    {write_alone, "writes"},
+};
+
+struct search {
+	uint32_t count;
+	uint32_t table[1U << TABLE_BITS]; /* positions in `list`, plus one */
+	struct visit {
+		union pair state;
+		uint32_t parent, step;
+	} list[STATES_MAX];
+};
+
+static void visit(struct search *search, struct visit next)
+{
+	uint32_t at =
+	    (uint32_t)(next.state.bits * UINT64_C(0x9e3779b97f4a7c15) >> (64 - TABLE_BITS));
+	for (; search->table[at] != 0; at = (at + 1) % (1U << TABLE_BITS)) {
+		if (search->list[search->table[at] - 1].state.bits == next.state.bits)
+			return;
+	}
+	if (search->count == STATES_MAX)
+		abort();
+	search->list[search->count++] = next;
+	search->table[at] = search->count;
+}
+
+/* Returns the position of the first violation, or 0. */
+static uint32_t explore(struct search *search, enum variant variant)
+{
+	const struct side healthy = {.on = true, .connected = true, .disk = DRBD_DISK_UP_TO_DATE};
+	visit(search, (struct visit){.state = {.sides = {healthy, healthy}}});
+	for (uint32_t at = 0; at < search->count; at++) {
+		for (uint32_t step = 0; step < 2 * sizeof events / sizeof events[0]; step++) {
+			union pair next = search->list[at].state;
+			const struct move move = {&next.sides[step % 2], &next.sides[1 - step % 2],
+			                          variant};
+			if (move.self->runs && move.self->stale)
+				return at;
+			if (events[step / 2].happen(&move))
+				visit(search, (struct visit){next, at, step});
+		}
+	}
+	return 0;
+}
+
+static void print_path(const struct search *search, uint32_t at)
+{
+	const struct visit *last = &search->list[at];
+	if (at == 0)
+		return;
+	print_path(search, last->parent);
+	printf("%s%c %s", last->parent == 0 ? "" : ", ", "ab"[last->step % 2],
+	       events[last->step / 2].name);
+}
+
+int fencing_explore(void)
+{
+	bool wrong = false;
+	for (enum variant variant = INTACT; variant < VARIANTS; variant++) {
+		struct search *search = calloc(1, sizeof *search);
+		if (search == NULL)
+			return 1;
+		uint32_t violation = explore(search, variant);
+		printf("{\"weakened\": \"%s\", \"states\": %u, \"violations\": %d, \"first\": \"",
+		       variant_names[variant], search->count, violation != 0);
+		print_path(search, violation);
+		puts("\"}");
+		wrong |= (violation != 0) == (variant == INTACT);
+		free(search);
+	}
+	return wrong;
+}

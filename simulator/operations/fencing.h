@@ -1,0 +1,18 @@
+/*
+ * fencing.h: explores every reachable state of one machine on one per-disk DRBD resource.
+ *
+ * The decisions are those of actions/drbd/drbd_fence.h and drbd_tasks.h. DRBD 8.4 is modelled, with
+ * link cuts that each side notices on its own, orderly disconnects, power cuts, live migration and
+ * requests that commit after their sender gave up. That the machine runs on one host at a time is
+ * assumed; the permits have their own checks.
+ *
+ * Invariant: no machine starts or arrives on a copy that lacks a completed write.
+ */
+#ifndef ESSAIM_OPERATIONS_FENCING_H
+#define ESSAIM_OPERATIONS_FENCING_H
+
+/* Prints a JSON line for the protocol and for each weakened variant. Returns 0 if only those fail.
+ */
+int fencing_explore(void);
+
+#endif

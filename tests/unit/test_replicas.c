@@ -1,0 +1,271 @@
+/*
+ * Where a machine on DRBD may run, who may mark a copy, and what a host does on its own.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "actions/drbd/drbd_tasks.h"
+#include "actions/storage/storage_rows.h"
+#include "actions/vm/verb_drbd_fence.h"
+#include "actions/vm/vm_portable.h"
+#include "actions/vm/vm_replicas.h"
+#include "actions/vm/vm_rows.h"
+#include "proto/text.h"
+
+#include <cmocka.h>
+
+#define DOMAIN(disk, more)                                                                         \
+	text_bytes("<domain><name>web</name><devices><disk type='block'><source dev='" disk        \
+	           "'/></disk>" more "</devices></domain>")
+
+enum { A = 1, B, C };
+
+static struct storage_row storage;
+static struct drbd_row resource;
+static struct vm_row machine;
+static struct verb_changes ledger;
+static struct step_why why;
+static struct engine_view view;
+
+static bool next_row(void *context, enum registry_kind kind, uint32_t *cursor,
+                     struct registry_row *out)
+{
+	while (*cursor < ledger.count) {
+		*out = ledger.list[(*cursor)++].row;
+		if (out->kind == kind)
+			return true;
+	}
+	return false;
+}
+
+static bool only_row(void *context, enum registry_kind kind, struct bytes name,
+                     struct registry_row *out)
+{
+	return next_row(context, kind, &(uint32_t){0}, out);
+}
+
+static bool member(void *context, uint32_t position, struct engine_member *out)
+{
+	*out = (struct engine_member){
+	    .id = A + position, .name = {(char)('a' + position)}, .state = REACHABLE};
+	return position < 3;
+}
+
+static bool no_fact(void *context, node_id owner, struct bytes key, struct fact_view *out)
+{
+	return false;
+}
+
+static const char *fence(void *context, node_id host, struct member_view *out)
+{
+	return "power-off";
+}
+
+static duration permit_expired(void *context, node_id host)
+{
+	return 0;
+}
+
+static const struct engine_view *committed(void)
+{
+	ledger.count = ledger.used = 0;
+	why.text[0] = '\0';
+	assert_true(storage_change(&ledger, storage.name, &storage, 0));
+	assert_true(drbd_change(&ledger, &resource, false, 0) &&
+	            vm_change(&ledger, &machine, false, 0));
+	return &view;
+}
+
+static int per_disk(void **state)
+{
+	view = (struct engine_view){
+	    .row = only_row, .next_row = next_row, .member = member, .fact = no_fact};
+	storage = (struct storage_row){.name = "mirror",
+	                               .type = STORAGE_DRBD,
+	                               .shared = true,
+	                               .source = "fast",
+	                               .node_count = 2,
+	                               .nodes = {A, B}};
+	resource = (struct drbd_row){.name = "r0",
+	                             .kind = DRBD_PER_DISK,
+	                             .phase = DRBD_READY,
+	                             .adopted = true,
+	                             .storage = "mirror",
+	                             .volume = "web",
+	                             .copies = {{.node = A}, {.node = B}}};
+	machine = (struct vm_row){
+	    .name = "web", .node = A, .definition = DOMAIN("/dev/essaim/mirror/web", "")};
+	return 0;
+}
+
+static int classic(void **state)
+{
+	per_disk(state);
+	storage = (struct storage_row){.name = "mirror",
+	                               .type = STORAGE_DRBD_LVM,
+	                               .shared = true,
+	                               .source = "r0",
+	                               .group = "vg1",
+	                               .node_count = 2,
+	                               .nodes = {A, B}};
+	resource.kind = DRBD_CLASSIC;
+	resource.volume[0] = '\0';
+	machine.definition = DOMAIN("/dev/vg1/web", "");
+	return 0;
+}
+
+static const char *objections(node_id node, bool live)
+{
+	vm_object_to_replicas(committed(), &machine, node, live, &why);
+	return why.text;
+}
+
+static bool request(const struct verb *verb, node_id from, const char *option, const char *value)
+{
+	static struct verb_changes changes;
+	struct operation_row operation = {.from = from};
+	const struct step_context context = {.view = committed(), .operation = &operation};
+	changes.count = changes.used = 0;
+	arguments_add(&operation.arguments, "name", "r0");
+	if (option != NULL)
+		arguments_add(&operation.arguments, option, value);
+	return verb->rows(&context, OPERATION_DONE, &changes, &why) &&
+	       drbd_row_decode(changes.list[0].row.bytes, &resource);
+}
+
+static void a_machine_runs_only_on_a_current_copy(void **state)
+{
+	assert_string_equal(objections(B, false), "");
+	assert_non_null(strstr(objections(B, true), "not connected and in sync"));
+	assert_non_null(strstr(objections(C, false), "'c' has no copy"));
+	assert_false(request(&verb_drbd_outdate, C, NULL, NULL));
+	assert_false(request(&verb_drbd_outdate, B, NULL, NULL));
+	assert_non_null(strstr(why.text, "placed on the other host"));
+	assert_true(request(&verb_drbd_outdate, A, NULL, NULL));
+	assert_non_null(strstr(objections(B, false), "on 'b' is outdated"));
+	assert_string_equal(objections(A, false), "");
+	assert_false(request(&verb_drbd_outdate, B, "report", "yes"));
+	resource.recovery = 1;
+	assert_non_null(strstr(objections(A, false), "essaim drbd recover r0"));
+}
+
+static void only_a_later_resync_clears_a_mark(void **state)
+{
+	char marks[2][17];
+	for (int i = 0; i < 2; i++) {
+		assert_true(request(&verb_drbd_outdate, A, NULL, NULL));
+		node_id_format(resource.copies[1].outdated, marks[i]);
+	}
+	assert_false(request(&verb_drbd_resynced, A, "mark", marks[0]));
+	assert_false(request(&verb_drbd_resynced, A, "mark", "none"));
+	assert_false(request(&verb_drbd_resynced, B, "mark", marks[1]));
+	assert_true(request(&verb_drbd_resynced, A, "mark", marks[1]));
+	assert_string_equal(objections(B, false), "");
+}
+
+static void a_running_machine_is_armed_only_with_its_state_volume(void **state)
+{
+	machine.definition =
+	    DOMAIN("/dev/essaim/mirror/web", "<tpm><backend type='emulator'/></tpm>");
+	vm_object_to_restart(committed(), &machine, false, &why);
+	assert_string_equal(why.text, "");
+	vm_object_to_restart(committed(), &machine, true, &why);
+	assert_non_null(strstr(why.text, "essaim volume create mirror/state-"));
+}
+
+static void a_classic_stack_fails_over_only_with_a_fence(void **state)
+{
+	assert_false(vm_can_fail_over(committed(), &machine, &why));
+	assert_non_null(strstr(why.text, "needs a fence"));
+	view.fence = fence;
+	assert_true(vm_can_fail_over(committed(), &machine, &why));
+	view.permit_wait = permit_expired;
+	machine.restart = true;
+	machine.armed = A;
+	assert_non_null(strstr(objections(B, false), "was not fenced"));
+}
+
+static void both_halves_of_a_cut_classic_stack_are_marked(void **state)
+{
+	assert_true(request(&verb_drbd_outdate, B, "report", "yes"));
+	assert_false(request(&verb_drbd_outdate, A, NULL, NULL));
+	assert_true(request(&verb_drbd_outdate, A, "report", "yes"));
+	assert_non_null(strstr(objections(B, false), "is outdated"));
+}
+
+static enum drbd_task after(duration delay, struct drbd_situation *s,
+                            struct drbd_progress *progress)
+{
+	s->row = &resource;
+	s->now += delay;
+	enum drbd_task task = drbd_next_task(s, progress);
+	drbd_task_done(progress, task, s->now);
+	return task;
+}
+
+static void a_starting_daemon_ends_two_primaries_after_the_migration(void **state)
+{
+	struct drbd_progress p = {0};
+	struct drbd_situation s = {
+	    .local = {.up = true, .primary = true, .connected = true, .peer_primary = true}};
+	assert_int_equal(after(0, &s, &p), DRBD_TASK_BRING_UP);
+	assert_int_equal(after(9 * SECOND, &s, &p), DRBD_TASK_NONE);
+	s.has_master = s.migrating = s.machine_busy = true;
+	assert_int_equal(after(9 * SECOND, &s, &p), DRBD_TASK_NONE);
+	s.migrating = s.machine_busy = false;
+	assert_int_equal(after(9 * SECOND, &s, &p), DRBD_TASK_DEMOTE);
+	s.local.primary = false;
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_UNSHARE);
+	s.local =
+	    (struct drbd_local){.up = true, .primary = true, .standalone = true}; /* by hand */
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_NONE);
+}
+
+static void a_split_resource_is_left_alone(void **state)
+{
+	struct drbd_progress p = {.brought_up = true};
+	struct drbd_situation s = {.local = {.up = true, .primary = true, .standalone = true},
+	                           .has_master = true,
+	                           .split = true};
+	resource.copies[0].outdated = 1;
+	assert_int_equal(after(9 * SECOND, &s, &p), DRBD_TASK_NONE);
+	s.split = false;
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_DEMOTE);
+	s.local.primary = false;
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_UNSHARE);
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_RECONNECT);
+}
+
+static void a_classic_stack_waits_for_its_peer_for_a_while(void **state)
+{
+	struct drbd_progress p = {0};
+	struct drbd_situation s = {.local = {.up = true, .disk = DRBD_DISK_UP_TO_DATE},
+	                           .has_master = true};
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_BRING_UP);
+	assert_int_equal(after(DRBD_PEER_WAIT - 1, &s, &p), DRBD_TASK_NONE);
+	assert_int_equal(after(1, &s, &p), DRBD_TASK_PROMOTE);
+	resource.copies[0].outdated = 1;
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_NONE);
+	s.local.connected = s.local.in_sync = true;
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_PROMOTE);
+	s.local.primary = true;
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_MAP_STACK);
+	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_NONE);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test_setup(a_machine_runs_only_on_a_current_copy, per_disk),
+	    cmocka_unit_test_setup(only_a_later_resync_clears_a_mark, per_disk),
+	    cmocka_unit_test_setup(a_running_machine_is_armed_only_with_its_state_volume, per_disk),
+	    cmocka_unit_test_setup(a_starting_daemon_ends_two_primaries_after_the_migration,
+	                           per_disk),
+	    cmocka_unit_test_setup(a_split_resource_is_left_alone, per_disk),
+	    cmocka_unit_test_setup(a_classic_stack_fails_over_only_with_a_fence, classic),
+	    cmocka_unit_test_setup(both_halves_of_a_cut_classic_stack_are_marked, classic),
+	    cmocka_unit_test_setup(a_classic_stack_waits_for_its_peer_for_a_while, classic),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
