@@ -25,6 +25,8 @@ libssh = dependency('libssh')
 expat = dependency('expat')
 libvirt = dependency('libvirt', required: get_option('libvirt'))
 libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itself is linked to
+libnbd = dependency('libnbd')
+xxhash = dependency('libxxhash')
 threads = dependency('threads')
 cmocka = dependency('cmocka', required: get_option('tests'))
 
@@ -35,7 +37,7 @@ subdir('actions')
 subdir('node')
 subdir('simulator')
 alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log,
-  essaim_drbd, pveca,
+  essaim_drbd, pveca, essaim_copy,
   libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
 if cmocka.found()
   subdir('tests')

@@ -55,6 +55,9 @@ enum program {
 	PROGRAM_DRBD_LVM,       /* its words that run LVM */
 	PROGRAM_DRBD_WAIT,      /* its long words, which report progress */
 	PROGRAM_SHRINK,         /* helper: checks or shrinks a file system; too slow to hold the LVM lock */
+	PROGRAM_COPY,           /* helper: carries disks and sockets between nodes (node/hand/copy/copy.h) */
+	PROGRAM_DISKS,          /* helper: creates, renames and removes the files of a copy */
+	PROGRAM_DISKS_LVM,      /* the same, if logical volumes are among them */
 	PROGRAM_COUNT
 };
 
@@ -192,6 +195,7 @@ struct program_row {
 	bool stream;         /* no deadline, output without end: handed over as it comes */
 	bool input;          /* does it get what the daemon gives for stdin? */
 	bool line;           /* stdin and stdout are a socket that the daemon gives */
+	bool channel;        /* descriptor 3 is a socket on which it gets channels (node/net/channel_message.h) */
 	duration deadline;   /* if none is asked for; 0: stream */
 	uint32_t output_max; /* of stdout, if none is asked for; stderr always has PROGRAM_ERROR_MAX */
 };

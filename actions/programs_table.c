@@ -153,6 +153,18 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "drbd", .paths = {"essaim-drbd"}, .helper = true, .input = true, .options = "",
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
 	},
+	[PROGRAM_COPY] = {
+		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .channel = true, .options = "",
+		.words = "pull send forward", .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
+	},
+	[PROGRAM_DISKS] = {
+		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "",
+		.words = "inspect create remove release keep restore delete", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
+	},
+	[PROGRAM_DISKS_LVM] = {
+		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "", .lvm_lock = true, .finish = true,
+		.words = "inspect create remove release keep restore delete", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
+	},
 	[PROGRAM_LVM_READ] = {
 		.name = "lvm", .paths = {"essaim-lvm"}, .helper = true, .lvm_lock = true,
 		.words = "fullreport lvs vgs", .options = "--reportformat --units --nosuffix --configreport -o -S",

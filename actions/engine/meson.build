@@ -13,5 +13,6 @@ actions_sources += files(
   'engine_rules.c',
   'engine_steps.c',
   'engine_watchers.c',
+  'far_end.c',
   'verb.c',
 )

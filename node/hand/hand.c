@@ -139,7 +139,7 @@ static bool acceptable(struct hand *h, const struct hand_run *run, bool has_line
 {
 	if (!program_check(run->program, run->count, run->arguments, error))
 		return false;
-	if (program_row(run->program)->line != has_line)
+	if ((program_row(run->program)->line || program_row(run->program)->channel) != has_line)
 		return error_set(error, 0, "'%s' %s", program_name(run->program),
 		                 has_line ? "has no line" : "needs a line to whoever asked") != 0;
 	if (h->stopping)

@@ -39,6 +39,15 @@ drbd_sources = files(
 )
 essaim_drbd = executable('essaim-drbd', drbd_sources, 'lvm/tools.c', '../control/control_frame.c',
   c_args: strict, dependencies: [actions, proto, jansson], install: true, install_dir: libexec)
+channel_sources = files('copy/channel.c', 'copy/forward.c', '../net/channel_message.c')
+copy_sources = files(
+  'copy/channel.c',
+  'copy/forward.c',
+  'copy/main.c',
+)
+essaim_copy = executable('essaim-copy', copy_sources, '../net/channel_message.c',
+  c_args: strict, dependencies: [actions, proto, jansson, libnbd, xxhash, threads],
+  install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "node/hand/group.h"
+#include "node/net/channel_message.h"
 
 /* ---- which file ---- */
 
@@ -81,10 +82,15 @@ static void forget_signals(void)
 static void take_descriptors(const struct spawn_order *order, const int theirs[2])
 {
 	int empty = open("/dev/null", O_RDONLY);
-	dup2(order->line != 0 ? order->line : order->input >= 0 ? order->input : empty, STDIN_FILENO);
-	dup2(order->line != 0 ? order->line : theirs[0], STDOUT_FILENO);
+	dup2(order->row->line ? order->line : order->input >= 0 ? order->input : empty, STDIN_FILENO);
+	dup2(order->row->line ? order->line : theirs[0], STDOUT_FILENO);
 	dup2(theirs[1], STDERR_FILENO);
-	close_range(STDERR_FILENO + 1, ~0u, 0);
+	if (order->row->channel) {
+		dup2(order->line, CHANNEL_DAEMON_FD);
+		fcntl(CHANNEL_DAEMON_FD, F_SETFD, 0);
+		setpriority(PRIO_PROCESS, 0, 0); /* at the hand's priority a transfer would starve the daemon */
+	}
+	close_range(order->row->channel ? CHANNEL_DAEMON_FD + 1 : STDERR_FILENO + 1, ~0u, 0);
 }
 
 static void become(const struct job_places *places, const struct spawn_order *order, const int theirs[2])

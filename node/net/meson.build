@@ -1,4 +1,5 @@
 node_sources += files(
+  'channel_message.c',
   'host_lookup.c',
   'knock.c',
   'net_address.c',
@@ -6,6 +7,7 @@ node_sources += files(
   'resolve_child.c',
   'stream.c',
   'stream_accept.c',
+  'stream_channel.c',
   'stream_flow.c',
   'stream_life.c',
   'stream_shake.c',

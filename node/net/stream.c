@@ -26,7 +26,7 @@ static struct stream *find_named(struct streams *streams, uint64_t id)
 static bool leads_to(const struct stream *s, node_id node)
 {
 	bool ours = s->state == STREAM_CONNECTING || s->state == STREAM_AWAIT_SECOND;
-	return s->kind == STREAM_MEMBER && s->peer == node && !s->close_after &&
+	return s->kind == STREAM_MEMBER && s->peer == node && !s->close_after && s->helper < 0 &&
 	       ((s->state == STREAM_OPEN && s->proven) || ours);
 }
 
@@ -79,7 +79,7 @@ static bool own_cluster(struct streams *streams, struct cluster_id *out)
 	return status.standing != STANDING_BLANK;
 }
 
-static struct stream *dial_member(struct streams *streams, node_id node,
+struct stream *stream_dial_member(struct streams *streams, node_id node,
                                   const struct address *address, uint32_t path)
 {
 	const struct node_key *key = gossip_stream_key(streams->body->gossip, node);
@@ -160,8 +160,8 @@ void streams_frame(struct streams *streams, const struct effect *effect)
 	else
 		s = find_member(streams, effect->frame.to, &effect->frame.address);
 	if (s == NULL && effect->frame.stream == 0)
-		s = dial_member(streams, effect->frame.to, &effect->frame.address,
-		                effect->frame.path);
+		s = stream_dial_member(streams, effect->frame.to, &effect->frame.address,
+		                       effect->frame.path);
 	if (s == NULL || s->state == STREAM_DRAINING)
 		return;
 	if (effect->frame.close_after)

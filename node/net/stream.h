@@ -22,6 +22,7 @@
 
 #include "node/body.h"
 
+struct channel_request;
 struct inquiry;
 struct streams;
 
@@ -45,6 +46,8 @@ bool streams_inquire(struct streams *streams, const struct address *address,
                      const struct join_secret *secret, struct inquiry *inquiry);
 /* Ends what it has, unheard. */
 void streams_forget(struct streams *streams, const struct inquiry *inquiry);
+/* Answers once on the socket `helper`, with a channel to that member or the reason (channel_message.h). */
+void streams_dial_channel(struct streams *streams, node_id peer, const struct channel_request *request, int helper);
 /* EFFECT_PATH_DOWN */
 void streams_path_down(struct streams *streams, const struct effect *effect);
 

@@ -153,6 +153,8 @@ static bool take_frame(struct stream *s)
 	}
 	evbuffer_drain(s->in, consumed);
 	s->needed = 4;
+	if (!s->proven && stream_channel_requested(s, (struct bytes){s->owner->plain, plain_size}))
+		return false;
 	if (!s->proven)
 		stream_on_proven(s);
 	give_frame(s, plain_size);

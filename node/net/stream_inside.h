@@ -6,6 +6,7 @@
  *   stream_shake.c      from connected to OPEN
  *   stream_flow.c       frames in and out of an OPEN stream
  *   stream_life.c       making, time limits, ending, freeing
+ *   stream_channel.c    handing a stream over to a helper
  */
 #ifndef ESSAIM_STREAM_INSIDE_H
 #define ESSAIM_STREAM_INSIDE_H
@@ -53,6 +54,7 @@ struct stream {
 	uint64_t dial;    /* the mind's name for a join stream it asked for; it is told of its end, too */
 	struct address address; /* where its peer listens; family 0: unknown */
 	int fd;
+	int helper;       /* the socket of the helper that waits for this stream; -1: none */
 	int end_code;     /* errno that ended it; 0: quietly */
 	struct event *readable, *writable, *limit;
 	/* handshake */
@@ -101,6 +103,15 @@ void stream_send(struct stream *stream, struct bytes frame);
 void stream_opened(struct stream *stream);
 void stream_flush(struct stream *stream);
 void stream_on_frames(struct stream *stream);
+
+/* stream.c */
+struct stream *stream_dial_member(struct streams *streams, node_id node, const struct address *address, uint32_t path);
+
+/* stream_channel.c */
+void stream_channel_opened(struct stream *stream);
+void stream_channel_failed(struct stream *stream);
+/* True: this first frame asks for a channel, and the stream has ended. */
+bool stream_channel_requested(struct stream *stream, struct bytes frame);
 
 /* stream_accept.c */
 int streams_listen(struct streams *streams, struct error *error);

@@ -141,6 +141,8 @@ void stream_end(struct stream *s, int code)
 void stream_free(struct stream *s)
 {
 	TAILQ_REMOVE(&s->owner->list, s, link);
+	if (s->helper >= 0)
+		stream_channel_failed(s);
 	if (s->readable != NULL)
 		event_free(s->readable);
 	if (s->writable != NULL)
@@ -186,6 +188,7 @@ struct stream *stream_create(struct streams *streams, int fd, enum stream_state 
 	s->owner = streams;
 	s->id = ++streams->last_id;
 	s->fd = fd;
+	s->helper = -1;
 	s->state = state;
 	s->needed = 4;
 	s->began = s->active = body_clock_monotonic();

@@ -170,6 +170,8 @@ static void on_second(struct stream *s)
 	}
 	s->proven = true;
 	stream_opened(s);
+	if (s->helper >= 0 && s->state == STREAM_OPEN)
+		stream_channel_opened(s);
 	if (s->inquiry != NULL && s->state == STREAM_OPEN)
 		stream_send(s, inquiry_question(s->inquiry));
 	if (s->dial == 0 || s->state == STREAM_ENDED)

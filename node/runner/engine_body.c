@@ -70,7 +70,7 @@ static void carry(struct engine_body *e, const struct wish *wish)
 	if (wish->input != NULL)
 		body_step(e->body, wish->input);
 	else if (wish->effect->kind == DO_RUN)
-		runner_run(e->body, wish->effect->run.run, wish->effect->run.command);
+		runner_run(e->body, wish->effect->run.run, wish->effect->run.operation, wish->effect->run.command);
 	else if (wish->effect->kind == DO_KILL)
 		runner_kill(e->body, wish->effect->kill.run);
 	else

@@ -35,6 +35,7 @@
 #include <unistd.h>
 
 #include "node/body_clock.h"
+#include "node/runner/channel_broker.h"
 #include "node/runner/hand_client.h"
 #include "node/journal.h"
 #include "node/net/tunnel.h"
@@ -56,7 +57,9 @@ struct output {
 struct run {
 	LIST_ENTRY(run) link;
 	struct body *body;
-	uint64_t id;
+	uint64_t id, operation;
+	struct channel_broker *broker;
+	size_t line_start; /* in `out`, of a command that reports progress */
 	struct command_line command;
 	char folder[CONFIG_PATH_SIZE + 16];
 	char *files[HOOKS_MAX];
@@ -130,6 +133,7 @@ bool runner_hooked(struct body *body, const char *noun, const char *verb, bool a
 static void run_free(struct run *r)
 {
 	LIST_REMOVE(r, link);
+	channel_broker_close(r->broker);
 	for (int i = 0; i < r->count; i++)
 		free(r->files[i]);
 	if (r->limit != NULL)
@@ -375,6 +379,8 @@ static void on_hand(void *context, const struct hand_result *h)
 	bool started = h->outcome != HAND_REFUSED && h->outcome != HAND_LVM_STUCK;
 	struct command_result result = {end_of(r, h->outcome), h->code, h->out_cut || h->error_cut, h->out, h->error};
 	r->job = 0;
+	if (r->broker != NULL)
+		result.out = (struct bytes){(const uint8_t *)r->out.text, r->out.used};
 	if (h->outcome == HAND_STUCK) {
 		hold(r, h->code);
 		return;
@@ -411,15 +417,17 @@ static void on_progress(void *context, struct bytes piece)
 	struct run *r = context;
 	unsigned long long done, total;
 	for (size_t i = 0; i < piece.size; i++) {
-		if (piece.data[i] != '\n') {
-			if (r->out.used < OUTPUT_MAX)
-				r->out.text[r->out.used++] = (char)piece.data[i];
-			continue;
-		}
+		if (r->out.used < OUTPUT_MAX)
+			r->out.text[r->out.used++] = (char)piece.data[i];
 		r->out.text[r->out.used] = '\0';
-		r->out.used = 0;
-		if (sscanf(r->out.text, "progress %llu %llu", &done, &total) == 2)
+		if (piece.data[i] != '\n')
+			continue;
+		if (sscanf(r->out.text + r->line_start, "progress %llu %llu", &done, &total) == 2) {
+			r->out.used = r->line_start;
+			r->out.text[r->out.used] = '\0';
 			engine_body_output(r->body->engine, r->id, done, total);
+		}
+		r->line_start = r->out.used;
 	}
 }
 
@@ -443,7 +451,7 @@ static void give_next(struct run *r)
 		.input = {(const uint8_t *)r->command.input, r->command.input_size},
 		.deadline = left, .output_max = r->command.output_limit, .line = r->line,
 	};
-	r->job = hand_follow(r->body->hand, &request, tells_progress(&r->command) ? on_progress : NULL, on_hand, r);
+	r->job = hand_follow(r->body->hand, &request, r->broker != NULL || tells_progress(&r->command) ? on_progress : NULL, on_hand, r);
 	if (r->job == 0)
 		abort(); /* no memory: its operation would wait for ever */
 }
@@ -485,6 +493,18 @@ static void begin_import(struct run *r)
 	if (r->command.word_count != 3 || !node_id_parse(r->command.words[2], &from) ||
 	    !tunnel_open(r->body->tunnels, from, (const char *const[]){"export", r->command.words[1]}, 2, on_export_open, r->id))
 		not_started(r, "its old host cannot be asked");
+}
+
+static void begin_with_channels(struct run *r)
+{
+	r->broker = channel_broker_open(r->body, r->operation, &r->line);
+	if (r->broker == NULL) {
+		not_started(r, "there are no descriptors left");
+		return;
+	}
+	r->command.output_limit = PROGRAM_OUTPUT_MAX; /* hours of progress lines, which are not kept */
+	give_next(r);
+	close(r->line);
 }
 
 /* ---- runs ---- */
@@ -539,8 +559,11 @@ static void on_begin(evutil_socket_t none, short what, void *context)
 		return;
 	}
 	if (r->command.program != PROGRAM_HOOK) {
+		const struct program_row *row = program_row(r->command.program);
 		if (by_hand(r) && r->command.program == PROGRAM_VIRT_IMPORT)
 			begin_import(r);
+		else if (by_hand(r) && row != NULL && row->channel)
+			begin_with_channels(r);
 		else if (by_hand(r))
 			give_next(r);
 		else
@@ -579,7 +602,7 @@ static void copy_command(struct command_line *out, const struct command_line *in
 		out->words[i] = out->text + (in->words[i] - in->text);
 }
 
-void runner_run(struct body *body, uint64_t id, const struct command_line *command)
+void runner_run(struct body *body, uint64_t id, uint64_t operation, const struct command_line *command)
 {
 	struct timeval now = {0};
 	struct run *r = calloc(1, sizeof *r);
@@ -587,6 +610,7 @@ void runner_run(struct body *body, uint64_t id, const struct command_line *comma
 		abort();
 	r->body = body;
 	r->id = id;
+	r->operation = operation;
 	r->out.fd = r->err.fd = -1;
 	copy_command(&r->command, command);
 	LIST_INSERT_HEAD(&runs, r, link);

@@ -9,7 +9,7 @@
 
 #include "node/runner/engine_body.h"
 
-void runner_run(struct body *body, uint64_t run, const struct command_line *command);
+void runner_run(struct body *body, uint64_t run, uint64_t operation, const struct command_line *command);
 void runner_kill(struct body *body, uint64_t run);
 
 /* Ends what runs, without a report: the engine has ended. */

@@ -1,4 +1,5 @@
 node_sources += files(
+  'channel_broker.c',
   'engine_body.c',
   'engine_runner.c',
   'hand_client.c',

@@ -1,0 +1,167 @@
+/*
+ * forward.c: joins a Unix socket to a channel. An empty message ends one direction.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "node/hand/copy/channel.h"
+
+#define PATIENCE_SECONDS 10
+#define RETRY_US 50000
+
+struct link {
+	struct channel channel;
+	int socket;
+};
+
+/* Wakes both threads. */
+static void break_link(struct link *link)
+{
+	shutdown(link->socket, SHUT_RDWR);
+	shutdown(link->channel.fd, SHUT_RDWR);
+}
+
+static void *carry_out(void *argument)
+{
+	static uint8_t buffer[CHANNEL_DATA_MAX]; /* each link has its own process */
+	struct link *link = argument;
+	ssize_t got;
+	do {
+		got = read(link->socket, buffer, sizeof buffer);
+		if (channel_send(&link->channel,
+		                 (struct bytes){buffer, got > 0 ? (size_t)got : 0}) < 0) {
+			break_link(link);
+			break;
+		}
+	} while (got > 0);
+	return NULL;
+}
+
+static int carry_in(struct link *link)
+{
+	struct bytes message;
+	int status;
+	while ((status = channel_receive(&link->channel, &message)) == 0 && message.size > 0) {
+		if (send(link->socket, message.data, message.size, MSG_NOSIGNAL) !=
+		    (ssize_t)message.size)
+			return -EPIPE;
+	}
+	return status;
+}
+
+static int carry(struct link *link, struct error *error)
+{
+	pthread_t sender;
+	if (pthread_create(&sender, NULL, carry_out, link) != 0)
+		return error_set(error, -ENOMEM, "cannot start a thread");
+	int status = carry_in(link);
+	if (status < 0)
+		break_link(link);
+	else
+		shutdown(link->socket, SHUT_WR);
+	pthread_join(sender, NULL);
+	if (status == 0 || status == -EPIPE) /* the local program has closed its socket */
+		return 0;
+	return error_set(error, status, "the connection to the other node broke: %s",
+	                 strerror(-status));
+}
+
+static time_t seconds_now(void)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec;
+}
+
+/* ---- the listening side ---- */
+
+static pid_t fork_dependent(void)
+{
+	pid_t parent = getpid(), child = fork();
+	if (child == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent))
+		_exit(1);
+	return child;
+}
+
+static void accept_one(node_id peer, const struct channel_listener *listener)
+{
+	struct link link = {.socket = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC)};
+	struct error error;
+	time_t until = seconds_now() + PATIENCE_SECONDS;
+	int status;
+	if (link.socket < 0)
+		return;
+	while ((status = channel_open(peer, listener->name, &link.channel, &error)) == -EAGAIN &&
+	       seconds_now() < until)
+		usleep(RETRY_US);
+	if (status < 0) {
+		fprintf(stderr, "%s\n", error.text);
+	} else if (fork_dependent() == 0) {
+		if (carry(&link, &error) < 0)
+			fprintf(stderr, "%s\n", error.text);
+		_exit(0);
+	}
+	channel_close(&link.channel);
+	close(link.socket);
+}
+
+pid_t channel_forward(node_id peer, const struct channel_listener *listeners, unsigned count)
+{
+	struct pollfd waiting[CHANNEL_LISTENERS_MAX];
+	pid_t child = count <= CHANNEL_LISTENERS_MAX ? fork_dependent() : -1;
+	if (child != 0)
+		return child;
+	signal(SIGCHLD, SIG_IGN);
+	signal(SIGTERM, SIG_IGN); /* a cancelled caller needs its connections to abort in order */
+	for (unsigned i = 0; i < count; i++)
+		waiting[i] = (struct pollfd){.fd = listeners[i].fd, .events = POLLIN};
+	while (poll(waiting, count, -1) > 0) {
+		for (unsigned i = 0; i < count; i++) {
+			if (waiting[i].revents != 0)
+				accept_one(peer, &listeners[i]);
+		}
+	}
+	_exit(1);
+}
+
+/* ---- the connecting side ---- */
+
+static int connect_to(int fd, const char *path, struct error *error)
+{
+	struct sockaddr_un name = {.sun_family = AF_UNIX};
+	time_t until = seconds_now() + PATIENCE_SECONDS;
+	if (strlen(path) >= sizeof name.sun_path)
+		return error_set(error, -ENAMETOOLONG, "the socket path '%s' is too long", path);
+	memcpy(name.sun_path, path, strlen(path) + 1);
+	while (connect(fd, (const struct sockaddr *)&name, sizeof name) < 0) {
+		if ((errno != ENOENT && errno != ECONNREFUSED) || seconds_now() >= until)
+			return error_set(error, -errno, "cannot connect to '%s': %s", path,
+			                 strerror(errno));
+		usleep(RETRY_US);
+	}
+	return 0;
+}
+
+int channel_forward_to(const char *path, struct error *error)
+{
+	struct link link;
+	int status = channel_take(&link.channel, error);
+	if (status < 0)
+		return status;
+	link.socket = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	status = connect_to(link.socket, path, error);
+	if (channel_answer(&link.channel, status < 0 ? error->text : NULL) == 0 && status == 0)
+		status = carry(&link, error);
+	channel_close(&link.channel);
+	close(link.socket);
+	return status;
+}
