@@ -43,6 +43,10 @@ static const struct verb *const list[] = {
 	&verb_vm_forget,
 	&verb_volume_shrink,
 	&verb_volume_adopt,
+	&verb_volume_copy,
+	&verb_volume_migrate,
+	&verb_volume_confirm,
+	&verb_vm_confirm,
 };
 
 const struct verb_table verbs = {list, sizeof list / sizeof list[0]};

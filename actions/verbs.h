@@ -15,6 +15,8 @@ extern const struct verb verb_volume_create, verb_volume_extend, verb_volume_ren
 extern const struct verb verb_vm_define, verb_vm_adopt, verb_vm_undefine, verb_vm_shutdown, verb_vm_stop, verb_vm_reboot,
     verb_vm_reset, verb_vm_pause, verb_vm_resume; /* verb_vm.c */
 extern const struct verb verb_node_declare_dead, verb_node_back; /* verb_host.c */
+extern const struct verb verb_volume_copy, verb_volume_migrate; /* verb_volume_copy.c */
+extern const struct verb verb_vm_confirm, verb_volume_confirm; /* verb_confirm.c */
 extern const struct verb verb_node_carry; /* rekeyed_rows.c */
 extern const struct verb verb_node_evacuate, verb_node_restore; /* verb_evacuate.c */
 extern const struct verb verb_vm_start; /* verb_vm_start.c */

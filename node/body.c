@@ -31,6 +31,7 @@
 #include "node/net/udp.h"
 #include "node/upkeep/drbd_upkeep.h"
 #include "node/upkeep/host_back.h"
+#include "node/upkeep/kept_expiry.h"
 #include "node/upkeep/vm_boot.h"
 #include "node/upkeep/vm_guard.h"
 #include "node/upkeep/vm_restart.h"
@@ -202,6 +203,8 @@ static int open_parts(struct body *b, struct error *error)
 	b->checkup = checkup_create(b);
 	b->vm_boot = vm_boot_create(b);
 	b->host_back = host_back_create(b);
+	if (!kept_expiry_start(b))
+		return error_set(error, -ENOMEM, "out of memory");
 	b->tunnels = tunnels_create(b);
 	b->vm_notes = vm_notes_create(b);
 	b->vm_guard = vm_guard_create(b);

@@ -315,6 +315,7 @@ bool registry_row_decode(struct bytes key, struct bytes value, struct arena *are
 	case REGISTRY_DRBD:
 	case REGISTRY_MACHINE:
 	case REGISTRY_HOST:
+	case REGISTRY_KEPT:
 	case REGISTRY_PERMIT:
 		break;
 	}
@@ -337,6 +338,7 @@ size_t registry_row_encode(const struct registry_row *row, uint8_t *out, size_t 
 	case REGISTRY_DRBD:
 	case REGISTRY_MACHINE:
 	case REGISTRY_HOST:
+	case REGISTRY_KEPT:
 	case REGISTRY_PERMIT:
 		break;
 	}

@@ -32,6 +32,7 @@ proto_sources = files(
   'codec_vm.c',
   'drbd_row.c',
   'error.c',
+  'extent.c',
   'handshake.c',
   'inventory.c',
   'ip_network.c',

@@ -39,6 +39,7 @@ enum registry_kind {
 	REGISTRY_MACHINE = 'm',
 	REGISTRY_HOST = 'n',
 	REGISTRY_PERMIT = 'h',
+	REGISTRY_KEPT = 'k', /* actions/storage/disk_kept.h */
 	REGISTRY_DRBD = 'd',
 };
 

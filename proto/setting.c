@@ -41,6 +41,8 @@ static const struct row rows[SETTINGS] = {
 		"a clock that is off by more is warned of"}, NULL, MILLISECOND, HOUR},
 	[SETTING_CLOCK_ERROR] = {{"clock-error", "5s", "a duration from 1ms to 1h",
 		"a clock that is off by more is an error"}, NULL, MILLISECOND, HOUR},
+	[SETTING_KEEP_SOURCES] = {{"keep-sources", "7d", "a duration from 1s to 3650d",
+		"how long the old disks of a migration are kept"}, NULL, SECOND, 3650 * 24 * HOUR},
 };
 
 const struct setting_info *setting_info(enum setting setting)

@@ -179,6 +179,7 @@ void rows_input(struct engine *e, const struct engine_input *input)
 	case REGISTRY_STORAGE:
 	case REGISTRY_VOLUME:
 	case REGISTRY_DRBD:
+	case REGISTRY_KEPT:
 	case REGISTRY_MACHINE:
 	case REGISTRY_HOST:
 	case REGISTRY_PERMIT:

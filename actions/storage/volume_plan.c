@@ -273,7 +273,7 @@ bool volume_lost(const struct engine_view *view, const char *title, struct volum
 
 /* ---- the plan ---- */
 
-static bool lock_volume(const struct volume_place *place, const char *name, struct operation_plan *out)
+bool volume_lock(const struct volume_place *place, const char *name, struct operation_plan *out)
 {
 	char lock[OPERATION_SUBJECT_MAX + NAME_MAX_SIZE + VOLUME_TITLE_MAX];
 	snprintf(lock, sizeof lock, "volume %s/%s%s%s", place->storage.name, name, place->storage.shared ? "" : " on ",
@@ -314,7 +314,7 @@ int volume_plan(const struct volume_place *place, const char *also, uint64_t siz
 	out->target_count = 1;
 	out->targets[0] = place->node.id;
 	say(out->subject, sizeof out->subject, "%s/%s on %s", place->storage.name, place->volume.name, place->node.name);
-	if (lock_volume(place, place->volume.name, out) && (also == NULL || lock_volume(place, also, out)) &&
+	if (volume_lock(place, place->volume.name, out) && (also == NULL || volume_lock(place, also, out)) &&
 	    lock_group(place, out) && tell_steps(place, also, size, out->memo))
 		return 0;
 	verdict_why(why, STEP_FAILED, "the names of its storage, group or folder and of the volume are too long together");

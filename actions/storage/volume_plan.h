@@ -36,6 +36,8 @@ int volume_unused(const struct plan_context *context, const struct volume_place 
 /* What device-mapper calls a volume of LVM: a hyphen in a name is doubled. */
 void volume_mapped(const char *group, const char *name, char *out, size_t size);
 
+/* Adds the lock on one volume of that place. False: no room. */
+bool volume_lock(const struct volume_place *place, const char *name, struct operation_plan *out);
 /* Target, locks, subject and memo; `also` NULL, or the second name that it is about. */
 int volume_plan(const struct volume_place *place, const char *also, uint64_t size, struct operation_plan *out,
                 struct step_why *why);

@@ -7,6 +7,7 @@ actions_sources += files(
   'rekeyed_rows.c',
   'replica_users.c',
   'verb_drbd_fence.c',
+  'verb_confirm.c',
   'verb_evacuate.c',
   'verb_host.c',
   'verb_vm.c',

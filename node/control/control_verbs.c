@@ -45,6 +45,7 @@ static const struct verb verbs[] = {
 	{"storage list", false, CLUSTER, verb_storage_list},
 	{"storage show", false, CLUSTER, verb_storage_show},
 	{"volume list", false, CLUSTER, verb_volume_list},
+	{"volume kept", false, CLUSTER, verb_volume_kept},
 	{"volume show", false, CLUSTER, verb_volume_show},
 	{"vm list", false, CLUSTER, verb_vm_list},
 	{"vm show", false, CLUSTER, verb_vm_show},

@@ -43,7 +43,16 @@ channel_sources = files('copy/channel.c', 'copy/forward.c', '../net/channel_mess
 copy_sources = files(
   'copy/channel.c',
   'copy/forward.c',
+  'copy/holders.c',
+  'copy/image.c',
+  'copy/logical.c',
   'copy/main.c',
+  'copy/pull.c',
+  'copy/send.c',
+  'copy/sources.c',
+  'copy/system.c',
+  'copy/targets.c',
+  'copy/verify.c',
 )
 essaim_copy = executable('essaim-copy', copy_sources, '../net/channel_message.c',
   c_args: strict, dependencies: [actions, proto, jansson, libnbd, xxhash, threads],

@@ -25,6 +25,7 @@ node_sources += files(
   'views_facts.c',
   'views_host.c',
   'views_json.c',
+  'views_kept.c',
   'views_node.c',
   'views_storage.c',
   'views_storages.c',

@@ -2,6 +2,7 @@ node_sources += files(
   'definition_sync.c',
   'drbd_upkeep.c',
   'host_back.c',
+  'kept_expiry.c',
   'rekeyed.c',
   'state_volumes.c',
   'vm_alone.c',

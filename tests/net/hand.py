@@ -17,7 +17,7 @@ def with_hand(c, i, user=None, hand=daemon.HAND):
     node = c[i]
     hooks = os.path.join(c.folder, "hooks", node.name)
     node.essaimd = shutil.copy(daemon.ESSAIMD, c.folder)
-    for helper in ("essaim-files", "essaim-kernel-log", "essaim-lvm"):
+    for helper in ("essaim-copy", "essaim-files", "essaim-kernel-log", "essaim-lvm"):
         shutil.copy(os.path.join(os.path.dirname(daemon.HAND), helper), c.folder)
     node.before = [shutil.copy(hand, c.folder), "--hooks", hooks, *(["--user", user] if user else []), "--"]
     node.more = ["--hooks", hooks]

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "node/net/channel_message.h"
@@ -21,6 +22,13 @@
 #define SEND_BUFFER_MIN (32 * 1024)
 #define SEND_BUFFER_MAX (4 * 1024 * 1024)
 #define QUEUE_DELAY_MAX_US 20000 /* far below the shortest lease */
+
+instant channel_clock(void)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec * SECOND + now.tv_nsec;
+}
 
 /* ---- the socket ---- */
 

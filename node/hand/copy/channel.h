@@ -41,6 +41,8 @@ int channel_send(struct channel *channel, struct bytes message);
 int channel_receive(struct channel *channel, struct bytes *out);
 void channel_close(struct channel *channel);
 
+instant channel_clock(void); /* monotonic */
+
 /* ---- forward.c: Unix sockets through channels ---- */
 
 #define CHANNEL_LISTENERS_MAX 4

@@ -10,12 +10,11 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "node/hand/copy/channel.h"
 
-#define PATIENCE_SECONDS 10
+#define PATIENCE (10 * SECOND)
 #define RETRY_US 50000
 
 struct link {
@@ -75,13 +74,6 @@ static int carry(struct link *link, struct error *error)
 	                 strerror(-status));
 }
 
-static time_t seconds_now(void)
-{
-	struct timespec now;
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec;
-}
-
 /* ---- the listening side ---- */
 
 static pid_t fork_dependent(void)
@@ -96,12 +88,12 @@ static void accept_one(node_id peer, const struct channel_listener *listener)
 {
 	struct link link = {.socket = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC)};
 	struct error error;
-	time_t until = seconds_now() + PATIENCE_SECONDS;
+	instant until = channel_clock() + PATIENCE;
 	int status;
 	if (link.socket < 0)
 		return;
 	while ((status = channel_open(peer, listener->name, &link.channel, &error)) == -EAGAIN &&
-	       seconds_now() < until)
+	       channel_clock() < until)
 		usleep(RETRY_US);
 	if (status < 0) {
 		fprintf(stderr, "%s\n", error.text);
@@ -138,12 +130,12 @@ pid_t channel_forward(node_id peer, const struct channel_listener *listeners, un
 static int connect_to(int fd, const char *path, struct error *error)
 {
 	struct sockaddr_un name = {.sun_family = AF_UNIX};
-	time_t until = seconds_now() + PATIENCE_SECONDS;
+	instant until = channel_clock() + PATIENCE;
 	if (strlen(path) >= sizeof name.sun_path)
 		return error_set(error, -ENAMETOOLONG, "the socket path '%s' is too long", path);
 	memcpy(name.sun_path, path, strlen(path) + 1);
 	while (connect(fd, (const struct sockaddr *)&name, sizeof name) < 0) {
-		if ((errno != ENOENT && errno != ECONNREFUSED) || seconds_now() >= until)
+		if ((errno != ENOENT && errno != ECONNREFUSED) || channel_clock() >= until)
 			return error_set(error, -errno, "cannot connect to '%s': %s", path,
 			                 strerror(errno));
 		usleep(RETRY_US);

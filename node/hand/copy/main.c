@@ -1,18 +1,65 @@
 /*
- * main.c: essaim-copy forward PATH
+ * main.c: the arguments and the input of essaim-copy (copy.h).
  */
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "node/hand/copy/channel.h"
+#include "node/hand/copy/copy.h"
+#include "proto/text.h"
+#include "proto/value.h"
+
+#define USAGE "usage: essaim-copy WORD ...: a helper of essaim-hand, see essaim-hand(8)"
+
+static const struct {
+	const char *word;
+	void (*run)(const struct disk_list *list);
+} words[] = {
+    {"inspect", sources_inspect}, {"keep", sources_keep},     {"restore", sources_restore},
+    {"delete", sources_delete},   {"create", targets_create}, {"remove", targets_remove},
+    {"release", targets_release}, {"pull", copy_pull},
+};
+
+static bool read_list(struct disk_list *out)
+{
+	static char line[DISK_LIST_TEXT_MAX + 2];
+	if (fgets(line, sizeof line, stdin) == NULL)
+		return false;
+	if (!disk_list_decode(text_bytes(line), out) || out->tag[0] == '\0')
+		fail("the list of disks is malformed");
+	return true;
+}
+
+static void forward(const char *path)
+{
+	static const char folder[] = "/run/libvirt/";
+	struct error error;
+	if (strncmp(path, folder, sizeof folder - 1) != 0 || strstr(path, "/../") != NULL)
+		fail("'%s' is not one of libvirt's sockets", path);
+	if (channel_forward_to(path, &error) < 0)
+		fail("%s", error.text);
+}
 
 int main(int argc, char **argv)
 {
-	struct error error = {
-	    "usage: essaim-copy WORD ...: a helper of essaim-hand, see essaim-hand(8)"};
-	if (argc == 3 && strcmp(argv[1], "forward") == 0 &&
-	    channel_forward_to(argv[2], &error) == 0)
-		return 0;
-	fprintf(stderr, "%s\n", error.text);
-	return 1;
+	static struct disk_list list;
+	uint64_t index;
+	signal(SIGPIPE, SIG_IGN);
+	if (argc == 3 && strcmp(argv[1], "forward") == 0) {
+		forward(argv[2]);
+		return COPY_DONE;
+	}
+	if (argc == 3 && strcmp(argv[1], "send") == 0 && read_list(&list) &&
+	    decimal_parse(argv[2], DISKS_MAX, &index) && index < list.count) {
+		copy_send(&list, (uint32_t)index);
+		return COPY_DONE;
+	}
+	for (size_t i = 0; argc == 2 && i < sizeof words / sizeof words[0]; i++) {
+		if (strcmp(argv[1], words[i].word) != 0 || !read_list(&list))
+			continue;
+		words[i].run(&list);
+		return COPY_DONE;
+	}
+	fail(USAGE);
 }

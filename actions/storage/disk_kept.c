@@ -1,0 +1,61 @@
+#include "actions/storage/disk_kept.h"
+
+#include <string.h>
+
+#include "proto/text.h"
+#include "proto/value.h"
+
+bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
+{
+	struct registry_row row;
+	while (view->next_row(view->context, REGISTRY_KEPT, cursor, &row)) {
+		if (!disk_list_decode(row.bytes, out))
+			continue;
+		out->source = view_known_as(view, out->source);
+		out->target = view_known_as(view, out->target);
+		return true;
+	}
+	return false;
+}
+
+bool kept_exists(const struct engine_view *view, const char *tag)
+{
+	struct registry_row row;
+	return view->row(view->context, REGISTRY_KEPT, text_bytes(tag), &row);
+}
+
+bool kept_change(struct verb_changes *changes, const struct disk_list *kept, bool deleted)
+{
+	char text[DISK_LIST_TEXT_MAX];
+	struct registry_row row = {.kind = REGISTRY_KEPT,
+	                           .name = changes_keep(changes, text_bytes(kept->tag))};
+	if (!deleted)
+		row.bytes = changes_keep(changes,
+		                         (struct bytes){(const uint8_t *)text,
+		                                        disk_list_encode(kept, text, sizeof text)});
+	if (row.name.data == NULL || (!deleted && row.bytes.size == 0) ||
+	    changes->count == VERB_CHANGES_MAX)
+		return false;
+	changes->list[changes->count++] = (struct registry_change){row, deleted, REGISTRY_ANY};
+	return true;
+}
+
+uint64_t kept_operation(const struct disk_list *kept)
+{
+	const char *digits = kept->tag + strcspn(kept->tag, "0123456789");
+	uint64_t number;
+	return decimal_scan(&digits, &number) ? number : 0;
+}
+
+static bool answers(const struct engine_view *view, node_id node)
+{
+	struct engine_member member;
+	return view_member_by_id(view, node, &member) && member.state != UNREACHABLE;
+}
+
+bool kept_has_expired(const struct engine_view *view, const struct disk_list *kept, duration keep,
+                      instant now_wall)
+{
+	return now_wall / SECOND - keep / SECOND > (int64_t)kept->kept_at_seconds &&
+	       answers(view, kept->source) && answers(view, kept->target);
+}

@@ -1,0 +1,22 @@
+/*
+ * disk_kept.h: the ledger's record of the sources that migrations have left behind. Each row of
+ * table 'k' is one operation's list of disks, under that operation's tag.
+ */
+#ifndef ESSAIM_DISK_KEPT_H
+#define ESSAIM_DISK_KEPT_H
+
+#include "actions/engine/verb.h"
+#include "actions/storage/disk_list.h"
+
+/* Start with *cursor = 0. The nodes have their present IDs. */
+bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out);
+bool kept_exists(const struct engine_view *view, const char *tag);
+/* False: there is no room for the change. */
+bool kept_change(struct verb_changes *changes, const struct disk_list *kept, bool deleted);
+/* The number of the migration. */
+uint64_t kept_operation(const struct disk_list *kept);
+/* Is its time over? While the new disks' node is away, the old ones may be all that is left. */
+bool kept_has_expired(const struct engine_view *view, const struct disk_list *kept, duration keep,
+                      instant now_wall);
+
+#endif

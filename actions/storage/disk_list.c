@@ -1,0 +1,139 @@
+#include "actions/storage/disk_list.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#include "actions/engine/verb.h"
+#include "actions/programs.h"
+#include "proto/text.h"
+
+#define NUMBER_MAX ((json_int_t)1 << 60)
+
+static json_t *end_json(const struct disk_end *end)
+{
+	return json_pack("{s:i, s:b, s:b, s:s, s:s, s:s, s:s, s:s}", "kind", (int)end->kind,
+	                 "qcow2", end->qcow2, "shared", end->shared, "path", end->path, "pool",
+	                 end->pool, "storage", end->storage, "volume", end->volume, "tag",
+	                 end->tag);
+}
+
+static json_t *disk_json(const struct disk_copy *disk)
+{
+	return json_pack("{s:o, s:o, s:b, s:b, s:I, s:I}", "from", end_json(&disk->from), "to",
+	                 end_json(&disk->to), "allocate", disk->allocate, "verbatim",
+	                 disk->verbatim, "size", (json_int_t)disk->size_bytes, "data",
+	                 (json_int_t)disk->data_bytes);
+}
+
+size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity)
+{
+	json_t *disks = json_array();
+	bool whole = true;
+	for (uint32_t i = 0; i < list->count; i++)
+		whole = whole && json_array_append_new(disks, disk_json(&list->disks[i])) == 0;
+	json_t *all =
+	    json_pack("{s:I, s:I, s:s, s:b, s:b, s:I, s:I, s:s, s:I, s:o}", "source",
+	              (json_int_t)list->source, "target", (json_int_t)list->target, "owner",
+	              list->owner, "move", list->move, "live", list->live, "rate",
+	              (json_int_t)list->rate_bytes, "retry", (json_int_t)list->retry_seconds, "tag",
+	              list->tag, "kept_at", (json_int_t)list->kept_at_seconds, "disks", disks);
+	size_t size = all != NULL && whole ? json_dumpb(all, out, capacity, JSON_COMPACT) : 0;
+	json_decref(all);
+	return size <= capacity ? size : 0;
+}
+
+/* A missing field reads as empty, so that later releases can add some. */
+static bool read_text(const json_t *object, const char *key, char *out, size_t capacity)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+	say(out, capacity, "%s", text == NULL ? "" : text);
+	return text == NULL || strlen(text) < capacity;
+}
+
+static bool read_number(const json_t *object, const char *key, uint64_t *out)
+{
+	*out = (uint64_t)json_integer_value(json_object_get(object, key));
+	return *out <= NUMBER_MAX;
+}
+
+static bool read_flag(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
+static bool read_name(const json_t *object, const char *key, char *out, size_t capacity)
+{
+	return read_text(object, key, out, capacity) &&
+	       (out[0] == '\0' || program_volume_name(out));
+}
+
+static bool read_end(const json_t *object, struct disk_end *out)
+{
+	uint64_t kind;
+	if (!read_number(object, "kind", &kind) || kind >= DISK_KINDS)
+		return false;
+	out->kind = (enum disk_kind)kind;
+	out->qcow2 = read_flag(object, "qcow2");
+	out->shared = read_flag(object, "shared");
+	return read_text(object, "path", out->path, sizeof out->path) && out->path[0] == '/' &&
+	       disk_path_is_device(out->path) == (out->kind != DISK_FILE) &&
+	       read_name(object, "pool", out->pool, sizeof out->pool) &&
+	       read_text(object, "storage", out->storage, sizeof out->storage) &&
+	       read_name(object, "volume", out->volume, sizeof out->volume) &&
+	       read_text(object, "tag", out->tag, sizeof out->tag);
+}
+
+static bool read_disk(const json_t *object, struct disk_copy *out)
+{
+	out->allocate = read_flag(object, "allocate");
+	out->verbatim = read_flag(object, "verbatim");
+	return read_end(json_object_get(object, "from"), &out->from) &&
+	       read_end(json_object_get(object, "to"), &out->to) &&
+	       read_number(object, "size", &out->size_bytes) &&
+	       read_number(object, "data", &out->data_bytes);
+}
+
+bool disk_list_decode(struct bytes text, struct disk_list *out)
+{
+	const char *start = (const char *)text.data;
+	json_t *all = text.size == 0 ? NULL : json_loadb(start, strnlen(start, text.size), 0, NULL);
+	const json_t *disks = json_object_get(all, "disks");
+	memset(out, 0, sizeof *out);
+	out->source = (node_id)json_integer_value(json_object_get(all, "source"));
+	out->target = (node_id)json_integer_value(json_object_get(all, "target"));
+	out->move = read_flag(all, "move");
+	out->live = read_flag(all, "live");
+	bool legal = json_is_array(disks) && json_array_size(disks) <= DISKS_MAX &&
+	             read_text(all, "owner", out->owner, sizeof out->owner) &&
+	             read_name(all, "tag", out->tag, sizeof out->tag) &&
+	             read_number(all, "rate", &out->rate_bytes) &&
+	             read_number(all, "retry", &out->retry_seconds) &&
+	             read_number(all, "kept_at", &out->kept_at_seconds);
+	for (; legal && out->count < json_array_size(disks); out->count++)
+		legal = read_disk(json_array_get(disks, out->count), &out->disks[out->count]);
+	json_decref(all);
+	return legal;
+}
+
+/* The first disk has the operation's own tag, like a volume that `volume create` made. */
+void disk_tag(const struct disk_list *list, uint32_t index, char out[VOLUME_TAG_MAX + 1])
+{
+	if (index == 0)
+		say(out, VOLUME_TAG_MAX + 1, "%s", list->tag);
+	else
+		say(out, VOLUME_TAG_MAX + 1, "%s.%u", list->tag, index);
+}
+
+bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE])
+{
+	const char *unique = strchr(list->tag, '-'); /* "essaim-NUMBER-HASH" */
+	say(out, DISK_KEPT_PATH_SIZE, "%s.kept%.*s", list->disks[index].from.path,
+	    DISK_KEPT_SUFFIX_MAX - 5, unique == NULL ? list->tag : unique);
+	return list->disks[index].from.kind != DISK_DEVICE;
+}
+
+bool disk_path_is_device(const char *path)
+{
+	return strncmp(path, "/dev/", 5) == 0 && strncmp(path, "/dev/shm/", 9) != 0 &&
+	       strstr(path, "/../") == NULL;
+}

@@ -1,0 +1,84 @@
+/*
+ * disk_list.h: the disks that one operation copies, and where each of them goes.
+ *
+ * The plan stores the list as JSON at the start of the operation's blob. The same text is the input
+ * of essaim-copy and the ledger's record of kept sources.
+ */
+#ifndef ESSAIM_DISK_LIST_H
+#define ESSAIM_DISK_LIST_H
+
+#include "proto/volume.h"
+
+#define DISKS_LEVEL 5
+#define DISKS_MAX 12
+#define DISK_KEPT_SUFFIX_MAX 20
+#define DISK_PATH_SIZE 256
+#define DISK_KEPT_PATH_SIZE (DISK_PATH_SIZE + VOLUME_TAG_MAX + 8)
+#define DISK_OWNER_SIZE (VOLUME_KEY_MAX + 1)
+#define DISK_LIST_TEXT_MAX 16384
+
+#define DISK_CHANNEL "disk " /* and its index: the name of a disk's far end */
+#define DISKS_SPACE_ADVICE                                                                         \
+	"free some space or choose another storage; essaim volume kept lists old copies"
+
+enum copy_exit { COPY_DONE = 0, COPY_FAILED = 1, COPY_INTERRUPTED = 3 };
+#define COPY_ADVANCED "advanced\n" /* in the output of a `pull` that has written something */
+
+/* Stored: never renumber. */
+enum disk_kind {
+	DISK_FILE = 0,
+	DISK_LVM = 1,
+	DISK_DEVICE = 2, /* any other block device; never created, renamed or removed */
+	DISK_KINDS
+};
+
+struct disk_end {
+	enum disk_kind kind;
+	bool qcow2; /* otherwise raw */
+	bool shared;
+	char path[DISK_PATH_SIZE];
+	char pool[VOLUME_NAME_MAX + 1];    /* of a thin target */
+	char storage[NAME_MAX_SIZE + 1];   /* "": outside of the declared storages */
+	char volume[VOLUME_TITLE_MAX + 1]; /* "": it has, or gets, no volume row */
+	char tag[VOLUME_TAG_MAX + 1];      /* of a source's volume row */
+};
+
+struct disk_copy {
+	struct disk_end from, to;
+	bool allocate; /* the target file reserves all its space */
+	/* Known after DISKS_INSPECT. Before that, the sizes are the plan's estimates or 0. */
+	bool verbatim; /* the file is copied, and not the disk that the guest sees in it */
+	uint64_t size_bytes, data_bytes;
+};
+
+struct disk_list {
+	node_id source, target;
+	char owner[DISK_OWNER_SIZE];  /* a machine's UUID as text, or STORAGE/NAME */
+	bool move;                    /* the sources are given up */
+	bool live;                    /* the sources are in use, and QEMU fills the targets */
+	uint64_t rate_bytes;          /* per second; 0: no limit */
+	uint64_t retry_seconds;       /* how long to wait for a source that is away */
+	char tag[VOLUME_TAG_MAX + 1]; /* the operation's; "" while it is planned */
+	uint64_t kept_at_seconds;     /* wall time, in a record of kept sources */
+	uint32_t count;
+	struct disk_copy disks[DISKS_MAX];
+};
+
+/* One line without its end. Returns its size, or 0 if it does not fit or a path is not UTF-8. */
+size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity);
+/* Reads up to the first NUL. False: malformed. */
+bool disk_list_decode(struct bytes text, struct disk_list *out);
+
+/* The tag that marks one target as this operation's. */
+void disk_tag(const struct disk_list *list, uint32_t index, char out[VOLUME_TAG_MAX + 1]);
+/* Where a source is kept after a move. False: it is a device, which keeps its name. */
+bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE]);
+
+bool disk_path_is_device(const char *path);
+
+static inline uint64_t disk_whole_sectors(uint64_t bytes)
+{
+	return (bytes + VOLUME_UNIT - 1) / VOLUME_UNIT * VOLUME_UNIT;
+}
+
+#endif

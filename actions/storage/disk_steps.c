@@ -1,0 +1,261 @@
+/*
+ * disk_steps.c: the memo holds `disks`, the output of `inspect`, and `disks_away`, the wall time in
+ * seconds since which a copy has made no progress.
+ */
+#include "actions/storage/disk_steps.h"
+
+#include <string.h>
+
+#include "actions/programs.h"
+#include "actions/storage/disk_kept.h"
+#include "actions/storage/storage_reported.h"
+#include "proto/value.h"
+
+#define SIZES_TEXT_MAX (DISKS_MAX * 44 + 1)
+#define NO_LIST "this node's ledger does not have the list of disks yet"
+
+static struct disk_list list; /* large, and used for the length of one call */
+
+/* ---- the list ---- */
+
+static bool read_sizes(const char *text, struct disk_list *out)
+{
+	for (struct disk_copy *disk = out->disks; disk < out->disks + out->count; disk++) {
+		uint64_t numbers[3];
+		for (int i = 0; i < 3; i++, text++) {
+			if (!decimal_scan(&text, &numbers[i]) || *text != ' ')
+				return false;
+		}
+		disk->size_bytes = numbers[0];
+		disk->data_bytes = numbers[1];
+		disk->verbatim = numbers[2] != 0;
+	}
+	return *text == '\0';
+}
+
+bool disks_of(const struct step_context *context, struct disk_list *out)
+{
+	const struct engine_view *view = context->view;
+	uint8_t name[OPERATION_NAME_SIZE];
+	char sizes[SIZES_TEXT_MAX];
+	struct registry_row row;
+	operation_name(&context->operation->id, name);
+	if (!view->row(view->context, REGISTRY_BLOB, (struct bytes){name, sizeof name}, &row) ||
+	    !disk_list_decode(row.bytes, out))
+		return false;
+	volume_tag(context->operation, out->tag);
+	return !memo_get(context->memo, "disks", sizes, sizeof sizes) || read_sizes(sizes, out);
+}
+
+bool disks_call(const struct disk_list *disks, const char *word, struct command_line *out)
+{
+	out->program = PROGRAM_DISKS;
+	for (uint32_t i = 0; i < disks->count; i++) {
+		if (disks->disks[i].from.kind == DISK_LVM || disks->disks[i].to.kind == DISK_LVM)
+			out->program = PROGRAM_DISKS_LVM;
+	}
+	if (strcmp(word, "pull") == 0 || strcmp(word, "send") == 0)
+		out->program = PROGRAM_COPY;
+	command_word(out, "%s", word);
+	out->input_size = (uint32_t)disk_list_encode(disks, out->input, DISK_LIST_TEXT_MAX);
+	return out->input_size > 0;
+}
+
+static bool call(CONTEXT, const char *word, struct command_line *out, struct step_why *why)
+{
+	if (disks_of(context, &list) && disks_call(&list, word, out))
+		return true;
+	verdict_why(why, STEP_FAILED, NO_LIST);
+	return false;
+}
+
+bool disks_far_end(const struct step_context *context, node_id peer, const char *name,
+                   struct command_line *out, struct step_why *why)
+{
+	char inspected[2];
+	uint64_t index;
+	if (strncmp(name, DISK_CHANNEL, strlen(DISK_CHANNEL)) != 0 ||
+	    !decimal_parse(name + strlen(DISK_CHANNEL), DISKS_MAX, &index) ||
+	    context->operation->undoing ||
+	    !memo_get(context->memo, "disks", inspected, sizeof inspected) ||
+	    !call(context, "send", out, why))
+		return false;
+	command_word(out, "%llu", (unsigned long long)index);
+	return index < list.count && !list.live &&
+	       view_known_as(context->view, list.source) == context->self &&
+	       view_known_as(context->view, list.target) == peer;
+}
+
+/* ---- checks ---- */
+
+CHECK(disks_any)
+{
+	if (!disks_of(context, &list))
+		return verdict_why(why, STEP_WAIT, NO_LIST);
+	return list.count > 0 ? STEP_OK : STEP_SKIP;
+}
+
+enum step_verdict disks_folders_ready(CONTEXT, const struct disk_list *disks, bool targets,
+                                      struct step_why *why)
+{
+	struct storage_row storage;
+	for (uint32_t i = 0; i < disks->count; i++) {
+		const struct disk_end *end = targets ? &disks->disks[i].to : &disks->disks[i].from;
+		if (end->kind != DISK_FILE || end->storage[0] == '\0' ||
+		    !storage_find(context->view, end->storage, &storage, NULL) ||
+		    !storage_on(&storage, context->self))
+			continue;
+		struct storage_seen seen = storage_reported(context->view, context->self, &storage);
+		if (seen.state != STORAGE_FINE)
+			return verdict_why(why, STEP_WAIT, "storage '%s': %s", storage.name,
+			                   seen.why);
+	}
+	return STEP_OK;
+}
+
+CHECK(disks_storages_ready)
+{
+	enum step_verdict verdict = disks_any(context, why);
+	return verdict == STEP_OK ? disks_folders_ready(context, &list, true, why) : verdict;
+}
+
+CHECK(disks_offline)
+{
+	enum step_verdict verdict = disks_storages_ready(context, why);
+	return verdict == STEP_OK && list.live ? STEP_SKIP : verdict;
+}
+
+CHECK(disks_moved)
+{
+	enum step_verdict verdict = disks_any(context, why);
+	return verdict == STEP_OK && !list.move ? STEP_SKIP : verdict;
+}
+
+/* ---- commands ---- */
+
+BUILD(disks_inspect)
+{
+	return call(context, "inspect", out, why);
+}
+
+BUILD(disks_create)
+{
+	return call(context, "create", out, why);
+}
+
+BUILD(disks_remove)
+{
+	return call(context, "remove", out, why);
+}
+
+BUILD(disks_pull)
+{
+	return call(context, "pull", out, why);
+}
+
+BUILD(disks_keep)
+{
+	return call(context, "keep", out, why);
+}
+
+BUILD(disks_restore)
+{
+	return call(context, "restore", out, why);
+}
+
+BUILD(disks_release)
+{
+	return call(context, "release", out, why);
+}
+
+JUDGE(disks_done)
+{
+	return result->code == COPY_DONE ? STEP_OK : volume_failed(result, why, STEP_FAILED);
+}
+
+JUDGE(disks_inspected)
+{
+	const char *sizes = result->out.size > 0 ? (const char *)result->out.data : "";
+	if (result->code != COPY_DONE)
+		return volume_failed(result, why, STEP_FAILED);
+	if (!disks_of(context, &list) || !read_sizes(sizes, &list) ||
+	    !memo_set(context->memo, "disks", sizes))
+		return verdict_why(why, STEP_FAILED,
+		                   "the sizes of the disks could not be recorded");
+	return STEP_OK;
+}
+
+JUDGE(disks_pulled)
+{
+	char text[CANONICAL_SIZE];
+	uint64_t now = (uint64_t)(context->now_wall / SECOND),
+		 since = volume_memo_number(context, "disks_away");
+	if (result->code != COPY_INTERRUPTED || !disks_of(context, &list))
+		return disks_done(context, result, why);
+	if (since == 0 || since > now ||
+	    (result->out.size > 0 && strstr((const char *)result->out.data, COPY_ADVANCED) != NULL))
+		since = now;
+	say(text, sizeof text, "%llu", (unsigned long long)since);
+	volume_failed(result, why, STEP_WAIT);
+	if (memo_set(context->memo, "disks_away", text) && now - since < list.retry_seconds)
+		return STEP_WAIT;
+	say_more(why->text, sizeof why->text,
+	         "the source did not come back within --retry-for: essaim doctor");
+	return STEP_FAILED;
+}
+
+/* ---- rows ---- */
+
+static bool has_room(struct verb_changes *out, uint32_t count)
+{
+	out->more = out->more || out->count + count > VERB_CHANGES_MAX;
+	return !out->more;
+}
+
+static bool is_volume(const struct disk_end *end)
+{
+	return end->volume[0] != '\0' && end->kind != DISK_DEVICE;
+}
+
+static bool volume_rows(CONTEXT, uint32_t index, struct verb_changes *out)
+{
+	const struct engine_view *view = context->view;
+	const struct disk_copy *disk = &list.disks[index];
+	const struct disk_end *from = &disk->from, *to = &disk->to;
+	struct volume_row old, found;
+	struct volume_row made = {
+	    .node = to->shared ? 0 : view_known_as(view, list.target),
+	    .size = disk_whole_sectors(disk->size_bytes),
+	    .sparse = to->kind == DISK_FILE && !disk->allocate,
+	    .operation = context->operation->number,
+	};
+	uint64_t version = 0;
+	memcpy(made.storage, to->storage, sizeof made.storage);
+	memcpy(made.name, to->volume, sizeof made.name);
+	disk_tag(&list, index, made.tag);
+	bool adds =
+	    is_volume(to) && !volume_find(view, made.storage, made.name, made.node, &found, NULL);
+	bool drops =
+	    list.move && is_volume(from) &&
+	    volume_find(view, from->storage, from->volume,
+	                from->shared ? 0 : view_known_as(view, list.source), &old, &version);
+	return !has_room(out, (uint32_t)adds + drops) ||
+	       ((!adds || volume_change(out, &made, false, REGISTRY_ABSENT)) &&
+	        (!drops || volume_change(out, &old, true, version)));
+}
+
+bool disks_rows(const struct step_context *context, struct verb_changes *out, struct step_why *why)
+{
+	bool done = disks_of(context, &list), keeps = false;
+	for (uint32_t i = 0; done && i < list.count; i++) {
+		done = volume_rows(context, i, out);
+		keeps = keeps || (list.move && list.disks[i].from.kind != DISK_DEVICE);
+	}
+	list.kept_at_seconds = (uint64_t)(context->now_wall / SECOND);
+	if (done && keeps && !kept_exists(context->view, list.tag) && has_room(out, 1))
+		done = kept_change(out, &list, false);
+	if (!done)
+		verdict_why(why, STEP_FAILED,
+		            "the disks were copied, but could not be recorded: essaim volume list");
+	return done;
+}

@@ -1,0 +1,76 @@
+/*
+ * disk_steps.h: the steps that copy an operation's list of disks. All skip an empty list.
+ *
+ *     source: INSPECT                   KEEP
+ *     target:          CREATE -> COPY          RELEASE
+ *
+ * Invariants
+ *   1. Each command can be interrupted and repeated.
+ *   2. Undoing CREATE removes only what carries this operation's tag.
+ *   3. COPY succeeds only when every target is synced and has been read back and compared.
+ *   4. No step writes to a source or deletes it.
+ */
+#ifndef ESSAIM_DISK_STEPS_H
+#define ESSAIM_DISK_STEPS_H
+
+#include "actions/storage/disk_list.h"
+#include "actions/storage/volume_steps.h"
+
+/* The operation's list, with its tag and what INSPECT found. False: the blob is not here yet. */
+bool disks_of(const struct step_context *context, struct disk_list *out);
+/* Builds `essaim-copy WORD`. */
+bool disks_call(const struct disk_list *disks, const char *word, struct command_line *out);
+/* STEP_WAIT while a declared folder of the sources or targets is not mounted on this node. */
+enum step_verdict disks_folders_ready(CONTEXT, const struct disk_list *disks, bool targets,
+                                      struct step_why *why);
+/* A verb's `far_end` for the names that begin with "disk ". */
+bool disks_far_end(const struct step_context *context, node_id peer, const char *name,
+                   struct command_line *out, struct step_why *why);
+/* Records the new volumes, and after a move the kept sources. It may set out->more. */
+bool disks_rows(const struct step_context *context, struct verb_changes *out, struct step_why *why);
+
+CHECK(disks_any);
+CHECK(disks_storages_ready);
+CHECK(disks_offline);
+CHECK(disks_moved);
+BUILD(disks_inspect);
+BUILD(disks_create);
+BUILD(disks_remove);
+BUILD(disks_pull);
+BUILD(disks_keep);
+BUILD(disks_restore);
+BUILD(disks_release);
+JUDGE(disks_inspected);
+JUDGE(disks_done);
+JUDGE(disks_pulled);
+
+#define DISKS_COPY_TIMEOUT (24 * 3600 * SECOND) /* of one attempt */
+#define DISKS_DEADLINE (14 * DISKS_COPY_TIMEOUT)
+
+#define DISKS_STEP(title, at, ...)                                                                 \
+	{                                                                                          \
+		.name = (title), .where = (at), .resumable = true, __VA_ARGS__                     \
+	}
+#define DISKS_INSPECT(source)                                                                      \
+	DISKS_STEP("inspect the disks", source, .check = disks_any,                                \
+	           .act = {disks_inspect, disks_inspected}, .harmless = true, .cancellable = true, \
+	           .timeout = LVM_TIMEOUT)
+#define DISKS_CREATE(target)                                                                       \
+	DISKS_STEP("create the new disks", target, .check = disks_storages_ready,                  \
+	           .act = {disks_create, disks_done}, .cancellable = true,                         \
+	           .undo = {disks_remove, disks_done}, .timeout = LVM_TIMEOUT)
+#define DISKS_COPY(target)                                                                         \
+	DISKS_STEP("copy and verify", target, .check = disks_offline,                              \
+	           .act = {disks_pull, disks_pulled}, .harmless = true, .cancellable = true,       \
+	           .timeout = DISKS_COPY_TIMEOUT)
+#define DISKS_KEEP(source)                                                                         \
+	DISKS_STEP("rename the old disks", source, .check = disks_moved,                           \
+	           .act = {disks_keep, disks_done}, .undo = {disks_restore, disks_done},           \
+	           .timeout = LVM_TIMEOUT)
+/* After this step, undoing CREATE no longer removes files. */
+#define DISKS_RELEASE(target)                                                                      \
+	DISKS_STEP("finish the new disks", target, .check = disks_any,                             \
+	           .act = {disks_release, disks_done}, .optional = true, .harmless = true,         \
+	           .timeout = LVM_TIMEOUT)
+
+#endif

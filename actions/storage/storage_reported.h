@@ -1,0 +1,17 @@
+/*
+ * storage_reported.h: what any node reports about a storage or a logical volume.
+ */
+#ifndef ESSAIM_STORAGE_REPORTED_H
+#define ESSAIM_STORAGE_REPORTED_H
+
+#include "actions/engine/verb.h"
+#include "actions/storage/storage_seen.h"
+
+/* For the types dir, nfs, lvm and lvm-thin. */
+struct storage_seen storage_reported(const struct engine_view *view, node_id node,
+                                     const struct storage_row *storage);
+/* NULL: not reported. Valid until the next call in this module. */
+const struct lvm_volume *logical_volume_reported(const struct engine_view *view, node_id node,
+                                                 const char *group, const char *name);
+
+#endif

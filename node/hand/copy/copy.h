@@ -1,0 +1,90 @@
+/*
+ * copy.h: essaim-copy, a helper of the hand. It reads a list of disks (disk_list.h) on stdin.
+ *
+ *     inspect       on the source: prints "SIZE DATA VERBATIM " for each disk
+ *     create        on the target: makes the targets; `remove` undoes it
+ *     pull          on the target: copies and verifies, through channels to `send INDEX`
+ *     release       on the target: drops the proof that the files are this operation's
+ *     keep          on the source: renames the sources; `restore` undoes it
+ *     delete        on the source: deletes the kept sources
+ *     forward PATH  joins a channel to one of libvirt's sockets; reads no list
+ *
+ * It exits with an enum copy_exit. Every word can be interrupted and repeated. Functions here do
+ * not return on failure.
+ */
+#ifndef ESSAIM_COPY_H
+#define ESSAIM_COPY_H
+
+#include <jansson.h>
+
+#include "actions/storage/disk_list.h"
+
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define QEMU_IMG "/usr/bin/qemu-img"
+#define QEMU_NBD "/usr/bin/qemu-nbd"
+
+/* ---- system.c ---- */
+
+_Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* "cannot ACTION 'PATH': " and errno's text. */
+_Noreturn void fail_errno(const char *action, const char *path);
+extern void (*fail_listener)(const char *reason);
+
+void require_qemu_tools(void);
+void run_tool(const char *const *words);
+json_t *run_tool_for_json(const char *const *words);
+
+bool path_exists(const char *path);
+void folder_of(const char *path, char out[DISK_KEPT_PATH_SIZE]);
+void sync_folder_of(const char *path);
+
+/* ---- holders.c ---- */
+
+/* These allow a few seconds for a process that is ending. */
+void require_no_writer(const char *path);
+void require_no_user(const char *path);
+/* QEMU cannot open the disk for writing while `fd` is open. */
+void exclude_qemu(int fd);
+/* A number that changes when the file or device is written to. */
+uint64_t write_stamp(int fd);
+
+/* ---- logical.c ---- */
+
+struct logical_volume {
+	bool exists, tagged, open;
+	bool has_snapshots; /* classic ones, which are removed with it */
+	uint64_t size_bytes, data_bytes;
+};
+
+struct logical_volume logical_look(const char *path, const char *tag);
+uint64_t logical_pool_free(const struct disk_end *end);
+void logical_create(const struct disk_end *end, uint64_t size_bytes, const char *tag);
+/* Does nothing for other kinds. `anew`: even if it is active, since its mapping may be stale. */
+void logical_activate(const struct disk_end *end, bool anew);
+void logical_deactivate(const char *path);
+void logical_rename(const char *path, const char *new_path);
+void logical_remove(const char *path);
+
+/* ---- sources.c ---- */
+
+void sources_inspect(const struct disk_list *list);
+void sources_keep(const struct disk_list *list);
+void sources_restore(const struct disk_list *list);
+void sources_delete(const struct disk_list *list);
+
+/* ---- targets.c ---- */
+
+void targets_create(const struct disk_list *list);
+void targets_remove(const struct disk_list *list);
+void targets_release(const struct disk_list *list);
+/* The path to write to, once it is shown to be this operation's. */
+void target_find(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE]);
+/* Gives the files their final names. */
+void targets_publish(const struct disk_list *list);
+
+/* ---- pull.c, send.c ---- */
+
+void copy_pull(const struct disk_list *list);
+void copy_send(const struct disk_list *list, uint32_t index);
+
+#endif

@@ -1,0 +1,48 @@
+/*
+ * image.h: reads and writes a file or device, or through qemu-nbd the disk in a qcow2 image.
+ * Two threads may use one image. No function returns on failure.
+ */
+#ifndef ESSAIM_IMAGE_H
+#define ESSAIM_IMAGE_H
+
+#include "proto/words.h"
+
+#define IMAGE_BLOCK                                                                                \
+	((size_t)4096) /* the unit of zero detection, and the alignment of direct I/O              \
+	                */
+#define IMAGE_WINDOW ((size_t)4 * 1024 * 1024)
+
+struct image {
+	const char *title;
+	int fd;
+	int direct_fd; /* of a target; -1 if its file system has no direct I/O */
+	struct nbd_handle *nbd;
+	uint64_t size_bytes;
+};
+
+struct image_window {
+	_Alignas(IMAGE_BLOCK) uint8_t bytes[IMAGE_WINDOW + 2 * IMAGE_BLOCK];
+};
+
+void image_open_source(const char *path, bool qcow2, struct image *out);
+void image_open_target(const char *path, const char *title, bool qcow2, struct image *out);
+void image_close(struct image *image);
+
+void image_read(const struct image *image, uint64_t offset, size_t size, uint8_t *out);
+/* Reads at most IMAGE_WINDOW bytes past the page cache. The result points into `window`. */
+const uint8_t *image_read_back(const struct image *image, uint64_t offset, size_t size,
+                               struct image_window *window);
+void image_write(const struct image *image, uint64_t offset, struct bytes data);
+void image_sync(const struct image *image);
+/* The number of bytes from `offset` on that are known to be zero without reading them. */
+uint64_t image_hole(const struct image *image, uint64_t offset);
+
+/* The size of the first blocks of `data` that are all zero, or all not. */
+size_t block_run(struct bytes data, bool *out_zero);
+
+static inline uint64_t smaller(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+#endif

@@ -1,0 +1,190 @@
+/*
+ * pull.c: the target's side of a copy.
+ *
+ * It compares the source's hashes with its own disk up to the first difference, and asks for the
+ * data from there. So a copy resumes without a checkpoint, and trusts nothing from before a crash.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/hand/copy/channel.h"
+#include "node/hand/copy/copy.h"
+#include "node/hand/copy/verify.h"
+
+#define SILENCE_SECONDS 120 /* the source's disk may hang while its kernel answers */
+#define THIN_CHUNK_MAX ((uint64_t)1 << 30)
+#define PROGRESS_EVERY (250 * MILLISECOND)
+
+struct progress {
+	uint64_t done_bytes, total_bytes;
+	instant shown;
+	bool advanced;
+};
+
+struct pull {
+	const struct disk_list *list;
+	const struct disk_copy *disk;
+	struct progress *progress;
+	struct channel channel;
+	struct image image;
+	struct verifier verifier;
+	uint64_t offset;     /* of the next extent */
+	uint64_t zeros_from; /* the zeros from here to `offset` have not gone to the verifier */
+	uint64_t stamp;
+};
+
+/* Between files a hole takes no time, so it would distort the rate and the time left. */
+static bool holes_count(const struct disk_copy *disk)
+{
+	return disk->from.kind != DISK_FILE || disk->to.kind != DISK_FILE || disk->allocate;
+}
+
+static void show_progress(struct progress *progress, uint64_t more_bytes)
+{
+	instant now = channel_clock();
+	progress->done_bytes = smaller(progress->done_bytes + more_bytes, progress->total_bytes);
+	if (now - progress->shown < PROGRESS_EVERY)
+		return;
+	progress->shown = now;
+	dprintf(STDOUT_FILENO, "progress %llu %llu\n", (unsigned long long)progress->done_bytes,
+	        (unsigned long long)progress->total_bytes);
+}
+
+static _Noreturn void interrupted(struct pull *p, const char *what, const char *detail)
+{
+	verify_finish(&p->verifier);
+	image_close(&p->image);
+	fprintf(stderr, "%s%s\n", what, detail);
+	_exit(COPY_INTERRUPTED);
+}
+
+static struct extent receive(struct pull *p)
+{
+	struct bytes message;
+	struct extent extent;
+	int status = channel_receive(&p->channel, &message);
+	if (status < 0)
+		interrupted(p, "the connection to the source broke: ", strerror(-status));
+	if (!extent_decode(message, p->disk->size_bytes - p->offset, &extent))
+		fail("the source sent a malformed message");
+	if (extent.kind == EXTENT_ERROR)
+		fail("on the source: %.*s", (int)extent.payload.size,
+		     (const char *)extent.payload.data);
+	return extent;
+}
+
+/* Returns the source's stamp. */
+static uint64_t ask(struct pull *p, enum extent_kind wish)
+{
+	char name[32];
+	uint8_t request[EXTENT_HEADER_SIZE];
+	struct error error;
+	snprintf(name, sizeof name, DISK_CHANNEL "%d", (int)(p->disk - p->list->disks));
+	int status = channel_open(p->list->source, name, &p->channel, &error);
+	if (status == -EPERM)
+		fail("on the source: %s", error.text);
+	if (status < 0)
+		interrupted(p, "", error.text);
+	p->channel.silence_seconds = SILENCE_SECONDS;
+	extent_write_header(&(struct extent){.kind = wish, .number = p->offset}, request);
+	channel_send(&p->channel,
+	             (struct bytes){request, sizeof request}); /* receive notices a failure */
+	struct extent start = receive(p);
+	if (start.kind != EXTENT_START)
+		fail("the source sent an unexpected message");
+	return start.number;
+}
+
+/*
+ * In a thin pool without zeroing, a write exposes old data in the rest of its chunk. Zeros are
+ * therefore checked only after the data behind them has been written, or a whole chunk later.
+ */
+static void submit_zeros(struct pull *p, uint64_t end)
+{
+	if (end <= p->zeros_from)
+		return;
+	verify_zeros(&p->verifier, p->zeros_from, end - p->zeros_from);
+	p->zeros_from = end;
+}
+
+static void write_data(struct pull *p, const struct extent *extent)
+{
+	image_write(&p->image, p->offset, extent->payload);
+	verify_data(&p->verifier, p->offset, extent);
+	if (!p->progress->advanced)
+		dprintf(STDOUT_FILENO, COPY_ADVANCED);
+	p->progress->advanced = true;
+}
+
+static bool has_data(struct pull *p, const struct extent *extent)
+{
+	static struct image_window window;
+	return hash_matches(
+	    (struct bytes){image_read_back(&p->image, p->offset, extent->number, &window),
+	                   extent->number},
+	    extent->hash);
+}
+
+/* False: the target differs at p->offset. */
+static bool follow(struct pull *p)
+{
+	struct extent extent;
+	while ((extent = receive(p)).kind != EXTENT_END) {
+		bool zeros = extent.kind == EXTENT_ZEROS || extent.kind == EXTENT_HOLE;
+		if (extent.kind == EXTENT_DATA)
+			write_data(p, &extent);
+		else if (!zeros && (extent.kind != EXTENT_HASH || !has_data(p, &extent)))
+			return false;
+		if (!zeros) {
+			submit_zeros(p, p->offset);
+			p->zeros_from += extent.number;
+		} else if (p->offset - p->zeros_from >= THIN_CHUNK_MAX + IMAGE_WINDOW) {
+			submit_zeros(p, p->offset - THIN_CHUNK_MAX);
+		}
+		p->offset += extent.number;
+		show_progress(p->progress, extent.kind != EXTENT_HOLE || holes_count(p->disk)
+		                               ? extent.number
+		                               : 0);
+	}
+	if (extent.number != p->stamp)
+		fail("'%s' was written to during the copy: stop what uses it and try again",
+		     p->disk->from.path);
+	return true;
+}
+
+static void pull_disk(const struct disk_list *list, uint32_t index, struct progress *progress)
+{
+	const struct disk_copy *disk = &list->disks[index];
+	struct pull p = {
+	    .list = list, .disk = disk, .progress = progress, .verifier.image = &p.image};
+	char path[DISK_KEPT_PATH_SIZE];
+	target_find(list, index, path);
+	image_open_target(path, disk->to.path, disk->to.qcow2 && !disk->verbatim, &p.image);
+	if (p.image.size_bytes < disk->size_bytes)
+		fail("'%s' is smaller than its source", disk->to.path);
+	image_sync(&p.image);
+	p.stamp = ask(&p, EXTENT_WANT_HASHES);
+	if (!follow(&p)) {
+		channel_close(&p.channel);
+		ask(&p, EXTENT_WANT_DATA);
+		if (!follow(&p))
+			fail("the source sent an unexpected message");
+	}
+	channel_close(&p.channel);
+	submit_zeros(&p,
+	             p.image.size_bytes); /* a larger target must not show old data at its end */
+	verify_finish(&p.verifier);
+	image_close(&p.image);
+}
+
+void copy_pull(const struct disk_list *list)
+{
+	struct progress progress = {0};
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++)
+		progress.total_bytes += holes_count(disk) ? disk->size_bytes : disk->data_bytes;
+	for (uint32_t i = 0; i < list->count; i++)
+		pull_disk(list, i, &progress);
+	targets_publish(list);
+}

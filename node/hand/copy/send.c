@@ -1,0 +1,127 @@
+/*
+ * send.c: the source's side of a copy. It only reads, and keeps no state between connections.
+ */
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "node/hand/copy/channel.h"
+#include "node/hand/copy/copy.h"
+#include "node/hand/copy/verify.h"
+
+#define HOLE_MAX                                                                                   \
+	((uint64_t)256 << 20) /* of one message, so that the target can report progress            \
+	                       */
+#define REQUEST_SECONDS 60
+#define BURST (50 * MILLISECOND)
+
+static struct channel channel;
+static uint8_t buffer[EXTENT_HEADER_SIZE + EXTENT_DATA_MAX];
+
+struct sender {
+	struct image image;
+	bool with_data;
+	uint64_t rate_bytes;
+	instant due; /* when the rate limit allows more */
+};
+
+/* The header overwrites the bytes before the payload at `at`, which have been sent already. */
+static bool send_extent(const struct extent *extent, size_t at)
+{
+	extent_write_header(extent, buffer + at);
+	return channel_send(&channel, (struct bytes){buffer + at, EXTENT_HEADER_SIZE +
+	                                                              extent->payload.size}) == 0;
+}
+
+static bool send_number(enum extent_kind kind, uint64_t number)
+{
+	return send_extent(&(struct extent){.kind = kind, .number = number}, 0);
+}
+
+static void refuse(const char *reason)
+{
+	channel_answer(&channel, reason);
+}
+
+static void send_error(const char *reason)
+{
+	memcpy(buffer + EXTENT_HEADER_SIZE, reason, strlen(reason) + 1);
+	send_extent(&(struct extent){.kind = EXTENT_ERROR, .payload.size = strlen(reason)}, 0);
+}
+
+static void limit_rate(struct sender *s, size_t size)
+{
+	instant now = channel_clock();
+	if (s->due < now - BURST)
+		s->due = now - BURST;
+	s->due += (duration)(size * (uint64_t)SECOND / s->rate_bytes);
+	if (s->due > now)
+		clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME,
+		                &(struct timespec){s->due / SECOND, s->due % SECOND}, NULL);
+}
+
+static bool send_blocks(struct sender *s, uint64_t offset, size_t size)
+{
+	uint8_t *data = buffer + EXTENT_HEADER_SIZE;
+	bool zero;
+	image_read(&s->image, offset, size, data);
+	for (size_t at = 0, run; at < size; at += run) {
+		run = block_run((struct bytes){data + at, size - at}, &zero);
+		struct extent extent = {.kind = EXTENT_ZEROS, .number = run};
+		if (!zero) {
+			extent.kind = s->with_data ? EXTENT_DATA : EXTENT_HASH;
+			extent.payload.size = s->with_data ? run : 0;
+			hash_data((struct bytes){data + at, run}, extent.hash);
+		}
+		if (s->rate_bytes != 0)
+			limit_rate(s, extent.payload.size);
+		if (!send_extent(&extent, at))
+			return false;
+	}
+	return true;
+}
+
+/* A broken connection is the target's to report. */
+static void send_disk(struct sender *s, uint64_t offset)
+{
+	bool connected = send_number(EXTENT_START, write_stamp(s->image.fd));
+	while (connected && offset < s->image.size_bytes) {
+		uint64_t hole = smaller(image_hole(&s->image, offset), HOLE_MAX);
+		uint64_t size =
+		    hole > 0 ? hole : smaller(s->image.size_bytes - offset, EXTENT_DATA_MAX);
+		connected =
+		    hole > 0 ? send_number(EXTENT_HOLE, hole) : send_blocks(s, offset, size);
+		offset += size;
+	}
+	if (!connected)
+		return;
+	require_no_writer(s->image.title);
+	send_number(EXTENT_END, write_stamp(s->image.fd));
+}
+
+void copy_send(const struct disk_list *list, uint32_t index)
+{
+	const struct disk_copy *disk = &list->disks[index];
+	struct sender s = {.rate_bytes = list->rate_bytes};
+	struct error error;
+	struct bytes message;
+	struct extent request;
+	if (channel_take(&channel, &error) < 0)
+		fail("%s", error.text);
+	fail_listener = refuse;
+	logical_activate(&disk->from, false);
+	image_open_source(disk->from.path, disk->from.qcow2 && !disk->verbatim, &s.image);
+	if (s.image.size_bytes != disk->size_bytes)
+		fail("'%s' has changed its size during the copy", disk->from.path);
+	fail_listener = send_error;
+	channel.silence_seconds = REQUEST_SECONDS;
+	if (channel_answer(&channel, NULL) == 0 && channel_receive(&channel, &message) == 0) {
+		if (!extent_decode(message, disk->size_bytes, &request) ||
+		    (request.kind != EXTENT_WANT_DATA && request.kind != EXTENT_WANT_HASHES))
+			fail("the target's request is malformed");
+		s.with_data = request.kind == EXTENT_WANT_DATA;
+		send_disk(&s, request.number);
+	}
+	image_close(&s.image);
+	channel_close(&channel);
+}

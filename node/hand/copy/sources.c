@@ -1,0 +1,183 @@
+/*
+ * sources.c: inspects the source disks, renames them after a move, and deletes the renamed ones.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/hand/copy/copy.h"
+#include "proto/shell.h"
+
+static void inspect_logical(const struct disk_list *list, struct disk_copy *disk)
+{
+	const struct disk_end *from = &disk->from;
+	logical_activate(from, from->shared && !list->live);
+	struct logical_volume volume = logical_look(from->path, from->tag);
+	if (volume.open && !list->live) {
+		sleep(1); /* udev opens a volume briefly after each change */
+		if (logical_look(from->path, from->tag).open)
+			fail("'%s' is in use: fuser and lsblk on its node show by what",
+			     from->path);
+	}
+	if (from->tag[0] != '\0' && !volume.tagged)
+		fail("'%s' is not the recorded volume, since it lacks the tag %s", from->path,
+		     from->tag);
+	if (list->move && volume.has_snapshots)
+		fail("'%s' has snapshots, which cannot go along: remove them first (essaim volume "
+		     "list)",
+		     from->path);
+	disk->data_bytes = volume.data_bytes;
+}
+
+static void inspect_size(struct disk_copy *disk)
+{
+	const char *path = disk->from.path;
+	struct stat file;
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
+	if (size < 0 || fstat(fd, &file) < 0)
+		fail_errno("open", path);
+	close(fd);
+	if (disk->from.kind == DISK_FILE ? !S_ISREG(file.st_mode) : !S_ISBLK(file.st_mode))
+		fail("'%s' is not a %s", path,
+		     disk->from.kind == DISK_FILE ? "regular file" : "block device");
+	if (size == 0)
+		fail("'%s' is empty", path);
+	disk->size_bytes = (uint64_t)size;
+	if (disk->from.kind != DISK_LVM)
+		disk->data_bytes =
+		    S_ISREG(file.st_mode) ? (uint64_t)file.st_blocks * 512 : disk->size_bytes;
+}
+
+static uint64_t number_of(const json_t *report, const char *name)
+{
+	json_int_t value = json_integer_value(json_object_get(report, name));
+	if (value <= 0)
+		fail("qemu-img reports no %s", name);
+	return (uint64_t)value;
+}
+
+static void inspect_qcow2(const struct disk_list *list, struct disk_copy *disk)
+{
+	const char *path = disk->from.path;
+	require_qemu_tools();
+	json_t *info =
+	    run_tool_for_json(WORDS(QEMU_IMG, "info", "-U", "-f", "qcow2", "--output=json", path));
+	const json_t *details = json_object_get(json_object_get(info, "format-specific"), "data");
+	bool backed = json_object_get(info, "backing-filename") != NULL;
+	disk->verbatim = disk->verbatim && !list->live && disk->from.kind == DISK_FILE && !backed &&
+	                 json_object_get(details, "data-file") == NULL;
+	if (backed && json_object_get(info, "backing-filename-format") == NULL)
+		fail("'%s' does not name the format of its backing file: qemu-img rebase -u -b "
+		     "FILE -F FORMAT sets it",
+		     path);
+	if (!disk->verbatim) {
+		if (json_array_size(json_object_get(info, "snapshots")) > 0)
+			fail("this copy would lose the image's internal snapshots: qemu-img "
+			     "snapshot -U -l %s",
+			     SHELL_WORD(path));
+		if (json_is_true(json_object_get(info, "encrypted")))
+			fail("'%s' is encrypted: it can only be copied offline, to a file and "
+			     "without a backing file",
+			     path);
+		json_t *measure = run_tool_for_json(WORDS(QEMU_IMG, "measure", "-U", "-f", "qcow2",
+		                                          "-O", "qcow2", "--output=json", path));
+		disk->size_bytes = number_of(info, "virtual-size");
+		disk->data_bytes = number_of(measure, "required");
+		json_decref(measure);
+	}
+	json_decref(info);
+}
+
+void sources_inspect(const struct disk_list *list)
+{
+	for (uint32_t i = 0; i < list->count; i++) {
+		struct disk_copy disk = list->disks[i];
+		if (disk.from.kind == DISK_LVM)
+			inspect_logical(list, &disk);
+		inspect_size(&disk);
+		if (!list->live)
+			require_no_writer(disk.from.path);
+		disk.verbatim = disk.from.qcow2 == disk.to.qcow2;
+		if (disk.from.qcow2)
+			inspect_qcow2(list, &disk);
+		printf("%llu %llu %d ", (unsigned long long)disk.size_bytes,
+		       (unsigned long long)(disk.data_bytes < disk.size_bytes ? disk.data_bytes
+		                                                              : disk.size_bytes),
+		       disk.verbatim);
+	}
+}
+
+static bool exists(enum disk_kind kind, const char *path)
+{
+	return kind == DISK_LVM ? logical_look(path, "").exists : path_exists(path);
+}
+
+static void rename_disk(enum disk_kind kind, const char *path, const char *new_path)
+{
+	if (kind == DISK_LVM) {
+		logical_rename(path, new_path);
+		return;
+	}
+	int status = renameat2(AT_FDCWD, path, AT_FDCWD, new_path, RENAME_NOREPLACE);
+	if (status < 0 && errno == EINVAL && !path_exists(new_path)) /* NFS has no such flag */
+		status = rename(path, new_path);
+	if (status < 0)
+		fail_errno("rename", path);
+	sync_folder_of(path);
+}
+
+void sources_keep(const struct disk_list *list)
+{
+	char kept[DISK_KEPT_PATH_SIZE];
+	for (uint32_t i = 0; i < list->count; i++) {
+		const struct disk_end *from = &list->disks[i].from;
+		if (!disk_kept_path(list, i, kept))
+			continue;
+		if (!exists(from->kind, kept)) {
+			if (access(from->path, F_OK) == 0)
+				require_no_writer(from->path);
+			rename_disk(from->kind, from->path, kept);
+		}
+		if (from->kind == DISK_LVM && from->shared)
+			logical_deactivate(kept);
+	}
+}
+
+void sources_restore(const struct disk_list *list)
+{
+	char kept[DISK_KEPT_PATH_SIZE];
+	for (uint32_t i = 0; i < list->count; i++) {
+		const struct disk_end *from = &list->disks[i].from;
+		if (disk_kept_path(list, i, kept) && exists(from->kind, kept))
+			rename_disk(from->kind, kept, from->path);
+	}
+}
+
+static void delete_logical(const char *path)
+{
+	struct logical_volume volume = logical_look(path, "");
+	if (volume.has_snapshots)
+		fail("'%s' has snapshots, which would be deleted with it: lvs lists them", path);
+	if (volume.exists)
+		logical_remove(path);
+}
+
+void sources_delete(const struct disk_list *list)
+{
+	char kept[DISK_KEPT_PATH_SIZE];
+	for (uint32_t i = 0; i < list->count; i++) {
+		if (!disk_kept_path(list, i, kept))
+			continue;
+		if (list->disks[i].from.kind == DISK_LVM) {
+			delete_logical(kept);
+		} else if (path_exists(kept)) {
+			require_no_user(kept);
+			if (unlink(kept) < 0)
+				fail_errno("delete", kept);
+			sync_folder_of(kept);
+		}
+	}
+}

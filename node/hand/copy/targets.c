@@ -1,0 +1,183 @@
+/*
+ * targets.c: creates and removes the target disks.
+ *
+ * A logical volume is this operation's if it has its tag. A file is written under a hidden name
+ * that contains the tag, and gets its final name as a hard link: the shared inode is the proof.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "actions/engine/verb.h"
+#include "node/hand/copy/copy.h"
+#include "proto/shell.h"
+
+struct target {
+	const struct disk_copy *disk;
+	const struct disk_end *end;
+	char tag[VOLUME_TAG_MAX + 1];
+	char folder[DISK_KEPT_PATH_SIZE], hidden[DISK_KEPT_PATH_SIZE];
+};
+
+static struct target target_at(const struct disk_list *list, uint32_t index)
+{
+	struct target t = {.disk = &list->disks[index], .end = &list->disks[index].to};
+	disk_tag(list, index, t.tag);
+	folder_of(t.end->path, t.folder);
+	say(t.hidden, sizeof t.hidden, "%s.%s.copy", t.folder, t.tag);
+	return t;
+}
+
+static bool is_published(const struct target *t)
+{
+	struct stat hidden, named;
+	return lstat(t->hidden, &hidden) == 0 && lstat(t->end->path, &named) == 0 &&
+	       hidden.st_dev == named.st_dev && hidden.st_ino == named.st_ino;
+}
+
+static void remove_name(const char *path)
+{
+	if (!path_exists(path))
+		return;
+	if (unlink(path) < 0)
+		fail_errno("remove", path);
+	sync_folder_of(path);
+}
+
+/* ---- create ---- */
+
+static _Noreturn void fail_taken(const struct target *t)
+{
+	fail("'%s' exists on the target already: rename it there, or choose another storage",
+	     t->end->path);
+}
+
+/* The earlier disks of the same folder or pool have not taken their space yet. */
+static void require_space(const struct disk_list *list, uint32_t index, uint64_t free_bytes)
+{
+	char needed_text[SIZE_SAID], free_text[SIZE_SAID];
+	struct target t = target_at(list, index);
+	uint64_t needed = t.disk->allocate ? t.disk->size_bytes : t.disk->data_bytes;
+	for (uint32_t i = 0; i < index; i++) {
+		struct target other = target_at(list, i);
+		if (!other.disk->allocate && strcmp(other.folder, t.folder) == 0 &&
+		    strcmp(other.end->pool, t.end->pool) == 0)
+			needed += other.disk->data_bytes;
+	}
+	if (needed > free_bytes)
+		fail("'%s%s' on the target has %s free, and %s are needed: " DISKS_SPACE_ADVICE,
+		     t.folder, t.end->pool, size_say(free_bytes, false, free_text),
+		     size_say(needed, true, needed_text));
+}
+
+static void create_file(const struct disk_list *list, uint32_t index)
+{
+	struct target t = target_at(list, index);
+	struct statvfs space;
+	char size_text[24];
+	off_t size = (off_t)t.disk->size_bytes;
+	if (is_published(&t))
+		return;
+	if (path_exists(t.end->path))
+		fail_taken(&t);
+	if (!path_exists(t.folder))
+		fail("the target lacks the folder: mkdir -p %s", SHELL_WORD(t.folder));
+	remove_name(t.hidden);
+	int fd = open(t.hidden, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0 || fstatvfs(fd, &space) < 0)
+		fail_errno("create", t.end->path);
+	require_space(list, index, (uint64_t)space.f_bavail * space.f_frsize);
+	if (t.end->qcow2 && !t.disk->verbatim) {
+		require_qemu_tools();
+		snprintf(size_text, sizeof size_text, "%lld", (long long)size);
+		run_tool(WORDS(QEMU_IMG, "create", "-f", "qcow2", t.hidden, size_text));
+	} else if (ftruncate(fd, size) < 0 ||
+	           (t.disk->allocate && fallocate(fd, 0, 0, size) < 0 && errno != EOPNOTSUPP)) {
+		fail_errno("allocate", t.end->path);
+	}
+	if (fsync(fd) < 0)
+		fail_errno("sync", t.end->path);
+	close(fd);
+	sync_folder_of(t.hidden);
+}
+
+static void create_logical(const struct disk_list *list, uint32_t index)
+{
+	struct target t = target_at(list, index);
+	struct logical_volume volume = logical_look(t.end->path, t.tag);
+	if (volume.exists && !volume.tagged)
+		fail_taken(&t);
+	if (!volume.exists)
+		logical_create(t.end, t.disk->size_bytes, t.tag);
+	logical_activate(t.end, false);
+	if (t.end->pool[0] != '\0') /* a pool reports its use only once it is active */
+		require_space(list, index, logical_pool_free(t.end));
+	if (list->live && logical_look(t.end->path, t.tag).size_bytes != t.disk->size_bytes)
+		fail("LVM rounds '%s' up to whole extents, but a running guest's disk must keep "
+		     "its size: use --offline",
+		     t.end->path);
+}
+
+void targets_create(const struct disk_list *list)
+{
+	for (uint32_t i = 0; i < list->count; i++) {
+		if (list->disks[i].to.kind == DISK_FILE)
+			create_file(list, i);
+		else if (list->disks[i].to.kind == DISK_LVM)
+			create_logical(list, i);
+	}
+	if (list->live)
+		targets_publish(list);
+}
+
+/* ---- afterwards ---- */
+
+void target_find(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE])
+{
+	struct target t = target_at(list, index);
+	if (t.end->kind == DISK_LVM && !logical_look(t.end->path, t.tag).tagged)
+		fail("'%s' is no longer the volume that this operation created", t.end->path);
+	logical_activate(t.end, false);
+	say(out, DISK_KEPT_PATH_SIZE, "%s", t.end->kind == DISK_FILE ? t.hidden : t.end->path);
+}
+
+void targets_publish(const struct disk_list *list)
+{
+	for (uint32_t i = 0; i < list->count; i++) {
+		struct target t = target_at(list, i);
+		if (t.end->kind != DISK_FILE)
+			continue;
+		if (!is_published(&t) && link(t.hidden, t.end->path) < 0)
+			fail_errno("create the hard link", t.end->path);
+		sync_folder_of(t.hidden);
+	}
+}
+
+void targets_release(const struct disk_list *list)
+{
+	for (uint32_t i = 0; i < list->count; i++) {
+		struct target t = target_at(list, i);
+		if (t.end->kind == DISK_FILE && is_published(&t))
+			remove_name(t.hidden);
+	}
+}
+
+void targets_remove(const struct disk_list *list)
+{
+	for (uint32_t i = 0; i < list->count; i++) {
+		struct target t = target_at(list, i);
+		if (t.end->kind == DISK_LVM && logical_look(t.end->path, t.tag).tagged)
+			logical_remove(t.end->path);
+		if (t.end->kind != DISK_FILE)
+			continue;
+		if (is_published(&t)) {
+			require_no_writer(t.end->path);
+			remove_name(t.end->path);
+		}
+		remove_name(t.hidden);
+	}
+}
