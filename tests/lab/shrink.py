@@ -20,7 +20,7 @@ def shrink(volume, size):
 
 def refusals(site):
     a = site["a"]
-    sizes = a.sh("lvs -o lv_name,lv_size")
+    sizes = a.sh("lvs -o lv_name,lv_size 2>/dev/null")
     site.refused("a", shrink("pve/data", "40M"), "umount /dev/pve/data")
     a.sh("umount /mnt")
     site.refused("a", "volume shrink pve/data 40M", "not confirmed")
@@ -34,7 +34,7 @@ def refusals(site):
     site.refused("a", shrink("pve/data", "40M"), "backing disk of a DRBD resource")
     a.sh("rm /etc/drbd.d/r0.res")
     site.essaim("a", "volume shrink pve/data 40M --dry-run")
-    expect(a.sh("lvs -o lv_name,lv_size") == sizes, "no volume has changed")
+    expect(a.sh("lvs -o lv_name,lv_size 2>/dev/null") == sizes, f"the sizes are still {sizes}")
 
 
 @case("volume shrink makes room for drbd from ext3 and ext4, and refuses anything else", lasts=60)
