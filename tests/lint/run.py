@@ -7,6 +7,7 @@ C gets clang-format and clang-tidy, Python flake8 (and mypy outside tests/), she
 BUILD is a build folder with the generated protobuf headers. Without FILE the linters must also reject planted faults.
 """
 import functools
+import hashlib
 import os
 import subprocess
 import sys
@@ -14,6 +15,7 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "essaim-lint")
 PLANTED = {  # linter: a file that it must reject
     "clang-format": ("layout.c", "int  x ;\n"),
     "clang-tidy": ("null.c", "int main(void)\n{\n\tint *p = 0;\n\treturn *p;\n}\n"),
@@ -49,10 +51,32 @@ def commands(path: Path, build: Path) -> list[list[str]]:
     return []
 
 
+@functools.cache
+def tidy_setup() -> bytes:
+    return output("clang-tidy", "--version").encode() + (ROOT / ".clang-tidy").read_bytes()
+
+
+def tidy_record(path: Path, build: Path) -> Path:
+    """Exists if clang-tidy, the slow linter, has passed this file with the same headers and configuration."""
+    expanded = subprocess.run(["gcc", "-E", "-P", "-dD", f"-fmacro-prefix-map={ROOT}=", *c_flags(build), str(path)],
+                              capture_output=True)
+    return CACHE / hashlib.sha256(tidy_setup() + path.read_bytes() + expanded.stdout + expanded.stderr).hexdigest()
+
+
 def complaints(path: Path, build: Path) -> dict[str, str]:
     """The output of each linter that rejects the file."""
-    runs = [subprocess.run(command, text=True, capture_output=True) for command in commands(path, build)]
-    return {run.args[0]: run.stdout + run.stderr for run in runs if run.returncode}
+    found = {}
+    for command in commands(path, build):
+        record = tidy_record(path, build) if command[0] == "clang-tidy" else None
+        if record and record.exists():
+            continue
+        run = subprocess.run(command, text=True, capture_output=True)
+        if run.returncode:
+            found[command[0]] = run.stdout + run.stderr
+        elif record:
+            CACHE.mkdir(parents=True, exist_ok=True)
+            record.touch()
+    return found
 
 
 def report(name: str, problem: str) -> bool:
