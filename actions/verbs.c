@@ -1,6 +1,7 @@
 #include "actions/verbs.h"
 
 #include "actions/vm/verb_drbd_fence.h"
+#include "actions/drbd/verb_drbd.h"
 #include "actions/vm/verb_vm_sync.h"
 
 static const struct verb *const list[] = {
@@ -47,6 +48,13 @@ static const struct verb *const list[] = {
 	&verb_volume_migrate,
 	&verb_volume_confirm,
 	&verb_vm_confirm,
+	&verb_drbd_volume_create,
+	&verb_drbd_volume_extend,
+	&verb_drbd_volume_rename,
+	&verb_drbd_volume_remove,
+	&verb_drbd_vm_create,
+	&verb_drbd_verify,
+	&verb_drbd_replace,
 };
 
 const struct verb_table verbs = {list, sizeof list / sizeof list[0]};

@@ -8,12 +8,25 @@
  *
  * The steps work on all rows in DRBD_BUILDING that carry the operation's number. They leave them
  * connected, UpToDate and Secondary on both hosts; undone, they leave nothing. Without
- * drbd_build_plan they are skipped. Their memo keys start with "d." and take up to 300 bytes.
+ * drbd_build_plan they are skipped. Their memo keys start with "d." and take about 700 bytes.
  */
 #ifndef ESSAIM_DRBD_BUILD_H
 #define ESSAIM_DRBD_BUILD_H
 
-#include "actions/drbd/drbd_call.h"
+#include "actions/drbd/drbd_steps.h"
+
+#define DRBD_TOO_LARGE "a DRBD volume can have at most 512T"
+
+/* One bit for each slot (proto/drbd_row.h). */
+struct drbd_slots {
+	uint8_t taken[DRBD_SLOTS / 8];
+};
+
+/* Marks the slot of a minor or port, if it has one. `first` is that of slot 0. */
+void drbd_slots_take(struct drbd_slots *slots, uint64_t number, uint32_t first);
+bool drbd_slot_is_taken(const struct drbd_slots *slots, uint32_t slot);
+
+node_id drbd_other_node(const struct storage_row *storage, node_id node);
 
 /*
  * Checks the level and both hosts. `storage` is of type drbd; it need not be in the ledger. The
@@ -36,6 +49,44 @@ bool drbd_reserve_volume(const struct step_context *context, const char *storage
 bool drbd_build_rows(const struct step_context *context, enum operation_state state,
                      struct verb_changes *out, struct step_why *why);
 
-/* DRBD_BUILD_STEPS(first, second): positions of the two hosts among the targets; 7 steps. */
+/* Gives drbd_survey its arguments. `pool` is GROUP/POOL or "". False: the memo is full. */
+bool drbd_survey_plan(char *memo, const struct storage_row *storage, const char *pool);
+/* Puts that copy on a surveyed node, in a new volume of `group`, and takes the node's secret. */
+bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, const char *group,
+                     struct step_why *why);
+
+CHECK(drbd_build_planned);
+CHECK(drbd_survey_due);
+BUILD(drbd_survey);
+JUDGE(drbd_surveyed_last);
+BUILD(drbd_create_copy);
+BUILD(drbd_start_copy);
+BUILD(drbd_first_sync);
+BUILD(drbd_open_new);
+
+#define DRBD_SURVEY_STEP(at, judge)                                                                \
+	{                                                                                          \
+		.name = "check the host for DRBD", .where = (at), .check = drbd_survey_due,        \
+		.act = {drbd_survey, judge}, .repeatable = true, .harmless = true,                 \
+		.cancellable = true, .timeout = LVM_TIMEOUT                                        \
+	}
+#define DRBD_CREATE_STEP(at)                                                                       \
+	DRBD_STEP("create a DRBD copy", at, drbd_create_copy, .check = drbd_build_planned,         \
+	          .undo = {drbd_destroy, drbd_each_done}, .timeout = LVM_TIMEOUT)
+/* Undoing DRBD_CREATE_STEP also removes the effects of these. */
+#define DRBD_NEW_STEP(title, at, build)                                                            \
+	DRBD_STEP(title, at, build, .check = drbd_build_planned, .harmless = true,                 \
+	          .cancellable = true, .timeout = DRBD_LONG_TIMEOUT)
+
+/* `first` and `second` are the positions of the two hosts among the targets. */
+#define DRBD_BUILD_STEPS(first, second)                                                            \
+	DRBD_SURVEY_STEP(first, drbd_answered), DRBD_SURVEY_STEP(second, drbd_surveyed_last),      \
+	    DRBD_CREATE_STEP(first), DRBD_NEW_STEP("start DRBD", first, drbd_start_copy),          \
+	    DRBD_CREATE_STEP(second),                                                              \
+	    DRBD_NEW_STEP("synchronize the copies", second, drbd_first_sync)
+
+/* Around the steps that fill the new volumes. */
+#define DRBD_OPEN_STEP(at) DRBD_NEW_STEP("promote the new DRBD volume", at, drbd_open_new)
+#define DRBD_CLOSE_STEP(at) DRBD_NEW_STEP("demote the new DRBD volume", at, drbd_release)
 
 #endif

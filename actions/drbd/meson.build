@@ -1,4 +1,5 @@
 actions_sources += files(
+  'drbd_build.c',
   'drbd_call.c',
   'drbd_events.c',
   'drbd_fence.c',
@@ -6,6 +7,10 @@ actions_sources += files(
   'drbd_pairs.c',
   'drbd_rows.c',
   'drbd_show.c',
+  'drbd_steps.c',
   'drbd_tasks.c',
   'drbd_verdict.c',
+  'verb_drbd_extend.c',
+  'verb_drbd_replace.c',
+  'verb_drbd_volume.c',
 )

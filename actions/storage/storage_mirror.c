@@ -101,11 +101,31 @@ int storage_take_mirror(const struct engine_view *view, const struct arguments *
 	return r < 0 ? r : storage_mirror_check(view, out, why);
 }
 
+/* Also counts volumes that are still being created. */
+static bool has_resources(const struct engine_view *view, const char *storage)
+{
+	struct registry_row row;
+	struct drbd_row resource;
+	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_DRBD, &cursor, &row);) {
+		if (drbd_row_decode(row.bytes, &resource) && resource.kind == DRBD_PER_DISK &&
+		    strcmp(resource.storage, storage) == 0)
+			return true;
+	}
+	return false;
+}
+
 int storage_mirrors_allow(const struct engine_view *view, const char *name,
                           const struct storage_row *changed, struct step_why *why)
 {
 	struct storage_row mirror;
 	struct engine_member member;
+	if (has_resources(view, name)) {
+		verdict_why(why, STEP_FAILED,
+		            "it has replicated volumes; to change a node: essaim drbd replace %s "
+		            "--node OLD --with NEW",
+		            name);
+		return -EBUSY;
+	}
 	for (uint32_t cursor = 0; storage_next(view, &cursor, &mirror);) {
 		if (mirror.type != STORAGE_DRBD || strcmp(mirror.source, name) != 0)
 			continue;

@@ -119,7 +119,10 @@ static int changed(const struct engine_view *view, const struct arguments *argum
 	}
 	if (shared != NULL)
 		row->shared = strcmp(shared, "yes") == 0;
-	return nodes == NULL ? 0 : storage_take_nodes(view, nodes, row, why);
+	int r = nodes == NULL ? 0 : storage_take_nodes(view, nodes, row, why);
+	if (r == 0 && row->type == STORAGE_DRBD)
+		r = storage_mirror_check(view, row, why);
+	return r < 0 ? r : storage_mirrors_allow(view, name, row, why);
 }
 
 /* Another storage may be where this one would now come to. */
@@ -240,7 +243,7 @@ static int unused(const struct engine_view *view, const char *storage, struct st
 		            (unsigned long long)row.operation->number, (unsigned long long)row.operation->number);
 		return -EBUSY;
 	}
-	return 0;
+	return storage_mirrors_allow(view, storage, NULL, why);
 }
 
 static int plan_remove(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
@@ -284,10 +287,13 @@ static bool rows_remove(const struct step_context *context, enum operation_state
 
 static const struct verb_argument add_arguments[] = {
 	{"name", ARGUMENT_NAME, true, "its name for all nodes"},
-	{"type", ARGUMENT_TEXT, true, "dir, nfs, zfs, lvm, lvm-thin or drbd-lvm"},
+	{"type", ARGUMENT_TEXT, true, "dir, nfs, zfs, lvm, lvm-thin, drbd or drbd-lvm"},
 	{"path", ARGUMENT_TEXT, false, "dir, nfs: the folder"},
 	{"source", ARGUMENT_TEXT, false, "nfs: SERVER:/EXPORT"},
 	{"resource", ARGUMENT_TEXT, false, "drbd-lvm: DRBD's resource"},
+	{"on", ARGUMENT_TEXT, false, "drbd: the LVM storage that holds the copies"},
+	{"network", ARGUMENT_TEXT, false, "drbd: the replication network"},
+	{"port", ARGUMENT_TEXT, false, "drbd: the first TCP port"},
 	{"vg", ARGUMENT_TEXT, false, "lvm, lvm-thin, drbd-lvm: the volume group"},
 	{"pool", ARGUMENT_TEXT, false, "lvm-thin: the thin pool; zfs: the dataset"},
 	{"nodes", ARGUMENT_TEXT, false, "names with commas; else all"},

@@ -185,6 +185,10 @@ static int take_room(const struct plan_context *context, const struct volume_pla
 	const char *room = given(context, "room");
 	uint64_t bytes = place->volume.size;
 	char text[24];
+	if (place->storage.type == STORAGE_DRBD) {
+		verdict_why(why, STEP_FAILED, "volumes on a storage of type drbd have no snapshots: essaim help volume copy");
+		return -EOPNOTSUPP;
+	}
 	if (room != NULL && place->storage.type != STORAGE_LVM) {
 		verdict_why(why, STEP_FAILED, "--room is for storages of type lvm: elsewhere a snapshot takes what it needs");
 		return -EINVAL;

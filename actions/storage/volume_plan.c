@@ -300,7 +300,7 @@ static bool tell_steps(const struct volume_place *place, const char *also, uint6
 	bool thin = s->type == STORAGE_LVM_THIN, group = storage_has_group(s->type);
 	char text[24];
 	snprintf(text, sizeof text, "%llu", (unsigned long long)size);
-	return memo_set(memo, "kind", thin ? "thin" : group ? "lvm" : "files") && memo_set(memo, "storage", s->name) &&
+	return memo_set(memo, "kind", s->type == STORAGE_DRBD ? "drbd" : thin ? "thin" : group ? "lvm" : "files") && memo_set(memo, "storage", s->name) &&
 	       memo_set(memo, group ? "group" : "path", group ? s->group : s->path) &&
 	       (!thin || memo_set(memo, "pool", s->pool)) && memo_set(memo, "name", place->volume.name) &&
 	       (place->volume.tag[0] == '\0' || memo_set(memo, "tag", place->volume.tag)) &&

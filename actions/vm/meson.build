@@ -8,6 +8,7 @@ actions_sources += files(
   'replica_users.c',
   'verb_drbd_fence.c',
   'verb_confirm.c',
+  'verb_drbd_verify.c',
   'verb_evacuate.c',
   'verb_host.c',
   'verb_vm.c',

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/drbd/verb_drbd.h"
 #include "actions/programs.h"
 #include "actions/verbs.h"
 #include "actions/vm/vm_steps.h"
@@ -78,7 +79,9 @@ static BUILD(write_image)
 	command_word(out, "%s", step_argument(context, "image"));
 	if (!memo_get(context->memo, "name", name, sizeof name))
 		return false;
-	if (memo_get(context->memo, "path", place, sizeof place))
+	if (volume_memo_is(context, "kind", "drbd") && memo_get(context->memo, "storage", place, sizeof place))
+		command_word(out, STORAGE_DRBD_LINKS "/%s/%s", place, name);
+	else if (memo_get(context->memo, "path", place, sizeof place))
 		command_word(out, "%s/%s" FILE_VOLUME_SUFFIX, place, name);
 	else if (memo_get(context->memo, "group", place, sizeof place))
 		command_word(out, "/dev/%s/%s", place, name);
@@ -120,3 +123,35 @@ static const struct verb_argument create_arguments[] = {
 
 static const struct verb create_from_image = {CREATE(image_steps)};
 const struct verb verb_vm_create = {CREATE(create_steps), .revised = &create_from_image};
+
+/* ---- on a storage of type drbd ---- */
+
+static int plan_replicated(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+{
+	int r = plan_create(context, out, why);
+	return r < 0 ? r : drbd_volume_plan_new(context, out, why);
+}
+
+static bool rows_replicated(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
+{
+	return drbd_build_rows(context, state, out, why) && vm_defined_rows(context, state, out, why);
+}
+
+static CHECK(has_image)
+{
+	return step_argument(context, "image") != NULL ? STEP_OK : STEP_SKIP;
+}
+
+static const struct verb_step replicated_steps[] = {
+	DRBD_BUILD_STEPS(1, 0),
+	DRBD_STEP("promote the new DRBD volume", 0, drbd_open_new, .check = has_image, .harmless = true, .timeout = WRITING),
+	{.name = "write the image", .check = has_image, .act = {write_image, image_written}, .repeatable = true, .harmless = true,
+	 .cancellable = true, .timeout = WRITING},
+	DRBD_STEP("demote the new DRBD volume", 0, drbd_release, .check = has_image, .harmless = true),
+	DEFINE_STEPS,
+};
+
+const struct verb verb_drbd_vm_create = {
+	.noun = "vm", .verb = "create", DRBD_VARIANT(replicated_steps), .plan = plan_replicated,
+	.leg_rows = drbd_volume_reserve, .rows = rows_replicated,
+};

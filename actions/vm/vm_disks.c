@@ -40,6 +40,8 @@ bool disk_lies_on(const struct storage_row *storage, const char *source)
 		volume_mapped(storage->group, "", begins.text, sizeof begins.text);
 	else if (storage_has_path(storage->type))
 		snprintf(begins.text, sizeof begins.text, "%s/", storage->path);
+	else if (storage->type == STORAGE_DRBD)
+		snprintf(begins.text, sizeof begins.text, STORAGE_DRBD_LINKS "/%s/", storage->name);
 	else
 		return false;
 	size_t size = strlen(begins.text);

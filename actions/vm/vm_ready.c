@@ -80,7 +80,7 @@ static const struct lvm_uuid *reference_of(const struct objections *o, const str
 /* Its disks are looked at on its node before it starts; whether a shared storage is the same, only facts can say. */
 static bool must_be_seen(const struct storage_row *storage)
 {
-	return storage->shared && storage->type != STORAGE_DRBD_LVM;
+	return storage->shared && storage->type != STORAGE_DRBD_LVM && storage->type != STORAGE_DRBD;
 }
 
 static void object_to_storage(struct objections *o, const struct storage_row *storage)

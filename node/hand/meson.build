@@ -29,6 +29,7 @@ lvm_sources = files(
 essaim_lvm = executable('essaim-lvm', lvm_sources,
   c_args: strict, dependencies: [actions, proto], install: true, install_dir: libexec)
 drbd_sources = files(
+  'drbd/backing.c',
   'drbd/build.c',
   'drbd/fence.c',
   'drbd/main.c',
@@ -36,6 +37,9 @@ drbd_sources = files(
   'drbd/roles.c',
   'drbd/run.c',
   'drbd/state.c',
+  'drbd/survey.c',
+  'drbd/upkeep.c',
+  'drbd/wait.c',
 )
 essaim_drbd = executable('essaim-drbd', drbd_sources, 'lvm/tools.c', '../control/control_frame.c',
   c_args: strict, dependencies: [actions, proto, jansson], install: true, install_dir: libexec)

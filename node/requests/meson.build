@@ -21,6 +21,7 @@ node_sources += files(
   'views_audit.c',
   'views_cluster.c',
   'views_doctor.c',
+  'views_drbd.c',
   'views_engine.c',
   'views_facts.c',
   'views_host.c',

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/vm/vm_disks.h"
 #include "actions/engine/verb.h"
 #include "node/control/control_verbs.h"
 #include "node/requests/requests_vms.h"
@@ -149,6 +150,18 @@ static json_t *further_options(const json_t *args, const struct machine_files *f
 	return more;
 }
 
+/* This node, unless the disk is replicated between two others, as when a witness is asked. */
+static node_id default_host(const struct body *body, const char *disk)
+{
+	node_id self = node_key_id(&body->keys.public_key);
+	struct storage_row row;
+	for (uint32_t cursor = 0; storages_next(body->gossip, &cursor, &row);) {
+		if (row.type == STORAGE_DRBD && disk_lies_on(&row, disk) && !storage_on(&row, self))
+			return row.nodes[0];
+	}
+	return self;
+}
+
 static void ask_host(struct client *c, const json_t *args, const struct machine_files *files,
                      const char *more)
 {
@@ -169,7 +182,7 @@ static void ask_host(struct client *c, const json_t *args, const struct machine_
 	say(memory, sizeof memory, "%llu", (unsigned long long)bytes);
 	say(cpus, sizeof cpus, "%u", count);
 	if (node[0] == '\0')
-		node = gossip_name(c->body->gossip, node_key_id(&c->body->keys.public_key));
+		node = gossip_name(c->body->gossip, default_host(c->body, words[4]));
 	c->kept = json_copy(json_array_get(files->volumes, 0));
 	json_object_set_new(c->kept, "node", json_string(node));
 	json_object_set(c->kept, "image", json_array_get(files->image, 0));
@@ -177,9 +190,24 @@ static void ask_host(struct client *c, const json_t *args, const struct machine_
 	vm_ask_definition(c, node, words, more == NULL ? 7 : 8);
 }
 
+/* Disks on DRBD get another cache mode. */
+static void add_replicated(const struct gossip *g, const json_t *disks, json_t *more)
+{
+	struct storage_row row;
+	json_int_t bits = 0;
+	for (uint32_t cursor = 0; storages_next(g, &cursor, &row);) {
+		bool replicated = row.type == STORAGE_DRBD || row.type == STORAGE_DRBD_LVM;
+		for (size_t i = 0; replicated && i < json_array_size(disks); i++)
+			bits |= (json_int_t)disk_lies_on(&row, text(json_array_get(disks, i))) << i;
+	}
+	if (bits != 0)
+		json_object_set_new(more, "replicated", json_integer(bits));
+}
+
 static void compose(struct client *c, const json_t *args, const struct machine_files *files)
 {
 	json_t *more = further_options(args, files);
+	add_replicated(c->body->gossip, files->disks, more);
 	char *word = json_dumps(more, JSON_COMPACT);
 	if (word == NULL)
 		client_refuse(c, 1, "essaim status", "'vm create' failed", "out of memory");

@@ -185,9 +185,26 @@ static const struct lvm_uuid *reference_of(const struct storages *s, const struc
 	return out;
 }
 
+/* A drbd storage has the state and the free space of the storage below it, on its own two nodes. */
+static void see_below(struct storages *s, const struct storage_row *row, node_id only, storages_told *told, void *context)
+{
+	struct storage_row below;
+	for (uint32_t cursor = 0; storages_next(s->gossip, &cursor, &below);) {
+		if (below.type == STORAGE_DRBD || strcmp(below.name, row->source) != 0)
+			continue;
+		below.node_count = row->node_count;
+		memcpy(below.nodes, row->nodes, sizeof below.nodes);
+		storages_see(s, &below, only, told, context);
+	}
+}
+
 void storages_see(struct storages *s, const struct storage_row *row, node_id only, storages_told *told,
                   void *context)
 {
+	if (row->type == STORAGE_DRBD) {
+		see_below(s, row, only, told, context);
+		return;
+	}
 	const struct lvm_uuid *reference = row->shared ? reference_of(s, row) : NULL;
 	struct drbd_holders holders = {.count = 0};
 	struct lvm_volume pool;

@@ -11,6 +11,7 @@
 #include "node/requests/drbd_holders.h"
 #include "proto/inventory.h"
 #include "node/requests/storages.h"
+#include "node/requests/views_drbd.h"
 #include "proto/text.h"
 
 struct walk {
@@ -310,7 +311,8 @@ static void answer_pairs(struct client *client, const struct drbd_holders *h, co
 		return;
 	}
 	free(pairs);
-	if (name != NULL && h->count == 0) {
+	drbd_view_managed(client->body->gossip, name, list);
+	if (name != NULL && h->count == 0 && json_array_size(list) == 0) {
 		json_decref(list);
 		client_refuse(client, 1, "essaim drbd list", "there is no such resource",
 		              "no node has a DRBD resource '%s'", name);
@@ -324,7 +326,8 @@ void verb_drbd_list(struct client *client, const json_t *args)
 {
 	struct drbd_holders h;
 	struct now now;
-	const char *name = json_string_value(json_object_get(args, "name"));
+	char resource[DRBD_NAME_MAX + 1];
+	const char *name = drbd_view_resolve(client->body->gossip, json_string_value(json_object_get(args, "name")), resource);
 	body_clock_read(&now);
 	drbd_holders_gather(&h, client->body->gossip, &now, name);
 	answer_pairs(client, &h, name);

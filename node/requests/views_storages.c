@@ -50,6 +50,10 @@ static json_t *declared_json(struct storages *s, const struct storage_row *row, 
 	json_t *out = json_pack("{s:s, s:s, s:s, s:b, s:s, s:s, s:s, s:s}", "name", row->name, "id", id, "type",
 	                        storage_type_name(row->type), "shared", row->shared, "path", row->path, "source",
 	                        row->source, "vg", row->group, "pool", row->pool);
+	if (row->type == STORAGE_DRBD) {
+		json_object_set_new(out, "network", json_string(row->network));
+		json_object_set_new(out, "port", json_integer(row->port));
+	}
 	json_object_set_new(out, "all_nodes", json_boolean(row->node_count == 0));
 	json_object_set_new(out, "nodes", nodes_json(s, row));
 	json_object_set_new(out, "seen", to.list);

@@ -14,7 +14,40 @@
 		.noun = "drbd", .verb = "show",
 		.arguments = {{.word = "RESOURCE", .key = "name"}},
 		.summary = "one resource as each of its nodes sees it",
-		.help = "What each side says of itself and of the other, and what both together mean.",
+		.help = "What each side says of itself and of the other, and what both together mean.\n"
+			"A volume of a drbd storage can be named as STORAGE/VOLUME.",
 		.examples = {{"essaim drbd show r0", NULL}},
 		.show = show_drbd,
+	},
+	{
+		.noun = "drbd", .verb = "verify", .writes = true, .verify = "essaim drbd list",
+		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
+		.options = {{"repair", NULL, "repair", OPTION_FLAG, NULL, "overwrite the differing blocks of one copy"},
+			    {"keep", "NODE", "keep", OPTION_TEXT, NULL, "with --repair: whose copy is right; else the Primary's"},
+			    DETACH, DRY_RUN},
+		.summary = "compare both copies block by block, while machines run",
+		.help = "NAME is a storage, STORAGE/VOLUME or a resource. Without it, every managed resource\n"
+			"is verified, one at a time. The report names each resource's machines. The command\n"
+			"fails if copies differ or could not be compared.\n"
+			"\n"
+			"Data changes only with --repair, which takes one volume or resource.",
+		.examples = {{"essaim drbd verify", NULL},
+			     {"essaim drbd verify mirror/web --repair --keep a", NULL},
+			     {"essaim job add scrub --every 7d -- drbd verify", "once a week"}},
+		.perform = operation_perform, .show = show_done,
+	},
+	{
+		.noun = "drbd", .verb = "replace", .writes = true, .verify = "essaim drbd list",
+		.arguments = {{.word = "NAME", .key = "name"}},
+		.options = {{"node", "OLD", "node", OPTION_REQUIRED, NULL, "the node whose copy is given up"},
+			    {"with", "NEW", "with", OPTION_REQUIRED, NULL, "the node that gets a new copy; may be OLD"},
+			    {"network", "CIDR", "network", OPTION_TEXT, NULL, "where NEW's address is; else as for the storage"},
+			    DETACH, DRY_RUN},
+		.summary = "replace the copies on a dead host or disk",
+		.help = "NAME is a storage of type drbd, STORAGE/VOLUME or a resource. The copy that stays\n"
+			"must be current, and its machine may keep running. NEW gets a full\n"
+			"synchronization. Then the old copy is deleted, if OLD is reachable.",
+		.examples = {{"essaim drbd replace mirror --node b --with c", "b is gone"},
+			     {"essaim drbd replace mirror --node b --with b", "b has a new disk"}},
+		.perform = operation_perform, .show = show_done,
 	},

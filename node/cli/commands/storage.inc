@@ -27,12 +27,15 @@
 	{
 		.noun = "storage", .verb = "add", .writes = true, .verify = "essaim storage list",
 		.arguments = {STORAGE_NAME},
-		.options = {{"type", "dir|nfs|zfs|lvm|lvm-thin|drbd-lvm", "type", OPTION_CHOICE, NULL, "what it is; must be given"},
+		.options = {{"type", "dir|nfs|zfs|lvm|lvm-thin|drbd|drbd-lvm", "type", OPTION_CHOICE, NULL, "what it is; must be given"},
 			    {"path", "PATH", "path", OPTION_TEXT, NULL, "dir, nfs: the folder"},
 			    {"source", "SERVER:/EXPORT", "source", OPTION_TEXT, NULL, "nfs: what is mounted there"},
 			    {"vg", "VG", "vg", OPTION_TEXT, NULL, "lvm, lvm-thin, drbd-lvm: the volume group"},
 			    {"pool", "POOL", "pool", OPTION_TEXT, NULL, "lvm-thin: its thin pool; zfs: POOL/DATASET"},
 			    {"resource", "RESOURCE", "resource", OPTION_TEXT, NULL, "drbd-lvm: DRBD's resource below the group"},
+			    {"on", "STORAGE", "on", OPTION_TEXT, NULL, "drbd: the lvm or lvm-thin storage that holds the copies"},
+			    {"network", "CIDR", "network", OPTION_TEXT, NULL, "drbd: the replication network; else the cluster's"},
+			    {"port", "PORT", "port", OPTION_TEXT, NULL, "drbd: the first of 256 TCP ports; else 7900"},
 			    {"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "where it is; else on all nodes, those to come too"},
 			    {"shared", NULL, "shared", OPTION_FLAG, NULL, "dir, lvm: its nodes reach one and the same"},
 			    {"adopt", NULL, "adopt", OPTION_FLAG, NULL, "take over a marker that no storage here has"},
@@ -44,9 +47,13 @@
 			"A shared folder (nfs always is) gets a file .essaim-storage with its id, by one\n"
 			"of its nodes; a node that does not see that id there has another folder or an\n"
 			"empty mount point. A shared group is proven by its UUID, drbd-lvm by the\n"
-			"resource below it. A node that is away learns of it when it is back.",
+			"resource below it. A node that is away learns of it when it is back.\n"
+			"\n"
+			"A storage of type drbd has exactly two nodes. Each of its volumes is a DRBD\n"
+			"resource, which essaim builds from a logical volume on each node.",
 		.examples = {{"essaim storage add fast --type lvm --vg vg0", "each node's own vg0"},
 			     {"essaim storage add vms --type nfs --path /srv/vms --source nas:/vms", NULL},
+			     {"essaim storage add mirror --type drbd --nodes a,b --on fast", NULL},
 			     {"essaim storage add r0 --type drbd-lvm --resource r0 --vg vg_r0 --nodes a,b", NULL}},
 		.perform = operation_perform, .show = show_done,
 	},
@@ -104,7 +111,7 @@
 			    {"inactive", NULL, "inactive", OPTION_FLAG, NULL, "LVM: do not activate it; what lay there before stays readable"},
 			    {"sparse", NULL, "sparse", OPTION_FLAG, NULL, "files: room is taken only when it is written to"},
 			    DETACH, DRY_RUN},
-		.summary = "make a volume on a storage of type dir, nfs, lvm or lvm-thin",
+		.summary = "make a volume in a folder, on LVM or on DRBD",
 		.help = "SIZE is 20G, 512M, or bytes as 1048576B, of 1024, a multiple of 512 bytes. Where each\n"
 			"node has a storage of its own it is made on --node, else where the command is\n"
 			"given, if the storage is there.",

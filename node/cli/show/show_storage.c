@@ -126,7 +126,7 @@ static void show_where(const json_t *storage)
 void show_storage(const struct invocation *in, const json_t *result)
 {
 	static const char *const places[][2] = {{"path", "path"}, {"source", "source"}, {"vg", "volume group"},
-						{"pool", "pool"}};
+						{"pool", "pool"}, {"network", "network"}};
 	size_t i;
 	json_t *seen;
 	show_field("storage", "%s", json_text(result, "name"));
@@ -304,7 +304,7 @@ static void drbd_row(struct libscols_table *table, const json_t *row, size_t at)
 		connection = "not seen"; /* what it said before is old */
 	if (at == 0)
 		behind_text(row, behind);
-	table_row(table, (const char *const[]){at == 0 ? json_text(row, "name") : "",
+	table_row(table, (const char *const[]){json_text(row, at == 0 ? "name" : "volume"),
 					       at == 0 ? json_text(row, "verdict") : "",
 					       *node ? node : "?", side == NULL ? "?" : json_text(side, "role"),
 					       connection,
@@ -331,6 +331,13 @@ void show_drbds(const struct invocation *in, const json_t *result)
 		drbd_row(table, row, 1);
 	}
 	table_end(table);
+	json_array_foreach(list, i, row)
+	{
+		char names[256];
+		show_names(json_member(row, "outdated"), "", names, sizeof names);
+		if (names[0] != '\0')
+			show_notice("%s: the copy on %s is outdated until it is synchronized", json_text(row, "name"), names);
+	}
 }
 
 static void show_side(const json_t *side)
@@ -357,6 +364,24 @@ static void show_side(const json_t *side)
 	}
 }
 
+static void show_managed(const json_t *row)
+{
+	char names[256], differing[HUMAN_SIZE];
+	if (*json_text(row, "managed") == '\0')
+		return;
+	show_field("managed", "%s by essaim, %s", json_text(row, "managed"), json_text(row, "phase"));
+	if (*json_text(row, "volume") != '\0')
+		show_field("volume", "%s, on port %lld", json_text(row, "volume"), (long long)json_number(row, "port"));
+	show_names(json_member(row, "outdated"), "no copy", names, sizeof names);
+	show_field("outdated", "%s", names);
+	room_text(json_number(row, "differing"), differing);
+	if (*json_text(row, "verified") == '\0')
+		show_field("verified", "never");
+	else
+		show_field("verified", "%s: %s differed", json_text(row, "verified"),
+		           json_number(row, "differing") > 0 ? differing : "nothing");
+}
+
 void show_drbd(const struct invocation *in, const json_t *result)
 {
 	size_t i, k;
@@ -369,6 +394,7 @@ void show_drbd(const struct invocation *in, const json_t *result)
 		show_field("resource", "%s", json_text(row, "name"));
 		show_field("verdict", "%s: %s%s%s%s", json_text(row, "verdict"), json_text(row, "sentence"),
 		           *about ? " (" : "", about, *about ? ")" : "");
+		show_managed(row);
 		if (json_truth(row, "options_differ"))
 			show_field("options", "differ between the two sides: the next connect may be refused");
 		json_array_foreach(json_member(row, "sides"), k, side)

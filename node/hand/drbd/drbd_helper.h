@@ -5,7 +5,7 @@
  * Invariants
  *   1. Every word decides from the kernel's present state, and can be repeated after a crash.
  *   2. LVM runs through essaim-lvm, so it never opens a disk beneath DRBD.
- *   3. No output contains a shared secret.
+ *   3. No message contains a shared secret.
  */
 #ifndef ESSAIM_DRBD_HELPER_H
 #define ESSAIM_DRBD_HELPER_H
@@ -34,6 +34,7 @@ struct helper_word {
 
 /* The tables that main.c searches. */
 extern const struct helper_word build_words[];
+extern const struct helper_word upkeep_words[];
 
 /* ---- run.c ---- */
 

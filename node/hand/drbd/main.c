@@ -11,6 +11,7 @@ static const struct helper_word *const tables[] = {
     build_words,
     fence_words,
     role_words,
+    upkeep_words,
 };
 
 static const struct helper_word *find_word(const char *name)

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -46,6 +47,7 @@ static void print_net(FILE *out, const struct drbd_row *row)
 	        "\t\tping-int 3;\n"
 	        "\t\tping-timeout 20;\n"
 	        "\t\tconnect-int 3;\n"
+	        "\t\tsocket-check-timeout 2;\n"
 	        "\t\tmax-buffers 8192;\n"
 	        "\t}\n",
 	        row->kind == DRBD_CLASSIC ? "yes" : "no", row->secret);
@@ -241,13 +243,20 @@ void resource_start(const struct resource *resource)
 	fail("'drbdadm up %s' failed: %s", resource->row.name, reason);
 }
 
+/* An operation and the daemon's own start-up may both want a resource up. */
 void resource_up(const struct resource *resource)
 {
-	bool exists = resource_state(resource->row.name).exists;
+	module_version();
+	int lock = open(FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (lock < 0 || flock(lock, LOCK_EX) != 0)
+		refuse("cannot lock " FOLDER ": %s", strerror(errno));
+	bool exists =
+	    access(resource->device, F_OK) == 0 && resource_state(resource->row.name).exists;
 	resource_file_write(resource);
 	if (!exists)
 		resource_start(resource);
 	resource_link(resource);
+	close(lock);
 }
 
 void resource_down(const struct resource *resource)

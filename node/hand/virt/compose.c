@@ -141,13 +141,15 @@ static void element(xmlTextWriterPtr w, bool closed, const char *name, const cha
 #define TEXT(w, name, text) xmlTextWriterWriteElement(w, X(name), X(text))
 #define END(w) xmlTextWriterEndElement(w)
 
-static void write_disk(xmlTextWriterPtr w, const char *path, bool iso, size_t index)
+static void write_disk(xmlTextWriterPtr w, const char *path, bool iso, size_t index, bool replicated)
 {
 	const char target[] = {iso ? 's' : 'v', 'd', (char)('a' + index), '\0'};
 	bool device = strncmp(path, "/dev/", 5) == 0;
 	OPEN(w, "disk", "type", device ? "block" : "file", "device", iso ? "cdrom" : "disk", NULL);
 	if (iso)
 		LEAF(w, "driver", "name", "qemu", "type", "raw", NULL);
+	else if (replicated) /* With O_DIRECT, a guest could change a page between DRBD's two writes of it. */
+		LEAF(w, "driver", "name", "qemu", "type", "raw", "cache", "writethrough", "discard", "unmap", NULL);
 	else /* past the host's own cache: another host may go on with it */
 		LEAF(w, "driver", "name", "qemu", "type", "raw", "cache", "none", "discard", "unmap", NULL);
 	LEAF(w, "source", device ? "dev" : "file", path, NULL);
@@ -168,7 +170,8 @@ static void write_interface(xmlTextWriterPtr w, const char *kind, const char *na
 	END(w);
 }
 
-static int write_disks(xmlTextWriterPtr w, const char *first, const json_t *others, bool iso)
+/* `replicated` has a bit for each disk on DRBD. */
+static int write_disks(xmlTextWriterPtr w, const char *first, const json_t *others, bool iso, json_int_t replicated)
 {
 	for (size_t i = 0; first[0] != '\0' && i <= json_array_size(others); i++) {
 		const char *path = i == 0 ? first : text_of(json_array_get(others, i - 1));
@@ -176,7 +179,7 @@ static int write_disks(xmlTextWriterPtr w, const char *first, const json_t *othe
 		int code = iso ? virt_find_file(VIRT_CD, path, found) : VIRT_DONE;
 		if (code != VIRT_DONE)
 			return code;
-		write_disk(w, iso ? found : path, iso, i);
+		write_disk(w, iso ? found : path, iso, i, i < 63 && (replicated >> i & 1));
 	}
 	return VIRT_DONE;
 }
@@ -184,8 +187,8 @@ static int write_disks(xmlTextWriterPtr w, const char *first, const json_t *othe
 static int write_devices(xmlTextWriterPtr w, const struct host *host, char **words, const json_t *more)
 {
 	OPEN(w, "devices", NULL);
-	write_disks(w, words[3], json_object_get(more, "disks"), false);
-	int code = write_disks(w, words[4], json_object_get(more, "isos"), true);
+	write_disks(w, words[3], json_object_get(more, "disks"), false, json_integer_value(json_object_get(more, "replicated")));
+	int code = write_disks(w, words[4], json_object_get(more, "isos"), true, 0);
 	write_interface(w, "bridge", words[5]);
 	write_interface(w, "network", text_of(json_object_get(more, "network")));
 	LEAF(w, "serial", "type", "pty", NULL); /* `vm console` */

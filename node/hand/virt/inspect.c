@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "proto/storage.h"
 
 #define PATIENCE_S 5 /* well below the 15 s after which `watch` gives up */
 #define LINKS_MAX 40 /* as in the kernel */
@@ -74,6 +76,22 @@ static void name_mapped_device(struct inspection *found)
 	fclose(in);
 }
 
+/* A volume of a drbd storage is known by its link, which names the storage. */
+static void name_replicated_volume(struct inspection *found)
+{
+	glob_t links;
+	if (strncmp(found->path, "/dev/drbd", 9) != 0 ||
+	    glob(STORAGE_DRBD_LINKS "/*/*", 0, NULL, &links) != 0)
+		return;
+	for (size_t i = 0; i < links.gl_pathc; i++) {
+		struct stat device;
+		if (stat(links.gl_pathv[i], &device) == 0 &&
+		    device.st_rdev == found->status.st_rdev)
+			say(found->path, PATH_MAX, "%s", links.gl_pathv[i]);
+	}
+	globfree(&links);
+}
+
 static void read_header(struct inspection *found)
 {
 	uint8_t start[QCOW2_HEADER_SIZE];
@@ -102,6 +120,7 @@ static void *inspect(void *unused)
 		read_header(found);
 	if (S_ISBLK(found->status.st_mode))
 		name_mapped_device(found);
+	name_replicated_volume(found);
 	return NULL;
 }
 

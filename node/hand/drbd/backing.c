@@ -1,0 +1,195 @@
+/*
+ * backing.c: the logical volume beneath a copy, and DRBD's metadata at its end.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "node/hand/drbd/copies.h"
+
+#define WIPED_BYTES (1U << 20) /* partition tables and the signatures that drbdmeta looks for */
+#define SUPERBLOCK_SIZE 4096
+#define MAGIC_OFFSET 60 /* the same in the metadata of DRBD 8 and 9 */
+
+/* The arguments that LVM needs, from the path /dev/GROUP/NAME. */
+struct volume_words {
+	char group[DEVICE_PATH_MAX + 1], pool[2 * DEVICE_PATH_MAX + 2], size[24];
+	const char *name;
+};
+
+static struct volume_words words_for(const struct resource *resource, uint64_t size)
+{
+	struct volume_words words;
+	const char *group = resource->own->backing + strlen("/dev/");
+	const char *slash = resource->row.adopted ? NULL : strchr(group, '/');
+	if (slash == NULL || group[0] == '-' || !volume_name_legal(slash + 1))
+		refuse("essaim did not create the disk of '%s'", resource->row.name);
+	words.name = slash + 1;
+	say(words.group, sizeof words.group, "%.*s", (int)(slash - group), group);
+	say(words.pool, sizeof words.pool, "%s/%s", words.group, resource->own->pool);
+	say(words.size, sizeof words.size, "%llub", (unsigned long long)drbd_backing_size(size));
+	return words;
+}
+
+/* The output of lvs, with a path for each volume that has the tag. The caller frees it. */
+static char *tagged_volumes(const struct resource *resource)
+{
+	char tag[VOLUME_TAG_MAX + 2];
+	say(tag, sizeof tag, "@%s", resource->own->tag);
+	return allocated(strdup(
+	    run(WORDS("lvm", "lvs", "--noheadings", "--nameprefixes", "-o", "lv_path", tag))));
+}
+
+static const char *next_path(char **text)
+{
+	static const char key[] = "LVM2_LV_PATH='";
+	*text = *text == NULL ? NULL : strstr(*text, key);
+	if (*text == NULL)
+		return NULL;
+	*text += strlen(key);
+	return strsep(text, "'");
+}
+
+static bool exists_with_tag(const struct resource *resource)
+{
+	char *text = tagged_volumes(resource), *rest = text;
+	bool found = false;
+	for (const char *path; (path = next_path(&rest)) != NULL;)
+		found |= strcmp(path, resource->own->backing) == 0;
+	free(text);
+	return found;
+}
+
+static void require_free(const struct resource *resource, const char *group, uint64_t needed)
+{
+	static const char key[] = "LVM2_VG_FREE='";
+	char has[SIZE_SAID], needs[SIZE_SAID];
+	if (resource->own->pool[0] != '\0')
+		return;
+	const char *field = strstr(run(WORDS("lvm", "vgs", "--noheadings", "--nameprefixes",
+	                                     "--units", "b", "-o", "vg_free", group)),
+	                           key);
+	uint64_t available = field == NULL ? 0 : strtoull(field + strlen(key), NULL, 10);
+	if (available < needed)
+		refuse(
+		    "there is no room: the volume group '%s' has %s free, and %s are needed with "
+		    "DRBD's metadata: vgextend %s DEVICE, or essaim help volume shrink",
+		    group, size_say(available, false, has), size_say(needed, true, needs), group);
+}
+
+static void create_volume(const struct resource *resource)
+{
+	struct volume_words words = words_for(resource, resource->row.size);
+	bool thin = resource->own->pool[0] != '\0', created;
+	char reason[512];
+	say(reason, sizeof reason, "%s",
+	    run_try(WORDS("lvm", "lvcreate", "--yes", "--addtag", resource->own->tag, "-n",
+	                  words.name, thin ? "-V" : "-L", words.size, thin ? "-T" : words.group,
+	                  thin ? words.pool : NULL),
+	            &created));
+	if (created)
+		return;
+	if (!exists_with_tag(resource)) {
+		require_free(resource, words.group, drbd_backing_size(resource->row.size));
+		fail("'lvcreate' failed: %s", reason);
+	}
+	run(WORDS("lvm", "lvchange", "--yes", "-ay", "-K", resource->own->backing));
+}
+
+static uint64_t superblock_offset(int fd)
+{
+	return ((uint64_t)lseek(fd, 0, SEEK_END) / SUPERBLOCK_SIZE - 1) * SUPERBLOCK_SIZE;
+}
+
+/* O_EXCL fails while DRBD has the volume attached, so this never writes beneath DRBD. */
+static bool wipe(const char *path, bool also_start)
+{
+	int fd = open(path, O_WRONLY | O_EXCL | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	uint64_t start[2] = {0, WIPED_BYTES}, end[2] = {superblock_offset(fd), SUPERBLOCK_SIZE};
+	bool wiped = (!also_start || ioctl(fd, BLKZEROOUT, start) == 0) &&
+	             ioctl(fd, BLKZEROOUT, end) == 0 && fsync(fd) == 0;
+	close(fd);
+	return wiped;
+}
+
+void backing_create(const struct resource *resource)
+{
+	const char *path = resource->own->backing;
+	bool nine = module_version() == 9;
+	create_volume(resource);
+	if (!wipe(path, true))
+		fail("cannot initialize %s: %s", path, strerror(errno));
+	/* No minor is named: the copy that this one replaces may still be attached under it. */
+	run(WORDS("drbdmeta", "--force", "-", nine ? "v09" : "v08", path, "internal", "create-md",
+	          nine ? "1" : NULL));
+}
+
+void backing_remove(const struct resource *resource, enum backing_choice which)
+{
+	words_for(resource, 0);
+	char *text = tagged_volumes(resource), *rest = text;
+	for (const char *path; (path = next_path(&rest)) != NULL;) {
+		bool current = strcmp(path, resource->own->backing) == 0;
+		if (!(which & (current ? BACKING_CURRENT : BACKING_EARLIER)))
+			continue;
+		/* Another volume may later grow to end here. A broken disk is removed anyway. */
+		wipe(path, false);
+		run(WORDS("lvm", "lvremove", "--yes", path));
+	}
+	free(text);
+}
+
+static uint64_t missing_bytes(const struct resource *resource, uint64_t size)
+{
+	int fd = open(resource->own->backing, O_RDONLY | O_CLOEXEC);
+	off_t present = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
+	if (present < 0)
+		refuse("cannot open %s: %s", resource->own->backing, strerror(errno));
+	close(fd);
+	uint64_t needed = drbd_backing_size(size);
+	return needed > (uint64_t)present ? needed - (uint64_t)present : 0;
+}
+
+void backing_require_room(const struct resource *resource, uint64_t size)
+{
+	struct volume_words words = words_for(resource, size);
+	require_free(resource, words.group, missing_bytes(resource, size));
+}
+
+void backing_extend(const struct resource *resource, uint64_t size)
+{
+	struct volume_words words = words_for(resource, size);
+	if (missing_bytes(resource, size) == 0)
+		return;
+	/* Until DRBD has moved its metadata, only the size noted here finds it after a crash. */
+	if (backing_ends_with_metadata(resource))
+		backing_note_size(resource);
+	run(WORDS("lvm", "lvextend", "-L", words.size, resource->own->backing));
+}
+
+void backing_note_size(const struct resource *resource)
+{
+	run(WORDS("drbdsetup", "check-resize", resource->minor));
+	int fd = open("/var/lib/drbd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0 || syncfs(fd) != 0)
+		fail("cannot write /var/lib/drbd: %s", strerror(errno));
+	close(fd);
+}
+
+bool backing_ends_with_metadata(const struct resource *resource)
+{
+	static const uint8_t magic[] = {0x83, 0x74, 0x02}; /* a fourth byte gives the version */
+	static _Alignas(SUPERBLOCK_SIZE) uint8_t block[SUPERBLOCK_SIZE];
+	int fd = open(resource->own->backing, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	if (fd < 0 || pread(fd, block, sizeof block, (off_t)superblock_offset(fd)) != sizeof block)
+		fail("cannot read %s: %s", resource->own->backing, strerror(errno));
+	close(fd);
+	return memcmp(block + MAGIC_OFFSET, magic, sizeof magic) == 0;
+}

@@ -1,0 +1,126 @@
+/*
+ * wait.c: waits for a resource to connect or to finish synchronizing.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/hand/drbd/copies.h"
+
+#define PEER_PATIENCE (60 * SECOND)
+#define STALL_PATIENCE (600 * SECOND)
+#define GLANCE_MS 50
+
+/* What /proc/drbd says about one minor. Reading it needs no process. DRBD 9 leaves it empty. */
+struct glance {
+	char connection[32], roles[32], disks[40];
+	unsigned long verified_percent;
+};
+
+static void glance_at(const struct resource *resource, struct glance *out)
+{
+	static const char key[] = "verified:";
+	char line[256], minor[12];
+	bool ours = false;
+	memset(out, 0, sizeof *out);
+	FILE *in = fopen("/proc/drbd", "re");
+	if (in == NULL)
+		return;
+	while (fgets(line, sizeof line, in) != NULL) {
+		const char *verified = strstr(line, key);
+		if (sscanf(line, " %11[0-9]", minor) == 1) {
+			ours = strcmp(minor, resource->minor) == 0;
+			if (ours)
+				sscanf(line, "%*s %31s %31s %39s", out->connection, out->roles,
+				       out->disks);
+		} else if (ours && verified != NULL) {
+			out->verified_percent = strtoul(verified + strlen(key), NULL, 10);
+		}
+	}
+	fclose(in);
+}
+
+struct resource_state state_next(const struct resource *resource)
+{
+	static struct glance last;
+	struct glance now;
+	for (int waited = 0;; waited += GLANCE_MS) {
+		glance_at(resource, &now);
+		if (waited >= 1000 || strcmp(now.connection, last.connection) != 0 ||
+		    strcmp(now.roles, last.roles) != 0 || strcmp(now.disks, last.disks) != 0)
+			break;
+		sleep_ms(GLANCE_MS);
+	}
+	last = now;
+	return resource_state(resource->row.name);
+}
+
+uint64_t verified_bytes(const struct resource *resource, const struct resource_state *state)
+{
+	struct glance glance;
+	glance_at(resource, &glance);
+	return state->size / 100 * glance.verified_percent;
+}
+
+static bool has_peer(const struct resource_state *state)
+{
+	return state->connected && strcmp(state->peer_disk, "DUnknown") != 0;
+}
+
+struct resource_state wait_connected(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	instant until = monotonic_now() + PEER_PATIENCE;
+	struct resource_state state = resource_state(name);
+	for (; !has_peer(&state); state = state_next(resource)) {
+		if (!state.exists || strcmp(state.connection, "StandAlone") == 0)
+			fail("DRBD has stopped connecting '%s' to its peer: dmesg | grep drbd",
+			     name);
+		if (monotonic_now() > until)
+			fail("DRBD had no connection to %s port %u for %d s: check that host, the "
+			     "replication network and the firewall",
+			     resource->peer->address, resource->row.port,
+			     (int)(PEER_PATIENCE / SECOND));
+	}
+	return state;
+}
+
+struct resource_state wait_settled(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	uint64_t total = 0, left = 0;
+	instant moved = monotonic_now();
+	struct resource_state state = wait_connected(resource);
+	while (!state_is_settled(&state) && !state_is_verifying(&state)) {
+		if (strcmp(state.disk, "Diskless") == 0 || strcmp(state.peer_disk, "Diskless") == 0)
+			fail("a disk of '%s' has failed: essaim drbd show %s", name, name);
+		if (state.out_of_sync != left)
+			moved = monotonic_now();
+		if (monotonic_now() - moved > STALL_PATIENCE)
+			fail("the synchronization has stalled: essaim drbd show %s", name);
+		left = state.out_of_sync;
+		total = left > total ? left : total;
+		report_progress(total - left, total);
+		state = state_next(resource);
+		if (!has_peer(&state))
+			state = wait_connected(resource);
+	}
+	return state;
+}
+
+bool state_is_verifying(const struct resource_state *state)
+{
+	return strncmp(state->replication, "Verify", 6) == 0;
+}
+
+struct resource_state require_current(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	struct resource_state state = resource_state(name);
+	if (!state.connected)
+		refuse("the copies are not connected: essaim drbd show %s", name);
+	if (!state_is_settled(&state) && !state_is_verifying(&state))
+		refuse("the copies are %s and %s: essaim drbd show %s", state.disk, state.peer_disk,
+		       name);
+	return state;
+}

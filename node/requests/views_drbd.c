@@ -1,0 +1,77 @@
+#include "node/requests/views_drbd.h"
+
+#include <string.h>
+
+#include "actions/drbd/drbd.h"
+#include "actions/drbd/drbd_rows.h"
+#include "node/body_clock.h"
+
+static bool next_managed(const struct gossip *g, uint32_t *cursor, struct drbd_row *out)
+{
+	struct kv_view view;
+	while (gossip_registry_at(g, cursor, &view)) {
+		if (view.key.size > 0 && view.key.data[0] == REGISTRY_DRBD &&
+		    drbd_row_decode(view.value, out))
+			return true;
+	}
+	return false;
+}
+
+const char *drbd_view_resolve(const struct gossip *g, const char *name, char out[DRBD_NAME_MAX + 1])
+{
+	char title[DRBD_TITLE_SIZE];
+	struct drbd_row row;
+	for (uint32_t cursor = 0; name != NULL && next_managed(g, &cursor, &row);) {
+		if (strcmp(name, drbd_title(&row, title)) == 0)
+			return memcpy(out, row.name, sizeof row.name);
+	}
+	return name;
+}
+
+static void add_fields(const struct gossip *g, const struct drbd_row *row, json_t *out)
+{
+	static const char *const phases[] = {
+	    [DRBD_BUILDING] = "building", [DRBD_READY] = "ready", [DRBD_REMOVING] = "removing"};
+	char title[DRBD_TITLE_SIZE];
+	char verified[WALL_TEXT_SIZE];
+	wall_format(row->verified_wall, verified);
+	json_t *nodes = json_array(), *outdated = json_array();
+	for (int side = 0; side < 2; side++) {
+		const char *name = gossip_name(g, gossip_known_as(g, row->copies[side].node));
+		json_array_append_new(nodes, json_string(name));
+		if (row->copies[side].outdated != 0)
+			json_array_append_new(outdated, json_string(name));
+	}
+	json_object_update_new(
+	    out, json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:i, s:o, s:I}", "managed",
+	                   row->adopted ? "adopted" : "created", "phase", phases[row->phase],
+	                   "storage", row->storage, "volume",
+	                   row->kind == DRBD_PER_DISK ? drbd_title(row, title) : "", "nodes", nodes,
+	                   "outdated", outdated, "port", (int)row->port, "verified",
+	                   row->verified_wall == 0 ? json_null() : json_string(verified),
+	                   "differing", (json_int_t)row->differing));
+}
+
+static json_t *entry_for(json_t *list, const char *name)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		json_t *entry = json_array_get(list, i);
+		if (strcmp(json_string_value(json_object_get(entry, "name")), name) == 0)
+			return entry;
+	}
+	json_t *entry =
+	    json_pack("{s:s, s:s, s:s, s:b, s:s, s:i, s:b, s:s, s:[], s:n}", "name", name,
+	              "verdict", drbd_verdict_name(DRBD_UNKNOWN), "sentence",
+	              "neither of its nodes reports it", "well", false, "about", "", "out_of_sync",
+	              0, "options_differ", false, "peer", "", "sides", "done_percent");
+	return json_array_append_new(list, entry) == 0 ? entry : NULL;
+}
+
+void drbd_view_managed(const struct gossip *g, const char *only, json_t *list)
+{
+	struct drbd_row row;
+	for (uint32_t cursor = 0; next_managed(g, &cursor, &row);) {
+		if (only == NULL || strcmp(only, row.name) == 0)
+			add_fields(g, &row, entry_for(list, row.name));
+	}
+}
