@@ -46,6 +46,7 @@ struct gossip_settings {
 	uint32_t wire_min;       /* tests: none below this; 0: WIRE_VERSION_MIN */
 	bool membership_only;    /* simulator: no lease, no ledger traffic (large swarms) */
 	bool copy_check;         /* after a change of address, look for a running original (copy_check.h) */
+	bool early_replies_off;  /* simulator: stored runs that predate gossip/lease/slow_disk.c */
 	bool relays_off;         /* simulator: a cut link stays cut, for scenarios that depend on that */
 	bool facts_off;          /* simulator: nothing is published by the mind itself (larger ones) */
 	weakened_set weakened;   /* simulator's own build only: rules switched off, by bit */

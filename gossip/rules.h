@@ -29,6 +29,7 @@
 	RULE(MEMBER_ADDED, notice, 1, "{subject} is a member")                                     \
 	RULE(MEMBER_LEFT, notice, 1, "{subject} left")                                             \
 	RULE(MEMBER_REMOVED, notice, 1, "{subject} was removed for ever")                          \
+	RULE(EXITED, warning, 1, "the host of {subject} reports that its daemon has exited")       \
 	RULE(SAID_FAREWELL, info, 1, "{subject} stopped cleanly")                                  \
 	RULE(REACHABLE, notice, 1, "{subject} is reachable, incarnation {1}")                      \
 	RULE(PROBE_FAILED, debug, 0, "{subject} did not answer probe {1} within {2ms} ms")         \

@@ -1,5 +1,7 @@
 #include "gossip/settings.h"
 
+#include <errno.h>
+
 #include "gossip/core.h"
 #include "proto/text.h"
 
@@ -33,10 +35,12 @@ int64_t settings_number(const struct gossip *g, enum setting setting)
 	return setting_value(setting, text);
 }
 
-int settings_check(const struct command *command, struct error *error)
+int settings_check(struct gossip *g, const struct command *command, struct error *error)
 {
 	enum setting setting;
 	int code = setting_find(command->key, &setting, error);
+	if (code == 0 && setting_is_ha_time(setting) && level_of(g) < PERMIT_TIMES_LEVEL)
+		return error_set(error, -EAGAIN, "%s", level_missing(g, PERMIT_TIMES_LEVEL));
 	return code < 0 ? code : setting_check(setting, command->value, error);
 }
 
@@ -53,6 +57,9 @@ enum outcome settings_apply(struct gossip *g, uint64_t index, const struct comma
 	assert(put); /* apply_one saw to the room */
 	core_trace(g, RULE_SETTING, 0, 0, (int64_t)index, 0, 0);
 	g->voters.look_at = g->now.boot;
+	enum setting setting;
+	if (setting_find(c->key, &setting, NULL) == 0 && setting_is_ha_time(setting))
+		permits_times_changed(g);
 	return LEDGER_DONE;
 }
 

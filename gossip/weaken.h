@@ -65,6 +65,8 @@
 	WEAK(V3_DURABLE, "v3-durable", "V3", "ACCEPTED leaves before its entries are durable")     \
 	WEAK(V3_FAILED, "v3-failed", "V3", "a write that failed is answered as if it had succeeded") \
 	WEAK(V3_DISK, "v3-disk", "V3", "an overdue disk check is not minded")                          \
+	WEAK(NOTICE_PAUSED, "notice-paused", "V4", "the exit notice is sent for a paused daemon")  \
+	WEAK(NOTICE_OWNER, "notice-owner", "V4", "an exit notice clears whatever grant is live")   \
 	WEAK(V4_EXACT, "v4-exact", "V4", "a RELEASE clears whatever grant is live")                \
 	WEAK(V5_EXACT, "v5-exact", "V5", "a TRANSFER replaces any live grant")                     \
 	WEAK(V5_LOG, "v5-log", "V5", "a TRANSFER is taken by a voter whose log lacks M's last entry") \
@@ -154,6 +156,7 @@
 	WEAK(PERMIT_EPOCH, "permit-epoch", "permits", "a permit of an older epoch is taken")       \
 	WEAK(PERMIT_ARMED, "permit-armed", "permits",                                              \
 	     "the silence of before it was committed that the host is armed counts")               \
+	WEAK(PERMIT_CHANGE, "permit-change", "permits", "the master waits less as soon as the times are lowered") \
 	WEAK(PERMIT_SEIZED, "permit-seized", "permits",                                            \
 	     "waiting counts for hosts that did not follow into this generation")                  \
 	WEAK(PERMIT_FENCE_BOOT, "permit-fence-boot", "permits",                                    \

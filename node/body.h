@@ -84,6 +84,7 @@ struct body {
 	instant started; /* boot clock */
 
 	/* loop.c */
+	struct companion *companion;
 	struct event *timer;
 	int timer_fd;
 	instant timer_at;    /* what the timer is armed for */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "node/body_clock.h"
+#include "node/companion.h"
 #include "node/control/control.h"
 #include "node/runner/engine_body.h"
 #include "node/journal.h"
@@ -168,6 +169,7 @@ void body_step(struct body *b, const struct input *input)
 	struct effects effects = gossip_step(b->gossip, &now, input);
 	for (uint32_t i = 0; i < effects.count; i++)
 		carry(b, &now, &effects.list[i]);
+	companion_update(b->companion);
 	arm_timer(b);
 	b->stepping = false;
 	engine_body_turn(b->engine);
@@ -284,6 +286,7 @@ static void stay_idle(struct body *b)
 
 void loop_run(struct body *b)
 {
+	b->companion = companion_start(b);
 	b->starting = true;
 	body_step(b, &(struct input){.kind = INPUT_START});
 	b->starting = false;
@@ -294,6 +297,7 @@ void loop_run(struct body *b)
 
 void loop_close(struct body *b)
 {
+	companion_stop(b->companion);
 	for (int i = 0; i < 3; i++) {
 		if (b->signals[i] != NULL)
 			event_free(b->signals[i]);

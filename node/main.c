@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "node/body.h"
+#include "node/companion.h"
 #include "node/config.h"
 #include "node/journal.h"
 #include "node/web/metrics_page.h"
@@ -205,6 +206,8 @@ static int run(const struct node_config *config)
 
 int main(int argc, char **argv)
 {
+	if (argc == 1 && strcmp(argv[0], COMPANION_NAME) == 0)
+		companion_main();
 	if (argc == 3 && strcmp(argv[1], "--resolve") == 0)
 		return resolve_main(argv[2]); /* our own child: resolve_child.h */
 	struct options options = {0};

@@ -2,6 +2,7 @@
 node_sources = files(
   'body.c',
   'body_clock.c',
+  'companion.c',
   'config.c',
   'config_file.c',
   'journal.c',

@@ -249,6 +249,7 @@ void *put_accepted(struct arena *scratch, const struct envelope *in)
 	out->match = m->match;
 	out->commit = m->commit;
 	out->voter_clock = m->voter_clock;
+	out->early = m->early;
 	return out;
 }
 
@@ -266,6 +267,7 @@ bool take_accepted(const void *message, struct arena *arena, struct envelope *ou
 	m->match = in->match;
 	m->commit = in->commit;
 	m->voter_clock = take_time(in->voter_clock);
+	m->early = in->early;
 	return true;
 }
 
@@ -464,6 +466,8 @@ void *put_permit(struct arena *scratch, const struct envelope *in)
 	out->nonce = in->permit.nonce;
 	out->epoch = in->permit.epoch;
 	out->index = in->permit.index;
+	out->lasts_s = in->permit.lasts_s;
+	out->watchdog_s = in->permit.watchdog_s;
 	return out;
 }
 
@@ -471,6 +475,6 @@ bool take_permit(const void *message, struct arena *arena, struct envelope *out)
 {
 	const Essaim__Wire__Permit *in = message;
 
-	out->permit = (struct permit){in->nonce, in->epoch, in->index};
-	return true;
+	out->permit = (struct permit){in->nonce, in->epoch, in->index, in->lasts_s, in->watchdog_s};
+	return in->lasts_s <= PERMIT_LASTS / SECOND && in->watchdog_s <= PERMIT_WATCHDOG / SECOND;
 }

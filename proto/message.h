@@ -314,6 +314,7 @@ struct accepted {
 	uint64_t match; /* this voter's log agrees with the ballot's log up to here, durably */
 	uint64_t commit;
 	duration voter_clock;
+	bool early; /* V6: it only renews the lease; `match`, `commit` and `voter_clock` are unset */
 };
 
 struct release {
@@ -638,6 +639,7 @@ struct permit {
 	uint64_t nonce; /* of the ask */
 	uint64_t epoch; /* the master's */
 	uint64_t index; /* its log's last: the host starts nothing before it has applied that */
+	uint32_t lasts_s, watchdog_s; /* 0: PERMIT_LASTS, PERMIT_WATCHDOG */
 };
 
 /* ---- the envelope ---- */

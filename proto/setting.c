@@ -43,6 +43,12 @@ static const struct row rows[SETTINGS] = {
 		"a clock that is off by more is an error"}, NULL, MILLISECOND, HOUR},
 	[SETTING_KEEP_SOURCES] = {{"keep-sources", "7d", "a duration from 1s to 3650d",
 		"how long the old disks of a migration are kept"}, NULL, SECOND, 3650 * 24 * HOUR},
+	[SETTING_HA_PERMIT] = {{"ha-permit", "30s", "whole seconds from 10s to 30s",
+		"how long a host runs its HA machines without hearing from a master"},
+		NULL, 10 * SECOND, PERMIT_LASTS},
+	[SETTING_HA_WATCHDOG] = {{"ha-watchdog", "10s", "whole seconds from 4s to 10s",
+		"how long the host then has to stop them before it is reset; at most half of ha-permit applies"},
+		NULL, 4 * SECOND, PERMIT_WATCHDOG},
 };
 
 const struct setting_info *setting_info(enum setting setting)
@@ -116,7 +122,7 @@ static bool parse(enum setting setting, struct bytes value, int64_t *out)
 {
 	const struct row *row = &rows[setting];
 	return row->words != NULL ? parse_word(row->words, value, out)
-	                          : parse_duration(row, value, out);
+	                          : parse_duration(row, value, out) && (!setting_is_ha_time(setting) || *out % SECOND == 0);
 }
 
 int setting_check(enum setting setting, struct bytes value, struct error *error)

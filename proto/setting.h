@@ -10,6 +10,8 @@
  *     voter-patience  1s to 7d         5m         gossip/voters: silence until a voter is replaced
  *     profile         default, lan     of `init`  gossip/voters_terms: times of the lease
  *     clock-…         1ms to 1h        see table  node/checkup: from where on an offset is a finding
+ *     ha-permit       10s to 30s       30s        gossip/ledger/permit: how long a permit lasts
+ *     ha-watchdog     4s to 10s        10s        gossip/ledger/permit: from its end to the host's reset
  */
 #ifndef ESSAIM_SETTING_H
 #define ESSAIM_SETTING_H
@@ -25,6 +27,8 @@ enum setting {
 	SETTING_CLOCK_WARNING,
 	SETTING_CLOCK_ERROR,
 	SETTING_KEEP_SOURCES,
+	SETTING_HA_PERMIT,
+	SETTING_HA_WATCHDOG,
 	SETTINGS /* how many */
 };
 
@@ -39,6 +43,11 @@ struct setting_info {
 };
 
 const struct setting_info *setting_info(enum setting setting);
+
+static inline bool setting_is_ha_time(enum setting setting)
+{
+	return setting == SETTING_HA_PERMIT || setting == SETTING_HA_WATCHDOG;
+}
 
 /* 0, or -ENOENT with a sentence that lists the names. */
 int setting_find(struct bytes name, enum setting *out, struct error *error);

@@ -70,7 +70,7 @@ struct member_view {
 	duration heard_ago;   /* since we heard anything sealed by it; -1: never */
 	node_id successor; /* removed because its key was changed: the id it has now; 0: not so */
 	uint32_t wire_min, wire_max; /* as last heard */
-	bool stopped; /* its daemon announced an orderly stop, and has not been heard since */
+	bool stopped; /* its daemon announced an orderly stop or sent its exit notice, and has not been heard since */
 	bool cloned; /* another process spoke under its key, the last time: */
 	struct address clone_address;
 	duration clone_ago;
@@ -91,6 +91,8 @@ struct member_view {
 struct permit_view {
 	bool live;             /* then until that, as an owner counts (deadline_due) */
 	struct deadline until;
+	duration lasts;        /* from the request to `until` */
+	duration watchdog;     /* The host must be reset so long after `until`, if its machines still run. */
 	bool known;            /* this node's ledger has all that the master's had: it may start one, too */
 };
 

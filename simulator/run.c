@@ -278,6 +278,7 @@ void run(const struct run_settings *settings, struct run_result *out)
 	world.networks = swarm >> FAULT_NETWORK & 1 ? 2 : 1;
 	world.operations = swarm >> FAULT_OPERATE & 1 ? OPERATIONS_OPEN : 0;
 	world.guest = world.operations && settings->seed % 2 ? 1 : 0;
+	world.companions = swarm >> FAULT_FAST & 1;
 	struct world *w = world_create(&world);
 	w->network.choices.noted = settings->noted;
 	if (settings->faults)

@@ -59,6 +59,7 @@ struct ha_guard_effects {
 	bool save; /* ha_ran() has changed */
 	bool tell; /* send the rest to the hand, and report the result with ha_guard_answered() */
 	struct deadline until;
+	duration watchdog;
 	uint32_t count;
 	const struct vm_uuid *machines;
 };

@@ -124,7 +124,7 @@ static void update_exempt(struct ha_guard *g, const struct engine_view *view,
 {
 	for (uint32_t i = 0; i < g->count; i++) {
 		struct ha_machine *m = &g->list[i];
-		bool proven = permit->until.boot - PERMIT_LASTS > m->immovable_since;
+		bool proven = permit->until.boot - permit->lasts > m->immovable_since;
 		bool exempt =
 		    m->immovable && !m->armed && (m->exempt || (proven && !arming_is_open(view)));
 		g->told = g->told && exempt == m->exempt;
@@ -145,6 +145,7 @@ static void tell_hand(struct ha_guard *g, const struct permit_view *permit,
 			g->guarded[out->count++] = g->list[i].uuid;
 	}
 	out->machines = g->guarded;
+	out->watchdog = permit->watchdog;
 	out->until = g->offered = permit->until;
 	out->tell = g->told = true;
 }

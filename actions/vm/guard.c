@@ -11,6 +11,14 @@ void guard_permit(struct guard *g, const struct now *now, const struct deadline 
 	g->halting = g->off = false;
 	g->until = *until;
 	g->halt_at = now->boot;
+	guard_watchdog(g, PERMIT_WATCHDOG, PERMIT_WATCHDOG);
+}
+
+void guard_watchdog(struct guard *g, duration allowed, duration timeout)
+{
+	duration excess = timeout > allowed ? timeout - allowed : 0;
+	g->timeout = timeout;
+	g->pet_until = (struct deadline){.boot = g->until.boot - excess, .raw = g->until.raw - excess};
 }
 
 void guard_release(struct guard *g)
@@ -42,7 +50,8 @@ enum guard_act guard_next(struct guard *g, const struct now *now)
 	}
 	if (permitted(g, now) && now->boot >= g->pet_at) {
 		g->pet_at = now->boot + PET_EVERY;
-		return GUARD_PET;
+		if (!deadline_due(&g->pet_until, now) || WEAKENED_IN(g->weakened, ENGINE_WEAK_PERMIT_PETTED))
+			return GUARD_PET;
 	}
 	if (permitted(g, now) || g->halting || now->boot < g->halt_at)
 		return GUARD_REST;
@@ -52,7 +61,7 @@ enum guard_act guard_next(struct guard *g, const struct now *now)
 
 bool guard_keeps_open(const struct guard *g, const struct now *now)
 {
-	return !g->armed || deadline_due_at(&g->until, now) - now->boot > PERMIT_WATCHDOG;
+	return !g->armed || deadline_due_at(&g->pet_until, now) - now->boot > g->timeout;
 }
 
 instant guard_due(const struct guard *g, const struct now *now)

@@ -33,12 +33,16 @@ struct guard {
 	bool halting;  /* they are being switched off */
 	bool off;      /* and all were found to be off */
 	struct deadline until;
+	struct deadline pet_until; /* before `until` if the device's timeout is longer than the permit allows */
+	duration timeout;          /* the device's */
 	instant pet_at, halt_at; /* not before */
 	uint32_t weakened; /* simulator's own build: rules switched off (engine_weaken.h) */
 };
 
 /* A new permit; the watchdog runs. */
 void guard_permit(struct guard *g, const struct now *now, const struct deadline *until);
+/* After guard_permit, which assumes PERMIT_WATCHDOG for both: the time that the permit allows, and the device's timeout. */
+void guard_watchdog(struct guard *g, duration allowed, duration timeout);
 /* None of the machines needs one any more. */
 void guard_release(struct guard *g);
 /* What came of GUARD_HALT. */

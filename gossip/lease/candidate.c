@@ -79,8 +79,8 @@ static void start(struct gossip *g)
 	l->ballot = (struct ballot){counter + 1, g->durable.incarnation.number, g->self, 0};
 	l->highest_seen = l->ballot;
 	l->phase = PHASE_PREPARING;
-	l->attempt = deadline_in(&g->now, g->durable.config.lease);
 	l->origin = g->now;
+	l->attempt = slow_disk_election_deadline(g);
 	l->open = l->refused = 0;
 	core_trace(g, RULE_CANDIDATE, g->self, 0, (int64_t)l->ballot.counter, 0, 0);
 	send_prepares(g);
@@ -128,7 +128,7 @@ void candidate_tick(struct gossip *g)
 	if (l->mute || l->grant.live || g->now.boot < l->candidate_at ||
 	    config_position(&g->durable.config, g->self) < 0)
 		return;
-	if (!fit(g) || !sees_majority(g)) {
+	if (!fit(g) || !sees_majority(g) || slow_disk_defers_candidacy(g)) {
 		l->candidate_at = g->now.boot + LOOK_AGAIN;
 		return;
 	}
@@ -210,7 +210,7 @@ void candidate_on_promise(struct gossip *g, node_id from, const struct promise *
 	}
 	l->open |= WEAKENED(g, WEAK_P2_IDENTITY) ? l->open << 1 | 1 : 1u << position;
 	if (quorum_reached(l->open, g->durable.config.voter_count))
-		master_begin(g, l->attempt);
+		master_begin(g);
 }
 
 /*
@@ -347,4 +347,6 @@ void candidate_on_transfer(struct gossip *g, const struct transfer *m)
 		.deadline = l->attempt,
 		.config_ballot = m->config_ballot,
 		.config_version = m->config_version};
+	if (!WEAKENED(g, WEAK_P9_TIMER))
+		l->attempt = slow_disk_election_deadline(g);
 }

@@ -174,7 +174,7 @@ instant lease_deadline(const struct gossip *g)
 	if (l->grant.live)
 		at = instant_min(at, deadline_over_at(&l->grant.excluded_until, &g->now));
 	if (l->disk_asked != NEVER && !l->disk_overdue)
-		at = instant_min(at, l->disk_asked + g->durable.config.lease + 1);
+		at = instant_min(at, l->disk_asked + slow_disk_patience(g) + 1);
 	return at;
 }
 

@@ -55,6 +55,7 @@ struct waiting_answer {
 	struct ballot config_ballot;
 	uint64_t config_version;
 	uint64_t commit; /* PROMISE: the candidate's */
+	instant since;
 };
 #define WAITING_MAX 256
 
@@ -68,6 +69,8 @@ struct round {
 	duration sent;     /* owner's elapsed time */
 	bool append;       /* carried entries not yet on a majority */
 	bool complete;
+	bool config_pending;   /* A voter is still storing this round's configuration. */
+	uint32_t old_accepted; /* bit per position in the certified configuration */
 };
 #define ROUNDS_MAX 32
 
@@ -93,6 +96,8 @@ struct lease {
 	uint64_t match;             /* ... up to here */
 	struct waiting_answer waiting[WAITING_MAX];
 	uint32_t waiting_first, waiting_count;
+	struct waiting_answer last_accepted;
+	instant rival_until;       /* The candidate that has our promise may be writing until then. */
 	instant disk_check_at;     /* next synced write */
 	instant disk_asked;        /* when the oldest unanswered synced write was asked; NEVER */
 	uint64_t disk_asked_number;
@@ -116,8 +121,7 @@ struct lease {
 	struct follower followers[FOLLOWERS_MAX];
 	struct deadline authority;
 	bool authority_set;
-	struct ballot certificate_config_ballot; /* R2: config of the round that is the certificate */
-	uint64_t certificate_config_version;
+	struct config certified; /* R2: config of the round that is the certificate */
 	instant renew_at;
 	instant outbid_at; /* not before: a higher ballot for a voter that promised one */
 	instant retry_at; /* uncommitted entries wait: another round */
@@ -164,7 +168,7 @@ struct command claim_of(const struct gossip *g, const struct owner *owner, const
                         uint64_t epoch);
 void master_tick(struct gossip *g);
 void master_abandon(struct gossip *g); /* P6: forget this ballot for ever */
-void master_begin(struct gossip *g, struct deadline deadline); /* P3: followers, first round */
+void master_begin(struct gossip *g); /* P3: followers, first round */
 void master_activate(struct gossip *g);                        /* P4, when everything holds */
 
 void candidate_tick(struct gossip *g);
@@ -181,6 +185,7 @@ void candidate_postpone(struct gossip *g, duration least);
 void voter_on_prepare(struct gossip *g, node_id from, const struct prepare *m);
 void voter_on_accept(struct gossip *g, node_id from, const struct accept *m);
 void voter_on_release(struct gossip *g, node_id from, const struct release *m);
+void voter_on_exit(struct gossip *g, const struct owner *exited);
 void voter_on_transfer(struct gossip *g, node_id from, const struct transfer *m);
 void voter_persisted(struct gossip *g, uint64_t number, bool failed);
 void voter_tick(struct gossip *g);
@@ -200,6 +205,16 @@ duration elapsed_owner(const struct now *now, const struct now *from);
 duration elapsed_voter(const struct now *now, const struct now *from);
 /* Sends to one voter; to self by calling the voter's rule. */
 void lease_send(struct gossip *g, node_id to, struct envelope *e);
+
+/* slow_disk.c. How long a synced write may take before the voter abstains. */
+duration slow_disk_patience(const struct gossip *g);
+struct deadline slow_disk_election_deadline(const struct gossip *g);
+bool slow_disk_defers_candidacy(const struct gossip *g);
+void slow_disk_note_reply(struct gossip *g, const struct waiting_answer *reply);
+/* V6. The round must have extended the grant. */
+void slow_disk_reply_early(struct gossip *g, const struct accept *m);
+/* P10 */
+void slow_disk_renew_in_old_config(struct gossip *g, node_id from, const struct accepted *m);
 
 /* voter_disk.c: everything again, in one transaction; its number. */
 uint64_t voter_rewrite_store(struct gossip *g);

@@ -124,7 +124,7 @@ static struct round *round_begin(struct gossip *g)
 	uint64_t number = l->round_number;
 	struct round *r = &l->rounds[number % ROUNDS_MAX];
 	*r = (struct round){.number = number,
-		.deadline = number == 1 ? l->attempt : deadline_in(&g->now, g->durable.config.lease),
+		.deadline = deadline_in(number == 1 ? &l->origin : &g->now, g->durable.config.lease),
 		.config_ballot = g->durable.config.ballot,
 		.config_version = g->durable.config.version,
 		.sent = elapsed_owner(&g->now, &l->origin),
@@ -214,13 +214,12 @@ struct command claim_of(const struct gossip *g, const struct owner *owner, const
 		.if_version = NO_VERSION};
 }
 
-void master_begin(struct gossip *g, struct deadline deadline)
+void master_begin(struct gossip *g)
 {
 	struct lease *l = &g->lease;
 	uint8_t claim[256];
 	struct owner self = self_owner(g);
 	l->phase = PHASE_CLAIMING;
-	l->attempt = deadline;
 	l->authority_set = l->transfer_held = false;
 	l->round_number = 0;
 	l->resend_at = NEVER;
@@ -270,8 +269,7 @@ static void certify(struct gossip *g, struct round *r)
 		r->deadline = deadline_in(&g->now, g->durable.config.lease);
 	if (!l->authority_set || r->deadline.boot > l->authority.boot) {
 		l->authority = r->deadline;
-		l->certificate_config_ballot = r->config_ballot;
-		l->certificate_config_version = r->config_version;
+		l->certified = g->durable.config;
 	}
 	l->authority_set = true;
 }
@@ -346,8 +344,10 @@ void master_on_accepted(struct gossip *g, node_id from, const struct accepted *m
 	if ((l->phase != PHASE_CLAIMING && l->phase != PHASE_MASTER) || f == NULL ||
 	    !ballot_equal(&m->ballot, &l->ballot) || m->match > g->log.last)
 		return;
-	note_follower(g, f, m);
+	if (!m->early)
+		note_follower(g, f, m);
 	count_round(g, from, m);
+	slow_disk_renew_in_old_config(g, from, m);
 	advance_commit(g);
 	master_activate(g);
 	if (l->append_waits && l->phase == PHASE_MASTER)

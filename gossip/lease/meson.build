@@ -3,6 +3,7 @@ gossip_sources += files(
   'hand_over.c',
   'lease.c',
   'master.c',
+  'slow_disk.c',
   'voter.c',
   'voter_answer.c',
   'voter_disk.c',

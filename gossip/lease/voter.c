@@ -373,6 +373,8 @@ void voter_on_accept(struct gossip *g, node_id from, const struct accept *m)
 		append_entries(g, m);
 	if (!g->store_failed)
 		answer_accepted(g, from, &m->ballot, counts ? m->round : 0, g->persist_open);
+	if (counts)
+		slow_disk_reply_early(g, m);
 	if (from != g->self)
 		learn_commit(g, m->commit);
 }
@@ -392,6 +394,17 @@ void voter_on_release(struct gossip *g, node_id from, const struct release *m)
 	core_trace(g, RULE_RELEASED, from, 0, 0, 0, 0);
 	g->lease.grant.released = m->ballot;
 	voter_clear_grant(g);
+}
+
+/* A process that has exited acts under none of its ballots. */
+void voter_on_exit(struct gossip *g, const struct owner *exited)
+{
+	const struct voter_grant *v = &g->lease.grant;
+	if (!v->live || (!owner_equal(&v->owner, exited) && !WEAKENED(g, WEAK_NOTICE_OWNER)))
+		return;
+	if (exited->node == g->ledger.claimant.node)
+		core_trace(g, RULE_MASTER_LOST, exited->node, 0, 0, 0, 0);
+	voter_on_release(g, v->owner.node, &(struct release){v->owner, v->ballot});
 }
 
 /* ---- V5 ---- */

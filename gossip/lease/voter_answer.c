@@ -12,6 +12,7 @@ struct waiting_answer *voter_wait(struct gossip *g, uint64_t persist)
 	    &l->waiting[(l->waiting_first + l->waiting_count++) % WAITING_MAX];
 	memset(w, 0, sizeof *w);
 	w->persist = persist;
+	w->since = g->now.boot;
 	return w;
 }
 
@@ -97,6 +98,7 @@ static void say_accepted(struct gossip *g, const struct waiting_answer *w)
 
 void voter_say(struct gossip *g, const struct waiting_answer *w)
 {
+	slow_disk_note_reply(g, w);
 	if (w->kind == MESSAGE_PROMISE)
 		say_promise(g, w);
 	else

@@ -37,7 +37,7 @@ uint64_t voter_rewrite_store(struct gossip *g)
 void voter_tick(struct gossip *g)
 {
 	struct lease *l = &g->lease;
-	duration limit = g->durable.config.lease;
+	duration limit = slow_disk_patience(g);
 	if (!l->disk_overdue && l->disk_asked != NEVER && g->now.boot - l->disk_asked > limit) {
 		l->disk_overdue = true;
 		core_trace(g, RULE_DISK_OVERDUE, g->self, 0, g->now.boot - l->disk_asked, 0, 0);

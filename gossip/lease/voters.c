@@ -86,8 +86,7 @@ static uint64_t match_of(const struct gossip *g, node_id node)
 	for (int i = 0; i < FOLLOWERS_MAX; i++) {
 		const struct follower *f = &g->lease.followers[i];
 		if (f->node == node)
-			return g->now.boot - f->answered_at <= g->durable.config.lease ? f->match
-			                                                               : 0;
+			return g->now.boot - f->answered_at <= slow_disk_patience(g) ? f->match : 0;
 	}
 	return 0;
 }
@@ -213,7 +212,7 @@ static bool certified(const struct gossip *g)
 		return true;
 	bool own = ballot_equal(&c->ballot, &l->ballot) || WEAKENED(g, WEAK_R1_REWRITE);
 	return l->authority_set && own &&
-	       config_compare(&l->certificate_config_ballot, l->certificate_config_version,
+	       config_compare(&l->certified.ballot, l->certified.version,
 	                      &c->ballot, c->version) == 0;
 }
 

@@ -79,6 +79,7 @@ void ledger_loaded(struct gossip *g)
 	g->ledger.expiry = (struct expiry){0};
 	locks_loaded(g);
 	level_loaded(g);
+	permits_times_changed(g);
 	transaction_rows_anew(g);
 	while (rows_next(&g->rows, &cursor, &key, &value)) {
 		struct member_row row;

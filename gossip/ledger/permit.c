@@ -1,9 +1,10 @@
 #include "gossip/ledger/permit.h"
 
 #include "gossip/core.h"
+#include "gossip/settings.h"
 
 #define PERMIT_LEVEL 4 /* below it a master may not know permits: nobody would depend on them */
-#define ASK_EVERY (PERMIT_LASTS / 6)
+#define ASKS_PER_PERMIT 6
 #define ASK_AGAIN SECOND
 #define UNANSWERED_MAX 2 /* asks, before the link to the master is checked */
 /* From the look at the clock to the petting, and the ticks in which a watchdog counts. */
@@ -44,7 +45,7 @@ static void ask(struct gossip *g)
 	if (p->unanswered++ >= UNANSWERED_MAX)
 		relay_doubt(g, master, 0);
 	p->asked++;
-	p->ask = deadline_in(&g->now, PERMIT_LASTS);
+	p->asked_at = g->now;
 	e.permit_ask.nonce = nonce(g);
 	if (master == g->self)
 		permits_on_ask(g, g->self, &e.permit_ask);
@@ -55,7 +56,9 @@ static void ask(struct gossip *g)
 void permits_on_permit(struct gossip *g, const struct permit *m)
 {
 	struct permits *p = &g->permits;
-	bool open = m->nonce == nonce(g) && !deadline_due(&p->ask, &g->now);
+	duration lasts = m->lasts_s != 0 ? m->lasts_s * SECOND : PERMIT_LASTS;
+	struct deadline until = deadline_in(&p->asked_at, lasts);
+	bool open = m->nonce == nonce(g) && !deadline_due(&until, &g->now);
 	if (!p->wanted || p->asked == 0 || (!open && !WEAKENED(g, WEAK_PERMIT_ANY_ASK)) ||
 	    (m->epoch < g->ledger.epoch && !WEAKENED(g, WEAK_PERMIT_EPOCH)))
 		return;
@@ -63,15 +66,19 @@ void permits_on_permit(struct gossip *g, const struct permit *m)
 		core_trace(g, RULE_PERMIT, lease_master(g, &g->now), 0, 0, 0, 0);
 	p->live = true;
 	p->unanswered = 0;
-	p->until = WEAKENED(g, WEAK_PERMIT_RECEIPT) ? deadline_in(&g->now, PERMIT_LASTS) : p->ask;
+	p->until = WEAKENED(g, WEAK_PERMIT_RECEIPT) ? deadline_in(&g->now, lasts) : until;
 	p->index = m->index;
-	p->ask_at = g->now.boot + ASK_EVERY;
+	p->lasts = lasts;
+	p->watchdog = m->watchdog_s != 0 ? m->watchdog_s * SECOND : PERMIT_WATCHDOG;
+	p->ask_at = g->now.boot + lasts / ASKS_PER_PERMIT;
 	effects_add(&g->out, EFFECT_PERMIT);
 }
 
 void permits_tick(struct gossip *g)
 {
 	struct permits *p = &g->permits;
+	if (p->generation != g->durable.generation.number) /* A seizure can lose a change of the settings. */
+		permits_times_changed(g);
 	if (p->live && deadline_due(&p->until, &g->now)) {
 		p->live = false;
 		if (p->wanted)
@@ -91,16 +98,36 @@ void gossip_permit(const struct gossip *g, const struct now *now, struct permit_
 {
 	const struct permits *p = &g->permits;
 	*out = (struct permit_view){.live = p->live && !deadline_due(&p->until, now), .until = p->until};
+	out->lasts = p->lasts;
+	out->watchdog = p->watchdog;
 	out->known = g->log.applied >= p->index || WEAKENED(g, WEAK_PERMIT_INDEX);
 }
 
 /* ---- the master ---- */
 
-duration permits_wait(const struct gossip *g)
+/* With more than half a permit, the hand would have to close the device after most pettings (actions/vm/guard.h). */
+static duration watchdog_time(const struct gossip *g)
+{
+	duration half = settings_number(g, SETTING_HA_PERMIT) / (2 * SECOND) * SECOND;
+	return instant_min(settings_number(g, SETTING_HA_WATCHDOG), half);
+}
+
+static duration wait_for(const struct gossip *g, duration lasts, duration watchdog)
 {
 	int64_t rate = g->durable.config.rate_ppm;
-	duration longest = PERMIT_LASTS + (WEAKENED(g, WEAK_PERMIT_WATCHDOG) ? 0 : PERMIT_WATCHDOG);
+	duration longest = lasts + (WEAKENED(g, WEAK_PERMIT_WATCHDOG) ? 0 : watchdog);
 	return longest / (1000000 - rate) * (1000000 + rate) + ROUNDING;
+}
+
+duration permits_wait(const struct gossip *g)
+{
+	return wait_for(g, settings_number(g, SETTING_HA_PERMIT), watchdog_time(g));
+}
+
+void permits_times_changed(struct gossip *g)
+{
+	g->permits.generation = g->durable.generation.number;
+	g->permits.old_times_over = deadline_in(&g->now, wait_for(g, PERMIT_LASTS, PERMIT_WATCHDOG));
 }
 
 void permits_begin(struct gossip *g)
@@ -140,7 +167,11 @@ void permits_on_ask(struct gossip *g, node_id from, const struct permit_ask *m)
 	if (!lease_acts(g, &g->now) || !member_active(g, from))
 		return;
 	note(g, from);
-	e.permit = (struct permit){m->nonce, g->lease.claim_epoch, g->log.last};
+	e.permit = (struct permit){.nonce = m->nonce, .epoch = g->lease.claim_epoch, .index = g->log.last};
+	if (settings_number(g, SETTING_HA_PERMIT) != PERMIT_LASTS)
+		e.permit.lasts_s = (uint32_t)(settings_number(g, SETTING_HA_PERMIT) / SECOND);
+	if (watchdog_time(g) != PERMIT_WATCHDOG)
+		e.permit.watchdog_s = (uint32_t)(watchdog_time(g) / SECOND);
 	if (from == g->self)
 		permits_on_permit(g, &e.permit);
 	else
@@ -165,5 +196,7 @@ duration gossip_permit_wait(const struct gossip *g, const struct now *now, node_
 	instant at = deadline_over_at(&g->permits.over, now);
 	if (h != NULL && deadline_over_at(&h->over, now) > at)
 		at = deadline_over_at(&h->over, now);
+	if (deadline_over_at(&g->permits.old_times_over, now) > at && !WEAKENED(g, WEAK_PERMIT_CHANGE))
+		at = deadline_over_at(&g->permits.old_times_over, now);
 	return at > now->boot ? at - now->boot : 0;
 }

@@ -126,7 +126,7 @@ static enum voters_going may_go(struct gossip *g, const struct command *c, struc
 /* What the master refuses before it stands in the log: the sentence, or NULL. */
 static const char *refusal(struct gossip *g, const struct command *c, struct error *why)
 {
-	if (c->kind == COMMAND_SETTING_PUT && settings_check(c, why) < 0)
+	if (c->kind == COMMAND_SETTING_PUT && settings_check(g, c, why) < 0)
 		return why->text;
 	if (c->kind == COMMAND_MEMBER_REKEY && members_active(g) == 1)
 		return "the only node cannot change its key, since nobody else could vote for it meanwhile: let another node join first";

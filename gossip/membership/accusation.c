@@ -98,7 +98,7 @@ bool suspicion_wants(const struct gossip *g, const struct item *item)
 	if (item->kind == ITEM_REFUTATION)
 		return claim_less(m->claim, claim);
 	if (m->id == item->author)
-		return false;
+		return exit_notice_applies(m, item);
 	if (m->id == g->self)
 		return accuses_self(g, m->id, claim);
 	if (!claim_plausible(claim, m->claim) || m->state == UNREACHABLE)
@@ -227,6 +227,10 @@ static void condemn(struct gossip *g, struct member *m, const struct verdict_ite
  */
 static bool take_verdict(struct gossip *g, struct member *m, const struct item *item)
 {
+	if (item->author == m->id) {
+		exit_notice_take(g, m);
+		return true;
+	}
 	if (accusers_valid(g, m, &item->verdict) < verdict_needed(g, m))
 		return take_as_accusation(g, m, item);
 	verdict_note(g, m, item_claim(item));

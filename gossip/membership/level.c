@@ -61,20 +61,25 @@ static size_t put_text(char *out, size_t used, size_t size, const char *text)
 	return used;
 }
 
-struct bytes level_refusal(struct gossip *g, enum command_kind kind)
+const char *level_missing(struct gossip *g, uint32_t level)
 {
 	static const char waits[] = "not before every member runs this version of essaim: ";
 	char *out = g->level.why;
 	size_t size = sizeof g->level.why, used = put_text(out, 0, size, waits);
-	node_id old = older(g, level_needed(kind));
+	node_id old = older(g, level);
 	if (old == 0) {
 		put_text(out, used, size, "the master has not seen that yet, try again in a moment");
-		return text_bytes(out);
+		return out;
 	}
 	used = put_text(out, used, size, "upgrade '");
 	used = put_text(out, used, size, gossip_name(g, old));
 	put_text(out, used, size, "' first");
-	return text_bytes(out);
+	return out;
+}
+
+struct bytes level_refusal(struct gossip *g, enum command_kind kind)
+{
+	return text_bytes(level_missing(g, level_needed(kind)));
 }
 
 /* ---- the row ---- */

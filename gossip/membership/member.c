@@ -211,6 +211,7 @@ static void member_end(struct gossip *g, struct member *m, enum member_state sta
 	facts_drop_owner(g, m);
 	paths_drop(g, m);
 	session_close(m);
+	exit_notice_outdate(g, m);
 	sounding_forget(g, m);
 	if (!g->membership.sessions->started)
 		return;

@@ -22,6 +22,7 @@
 #define ESSAIM_MEMBER_H
 
 #include "gossip/core.h"
+#include "gossip/membership/exit_notice.h"
 #include "gossip/membership/replay.h"
 
 #define NO_SLOT UINT32_MAX
@@ -56,6 +57,8 @@ struct session {
 	bool nonce_known; /* incarnation.nonce is: we can seal for it */
 	bool hint_known;
 	bool parted; /* it said farewell: packets sealed before that prove nothing */
+	bool exited; /* Its exit notice has arrived. */
+	bool notice_current; /* Our exit notice for it needs no update. */
 	struct pair_key key;
 	struct incarnation incarnation; /* number 0: never heard since we started */
 	uint8_t salt[SALT_SIZE];
@@ -162,7 +165,15 @@ struct greeting {
 	node_id strangers[STRANGERS]; /* the last who sent something and were no members */
 };
 
+struct exit_notices {
+	uint32_t cursor;     /* The notices of all lower slots are current. */
+	uint64_t sealed;     /* how many */
+	uint64_t generation; /* of the statement's signature */
+	struct item statement;
+};
+
 struct sessions {
+	struct exit_notices notices;
 	uint64_t sequence;      /* last one used for sealing; one counter for all peers */
 	struct replay_pool replays;
 	uint64_t opened;        /* sequence of the packet being handled, 0: it came by frame */
@@ -191,6 +202,8 @@ void session_strayed_to(struct gossip *g, struct member *m, node_id by, const st
 void session_hello_by(struct gossip *g, struct member *m, const struct way *by);
 /* Reads the header of a packet, or of a relayed message, which may be longer. */
 bool session_header(struct bytes sealed, bool relayed, struct packet_header *out);
+/* Returns the packet's size, or 0 if the peer's key is unusable. */
+size_t session_seal_notice(struct gossip *g, struct member *m, struct bytes plain, uint8_t *out);
 /* Forgets what was learned of a member that is one no more. */
 void session_close(struct member *m);
 

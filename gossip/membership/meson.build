@@ -3,6 +3,7 @@ gossip_sources += files(
   'addresses.c',
   'clocks.c',
   'digest.c',
+  'exit_notice.c',
   'fact.c',
   'fact_store.c',
   'greeting.c',

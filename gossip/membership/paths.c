@@ -63,17 +63,18 @@ uint32_t path_best(const struct gossip *g, const struct path_set *s, uint32_t no
 	return best;
 }
 
-void path_use(struct member *m, struct path_set *s, uint32_t path)
+void path_use(struct gossip *g, struct member *m, struct path_set *s, uint32_t path)
 {
 	struct way way = way_of(s, path);
 	s->used = (uint8_t)path;
 	m->path = (uint8_t)way.path;
 	m->address = way.to;
+	exit_notice_outdate(g, m);
 }
 
 static void move(struct gossip *g, struct member *m, struct path_set *s, uint32_t path)
 {
-	path_use(m, s, path);
+	path_use(g, m, s, path);
 	s->moved = g->now.boot;
 	if (m->state == REACHABLE || m->state == SUSPECT)
 		path_trace(g, RULE_PATH_MOVED, m, s, path);
@@ -129,17 +130,18 @@ static void probe_others(struct gossip *g, const struct path_set *s, uint32_t no
 	}
 }
 
+/*
+ * One dead interface ends several paths, and some still look healthy. All are probed, so that a wrong choice is
+ * corrected as soon as another path answers (RACE).
+ */
 static void leave_path(struct gossip *g, struct member *m, struct path_set *s)
 {
-	uint32_t other = path_best(g, s, s->used);
+	uint32_t failed = s->used, other = path_best(g, s, failed);
 	if (other == NO_PATH)
 		return;
-	if (path_trusted(&s->paths[other])) {
+	if (path_trusted(&s->paths[other]))
 		move(g, m, s, other);
-		probe_by(g, s, other); /* is it really better? */
-	} else {
-		probe_others(g, s, s->used);
-	}
+	probe_others(g, s, failed);
 }
 
 static void missed(struct gossip *g, struct member *m, struct path_set *s, uint32_t path)
@@ -211,7 +213,7 @@ static uint32_t learn(struct gossip *g, struct member *m, struct path_set *s,
 		path_reset(g, s, path_of(i, remote));
 		s->paths[path_of(i, remote)].heard = 0;
 	}
-	path_use(m, s, s->used); /* it may have been that place */
+	path_use(g, m, s, s->used); /* it may have been that place */
 	uint32_t path = path_of(from->path, remote);
 	return path_usable(g, s, path) ? path : NO_PATH;
 }
@@ -224,9 +226,11 @@ static bool is_traffic(enum message_kind kind)
 }
 
 /* Peers that send by different paths would for ever wonder why no answer comes by theirs. */
-static void follow(struct gossip *g, struct member *m, struct path_set *s, uint32_t path)
+static void follow(struct gossip *g, struct member *m, struct path_set *s, uint32_t path, enum message_kind kind)
 {
 	duration hold = m->id < g->self ? 2 * HOLD : HOLD;
+	if (kind == MESSAGE_ACCEPT) /* The lease would expire meanwhile. The master still holds, so they do not alternate. */
+		hold = 0;
 	if (path == s->used)
 		s->agreed = g->now.boot;
 	else if (path_trusted(&s->paths[path]) && g->now.boot - s->agreed > SILENT &&
@@ -252,6 +256,8 @@ void paths_heard(struct gossip *g, struct member *m, const struct way *from, boo
 	struct path_set *s = set_of(g, m);
 	if (s == NULL) {
 		if (newest) { /* sealed and newer than anything: it is there now */
+			if (!address_equal(&m->address, &from->to) || m->path != from->path)
+				exit_notice_outdate(g, m);
 			m->address = from->to;
 			m->path = (uint8_t)from->path;
 		}
@@ -269,7 +275,7 @@ void paths_heard(struct gossip *g, struct member *m, const struct way *from, boo
 		probe_by(g, s, path); /* half of it works: perhaps it is back */
 	settle(g, m, s, path);
 	if (newest && is_traffic(e->kind))
-		follow(g, m, s, path);
+		follow(g, m, s, path, e->kind);
 }
 
 /* ---- sending ---- */
@@ -325,9 +331,7 @@ static void broken(struct gossip *g, const struct promise_due *due)
 	if (s->paths[due->path].heard > due->since)
 		return;
 	probe_by(g, s, due->path);
-	uint32_t other = path_best(g, s, due->path);
-	if (other != NO_PATH)
-		probe_by(g, s, other);
+	probe_others(g, s, due->path); /* A short lease leaves no time to try them one after another. */
 }
 
 void paths_tick(struct gossip *g)

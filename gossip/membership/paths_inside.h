@@ -68,7 +68,7 @@ static inline duration path_patience(const struct gossip *g)
 
 /* The best but `not_this`; NO_PATH if there is no other. */
 uint32_t path_best(const struct gossip *g, const struct path_set *s, uint32_t not_this);
-void path_use(struct member *m, struct path_set *s, uint32_t path);
+void path_use(struct gossip *g, struct member *m, struct path_set *s, uint32_t path);
 /* Nothing is known of it but when it was heard. */
 void path_reset(struct gossip *g, struct path_set *s, uint32_t path);
 

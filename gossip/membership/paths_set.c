@@ -120,7 +120,7 @@ static void set_fill(struct gossip *g, struct member *m, struct path_set *s,
 	for (uint32_t i = 0; i < PATHS_MAX; i++)
 		path_reset(g, &before, i); /* whatever was down and is no more */
 	uint32_t path = path_find(g, s, &used);
-	path_use(m, s, path == NO_PATH ? path_best(g, s, NO_PATH) : path);
+	path_use(g, m, s, path == NO_PATH ? path_best(g, s, NO_PATH) : path);
 }
 
 void paths_put(struct gossip *g, struct member *m, const struct addresses *all)
@@ -136,6 +136,7 @@ void paths_put(struct gossip *g, struct member *m, const struct addresses *all)
 	paths_drop(g, m);
 	m->address = first.to;
 	m->path = (uint8_t)first.path;
+	exit_notice_outdate(g, m);
 }
 
 /* ---- questions ---- */

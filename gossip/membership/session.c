@@ -43,6 +43,7 @@ void sessions_new_generation(struct gossip *g)
 	for (uint32_t i = 0; i < g->membership.count; i++) {
 		struct session *s = &g->membership.members[i].session;
 		s->key_ready = s->key_bad = false;
+		exit_notice_outdate(g, &g->membership.members[i]);
 		s->challenge = 0;
 	}
 }
@@ -77,6 +78,17 @@ static struct bytes seal(struct gossip *g, const struct member *m, const struct 
 	header.sequence = ++g->membership.sessions->sequence;
 	return (struct bytes){out, packet_seal(g->settings.seal, &m->session.key, &header, bound_receiver(m->id, by),
 	                                       receiver, plain.data, plain.size, out)};
+}
+
+size_t session_seal_notice(struct gossip *g, struct member *m, struct bytes plain, uint8_t *out)
+{
+	struct packet_header header = {.sender = g->self};
+	if (!key_ready(g, m))
+		return 0;
+	memcpy(header.salt, g->settings.salt, SALT_SIZE);
+	header.sequence = EXIT_NOTICE_SEQUENCE + g->membership.sessions->notices.sealed++;
+	return packet_seal(g->settings.seal, &m->session.key, &header, m->id, &m->session.incarnation, plain.data,
+	                   plain.size, out);
 }
 
 static bool emit(struct gossip *g, struct member *m, const struct way *by,
@@ -245,7 +257,7 @@ static void take_hint(struct session *s, const struct packet_header *header,
 }
 
 /* The nonce that goes with the present salt, if a hello told it; with it, what it speaks. */
-static void use_hint(struct member *m)
+static void use_hint(struct gossip *g, struct member *m)
 {
 	struct session *s = &m->session;
 	if (s->nonce_known || !s->hint_known || !s->salt_known)
@@ -258,6 +270,7 @@ static void use_hint(struct member *m)
 	m->wire_min = s->hint_wire_min;
 	m->wire_max = s->hint_wire_max;
 	m->limits = s->hint_limits;
+	exit_notice_outdate(g, m);
 }
 
 static void on_welcome(struct gossip *g, struct member *m, const struct welcome *welcome)
@@ -273,6 +286,7 @@ static void on_welcome(struct gossip *g, struct member *m, const struct welcome 
 	m->wire_min = welcome->wire_min;
 	m->wire_max = welcome->wire_max;
 	m->limits = welcome->limits;
+	exit_notice_outdate(g, m);
 	/* a hello changed nothing at the peer: this lets it hear us */
 	struct envelope heard = {.kind = MESSAGE_GOSSIP};
 	if (!swarm_large(g))
@@ -461,7 +475,7 @@ static void open_hello(struct gossip *g, struct member *m, const struct way *fro
 	    !versions_meet(g, m, from, &e->hello.incarnation, e->hello.wire_min, e->hello.wire_max))
 		return;
 	take_hint(&m->session, header, &e->hello);
-	use_hint(m);
+	use_hint(g, m);
 	answer_hello(g, m, from, &e->hello, size);
 }
 
@@ -474,7 +488,7 @@ static void session_restart(struct gossip *g, struct member *m, uint64_t incarna
 	s->incarnation = (struct incarnation){incarnation, 0};
 	s->nonce_known = false;
 	s->salt_known = false;
-	s->parted = false;
+	s->parted = s->exited = false;
 	paths_forget(g, m); /* it may have come back elsewhere */
 }
 
@@ -497,7 +511,7 @@ static bool take_salt(struct gossip *g, struct member *m, const struct way *from
 	memcpy(s->salt, header->salt, SALT_SIZE);
 	s->salt_known = true;
 	replay_reset(&g->membership.sessions->replays, &s->replay);
-	use_hint(m);
+	use_hint(g, m);
 	remember_start(g, m);
 	return true;
 }
@@ -573,6 +587,12 @@ bool session_header(struct bytes sealed, bool relayed, struct packet_header *out
 	return packet_header_read(sealed.data, relayed && sealed.size > PACKET_MAX ? PACKET_MAX : sealed.size, out);
 }
 
+/* A message that the exit notice overtook must revive neither its sender nor its grant. */
+static bool has_exited(const struct member *m, const struct envelope *e)
+{
+	return m->session.exited && e->incarnation == m->session.incarnation.number;
+}
+
 node_id session_open(struct gossip *g, const struct way *from, struct bytes packet,
                      struct envelope *e)
 {
@@ -608,7 +628,11 @@ node_id session_open(struct gossip *g, const struct way *from, struct bytes pack
 		level_told(g, m->id, e->farewell.known); /* no peer: not heard, or it would come and go */
 		return 0;
 	}
-	if (!take_sequence(g, m, from, &header, e->incarnation))
+	if (header.sequence >= EXIT_NOTICE_SEQUENCE) {
+		membership_items(g, m->id, e); /* It comes from the companion's port, and proves no life. */
+		return 0;
+	}
+	if (has_exited(m, e) || !take_sequence(g, m, from, &header, e->incarnation))
 		return 0;
 	relay_heard(g, m->id, from->via, e->kind);
 	if (from->via == 0)
@@ -627,7 +651,7 @@ node_id session_open(struct gossip *g, const struct way *from, struct bytes pack
 bool session_heard_frame(struct gossip *g, node_id from, const struct envelope *e)
 {
 	struct member *m = member_find(g, from);
-	if (m == NULL || !member_is_active(m) || from == g->self || !wire_legal(g, e))
+	if (m == NULL || !member_is_active(m) || from == g->self || !wire_legal(g, e) || has_exited(m, e))
 		return false;
 	if (e->incarnation < m->session.incarnation.number || e->incarnation == 0) {
 		core_drop(g, DROP_OLD_INCARNATION);

@@ -125,7 +125,9 @@ bool watchdog_guard(struct watchdog *w, const struct job_places *places, const s
 		guard_release(&w->guard);
 		return true;
 	}
-	if (deadline_due(&order->until, &now))
+	/* Opening the device pets it, possibly with the longest timeout. The permit must cover that. */
+	duration allowed = order->watchdog_s != 0 ? order->watchdog_s * SECOND : PERMIT_WATCHDOG;
+	if (deadline_due_at(&order->until, &now) - now.boot <= PERMIT_WATCHDOG - allowed)
 		return error_set(error, 0, "the permit is over already") != 0;
 	if (w->ending && !w->guard.armed)
 		return error_set(error, 0, STOPPING) != 0;
@@ -133,8 +135,9 @@ bool watchdog_guard(struct watchdog *w, const struct job_places *places, const s
 		return false;
 	keep_machines(w, order);
 	guard_permit(&w->guard, &now, &order->until);
+	guard_watchdog(&w->guard, allowed, watchdog_set_timeout(w->fd, allowed));
 	pet(w);
-	w->state.until = order->until;
+	w->state.until = w->guard.pet_until;
 	save(&w->state);
 	/* During the last look the permit is kept for the next hand, but no machine may be started on it. */
 	return !w->ending || error_set(error, 0, STOPPING) != 0;

@@ -59,6 +59,15 @@ int watchdog_open(const char *path, char out_device[WATCHDOG_PATH_SIZE], struct 
 	return fd < 0 && path == NULL && access("/dev/watchdog1", F_OK) == 0 ? open_one("/dev/watchdog1", out_device, error) : fd;
 }
 
+duration watchdog_set_timeout(int fd, duration wanted)
+{
+	int seconds = (int)(wanted / SECOND), present = 0;
+	if (ioctl(fd, WDIOC_GETTIMEOUT, &present) == 0 && present == seconds)
+		return wanted;
+	ioctl(fd, WDIOC_SETTIMEOUT, &seconds);
+	return ioctl(fd, WDIOC_GETTIMEOUT, &present) == 0 && present > 0 ? present * SECOND : PERMIT_WATCHDOG;
+}
+
 void watchdog_pet(int fd)
 {
 	ioctl(fd, WDIOC_KEEPALIVE, 0);

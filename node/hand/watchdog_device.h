@@ -16,6 +16,8 @@ const char *watchdog_state_path(void);
 int watchdog_open(const char *path, char out_device[WATCHDOG_PATH_SIZE], struct error *error);
 /* Opens a watchdog that is counting already. -1 and errno on failure. */
 int watchdog_reopen(const char *device);
+/* Returns the timeout that the device has afterwards, which may be longer. */
+duration watchdog_set_timeout(int fd, duration wanted);
 void watchdog_pet(int fd);
 /* Stops it and closes it. False: the kernel does not let it be stopped (nowayout); it has to be petted on. */
 bool watchdog_stop(int fd);

@@ -108,7 +108,7 @@ int client_take_name(struct client *client, const json_t *args, const char **out
 
 static int take_profile(const json_t *args, enum profile *out, struct error *error)
 {
-	const char *name = "default";
+	const char *name = "lan";
 	int status = args_text_optional(args, "profile", &name, error);
 	if (status < 0)
 		return status;

@@ -77,6 +77,8 @@ size_t hand_message_write(const struct hand_message *m, uint8_t *out)
 		put(&w, (uint64_t)m->guard.until.boot, 8);
 		put(&w, (uint64_t)m->guard.until.raw, 8);
 		put_bytes(&w, m->guard.machines.data, (size_t)m->guard.count * GUARDED_SIZE);
+		if (m->guard.watchdog_s != 0)
+			put(&w, m->guard.watchdog_s, 1);
 		break;
 	case HAND_GUARDED:
 		put(&w, m->guarded.good, 1);
@@ -185,6 +187,11 @@ static bool take_guard(struct reader *r, struct hand_guard *out)
 	out->until.boot = (instant)take(r, 8);
 	out->until.raw = (instant)take(r, 8);
 	out->machines = take_rest(r);
+	if (out->machines.size % GUARDED_SIZE == 1) {
+		out->watchdog_s = out->machines.data[--out->machines.size];
+		if (out->watchdog_s == 0 || out->watchdog_s * SECOND > PERMIT_WATCHDOG)
+			return false;
+	}
 	out->count = (uint32_t)(out->machines.size / GUARDED_SIZE);
 	return out->machines.size % GUARDED_SIZE == 0 && out->machines.size <= GUARDED_MAX * GUARDED_SIZE &&
 	       out->until.boot >= 0 && out->until.raw >= 0;

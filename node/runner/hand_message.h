@@ -78,6 +78,7 @@ struct hand_guard {
 	struct deadline until; /* of this boot's clocks */
 	uint32_t count;
 	struct bytes machines; /* GUARDED_SIZE each */
+	uint32_t watchdog_s;   /* 0: PERMIT_WATCHDOG. Otherwise one more byte, which an older hand refuses. */
 };
 
 struct hand_guarded {

@@ -52,7 +52,8 @@ static void step(struct vm_guard *v)
 	look_for_shutdown(v);
 	body_clock_read(&now);
 	struct ha_guard_effects effects = ha_guard_step(v->ha, engine_body_view(v->body->engine, &now), &now);
-	struct hand_guard order = {effects.until, effects.count, {(const uint8_t *)effects.machines, (size_t)effects.count * GUARDED_SIZE}};
+	struct hand_guard order = {effects.until, effects.count, {(const uint8_t *)effects.machines, (size_t)effects.count * GUARDED_SIZE},
+	                           effects.watchdog < PERMIT_WATCHDOG ? (uint32_t)(effects.watchdog / SECOND) : 0};
 	if (effects.tell && !hand_guard(v->body->hand, &order))
 		ha_guard_answered(v->ha, false, "the hand is gone");
 	if (effects.save)

@@ -76,6 +76,7 @@ struct world_settings;
 	KIND(CLOG_MASTER, "clog-master") /* soon after that: its orders come when there is another */ \
 	KIND(TORN, "torn")               /* the power fails in the middle of a write: disk.h */ \
 	/* conditions of a whole run */                                                            \
+	KIND(FAST, "fast")               /* exit notices, early replies and changing HA times */   \
 	KIND(RELAY, "relay")             /* always drawn: members relay around cut links */        \
 	KIND(TINY_LIMITS, "tiny-limits") /* each node has another tiny ledger, and values are large */
 

@@ -146,6 +146,13 @@ static uint64_t operations_drawn(const struct world_settings *settings)
 	return prng_below(&dice, 3) == 0 ? (uint64_t)1 << FAULT_OPERATE | (uint64_t)1 << FAULT_CLOG_MASTER : 0;
 }
 
+static uint64_t fast_drawn(const struct world_settings *settings)
+{
+	struct prng dice;
+	dice_seed(&dice, settings->seed, DICE_FAST);
+	return prng_below(&dice, 8) != 0 ? (uint64_t)1 << FAULT_FAST : 0;
+}
+
 static uint64_t torn_drawn(const struct world_settings *settings)
 {
 	struct prng dice;
@@ -177,6 +184,7 @@ uint64_t faults_swarm_of(const struct world_settings *settings, struct prng *dic
 	while (!(swarm & ~beyond))
 		swarm = prng_next(dice) & all;
 	swarm &= ~beyond & (~RARE | prng_next(dice));
+	swarm |= fast_drawn(settings);
 	if (settings->beyond)
 		swarm |= beyond;
 	swarm |= operations_drawn(settings) | torn_drawn(settings);

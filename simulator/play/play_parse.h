@@ -6,6 +6,7 @@
  *     others 2                       machines of a second cluster in the same network: A, B …
  *     networks 2                     each machine has an address in each of them
  *     rivals                         somebody will lie: two generations may live side by side
+ *     companions                     `kill` spares the companion process, which sends the exit notice
  *     unrelayed                      no member relays around a cut link, as before wire version 5
  *     profile lan                    or default
  *     guest a                        a virtual machine that is started elsewhere if its host dies, first on a (guests.h)

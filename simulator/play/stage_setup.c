@@ -54,6 +54,12 @@ int step_networks(struct stage *s)
 	return 0;
 }
 
+int step_companions(struct stage *s)
+{
+	s->settings.companions = true;
+	return 0;
+}
+
 int step_unrelayed(struct stage *s)
 {
 	s->settings.relays_off = true;

@@ -16,6 +16,7 @@
 	STEP(node, 2, 2, BEFORE)				\
 	STEP(others, 2, 2, BEFORE)				\
 	STEP(networks, 2, 2, BEFORE)				\
+	STEP(companions, 1, 1, BEFORE)				\
 	STEP(unrelayed, 1, 1, BEFORE)				\
 	STEP(rivals, 1, 1, BEFORE)				\
 	STEP(seed, 2, 2, BEFORE)				\

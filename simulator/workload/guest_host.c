@@ -81,6 +81,7 @@ void guest_guard(struct machine *m, const struct now *now, const struct ha_guard
 		return;
 	}
 	guard_permit(&g->guard, now, &order->until);
+	guard_watchdog(&g->guard, order->watchdog, order->watchdog);
 	pet(g, now);
 }
 
@@ -100,7 +101,7 @@ void guest_host_step(struct world *w, struct machine *m)
 		g->runs &= ~g->listed;
 		guard_halted(&g->guard, &now, true);
 	}
-	if (!g->guard.armed || now.raw - g->petted_raw < PERMIT_WATCHDOG)
+	if (!g->guard.armed || now.raw - g->petted_raw < g->guard.timeout)
 		return;
 	if (g->hangs && g->device_open) { /* the root process dies at the last moment, and closing
 		                             the device pets it */
@@ -119,7 +120,7 @@ instant guest_host_due(const struct world *w, const struct machine *m, instant l
 	const instant ends[] = {
 	    clock_when(&m->clocks[CLOCK_OF_BOOT], g->guard.until.boot),
 	    clock_when(&m->clocks[CLOCK_OF_RAW], g->guard.until.raw),
-	    clock_when(&m->clocks[CLOCK_OF_RAW], g->petted_raw + PERMIT_WATCHDOG),
+	    clock_when(&m->clocks[CLOCK_OF_RAW], g->petted_raw + g->guard.timeout),
 	};
 	for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++)
 		latest = ends[i] > w->now && ends[i] < latest ? ends[i] : latest;

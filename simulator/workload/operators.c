@@ -54,7 +54,12 @@ static void set(struct world *w, struct machine *m, const struct fault *f)
 		{"profile", "lan"}, {"profile", "default"},
 		{"voter-patience", "1s"}, {"voter-patience", "5s"}, {"voter-patience", "5m"},
 	};
+	static const char *const ha_times[][2] = {
+		{"ha-permit", "10s"}, {"ha-permit", "10s"}, {"ha-permit", "30s"}, {"ha-watchdog", "4s"}, {"ha-watchdog", "10s"},
+	};
 	const char *const *one = all[f->group % (sizeof(all) / sizeof(all[0]))];
+	if (drawn(w, FAULT_FAST) && w->settings.guest && f->strength % 4 != 0)
+		one = ha_times[f->group % (sizeof(ha_times) / sizeof(ha_times[0]))];
 	struct status_view status;
 	if (!operators_status(w, m, &status))
 		return;

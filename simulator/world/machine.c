@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 
 #include "simulator/world/carry.h"
+#include "simulator/world/companion.h"
 #include "simulator/world/memory.h"
 #include "simulator/world/world.h"
 
@@ -39,6 +40,7 @@ static void settings_of(struct world *w, const struct machine *m, struct gossip_
 {
 	*out = (struct gossip_settings){
 		.seal = SEAL_QUICK,
+		.early_replies_off = w->settings.faults && !w->settings.companions,
 		.keys = m->keys,
 		.next = m->next_waits ? node_key_id(&m->next.public_key) : 0,
 		.wire_max = m->wire_max,
@@ -330,6 +332,7 @@ void machine_kill(struct world *w, struct machine *m)
 {
 	if (!machine_runs(m))
 		return;
+	companion_send_notices(w, m);
 	disk_crash(&m->disk, &m->dice);
 	end(w, m, MACHINE_DEAD);
 }
@@ -349,6 +352,8 @@ void machine_pause(struct world *w, struct machine *m)
 {
 	if (m->state != MACHINE_UP)
 		return;
+	if (weakened_has(&w->settings.weakened, WEAK_NOTICE_PAUSED))
+		companion_send_notices(w, m);
 	m->state = MACHINE_PAUSED;
 	observe_lost(w, m);
 }

@@ -2,6 +2,7 @@ simulator_sources += files(
   'carry.c',
   'choices.c',
   'clock.c',
+  'companion.c',
   'disk.c',
   'engines.c',
   'fate.c',

@@ -27,6 +27,7 @@ struct world_settings {
 	uint32_t foreigners; /* machines of a second cluster; 0: there is none */
 	uint64_t seed;
 	enum profile profile;
+	bool companions; /* a killed daemon's exit notices are sent */
 	bool faults;       /* slow disks and bad weather may be drawn */
 	bool exact_clocks; /* plays: every clock runs at rate 1 until told otherwise */
 	bool membership_only;

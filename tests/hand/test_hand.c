@@ -607,7 +607,7 @@ static struct heard guard(struct scene *s, duration permit)
 	clock_gettime(CLOCK_BOOTTIME, &boot);
 	clock_gettime(CLOCK_MONOTONIC_RAW, &raw);
 	struct now now = {boot.tv_sec * SECOND + boot.tv_nsec, raw.tv_sec * SECOND + raw.tv_nsec, 0};
-	struct hand_guard order = {deadline_in(&now, permit), 1, {machine, sizeof machine}};
+	struct hand_guard order = {deadline_in(&now, permit), 1, {machine, sizeof machine}, 0};
 	hand_guarded_to(s->client, on_guarded, &h);
 	assert_true(hand_guard(s->client, &order));
 	await(s, &h, 1);

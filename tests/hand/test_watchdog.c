@@ -39,6 +39,11 @@ int watchdog_open(const char *path, char out_device[WATCHDOG_PATH_SIZE], struct 
 	return fd < 0 ? error_set(error, -1, "this host has no watchdog: modprobe softdog") : fd;
 }
 
+duration watchdog_set_timeout(int fd, duration wanted)
+{
+	return wanted;
+}
+
 void watchdog_pet(int fd)
 {
 	if (write(fd, ".", 1) < 0)

@@ -24,6 +24,8 @@
  *   FAILCLEARS  (LEASE) a failed write takes the grant back
  *   -DDQ=1      (LEASE) quarantine shorter than authority
  * Options: CR crashes (default 2), RS restarts under LEASE (default 1).
+ *   EARLY (LEASE): V6, a voter that has stored the ballot renews the grant while a write is queued.
+ *   With NOEXTEND that reply does not extend the grant, which must be violated.
  * Bounds and numbers of states: tests/model/run.py.
  */
 #ifndef CR
@@ -204,6 +206,13 @@ byte restarts, fails;
 #define S_P4(k) :: d_step { ph[k] == 2 && pend[k] && maj(ac,k) -> printf("@ owner %d MASTER\n", k); auth[k] = (pend[k] > auth[k] -> pend[k] : auth[k]); pend[k] = 0; wipe(ac,k); assert(!(auth[1] && auth[2])) }
 /* A new round: answers to the one before no longer count. */
 #define S_P5(k) :: d_step { ph[k] == 2 && auth[k] && pend[k] < DP && !V[0].wait[k] && !V[1].wait[k] && !V[2].wait[k] -> printf("@ owner %d renews\n", k); pend[k] = DP; wipe(ac,k) }
+#ifdef NOEXTEND
+#define extend(x,k) skip
+#else
+#define extend(x,k) grant(x,k)
+#endif
+#define S_V6(k,x) :: d_step { ph[k] == 2 && pend[k] && V[x].qu == 0 && V[x].prom == k && V[x].dprom == k && free(x,k) -> \
+	printf("@ voter %d replies early to %d\n", x, k); extend(x,k); V[x].ac[k] = 1 }
 #define dec(x) x = (x > 0 -> x - 1 : 0)
 #define TICKV(x) dec(V[x].ex); dec(V[x].qu); if :: V[x].ex == 0 -> V[x].g = 0 :: else fi
 #define TICKP(k) dec(pend[k]); dec(auth[k]); \
@@ -221,6 +230,9 @@ active proctype lease()
 	KK(S_P3)
 	KX(S_V3)
 	KX(S_DONE)
+#ifdef EARLY
+	KX(S_V6)
+#endif
 	VV(S_FAIL)
 #if RS > 0
 	VV(S_V0)

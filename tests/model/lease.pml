@@ -28,6 +28,9 @@
  *   ANYSTART    T takes a TRANSFER that was meant for an earlier start of it
  * Options:
  *   HANDOVER    with OFFER/READY/TRANSFER
+ *   NOTICE      an incarnation's exit notice clears its grants, of any ballot, at any later time. Weakened by
+ *               PAUSED (it is also sent for a living process) and ANYLIFE (it clears any grant of that node)
+ *   PATIENT     an election outlasts D_P; only rounds with a deadline of their own count after that
  *   SUPREL      candidate 0's death may be followed by its supervisor's RELEASE
  *   SUCC (NB=6) T's ballot is the immediate successor of b_m: PREPARE uses odd ballots only
  *   VRS, PRS    how many voter / candidate-0 restarts;  NORENEW, NORELEASE drop P5, P8
@@ -176,9 +179,23 @@ int t;
 #define mstops(cc) drop(cc)
 #endif
 
+#ifdef PATIENT
+#define TICKP(cc) if :: P[cc].ph == ACT && P[cc].auth == 0 -> drop(cc) :: else -> if :: P[cc].pend == 0 -> clr(ac,cc) :: else fi fi
+#else
 #define TICKP(cc) if :: P[cc].ph == ACT && P[cc].auth == 0 -> drop(cc) \
    :: (P[cc].ph == PREP || P[cc].ph == ACC || P[cc].ph == READY) && P[cc].pend == 0 -> drop(cc) \
    :: P[cc].ph == ACT && P[cc].auth && P[cc].pend == 0 -> clr(ac,cc) :: else fi
+#endif
+#define S_RETRY(cc)    :: d_step { (P[cc].ph == ACC && P[cc].pend < DP) -> printf("@ candidate %d: new round of %d\n",cc,P[cc].b); P[cc].pend = DP; newround(cc); SORT }
+
+#if defined(PAUSED)
+#define exited(kk) (node(kk) == 0)
+#elif defined(ANYLIFE)
+#define exited(kk) (node(kk) == 0 && P[0].inc > 0)
+#else
+#define exited(kk) (node(kk) == 0 && own[kk] != me(0))
+#endif
+#define S_NOTICE(xx)   :: d_step { (V[xx].g && exited(V[xx].g)) -> printf("@ voter %d clears grant of %d by an exit notice\n",xx,V[xx].g); V[xx].g = 0; V[xx].ex = 0; SORT }
 
 #define S_START(cc,kk)  :: d_step { (P[cc].ph == IDLE && mayp(kk) && fresh(cc,kk)) -> printf("@ candidate %d inc %d: PREPARE(%d)\n",cc,P[cc].inc,kk); \
    own[kk] = me(cc); P[cc].b = kk; P[cc].ph = PREP; P[cc].pend = DP; SORT }
@@ -233,6 +250,12 @@ active proctype world() {
   PP(S_P8)
 #endif
   BV(S_V4)
+#ifdef NOTICE
+  VV(S_NOTICE)
+#endif
+#ifdef PATIENT
+  PP(S_RETRY)
+#endif
 #if VRS > 0
   VV(S_V0)
 #endif

@@ -34,7 +34,8 @@
  *   FENCEISSUE   permits are issued between the proof and the move
  *   WAITCOUNTS   (SEIZE) after a seize, waiting counts as proof for a host of the other side
  *   FENCEBOOT    (SEIZE) a fence that lets the host boot again counts as proof for the other side
- * Must hold: (default), SEIZE, and OLDEPOCH (permits below the highest epoch seen are taken: covered by the
+ *   ATONCE       (TIMES) the master waits less as soon as the times are lowered
+ * Must hold: TIMES (the permit is shortened by a tick at any moment), (default), SEIZE, and OLDEPOCH (permits below the highest epoch seen are taken: covered by the
  *   nonce and the wait as long as the lease is perfect; the rule is for when it is not).
  * Bounds and numbers of states: tests/model/run.py.
  */
@@ -76,10 +77,30 @@ byte cur[4]; byte prev[4];  /* permits in the air, by host and epoch: 1 + versio
 #define forget_ask(h) CUR(h,1) = 0; CUR(h,2) = 0
 #endif
 
+#ifdef TIMES
+bit lowered; byte old_times; /* ticks until permits with the old times are over */
+bit brief[4];                /* as `cur`: that permit has the short time */
+#define WAIT (W - lowered)
+#define note_times(h) brief[(h) * 2 + epoch - 1] = lowered
+#define shortened(h,e) brief[(h) * 2 + (e) - 1]
+#define TICKOLD old_times = (old_times -> old_times - 1 : 0)
+#else
+#define WAIT W
+#define old_times 0
+#define note_times(h) skip
+#define shortened(h,e) 0
+#define TICKOLD skip
+#endif
+#ifdef ATONCE
+#define waited(h) (silence[h] == 0)
+#else
+#define waited(h) (silence[h] == 0 && old_times == 0)
+#endif
+
 #ifdef INHERIT
 #define begin_silence skip
 #else
-#define begin_silence silence[0] = W; silence[1] = W
+#define begin_silence silence[0] = WAIT; silence[1] = WAIT
 #endif
 #define S_MASTER :: d_step { !acts && epoch < EPOCHS -> epoch++; printf("@ master of epoch %d\n", epoch); acts = 1; begin_silence }
 #define S_LAPSE :: d_step { acts && epoch < EPOCHS -> printf("@ the master lapses\n"); acts = 0; silence[0] = 0; silence[1] = 0 }
@@ -89,7 +110,7 @@ byte cur[4]; byte prev[4];  /* permits in the air, by host and epoch: 1 + versio
 #define unfence(h) fenced[h] = 0
 #endif
 #define S_ISSUE(h) :: d_step { acts && ask[h] && CUR(h,epoch) != version + 1 -> printf("@ epoch %d: permit to host %d, version %d\n", epoch, h, version); \
-	CUR(h,epoch) = version + 1; silence[h] = W; unfence(h) }
+	CUR(h,epoch) = version + 1; note_times(h); silence[h] = WAIT; unfence(h) }
 #ifdef NOARM
 #define counts_on(h) true
 #else
@@ -100,7 +121,7 @@ byte cur[4]; byte prev[4];  /* permits in the air, by host and epoch: 1 + versio
 #else
 #define stopped(h) (said_stopped[h] == version + 1)
 #endif
-#define S_MOVE(h) :: d_step { acts && !seized && version < MOVES && (version & 1) == h && ((silence[h] == 0 && counts_on(h)) || stopped(h) || fenced[h]) -> \
+#define S_MOVE(h) :: d_step { acts && !seized && version < MOVES && (version & 1) == h && ((waited(h) && counts_on(h)) || stopped(h) || fenced[h]) -> \
 	printf("@ epoch %d moves the VM from host %d: silence %d, stopped %d, fenced %d\n", epoch, h, silence[h], stopped(h), fenced[h]); version++; fenced[h] = 0 }
 
 #define S_ASK(h) :: d_step { !off[h] && armed[h] && ask[h] < DN -> printf("@ host %d asks\n", h); forget_ask(h); ask[h] = DN }
@@ -114,7 +135,7 @@ byte cur[4]; byte prev[4];  /* permits in the air, by host and epoch: 1 + versio
 #else
 #define new_enough(h,e) (e >= seen[h])
 #endif
-#define take(h,e,i) live[h] = lasts(h); lidx[h] = i; seen[h] = (e > seen[h] -> e : seen[h])
+#define take(h,e,i) live[h] = lasts(h) - shortened(h,e); lidx[h] = i; seen[h] = (e > seen[h] -> e : seen[h])
 #ifdef RECEIPT
 #define S_PERMIT(h,e) :: d_step { !off[h] && CUR(h,e) && new_enough(h,e) -> printf("@ host %d: permit of epoch %d\n", h, e); take(h,e,CUR(h,e) - 1); CUR(h,e) = 0 }
 #else
@@ -148,7 +169,7 @@ byte cur[4]; byte prev[4];  /* permits in the air, by host and epoch: 1 + versio
 #ifdef ARMLATE
 #define begin_armed skip
 #else
-#define begin_armed silence[0] = W /* it may have armed this moment, without a permit */
+#define begin_armed silence[0] = WAIT /* it may have armed this moment, without a permit */
 #endif
 #define S_ARMED :: d_step { armed[0] && !armed_committed[0] && acts -> printf("@ host 0 is committed as armed\n"); armed_committed[0] = 1; begin_armed }
 #define reset(h) runs[h] = 0; wd[h] = 0; live[h] = 0; lidx[h] = 0; ask[h] = 0; forget_ask(h); reborn(h)
@@ -187,7 +208,10 @@ active proctype world()
 {
 	d_step { runs[0] = 1; armed[1] = 1; armed_committed[1] = 1 }
 	do
-	:: d_step { ask[0] || ask[1] || live[0] || live[1] || wd[0] || wd[1] || silence[0] || silence[1] -> printf("@ tick\n"); TICKH(0); TICKH(1) }
+	:: d_step { ask[0] || ask[1] || live[0] || live[1] || wd[0] || wd[1] || silence[0] || silence[1] || old_times -> printf("@ tick\n"); TICKH(0); TICKH(1); TICKOLD }
+#ifdef TIMES
+	:: d_step { acts && !lowered -> printf("@ the times are lowered\n"); lowered = 1; old_times = W }
+#endif
 	S_MASTER
 	S_LAPSE
 	HH(S_ISSUE)

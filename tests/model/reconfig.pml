@@ -33,6 +33,8 @@
  * Options: NB, DP, DA, VERSIONS (changes under one ballot, at most 3); SECOND, THIRD: the only node that takes
  *   ballot 2, 3; FLIGHT: ballot 1 has two rounds in flight, each with its own deadline, config and answers; as
  *   gossip/lease/master.c (count_round), a round counts only while its config is the present one.
+ *   EARLY: P10, the voters of ballot 1's certified config renew its lease without having stored the next one.
+ *   With EARLYCERT that also certifies the next config, which must be violated.
  * Bounds and numbers of states: tests/model/run.py.
  */
 #define NB 3
@@ -93,7 +95,16 @@ byte pend0; byte acm0; byte tag0; /* ballot 1's round before the newest, still i
 #define keep_older(k) skip
 #endif
 
-#define leave(k) if :: k == 1 -> drop_older :: else fi; ph[k] = GONE; pend[k] = 0; auth[k] = 0; open[k] = 0; best[k] = 0; acm[k] = 0; em[k] = 0; cert[k] = 0
+#ifdef EARLY
+byte certified; byte early; /* of ballot 1: the certificate's voters, and who replied early to this round */
+#define note_certificate(k) certified = (k == 1 -> set(tag[1]) : certified); forget_early(k)
+#define forget_early(k) early = (k == 1 -> 0 : early)
+#else
+#define note_certificate(k) skip
+#define forget_early(k) skip
+#endif
+
+#define leave(k) forget_early(k); if :: k == 1 -> drop_older :: else fi; ph[k] = GONE; pend[k] = 0; auth[k] = 0; open[k] = 0; best[k] = 0; acm[k] = 0; em[k] = 0; cert[k] = 0
 
 /* x leaves its ballots but k (0: all). */
 inline leave_others(x, k)
@@ -131,7 +142,7 @@ inline accept(k, x)
 /* One number, one deadline, one config; its own voter first. */
 inline round(k, deadline)
 {
-	keep_older(k); pend[k] = deadline; acm[k] = 0; tag[k] = cfg[own[k]];
+	forget_early(k); keep_older(k); pend[k] = deadline; acm[k] = 0; tag[k] = cfg[own[k]];
 	if :: prom[own[k]] <= k && grant_free(k,own[k]) -> accept(k,own[k]) :: else fi
 }
 
@@ -209,7 +220,17 @@ inline reconfigure(k, config)
 	if :: ph[k] == GONE -> acm[k] = 0; em[k] = 0 :: else fi; DONE }
 #define S_P4(k) :: d_step { (ph[k] == CLAIM || ph[k] == MASTER) && pend[k] && tag[k] == cfg[own[k]] && quorum(acm[k], set(tag[k])) -> \
 	printf("@ node %d certified under %d in config %d.%d\n", own[k], k, ballot_of(tag[k]), version_of(tag[k])); \
-	auth[k] = (pend[k] > auth[k] -> pend[k] : auth[k]); pend[k] = 0; acm[k] = 0; cert[k] = 1; DONE }
+	auth[k] = (pend[k] > auth[k] -> pend[k] : auth[k]); pend[k] = 0; acm[k] = 0; cert[k] = 1; note_certificate(k); DONE }
+#ifdef EARLYCERT
+#define after_early cert[1] = 1
+#else
+#define after_early skip
+#endif
+#define uncertified (ph[1] == MASTER && pend[1] && !cert[1])
+#define S_V6(x) :: d_step { uncertified && prom[x] == 1 && passes(x,tag[1]) && grant_free(1,x) && !has(early | acm[1],x) -> \
+	printf("@ node %d replies early\n", x); g[x] = 1; ex[x] = DA; early = early | (1 << x) }
+#define S_P10 :: d_step { uncertified && pend[1] >= auth[1] && quorum(early | acm[1], certified) -> \
+	printf("@ the old voters renew ballot 1\n"); auth[1] = pend[1]; after_early }
 #ifdef LEASEONLY
 #define S_COMMIT(k) :: d_step { ph[k] == CLAIM && auth[k] -> printf("@ node %d MASTER by %d\n", own[k], k); ph[k] = MASTER; assert(one_master_besides(k)) }
 #else
@@ -293,6 +314,10 @@ active proctype world()
 	KK(S_P3)
 	KXE(S_V3)
 	KK(S_P4)
+#ifdef EARLY
+	XX(S_V6)
+	S_P10
+#endif
 #ifdef FLIGHT
 	XX(S_V3OLD)
 	S_P4OLD

@@ -1,4 +1,5 @@
 """daemon.py: one essaimd process and the two ways to talk to it: its socket and the command line."""
+import contextlib
 import json
 import os
 import signal
@@ -6,6 +7,7 @@ import socket
 import struct
 import subprocess
 import time
+from pathlib import Path
 
 import lab
 
@@ -60,6 +62,22 @@ def frames(path, verb, args=None, timeout=10.0, uid=None):
 
 def ask(path, verb, args=None, timeout=10.0):
     return list(frames(path, verb, args, timeout))[-1]["result"]
+
+
+def companion_of(pid):
+    """The process that would send that daemon's exit notice, or None."""
+    with contextlib.suppress(OSError):
+        for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+            with contextlib.suppress(OSError):
+                if Path(f"/proc/{child}/cmdline").read_bytes() == b"essaim-notice\0":
+                    return int(child)
+    return None
+
+
+def kill_companion(pid):
+    if companion := companion_of(pid):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(companion, signal.SIGKILL)
 
 
 class Daemon:
@@ -136,6 +154,13 @@ class Daemon:
             return {}
 
     def kill(self):
+        """Stands for a dead host: no exit notice is sent."""
+        if self.running():
+            kill_companion(self.process.pid)
+        self.crash()
+
+    def crash(self):
+        """Only the daemon dies."""
         self.process.kill()
         self.process.wait()
 

@@ -145,7 +145,7 @@ def repeated(clusters):
     restart(c[1])
     expect(c.essaim(1, "init", "n1") == {**first, "changed": False}, "a second init changes nothing")
     expect("nothing changed" in c.essaim(1, "init", as_json=False, check=False).stderr, "and says so")
-    follow(c, 1, hint(c, 1, "init", "--profile", "lan"))
+    follow(c, 1, hint(c, 1, "init", "--profile", "default"))
     join = ("join", c[1].address, "--token", follow(c, 1, hint(c, 2, "join", c[1].address, code=2))["token"])
 
     for command in (join, ("leave",)):

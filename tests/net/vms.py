@@ -13,6 +13,7 @@ import lab
 
 from case import case
 from cluster import expect, wait_for
+from daemon import kill_companion
 from hand import child_of
 from hosts import Hosts
 
@@ -25,6 +26,7 @@ def die(h, node, *names):
     """The power of that host goes: its hand, its daemon and its guests with it."""
     essaimd = child_of(h.c[node].process.pid)
     h.c[node].kill()
+    kill_companion(essaimd)
     os.kill(essaimd, signal.SIGKILL)
     for name in names:
         h[node].virsh("destroy", name)

@@ -77,6 +77,7 @@ unit_tests = {
   'vm_names': {'sources': ['test_vm_names.c'], 'deps': [actions]},
   'replicas': {'sources': ['test_replicas.c'], 'deps': [actions]},
   'state_slots': {'sources': ['test_state_slots.c', '../../node/hand/virt/state_slots.c'], 'deps': [actions]},
+  'exit_notice': {'sources': ['test_exit_notice.c', 'band.c'], 'deps': [gossip]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.

@@ -673,6 +673,8 @@ static void message(struct walk *w, struct envelope *e)
 		u64(w, &e->permit.nonce);
 		u64(w, &e->permit.epoch);
 		u64(w, &e->permit.index);
+		range(w, &e->permit.lasts_s, 0, 30);
+		range(w, &e->permit.watchdog_s, 0, 10);
 		return;
 	}
 }

@@ -101,9 +101,26 @@ static void a_death_that_closes_the_device_never_delays_the_reset_beyond_the_mas
 	}
 }
 
+static void a_device_whose_timeout_cannot_be_lowered_still_resets_in_time(void **state)
+{
+	for (duration timeout = 4 * SECOND; timeout <= PERMIT_WATCHDOG; timeout += SECOND) {
+		struct guard g = permitted_for(10 * SECOND);
+		duration reset_at = 0;
+		guard_watchdog(&g, 4 * SECOND, timeout);
+		for (duration d = 0; d < 10 * SECOND; d += 100 * MILLISECOND) {
+			struct now now = at(d);
+			if (next(&g, d) == GUARD_PET)
+				reset_at = d + (guard_keeps_open(&g, &now) ? 2 : 1) * timeout;
+			assert_true(reset_at > d && reset_at <= 14 * SECOND);
+		}
+		assert_int_equal(next(&g, 10 * SECOND), GUARD_HALT);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_device_whose_timeout_cannot_be_lowered_still_resets_in_time),
 		cmocka_unit_test(it_is_petted_each_second_and_never_after_the_permit),
 		cmocka_unit_test(the_faster_clock_ends_the_permit),
 		cmocka_unit_test(only_when_all_are_off_it_is_stopped_and_until_then_they_are_switched_off_again),

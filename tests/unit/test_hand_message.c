@@ -30,9 +30,11 @@ static size_t samples(struct hand_message *out)
 	                               .ended = {7, HAND_REFUSED, -3, true, false, {(const uint8_t *)"no", 2}}};
 	out[5] = (struct hand_message){.kind = HAND_ANEW};
 	static const uint8_t machines[2 * GUARDED_SIZE] = {1, 2, 3};
-	out[6] = (struct hand_message){.kind = HAND_GUARD, .guard = {{5, 6}, 2, {machines, sizeof machines}}};
+	out[6] = (struct hand_message){.kind = HAND_GUARD, .guard = {{5, 6}, 2, {machines, sizeof machines}, 0}};
 	out[7] = (struct hand_message){.kind = HAND_GUARDED, .guarded = {false, {(const uint8_t *)"no", 2}}};
-	return 8;
+	out[8] = out[6];
+	out[8].guard.watchdog_s = 4;
+	return 9;
 }
 
 static void what_is_written_reads_back(void **state)
@@ -54,7 +56,7 @@ static void what_is_written_reads_back(void **state)
 static void every_kind_writes_the_same_bytes_again(void **state)
 {
 	static uint8_t again[HAND_PACKET_MAX];
-	struct hand_message list[8], out;
+	struct hand_message list[9], out;
 	for (size_t i = 0, count = samples(list); i < count; i++) {
 		size_t size = hand_message_write(&list[i], packet);
 		assert_true(hand_message_read((struct bytes){packet, size}, &out));
@@ -96,7 +98,7 @@ static void numbers_out_of_bounds_are_refused(void **state)
 
 static void an_answer_with_a_strange_outcome_stream_or_text_is_refused(void **state)
 {
-	struct hand_message list[8], out;
+	struct hand_message list[9], out;
 	samples(list);
 	size_t size = hand_message_write(&list[4], packet);
 	for (int outcome = 0; outcome < 256; outcome++) {

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include "gossip/membership/paths_inside.h"
 #include "tests/unit/swarm.h"
 #include "proto/text.h"
 
@@ -296,9 +297,26 @@ static void many_dead_paths_fit_one_fact(void **state)
 	swarm_free(s);
 }
 
+static void dead_paths_that_look_faster_do_not_outlast_a_short_lease(void **state)
+{
+	struct swarm *s = swarm_new_on(2, SEAL_QUICK, 2);
+	swarm_run(s, 10 * SECOND);
+	struct gossip *g = s->nodes[0].core;
+	struct member *peer = member_find(g, s->nodes[1].core->self);
+	struct path_set *set = set_of(g, peer);
+	struct way way = way_of(set, set->used);
+	set->paths[path_of(0, 1)].round_trip_us = set->paths[path_of(1, 0)].round_trip_us = 1;
+	swarm_unplug(s, 0, 0);
+	paths_sent(g, peer, &way, MESSAGE_ACCEPT);
+	swarm_run(s, 250 * MILLISECOND);
+	assert_int_equal(set->used, path_of(1, 1));
+	swarm_free(s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(dead_paths_that_look_faster_do_not_outlast_a_short_lease),
 		cmocka_unit_test(one_address_is_one_path_and_costs_nothing),
 		cmocka_unit_test(every_pair_of_addresses_is_tried),
 		cmocka_unit_test(a_dead_network_of_two_is_shown_and_nobody_is_suspected),

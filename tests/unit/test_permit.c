@@ -47,7 +47,7 @@ static bool live(const struct alone *a)
 
 static void permit(struct alone *a, uint64_t nonce, uint64_t epoch, uint64_t index)
 {
-	struct envelope e = {.kind = MESSAGE_PERMIT, .permit = {nonce, epoch, index}};
+	struct envelope e = {.kind = MESSAGE_PERMIT, .permit = {nonce, epoch, index, 0, 0}};
 	alone_hear(a, 1, &e);
 }
 

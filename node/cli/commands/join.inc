@@ -10,12 +10,12 @@
 			"the command on the founder succeeds and changes nothing. To undo it on\n"
 			"the wrong host, use 'essaim node reset'.\n"
 			"\n"
-			"The profile is committed once and holds for every node. 'default',\n"
-			"which a new cluster gets without --profile,\n"
-			"suits machines that are sometimes slow; 'lan' replaces a dead master\n"
-			"faster and wants a quiet, quick network.",
+			"The profile holds for every node. 'lan', which a new cluster gets without\n"
+			"--profile, replaces a silent master after 0.6 s. 'default', the timing of\n"
+			"the first release, waits 1.5 s and suits hosts or links that stall for\n"
+			"up to a second. 'essaim cluster set profile' changes it later.",
 		.examples = {{"essaim init", "found a cluster"},
-			     {"essaim init n1 --profile lan", "as n1, with the short lease"}},
+			     {"essaim init n1 --profile default", "as n1, with the long lease"}},
 		.show = show_founded,
 	},
 	{
