@@ -84,7 +84,7 @@ def armed_host(new_site, debs, names):
     host.put("/etc/systemd/system/essaim-hand.service.d/lab.conf", "[Service]\nStandardError=kmsg\nSyslogLevel=err\n")
     host.sh(f"modprobe softdog && systemctl enable --now {LIBVIRT}", limit=240)
     install(host, debs)
-    host.sh("systemctl start essaimd && essaim init a", limit=180)
+    host.sh("systemctl start essaimd && essaim init a --profile default", limit=180)
     for name, uuid in zip(names, (UUID, UUID.replace("2", "3"))):
         host.put("/root/vm.xml", DOMAIN.replace("web", name).replace(UUID, uuid))
         wait_for(lambda: host.try_("essaim vm define /root/vm.xml --node a --timeout 100s", 120)[0] == 0,

@@ -116,7 +116,7 @@ class Site:
         names = list(self.machines)
         for name in names:
             self.start_daemon(name)
-        self.essaim(names[0], f"init {names[0]}")
+        self.essaim(names[0], f"init {names[0]} --profile default")  # Emulated machines stall.
         for name in names[1:]:
             token = self.essaim(names[0], "token create")["token"]
             self.essaim(name, f"join {self.address(names[0])} --token {token}", limit=90)
