@@ -10,6 +10,7 @@ simulator_sources += files(
   'hosts_vms.c',
   'hosts_volumes.c',
   'hosts_wire.c',
+  'model_copy.c',
   'model_list.c',
   'ops.c',
 )

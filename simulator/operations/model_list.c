@@ -1,5 +1,8 @@
 #include "simulator/operations/model.h"
 
+extern const struct hosts_model copy_model;
+
 const struct hosts_model *const hosts_models[] = {
+    &copy_model,
     NULL,
 };

@@ -13,6 +13,7 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
+from disk_copy import disk_copy  # noqa: E402
 from handover import handover  # noqa: E402
 from probe import cpu_s, rss_mb, said  # noqa: E402
 from report import LINES, figure, talk  # noqa: E402
@@ -266,6 +267,7 @@ def abuse():
 
 ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, swarm, bootstrap, watch, storm, scale200, inventory, volumes, vms, facts, abuse)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
+BENCHES["disk_copy"] = disk_copy
 WORD_ONLY = {"scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
 
 

@@ -20,6 +20,7 @@ fuzz_targets = {
   'watchdog_state': {'deps': [proto]},
   'host_certificate': {'deps': [proto, declare_dependency(sources: files('../../node/cli/add/host_certificate.c'))]},
   'disk_image': {'deps': [actions]},
+  'disk_list': {'deps': [node]},
 }
 
 foreach name, target : fuzz_targets

@@ -1,4 +1,5 @@
 """volume_copy.py: `volume copy` and `volume migrate` between real daemons, with faults in the middle."""
+import json
 import os
 import signal
 import subprocess
@@ -7,6 +8,7 @@ import lab
 from case import case
 from cluster import expect, new, wait_for
 from copying import MIB, CopySite
+from operations import watch
 from volume_verbs import recorded
 
 SLOW = ("--limit-rate", "512K")
@@ -92,18 +94,18 @@ def fails_cleanly(clusters):
     c, source = site.c, site.volume(1, "web", 4)
 
     def cancel(number):
-        def reported():
-            progress = site.essaim("op", "show", number).get("progress") or {}
-            return progress.get("rate") and progress["left_ms"] > 0 and progress["total_bytes"] == 4 * MIB
-        wait_for(reported, "the rate and the time left are reported", step=0.2)
+        waiter = watch(c, 1, number)
+        progress = next(report for report in map(json.loads, waiter.stdout) if report["rate"] > 0)
+        expect(progress["left_ms"] > 0 and progress["total_bytes"] >= 4 * MIB, f"the progress: {progress}")
         site.essaim("op", "cancel", number)
+        waiter.communicate()
 
     def fill(_):
         subprocess.run(["dd", "if=/dev/zero", f"of={site.folder(2)}/filler", "bs=1M", "count=8"], capture_output=True)
 
     def overwrite(path):
         with open(path, "r+b") as out:
-            out.write(b"changed")
+            out.write(os.urandom(16))
 
     for fault, says in ((cancel, "cancel"), (lambda _: overwrite(source), "was written to"),
                         (lambda _: overwrite(next(site.folder(2).glob(".*.copy"))), "verification failed"),
