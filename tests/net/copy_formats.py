@@ -1,4 +1,5 @@
 """copy_formats.py: essaim-copy on images that qemu-img made. The test connects the two helpers, as a daemon would."""
+import contextlib
 import json
 import os
 import socket
@@ -82,3 +83,23 @@ def formats(clusters):
         (new / "1.raw").write_text("another's")
         run(disks, "remove")
         expect(os.listdir(new) == ["1.raw"], f"only the operation's own files are removed: {os.listdir(new)}")
+
+
+@case("volume copy: a channel is forwarded to a socket of libvirt, but not through a link or to another folder")
+def forwarding(clusters):
+    os.makedirs("/run/libvirt", exist_ok=True)  # /run is private to this case
+    with socket.create_server("/run/libvirt/test", family=socket.AF_UNIX) as server:
+        os.symlink("test", "/run/libvirt/link")
+        for path, code in (("/run/libvirt/link", 1), ("/run/libvirt/../libvirt/test", 1), ("/run/libvirt/test", 0)):
+            near, far = socket.socketpair()
+            near.sendall(b"\0\0\0\2hi" + bytes(4))
+            link, helper = spawn([], "forward", path)
+            with far, contextlib.suppress(ConnectionError):
+                socket.send_fds(link, [LOCAL_GRANT], [far.fileno()])
+            if code == 0:
+                with server.accept()[0] as connection:
+                    expect(connection.recv(9, socket.MSG_WAITALL) == b"hi", "the data and its end arrive")
+                    connection.sendall(b"ho")
+                expect(near.recv(99, socket.MSG_WAITALL) == b"\0\0\0\1+\0\0\0\2ho" + bytes(4), "the answer arrives")
+            output = helper.communicate(timeout=60)[0]
+            expect(helper.returncode == code, f"{path}: {output}")

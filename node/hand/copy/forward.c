@@ -2,6 +2,7 @@
  * forward.c: joins a Unix socket to a channel. An empty message ends one direction.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -9,6 +10,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -127,18 +129,28 @@ pid_t channel_forward(node_id peer, const struct channel_listener *listeners, un
 
 /* ---- the connecting side ---- */
 
-static int connect_to(int fd, const char *path, struct error *error)
+/* QEMU's user owns the folder of its sockets, so a symbolic link there is not followed. */
+static int connect_once(int fd, const char *path)
 {
 	struct sockaddr_un name = {.sun_family = AF_UNIX};
+	struct stat file;
+	int found = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC), status = -ENOTSOCK;
+	if (found < 0)
+		return -errno;
+	snprintf(name.sun_path, sizeof name.sun_path, "/proc/self/fd/%d", found);
+	if (fstat(found, &file) == 0 && S_ISSOCK(file.st_mode))
+		status = connect(fd, (const struct sockaddr *)&name, sizeof name) < 0 ? -errno : 0;
+	close(found);
+	return status;
+}
+
+static int connect_to(int fd, const char *path, struct error *error)
+{
 	instant until = channel_clock() + PATIENCE;
-	if (strlen(path) >= sizeof name.sun_path)
-		return error_set(error, -ENAMETOOLONG, "the socket path '%s' is too long", path);
-	memcpy(name.sun_path, path, strlen(path) + 1);
-	while (connect(fd, (const struct sockaddr *)&name, sizeof name) < 0) {
-		if ((errno != ENOENT && errno != ECONNREFUSED) || channel_clock() >= until)
-			return error_set(error, -errno, "cannot connect to '%s': %s", path,
-			                 strerror(errno));
-		usleep(RETRY_US);
+	for (int status; (status = connect_once(fd, path)) < 0; usleep(RETRY_US)) {
+		if ((status != -ENOENT && status != -ECONNREFUSED) || channel_clock() >= until)
+			return error_set(error, status, "cannot connect to '%s': %s", path,
+			                 strerror(-status));
 	}
 	return 0;
 }

@@ -58,7 +58,10 @@ static bool clear_ranges(const struct image *image, const struct batch *batch, b
 			size = image_hole(image, at);
 			if (size > 0)
 				continue;
-			size = smaller(end - at, IMAGE_WINDOW);
+			/* An unaligned block could reach into the next chunk of a thin volume. */
+			size =
+			    at % IMAGE_BLOCK != 0 ? IMAGE_BLOCK - at % IMAGE_BLOCK : IMAGE_WINDOW;
+			size = smaller(end - at, size);
 			wrote |= clear_window(image, at, size, may_write);
 		}
 	}
