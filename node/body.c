@@ -8,6 +8,8 @@
 
 #include "node/body_clock.h"
 #include "node/control/control.h"
+#include "node/events/cluster_events.h"
+#include "node/events/kv_watch.h"
 #include "node/store/data_folder.h"
 #include "node/runner/engine_body.h"
 #include "node/runner/engine_runner.h"
@@ -30,6 +32,8 @@
 #include "node/net/tunnel.h"
 #include "node/net/udp.h"
 #include "node/upkeep/drbd_upkeep.h"
+#include "node/upkeep/auto_join.h"
+#include "node/upkeep/config_tags.h"
 #include "node/upkeep/host_back.h"
 #include "node/upkeep/kept_expiry.h"
 #include "node/upkeep/vm_boot.h"
@@ -194,6 +198,12 @@ static int open_parts(struct body *b, struct error *error)
 		status = control_open(b, &b->control, error);
 	if (status < 0)
 		return status;
+	b->events = cluster_events_create(b);
+	b->kv_history = kv_history_create();
+	b->auto_join = auto_join_create(b);
+	b->config_tags = config_tags_create(b);
+	if (b->events == NULL || b->kv_history == NULL || b->auto_join == NULL || b->config_tags == NULL)
+		return error_set(error, -ENOMEM, "out of memory");
 	b->hand = hand_open(b->base, hand_inherited(), b->config.hand);
 	b->watch = watch_create(b);
 	b->observer = observer_create(b);
@@ -346,6 +356,10 @@ void body_close(struct body *b)
 		store_close(b->store);
 	runner_close(b);
 	engine_body_destroy(b->engine);
+	cluster_events_destroy(b->events);
+	kv_history_destroy(b->kv_history);
+	auto_join_destroy(b->auto_join);
+	free(b->config_tags);
 	loop_close(b);
 	rounds_destroy(b->rounds);
 	if (b->base != NULL)

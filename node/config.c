@@ -18,6 +18,8 @@ enum key_type {
 	TYPE_NAME,
 	TYPE_HOOK, /* a file of run.d */
 	TYPE_PATH,
+	TYPE_TAGS,
+	TYPE_HOSTS,
 	TYPE_ADDRESSES,
 	TYPE_WINDOW, /* one address, or "off" */
 	TYPE_CHOICE,
@@ -51,9 +53,17 @@ static const struct key keys[] = {
 	{"node", "hand", TYPE_PATH, AT(hand), 0, SOCKET_PATH_SIZE, NULL, "",
 	 "socket of essaim-hand, which acts as root for this daemon; default: none"},
 	{"node", "hooks", TYPE_PATH, AT(hooks), 0, CONFIG_PATH_SIZE, NULL, "/etc/essaim/hooks",
-	 "folder of before.d, after.d and run.d: executables around operations, and by themselves"},
+	 "folder of your executables: before.d and after.d (operations), run.d (by name), event.d (events)"},
 	{"node", "fence", TYPE_HOOK, AT(fence), 0, 0, NULL, "",
 	 "executable in run.d that switches a dead host off, and ends with 0 once it is; default: none"},
+	{"node", "tags", TYPE_TAGS, AT(tags), 0, 0, NULL, "", "this node's tags: KEY=VALUE, with commas"},
+	{"node", "join", TYPE_HOSTS, AT(join), 0, 0, NULL, "",
+	 "HOST[:PORT] of up to 16 members, with commas; a blank node tries them until it is admitted"},
+	{"node", "token_file", TYPE_PATH, AT(token_file), 0, CONFIG_PATH_SIZE, NULL, "",
+	 "file with the token for 'join'; the daemon's user must be able to read it"},
+	{"node", "witness", TYPE_CHOICE, AT(witness), 0, 0, "no|yes", "no", "yes or no: 'join' as a witness"},
+	{"events", "timeout", TYPE_SECONDS, AT(handler_timeout), 1, 3600, NULL, "30",
+	 "time after which an event handler is killed, in seconds or with a unit"},
 	{"http", "listen", TYPE_WINDOW, AT(http), 0, 0, NULL, "127.0.0.1:7801",
 	 "ADDRESS:PORT of the web page, the JSON API and the metrics (all read-only), or off"},
 	{"http", "token", TYPE_PATH, AT(http_token), 0, CONFIG_PATH_SIZE, NULL, "",
@@ -248,6 +258,10 @@ static int set_key(struct node_config *config, const struct key *key, const char
 		return set_path(field, (size_t)key->max, value, error);
 	case TYPE_ADDRESSES:
 		return add_addresses(config, field, value, error);
+	case TYPE_TAGS:
+		return config_add_tags(field, value, error);
+	case TYPE_HOSTS:
+		return config_add_hosts(field, value, error);
 	case TYPE_WINDOW:
 		return set_window(config, field, value, error);
 	case TYPE_CHOICE:
@@ -270,16 +284,26 @@ int node_config_find(const char *section, const char *key, struct error *error)
 	return error_set(error, -EINVAL, "unknown key '%s' in section '%s'", key, section);
 }
 
+/* The size of a list's field; 0 for other types. */
+static size_t list_size(enum key_type type)
+{
+	if (type == TYPE_TAGS)
+		return sizeof(struct tag_set);
+	if (type == TYPE_HOSTS)
+		return sizeof(struct join_hosts);
+	return type == TYPE_ADDRESSES ? sizeof(struct addresses) : 0;
+}
+
 bool node_config_is_list(int index)
 {
-	return keys[index].type == TYPE_ADDRESSES;
+	return list_size(keys[index].type) > 0;
 }
 
 int node_config_set_at(struct node_config *config, int index, const char *value, bool again,
                        struct error *error)
 {
 	if (node_config_is_list(index) && !again)
-		memset((char *)config + keys[index].offset, 0, sizeof(struct addresses));
+		memset((char *)config + keys[index].offset, 0, list_size(keys[index].type));
 	return set_key(config, &keys[index], value, error);
 }
 
@@ -399,6 +423,8 @@ int node_config_check(struct node_config *config, struct error *error)
 {
 	if (config->name[0] == '\0')
 		return error_set(error, -EINVAL, "the node has no name: give --name, or 'name' in [node]");
+	if (config->join.count > 0 && config->token_file[0] == '\0')
+		return error_set(error, -EINVAL, "'join' needs 'token_file' in [node]: see 'essaim help token create'");
 	int status = check_listen(&config->listen, error);
 	if (status < 0)
 		return status;
@@ -459,6 +485,12 @@ static void print_value(const struct node_config *config, const struct key *key,
 		break;
 	case TYPE_ADDRESSES:
 		print_addresses(field, out);
+		break;
+	case TYPE_TAGS:
+		config_print_tags(field, out);
+		break;
+	case TYPE_HOSTS:
+		config_print_hosts(field, out);
 		break;
 	case TYPE_WINDOW:
 		print_window(field, out);

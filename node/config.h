@@ -16,6 +16,7 @@
 #include <stdio.h>
 
 #include "proto/error.h"
+#include "node/config_lists.h"
 #include "node/journal.h"
 #include "proto/words.h"
 
@@ -47,6 +48,11 @@ struct node_config {
 	uint32_t ledger_size; /* bytes */
 	uint32_t console_idle; /* s */
 	uint32_t kv_readers;
+	struct tag_set tags;
+	struct join_hosts join;
+	char token_file[CONFIG_PATH_SIZE];
+	uint32_t witness;         /* 1: joins as one */
+	uint32_t handler_timeout; /* s */
 	/* These two are not keys. The caller sets them before reading. */
 	bool looks_up_names; /* addresses may be host names */
 	FILE *warnings;      /* NULL: none are printed */

@@ -129,7 +129,7 @@ static int set_value(struct reading *r, int key, const char *name, const char *w
 		return error_set(&r->error, -EINVAL, "%s: %.250s", name, why.text);
 	/* A refusal would stop a daemon that has been running with this file. */
 	bool curly_quote = strncmp(value, "\xe2\x80", 2) == 0;
-	if ((*value == '~' || curly_quote || strchr(value, '=') != NULL) &&
+	if ((*value == '~' || curly_quote || strchr(value, '=') != NULL) && !r->after_list &&
 	    r->config->warnings != NULL)
 		fprintf(r->config->warnings,
 		        "%s:%d: warning: the value '%s' of '%s' is taken literally\n", r->name,

@@ -5,6 +5,7 @@ node_sources = files(
   'companion.c',
   'config.c',
   'config_file.c',
+  'config_lists.c',
   'journal.c',
   'loop.c',
   'random_bytes.c',
@@ -16,6 +17,7 @@ subdir('net')
 subdir('store')
 subdir('control')
 subdir('requests')
+subdir('events')
 subdir('observe')
 subdir('upkeep')
 subdir('runner')
@@ -40,7 +42,7 @@ subdir('hand')
 
 # The command line shares with the daemon the framing of the control socket and proto.
 subdir('cli')
-essaim = executable('essaim', cli_sources, 'net/host_lookup.c', 'net/net_address.c',
+essaim = executable('essaim', cli_sources, 'body_clock.c', 'net/host_lookup.c', 'net/net_address.c',
   'requests/backup_lines.c', 'control/control_frame.c',
   c_args: strict,
   dependencies: [jansson, smartcols, libssh, actions, proto],

@@ -164,6 +164,7 @@ int globals_parse(struct words *words, struct globals *out, struct failure *f)
 		const char *value = option_take(words, &i, NULL, o, f);
 		if (value == NULL || global_set(out, o, value, f) != 0)
 			return CODE_USAGE;
+		out->timeout_given |= strcmp(o->name, "timeout") == 0;
 	}
 	words->literal = literal < kept ? literal : kept;
 	words->count = kept;

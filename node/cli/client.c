@@ -45,7 +45,7 @@ static int cannot_connect(const char *path, int error, struct failure *f)
 		failure_set(f, CODE_FAILED, what, strerror(error));
 		break;
 	}
-	return CODE_FAILED;
+	return failure_name(f, error == EACCES || error == EPERM ? ERROR_PERMISSION_DENIED : ERROR_DAEMON_UNAVAILABLE);
 }
 
 /* The connected socket, or -1 with *f filled. */
@@ -98,7 +98,7 @@ static int lost(const struct exchange *x, bool sent, const char *why, struct fai
 		snprintf(what, sizeof what, "no answer to '%s'", x->verb);
 		failure_set(f, CODE_FAILED, what, why);
 		failure_hint(f, "essaim status");
-		return CODE_FAILED;
+		return failure_name(f, ERROR_DAEMON_UNAVAILABLE);
 	}
 	snprintf(what, sizeof what, "the outcome of '%s' is unknown", x->verb);
 	snprintf(whole, sizeof whole, "%s; it may be done, or may still be", why);

@@ -9,6 +9,7 @@
 #include "node/cli/help.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
+#include "node/cli/scripting.h"
 #include "node/cli/seize.h"
 #include "node/cli/show/show.h"
 #include "node/cli/host.h"
@@ -66,12 +67,15 @@ const struct noun nouns[] = {
     {"job", "operations that begin by themselves, at a time or again and again"},
     {"hook", "executables of your own, run on a node or around every operation"},
     {"kv", "a small replicated key-value store for your own use"},
+    {"lock", "cluster-wide locks for your own commands"},
+    {"event", "membership changes and your own events, for handlers and scripts"},
     {0},
 };
 
 /* clang-format off */
 const struct command commands[] = {
 #include "node/cli/commands/join.inc"
+#include "node/cli/commands/wait.inc"
 #include "node/cli/commands/status.inc"
 #include "node/cli/commands/node.inc"
 #include "node/cli/commands/host.inc"
@@ -79,6 +83,7 @@ const struct command commands[] = {
 #include "node/cli/commands/cluster.inc"
 #include "node/cli/commands/operation.inc"
 #include "node/cli/commands/kv.inc"
+#include "node/cli/commands/scripting.inc"
 #include "node/cli/commands/clock_dns.inc"
 #include "node/cli/commands/storage.inc"
 #include "node/cli/commands/volume_copy.inc"

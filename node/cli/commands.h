@@ -119,6 +119,7 @@ void command_usage(const struct command *command, char *out, size_t size);
 struct globals {
 	const char *socket;
 	int timeout_ms;
+	bool timeout_given; /* Some commands wait without a limit by default. */
 	bool json, help, version;
 };
 

@@ -13,8 +13,20 @@ int failure_set(struct failure *f, int code, const char *what, const char *why)
 	f->code = code;
 	snprintf(f->what, sizeof f->what, "%s", what);
 	snprintf(f->why, sizeof f->why, "%s", why);
+	f->name[0] = '\0';
 	f->hint[0] = '\0';
 	return code;
+}
+
+int failure_name(struct failure *f, enum error_code code)
+{
+	snprintf(f->name, sizeof f->name, "%s", error_code_info(code).name);
+	return f->code;
+}
+
+bool failure_is(const struct failure *f, enum error_code code)
+{
+	return strcmp(f->name, error_code_info(code).name) == 0;
 }
 
 void failure_hint(struct failure *f, const char *format, ...)
@@ -30,6 +42,7 @@ int failure_from_json(struct failure *f, int code, const json_t *error)
 	const char *what = json_text(error, "what");
 	failure_set(f, code, *what ? what : "the daemon refused", json_text(error, "why"));
 	failure_hint(f, "%s", json_text(error, "hint"));
+	snprintf(f->name, sizeof f->name, "%s", json_text(error, "code"));
 	f->answered = true;
 	return code;
 }
@@ -37,7 +50,8 @@ int failure_from_json(struct failure *f, int code, const json_t *error)
 static void print_json(const struct failure *f)
 {
 	char *why = reasons_line(f->why);
-	json_t *error = json_pack("{s:s, s:s}", "what", f->what, "why", why);
+	const char *name = *f->name ? f->name : error_code_info((enum error_code)f->code).name;
+	json_t *error = json_pack("{s:s, s:s, s:s}", "code", name, "what", f->what, "why", why);
 	free(why);
 	if (reasons_listed(f->why))
 		json_object_set_new(error, "reasons", reasons_json(f->why));

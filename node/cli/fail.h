@@ -7,8 +7,11 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "node/control/error_code.h"
+
 struct failure {
 	int code;
+	char name[32]; /* of error_code.h; empty: the general one for the exit code */
 	char what[256];
 	char why[1280]; /* may be a list: reasons.h */
 	char hint[256]; /* empty: no command helps */
@@ -20,7 +23,11 @@ struct failure {
 int failure_set(struct failure *f, int code, const char *what, const char *why);
 void failure_hint(struct failure *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* From a final frame's {"what","why","hint"}; all of them may be missing. */
+/* After failure_set: gives the error its stable name. Returns the exit code, which stays as it is. */
+int failure_name(struct failure *f, enum error_code code);
+bool failure_is(const struct failure *f, enum error_code code);
+
+/* From a final frame's {"code","what","why","hint"}; all of them may be missing. */
 int failure_from_json(struct failure *f, int code, const json_t *error);
 
 /* To stderr, or with `json` to stdout as {"error":{...},"code":N}. Returns the code. */

@@ -20,6 +20,8 @@ cli_sources = files(
   'job.c',
   'json.c',
   'knock.c',
+  'lock_run.c',
+  'lock_supervisor.c',
   'main.c',
   'man.c',
   'nearest.c',
@@ -34,6 +36,7 @@ cli_sources = files(
   'vm.c',
   'vm_adopt.c',
   'vm_create.c',
+  'wait.c',
 )
 subdir('show')
 subdir('add')

@@ -1,4 +1,5 @@
 #include "node/cli/prepare.h"
+#include "node/cli/scripting.h"
 #include "proto/base64.h"
 #include "node/cli/human.h"
 #include "node/cli/json.h"
@@ -113,7 +114,23 @@ static int too_large(struct failure *f)
 {
 	char why[96];
 	snprintf(why, sizeof why, "at most %d bytes (64 KiB) fit", VALUE_MAX_SIZE);
-	return failure_set(f, CODE_FAILED, "the value is too large", why);
+	failure_set(f, CODE_FAILED, "the value is too large", why);
+	return failure_name(f, ERROR_TOO_LARGE);
+}
+
+int prepare_event(struct invocation *in, struct failure *f)
+{
+	static uint8_t data[VALUE_MAX_SIZE + 1];
+	if (strcmp(json_text(in->args, "payload"), "-") != 0)
+		return 0;
+	ssize_t size = read_all(STDIN_FILENO, data);
+	if (size < 0)
+		return failure_set(f, CODE_FAILED, "cannot read standard input", strerror((int)-size));
+	if (memchr(data, 0, (size_t)size) != NULL ||
+	    json_object_set_new(in->args, "payload", json_stringn((const char *)data, (size_t)size)) < 0)
+		return failure_set(f, CODE_USAGE, "the payload was refused",
+				   "it must be UTF-8 text of at most 16 KiB; encode binary data with base64");
+	return 0;
 }
 
 int prepare_token(struct invocation *in, struct failure *f)

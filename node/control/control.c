@@ -14,22 +14,29 @@
 
 #include "node/requests/backup.h"
 #include "node/body_clock.h"
+#include "node/control/api_connection.h"
 #include "node/control/control_access.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/requests/inquiry.h"
 #include "node/journal.h"
+#include "node/requests/requests_locks.h"
 #include "node/requests/restore.h"
+#include "node/upkeep/auto_join.h"
 #include "node/net/tunnel.h"
 #include "node/requests/views_engine.h"
 
 /* ---- the end of a client ---- */
 
+static bool answer_sent(const struct client *c)
+{
+	return c->state == CLIENT_FINISHING && c->out != NULL && evbuffer_get_length(c->out) == 0;
+}
+
 /* If it was promised a tunnel, and knows it, the connection is that from now on. */
 static void end_connection(struct client *c)
 {
-	bool told = c->state == CLIENT_FINISHING && c->out != NULL && evbuffer_get_length(c->out) == 0;
-	if (c->tunnel != NULL && told) {
+	if (c->tunnel != NULL && answer_sent(c)) {
 		tunnel_attach(c->tunnel, c->fd, c->tunnel_text);
 		return;
 	}
@@ -43,7 +50,8 @@ static void client_free(struct client *c)
 {
 	struct body *body = c->body;
 	uint64_t id = c->id;
-	bool abandon = c->abandon, restoring = restore_under_way(c->restore);
+	bool abandon = c->abandon, restoring = restore_under_way(c->restore), answered = answer_sent(c);
+	struct lock_wait *lock_wait = c->lock_wait;
 	TAILQ_REMOVE(&c->control->clients, c, link);
 	c->control->client_count--;
 	c->control->reader_count -= !c->may_write;
@@ -60,6 +68,7 @@ static void client_free(struct client *c)
 	backup_free(c->backup);
 	restore_free(c->restore);
 	inquiry_free(c->inquiry);
+	api_connection_free(c->api);
 	free(c->prefix);
 	free(c->request);
 	free(c);
@@ -67,6 +76,7 @@ static void client_free(struct client *c)
 		restore_abandon(body);
 	if (abandon)
 		body_step(body, &(struct input){.kind = INPUT_ABANDON, .abandon = {.client = id}});
+	lock_wait_end(body, lock_wait, answered);
 }
 
 static void client_overdue(struct client *c)
@@ -87,6 +97,13 @@ static void on_limit(evutil_socket_t fd, short what, void *context)
 	if (c->state == CLIENT_WAITING) {
 		c->control->behind = false; /* or the next one would wait as long */
 		start_request(c);
+	} else if (c->state == CLIENT_RUNNING && c->later != NULL) {
+		client_step *step = c->later;
+		c->later = NULL;
+		step(c);
+	} else if (c->state == CLIENT_READING && c->api != NULL) {
+		client_refuse(c, ERROR_INVALID_REQUEST, NULL, "the request was refused",
+		              "it was not complete within the limit of %d s", (int)(REQUEST_LIMIT / SECOND));
 	} else if (c->state == CLIENT_RUNNING)
 		client_overdue(c);
 	else
@@ -98,7 +115,7 @@ static void on_limit(evutil_socket_t fd, short what, void *context)
 static void on_writable(evutil_socket_t fd, short what, void *context)
 {
 	struct client *c = context;
-	int written = evbuffer_write(c->out, fd);
+	int written = evbuffer_get_length(c->out) > 0 ? evbuffer_write(c->out, fd) : 0;
 	if (written < 0 && errno != EAGAIN && errno != EINTR) {
 		client_free(c);
 		return;
@@ -107,6 +124,8 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
 		backup_more(c);
 	if (evbuffer_get_length(c->out) > 0)
 		event_add(c->writable, NULL);
+	else if (c->state == CLIENT_FINISHING && c->api != NULL && c->verb[0] == '\0')
+		shutdown(fd, SHUT_WR); /* It may still be sending what was refused, and must not get EPIPE. */
 	else if (c->state == CLIENT_FINISHING)
 		client_free(c);
 }
@@ -115,6 +134,10 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
 
 static bool take_length(struct client *c)
 {
+	if (c->state == CLIENT_READING && api_is_first_byte(c->length[0]))
+		c->api = api_connection_create(c->length);
+	if (c->api != NULL)
+		return false;
 	if (!control_length_read(c->length, CONTROL_FRAME_MAX, &c->size)) {
 		client_refuse(c, 2, NULL, "the request was refused",
 		              "it is empty, or longer than %d bytes", CONTROL_FRAME_MAX);
@@ -205,8 +228,10 @@ static bool read_some(struct client *c)
 /* After the request nothing more is expected but the end. */
 static void read_end(struct client *c)
 {
-	char byte;
-	ssize_t got = recv(c->fd, &byte, 1, MSG_DONTWAIT);
+	char discarded[16 * 1024];
+	ssize_t got = recv(c->fd, discarded, sizeof discarded, MSG_DONTWAIT);
+	if (got > 0 && c->api != NULL)
+		return;
 	if (got > 0 && c->state == CLIENT_FOLLOWING)
 		client_free(c); /* unread, its end would go unseen for as long as nothing happens */
 	else if (got > 0)
@@ -226,6 +251,13 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 	struct client *c = context;
 	if (!reading(c)) {
 		read_end(c);
+		return;
+	}
+	if (c->api != NULL) {
+		if (!api_connection_read(c))
+			client_free(c);
+		else if (c->request != NULL)
+			run_request(c);
 		return;
 	}
 	while (reading(c) && read_some(c)) {
@@ -299,10 +331,8 @@ static void on_acceptable(evutil_socket_t listener, short what, void *context)
 		return;
 	}
 	bool may_write = access_may_write(fd, control->group);
-	if (control->client_count >= CLIENTS_MAX)
-		control_turn_away(control, fd, CLIENTS_MAX);
-	else if (!may_write && control->reader_count >= READERS_MAX)
-		control_turn_away(control, fd, READERS_MAX);
+	if (control->client_count >= CLIENTS_MAX || (!may_write && control->reader_count >= READERS_MAX))
+		control_turn_away(control, fd);
 	else
 		client_create(control, fd, may_write);
 }
@@ -352,65 +382,6 @@ static struct client *find_client(struct control *control, uint64_t id)
 	return NULL;
 }
 
-/* How far we are from a master: how many voters answer us, and how many it takes. */
-static void refuse_without_master(struct client *c, int length, const char *text)
-{
-	struct status_view status;
-	struct now now;
-	body_clock_read(&now);
-	gossip_status(c->body->gossip, &now, &status);
-	/* With too few voters, the text has the count already. */
-	if (status.voters_total == 0 || status.voters_reachable < status.voters_needed)
-		client_refuse(c, 3, "essaim status", "there is no master", "%.*s", length, text);
-	else
-		client_refuse(c, 3, "essaim status", "there is no master",
-		              "%.*s; %u of %u voters are reachable from here, %u are needed", length,
-		              text, status.voters_reachable, status.voters_total, status.voters_needed);
-}
-
-/* The command that shows what a refusal is about; NULL if the sentence says it all. */
-static const char *hint_of(const char *verb)
-{
-	static const char *const hints[][2] = {
-		{"master transfer", "essaim cluster show"},
-		{"master seize", "essaim node list"},
-		{"cluster set", "essaim cluster show"},
-		{"node remove", "essaim cluster show"},
-		{"node rekey", "essaim status"},
-		{"leave", "essaim cluster show"},
-	};
-	for (size_t i = 0; i < sizeof hints / sizeof hints[0]; i++) {
-		if (strcmp(hints[i][0], verb) == 0)
-			return hints[i][1];
-	}
-	return NULL;
-}
-
-static void refuse_answer(struct client *c, const struct answer *answer)
-{
-	char what[80];
-	int length = (int)answer->text.size;
-	const char *text = (const char *)answer->text.data;
-	if (length == 0)
-		text = "no reason was given", length = (int)strlen(text);
-	switch (answer->code) {
-	case ANSWER_NO_MASTER:
-	case ANSWER_NOT_MASTER:
-		refuse_without_master(c, length, text);
-		return;
-	case ANSWER_UNKNOWN:
-		client_refuse(c, 4, "essaim status", "the outcome is unknown", "%.*s", length, text);
-		return;
-	case ANSWER_DONE:
-	case ANSWER_REFUSED:
-	case ANSWER_BUSY:
-	case ANSWER_PROGRESS:
-		break;
-	}
-	snprintf(what, sizeof what, "'%s' was refused", c->verb);
-	client_refuse(c, 1, hint_of(c->verb), what, "%.*s", length, text);
-}
-
 struct client *control_client(struct control *control, uint64_t id)
 {
 	return control == NULL ? NULL : find_client(control, id);
@@ -422,8 +393,10 @@ void control_answer(struct control *control, uint64_t id, const struct answer *a
 	if (c == NULL)
 		return;
 	c->abandon = false;
-	if (answer->code != ANSWER_DONE)
-		refuse_answer(c, answer);
+	if (c->on_answer != NULL)
+		c->on_answer(c, answer);
+	else if (answer->code != ANSWER_DONE)
+		client_refuse_answer(c, answer);
 	else if (c->render != NULL)
 		client_done(c, c->render(c, answer));
 	else
@@ -447,6 +420,7 @@ void control_engine_progress(struct control *control, uint64_t id, struct bytes 
 void control_outcome(struct control *control, bool done, struct bytes text)
 {
 	control->forming = false;
+	auto_join_outcome(control->body->auto_join, done, text);
 	struct client *c = find_client(control, control->forming_client);
 	if (c == NULL)
 		return;
@@ -551,11 +525,13 @@ void control_drain(struct control *control, duration patience)
 	instant until = body_clock_monotonic() + patience;
 	struct client *c;
 	TAILQ_FOREACH(c, &control->clients, link) {
+		if (c->state == CLIENT_RUNNING && c->caught_up != NULL)
+			c->caught_up(c); /* Its write is done. */
 		if (c->state == CLIENT_RUNNING)
-			client_refuse(c, c->abandon ? 4 : 1, "essaim status", "no answer",
+			client_refuse(c, c->abandon ? ERROR_OUTCOME_UNKNOWN : ERROR_DAEMON_UNAVAILABLE, "essaim status", "no answer",
 			              "the daemon stops");
 		else if (c->state == CLIENT_FOLLOWING)
-			client_refuse(c, 1, "essaim status", "further changes are not shown", "the daemon stops");
+			client_refuse(c, ERROR_DAEMON_UNAVAILABLE, "essaim status", "further changes are not shown", "the daemon stops");
 		drain_client(c, until);
 	}
 }
@@ -568,6 +544,8 @@ void control_close(struct control *control)
 		c->tunnel = NULL;   /* and so have they */
 		restore_free(c->restore);
 		c->restore = NULL;
+		free(c->lock_wait); /* Its ticket expires. */
+		c->lock_wait = NULL;
 		client_free(c);
 	}
 	event_free(control->acceptable);

@@ -1,6 +1,6 @@
 /*
  * control.h: the Unix socket where the command line asks. Framing in control_frame.h, verbs in
- * control_verbs.c.
+ * control_verbs.c. It also speaks HTTP: api_connection.h.
  *
  *     READING --request--> RUNNING --answer--> FINISHING --flushed--> closed
  *                             \--events, kv watch--> FOLLOWING --too slow, or a gap--> FINISHING

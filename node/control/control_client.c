@@ -11,10 +11,15 @@
 #include <unistd.h>
 
 #include "node/body_clock.h"
+#include "node/control/api_connection.h"
+#include "node/control/control_verbs.h"
 #include "node/journal.h"
 #include "proto/text.h"
 
 #define CLIENTS_HINT "pgrep -ax essaim   # lists the commands that are running"
+#define SURPLUS_MAX 64
+#define SURPLUS_PATIENCE (100 * MILLISECOND) /* for the first byte, which tells the protocol */
+#define CATCH_UP_POLL (2 * MILLISECOND)
 
 void client_limit(struct client *client, duration in)
 {
@@ -26,6 +31,11 @@ void client_limit(struct client *client, duration in)
 /* Queues one frame; takes `frame` over. False if it is too long or there is no memory. */
 static bool queue_frame(struct client *client, json_t *frame)
 {
+	if (client->api != NULL) {
+		bool queued = api_connection_write(client, frame);
+		json_decref(frame);
+		return queued;
+	}
 	char *text = json_dumps(frame, JSON_COMPACT);
 	json_decref(frame);
 	size_t size = text != NULL ? strlen(text) : 0;
@@ -47,13 +57,21 @@ static bool finished(const struct client *client)
 	return client->state == CLIENT_FINISHING;
 }
 
+static json_t *error_frame(int code, const char *what, const char *why, const char *hint)
+{
+	struct error_code_info info = error_code_info((enum error_code)code);
+	json_t *reason = json_string(why);
+	if (reason == NULL) /* a peer's sentence need not be UTF-8 */
+		reason = json_string("the reason is not readable");
+	return json_pack("{s:i, s:{s:s, s:s, s:o, s:s}}", "code", info.exit_code, "error", "code", info.name, "what",
+	                 what, "why", reason, "hint", hint);
+}
+
 static void finish(struct client *client, json_t *frame)
 {
 	if (!queue_frame(client, frame))
-		queue_frame(client, json_pack("{s:i, s:{s:s, s:s, s:s}}", "code", 1, "error", "what",
-		                              "the answer is too long", "why",
-		                              "it is beyond what one frame holds", "hint",
-		                              "essaim kv list PREFIX"));
+		queue_frame(client, error_frame(ERROR_LIMIT_REACHED, "the answer is too long",
+		                                "it is beyond what one frame holds", "essaim kv list PREFIX"));
 	client->state = CLIENT_FINISHING;
 	client->abandon = false;
 	/* A follower keeps its place until it has read why its stream ends, however slow it is. */
@@ -71,12 +89,6 @@ void client_done(struct client *client, json_t *result)
 		finish(client, json_pack("{s:i, s:o}", "code", 0, "result", result));
 }
 
-/* Takes `why` over. */
-static json_t *error_frame(int code, const char *what, json_t *why, const char *hint)
-{
-	return json_pack("{s:i, s:{s:s, s:o, s:s}}", "code", code, "error", "what", what, "why", why, "hint", hint);
-}
-
 void control_log_limit(struct control *control, const char *why)
 {
 	instant now = body_clock_monotonic();
@@ -86,18 +98,38 @@ void control_log_limit(struct control *control, const char *why)
 	journal_say(LEVEL_warning, "a client of the control socket was turned away: %s", why);
 }
 
-void control_turn_away(struct control *control, int fd, int limit)
+static void refuse_surplus(evutil_socket_t fd, short what, void *context)
 {
+	struct control *control = context;
+	uint8_t request[8192];
 	char why[96];
-	snprintf(why, sizeof why, "the limit of %d connections is reached", limit);
+	snprintf(why, sizeof why, "the limit of %d connections (%d for accounts that may only read) is reached",
+	         CLIENTS_MAX, READERS_MAX);
 	control_log_limit(control, why);
-	json_t *frame = error_frame(1, "the daemon is busy and did nothing", json_string(why), CLIENTS_HINT);
-	char *text = json_dumps(frame, JSON_COMPACT);
-	if (text != NULL)
+	json_t *frame = error_frame(ERROR_LIMIT_REACHED, "the daemon is busy and did nothing", why, CLIENTS_HINT);
+	bool http = recv(fd, request, sizeof request, MSG_DONTWAIT) > 0 && api_is_first_byte(request[0]);
+	struct evbuffer *response = http ? evbuffer_new() : NULL;
+	char *text = http ? NULL : json_dumps(frame, JSON_COMPACT);
+	if (response != NULL) {
+		api_response(frame, response);
+		evbuffer_write(response, fd);
+		evbuffer_free(response);
+	} else if (text != NULL) {
 		control_frame_write(fd, text, strlen(text));
+	}
 	free(text);
 	json_decref(frame);
 	close(fd);
+	control->surplus_count--;
+}
+
+void control_turn_away(struct control *control, int fd)
+{
+	struct timeval patience;
+	duration_timeval(SURPLUS_PATIENCE, &patience);
+	if (++control->surplus_count > SURPLUS_MAX ||
+	    event_base_once(control->body->base, fd, EV_READ, refuse_surplus, control, &patience) < 0)
+		refuse_surplus(fd, 0, control);
 }
 
 void client_refuse(struct client *client, int code, const char *hint, const char *what,
@@ -110,10 +142,15 @@ void client_refuse(struct client *client, int code, const char *hint, const char
 	va_start(arguments, why);
 	vsnprintf(text, sizeof text, why, arguments);
 	va_end(arguments);
-	json_t *reason = json_string(text);
-	if (reason == NULL) /* a peer's sentence need not be UTF-8 */
-		reason = json_string("the reason is not readable");
-	finish(client, error_frame(code, what, reason, hint != NULL ? hint : ""));
+	finish(client, error_frame(code, what, text, hint != NULL ? hint : ""));
+}
+
+void client_invalid(struct client *client, int status, const struct error *error)
+{
+	char what[64], hint[64];
+	snprintf(what, sizeof what, "'%s' was refused", client->verb);
+	snprintf(hint, sizeof hint, "essaim help %.*s", (int)strcspn(client->verb, " "), client->verb);
+	client_refuse(client, status == -E2BIG ? ERROR_TOO_LARGE : ERROR_INVALID_REQUEST, hint, what, "%s", error->text);
 }
 
 void client_event(struct client *client, json_t *event)
@@ -127,7 +164,7 @@ void client_event(struct client *client, json_t *event)
 	    evbuffer_get_length(client->out) > FOLLOW_QUEUE_MAX) {
 		const char *why = "the reader is too slow and fell more than 1 MiB behind";
 		control_log_limit(client->control, why);
-		client_refuse(client, 1, "start it again, with a faster reader", "further changes are not shown", "%s", why);
+		client_refuse(client, ERROR_TOO_SLOW, "start it again, with a faster reader", "further changes are not shown", "%s", why);
 	}
 }
 
@@ -178,13 +215,15 @@ void client_follow(struct client *client, enum follow_kind kind)
 	char why[96];
 	int limit = follower_limit(client);
 	if (limit != 0) {
-		snprintf(why, sizeof why, "the limit of %d for 'kv watch' and 'events --follow' is reached", limit);
+		snprintf(why, sizeof why, "the limit of %d for 'kv watch', 'event watch' and 'events --follow' is reached", limit);
 		control_log_limit(client->control, why);
-		client_refuse(client, 1, CLIENTS_HINT, "too many watches on this node", "%s", why);
+		client_refuse(client, ERROR_LIMIT_REACHED, CLIENTS_HINT, "too many watches on this node", "%s", why);
 		return;
 	}
 	client->state = CLIENT_FOLLOWING;
 	client->follow = kind;
+	if (client->api != NULL)
+		api_connection_begin_stream(client);
 	event_del(client->limit);
 }
 
@@ -214,4 +253,50 @@ void client_ask(struct client *client, const struct command *command, answer_ren
 	input.request.command = &asked;
 	input.request.patience = client->patience;
 	body_step(client->body, &input);
+}
+
+void client_later(struct client *client, duration in, client_step *step)
+{
+	client->later = step;
+	client_limit(client, in);
+}
+
+static void poll_position(struct client *client)
+{
+	struct status_view status;
+	client_status(client, &status);
+	if (ledger_position(status.generation.number, status.applied) >= client->position ||
+	    body_clock_monotonic() >= client->catch_up_until)
+		client->caught_up(client);
+	else
+		client_later(client, CATCH_UP_POLL, poll_position);
+}
+
+void client_catch_up(struct client *client, uint64_t position, client_step *step)
+{
+	client->position = position;
+	client->caught_up = step;
+	client->catch_up_until = body_clock_monotonic() + CATCH_UP_LIMIT;
+	client_later(client, 0, poll_position);
+}
+
+static void answer_kept(struct client *client)
+{
+	client_done(client, json_incref(client->kept));
+}
+
+static void wait_until_visible(struct client *client, const struct answer *answer)
+{
+	struct status_view status;
+	client_status(client, &status);
+	if (answer->code == ANSWER_DONE)
+		client_catch_up(client, ledger_position(status.generation.number, answer->index), answer_kept);
+	else
+		client_refuse_answer(client, answer);
+}
+
+void client_ask_visible(struct client *client, const struct command *command)
+{
+	client->on_answer = wait_until_visible;
+	client_ask(client, command, NULL);
 }

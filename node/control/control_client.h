@@ -9,6 +9,7 @@
 
 #include "node/control/control.h"
 #include "node/control/control_frame.h"
+#include "node/control/error_code.h"
 
 #define CLIENTS_MAX 128
 #define READERS_MAX 48 /* of those, who may only read: nobody shuts the administrator out */
@@ -30,8 +31,10 @@ enum client_state {
 	CLIENT_FOLLOWING,
 	CLIENT_FINISHING
 };
-enum follow_kind { FOLLOW_NOTHING, FOLLOW_EVENTS, FOLLOW_KV };
+enum follow_kind { FOLLOW_NOTHING, FOLLOW_EVENTS, FOLLOW_KV, FOLLOW_CLUSTER };
 
+struct api_connection;
+struct lock_wait;
 struct backup;
 struct evbuffer;
 struct client;
@@ -45,6 +48,8 @@ typedef json_t *answer_render(struct client *client, const struct answer *answer
 typedef void upload_take(struct client *client, const char *text, size_t size);
 /* What a long request waits for now, for its user; false: nothing to say. */
 typedef bool progress_tell(struct client *client, char *out, size_t size);
+/* The next step of a request that takes several. */
+typedef void client_step(struct client *client);
 
 struct client {
 	TAILQ_ENTRY(client) link;
@@ -55,6 +60,7 @@ struct client {
 	bool may_write;
 	int fd;
 	struct event *readable, *writable, *limit;
+	struct api_connection *api; /* NULL unless it speaks HTTP; owned */
 	/* the request */
 	uint8_t length[CONTROL_LENGTH_SIZE];
 	size_t used; /* of length and request together */
@@ -65,6 +71,13 @@ struct client {
 	/* while it runs */
 	bool abandon; /* the mind works for it */
 	answer_render *render;
+	/* If set, it takes every answer instead. It runs inside a step of the core: see client_later. */
+	void (*on_answer)(struct client *client, const struct answer *answer);
+	client_step *later;
+	client_step *caught_up; /* These three: client_catch_up. */
+	uint64_t position;
+	instant catch_up_until;
+	struct lock_wait *lock_wait; /* `lock acquire`; owned */
 	json_t *kept; /* what the result needs from the request; owned */
 	struct backup *backup;   /* `cluster backup`; owned */
 	struct restore *restore; /* `cluster restore`; owned */
@@ -90,6 +103,7 @@ struct control {
 	struct event *accept_again; /* after the process ran out of descriptors */
 	struct client_list clients;
 	uint32_t client_count, reader_count;
+	uint32_t surplus_count; /* connections beyond the limits that have not been refused yet */
 	uint64_t last_id;
 	instant quiet_until;     /* refusals at a limit are not logged before this (monotonic) */
 	uint64_t told;           /* the last operation whose end somebody here was told; 0: none */
@@ -106,13 +120,19 @@ struct client *control_client(struct control *control, uint64_t id);
 
 /* Logs why a client was turned away, at most once a minute. */
 void control_log_limit(struct control *control, const char *why);
-/* Tells a connection beyond `limit` why it is refused, without waiting, and closes it. */
-void control_turn_away(struct control *control, int fd, int limit);
+/* Tells a connection beyond the limits why it is refused, in its own protocol, and closes it. */
+void control_turn_away(struct control *control, int fd);
 
 /* The final frame. Takes `result` over; NULL means {}. */
 void client_done(struct client *client, json_t *result);
+/* `code` is an exit code or an enum error_code. */
 void client_refuse(struct client *client, int code, const char *hint, const char *what,
                    const char *why, ...) __attribute__((format(printf, 5, 6)));
+/* For a bad argument. The status -E2BIG means that it is beyond a limit. */
+void client_invalid(struct client *client, int status, const struct error *error);
+/* control_refusal.c: for an answer other than ANSWER_DONE. */
+void client_refuse_answer(struct client *client, const struct answer *answer);
+enum error_code refusal_code(const struct answer *answer);
 
 /* An intermediate frame {"event": …}; takes `event` over. A follower that is too slow gets an error. */
 void client_event(struct client *client, json_t *event);
@@ -137,6 +157,14 @@ void client_limit(struct client *client, duration in);
 
 /* Hands the command to the mind, in the client's name; `render` (may be NULL) makes the result of an ANSWER_DONE. */
 void client_ask(struct client *client, const struct command *command, answer_render *render);
+
+/* The same with `kept` as the result, which waits until this node's own views show the write. */
+void client_ask_visible(struct client *client, const struct command *command);
+
+/* Calls `step` from the event loop after that time. */
+void client_later(struct client *client, duration in, client_step *step);
+/* Calls `step` once this node has applied that ledger position, or after CATCH_UP_LIMIT. */
+void client_catch_up(struct client *client, uint64_t position, client_step *step);
 
 /* control_verbs.c: runs the verb of a whole request. */
 void control_dispatch(struct client *client, const char *json, size_t size);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "proto/base64.h"
+#include "proto/text.h"
 #include "proto/view.h"
 
 static int take_verb(const json_t *root, struct control_request *out, struct error *error)
@@ -120,9 +121,30 @@ bool args_flag(const json_t *args, const char *key)
 	return json_is_true(json_object_get(args, key));
 }
 
+int args_ttl(const json_t *args, duration min, duration max, duration *out, struct error *error)
+{
+	char shortest[16], longest[16];
+	int64_t ms = *out / MILLISECOND;
+	duration_format(min, shortest);
+	duration_format(max, longest);
+	if (args_number_optional(args, "ttl_ms", min / MILLISECOND, max / MILLISECOND, &ms, NULL) < 0)
+		return error_set(error, -EINVAL, "the TTL must be between %s and %s", shortest, longest);
+	*out = ms * MILLISECOND;
+	return 0;
+}
+
+int args_name_check(const char *what, const char *name, size_t max, struct error *error)
+{
+	if (strlen(name) > max)
+		return error_set(error, -E2BIG, "%s has %zu bytes; the limit is %zu", what, strlen(name), max);
+	if (key_check((const uint8_t *)name, strlen(name), NULL) < 0)
+		return error_set(error, -EINVAL, "%s must not be empty or contain control characters", what);
+	return 0;
+}
+
 static int value_too_long(size_t size, struct error *error)
 {
-	return error_set(error, -EINVAL, "the value has %zu bytes; at most %d are kept", size,
+	return error_set(error, -E2BIG, "the value has %zu bytes; at most %d are kept", size,
 	                 VALUE_MAX_SIZE);
 }
 

@@ -36,6 +36,10 @@ int args_number_optional(const json_t *args, const char *key, int64_t min, int64
 /* "role": node (also if absent) or witness. */
 int args_role(const json_t *args, enum role *out, struct error *error);
 bool args_flag(const json_t *args, const char *key);
+/* "ttl_ms"; if it is absent, *out stays as it is. */
+int args_ttl(const json_t *args, duration min, duration max, duration *out, struct error *error);
+/* Checks a name of the user's choice, which `what` describes. -E2BIG if it has more than `max` bytes. */
+int args_name_check(const char *what, const char *name, size_t max, struct error *error);
 
 /* Text as it is, or base64 under "<key>_base64"; *out holds *out_size bytes, caller frees. */
 int args_value(const json_t *args, uint8_t **out, size_t *out_size, struct error *error);

@@ -86,6 +86,14 @@ static const struct verb verbs[] = {
 	{"kv delete", true, MEMBERSHIP, verb_kv_delete},
 	{"kv list", false, CLUSTER, verb_kv_list},
 	{"kv watch", false, CLUSTER, verb_kv_watch},
+	{"node set", true, MEMBERSHIP, verb_node_set},
+	{"lock acquire", true, MEMBERSHIP, verb_lock_acquire},
+	{"lock renew", true, MEMBERSHIP, verb_lock_renew},
+	{"lock release", true, MEMBERSHIP, verb_lock_release},
+	{"lock list", false, CLUSTER, verb_lock_list},
+	{"event send", true, MEMBERSHIP, verb_event_send},
+	{"event list", false, ANYTHING, verb_event_list},
+	{"event watch", false, ANYTHING, verb_event_watch},
 };
 
 static const struct verb *find_verb(const char *name)
@@ -129,21 +137,21 @@ static void run_verb(struct client *client, const struct control_request *reques
 	client_status(client, &status);
 	const char *lacking = lacks(status.standing, verb->needs, &hint);
 	if (verb->writes && !client->may_write)
-		client_refuse(client, 1, "sudo essaim ...", what,
+		client_refuse(client, ERROR_PERMISSION_DENIED, "sudo essaim ...", what,
 		              "only root and members of group 'essaim' may change anything");
 	else if ((verb->run == verb_kv_get || verb->run == verb_kv_watch) && !client->may_write &&
 	         client->body->config.kv_readers == KV_READERS_GROUP)
-		client_refuse(client, 1, "sudo essaim ...", what,
+		client_refuse(client, ERROR_PERMISSION_DENIED, "sudo essaim ...", what,
 		              "only root and members of group 'essaim' may read values ('readers' in [kv] of essaim.conf)");
 	else if (lacking != NULL)
-		client_refuse(client, 1, hint, what, "%s", lacking);
+		client_refuse(client, ERROR_NOT_MEMBER, hint, what, "%s", lacking);
 	else
 		verb->run(client, request->args);
 }
 
 bool control_asks_master(const char *json, size_t size)
 {
-	static const char *const asks[] = {"op start", "op wait", "op cancel", "kv get", "kv put", "kv delete"};
+	static const char *const asks[] = {"op start", "op wait", "op cancel", "kv get", "kv put", "kv delete", "lock renew"};
 	struct control_request request;
 	struct error error;
 	bool found = false;
@@ -189,7 +197,7 @@ bool client_find_member(struct client *client, const char *name, struct member_v
 		return true;
 	char near[NEAR_NAMES_TEXT];
 	near_names(client->body->gossip, &now, name, near);
-	client_refuse(client, 1, "essaim node list", "no such node", "no member is called '%s'%s%s%s",
+	client_refuse(client, ERROR_NODE_NOT_FOUND, "essaim node list", "no such node", "no member is called '%s'%s%s%s",
 	              name, near[0] != '\0' ? "; is it " : "", near, near[0] != '\0' ? "?" : "");
 	return false;
 }

@@ -41,6 +41,11 @@ verb_run verb_node_list, verb_node_show, verb_node_keys, verb_cluster_show;
 verb_run verb_kv_get, verb_kv_put, verb_kv_delete;
 verb_run verb_token_create, verb_token_revoke, verb_node_remove, verb_node_rename, verb_leave;
 
+verb_run verb_node_set; /* requests_tags.c */
+verb_run verb_lock_acquire, verb_lock_renew, verb_lock_release, verb_lock_list; /* requests_locks.c */
+verb_run verb_event_send, verb_event_list, verb_event_watch; /* requests_events.c */
+verb_run verb_kv_watch; /* kv_watch.c */
+
 /* requests_cluster.c: the same, of the cluster itself */
 verb_run verb_cluster_set, verb_master_transfer, verb_master_position;
 

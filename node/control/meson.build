@@ -1,8 +1,12 @@
 node_sources += files(
+  'api_connection.c',
+  'api_head.c',
+  'api_routes.c',
   'control.c',
   'control_access.c',
   'control_client.c',
   'control_frame.c',
+  'control_refusal.c',
   'control_request.c',
   'control_verbs.c',
 )

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/ledger/expiry.h"
+#include "gossip/tags.h"
 #include "node/requests/backup_lines.h"
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
@@ -17,6 +19,7 @@
 struct backup_table_copy {
 	enum backup_table table;
 	struct kv_view *rows; /* by key; their bytes are in `room` */
+	instant *expiries;    /* of each row; 0: none */
 	size_t count, next;
 	uint8_t *room;
 };
@@ -36,6 +39,7 @@ void backup_free(struct backup *b)
 	for (int i = 0; i < 2; i++) {
 		free(b->tables[i].rows);
 		free(b->tables[i].room);
+		free(b->tables[i].expiries);
 	}
 	free(b);
 }
@@ -105,9 +109,12 @@ static void add_members(struct backup *b, const struct gossip *g)
 			continue;
 		node_id_format(m.id, id);
 		address_format(&m.address, address);
-		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:s, s:s}", "table", "member",
-		                                      "key", m.name, "id", id, "address", address,
-		                                      "role", role_name(m.role)));
+		json_t *row = json_pack("{s:s, s:s, s:s, s:s, s:s}", "table", "member", "key", m.name, "id", id,
+		                        "address", address, "role", role_name(m.role));
+		struct bytes tags = gossip_tags(g, m.id);
+		if (tags.size > 0)
+			json_object_set_new(row, "tags", json_stringn((const char *)tags.data, tags.size));
+		json_array_append_new(list, row);
 	}
 	add_sorted(b, list);
 }
@@ -132,7 +139,8 @@ static bool copy_rows(struct backup_table_copy *t, const struct gossip *g)
 	for (size_t i = 0; t->rows != NULL && i < t->count; i++)
 		size += t->rows[i].key.size + t->rows[i].value.size;
 	t->room = malloc(size + 1);
-	if (t->rows == NULL || t->room == NULL)
+	t->expiries = calloc(t->count + 1, sizeof *t->expiries);
+	if (t->rows == NULL || t->room == NULL || t->expiries == NULL)
 		return false;
 	uint8_t *at = t->room;
 	for (size_t i = 0; i < t->count; i++) {
@@ -141,6 +149,7 @@ static bool copy_rows(struct backup_table_copy *t, const struct gossip *g)
 		                      : gossip_kv(g, key, &t->rows[i]);
 		assert(there);
 		t->rows[i].key = key;
+		t->expiries[i] = registry ? 0 : gossip_kv_expiry(g, key);
 		copy_in(&at, &t->rows[i].key);
 		copy_in(&at, &t->rows[i].value);
 	}
@@ -190,9 +199,12 @@ static json_t *next_row(struct backup *b)
 		struct backup_table_copy *t = &b->tables[i];
 		if (t->next == t->count)
 			continue;
+		instant expires = t->expiries[t->next];
 		const struct kv_view *row = &t->rows[t->next++];
-		return backup_kv_json(t->table, &row->key, &row->value, row->version,
-		                      row->changed_wall);
+		json_t *line = backup_kv_json(t->table, &row->key, &row->value, row->version, row->changed_wall);
+		if (expires != 0)
+			json_object_set_new(line, "expires_ns", json_integer(expires));
+		return line;
 	}
 	return NULL;
 }

@@ -179,8 +179,12 @@ static int parse_row(const struct backup_check *check, const json_t *object, str
 	if (!engine && key_check((const uint8_t *)row->key, size, &why) < 0)
 		return complain(check, error, why.text);
 	row->address = json_string_value(json_object_get(object, "address"));
-	if (row->table == BACKUP_MEMBER)
+	if (row->table == BACKUP_MEMBER) {
+		const char *tags = json_string_value(json_object_get(object, "tags"));
+		row->value = text_bytes(tags != NULL ? tags : "");
 		return 0;
+	}
+	row->expires = json_integer_value(json_object_get(object, "expires_ns"));
 	row->version = (uint64_t)json_integer_value(version);
 	row->changed = json_integer_value(json_object_get(object, "changed_ns"));
 	bool versioned = row->table == BACKUP_KV || row->table == BACKUP_REGISTRY;

@@ -9,6 +9,8 @@
  *   {"table":"registry","key":"6f1f3c…","value_base64":"…","version":7,"changed_ns":1772366400…}
  *   {"rows":4,"checksum":"64 hex digits"}
  *
+ * A member with tags has "tags":"role=web\n", and a key with a TTL "expires_ns". Older releases skip both.
+ *
  *     HEAD --first line--> ROWS --last line--> WHOLE
  *
  * Invariants
@@ -54,7 +56,8 @@ struct backup_row {
 	const char *key;   /* borrowed from the line's object */
 	uint8_t name[KEY_MAX_SIZE]; /* BACKUP_REGISTRY: what `key` spells */
 	size_t name_size;
-	struct bytes value; /* all but BACKUP_MEMBER */
+	struct bytes value; /* of BACKUP_MEMBER: its tags */
+	instant expires;    /* BACKUP_KV; 0: never */
 	const char *address; /* BACKUP_MEMBER: where it was; NULL: the row does not say */
 	uint64_t version;  /* BACKUP_KV, BACKUP_REGISTRY */
 	instant changed;   /* the same: wall clock of its author */

@@ -12,6 +12,7 @@
 #include "node/random_bytes.h"
 #include "node/requests/locate.h"
 #include "node/store/data_folder.h"
+#include "node/upkeep/auto_join.h"
 #include "proto/registry.h"
 #include "proto/text.h"
 #include "proto/token.h"
@@ -55,6 +56,11 @@ bool client_may_form(struct client *client)
 {
 	struct status_view status;
 	client_status(client, &status);
+	if (auto_join_yield(client->body->auto_join)) {
+		client_refuse(client, 1, "the same command, in a few seconds", "this node is busy",
+		              "it is trying the hosts of 'join' in essaim.conf; if that fails, it pauses for a minute");
+		return false;
+	}
 	if (client->control->forming || status.standing == STANDING_JOINING) {
 		client_refuse(client, 1, "essaim status", "this node is busy",
 		              "another init, join or restore is under way");

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/ledger/expiry.h"
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
@@ -33,7 +34,7 @@ static json_t *render_kept(struct client *client, const struct answer *answer)
 
 static void refuse_missing(struct client *client)
 {
-	client_refuse(client, 1, "essaim kv list", "no such key", "'%s' does not exist",
+	client_refuse(client, ERROR_KEY_NOT_FOUND, "essaim kv list", "no such key", "'%s' does not exist",
 	              json_string_value(json_object_get(client->kept, "key")));
 }
 
@@ -125,10 +126,15 @@ void verb_kv_put(struct client *client, const json_t *args)
 	size_t size;
 	if (!take_key(client, args, &command) || !take_condition(client, args, &command))
 		return;
-	if (args_value(args, &value, &size, &error) < 0) {
-		client_usage(client, &error);
+	int status = args_ttl(args, KEY_TTL_MIN, KEY_TTL_MAX, &command.ttl, &error);
+	if (status == 0)
+		status = args_value(args, &value, &size, &error);
+	if (status != 0) {
+		client_invalid(client, status, &error);
 		return;
 	}
+	if (command.ttl != 0)
+		command.kind = COMMAND_KV_PUT_TTL;
 	command.value = (struct bytes){value, size};
 	client_ask(client, &command, render_version);
 	free(value);

@@ -59,9 +59,11 @@ static void begin(struct client *client)
 	step(client->body, &input, RESTORE_BEGIN);
 }
 
-/* Members are in the file for people: they join anew. */
+/* Members join anew; only their tags are restored. */
 static enum restore_table restored_as(enum backup_table table)
 {
+	if (table == BACKUP_MEMBER)
+		return RESTORE_TAGS;
 	if (table == BACKUP_REGISTRY)
 		return RESTORE_REGISTRY;
 	return table == BACKUP_KV ? RESTORE_KV : RESTORE_SETTING;
@@ -71,8 +73,9 @@ static void take_row(void *context, const struct backup_row *row)
 {
 	struct client *client = context;
 	struct input input = {.kind = INPUT_RESTORE};
-	if (row->table == BACKUP_MEMBER)
+	if (row->table == BACKUP_MEMBER && row->value.size == 0)
 		return;
+	input.restore.expires_wall = row->expires;
 	input.restore.table = restored_as(row->table);
 	input.restore.key = (struct bytes){(const uint8_t *)row->key, strlen(row->key)};
 	if (row->table == BACKUP_REGISTRY)

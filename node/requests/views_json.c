@@ -1,11 +1,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/ledger/expiry.h"
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "node/observe/checkup.h"
 #include "node/runner/hand_client.h"
+#include "node/upkeep/auto_join.h"
 #include "proto/text.h"
 #include "node/net/udp.h"
 
@@ -177,6 +179,11 @@ static void add_own(json_t *out, const struct client *client, const struct statu
 	json_object_update(out, own);
 	json_decref(own);
 	json_object_set_new(out, "hand", hand_json(client->body));
+	json_object_set_new(out, "position",
+	                    json_integer((json_int_t)ledger_position(status->generation.number, status->applied)));
+	const char *problem = auto_join_problem(client->body->auto_join);
+	if (problem != NULL)
+		json_object_set_new(out, "join_problem", json_string(problem));
 }
 
 void verb_status(struct client *client, const json_t *args)
@@ -307,11 +314,17 @@ void verb_kv_list(struct client *client, const json_t *args)
 		return;
 	}
 	json_t *list = json_array();
-	for (size_t i = 0; i < count; i++)
-		json_array_append_new(list, json_pack("{s:s%, s:I, s:I}", "key",
+	for (size_t i = 0; i < count; i++) {
+		char expires[WALL_TEXT_SIZE];
+		instant wall = gossip_kv_expiry(client->body->gossip, rows[i].key);
+		if (wall != 0)
+			wall_format(wall, expires);
+		json_array_append_new(list, json_pack("{s:s%, s:I, s:I, s:s*}", "key",
 		                                      (const char *)rows[i].key.data, rows[i].key.size,
 		                                      "version", (json_int_t)rows[i].version, "size",
-		                                      (json_int_t)rows[i].value.size));
+		                                      (json_int_t)rows[i].value.size, "expires",
+		                                      wall != 0 ? expires : NULL));
+	}
 	free(rows);
 	client_done(client, list);
 }

@@ -5,6 +5,7 @@
 #include "proto/codec_registry.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
+#include "node/requests/requests_tags.h"
 #include "proto/host.h"
 #include "proto/text.h"
 
@@ -95,6 +96,7 @@ static json_t *member_json(const struct gossip *g, const struct member_view *mem
 	                        "incarnation", (json_int_t)member->incarnation, "accusers",
 	                        accusers_json(g, member));
 	add_times(out, member);
+	json_object_set_new(out, "tags", tags_json(gossip_tags(g, member->id)));
 	json_object_set_new(out, "clone", clone_json(member));
 	json_object_set_new(out, "successor", id_or_null(member->successor));
 	json_object_set_new(out, "host", json_string(host_lot(g, member->id)));
@@ -156,6 +158,8 @@ json_t *views_versions(const struct gossip *g, const struct now *now)
 
 void verb_node_list(struct client *client, const json_t *args)
 {
+	if (!member_filter_check(client, args))
+		return;
 	const struct gossip *g = client->body->gossip;
 	json_t *list = json_array();
 	struct member_view member;
@@ -164,6 +168,8 @@ void verb_node_list(struct client *client, const json_t *args)
 	json_t *versions = views_versions(g, &now);
 	json_t *hosts = args_flag(args, "wide") ? views_hosts(g, &now, 0) : json_object();
 	for (uint32_t i = 0; gossip_member_at(g, &now, i, &member); i++) {
+		if (!member_filter_matches(g, &member, args))
+			continue;
 		json_t *row = member_json(g, &member);
 		json_t *version = json_object_get(versions, json_string_value(json_object_get(row, "id")));
 		json_object_set_new(row, "version", version != NULL ? json_incref(version) : json_null());

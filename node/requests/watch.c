@@ -8,6 +8,9 @@
 #include "node/control/control_client.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
+#include "node/events/cluster_events.h"
+#include "node/events/kv_watch.h"
+#include "node/requests/requests_locks.h"
 #include "actions/doctor/doctor.h"
 #include "proto/sentence.h"
 
@@ -93,12 +96,26 @@ static void keep(struct watch *watch, const struct event_kept *what)
 void watch_event(struct watch *watch, instant wall, const struct trace *trace)
 {
 	keep(watch, &(struct event_kept){.wall = wall, .trace = *trace});
+	cluster_events_check(watch->body->events, trace->subject);
+}
+
+static json_t *finding_for_handlers(const struct body *body, const struct finding *f)
+{
+	const struct code_info *info = code_info(f->code);
+	const char *about = gossip_name(body->gossip, f->about);
+	char what[SENTENCE_MAX], command[SENTENCE_MAX];
+	finding_sentence(f, body_name(body), about, what, sizeof what);
+	finding_command(f, body_name(body), about, command, sizeof command);
+	return json_pack("{s:s, s:s, s:o, s:s, s:s}", "code", info == NULL ? "UNKNOWN" : info->name, "severity",
+	                 severity_name(f->severity), "about", name_or_null(body, f->about), "what", what, "command",
+	                 command);
 }
 
 void watch_finding(struct watch *watch, instant wall, const struct finding *finding, bool over)
 {
 	keep(watch, &(struct event_kept){.wall = wall, .by_doctor = true, .over = over,
 	                                 .finding = *finding});
+	cluster_events_finding(watch->body->events, finding_for_handlers(watch->body, finding), over);
 }
 
 void verb_events(struct client *client, const json_t *args)
@@ -121,62 +138,29 @@ void verb_events(struct client *client, const json_t *args)
 		client_done(client, NULL);
 }
 
-/* ---- kv watch ---- */
-
-static bool prefix_matches(const struct client *client, struct bytes key)
-{
-	return key.size >= client->prefix_size &&
-	       memcmp(key.data, client->prefix, client->prefix_size) == 0;
-}
-
-static json_t *change_json(const struct effect *e)
-{
-	json_t *change = json_pack("{s:s%, s:I, s:I}", "key", (const char *)e->changed.key.data,
-	                           e->changed.key.size, "version", (json_int_t)e->changed.version,
-	                           "index", (json_int_t)e->changed.index);
-	if (e->changed.deleted)
-		json_object_set_new(change, "value", json_null());
-	else
-		json_set_value(change, e->changed.value.data, e->changed.value.size);
-	return change;
-}
+/* ---- changes of the ledger ---- */
 
 void watch_changed(struct watch *watch, const struct effect *effect)
 {
-	if (watch->body->control == NULL || effect->changed.kind != CHANGE_KEY)
-		return;
-	struct client *client;
-	TAILQ_FOREACH(client, &watch->body->control->clients, link) {
-		if (client->follow == FOLLOW_KV && prefix_matches(client, effect->changed.key))
-			client_event(client, change_json(effect));
+	struct body *body = watch->body;
+	switch (effect->changed.kind) {
+	case CHANGE_KEY:
+		kv_watch_changed(body, effect);
+		break;
+	case CHANGE_MEMBER:
+		cluster_events_check(body->events, effect->changed.node);
+		break;
+	case CHANGE_EVENT:
+		cluster_events_user(body->events, effect);
+		break;
+	case CHANGE_LOCK:
+		lock_wait_wake(body->control, effect->changed.version);
+		break;
 	}
 }
 
 void watch_missed(struct watch *watch)
 {
-	if (watch->body->control == NULL)
-		return;
-	struct client *client;
-	TAILQ_FOREACH(client, &watch->body->control->clients, link) {
-		if (client->follow == FOLLOW_KV)
-			client_refuse(client, 1, "start the watch again, then read the keys with 'essaim kv list'",
-			              "changes may have been missed",
-			              "this node caught up with the cluster in one step instead of change by change");
-	}
-}
-
-void verb_kv_watch(struct client *client, const json_t *args)
-{
-	const char *prefix = "";
-	struct error error;
-	if (args_text_optional(args, "prefix", &prefix, &error) < 0) {
-		client_usage(client, &error);
-		return;
-	}
-	client->prefix = strdup(prefix);
-	client->prefix_size = strlen(prefix);
-	if (client->prefix == NULL)
-		client_refuse(client, 1, NULL, "'kv watch' failed", "out of memory");
-	else
-		client_follow(client, FOLLOW_KV);
+	kv_watch_missed(watch->body);
+	cluster_events_missed(watch->body->events);
 }

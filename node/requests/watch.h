@@ -1,5 +1,5 @@
 /*
- * watch.h: who wants to be told: the last events, those who follow them, those who watch kv keys.
+ * watch.h: the decisions that `essaim events` shows. It also passes the core's changes on to node/events.
  *
  * Invariants: the ring holds the last EVENTS_KEPT events as they were taken (ids and numbers, not
  * text); a follower that does not read gets an error and is never waited for.
@@ -28,8 +28,6 @@ void watch_changed(struct watch *watch, const struct effect *effect);
 /* EFFECT_ROWS: keys may have changed without an EFFECT_CHANGED. Ends every `kv watch` with an error. */
 void watch_missed(struct watch *watch);
 
-/* The verbs `events` and `kv watch`. */
 void verb_events(struct client *client, const json_t *args);
-void verb_kv_watch(struct client *client, const json_t *args);
 
 #endif

@@ -1,4 +1,6 @@
 node_sources += files(
+  'auto_join.c',
+  'config_tags.c',
   'definition_sync.c',
   'drbd_upkeep.c',
   'host_back.c',

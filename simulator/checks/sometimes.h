@@ -53,6 +53,8 @@
 	S(UPGRADED, "a node of the version before was upgraded")                                   \
 	S(VERSIONS_MIXED, "three wire versions were spoken at once")                               \
 	S(JOINED_MIXED, "somebody joined while several were")                                      \
+	S(LOCK_EXPIRED, "a lock passed on without a release")                                      \
+	S(LOCK_KEPT, "a holder kept its lock across a change of master")                           \
 	S(LEDGER_FULL, "a write was refused because the ledger was full")                          \
 	S(RELAYED, "two members reached each other through a third")                               \
 	S(LEVEL_RAISED, "the last of them was, and the level rose")                                \

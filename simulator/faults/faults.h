@@ -78,6 +78,7 @@ struct world_settings;
 	/* conditions of a whole run */                                                            \
 	KIND(FAST, "fast")               /* exit notices, early replies and changing HA times */   \
 	KIND(RELAY, "relay")             /* always drawn: members relay around cut links */        \
+	KIND(LOCKS, "locks")             /* clients compete for a lock: lockers.h */               \
 	KIND(TINY_LIMITS, "tiny-limits") /* each node has another tiny ledger, and values are large */
 
 enum fault_kind {

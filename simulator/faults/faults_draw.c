@@ -153,6 +153,13 @@ static uint64_t fast_drawn(const struct world_settings *settings)
 	return prng_below(&dice, 8) != 0 ? (uint64_t)1 << FAULT_FAST : 0;
 }
 
+static uint64_t locks_drawn(const struct world_settings *settings)
+{
+	struct prng dice;
+	dice_seed(&dice, settings->seed, DICE_LOCKS);
+	return prng_below(&dice, 3) == 0 ? (uint64_t)1 << FAULT_LOCKS : 0;
+}
+
 static uint64_t torn_drawn(const struct world_settings *settings)
 {
 	struct prng dice;
@@ -187,6 +194,7 @@ uint64_t faults_swarm_of(const struct world_settings *settings, struct prng *dic
 	swarm |= fast_drawn(settings);
 	if (settings->beyond)
 		swarm |= beyond;
+	swarm |= locks_drawn(settings);
 	swarm |= operations_drawn(settings) | torn_drawn(settings);
 	swarm |= relay_drawn(settings) | tiny_limits_drawn(settings, swarm);
 	return settings->kinds ? swarm & settings->kinds : swarm;

@@ -32,6 +32,8 @@ static void plan_next(struct world *w)
 void clients_begin(struct world *w)
 {
 	w->clients.active = true;
+	if (faults_on(&w->faults, FAULT_LOCKS))
+		lockers_begin(w);
 	plan_next(w);
 }
 

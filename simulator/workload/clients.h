@@ -11,6 +11,7 @@
 
 #include "gossip/gossip.h"
 #include "gossip/prng.h"
+#include "simulator/workload/lockers.h"
 
 struct world;
 struct machine;
@@ -42,6 +43,7 @@ struct client {
 struct clients {
 	struct prng dice;
 	struct client list[CLIENTS_MAX];
+	struct lockers lockers;
 	uint64_t numbers, values;
 	duration pace; /* mean time between two new requests */
 	bool active;

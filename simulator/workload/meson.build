@@ -2,6 +2,7 @@ simulator_sources += files(
   'clients.c',
   'guest_host.c',
   'guests.c',
+  'lockers.c',
   'operations.c',
   'operators.c',
   'people.c',

@@ -12,7 +12,7 @@
 #include "proto/words.h"
 
 enum dice_stream { DICE_FAST = 25,
-                   DICE_WORLD = 1, DICE_FAULTS = 2, DICE_CLIENTS = 3, DICE_PEOPLE = 4,
+                   DICE_WORLD = 1, DICE_FAULTS = 2, DICE_CLIENTS = 3, DICE_PEOPLE = 4, DICE_LOCKS = 26,
                    DICE_INSIDERS = 5, DICE_MACHINE = 6, DICE_OPERATIONS = 7, DICE_TORN = 8, DICE_LIMITS = 12,
                    DICE_RELAY = 13 };
 

@@ -145,7 +145,10 @@ static void dispatch(struct world *w, struct event *event)
 		faults_due(w, event->number);
 		break;
 	case EVENT_CLIENT:
-		clients_due(w);
+		if (event->number >= LOCKERS_CLIENT)
+			lockers_due(w, event->number);
+		else
+			clients_due(w);
 		break;
 	case EVENT_PERSON:
 		if (event->number == UINT64_MAX)
@@ -368,6 +371,8 @@ void world_answered(struct world *w, struct machine *m, uint64_t client,
 		operators_answered(w, m, client, answer);
 	else if (client >= PEOPLE_CLIENT && client != ASKED_CLIENT)
 		people_answered(w, client, answer);
+	else if (client >= LOCKERS_CLIENT && client != ASKED_CLIENT)
+		lockers_answered(w, client, answer);
 	else if (client != ASKED_CLIENT)
 		clients_answered(w, client, answer);
 	else if (w->asked.pending && w->asked.node == m->index)

@@ -21,6 +21,8 @@ fuzz_targets = {
   'host_certificate': {'deps': [proto, declare_dependency(sources: files('../../node/cli/add/host_certificate.c'))]},
   'disk_image': {'deps': [actions]},
   'disk_list': {'deps': [node]},
+  'api': {'deps': [node]},
+  'tags': {'deps': [proto]},
 }
 
 foreach name, target : fuzz_targets

@@ -15,7 +15,9 @@
 	{
 		.noun = "kv", .verb = "put", .writes = true, .verify = "essaim kv get --json",
 		.arguments = {KEY, {.word = "VALUE", .key = "value"}},
-		.options = {IF_VERSION},
+		.options = {IF_VERSION,
+			    {"ttl", "DURATION", "ttl_ms", OPTION_DURATION, NULL,
+			     "delete the key after this time, unless it is written again"}},
 		.summary = "set a key, on any node",
 		.help = "VALUE is at most 64 KiB; '-' reads it from standard input, byte for\n"
 			"byte. If it begins with '--', put '--' before it. With --if-version\n"
@@ -25,7 +27,8 @@
 			"read them, unless that node's essaim.conf has 'readers = group' in [kv].",
 		.examples = {{"essaim kv put motd 'back at noon'", NULL},
 			     {"essaim kv put motd - < /etc/motd", "from a file"},
-			     {"essaim kv put lock mine --if-version 0", "only if nobody has it"}},
+			     {"essaim kv put owner n1 --if-version 0", "only if it does not exist"},
+			     {"essaim kv put alive/n1 yes --ttl 30s", "deleted after 30 seconds"}},
 		.prepare = prepare_put, .show = show_put,
 	},
 	{
@@ -50,12 +53,17 @@
 	{
 		.noun = "kv", .verb = "watch", .follows = true,
 		.arguments = {PREFIX},
+		.options = {{"after", "POSITION", "after", OPTION_NUMBER, NULL,
+			     "begin with the first change after this position"}},
 		.summary = "print each change of a key as this node learns of it",
 		.help = "Goes on until Ctrl-C. With --json each change is one line; the value\n"
 			"is null when the key was deleted.\n\n"
-			"It exits with 1 if it cannot show every change: when this node catches\n"
-			"up from a snapshot, or when the output is read too slowly. Start it\n"
-			"again, then read the keys.",
-		.examples = {{"essaim kv watch web/", NULL}},
+			"To resume, on any node, give --after the field 'position' of the last\n"
+			"change, or of 'essaim status --json'.\n\n"
+			"It exits with 1 if it cannot show every change: when the position is too\n"
+			"old, when this node catches up from a snapshot, or when the output is\n"
+			"read too slowly. Start it again without --after, then read the keys.",
+		.examples = {{"essaim kv watch web/", NULL},
+			     {"essaim kv watch web/ --after 4711 --json", "resume"}},
 		.prepare = prepare_watch, .show = show_change,
 	},

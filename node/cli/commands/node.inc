@@ -2,7 +2,10 @@
 	{
 		.noun = "node", .verb = "list", .bare = true,
 		.options = {{"wide", NULL, "wide", OPTION_FLAG, NULL,
-			     "also the versions, and what each machine is and how full and busy"}},
+			     "also the versions, and what each machine is and how full and busy"},
+			    {"tag", "KEY[=VALUE]", "tag", OPTION_MANY, NULL,
+			     "only members with this tag; if repeated, with all of them"},
+			    {"state", "A,B", "state", OPTION_LIST, NULL, "only members in one of these states"}},
 		.summary = "all members: state, duty, address, since when, accused by whom",
 		.help = "STATE is this node's opinion: reachable, suspect, unreachable, unknown\n"
 			"(never heard since the daemon started), left or removed. DUTY is\n"
@@ -10,8 +13,24 @@
 			"daemon was started. Below the table stands why a node is not\n"
 			"reachable, and who says so.",
 		.examples = {{"essaim node", "the same: list is the default"},
-			     {"essaim node list --wide", "before and after an upgrade"}},
+			     {"essaim node list --wide", "before and after an upgrade"},
+			     {"essaim node list --tag role=web --state reachable", NULL}},
 		.show = show_nodes,
+	},
+	{
+		.noun = "node", .verb = "set", .writes = true, .verify = "essaim node list",
+		.arguments = {NODE_NAME},
+		.options = {{"tag", "KEY=VALUE", "tag", OPTION_MANY, NULL, "set a tag; repeat the option for more"},
+			    {"untag", "KEY", "untag", OPTION_LIST, NULL, "remove a tag; may be repeated"},
+			    DRY_RUN},
+		.summary = "set or remove tags of a member",
+		.help = "Tags are stored in the ledger, so the member may be unreachable. A key\n"
+			"has up to 63 letters, digits and - _ . /, and a value up to 255 bytes.\n"
+			"All tags of a member may take 1024 bytes. They can also be set by 'tags'\n"
+			"in essaim.conf; the latest change of a tag wins.",
+		.examples = {{"essaim node set n2 --tag role=web --tag port=8080", NULL},
+			     {"essaim node set n2 --untag role", NULL}},
+		.show = show_tags_set,
 	},
 	{
 		.noun = "node", .verb = "show",

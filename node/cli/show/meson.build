@@ -8,6 +8,7 @@ cli_sources += files(
   'show_node.c',
   'show_operation.c',
   'show_page.c',
+  'show_scripting.c',
   'show_status.c',
   'show_storage.c',
   'show_token.c',

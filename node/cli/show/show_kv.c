@@ -36,13 +36,18 @@ void show_put(const struct invocation *in, const json_t *result)
 
 void show_keys(const struct invocation *in, const json_t *result)
 {
-	static const struct column columns[] = {
-	    {"KEY", COLUMN_TEXT}, {"VERSION", COLUMN_NUMBER}, {"SIZE", COLUMN_NUMBER}, {0}};
+	struct column columns[] = {
+	    {"KEY", COLUMN_TEXT}, {"VERSION", COLUMN_NUMBER}, {"SIZE", COLUMN_NUMBER}, {0}, {0}};
 	size_t i;
 	json_t *row;
 	if (json_array_size(result) == 0) {
 		printf("No keys.\n");
 		return;
+	}
+	json_array_foreach(result, i, row)
+	{
+		if (json_member(row, "expires") != NULL)
+			columns[3] = (struct column){"EXPIRES", COLUMN_WORD};
 	}
 	struct libscols_table *table = table_begin(columns);
 	json_array_foreach(result, i, row)
@@ -50,7 +55,8 @@ void show_keys(const struct invocation *in, const json_t *result)
 		char version[24], size[HUMAN_SIZE];
 		snprintf(version, sizeof version, "%lld", (long long)json_number(row, "version"));
 		human_size(json_number(row, "size"), size);
-		table_row(table, (const char *const[]){json_text(row, "key"), version, size});
+		table_row(table, (const char *const[]){json_text(row, "key"), version, size,
+						       json_member(row, "expires") ? json_text(row, "expires") : "-"});
 	}
 	table_end(table);
 }

@@ -1,5 +1,6 @@
 #include "node/cli/human.h"
 #include "node/cli/json.h"
+#include "node/cli/scripting.h"
 #include "node/cli/show/show.h"
 #include "node/cli/table.h"
 
@@ -114,7 +115,7 @@ static void add_node(struct libscols_table *table, const json_t *member)
 	table_row(table, (const char *const[]){row.name, json_text(member, "state"),
 					       json_text(member, "role"), duty(member),
 					       json_text(member, "address"), row.incarnation,
-					       show_duration(member, "since_ms")});
+					       show_duration(member, "since_ms"), show_tags(member)});
 }
 
 static void add_wide(struct libscols_table *table, const json_t *member)
@@ -125,21 +126,26 @@ static void add_wide(struct libscols_table *table, const json_t *member)
 	table_row(table, (const char *const[]){row.name, json_text(member, "state"),
 					       json_text(member, "role"), duty(member),
 					       *version ? version : "?", row.wire,
-					       json_text(member, "address"), row.incarnation});
+					       json_text(member, "address"), row.incarnation, show_tags(member)});
 }
 
-static struct libscols_table *begin_nodes(bool wide)
+static struct libscols_table *begin_nodes(const json_t *members, bool wide)
 {
-	static const struct column columns[] = {
+	struct column tags = {0}; /* The column appears only if a member has tags. */
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		if (json_object_size(json_member(json_array_get(members, i), "tags")) > 0)
+			tags = (struct column){"TAGS", COLUMN_TEXT};
+	}
+	const struct column columns[] = {
 	    {"NAME", COLUMN_TEXT},    {"STATE", COLUMN_WORD},
 	    {"ROLE", COLUMN_WORD},    {"DUTY", COLUMN_WORD},
 	    {"ADDRESS", COLUMN_TEXT}, {"INC", COLUMN_NUMBER},
-	    {"SINCE", COLUMN_NUMBER}, {0},
+	    {"SINCE", COLUMN_NUMBER}, tags, {0},
 	};
-	static const struct column all[] = {
+	const struct column all[] = {
 	    {"NAME", COLUMN_TEXT},    {"STATE", COLUMN_WORD},   {"ROLE", COLUMN_WORD},
 	    {"DUTY", COLUMN_WORD},    {"VERSION", COLUMN_WORD}, {"WIRE", COLUMN_WORD},
-	    {"ADDRESS", COLUMN_TEXT}, {"INC", COLUMN_NUMBER},   {0},
+	    {"ADDRESS", COLUMN_TEXT}, {"INC", COLUMN_NUMBER},   tags, {0},
 	};
 	return table_begin(wide ? all : columns);
 }
@@ -150,12 +156,16 @@ void show_nodes(const struct invocation *in, const json_t *result)
 	json_t *member;
 	char why[512];
 	bool self = false;
+	if (json_array_size(result) == 0 && (json_member(in->args, "tag") || json_member(in->args, "state"))) {
+		printf("No member matches.\n");
+		return;
+	}
 	if (json_array_size(result) == 0) {
 		printf("No members: this node belongs to no cluster yet (essaim init, essaim "
 		       "join).\n");
 		return;
 	}
-	struct libscols_table *table = begin_nodes(in->wide);
+	struct libscols_table *table = begin_nodes(result, in->wide);
 	json_array_foreach(result, i, member)
 	{
 		if (json_member(member, "successor") != NULL && !in->wide)
@@ -284,6 +294,8 @@ void show_node(const struct invocation *in, const json_t *node)
 		   show_duration(node, "since_ms"));
 	show_field("role", "%s", json_text(node, "role"));
 	show_field("duty", "%s", duty(node));
+	if (json_object_size(json_member(node, "tags")) > 0)
+		show_field("tags", "%s", show_tags(node));
 	show_field("incarnation", "%lld", (long long)json_number(node, "incarnation"));
 	show_field("wire", "versions %lld to %lld",
 		   (long long)json_integer_value(json_array_get(wire, 0)),

@@ -42,6 +42,8 @@ static void show_blank(const json_t *status)
 	printf("  essaim init                           found a new cluster\n");
 	printf("  essaim join ADDRESS... --token TOKEN  join one; a member makes the token with\n");
 	printf("                                        essaim token create\n");
+	if (*json_text(status, "join_problem"))
+		show_notice("it keeps trying to join, as essaim.conf says: %s", json_text(status, "join_problem"));
 	if (json_truth(status, "disk_failed"))
 		show_notice("its disk fails: see the daemon's log");
 }

@@ -1,0 +1,62 @@
+/* Locks and events: rows of the table in node/cli/commands.c. */
+	{
+		.noun = "lock", .verb = "list", .bare = true,
+		.summary = "the locks, with their holders and waiters",
+		.help = "Shows this node's copy of the ledger. Waiters are listed in the order\n"
+			"in which they get the lock.",
+		.examples = {{"essaim lock list", NULL}},
+		.show = show_locks,
+	},
+	{
+		.noun = "lock", .verb = "run", .writes = true, .verify = "essaim lock list",
+		.arguments = {{.word = "NAME", .key = "name"},
+			      {.word = "COMMAND", .key = "command", .count = ARGUMENT_MANY}},
+		.options = {{"ttl", "DURATION", "ttl_ms", OPTION_DURATION, "5s",
+			     "how long the lock lasts without a renewal: 1s to 1h"},
+			    {"no-wait", NULL, "no_wait", OPTION_FLAG, NULL, "exit with 75 if the lock is held"}},
+		.summary = "run a command while holding a cluster-wide lock",
+		.help = "Waits for the lock, runs COMMAND and exits with its exit code. Put '--'\n"
+			"before COMMAND. The variable ESSAIM_FENCE holds a number that is larger\n"
+			"than that of every earlier holder. The wait has no limit unless\n"
+			"--timeout is given; the exit code is 75 if the lock is still held then.\n\n"
+			"If the lock cannot be renewed, a supervisor process sends SIGTERM to the\n"
+			"command's process group after nine tenths of the TTL, and SIGKILL at its\n"
+			"end, before anyone else can get the lock. The exit code is 76 then. If\n"
+			"the supervisor itself is killed or paused, only ESSAIM_FENCE protects.",
+		.examples = {{"essaim lock run upgrade -- apt-get -y upgrade", "one node at a time"},
+			     {"essaim lock run report --no-wait -- ./report", "unless it is running"}},
+		.perform = lock_run_perform,
+	},
+	{
+		.noun = "event", .verb = "list", .bare = true,
+		.options = {{"lines", "N", "lines", OPTION_NUMBER, "50", "the last N events"}},
+		.summary = "recent events, as this node's handlers get them",
+		.help = "Handlers are the executables in /etc/essaim/hooks/event.d. Each gets\n"
+			"every event as JSON on standard input. The types are start, member-join,\n"
+			"member-leave, member-fail, member-return, member-update, master-change,\n"
+			"finding-open, finding-close, user and missed. For the protocol's own\n"
+			"decisions, see 'essaim events'.",
+		.examples = {{"essaim event list --json", NULL}},
+		.show = show_cluster_events,
+	},
+	{
+		.noun = "event", .verb = "watch", .follows = true,
+		.summary = "print each event as it happens",
+		.help = "Begins with the event 'start' and goes on until Ctrl-C. With --json each\n"
+			"event is one line. Exits with 1 if the daemon stops, or if the output is\n"
+			"read too slowly.",
+		.examples = {{"essaim event watch --json", NULL}},
+		.show = show_cluster_event,
+	},
+	{
+		.noun = "event", .verb = "send", .writes = true, .verify = "essaim event list",
+		.arguments = {{.word = "NAME", .key = "name"},
+			      {.word = "PAYLOAD", .key = "payload", .count = ARGUMENT_OPTIONAL}},
+		.options = {DRY_RUN},
+		.summary = "deliver an event to the handlers of all members",
+		.help = "PAYLOAD is text of at most 16 KiB; '-' reads it from standard input.\n"
+			"Sending needs a master, and all members get events in the same order.\n"
+			"The command does not wait for the handlers.",
+		.examples = {{"essaim event send deploy v1.4.2", NULL}},
+		.prepare = prepare_event, .show = show_event_sent,
+	},

@@ -1,0 +1,213 @@
+/*
+ * `essaim lock run`: acquires the lock, starts the supervisor, and renews until that exits.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "node/body_clock.h"
+#include "node/cli/client.h"
+#include "node/cli/json.h"
+#include "node/cli/lock_supervisor.h"
+#include "node/cli/scripting.h"
+#include "node/cli/spinner.h"
+#include "proto/lock.h"
+
+/* Apart from essaim's other exit codes and those of most commands. 75 is EX_TEMPFAIL. */
+#define EXIT_LOCK_HELD 75
+#define EXIT_LOCK_LOST 76
+
+#define REQUEST_MS 2000 /* Signals are passed on only between two requests. */
+#define RETRY_MS 50
+#define GRACE_PER_TTL 10
+
+struct lock {
+	const struct invocation *in;
+	json_t *grant; /* {name, ticket, fence, ttl_ms} */
+	duration ttl;
+	struct deadline deadline;
+};
+
+static int ask(const struct lock *lock, const char *verb, int timeout_ms, struct failure *f)
+{
+	struct exchange x = {.socket = lock->in->globals->socket,
+	                     .verb = verb,
+	                     .args = lock->grant,
+	                     .timeout_ms = timeout_ms};
+	json_t *result;
+	int code = client_exchange(&x, &result, f);
+	json_decref(result);
+	return code;
+}
+
+/* The TTL counts from before the request, however late the answer comes. */
+static int renew(struct lock *lock, int timeout_ms, struct failure *f)
+{
+	struct now now;
+	body_clock_read(&now);
+	int code = ask(lock, "lock renew", timeout_ms, f);
+	if (code == CODE_DONE)
+		lock->deadline = deadline_in(&now, lock->ttl);
+	return code;
+}
+
+static bool is_fresh(const struct lock *lock)
+{
+	struct now now;
+	body_clock_read(&now);
+	return deadline_due_at(&lock->deadline, &now) - now.boot > lock->ttl / 2;
+}
+
+static int wait_for_grant(struct lock *lock, int64_t until_ms, struct failure *f)
+{
+	const struct invocation *in = lock->in;
+	json_t *args = json_pack("{s:s, s:I}", "name", json_text(in->args, "name"), "ttl_ms",
+	                         json_number(in->args, "ttl_ms"));
+	int64_t left_ms = until_ms - monotonic_ms();
+	bool limited = in->globals->timeout_given || json_truth(in->args, "no_wait");
+	if (limited)
+		json_object_set_new(args, "wait_ms", json_integer(left_ms > 0 ? left_ms : 0));
+	struct exchange x = {.socket = in->globals->socket,
+	                     .verb = "lock acquire",
+	                     .args = args,
+	                     .timeout_ms = in->globals->timeout_ms,
+	                     .endless = !limited};
+	json_decref(lock->grant);
+	int code = client_exchange(&x, &lock->grant, f);
+	json_decref(args);
+	return code;
+}
+
+/* The grant's age is unknown after a wait, so the first deadline comes from a renewal. */
+static int acquire(struct lock *lock, struct failure *f)
+{
+	int timeout_ms = lock->in->globals->timeout_ms, code;
+	int64_t until_ms = json_truth(lock->in->args, "no_wait") ? 0 : monotonic_ms() + timeout_ms;
+	do {
+		code = wait_for_grant(lock, until_ms, f);
+		while (code == CODE_DONE && !is_fresh(lock))
+			code = renew(lock, timeout_ms, f);
+	} while (code != CODE_DONE && failure_is(f, ERROR_LOCK_LOST));
+	if (code == CODE_DONE)
+		*f = (struct failure){0};
+	else if (failure_is(f, ERROR_LOCK_HELD))
+		f->code = EXIT_LOCK_HELD;
+	return f->code;
+}
+
+static int fail_lost(struct failure *f, const char *why)
+{
+	failure_set(f, EXIT_LOCK_LOST, "the command was stopped", why);
+	failure_hint(f, "essaim status");
+	return failure_name(f, ERROR_LOCK_LOST);
+}
+
+/* The supervisor releases the lock, because it outlives a client that is killed. */
+static _Noreturn void become_supervisor(const struct lock *lock, int channel, int signals)
+{
+	const json_t *words = json_object_get(lock->in->args, "command");
+	char **command = calloc(json_array_size(words) + 1, sizeof *command), fence[24];
+	struct failure f = {0};
+	snprintf(fence, sizeof fence, "%lld", (long long)json_number(lock->grant, "fence"));
+	if (command == NULL || setenv("ESSAIM_FENCE", fence, 1) < 0 ||
+	    setenv("ESSAIM_LOCK", json_text(lock->grant, "name"), 1) < 0)
+		_exit(CODE_FAILED);
+	for (size_t i = 0; i < json_array_size(words); i++)
+		command[i] = (char *)json_string_value(json_array_get(words, i));
+	int code = lock_supervise(&(struct supervision){command, channel, signals, lock->deadline,
+	                                                lock->ttl / GRACE_PER_TTL});
+	if (code == SUPERVISOR_STOPPED) {
+		fail_lost(&f, "its lock was not renewed in time");
+		code = failure_print(&f, lock->in->globals->json);
+		fflush(stdout);
+	}
+	ask(lock, "lock release", REQUEST_MS, &f); /* If this fails, the lock expires. */
+	_exit(code);
+}
+
+/* Returns the supervisor's wait status. */
+static int keep_renewing(struct lock *lock, pid_t supervisor, int channel, int signals)
+{
+	int period_ms = (int)(lock->ttl / LOCK_RENEWALS_PER_TTL / MILLISECOND), status = 0;
+	int64_t next_ms = monotonic_ms() + period_ms;
+	while (waitpid(supervisor, &status, WNOHANG) == 0) {
+		struct signalfd_siginfo info;
+		struct failure f = {0};
+		int64_t now_ms = monotonic_ms();
+		if (read(signals, &info, sizeof info) == sizeof info) {
+			kill(supervisor, (int)info.ssi_signo);
+		} else if (now_ms < next_ms) {
+			poll(&(struct pollfd){signals, POLLIN, 0}, 1, (int)(next_ms - now_ms));
+		} else if (renew(lock, REQUEST_MS, &f) == CODE_DONE) {
+			send(channel, &lock->deadline, sizeof lock->deadline, MSG_DONTWAIT);
+			next_ms = now_ms + period_ms;
+		} else {
+			if (failure_is(&f, ERROR_LOCK_LOST))
+				shutdown(channel, SHUT_WR);
+			next_ms = now_ms + RETRY_MS;
+		}
+	}
+	return status;
+}
+
+/* Signals that were ignored, as under nohup, stay ignored. */
+static int catch_signals(void)
+{
+	static const int caught[] = {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2};
+	struct sigaction action;
+	sigset_t set;
+	signal(SIGCHLD, SIG_DFL);
+	sigemptyset(&set);
+	for (size_t i = 0; i < sizeof caught / sizeof caught[0]; i++) {
+		if (sigaction(caught[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+			sigaddset(&set, caught[i]);
+	}
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+}
+
+static void kill_orphaned_group(int channel)
+{
+	pid_t group;
+	ssize_t got = recv(channel, &group, sizeof group, MSG_DONTWAIT);
+	if (got < 0 &&
+	    errno == ECONNRESET) /* reported once, if the supervisor left a deadline unread */
+		got = recv(channel, &group, sizeof group, MSG_DONTWAIT);
+	if (got == sizeof group)
+		kill(-group, SIGKILL);
+}
+
+/* The descriptors stay open, since the program ends after this. */
+static int hold(struct lock *lock, struct failure *f)
+{
+	int channel[2], signals = catch_signals();
+	pid_t supervisor = -1;
+	if (signals >= 0 && socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) == 0)
+		supervisor = fork();
+	if (supervisor < 0)
+		return failure_set(f, CODE_FAILED, "cannot start the command", strerror(errno));
+	close(channel[supervisor == 0 ? 0 : 1]);
+	if (supervisor == 0)
+		become_supervisor(lock, channel[1], signals);
+	int status = keep_renewing(lock, supervisor, channel[0], signals);
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status);
+	kill_orphaned_group(channel[0]);
+	return fail_lost(f, "its supervisor was killed; the lock will expire");
+}
+
+int lock_run_perform(struct invocation *in, struct failure *f)
+{
+	struct lock lock = {.in = in, .ttl = json_number(in->args, "ttl_ms") * MILLISECOND};
+	int code = acquire(&lock, f);
+	if (code == CODE_DONE)
+		code = hold(&lock, f);
+	json_decref(lock.grant);
+	return code;
+}

@@ -1,0 +1,160 @@
+#include "node/cli/lock_supervisor.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "node/body_clock.h"
+
+#define SLEEP_MAX (100 * MILLISECOND) /* poll() counts on neither clock of a deadline */
+#define EXIT_CANNOT_RUN 126
+#define EXIT_NOT_FOUND 127
+
+struct job {
+	pid_t group;
+	bool exited, stopping;
+	int status;
+};
+
+static duration time_left(const struct supervision *s)
+{
+	struct now now;
+	body_clock_read(&now);
+	return deadline_due_at(&s->deadline, &now) - now.boot;
+}
+
+/* In a pipeline the terminal stays with the shell's job, where a pager may need it. */
+static bool may_pass_terminal(void)
+{
+	struct stat out;
+	return tcgetpgrp(STDIN_FILENO) == getpgrp() && fstat(STDOUT_FILENO, &out) == 0 &&
+	       !S_ISFIFO(out.st_mode);
+}
+
+static _Noreturn void become_command(const struct supervision *s, pid_t supervisor, bool foreground)
+{
+	pid_t self = getpid();
+	sigset_t none;
+	setpgid(0, 0);
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != supervisor || send(s->channel, &self, sizeof self, 0) < 0)
+		_exit(EXIT_CANNOT_RUN);
+	if (foreground) {
+		tcsetpgrp(STDIN_FILENO, self);
+		signal(SIGTSTP,
+		       SIG_IGN); /* The shell would not notice, and the lock would stay held. */
+	}
+	signal(SIGPIPE, SIG_DFL);
+	signal(SIGTTOU, SIG_DFL);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	execvp(s->command[0], s->command);
+	int code = errno;
+	fprintf(stderr, "essaim: cannot run '%s': %s\n", s->command[0], strerror(code));
+	_exit(code == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN);
+}
+
+/* Returns whether the group still has a process. */
+static bool reap(struct job *job)
+{
+	int status;
+	for (pid_t child; (child = waitpid(-1, &status, WNOHANG)) > 0;) {
+		if (child == job->group) {
+			job->exited = true;
+			job->status = status;
+		}
+	}
+	return !job->exited || kill(-job->group, 0) == 0 || errno != ESRCH;
+}
+
+static void signal_group(const struct job *job, int number)
+{
+	kill(-job->group, number);
+	if (!job->exited && getpgid(job->group) != job->group)
+		kill(job->group, number);
+	kill(-job->group, SIGCONT);
+}
+
+static void begin_stop(struct supervision *s, struct job *job)
+{
+	struct now now;
+	body_clock_read(&now);
+	if (time_left(s) > s->grace)
+		s->deadline = deadline_in(&now, s->grace);
+	job->stopping = true;
+	signal_group(job, SIGTERM);
+}
+
+/* Returns false if no further deadline will come. */
+static bool read_deadlines(struct supervision *s)
+{
+	struct deadline next;
+	ssize_t got;
+	while ((got = recv(s->channel, &next, sizeof next, MSG_DONTWAIT)) == sizeof next)
+		s->deadline = next;
+	return got < 0 && errno == EAGAIN;
+}
+
+static void sleep_and_forward(const struct supervision *s, const struct job *job)
+{
+	struct pollfd waited[] = {{s->signals, POLLIN, 0}, {s->channel, POLLIN, 0}};
+	struct signalfd_siginfo info;
+	duration wait = time_left(s) - (job->stopping ? 0 : s->grace);
+	wait = wait > SLEEP_MAX ? SLEEP_MAX : wait < MILLISECOND ? MILLISECOND : wait;
+	poll(waited, job->stopping ? 1 : 2, (int)(wait / MILLISECOND));
+	while (read(s->signals, &info, sizeof info) == sizeof info) {
+		if (info.ssi_signo != SIGCHLD)
+			signal_group(job, (int)info.ssi_signo);
+	}
+}
+
+static int watch(struct supervision *s, struct job *job)
+{
+	bool lost = false;
+	while (reap(job)) {
+		/* Processes that the command leaves behind must not outlive the lock either. */
+		if (!job->stopping &&
+		    (job->exited || !read_deadlines(s) || time_left(s) <= s->grace)) {
+			lost = !job->exited;
+			begin_stop(s, job);
+		}
+		if (job->stopping && time_left(s) <= 0)
+			signal_group(job, SIGKILL);
+		sleep_and_forward(s, job);
+	}
+	if (lost)
+		return SUPERVISOR_STOPPED;
+	return WIFSIGNALED(job->status) ? 128 + WTERMSIG(job->status) : WEXITSTATUS(job->status);
+}
+
+int lock_supervise(struct supervision *s)
+{
+	bool foreground = may_pass_terminal();
+	pid_t client_group = getpgrp(), self = getpid();
+	prctl(PR_SET_NAME, "lock-supervisor"); /* `killall essaim` must not end it. */
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	signal(SIGTTOU, SIG_IGN);
+	setpgid(0, 0);
+	if (time_left(s) <= s->grace)
+		return SUPERVISOR_STOPPED;
+	struct job job = {.group = fork()};
+	if (job.group == 0)
+		become_command(s, self, foreground);
+	if (job.group < 0) {
+		fprintf(stderr, "essaim: cannot run '%s': %s\n", s->command[0], strerror(errno));
+		return EXIT_CANNOT_RUN;
+	}
+	setpgid(job.group, job.group);
+	int code = watch(s, &job);
+	if (foreground && tcgetpgrp(STDIN_FILENO) == job.group)
+		tcsetpgrp(STDIN_FILENO, client_group);
+	return code;
+}

@@ -1,0 +1,19 @@
+/*
+ * handler_spawn.h: starts one event handler, in a process group of its own.
+ */
+#ifndef ESSAIM_HANDLER_SPAWN_H
+#define ESSAIM_HANDLER_SPAWN_H
+
+#include <jansson.h>
+#include <sys/types.h>
+
+#include "node/body.h"
+
+/*
+ * Returns the process ID, and in *out_output a non-blocking pipe with its stdout and stderr.
+ * Returns -1 with the rest of a sentence about the handler.
+ */
+pid_t handler_spawn(const struct body *body, const char *folder, const char *name,
+                    const json_t *event, int *out_output, struct error *error);
+
+#endif

@@ -1,0 +1,129 @@
+#include "node/events/kv_watch.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/body_clock.h"
+#include "node/control/control_request.h"
+#include "node/control/control_verbs.h"
+#include "node/events/history.h"
+
+#define START_AGAIN "start the watch again, then read the keys with 'essaim kv list'"
+
+struct kv_history {
+	struct history changes;
+};
+
+struct kv_history *kv_history_create(void)
+{
+	return calloc(1, sizeof(struct kv_history));
+}
+
+void kv_history_destroy(struct kv_history *history)
+{
+	if (history != NULL)
+		history_clear(&history->changes);
+	free(history);
+}
+
+static uint64_t position_of(const struct body *body, uint64_t index)
+{
+	struct status_view status;
+	struct now now;
+	body_clock_read(&now);
+	gossip_status(body->gossip, &now, &status);
+	return ledger_position(status.generation.number, index);
+}
+
+static void offer(struct client *client, json_t *change)
+{
+	const char *key = json_string_value(json_object_get(change, "key"));
+	if (key != NULL && strncmp(key, client->prefix, client->prefix_size) == 0)
+		client_event(client, json_incref(change));
+}
+
+void kv_watch_changed(struct body *body, const struct effect *e)
+{
+	uint64_t position = position_of(body, e->changed.index);
+	json_t *change =
+	    json_pack("{s:s%, s:I, s:I, s:I}", "key", (const char *)e->changed.key.data,
+	              e->changed.key.size, "version", (json_int_t)e->changed.version, "index",
+	              (json_int_t)e->changed.index, "position", (json_int_t)position);
+	if (e->changed.deleted)
+		json_object_set_new(change, "value", json_null());
+	else
+		json_set_value(change, e->changed.value.data, e->changed.value.size);
+	history_add(&body->kv_history->changes, position, change);
+	struct client *client;
+	TAILQ_FOREACH(client, &body->control->clients, link)
+	{
+		if (client->follow == FOLLOW_KV)
+			offer(client, change);
+	}
+	json_decref(change);
+}
+
+void kv_watch_missed(struct body *body)
+{
+	struct history *history = &body->kv_history->changes;
+	history_clear(history);
+	history->lost_position = position_of(body, gossip_applied(body->gossip));
+	struct client *client;
+	TAILQ_FOREACH(client, &body->control->clients, link)
+	{
+		if (client->follow == FOLLOW_KV)
+			client_refuse(client, ERROR_HISTORY_LOST, START_AGAIN,
+			              "changes may have been missed",
+			              "this node caught up with the cluster in one step instead of "
+			              "change by change");
+	}
+}
+
+static void resume(struct client *client)
+{
+	const struct history *history = &client->body->kv_history->changes;
+	uint64_t after = client->position, oldest = position_of(client->body, 0);
+	uint64_t newest = oldest + gossip_applied(client->body->gossip);
+	/* A position of an earlier generation may name a change that was lost with it. */
+	if (oldest < history->lost_position)
+		oldest = history->lost_position;
+	if (after < oldest || after > newest) {
+		client_refuse(client, ERROR_HISTORY_LOST,
+		              "read 'position' from 'essaim status --json', read the keys, then "
+		              "watch from there",
+		              "the watch cannot resume",
+		              "this node can resume from positions %" PRIu64 " to %" PRIu64
+		              ", not from %" PRIu64,
+		              oldest, newest, after);
+		return;
+	}
+	client_follow(client, FOLLOW_KV);
+	for (uint64_t i = history->first; i < history->end; i++) {
+		if (history_at(history, i)->position <= after)
+			continue;
+		json_t *change = json_loads(history_at(history, i)->text, 0, NULL);
+		offer(client, change);
+		json_decref(change);
+	}
+}
+
+void verb_kv_watch(struct client *client, const json_t *args)
+{
+	const char *prefix = "";
+	int64_t after = -1;
+	struct error error;
+	if (args_text_optional(args, "prefix", &prefix, &error) < 0 ||
+	    args_number_optional(args, "after", 0, INT64_MAX, &after, &error) < 0) {
+		client_usage(client, &error);
+		return;
+	}
+	client->prefix = strdup(prefix);
+	client->prefix_size = strlen(prefix);
+	if (client->prefix == NULL)
+		client_refuse(client, ERROR_FAILED, NULL, "'kv watch' failed", "out of memory");
+	else if (after < 0)
+		client_follow(client, FOLLOW_KV);
+	else /* The position may come from a node that is slightly ahead. */
+		client_catch_up(client, (uint64_t)after, resume);
+}

@@ -1,0 +1,266 @@
+#include "node/requests/requests_locks.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/ledger/locks.h"
+#include "node/body_clock.h"
+#include "node/control/control_request.h"
+#include "node/control/control_verbs.h"
+#include "node/random_bytes.h"
+#include "proto/text.h"
+
+#define RETRY_AFTER (100 * MILLISECOND)
+#define WAIT_MAX_MS (365 * 24 * 3600 * 1000LL)
+
+struct lock_wait {
+	char name[LOCK_NAME_MAX + 1];
+	uint64_t ticket; /* 0: none can be in the queue */
+	duration ttl;
+	instant until; /* monotonic */
+	bool no_wait;
+	bool queued;     /* the present ticket is */
+	bool was_queued; /* From then on the client waits through times without a master. */
+	bool woken;      /* since the last request was sent */
+	bool granted;
+};
+
+static int take_name(const json_t *args, const char **out, struct error *error)
+{
+	int status = args_text(args, "name", out, error);
+	return status < 0 ? status : args_name_check("a lock's name", *out, LOCK_NAME_MAX, error);
+}
+
+/* ---- waiting ---- */
+
+static void ask_next(struct client *client)
+{
+	struct lock_wait *wait = client->lock_wait;
+	if (!wait->queued)
+		wait->ticket = random_number() | 1;
+	struct command command = {.kind = wait->queued ? COMMAND_LOCK_RENEW : COMMAND_LOCK_ACQUIRE,
+	                          .key = text_bytes(wait->name),
+	                          .token = wait->ticket,
+	                          .ttl = wait->ttl,
+	                          .if_version = wait->no_wait ? 0 : NO_VERSION};
+	wait->woken = false;
+	client_ask(client, &command, NULL);
+	if (client->abandon)
+		event_del(client->limit); /* The core answers in time; a pause of the daemon must
+		                             not end the wait. */
+}
+
+static void grant(struct client *client, uint64_t fence)
+{
+	struct lock_wait *wait = client->lock_wait;
+	char ticket[17];
+	node_id_format(wait->ticket, ticket);
+	wait->granted = true;
+	client_done(client,
+	            json_pack("{s:s, s:s, s:I, s:I}", "name", wait->name, "ticket", ticket, "fence",
+	                      (json_int_t)fence, "ttl_ms", (json_int_t)(wait->ttl / MILLISECOND)));
+}
+
+static void refuse_held(struct client *client)
+{
+	const char *name = client->lock_wait->name, *holder = "";
+	const struct lock_row *row;
+	for (uint32_t i = 0; (row = gossip_lock_at(client->body->gossip, i)) != NULL; i++) {
+		if (row->fence != 0 && strcmp(row->name, name) == 0)
+			holder = gossip_name(client->body->gossip, row->node);
+	}
+	client_refuse(client, ERROR_LOCK_HELD, "essaim lock list", "the lock was not acquired",
+	              "'%s' is held%s%s", name, *holder != '\0' ? " on " : "", holder);
+}
+
+static void on_failure(struct client *client, const struct answer *answer, bool time_left)
+{
+	struct lock_wait *wait = client->lock_wait;
+	bool refused_entry = !wait->queued && answer->code == ANSWER_REFUSED;
+	if (refused_entry || refusal_code(answer) == ERROR_LOCK_LOST) {
+		wait->ticket = 0;
+		wait->queued = false;
+	}
+	if (refusal_code(answer) == ERROR_LOCK_HELD)
+		refuse_held(client);
+	else if (refused_entry || !wait->was_queued || !time_left)
+		client_refuse_answer(client, answer);
+	else
+		client_later(client, RETRY_AFTER, ask_next);
+}
+
+static void on_answer(struct client *client, const struct answer *answer)
+{
+	struct lock_wait *wait = client->lock_wait;
+	duration left = wait->until - body_clock_monotonic(),
+		 period = wait->ttl / LOCK_RENEWALS_PER_TTL;
+	if (answer->code != ANSWER_DONE) {
+		on_failure(client, answer, left > 0);
+	} else if (wait->queued && answer->version != 0) {
+		grant(client, answer->version);
+	} else if (!wait->queued || wait->woken) {
+		wait->queued = wait->was_queued = true;
+		client_later(client, 0, ask_next);
+	} else if (left <= 0) {
+		refuse_held(client);
+	} else {
+		client_later(client, left < period ? left : period, ask_next);
+	}
+}
+
+void lock_wait_wake(struct control *control, uint64_t ticket)
+{
+	struct client *client;
+	TAILQ_FOREACH(client, &control->clients, link)
+	{
+		if (client->lock_wait == NULL || client->lock_wait->ticket != ticket ||
+		    client->state != CLIENT_RUNNING)
+			continue;
+		client->lock_wait->woken = true;
+		if (!client->abandon)
+			client_later(client, 0, ask_next);
+	}
+}
+
+void lock_wait_end(struct body *body, struct lock_wait *wait, bool answer_sent)
+{
+	if (wait != NULL && wait->ticket != 0 && !(wait->granted && answer_sent)) {
+		struct command release = {.kind = COMMAND_LOCK_RELEASE,
+		                          .key = text_bytes(wait->name),
+		                          .token = wait->ticket,
+		                          .who = text_bytes("essaimd")};
+		body_step(body, &(struct input){.kind = INPUT_REQUEST,
+		                                .request = {.command = &release,
+		                                            .patience = LOCK_TTL_DEFAULT}});
+	}
+	free(wait);
+}
+
+static int count_waiters(const struct control *control)
+{
+	const struct client *client;
+	int count = 0;
+	TAILQ_FOREACH(client, &control->clients, link)
+	{
+		count += client->lock_wait != NULL && !client->lock_wait->no_wait;
+	}
+	return count;
+}
+
+void verb_lock_acquire(struct client *client, const json_t *args)
+{
+	duration ttl = LOCK_TTL_DEFAULT;
+	int64_t wait_ms = -1;
+	struct error error;
+	const char *name;
+	int status = take_name(args, &name, &error);
+	if (status == 0)
+		status = args_ttl(args, LOCK_TTL_MIN, LOCK_TTL_MAX, &ttl, &error);
+	if (status == 0)
+		status = args_number_optional(args, "wait_ms", 0, WAIT_MAX_MS, &wait_ms, &error);
+	if (status < 0) {
+		client_invalid(client, status, &error);
+		return;
+	}
+	if (wait_ms != 0 && count_waiters(client->control) >= LOCK_WAITERS_PER_NODE) {
+		client_refuse(
+		    client, ERROR_LIMIT_REACHED, "essaim lock list", "the lock was not acquired",
+		    "this node has reached the limit of %d waiters", LOCK_WAITERS_PER_NODE);
+		return;
+	}
+	struct lock_wait *wait = malloc(sizeof *wait);
+	if (wait == NULL) {
+		client_refuse(client, ERROR_FAILED, NULL, "the lock was not acquired",
+		              "out of memory");
+		return;
+	}
+	*wait = (struct lock_wait){
+	    .ttl = ttl,
+	    .no_wait = wait_ms == 0,
+	    .until = wait_ms < 0 ? NEVER : body_clock_monotonic() + wait_ms * MILLISECOND};
+	snprintf(wait->name, sizeof wait->name, "%s", name);
+	client->lock_wait = wait;
+	client->on_answer = on_answer;
+	ask_next(client);
+}
+
+/* ---- holding ---- */
+
+static bool take_ticket(struct client *client, const json_t *args, struct command *command)
+{
+	struct error error;
+	const char *name, *ticket;
+	int status = take_name(args, &name, &error);
+	if (status == 0)
+		status = args_text(args, "ticket", &ticket, &error);
+	if (status == 0 && !node_id_parse(ticket, &command->token))
+		status = error_set(&error, -EINVAL,
+		                   "'ticket' must be the 16 hex digits that came with the lock");
+	if (status < 0) {
+		client_invalid(client, status, &error);
+		return false;
+	}
+	command->key = text_bytes(name);
+	return true;
+}
+
+static json_t *render_fence(struct client *client, const struct answer *answer)
+{
+	return json_pack("{s:I}", "fence", (json_int_t)answer->version);
+}
+
+void verb_lock_renew(struct client *client, const json_t *args)
+{
+	struct command command = {.kind = COMMAND_LOCK_RENEW};
+	if (take_ticket(client, args, &command))
+		client_ask(client, &command, render_fence);
+}
+
+void verb_lock_release(struct client *client, const json_t *args)
+{
+	struct command command = {.kind = COMMAND_LOCK_RELEASE};
+	if (take_ticket(client, args, &command))
+		client_ask_visible(client, &command);
+}
+
+/* ---- lock list ---- */
+
+static int by_queue_position(const void *a, const void *b)
+{
+	const struct lock_row *x = *(const void *const *)a, *y = *(const void *const *)b;
+	int order = strcmp(x->name, y->name);
+	return order != 0 ? order : (x->order > y->order) - (x->order < y->order);
+}
+
+static json_t *contender_json(const struct gossip *g, const struct lock_row *row)
+{
+	char since[WALL_TEXT_SIZE];
+	wall_format(row->since_wall, since);
+	return json_pack("{s:o, s:s, s:I, s:s}", "node", views_name(g, row->node), "who", row->who,
+	                 "ttl_ms", (json_int_t)(row->ttl / MILLISECOND), "since", since);
+}
+
+void verb_lock_list(struct client *client, const json_t *args)
+{
+	const struct gossip *g = client->body->gossip;
+	const void *rows[LOCK_TICKETS_MAX + 1];
+	json_t *list = json_array(), *waiters = NULL;
+	uint32_t count = 0;
+	while ((rows[count] = gossip_lock_at(g, count)) != NULL)
+		count++;
+	qsort(rows, count, sizeof rows[0], by_queue_position);
+	for (uint32_t i = 0; i < count; i++) {
+		const struct lock_row *row = rows[i];
+		if (row->fence == 0) {
+			json_array_append_new(waiters, contender_json(g, row));
+			continue;
+		}
+		json_t *lock =
+		    json_pack("{s:s, s:I, s:o, s:[]}", "name", row->name, "fence",
+		              (json_int_t)row->fence, "holder", contender_json(g, row), "waiters");
+		waiters = json_array_append_new(list, lock) == 0 ? json_object_get(lock, "waiters")
+		                                                 : NULL;
+	}
+	client_done(client, list);
+}

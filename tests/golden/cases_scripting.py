@@ -1,0 +1,33 @@
+"""Tags, locks, events, TTLs and `wait`."""
+from cases import STATUS, both, case, done, node
+
+TIME = "2026-03-01T12:00:00.000Z"
+WEB = node("n2", "192.0.2.2:7800", tags={"port": "8080", "role": "web"})
+CONTENDER = {"node": "n1", "who": "root", "ttl_ms": 5000, "since": TIME}
+HELD = {"code": "lock_held", "what": "the lock was not acquired", "why": "'job' is held on n1"}
+EVENTS = [{"time": TIME} | fields for fields in (
+    {"type": "member-fail", "member": WEB, "reason": "unreachable"},
+    {"type": "master-change", "master": None},
+    {"type": "user", "name": "deploy", "payload": "v2\n\x1b[2J"})]
+
+CASES = [
+    *both("node-set", "node set sends every change", "node set n2 --tag role=web --tag port=8080 --untag a,b",
+          "node set", {"node": "n2", "tags": WEB["tags"]}),
+    case("node-list-tags", "node list sends its filters and shows tags", "node list --tag role=web --state reachable",
+         {"node list": done([WEB])}),
+    case("node-list-no-match", "an empty selection is no error", "node list --tag role", {"node list": done([])}),
+    case("kv-put-ttl", "the TTL is sent in milliseconds", "kv put k v --ttl 1m30s",
+         {"kv put": done({"key": "k", "version": 7})}),
+    case("kv-list-expires", "kv list shows when keys expire", "kv list",
+         {"kv list": done([{"key": "a", "version": 6, "size": 1},
+                           {"key": "k", "version": 7, "size": 1, "expires": TIME}])}),
+    *both("lock-list", "lock list shows holders and waiters", "lock list", "lock list",
+          [{"name": "job", "fence": 41, "holder": CONTENDER, "waiters": [CONTENDER | {"node": "n2"}]}]),
+    case("lock-run-held", "a held lock has its own exit code", "lock run job --no-wait --json -- echo --help",
+         {"lock acquire": [{"code": 1, "error": HELD}]}),
+    *both("event-send", "event send sends name and payload", "event send deploy v2", "event send", {"name": "deploy"}),
+    case("event-list", "each event is one line", "event list", {"event list": done(EVENTS)}),
+    case("event-watch", "with --json each event is one line", "event watch --json",
+         {"event watch": [{"event": event} for event in EVENTS[1:]] + done({})}),
+    case("wait", "wait prints nothing once its conditions hold", "wait --master --members 2", {"status": done(STATUS)}),
+]

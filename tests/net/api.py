@@ -1,0 +1,138 @@
+"""The HTTP API on the control socket, through curl and Python's client. api_schema.py checks every answer."""
+import contextlib
+import http.client
+import json
+import pwd
+import subprocess
+from pathlib import Path
+
+from case import case
+from cluster import expect, new, wait_for
+from watching import connect
+
+
+class Api:
+    def __init__(self, node):
+        self.node, self.exchanges = node, []
+
+    def call(self, method, target, body=None, *options, status=200, **account):
+        data = [] if body is None else ["--data-binary", "@-"]
+        done = subprocess.run(["curl", "-sS", "-m", "60", "--noproxy", "*", "--unix-socket", self.node.socket,
+                               "-X", method, *data, *options, "-w", "%{http_code} %{content_type}",
+                               "http://localhost" + target], input=body if isinstance(body, str) else json.dumps(body),
+                              text=True, capture_output=True, **account)
+        text, _, trailer = done.stdout.rpartition("\n")
+        expect(done.returncode == 0 and trailer.startswith(str(status)), f"{method} {target[:80]}: {done.stdout}")
+        self.exchanges.append((method, target, body, status, trailer.split()[1], json.loads(text)))
+        return json.loads(text)
+
+    def fails(self, status, code, *request, says="", **account):
+        error = self.call(*request, status=status, **account)["error"]
+        expect(error["code"] == code and says in error["why"], f"{request[:2]}: {error}")
+
+    def send(self, method, target):
+        client = http.client.HTTPConnection("localhost")
+        client.sock = connect(self.node)
+        client.request(method, target)
+        return client
+
+    def watch(self, target):
+        response = self.send("GET", target).getresponse()
+
+        def read():
+            for line in map(json.loads, response):
+                self.exchanges.append(("GET", target, None, response.status, response.headers["Content-Type"], line))
+                yield line
+        return read()
+
+
+def members_and_events(api):
+    events = api.watch("/v1/watch/events")
+    expect(next(events)["type"] == "start", "a watch begins with start")
+    expect(api.call("GET", "/v1/master")["name"] == "n1", "the master")
+    api.call("PATCH", "/v1/members/n1", {"tag": ["role=a b&c"]})
+    expect(api.call("GET", "/v1/members/n1")["tags"] == {"role": "a b&c"}, "one member")
+    expect(len(api.call("GET", "/v1/members?tag=role=a+b%26c&state=left&state=reachable")) == 1, "filters")
+    expect(api.call("GET", "/v1/members?tag=role&tag=other") == [], "every tag must match")
+    api.fails(404, "node_not_found", "GET", "/v1/members/n9")
+    api.call("POST", "/v1/events", {"name": "deploy", "payload": "s3cret"})
+    sent = next(event for event in events if event["type"] == "user")
+    expect(sent["payload"] == "s3cret" and sent in api.call("GET", "/v1/events"), sent)
+
+
+def keys(api):
+    position = api.call("GET", "/v1/status")["position"]
+    version = api.call("PUT", "/v1/keys/a/b+%C3%A9", {"value_base64": "AP8=", "ttl_ms": 600000})["version"]
+    expect(api.call("GET", "/v1/keys/a%2Fb+%C3%A9?local=true")["value_base64"] == "AP8=", "a binary value")
+    expect([row["key"] for row in api.call("GET", "/v1/keys?prefix=a/")] == ["a/b+é"], "the list")
+    api.fails(409, "version_mismatch", "DELETE", "/v1/keys/a/b+%C3%A9?if_version=1")
+    api.call("DELETE", f"/v1/keys/a/b+%C3%A9?if_version={version}")
+    api.fails(404, "key_not_found", "DELETE", "/v1/keys/a/b+%C3%A9")
+    api.call("PUT", "/v1/keys/big", {"value": "x" * 65536}, "-H", "Expect: 100-continue", "--expect100-timeout", "99")
+    changes = api.watch(f"/v1/watch/keys?prefix=a/&after={position}")
+    expect(next(changes)["version"] == version and next(changes)["value"] is None, "the watch resumes")
+    return changes
+
+
+def locks(api):
+    grant = api.call("POST", "/v1/locks/job", {"ttl_ms": 600000})
+    ticket = {"ticket": grant["ticket"]}
+    expect(api.call("PUT", "/v1/locks/job", ticket)["fence"] == grant["fence"], "a renewal keeps the fence")
+    waiters = [api.send("POST", "/v1/locks/job?ttl_ms=3600000") for _ in range(32)]
+    wait_for(lambda: len(api.call("GET", "/v1/locks")[0]["waiters"]) == 32, "all wait")
+    api.fails(429, "limit_reached", "POST", "/v1/locks/job", says="32")
+    api.fails(409, "lock_held", "POST", "/v1/locks/job", {"wait_ms": 0})
+    for waiter in waiters[:-1]:
+        waiter.close()
+    api.call("DELETE", f"/v1/locks/job?ticket={grant['ticket']}")
+    expect(json.load(waiters[-1].getresponse())["fence"] > grant["fence"], "the remaining waiter gets the lock")
+    api.fails(410, "lock_lost", "PUT", "/v1/locks/job", ticket)
+
+
+def permissions(api):
+    account = pwd.getpwnam("nobody")
+    nobody = {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": [], "cwd": "/"}
+    expect("s3cret" not in str(api.call("GET", "/v1/events", **nobody)), "payloads are as private as values")
+    for request in ("GET /v1/keys/big", "GET /v1/watch/keys", "DELETE /v1/keys/big", "POST /v1/locks/x",
+                    "POST /v1/events?name=x", "PATCH /v1/members/n1?untag=role"):
+        api.fails(403, "permission_denied", *request.split(), **nobody)
+
+
+def bad_requests(api):
+    api.fails(404, "route_not_found", "GET", "/")
+    api.fails(405, "method_not_allowed", "POST", "/v1/keys/k", says="PUT")
+    for body in ("{", "[]", {"value": 1}, {"value": "", "if_verison": 0}, {"value": "", "ttl_ms": 0}, {}):
+        api.fails(400, "invalid_request", "PUT", "/v1/keys/k", body)
+    for target in ("/v1/keys/big%00x", "/v1/keys/%ff", "/v1/keys?prefix=a&prefix=b", "/v1/events?lines=-1"):
+        api.fails(400, "invalid_request", "GET", target)
+    api.fails(400, "invalid_request", "PUT", "/v1/keys/k", {}, "-H", "Transfer-Encoding: chunked")
+    api.fails(413, "too_large", "PUT", "/v1/keys/k", {"value": "x" * 65537}, says="65536")
+    api.fails(413, "too_large", "PUT", "/v1/keys/k", {"value": "x" * 900000}, says="262144")
+    api.fails(413, "too_large", "GET", "/v1/keys/" + "k" * 9000, says="8192")
+    with contextlib.ExitStack() as stack:
+        for _ in range(128):
+            stack.enter_context(connect(api.node))
+        api.node.stop()  # so that the request is there when the connection is accepted
+        surplus = api.send("GET", "/v1/status")
+        api.node.cont()
+        expect(surplus.getresponse().status == 429, "a surplus connection is refused in HTTP")
+
+
+@case("scripting: the HTTP API answers as its OpenAPI description says, with the control socket's permissions")
+def conformance(clusters):
+    c = new(clusters, 1)
+    c[1].settings = "[kv]\nreaders = group"
+    api = Api(c.start()[1])
+    api.call("GET", "/v1/status")
+    api.fails(409, "not_member", "GET", "/v1/members")
+    c.form()
+    members_and_events(api)
+    changes = keys(api)
+    locks(api)
+    permissions(api)
+    bad_requests(api)
+    c[1].terminate()
+    expect(next(changes)["error"]["code"] == "daemon_unavailable", "the last line of a watch says why it ends")
+    done = subprocess.run(["/usr/bin/python3", Path(__file__).with_name("api_schema.py")],
+                          input=json.dumps(api.exchanges), text=True, capture_output=True)
+    expect(done.returncode == 0, done.stderr[-3000:])

@@ -1,0 +1,71 @@
+"""Keys that expire, watches that resume, and both across a restore and an upgrade."""
+import itertools
+
+import daemon
+from case import case
+from cluster import expect, new, wait_for
+from scripts import error_of
+from upgrade import change, level, mixed
+
+
+def changes(c, i, after, count):
+    frames = daemon.frames(c[i].socket, "kv watch", {"prefix": "a/", "after": after}, 60)
+    return [frame["event"] for frame in itertools.islice(frames, count)]
+
+
+@case("scripting: keys expire, a watch resumes or says that it cannot, and a restore keeps tags and TTLs", lasts=12)
+def keys(clusters):
+    c = new(clusters, 2).start().form()
+    wait_for(lambda: c[2].status()["position"] == c[1].status()["position"], "n2 has caught up")
+    position = c[1].status()["position"]
+    c.put(1, "kept", "1", ttl_ms=1000)
+    c.put(1, "kept", "2")
+    c.essaim(2, "kv", "put", "a/short", "x", "--ttl", "1s")
+    c.put(1, "long", "y", ttl_ms=3600000)
+    seen = changes(c, 1, position, 2)
+    expect([(e["key"], e["value"]) for e in seen] == [("a/short", "x"), ("a/short", None)], seen)
+    expect(changes(c, 2, seen[0]["position"], 1) == seen[1:], "another node resumes from the same position")
+    expect(c.get(1, "kept")["value"] == "2", "a put without a TTL removes the TTL")
+    expect(error_of(c, 2, "kv", "get", "a/short") == (1, "key_not_found"), "a missing key")
+    expect(error_of(c, 2, "kv", "put", "kept", "3", "--if-version", 0) == (1, "version_mismatch"), "a lost race")
+    for _ in range(14):
+        c.put(1, "big", "x" * 60000)
+    for after in (position, 10 ** 9):
+        expect(error_of(c, 1, "kv", "watch", "--after", after) == (1, "history_lost"), f"position {after}")
+
+    c.essaim(1, "node", "set", "n1", "--tag", "role=db")
+    expiring = c[1].ask("kv list", {"prefix": "long"})
+    for k in range(80):  # more than one batch of deletes
+        c.put(1, f"b/{k}", "", ttl_ms=3000)
+    backup = f"{c.folder}/backup"
+    c.essaim(1, "cluster", "backup", backup)
+    c.put(1, "lost", "with the restore")
+    fence = c[1].ask("lock acquire", {"name": "l"})["fence"]
+    for node in c:
+        node.terminate()
+    expect(error_of(c, 1, "kv", "get", "kept") == (1, "daemon_unavailable"), "a stopped daemon")
+    c[1].data += "-restored"
+    c[1].start()
+    c.essaim(1, "cluster", "restore", backup, "--yes")
+    expect(c[1].ask("lock acquire", {"name": "l"})["fence"] > fence, "the fence grows across a restore")
+    expect(error_of(c, 1, "kv", "watch", "--after", fence) == (1, "history_lost"), "a position from before it")
+    c[1].terminate()
+    c[1].start()
+    expect(c[1].ask("node show", {"name": "n1"})["tags"] == {"role": "db"}, "tags are restored")
+    expect("expires" in expiring[0] and c[1].ask("kv list", {"prefix": "long"}) == expiring, "so is the expiry")
+    wait_for(lambda: not c[1].ask("kv list", {"prefix": "b/"}), "restored keys expire")
+
+
+@case("scripting: new kinds of write wait for the last upgrade, and error codes work with an old master", long=True)
+def rolling_upgrade(clusters):
+    c = mixed(clusters, 2, old=(1,), wire=4)
+    c[2].settings = "tags = role=web"
+    c.start().form()
+    for words in ("kv put k v --ttl 5s", "node set n1 --tag a=b", "event send e", "lock run l true"):
+        expect(error_of(c, 2, *words.split()) == (1, "upgrade_required"), words)
+    expect(error_of(c, 2, "kv", "put", "k", "v", "--if-version", 1) == (1, "version_mismatch"), "a lost race")
+    expect(error_of(c, 2, "kv", "delete", "k") == (1, "key_not_found"), "a missing key")
+    change(c, 1, daemon.ESSAIMD)
+    wait_for(lambda: level(c, 2) == 5, "the level rises")
+    wait_for(lambda: c[1].ask("node list", {"tag": "role=web"}), "the tags of essaim.conf take effect", 90)
+    c.essaim(2, "lock", "run", "l", "true")
