@@ -28,6 +28,6 @@ CASES = [
     *both("event-send", "event send sends name and payload", "event send deploy v2", "event send", {"name": "deploy"}),
     case("event-list", "each event is one line", "event list", {"event list": done(EVENTS)}),
     case("event-watch", "with --json each event is one line", "event watch --json",
-         {"event watch": [{"event": event} for event in EVENTS[1:]] + done({})}),
+         {"event watch": [{"event": event} for event in EVENTS[1:]] + done({})}, wide=True),
     case("wait", "wait prints nothing once its conditions hold", "wait --master --members 2", {"status": done(STATUS)}),
 ]
