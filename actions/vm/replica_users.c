@@ -50,23 +50,31 @@ static bool add_running(void *context, const struct engine_member *node, const s
 	return false;
 }
 
-static void add_machine(const struct engine_view *view, const char *name, bool migrates,
+static void add_machine(const struct engine_view *view, const struct operation_row *open,
                         struct replica_users *users)
 {
 	static struct vm_kept kept; /* too large for the stack */
-	if (!vm_find(view, name, &kept, NULL))
+	char name[VM_NAME_MAX + 1];
+	/* Reading other rows invalidates `open`. */
+	bool migrates = strcmp(open->verb, "migrate") == 0;
+	bool proceeds = open->state == OPERATION_RUNNING && !open->undoing;
+	node_id target = open->targets[open->target_count - 1];
+	uint64_t number = open->number;
+	if (!memo_get(open->memo, "name", name, sizeof name) || !vm_find(view, name, &kept, NULL))
 		return;
 	const struct vm_replicas *replicas = vm_replicas_of(view, &kept.row);
 	for (uint32_t i = 0; i < replicas->count; i++)
 		add(users, migrates ? MIGRATES : BUSY, replicas->disks[i].name);
 	if (replicas->has_state)
 		add(users, BUSY, replicas->state.name);
+	if (migrates && proceeds && kept.row.node == users->self && target != users->self &&
+	    vm_replicas_outdated_on(view, replicas, target))
+		users->to_cancel = number;
 }
 
 static void add_operation(const struct engine_view *view, const struct operation_row *open,
                           struct replica_users *users)
 {
-	char machine[VM_NAME_MAX + 1];
 	const char *lock;
 	bool waits, runs_here = false;
 	for (uint32_t cursor = 0; locks_next(&open->locks, &cursor, &waits, &lock);) {
@@ -75,10 +83,8 @@ static void add_operation(const struct engine_view *view, const struct operation
 	}
 	for (uint32_t i = 0; i < open->target_count; i++)
 		runs_here |= open->state != OPERATION_QUEUED && open->targets[i] == users->self;
-	/* This reads other rows, which invalidates `open`. */
-	if (runs_here && strcmp(open->noun, "vm") == 0 &&
-	    memo_get(open->memo, "name", machine, sizeof machine))
-		add_machine(view, machine, strcmp(open->verb, "migrate") == 0, users);
+	if (runs_here && strcmp(open->noun, "vm") == 0)
+		add_machine(view, open, users);
 }
 
 void replica_users_find(const struct engine_view *view, node_id self, struct replica_users *out)
@@ -86,6 +92,7 @@ void replica_users_find(const struct engine_view *view, node_id self, struct rep
 	struct registry_row row;
 	out->self = self;
 	out->unknown = false;
+	out->to_cancel = 0;
 	out->count = 0;
 	vm_walk_node(view, &(struct engine_member){.id = self}, add_running, out);
 	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);)

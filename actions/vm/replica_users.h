@@ -12,6 +12,8 @@
 struct replica_users {
 	node_id self;
 	bool unknown; /* any resource may be in use */
+	uint64_t
+	    to_cancel; /* a migration from this host whose target has become outdated; 0: none */
 	uint32_t count;
 	uint64_t uses[REPLICA_USES_MAX]; /* hashes of a name and the kind of its use */
 };

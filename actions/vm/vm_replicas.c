@@ -125,6 +125,17 @@ bool replica_state_owner(const struct drbd_row *resource, struct vm_uuid *out)
 
 /* ---- where they let it run ---- */
 
+bool vm_replicas_outdated_on(const struct engine_view *view, const struct vm_replicas *replicas,
+                             node_id node)
+{
+	for (uint32_t i = 0; i < replicas->count; i++) {
+		int side = drbd_side_of(view, &replicas->disks[i], node);
+		if (side >= 0 && replicas->disks[i].copies[side].outdated != 0)
+			return true;
+	}
+	return false;
+}
+
 bool replica_is_split(const struct engine_view *view, const struct drbd_row *resource)
 {
 	for (int side = 0; side < 2; side++) {

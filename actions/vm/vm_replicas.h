@@ -27,6 +27,9 @@ struct vm_replicas {
 /* By its definition and its host's report. Valid until the next call; not for use in vm_walk. */
 const struct vm_replicas *vm_replicas_of(const struct engine_view *view, const struct vm_row *row);
 bool vm_replicas_include(const struct vm_replicas *replicas, const char *resource);
+/* Whether the ledger marks that node's copy of one of the disks. */
+bool vm_replicas_outdated_on(const struct engine_view *view, const struct vm_replicas *replicas,
+                             node_id node);
 bool vm_state_is_replicated(const struct engine_view *view, const struct vm_seen *vm);
 /* False: the resource is not a state volume. */
 bool replica_state_owner(const struct drbd_row *resource, struct vm_uuid *out);

@@ -13,6 +13,7 @@
 #include "node/rounds.h"
 #include "node/runner/engine_body.h"
 #include "node/upkeep/state_volumes.h"
+#include "node/upkeep/vm_ask.h"
 
 #define ROUND_MS 1000
 #define SLICE_MS 50
@@ -175,6 +176,10 @@ static uint32_t look(void *context)
 	upkeep.rounds_with_master += has_master;
 	if (upkeep.count > 0 && has_master)
 		state_volumes_create_missing(view, self);
+	if (upkeep.users.to_cancel != 0)
+		vm_ask_cancel(body, upkeep.users.to_cancel,
+		              "essaimd, because the target's DRBD copy is outdated");
+	upkeep.users.to_cancel = 0;
 	return ROUND_MS;
 }
 

@@ -10,6 +10,7 @@
 /* Gives the protocol core whatever the last step of `ha` wants. */
 void vm_ask_ha(struct body *body, struct ha *ha);
 void vm_ask_operation(struct body *body, const char *noun, const char *verb, const struct arguments *arguments, duration patience);
+void vm_ask_cancel(struct body *body, uint64_t operation, const char *who);
 /* `node carry`: rows that name a node by an id that it had before (actions/vm/rekeyed_rows.h). */
 void vm_ask_carry(struct body *body, duration patience);
 

@@ -30,8 +30,10 @@ static void note_for_shutdown(const struct resource *resource)
 {
 	static struct command_line call;
 	char path[PATH_MAX];
+	struct drbd_row row = resource->row;
+	row.copies[0].outdated = row.copies[1].outdated = 0; /* the note is not kept up to date */
 	call.input_size = 0;
-	drbd_call_add(&call, &resource->row, side_of(resource));
+	drbd_call_add(&call, &row, side_of(resource));
 	say(path, sizeof path, FENCE_FOLDER "/%s.row", resource->row.name);
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (fd < 0 || write(fd, call.input, call.input_size) != (ssize_t)call.input_size)
