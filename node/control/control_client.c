@@ -67,8 +67,23 @@ static json_t *error_frame(int code, const char *what, const char *why, const ch
 	                 what, "why", reason, "hint", hint);
 }
 
+json_t *control_view(struct body *body, void (*verb)(struct client *, const json_t *), json_t *args)
+{
+	struct client client = {.control = body->control, .body = body, .state = CLIENT_RUNNING, .fd = -1};
+	verb(&client, args);
+	json_t *result = json_incref(json_object_get(client.kept, "result"));
+	json_decref(client.kept);
+	json_decref(args);
+	return result;
+}
+
 static void finish(struct client *client, json_t *frame)
 {
+	if (client->fd < 0) { /* of control_view */
+		client->kept = frame;
+		client->state = CLIENT_FINISHING;
+		return;
+	}
 	if (!queue_frame(client, frame))
 		queue_frame(client, error_frame(ERROR_LIMIT_REACHED, "the answer is too long",
 		                                "it is beyond what one frame holds", "essaim kv list PREFIX"));

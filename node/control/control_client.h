@@ -166,6 +166,9 @@ void client_later(struct client *client, duration in, client_step *step);
 /* Calls `step` once this node has applied that ledger position, or after CATCH_UP_LIMIT. */
 void client_catch_up(struct client *client, uint64_t position, client_step *step);
 
+/* Runs a reading verb that answers at once, without a connection. Takes `args` over. NULL if it is refused. */
+json_t *control_view(struct body *body, void (*verb)(struct client *, const json_t *), json_t *args);
+
 /* control_verbs.c: runs the verb of a whole request. */
 void control_dispatch(struct client *client, const char *json, size_t size);
 /* Is it answered by the master alone? Then this node's ledger need not have followed. */

@@ -262,6 +262,11 @@ static void add_progress(struct client *client, json_t *operation, uint64_t numb
 	json_object_set_new(operation, "steps", json_integer(p.step_count));
 	json_object_set_new(operation, "step_ms", json_integer(p.step_age < 0 ? -1 : p.step_age / MILLISECOND));
 	json_object_set_new(operation, "waits", json_string(p.waits));
+	json_object_set_new(operation, "done_bytes", json_integer((json_int_t)p.done_bytes));
+	json_object_set_new(operation, "total_bytes", json_integer((json_int_t)p.total_bytes));
+	double steps_done = p.step_count > 0 ? (double)p.step / p.step_count : 0;
+	json_object_set_new(operation, "progress",
+	                    json_real(p.total_bytes > 0 ? (double)p.done_bytes / (double)p.total_bytes : steps_done));
 }
 
 void verb_op_list(struct client *client, const json_t *args)

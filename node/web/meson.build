@@ -3,4 +3,5 @@ node_sources += files(
   'http_call.c',
   'metrics.c',
   'metrics_page.c',
+  'metrics_views.c',
 )

@@ -10,6 +10,7 @@
 #include "node/store/store.h"
 #include "node/turns.h"
 #include "node/net/udp.h"
+#include "node/web/metrics_views.h"
 
 struct sample {
 	const struct body *body;
@@ -290,10 +291,11 @@ static const struct metric metrics[] = {
 
 bool metric_at(uint32_t position, struct metric_info *out)
 {
-	if (position >= METRIC_COUNT)
-		return false;
-	*out = metrics[position].info;
-	return true;
+	const struct metric_info *info =
+	    position < METRIC_COUNT ? &metrics[position].info : view_metric_at(position - (uint32_t)METRIC_COUNT);
+	if (info != NULL)
+		*out = *info;
+	return info != NULL;
 }
 
 static void take_sample(const struct body *body, struct sample *out)
@@ -337,12 +339,18 @@ static void write_metric(const struct metric *m, const struct sample *s, bool op
 		evbuffer_add_printf(out, "%s %.9g\n", name, m->read(s));
 }
 
-void metrics_write(const struct body *body, bool open, struct evbuffer *out)
+void metrics_write(struct body *body, bool open, struct evbuffer *out)
 {
 	struct sample sample;
 	take_sample(body, &sample);
 	for (size_t i = 0; i < METRIC_COUNT; i++)
 		write_metric(&metrics[i], &sample, open, out);
+	json_t *views = sample.status.standing == STANDING_MEMBER ? metric_views_read(body) : NULL;
+	for (uint32_t i = 0; view_metric_at(i) != NULL; i++) {
+		write_head(view_metric_at(i), view_metric_at(i)->name, open, out);
+		view_metric_write(i, views, out);
+	}
+	json_decref(views);
 	if (open)
 		evbuffer_add_printf(out, "# EOF\n");
 }

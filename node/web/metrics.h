@@ -12,7 +12,7 @@
 struct evbuffer;
 
 /* All of them, as they are now; `open`: as OpenMetrics 1.0, else as Prometheus text 0.0.4. */
-void metrics_write(const struct body *body, bool open, struct evbuffer *out);
+void metrics_write(struct body *body, bool open, struct evbuffer *out);
 
 struct metric_info {
 	const char *name, *type, *unit, *help;

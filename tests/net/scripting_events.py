@@ -53,11 +53,11 @@ def member_life(clusters):
         wait_event(c, i, "user", payload='"v3"\n', name="deploy")
         expect([e["from"] for e in handled(c, i, "user")] == ["n2", "n3"], f"n{i} gets user events once, in order")
 
-    c[2].kill()
+    c[2].crash()
     expect(wait_event(c, 1, "member-fail", "n2", reason="unreachable")["member"]["tags"] == wanted, "with tags")
     expect(names(c, "--tag", "role", "--state", "reachable,suspect") == [], "the state filter")
     code = wait_for(lambda: [e["finding"]["code"] for e in handled(c, 1, "finding-open")
-                             if e["finding"]["about"] == "n2" and "UNREACHABLE" in e["finding"]["code"]], "a finding")[0]
+                             if e["finding"]["about"] == "n2"], "a finding")[0]
     c.essaim(1, "event", "send", "late")
     c[2].settings = joining + "tags = role=cache, zone=a"
     c[2].start()

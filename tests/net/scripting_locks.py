@@ -51,7 +51,7 @@ def holder_fails(clusters):
     c.network.heal()
     c.wait_whole()
     holders["daemon"] = hold(c, 3, "daemon")
-    c[3].kill()
+    c[3].crash()
     expect(run(c, 1, "daemon", 0).wait(60) == 0, "the lock of a dead daemon expires")
     for name, holder in holders.items():
         expect_exclusion(c, name, 2)

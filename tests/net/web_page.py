@@ -50,7 +50,7 @@ try:
     wait_for(lambda: master() == MASTER, f"{MASTER} is shown as master")
     wait_for(lambda: len(browser.find_elements(By.CSS_SELECTOR, "#nodes tr")) == 3, "three nodes")
     wait_for(lambda: "CLOCK_OFFSET" in browser.find_element(By.ID, "findings").text, "a finding")
-    commands = browser.execute_script("return [...document.querySelectorAll('#findings code')].map(code => code.innerText)")
+    commands = browser.execute_script("return [...document.querySelectorAll('#findings code')].map(code => code.textContent)")
     if not any("# on n3" in command for command in commands):
         sys.exit(f"the finding's command is not shown: {commands}")
     wait_for(lambda: browser.find_elements(By.CSS_SELECTOR, "#events li"), "events")

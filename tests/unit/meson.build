@@ -78,6 +78,7 @@ unit_tests = {
   'replicas': {'sources': ['test_replicas.c'], 'deps': [actions]},
   'state_slots': {'sources': ['test_state_slots.c', '../../node/hand/virt/state_slots.c'], 'deps': [actions]},
   'exit_notice': {'sources': ['test_exit_notice.c', 'band.c'], 'deps': [gossip]},
+  'locks': {'sources': ['test_locks.c', 'band.c'], 'deps': [gossip]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.
