@@ -52,6 +52,8 @@ static const struct verb *const list[] = {
 	&verb_drbd_volume_extend,
 	&verb_drbd_volume_rename,
 	&verb_drbd_volume_remove,
+	&verb_drbd_volume_copy,
+	&verb_drbd_volume_migrate,
 	&verb_drbd_vm_create,
 	&verb_drbd_verify,
 	&verb_drbd_replace,

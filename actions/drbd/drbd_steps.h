@@ -41,7 +41,7 @@ void drbd_select_storage(char *memo, const char *storage);
 bool drbd_selected(CONTEXT, uint32_t *cursor, struct drbd_row *out, uint64_t *out_version);
 /* The resource whose turn it is for that word on this host. False: there is none left. */
 bool drbd_turn(CONTEXT, const char *word, struct drbd_row *out);
-/* Calls the word for that resource. If there is none, the command does nothing. */
+/* Calls the word for that resource. If there is none, only undoing succeeds. */
 bool drbd_call_each(CONTEXT, enum program program, const char *word, struct command_line *out,
                     struct step_why *why);
 /* As drbd_call_done, but STEP_AGAIN while resources are left. */

@@ -1,6 +1,7 @@
 actions_sources += files(
   'drbd_build.c',
   'drbd_call.c',
+  'drbd_disks.c',
   'drbd_events.c',
   'drbd_fence.c',
   'drbd_kernel.c',
@@ -10,6 +11,7 @@ actions_sources += files(
   'drbd_steps.c',
   'drbd_tasks.c',
   'drbd_verdict.c',
+  'verb_drbd_copy.c',
   'verb_drbd_extend.c',
   'verb_drbd_replace.c',
   'verb_drbd_volume.c',

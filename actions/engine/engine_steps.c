@@ -315,6 +315,9 @@ void steps_decide(struct engine *e, struct execution *x)
 			end_leg(e, x, LEG_UNKNOWN);
 		} else if (execution_superseded(e, x)) {
 			end_leg(e, x, LEG_UNKNOWN);
+		} else if (execution_verb(e, x)->level && e->settings.view->applied(e->settings.view->context) < x->record.version) {
+			/* Its steps read the rows that were committed with the order. */
+			execution_wait(x, e->now.boot + CHECK_AGAIN, TASK_DECIDE);
 		} else if (goes_back(x)) {
 			backward(e, x);
 		} else {

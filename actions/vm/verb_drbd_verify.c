@@ -337,12 +337,12 @@ static void report_one(CONTEXT, const struct drbd_row *row, const struct result 
 	if (result->outcome == DIFFERENT)
 		step_why_more(why, command, "%s (%s): %s differ", title, machines, size);
 	else if (result->outcome == UNVERIFIED)
-		step_why_more(why, NULL, "%s (%s): not verified: %s", title, machines,
+		step_why_more(why, "", "%s (%s): not verified: %s", title, machines,
 		              result->detail);
 	else if (result->outcome == REPAIRED)
-		step_why_more(why, NULL, "%s (%s): %s repaired", title, machines, size);
+		step_why_more(why, "", "%s (%s): %s repaired", title, machines, size);
 	else
-		step_why_more(why, NULL, "%s (%s): equal", title, machines);
+		step_why_more(why, "", "%s (%s): equal", title, machines);
 }
 
 /* The worst results come first. */

@@ -1,5 +1,6 @@
 simulator_sources += files(
   'crowd.c',
+  'drbd_copies.c',
   'fencing.c',
   'hosts.c',
   'hosts_check.c',
@@ -11,6 +12,7 @@ simulator_sources += files(
   'hosts_volumes.c',
   'hosts_wire.c',
   'model_copy.c',
+  'model_drbd_volumes.c',
   'model_list.c',
   'ops.c',
 )

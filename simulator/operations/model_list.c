@@ -2,7 +2,10 @@
 
 extern const struct hosts_model copy_model;
 
+extern const struct hosts_model drbd_volumes_model;
+
 const struct hosts_model *const hosts_models[] = {
     &copy_model,
+    &drbd_volumes_model,
     NULL,
 };

@@ -23,6 +23,7 @@ fuzz_targets = {
   'disk_list': {'deps': [node]},
   'api': {'deps': [node]},
   'tags': {'deps': [proto]},
+  'drbd_row': {'deps': [actions]},
 }
 
 foreach name, target : fuzz_targets

@@ -79,6 +79,7 @@ unit_tests = {
   'state_slots': {'sources': ['test_state_slots.c', '../../node/hand/virt/state_slots.c'], 'deps': [actions]},
   'exit_notice': {'sources': ['test_exit_notice.c', 'band.c'], 'deps': [gossip]},
   'locks': {'sources': ['test_locks.c', 'band.c'], 'deps': [gossip]},
+  'drbd_plans': {'sources': ['test_drbd_plans.c'], 'deps': [actions]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.
