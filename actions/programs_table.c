@@ -117,7 +117,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .finish = true, .input = true, .options = "",
 		.words = "attach-state detach-state drop-state "
 		         "show define accept undefine start shutdown stop reboot reset pause resume manual automatic rename halt off "
-		         "describe release media grow",
+		         "describe release media grow departs receives sent received thaw yield proceed discard vacate",
 		.deadline = MINUTE, .output_max = KILOBYTES(64),
 	},
 	[PROGRAM_VIRT_WATCH] = {
@@ -130,7 +130,11 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT_LINE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
-		.words = "definition check accepts compose serial vnc describe admits users running export drives",
+		.words = "definition check accepts compose serial vnc describe admits users running export drives departs receives",
+	},
+	[PROGRAM_VIRT_MIGRATE] = {
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .channel = true, .words = "migrate", .options = "",
+		.deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_VIRT_IMPORT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",

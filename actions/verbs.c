@@ -19,6 +19,8 @@ static const struct verb *const list[] = {
 	&verb_vm_adopt,
 	&verb_vm_undefine,
 	&verb_vm_start,
+	&verb_vm_migrate,
+	&verb_vm_migrate_live,
 	&verb_vm_shutdown,
 	&verb_vm_stop,
 	&verb_vm_reboot,

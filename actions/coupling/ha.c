@@ -33,11 +33,24 @@ struct ha *ha_init(void *memory, const struct ha_settings *settings)
 	return ha;
 }
 
+/* A false alarm only costs a reading of the rows, so the operation is not decoded. */
+static bool may_be_migration(const struct ha *ha, struct bytes key)
+{
+	static const char verb[] = "migrate";
+	struct kv_view row;
+	if (key.data[0] != REGISTRY_OPERATION)
+		return false;
+	if (!gossip_registry(ha->gossip, key, &row))
+		return ha->guard.any_migrating;
+	return memmem(row.value.data, row.value.size, verb, sizeof verb - 1) != NULL;
+}
+
 bool ha_effect(struct ha *ha, const struct effect *effect)
 {
 	bool rows = effect->kind == EFFECT_ROWS ||
 	            (effect->kind == EFFECT_ROW && effect->row.key.size > 0 &&
-	             effect->row.key.data[0] == REGISTRY_MACHINE);
+	             (effect->row.key.data[0] == REGISTRY_MACHINE ||
+	              may_be_migration(ha, effect->row.key)));
 	ha->guard.rows_changed = ha->guard.rows_changed || rows;
 	return rows || effect->kind == EFFECT_PERMIT;
 }
@@ -87,6 +100,13 @@ enum ha_start ha_judge_start(const struct ha *ha, const struct now *now, const s
 		return HA_START_PLACED_ELSEWHERE;
 	gossip_status(ha->gossip, now, &status);
 	return status.master_known ? HA_START_ASK_MASTER : HA_START_NO_MASTER;
+}
+
+enum ha_start ha_judge_arrival(const struct ha *ha, const struct now *now, const struct vm_row *row,
+                               const char **out_why)
+{
+	return vm_armed(row) && !ha_guards(ha, now, &row->uuid, out_why) ? HA_START_UNGUARDED
+	                                                                 : HA_START_ALLOWED;
 }
 
 /* ---- inputs for the protocol core ---- */

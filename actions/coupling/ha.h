@@ -92,6 +92,9 @@ enum ha_start {
 /* `ordered`: an operation or `vm start --without-master` is starting it. */
 enum ha_start ha_judge_start(const struct ha *ha, const struct now *now, const struct vm_row *row,
                              bool ordered, const char **out_why);
+/* The same for a guest that `vm migrate` sends here. */
+enum ha_start ha_judge_arrival(const struct ha *ha, const struct now *now, const struct vm_row *row,
+                               const char **out_why);
 
 /* ---- failover ---- */
 

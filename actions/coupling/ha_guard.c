@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "actions/vm/migration.h"
 #include "actions/vm/vm_elsewhere.h"
 #include "actions/vm/vm_portable.h"
 #include "proto/text.h"
@@ -41,7 +42,8 @@ struct ha_machine *ha_machine_of(struct ha *ha, const struct vm_uuid *uuid)
 	return i < ha->guard.count ? &ha->guard.list[i] : NULL;
 }
 
-static void add(struct ha *ha, const struct vm_row *row, uint32_t previous_count)
+static void add(struct ha *ha, const struct vm_row *row, const struct operation_row *migration,
+                uint32_t previous_count)
 {
 	struct ha_guard *g = &ha->guard;
 	struct ha_machine *m = &g->list[g->count++];
@@ -54,7 +56,10 @@ static void add(struct ha *ha, const struct vm_row *row, uint32_t previous_count
 		g->told = false;
 	}
 	memcpy(m->name, row->name, sizeof m->name);
-	bool leaving = !ha_is_self(ha, row->node);
+	m->migrating = migration != NULL;
+	m->in_transit = m->migrating && migration_has(migration->memo, MIGRATION_ACTIVE);
+	g->any_migrating = g->any_migrating || m->migrating;
+	bool leaving = !ha_is_self(ha, row->node) && !m->migrating;
 	g->told = g->told && leaving == m->leaving;
 	m->leaving = leaving;
 	m->interrupted = m->interrupted || (leaving && ha->boot.state == HA_BOOT_STARTING);
@@ -68,15 +73,19 @@ static void read_rows(struct ha *ha, const struct engine_view *view)
 	uint32_t previous_count = g->count;
 	const struct vm_row *row = &ha->kept.row;
 	memcpy(g->previous, g->list, previous_count * sizeof *g->list);
-	g->rows_changed = false;
+	g->rows_changed = g->any_migrating = false;
 	g->count = 0;
 	/* Armed machines come first, so that a full list never drops one. */
 	for (int armed = 1; armed >= 0; armed--) {
 		for (uint32_t cursor = 0;
 		     g->count < VMS_MAX && vm_next(view, &cursor, &ha->kept);) {
-			if (row->restart && vm_armed(row) == (armed == 1) &&
-			    (ha_is_self(ha, row->node) || ha_is_self(ha, row->armed)))
-				add(ha, row, previous_count);
+			if (!row->restart || vm_armed(row) != (armed == 1))
+				continue;
+			const struct operation_row *migration =
+			    armed == 1 ? migration_find(view, &row->uuid, ha->self) : NULL;
+			if (migration != NULL || ha_is_self(ha, row->node) ||
+			    ha_is_self(ha, row->armed))
+				add(ha, row, migration, previous_count);
 		}
 	}
 	g->told = g->told && g->count == previous_count;
@@ -212,7 +221,7 @@ static void track(struct ha *ha, struct ha_machine *m, bool stopping, instant no
 
 static void restart(struct ha *ha, struct ha_machine *m, instant now)
 {
-	if (!m->interrupted || m->leaving || !ha->guard.good || now < m->start_at ||
+	if (!m->interrupted || m->leaving || m->migrating || !ha->guard.good || now < m->start_at ||
 	    ha_listed(ha->alive, ha->alive_count, &m->uuid))
 		return;
 	m->start_at = now + RETRY;
@@ -228,8 +237,9 @@ static void publish(struct ha *ha, const struct engine_view *view)
 	g->interrupted_count = 0;
 	for (uint32_t i = 0; i < g->count; i++) {
 		const struct ha_machine *m = &g->list[i];
-		if (m->interrupted || (boot->state == HA_BOOT_STARTING &&
-		                       !ha_listed(boot->started, boot->started_count, &m->uuid)))
+		if (m->interrupted || m->in_transit ||
+		    (boot->state == HA_BOOT_STARTING &&
+		     !ha_listed(boot->started, boot->started_count, &m->uuid)))
 			g->interrupted[g->interrupted_count++] = m->uuid;
 	}
 	struct bytes published = vm_stopped_on(view, ha->self);

@@ -14,6 +14,8 @@ struct ha_machine {
 	char name[VM_NAME_MAX + 1];
 	bool armed;   /* according to the ledger */
 	bool leaving; /* placed elsewhere but not armed there: if that start fails, it comes back */
+	bool migrating;  /* from or to this host, which guards it wherever it is placed */
+	bool in_transit; /* migrating, and to be restarted even if this host last reported it off */
 	bool current_key; /* its row names this node's present key; until then nothing is committed
 	                     about it */
 	bool reported;    /* the audit log says why it cannot be armed */
@@ -27,7 +29,7 @@ struct ha_machine {
 };
 
 struct ha_guard {
-	bool rows_changed, wants_permits, shuts_down;
+	bool rows_changed, wants_permits, shuts_down, any_migrating;
 	bool synced;               /* this process has had a permit, and a ledger as new as that */
 	bool told, answered, good; /* the state of the last order to the hand */
 	char why[ERROR_TEXT_SIZE];

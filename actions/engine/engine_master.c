@@ -271,7 +271,9 @@ void master_report(struct engine *e, node_id from, const struct engine_report *r
 		return; /* of a leg that is over, or of nobody we asked */
 	slot->report = *report;
 	slot->reported = true;
-	slot->dispatch_at = e->now.boot + RESEND;
+	/* A long step reports all the time, and must still hear of a cancel whose dispatch was lost. */
+	if (!slot->verb->level || report->progress.state == slot->row.state)
+		slot->dispatch_at = e->now.boot + RESEND;
 	for (uint32_t i = 0; i < e->settings.watchers_max && e->watcher_count; i++) {
 		if (e->watchers[i].used && e->watchers[i].number == slot->row.number)
 			e->watchers[i].tell_at = e->now.boot;

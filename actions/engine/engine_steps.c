@@ -202,7 +202,7 @@ static void consider(struct engine *e, struct execution *x, const struct verb_st
 	enum step_verdict verdict = step->check ? step->check(&context, &why) : STEP_OK;
 	switch (verdict) {
 	case STEP_OK:
-		if (step->act.build) {
+		if (step->act.build && !is_cancelled(e, x)) {
 			begin_act(e, x);
 			return;
 		}
@@ -254,7 +254,7 @@ static void forward(struct engine *e, struct execution *x)
 	if (x->recover) {
 		x->recover = false;
 		recover_forward(e, x, step);
-	} else if (is_cancelled(e, x)) {
+	} else if (is_cancelled(e, x) && !(step->optional && is_under_way(e, x))) {
 		r->cancelled = true;
 		turn_back(x, is_under_way(e, x));
 	} else {
@@ -371,6 +371,10 @@ void steps_run(struct engine *e, struct execution *x, enum execution_task task)
 	struct step_why why = {""};
 	if (!output_room(e, TURN_EFFECTS, TURN_BYTES)) {
 		execution_wait(x, e->now.boot, task);
+		return;
+	}
+	if (task == TASK_ACT && step->resumable && is_cancelled(e, x)) { /* while it was journaled */
+		x->state = EXECUTION_DECIDING;
 		return;
 	}
 	struct command_line *command = &e->command;

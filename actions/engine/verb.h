@@ -217,7 +217,7 @@ struct verb_step {
 	 * after a command that did not exit, and on STEP_AGAIN or STEP_WAIT. Once begun, it is undone even if it failed.
 	 */
 	bool resumable;
-	bool optional; /* a failure is reported, and the operation goes on */
+	bool optional; /* a failure is reported, and the operation goes on. So it does if a cancel interrupts a resumable one */
 	bool pivot;    /* step_commit is called once it is done or skipped */
 };
 
@@ -331,7 +331,7 @@ struct verb {
 	 * memo. A node that is only cut off goes on with its leg until its ledger shows the decision. NULL: wait.
 	 */
 	enum silence_action (*silence)(const struct step_context *context, node_id node, struct step_why *why);
-	/* At the master. False: `op abandon` is not safe at this step, and is refused. NULL: it always is. */
+	/* At the master. False: `op cancel --abandon` is not safe at this step, and is refused. NULL: it always is. */
 	bool (*may_abandon)(const struct operation_row *operation, struct step_why *why);
 	/* The command that serves the data channel `name`, which `peer` opens to this node. NULL or false: it is refused. */
 	bool (*far_end)(const struct step_context *context, node_id peer, const char *name, struct command_line *out,

@@ -345,12 +345,21 @@ bool disks_lock_groups(const struct disk_list *list, bool targets, struct lock_l
 	return true;
 }
 
+int disks_check_targets(const struct engine_view *view, const struct disk_list *list,
+                        struct step_why *why)
+{
+	int status = 0;
+	for (uint32_t i = 0; status == 0 && i < list->count; i++)
+		status = check_target(view, list, &list->disks[i].to, why);
+	return status;
+}
+
 int disks_plan(const struct plan_context *context, struct disk_list *list,
                struct operation_plan *out, struct step_why *why)
 {
 	int status = read_options(context->arguments, list, why);
-	for (uint32_t i = 0; status == 0 && i < list->count; i++)
-		status = check_target(context->view, list, &list->disks[i].to, why);
+	if (status == 0)
+		status = disks_check_targets(context->view, list, why);
 	if (status < 0)
 		return status;
 	size_t size = disk_list_encode(list, (char *)out->blob, DISK_LIST_TEXT_MAX - LIST_GROWTH);

@@ -30,6 +30,9 @@ bool disk_storage_of(const struct engine_view *view, node_id node, const char *p
                      struct storage_row *out);
 int disks_add(const struct engine_view *view, struct disk_list *list,
               const struct disk_request *request, struct step_why *why);
+/* By the target's report: are the storages in order, with free names and enough space? */
+int disks_check_targets(const struct engine_view *view, const struct disk_list *list,
+                        struct step_why *why);
 /* Checks the space, adds the locks, and writes the list and a NUL to the plan's blob. */
 int disks_plan(const struct plan_context *context, struct disk_list *list,
                struct operation_plan *out, struct step_why *why);

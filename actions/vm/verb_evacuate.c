@@ -2,8 +2,8 @@
  * verb_evacuate.c: `node evacuate`, `node restore`: a node is given no machines any more, and gets them back.
  *
  *     each machine that runs there: which other node can take it?  none: refused, with all reasons; nothing is changed
- *       --> the row says evacuated --> whoever asked has one after the other started elsewhere (node/cli/host.c):
- *           `vm start`, anywhere, shutdown, evacuates: such a machine remembers where it came from
+ *       --> the row says evacuated --> whoever asked has one after the other moved (node/cli/host.c):
+ *           `vm migrate`, or `vm start` with a shutdown. With `evacuates` such a machine remembers where it came from
  *
  * A node stays evacuated if whoever asked goes away in the middle; asked again it goes on.
  */
@@ -13,6 +13,7 @@
 #include "proto/arguments.h"
 #include "proto/shell.h"
 #include "actions/vm/host_rows.h"
+#include "actions/vm/migration_plan.h"
 #include "actions/vm/rekeyed_rows.h"
 #include "actions/verbs.h"
 #include "actions/view_names.h"
@@ -58,6 +59,25 @@ static void object(struct step_why *why, const char *name, const struct step_why
 	step_why_more(why, command, "'%s': %s", name, reason);
 }
 
+/* A machine with local disks cannot be started elsewhere, but it can migrate. */
+static bool can_migrate(const struct plan_context *context, const char *name)
+{
+	static struct operation_plan plan; /* too large for the stack */
+	struct engine_member node;
+	struct step_why ignored;
+	for (uint32_t i = 0; context->view->member(context->view->context, i, &node); i++) {
+		struct arguments arguments = {0};
+		struct plan_context migrate = *context;
+		migrate.arguments = &arguments;
+		arguments_add(&arguments, "name", name);
+		arguments_add(&arguments, "to", node.name);
+		memset(&plan, 0, offsetof(struct operation_plan, blob));
+		if (plan_revised(context, &plan) && migration_plan(&migrate, &plan, &ignored) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* How many run there; those that nobody can take are told in `why`. */
 static uint32_t look_for_places(const struct plan_context *context, node_id node, struct step_why *why)
 {
@@ -79,7 +99,7 @@ static uint32_t look_for_places(const struct plan_context *context, node_id node
 			step_why_more(why, command, "'%s' is none of the cluster's", there.list[i].name);
 		else if (rekeyed_refuse(context->view, kept.row.node, &objection) < 0)
 			object(why, kept.row.name, &objection);
-		else if (kept.row.node == node && vm_choose(&start, &place, &objection) < 0)
+		else if (kept.row.node == node && vm_choose(&start, &place, &objection) < 0 && !can_migrate(context, kept.row.name))
 			object(why, kept.row.name, &objection);
 	}
 	return there.count;
@@ -108,7 +128,7 @@ static int plan_evacuate(const struct plan_context *context, struct operation_pl
 	}
 	why->text[0] = '\0';
 	uint32_t count = look_for_places(context, node.id, why);
-	say(out->told, sizeof out->told, "start the %u virtual machine%s on %s on other nodes, and give it none", count, count == 1 ? " that runs" : "s that run", node.name);
+	say(out->told, sizeof out->told, "move the %u virtual machine%s on %s to other nodes, and give it none", count, count == 1 ? " that runs" : "s that run", node.name);
 	return why->text[0] == '\0' ? 0 : -EBUSY;
 }
 

@@ -84,20 +84,6 @@ static int plan_arm(const struct plan_context *context, struct operation_plan *o
 	return r == 0 ? vm_plan(&place, place.row->name, &place.row->uuid, out, why) : r;
 }
 
-/* The host's own row makes the master's silence towards it begin anew (gossip/ledger/permit.h). */
-static bool put_host(node_id host, const char *machine, struct verb_changes *out)
-{
-	uint8_t name[8];
-	for (int i = 0; i < 8; i++)
-		name[i] = (uint8_t)(host >> (56 - 8 * i));
-	struct bytes key = changes_keep(out, (struct bytes){name, sizeof name}), value = changes_keep(out, text_bytes(machine));
-	if (key.data == NULL || value.data == NULL || out->count == VERB_CHANGES_MAX)
-		return false;
-	out->list[out->count++] = (struct registry_change){.row = {.kind = REGISTRY_PERMIT, .name = key, .bytes = value},
-	                                                   .expected = REGISTRY_ANY};
-	return true;
-}
-
 static bool rows_arm(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
 {
 	uint64_t version;
@@ -112,7 +98,7 @@ static bool rows_arm(CONTEXT, enum operation_state state, struct verb_changes *o
 		return vm_change(out, row, false, version);
 	}
 	row->armed = host;
-	if (row->restart && row->node == row->armed && put_host(row->armed, row->name, out) && vm_change(out, row, false, version))
+	if (row->restart && row->node == row->armed && vm_note_armed_host(row->armed, row->name, out) && vm_change(out, row, false, version))
 		return true;
 	verdict_why(why, STEP_FAILED, "it was set or placed otherwise meanwhile");
 	return false;

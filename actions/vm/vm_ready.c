@@ -278,6 +278,30 @@ int vm_startable(const struct plan_context *context, const struct vm_place *plac
 	return why->text[0] == '\0' ? 0 : -EBUSY;
 }
 
+void vm_object_to_migration(const struct plan_context *context, const struct vm_place *place, const struct vm_seen *vm, struct step_why *why)
+{
+	struct objections *o = begin(context->view, place->row, why);
+	o->vm = *vm;
+	o->node = place->node;
+	o->now_wall = context->now_wall;
+	o->shuts_down = true;
+	vm_walk(context->view, consider, o);
+	object_to_storages(o);
+	object_to_bridges(o);
+}
+
+enum step_verdict vm_storages_observed(const struct engine_view *view, node_id node, const struct vm_seen *vm, struct step_why *why)
+{
+	struct objections o = {.view = view, .vm = *vm, .why = why};
+	why->text[0] = '\0';
+	if (!view_member_by_id(view, node, &o.node))
+		return verdict_why(why, STEP_FAILED, "the node is no member any more");
+	object_to_storages(&o);
+	if (why->text[0] != '\0')
+		return STEP_FAILED;
+	return o.unseen ? verdict_why(why, STEP_WAIT, "'%s' has not observed its storage yet: essaim storage list", o.node.name) : STEP_OK;
+}
+
 bool vm_locks_disks(const struct engine_view *view, const struct vm_place *place, struct operation_plan *out)
 {
 	struct step_why none;

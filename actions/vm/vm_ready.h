@@ -15,6 +15,10 @@
 bool vm_moves_whole(const struct engine_view *view, node_id to);
 /* 0, or -EBUSY: all reasons at once, each with its command (step_why_more). */
 int vm_startable(const struct plan_context *context, const struct vm_place *place, struct step_why *why);
+/* The same reasons for a migration; they replace `why`. `vm` is described without the disks that are copied. */
+void vm_object_to_migration(const struct plan_context *context, const struct vm_place *place, const struct vm_seen *vm, struct step_why *why);
+/* Are its storages in order on that node? STEP_WAIT: a shared one was not observed yet. */
+enum step_verdict vm_storages_observed(const struct engine_view *view, node_id node, const struct vm_seen *vm, struct step_why *why);
 /* Nobody else is started on its disks meanwhile. False: the plan has no room for that. */
 bool vm_locks_disks(const struct engine_view *view, const struct vm_place *place, struct operation_plan *out);
 

@@ -149,3 +149,16 @@ bool vm_seen_at_home(const struct engine_view *view, const struct vm_row *row, s
 	return vm_head_of(view, node.id, &head) && head.page_count > 0 &&
 	       walk_page(view, &node, vm_page_of(&row->uuid, head.page_count), copy_if_same, out);
 }
+
+bool vm_note_armed_host(node_id host, const char *machine, struct verb_changes *out)
+{
+	uint8_t name[8];
+	for (int i = 0; i < 8; i++)
+		name[i] = (uint8_t)(host >> (56 - 8 * i));
+	struct bytes key = changes_keep(out, (struct bytes){name, sizeof name}), value = changes_keep(out, text_bytes(machine));
+	if (key.data == NULL || value.data == NULL || out->count == VERB_CHANGES_MAX)
+		return false;
+	out->list[out->count++] = (struct registry_change){.row = {.kind = REGISTRY_PERMIT, .name = key, .bytes = value},
+	                                                   .expected = REGISTRY_ANY};
+	return true;
+}

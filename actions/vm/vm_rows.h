@@ -19,6 +19,8 @@ bool vm_find(const struct engine_view *view, const char *name, struct vm_kept *o
 bool vm_next(const struct engine_view *view, uint32_t *cursor, struct vm_kept *out);
 /* One change of the row that `row` names; `deleted`: it goes. False: no room. */
 bool vm_change(struct verb_changes *changes, const struct vm_row *row, bool deleted, uint64_t expected);
+/* The host's own row makes the master's silence towards it begin anew (gossip/ledger/permit.h). */
+bool vm_note_armed_host(node_id host, const char *machine, struct verb_changes *out);
 
 /* "no virtual machine of ours is called 'x' (did you mean 'y'?): essaim vm list shows them"; returns -ENOENT. */
 int refuse_unknown_vm(const struct engine_view *view, const char *name, struct step_why *why);

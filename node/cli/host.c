@@ -2,6 +2,7 @@
 #include "node/cli/client.h"
 #include "node/cli/human.h"
 #include "node/cli/json.h"
+#include "node/cli/move_method.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"
@@ -74,48 +75,20 @@ static bool is_left(const json_t *vm, const char *node)
 	return true;
 }
 
-static int dry_run(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, struct failure *f)
+static int move(const struct invocation *in, const json_t *vm, const char *node, bool back, struct failure *f)
 {
-	json_t *result = NULL, *args = json_pack("{s:s, s:s, s:O, s:b}", "noun", noun, "verb", verb, "arguments", arguments, "dry_run", true);
-	struct exchange x = {.verb = "op start", .args = args};
-	int code = request_exchange(in, &x, &result, f);
-	json_decref(result);
-	json_decref(args);
-	return code;
-}
-
-/*
- * The arguments of a `vm start` that would work: on the best host, or else on any that has what the machine needs.
- * NULL: `f` says what is wrong with the best.
- */
-static json_t *find_host(const struct invocation *in, const json_t *vm, const json_t *nodes, struct failure *f)
-{
-	json_t *arguments = json_pack("{s:s, s:s, s:s, s:s}", "name", json_text(vm, "name"), "shutdown", "yes", "evacuates", "yes", "anywhere", "yes");
-	int code = dry_run(in, "vm", "start", arguments, f);
-	for (size_t i = 0; code == CODE_FAILED && i < json_array_size(nodes); i++) {
-		const json_t *other = json_array_get(nodes, i);
-		struct failure ignored = {0};
-		if (!is(other, "libvirt", "seen") || is(other, "node", json_text(vm, "node")))
-			continue;
-		json_object_del(arguments, "anywhere");
-		json_object_set(arguments, "on", json_member(other, "node"));
-		code = dry_run(in, "vm", "start", arguments, &ignored);
+	struct move_method method;
+	if (!move_method_find(in, vm, back ? node : NULL, &method, f))
+		return f->code;
+	if (json_truth(vm, "live") && !method.live) { /* it was announced as live, so it is not shut down unasked */
+		json_decref(method.arguments);
+		return failure_set(f, CODE_FAILED, "it cannot migrate live any more", method.obstacle);
 	}
-	if (code == CODE_DONE)
-		return arguments;
-	json_decref(arguments);
-	return NULL;
-}
-
-static int move(const struct invocation *in, const json_t *vm, const json_t *nodes, const char *node, bool back, struct failure *f)
-{
-	json_t *arguments = back ? json_pack("{s:s, s:s, s:s}", "name", json_text(vm, "name"), "shutdown", "yes", "on", node)
-				 : find_host(in, vm, nodes, f);
-	return arguments == NULL ? f->code : operation_run(in, "vm", "start", arguments, f);
+	return operation_run(in, "vm", method.live ? "migrate" : "start", method.arguments, f);
 }
 
 /* Goes on after a failure: each is told, and how many there were at the end. */
-static int move_all(const struct invocation *in, json_t *list, const json_t *nodes, const char *node, bool back, struct failure *f)
+static int move_all(const struct invocation *in, json_t *list, const char *node, bool back, struct failure *f)
 {
 	size_t i, failed = 0, count = json_array_size(list);
 	json_t *vm;
@@ -125,7 +98,7 @@ static int move_all(const struct invocation *in, json_t *list, const json_t *nod
 		struct failure one = {0};
 		if (!in->globals->json)
 			fprintf(stderr, "%s (%zu of %zu)\n", json_text(vm, "name"), i + 1, count);
-		if (move(in, vm, nodes, node, back, &one) == CODE_DONE)
+		if (move(in, vm, node, back, &one) == CODE_DONE)
 			continue;
 		failure_print(&one, in->globals->json);
 		failed++;
@@ -139,8 +112,8 @@ static int move_all(const struct invocation *in, json_t *list, const json_t *nod
 	return CODE_FAILED;
 }
 
-/* Refuses with the first reason of each machine that no host can take. */
-static int check_all(const struct invocation *in, json_t *list, const json_t *nodes, const char *node, bool back, struct failure *f)
+/* Appends a plan for each machine. An evacuation is refused with the first reason of each that no host can take. */
+static int plan_all(const struct invocation *in, json_t *list, const char *node, bool back, json_t *plans, struct failure *f)
 {
 	char why[sizeof f->why] = "";
 	size_t i;
@@ -148,27 +121,32 @@ static int check_all(const struct invocation *in, json_t *list, const json_t *no
 	json_array_foreach(list, i, vm)
 	{
 		struct failure one = {0};
+		struct move_method method;
 		if (human_listens() && !in->globals->json)
 			fprintf(stderr, "checking %s (%zu of %zu)\n", json_text(vm, "name"), i + 1, json_array_size(list));
-		json_t *arguments = find_host(in, vm, nodes, &one);
-		const char *reason = one.why + (one.why[0] == '\n');
-		if (arguments == NULL)
+		if (!move_method_find(in, vm, back ? node : NULL, &method, &one)) {
+			const char *reason = one.why + (one.why[0] == '\n');
 			snprintf(why + strlen(why), sizeof why - strlen(why), "\n'%s': %.*s", json_text(vm, "name"), (int)strcspn(reason, "\n"), reason);
-		json_decref(arguments);
+		}
+		json_object_set_new(vm, "live", json_boolean(method.live));
+		json_array_append_new(plans, json_pack("{s:s}", "text", method.text));
+		json_decref(method.arguments);
 	}
-	return why[0] == '\0' ? CODE_DONE : failure_set(f, CODE_FAILED, "'node evacuate' was refused", why);
+	return why[0] == '\0' || back ? CODE_DONE : failure_set(f, CODE_FAILED, "'node evacuate' was refused", why);
 }
 
-typedef int machines_act(const struct invocation *in, json_t *list, const json_t *nodes, const char *node, bool back, struct failure *f);
-
-/* Calls `act`, if it is not NULL, with the machines that are to move. *out_running: how many machines run on the node. */
-static int with_machines(const struct invocation *in, bool back, machines_act *act, size_t *out_running, struct failure *f)
+/*
+ * Appends the machines that are to move to `list`. *out_running: how many machines run on the node. The daemon answers a
+ * `node evacuate`, a dry run too, only when its list agrees with the host (node/requests/preflight.h).
+ */
+static int find_machines(const struct invocation *in, bool back, json_t *plans, json_t *list, size_t *out_running, struct failure *f)
 {
 	const char *node = json_text(in->args, "name");
-	json_t *result = NULL, *list = json_array(), *vm, *none = json_object();
+	json_t *result = NULL, *vm;
 	size_t i;
-	struct exchange x = {.verb = "vm list", .args = none};
-	int code = request_exchange(in, &x, &result, f);
+	int code = operation_plan(in, "node", in->command->verb, json_pack("{s:s}", "name", node), plans, f);
+	if (code == CODE_DONE)
+		code = move_list_machines(in, &result, f);
 	*out_running = 0;
 	json_array_foreach(json_member(result, "vms"), i, vm)
 	{
@@ -176,49 +154,53 @@ static int with_machines(const struct invocation *in, bool back, machines_act *a
 		if (is_meant(vm, node, back) && !(back && is_left(vm, node)))
 			json_array_append(list, vm);
 	}
-	if (code == CODE_DONE && act != NULL)
-		code = act(in, list, json_member(result, "nodes"), node, back, f);
-	json_decref(none);
-	json_decref(list);
 	json_decref(result);
 	return code;
 }
 
-/* The daemon answers a `node evacuate`, a dry run too, only when its list agrees with the host (node/requests/preflight.h). */
-static int with_fresh_machines(const struct invocation *in, machines_act *act, size_t *out_running, struct failure *f)
+static void announce(const struct invocation *in, const json_t *plans)
 {
-	json_t *arguments = json_pack("{s:s}", "name", json_text(in->args, "name"));
-	int code = dry_run(in, "node", "evacuate", arguments, f);
-	json_decref(arguments);
-	return code == CODE_DONE ? with_machines(in, false, act, out_running, f) : code;
+	for (size_t i = 1; !in->globals->json && i < json_array_size(plans); i++) {
+		human_print(stderr, json_text(json_array_get(plans, i), "text"));
+		fputc('\n', stderr);
+	}
+}
+
+static int plan_and_move(const struct invocation *in, bool back, struct failure *f)
+{
+	const char *node = json_text(in->args, "name");
+	json_t *plans = json_array(), *list = json_array();
+	size_t running;
+	int code = find_machines(in, back, plans, list, &running, f);
+	if (code == CODE_DONE)
+		code = plan_all(in, list, node, back, plans, f);
+	if (code == CODE_DONE && json_truth(in->args, "dry_run")) {
+		operation_show_plans(in, plans);
+	} else if (code == CODE_DONE) {
+		announce(in, plans);
+		code = operation_run(in, "node", in->command->verb, json_pack("{s:s}", "name", node), f);
+		if (code == CODE_DONE)
+			code = move_all(in, list, node, back, f);
+	}
+	json_decref(plans);
+	json_decref(list);
+	return code;
 }
 
 int host_evacuate_perform(struct invocation *in, struct failure *f)
 {
-	const char *node = json_text(in->args, "name");
 	size_t running = 0;
-	int code = with_fresh_machines(in, check_all, &running, f);
-	if (code != CODE_DONE)
-		return code;
-	if (json_truth(in->args, "dry_run"))
-		return operation_perform(in, f);
-	code = operation_run(in, "node", "evacuate", json_pack("{s:s}", "name", node), f);
-	if (code == CODE_DONE)
-		code = with_machines(in, false, move_all, &running, f);
-	if (code == CODE_DONE)
-		code = with_fresh_machines(in, NULL, &running, f);
+	int code = plan_and_move(in, false, f);
+	if (code == CODE_DONE && !json_truth(in->args, "dry_run"))
+		code = find_machines(in, false, NULL, NULL, &running, f);
 	if (code != CODE_DONE || running == 0)
 		return code;
 	failure_set(f, CODE_FAILED, "the node is not empty", "a virtual machine was started there meanwhile, or runs there without being placed there");
-	failure_hint(f, "essaim vm list --node %s", node);
+	failure_hint(f, "essaim vm list --node %s", json_text(in->args, "name"));
 	return CODE_FAILED;
 }
 
 int host_restore_perform(struct invocation *in, struct failure *f)
 {
-	size_t running;
-	if (json_truth(in->args, "dry_run"))
-		return operation_perform(in, f);
-	int code = operation_run(in, "node", "restore", json_pack("{s:s}", "name", json_text(in->args, "name")), f);
-	return code == CODE_DONE ? with_machines(in, true, move_all, &running, f) : code;
+	return plan_and_move(in, true, f);
 }

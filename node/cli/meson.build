@@ -24,6 +24,7 @@ cli_sources = files(
   'lock_supervisor.c',
   'main.c',
   'man.c',
+  'move_method.c',
   'nearest.c',
   'operation.c',
   'output_file.c',

@@ -74,6 +74,11 @@ virt_sources = files(
   'virt/inactive_volume.c',
   'virt/inspect.c',
   'virt/line.c',
+  'virt/migrate.c',
+  'virt/migrate_check.c',
+  'virt/migrate_platform.c',
+  'virt/migrate_record.c',
+  'virt/migrate_transfer.c',
   'virt/notes.c',
   'virt/question.c',
   'virt/ready.c',
@@ -85,7 +90,9 @@ virt_sources = files(
   'virt/watch.c',
   'virt/words.c',
   'virt/write_image.c',
+  'virt/xpath.c',
 )
+virt_sources += channel_sources
 essaim_virt = []
 if libvirt.found()
   essaim_virt = executable('essaim-virt', virt_sources, 'virt/main.c',

@@ -105,7 +105,8 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 		close(pair[1]);
 		return "there is no memory left";
 	}
-	if (request.count == 2 && (strcmp(list[0], "accepts") == 0 || strcmp(list[0], "admits") == 0) && !give_definition(t, list[1])) {
+	if (request.count >= 2 && (strcmp(list[0], "accepts") == 0 || strcmp(list[0], "admits") == 0 || strcmp(list[0], "receives") == 0) &&
+	    !give_definition(t, list[1])) {
 		close(pair[1]);
 		return "its ledger does not have that machine yet: try again";
 	}

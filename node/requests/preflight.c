@@ -6,6 +6,7 @@
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/verbs.h"
+#include "actions/vm/migration_plan.h"
 #include "actions/vm/vm_choose.h"
 #include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_ready.h"
@@ -44,6 +45,8 @@ struct preflight {
 	uint32_t next_member;
 	node_id host; /* the machine's new one, or the one to be evacuated */
 	uint64_t digest, fingerprint;
+	char memo[OPERATION_MEMO_MAX + 1]; /* of a migration's plan */
+	struct disk_list disks;
 };
 
 static LIST_HEAD(, preflight) preflights = LIST_HEAD_INITIALIZER(preflights);
@@ -134,18 +137,24 @@ static void on_answer(struct body *body, uint64_t number, struct tunnel *none, s
 	settle(p);
 }
 
-/* `more` may be NULL. A slot must be free. */
-static void ask(struct preflight *p, node_id node, const char *word, const char *subject,
-                const char *more, take_answer *take)
+/* A slot must be free. */
+static void ask_words(struct preflight *p, node_id node, const char *const *words, uint32_t count,
+                      take_answer *take)
 {
 	static uint64_t asked;
 	struct question *question = question_of(p, 0);
 	*question = (struct question){.number = ++asked, .take = take};
 	say(question->node, sizeof question->node, "%s", gossip_name(p->body->gossip, node));
-	if (!tunnel_ask(p->body->tunnels, node, (const char *const[]){word, subject, more},
-	                more == NULL ? 2 : 3, on_answer, asked))
+	if (!tunnel_ask(p->body->tunnels, node, words, count, on_answer, asked))
 		verdict_why(&p->why, STEP_FAILED, "'%s' cannot be asked now: try again",
 		            question->node);
+}
+
+/* `more` may be NULL. */
+static void ask(struct preflight *p, node_id node, const char *word, const char *subject,
+                const char *more, take_answer *take)
+{
+	ask_words(p, node, (const char *const[]){word, subject, more}, more == NULL ? 2 : 3, take);
 }
 
 static void ask_about(struct preflight *p, node_id node, const char *word,
@@ -248,7 +257,8 @@ static void begin_evacuate(struct preflight *p, const struct plan_context *conte
 	for (uint32_t cursor = 0;
 	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);) {
 		const struct operation_row *open = row.operation;
-		if (strcmp(open->noun, "vm") == 0 && strcmp(open->verb, "start") == 0 &&
+		if (strcmp(open->noun, "vm") == 0 &&
+		    (strcmp(open->verb, "start") == 0 || strcmp(open->verb, "migrate") == 0) &&
 		    open->target_count > 0 && open->targets[open->target_count - 1] == node.id) {
 			start_over(p, "a virtual machine is being started there: essaim op list");
 			return;
@@ -337,6 +347,79 @@ static void begin_undefine(struct preflight *p, const struct plan_context *conte
 		ask_about(p, place.node.id, "describe", &place.row->uuid, take_history);
 }
 
+/* ---- vm migrate ---- */
+
+static void take_target(struct preflight *p, const struct plan_context *context,
+                        struct bytes answer)
+{
+	struct step_why why;
+	enum step_verdict verdict =
+	    migration_can_arrive(context->view, p->host, answer, p->memo, &why);
+	if (verdict == STEP_WAIT)
+		start_over(p, why.text);
+	else if (verdict != STEP_OK)
+		p->why = why;
+}
+
+static void take_source(struct preflight *p, const struct plan_context *context,
+                        struct bytes answer)
+{
+	char uuid[VM_UUID_TEXT];
+	const char *words[4] = {"receives", uuid};
+	struct vm_place place;
+	if (vm_place_kept(context, &place, &p->why) < 0 ||
+	    !migration_can_depart(context->view, place.row, answer, p->memo, &p->why) ||
+	    !migration_has_room(context->view, &p->disks, p->memo, &p->why))
+		return;
+	vm_uuid_text(&place.row->uuid, uuid);
+	migration_arrival_words(p->memo, words + 2);
+	ask_words(p, p->host, words, 4, take_target);
+}
+
+static void rehearse_migration(struct preflight *p, const struct plan_context *context)
+{
+	static struct operation_plan plan; /* too large for the stack */
+	char uuid[VM_UUID_TEXT] = "";
+	const char *words[4] = {"departs", uuid};
+	memset(&plan, 0, sizeof plan);
+	if (!plan_revised(context, &plan) || migration_plan(context, &plan, &p->why) < 0 ||
+	    !disk_list_decode((struct bytes){plan.blob, plan.blob_size}, &p->disks))
+		return;
+	p->host = plan.targets[MIGRATION_TARGET];
+	memcpy(p->memo, plan.memo, sizeof p->memo);
+	memo_get(p->memo, "uuid", uuid, sizeof uuid);
+	migration_departure_words(p->memo, words + 2);
+	ask_words(p, plan.targets[MIGRATION_SOURCE], words, 4, take_source);
+}
+
+static void take_state(struct preflight *p, const struct plan_context *context, struct bytes answer)
+{
+	struct vm_place place;
+	struct vm_seen vm, reported;
+	struct step_why why = {"its host has not reported it yet: try again"};
+	if (driver_read(answer, &vm) != DRIVER_VM || vm_place_kept(context, &place, &p->why) < 0)
+		return;
+	if (!vm_seen_at_home(context->view, place.row, &reported) || reported.digest != vm.digest ||
+	    !vm_is_recorded(place.row, vm.digest, &why)) {
+		start_over(p, why.text);
+		return;
+	}
+	if (arguments_get(context->arguments, "state") == NULL)
+		arguments_add(&p->request.arguments, "state",
+		              vm_state_name(vm_state_alive(vm.state) ? vm.state : VM_OFF));
+	if (p->request.dry_run)
+		rehearse_migration(p, context);
+}
+
+static void begin_migrate(struct preflight *p, const struct plan_context *context)
+{
+	struct vm_place place;
+	struct step_why ignored;
+	if (view_level(context->view) >= MIGRATION_LEVEL &&
+	    vm_place_of(context, &place, &ignored) == 0 && can_be_asked(context->view, &place.node))
+		ask_about(p, place.node.id, "describe", &place.row->uuid, take_state);
+}
+
 /* ---- all ---- */
 
 static void on_timer(evutil_socket_t none, short what, void *argument)
@@ -361,6 +444,8 @@ static begin_check *check_of(const struct engine_request *request)
 	const struct verb *verb = verb_find(&verbs, request->noun, request->verb);
 	if (verb == &verb_volume_remove || verb == &verb_volume_rename)
 		return begin_volume;
+	if (verb == &verb_vm_migrate)
+		return begin_migrate;
 	if (verb == &verb_node_evacuate)
 		return begin_evacuate;
 	if (request->dry_run && verb == &verb_volume_snapshot)

@@ -15,10 +15,22 @@
 #include "node/runner/engine_runner.h"
 #include "node/journal.h"
 #include "actions/programs.h"
+#include "actions/vm/migration.h"
 #include "proto/vm.h"
 #include "node/upkeep/vm_guard.h"
 
+#define ARRIVALS_MAX 8 /* as many as operations run on one node */
+#define ARRIVAL_LASTS (30 * SECOND)
+
+/* libvirt's hook hears of an incoming migration just before its start, which looks like any other. */
+struct arrival {
+	struct vm_uuid uuid;
+	instant until;
+};
+
 struct vm_notes {
+	struct arrival arrivals[ARRIVALS_MAX];
+	uint32_t arrival_count;
 	struct body *body;
 	struct event *due;
 	_Alignas(16) uint8_t memory[VM_ROW_ARENA];
@@ -156,6 +168,18 @@ static void refuse_elsewhere(struct client *c, const struct now *now, const stru
 	client_refuse(c, 1, hint, text, "the node that it was placed on has left the cluster");
 }
 
+static bool take_arrival(const struct body *b, const struct now *now, const struct vm_uuid *uuid)
+{
+	bool announced = false;
+	for (struct arrival *a = b->vm_notes->arrivals; a < b->vm_notes->arrivals + ARRIVALS_MAX; a++) {
+		if (vm_uuid_equal(&a->uuid, uuid)) {
+			announced = announced || body_clock_monotonic() < a->until;
+			a->until = 0;
+		}
+	}
+	return announced && migration_is_expected(engine_body_view(b->engine, now), uuid, node_key_id(&b->keys.public_key));
+}
+
 static void judge(struct client *c, const struct vm_row *row, const char *uuid)
 {
 	const struct body *b = c->body;
@@ -165,7 +189,8 @@ static void judge(struct client *c, const struct vm_row *row, const char *uuid)
 	struct now now;
 	body_clock_read(&now);
 	c->kept = json_string(row->name);
-	switch (ha_judge_start(vm_guard_ha(b->vm_guard), &now, row, ordered, &unguarded)) {
+	const struct ha *ha = vm_guard_ha(b->vm_guard);
+	switch (take_arrival(b, &now, &row->uuid) ? ha_judge_arrival(ha, &now, row, &unguarded) : ha_judge_start(ha, &now, row, ordered, &unguarded)) {
 	case HA_START_ALLOWED:
 		client_done(c, NULL);
 		return;
@@ -193,6 +218,12 @@ void verb_vm_permit(struct client *c, const json_t *args)
 	struct vm_row row;
 	if (text == NULL || !vm_uuid_parse(text, &uuid)) {
 		client_refuse(c, 2, "essaim help", "the command is not understood", "'uuid' is missing, or is none");
+		return;
+	}
+	if (json_is_true(json_object_get(args, "incoming"))) {
+		struct vm_notes *n = c->body->vm_notes;
+		n->arrivals[n->arrival_count++ % ARRIVALS_MAX] = (struct arrival){uuid, body_clock_monotonic() + ARRIVAL_LASTS};
+		client_done(c, NULL);
 		return;
 	}
 	for (uint32_t cursor = 0; next_row(c->body->vm_notes, &cursor, &row);) {

@@ -5,6 +5,7 @@
  *     ours, placed here, to be started elsewhere
  *     if its host dies, and not guarded here   no (vm_guard.h)
  *     an operation of ours is starting it      yes: its node was asked to
+ *     it arrives by `vm migrate`               yes, once for each announcement by libvirt
  *     placed on another node                   no
  *     placed here, and a master is heard       that is asked (actions/vm/verb_vm_permit.c): it may be about to leave, or
  *                                              this node's ledger may be behind

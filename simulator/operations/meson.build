@@ -13,6 +13,8 @@ simulator_sources += files(
   'hosts_wire.c',
   'model_copy.c',
   'model_drbd_volumes.c',
+  'migration_hosts.c',
+  'migration_model.c',
   'model_list.c',
   'ops.c',
 )

@@ -4,8 +4,11 @@ extern const struct hosts_model copy_model;
 
 extern const struct hosts_model drbd_volumes_model;
 
+extern const struct hosts_model migration_model;
+
 const struct hosts_model *const hosts_models[] = {
     &copy_model,
     &drbd_volumes_model,
+    &migration_model,
     NULL,
 };

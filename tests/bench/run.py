@@ -21,6 +21,7 @@ from scale import bootstrap, loss, scale200, scale300, scale600, scale1000, stor
 from swarm import Swarm, lab  # noqa: E402
 from volumes import inventory, volumes  # noqa: E402
 from machines import vms  # noqa: E402
+from migration_pause import migration  # noqa: E402
 import daemon  # noqa: E402  (of tests/net)
 from facts import facts as facts_of  # noqa: E402
 from abuse import abuse as abuse_of  # noqa: E402
@@ -266,6 +267,7 @@ def abuse():
 
 
 ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, swarm, bootstrap, watch, storm, scale200, inventory, volumes, vms, facts, abuse)
+ALWAYS += (migration,)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
 BENCHES["disk_copy"] = disk_copy
 WORD_ONLY = {"scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for

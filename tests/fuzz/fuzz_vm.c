@@ -4,6 +4,7 @@
  */
 #include "tests/fuzz/fuzz.h"
 
+#include "actions/vm/disk_rewrite.h"
 #include "actions/vm/driver.h"
 #include "actions/vm/vm_definition.h"
 #include "actions/vm/qcow2_header.h"
@@ -27,6 +28,19 @@ static void try_line(const struct vm_seen *vm)
 	assert(size == 0 || answer == DRIVER_GARBLED || (answer == DRIVER_VM && strcmp(vm->name, back.name) == 0));
 }
 
+static void try_rewrite(struct bytes in, const struct vm_disk *disk)
+{
+	static struct vm_definition again;
+	static char out[FACT_VALUE_MAX];
+	struct disk_changes changes;
+	disk_labels_parse(disk->source, &changes);
+	changes = (struct disk_changes){1, {{.path = in.size % 2 ? "/a'<&" : NULL}}};
+	memcpy(changes.list[0].label, disk->target, sizeof disk->target);
+	size_t size = disk_rewrite(in, &changes, out, sizeof out);
+	/* The result is UTF-8, whatever the input declares. */
+	assert(size == 0 || strstr(out, "encoding") != NULL || vm_definition_read((struct bytes){(uint8_t *)out, size}, &again) == NULL);
+}
+
 static void try_definition(struct bytes in)
 {
 	static struct vm_definition read, again;
@@ -37,6 +51,7 @@ static void try_definition(struct bytes in)
 	assert(read.vm.disk_count <= VM_DISKS_MAX && read.vm.bridge_count <= VM_BRIDGES_MAX && read.inside <= in.size);
 	read.vm.memory &= INT64_MAX;
 	try_line(&read.vm);
+	try_rewrite(in, &read.vm.disks[0]);
 	size_t renamed = vm_definition_renamed(in, "other", whole, sizeof whole);
 	assert(renamed == 0 || vm_definition_read((struct bytes){(uint8_t *)whole, renamed}, &again) == NULL);
 	assert(renamed == 0 || strcmp(again.vm.name, "other") == 0);

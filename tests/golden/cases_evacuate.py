@@ -2,6 +2,7 @@
 from cases import STARTED, VM_OFF, case, done, ended, refused
 
 NO_NETWORK = refused(1, "'vm start' was refused", "\nlibvirt has no network 'lan'\tvirsh net-list --all")
+NOT_LIVE = refused(1, "'vm migrate' was refused", "\nit cannot migrate live: it has a transient disk\tessaim help")
 
 
 def running(*names):
@@ -10,11 +11,22 @@ def running(*names):
 
 
 CASES = [
-    case("evacuate-one-fails", "machines leave one after the other, and a failure is reported", "node evacuate n1", {
-        "op start": done(STARTED) * 8, "vm list": running("web", "db") * 2,
-        "op wait": ended("done") * 2 + ended("undone", text="its guest does not obey")}),
+    case("evacuate-one-fails", "machines leave one after the other, and a failure is reported",
+         "node evacuate n1 --offline", {
+             "op start": done(STARTED) * 8, "vm list": running("web", "db") * 5,
+             "op wait": ended("done") * 2 + ended("undone", text="its guest does not obey")}),
     case("evacuate-no-host", "every host is tried before the command is refused", "node evacuate n1", {
-        "op start": done(STARTED) + NO_NETWORK * 2, "vm list": running("web")}),
+        "op start": done(STARTED) + NO_NETWORK * 3, "vm list": running("web") * 2}),
     case("evacuate-not-empty", "a machine that starts meanwhile fails the command", "node evacuate n1", {
-        "op start": done(STARTED) * 3, "op wait": ended("done"), "vm list": running() * 2 + running("web")}),
+        "op start": done(STARTED) * 3, "op wait": ended("done"), "vm list": running() + running("web")}),
+    case("evacuate-methods", "a machine is shut down only if it cannot migrate live", "node evacuate n1", {
+        "op start": done(STARTED) * 2 + NOT_LIVE + done(STARTED) * 4 + NOT_LIVE + done(STARTED) * 3,
+        "op wait": ended("done") * 3, "vm list": running("web", "db") * 5 + running()}),
+    case("evacuate-no-longer-live", "a machine that was announced as live is never shut down", "node evacuate n1", {
+        "op start": done(STARTED) * 3 + NOT_LIVE + done(STARTED), "op wait": ended("done"),
+        "vm list": running("web") * 3}),
+    case("vm-migrate", "every option reaches the operation",
+         "vm migrate web --to n2 --offline --storage a=b --storage vdb=c --format raw --limit-rate 50M", {
+             "op start": done(STARTED), "op wait": ended("done")}),
+    case("vm-migrate-no-target", "the target is required", "vm migrate web"),
 ]

@@ -509,7 +509,7 @@ def evacuated(clusters):
     for name in ("web", "db"):
         h.counts(name)
     expect("the 2 virtual machines" in c.essaim(3, "node", "evacuate", "n1", "--dry-run", as_json=False), "it says how many")
-    c.essaim(3, "node", "evacuate", "n1", as_json=False)
+    c.essaim(3, "node", "evacuate", "n1", "--offline", as_json=False)
     expect((h[1].running(), h[2].running()) == (set(), {"web", "db"}), "they run on n2")
     c.refused(3, "vm", "start", "off", says=["'n1' is evacuated and is given no machines: essaim node restore n1"])
     for name in ("web", "db"):
@@ -538,7 +538,7 @@ def bridges(clusters):
     h.become(3, "web", {"n1": "running"})
     wait_for(lambda: "there is no bridge 'br0' on 'n2'" in told("vm", "start", "web", "--on", "n2", "--shutdown", "--dry-run"),
              "n2 has said which it has")
-    wait_for(lambda: told("node", "evacuate", "n1", "--dry-run").startswith("start the 1"), "n3 can take it", 30)
+    wait_for(lambda: told("node", "evacuate", "n1", "--dry-run").startswith("move the 1"), "n3 can take it", 30)
     c.essaim(3, "node", "evacuate", "n1", as_json=False)
     expect([h[i].running() for i in (1, 2, 3)] == [set(), set(), {"web"}], "it runs on n3")
     h.become(3, "web", {"n3": "running"})

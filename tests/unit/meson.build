@@ -80,6 +80,7 @@ unit_tests = {
   'exit_notice': {'sources': ['test_exit_notice.c', 'band.c'], 'deps': [gossip]},
   'locks': {'sources': ['test_locks.c', 'band.c'], 'deps': [gossip]},
   'drbd_plans': {'sources': ['test_drbd_plans.c'], 'deps': [actions]},
+  'migration': {'sources': ['test_migration.c'], 'deps': [actions]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.

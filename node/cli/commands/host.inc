@@ -21,24 +21,25 @@
 	{
 		.noun = "node", .verb = "evacuate", .writes = true, .verify = "essaim vm list",
 		.arguments = {NODE_NAME},
-		.options = {DRY_RUN},
-		.summary = "start a node's virtual machines elsewhere, and give it no more",
+		.options = {{"offline", NULL, "offline", OPTION_FLAG, NULL, "shut each machine down and start it again"}, DRY_RUN},
+		.summary = "move a node's virtual machines elsewhere, and give it no more",
 		.help = "Before work on a host. First it is said which of its machines no other node can take, and\n"
-			"why: then nothing is begun. The others are shut down and started elsewhere, one after the\n"
-			"other; their disks have to be on a shared storage. One that is off stays where it is.\n"
+			"why: then nothing is begun. Otherwise they migrate live, one after the other, with their local\n"
+			"disks. A machine that cannot is shut down and started elsewhere, which needs a shared storage.\n"
+			"The method for each is printed first. One that is off stays where it is.\n"
 			"\n"
-			"A machine that does not start elsewhere is started again where it was. Broken off in the\n"
+			"A machine whose move fails runs on where it was. Broken off in the\n"
 			"middle and given again, the command goes on. 'node restore' brings them back.",
-		.examples = {{"essaim node evacuate n1", NULL}, {"essaim node evacuate n1 --dry-run", "only say what prevents it"}},
+		.examples = {{"essaim node evacuate n1", NULL}, {"essaim node evacuate n1 --dry-run", "only say how each would move"}},
 		.perform = host_evacuate_perform, .show = show_done,
 	},
 	{
 		.noun = "node", .verb = "restore", .writes = true, .verify = "essaim vm list",
 		.arguments = {NODE_NAME},
-		.options = {DRY_RUN},
+		.options = {{"offline", NULL, "offline", OPTION_FLAG, NULL, "shut each machine down and start it again"}, DRY_RUN},
 		.summary = "bring back what 'node evacuate' took from a node",
-		.help = "The node is given machines again. Those that were evacuated from it and still run are shut\n"
-			"down and started there, one after the other.",
+		.help = "The node is given machines again. Those that were evacuated from it and still run migrate\n"
+			"back live, one after the other. A machine that cannot is shut down and started there.",
 		.examples = {{"essaim node restore n1", NULL}},
 		.perform = host_restore_perform, .show = show_done,
 	},

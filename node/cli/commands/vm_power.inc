@@ -85,3 +85,26 @@
 		.perform = operation_perform, .show = show_done,
 	},
 
+	{
+		.noun = "vm", .verb = "migrate", .writes = true, .verify = "essaim vm list",
+		.arguments = {VM_NAME},
+		.options = {{"to", "NODE", "to", OPTION_REQUIRED, NULL, "its new host"},
+			    {"offline", NULL, "shutdown", OPTION_FLAG, NULL, "if it runs, shut it down and start it on the target"},
+			    {"storage", "FROM=TO", "storage", OPTION_MANY, NULL,
+			     "copy the disks on FROM (or the disk, such as vda) to the storage TO; TO alone: all local disks"},
+			    {"format", "raw|qcow2", "format", OPTION_CHOICE, NULL, "convert the copied disks"},
+			    {"limit-rate", "RATE", "limit_rate", OPTION_TEXT, NULL, "bytes per second, such as 50M"},
+			    {"retry-for", "DURATION", "retry_for", OPTION_TEXT, NULL, "how long an offline copy waits for its source; default 10m"},
+			    DETACH, DRY_RUN},
+		.summary = "move a virtual machine to another node, live if it runs",
+		.help = "From any node. Storage, space, networks, CPU and machine type are checked on the target first.\n"
+			"Local disks are copied to the same path there, unless --storage says otherwise; a backing chain\n"
+			"becomes one image. UEFI variables and TPM state go along.\n"
+			"\n"
+			"After a failure or 'op cancel' the machine is where it was. The old disks are kept under\n"
+			"another name until 'vm confirm' or until they expire.",
+		.examples = {{"essaim vm migrate web --to n3", NULL},
+			     {"essaim vm migrate web --to n3 --storage local=fast --limit-rate 50M", NULL},
+			     {"essaim vm migrate web --to n3 --dry-run", "only check, and say what would be copied"}},
+		.perform = operation_perform, .show = show_done,
+	},

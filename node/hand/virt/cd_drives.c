@@ -8,18 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define X(text) ((const xmlChar *)(text))
+#include "node/hand/virt/xpath.h"
 
-static xmlDocPtr parse(const char *xml)
-{
-	return xmlReadDoc(X(xml), NULL, "UTF-8",
-	                  XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-}
+#define X(text) ((const xmlChar *)(text))
 
 static xmlDocPtr read_domain(virDomainPtr domain, unsigned flags)
 {
 	char *xml = virDomainGetXMLDesc(domain, flags);
-	xmlDocPtr document = xml == NULL ? NULL : parse(xml);
+	xmlDocPtr document = xpath_parse(xml);
 	free(xml);
 	return document;
 }
@@ -160,7 +156,7 @@ int virt_change_media(virDomainPtr domain, const char *xml)
 	xmlDocPtr live = read_domain(domain, 0);
 	if (live == NULL)
 		return virt_failed();
-	xmlDocPtr wanted = parse(xml);
+	xmlDocPtr wanted = xpath_parse(xml);
 	int code = wanted != NULL ? change_live(domain, live, wanted)
 	                          : virt_fail(VIRT_USAGE, "the definition is not XML");
 	xmlFreeDoc(wanted);

@@ -31,6 +31,7 @@
 struct asked {
 	const char *socket, *notes, *allowed, *name;
 	char uuid[VM_UUID_TEXT];
+	bool incoming; /* libvirt announces a migration; its "prepare" follows */
 };
 
 /* ---- what libvirt tells ---- */
@@ -71,8 +72,8 @@ static json_t *ask(const struct asked *a)
 	int fd = dial(a->socket);
 	if (fd < 0)
 		return NULL;
-	snprintf(request, sizeof request, "{\"verb\": \"vm permit\", \"args\": {\"uuid\": \"%s\"}, \"timeout_ms\": %d}", a->uuid,
-	         PATIENCE_MS - 1000); /* that there is no master is an answer, too */
+	snprintf(request, sizeof request, "{\"verb\": \"vm permit\", \"args\": {\"uuid\": \"%s\"%s}, \"timeout_ms\": %d}", a->uuid,
+	         a->incoming ? ", \"incoming\": true" : "", PATIENCE_MS - 1000); /* that there is no master is an answer, too */
 	json_t *answer = NULL;
 	if (control_frame_write(fd, request, strlen(request)) == 0 && control_frame_read(fd, &text, &size, PATIENCE_MS) == 0)
 		answer = json_loadb(text, size, 0, NULL);
@@ -147,13 +148,14 @@ int main(int argc, char **argv)
 		else if (strcmp(argv[i], "--allowed") == 0) /* by files that begin so */
 			a.allowed = argv[i + 1];
 	}
-	if (i + 1 >= argc || strcmp(argv[i + 1], "prepare") != 0)
+	a.incoming = i + 1 < argc && strcmp(argv[i + 1], "migrate") == 0;
+	if (!a.incoming && (i + 1 >= argc || strcmp(argv[i + 1], "prepare") != 0))
 		return 0; /* all else is no start */
 	a.name = argv[i];
 	if (strchr(a.name, '/') != NULL || !read_uuid(a.uuid))
 		return 0; /* it cannot be one of ours */
 	json_t *answer = ask(&a);
-	int code = judge_answer(answer);
+	int code = a.incoming ? 0 : judge_answer(answer);
 	json_decref(answer);
 	return code < 0 ? judge_alone(&a) : code;
 }

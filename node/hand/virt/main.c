@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/hand/virt/migrate.h"
 #include "node/hand/virt/setup.h"
 #include "node/hand/virt/state.h"
 #include "node/hand/virt/state_mirror.h"
@@ -110,6 +111,8 @@ static int perform(virConnectPtr libvirt, int argc, char **argv)
 	if (argc == 2 && strcmp(argv[1], "watch") == 0)
 		return virt_watch(libvirt);
 	code = virt_setup(libvirt, argc, argv);
+	if (code < 0)
+		code = virt_migration(libvirt, argc, argv);
 	if (code >= 0)
 		return code;
 	if (argc == 4 && strcmp(argv[1], "release") == 0 && vm_uuid_parse(argv[2], &uuid))

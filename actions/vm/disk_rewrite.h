@@ -1,0 +1,32 @@
+/*
+ * disk_rewrite.h: points disks of a libvirt definition at other images. All other text is kept.
+ */
+#ifndef ESSAIM_DISK_REWRITE_H
+#define ESSAIM_DISK_REWRITE_H
+
+#include "proto/vm.h"
+
+struct disk_change {
+	char label[VM_TARGET_MAX + 1]; /* "vda" */
+	const char *path;              /* NULL: the disk is removed */
+	bool block, qcow2;
+};
+
+struct disk_changes {
+	uint32_t count;
+	struct disk_change list[VM_DISKS_MAX];
+};
+
+/* Labels travel as one word: ",vda,vdb,", or "," for none. */
+#define DISK_LABELS_SIZE (VM_DISKS_MAX * (VM_TARGET_MAX + 1) + 2)
+bool disk_labels_have(const char *labels, const char *label);
+/* One removal for each label. False: malformed. */
+bool disk_labels_parse(const char *labels, struct disk_changes *out);
+
+/*
+ * A changed disk loses its <backingStore>. Returns the size without the final NUL, or 0 if the XML
+ * is malformed, lacks one of the disks or does not fit.
+ */
+size_t disk_rewrite(struct bytes xml, const struct disk_changes *changes, char *out, size_t room);
+
+#endif

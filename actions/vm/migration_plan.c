@@ -1,0 +1,411 @@
+#include "actions/vm/migration_plan.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "actions/storage/disk_plan.h"
+#include "actions/storage/storage_rows.h"
+#include "actions/vm/disk_rewrite.h"
+#include "actions/vm/vm_disks.h"
+#include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/vm_portable.h"
+#include "actions/vm/vm_ready.h"
+#include "actions/vm/vm_replicas.h"
+#include "proto/shell.h"
+#include "proto/value.h"
+
+#define MEMO_SPARE 512 /* for the flags and states of later steps, which must not fail */
+
+struct planner {
+	const struct plan_context *context;
+	struct step_why *why;
+	struct vm_place place;
+	struct vm_seen vm;
+	struct disk_list disks;
+	char labels[DISK_LABELS_SIZE];
+	uint32_t mapping_count;
+	struct {
+		char from[NAME_MAX_SIZE + 1], to[NAME_MAX_SIZE + 1]; /* from "": every local disk */
+		bool used;
+	} mappings[VM_DISKS_MAX];
+};
+
+#define REFUSE(why, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), -EINVAL)
+
+static const char *given(const struct plan_context *context, const char *name)
+{
+	return arguments_get(context->arguments, name);
+}
+
+static bool is_active(const struct plan_context *context)
+{
+	static struct vm_kept kept;
+	struct vm_seen vm;
+	const char *name = given(context, "name"), *state = given(context, "state");
+	if (state != NULL)
+		return strcmp(state, "off") != 0;
+	return name != NULL && vm_find(context->view, name, &kept, NULL) &&
+	       vm_seen_at_home(context->view, &kept.row, &vm) && vm_state_alive(vm.state);
+}
+
+bool migration_is_live(const struct plan_context *context)
+{
+	return given(context, "shutdown") == NULL && is_active(context);
+}
+
+/* ---- the disks ---- */
+
+static bool is_top_image(const struct vm_need *need)
+{
+	return need->kind == NEED_DISK && vm_need_at_next_start(need) &&
+	       !(need->flags & (NEED_BACKING | NEED_REMOVABLE));
+}
+
+/* Returns a hash of the images that it has removed from the description. */
+static uint64_t leave_out_copied(struct vm_seen *vm, const char *labels)
+{
+	struct vm_needs rest = {.state = vm->needs.state};
+	struct vm_need need;
+	uint64_t hash = 1;
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need.kind == NEED_UNKNOWN || !disk_labels_have(labels, need.label))
+			vm_needs_add(&rest, &need);
+		else if (is_top_image(&need))
+			hash += disk_hash(need.source, disk_hash(need.label, 0));
+	}
+	vm->needs = rest;
+	return hash;
+}
+
+static int add_mapping(struct planner *p, const char *text, size_t size)
+{
+	const char *equals = memchr(text, '=', size), *to = equals == NULL ? text : equals + 1;
+	size_t from_size = equals == NULL ? 0 : (size_t)(equals - text);
+	size_t to_size = size - (size_t)(to - text);
+	if (equals == text || to_size == 0 || from_size > NAME_MAX_SIZE || to_size > NAME_MAX_SIZE)
+		return REFUSE(p->why,
+		              "--storage takes FROM=TO or TO, and not '%.*s': essaim storage list",
+		              (int)size, text);
+	if (p->mapping_count == VM_DISKS_MAX)
+		return REFUSE(p->why, "--storage can be given at most %d times", VM_DISKS_MAX);
+	memcpy(p->mappings[p->mapping_count].from, text, from_size);
+	memcpy(p->mappings[p->mapping_count++].to, to, to_size);
+	return 0;
+}
+
+static int read_mappings(struct planner *p)
+{
+	char name[NAME_MAX_SIZE + 1];
+	const char *value = NULL;
+	int r = 0;
+	for (uint32_t cursor = 0; arguments_next(p->context->arguments, &cursor, name, &value);) {
+		for (bool more = strcmp(name, "storage") == 0; r == 0 && more;) {
+			size_t size = strcspn(value, ",");
+			r = add_mapping(p, value, size);
+			more = value[size] == ',';
+			value += size + 1;
+		}
+	}
+	return r;
+}
+
+static const char *mapped(struct planner *p, const char *from)
+{
+	for (uint32_t i = 0; i < p->mapping_count; i++) {
+		if (strcmp(p->mappings[i].from, from) == 0) {
+			p->mappings[i].used = true;
+			return p->mappings[i].to;
+		}
+	}
+	return NULL;
+}
+
+static bool has_local_image(const struct planner *p, const char *label)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&p->vm.needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK && vm_need_at_next_start(&need) &&
+		    strcmp(need.label, label) == 0 && !need_is_shared(p->context->view, &need))
+			return true;
+	}
+	return false;
+}
+
+struct format_search {
+	const char *label;
+	char format[16];
+};
+
+static void find_format(void *context, const struct written_need *written)
+{
+	struct format_search *search = context;
+	if (strcmp(written->need.label, search->label) == 0 &&
+	    !(written->need.flags & NEED_BACKING))
+		say(search->format, sizeof search->format, "%s", written->format);
+}
+
+static bool uses_last_disk(void *context, const struct engine_member *node,
+                           const struct vm_seen *other)
+{
+	struct planner *p = context;
+	const struct disk_end *disk = &p->disks.disks[p->disks.count - 1].from;
+	const char *reason = NULL;
+	if (vm_uuid_equal(&other->uuid, &p->vm.uuid) ||
+	    (!disk->shared && node->id != p->disks.source) ||
+	    disk_use_by(other, disk->path, &reason) != DISK_USED)
+		return false;
+	verdict_why(p->why, STEP_FAILED, "'%s' on '%s' needs its disk %s too: essaim vm show %s",
+	            other->name, node->name, disk->path, SHELL_WORD(other->name));
+	return true;
+}
+
+static int copy_disk(struct planner *p, const struct vm_need *need, const char *storage)
+{
+	const struct vm_row *row = p->place.row;
+	struct format_search search = {.label = need->label};
+	vm_needs_walk(row->definition, find_format, &search);
+	if (search.format[0] == '\0' || strlen(need->label) > VM_TARGET_MAX ||
+	    p->disks.count == VM_DISKS_MAX)
+		return REFUSE(p->why, "%s is not a disk that can be copied: essaim vm show %s",
+		              need->source, SHELL_WORD(row->name));
+	struct disk_request request = {.path = need->source,
+	                               .format = search.format,
+	                               .storage = storage,
+	                               .to_format = given(p->context, "format")};
+	int r = disks_add(p->context->view, &p->disks, &request, p->why);
+	if (r < 0)
+		return r;
+	if (vm_armed(row) && !p->disks.disks[p->disks.count - 1].to.shared)
+		return REFUSE(p->why,
+		              "on a local storage it could not fail over: essaim vm set %s --ha no",
+		              SHELL_WORD(row->name));
+	size_t used = strlen(p->labels);
+	say(p->labels + used, sizeof p->labels - used, "%s,", need->label);
+	return vm_walk(p->context->view, uses_last_disk, p) ? -EBUSY : 0;
+}
+
+static int choose_disks(struct planner *p)
+{
+	struct storage_row storage;
+	struct vm_need need;
+	int r = read_mappings(p);
+	for (uint32_t cursor = 0; r == 0 && vm_needs_next(&p->vm.needs, &cursor, &need);) {
+		if (!is_top_image(&need))
+			continue;
+		bool local = has_local_image(p, need.label);
+		const char *to = mapped(p, need.label);
+		if (to == NULL &&
+		    disk_storage_of(p->context->view, p->disks.source, need.source, &storage))
+			to = mapped(p, storage.name);
+		if (to == NULL && local)
+			to = mapped(p, "");
+		if (local || to != NULL)
+			r = copy_disk(p, &need, to);
+	}
+	for (uint32_t i = 0; r == 0 && i < p->mapping_count; i++) {
+		const char *from = p->mappings[i].from;
+		if (!p->mappings[i].used)
+			r = REFUSE(
+			    p->why,
+			    "--storage %s%s%s applies to none of its disks: essaim vm show %s",
+			    from, from[0] == '\0' ? "" : "=", p->mappings[i].to,
+			    SHELL_WORD(p->vm.name));
+	}
+	if (r == 0 && p->disks.count == 0 && given(p->context, "format") != NULL)
+		r = REFUSE(p->why,
+		           "--format applies only to disks that are copied: add --storage FROM=TO");
+	return r;
+}
+
+/* ---- the plan ---- */
+
+static int choose_place(struct planner *p)
+{
+	int r = vm_place_of(p->context, &p->place, p->why);
+	if (r == 0)
+		r = vm_host_named(p->context, given(p->context, "to"), &p->place.node, p->why);
+	if (r == -EBUSY && given(p->context, "restores") != NULL &&
+	    p->place.node.id == p->place.row->home)
+		r = 0; /* `node restore` plans before it opens the node */
+	if (r < 0)
+		return r;
+	if (p->place.node.id == p->place.row->node)
+		return REFUSE(p->why, "it is on '%s' already: essaim vm list", p->place.node.name);
+	p->place.leaves = LEAVE_ASKED;
+	return 0;
+}
+
+static void describe_plan(const struct planner *p, bool active, struct operation_plan *out)
+{
+	char copy[2 * DISK_PATH_SIZE + 16];
+	const char *name = p->vm.name, *node = p->place.node.name;
+	if (p->disks.live)
+		say(out->told, sizeof out->told, "migrate '%s' live to %s", name, node);
+	else if (active)
+		say(out->told, sizeof out->told,
+		    "shut down '%s', migrate it to %s and start it there", name, node);
+	else
+		say(out->told, sizeof out->told, "migrate '%s', which is off, to %s", name, node);
+	for (uint32_t i = 0; i < p->disks.count; i++) {
+		say(copy, sizeof copy, "copy %s to %s", p->disks.disks[i].from.path,
+		    p->disks.disks[i].to.path);
+		say_more(out->told, sizeof out->told, copy);
+	}
+}
+
+int migration_plan(const struct plan_context *context, struct operation_plan *out,
+                   struct step_why *why)
+{
+	static struct planner p; /* too large for the stack */
+	p = (struct planner){.context = context, .why = why, .labels = ","};
+	int r = choose_place(&p);
+	if (r < 0)
+		return r;
+	const struct vm_row *row = p.place.row;
+	bool active = is_active(context);
+	vm_described(context->view, row, &p.vm);
+	p.disks = (struct disk_list){.source = row->node,
+	                             .target = p.place.node.id,
+	                             .move = true,
+	                             .live = migration_is_live(context)};
+	vm_uuid_text(&row->uuid, p.disks.owner);
+	r = choose_disks(&p);
+	if (r == 0)
+		r = vm_plan(&p.place, row->name, &row->uuid, out, why);
+	if (r == 0)
+		r = disks_plan(context, &p.disks, out, why);
+	if (r < 0)
+		return r;
+	if (!memo_set_hex(out->memo, "copied", leave_out_copied(&p.vm, p.labels)) ||
+	    !memo_set(out->memo, "labels", p.labels) ||
+	    (p.disks.live && !memo_set(out->memo, MIGRATION_LIVE, "yes")) ||
+	    (active && !memo_set(out->memo, MIGRATION_ACTIVE, "yes")) ||
+	    !disks_lock(context->view, &p.vm, p.place.node.id, &out->locks))
+		return REFUSE(why, "its disks' names are too long together");
+	describe_plan(&p, active, out);
+	vm_object_to_migration(context, &p.place, &p.vm, why);
+	vm_object_to_replicas(context->view, row, p.place.node.id, p.disks.live, why);
+	return why->text[0] == '\0' ? 0 : -EBUSY;
+}
+
+/* ---- the hosts' answers ---- */
+
+static const char *labels_of(const char *memo)
+{
+	static char labels[DISK_LABELS_SIZE];
+	return memo_get(memo, "labels", labels, sizeof labels) ? labels : ",";
+}
+
+void migration_departure_words(const char *memo, const char *out[2])
+{
+	out[0] = labels_of(memo);
+	out[1] = migration_has(memo, MIGRATION_LIVE) ? "live" : "offline";
+}
+
+void migration_arrival_words(const char *memo, const char *out[2])
+{
+	static char platform[MIGRATION_PLATFORM_SIZE];
+	out[0] = labels_of(memo);
+	out[1] = memo_get(memo, "platform", platform, sizeof platform) ? platform : ",";
+}
+
+/* An answer is either a description with an optional second line, or a list of objections. */
+static bool read_answer(struct bytes answer, struct vm_seen *out, struct bytes *out_rest,
+                        struct step_why *why)
+{
+	while (answer.size > 0 && answer.data[answer.size - 1] == '\n')
+		answer.size--;
+	if (answer.size == 0) {
+		verdict_why(why, STEP_FAILED, "essaim-virt did not describe it");
+		return false;
+	}
+	const uint8_t *end = memchr(answer.data, '\n', answer.size);
+	size_t size = end == NULL ? answer.size : (size_t)(end + 1 - answer.data);
+	*out_rest = (struct bytes){answer.data + size, answer.size - size};
+	if (driver_read((struct bytes){answer.data, size}, out) == DRIVER_VM)
+		return true;
+	verdict_why(why, STEP_FAILED, "\n%.*s", (int)answer.size, (const char *)answer.data);
+	return false;
+}
+
+static bool state_is_as_planned(const struct vm_seen *vm, const char *memo)
+{
+	if (migration_has(memo, MIGRATION_LIVE))
+		return vm->state == VM_RUNNING || vm->state == VM_PAUSED;
+	return migration_has(memo, MIGRATION_ACTIVE) || !vm_state_alive(vm->state);
+}
+
+bool migration_can_depart(const struct engine_view *view, const struct vm_row *row,
+                          struct bytes answer, char *memo, struct step_why *why)
+{
+	char platform[MIGRATION_PLATFORM_SIZE];
+	struct vm_seen vm;
+	struct bytes rest;
+	if (!read_answer(answer, &vm, &rest, why))
+		return false;
+	if (!state_is_as_planned(&vm, memo)) {
+		verdict_why(why, STEP_FAILED, "it is %s now: essaim vm show %s",
+		            vm_state_name(vm.state), SHELL_WORD(row->name));
+		return false;
+	}
+	if (leave_out_copied(&vm, labels_of(memo)) != memo_get_hex(memo, "copied")) {
+		verdict_why(why, STEP_FAILED,
+		            "its disks have changed since its host last reported them: try again");
+		return false;
+	}
+	if (!vm_can_leave(view, row, &vm, why))
+		return false;
+	bool has_state =
+	    vm_needs_find(&vm.needs, NEED_NVRAM, NULL) || vm_needs_find(&vm.needs, NEED_TPM, NULL);
+	say(platform, sizeof platform, "%.*s", (int)rest.size, (const char *)rest.data);
+	char *sizes = platform + strcspn(platform, " ");
+	bool noted = memo_set(memo, "sizes", sizes);
+	*sizes = '\0';
+	if (noted && memo_set(memo, "state", vm_state_name(vm.state)) &&
+	    memo_set_hex(memo, "digest", vm.digest) &&
+	    memo_set_hex(memo, "files", vm_fingerprint(&vm, false)) &&
+	    (!has_state || memo_set(memo, "carry", "yes")) &&
+	    memo_set(memo, "platform", platform) && strlen(memo) + MEMO_SPARE < OPERATION_MEMO_MAX)
+		return true;
+	verdict_why(why, STEP_FAILED, "the description of its CPU and disks is too long");
+	return false;
+}
+
+static bool next_size(const char **text, uint64_t *out)
+{
+	*text += strspn(*text, " ");
+	return decimal_scan(text, out);
+}
+
+bool migration_has_room(const struct engine_view *view, const struct disk_list *disks,
+                        const char *memo, struct step_why *why)
+{
+	static struct disk_list sized; /* too large for the stack */
+	char text[OPERATION_MEMO_MAX + 1] = "";
+	const char *at = text;
+	uint64_t capacity = 0, allocation = 0;
+	memo_get(memo, "sizes", text, sizeof text);
+	sized = *disks;
+	for (uint32_t i = 0;
+	     i < sized.count && next_size(&at, &capacity) && next_size(&at, &allocation); i++) {
+		struct disk_copy *disk = &sized.disks[i];
+		if (capacity > 0)
+			disk->size_bytes = capacity;
+		if (sized.live && !disk->to.qcow2) /* QEMU's mirror allocates the holes too */
+			disk->data_bytes = disk->size_bytes;
+		else if (disk->from.kind == DISK_FILE)
+			disk->data_bytes = allocation < capacity ? allocation : capacity;
+	}
+	return disks_check_targets(view, &sized, why) == 0;
+}
+
+enum step_verdict migration_can_arrive(const struct engine_view *view, node_id target,
+                                       struct bytes answer, const char *memo, struct step_why *why)
+{
+	struct vm_seen vm;
+	struct bytes rest;
+	if (!read_answer(answer, &vm, &rest, why) ||
+	    !vm_can_arrive(view, &vm, memo_get_hex(memo, "files"), 0, why))
+		return STEP_FAILED;
+	return vm_storages_observed(view, target, &vm, why);
+}

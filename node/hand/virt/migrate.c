@@ -1,0 +1,212 @@
+/*
+ * migrate.c: reports and settles the state in which a live migration has left a guest.
+ */
+#include "node/hand/virt/migrate.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "actions/vm/migration_recovery.h"
+
+#define POLL_MICROSECONDS 100000
+#define POLLS 50
+
+struct guest {
+	virConnectPtr libvirt;
+	struct vm_uuid uuid;
+	virDomainPtr domain; /* NULL: libvirt does not have it */
+	int state, reason;
+	char **words;
+};
+
+/* Every failure is worth another attempt, whatever libvirt calls it. */
+static int outcome(int result)
+{
+	return result < 0 ? virt_fail(VIRT_FAILED, "%s", virGetLastErrorMessage()) : VIRT_DONE;
+}
+
+static int read_state(struct guest *r)
+{
+	r->state = VIR_DOMAIN_SHUTOFF;
+	r->reason = VIR_DOMAIN_SHUTOFF_UNKNOWN;
+	return r->domain == NULL ? VIRT_DONE
+	                         : outcome(virDomainGetState(r->domain, &r->state, &r->reason, 0));
+}
+
+static int undefine(const struct guest *r)
+{
+	return virt_perform(r->libvirt, "undefine", &r->uuid, (struct bytes){NULL, 0});
+}
+
+/* ---- the source ---- */
+
+static enum source_state source_state(const struct guest *r)
+{
+	if (r->state == VIR_DOMAIN_SHUTOFF)
+		return r->reason == VIR_DOMAIN_SHUTOFF_MIGRATED ? SOURCE_MIGRATED : SOURCE_ABSENT;
+	return r->state == VIR_DOMAIN_PAUSED && r->reason == VIR_DOMAIN_PAUSED_MIGRATION
+	           ? SOURCE_FROZEN
+	           : SOURCE_RUNNING;
+}
+
+static bool may_be_migrating(virDomainPtr domain)
+{
+	virTypedParameterPtr values = NULL;
+	int type = 0, count = 0, operation = VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT;
+	if (virDomainGetJobStats(domain, &type, &values, &count, 0) < 0)
+		return virDomainIsActive(domain) != 0;
+	virTypedParamsGetInt(values, count, VIR_DOMAIN_JOB_OPERATION, &operation);
+	virTypedParamsFree(values, count);
+	return type != VIR_DOMAIN_JOB_NONE && operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT;
+}
+
+/* libvirtd goes on with a migration whose caller was killed. */
+static int end_migration(struct guest *r)
+{
+	for (int i = 0; r->domain != NULL && may_be_migrating(r->domain); i++) {
+		if (i == POLLS)
+			return virt_fail(VIRT_FAILED, "libvirt is still ending the migration");
+		virDomainAbortJob(r->domain);
+		usleep(POLL_MICROSECONDS);
+	}
+	return read_state(r);
+}
+
+static int sent(struct guest *r)
+{
+	int code = end_migration(r);
+	migrate_remove_sockets(r->domain);
+	int recorded = handover_is_recorded(&r->uuid, r->words[0]);
+	if (recorded < 0)
+		return virt_fail(VIRT_FAILED, "the record of the hand-over cannot be read");
+	if (code == VIRT_DONE)
+		puts(source_state_name(recorded && r->state == VIR_DOMAIN_SHUTOFF
+		                           ? SOURCE_MIGRATED
+		                           : source_state(r)));
+	return code;
+}
+
+static int thaw(struct guest *r)
+{
+	return source_state(r) == SOURCE_FROZEN ? outcome(virDomainResume(r->domain)) : VIRT_DONE;
+}
+
+static int yield(struct guest *r)
+{
+	if (source_state(r) == SOURCE_RUNNING)
+		return virt_fail(VIRT_REFUSED, "it was resumed outside of essaim, and stays on the "
+		                               "source\ton the target: virsh destroy NAME");
+	return source_state(r) == SOURCE_FROZEN ? outcome(virDomainDestroy(r->domain)) : VIRT_DONE;
+}
+
+static int vacate(struct guest *r)
+{
+	handover_forget(&r->uuid);
+	return undefine(r);
+}
+
+/* ---- the target ---- */
+
+static enum target_state target_state(const struct guest *r)
+{
+	if (r->state != VIR_DOMAIN_PAUSED)
+		return r->state == VIR_DOMAIN_SHUTOFF ? TARGET_ABSENT : TARGET_RUNNING;
+	switch (r->reason) {
+	case VIR_DOMAIN_PAUSED_USER: /* libvirt sets this at the end of a successful migration */
+		return TARGET_COMPLETE;
+	case VIR_DOMAIN_PAUSED_UNKNOWN:
+	case VIR_DOMAIN_PAUSED_MIGRATION:
+	case VIR_DOMAIN_PAUSED_STARTING_UP:
+		return TARGET_INCOMPLETE;
+	default:
+		return TARGET_RUNNING;
+	}
+}
+
+static int received(struct guest *r)
+{
+	puts(target_state_name(target_state(r)));
+	return VIRT_DONE;
+}
+
+static int proceed(struct guest *r)
+{
+	bool waits = r->state == VIR_DOMAIN_PAUSED && target_state(r) != TARGET_RUNNING;
+	int code = waits ? outcome(virDomainResume(r->domain)) : VIRT_DONE;
+	if (code == VIRT_DONE)
+		code = read_state(r);
+	return code == VIRT_DONE ? received(r) : code;
+}
+
+static int discard(struct guest *r)
+{
+	if (target_state(r) == TARGET_RUNNING && strcmp(r->words[0], "any") != 0)
+		return virt_fail(VIRT_REFUSED, "it was started on the target outside of essaim, "
+		                               "and may run twice\tessaim vm list");
+	migrate_remove_sockets(r->domain);
+	int code =
+	    target_state(r) == TARGET_ABSENT ? VIRT_DONE : outcome(virDomainDestroy(r->domain));
+	return code == VIRT_DONE ? undefine(r) : code;
+}
+
+/* ---- the words ---- */
+
+static int departs(struct guest *r)
+{
+	dup2(STDOUT_FILENO, STDERR_FILENO);
+	if (r->domain == NULL)
+		return virt_print(NULL);
+	virt_departs(r->domain, r->words);
+	return VIRT_DONE;
+}
+
+static int receives(struct guest *r)
+{
+	dup2(STDOUT_FILENO, STDERR_FILENO);
+	virt_receives(r->libvirt, &r->uuid, r->words);
+	return VIRT_DONE;
+}
+
+static int transfer(struct guest *r)
+{
+	return r->domain == NULL ? virt_failed() : virt_transfer(r->domain, r->words);
+}
+
+static const struct {
+	const char *word;
+	int arguments; /* at least, after the UUID */
+	int (*perform)(struct guest *r);
+} words[] = {
+    {"departs", 2, departs}, {"receives", 2, receives}, {"migrate", 4, transfer},
+    {"sent", 1, sent},       {"received", 0, received}, {"thaw", 0, thaw},
+    {"yield", 0, yield},     {"proceed", 0, proceed},   {"discard", 1, discard},
+    {"vacate", 0, vacate},
+};
+
+static int perform(struct guest *r, int (*word)(struct guest *r))
+{
+	r->domain = virDomainLookupByUUID(r->libvirt, r->uuid.bytes);
+	if (r->domain == NULL && virGetLastErrorCode() != VIR_ERR_NO_DOMAIN)
+		return virt_failed();
+	int code = read_state(r);
+	if (code == VIRT_DONE)
+		code = word(r);
+	if (r->domain != NULL)
+		virDomainFree(r->domain);
+	return code;
+}
+
+int virt_migration(virConnectPtr libvirt, int argc, char **argv)
+{
+	for (size_t i = 0; argc >= 3 && i < sizeof words / sizeof words[0]; i++) {
+		struct guest r = {.libvirt = libvirt, .words = argv + 3};
+		if (strcmp(argv[1], words[i].word) != 0)
+			continue;
+		if (argc < 3 + words[i].arguments || !vm_uuid_parse(argv[2], &r.uuid))
+			return virt_fail(VIRT_USAGE, "'%s' takes a UUID and %d more arguments",
+			                 argv[1], words[i].arguments);
+		return perform(&r, words[i].perform);
+	}
+	return -1;
+}

@@ -1,0 +1,241 @@
+/*
+ * migrate_transfer.c: runs libvirt's peer-to-peer migration over Unix sockets that the cluster's
+ * channel connects to the target.
+ *
+ * The guest arrives paused. Otherwise libvirt would run it twice if the target's last answer were
+ * lost. The machine stays defined on both hosts, so libvirt deletes no UEFI variables or TPM state.
+ */
+#include <errno.h>
+#include <libxml/uri.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "actions/vm/disk_rewrite.h"
+#include "node/hand/copy/channel.h"
+#include "node/hand/virt/describe.h"
+#include "node/hand/virt/migrate.h"
+#include "proto/text.h"
+
+#define PROGRESS_EVERY (250 * MILLISECOND)
+#define URI_SIZE (3 * MIGRATION_SOCKET_SIZE + 32)
+#define FLAGS                                                                                      \
+	(VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |                           \
+	 VIR_MIGRATE_ABORT_ON_ERROR | VIR_MIGRATE_AUTO_CONVERGE)
+
+enum { LIBVIRT, MEMORY, NBD, SOCKETS };
+static const char *const channel_names[SOCKETS] = {"libvirt", "memory", "nbd"};
+
+struct sender {
+	virDomainPtr domain;
+	const char *tag;
+	node_id target;
+	uint64_t rate_bytes;
+	bool resume;
+	struct disk_changes disks;
+	char labels[DISK_LABELS_SIZE];
+	char uris[SOCKETS][URI_SIZE];
+	virTypedParameterPtr parameters;
+	int parameter_count, parameter_room;
+	unsigned flags;
+	int code;
+};
+
+static bool read_words(char **words, struct sender *t)
+{
+	t->tag = words[0];
+	t->rate_bytes = strtoull(words[2], NULL, 10);
+	t->resume = strcmp(words[3], "resume") == 0;
+	for (char **at = words + 4; at[0] != NULL; at += 4) {
+		if (at[1] == NULL || at[2] == NULL || at[3] == NULL ||
+		    t->disks.count == VM_DISKS_MAX)
+			return false;
+		struct disk_change *disk = &t->disks.list[t->disks.count++];
+		size_t used = strlen(t->labels);
+		*disk = (struct disk_change){.path = at[3],
+		                             .block = strcmp(at[1], "block") == 0,
+		                             .qcow2 = strcmp(at[2], "qcow2") == 0};
+		say(disk->label, sizeof disk->label, "%s", at[0]);
+		say(t->labels + used, sizeof t->labels - used, "%s,", disk->label);
+	}
+	return node_id_parse(words[1], &t->target);
+}
+
+/* ---- sockets ---- */
+
+static void socket_path(virDomainPtr domain, int which, char out[MIGRATION_SOCKET_SIZE])
+{
+	char uuid[VIR_UUID_STRING_BUFLEN] = "";
+	virDomainGetUUIDString(domain, uuid);
+	if (which == LIBVIRT)
+		say(out, MIGRATION_SOCKET_SIZE, "/run/libvirt/essaim-migrate-%s", uuid);
+	else
+		migration_socket(channel_names[which], virDomainGetName(domain), out);
+}
+
+void migrate_remove_sockets(virDomainPtr domain)
+{
+	char path[MIGRATION_SOCKET_SIZE];
+	for (int i = 0; domain != NULL && i < SOCKETS; i++) {
+		socket_path(domain, i, path);
+		unlink(path);
+	}
+}
+
+/* libvirtd connects as root. Only the disks' socket is opened by QEMU, whose folder protects it. */
+static int listen_on(struct sender *t, int which)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	socket_path(t->domain, which, address.sun_path);
+	xmlChar *escaped = xmlURIEscapeStr((const xmlChar *)address.sun_path, (const xmlChar *)"/");
+	say(t->uris[which], URI_SIZE, "%s%s",
+	    which == LIBVIRT ? "qemu+unix:///system?socket=" : "unix://",
+	    escaped == NULL ? "" : (const char *)escaped);
+	xmlFree(escaped);
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	mode_t mask = umask(which == NBD ? 0111 : 0177);
+	if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof address) < 0 ||
+	    listen(fd, VM_DISKS_MAX) < 0)
+		t->code = virt_fail(VIRT_FAILED, "cannot listen on %s: %s", address.sun_path,
+		                    strerror(errno));
+	umask(mask);
+	return fd;
+}
+
+static pid_t start_forwarder(struct sender *t)
+{
+	struct channel_listener listeners[SOCKETS];
+	migrate_remove_sockets(t->domain);
+	for (int i = 0; i < SOCKETS; i++)
+		listeners[i] = (struct channel_listener){listen_on(t, i), channel_names[i]};
+	pid_t forwarder =
+	    t->code == VIRT_DONE ? channel_forward(t->target, listeners, SOCKETS) : -1;
+	for (int i = 0; i < SOCKETS; i++) {
+		if (listeners[i].fd >= 0)
+			close(listeners[i].fd);
+	}
+	return forwarder;
+}
+
+/* ---- parameters ---- */
+
+static bool add_text(struct sender *t, const char *name, const char *value)
+{
+	return virTypedParamsAddString(&t->parameters, &t->parameter_count, &t->parameter_room,
+	                               name, value) == 0;
+}
+
+static bool add_disks(struct sender *t)
+{
+	static char changed[4 * VM_DEFINITION_MAX]; /* a running guest's XML is the longer one */
+	char *xml =
+	    virDomainGetXMLDesc(t->domain, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
+	bool added = xml != NULL &&
+	             disk_rewrite(text_bytes(xml), &t->disks, changed, sizeof changed) > 0 &&
+	             add_text(t, VIR_MIGRATE_PARAM_DEST_XML, changed) &&
+	             add_text(t, VIR_MIGRATE_PARAM_DISKS_URI, t->uris[NBD]);
+	free(xml);
+	for (uint32_t i = 0; added && i < t->disks.count; i++)
+		added = add_text(t, VIR_MIGRATE_PARAM_MIGRATE_DISKS, t->disks.list[i].label);
+	/* Not SYNCHRONOUS_WRITES: in that mode QEMU 7.2 often aborts with a corrupt heap when the
+	 * target goes away, which would kill the guest. */
+	t->flags |= VIR_MIGRATE_NON_SHARED_DISK;
+	return added;
+}
+
+/* libvirt counts in MiB/s, and applies the limit to each disk. */
+static bool add_rate(struct sender *t)
+{
+	uint64_t each = (t->rate_bytes >> 20) / (t->disks.count > 0 ? t->disks.count : 1);
+	return virTypedParamsAddULLong(&t->parameters, &t->parameter_count, &t->parameter_room,
+	                               VIR_MIGRATE_PARAM_BANDWIDTH, each > 0 ? each : 1) == 0;
+}
+
+static bool add_parameters(struct sender *t)
+{
+	struct vm_seen vm;
+	struct vm_need need;
+	if (!describe_domain(t->domain, &vm))
+		return false;
+	/* libvirt goes by the type of the file system; essaim has seen the storage on both hosts.
+	 */
+	if (migrate_find_exported(&vm, t->labels, &need))
+		t->flags |= VIR_MIGRATE_UNSAFE;
+	return add_text(t, VIR_MIGRATE_PARAM_URI, t->uris[MEMORY]) &&
+	       (t->disks.count == 0 || add_disks(t)) && (t->rate_bytes == 0 || add_rate(t));
+}
+
+/* ---- the migration ---- */
+
+/* Resuming from here spares the guest a round through the master. If it fails, a later step does
+ * it. */
+static void *migrate(void *context)
+{
+	struct sender *t = context;
+	virConnectPtr target = virConnectOpen(t->uris[LIBVIRT]);
+	virDomainPtr copy =
+	    target == NULL ? NULL : virDomainLookupByName(target, virDomainGetName(t->domain));
+	if (copy == NULL || virDomainMigrateToURI3(t->domain, t->uris[LIBVIRT], t->parameters,
+	                                           (unsigned)t->parameter_count, t->flags) < 0)
+		t->code = virt_failed();
+	else if (virDomainIsActive(t->domain) == 0 && handover_record(t->domain, t->tag) &&
+	         t->resume)
+		virDomainResume(copy);
+	if (copy != NULL)
+		virDomainFree(copy);
+	if (target != NULL)
+		virConnectClose(target);
+	return NULL;
+}
+
+static bool ends_soon(pthread_t thread)
+{
+	struct timespec until;
+	clock_gettime(CLOCK_REALTIME, &until);
+	until.tv_sec += (until.tv_nsec + PROGRESS_EVERY) / SECOND;
+	until.tv_nsec = (until.tv_nsec + PROGRESS_EVERY) % SECOND;
+	return pthread_timedjoin_np(thread, NULL, &until) == 0;
+}
+
+static void run(struct sender *t)
+{
+	pthread_t thread;
+	virDomainJobInfo job;
+	if (pthread_create(&thread, NULL, migrate, t) != 0) {
+		t->code = virt_fail(VIRT_FAILED, "cannot start a thread");
+		return;
+	}
+	while (!ends_soon(thread)) {
+		if (virDomainGetJobInfo(t->domain, &job) < 0 || job.dataTotal == 0)
+			continue;
+		printf("progress %llu %llu\n", job.dataProcessed,
+		       job.dataProcessed + job.dataRemaining);
+		fflush(stdout);
+	}
+}
+
+int virt_transfer(virDomainPtr domain, char **words)
+{
+	struct sender t = {.domain = domain, .labels = ",", .flags = FLAGS};
+	if (!read_words(words, &t))
+		return virt_fail(VIRT_USAGE, "the arguments of 'migrate' are malformed");
+	pid_t forwarder = start_forwarder(&t);
+	if (forwarder < 0)
+		return virt_fail(VIRT_FAILED, "cannot connect libvirt to the target");
+	if (add_parameters(&t))
+		run(&t);
+	else
+		t.code = virt_failed();
+	virTypedParamsFree(t.parameters, t.parameter_count);
+	kill(forwarder, SIGKILL);
+	waitpid(forwarder, NULL, 0);
+	return t.code;
+}

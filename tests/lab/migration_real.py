@@ -1,0 +1,63 @@
+"""`vm migrate` with the packages: the helpers run in their sandbox, and QEMU as libvirt-qemu under AppArmor."""
+import base64
+
+import counter
+from case import case
+from machines_real import emulators, prepare
+from site_of import expect, wait_for
+from uefi_tpm import essaim
+
+NEEDS_WHOLE_IMAGE = True
+FILE, VOLUME = "/srv/vms/web.raw", "/dev/data/web"
+
+
+def prepare_host(host):
+    host.sh("mkdir -p /srv/vms")
+    prepare(host)
+    capabilities = host.sh("virsh -c qemu:///system capabilities", limit=300)
+    expect("<model>apparmor</model>" in capabilities, "libvirt uses AppArmor")
+
+
+def reading(host, path):
+    return counter.parse(base64.b64decode(host.sh(f"head -c 1024 {path} | base64")))
+
+
+def runs_on(site, name, path, boots=1):
+    host, other = site[name], site["b" if name == "a" else "a"]
+    before = reading(host, path).count
+    wait_for(lambda: reading(host, path).count > before + 1, f"the guest counts on {name}", 240, 2)
+    expect(reading(host, path)[1:] == (boots, 0), f"it has lost nothing: {reading(host, path)}")
+    expect((emulators(host), emulators(other)) == ({"libvirt-qemu"}, set()), "one unprivileged QEMU runs")
+    profile = host.sh("cat /proc/$(pidof qemu-system-x86_64)/attr/current")
+    expect(profile.startswith("libvirt-") and "(enforce)" in profile, f"it is confined: {profile}")
+
+
+def is_ready(site):
+    storages = [seen["state"] for storage in essaim(site, "storage list")["declared"] for seen in storage["seen"]]
+    return storages == ["fine"] * 3 and [node["libvirt"] for node in essaim(site, "vm list")["nodes"]] == ["seen"] * 2
+
+
+@case("a guest migrates between a file and a logical volume with AppArmor enforcing", lasts=900)
+def confined(new_site):
+    site = new_site(count=2, whole="ab", shared_disk=True)
+    a, b = site["a"], site["b"]
+    for host in (a, b):
+        host.words += " apparmor=1"
+    site.boot().at_once(prepare_host)
+    site.form()
+    wait_for(lambda: site.status("a").get("level", 0) >= 5, "the level is 5")
+    b.sh("yes old | head -c 16M >/dev/vdb; pvcreate -q /dev/vdb && vgcreate -q data /dev/vdb", limit=120)
+    essaim(site, "storage add data --type lvm --vg data --nodes b")
+    essaim(site, "storage add vms --type dir --path /srv/vms")
+    a.put(FILE, counter.image()[:512])
+    a.put("/root/web.xml", counter.DOMAIN.format(name="web", path=FILE, more=""))
+    checksum = a.sh(f"truncate -s 7M {FILE}; head -c 1M /dev/urandom >>{FILE}; tail -c +1025 {FILE} | md5sum")
+    wait_for(lambda: is_ready(site), "both hosts report their storages and libvirt", 300, 3)
+    essaim(site, "vm define /root/web.xml --node a")
+    essaim(site, "vm start web")
+    runs_on(site, "a", FILE)
+    for name, path, options, boots in (("b", VOLUME, "vms=data", 1), ("a", FILE, "data=vms", 1),
+                                       ("b", VOLUME, "vms=data --offline", 2)):
+        site.essaim("a", f"vm migrate web --to {name} --storage {options} --timeout 120s", limit=900)
+        runs_on(site, name, path, boots)
+        expect(site[name].sh(f"tail -c +1025 {path} | md5sum") == checksum, f"{name} has the same data")
