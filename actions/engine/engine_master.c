@@ -416,7 +416,7 @@ static void consider_running(struct engine *e, struct slot *slot)
 	}
 	dispatch(e, slot, &leg);
 	due_at(e, slot->dispatch_at);
-	if (slot->row.state == OPERATION_RUNNING)
+	if (slot->row.state == OPERATION_RUNNING && !past_deadline(e, slot)) /* an undo may outlast it */
 		due_at_deadline(e, slot);
 }
 

@@ -15,6 +15,7 @@ simulator_sources += files(
   'model_drbd_volumes.c',
   'migration_hosts.c',
   'migration_model.c',
+  'model_copy.c',
   'model_list.c',
   'ops.c',
 )
