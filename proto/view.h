@@ -71,6 +71,7 @@ struct member_view {
 	node_id successor; /* removed because its key was changed: the id it has now; 0: not so */
 	uint32_t wire_min, wire_max; /* as last heard */
 	bool stopped; /* its daemon announced an orderly stop or sent its exit notice, and has not been heard since */
+	bool exited; /* its exit notice has arrived; after a crash, no farewell precedes it */
 	bool cloned; /* another process spoke under its key, the last time: */
 	struct address clone_address;
 	duration clone_ago;

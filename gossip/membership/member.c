@@ -594,6 +594,7 @@ bool membership_view_at(const struct gossip *g, const struct now *now, uint32_t 
 	out->since = now->boot - m->since;
 	out->heard_ago = m->ever_heard ? now->boot - m->heard : -1;
 	out->stopped = m->session.parted;
+	out->exited = m->session.exited;
 	out->commit = m->commit;
 	if (out->self) {
 		out->heard_ago = 0;

@@ -135,7 +135,8 @@ static void compare_member(struct cluster_events *e, struct reported *r,
 		return;
 	r->state = member->state;
 	if (member->state == UNREACHABLE)
-		publish_member(e, "member-fail", r, member->stopped ? "stopped" : "unreachable",
+		publish_member(e, "member-fail", r,
+		               member->stopped && !member->exited ? "stopped" : "unreachable",
 		               NULL);
 	else if (member->state == REACHABLE)
 		publish_member(e, "member-return", r, NULL, NULL);

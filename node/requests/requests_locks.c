@@ -12,6 +12,7 @@
 #include "proto/text.h"
 
 #define RETRY_AFTER (100 * MILLISECOND)
+#define LAST_PATIENCE (750 * MILLISECOND) /* for a request at the end of a limited wait */
 #define WAIT_MAX_MS (365 * 24 * 3600 * 1000LL)
 
 struct lock_wait {
@@ -44,6 +45,9 @@ static void ask_next(struct client *client)
 	                          .token = wait->ticket,
 	                          .ttl = wait->ttl,
 	                          .if_version = wait->no_wait ? 0 : NO_VERSION};
+	duration left = wait->until - body_clock_monotonic();
+	if (wait->was_queued && !wait->no_wait && left < client->patience)
+		client->patience = left > LAST_PATIENCE ? left : LAST_PATIENCE;
 	wait->woken = false;
 	client_ask(client, &command, NULL);
 	if (client->abandon)

@@ -66,6 +66,9 @@ class Pair:
 
 def first_sync(pair):
     pair.judged("empty")
+    metrics = pair.on("a", "busybox wget -qO- http://127.0.0.1:7801/metrics")
+    expect('essaim_drbd_healthy{name="r0",peer="b",verdict="empty"} 0' in metrics and
+           'essaim_drbd_out_of_sync_bytes{name="r0",peer="b"} ' in metrics, metrics)
     pair.site.both("drbdsetup disk-options 0 --c-plan-ahead=0 --resync-rate=256K")  # else it is over before it is seen
     pair.on("a", "drbdadm primary --force r0")
     pair.judged("resyncing")

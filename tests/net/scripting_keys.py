@@ -41,6 +41,8 @@ def keys(clusters):
     c.essaim(1, "cluster", "backup", backup)
     c.put(1, "lost", "with the restore")
     fence = c[1].ask("lock acquire", {"name": "l"})["fence"]
+    c.essaim(2, "leave", "--yes", "--timeout", "50s")
+    wait_for(lambda: "left" in [event.get("reason") for event in c[1].ask("event list")], "leaving is an event")
     for node in c:
         node.terminate()
     expect(error_of(c, 1, "kv", "get", "kept") == (1, "daemon_unavailable"), "a stopped daemon")

@@ -87,6 +87,8 @@ def queueing(clusters):
     c[master].kill()
     c[there].ask("lock acquire", {"name": "abandoned"}, 60)  # By now the new master has seen a whole TTL pass.
     expect(holder.poll() is None and len(lines(c, "kept")) == 1, "the holder is undisturbed")
+    masters = [event["master"] for event in c[there].ask("event list") if event["type"] == "master-change"]
+    expect(f"n{master}" in masters and {f"n{here}", f"n{there}"} & set(masters), f"the change is an event: {masters}")
     holder.send_signal(signal.SIGUSR1)
     expect((holder.wait(60), waiter.wait(60)) == (128 + signal.SIGUSR1, 0), "the signal ends the command")
     expect_exclusion(c, "kept", 2)
