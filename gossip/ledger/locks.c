@@ -4,8 +4,7 @@
 #include "proto/text.h"
 
 #define TABLE 'l'
-#define STOP_MARGIN (250 * MILLISECOND) /* from a holder's deadline until its processes are dead   \
-	                                 */
+#define STOP_MARGIN (250 * MILLISECOND) /* for SIGKILL to take effect */
 #define PROPOSE_AGAIN (20 * MILLISECOND)
 
 struct ticket {

@@ -58,7 +58,7 @@ static int read_token(struct auto_join *j, struct error *error)
 {
 	const char *path = j->body->config.token_file;
 	char text[4 * TOKEN_TEXT_MAX] = "";
-	struct token token;
+	struct token token = {0};
 	struct error why;
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	int status = fd < 0 || read(fd, text, sizeof text - 1) < 0
