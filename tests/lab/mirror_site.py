@@ -31,7 +31,7 @@ class MirrorSite:
         return self
 
     def essaim(self, words, on="a", **options):
-        return self.site.essaim(on, words, **{"limit": 300, **options})
+        return self.site.essaim(on, f"--timeout 120s {words}", **{"limit": 300, **options})
 
     def sh(self, name, script):
         return self.site[name].sh(script, limit=180).strip()
