@@ -78,8 +78,7 @@ static bool call_sources(CONTEXT, const char *word, struct command_line *out, st
 	struct drbd_row row;
 	for (uint32_t cursor = 0; next_source(context, &cursor, &row);)
 		drbd_call_add(out, &row, drbd_side_of(context->view, &row, context->self));
-	return drbd_call(context, PROGRAM_DRBD, out->input_size > 0 ? word : "nothing", NULL, out,
-	                 why);
+	return out->input_size == 0 || drbd_call(context, PROGRAM_DRBD, word, NULL, out, why);
 }
 
 BUILD(drbd_promote_sources)

@@ -141,10 +141,8 @@ bool drbd_call_each(CONTEXT, enum program program, const char *word, struct comm
 	struct drbd_row row;
 	if (drbd_turn(context, word, &row))
 		return drbd_call(context, program, word, &row, out, why);
-	if (!context->operation->undoing)
-		return DRBD_REFUSE(why, false, "the DRBD resource is not recorded any more");
-	/* The engine also undoes the skipped steps of an earlier leg. */
-	return drbd_call(context, PROGRAM_DRBD, "nothing", NULL, out, why);
+	return context->operation->undoing ||
+	       DRBD_REFUSE(why, false, "the DRBD resource is not recorded any more");
 }
 
 JUDGE(drbd_each_done)

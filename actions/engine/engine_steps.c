@@ -387,6 +387,10 @@ void steps_run(struct engine *e, struct execution *x, enum execution_task task)
 		ended(e, x, task, STEP_FAILED, why.text);
 		return;
 	}
+	if (task == TASK_UNDO && command->program == 0 && command->word_count == 0) {
+		next_step(x);
+		return;
+	}
 	if (!command->timeout)
 		command->timeout = step->timeout ? step->timeout : STEP_TIMEOUT;
 	if (!command->output_limit)

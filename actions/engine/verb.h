@@ -192,7 +192,7 @@ bool memo_is_committed(const char *memo);
 
 struct step_act {
 	/* False: cannot be built (explained): the step fails without effect. NULL: there is no such
-	 * act. */
+	 * act. An undo that leaves `out` empty has nothing to do: the skipped steps of earlier legs are undone too. */
 	bool (*build)(const struct step_context *context, struct command_line *out,
 	              struct step_why *why);
 	/* NULL: exit code 0 is STEP_OK, all else STEP_UNCERTAIN with the tool's own last words. */

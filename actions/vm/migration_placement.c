@@ -1,5 +1,6 @@
 #include "actions/vm/migration_placement.h"
 
+#include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_steps.h"
 #include "proto/shell.h"
 
@@ -45,8 +46,9 @@ bool migration_leg_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
 		return place(context, source_of(context), out, why);
 	if (migration_has(context->memo, MIGRATION_RELEASED))
 		return place(context, target_of(context), out, why);
-	return migration_source(context->memo) != SOURCE_DEAD ||
-	       migration_has(context->memo, MIGRATION_PREPARED);
+	if (migration_source(context->memo) == SOURCE_DEAD)
+		return migration_has(context->memo, MIGRATION_PREPARED);
+	return drbd_disks_reserve(context, out, why);
 }
 
 bool migration_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
@@ -58,7 +60,10 @@ bool migration_rows(CONTEXT, enum operation_state state, struct verb_changes *ou
 	struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL || migration_disks(context, &disks) == NULL)
 		return false;
-	if (row->node != target_of(context) || disks.count == 0)
+	bool moved = row->node == target_of(context);
+	if (!drbd_build_rows(context, moved ? OPERATION_DONE : state, out, why))
+		return false;
+	if (!moved || disks.count == 0)
 		return true;
 	if (!disks_rows(context, out, why))
 		return false;

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/disk_rewrite.h"
@@ -274,6 +275,8 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 		r = vm_plan(&p.place, row->name, &row->uuid, out, why);
 	if (r == 0)
 		r = disks_plan(context, &p.disks, out, why);
+	if (r == 0)
+		r = drbd_disks_plan(context, out, why);
 	if (r < 0)
 		return r;
 	if (!memo_set_hex(out->memo, "copied", leave_out_copied(&p.vm, p.labels)) ||

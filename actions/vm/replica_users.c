@@ -58,7 +58,7 @@ static void add_machine(const struct engine_view *view, const struct operation_r
 	/* Reading other rows invalidates `open`. */
 	bool migrates = strcmp(open->verb, "migrate") == 0;
 	bool proceeds = open->state == OPERATION_RUNNING && !open->undoing;
-	node_id target = open->targets[open->target_count - 1];
+	node_id target = open->targets[1]; /* of a migration */
 	uint64_t number = open->number;
 	if (!memo_get(open->memo, "name", name, sizeof name) || !vm_find(view, name, &kept, NULL))
 		return;

@@ -1,6 +1,7 @@
 /*
  * verb_vm_migrate.c: the order of the steps of `vm migrate`; migration.h has the overview.
  */
+#include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/verbs.h"
@@ -66,7 +67,9 @@ static const struct verb_step offline_steps[] = {
 	ASK_AGAIN(vm_obeyed),
 	{.name = "wait until it is off", .where = SOURCE, .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING},
 	CHECK_SOURCE(is_active),
+	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* each host demotes what no guest uses in the end */
 	DISKS_INSPECT(SOURCE),
+	DRBD_CREATE_TARGETS(TARGET),
 	DISKS_CREATE(TARGET),
 	DISKS_COPY(TARGET),
 	COPY_STATE(vm_has_state),
@@ -88,6 +91,7 @@ static const struct verb_step live_steps[] = {
 	CHECK_SOURCE(migration_ledger_follows),
 	DISKS_INSPECT(SOURCE),
 	CHECK_TARGET,
+	DRBD_CREATE_TARGETS(TARGET),
 	DISKS_CREATE(TARGET),
 	SHARE_REPLICAS(SOURCE),
 	SHARE_REPLICAS(TARGET),

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/text.h"
+
 struct call {
 	struct copies *copies;
 	struct hosts *world;
@@ -67,6 +69,39 @@ void copies_crashed(struct copies *copies, const struct host *h)
 {
 	for (int slot = 0; !copies->keeps_power && slot < COPIES_SLOTS; slot++)
 		take_down(&copies->of[h->index][slot]);
+}
+
+static void seed_storage(struct hosts *w, const struct storage_row *row)
+{
+	uint8_t value[STORAGE_ROW_MAX];
+	hosts_seed_row(w, REGISTRY_STORAGE, text_bytes(row->name),
+	               (struct bytes){value, storage_row_encode(row, value, sizeof value)});
+}
+
+void copies_seed_storages(struct hosts *w, uint32_t first, uint32_t second)
+{
+	seed_storage(w,
+	             &(struct storage_row){
+			 .name = "fast", .type = STORAGE_LVM_THIN, .group = "vg", .pool = "pool"});
+	seed_storage(w, &(struct storage_row){.name = "mirror",
+	                                      .type = STORAGE_DRBD,
+	                                      .shared = true,
+	                                      .source = "fast",
+	                                      .node_count = 2,
+	                                      .nodes = {HOST_ID(first), HOST_ID(second)},
+	                                      .port = DRBD_FIRST_PORT});
+}
+
+uint32_t copies_parts(const struct copies *copies)
+{
+	uint32_t count = 0;
+	for (int i = 0; i < HOSTS_MAX * COPIES_SLOTS; i++) {
+		const struct model_copy *copy = &copies->of[i / COPIES_SLOTS][i % COPIES_SLOTS];
+		count += copy->configured;
+		for (int k = 0; k < COPIES_BACKINGS; k++)
+			count += copy->backings[k].path[0] != '\0';
+	}
+	return count;
 }
 
 /* ---- the words; false is a failure ---- */
@@ -264,7 +299,7 @@ void copies_perform(struct copies *copies, struct host *h, struct process *p)
 	    .copies = copies, .world = h->world, .process = p, .argument = command->words[1]};
 	if (strcmp(word, "survey") == 0)
 		survey(h, p);
-	if (strcmp(word, "survey") == 0 || strcmp(word, "nothing") == 0)
+	if (input.size == 0)
 		return;
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
 		if (strcmp(words[i].name, word) != 0 || !drbd_call_take(&input, &c.row, &c.side))

@@ -39,6 +39,11 @@ bool copy_bring_up(struct copies *copies, const struct drbd_row *row, int side);
 /* NULL: it is not connected. */
 struct model_copy *copy_peer(struct copies *copies, const struct model_copy *copy);
 
+/* Commits the storage `mirror` between those hosts, and the thin pool below it. */
+void copies_seed_storages(struct hosts *w, uint32_t first, uint32_t second);
+/* Counts resource files and backing volumes: a complete resource has four such parts. */
+uint32_t copies_parts(const struct copies *copies);
+
 void copies_perform(struct copies *copies, struct host *h, struct process *p);
 void copies_crashed(struct copies *copies, const struct host *h);
 

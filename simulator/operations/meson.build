@@ -11,11 +11,11 @@ simulator_sources += files(
   'hosts_vms.c',
   'hosts_volumes.c',
   'hosts_wire.c',
-  'model_copy.c',
-  'model_drbd_volumes.c',
   'migration_hosts.c',
   'migration_model.c',
   'model_copy.c',
+  'model_drbd_migration.c',
+  'model_drbd_volumes.c',
   'model_list.c',
   'ops.c',
 )

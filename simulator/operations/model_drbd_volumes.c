@@ -64,13 +64,6 @@ static const struct scenario *scenario_of(const struct hosts *w)
 
 /* ---- the beginning ---- */
 
-static void seed_storage(struct hosts *w, const struct storage_row *row)
-{
-	uint8_t value[STORAGE_ROW_MAX];
-	hosts_seed_row(w, REGISTRY_STORAGE, text_bytes(row->name),
-	               (struct bytes){value, storage_row_encode(row, value, sizeof value)});
-}
-
 static void seed_volume(struct hosts *w, uint32_t slot)
 {
 	uint8_t value[DRBD_ROW_MAX];
@@ -105,16 +98,7 @@ static void seed_volume(struct hosts *w, uint32_t slot)
 static void seed(struct hosts *w)
 {
 	((struct copies *)w->state)->keeps_power = !w->plan->unreachable;
-	seed_storage(w,
-	             &(struct storage_row){
-			 .name = "fast", .type = STORAGE_LVM_THIN, .group = "vg", .pool = "pool"});
-	seed_storage(w, &(struct storage_row){.name = "mirror",
-	                                      .type = STORAGE_DRBD,
-	                                      .shared = true,
-	                                      .source = "fast",
-	                                      .node_count = 2,
-	                                      .nodes = {HOST_ID(1), HOST_ID(2)},
-	                                      .port = DRBD_FIRST_PORT});
+	copies_seed_storages(w, 1, 2);
 	for (uint32_t slot = 0; slot < scenario_of(w)->before; slot++)
 		seed_volume(w, slot);
 }
@@ -215,19 +199,6 @@ static void check_ready(struct hosts *w, const struct drbd_row *row, enum operat
 		hosts_wrong(w, "corrupt copies are recorded as equal");
 }
 
-/* A complete copy has two parts: its resource file and its backing volume. */
-static uint32_t parts_on_hosts(const struct copies *copies)
-{
-	uint32_t count = 0;
-	for (int i = 0; i < HOSTS_MAX * COPIES_SLOTS; i++) {
-		const struct model_copy *copy = &copies->of[i / COPIES_SLOTS][i % COPIES_SLOTS];
-		count += copy->configured;
-		for (int k = 0; k < COPIES_BACKINGS; k++)
-			count += copy->backings[k].path[0] != '\0';
-	}
-	return count;
-}
-
 /* Without a power cut, a failing tool or a cancel, an operation must resume and succeed. */
 static bool must_succeed(const struct hosts_plan *plan)
 {
@@ -261,7 +232,7 @@ static void check_end(struct hosts *w, enum operation_state state)
 		            count);
 	/* A replacement only remarks on an old copy that it could not delete. */
 	bool remarked = replaces && done && w->clients[0].text[0] != '\0';
-	if (!remarked && parts_on_hosts(w->state) != 4 * count)
+	if (!remarked && copies_parts(w->state) != 4 * count)
 		hosts_wrong(w, "%s, but parts are left or missing", operation_state_name(state));
 }
 

@@ -3,12 +3,14 @@
 extern const struct hosts_model copy_model;
 
 extern const struct hosts_model drbd_volumes_model;
+extern const struct hosts_model drbd_migration_model;
 
 extern const struct hosts_model migration_model;
 
 const struct hosts_model *const hosts_models[] = {
     &copy_model,
     &drbd_volumes_model,
+    &drbd_migration_model,
     &migration_model,
     NULL,
 };

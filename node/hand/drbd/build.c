@@ -204,11 +204,6 @@ static int drop_old(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
-static int nothing(const struct resource *none, char **arguments)
-{
-	return DRBD_EXIT_DONE;
-}
-
 const struct helper_word build_words[] = {
     /* NETWORK FIRST_PORT [GROUP/POOL]: answers address=, slots=, zeroed= and a new secret=. */
     {.name = "survey",
@@ -230,6 +225,5 @@ const struct helper_word build_words[] = {
     {.name = "fill", .run = fill},
     {.name = "drop-new", .run = drop_new},
     {.name = "drop-old", .run = drop_old},
-    {.name = "nothing", .run = nothing, .without_resource = true},
     {0},
 };

@@ -30,8 +30,8 @@ static int run_for_each(const struct helper_word *word, char **arguments)
 	static uint8_t text[PROGRAM_INPUT_MAX];
 	struct bytes input = {text, fread(text, 1, sizeof text, stdin)};
 	struct resource resource;
-	int side, status;
-	do {
+	int side, status = DRBD_EXIT_DONE;
+	while (status == DRBD_EXIT_DONE && input.size > 0) {
 		if (!drbd_call_take(&input, &resource.row, &side))
 			refuse("essaim-drbd needs a valid resource on its standard input");
 		resource.own = &resource.row.copies[side];
@@ -41,7 +41,7 @@ static int run_for_each(const struct helper_word *word, char **arguments)
 		         resource.row.minor);
 		status = word->run(&resource, arguments);
 		fflush(stdout);
-	} while (status == DRBD_EXIT_DONE && input.size > 0);
+	}
 	return status;
 }
 
