@@ -153,6 +153,10 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "drbd", .paths = {"essaim-drbd"}, .helper = true, .input = true, .finish = true, .lvm_lock = true,
 		.options = "", .deadline = 5 * MINUTE, .output_max = KILOBYTES(256),
 	},
+	[PROGRAM_DRBD_LINE] = {
+		.name = "drbd", .paths = {"essaim-drbd"}, .helper = true, .stream = true, .line = true, .options = "",
+		.words = "inspect",
+	},
 	[PROGRAM_DRBD_WAIT] = {
 		.name = "drbd", .paths = {"essaim-drbd"}, .helper = true, .input = true, .options = "",
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),

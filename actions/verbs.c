@@ -59,6 +59,12 @@ static const struct verb *const list[] = {
 	&verb_drbd_vm_create,
 	&verb_drbd_verify,
 	&verb_drbd_replace,
+	&verb_drbd_create,
+	&verb_drbd_adopt,
+	&verb_drbd_forget,
+	&verb_drbd_recover,
+	&verb_drbd_abandon,
+	&verb_drbd_undo,
 };
 
 const struct verb_table verbs = {list, sizeof list / sizeof list[0]};

@@ -26,6 +26,8 @@ extern const struct verb verb_vm_create; /* verb_vm_create.c */
 extern const struct verb verb_vm_set, verb_vm_rename, verb_vm_keep, verb_vm_arm; /* verb_vm_row.c */
 extern const struct verb verb_vm_reclaim, verb_vm_forget; /* verb_vm_reclaim.c */
 extern const struct verb verb_volume_shrink;
+extern const struct verb verb_drbd_create, verb_drbd_adopt, verb_drbd_forget, verb_drbd_undo; /* actions/drbd/ */
+extern const struct verb verb_drbd_recover, verb_drbd_abandon; /* verb_drbd_recover.c */
 extern const struct verb verb_volume_adopt; /* verb_volume_adopt.c */
 
 #endif

@@ -163,11 +163,11 @@
 	     "Its server, its network or its disk hangs, and whatever touches it does, too.", \
 	     "essaim storage show {detail}; dmesg | tail   # on {about}") \
 	CODE(80, DRBD_SPLIT_BRAIN, STORAGE, ERROR, "split brain of '{detail}' between {where} and {about}", \
-	     "Both sides were written while apart. One of the two versions has to be given up, or merged by hand.", \
-	     "essaim drbd show {detail}") \
+	     "Both sides were written while apart. One of the two versions has to be given up, or the two have to be merged.", \
+	     "essaim drbd recover {detail}") \
 	CODE(81, DRBD_DIVERGED, STORAGE, ERROR, "'{detail}' went on by itself on both {where} and {about}, which are apart", \
 	     "It becomes a split brain as soon as the two connect again, even if nothing was written.", \
-	     "essaim drbd show {detail}") \
+	     "essaim drbd recover {detail}") \
 	CODE(82, DRBD_STALE, STORAGE, ERROR, "'{detail}' is silently stale on {about}", \
 	     "The other side believes it up to date, and it is not: a fail-over would go back in time.", \
 	     "essaim drbd show {detail}") \

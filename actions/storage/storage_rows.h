@@ -19,6 +19,13 @@ int storage_row_from(const struct engine_view *view, const struct arguments *arg
 /* "a,b" or "all" into the row. 0, or -errno. */
 int storage_take_nodes(const struct engine_view *view, const char *list, struct storage_row *out,
                        struct step_why *why);
+/* Are its name and its place free, and is there room for one more? 0, or -errno. */
+int storage_may_add(const struct engine_view *view, const struct storage_row *row, struct step_why *why);
+/* Are its volumes logical volumes outside a thin pool? */
+static inline bool storage_is_thick(const struct storage_row *row)
+{
+	return row->type == STORAGE_LVM || row->type == STORAGE_DRBD_LVM;
+}
 /* Do two storages claim the same place on one node? */
 bool storage_same_place(const struct storage_row *a, const struct storage_row *b);
 

@@ -55,6 +55,9 @@ static bool lies_on(const struct lvm_head *lvm, uint32_t group, const struct drb
 		for (uint32_t k = 0; !among && k < resource->volume_count; k++) {
 			snprintf(path, sizeof path, "/dev/drbd%u", resource->volumes[k].minor);
 			among = strcmp(lvm->devices[i].path, path) == 0;
+			/* kpartx calls a partition drbd0p1, or drbd0-part1. */
+			size_t size = (size_t)snprintf(path, sizeof path, "/dev/mapper/drbd%u", resource->volumes[k].minor);
+			among |= strncmp(lvm->devices[i].path, path, size) == 0 && strspn(lvm->devices[i].path + size, "p-") > 0;
 		}
 		if (!among)
 			return false;

@@ -47,7 +47,7 @@ static int plan_marking(const struct plan_context *context, const struct storage
 
 /* ---- add ---- */
 
-static int others_allow(const struct engine_view *view, const struct storage_row *row, struct step_why *why)
+int storage_may_add(const struct engine_view *view, const struct storage_row *row, struct step_why *why)
 {
 	struct storage_row other;
 	uint32_t count = 0;
@@ -73,7 +73,7 @@ static int plan_add(const struct plan_context *context, struct operation_plan *o
 	struct storage_row row = {0};
 	int r = storage_row_from(context->view, context->arguments, &row, why);
 	if (r == 0)
-		r = others_allow(context->view, &row, why);
+		r = storage_may_add(context->view, &row, why);
 	if (r == 0)
 		r = plan_marking(context, &row, true, out, why);
 	if (r == 0)
@@ -89,7 +89,7 @@ static bool rows_add(const struct step_context *context, enum operation_state st
 	if (state != OPERATION_DONE)
 		return true;
 	if (storage_row_from(context->view, &context->operation->arguments, &row, why) < 0 ||
-	    others_allow(context->view, &row, why) < 0)
+	    storage_may_add(context->view, &row, why) < 0)
 		return false;
 	storage_marked_id(context, &row.id);
 	return storage_change(out, row.name, &row, REGISTRY_ABSENT);

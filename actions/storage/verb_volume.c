@@ -84,7 +84,7 @@ static int plan_extend(const struct plan_context *context, struct operation_plan
 	struct volume_place place;
 	uint64_t size = 0;
 	int r = volume_place_of(context, &place, why);
-	if (r == 0 && place.storage.type == STORAGE_LVM && place.volume.origin[0] != '\0') {
+	if (r == 0 && storage_is_thick(&place.storage) && place.volume.origin[0] != '\0') {
 		verdict_why(why, STEP_FAILED, "it is a snapshot of '%s': it stays as large as that was", place.volume.origin);
 		r = -EINVAL;
 	}
@@ -189,13 +189,13 @@ static int take_room(const struct plan_context *context, const struct volume_pla
 		verdict_why(why, STEP_FAILED, "volumes on a storage of type drbd have no snapshots: essaim help volume copy");
 		return -EOPNOTSUPP;
 	}
-	if (room != NULL && place->storage.type != STORAGE_LVM) {
+	if (room != NULL && !storage_is_thick(&place->storage)) {
 		verdict_why(why, STEP_FAILED, "--room is for storages of type lvm: elsewhere a snapshot takes what it needs");
 		return -EINVAL;
 	}
 	int r = room == NULL ? 0 : volume_size(room, 0, &bytes, why);
 	snprintf(text, sizeof text, "%llu", (unsigned long long)bytes);
-	if (r == 0 && place->storage.type == STORAGE_LVM && !memo_set(out->memo, "room", text))
+	if (r == 0 && storage_is_thick(&place->storage) && !memo_set(out->memo, "room", text))
 		r = -ENAMETOOLONG;
 	return r;
 }

@@ -41,8 +41,16 @@ void volume_hosts_find(const struct engine_view *view, const struct volume_place
 
 static inline bool storage_is_shared_group(const struct storage_row *storage)
 {
-	return storage->shared && storage->type == STORAGE_LVM;
+	return storage->shared &&
+	       (storage->type == STORAGE_LVM || storage->type == STORAGE_DRBD_LVM);
 }
+
+/*
+ * Refuses to change a group on DRBD that is not managed, or whose other host could change it too
+ * without seeing this change. Defined in actions/drbd/stack_storage.c.
+ */
+int volume_stack_writable(const struct engine_view *view, const struct volume_place *place,
+                          struct step_why *why);
 
 /* Invariant 2 for place->node. STEP_WAIT: a host's report is older than the volume. */
 enum step_verdict volume_exclusive(const struct engine_view *view, const struct volume_place *place,

@@ -180,9 +180,9 @@ static int take_storage(const struct plan_context *context, struct volume_place 
 		verdict_why(why, STEP_FAILED, "operation %llu is about to forget its storage: essaim op show %llu", number, number);
 		return -EBUSY;
 	}
-	if (out->storage.type != STORAGE_ZFS && out->storage.type != STORAGE_DRBD_LVM)
+	if (out->storage.type != STORAGE_ZFS)
 		return 0;
-	verdict_why(why, STEP_FAILED, "on a storage of type '%s' no volumes are made by this command: on dir, nfs, lvm and lvm-thin",
+	verdict_why(why, STEP_FAILED, "on a storage of type '%s' no volumes are made by this command: it is only monitored",
 	            storage_type_name(out->storage.type));
 	return -EOPNOTSUPP;
 }
@@ -193,6 +193,8 @@ static int take_node(const struct plan_context *context, struct volume_place *ou
 	int r = node == NULL ? take_any(context, out, why) : take_named(context->view, node, out, why);
 	if (r == 0)
 		r = answers(out, why);
+	if (r == 0)
+		r = volume_stack_writable(context->view, out, why);
 	out->volume.node = out->storage.shared ? 0 : out->node.id;
 	return r;
 }

@@ -83,7 +83,7 @@ static void add_operation(const struct engine_view *view, const struct operation
 	}
 	for (uint32_t i = 0; i < open->target_count; i++)
 		runs_here |= open->state != OPERATION_QUEUED && open->targets[i] == users->self;
-	if (runs_here && strcmp(open->noun, "vm") == 0)
+	if (runs_here && (strcmp(open->noun, "vm") == 0 || strcmp(open->verb, "recover") == 0))
 		add_machine(view, open, users);
 }
 

@@ -10,6 +10,7 @@
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
 #include "node/cli/scripting.h"
+#include "node/cli/recover.h"
 #include "node/cli/seize.h"
 #include "node/cli/show/show.h"
 #include "node/cli/host.h"
@@ -92,6 +93,7 @@ const struct command commands[] = {
 #include "node/cli/commands/vm_confirm.inc"
 #include "node/cli/commands/drbd.inc"
 #include "node/cli/commands/drbd_override.inc"
+#include "node/cli/commands/drbd_stack.inc"
 #include "node/cli/commands/doctor.inc"
 	{0},
 };

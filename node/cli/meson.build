@@ -30,6 +30,7 @@ cli_sources = files(
   'output_file.c',
   'prepare.c',
   'reasons.c',
+  'recover.c',
   'request.c',
   'seize.c',
   'spinner.c',

@@ -60,6 +60,7 @@ static const struct verb verbs[] = {
 	{"vm start", true, MEMBERSHIP, verb_vm_start_alone}, /* without a master; else it is an operation */
 	{"drbd list", false, CLUSTER, verb_drbd_list},
 	{"drbd show", false, CLUSTER, verb_drbd_list},
+	{"drbd recover", false, CLUSTER, verb_split_preview}, /* the repair is an operation */
 	{"doctor examine", false, CLUSTER, verb_doctor},
 	{"doctor auth", true, ANYTHING, verb_doctor_auth}, /* it dials wherever it is told */
 	{"master show", false, CLUSTER, verb_master_show},

@@ -33,6 +33,7 @@ json_t *volumes_seen(const struct gossip *gossip, const char *node, const char *
 json_t *storages_declared(const struct gossip *gossip, const char *node);
 /* Answers that none is called so, with the names that may have been meant. */
 void storage_refuse_unknown(struct client *client, const char *name);
+verb_run verb_split_preview; /* split_preview.c */
 verb_run verb_storage_list, verb_volume_list, verb_drbd_list; /* views_storage.c */
 verb_run verb_status, verb_version, verb_master_show, verb_token_list, verb_kv_list;
 verb_run verb_node_list, verb_node_show, verb_node_keys, verb_cluster_show;

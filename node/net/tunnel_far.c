@@ -110,6 +110,8 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 		close(pair[1]);
 		return "its ledger does not have that machine yet: try again";
 	}
+	if (strcmp(list[0], "inspect") == 0)
+		request.program = PROGRAM_DRBD_LINE;
 	request.line = pair[1];
 	t->job = hand_run(t->all->body->hand, &request, on_helper_ended, t);
 	close(pair[1]);

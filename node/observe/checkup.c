@@ -17,6 +17,7 @@
 #include "proto/setting.h"
 #include "node/requests/storages.h"
 #include "proto/text.h"
+#include "node/observe/split_events.h"
 #include "node/observe/vms_own.h"
 #include "node/requests/watch.h"
 #include "node/upkeep/definition_sync.h"
@@ -43,6 +44,8 @@ struct checkup {
 	uint32_t judged_count;
 	uint32_t astray_count; /* of the round before */
 	struct patient_vm astray[VMS_ASTRAY_MAX];
+	struct split_events splits;
+	uint32_t own_splits;
 };
 
 /* ---- the patient ---- */
@@ -196,7 +199,7 @@ static bool judged_before(const struct checkup *c, uint64_t mark)
 
 /*
  * The pairs that a resource of ours is part of. Both sides' facts do not come at one moment, so only what
- * is judged alike twice in a row is shown to the doctor.
+ * is judged alike twice in a row is shown to the doctor. A split brain is the kernel's own statement, and counts at once.
  */
 static uint32_t own_pairs(struct checkup *c, const struct drbd_holders *h, node_id self,
                           struct drbd_pair *out)
@@ -210,7 +213,7 @@ static uint32_t own_pairs(struct checkup *c, const struct drbd_holders *h, node_
 		if (!ours)
 			continue;
 		marks[marked] = pair_mark(h->list, &pair);
-		if (judged_before(c, marks[marked++]))
+		if (judged_before(c, marks[marked++]) || pair.judgement.verdict == DRBD_SPLIT_BRAIN)
 			out[kept++] = pair;
 	}
 	memcpy(c->judged, marks, marked * sizeof marks[0]);
@@ -422,7 +425,7 @@ static uint32_t look(void *context)
 	struct now now;
 	body_clock_read(&now);
 	gossip_status(c->body->gossip, &now, &status);
-	uint32_t again_ms = 1000 * (status.members_total > LARGE ? EVERY_LARGE_S : EVERY_S);
+	uint32_t again_ms = 1000 * (status.members_total > LARGE && c->judged_count == 0 ? EVERY_LARGE_S : EVERY_S);
 	if (status.standing != STANDING_MEMBER)
 		return again_ms;
 	examine(c, &now);
@@ -434,14 +437,26 @@ static uint32_t look(void *context)
 	return again_ms;
 }
 
+/* A split brain does not wait for the next examination. */
+static uint32_t look_for_splits(void *context)
+{
+	struct checkup *c = context;
+	uint32_t before = c->own_splits;
+	c->own_splits = storage_watch_splits(c->body->storage);
+	if (c->own_splits > before)
+		look(c);
+	return split_events_look(&c->splits);
+}
+
 struct checkup *checkup_create(struct body *body)
 {
 	struct checkup *c = calloc(1, sizeof *c);
 	if (c == NULL)
 		return NULL;
-	c->body = body;
+	c->body = c->splits.body = body;
 	c->host_keys = host_keys_create();
-	if (c->host_keys == NULL || !rounds_join(body->rounds, EVERY_S * 1000, look, c)) {
+	if (c->host_keys == NULL || !rounds_join(body->rounds, EVERY_S * 1000, look, c) ||
+	    !rounds_join(body->rounds, EVERY_S * 1000, look_for_splits, c)) {
 		checkup_destroy(c);
 		return NULL;
 	}

@@ -17,5 +17,6 @@ node_sources += files(
   'observe_tool.c',
   'observe_vms.c',
   'observer.c',
+  'split_events.c',
   'vms_own.c',
 )

@@ -25,6 +25,7 @@
 #define PROGRESS_EVERY 5  /* s, while something is resynchronised: no event tells of that */
 
 struct drbd_watch {
+	uint32_t splits; /* as last published */
 	struct body *body;
 	struct tool stream, asker, kernel;
 	struct drbd_seen seen, told_of; /* told_of: rounded, as told */
@@ -93,6 +94,11 @@ static void tell_head(struct drbd_watch *w)
 	size_t size = drbd_head_encode(&w->head, &w->scratch, w->value, sizeof w->value);
 	inventory_publish(w->body, FACT_KEY_DRBD, w->value, size);
 	w->told = true;
+	w->splits = 0;
+	for (uint32_t i = 0; i < w->seen.resource_count; i++) {
+		for (uint32_t k = 0; k < w->seen.resources[i].peer_count; k++)
+			w->splits += w->seen.resources[i].peers[k].said == DRBD_SAID_SPLIT_BRAIN;
+	}
 }
 
 static void take_back_pages(struct drbd_watch *w)
@@ -501,4 +507,9 @@ void drbd_watch_destroy(struct drbd_watch *w)
 const struct drbd_head *drbd_watch_head(const struct drbd_watch *w)
 {
 	return w->told ? &w->head : NULL;
+}
+
+uint32_t drbd_watch_splits(const struct drbd_watch *w)
+{
+	return w->splits;
 }

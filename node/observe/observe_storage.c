@@ -84,3 +84,8 @@ const struct drbd_head *storage_watch_drbd(const struct storage_watch *s)
 {
 	return drbd_watch_head(s->drbd);
 }
+
+uint32_t storage_watch_splits(const struct storage_watch *s)
+{
+	return drbd_watch_splits(s->drbd);
+}

@@ -36,6 +36,8 @@ void storage_watch_destroy(struct storage_watch *watch);
 const struct lvm_head *storage_watch_lvm(const struct storage_watch *watch);
 const struct lvm_seen *storage_watch_volumes(const struct storage_watch *watch);
 const struct drbd_head *storage_watch_drbd(const struct storage_watch *watch);
+/* How many resources this node has published as split. */
+uint32_t storage_watch_splits(const struct storage_watch *watch);
 
 /* The parts; `again` is once a second, as a member. */
 struct lvm_watch *lvm_watch_create(struct body *body);
@@ -48,6 +50,7 @@ struct drbd_watch *drbd_watch_create(struct body *body);
 void drbd_watch_destroy(struct drbd_watch *watch);
 void drbd_watch_again(struct drbd_watch *watch, instant wall);
 const struct drbd_head *drbd_watch_head(const struct drbd_watch *watch);
+uint32_t drbd_watch_splits(const struct drbd_watch *watch);
 
 struct dirs_watch *dirs_watch_create(struct body *body);
 void dirs_watch_destroy(struct dirs_watch *watch);

@@ -20,6 +20,7 @@ node_sources += files(
   'requests_vms.c',
   'restore.c',
   'seize.c',
+  'split_preview.c',
   'storages.c',
   'views_audit.c',
   'views_cluster.c',

@@ -214,7 +214,7 @@ static void begin_snapshot(struct preflight *p, const struct plan_context *conte
 {
 	struct volume_place place;
 	struct step_why ignored;
-	if (volume_place_of(context, &place, &ignored) == 0 && place.storage.type != STORAGE_LVM)
+	if (volume_place_of(context, &place, &ignored) == 0 && !storage_is_thick(&place.storage))
 		volume_closed(context->view, &place, &p->why);
 }
 

@@ -19,6 +19,7 @@ struct event_kept {
 	bool by_doctor, over; /* then `finding` is what it is about, else `trace` */
 	struct trace trace;
 	struct finding finding;
+	node_id where; /* who found it; 0: this node */
 };
 
 struct watch {
@@ -54,7 +55,7 @@ static json_t *finding_json(const struct body *body, const struct event_kept *ev
 	const struct code_info *info = code_info(f->code);
 	char time[WALL_TEXT_SIZE], sentence[SENTENCE_MAX], text[SENTENCE_MAX + 16];
 	wall_format(event->wall, time);
-	finding_sentence(f, gossip_name(body->gossip, node_key_id(&body->keys.public_key)),
+	finding_sentence(f, gossip_name(body->gossip, event->where != 0 ? event->where : node_key_id(&body->keys.public_key)),
 	                 gossip_name(body->gossip, f->about), sentence, sizeof sentence);
 	snprintf(text, sizeof text, "%s%s", event->over ? "over: " : "", sentence);
 	return json_pack("{s:s, s:s, s:s, s:o, s:n, s:s}", "time", time, "rule",
@@ -109,6 +110,11 @@ static json_t *finding_for_handlers(const struct body *body, const struct findin
 	return json_pack("{s:s, s:s, s:o, s:s, s:s}", "code", info == NULL ? "UNKNOWN" : info->name, "severity",
 	                 severity_name(f->severity), "about", name_or_null(body, f->about), "what", what, "command",
 	                 command);
+}
+
+void watch_remote_finding(struct watch *watch, instant wall, node_id where, const struct finding *finding)
+{
+	keep(watch, &(struct event_kept){.wall = wall, .by_doctor = true, .finding = *finding, .where = where});
 }
 
 void watch_finding(struct watch *watch, instant wall, const struct finding *finding, bool over)

@@ -30,4 +30,7 @@ void watch_missed(struct watch *watch);
 
 void verb_events(struct client *client, const json_t *args);
 
+/* A new finding of the node `where`. */
+void watch_remote_finding(struct watch *watch, instant wall, node_id where, const struct finding *finding);
+
 #endif

@@ -17,5 +17,7 @@ simulator_sources += files(
   'model_drbd_migration.c',
   'model_drbd_volumes.c',
   'model_list.c',
+  'model_recover.c',
+  'model_stack.c',
   'ops.c',
 )

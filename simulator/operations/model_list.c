@@ -7,10 +7,14 @@ extern const struct hosts_model drbd_migration_model;
 
 extern const struct hosts_model migration_model;
 
+extern const struct hosts_model recover_model, stack_model;
+
 const struct hosts_model *const hosts_models[] = {
     &copy_model,
     &drbd_volumes_model,
     &drbd_migration_model,
     &migration_model,
+    &recover_model,
+    &stack_model,
     NULL,
 };

@@ -24,6 +24,7 @@ fuzz_targets = {
   'api': {'deps': [node]},
   'tags': {'deps': [proto]},
   'drbd_row': {'deps': [actions]},
+  'split': {'deps': [actions, declare_dependency(sources: files('../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'))]},
 }
 
 foreach name, target : fuzz_targets

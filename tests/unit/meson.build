@@ -81,6 +81,7 @@ unit_tests = {
   'locks': {'sources': ['test_locks.c', 'band.c'], 'deps': [gossip]},
   'drbd_plans': {'sources': ['test_drbd_plans.c'], 'deps': [actions]},
   'migration': {'sources': ['test_migration.c'], 'deps': [actions]},
+  'split': {'sources': ['test_split.c', '../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'], 'deps': [actions]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.

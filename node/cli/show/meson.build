@@ -9,6 +9,7 @@ cli_sources += files(
   'show_operation.c',
   'show_page.c',
   'show_scripting.c',
+  'show_split.c',
   'show_status.c',
   'show_storage.c',
   'show_token.c',

@@ -59,6 +59,21 @@ static void hide_attached_disks(struct hidden_devices *hidden, const char *drbds
 	free(text);
 }
 
+/* Such as the partition of a classic stack. */
+static void hide_mappings_on(struct hidden_devices *hidden, unsigned minor)
+{
+	char path[64];
+	glob_t found;
+	snprintf(path, sizeof path, "/sys/block/drbd%u/holders/*", minor);
+	if (glob(path, GLOB_NOSORT, NULL, &found) != 0)
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		snprintf(path, sizeof path, "/dev%s", strrchr(found.gl_pathv[i], '/'));
+		hide(hidden, path);
+	}
+	globfree(&found);
+}
+
 /* A Secondary cannot be opened, and reading a suspended device blocks for good. */
 static void hide_unreadable_devices(struct hidden_devices *hidden, const char *drbdsetup)
 {
@@ -77,6 +92,7 @@ static void hide_unreadable_devices(struct hidden_devices *hidden, const char *d
 			continue;
 		snprintf(path, sizeof path, "/dev/drbd%u", resource->volumes[0].minor);
 		hide(hidden, path);
+		hide_mappings_on(hidden, resource->volumes[0].minor);
 	}
 	free(text);
 }
