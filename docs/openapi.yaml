@@ -448,8 +448,13 @@ components:
         waiters: {type: array, items: {$ref: '#/components/schemas/Contender'}}
     Grant:
       type: object
-      required: [name, ticket, fence, ttl_ms]
-      properties: {name: {type: string}, ticket: {type: string}, fence: {type: integer}, ttl_ms: {type: integer}}
+      required: [name, ticket, fence, ttl_ms, valid_ms]
+      properties:
+        name: {type: string}
+        ticket: {type: string}
+        fence: {type: integer}
+        ttl_ms: {type: integer}
+        valid_ms: {type: integer, description: The lock lasts this long from before the request was sent.}
     Renewed:
       type: object
       required: [fence]

@@ -29,7 +29,7 @@
 
 struct lock {
 	const struct invocation *in;
-	json_t *grant; /* {name, ticket, fence, ttl_ms} */
+	json_t *grant; /* {name, ticket, fence, ttl_ms, valid_ms} */
 	duration ttl;
 	struct deadline deadline;
 };
@@ -79,12 +79,15 @@ static int wait_for_grant(struct lock *lock, int64_t until_ms, struct failure *f
 	                     .timeout_ms = in->globals->timeout_ms,
 	                     .endless = !limited};
 	json_decref(lock->grant);
+	struct now sent;
+	body_clock_read(&sent);
 	int code = client_exchange(&x, &lock->grant, f);
+	lock->deadline = deadline_in(&sent, json_number(lock->grant, "valid_ms") * MILLISECOND);
 	json_decref(args);
 	return code;
 }
 
-/* The grant's age is unknown after a wait, so the first deadline comes from a renewal. */
+/* A grant that was read late, as after a pause, is renewed before the command starts. */
 static int acquire(struct lock *lock, struct failure *f)
 {
 	int timeout_ms = lock->in->globals->timeout_ms, code;

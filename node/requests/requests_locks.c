@@ -19,7 +19,8 @@ struct lock_wait {
 	char name[LOCK_NAME_MAX + 1];
 	uint64_t ticket; /* 0: none can be in the queue */
 	duration ttl;
-	instant until; /* monotonic */
+	instant until;             /* monotonic */
+	struct now arrived, asked; /* the client's request; our last one to the master */
 	bool no_wait;
 	bool queued;     /* the present ticket is */
 	bool was_queued; /* From then on the client waits through times without a master. */
@@ -49,6 +50,7 @@ static void ask_next(struct client *client)
 	if (wait->was_queued && !wait->no_wait && left < client->patience)
 		client->patience = left > LAST_PATIENCE ? left : LAST_PATIENCE;
 	wait->woken = false;
+	body_clock_read(&wait->asked);
 	client_ask(client, &command, NULL);
 	if (client->abandon)
 		event_del(client->limit); /* The core answers in time; a pause of the daemon must
@@ -61,9 +63,15 @@ static void grant(struct client *client, uint64_t fence)
 	char ticket[17];
 	node_id_format(wait->ticket, ticket);
 	wait->granted = true;
-	client_done(client,
-	            json_pack("{s:s, s:s, s:I, s:I}", "name", wait->name, "ticket", ticket, "fence",
-	                      (json_int_t)fence, "ttl_ms", (json_int_t)(wait->ttl / MILLISECOND)));
+	/* The client adds this to the time of its request, so it must not be too long on either
+	 * clock. */
+	duration boot = wait->asked.boot - wait->arrived.boot,
+		 raw = wait->asked.raw - wait->arrived.raw;
+	duration valid = (boot < raw ? boot : raw) + wait->ttl;
+	client_done(client, json_pack("{s:s, s:s, s:I, s:I, s:I}", "name", wait->name, "ticket",
+	                              ticket, "fence", (json_int_t)fence, "ttl_ms",
+	                              (json_int_t)(wait->ttl / MILLISECOND), "valid_ms",
+	                              (json_int_t)(valid / MILLISECOND)));
 }
 
 static void refuse_held(struct client *client)
@@ -184,6 +192,7 @@ void verb_lock_acquire(struct client *client, const json_t *args)
 	    .no_wait = wait_ms == 0,
 	    .until = wait_ms < 0 ? NEVER : body_clock_monotonic() + wait_ms * MILLISECOND};
 	snprintf(wait->name, sizeof wait->name, "%s", name);
+	body_clock_read(&wait->arrived);
 	client->lock_wait = wait;
 	client->on_answer = on_answer;
 	ask_next(client);

@@ -4,6 +4,7 @@ import http.client
 import json
 import pwd
 import subprocess
+import time
 from pathlib import Path
 
 from case import case
@@ -78,6 +79,7 @@ def locks(api):
     grant = api.call("POST", "/v1/locks/job", {"ttl_ms": 600000})
     ticket = {"ticket": grant["ticket"]}
     expect(api.call("PUT", "/v1/locks/job", ticket)["fence"] == grant["fence"], "a renewal keeps the fence")
+    sent = time.monotonic()
     waiters = [api.send("POST", "/v1/locks/job?ttl_ms=3600000") for _ in range(32)]
     wait_for(lambda: len(api.call("GET", "/v1/locks")[0]["waiters"]) == 32, "all wait")
     api.fails(429, "limit_reached", "POST", "/v1/locks/job", says="32")
@@ -85,7 +87,9 @@ def locks(api):
     for waiter in waiters[:-1]:
         waiter.close()
     api.call("DELETE", f"/v1/locks/job?ticket={grant['ticket']}")
-    expect(json.load(waiters[-1].getresponse())["fence"] > grant["fence"], "the remaining waiter gets the lock")
+    second = json.load(waiters[-1].getresponse())
+    expect(second["fence"] > grant["fence"], "the remaining waiter gets the lock")
+    expect(0 < second["valid_ms"] - second["ttl_ms"] <= (time.monotonic() - sent) * 1000, f"the wait counts: {second}")
     api.fails(410, "lock_lost", "PUT", "/v1/locks/job", ticket)
 
 
