@@ -48,6 +48,7 @@ struct gossip_settings {
 	bool copy_check;         /* after a change of address, look for a running original (copy_check.h) */
 	bool early_replies_off;  /* simulator: stored runs that predate gossip/lease/slow_disk.c */
 	bool relays_off;         /* simulator: a cut link stays cut, for scenarios that depend on that */
+	bool always_large;       /* simulator: behave as in a cluster of more than 50 members */
 	bool facts_off;          /* simulator: nothing is published by the mind itself (larger ones) */
 	weakened_set weakened;   /* simulator's own build only: rules switched off, by bit */
 };

@@ -274,6 +274,7 @@ void run(const struct run_settings *settings, struct run_result *out)
 	}
 	uint64_t swarm = swarm_of(settings, &world);
 	world.relays_off = settings->faults && !(swarm >> FAULT_RELAY & 1);
+	world.always_large = swarm >> FAULT_LARGE & 1;
 	world.tiny_limits = swarm >> FAULT_TINY_LIMITS & 1;
 	world.networks = swarm >> FAULT_NETWORK & 1 ? 2 : 1;
 	world.operations = swarm >> FAULT_OPERATE & 1 ? OPERATIONS_OPEN : 0;

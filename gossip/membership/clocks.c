@@ -10,6 +10,7 @@
  */
 
 #define SAMPLES 8
+#define SAMPLE_LIFETIME (120 * SECOND) /* The peer's clock may have been set since, which no bound covers. */
 #define STAMP_MAX ((instant)1 << 62) /* beyond that a difference could overflow */
 
 #define DRIFT_PPM 1000 /* two clocks, each slewed by NTP's 500 ppm at most */
@@ -60,7 +61,7 @@ static bool best_of(const struct gossip *g, const struct track *track, const str
 	bool any = false;
 	for (uint32_t i = 0; i < SAMPLES && i < track->count; i++) {
 		struct reading r = read_sample(g, &track->samples[i], now);
-		if (any && r.error >= out->error)
+		if (now->boot - track->samples[i].taken >= SAMPLE_LIFETIME || (any && r.error >= out->error))
 			continue;
 		*out = r;
 		any = true;

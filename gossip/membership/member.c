@@ -474,7 +474,7 @@ bool budget_spend(struct budget *b, instant boot, uint32_t per_second, uint32_t 
 
 bool swarm_large(const struct gossip *g)
 {
-	return g->membership.active > GREETING_ALL;
+	return g->membership.active > GREETING_ALL || g->settings.always_large;
 }
 
 duration swarm_gap(const struct gossip *g, duration least, duration per_member)

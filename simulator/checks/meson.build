@@ -15,6 +15,7 @@ simulator_sources += files(
   'orders.c',
   'overlap.c',
   'prefix.c',
+  'progress.c',
   'quorums.c',
   'removed.c',
   'sometimes.c',

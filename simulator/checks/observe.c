@@ -137,6 +137,7 @@ void observe_stepped(struct world *w, struct machine *m, const struct now *now)
 	see_authority(w, m, now);
 	if (observe_in_latest(&w->observe.generations, m->index))
 		see_commit(w, m);
+	progress_check(w);
 }
 
 void observe_rolled_back(struct world *w, const struct machine *m)
@@ -369,6 +370,14 @@ static uint64_t rows_of(const struct machine *m)
 	uint64_t sum = audit_of(m);
 	for (uint32_t cursor = 0; gossip_kv_at(m->core, &cursor, &kv);)
 		sum += observe_hash(kv.key) * 31 + observe_hash(kv.value) * 7 + kv.version; /* in any order */
+	for (uint32_t cursor = 0; gossip_registry_at(m->core, &cursor, &kv);)
+		sum += observe_hash(kv.key) * 37 + observe_hash(kv.value) * 11 + kv.version;
+	struct token_view token;
+	for (uint32_t i = 0; gossip_token_at(m->core, i, &token); i++)
+		sum += token.token * 41 + token.uses_left * 2 + token.revoked;
+	struct ledger_use use; /* Rows of any other table differ at least in number or size. */
+	gossip_ledger_use(m->core, &use);
+	sum += (uint64_t)use.rows << 32 | use.used_bytes;
 	return sum;
 }
 

@@ -15,6 +15,7 @@
 #include "simulator/checks/observe_operations.h"
 #include "simulator/checks/overlap.h"
 #include "simulator/checks/prefix.h"
+#include "simulator/checks/progress.h"
 #include "simulator/checks/quorums.h"
 #include "simulator/checks/removed.h"
 #include "simulator/checks/sometimes.h"
@@ -37,6 +38,7 @@ struct observe {
 	struct converge converge;
 	struct removed removed;
 	struct failover failover;
+	struct progress progress;
 	struct quorums quorums;
 	struct facts_check facts;
 	struct observe_clocks clocks;

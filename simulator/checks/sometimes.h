@@ -68,6 +68,7 @@
 	S(CLOCK_NAMED, "a clock that was off was named by the doctor")                             \
 	S(CLOCK_LIAR_NAMED, "an insider was named whose clock is off by its own word")             \
 	S(FAILOVER_JUDGED, "a fail-over with no other fault near it was timed")                    \
+	S(PROGRESS_JUDGED, "a healthy majority had to make progress during a fault, and did")      \
 	S(TORN, "a power cut tore a write, and nothing of it came back")                           \
 	S(CUT_SHORT, "a process ended in the middle of what one step wanted done")                 \
 	S(OPERATION_ADOPTED, "a new master adopted an operation")                                  \

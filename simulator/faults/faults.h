@@ -79,6 +79,7 @@ struct world_settings;
 	KIND(FAST, "fast")               /* exit notices, early replies and changing HA times */   \
 	KIND(RELAY, "relay")             /* always drawn: members relay around cut links */        \
 	KIND(LOCKS, "locks")             /* clients compete for a lock: lockers.h */               \
+	KIND(LARGE, "large")             /* nodes behave as in a cluster of more than 50 */        \
 	KIND(TINY_LIMITS, "tiny-limits") /* each node has another tiny ledger, and values are large */
 
 enum fault_kind {

@@ -175,6 +175,13 @@ static uint64_t relay_drawn(const struct world_settings *settings)
 	return prng_below(&dice, 2) << FAULT_RELAY;
 }
 
+static uint64_t large_drawn(const struct world_settings *settings)
+{
+	struct prng dice;
+	dice_seed(&dice, settings->seed, DICE_LARGE);
+	return prng_below(&dice, 4) == 0 ? (uint64_t)1 << FAULT_LARGE : 0;
+}
+
 /* Not with older releases, which need a ledger of at least 1 MiB for their own rows. */
 static uint64_t tiny_limits_drawn(const struct world_settings *settings, uint64_t swarm)
 {
@@ -196,7 +203,7 @@ uint64_t faults_swarm_of(const struct world_settings *settings, struct prng *dic
 		swarm |= beyond;
 	swarm |= locks_drawn(settings);
 	swarm |= operations_drawn(settings) | torn_drawn(settings);
-	swarm |= relay_drawn(settings) | tiny_limits_drawn(settings, swarm);
+	swarm |= relay_drawn(settings) | large_drawn(settings) | tiny_limits_drawn(settings, swarm);
 	return settings->kinds ? swarm & settings->kinds : swarm;
 }
 

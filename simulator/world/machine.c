@@ -50,6 +50,7 @@ static void settings_of(struct world *w, const struct machine *m, struct gossip_
 		.log_bytes = 2 * ENTRIES_BYTES_MAX,
 		.membership_only = w->settings.membership_only,
 		.relays_off = w->settings.relays_off,
+		.always_large = w->settings.always_large,
 		.weakened = w->settings.weakened,
 	};
 	if (w->settings.tiny_limits) {

@@ -32,6 +32,7 @@ struct world_settings {
 	bool exact_clocks; /* plays: every clock runs at rate 1 until told otherwise */
 	bool membership_only;
 	bool relays_off;  /* no member relays around a cut link */
+	bool always_large; /* nodes behave as in a cluster of more than 50 members */
 	bool tiny_limits; /* ledgers hold at most TINY_LEDGER_BYTES, and hardly more members than there are */
 	uint32_t guest; /* 1 and the machine that it is placed on first: a virtual machine (guests.h), with operations only; 0: none */
 	uint32_t operations; /* that may be open at once; 0: machines have no operation engine */

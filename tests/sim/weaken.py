@@ -26,7 +26,7 @@ STORED = HERE / "weaken.txt"
 TABLE = HERE / "WEAKEN.md"
 MODELS = HERE.parent / "model"
 SHAPES = [(3, "200s"), (5, "600s"), (4, "300s")]
-LATER = "fast,operate,locks,torn,relay,tiny-limits"  # drawn by themselves: without them a seed means what it meant before there were such things
+LATER = "fast,operate,locks,torn,relay,large,tiny-limits"  # drawn by themselves: without them a seed means what it meant before there were such things
 COVERED = "1..40"  # seeds that must not tell whether a covered rule is there
 
 

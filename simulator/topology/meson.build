@@ -1,0 +1,2 @@
+simulator_sources += files(
+)
