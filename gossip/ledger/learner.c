@@ -114,9 +114,21 @@ static void serve_entries(struct gossip *g, node_id to, uint64_t applied)
 	core_send(g, to, &e);
 }
 
+/* A stalled link delivers all its queued repetitions at once. Each answer can be large, so only one is sent. */
+static bool just_served(struct gossip *g, node_id from, const struct fetch *m)
+{
+	struct learner *l = &g->learner;
+	for (const struct served_fetch *s = l->served; s < l->served + SERVED_MAX; s++) {
+		if (s->from == from && g->now.boot < s->until && memcmp(&s->fetch, m, sizeof *m) == 0)
+			return true;
+	}
+	l->served[l->served_count++ % SERVED_MAX] = (struct served_fetch){from, *m, g->now.boot + FETCH_AGAIN / 2};
+	return false;
+}
+
 void learner_on_fetch(struct gossip *g, node_id from, const struct fetch *m)
 {
-	if (m->applied >= g->log.commit)
+	if (m->applied >= g->log.commit || just_served(g, from, m))
 		return;
 	if (m->applied + 1 >= g->log.first)
 		serve_entries(g, from, m->applied);

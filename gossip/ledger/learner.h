@@ -13,7 +13,18 @@
 
 struct carve;
 
+#define SERVED_MAX 8
+
+/* A FETCH that was answered lately. */
+struct served_fetch {
+	node_id from;
+	struct fetch fetch;
+	instant until;
+};
+
 struct learner {
+	struct served_fetch served[SERVED_MAX];
+	uint32_t served_count;
 	uint64_t target; /* highest commit index heard of */
 	node_id source;  /* who said so */
 	instant behind_since;
