@@ -274,8 +274,10 @@ void paths_heard(struct gossip *g, struct member *m, const struct way *from, boo
 	else if (!path_trusted(&s->paths[path]))
 		probe_by(g, s, path); /* half of it works: perhaps it is back */
 	settle(g, m, s, path);
-	if (newest && is_traffic(e->kind))
+	if (newest && is_traffic(e->kind)) {
+		s->unanswered = false;
 		follow(g, m, s, path, e->kind);
+	}
 }
 
 /* ---- sending ---- */
@@ -331,7 +333,10 @@ static void broken(struct gossip *g, const struct promise_due *due)
 	if (s->paths[due->path].heard > due->since)
 		return;
 	probe_by(g, s, due->path);
-	probe_others(g, s, due->path); /* A short lease leaves no time to try them one after another. */
+	/* A short lease leaves no time to try the others in turn. Once is enough: a mute voter answers no round. */
+	if (!s->unanswered)
+		probe_others(g, s, due->path);
+	s->unanswered = true;
 }
 
 void paths_tick(struct gossip *g)

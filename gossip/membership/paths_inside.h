@@ -28,6 +28,7 @@ struct path_set {
 	struct addresses remote;
 	bool learned; /* the last of them is where it was heard, not what it says */
 	uint8_t used; /* the path that is taken */
+	bool unanswered; /* A question timed out, and the member has sent no traffic since. */
 	instant moved;
 	instant agreed; /* its own traffic last came by it */
 	struct path paths[PATHS_MAX]; /* by path_of */
