@@ -2,6 +2,8 @@
 
 #include "gossip/core.h"
 #include "gossip/settings.h"
+#include "gossip/tags.h"
+#include "proto/text.h"
 
 #define LOOK_EVERY (100 * MILLISECOND)
 #define LOOK_SETTLED (500 * MILLISECOND) /* nothing was to be done, and nobody came or went */
@@ -122,12 +124,10 @@ static void note_silence(struct gossip *g)
 
 /* ---- the facts of the plan ---- */
 
-static bool room_for(const struct voter_facts *facts, const struct voter_fact *fact)
+static uint64_t room_of(const struct gossip *g, node_id node)
 {
-	uint32_t others = 0;
-	for (uint32_t i = 0; i < facts->count; i++)
-		others += !facts->list[i].voter && facts->list[i].witness == fact->witness;
-	return facts->count < VOTER_FACTS_MAX && (fact->voter || others < VOTERS_MAX);
+	struct bytes room;
+	return gossip_tag(g, node, "room", &room) && room.size > 0 ? bytes_hash(room, 0) : 0;
 }
 
 static bool passed_over(const struct gossip *g, node_id node)
@@ -168,8 +168,9 @@ static void note_fact(const struct gossip *g, node_id node, duration patience,
 		fact.answers = false;
 	out->nodes += fact.staying && !fact.witness;
 	out->witnesses += fact.staying && fact.witness;
-	if ((voter || (fact.staying && fact.answers)) && room_for(out, &fact))
-		out->list[out->count++] = fact;
+	fact.room = room_of(g, node);
+	if (voter || (fact.staying && fact.answers))
+		voters_list(out, &fact);
 }
 
 void voters_facts(const struct gossip *g, struct voter_facts *out)

@@ -74,50 +74,88 @@ static uint32_t size_now(const struct voter_facts *facts)
 	return size;
 }
 
-enum pick { PICK_VOTERS, PICK_LEARNING, PICK_NEWCOMERS, PICK_STALE };
-
-static bool picks(enum pick pick, const struct voter_fact *f)
+static uint32_t in_room(const struct voter_facts *facts, uint32_t set, uint64_t room)
 {
-	switch (pick) {
-	case PICK_VOTERS:
-		return healthy(f) && f->voter;
-	case PICK_LEARNING:
-		return healthy(f) && !f->voter && f->learning;
-	case PICK_NEWCOMERS:
-		return healthy(f) && !f->voter;
-	case PICK_STALE:
-		return eligible(f) && !healthy(f);
-	}
-	return false;
+	uint32_t count = 0;
+	for (uint32_t i = 0; i < facts->count; i++)
+		count += (set >> i & 1) && facts->list[i].room == room;
+	return count;
 }
 
-static void fill(const struct voter_facts *facts, enum pick pick, bool witness, uint32_t most,
-                 uint32_t *set)
+static uint32_t healthy_set(const struct voter_facts *facts, bool witness)
 {
-	for (uint32_t i = 0; i < facts->count && quorum_count(*set) < most; i++) {
-		const struct voter_fact *f = &facts->list[i];
-		if (f->witness == witness && picks(pick, f))
-			*set |= 1u << i;
-	}
+	uint32_t set = 0;
+	for (uint32_t i = 0; i < facts->count; i++)
+		set |= (uint32_t)(healthy(&facts->list[i]) && facts->list[i].witness == witness) << i;
+	return set;
 }
 
-/* Healthy witnesses first, within their bound: that place is what they are for. */
+/* The witnesses outside `set` whose rooms have fewer hosts than that of `f`. */
+static uint32_t needier_witnesses(const struct voter_facts *facts, uint32_t set, const struct voter_fact *f)
+{
+	uint32_t hosts = healthy_set(facts, false), waiting = healthy_set(facts, true) & ~set, count = 0;
+	for (uint32_t i = 0; i < facts->count; i++)
+		count += (waiting >> i & 1) && in_room(facts, hosts, facts->list[i].room) < in_room(facts, hosts, f->room);
+	return count;
+}
+
+/*
+ * The lowest is chosen next. In order of weight: healthy members; the room with the fewest chosen;
+ * witnesses, unless rooms with fewer hosts need the places that are left for them; voters, then learners.
+ */
+static uint32_t pick_order(const struct voter_facts *facts, uint32_t set, uint32_t witness_places,
+                           const struct voter_fact *f)
+{
+	if (!healthy(f))
+		return 1u << 24 | f->witness;
+	uint32_t role = !f->witness ? 1 : needier_witnesses(facts, set, f) < witness_places ? 0 : 2;
+	return in_room(facts, set, f->room) << 16 | role << 8 | (f->voter ? 0 : f->learning ? 1u : 2u);
+}
+
 static uint32_t ideal(const struct voter_facts *facts)
 {
-	uint32_t size = size_now(facts), witnesses = 0, nodes = 0;
+	uint32_t size = size_now(facts), witnesses = 0, set = 0;
 	for (uint32_t i = 0; i < facts->count; i++)
-		nodes |= (uint32_t)(facts->list[i].node == facts->master) << i;
-	fill(facts, PICK_VOTERS, true, witnesses_in(size), &witnesses);
-	fill(facts, PICK_LEARNING, true, witnesses_in(size), &witnesses);
-	fill(facts, PICK_NEWCOMERS, true, witnesses_in(size), &witnesses);
-	uint32_t places = size - quorum_count(witnesses);
-	fill(facts, PICK_VOTERS, false, places, &nodes);
-	fill(facts, PICK_LEARNING, false, places, &nodes);
-	fill(facts, PICK_NEWCOMERS, false, places, &nodes);
-	fill(facts, PICK_STALE, false, places, &nodes);
-	uint32_t left = size - quorum_count(nodes);
-	fill(facts, PICK_STALE, true, min(left, witnesses_in(size)), &witnesses);
-	return nodes | witnesses;
+		set |= (uint32_t)(facts->list[i].node == facts->master) << i;
+	for (uint32_t chosen = quorum_count(set); chosen < size; chosen++) {
+		uint32_t best = 0, lowest = UINT32_MAX;
+		for (uint32_t i = 0; i < facts->count; i++) {
+			const struct voter_fact *f = &facts->list[i];
+			if ((set >> i & 1) || !eligible(f) || (f->witness && witnesses == witnesses_in(size)))
+				continue;
+			uint32_t order = pick_order(facts, set, witnesses_in(size) - witnesses, f);
+			best = order < lowest ? i : best;
+			lowest = min(order, lowest);
+		}
+		if (lowest == UINT32_MAX)
+			break;
+		set |= 1u << best;
+		witnesses += facts->list[best].witness;
+	}
+	return set;
+}
+
+void voters_list(struct voter_facts *facts, const struct voter_fact *fact)
+{
+	uint32_t candidates = 0;
+	for (uint32_t i = 0; i < facts->count; i++)
+		candidates |= (uint32_t)(!facts->list[i].voter && facts->list[i].witness == fact->witness) << i;
+	if (fact->voter || quorum_count(candidates) < VOTERS_MAX) {
+		assert(facts->count < VOTER_FACTS_MAX);
+		facts->list[facts->count++] = *fact;
+		return;
+	}
+	struct voter_fact *replaced = NULL;
+	uint32_t most = in_room(facts, candidates, fact->room) + 2;
+	for (uint32_t i = 0; i < facts->count; i++) {
+		uint32_t crowd = in_room(facts, candidates, facts->list[i].room);
+		if ((candidates >> i & 1) && crowd >= most) {
+			most = crowd;
+			replaced = &facts->list[i];
+		}
+	}
+	if (replaced != NULL)
+		*replaced = *fact;
 }
 
 /* ---- one step ---- */

@@ -9,6 +9,7 @@
  *   2. No step leaves a set of which less than a majority answers.
  *   3. A voter that is merely silent goes only if a healthy member takes its place, or if fewer are wanted.
  *   4. Steps end: from any state, with the facts unchanged, a set is reached that stays.
+ *   5. Healthy voters are spread evenly over the rooms. Members without a room count as one room.
  *
  * Source: lease.md, "Changing the voters" and "Few nodes".
  */
@@ -20,6 +21,7 @@
 /* A voter, or a member that might become one; in the order of admission. */
 struct voter_fact {
 	node_id node;
+	uint64_t room; /* a hash of its tag `room`; 0: it has none */
 	bool voter, witness;
 	bool staying; /* a member that nobody asked to go */
 	bool answers; /* a voter: answered a round within a lease; another member: is reachable */
@@ -54,6 +56,9 @@ struct voters_plan {
 
 /* 1: 1, 2: 2, 3 and 4: 3, from 5: 5; or the wish, as far as members allow. Odd beyond 2. */
 uint32_t voters_size(uint32_t nodes, uint32_t witnesses, uint32_t wish);
+
+/* Lists a voter, or a candidate. Of too many candidates, those in the emptiest rooms are kept. */
+void voters_list(struct voter_facts *facts, const struct voter_fact *fact);
 
 void voters_plan(const struct voter_facts *facts, struct voters_plan *out);
 

@@ -342,9 +342,70 @@ static void every_cluster_of_up_to_five_comes_to_rest_and_can_agree_on_the_way(v
 	}
 }
 
+/* ---- rooms ---- */
+
+#define ROOMS 3
+
+static uint32_t fullest_room(const struct voter_facts *facts, uint32_t set)
+{
+	uint32_t counts[ROOMS] = {0}, most = 0;
+	for (uint32_t i = 0; i < facts->count; i++)
+		counts[facts->list[i].room] += set >> i & 1;
+	for (int room = 0; room < ROOMS; room++)
+		most = counts[room] > most ? counts[room] : most;
+	return most;
+}
+
+/* Compares the plan's result with every legal set of the same size. */
+static void expect_best_spread(struct voter_facts facts)
+{
+	uint32_t voters = 0, witnesses = 0, size = voters_size(facts.nodes, facts.witnesses, facts.wish);
+	assert_int_equal(follow(&facts), VOTERS_KEEP);
+	assert_int_equal(all_voters(&facts), size);
+	for (uint32_t i = 0; i < facts.count; i++) {
+		voters |= (uint32_t)facts.list[i].voter << i;
+		witnesses |= (uint32_t)facts.list[i].witness << i;
+	}
+	for (uint32_t set = 1; set < 1u << facts.count; set += 2) {
+		if (quorum_count(set) == size && quorum_count(set & witnesses) <= (size - 1) / 2)
+			assert_true(fullest_room(&facts, voters) <= fullest_room(&facts, set));
+	}
+}
+
+static void no_other_set_has_fewer_voters_in_one_room(void **state)
+{
+	static const char *const clusters[] = {"vvvvmm", "vvvvmM", "vvVVmM", "mMmMvv"};
+	for (uint32_t i = 0; i < 8; i++) {
+		struct voter_facts facts = facts_of(clusters[i / 2], i % 2 ? 3 : 0);
+		for (uint32_t rooms = 0; rooms < 729; rooms++) { /* ROOMS to the sixth */
+			for (uint32_t k = 1, digits = rooms; k < facts.count; k++, digits /= ROOMS)
+				facts.list[k].room = digits % ROOMS;
+			expect_best_spread(facts);
+		}
+	}
+}
+
+static void a_room_that_joined_last_is_among_the_candidates(void **state)
+{
+	struct voter_facts facts = facts_of("vvvv", 0);
+	for (node_id node = 10; node < 43; node++) {
+		struct voter_fact candidate = fact(node, M_WELL, false);
+		candidate.room = node < 40 ? 0 : node < 42 ? 1 : 2;
+		voters_list(&facts, &candidate);
+	}
+	assert_int_equal(facts.count, 5 + VOTERS_MAX);
+	assert_int_equal(follow(&facts), VOTERS_KEEP);
+	uint32_t late = 0;
+	for (uint32_t i = 0; i < facts.count; i++)
+		late += facts.list[i].voter && facts.list[i].node >= 40;
+	assert_int_equal(late, 3);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(no_other_set_has_fewer_voters_in_one_room),
+	    cmocka_unit_test(a_room_that_joined_last_is_among_the_candidates),
 	    cmocka_unit_test(one_two_three_and_from_five_on_five_vote),
 	    cmocka_unit_test(a_wish_counts_as_far_as_members_allow),
 	    cmocka_unit_test(witnesses_are_less_than_half_of_any_size),
