@@ -49,7 +49,7 @@ static void leave_for_config(struct gossip *g, const struct config *config)
 {
 	const struct lease *l = &g->lease;
 	if (l->phase == PHASE_IDLE || ballot_equal(&config->ballot, &l->ballot) ||
-	    WEAKENED(g, WEAK_P2_CONFIG))
+	    WEAKENED(g, WEAK_P2_CONFIG) || WEAKENED(g, WEAK_R1_REWRITE))
 		return;
 	core_trace(g, RULE_CONFIG_HIGHER, g->self, 0, (int64_t)l->ballot.counter, 0, 0);
 	master_abandon(g);

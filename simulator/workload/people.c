@@ -31,8 +31,9 @@ static struct machine *some_member(struct world *w, uint32_t not_this)
 	return NULL;
 }
 
-static void again(struct world *w, const struct errand *e, duration wait)
+static void again(struct world *w, struct errand *e, duration wait)
 {
+	e->due = w->now + wait;
 	struct event *event = queue_event(&w->queue, EVENT_PERSON, e->node, 0);
 	event->number = (uint64_t)(e - w->people.errands);
 	queue_push(&w->queue, w->now + wait, event);
@@ -171,7 +172,7 @@ static void knock(struct world *w, struct errand *e)
 	input.join.address_count = 1;
 	input.join.addresses = &via->address;
 	m->outcome_known = false;
-	again(w, e, 40 * SECOND); /* should its process die over it */
+	again(w, e, e->phase == ERRAND_JOIN ? TRY_AGAIN : 40 * SECOND); /* in case its process dies */
 	machine_input(w, m, &input);
 }
 
@@ -212,6 +213,8 @@ void people_due(struct world *w, uint64_t number)
 {
 	struct errand *e = &w->people.errands[number % ERRANDS_MAX];
 	const struct machine *m = &w->machines[e->node];
+	if (w->now < e->due)
+		return;
 	switch (e->phase) {
 	case ERRAND_FREE:
 		return;

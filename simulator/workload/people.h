@@ -24,6 +24,7 @@ struct answer;
 enum errand_phase { ERRAND_FREE, ERRAND_TOKEN, ERRAND_JOIN, ERRAND_REUSE };
 
 struct errand {
+	instant due; /* Only the latest timer counts. */
 	enum errand_phase phase;
 	uint32_t node; /* the newcomer */
 	uint32_t via;  /* asked for the token, and last for the way in */

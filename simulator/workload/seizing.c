@@ -36,11 +36,16 @@ static struct machine *any_member(struct world *w, struct status_view *status)
 	return NULL;
 }
 
+/* Its daemon may be started again, but takes no part until `node reset`. */
+static bool is_superseded(const struct world *w, const struct machine *m)
+{
+	return w->operators.seizing.superseded >> m->index % 64 & 1;
+}
+
 /* Could it seize? A witness cannot, nor one that was told that its generation is over. */
 static bool may_seize(const struct world *w, const struct machine *m)
 {
-	return operators_may_return(m) && m->ended != STANDING_OLD_GENERATION &&
-	       operators_role(w, m->index) == ROLE_NODE;
+	return operators_may_return(m) && !is_superseded(w, m) && operators_role(w, m->index) == ROLE_NODE;
 }
 
 /* ---- losing ---- */
@@ -131,9 +136,9 @@ void seizing_begin(struct world *w, const struct fault *f)
 /* ---- seizing ---- */
 
 /* They will not be heard of again, or at least not as members. */
-static bool is_lost(const struct machine *m)
+static bool is_lost(const struct world *w, const struct machine *m)
 {
-	return m->scrapped || m->ended == STANDING_OLD_GENERATION;
+	return m->scrapped || is_superseded(w, m);
 }
 
 static bool names(const struct world *w, const struct machine *by, const struct machine *of)
@@ -151,7 +156,7 @@ static struct machine *silent_one(struct world *w, const struct machine *by)
 	for (uint32_t i = 0; i < w->count; i++) {
 		struct member_view view;
 		struct machine *m = &w->machines[i];
-		if (m != by && !is_lost(m) && gossip_member(by->core, &now, m->id, &view) &&
+		if (m != by && !is_lost(w, m) && gossip_member(by->core, &now, m->id, &view) &&
 		    view.state == UNREACHABLE)
 			return m;
 	}
@@ -163,7 +168,7 @@ static uint32_t name_dead(const struct world *w, const struct machine *m, node_i
 {
 	uint32_t count = 0;
 	for (uint32_t i = 0; i < w->count && count < NAMED_MAX; i++) {
-		if (is_lost(&w->machines[i]) && names(w, m, &w->machines[i]))
+		if (is_lost(w, &w->machines[i]) && names(w, m, &w->machines[i]))
 			out[count++] = w->machines[i].id;
 	}
 	return count;

@@ -34,6 +34,7 @@ struct seizing_state {
 	uint32_t life;     /* its process then */
 	instant asked_at;
 	uint32_t mistaken; /* index + 1 of the machine that lives and was named dead; 0: none */
+	uint64_t superseded; /* by machine index: it was told that its generation is over */
 	bool due;        /* the next look is in the queue */
 	bool lose_seizer, lose_again, untrue; /* still to come */
 	uint64_t done, refused, lost_seizers, again, untrue_words;
