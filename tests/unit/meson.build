@@ -82,6 +82,9 @@ unit_tests = {
   'drbd_plans': {'sources': ['test_drbd_plans.c'], 'deps': [actions]},
   'migration': {'sources': ['test_migration.c'], 'deps': [actions]},
   'split': {'sources': ['test_split.c', '../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'], 'deps': [actions]},
+  'lease_guards': {'sources': ['test_lease_guards.c', 'alone.c', 'peers.c'], 'deps': [gossip]},
+  'ledger_guards': {'sources': ['test_ledger_guards.c', 'alone.c', 'peers.c'], 'deps': [gossip]},
+  'engine_guards': {'sources': ['test_engine_guards.c', 'alone_engine.c'], 'deps': [actions]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.

@@ -1,0 +1,205 @@
+#!/usr/bin/env python3
+"""Mutation test of the lease, the ledger, permits and the operation engine.
+
+All mutants are compiled into one simulator and one set of unit tests, in BUILD/mutation. Each mutant then meets the
+tests that reach it, cheapest first, until one fails or its CPU budget is spent. Results are kept there, so a run can be
+interrupted and resumed. Exits with 1 if a survivor is not explained in survivors.txt, or if too few mutants are caught.
+"""
+import argparse
+import collections
+import concurrent.futures
+import hashlib
+import json
+import os
+import pathlib
+import resource
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from mutants import instrument, name_of
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+FOLDERS = ["gossip/lease", "gossip/ledger", "actions/engine"]
+LIBRARIES = ["simulator/libessaim-simulator.a", "actions/coupling/libessaim-coupling.a",
+             "gossip/libessaim-gossip-weakened.a", "actions/libessaim-actions-weakened.a"]
+PACKAGES = ["libsodium", "libprotobuf-c", "jansson", "expat", "inih", "smartcols", "cmocka"]
+UNITS = ("lease", "permit", "level", "transaction", "writes", "rekey", "admit", "merge", "seize", "voters", "settings",
+         "capacity", "relay", "coupling", "engine", "ledger", "verb.", "exit_notice", "rounds", "rows")  # prefixes of test_*.c
+SEEDS = 80  # the first seeds of the sweep in tests/sim/situations.txt
+MUTANTS_MAX = 16384  # as in select.h
+WANTED = 0.95
+
+Test = collections.namedtuple("Test", "name command seconds reached")
+
+
+def digest(*parts):
+    return hashlib.sha256(repr(parts).encode()).hexdigest()[:16]
+
+
+def compile_file(build, path, *options):
+    output = build / "mutation" / (path.stem + ".o")
+    compiler = ["ccache", "cc"] if shutil.which("ccache") else ["cc"]
+    subprocess.run([*compiler, "-c", "-w", "-std=gnu11", "-D_GNU_SOURCE", "-iquote", ROOT, *options, path, "-o",
+                    output], check=True)
+    return output
+
+
+def build_programs(build):
+    """Links the rewritten files ahead of the ordinary libraries. Returns the mutants and the unit tests."""
+    subprocess.run(["ninja", "--quiet", "-C", build, "simulator/essaim-sim"], check=True)
+    mutants, objects = [], []
+    for path in sorted(path for folder in FOLDERS for path in (ROOT / folder).glob("*.c")):
+        copy = build / "mutation" / path.name
+        copy.write_text(instrument(str(path.relative_to(ROOT)), path.read_text(), mutants))
+        objects.append(compile_file(build, copy, "-O1", "-DESSAIM_WEAKEN", "-include", HERE / "select.h"))
+    assert len(mutants) < MUTANTS_MAX
+    programs = {"essaim-sim": [build / "simulator/essaim-sim.p/main.c.o"]}
+    for target in json.loads((build / "meson-info/intro-targets.json").read_text()):
+        if (target["name"] + ".").startswith(tuple("test_" + unit for unit in UNITS)):
+            sources = target["target_sources"][0]["sources"]
+            programs[target["name"]] = [compile_file(build, pathlib.Path(source)) for source in sources]
+    libraries = [build / name for name in LIBRARIES] + sorted(build.glob("proto/*.a"))
+    system = subprocess.check_output(["pkg-config", "--libs", *PACKAGES], text=True).split()
+    for name, own in programs.items():
+        subprocess.run(["cc", "-o", build / "mutation" / name, *own, *objects, "-Wl,--as-needed,--start-group",
+                        *libraries, "-Wl,--end-group", *system], check=True)
+    return mutants, list(programs)[1:]
+
+
+def commands(units):
+    """Parts of the default test run, as commands relative to the source root."""
+    yield from units
+    for play in sorted(ROOT.glob("tests/plays/**/*.play")):
+        yield f"essaim-sim play {play.relative_to(ROOT)}"
+    for faults in sorted(ROOT.glob("tests/sim/faults/*.faults")):
+        yield f"essaim-sim run --faults {faults.relative_to(ROOT)}"
+    for seed in range(1, SEEDS + 1):
+        yield f"essaim-sim run --nodes 5 --duration 600s --seed {seed}"
+    for seed in range(1, 1500, 50):
+        yield f"essaim-sim ops sweep --seeds {seed}..{seed + 49}"
+    for part in ("enumerate", "thousand", "vms --verb on", "vms --verb moves"):
+        yield f"essaim-sim ops {part}"
+
+
+def execute(command, seconds, **environment):
+    """Returns whether the command passed within that CPU time, and the time that it took."""
+    process = subprocess.Popen(command, cwd=ROOT, env={"CMOCKA_TEST_ABORT": "1", **environment},
+                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    resource.prlimit(process.pid, resource.RLIMIT_CPU, (seconds, seconds))
+    _, process.returncode, usage = os.wait4(process.pid, 0)
+    return process.returncode == 0, usage.ru_utime + usage.ru_stime
+
+
+class Journal(dict):
+    """Results by key, appended to a file as they arrive."""
+
+    def __init__(self, path):
+        self.path = path
+        path.touch()
+        super().__init__(map(json.loads, path.read_text().splitlines()))
+
+    def add(self, key, value):
+        self[key] = value
+        with self.path.open("a") as file:
+            file.write(json.dumps([key, value]) + "\n")
+
+
+def measure(folder, journal, versions, line):
+    """Runs a test without a mutant. Its name includes a hash of its program and input."""
+    program, *arguments = shlex.split(line)
+    inputs = [(ROOT / word).read_bytes() for word in arguments if word.startswith("tests/")]
+    name, command = f"{line} @{digest(versions[program], inputs)}", [folder / program, *arguments]
+    if name not in journal:
+        with tempfile.NamedTemporaryFile() as reached:
+            reached.truncate(MUTANTS_MAX)
+            passed, seconds = execute(command, 600, ESSAIM_MUTANTS_REACHED=reached.name)
+            if not passed:
+                sys.exit(f"`{line}` fails without a mutant")
+            journal.add(name, [seconds, [number for number, mark in enumerate(reached.read()) if mark]])
+    return Test(name, command, journal[name][0], set(journal[name][1]))
+
+
+def hunt(mutant, tests, journal, catches, budget):
+    """Returns the name of a test that fails with the mutant, or None."""
+    result = journal.get(name_of(mutant), {"caught": None, "passed": []})
+    nearby, in_file = catches[mutant.path, mutant.function], catches[mutant.path]
+    earlier = (result["caught"] or "").split(" @")[0]
+
+    def expense(test):
+        line = test.name.split(" @")[0]
+        return line != earlier, test.seconds / (1 + 10 * nearby[test.name] + in_file[test.name])
+
+    caught, passed = None, set(result["passed"])
+    for test in sorted((test for test in tests if mutant.number in test.reached), key=expense):
+        if test.seconds > budget and expense(test)[0] and not test.name.startswith("test_"):
+            continue
+        budget -= test.seconds
+        if digest(test.name) in passed:
+            continue
+        limit = 1 + int(0.5 + 5 * test.seconds)  # A mutant that loops for ever is caught, too.
+        if test.name == result["caught"] or not execute(test.command, limit, ESSAIM_MUTANT=str(mutant.number))[0]:
+            caught = test.name
+            nearby[caught] += 1
+            in_file[caught] += 1
+            break
+        passed.add(digest(test.name))
+    journal.add(name_of(mutant), {"caught": caught, "passed": [] if caught else sorted(passed)})
+    return caught
+
+
+def explained():
+    """The names in survivors.txt, where each group of names is followed by an indented explanation."""
+    lines = (HERE / "survivors.txt").read_text().splitlines()
+    return {line for line in lines if line and line[0] not in "# "}
+
+
+def report(mutants, results, tests):
+    known, unexplained, counts = explained(), 0, collections.defaultdict(lambda: [0, 0])
+    for mutant, caught in sorted(zip(mutants, results)):
+        for group in ("all", os.path.dirname(mutant.path), f"operator {mutant.change}"):
+            counts[group][0] += bool(caught)
+            counts[group][1] += 1
+        if not caught and name_of(mutant) not in known:
+            unexplained += 1
+            reaching = sum(mutant.number in test.reached for test in tests)
+            print(f"survived (line {mutant.line}, reached by {reaching} tests): {name_of(mutant)}")
+    for group, (caught, total) in sorted(counts.items()):
+        print(f"{group}: {caught} of {total} caught ({caught / total:.1%})")
+    print(f"{unexplained} survivors are not explained")
+    return 1 if unexplained or counts["all"][0] < WANTED * counts["all"][1] else 0
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", help="an optimized build folder, best without link-time optimization")
+    parser.add_argument("--percent", type=float, default=100, help="try a random sample of this size")
+    parser.add_argument("--seed", type=int, default=1, help="selects the sample")
+    parser.add_argument("--only", default="", help="try only mutants whose name contains this text")
+    parser.add_argument("--budget", type=float, default=5, help="CPU seconds of simulator runs per mutant")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count())
+    options = parser.parse_args()
+    folder = pathlib.Path(options.build).resolve() / "mutation"
+    folder.mkdir(exist_ok=True)
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    everything, units = build_programs(folder.parent)
+    draw = {mutant: int(digest(options.seed, name_of(mutant)), 16) / 2**64 * 100 for mutant in everything}
+    mutants = [mutant for mutant in sorted(draw, key=draw.get)
+               if draw[mutant] < options.percent and options.only in name_of(mutant)]
+    versions = {name: hashlib.sha256((folder / name).read_bytes()).hexdigest() for name in ["essaim-sim", *units]}
+    journal, catches, results = Journal(folder / "results.jsonl"), collections.defaultdict(collections.Counter), []
+    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
+        tests = list(pool.map(lambda line: measure(folder, journal, versions, line), commands(units)))
+        print(f"{len(mutants)} of {len(everything)} mutants, {len(tests)} tests", flush=True)
+        for caught in pool.map(lambda mutant: hunt(mutant, tests, journal, catches, options.budget), mutants):
+            results.append(caught)
+            if len(results) % 100 == 0:
+                print(f"{len(results)} tried, {results.count(None)} survived", file=sys.stderr)
+    return report(mutants, results, tests)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
