@@ -19,6 +19,7 @@
 #include "simulator/swarm/swarm_accident.h"
 #include "simulator/swarm/swarm_report.h"
 #include "simulator/sweep.h"
+#include "simulator/topology/check.h"
 #include "proto/text.h"
 #include "simulator/weakening.h"
 
@@ -30,6 +31,12 @@
 
 static const char usage[] =
 	"usage:\n"
+	"  essaim-sim check FILE [--depth 2] [--only KIND,...] [--seed S] [--jobs N] [--write-plays FOLDER]\n"
+	"                        [--json] [--junit FILE] [--html FILE]\n"
+	"      simulates every failure of the cluster that FILE describes; `essaim cluster topology`\n"
+	"      writes such a file; exit code 0 if its expectations hold, 1 if not, 2 for a bad file\n"
+	"  essaim-sim play FILE... [--report] [--json] [--junit FILE] [--html FILE] [--rewrite] [--weaken RULE[,RULE]]\n"
+	"      runs scripted scenarios and checks their `expect` lines, and their narration if they have one\n"
 	"  essaim-sim run [--nodes N] [--duration 1h] [--seed S] [--no-faults]\n"
 	"                 [--trace | --trace-all] [--weaken RULE[,RULE]]\n"
 	"                 [--beyond] [--kinds KIND,... | --without KIND,...] [--faults FILE] [--write-faults FILE]\n"
@@ -52,8 +59,6 @@ static const char usage[] =
 	"      the same with rules switched off: the runs stored for them come first\n"
 	"  essaim-sim sweep --weaken list\n"
 	"      the rules that can be switched off\n"
-	"  essaim-sim play [--rewrite] [--weaken RULE[,RULE]] FILE...\n"
-	"      scripted runs with the narration they must give\n"
 	"  essaim-sim shrink [--nodes N] [--duration D] [--seed S] [--faults FILE] [--weaken RULE[,RULE]]\n"
 	"                    [--write-faults FILE] [--write-play FILE] [--budget D]\n"
 	"      takes faults, nodes, time and what befell single messages away from a failing run for as\n"
@@ -66,7 +71,11 @@ struct options {
 	bool rewrite, seeds_given, list;
 	const char *faults_from, *faults_to, *play_to;
 	const char *stored; /* NULL: those of the sources */
-	int first_file; /* index in argv */
+	struct check_options check;
+	struct report_options reports;
+	bool report; /* of plays, as a table */
+	char **files; /* in argv */
+	int file_count;
 };
 
 static _Noreturn void misused(const char *what, const char *subject)
@@ -169,6 +178,12 @@ static bool flag(struct options *o, const char *word)
 		o->sweep.keep_going = true;
 	else if (!strcmp(word, "--rewrite"))
 		o->rewrite = true;
+	else if (!strcmp(word, "--json"))
+		o->reports.json = true;
+	else if (!strcmp(word, "--report"))
+		o->report = true;
+	else if (!strcmp(word, "--help") || !strcmp(word, "-h"))
+		fputs(usage, stdout), exit(0);
 	else
 		return false;
 	return true;
@@ -208,24 +223,54 @@ static bool valued(struct options *o, const char *word, const char *value)
 		o->sweep.resume = value;
 	else if (!strcmp(word, "--budget"))
 		o->sweep.budget = duration_of(value);
+	else if (!strcmp(word, "--depth"))
+		o->check.depth = number_of(value, word);
+	else if (!strcmp(word, "--only"))
+		o->check.only = value;
+	else if (!strcmp(word, "--write-plays"))
+		o->check.plays = value;
+	else if (!strcmp(word, "--junit"))
+		o->reports.junit = value;
+	else if (!strcmp(word, "--html"))
+		o->reports.html = value;
 	else
 		return false;
 	return true;
 }
 
+static bool is_among(const char *word, const char *choices)
+{
+	char name[32];
+	uint32_t position;
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(word, "="), word);
+	return !choice_parse(choices, name, &position, NULL);
+}
+
+/* An option that is silently ignored would let a CI job pass without doing what was asked. */
+static bool applies(const char *option, const char *verb)
+{
+	if (is_among(option, "--depth|--only|--write-plays"))
+		return is_among(verb, "check");
+	if (is_among(option, "--json|--junit|--html|--report"))
+		return is_among(verb, "check|play");
+	return !is_among(verb, "check") || is_among(option, "--seed|--jobs|--help|-h");
+}
+
 static void parse(int argc, char **argv, struct options *o)
 {
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
-	*o = (struct options){.first_file = argc};
+	*o = (struct options){.files = argv + 2, .check.depth = 1};
 	o->run = (struct run_settings){
 		.nodes = 5, .length = 600 * SECOND, .seed = 1, .faults = true};
-	o->sweep.jobs = cores > 0 ? (uint32_t)cores : 1;
+	o->sweep.jobs = cores > 256 ? 256 : cores > 0 ? (uint32_t)cores : 1;
 	o->sweep.first = 1, o->sweep.last = 100; /* when rules are weakened; else they must be given */
 	for (int i = 2; i < argc; i++) {
 		if (argv[i][0] != '-' || argv[i][1] == '\0') {
-			o->first_file = i;
-			break;
+			o->files[o->file_count++] = argv[i];
+			continue;
 		}
+		if (!applies(argv[i], argv[1]))
+			misused("this command has no option", argv[i]);
 		if (flag(o, argv[i]))
 			continue;
 		char *value = strchr(argv[i], '=');
@@ -405,15 +450,33 @@ static int verb_sweep(const struct options *o)
 	return sweep(&o->sweep);
 }
 
-static int verb_play(const struct options *o, int argc, char **argv)
+static int verb_play(const struct options *o)
 {
 	int worst = 0;
-	if (o->first_file >= argc)
+	json_t *report = NULL;
+	if (!o->file_count)
 		misused("play wants a", "FILE");
-	for (int i = o->first_file; i < argc; i++)
-		if (play_file(argv[i], o->rewrite, o->run.weakened))
+	for (int i = 0; i < o->file_count; i++)
+		if (reports_check(&o->reports, o->files[i]))
+			return 2;
+	if (o->report || o->reports.json || o->reports.junit || o->reports.html)
+		report = json_pack("{s:s, s:[]}", "command", "play", "rows");
+	for (int i = 0; i < o->file_count; i++)
+		if (play_file(o->files[i], o->rewrite, o->run.weakened, json_object_get(report, "rows")))
 			worst = 1;
+	if (report && reports_write(&o->reports, report))
+		worst = 2;
+	json_decref(report);
 	return worst;
+}
+
+static int verb_check(struct options *o)
+{
+	if (o->file_count != 1)
+		misused("check needs exactly one", "FILE");
+	o->check.seed = o->run.seed;
+	o->check.jobs = o->sweep.jobs;
+	return check_topology(o->files[0], &o->check, &o->reports);
 }
 
 int main(int argc, char **argv)
@@ -439,9 +502,11 @@ int main(int argc, char **argv)
 		return verb_ops(argc, argv);
 	parse(argc, argv, &o);
 	if (!strcmp(argv[1], "play"))
-		return verb_play(&o, argc, argv);
-	if (o.first_file < argc) /* `shrink LIST` would shrink seed 1 */
-		misused("only play takes a file without an option, not", argv[o.first_file]);
+		return verb_play(&o);
+	if (!strcmp(argv[1], "check"))
+		return verb_check(&o);
+	if (o.file_count) /* `shrink LIST` would shrink seed 1 */
+		misused("only check and play take a file without an option, not", o.files[0]);
 	if (!strcmp(argv[1], "run"))
 		return verb_run(&o);
 	if (!strcmp(argv[1], "sweep"))

@@ -21,6 +21,11 @@ test('scripted runs with their narration', python, suite: 'plays', env: in_build
 test('stored seeds and a sweep of fresh ones', python, suite: 'sim', env: in_build,
   args: [files('sim/run.py'), essaim_sim], is_parallel: false, timeout: 7200)
 
+test('checks of topologies, plays with names, and their reports', python, suite: 'sim', env: in_build,
+  args: [files('sim/topologies.py'), essaim_sim], timeout: 900)
+test('false verdicts and fail-over times as rates', python, suite: 'sim', env: in_build,
+  args: [files('sim/rates.py'), essaim_sim], timeout: 1800)
+
 # The test of the test: what is planted is found, and a failure is cut down to its cause.
 test('every rule that is switched off is noticed', python, suite: 'sim', env: in_build,
   args: [files('sim/weaken.py'), essaim_sim], timeout: 1800)
@@ -72,7 +77,7 @@ test('real storage in emulated machines', python, suite: 'lab', env: in_build,
 put_client = executable('put_client', 'bench/put_client.c')
 alias_target('test-programs', essaimd_clock, virt_for_tests, hand_held, hand_for_tests, lab_agent, put_client)
 foreach name : ['failover', 'handover', 'death', 'puts', 'footprint', 'idle', 'simulator', 'swarm', 'bootstrap', 'watch',
-  'storm', 'loss', 'scale200', 'facts', 'inventory', 'volumes', 'vms', 'abuse']
+  'check', 'storm', 'loss', 'scale200', 'facts', 'inventory', 'volumes', 'vms', 'abuse']
   benchmark(name, python, env: in_build, args: [files('bench/run.py'), name],
     depends: [essaimd, essaimd_clock, essaim, essaim_sim, put_client], timeout: 7200, verbose: true)
 endforeach

@@ -68,6 +68,7 @@ static const struct verb verbs[] = {
 	{"master transfer", true, MEMBERSHIP, verb_master_transfer},
 	{"master seize", true, MEMBERSHIP, verb_master_seize},
 	{"cluster show", false, CLUSTER, verb_cluster_show},
+	{"cluster topology", false, MEMBERSHIP, verb_cluster_topology},
 	{"cluster set", true, MEMBERSHIP, verb_cluster_set},
 	{"cluster backup", true, CLUSTER, verb_cluster_backup}, /* all values at once: not for everybody */
 	{"cluster restore", true, ANYTHING, verb_cluster_restore},

@@ -37,6 +37,7 @@ verb_run verb_split_preview; /* split_preview.c */
 verb_run verb_storage_list, verb_volume_list, verb_drbd_list; /* views_storage.c */
 verb_run verb_status, verb_version, verb_master_show, verb_token_list, verb_kv_list;
 verb_run verb_node_list, verb_node_show, verb_node_keys, verb_cluster_show;
+verb_run verb_cluster_topology; /* views_topology.c */
 
 /* requests.c: what the ledger decides */
 verb_run verb_kv_get, verb_kv_put, verb_kv_delete;

@@ -34,6 +34,7 @@ node_sources += files(
   'views_node.c',
   'views_storage.c',
   'views_storages.c',
+  'views_topology.c',
   'views_vms.c',
   'views_volumes.c',
   'watch.c',

@@ -29,10 +29,9 @@ static bool is_healthy(const struct world *w, const struct machine *m)
 static bool reaches(struct world *w, uint32_t from, uint32_t to)
 {
 	const struct link *link = network_link(&w->network, from, to);
-	return from == to ||
-	       (!link->cut && link->cut_nets == 0 && link->size_limit == 0 &&
-	        link->clogged_until <= w->now &&
-	        gossip_key(w->machines[from].core, w->machines[to].id) != NULL);
+	return from == to || (!link->cut && link->cut_nets == 0 && link->size_limit == 0 &&
+	                      link->clogged_until <= w->now &&
+	                      gossip_key(w->machines[from].core, w->machines[to].id) != NULL);
 }
 
 static bool is_connected(struct world *w, uint64_t set)

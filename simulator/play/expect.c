@@ -38,14 +38,15 @@ static int expect_count(struct stage *s, uint32_t wanted)
 
 static int expect_master(struct stage *s)
 {
-	struct machine *m;
+	uint64_t nodes;
 	const char *name;
-	if (stage_machine(s, 2, &m))
+	if (stage_group(s, play_word(s->line, 2), &nodes))
 		return -1;
 	acting(s, &name);
-	if (acts(s, m))
-		return 0;
-	return play_fail(s->text, s->line, s->error, "'%s' is not master, %s is", m->name, name);
+	for (; nodes; nodes &= nodes - 1)
+		if (acts(s, &s->world->machines[__builtin_ctzll(nodes)]))
+			return 0;
+	return play_fail(s->text, s->line, s->error, "'%s' is not master, %s is", play_word(s->line, 2), name);
 }
 
 static int expect_value(struct stage *s, uint32_t word, bool there)
@@ -135,10 +136,69 @@ static int expect_guest(struct stage *s, uint32_t word, bool runs)
 	return play_fail(s->text, s->line, s->error, "the virtual machine %s on '%s'", runs ? "does not run" : "runs", m->name);
 }
 
+static int expect_write(struct stage *s, uint32_t word, bool possible)
+{
+	uint64_t nodes;
+	if (stage_group(s, play_word(s->line, word), &nodes))
+		return -1;
+	uint64_t wrong = nodes & (possible ? ~outcome_writers(s) : outcome_writers(s));
+	if (!wrong)
+		return 0;
+	return play_fail(s->text, s->line, s->error, "'%s' %s write", s->world->machines[__builtin_ctzll(wrong)].name,
+	                 possible ? "cannot" : "can");
+}
+
+static int expect_machine(struct stage *s, uint32_t word, bool runs)
+{
+	const char *name = play_word(s->line, word);
+	uint64_t hosts = UINT64_MAX;
+	uint32_t guest = 0;
+	while (guest < guest_count(s->world) && strcmp(guest_label(s->world, guest), name) != 0)
+		guest++;
+	if (guest == guest_count(s->world))
+		return play_fail(s->text, s->line, s->error, "there is no machine '%s'", name);
+	if (s->line->count > word + 2)
+		return play_fail(s->text, s->line, s->error, "expected machine NAME [NODE or ROOM]");
+	if (s->line->count > word + 1 && stage_group(s, play_word(s->line, word + 1), &hosts))
+		return -1;
+	const struct machine *host = outcome_host(s, guest);
+	if (!host)
+		return runs ? play_fail(s->text, s->line, s->error, "'%s' is off", name) : 0;
+	bool frozen = mirrors_frozen(s->world, host) >> guest & 1;
+	if (runs && !frozen && hosts & cast_bit(host->index))
+		return 0;
+	return play_fail(s->text, s->line, s->error, "'%s' %s on '%s'", name, frozen ? "is frozen" : "runs", host->name);
+}
+
+static int expect_split_brain(struct stage *s, bool wanted)
+{
+	const struct mirrors *pairs = &s->world->mirrors;
+	for (uint32_t i = 0; i < pairs->count; i++)
+		if (mirror_is_split(&pairs->list[i]))
+			return wanted ? 0 : play_fail(s->text, s->line, s->error, "split brain of '%s'", pairs->list[i].name);
+	return wanted ? play_fail(s->text, s->line, s->error, "there is no split brain") : 0;
+}
+
+static int expect_survival(struct stage *s)
+{
+	struct error why;
+	if (!outcome_failure(s, &why))
+		return 0;
+	return play_fail(s->text, s->line, s->error, "the cluster does not survive: %s", why.text);
+}
+
 int step_expect(struct stage *s)
 {
 	const char *what = play_word(s->line, 1), *next = play_word(s->line, 2);
 	bool none = !strcmp(what, "no");
+	if (!strcmp(what, "survival"))
+		return expect_survival(s);
+	if (!strcmp(none ? next : what, "write"))
+		return expect_write(s, none ? 3 : 2, !none);
+	if (!strcmp(none ? next : what, "machine"))
+		return expect_machine(s, none ? 3 : 2, !none);
+	if (!strcmp(none ? next : what, "split-brain"))
+		return expect_split_brain(s, !none);
 	if (none && !strcmp(next, "master"))
 		return expect_count(s, 0);
 	if (none && !strcmp(next, "value"))
@@ -166,7 +226,7 @@ int step_expect(struct stage *s)
 	if (!strcmp(what, "rule"))
 		return expect_rule(s, 2, true);
 	return play_fail(s->text, s->line, s->error,
-	                 "expected master, no master, one master, value, no value, state, standing, "
-	                 "rule, no rule, answer, no answer, guest or no guest, not '%s'",
+	                 "expected survival, one master, state, standing, or [no] master, write, machine, "
+	                 "split-brain, value, rule, answer or guest, not '%s'",
 	                 what);
 }

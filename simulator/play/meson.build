@@ -1,6 +1,8 @@
 simulator_sources += files(
+  'cast.c',
   'expect.c',
   'narrate.c',
+  'outcome.c',
   'play.c',
   'play_parse.c',
   'stage.c',
@@ -11,5 +13,7 @@ simulator_sources += files(
   'stage_rows.c',
   'stage_seeded.c',
   'stage_setup.c',
+  'stage_topology.c',
   'tape.c',
+  'timeline.c',
 )

@@ -8,6 +8,7 @@
 
 #include "proto/text_file.h"
 #include "simulator/play/stage.h"
+#include "simulator/reports/reports.h"
 
 /* The first line after `from` that is no narration. */
 static uint32_t skip_narration(const struct play_text *t, uint32_t from)
@@ -34,7 +35,16 @@ static int compare(struct stage *s, uint32_t from, uint32_t to)
 	return 0;
 }
 
-static int step(struct stage *s, uint32_t index, FILE *rewritten)
+/* After `show`, the absence of narration is an expectation too. */
+static bool is_narrated(const struct play_text *t)
+{
+	for (uint32_t i = 0; i < t->count; i++)
+		if (t->lines[i].kind == PLAY_NARRATION || !strcmp(play_word(&t->lines[i], 0), "show"))
+			return true;
+	return false;
+}
+
+static int step(struct stage *s, uint32_t index, bool narrated, FILE *rewritten)
 {
 	const struct play_text *t = s->text;
 	uint32_t next = skip_narration(t, index + 1);
@@ -45,26 +55,42 @@ static int step(struct stage *s, uint32_t index, FILE *rewritten)
 	for (uint32_t i = 0; i < s->said_count; i++) /* as the lines of the file were trimmed */
 		s->said[i][text_line_trim(s->said[i], strlen(s->said[i]))] = '\0';
 	if (!rewritten)
-		return compare(s, index + 1, next);
+		return narrated ? compare(s, index + 1, next) : 0;
 	fprintf(rewritten, "%s\n", s->line->text);
 	for (uint32_t i = 0; i < s->said_count; i++)
 		fprintf(rewritten, "%s\n", s->said[i]);
 	return 0;
 }
 
-static int perform(const struct play_text *t, weakened_set weakened, FILE *rewritten,
-                   struct error *error)
+int play_on_stage(struct stage *s, const struct play_text *t, FILE *rewritten)
 {
-	struct stage stage;
+	bool narrated = is_narrated(t);
 	int result = 0;
-	stage_init(&stage, t, error);
-	stage.settings.weakened = weakened;
+	s->text = t;
+	for (uint32_t i = 0; i < t->count && !result; i++) {
+		s->line = &t->lines[i];
+		result = s->line->kind == PLAY_STEP ? stage_check(s) : 0;
+	}
 	for (uint32_t i = 0; i < t->count && !result; i++) {
 		const struct play_line *line = &t->lines[i];
 		if (line->kind == PLAY_STEP)
-			result = step(&stage, i, rewritten);
+			result = step(s, i, narrated, rewritten);
 		else if (line->kind == PLAY_COMMENT && rewritten)
 			fprintf(rewritten, "%s\n", line->text);
+	}
+	return result;
+}
+
+static int perform(const struct play_text *t, weakened_set weakened, FILE *rewritten, json_t *row,
+                   struct error *error)
+{
+	struct stage stage;
+	stage_init(&stage, t, error);
+	stage.settings.weakened = weakened;
+	int result = play_on_stage(&stage, t, rewritten);
+	if (row && stage.world) {
+		json_object_update_new(row, outcome_json(&stage));
+		json_object_set_new(row, "timeline", timeline_json(&stage.timeline, stage.world, 0, 0));
 	}
 	stage_finish(&stage);
 	return result;
@@ -87,7 +113,7 @@ static int rewrite_file(const char *path, const struct play_text *t, weakened_se
 	if (!strcmp(path, "-") || stat(path, &file) || !S_ISREG(file.st_mode))
 		return error_set(error, -1, "cannot rewrite '%s': it is not a regular file", path);
 	FILE *rewritten = open_memstream(&text, &size);
-	int result = perform(t, weakened, rewritten, error);
+	int result = perform(t, weakened, rewritten, NULL, error);
 	fclose(rewritten);
 	if (!result)
 		result = write_back(path, text, size, error);
@@ -100,23 +126,29 @@ int play_perform(const char *path, weakened_set weakened, struct error *error)
 	struct play_text text;
 	int result = play_read(path, &text, error);
 	if (!result)
-		result = perform(&text, weakened, NULL, error) ? 1 : 0;
+		result = perform(&text, weakened, NULL, NULL, error) ? 1 : 0;
 	play_text_finish(&text);
 	return result;
 }
 
-int play_file(const char *path, bool rewrite, weakened_set weakened)
+int play_file(const char *path, bool rewrite, weakened_set weakened, json_t *rows)
 {
 	struct play_text text;
 	struct error error;
+	json_t *row = rows ? json_pack("{s:o}", "name", report_string(path)) : NULL;
 	int result = play_read(path, &text, &error);
 	if (!result)
 		result = rewrite ? rewrite_file(path, &text, weakened, &error) :
-		                   perform(&text, weakened, NULL, &error);
+		                   perform(&text, weakened, NULL, row, &error);
 	play_text_finish(&text);
 	if (result)
 		fprintf(stderr, "%s\n", error.text);
-	else
+	else if (!rows)
 		printf("ok %s\n", path);
+	if (rows) {
+		json_object_set_new(row, "result", json_string(result ? "failed" : "ok"));
+		json_object_set_new(row, "reason", result ? report_string(error.text) : json_null());
+		json_array_append_new(rows, row);
+	}
 	return result ? 1 : 0;
 }

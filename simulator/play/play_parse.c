@@ -78,21 +78,28 @@ static int add_line(struct play_text *t, const char *text, size_t size, struct e
 	return problem ? play_fail(t, line, error, "%s", problem) : split(t, line, error);
 }
 
-int play_read(const char *path, struct play_text *out, struct error *error)
+int play_read_stream(FILE *file, const char *path, struct play_text *out, struct error *error)
 {
-	FILE *file = strcmp(path, "-") ? fopen(path, "r") : stdin;
 	char *text = NULL;
 	size_t capacity = 0;
 	ssize_t size;
 	int result = 0;
 	*out = (struct play_text){.path = strdup(path)};
-	if (!file)
-		return error_set(error, -1, "cannot open '%s': %s", path, strerror(errno));
 	while (!result && (size = getline(&text, &capacity, file)) >= 0)
 		result = add_line(out, text, text_line_trim(text, (size_t)size), error);
 	if (!result && ferror(file)) /* it is a folder, say */
 		result = error_set(error, -1, "cannot read '%s': %s", path, strerror(errno));
 	free(text);
+	return result;
+}
+
+int play_read(const char *path, struct play_text *out, struct error *error)
+{
+	FILE *file = strcmp(path, "-") ? fopen(path, "r") : stdin;
+	*out = (struct play_text){0};
+	if (!file)
+		return error_set(error, -1, "cannot open '%s': %s", path, strerror(errno));
+	int result = play_read_stream(file, path, out, error);
 	if (file != stdin)
 		fclose(file);
 	return result;
@@ -110,19 +117,6 @@ void play_text_finish(struct play_text *t)
 }
 
 /* ---- words ---- */
-
-int play_node(const struct play_text *t, const struct play_line *line, uint32_t word,
-              uint32_t nodes, uint32_t *out, struct error *error)
-{
-	const char *text = play_word(line, word);
-	if (nodes == 0)
-		return play_fail(t, line, error, "expected 'nodes N' first");
-	if (text[0] < 'a' || (uint32_t)(text[0] - 'a') >= nodes || text[1])
-		return play_fail(t, line, error, "expected a node, a to %c, not '%s'",
-		                 'a' + (int)nodes - 1, text);
-	*out = (uint32_t)(text[0] - 'a');
-	return 0;
-}
 
 int play_number(const struct play_text *t, const struct play_line *line, uint32_t word,
                 uint64_t *out, struct error *error)

@@ -1,5 +1,6 @@
 /*
  * play_parse.h: the language of plays. One step per line; below it the narration it must give.
+ * docs/simulator.md has the steps for users: names, rooms, machines, DRBD pairs and what to expect of them.
  *
  *     # a comment
  *     nodes 3                        before anything else: how many, named a, b, c …
@@ -89,13 +90,12 @@ struct play_text {
 
 /* 0, or -1 with a sentence "file:line: …". */
 int play_read(const char *path, struct play_text *out, struct error *error);
+int play_read_stream(FILE *file, const char *path, struct play_text *out, struct error *error);
 void play_text_finish(struct play_text *t);
 
 /* Each returns 0, or -1 with "file:line: expected …". */
 int play_fail(const struct play_text *t, const struct play_line *line, struct error *error,
               const char *format, ...) __attribute__((format(printf, 4, 5)));
-int play_node(const struct play_text *t, const struct play_line *line, uint32_t word,
-              uint32_t nodes, uint32_t *out, struct error *error);
 int play_number(const struct play_text *t, const struct play_line *line, uint32_t word,
                 uint64_t *out, struct error *error);
 int play_duration(const struct play_text *t, const struct play_line *line, uint32_t word,

@@ -55,6 +55,19 @@ static void on_trace(void *context, const struct world *w, const struct machine 
 	stage_say_line(s, line);
 }
 
+static void on_event(void *context, uint32_t node)
+{
+	struct stage *s = context;
+	if (s->untimed)
+		observe_disturbed(s->world);
+	timeline_after_event(&s->timeline, s->world, node);
+}
+
+static bool on_answer(void *context, const struct machine *m, uint64_t client, const struct answer *answer)
+{
+	return outcome_answered(context, m, client, answer);
+}
+
 void stage_init(struct stage *s, const struct play_text *text, struct error *error)
 {
 	*s = (struct stage){.text = text, .error = error};
@@ -67,6 +80,7 @@ void stage_finish(struct stage *s)
 {
 	stage_hush(s);
 	free(s->said);
+	free(s->timeline.changes);
 	schedule_finish(&s->seeded);
 	if (s->world)
 		world_destroy(s->world);
@@ -80,10 +94,43 @@ static int need_world(struct stage *s)
 		return 0;
 	if (!s->settings.nodes)
 		return play_fail(s->text, s->line, s->error, "expected 'nodes N' first");
+	if (s->settings.nodes + s->settings.foreigners > CAST_MAX)
+		return play_fail(s->text, s->line, s->error, "expected at most %d nodes in all", CAST_MAX);
 	s->settings.traced = on_trace;
 	s->settings.context = s;
+	s->settings.stepped = on_event;
+	s->settings.answered = on_answer;
 	s->world = world_create(&s->settings);
+	s->world->operations.guests = s->guests;
+	s->world->mirrors = s->mirrors;
+	for (uint32_t i = 0; i < s->cast.count; i++) {
+		memcpy(s->world->machines[i].name, s->cast.names[i], sizeof(s->cast.names[i]));
+		memcpy(s->world->machines[i].called, s->cast.names[i], sizeof(s->cast.names[i]));
+	}
 	return 0;
+}
+
+int stage_node(struct stage *s, const char *name, uint32_t *out)
+{
+	int node = cast_node(&s->cast, name);
+	*out = node < 0 ? 0 : (uint32_t)node;
+	if (s->cast.count == 0)
+		return play_fail(s->text, s->line, s->error, "expected 'nodes N' first");
+	if (node < 0)
+		return play_fail(s->text, s->line, s->error, "expected a node, %s to %s, not '%s'", s->cast.names[0],
+		                 s->cast.names[s->cast.count - 1], name);
+	return 0;
+}
+
+int stage_group(struct stage *s, const char *name, uint64_t *out)
+{
+	uint32_t foreigner = (uint32_t)(name[0] - 'A'), node;
+	*out = cast_group(&s->cast, name);
+	if (!*out && foreigner < s->settings.foreigners && !name[1])
+		*out = cast_bit(foreign_machine(s->world, foreigner)->index);
+	if (!*out && s->cast.room_count)
+		return play_fail(s->text, s->line, s->error, "there is no node or room '%s'", name);
+	return *out ? 0 : stage_node(s, name, &node);
 }
 
 int stage_machine(struct stage *s, uint32_t word, struct machine **out)
@@ -94,7 +141,7 @@ int stage_machine(struct stage *s, uint32_t word, struct machine **out)
 		*out = foreign_machine(s->world, (uint32_t)(name[0] - 'A'));
 		return 0;
 	}
-	if (play_node(s->text, s->line, word, s->world->count, &index, s->error))
+	if (stage_node(s, name, &index))
 		return -1;
 	*out = &s->world->machines[index];
 	return 0;
@@ -173,7 +220,9 @@ static uint32_t words_of_form(const struct play_line *line)
 		{"expect", "answer", NULL, 3}, {"expect", "no", "answer", 3}, {"expect", "standing", NULL, 4},
 		{"expect", "guest", NULL, 3},  {"expect", "no", "guest", 4},  {"expect", "rule", NULL, 4},
 		{"expect", "no", "value", 5},  {"token", "none", NULL, 2},    {"step", NULL, "back", 4},
-		{"step", NULL, NULL, 3},
+		{"step", NULL, NULL, 3},       {"expect", "write", NULL, 3},  {"expect", "no", "write", 4},
+		{"expect", "survival", NULL, 2}, {"expect", "split-brain", NULL, 2}, {"expect", "no", "split-brain", 3},
+		{"expect", "no", "machine", 4},
 	};
 	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
 		if (!strcmp(forms[i].step, line->words[0]) &&
@@ -199,18 +248,31 @@ static int check_word_count(struct stage *s, uint32_t least, uint32_t most)
 	return 0;
 }
 
-int stage_step(struct stage *s)
+/* The position of s->line in `steps`, or -1. */
+static int find_step(struct stage *s)
 {
 	const struct play_line *line = s->line;
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
-		if (strcmp(steps[i].word, line->words[0]) != 0)
-			continue;
-		if (check_word_count(s, steps[i].words_min, steps[i].words_max))
-			return -1;
-		if (prepare(s, steps[i].time) || steps[i].act(s))
-			return -1;
-		return check_sound(s);
+		if (!strcmp(steps[i].word, line->words[0]))
+			return check_word_count(s, steps[i].words_min, steps[i].words_max) ? -1 : (int)i;
 	}
-	return play_fail(s->text, line, s->error, "expected a step such as run or cut, not '%s'",
-	                 line->words[0]);
+	play_fail(s->text, line, s->error, "expected a step such as run or cut, not '%s'", line->words[0]);
+	return -1;
+}
+
+int stage_check(struct stage *s)
+{
+	return find_step(s) < 0 ? -1 : 0;
+}
+
+int stage_step(struct stage *s)
+{
+	int i = find_step(s);
+	if (i < 0 || prepare(s, steps[i].time) || steps[i].act(s))
+		return -1;
+	if (steps[i].time == STEP_WORLD && steps[i].act != step_expect && steps[i].act != step_why)
+		s->disturbed_at = s->world->now;
+	if (s->world)
+		timeline_sample(&s->timeline, s->world);
+	return check_sound(s);
 }

@@ -6,15 +6,51 @@
 #include "simulator/play/stage_steps.h"
 #include "simulator/play/tape.h"
 
-static int one_way_cut(struct stage *s, const char *word, bool *was)
+/* The links from one set of nodes to another. */
+struct links {
+	uint64_t from, to;
+	bool both_ways;
+};
+
+/* Reads "a>b" or "a b" from the `count` words after the step. Each end is a node or a room. */
+static int read_links(struct stage *s, uint32_t count, struct links *out)
 {
-	uint32_t nodes = s->world->count;
-	*was = word[0] && word[1] == '>';
-	if (!*was)
-		return 0;
-	if ((uint32_t)(word[0] - 'a') >= nodes || (uint32_t)(word[2] - 'a') >= nodes || word[3])
-		return play_fail(s->text, s->line, s->error, "expected cut a>b, not '%s'", word);
-	network_cut(&s->world->network, (uint32_t)(word[0] - 'a'), (uint32_t)(word[2] - 'a'), true);
+	char from[2 * NAME_MAX_SIZE];
+	const char *first = play_word(s->line, 1), *arrow = strchr(first, '>');
+	*out = (struct links){.both_ways = !arrow};
+	if (count != (arrow ? 1 : 2))
+		return play_fail(s->text, s->line, s->error, "expected two nodes or rooms, or a direction such as a>b");
+	say(from, sizeof(from), "%.*s", (int)strcspn(first, ">"), first);
+	if (stage_group(s, from, &out->from))
+		return -1;
+	return stage_group(s, arrow ? arrow + 1 : play_word(s->line, 2), &out->to);
+}
+
+enum link_property { LINK_CUT, LINK_DELAY, LINK_LOSS };
+
+static void set_links(struct stage *s, const struct links *links, enum link_property property, int64_t value)
+{
+	struct network *n = &s->world->network;
+	for (uint32_t i = 0; i < n->count * n->count; i++) {
+		uint32_t a = i / n->count, b = i % n->count;
+		bool forward = links->from >> a & links->to >> b & 1, back = links->from >> b & links->to >> a & 1;
+		if (a == b || !(forward || (back && links->both_ways)))
+			continue;
+		if (property == LINK_CUT)
+			network_cut(n, a, b, value);
+		else if (property == LINK_DELAY)
+			network_link(n, a, b)->delay = value;
+		else
+			network_link(n, a, b)->loss_ppm = (uint32_t)value;
+	}
+}
+
+static int change_links(struct stage *s, uint32_t words, enum link_property property, int64_t value)
+{
+	struct links links;
+	if (read_links(s, words, &links))
+		return -1;
+	set_links(s, &links, property, value);
 	return 0;
 }
 
@@ -22,11 +58,13 @@ static int one_way_cut(struct stage *s, const char *word, bool *was)
 static int direction(struct stage *s, uint32_t word, uint32_t *from, uint32_t *to)
 {
 	const char *text = play_word(s->line, word);
-	uint32_t count = s->world->count;
-	*from = (uint32_t)(text[0] - 'a');
-	*to = text[0] && text[1] == '>' && text[2] && !text[3] ? (uint32_t)(text[2] - 'a') : count;
-	if (*from < count && *to < count && *from != *to)
+	struct links links;
+	*from = *to = 0;
+	if (!read_links(s, 1, &links) && !(links.from & links.to) && __builtin_popcountll(links.from | links.to) == 2) {
+		*from = (uint32_t)__builtin_ctzll(links.from);
+		*to = (uint32_t)__builtin_ctzll(links.to);
 		return 0;
+	}
 	return play_fail(s->text, s->line, s->error, "expected a direction such as a>b, not '%s'",
 	                 text);
 }
@@ -84,35 +122,50 @@ int step_replay(struct stage *s)
 
 int step_cut(struct stage *s)
 {
-	struct machine *a, *b;
-	bool one_way;
-	if (one_way_cut(s, play_word(s->line, 1), &one_way))
+	return change_links(s, s->line->count - 1, LINK_CUT, true);
+}
+
+int step_isolate(struct stage *s)
+{
+	uint64_t nodes;
+	if (stage_group(s, play_word(s->line, 1), &nodes))
 		return -1;
-	if (one_way)
-		return 0;
-	if (stage_machine(s, 1, &a) || stage_machine(s, 2, &b))
-		return -1;
-	network_cut(&s->world->network, a->index, b->index, true);
-	network_cut(&s->world->network, b->index, a->index, true);
+	set_links(s, &(struct links){nodes, cast_all(&s->cast) & ~nodes, true}, LINK_CUT, true);
 	return 0;
 }
 
 int step_delay(struct stage *s)
 {
-	return play_duration(s->text, s->line, 1, &s->world->network.weather.delay, s->error);
+	struct error why;
+	duration delay;
+	if (s->line->count == 2)
+		return play_duration(s->text, s->line, 1, &s->world->network.weather.delay, s->error);
+	if (delay_parse(play_word(s->line, s->line->count - 1), &delay, &why))
+		return play_fail(s->text, s->line, s->error, "%s", why.text);
+	s->untimed = true;
+	return change_links(s, s->line->count - 2, LINK_DELAY, delay);
+}
+
+int step_loss(struct stage *s)
+{
+	struct error why;
+	uint32_t ppm;
+	if (loss_parse(play_word(s->line, s->line->count - 1), &ppm, &why))
+		return play_fail(s->text, s->line, s->error, "%s", why.text);
+	s->untimed = true;
+	if (s->line->count > 2)
+		return change_links(s, s->line->count - 2, LINK_LOSS, ppm);
+	s->world->network.weather.loss_ppm = ppm;
+	return 0;
 }
 
 int step_heal(struct stage *s)
 {
-	struct machine *a, *b;
-	if (s->line->count == 1) {
-		network_heal(&s->world->network);
-		return 0;
-	}
-	if (stage_machine(s, 1, &a) || stage_machine(s, 2, &b))
-		return -1;
-	network_cut(&s->world->network, a->index, b->index, false);
-	network_cut(&s->world->network, b->index, a->index, false);
+	if (s->line->count > 1)
+		return change_links(s, s->line->count - 1, LINK_CUT, false);
+	network_heal(&s->world->network);
+	for (uint32_t i = 0; i < s->world->mirrors.count; i++)
+		s->world->mirrors.list[i].link_cut = false;
 	return 0;
 }
 

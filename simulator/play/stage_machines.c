@@ -7,12 +7,14 @@
 
 #include "proto/value.h"
 
+/* Acts on a node, or on every node of a room. */
 static int with_machine(struct stage *s, void (*act)(struct world *, struct machine *))
 {
-	struct machine *m;
-	if (stage_machine(s, 1, &m))
+	uint64_t nodes;
+	if (stage_group(s, play_word(s->line, 1), &nodes))
 		return -1;
-	act(s->world, m);
+	for (; nodes; nodes &= nodes - 1)
+		act(s->world, &s->world->machines[__builtin_ctzll(nodes)]);
 	return 0;
 }
 

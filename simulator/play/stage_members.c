@@ -14,17 +14,21 @@ static void wake(struct stage *s, struct machine *m)
 	world_run(s->world, s->world->now + 100 * MILLISECOND);
 }
 
-int step_init(struct stage *s)
+int stage_found(struct stage *s, struct machine *m)
 {
-	struct machine *m;
-	if (stage_machine(s, 1, &m))
-		return -1;
 	wake(s, m);
 	if (m->state != MACHINE_UP)
 		return play_fail(s->text, s->line, s->error, "'%s' does not run here", m->name);
-	if (!world_found(s->world, m))
-		stage_say(s, m, "cannot found a cluster: %s", m->outcome);
+	if (world_found(s->world, m))
+		return stage_tag_room(s, m, m);
+	stage_say(s, m, "cannot found a cluster: %s", m->outcome);
 	return 0;
+}
+
+int step_init(struct stage *s)
+{
+	struct machine *m;
+	return stage_machine(s, 1, &m) ? -1 : stage_found(s, m);
 }
 
 static int make_token(struct stage *s, struct machine *via, uint32_t uses)
@@ -64,16 +68,21 @@ int step_join(struct stage *s)
 	bool witness = !strcmp(play_word(s->line, 4), "witness");
 	if (s->line->count > 4 && !witness)
 		return play_fail(s->text, s->line, s->error, "expected join NODE via NODE [witness]");
-	if (stage_running(s, 3, &via))
-		return -1;
+	return stage_running(s, 3, &via) ? -1 : stage_join(s, m, via, witness);
+}
+
+int stage_join(struct stage *s, struct machine *m, struct machine *via, bool witness)
+{
+	witness = witness || s->cast.witnesses & cast_bit(m->index);
 	s->world->joins_as = witness ? ROLE_WITNESS : ROLE_NODE;
 	if ((!s->token_held || witness) && make_token(s, via, 1))
 		return -1;
 	wake(s, m);
 	if (m->state != MACHINE_UP)
 		return play_fail(s->text, s->line, s->error, "'%s' does not run here", m->name);
-	if (!world_join(s->world, m, via, s->token, &s->token_hash))
-		stage_say(s, m, "cannot join: %s", m->outcome);
+	if (world_join(s->world, m, via, s->token, &s->token_hash))
+		return stage_tag_room(s, m, via);
+	stage_say(s, m, "cannot join: %s", m->outcome);
 	return 0;
 }
 

@@ -8,6 +8,13 @@
 int step_nodes(struct stage *s)
 {
 	uint64_t count;
+	const char *first = play_word(s->line, 1);
+	if (first[strspn(first, "0123456789")] != '\0')
+		return step_node(s);
+	if (s->line->count > 2)
+		return play_fail(s->text, s->line, s->error, "unexpected word '%s' after '%s'", s->line->words[2], first);
+	if (s->cast.room_count || s->cast.witnesses || s->mirrors.count || s->guests.named)
+		return play_fail(s->text, s->line, s->error, "expected 'nodes N' before the steps that name nodes");
 	if (play_number(s->text, s->line, 1, &count, s->error))
 		return -1;
 	if (count < 1 || count > PLAY_NODES_MAX)
@@ -15,19 +22,9 @@ int step_nodes(struct stage *s)
 		                 PLAY_NODES_MAX);
 	if (count < s->settings.guest)
 		return play_fail(s->text, s->line, s->error, "expected the guest's node to be among them");
-	s->settings.nodes = (uint32_t)count;
-	return 0;
-}
-
-int step_node(struct stage *s)
-{
-	uint32_t index;
-	s->settings.nodes++;
-	if (s->settings.nodes > PLAY_NODES_MAX ||
-	    play_node(s->text, s->line, 1, s->settings.nodes, &index, s->error) ||
-	    index + 1 != s->settings.nodes)
-		return play_fail(s->text, s->line, s->error,
-		                 "expected nodes to be named a, b, c in this order");
+	s->settings.nodes = s->cast.count = (uint32_t)count;
+	for (uint32_t i = 0; i < count; i++)
+		say(s->cast.names[i], sizeof(s->cast.names[i]), "%c", 'a' + (int)i);
 	return 0;
 }
 
@@ -75,7 +72,7 @@ int step_rivals(struct stage *s)
 int step_guest(struct stage *s)
 {
 	uint32_t index;
-	if (play_node(s->text, s->line, 1, s->settings.nodes, &index, s->error))
+	if (stage_node(s, play_word(s->line, 1), &index))
 		return -1;
 	s->settings.guest = index + 1;
 	s->settings.operations = 64;
@@ -93,6 +90,7 @@ int step_profile(struct stage *s)
 	if (strcmp(name, "lan") != 0 && strcmp(name, "default") != 0)
 		return play_fail(s->text, s->line, s->error, "expected default or lan, not '%s'",
 		                 name);
+	s->profile_given = true;
 	s->settings.profile = strcmp(name, "lan") ? PROFILE_DEFAULT : PROFILE_LAN;
 	return 0;
 }

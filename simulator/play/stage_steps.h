@@ -12,8 +12,14 @@
 #include "simulator/play/stage.h"
 
 #define STAGE_STEPS(STEP)					\
-	STEP(nodes, 2, 2, BEFORE)				\
-	STEP(node, 2, 2, BEFORE)				\
+	STEP(nodes, 2, PLAY_WORDS_MAX, BEFORE)			\
+	STEP(node, 2, PLAY_WORDS_MAX, BEFORE)			\
+	STEP(witness, 2, PLAY_WORDS_MAX, BEFORE)		\
+	STEP(room, 3, PLAY_WORDS_MAX, BEFORE)			\
+	STEP(drbd, 4, 5, BEFORE)				\
+	STEP(machine, 3, 6, BEFORE)				\
+	STEP(form, 1, PLAY_WORDS_MAX, TIME)			\
+	STEP(settle, 1, 1, TIME)				\
 	STEP(others, 2, 2, BEFORE)				\
 	STEP(networks, 2, 2, BEFORE)				\
 	STEP(companions, 1, 1, BEFORE)				\
@@ -40,7 +46,10 @@
 	STEP(why, 2, 2, WORLD)					\
 	STEP(cut, 2, 3, WORLD)					\
 	STEP(heal, 1, 3, WORLD)					\
-	STEP(delay, 2, 2, WORLD)				\
+	STEP(isolate, 2, 2, WORLD)				\
+	STEP(delay, 2, 4, WORLD)				\
+	STEP(loss, 2, 4, WORLD)					\
+	STEP(replication, 3, 3, WORLD)				\
 	STEP(unplug, 3, 3, WORLD)				\
 	STEP(plug, 3, 3, WORLD)					\
 	STEP(tape, 2, 3, WORLD)					\
@@ -79,7 +88,7 @@
 	STEP(dismiss, 3, 3, WORLD)				\
 	STEP(row, 6, 6, WORLD)					\
 	STEP(get, 3, 3, TIME)					\
-	STEP(expect, 3, 5, WORLD)
+	STEP(expect, 2, 5, WORLD)
 
 #define STEP(word, least, most, when) int step_##word(struct stage *s);
 STAGE_STEPS(STEP)
@@ -90,6 +99,12 @@ STAGE_STEPS(STEP)
 
 /* The machine of that word, whose process runs. */
 int stage_running(struct stage *s, uint32_t word, struct machine **out);
+
+/* As the steps `init` and `join`. A refusal is narrated and is no error. */
+int stage_found(struct stage *s, struct machine *m);
+int stage_join(struct stage *s, struct machine *m, struct machine *via, bool witness);
+/* Gives a new member the tag of its room, if it is in one. */
+int stage_tag_room(struct stage *s, const struct machine *m, struct machine *via);
 
 /* Asks `m` and tells the answer as "WHAT OBJECT: …". */
 int stage_ask(struct stage *s, struct machine *m, const struct command *command, const char *what,

@@ -12,8 +12,21 @@
 
 const char *guest_name(uint32_t guest)
 {
-	static const char *const names[GUESTS_MAX] = {"web", "db", "mail", "dns"};
+	static char names[GUESTS_MAX][8] = {"web", "db", "mail", "dns"};
+	if (names[guest][0] == '\0')
+		say(names[guest], sizeof names[0], "vm%u", guest);
 	return names[guest];
+}
+
+const char *guest_label(const struct world *w, uint32_t guest)
+{
+	const char *label = w->operations.guests.labels[guest];
+	return label[0] != '\0' ? label : guest_name(guest);
+}
+
+uint32_t guest_count(const struct world *w)
+{
+	return w->settings.guest != 0 ? w->operations.guests.more + 1 : 0;
 }
 
 struct vm_uuid guest_uuid(uint32_t guest)
@@ -143,7 +156,7 @@ static int start(struct world *w, struct machine *m, uint32_t guest)
 	uint32_t bit = 1U << guest;
 	if (!(g->defined & bit))
 		return VIRT_MISSING;
-	if (g->broken)
+	if (g->broken || !mirrors_promote(w, m, guest))
 		return VIRT_REFUSED;
 	if (g->listed & bit && (!g->guard.armed || deadline_due(&g->guard.until, &now)))
 		return VIRT_REFUSED;

@@ -84,6 +84,15 @@ void guest_set_ha(struct world *w, struct machine *m, const char *ha)
 	ask(w, m, "vm", "set");
 }
 
+void guest_ask_drbd(struct world *w, struct machine *m, const char *verb, uint32_t guest, const char *mark)
+{
+	r = (struct engine_request){0};
+	arguments_add(&r.arguments, "name", guest_name(guest));
+	if (mark)
+		arguments_add(&r.arguments, "mark", mark);
+	ask(w, m, "drbd", verb);
+}
+
 /* Who is no member any more is named by its id. */
 void guest_declare_dead(struct world *w, struct machine *m, const struct machine *host)
 {
@@ -115,13 +124,17 @@ static void place(struct world *w, struct machine *m, uint32_t guest, uint64_t e
 	const struct machine *on = &w->machines[guest == 0 ? w->settings.guest - 1 : w->operations.guests.first_host[guest]];
 	struct now now = machine_now(w, m);
 	struct member_view host;
-	char uuid[VM_UUID_TEXT], definition[160];
+	char uuid[VM_UUID_TEXT], disk[240] = "", definition[400];
 	uint8_t key[REGISTRY_NAME_MAX + 1];
-	struct vm_row row = {.uuid = guest_uuid(guest), .restart = true};
+	struct vm_row row = {.uuid = guest_uuid(guest), .restart = !(w->operations.guests.pinned >> guest & 1)};
 	struct command command = {.kind = COMMAND_REGISTRY, .epoch = epoch, .change_count = 1};
+	if (w->operations.guests.named && !gossip_key(m->core, on->id))
+		return; /* until its host has joined */
+	if (!mirrors_add_disk(w, m, guest, &command, disk, sizeof(disk)))
+		return;
 	vm_uuid_text(&row.uuid, uuid);
 	say(row.name, sizeof(row.name), "%s", guest_name(guest));
-	say(definition, sizeof(definition), "<domain><name>%s</name><uuid>%s</uuid><memory>1024</memory></domain>", row.name, uuid);
+	say(definition, sizeof(definition), "<domain><name>%s</name><uuid>%s</uuid><memory>1024</memory>%s</domain>", row.name, uuid, disk);
 	row.definition = text_bytes(definition);
 	row.node = gossip_key(m->core, on->id) && gossip_member(m->core, &now, on->id, &host) && host.role != ROLE_WITNESS ? on->id : m->id;
 	command.changes[0].key = registry_row_key(REGISTRY_MACHINE, text_bytes(row.name), key);
@@ -167,11 +180,12 @@ static void tell_state(struct world *w, struct machine *m, const struct now *now
 {
 	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static struct vm_page page;
-	uint8_t value[2048];
+	uint8_t value[512 * GUESTS_MAX];
 	struct arena scratch = {memory, sizeof(memory), 0};
-	uint32_t state = 1 + (m->guest.defined | m->guest.runs << GUESTS_MAX);
-	if (m->guest.told == state || !gossip_key(m->core, m->id))
+	uint64_t state = m->guest.defined | (uint64_t)m->guest.runs << GUESTS_MAX;
+	if ((m->guest.has_told && m->guest.told == state) || !gossip_key(m->core, m->id))
 		return; /* who does not see yet that it is a member, as after a rekey, has no facts */
+	m->guest.has_told = true;
 	m->guest.told = state;
 	page.count = 0;
 	for (uint32_t guest = 0; guest < GUESTS_MAX; guest++) {
@@ -203,6 +217,8 @@ static void guard(struct world *w, struct machine *m, const struct now *now)
 	struct guest *g = &m->guest;
 	struct ha_guard_effects effects = ha_guard_step(g->ha, coupling_view(m->engine.coupling, now), now);
 	if (effects.tell) {
+		if (effects.until.boot > g->guard.until.boot)
+			g->permitted_at = w->now;
 		guest_guard(m, now, &effects);
 		ha_guard_answered(g->ha, true, "");
 		guest_look_soon(w, m);
@@ -244,7 +260,8 @@ static void act_as_master(struct world *w, struct machine *m, const struct now *
 	uint64_t epoch;
 	if (!gossip_acts(m->core, now, &epoch))
 		return;
-	availability_check(w, m, epoch);
+	if (!w->operations.guests.named)
+		availability_check(w, m, epoch);
 	for (uint32_t guest = 0; guest <= w->operations.guests.more; guest++) {
 		if (!guest_row(m, guest, &row)) {
 			place(w, m, guest, epoch);
@@ -271,7 +288,7 @@ bool guest_guarded(void *context, const uint8_t *uuid, struct step_why *why)
 static void act(struct world *w, struct machine *m)
 {
 	static void (*const acts[])(struct world *w, struct machine *m, const struct now *now) = {
-		tell_state, guard, after_boot, act_as_user, carry_rows, act_as_master};
+		tell_state, guard, after_boot, act_as_user, carry_rows, mirrors_upkeep, act_as_master};
 	struct now now = machine_now(w, m);
 	struct status_view status;
 	uint32_t life = m->life;
@@ -299,7 +316,8 @@ void guest_begin(struct world *w, struct machine *m)
 	ha_init(g->ha, &(struct ha_settings){.gossip = m->core, .self = m->id, .has_fence = w->operations.guests.fence,
 	                                     .boot = g->booting ? boot : NULL, .ran = g->ran});
 	g->user_at = g->boot_at = g->return_at = g->carry_at = 0;
-	g->carried = g->told = 0;
+	g->carried = 0;
+	g->has_told = false;
 	schedule(w, m, w->now + LOOK_EVERY);
 }
 

@@ -14,7 +14,7 @@
 #include "actions/coupling/ha.h"
 #include "actions/vm/guard.h"
 
-#define GUESTS_MAX 4
+#define GUESTS_MAX 32
 
 struct machine;
 struct world;
@@ -25,6 +25,9 @@ struct guests {
 	uint32_t first_host[GUESTS_MAX];
 	uint32_t started, wanted;       /* have run at least once; and no user has stopped them since */
 	bool unattended;                /* nobody keeps trying `virsh start` */
+	bool named;                     /* a user's own machines: `expect` judges their availability */
+	char labels[GUESTS_MAX][VM_NAME_MAX + 1]; /* the user's names */
+	uint32_t pinned;                /* have `ha = no` */
 	bool fence;                     /* every node has one */
 	uint64_t epoch;                 /* of the master at the last check */
 	instant checked_at, excused_at[GUESTS_MAX];
@@ -40,12 +43,14 @@ struct guest {
 	struct guard guard;
 	instant petted_raw; /* as late as it may have been */
 	instant due_at;     /* true time of its event in the queue; 0: none */
+	instant permitted_at; /* true time at which the root process last got a later deadline */
 	uint32_t boots;
 	bool booting; /* the machines of this boot are still to be started */
 	struct vm_ran *ran;
 	/* its daemon; instants are in boot time */
 	struct ha *ha;
-	uint32_t told; /* the state that its facts tell, plus one */
+	bool has_told;
+	uint64_t told; /* the state that its facts tell */
 	instant user_at, boot_at, return_at, carry_at;
 	uint64_t carried; /* coupling_carries */
 };
@@ -70,12 +75,17 @@ bool guest_add(struct world *w, uint32_t host);
 void guest_start(struct world *w, struct machine *m, const struct machine *on);
 /* `vm set --ha`: "restart" or "no". */
 void guest_set_ha(struct world *w, struct machine *m, const char *ha);
+/* Requests a `drbd` operation on the guest's resource. `mark` may be NULL. */
+void guest_ask_drbd(struct world *w, struct machine *m, const char *verb, uint32_t guest, const char *mark);
 /* Somebody at `m` types the name of a host that is off. */
 void guest_declare_dead(struct world *w, struct machine *m, const struct machine *host);
 
 /* ---- guest_host.c ---- */
 
+uint32_t guest_count(const struct world *w);
+/* Its name in the ledger, and its name in reports. */
 const char *guest_name(uint32_t guest);
+const char *guest_label(const struct world *w, uint32_t guest);
 struct vm_uuid guest_uuid(uint32_t guest);
 uint32_t guest_of(const struct vm_uuid *uuid);
 void guest_see(const struct machine *m, uint32_t guest, struct vm_seen *out);

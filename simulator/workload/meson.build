@@ -3,6 +3,7 @@ simulator_sources += files(
   'guest_host.c',
   'guests.c',
   'lockers.c',
+  'mirrors.c',
   'operations.c',
   'operators.c',
   'people.c',

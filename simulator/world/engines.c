@@ -12,6 +12,7 @@
 #include "proto/text.h"
 #include "simulator/workload/thing.h"
 #include "actions/verbs.h"
+#include "actions/vm/verb_drbd_fence.h"
 #include "simulator/world/world.h"
 
 #define WORK_MIN (2 * MILLISECOND)
@@ -24,7 +25,7 @@
 /* ---- life ---- */
 
 static const struct verb *const list[] = {&verb_thing_make, &verb_thing_move, &verb_vm_start, &verb_vm_arm, &verb_vm_set, &verb_node_declare_dead,
-                                          &verb_node_carry, &verb_node_back};
+                                          &verb_node_carry, &verb_node_back, &verb_drbd_outdate, &verb_drbd_resynced};
 static const struct verb_table things = {list, sizeof(list) / sizeof(list[0])};
 
 uint32_t engine_weakenings(const struct world *w)
@@ -156,6 +157,8 @@ static void run_command(struct world *w, struct machine *m, const struct engine_
 	assert(r);
 	if (command->program == PROGRAM_VIRT && !w->settings.faults && !w->operations.guests.unattended)
 		works = SCRIPTED_WORK;
+	if (w->operations.guests.named)
+		works = SCRIPTED_WORK; /* Reports give essaim's own time, not a guess at that of the tools. */
 	if (command->program == PROGRAM_VIRT)
 		begin_virt(r, effect);
 	else if (command->program == PROGRAM_HOOK)

@@ -64,7 +64,7 @@ static bool lost(struct network *n, const struct message_name *name, enum fate_w
 	    (weather->filter && name->kind == weather->filter && r->filter < weather->filter_ppm))
 		return true;
 	return way == FATE_PACKET && ((link->size_limit && size > link->size_limit) ||
-	                              r->loss < weather->loss_ppm);
+	                              r->loss < weather->loss_ppm || r->loss < link->loss_ppm);
 }
 
 static bool worse_than_fair(const struct weather *weather, enum fate_way way)
@@ -109,9 +109,13 @@ struct fate fate_of(struct world *w, uint32_t from, uint32_t to, uint32_t kind, 
 	struct choice choice = {.name = name};
 	uint64_t dice = dice_of(w, &name);
 	struct rolls r = roll_all(&dice);
-	duration fair = n->weather.delay + r.fair;
+	const struct link *link = network_link(n, from, to);
+	struct weather weather = n->weather;
+	if (link->loss_ppm > weather.loss_ppm)
+		weather.loss_ppm = link->loss_ppm;
+	duration fair = weather.delay + link->delay + r.fair;
 	choice.lost = lost(n, &name, way, size, &r);
-	choice.late = clogged(w, network_link(n, from, to)) + late(&n->weather, way, &r, &dice);
+	choice.late = clogged(w, link) + late(&weather, way, &r, &dice);
 	if (way == FATE_PACKET && r.duplicate < n->weather.duplicate_ppm) {
 		choice.twice = true;
 		choice.twice_late = r.twice_fair + late(&n->weather, way, &r, &dice);

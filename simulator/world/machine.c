@@ -343,6 +343,8 @@ void machine_stopped(struct world *w, struct machine *m, enum standing standing)
 	disk_flush(&m->disk);
 	m->ended = standing;
 	end(w, m, MACHINE_DEAD);
+	if (standing == STANDING_OLD_GENERATION)
+		w->operators.seizing.superseded |= (uint64_t)1 << m->index % 64;
 	if (standing == STANDING_REKEYED)
 		operators_rekeyed(w, m);
 	if (standing == STANDING_STOPPED && observe_is_healed(w))

@@ -47,8 +47,8 @@ enum fuse { FUSE_NONE, FUSE_CRASH, FUSE_KILL, FUSE_PAUSE };
 struct machine {
 	uint32_t index;
 	node_id id;
-	char name[8];   /* in narration */
-	char called[8]; /* as a member: two clusters may use the same names */
+	char name[NAME_MAX_SIZE + 1];   /* in narration */
+	char called[NAME_MAX_SIZE + 1]; /* as a member: two clusters may use the same names */
 	struct node_keys keys;
 	struct address address; /* in the first network */
 	struct prng dice; /* its own: what befalls others rolls nothing anew here */

@@ -37,6 +37,8 @@ struct link {
 	uint32_t hangups;     /* frames of an older count were on a stream that was closed */
 	uint32_t size_limit;  /* larger packets vanish; 0: none do */
 	instant clogged_until; /* what is sent before arrives after it */
+	duration delay;    /* on top of the weather's */
+	uint32_t loss_ppm; /* instead of the weather's, if it is higher */
 	bool cut;
 	uint8_t cut_nets; /* bit k: what is sent to an address in network k is lost */
 };

@@ -195,7 +195,10 @@ void world_step(struct world *w)
 	assert(at >= w->now);
 	w->now = at;
 	mix_event(w, event);
+	uint32_t node = event->node;
 	dispatch(w, event);
+	if (w->settings.stepped)
+		w->settings.stepped(w->settings.context, node);
 }
 
 void world_run(struct world *w, instant until)
@@ -365,6 +368,8 @@ static void keep_answer(struct asked *asked, const struct answer *answer)
 void world_answered(struct world *w, struct machine *m, uint64_t client,
                     const struct answer *answer)
 {
+	if (w->settings.answered && w->settings.answered(w->settings.context, m, client, answer))
+		return;
 	if (client >= OPERATIONS_CLIENT && client != ASKED_CLIENT)
 		operations_answered(w, client, answer);
 	else if (client >= OPERATORS_CLIENT && client != ASKED_CLIENT)

@@ -18,6 +18,7 @@
 #include "simulator/workload/operations.h"
 #include "simulator/workload/operators.h"
 #include "simulator/workload/people.h"
+#include "simulator/workload/mirrors.h"
 
 #define TINY_LEDGER_BYTES (32 * 1024)
 
@@ -46,6 +47,10 @@ struct world_settings {
 	/* The same of the operation engine's. */
 	void (*engine_traced)(void *context, const struct world *w, const struct machine *m,
 	                      const struct engine_trace *trace);
+	/* Called after every event; may be NULL. */
+	void (*stepped)(void *context, uint32_t node);
+	/* Sees every answer first, and returns true if it takes it; may be NULL. */
+	bool (*answered)(void *context, const struct machine *m, uint64_t client, const struct answer *answer);
 	void *context;
 };
 
@@ -79,6 +84,7 @@ struct world {
 	struct people people;
 	struct operators operators;
 	struct operations operations;
+	struct mirrors mirrors;
 	struct insiders insiders;
 	struct copies copies;
 	struct observe observe;

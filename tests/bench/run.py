@@ -15,6 +15,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from disk_copy import disk_copy  # noqa: E402
 from handover import handover  # noqa: E402
+from predictions import check  # noqa: E402
 from probe import cpu_s, rss_mb, said  # noqa: E402
 from report import LINES, figure, talk  # noqa: E402
 from scale import bootstrap, loss, scale200, scale300, scale600, scale1000, storm, watch  # noqa: E402
@@ -266,7 +267,7 @@ def abuse():
     abuse_of(pick(400, 900))
 
 
-ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, swarm, bootstrap, watch, storm, scale200, inventory, volumes, vms, facts, abuse)
+ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, check, swarm, bootstrap, watch, storm, scale200, inventory, volumes, vms, facts, abuse)
 ALWAYS += (migration,)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
 BENCHES["disk_copy"] = disk_copy

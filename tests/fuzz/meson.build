@@ -25,6 +25,7 @@ fuzz_targets = {
   'tags': {'deps': [proto]},
   'drbd_row': {'deps': [actions]},
   'split': {'deps': [actions, declare_dependency(sources: files('../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'))]},
+  'topology': {'deps': [simulator]},
 }
 
 foreach name, target : fuzz_targets

@@ -73,6 +73,18 @@
 		.show = show_setting,
 	},
 	{
+		.noun = "cluster", .verb = "topology",
+		.summary = "describe this cluster for the simulator",
+		.help = "Prints the file that 'essaim-sim check' reads: nodes, rooms, voters,\n"
+			"settings, DRBD storages, and the machines that are highly available or\n"
+			"on DRBD. The simulator then says which failures the cluster survives.\n"
+			"\n"
+			"A node's room is its tag 'room': essaim node set NAME --tag room=east.\n"
+			"The master spreads the voters evenly over the rooms.",
+		.examples = {{"essaim cluster topology", "redirect it to a file, or to 'essaim-sim check -'"}},
+		.show = show_topology,
+	},
+	{
 		.noun = "cluster", .verb = "backup",
 		.arguments = {{.word = "FILE", .key = "file"}},
 		.summary = "write what the cluster agreed on into a file",

@@ -13,5 +13,6 @@ cli_sources += files(
   'show_status.c',
   'show_storage.c',
   'show_token.c',
+  'show_topology.c',
   'show_vm.c',
 )

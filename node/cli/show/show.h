@@ -22,6 +22,7 @@ void show_seized(const struct invocation *in, const json_t *result);
 void show_rekeyed(const struct invocation *in, const json_t *result);
 void show_cluster(const struct invocation *in, const json_t *result);
 void show_setting(const struct invocation *in, const json_t *result);
+void show_topology(const struct invocation *in, const json_t *result);
 void show_backup(const struct invocation *in, const json_t *result);
 void show_restored(const struct invocation *in, const json_t *result);
 void show_token(const struct invocation *in, const json_t *result);
