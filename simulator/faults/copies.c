@@ -78,15 +78,21 @@ static void ask_later(struct world *w)
 	queue_push(&w->queue, w->now + ASK_EVERY, event);
 }
 
-/* A voter of two that votes no more leaves nobody to agree with: that no master comes is then right. */
+/*
+ * No master can come if one of two voters stops voting. The newest configuration counts, because a new voter may not
+ * know yet that it is one.
+ */
 static bool expendable(struct world *w, const struct machine *m)
 {
-	struct status_view status;
+	struct status_view newest, other;
 	struct now now = machine_now(w, m);
-	gossip_status(m->core, &now, &status);
-	for (uint32_t i = 0; i < status.config.voter_count; i++)
-		if (status.config.voters[i] == m->id)
-			return status.config.voter_count > 2;
+	gossip_status(m->core, &now, &newest);
+	for (uint32_t i = 0; i < w->count; i++)
+		if (operators_status(w, &w->machines[i], &other) && other.config.version > newest.config.version)
+			newest = other;
+	for (uint32_t i = 0; i < newest.config.voter_count; i++)
+		if (newest.config.voters[i] == m->id)
+			return newest.config.voter_count > 2;
 	return true;
 }
 
