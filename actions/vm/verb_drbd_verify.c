@@ -9,7 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/drbd/split_report.h"
 #include "actions/drbd/verb_drbd.h"
+#include "actions/vm/vm_disks.h"
+#include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text.h"
@@ -161,7 +164,9 @@ enum outcome { DIFFERENT, UNVERIFIED, REPAIRED, EQUAL, OUTCOMES };
 
 struct result {
 	enum outcome outcome;
-	char detail[RESULT_SIZE]; /* the differing bytes, or why it was not verified */
+	/* Why it was not verified, or the differing bytes. On a classic stack the affected volumes
+	 * follow, if known. */
+	char detail[RESULT_SIZE];
 };
 
 static const char *result_key(const struct drbd_row *row, char out[KEY_SIZE])
@@ -205,7 +210,7 @@ static struct result result_of(CONTEXT, const struct drbd_row *row)
 	return result;
 }
 
-/* ---- the step: verify; if the copies differ, count; if asked, repair ---- */
+/* ---- the step: verify; if the copies differ, count, then locate or repair ---- */
 
 static bool find_turn(CONTEXT, struct drbd_row *out)
 {
@@ -241,9 +246,11 @@ static BUILD(call_word)
 	memo_get(context->memo, "word", word, sizeof word);
 	if (!drbd_find(context->view, name, &row, NULL))
 		return DRBD_REFUSE(why, false, "'%s' was removed meanwhile", name);
+	bool answers = strcmp(word, "settled") == 0 || strcmp(word, "inspect") == 0;
 	bool built =
-	    drbd_call(context, strcmp(word, "settled") == 0 ? PROGRAM_DRBD : PROGRAM_DRBD_WAIT,
-	              word, &row, out, why);
+	    drbd_call(context, answers ? PROGRAM_DRBD : PROGRAM_DRBD_WAIT, word, &row, out, why);
+	if (strcmp(word, "inspect") == 0)
+		command_word(out, "%s", name);
 	if (strcmp(word, "repair") == 0 &&
 	    drbd_answer_of(context->memo, context->self, "role", role, sizeof role))
 		command_word(out, "%s", role);
@@ -271,29 +278,54 @@ static enum step_verdict go_on_with(CONTEXT, const char *word, struct step_why *
 	           : verdict_why(why, STEP_FAILED, "too many resources have problems");
 }
 
+/* Appends the logical volumes that have marked blocks, unless that is uncertain or too long. */
+static void add_volumes(const struct command_result *result, char detail[RESULT_SIZE])
+{
+	static struct split_report found; /* large, and used for the length of one call */
+	size_t start = strlen(detail);
+	if (result->code != DRBD_EXIT_DONE || !split_report_read(result->out, &found) ||
+	    !found.exact || !found.by_volume)
+		return;
+	for (uint32_t i = 0; i < found.part_count; i++) {
+		size_t used = strlen(detail);
+		if (found.parts[i].change != SPLIT_UNCHANGED)
+			say(detail + used, RESULT_SIZE - used, " %s", found.parts[i].name);
+	}
+	if (strlen(detail) == RESULT_SIZE - 1)
+		detail[start] = '\0';
+}
+
+static enum step_verdict counted(CONTEXT, const char *bytes, struct step_why *why)
+{
+	struct drbd_row row;
+	if (step_argument(context, "repair") != NULL) {
+		step_commit(context); /* a cancel must not leave the resource disconnected */
+		return go_on_with(context, "repair", why);
+	}
+	if (find_turn(context, &row) && row.kind == DRBD_CLASSIC)
+		return go_on_with(context, "inspect", why);
+	return finish_turn(context, DIFFERENT, bytes, why);
+}
+
 static JUDGE(word_ended)
 {
-	char bytes[24] = "0";
+	char detail[RESULT_SIZE] = "0";
 	bool compared = volume_memo_is(context, "word", "verify");
-	bool repaired = volume_memo_is(context, "word", "repair");
 	if (compared && result->code == DRBD_EXIT_NO)
 		return go_on_with(context, "settled", why);
 	bool worked = drbd_answered(context, result, why) == STEP_OK;
-	drbd_answer_of(context->memo, context->self, "differing", bytes, sizeof bytes);
-	if (!worked && repaired) {
-		finish_turn(context, DIFFERENT, bytes, &(struct step_why){""});
-		return STEP_FAILED;
+	drbd_answer_of(context->memo, context->self, "differing", detail, sizeof detail);
+	if (volume_memo_is(context, "word", "inspect")) {
+		add_volumes(result, detail);
+		return finish_turn(context, DIFFERENT, detail, why);
+	}
+	if (volume_memo_is(context, "word", "repair")) {
+		finish_turn(context, worked ? REPAIRED : DIFFERENT, detail, &(struct step_why){""});
+		return worked ? STEP_OK : STEP_FAILED;
 	}
 	if (!worked)
 		return finish_turn(context, UNVERIFIED, why->text, why);
-	if (compared || repaired || step_argument(context, "repair") == NULL)
-		return finish_turn(context,
-		                   compared   ? EQUAL
-		                   : repaired ? REPAIRED
-		                              : DIFFERENT,
-		                   bytes, why);
-	step_commit(context); /* a cancel must not leave the resource disconnected */
-	return go_on_with(context, "repair", why);
+	return compared ? finish_turn(context, EQUAL, "", why) : counted(context, detail, why);
 }
 
 static CHECK(all_equal)
@@ -311,14 +343,32 @@ static CHECK(all_equal)
 
 /* ---- the report ---- */
 
+/* `volumes`: " NAME NAME" of that group, or "" for all. */
+static bool uses_any(const struct engine_view *view, const struct vm_row *machine,
+                     const char *group, const char *volumes)
+{
+	char path[2 * VOLUME_NAME_MAX + 8];
+	const char *reason;
+	struct vm_seen vm = {0};
+	if (!vm_seen_at_home(view, machine, &vm))
+		vm_needs_written(machine->definition, &vm.needs);
+	for (const char *at = volumes; *at == ' '; at += 1 + strcspn(at + 1, " ")) {
+		say(path, sizeof path, "/dev/%s/%.*s", group, (int)strcspn(at + 1, " "), at + 1);
+		if (disk_use_by(&vm, path, &reason) != DISK_UNUSED)
+			return true;
+	}
+	return volumes[0] == '\0';
+}
+
 static void name_machines(const struct engine_view *view, const struct drbd_row *row,
-                          char out[MACHINES_SIZE])
+                          const char *volumes, char out[MACHINES_SIZE])
 {
 	static struct vm_kept machine; /* large, and used for the length of one call */
 	out[0] = '\0';
 	for (uint32_t cursor = 0; vm_next(view, &cursor, &machine);) {
 		size_t used = strlen(out);
-		if (vm_replicas_include(vm_replicas_of(view, &machine.row), row->name))
+		if (vm_replicas_include(vm_replicas_of(view, &machine.row), row->name) &&
+		    uses_any(view, &machine.row, row->group, volumes))
 			say(out + used, MACHINES_SIZE - used, "%s%s", used == 0 ? "machine " : ", ",
 			    machine.row.name);
 	}
@@ -331,11 +381,14 @@ static void report_one(CONTEXT, const struct drbd_row *row, const struct result 
 {
 	char title[DRBD_TITLE_SIZE], machines[MACHINES_SIZE], size[SIZE_SAID],
 	    command[DRBD_TITLE_SIZE + 32];
-	name_machines(context->view, row, machines);
+	const char *volumes =
+	    result->outcome == DIFFERENT ? result->detail + strcspn(result->detail, " ") : "";
+	name_machines(context->view, row, volumes, machines);
 	say(command, sizeof command, "essaim drbd verify %s --repair", drbd_title(row, title));
 	size_say(strtoull(result->detail, NULL, 10), true, size);
 	if (result->outcome == DIFFERENT)
-		step_why_more(why, command, "%s (%s): %s differ", title, machines, size);
+		step_why_more(why, command, "%s (%s): %s differ%s%s", title, machines, size,
+		              volumes[0] != '\0' ? " in" : "", volumes);
 	else if (result->outcome == UNVERIFIED)
 		step_why_more(why, "", "%s (%s): not verified: %s", title, machines,
 		              result->detail);

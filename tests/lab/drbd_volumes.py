@@ -9,6 +9,7 @@ import re
 from case import case
 from mirror_site import NETWORK, MirrorSite
 from site_of import LOG, expect, wait_for
+from stack_site import ACCEPT_PARTITIONS
 
 TUTORIAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "docs", "drbd.md")
 GIB = 200 << 10
@@ -142,6 +143,23 @@ def verify_and_repair(lab, resource):
     expect(stored(lab, "a", resource) == good == stored(lab, "b", resource), "both copies have the kept data")
     expect(lab.state("a", resource)["role"] == "Secondary", "the role is as before")
     wait_for(lambda: (shown(lab)["verdict"], shown(lab)["outdated"]) == ("fine", []), "the resource is healthy")
+
+
+@case("drbd verify names the damaged volume of a classic stack", lasts=100)
+def verify_classic_stack(new_site):
+    lab = MirrorSite(new_site, count=2)
+    locate_damage(lab)
+
+
+def locate_damage(lab):
+    lab.site.both(ACCEPT_PARTITIONS)
+    lab.essaim(documented("drbd create r0"))
+    lab.essaim(documented("volume create r0/web"))
+    lab.essaim("volume create r0/db 4M")
+    # The partition table and LVM's metadata take 1 MiB each, so db lies between 6 and 10 MiB.
+    lab.sh("b", f"dd if=/dev/urandom of={backing(lab, 'b', 'r0')} bs=4096 seek=2048 count=1 oflag=direct")
+    lab.site.refused("a", "drbd verify r0", "differ in db")
+    lab.site.refused("a", "drbd verify r0 --repair --keep a", "the other copy is Primary")
 
 
 # ---- growing ----

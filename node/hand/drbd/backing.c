@@ -126,8 +126,9 @@ void backing_create(const struct resource *resource)
 	create_volume(resource);
 	if (!wipe(path, true))
 		fail("cannot initialize %s: %s", path, strerror(errno));
-	/* No minor is named: the copy that this one replaces may still be attached under it. */
-	run(WORDS("drbdmeta", "--force", "-", nine ? "v09" : "v08", path, "internal", "create-md",
+	/* The copy that a replacement supersedes may still be attached under the minor. */
+	const char *minor = resource->row.phase == DRBD_BUILDING ? resource->minor : "-";
+	run(WORDS("drbdmeta", "--force", minor, nine ? "v09" : "v08", path, "internal", "create-md",
 	          nine ? "1" : NULL));
 }
 

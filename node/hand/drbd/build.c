@@ -49,7 +49,9 @@ void restore_role(const struct resource *resource, const char *role)
 static int create(const struct resource *resource, char **arguments)
 {
 	module_version();
-	refuse_conflicts(resource);
+	/* The name, minor and port of a new volume have just come from a survey. */
+	if (resource->row.kind != DRBD_PER_DISK || resource->row.phase != DRBD_BUILDING)
+		refuse_conflicts(resource);
 	backing_create(resource);
 	return DRBD_EXIT_DONE;
 }
@@ -188,6 +190,7 @@ static int fill(const struct resource *resource, char **arguments)
 		run(WORDS("drbdadm", "disconnect", name));
 		fail("the peer has no complete data to send: essaim drbd show %s", name);
 	}
+	backing_note_size(resource);
 	wait_settled(resource);
 	return DRBD_EXIT_DONE;
 }

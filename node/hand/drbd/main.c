@@ -10,12 +10,7 @@
 #include "node/hand/drbd/stack.h"
 
 static const struct helper_word *const tables[] = {
-    build_words,
-    fence_words,
-    role_words,
-    upkeep_words,
-    stack_words,
-    recover_words,
+    build_words, fence_words, role_words, upkeep_words, stack_words, recover_words,
 };
 
 static const struct helper_word *find_word(const char *name)

@@ -108,7 +108,9 @@ static int verify(const struct resource *resource, char **arguments)
 	struct resource_state state = require_current(resource);
 	/* Without --start, DRBD continues where an earlier run was interrupted. */
 	if (!state_is_verifying(&state))
-		run(WORDS("drbdadm", "verify", "--start=0", resource->row.name));
+		run(module_version() == 8
+		        ? WORDS("drbdsetup", "verify", resource->minor, "--start=0")
+		        : WORDS("drbdadm", "verify", "--start=0", resource->row.name));
 	for (state = state_next(resource); state_is_verifying(&state); state = state_next(resource))
 		report_progress(verified_bytes(resource, &state), state.size);
 	if (!state_is_settled(&state))
