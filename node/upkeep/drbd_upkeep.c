@@ -78,7 +78,7 @@ static struct tracked *track(const struct drbd_row *row)
 		struct tracked *t = &upkeep.list[i];
 		if (t->operation == row->operation && strcmp(t->name, row->name) == 0)
 			return t;
-		if (!t->running && t->round + 2 < upkeep.round)
+		if (t->name[0] == '\0')
 			unused = t;
 	}
 	if (unused == NULL && upkeep.count == sizeof upkeep.list / sizeof upkeep.list[0])
@@ -152,6 +152,26 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 	upkeep.jobs += t->running;
 }
 
+static void on_dropped(void *context, const struct hand_result *result)
+{
+}
+
+/* A round can miss a row while the table changes, so the row is looked up again. */
+static void untrack_if_gone(const struct engine_view *view, node_id self, struct tracked *t)
+{
+	struct drbd_row row;
+	if (t->name[0] == '\0' || t->running || t->round == upkeep.round)
+		return;
+	bool managed = drbd_find(view, t->name, &row, NULL) && drbd_side_of(view, &row, self) >= 0;
+	const char *const words[] = {"drop-note", t->name};
+	const struct hand_request request = {
+	    .program = PROGRAM_DRBD, .count = 2, .arguments = words};
+	if (!managed)
+		hand_run(upkeep.body->hand, &request, on_dropped, NULL);
+	if (!managed || row.operation != t->operation)
+		t->name[0] = '\0';
+}
+
 static uint32_t look(void *context)
 {
 	struct body *body = context;
@@ -171,6 +191,8 @@ static uint32_t look(void *context)
 		if (++tended == SLICE)
 			return SLICE_MS;
 	}
+	for (uint32_t i = 0; i < upkeep.count; i++)
+		untrack_if_gone(view, self, &upkeep.list[i]);
 	upkeep.cursor = 0;
 	upkeep.round++;
 	upkeep.rounds_with_master += has_master;

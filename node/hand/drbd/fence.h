@@ -2,12 +2,16 @@
  * fence.h: the words of essaim-drbd that change roles, and that keep the ledger's record of
  * outdated copies true (actions/drbd/drbd_fence.h).
  *
- *     bring-up SOCKET   brings the resource up, and notes it and the daemon's socket in
- * FENCE_FOLDER take-down         the reverse, when the host shuts down promote           makes it
- * Primary; without the peer, only after a claim promote-second    the same, beside the source of a
- * live migration take-over         the same, after cutting off a Primary whose machine has
- * certainly stopped demote share, unshare    allows and forbids two primaries reconnect         if
- * it is StandAlone use-copy          makes an Outdated disk UpToDate
+ *     bring-up SOCKET   brings the resource up, and notes it and the daemon's socket
+ *     take-down         takes a noted resource down when the host shuts down
+ *     drop-note NAME    for a resource that is no longer managed
+ *     promote           makes it Primary; without the peer, only after a claim
+ *     promote-second    the same, beside the source of a live migration
+ *     take-over         the same, after cutting off a Primary whose machine has stopped
+ *     demote            makes it Secondary
+ *     share, unshare    allows and forbids two primaries
+ *     reconnect         connects it if it is StandAlone
+ *     use-copy          makes an Outdated disk UpToDate
  *
  *     fence-peer        DRBD's handler: claims the resource in DRBD_RESOURCE
  *     resume            if I/O is frozen, claims the resource and resumes

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "node/hand/drbd/fence.h"
+#include "node/hand/drbd/stack.h"
 
 #define POLL_MS 250
 #define CLOSE_WAIT (5 * SECOND) /* udev opens a device for a moment after its last writer */
@@ -58,11 +59,19 @@ static int bring_up(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
+static int drop_note(const struct resource *none, char **arguments)
+{
+	char path[PATH_MAX];
+	say(path, sizeof path, FENCE_FOLDER "/%s.row", arguments[0]);
+	if (!drbd_name_legal(arguments[0]) || (unlink(path) != 0 && errno != ENOENT))
+		refuse("cannot remove %s", path);
+	return DRBD_EXIT_DONE;
+}
+
 static int take_down(const struct resource *resource, char **arguments)
 {
-	/* It may have been removed since it was noted, and its name given to another resource. */
-	if (!resource->row.adopted && !resource_file_is_ours(resource))
-		return DRBD_EXIT_DONE;
+	if (resource_report(resource->row.name) != NULL)
+		stack_down(resource);
 	resource_down(resource);
 	return DRBD_EXIT_DONE;
 }
@@ -207,6 +216,11 @@ static int reconnect(const struct resource *resource, char **arguments)
 const struct helper_word role_words[] = {
     {.name = "bring-up", .run = bring_up, .arguments_min = 1, .arguments_max = 1},
     {.name = "take-down", .run = take_down},
+    {.name = "drop-note",
+     .run = drop_note,
+     .arguments_min = 1,
+     .arguments_max = 1,
+     .without_resource = true},
     {.name = "promote", .run = promote},
     {.name = "promote-second", .run = promote_second},
     {.name = "take-over", .run = take_over},
