@@ -4,7 +4,6 @@
  * Each step examines the volume again (node/hand/lvm/shrink.c), so each can be repeated.
  */
 #include <errno.h>
-#include <inttypes.h>
 #include <string.h>
 
 #include "actions/programs.h"
@@ -141,7 +140,7 @@ static bool call(CONTEXT, enum program program, const char *word, struct command
 	out->program = program;
 	command_word(out, "%s", word);
 	command_word(out, "%s/%s", group, name);
-	command_word(out, "%" PRIu64, volume_memo_number(context, "size"));
+	command_word(out, "%llu", (unsigned long long)volume_memo_number(context, "size"));
 	return true;
 }
 
