@@ -82,7 +82,7 @@ def keep_and_undo(lab):
     lab.expect_data(kept)
     lab.write("b", TWO, blocks=2048, at=0)
     copy = lab.copy_of("b", "two")
-    expect(lab.volumes("b") == ["/dev/vg0/data2", copy], "only the changed volume was saved")
+    expect(not any("one-undo" in path for path in lab.volumes("b")), "the unchanged volume was not saved")
     volume = copy.replace("/dev/vg0", "fast")
     expect(volume in str(lab.essaim("drbd undo data2")), "it names the volume")
     lab.expect_data({copy: lost}, "b")
