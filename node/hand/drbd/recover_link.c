@@ -222,7 +222,9 @@ WORD(word_compare_replicas)
 	}
 	struct resource_state state = resource_state(name);
 	if (strncmp(state.replication, "Verify", 6) != 0)
-		run(WORDS("drbdadm", "verify", "--start=0", name));
+		run(module_version() == 8
+		        ? WORDS("drbdsetup", "verify", resource->minor, "--start=0")
+		        : WORDS("drbdadm", "verify", name));
 	while (state = resource_state(name), strncmp(state.replication, "Verify", 6) == 0) {
 		if (state.done >= 0)
 			report_progress(state.size / 10000 * (uint64_t)state.done, state.size);
