@@ -95,10 +95,30 @@ static int device_failed(const struct mirror *m, int error)
 	                 error == EFBIG ? "the state is larger than 3 MB" : strerror(error));
 }
 
+/* In DRBD 8.4's line for a device, the last word starts with 's' while I/O is suspended. */
+static bool is_frozen(const char *device)
+{
+	char line[256], name[32];
+	bool frozen = false;
+	FILE *in = fopen("/proc/drbd", "re");
+	if (in == NULL)
+		return false;
+	while (fgets(line, sizeof line, in) != NULL) {
+		say(name, sizeof name, "/dev/drbd%lu", strtoul(line, NULL, 10));
+		if (strstr(line, ": cs:") != NULL && strcmp(name, device) == 0)
+			frozen = strrchr(line, ' ')[1] == 's';
+	}
+	fclose(in);
+	return frozen;
+}
+
 static int open_device(struct mirror *m)
 {
 	const char *path = json_string_value(json_object_get(m->note, "device"));
-	m->device = open(path == NULL ? "" : path, O_RDWR | O_CLOEXEC);
+	/* A read would hang, and keep the device from being demoted after a failover. */
+	if (path == NULL || is_frozen(path))
+		return device_failed(m, EAGAIN);
+	m->device = open(path, O_RDWR | O_CLOEXEC);
 	int error = m->device < 0 ? errno : state_slots_read(m->device, m->uuid, &m->record);
 	return error == 0 ? VIRT_DONE : device_failed(m, error);
 }
