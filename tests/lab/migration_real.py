@@ -3,7 +3,7 @@ import base64
 
 import counter
 from case import case
-from machines_real import emulators, prepare
+from machines_real import prepare
 from site_of import expect, wait_for
 from uefi_tpm import essaim
 
@@ -22,12 +22,16 @@ def reading(host, path):
     return counter.parse(base64.b64decode(host.sh(f"head -c 1024 {path} | base64")))
 
 
+def emulators(host):
+    return host.sh("for pid in $(pidof qemu-system-x86_64); do stat -c %U /proc/$pid; done", limit=180).split()
+
+
 def runs_on(site, name, path, boots=1):
     host, other = site[name], site["b" if name == "a" else "a"]
     before = reading(host, path).count
     wait_for(lambda: reading(host, path).count > before + 1, f"the guest counts on {name}", 240, 2)
     expect(reading(host, path)[1:] == (boots, 0), f"it has lost nothing: {reading(host, path)}")
-    expect((emulators(host), emulators(other)) == ({"libvirt-qemu"}, set()), "one unprivileged QEMU runs")
+    expect((emulators(host), emulators(other)) == (["libvirt-qemu"], []), "one unprivileged QEMU runs")
     profile = host.sh("cat /proc/$(pidof qemu-system-x86_64)/attr/current")
     expect(profile.startswith("libvirt-") and "(enforce)" in profile, f"it is confined: {profile}")
 

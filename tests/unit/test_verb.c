@@ -97,6 +97,9 @@ static void a_memo_keeps_the_last_value_of_a_name(void **state)
 	large[OPERATION_MEMO_MAX] = '\0';
 	assert_false(memo_set(memo, "size", large));
 	assert_string_equal(memo, "uuid=abc\nsize=22\n");
+	large[MEMO_SHORT_MAX] = '\0'; /* older members could not read that */
+	assert_false(memo_set(memo, "size", large));
+	assert_true(memo_set(memo, MEMO_COMMITTED, "0") && memo_set(memo, "size", large));
 }
 
 static void a_size_needs_its_unit(void **state)
@@ -190,9 +193,10 @@ static void a_sentence_names_what_it_is_about(void **state)
 
 static void what_is_stored_and_sent_stays_small(void **state)
 {
-	assert_true(sizeof(struct operation_row) <= 5 * 1024);
-	assert_true(sizeof(struct journal_record) <= 8 * 1024);
-	assert_true(sizeof(struct engine_message) <= 8 * 1024);
+	const size_t long_memo = 4096 - MEMO_SHORT_MAX; /* only its used part is stored and sent */
+	assert_true(sizeof(struct operation_row) <= 5 * 1024 + long_memo);
+	assert_true(sizeof(struct journal_record) <= 8 * 1024 + 2 * long_memo);
+	assert_true(sizeof(struct engine_message) <= 8 * 1024 + long_memo);
 	assert_true(sizeof(struct engine_request) <= 4 * 1024);
 	assert_true((int)ENGINE_WEAK_COUNT <= 32);
 }
