@@ -50,6 +50,7 @@ def old_flags(clusters):
     c[4].terminate()
     pveca(c, 1, "-d 2", "no node has the ID", 1)
     pveca(c, 1, f"-d {ids['n4']}", "essaim node remove n4")
+    pveca(c, 1, f"-d {ids['n4']}", "no longer a member's ID", 1)  # A new node may have taken the name.
     wait_for(lambda: all(c[i].status().get("votes") for i in (1, 2, 3)), "three voters")
 
     c[3].terminate()

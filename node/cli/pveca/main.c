@@ -123,8 +123,15 @@ static int remove_node(const json_t *members, const char *id)
 {
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *m = json_array_get(members, i);
-		if (strcasecmp(json_text(m, "id"), id) == 0 ||
-		    strcasecmp(json_text(m, "name"), id) == 0)
+		const char *state = json_text(m, "state");
+		bool has_id = strcasecmp(json_text(m, "id"), id) == 0;
+		/* Removal goes by name, and a former member's name may belong to a new one. */
+		if (has_id && (strcmp(state, "removed") == 0 || strcmp(state, "left") == 0)) {
+			fprintf(stderr, "pveca: %s is no longer a member's ID; see 'pveca -l'\n",
+			        id);
+			return CODE_FAILED;
+		}
+		if (has_id || strcasecmp(json_text(m, "name"), id) == 0)
 			return run(ESSAIM("node", "remove", json_text(m, "name")));
 	}
 	fprintf(stderr, "pveca: no node has the ID or name %s; 'pveca -l' lists both\n",
