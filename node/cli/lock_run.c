@@ -198,6 +198,9 @@ static int hold(struct lock *lock, struct failure *f)
 	close(channel[supervisor == 0 ? 0 : 1]);
 	if (supervisor == 0)
 		become_supervisor(lock, channel[1], signals);
+	/* Renewals must go on while the command has the terminal and a pager waits for it. */
+	signal(SIGTTIN, SIG_IGN);
+	signal(SIGTTOU, SIG_IGN);
 	int status = keep_renewing(lock, supervisor, channel[0], signals);
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status);

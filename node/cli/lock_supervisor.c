@@ -1,6 +1,7 @@
 #include "node/cli/lock_supervisor.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -19,7 +20,9 @@
 #define EXIT_NOT_FOUND 127
 
 struct job {
-	pid_t group;
+	pid_t group, client_group;
+	int terminal;  /* -1: none */
+	int paused_by; /* the signal; 0 while the command runs */
 	bool exited, stopping;
 	int status;
 };
@@ -31,7 +34,7 @@ static duration time_left(const struct supervision *s)
 	return deadline_due_at(&s->deadline, &now) - now.boot;
 }
 
-/* In a pipeline the terminal stays with the shell's job, where a pager may need it. */
+/* In a pipeline a pager may need the terminal, so the command gets it only on demand. */
 static bool may_pass_terminal(void)
 {
 	struct stat out;
@@ -66,9 +69,10 @@ static _Noreturn void become_command(const struct supervision *s, pid_t supervis
 static bool reap(struct job *job)
 {
 	int status;
-	for (pid_t child; (child = waitpid(-1, &status, WNOHANG)) > 0;) {
+	for (pid_t child; (child = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
 		if (child == job->group) {
-			job->exited = true;
+			job->exited = !WIFSTOPPED(status);
+			job->paused_by = job->exited ? 0 : WSTOPSIG(status);
 			job->status = status;
 		}
 	}
@@ -81,6 +85,29 @@ static void signal_group(const struct job *job, int number)
 	if (!job->exited && getpgid(job->group) != job->group)
 		kill(job->group, number);
 	kill(-job->group, SIGCONT);
+}
+
+/* The shell cannot see that the terminal has paused the command, which would keep the lock. */
+static void lend_terminal(struct job *job)
+{
+	if (job->paused_by == 0 || job->paused_by == SIGSTOP)
+		return;
+	if (job->paused_by != SIGTSTP && tcgetpgrp(job->terminal) == job->client_group)
+		tcsetpgrp(job->terminal, job->group);
+	if (tcgetpgrp(job->terminal) == job->group) {
+		job->paused_by = 0;
+		kill(-job->group, SIGCONT);
+	}
+}
+
+static void return_terminal(const struct job *job)
+{
+	if (job->terminal < 0)
+		return;
+	if (tcgetpgrp(job->terminal) == job->group &&
+	    tcsetpgrp(job->terminal, job->client_group) == 0)
+		kill(-job->client_group, SIGCONT); /* A pager may have tried to read meanwhile. */
+	close(job->terminal);
 }
 
 static void begin_stop(struct supervision *s, struct job *job)
@@ -128,6 +155,7 @@ static int watch(struct supervision *s, struct job *job)
 		}
 		if (job->stopping && time_left(s) <= 0)
 			signal_group(job, SIGKILL);
+		lend_terminal(job);
 		sleep_and_forward(s, job);
 	}
 	if (lost)
@@ -145,7 +173,7 @@ int lock_supervise(struct supervision *s)
 	setpgid(0, 0);
 	if (time_left(s) <= s->grace)
 		return SUPERVISOR_STOPPED;
-	struct job job = {.group = fork()};
+	struct job job = {.group = fork(), .client_group = client_group};
 	if (job.group == 0)
 		become_command(s, self, foreground);
 	if (job.group < 0) {
@@ -153,8 +181,8 @@ int lock_supervise(struct supervision *s)
 		return EXIT_CANNOT_RUN;
 	}
 	setpgid(job.group, job.group);
+	job.terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	int code = watch(s, &job);
-	if (foreground && tcgetpgrp(STDIN_FILENO) == job.group)
-		tcsetpgrp(STDIN_FILENO, client_group);
+	return_terminal(&job);
 	return code;
 }

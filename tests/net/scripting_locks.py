@@ -94,6 +94,9 @@ def queueing(clusters):
     expect_exclusion(c, "kept", 2)
 
     Path(c.folder, "typed").write_text("7\n")
-    terminal = start(c, here, "sh", "-c", "script -qec \"essaim lock run tty -- sh -c 'read n; exit \\$n'\" <typed",
-                     stdout=subprocess.DEVNULL)
-    expect(terminal.wait(60) == 7, "the command can read from the terminal")
+    Path(c.folder, "ask").write_text("read n </dev/tty; echo $n >>answers\n")
+    for count, redirection in enumerate(("", "| cat", "</dev/null"), 1):
+        terminal = start(c, here, "sh", "-c", f"script -qec 'essaim lock run tty sh ask {redirection}' <typed",
+                         stdout=subprocess.DEVNULL)
+        expect(terminal.wait(60) == 0 and lines(c, "answers") == ["7"] * count,
+               f"the command can read from the terminal: '{redirection}'")
