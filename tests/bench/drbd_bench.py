@@ -1,7 +1,7 @@
-#!/usr/bin/env python3
 """drbd_bench.py: `volume create` on DRBD against the same resource built by hand, in two lab machines.
 
 Both sides run in turns on the same machines, with the daemons running. The hand-tuned speed is the best of TUNINGS.
+The lab's image must be in the cache: run tests/lab/run.py once.
 """
 import os
 import re
@@ -9,16 +9,16 @@ import sys
 import time
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[1:1] = [os.path.join(TESTS, "lab"), os.path.join(TESTS, "net")]
+sys.path += [os.path.join(TESTS, "lab"), os.path.join(TESTS, "net")]
 
-import lab  # noqa: E402
 from mirror_site import MirrorSite  # noqa: E402
 from report import figure  # noqa: E402
 from site_of import Site  # noqa: E402
 
 BUILD = os.environ.get("ESSAIM_BUILD", os.path.join(os.path.dirname(TESTS), "build"))
 TRIALS, SYNC_MIB = 3, 48
-TUNINGS = ("c-plan-ahead 0; resync-rate 1000M;", "c-plan-ahead 10; c-fill-target 1M; c-max-rate 1000M; resync-rate 100M;")
+TUNINGS = ("c-plan-ahead 0; resync-rate 1000M;",
+           "c-plan-ahead 10; c-fill-target 1M; c-max-rate 1000M; resync-rate 100M;")
 RESOURCE = """resource hand {{
     device minor 0; disk /dev/vg0/hand; meta-disk internal;
     net {{ max-buffers 8000; max-epoch-size 8000; cram-hmac-alg sha256; shared-secret "bench"; }}
@@ -69,15 +69,10 @@ def measure(pair):
     figure("drbd", 2, "lab", "first sync, share of that speed", [hand / ours for hand, ours in large], ">= 0.9", 2)
 
 
-def main():
-    lab.enter(1800)
+def drbd():
     site = Site(BUILD, count=2)
     try:
         measure(MirrorSite(lambda count: site).add_mirror())
     finally:
         site.close()
         site.forget()
-
-
-if __name__ == "__main__":
-    main()

@@ -14,6 +14,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from disk_copy import disk_copy  # noqa: E402
+from drbd_bench import drbd  # noqa: E402
 from handover import handover  # noqa: E402
 from predictions import check  # noqa: E402
 from probe import cpu_s, rss_mb, said  # noqa: E402
@@ -271,7 +272,7 @@ ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, check, sw
 ALWAYS += (migration,)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
 BENCHES["disk_copy"] = disk_copy
-WORD_ONLY = {"scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
+WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
 
 
 def peers():
