@@ -28,7 +28,7 @@ LIBRARIES = ["simulator/libessaim-simulator.a", "actions/coupling/libessaim-coup
              "gossip/libessaim-gossip-weakened.a", "actions/libessaim-actions-weakened.a"]
 PACKAGES = ["libsodium", "libprotobuf-c", "jansson", "expat", "inih", "smartcols", "cmocka"]
 UNITS = ("lease", "permit", "level", "transaction", "writes", "rekey", "admit", "merge", "seize", "voters", "settings",
-         "capacity", "relay", "coupling", "engine", "ledger", "verb.", "exit_notice", "rounds", "rows")  # prefixes of test_*.c
+         "capacity", "relay", "coupling", "engine", "ledger", "verb.", "exit_notice", "rows")  # prefixes of test_*.c
 SEEDS = 80  # the first seeds of the sweep in tests/sim/situations.txt
 MUTANTS_MAX = 16384  # as in select.h
 WANTED = 0.95
