@@ -4,7 +4,7 @@ import sys
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "net"))
+sys.path.insert(1, os.path.join(os.path.dirname(HERE), "net"))  # after this folder: both have a handover.py
 
 import lab  # noqa: E402
 from cluster import Cluster, wait_for  # noqa: E402
