@@ -81,7 +81,7 @@ def commands(units):
         yield f"essaim-sim run --nodes 5 --duration 600s --seed {seed}"
     for seed in range(1, 1500, 50):
         yield f"essaim-sim ops sweep --seeds {seed}..{seed + 49}"
-    for part in ("enumerate", "thousand", "vms --verb on", "vms --verb moves"):
+    for part in ("enumerate", "thousand"):
         yield f"essaim-sim ops {part}"
 
 
