@@ -1,7 +1,5 @@
 #include "gossip/settings.h"
 
-#include <errno.h>
-
 #include "gossip/core.h"
 #include "proto/text.h"
 
@@ -40,7 +38,7 @@ int settings_check(struct gossip *g, const struct command *command, struct error
 	enum setting setting;
 	int code = setting_find(command->key, &setting, error);
 	if (code == 0 && setting_is_ha_time(setting) && level_of(g) < PERMIT_TIMES_LEVEL)
-		return error_set(error, -EAGAIN, "%s", level_missing(g, PERMIT_TIMES_LEVEL));
+		return error_set(error, -1, "%s", level_missing(g, PERMIT_TIMES_LEVEL));
 	return code < 0 ? code : setting_check(setting, command->value, error);
 }
 

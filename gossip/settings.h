@@ -21,7 +21,7 @@
 /* The committed value, else the standard one; for `profile` that of the configuration. */
 int64_t settings_number(const struct gossip *g, enum setting setting);
 
-/* Is this COMMAND_SETTING_PUT legal? 0, or a negative errno and the sentence to refuse it with. */
+/* Is this COMMAND_SETTING_PUT legal? 0, or a negative number and the sentence to refuse it with. */
 int settings_check(struct gossip *g, const struct command *command, struct error *error);
 enum outcome settings_apply(struct gossip *g, uint64_t index, const struct command *command);
 
