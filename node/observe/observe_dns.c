@@ -25,7 +25,8 @@
 #define BROKEN_AFTER 2
 #define BEAT 1000 /* ms */
 #define SYSTEM_EVERY 5 /* s; a process each time */
-#define SYSTEM_CALM 15  /* s, when nothing is wrong and nothing new */
+#define SYSTEM_CALM 15  /* s, when nothing is new */
+#define SYSTEM_FUTILE 60 /* s, when every server is dead; the questions to them notice a recovery */
 #define RESOLV_EVERY 5
 #define PUBLISH_EVERY 10
 #define QUICK_S 60 /* so long a question each second, then each CALM_S: a thousand nodes share a server */
@@ -66,6 +67,7 @@ struct dns_watch {
 	uint32_t laps; /* through all members */
 	LIST_HEAD(, question) asking;
 	struct question system; /* of the child that runs */
+	bool system_futile;     /* Every server was dead when it began. */
 	struct {
 		bool runs, known;
 		instant began; /* monotonic */
@@ -75,7 +77,9 @@ struct dns_watch {
 	struct problem {
 		struct dns_name name;
 		uint32_t well; /* answers in a row since */
+		uint32_t found; /* in which second */
 	} problems[PROBLEMS_MAX];
+	uint32_t published; /* in which second */
 	uint32_t asked;
 	uint32_t broken; /* look-ups by the system in a row that said nothing */
 	struct dns_fact fact;
@@ -110,6 +114,23 @@ static struct dns_name worst_of(const struct dns_name *known, const struct dns_n
 	return worst;
 }
 
+static bool all_servers_dead(const struct dns_watch *w)
+{
+	for (uint32_t i = 0; i < w->server_count; i++) {
+		if (w->servers[i].told.verdict != DNS_DEAD)
+			return false;
+	}
+	return w->server_count > 0;
+}
+
+/* A dead server fails for every name. Listing them one by one would make all members verify a new fact each time. */
+static bool follows_from_dead_server(const struct dns_watch *w, const struct dns_name *name)
+{
+	if (name->kind == DNS_SYSTEM)
+		return (name->verdict == DNS_DEAD || name->verdict == DNS_REFUSES) && all_servers_dead(w);
+	return w->servers[name->server].told.verdict == DNS_DEAD;
+}
+
 /* Keeps what is not well, and forgets it once it is. */
 static void judge(struct dns_watch *w, const struct dns_name *verdict)
 {
@@ -117,9 +138,9 @@ static void judge(struct dns_watch *w, const struct dns_name *verdict)
 	if (verdict->verdict == DNS_WELL)
 		judge_well(w, p);
 	else if (p != NULL)
-		*p = (struct problem){worst_of(&p->name, verdict), 0};
-	else if (w->problem_count < PROBLEMS_MAX)
-		w->problems[w->problem_count++] = (struct problem){*verdict, 0};
+		*p = (struct problem){worst_of(&p->name, verdict), 0, p->found};
+	else if (w->problem_count < PROBLEMS_MAX && !follows_from_dead_server(w, verdict))
+		w->problems[w->problem_count++] = (struct problem){*verdict, 0, w->seconds};
 }
 
 static bool same_ip(const struct address *a, const struct address *b)
@@ -314,10 +335,21 @@ static bool next_member(const struct dns_watch *w, uint32_t *cursor, struct memb
 	return false;
 }
 
+/* The resolver is judged by our own name, so a new situation begins with that. */
+static bool next_for_system(struct dns_watch *w, struct member_view *out)
+{
+	struct now now;
+	if (w->system.watch != NULL && w->system.round == w->round && w->system_futile == all_servers_dead(w))
+		return next_member(w, &w->system_next, out);
+	w->system_futile = all_servers_dead(w);
+	body_clock_read(&now);
+	return gossip_member(w->body->gossip, &now, node_key_id(&w->body->keys.public_key), out);
+}
+
 static void ask_system(struct dns_watch *w)
 {
 	struct member_view about;
-	if (resolver_busy(w->resolver) || !next_member(w, &w->system_next, &about))
+	if (resolver_busy(w->resolver) || !next_for_system(w, &about))
 		return;
 	w->system = (struct question){.watch = w, .round = w->round, .about = about};
 	if (!resolver_start(w->resolver, about.name, on_resolved, w))
@@ -433,6 +465,9 @@ static int worst_first(const void *a, const void *b)
 	const struct dns_name *y = &((const struct problem *)b)->name;
 	if (weight[x->verdict] != weight[y->verdict])
 		return weight[y->verdict] - weight[x->verdict];
+	uint32_t x_found = ((const struct problem *)a)->found, y_found = ((const struct problem *)b)->found;
+	if (x_found != y_found) /* A full list changes only for something worse. */
+		return x_found < y_found ? -1 : 1;
 	if (x->node != y->node)
 		return x->node < y->node ? -1 : 1;
 	if (x->kind != y->kind)
@@ -478,6 +513,7 @@ static void publish(struct dns_watch *w)
 		return;
 	memcpy(w->told, value, size);
 	w->told_size = size;
+	w->published = w->seconds;
 	struct input input = {.kind = INPUT_PUBLISH};
 	input.publish.key = text_bytes(FACT_KEY_DNS);
 	input.publish.value = (struct bytes){value, size};
@@ -499,6 +535,17 @@ static void ask_next(struct dns_watch *w)
 	ask(w, server, DNS_REVERSE, &about);
 }
 
+static uint32_t system_interval(const struct dns_watch *w)
+{
+	if (w->system_futile && all_servers_dead(w))
+		return SYSTEM_FUTILE;
+	for (uint32_t i = 0; i < w->problem_count; i++) { /* Many clusters never put their names into DNS. */
+		if (w->problems[i].name.verdict != DNS_NOT_FOUND || w->seconds - w->published < QUICK_S)
+			return SYSTEM_EVERY;
+	}
+	return SYSTEM_CALM;
+}
+
 static void observe(struct dns_watch *w, uint32_t pace)
 {
 	if (w->seconds % RESOLV_EVERY == 0 && resolv_changed(w))
@@ -506,7 +553,7 @@ static void observe(struct dns_watch *w, uint32_t pace)
 	bool quick = w->seconds - w->since < QUICK_S;
 	if (quick || w->seconds % CALM_S == 0)
 		ask_next(w);
-	if (w->seconds % (quick || w->problem_count > 0 ? SYSTEM_EVERY : SYSTEM_CALM) == 0)
+	if (w->seconds % (quick ? SYSTEM_EVERY : system_interval(w)) == 0)
 		ask_system(w);
 	if (w->seconds % (PUBLISH_EVERY * pace) == PUBLISH_EVERY - 1)
 		publish(w);

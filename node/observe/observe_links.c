@@ -4,10 +4,12 @@
 
 #include "node/body_clock.h"
 #include "node/net/knock.h"
+#include "node/observe/observer.h"
 #include "node/rounds.h"
 #include "proto/text.h"
 
 #define LOOK_EVERY 3000 /* ms */
+#define ROUTINE_TURNS 4
 #define PATIENCE (2 * SECOND) /* a SYN is sent again after one */
 #define DOUBTFUL_MAX 32       /* who of a thousand are shut out all at once need not be listed all */
 #define STALL_MEMORY (15 * SECOND) /* A stalled stream times out, and is dialled again, every few seconds. */
@@ -166,8 +168,10 @@ static uint32_t look(void *context)
 		begin_behind_us(w, &now);
 	forget_unreachable(w, &now);
 	bool again = w->turn++ % 2 == 1; /* every other turn is for the doubtful */
+	/* In a larger cluster, each member is still checked by some other one every few seconds. */
+	bool routine = status.members_total <= OBSERVER_FEW || w->turn % ROUTINE_TURNS == 1;
 	if ((again && next_member(w, &now, true, &w->doubtful_next, &m)) ||
-	    next_member(w, &now, false, &w->member_next, &m))
+	    (routine && next_member(w, &now, false, &w->member_next, &m)))
 		look_at(w, &m);
 	return LOOK_EVERY;
 }

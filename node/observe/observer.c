@@ -15,6 +15,7 @@
 #include "node/store/store.h"
 
 #define PACE_MEMBERS 50 /* up to twice so many, everybody speaks as often as there is news */
+#define MINOR_GAP 600 /* s, at least, between minor updates in a cluster above OBSERVER_FEW */
 #define BEAT 1000 /* ms */
 #define USAGE_EVERY 30 /* s */
 #define STEP_LASTS 150 /* s: in a larger cluster a single step is told if it is no passing one */
@@ -134,11 +135,18 @@ static void look_at_usage(struct observer *o)
 	o->usage = usage;
 }
 
-static void say_usage(struct observer *o, uint32_t pace)
+/* Every member receives and verifies every update, which would otherwise be most of an idle daemon's work. */
+static bool minor_update_due(const struct observer *o, uint32_t last, uint32_t members)
+{
+	uint32_t age = o->seconds - last;
+	return members <= OBSERVER_FEW || (age >= MINOR_GAP && age >= STEP_LASTS * observer_pace(members));
+}
+
+static void say_usage(struct observer *o, uint32_t members)
 {
 	uint8_t value[FACT_VALUE_ROOM];
 	look_at_usage(o);
-	bool lasts = pace == 1 || o->seconds - o->usage_told_at >= STEP_LASTS * pace;
+	bool lasts = minor_update_due(o, o->usage_told_at, members);
 	bool same = memcmp(&o->usage, &o->usage_told, sizeof o->usage) == 0;
 	if (o->usage_seen && (same || (!lasts && !usage_moved(&o->usage_told, &o->usage))))
 		return;
@@ -161,8 +169,9 @@ static bool worth_telling(const struct clock_fact *told, const struct clock_fact
 	return peers_differ(told, fresh) || rate >= RATE_NEWS || -rate >= RATE_NEWS;
 }
 
-static void say_time(struct observer *o, const struct now *now, uint32_t pace)
+static void say_time(struct observer *o, const struct now *now, uint32_t members)
 {
+	uint32_t pace = observer_pace(members);
 	uint8_t value[FACT_VALUE_ROOM];
 	clock_watch_fact(&o->watch, &o->seen);
 	if (o->seen.unknown)
@@ -173,6 +182,8 @@ static void say_time(struct observer *o, const struct now *now, uint32_t pace)
 	bool jumped = peers_moved(&o->told, &fresh) >= JUMP;
 	bool turn = pace == 1 || jumped || o->usage_at == o->seconds; /* together: one signature for both (vouch.c) */
 	bool due = turn && o->seconds - o->time_at >= (jumped ? TIME_EVERY : TELL_GAP) * pace;
+	bool minor = peers_moved(&o->told, &fresh) == 0 && fresh.peer_count <= o->told.peer_count;
+	due = due && (!minor || minor_update_due(o, o->time_at, members));
 	if (!urgent && !(due && worth_telling(&o->told, &fresh)))
 		return;
 	o->told = fresh;
@@ -190,12 +201,12 @@ static void observe(struct observer *o, const struct now *now, uint32_t members)
 		introduce(o);
 	if (!o->usage_seen || o->seconds - o->usage_at >= USAGE_EVERY * pace) { /* by what the cluster is now, not was */
 		o->usage_at = o->seconds;
-		say_usage(o, pace);
+		say_usage(o, members);
 		o->usage_seen = true;
 	}
 	bool look = o->seconds % (TIME_EVERY * pace) == 0 || o->usage_at == o->seconds; /* it compares all clocks */
 	if (o->seconds >= TIME_FIRST && look)
-		say_time(o, now, pace);
+		say_time(o, now, members);
 	if (pace > 1 && o->usage_at == o->seconds)
 		checkup_turn(o->body->checkup, now, members);
 	o->seconds++;

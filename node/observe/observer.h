@@ -26,6 +26,8 @@ void observer_destroy(struct observer *observer);
 
 /* How many times longer than in a small cluster anybody waits between two facts that wander. */
 uint32_t observer_pace(uint32_t members);
+/* Above this many members, minor updates and routine checks of links are rarer. */
+#define OBSERVER_FEW 16
 
 /* As last observed (finer than what was told); NULL: not yet. */
 const struct usage_fact *observer_usage(const struct observer *observer);
