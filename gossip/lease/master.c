@@ -6,6 +6,7 @@
 #define UNCOMMITTED_MAX 192
 #define UNCOMMITTED_BYTES_MAX (512 * 1024)
 #define APPENDS_IN_FLIGHT 6
+#define GROUP_COMMIT_FROM 3 /* uncommitted entries */
 #define RETRY_FIRST (30 * MILLISECOND)
 #define GAP_RETRY (4 * MILLISECOND)
 #define COMMIT_NOTICE (10 * MILLISECOND)
@@ -157,9 +158,17 @@ static uint32_t appends_in_flight(const struct gossip *g)
 	return count;
 }
 
+/* Every round costs each voter a sync, so with many writers new entries wait for the round under way and go together. */
+static bool collects_entries(const struct gossip *g)
+{
+	const struct round *newest = &g->lease.rounds[g->lease.round_number % ROUNDS_MAX];
+	return g->log.last - g->log.commit >= GROUP_COMMIT_FROM && newest->append && !newest->complete &&
+	       !g->settings.early_replies_off; /* Stored simulator runs predate this rule too. */
+}
+
 static void round_for_entries(struct gossip *g)
 {
-	if (appends_in_flight(g) < APPENDS_IN_FLIGHT)
+	if (!collects_entries(g) && appends_in_flight(g) < APPENDS_IN_FLIGHT)
 		master_round(g);
 	else
 		g->lease.append_waits = true;

@@ -337,13 +337,15 @@ static bool enqueue(struct store *s, struct job *job)
 	if (job->size > s->largest_bytes)
 		s->largest_bytes = job->size;
 	bool room = s->jobs < QUEUE_JOBS_MAX && s->bytes + job->size <= QUEUE_BYTES_MAX + s->largest_bytes;
+	bool urgent = !job->lazy || s->queue.head == NULL; /* Otherwise the thread's timer is set already. */
 	if (room) {
 		list_append(&s->queue, job);
 		s->jobs++;
 		s->bytes += job->size;
-		pthread_cond_signal(&s->changed);
 	}
 	pthread_mutex_unlock(&s->lock);
+	if (room && urgent)
+		pthread_cond_signal(&s->changed);
 	return room;
 }
 
