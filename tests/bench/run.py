@@ -17,6 +17,8 @@ from disk_copy import disk_copy  # noqa: E402
 from drbd_bench import drbd  # noqa: E402
 from handover import handover  # noqa: E402
 from predictions import check  # noqa: E402
+from peers.compare import compare  # noqa: E402
+from stability import stability  # noqa: E402
 from probe import cpu_s, rss_mb, said  # noqa: E402
 from report import LINES, figure, talk  # noqa: E402
 from scale import bootstrap, loss, scale200, scale300, scale600, scale1000, storm, watch  # noqa: E402
@@ -42,7 +44,7 @@ def kill_trial(s):
     old = s.master()
     writer = s.other(old)
     start = time.monotonic()
-    s[old].kill()
+    s[old].crash()
     took = s.served(writer, start)
     s[old].start()
     return took
@@ -77,7 +79,7 @@ def failover():
         for profile, target in (("default", 1.7), ("lan", 0.75)):
             with Swarm(n, profile=profile) as s:
                 for metric, trial, count, limit in (
-                        ("SIGKILL of the master to a put through another, s", kill_trial, pick(9, 15), target),
+                        ("SIGKILL of the master to a put through another, s", kill_trial, pick(9, 15), 0.05),
                         ("link cut of the master to a put through another, s", cut_trial, pick(5, 15), target),
                         ("longest put around a clean stop of the master, s", stop_trial, pick(5, 10), 0.05)):
                     took = []
@@ -105,7 +107,7 @@ def death_trial(s, how):
     victim = random.choice([i for i in s.nodes if i != s.master()])
     since = time.time()
     if how == "kill":
-        s[victim].kill()
+        s[victim].crash()
     else:
         s.network.isolate(victim)
     took = known_to_all(s, victim, since)
@@ -136,7 +138,7 @@ def death():
             time.sleep(60)
             suspected = sum(len(said(node, {"SUSPECT", "UNREACHABLE"}, since)) for node in s)
             figure("death", n, "default", "suspicions in an idle minute", [suspected], 0)
-            for how, name, target in (("kill", "SIGKILL", 2.0), ("cut", "link cut", 6.0)):
+            for how, name, target in (("kill", "SIGKILL", 0.3), ("cut", "link cut", 6.0)):
                 took = [death_trial(s, how) for _ in range(pick(5, 10))]
                 figure("death", n, "default", f"{name} of a member until all know, s", took, target)
             for seconds in (1, 2, 5):
@@ -201,22 +203,7 @@ def footprint():
 
 
 def idle():
-    """Both cores busy with other work: the master must stay."""
-    seconds = pick(60, 600)
-    for profile in ("default", "lan"):
-        with Swarm(3, profile=profile) as s:
-            s.settle(3)
-            epoch = s.agree()
-            busy = [subprocess.Popen([sys.executable, "-c", "while True: pass"])
-                    for _ in range(os.cpu_count() or 2)]
-            try:
-                time.sleep(seconds)
-            finally:
-                for process in busy:
-                    process.kill()
-                    process.wait()
-            changes = s[1].status()["master"]["epoch"] - epoch[1]
-            figure("idle", 3, profile, f"changes of master in {seconds} s with all cores loaded", [changes], 0)
+    stability(pick(60, 600), add_load="--no-load" not in sys.argv)
 
 
 def simulator():
@@ -276,18 +263,13 @@ WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale100
 
 
 def peers():
-    folder = os.path.join(HERE, "peers")
-    for name in ("serf", "etcd", "corosync", "keepalived"):
-        talk(f"--- {name}")
-        done = subprocess.run([sys.executable, os.path.join(folder, f"{name}.py")] + (["--long"] if LONG else []),
-                              timeout=3600)
-        if done.returncode:
-            talk(f"{name} could not be measured")
+    compare(put_client(), pick(3, 9), write="--write" in sys.argv)
 
 
 def main():
     words = [w for w in sys.argv[1:] if not w.startswith("--")]
-    benches = BENCHES | WORD_ONLY
+    words += ["peers"] * ("--peers" in sys.argv)
+    benches = BENCHES | WORD_ONLY | {"peers": peers}
     unknown = [w for w in words if w not in benches]
     if unknown:
         sys.exit(f"unknown bench: {' '.join(unknown)}; there are: {' '.join(benches)}")
@@ -300,8 +282,6 @@ def main():
         except Exception as error:  # the other figures are still worth having
             failed.append(name)
             talk(f"{name} could not be measured: {type(error).__name__}: {error}")
-    if "--peers" in sys.argv:
-        peers()
     missed = [line for line in LINES if line["ok"] is False]
     talk(f"{len(LINES)} figures, {len(missed)} off target, {len(failed)} benches failed")
     return 1 if failed else 0

@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
-"""keepalived (VRRP by unicast, advert 1 s): the master's death until a backup is master."""
-import os
+"""keepalived: VRRP by unicast, with an advertisement every second."""
 import signal
-import time
+import uuid
 
-from peer import LONG, Peers, figure, lab
+from peers.peer import System
+from swarm import wait_for
 
 CONFIG = """vrrp_instance bench {{
   state BACKUP
@@ -23,58 +22,26 @@ CONFIG = """vrrp_instance bench {{
 """
 
 
-def command(peers, i):
-    others = "\n".join(f"    {peers.network.ip(k)}" for k in range(1, peers.count + 1) if k != i)
-    with open(f"{peers.folder}/{i}.conf", "w") as out:
-        out.write(CONFIG.format(priority=210 - 10 * i, own=peers.network.ip(i), others=others))
-    return ["keepalived", "-n", "-l", "-D", "-P", "-f", f"{peers.folder}/{i}.conf",
-            "-p", f"{peers.folder}/{i}.pid", "-r", f"{peers.folder}/{i}v.pid"]
+class Keepalived(System):
+    def command(self, i):
+        others = "\n".join(f"    {self.network.ip(k)}" for k in self.others(i))
+        stem = f"{self.folder}/{uuid.uuid4()}"  # A killed process leaves its pid files behind.
+        with open(f"{stem}.conf", "w") as out:
+            out.write(CONFIG.format(priority=200 - 10 * self.machines.index(i), own=self.network.ip(i), others=others))
+        return ["keepalived", "-n", "-l", "-D", "-P", "-f", f"{stem}.conf", "-p", f"{stem}.pid", "-r", f"{stem}.vrrp"]
 
+    def kill(self, i):
+        """Both processes: either would otherwise act for the other."""
+        self.signal_all(i, signal.SIGSTOP)
+        self.signal_all(i, signal.SIGKILL)
 
-def children(pid):
-    with open(f"/proc/{pid}/task/{pid}/children") as listed:
-        return [int(child) for child in listed.read().split()]
+    def leader(self):
+        return self.machines[0]
 
+    def whole(self):
+        is_master = {i: "MASTER" in line for _, i, line in self.log.lines if "Entering" in line}
+        return [i for i in is_master if is_master[i]] == [self.leader()]
 
-def crash(peers, i):
-    """The parent first stopped, so that it cannot clean up, then all of it."""
-    parent = peers.processes[i].pid
-    os.kill(parent, signal.SIGSTOP)
-    for pid in children(parent) + [parent]:
-        os.kill(pid, signal.SIGKILL)
-    peers.processes[i].wait()
-    for suffix in ("", "v"):
-        if os.path.exists(f"{peers.folder}/{i}{suffix}.pid"):
-            os.unlink(f"{peers.folder}/{i}{suffix}.pid")
-
-
-def entered(line):
-    return "Entering MASTER STATE" in line
-
-
-def death(peers, how):
-    start = time.monotonic()
-    crash(peers, 1) if how == "SIGKILL" else peers.processes[1].terminate()
-    took = peers.seen_by({2}, start, entered, 20)
-    if how != "SIGKILL":
-        peers.processes[1].wait()
-    back = time.monotonic()
-    peers.start(1)
-    peers.seen_by({1}, back, entered, 30)
-    time.sleep(3)
-    return took
-
-
-lab.enter(3600)
-network = Peers("keepalived", 3, command)
-begun = time.monotonic()
-for k in (1, 2, 3):
-    network.start(k)
-network.seen_by({1}, begun, entered, 30)
-time.sleep(3)
-for cause, name in (("SIGKILL", "SIGKILL of the master until a backup is master, s"),
-                    ("SIGTERM", "clean stop of the master until a backup is master, s")):
-    figure("keepalived", 3, "", name, [death(network, cause) for _ in range(12 if LONG else 5)])
-for k in (1, 2, 3):
-    crash(network, k)
-network.close()
+    def replaced_at(self, old, since):
+        return min(wait_for(lambda: [at for at, i, line in self.log.since(since)
+                                     if i != old and "Entering MASTER" in line], "a backup takes over"))
