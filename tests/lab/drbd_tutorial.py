@@ -1,0 +1,222 @@
+"""The commands of docs/drbd.md on two whole Debian hosts and a witness, followed by a power cut.
+
+    web   writes all the time, migrates to b, and must come back on a with every completed write
+    win   has UEFI variables and a TPM, which must come back too
+    db    writes on b after its replication was cut, so a must refuse it
+    old   migrates on a classic stack
+"""
+import base64
+import subprocess
+import tempfile
+from pathlib import Path
+
+from case import case
+from machines_real import running
+from site_of import expect, wait_for
+from uefi_tpm import UNUSED_BLOCK, VARIABLES, endorsement_key, prepare_host
+
+NEEDS_WHOLE_IMAGE = True
+TUTORIAL = Path(__file__).resolve().parents[2] / "docs" / "drbd.md"
+VIRSH = "virsh -q -c qemu:///system"
+FOUND, COMPLETED = 0x9000, 0x9002  # where the guest keeps the counter that it booted with, and its last write
+WRITER = bytes.fromhex(
+    "31c0 8ed8 8ec0 fb"     # ds = es = 0; enable interrupts
+    "bb0080 b90200 b600"    # the buffer is at 0x8000, and the counter in the second sector
+    "b80102 cd13"           # read it
+    "8b07 a30090"           # store it at FOUND
+    "ff07 b80103 cd13"      # loop: increment and write it
+    "72f7"                  # after an error, loop
+    "8b07 a30290"           # store it at COMPLETED
+    "f4f4f4f4 ebec"         # wait for four timer ticks; loop
+).ljust(510, b"\0") + b"\x55\xaa" + bytes(512)
+
+
+def essaim(site, words):
+    return site.essaim("c", words + " --timeout 120s", limit=600)
+
+
+def tutorial(site, start):
+    """Runs the page's first command that starts so, with sizes that fit the lab."""
+    line = next(line for line in TUTORIAL.read_text().splitlines() if line.startswith(f"    essaim {start}"))
+    site["a"].sh(line.replace("20G", "1M").replace("2G", "16M") + " --timeout 120s", limit=600)
+
+
+def counter(host, guest, address):
+    return int(host.sh(f"{VIRSH} qemu-monitor-command {guest} --hmp 'xp /1hu {address}'", limit=120).split()[-1])
+
+
+def await_writes(host, guest):
+    before = counter(host, guest, COMPLETED)
+    wait_for(lambda: counter(host, guest, COMPLETED) > before + 3, f"{guest} writes on {host.name}", limit=300, step=3)
+
+
+def resource(host, volume):
+    return host.sh(f"readlink /dev/essaim/mirror/{volume}").strip().replace("/dev/drbd", "essaim-")
+
+
+def await_roles(host, volume, roles):
+    wait_for(lambda: host.sh(f"drbdadm role {resource(host, volume)}").strip() == roles, f"{volume} is {roles}", step=2)
+
+
+def await_machines(site, names, **wanted):
+    def reached():
+        rows = site.essaim("c", "vm list", check=False).get("vms", [])
+        return set(names) <= {vm["name"] for vm in rows if wanted.items() <= vm.items()}
+    wait_for(reached, f"{names}: {wanted}", limit=400, step=3)
+
+
+def prepare(host):
+    prepare_host(host)
+    host.sh("ln -sf /dev/null /etc/udev/rules.d/99-nfs.rules")  # Its helper can stall udev at the next boot.
+    host.put("/root/writer.raw", WRITER)
+    host.sh("vgcreate -q vg0 /dev/vdb", limit=120)
+
+
+def form(site):
+    site.start_daemon("c")
+    site.essaim("a", "init a --profile default")
+    for name, option in (("b", ""), ("c", "--witness")):
+        token = site.essaim("a", f"token create {option}")["token"]
+        site.essaim(name, f"join {site.address('a')} --token {token} {option}", limit=120)
+    wait_for(lambda: site.whole() and site.status("c").get("level", 0) >= 5, "the cluster is at level 5", step=2)
+    wait_for(lambda: [node["libvirt"] for node in essaim(site, "vm list")["nodes"]].count("seen") == 2,
+             "both hosts report their libvirt", step=2)
+    essaim(site, "storage add fast --type lvm --vg vg0 --nodes a,b")
+
+
+def start_web(site):
+    a = site["a"]
+    tutorial(site, "storage add mirror")
+    tutorial(site, "vm create web")
+    a.sh(f"drbdadm primary {resource(a, 'web')} && dd if=/root/writer.raw of=/dev/essaim/mirror/web conv=fsync")
+    tutorial(site, "vm set web")
+    tutorial(site, "vm start web")
+    await_writes(a, "web")
+
+
+def migrate_web(site):
+    tutorial(site, "vm migrate web")
+    await_writes(site["b"], "web")
+    expect(counter(site["b"], "web", FOUND) == 0, "the guest did not boot again")
+    await_roles(site["b"], "web", "Primary/Secondary")
+    wait_for(lambda: not any("allow-two-primaries" in site[name].sh(f"drbdsetup show {resource(site[name], 'web')}")
+                             for name in "ab"), "both hosts forbid two primaries", step=2)
+
+
+def cut_link_while_migrating(site):
+    a, b = site["a"], site["b"]
+    essaim(site, "vm migrate web --to a --limit-rate 1K --detach")
+    wait_for(lambda: "web" in running(a), "the transfer has begun", limit=300, step=2)
+    a.sh(f"drbdadm disconnect --force {resource(a, 'web')}")
+    await_roles(a, "web", "Secondary/Primary")
+    await_writes(b, "web")
+    expect(running(a) == [] and counter(b, "web", FOUND) == 0, "the guest runs on, on its source")
+
+
+def migrate_on_classic_stack(site):
+    essaim(site, "drbd create r0 --legacy-stack --nodes a,b --on fast --size 8M")
+    essaim(site, "vm create old --memory 16M --disk 4M@r0 --image /root/writer.raw --node a")
+    site.refused("c", "vm set old --ha restart", "needs a fence")
+    essaim(site, "vm start old")
+    await_writes(site["a"], "old")
+    essaim(site, "vm migrate old --to b")
+    await_writes(site["b"], "old")
+    expect(counter(site["b"], "old", FOUND) == 0, "the guest did not boot again")
+    essaim(site, "vm stop old")
+
+
+def start_db(site):
+    essaim(site, "vm create db --memory 16M --disk 1M@mirror --image /root/writer.raw --node a")
+    essaim(site, "vm start db")
+    essaim(site, "vm stop db")
+    await_roles(site["a"], "db", "Secondary/Secondary")
+    essaim(site, "vm start db --on b")
+    essaim(site, "vm set db --ha restart")
+
+
+def move_onto_mirror(site):
+    a, b = site["a"], site["b"]
+    essaim(site, "vm create local --memory 16M --disk 4M@fast --image /root/writer.raw --node a")
+    essaim(site, "vm start local")
+    await_writes(a, "local")
+    essaim(site, "vm migrate local --to b --storage fast=mirror")
+    await_writes(b, "local")
+    expect("cache='writethrough'" in b.sh(f"{VIRSH} dumpxml local", limit=120), "the disk has DRBD's cache mode")
+    essaim(site, "volume extend mirror/local 6M")
+    expect(str(6 << 20) in b.sh(f"{VIRSH} domblkinfo local vda | grep Capacity", limit=120), "the guest has the size")
+    expect("(machine local): equal" in essaim(site, "drbd verify mirror/local")["text"], "the copies are equal")
+    for words in ("vm stop local", "vm undefine local", "volume remove mirror/local"):
+        essaim(site, words)
+
+
+def create_win(site):
+    """The TPM is manufactured here, because that takes minutes under emulation."""
+    b = site["b"]
+    essaim(site, "vm create win --firmware uefi --tpm --memory 128M --disk 1M@mirror --node b")
+    uuid = b.sh(f"{VIRSH} domuuid win", limit=120).strip()
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["swtpm_setup", "--tpm2", "--tpmstate", folder, "--createek"], check=True, capture_output=True)
+        b.put(f"/var/lib/libvirt/swtpm/{uuid}/tpm2/tpm2-00.permall", Path(folder, "tpm2-00.permall").read_bytes())
+    essaim(site, "vm set win --ha restart")
+
+
+def start_win(site):
+    def started():
+        """libvirt gives swtpm one second to come up, which an emulated host can miss."""
+        status, said = b.try_("essaim vm start win --timeout 120s 2>&1", limit=600)
+        expect(status == 0 or "swtpm" in said, said)
+        return status == 0
+    b = site["b"]
+    wait_for(started, "win starts", limit=300)
+    b.sh(f"{VIRSH} suspend win", limit=120)
+    b.sh(f"printf wwwwwwwwwwww | dd of={VARIABLES} bs=4096 seek={UNUSED_BLOCK} conv=notrunc,nocreat")
+    encoded = base64.b64encode(b"w" * 9).decode()
+    wait_for(lambda: b.try_(f"grep -qaF {encoded} /dev/essaim/mirror/state-*")[0] == 0,
+             "the changed variables are replicated while the machine runs", step=2)
+
+
+def cut_power(site):
+    a, b = site["a"], site["b"]
+    await_machines(site, ["web", "win", "db"], ha="restart", node="b")
+    a.sh(f"drbdadm disconnect --force {resource(a, 'db')}")
+    await_writes(b, "db")
+    key, completed = endorsement_key(b), counter(b, "web", COMPLETED)
+    b.power_off()
+    await_machines(site, ["web", "win"], state="running", node="a")
+    a.sh(f"{VIRSH} suspend win", limit=120)
+    await_writes(a, "web")
+    expect(counter(a, "web", FOUND) >= completed > 0, "every completed write is on a")
+    expect(a.try_(f"grep -qaF wwwwwwwwwwww {VARIABLES}")[0] == 0, "a has the UEFI variables")
+    expect(endorsement_key(a) == key, "a has the same TPM")
+    expect(a.sh(f"drbdadm dstate {resource(a, 'db')}").startswith("UpToDate"), "DRBD trusts the stale copy")
+    site.refused("c", "vm start db --on a", "is outdated")
+    expect("db" not in running(a), "the stale copy is not used")
+
+
+def boot_again(site):
+    def healthy():
+        pairs = essaim(site, "drbd list")["resources"]
+        return len(pairs) == 5 and all(pair["verdict"] == "fine" and not pair["outdated"] for pair in pairs)
+    for words in ("vm stop web", "vm stop win", "vm set db --ha no"):
+        essaim(site, words)
+    site["a"].sh(f"drbdadm connect {resource(site['a'], 'db')}")
+    site.boot("b")
+    wait_for(healthy, "b brings everything up, and all copies are current", limit=400, step=3)
+    essaim(site, "vm start old")
+    essaim(site, "vm stop old")
+
+
+def shut_down(site):
+    site["a"].sh("dmesg -C")
+    site["b"].sh("systemctl poweroff --no-block", limit=120)
+    wait_for(lambda: not site["b"].is_on(), "b is off", limit=300)
+    expect(site["a"].sh("dmesg").count("-> TearDown") == 5, "b took each resource down before its network")
+
+
+@case("the drbd tutorial: a writing guest and a UEFI guest with a TPM survive a power cut", lasts=1100)
+def power_cut(new_site):
+    site = new_site(count=3, whole="ab").boot()
+    site.at_once(prepare, "ab")
+    for part in (form, start_web, migrate_web, cut_link_while_migrating, migrate_on_classic_stack, start_db, create_win,
+                 start_win, cut_power, boot_again, move_onto_mirror, shut_down):
+        part(site)
