@@ -13,7 +13,7 @@ def cluster_of_one(machine):
     packages.install(machine)
     machine.sh("systemctl restart essaimd", limit=120)
     wait_for(lambda: machine.try_("essaim version")[0] == 0, "the daemon of the package answers")
-    machine.sh("essaim init a && essaim kv put who a --timeout 30s", limit=60)
+    machine.sh("essaim init a --profile default && essaim kv put who a --timeout 30s", limit=60)
 
 
 def users_of(machine, program):
