@@ -11,7 +11,7 @@ class StackSite(MirrorSite):
     """DRBD runs between a and b. A third machine, if any, only votes."""
 
     def essaim(self, words, on="a", **options):
-        return super().essaim(f"{words} --timeout 120s", on, **{"limit": 900, **options})
+        return super().essaim(words, on, **{"limit": 900, **options})
 
     def accept_partitions(self):
         self.on_both(ACCEPT_PARTITIONS)
