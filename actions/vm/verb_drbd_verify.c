@@ -426,7 +426,9 @@ static void join_lines(struct step_why *why)
 	why->text[0] = '\0';
 	for (const char *at = list.text; *at != '\0'; at += strcspn(at, "\n")) {
 		at += *at == '\n';
-		say(line, sizeof line, "%.*s", (int)strcspn(at, "\t\n"), at);
+		size_t size = strcspn(at, "\t\n");
+		memcpy(line, at, size);
+		line[size] = '\0';
 		say_more(why->text, sizeof why->text, line);
 	}
 }
