@@ -14,6 +14,7 @@ FILE, VOLUME = "/srv/vms/web.raw", "/dev/data/web"
 def prepare_host(host):
     host.sh("mkdir -p /srv/vms")
     prepare(host)
+    host.sh("systemctl set-property --runtime machine.slice CPUWeight=10")  # A doubly emulated guest never idles.
     capabilities = host.sh("virsh -c qemu:///system capabilities", limit=300)
     expect("<model>apparmor</model>" in capabilities, "libvirt uses AppArmor")
 
@@ -62,6 +63,7 @@ def confined(new_site):
     runs_on(site, "a", FILE)
     for name, path, options, boots in (("b", VOLUME, "vms=data", 1), ("a", FILE, "data=vms", 1),
                                        ("b", VOLUME, "vms=data --offline", 2)):
+        wait_for(lambda: is_ready(site), "the reports are current", 300, 3)
         site.essaim("a", f"vm migrate web --to {name} --storage {options} --timeout 120s", limit=900)
         runs_on(site, name, path, boots)
         expect(site[name].sh(f"tail -c +1025 {path} | md5sum") == checksum, f"{name} has the same data")
