@@ -91,7 +91,8 @@ static void limit_queue_delay(struct channel *c)
 	if (delay_us > QUEUE_DELAY_MAX_US && size > SEND_BUFFER_MIN)
 		set_send_buffer(c, size - size / 4);
 	else if (delay_us < QUEUE_DELAY_MAX_US / 2 && size < SEND_BUFFER_MAX &&
-	         (int64_t)info.tcpi_unacked * info.tcpi_snd_mss > size / 2)
+	         (int64_t)info.tcpi_unacked * info.tcpi_snd_mss + info.tcpi_notsent_bytes >
+	             size / 2)
 		set_send_buffer(c, size + SEND_BUFFER_MIN / 2);
 }
 
