@@ -192,7 +192,8 @@ void tunnel_hear(struct tunnel *t, const struct tunnel_message *m)
 {
 	bool opener = t->opener;
 	t->heard_at = tunnel_now();
-	if (m->step == TUNNEL_CLOSED) {
+	/* Without a reason it means success, which needs every piece before it. */
+	if (m->step == TUNNEL_CLOSED && (m->bytes.size > 0 || m->order == t->heard + 1)) {
 		take_closed(t, m->bytes);
 		return;
 	}

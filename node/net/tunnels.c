@@ -9,6 +9,7 @@
 
 #include "node/body_clock.h"
 #include "node/rounds.h"
+#include "proto/text.h"
 
 #define BURST 32 /* pieces in one turn of the loop */
 #define LOOKS_EVERY 5000 /* ms */
@@ -87,7 +88,8 @@ static void take(struct tunnels *ts, node_id from, struct bytes bytes)
 	if (!tunnel_message_decode(bytes, &arena, &m))
 		return;
 	struct tunnel *t = tunnel_of(ts, from, m.number, !m.opener);
-	struct tunnel_message unknown = {.number = m.number, .opener = !m.opener, .step = TUNNEL_CLOSED, .order = 1};
+	struct tunnel_message unknown = {.number = m.number, .opener = !m.opener, .step = TUNNEL_CLOSED, .order = 1,
+	                                 .bytes = text_bytes("the request was lost, or the other daemon has restarted")};
 	if (t != NULL)
 		tunnel_hear(t, &m);
 	else if (m.step == TUNNEL_OPEN && m.opener)

@@ -29,7 +29,7 @@ def between_kinds(new_site):
     wait_for(lambda: site.status("a").get("level", 0) >= 5, "the level is 5")
 
     def essaim(words):
-        return site.essaim("a", words, limit=300)
+        return site.essaim("a", f"--timeout 2m {words}", limit=300)
 
     def expect_data(machine, path):
         expect(machine.sh(f"md5sum <{path}") == a.sh("cat /run/sum"), f"{path} on {machine.name} differs")

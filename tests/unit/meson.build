@@ -85,6 +85,7 @@ unit_tests = {
   'lease_guards': {'sources': ['test_lease_guards.c', 'alone.c', 'peers.c'], 'deps': [gossip]},
   'ledger_guards': {'sources': ['test_ledger_guards.c', 'alone.c', 'peers.c'], 'deps': [gossip]},
   'engine_guards': {'sources': ['test_engine_guards.c', 'alone_engine.c'], 'deps': [actions]},
+  'tunnel': {'sources': ['test_tunnel.c'], 'deps': [node]},
 }
 
 # A core reserves far more memory than it touches: do not make the allocator write into all of it.
