@@ -3,7 +3,7 @@ from case import case
 from site_of import expect, wait_for
 
 PREPARE = """set -e
-modprobe dm_thin_pool; mkdir -p /srv/files
+modprobe dm_thin_pool; mkdir -p /srv/files; mount -t tmpfs -o size=16m tmpfs /srv/files
 yes old data | head -c 1048576 >/run/old
 for i in $(seq 48); do cat /run/old; done | dd of=/dev/vda bs=1M conv=fsync
 pvcreate -q /dev/vda; vgcreate -q vg0 /dev/vda
