@@ -172,7 +172,8 @@ static void a_report_ends_the_operation(void **state)
 		hear(is("other-sender") ? SELF : OTHER, &m);
 		assert_only_in("right", outcome() == OPERATION_DONE);
 		assert_only_in("refused waiting", strcmp(a->progress.waits, "not now") == 0);
-		assert_only_in("right refused waiting", !strstr(a->progress.waits, "is asked how far"));
+		assert_only_in("right refused waiting",
+		               !strstr(a->progress.waits, "is asked how far"));
 	}
 }
 
