@@ -123,9 +123,12 @@ static void show_merge(const json_t *merge)
 	if (json_truth(merge, "possible"))
 		show_field("--merge",
 		           "keeps the changes of both sides, and shuts down the machines of both");
-	for (const char *why = json_text(merge, "why"); *(why += strspn(why, "\n")) != '\0';
-	     why += strcspn(why, "\n"))
-		show_field("--merge", "%.*s", (int)strcspn(why, "\n"), why);
+	char reasons[2048];
+	snprintf(reasons, sizeof reasons, "%s", json_text(merge, "why"));
+	for (char *rest = reasons, *why; (why = strsep(&rest, "\n")) != NULL;) {
+		if (*why != '\0')
+			show_field("--merge", "%s", why);
+	}
 }
 
 static void show_unfinished(const char *name, const json_t *recovery)
