@@ -11,7 +11,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const char *text = (const char *)data,
-		   *end = size > 0 ? memmem(data, size, "\n\n", 2) : NULL;
+		   *end = data != NULL ? memmem(data, size, "\n\n", 2) : NULL;
 	char *copy = end != NULL ? strndup(text, (size_t)(end - text)) : NULL;
 	struct error error = {""};
 	struct api_head head;
