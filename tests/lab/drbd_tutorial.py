@@ -215,7 +215,10 @@ def shut_down(site):
 
 @case("the drbd tutorial: a writing guest and a UEFI guest with a TPM survive a power cut", lasts=1100)
 def power_cut(new_site):
-    site = new_site(count=3, whole="ab").boot()
+    site = new_site(count=3, whole="ab")
+    # The image has no journal, and b must boot again after its power cut.
+    subprocess.run(["tune2fs", "-j", site["b"].disks[0]], check=True, capture_output=True)
+    site.boot()
     site.at_once(prepare, "ab")
     for part in (form, start_web, migrate_web, cut_link_while_migrating, migrate_on_classic_stack, start_db, create_win,
                  start_win, cut_power, boot_again, move_onto_mirror, shut_down):
