@@ -141,6 +141,17 @@ const struct verb verb_drbd_resynced = {
 
 /* ---- use-copy ---- */
 
+static bool reports_drbd(const struct engine_view *view, node_id node)
+{
+	_Alignas(16) uint8_t memory[8192];
+	struct arena arena = {memory, sizeof memory, 0};
+	struct drbd_head head;
+	struct fact_view fact;
+	return view->fact(view->context, node, text_bytes(FACT_KEY_DRBD), &fact) &&
+	       fact.value.data != NULL && drbd_head_decode(fact.value, &arena, &head) &&
+	       head.state == INVENTORY_SEEN;
+}
+
 static bool other_copy_is_away(const struct engine_view *view, const struct copy *copy,
                                struct step_why *why)
 {
@@ -148,6 +159,13 @@ static bool other_copy_is_away(const struct engine_view *view, const struct copy
 	if (!drbd_member(view, &copy->row, 1 - copy->side, &peer) ||
 	    (peer.state != REACHABLE && peer.state != SUSPECT))
 		return true;
+	if (!reports_drbd(view, peer.id)) {
+		verdict_why(why, STEP_FAILED,
+		            "'%s' answers but does not report its copy: repair DRBD there, or "
+		            "switch it off",
+		            peer.name);
+		return false;
+	}
 	struct drbd_local there = drbd_local_of(drbd_reported(view, peer.id, copy->row.name));
 	if (there.disk < DRBD_DISK_CONSISTENT && !there.primary)
 		return true;

@@ -164,6 +164,18 @@ static void only_a_later_resync_clears_a_mark(void **state)
 	assert_string_equal(objections(B, false), "");
 }
 
+static void an_unreported_copy_is_not_taken_for_lost(void **state)
+{
+	struct arguments arguments = {0};
+	struct operation_plan plan = {0};
+	const struct plan_context context = {.view = committed(), .arguments = &arguments};
+	arguments_add(&arguments, "name", "r0");
+	arguments_add(&arguments, "node", "b");
+	arguments_add(&arguments, "confirm", "r0");
+	assert_true(verb_drbd_use_copy.plan(&context, &plan, &why) < 0);
+	assert_non_null(strstr(why.text, "does not report"));
+}
+
 static void a_running_machine_is_armed_only_with_its_state_volume(void **state)
 {
 	machine.definition =
@@ -259,6 +271,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test_setup(a_machine_runs_only_on_a_current_copy, per_disk),
 	    cmocka_unit_test_setup(only_a_later_resync_clears_a_mark, per_disk),
+	    cmocka_unit_test_setup(an_unreported_copy_is_not_taken_for_lost, per_disk),
 	    cmocka_unit_test_setup(a_running_machine_is_armed_only_with_its_state_volume, per_disk),
 	    cmocka_unit_test_setup(a_starting_daemon_ends_two_primaries_after_the_migration,
 	                           per_disk),
