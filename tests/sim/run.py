@@ -2,9 +2,9 @@
 """Stored seeds, each twice, a stored sweep that must meet every situation, a sweep of fresh seeds.
 
 run.py SIM_BINARY [--seconds N] [--first SEED] [--seeds N]: ends after 2,000 seeds or 30 s of CPU time,
-whichever comes first; each seed is run twice and the hashes compared. The first fresh seed comes from the time, and a
-failure prints the command that replays it. With a number of seconds (also from ESSAIM_SWEEP_SECONDS) it sweeps for that
-long, and adds the accidents of more than 200 nodes.
+whichever comes first; each seed is run twice and the hashes compared. These seeds are always the same, so that a commit
+has one result. With a number of seconds (also from ESSAIM_SWEEP_SECONDS) it searches new seeds, chosen by the time, for
+that long, and adds the accidents of more than 200 nodes.
 """
 import argparse
 import collections
@@ -146,7 +146,7 @@ def main():
     options = parser.parse_args()
     long = options.seconds is not None
     options.seconds = options.seconds or ORDINARY
-    options.first = options.first or int(time.time()) * 100
+    options.first = options.first or (int(time.time()) * 100 if long else 1000)
     options.seeds = options.seeds or (10**9 if long else 2000)
     passed = failed = 0
 
