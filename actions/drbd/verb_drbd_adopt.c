@@ -195,6 +195,8 @@ static int plan_forget(const struct plan_context *context, struct operation_plan
 	if (r < 0)
 		return r;
 	say(out->subject, sizeof out->subject, "%s", name);
+	out->target_count = 1;
+	out->targets[0] = view_anybody(context->view, context->from);
 	say(out->told, sizeof out->told, "stop managing '%s', and leave it as it is", name);
 	if (row.kind != DRBD_CLASSIC)
 		verdict_why(why, STEP_FAILED, "it belongs to a volume: essaim volume remove %s/%s",
@@ -220,6 +222,10 @@ static bool rows_forget(const struct step_context *context, enum operation_state
 	return drbd_change(out, &row, true, version);
 }
 
+/* Hooks run only around steps. */
+static const struct verb_step forget_step = {
+    .name = "forget the resource", .harmless = true, .cancellable = true};
+
 const struct verb verb_drbd_forget = {
     .noun = "drbd",
     .verb = "forget",
@@ -227,6 +233,8 @@ const struct verb verb_drbd_forget = {
     .level = DRBD_LEVEL,
     .arguments = arguments,
     .argument_count = 1,
+    .steps = &forget_step,
+    .step_count = 1,
     .plan = plan_forget,
     .rows = rows_forget,
 };

@@ -345,6 +345,8 @@ static int plan_abandon(const struct plan_context *context, struct operation_pla
 	if (r < 0)
 		return r;
 	say(out->subject, sizeof out->subject, "%s", name);
+	out->target_count = 1;
+	out->targets[0] = view_anybody(context->view, context->from);
 	say(out->told, sizeof out->told, "give up the recovery of '%s', and keep its undo copy",
 	    name);
 	if (row.recovery == 0)
@@ -364,6 +366,10 @@ static bool rows_abandon(const struct step_context *context, enum operation_stat
 	return state != OPERATION_DONE || mark_row(context, false, out);
 }
 
+/* Hooks run only around steps. */
+static const struct verb_step abandon_step = {
+    .name = "give up the recovery", .harmless = true, .cancellable = true};
+
 const struct verb verb_drbd_abandon = {
     .noun = "drbd",
     .verb = "abandon",
@@ -371,6 +377,8 @@ const struct verb verb_drbd_abandon = {
     .level = DRBD_LEVEL,
     .arguments = arguments,
     .argument_count = 2,
+    .steps = &abandon_step,
+    .step_count = 1,
     .plan = plan_abandon,
     .rows = rows_abandon,
 };
