@@ -351,7 +351,8 @@ static void a_master_bounds_what_is_uncommitted(void **state)
 		while (taken < 300 && master_propose(g, &c) != 0)
 			taken++;
 		assert_int_equal(taken, is("large") ? 9 : 192);
-		assert_int_equal(g->lease.round_number, round + 6);
+		/* From the third on, entries wait for the round under way. */
+		assert_int_equal(g->lease.round_number, round + 2);
 	}
 }
 
