@@ -8,6 +8,7 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/view_names.h"
 #include "proto/drbd_row.h"
+#include "proto/value.h"
 
 #define PORT_MIN 1024
 #define PORT_MAX (UINT16_MAX + 1 - DRBD_SLOTS)
@@ -63,9 +64,8 @@ static int take_link(const struct arguments *arguments, struct storage_row *out,
 	const char *network = arguments_get(arguments, "network");
 	const char *port = arguments_get(arguments, "port");
 	struct ip_network parsed;
-	char *end = NULL;
-	unsigned long long number = port == NULL ? DRBD_FIRST_PORT : strtoull(port, &end, 10);
-	if (number < PORT_MIN || number > PORT_MAX || (end != NULL && *end != '\0')) {
+	uint64_t number = DRBD_FIRST_PORT;
+	if ((port != NULL && !decimal_parse(port, PORT_MAX, &number)) || number < PORT_MIN) {
 		verdict_why(
 		    why, STEP_FAILED,
 		    "--port is the first of %d ports and must be from %d to %d, not '%.40s'",

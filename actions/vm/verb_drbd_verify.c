@@ -195,6 +195,14 @@ static bool is_passed(CONTEXT, const struct drbd_row *row)
 	return strcmp(row->name, position) <= 0;
 }
 
+static uint64_t bytes_in(const char *detail)
+{
+	uint64_t bytes = 0;
+	detail += strspn(detail, " ");
+	decimal_scan(&detail, &bytes);
+	return bytes;
+}
+
 static struct result result_of(CONTEXT, const struct drbd_row *row)
 {
 	char key[KEY_SIZE], text[RESULT_SIZE];
@@ -385,7 +393,7 @@ static void report_one(CONTEXT, const struct drbd_row *row, const struct result 
 	    result->outcome == DIFFERENT ? result->detail + strcspn(result->detail, " ") : "";
 	name_machines(context->view, row, volumes, machines);
 	say(command, sizeof command, "essaim drbd verify %s --repair", drbd_title(row, title));
-	size_say(strtoull(result->detail, NULL, 10), true, size);
+	size_say(bytes_in(result->detail), true, size);
 	if (result->outcome == DIFFERENT)
 		step_why_more(why, command, "%s (%s): %s differ%s%s", title, machines, size,
 		              volumes[0] != '\0' ? " in" : "", volumes);
@@ -444,7 +452,7 @@ static bool record_results(CONTEXT, enum operation_state state, struct verb_chan
 		    row.verified_wall == context->operation->started_wall)
 			continue;
 		row.verified_wall = context->operation->started_wall;
-		row.differing = result.outcome == DIFFERENT ? strtoull(result.detail, NULL, 10) : 0;
+		row.differing = result.outcome == DIFFERENT ? bytes_in(result.detail) : 0;
 		if (!drbd_change(out, &row, false, version))
 			return false;
 		out->more = out->count == VERB_CHANGES_MAX;
