@@ -189,7 +189,7 @@ def keep_the_unchanged_side(lab, resource):
     hashes = force_split(lab, resource, "b")
     expect(lab.essaim("drbd recover mirror/disk")["suggested"] == "b", "a has changed nothing")
     lab.fails("drbd recover mirror/disk --merge", "cannot be merged")
-    lab.sh("b", "modprobe dm-thin-pool; lvcreate -y -T -L 16M vg0/pool")
+    lab.sh("b", "modprobe dm-thin-pool; lvcreate -y -T -Zn -c 4M -L 16M vg0/pool")
     lab.essaim("storage add thin --type lvm-thin --vg vg0 --pool pool --nodes b")
     lab.link(False)
     lab.fails("drbd recover mirror/disk --keep a", "cannot be reached over the replication link")

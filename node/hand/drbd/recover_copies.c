@@ -106,11 +106,24 @@ WORD(word_check_room)
 
 /* ---- creating them ---- */
 
+/* The name of a per-disk resource passes to a later volume, which must not inherit its copies. */
+static const char *tag_of_copies(const struct resource *resource)
+{
+	static char tag[TEXT_MAX];
+	const struct drbd_row *row = &resource->row;
+	if (row->kind == DRBD_PER_DISK)
+		say(tag, sizeof tag, TAG_UNDO "%s.%llu", row->name,
+		    (unsigned long long)row->operation);
+	else
+		say(tag, sizeof tag, TAG_UNDO "%s", row->name);
+	return tag;
+}
+
 static const char *selection_of_recovery(const struct resource *resource)
 {
 	static char text[TEXT_MAX];
-	say(text, sizeof text, "lv_tags={\"" TAG_UNDO "%s\"} && lv_name=~\"-undo%llu$\"",
-	    resource->row.name, (unsigned long long)resource->row.recovery);
+	say(text, sizeof text, "lv_tags={\"%s\"} && lv_name=~\"-undo%llu$\"",
+	    tag_of_copies(resource), (unsigned long long)resource->row.recovery);
 	return text;
 }
 
@@ -139,7 +152,7 @@ static bool is_listed(const char *identities, const struct split_part *part)
 static void create_copy(const struct resource *resource, json_t *record, const struct place *place,
                         const struct split_part *part, bool write_back)
 {
-	char name[TEXT_MAX], path[TEXT_MAX], size[32], undo_tag[TEXT_MAX], own_tag[TEXT_MAX];
+	char name[TEXT_MAX], path[TEXT_MAX], size[32], own_tag[TEXT_MAX];
 	json_t *copies = json_object_get(record, "copies");
 	unsigned long long number = resource->row.recovery;
 	size_t position = json_object_size(copies);
@@ -152,7 +165,7 @@ static void create_copy(const struct resource *resource, json_t *record, const s
 		say(name, sizeof name, "volume.%zu-undo%llu", position, number);
 	say(path, sizeof path, "/dev/%s/%s", place->group, name);
 	say(size, sizeof size, "%llub", (unsigned long long)part->size);
-	say(undo_tag, sizeof undo_tag, TAG_UNDO "%s", resource->row.name);
+	const char *undo_tag = tag_of_copies(resource);
 	say(own_tag, sizeof own_tag, TAG_COPY "%llu.%zu", number, position);
 	json_object_set_new(copies, part->name,
 	                    json_pack("{s:s, s:I, s:b}", "path", path, "identity",
@@ -196,13 +209,15 @@ static const char *active_path(const json_t *copy)
 	return path;
 }
 
-static void transfer_copies(const struct resource *resource, const json_t *record,
+/* Returns whether every copy was equal to its part already. */
+static bool transfer_copies(const struct resource *resource, const json_t *record,
                             enum transfer_mode mode)
 {
 	const json_t *copies = json_object_get(record, "copies");
 	const struct disk_layout *layout =
 	    scan_quiesced(resource, json_is_true(json_object_get(record, "use_bitmap")));
 	const struct split_report *report = &layout->report;
+	bool equal = true;
 	struct part_transfer transfer = {.mode = mode, .disk = block_open(report->backing, false)};
 	for (uint32_t i = 0; i < report->part_count; i++) {
 		if (json_object_get(copies, report->parts[i].name) != NULL)
@@ -216,8 +231,10 @@ static void transfer_copies(const struct resource *resource, const json_t *recor
 		if (!safe && mode == TRANSFER_COMPARE)
 			refuse("'%s' differs from its undo copy; nothing was discarded",
 			       part->name);
+		equal &= safe || copy == NULL;
 	}
 	block_close(&transfer.disk);
+	return equal;
 }
 
 void check_copies(const struct resource *resource, json_t *record)
@@ -227,10 +244,18 @@ void check_copies(const struct resource *resource, json_t *record)
 	record_save(resource, record);
 }
 
+/*
+ * The last pass only reads the copies back. A thin pool that does not zero new chunks can need one
+ * more, because a write turns the skipped zeros of its chunk into old data.
+ */
 WORD(word_save)
 {
-	transfer_copies(resource, record_load_unharmed(resource), TRANSFER_SAVE);
-	return DRBD_EXIT_DONE;
+	const json_t *record = record_load_unharmed(resource);
+	for (int pass = 0; pass < 3; pass++) {
+		if (transfer_copies(resource, record, TRANSFER_SAVE))
+			return DRBD_EXIT_DONE;
+	}
+	fail("the undo copy does not read back as it was written: see dmesg");
 }
 
 /* Prints the paths of the copies. */
@@ -328,9 +353,9 @@ static void publish(const char *line, const char *undo_tag, const char *done_tag
 
 WORD(word_publish_copies)
 {
-	char undo_tag[TEXT_MAX], done_tag[TEXT_MAX], selection[TEXT_MAX];
+	char done_tag[TEXT_MAX], selection[TEXT_MAX];
 	int count = 0;
-	say(undo_tag, sizeof undo_tag, TAG_UNDO "%s", resource->row.name);
+	const char *undo_tag = tag_of_copies(resource);
 	say(done_tag, sizeof done_tag, "essaim.restored.%llu",
 	    (unsigned long long)number_argument(arguments[0]));
 	say(selection, sizeof selection,
@@ -354,7 +379,7 @@ WORD(word_remove_copies)
 	char selection[TEXT_MAX];
 	if (resource->row.recovery != 0)
 		refuse("the unfinished recovery of '%s' needs its undo copies", resource->row.name);
-	say(selection, sizeof selection, "lv_tags={\"" TAG_UNDO "%s\"}", resource->row.name);
+	say(selection, sizeof selection, "lv_tags={\"%s\"}", tag_of_copies(resource));
 	run(WORDS("lvm", "lvremove", "--yes", "-S", selection));
 	return DRBD_EXIT_DONE;
 }

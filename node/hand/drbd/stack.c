@@ -34,11 +34,12 @@ static void remove_layer(const struct resource *resource, const char *uuid_prefi
 		fail_naming_users(resource, output);
 }
 
+/* Unlike vgchange, lvchange goes on past an open volume, so the error names only the open ones. */
 void stack_down(const struct resource *resource)
 {
 	if (resource->row.group[0] != '\0')
 		remove_layer(resource, "LVM-",
-		             WORDS("lvm", "vgchange", "-an", resource->row.group));
+		             WORDS("lvm", "lvchange", "--yes", "-an", resource->row.group));
 	if (resource->row.partition != 0)
 		remove_layer(resource, "part", WORDS("kpartx", "-d", "-s", resource->device));
 }
