@@ -6,6 +6,7 @@
 #include "actions/coupling/ha_internal.h"
 
 #include "actions/vm/vm_elsewhere.h"
+#include "actions/vm/vm_leave.h"
 #include "actions/vm/vm_replicas.h"
 #include "proto/text.h"
 
@@ -64,13 +65,23 @@ static void start_elsewhere(struct ha *ha, const struct engine_view *view,
 	attempt->again_at = now + RETRY;
 }
 
+/* On a classic DRBD stack, waiting does not replace the fence. */
+static bool still_needs_fence(struct ha *ha, const struct engine_view *view,
+                              const struct vm_elsewhere *due)
+{
+	return due->reported && leave_proof_of(view, due->from) == LEAVE_NOT &&
+	       vm_find(view, due->name, &ha->kept, NULL) &&
+	       vm_replicas_of(view, &ha->kept.row)->on_classic_stack;
+}
+
 /* A daemon that announced its stop is being restarted, or its host is shutting down. Neither may
- * lose its power. */
-static void fence(struct ha *ha, node_id host, const struct now *now)
+ * lose its power. One that crashed has until the end of its permit to restart. */
+static void fence(struct ha *ha, node_id host, bool permit_over, const struct now *now)
 {
 	struct member_view member;
 	if (!ha->failover.has_fence || now->boot < ha->failover.fence_at ||
-	    !gossip_member(ha->gossip, now, host, &member) || member.stopped)
+	    !gossip_member(ha->gossip, now, host, &member) ||
+	    (member.stopped && !(member.exited && permit_over)))
 		return;
 	ha->failover.fence_at = now->boot + FENCE_RETRY;
 	ha_request(ha,
@@ -107,10 +118,10 @@ duration ha_failover_step(struct ha *ha, const struct engine_view *view, const s
 		return ALERT;
 	for (uint32_t cursor = 0;
 	     ha->request_count < STARTS_PER_STEP && vm_elsewhere_next(view, &cursor, &due);) {
-		if (due.free)
+		if (due.free && !still_needs_fence(ha, view, &due))
 			start_elsewhere(ha, view, &due, now->boot);
 		else
-			fence(ha, due.from, now);
+			fence(ha, due.from, due.free, now);
 	}
 	return ALERT;
 }

@@ -61,6 +61,7 @@ bool vm_elsewhere_next(const struct engine_view *view, uint32_t *cursor, struct 
 		if (!vm_armed(&kept.row) || proof == LEAVE_ASKED || !should_run(view, &kept.row, proof != LEAVE_NOT))
 			continue;
 		*out = (struct vm_elsewhere){.uuid = kept.row.uuid, .from = kept.row.node, .free = proof != LEAVE_NOT};
+		out->reported = should_run(view, &kept.row, false);
 		memcpy(out->name, kept.row.name, sizeof out->name);
 		return true;
 	}

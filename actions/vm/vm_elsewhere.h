@@ -22,6 +22,7 @@ struct vm_elsewhere {
 	struct vm_uuid uuid;
 	char name[VM_NAME_MAX + 1];
 	node_id from;
+	bool reported; /* Its host has reported that it runs, or that it was stopped for lack of a permit. */
 	bool free; /* it surely runs there no more */
 };
 
