@@ -60,6 +60,9 @@ void topology_write_play(const struct topology *t, FILE *out)
 			fprintf(out, "set %s %s %s\n", master, setting_info(i)->name,
 			        t->settings[i]);
 	}
+	if (t->settings[SETTING_HA_PERMIT][0] != '\0' ||
+	    t->settings[SETTING_HA_WATCHDOG][0] != '\0')
+		fputs("# Permits with the default times must expire first.\nrun 42s\n", out);
 	for (uint32_t i = 0; i < t->link_count; i++)
 		write_link(&t->links[i], out);
 	fputs("settle\n", out);

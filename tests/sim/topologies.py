@@ -65,6 +65,13 @@ def test_following_the_advice_removes_the_weak_room():
     check(text + "[room office]\nwitness = pi\n", "--only", "room")
 
 
+def test_short_ha_times_apply_from_the_failure_on():
+    settings = "[settings]\nha-permit = 10s\nha-watchdog = 4s\n"
+    _, rows = check(THREE + "[machine web]\nhost = pve1\n" + settings, "--only", "node")
+    web = rows["node pve1 down"]["machines"][0]
+    assert web["host"] == "pve2" and 14000 < web["after_ms"] < 17000, web
+
+
 def test_a_classic_pair_can_split():
     report, rows = check("drbd-split-brain.ini", code=1)
     assert rows["DRBD link of r0 cut"]["split_brain"] == ["r0"] and not rows["node pve1 down"]["split_brain"]
