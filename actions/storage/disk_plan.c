@@ -123,7 +123,8 @@ static void derive_name(const struct disk_end *from, char out[VOLUME_TITLE_MAX +
 	    (strcmp(dot, ".raw") == 0 || strcmp(dot, ".img") == 0 || strcmp(dot, ".qcow2") == 0))
 		*dot = '\0';
 	for (char *at = out; *at != '\0'; at++) {
-		const char probe[] = {'_', *at, '\0'}; /* fewer characters may come first */
+		/* Fewer characters may come first. */
+		const char probe[VOLUME_TITLE_MAX + 2] = {'_', *at};
 		if (!volume_name_legal(at == out ? probe + 1 : probe))
 			*at = '_';
 	}
