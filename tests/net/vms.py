@@ -773,7 +773,9 @@ def console_ends(clusters):
     essaim(h, 1, "define", h.definition("web", more="<graphics type='vnc' port='-1' autoport='yes' listen='127.0.0.1'/>"), "--node", "n1")
     essaim(h, 1, "start", "web")
     h.become(3, "web", {"n1": "running"})
-    screen, talks = Console(h, 3, "web", "--vnc"), Console(h, 3, "web")
+    talks = Console(h, 3, "web")  # A guest that boots slowly is silent for longer than the limit.
+    wait_for(lambda: talks.hears(b"count", fails=False) or talks.again(), "the guest has booted", 120)
+    screen = Console(h, 3, "web", "--vnc")
     with socket.create_connection(("127.0.0.1", int(screen.hears(b"\n").split(b":")[-1])), 40) as client:
         expect(client.recv(64).startswith(b"RFB "), "it speaks VNC, and waits for an answer")
         expect(client.recv(64) == b"", "none came")
@@ -783,7 +785,7 @@ def console_ends(clusters):
              "n2 sees the storage", 30)
     essaim(h, 2, "start", "web", "--on", "n2", "--shutdown")
     talks.hears(b"it was switched off, or moved")
-    again = Console(h, 3, "web")
+    again = Console(h, 1, "web")
     again.hears(b"count")
     again.end()
 
