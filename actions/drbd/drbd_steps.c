@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/drbd/split_state.h"
+
 #define ANSWER_KEY_SIZE 48
 
 /* ---- planning ---- */
@@ -22,6 +24,17 @@ int drbd_require_ready(const struct drbd_row *row, struct step_why *why)
 		                   "the recovery of '%s' is not finished: essaim drbd recover %s",
 		                   title, title);
 	return 0;
+}
+
+int drbd_require_unsplit(const struct engine_view *view, const struct drbd_row *row,
+                         struct step_why *why)
+{
+	char title[DRBD_TITLE_SIZE];
+	if (row->phase != DRBD_READY || !drbd_is_split(view, row))
+		return 0;
+	drbd_title(row, title);
+	return DRBD_REFUSE(why, -EBUSY, "'%s' has a split brain: essaim drbd recover %s", title,
+	                   title);
 }
 
 int drbd_require_host(const struct engine_view *view, node_id node, struct engine_member *out,
@@ -57,10 +70,11 @@ static int refuse_rivals(const struct engine_view *view, const char *memo, uint6
 		const struct operation_row *other = row.operation;
 		if (other->number != own && memo_is(other->memo, "d.in", storage) &&
 		    (memo_is(memo, "d.alone", "yes") || memo_is(other->memo, "d.alone", "yes")))
-			return DRBD_REFUSE(
-			    why, -EBUSY,
-			    "'%s %s' is running on the storage '%s': essaim op wait %llu",
-			    other->noun, other->verb, storage, (unsigned long long)other->number);
+			return DRBD_REFUSE(why, -EBUSY,
+			                   "'%s %s' is running on the storage '%s'; wait for it, "
+			                   "or abandon it if its host is dead: essaim op show %llu",
+			                   other->noun, other->verb, storage,
+			                   (unsigned long long)other->number);
 	}
 	return 0;
 }

@@ -21,6 +21,9 @@
 
 /* The resource is ready and is not being recovered. */
 int drbd_require_ready(const struct drbd_row *row, struct step_why *why);
+/* Only `drbd recover`, which saves an undo copy, may discard one side of a split brain. */
+int drbd_require_unsplit(const struct engine_view *view, const struct drbd_row *row,
+                         struct step_why *why);
 /* The node is a member and is not unreachable. */
 int drbd_require_host(const struct engine_view *view, node_id node, struct engine_member *out,
                       struct step_why *why);

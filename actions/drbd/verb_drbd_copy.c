@@ -32,7 +32,8 @@ static int lock_source(const struct plan_context *context, struct operation_plan
 	if (r < 0)
 		return r;
 	drbd_lock(out, row.name);
-	return drbd_require_ready(&row, why);
+	r = drbd_require_ready(&row, why);
+	return r < 0 ? r : drbd_require_unsplit(context->view, &row, why);
 }
 
 static int plan(const struct plan_context *context, struct operation_plan *out,

@@ -112,6 +112,9 @@ static int check_resources(CONTEXT, node_id survivor, struct step_why *why)
 	for (uint32_t cursor = 0; drbd_selected(context, &cursor, &row, NULL);) {
 		int side = drbd_side_of(context->view, &row, survivor),
 		    r = drbd_require_ready(&row, why);
+		if (r == 0 &&
+		    volume_memo_is(context, "old", "answers")) /* else nothing is deleted */
+			r = drbd_require_unsplit(context->view, &row, why);
 		if (r < 0)
 			return r;
 		if (row.adopted || row.size == 0)
@@ -302,6 +305,13 @@ static CHECK(old_host_is_third)
 	return context->self != context->operation->targets[NEW_HOST] ? STEP_OK : STEP_SKIP;
 }
 
+/* A host that was away for a while may have gone on alone. */
+static CHECK(may_delete_old)
+{
+	return old_host_is_third(context, why) == STEP_OK ? old_host_answers(context, why)
+	                                                  : STEP_SKIP;
+}
+
 /* A failing host may die for good in the middle. The new secret keeps it out. */
 static enum silence_action skip_old_host(CONTEXT, node_id node, struct step_why *why)
 {
@@ -334,7 +344,7 @@ static const struct verb_step replace_steps[] = {
     DRBD_STEP("synchronize the new copy", NEW_HOST, fill_copy, .timeout = DRBD_LONG_TIMEOUT),
     DRBD_STEP("delete an earlier copy", NEW_HOST, drop_old_copy, .optional = true,
               .timeout = LVM_TIMEOUT),
-    DRBD_STEP("delete the old copy", OLD_HOST, drop_old_copy, .check = old_host_is_third,
+    DRBD_STEP("delete the old copy", OLD_HOST, drop_old_copy, .check = may_delete_old,
               .optional = true, .timeout = LVM_TIMEOUT),
 };
 

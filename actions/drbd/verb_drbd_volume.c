@@ -37,6 +37,8 @@ int drbd_volume_plan(const struct plan_context *context, bool removing, struct o
 		                      out_row->copies[skipped ? 1 - side : side].node, &host, why);
 		out->targets[side] = r == 0 ? host.id : 0;
 	}
+	if (r == 0 && out->targets[0] != out->targets[1])
+		r = drbd_require_unsplit(context->view, out_row, why);
 	if (r < 0)
 		return r;
 	out->target_count = 2;

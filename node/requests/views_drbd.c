@@ -28,6 +28,11 @@ const char *drbd_view_resolve(const struct gossip *g, const char *name, char out
 	return name;
 }
 
+static const char *host_of(const struct gossip *g, const struct drbd_row *row, int side)
+{
+	return gossip_name(g, gossip_known_as(g, row->copies[side].node));
+}
+
 static void add_fields(const struct gossip *g, const struct drbd_row *row, json_t *out)
 {
 	static const char *const phases[] = {
@@ -37,7 +42,7 @@ static void add_fields(const struct gossip *g, const struct drbd_row *row, json_
 	wall_format(row->verified_wall, verified);
 	json_t *nodes = json_array(), *outdated = json_array();
 	for (int side = 0; side < 2; side++) {
-		const char *name = gossip_name(g, gossip_known_as(g, row->copies[side].node));
+		const char *name = host_of(g, row, side);
 		json_array_append_new(nodes, json_string(name));
 		if (row->copies[side].outdated != 0)
 			json_array_append_new(outdated, json_string(name));
@@ -50,6 +55,24 @@ static void add_fields(const struct gossip *g, const struct drbd_row *row, json_
 	                   "outdated", outdated, "port", (int)row->port, "verified",
 	                   row->verified_wall == 0 ? json_null() : json_string(verified),
 	                   "differing", (json_int_t)row->differing));
+}
+
+/* The last report of a host that died and was replaced still names the resource. */
+static bool is_of_replaced_host(const struct gossip *g, const struct drbd_row *row,
+                                const json_t *entry)
+{
+	const json_t *sides = json_object_get(entry, "sides");
+	if (row->adopted ||
+	    strcmp(json_string_value(json_object_get(entry, "name")), row->name) != 0)
+		return false;
+	for (size_t i = 0; i < json_array_size(sides); i++) {
+		const json_t *side = json_array_get(sides, i);
+		const char *node = json_string_value(json_object_get(side, "node"));
+		if (json_is_false(json_object_get(side, "known")) &&
+		    strcmp(node, host_of(g, row, 0)) != 0 && strcmp(node, host_of(g, row, 1)) != 0)
+			return true;
+	}
+	return false;
 }
 
 static json_t *entry_for(json_t *list, const char *name)
@@ -71,6 +94,10 @@ void drbd_view_managed(const struct gossip *g, const char *only, json_t *list)
 {
 	struct drbd_row row;
 	for (uint32_t cursor = 0; next_managed(g, &cursor, &row);) {
+		for (size_t i = json_array_size(list); i-- > 0;) {
+			if (is_of_replaced_host(g, &row, json_array_get(list, i)))
+				json_array_remove(list, i);
+		}
 		if (only == NULL || strcmp(only, row.name) == 0)
 			add_fields(g, &row, entry_for(list, row.name));
 	}

@@ -222,6 +222,7 @@ def replace_host(lab, resource):
     lab.essaim(documented("drbd replace mirror --node b --with c"))
     expect(stored(lab, "c", resource) == good, "the new host has every write")
     expect(lab.essaim("storage show mirror")["nodes"] == ["a", "c"], "the storage has the new host")
+    wait_for(lambda: [pair["verdict"] for pair in lab.essaim("drbd")["resources"]] == ["fine"] * 2, "b is not listed")
     wait_for(lambda: not shown(lab)["outdated"], "the new copy counts as current")
 
 

@@ -17,6 +17,7 @@ static struct {
 	uint32_t count, level;
 	struct verb_changes changes; /* its memory holds the rows */
 	node_id unreachable;
+	bool split; /* both hosts report a split brain of the first resource */
 } world;
 static struct operation_plan planned;
 static struct step_why why;
@@ -54,9 +55,23 @@ static bool member(void *context, uint32_t position, struct engine_member *out)
 	return true;
 }
 
-static bool no_fact(void *context, node_id owner, struct bytes key, struct fact_view *out)
+static bool fact(void *context, node_id owner, struct bytes key, struct fact_view *out)
 {
-	return false;
+	static const struct drbd_head head = {.state = INVENTORY_SEEN, .page_count = 1};
+	static struct drbd_page page;
+	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH], value[1024];
+	struct arena arena = {memory, sizeof memory, 0};
+	page.resource_count = 1;
+	page.resources[0] = (struct drbd_resource){.name = "essaim-1000",
+	                                           .volume_count = 1,
+	                                           .peer_count = 1,
+	                                           .peers = {{.said = DRBD_SAID_SPLIT_BRAIN}}};
+	*out = (struct fact_view){.value = {value, 0}};
+	if (bytes_are(key, FACT_KEY_DRBD))
+		out->value.size = drbd_head_encode(&head, &arena, value, sizeof value);
+	if (bytes_are(key, FACT_KEY_DRBD "/0"))
+		out->value.size = drbd_page_encode(&page, &arena, value, sizeof value);
+	return world.split && out->value.size > 0;
 }
 
 static uint32_t level(void *context)
@@ -65,7 +80,7 @@ static uint32_t level(void *context)
 }
 
 static const struct engine_view view = {
-    .row = find_row, .next_row = next_row, .member = member, .fact = no_fact, .level = level};
+    .row = find_row, .next_row = next_row, .member = member, .fact = fact, .level = level};
 
 static void commit(void)
 {
@@ -186,6 +201,16 @@ static void no_copy_is_overwritten_on_a_guess(void **state)
 	assert_int_equal(plan(&verb_drbd_replace, "name=mirror node=b with=c"), 0);
 }
 
+static void no_side_of_a_split_brain_is_deleted(void **state)
+{
+	world.split = true;
+	refused(&verb_drbd_replace, "name=mirror node=a with=a", "drbd recover mirror/web");
+	refused(&verb_drbd_volume_remove, "volume=mirror/web", "split brain");
+	refused(&verb_drbd_volume_rename, "volume=mirror/web new=x", "split brain");
+	world.unreachable = B;
+	assert_int_equal(plan(&verb_drbd_replace, "name=mirror node=b with=c"), 0);
+}
+
 static void survey(struct step_context *context, node_id node, unsigned taken)
 {
 	char text[256];
@@ -238,6 +263,7 @@ int main(void)
 	    cmocka_unit_test_setup(volumes_need_both_hosts, set_up),
 	    cmocka_unit_test_setup(no_copy_is_overwritten_on_a_guess, set_up),
 	    cmocka_unit_test_setup(many_volumes_get_slots_that_nobody_uses, set_up),
+	    cmocka_unit_test_setup(no_side_of_a_split_brain_is_deleted, set_up),
 	    cmocka_unit_test(the_backing_volume_has_room_for_metadata),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
