@@ -19,7 +19,7 @@ static int plan_extend(const struct plan_context *context, struct operation_plan
 	int r = verb_volume_extend.plan(context, out, why);
 	if (r == 0)
 		r = drbd_volume_plan(context, false, out, &row, why);
-	if (r < 0)
+	if (r != 0)
 		return r;
 	uint64_t size = volume_memo_number(&(struct step_context){.memo = out->memo}, "size");
 	if (size > DRBD_SIZE_MAX)

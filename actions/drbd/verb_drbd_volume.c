@@ -39,7 +39,7 @@ int drbd_volume_plan(const struct plan_context *context, bool removing, struct o
 	}
 	if (r == 0 && out->targets[0] != out->targets[1])
 		r = drbd_require_unsplit(context->view, out_row, why);
-	if (r < 0)
+	if (r != 0)
 		return r;
 	out->target_count = 2;
 	out->deadline = DRBD_DEADLINE;
@@ -73,7 +73,7 @@ int drbd_volume_plan_new(const struct plan_context *context, struct operation_pl
 	if (r == 0)
 		r = drbd_require_host(context->view, drbd_other_node(&storage, out->targets[0]),
 		                      &peer, why);
-	if (r < 0)
+	if (r != 0)
 		return r;
 	out->targets[out->target_count++] = peer.id;
 	out->deadline = DRBD_DEADLINE;

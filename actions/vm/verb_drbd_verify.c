@@ -108,7 +108,7 @@ static int plan_repair(const struct plan_context *context, const struct drbd_row
 		r = drbd_require_host(view, row->copies[side].node, &kept, why);
 	if (r == 0)
 		r = drbd_require_host(view, row->copies[1 - side].node, &other, why);
-	if (r < 0)
+	if (r != 0)
 		return r;
 	out->targets[0] = kept.id;
 	drbd_lock(out, row->name);

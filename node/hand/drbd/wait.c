@@ -15,6 +15,7 @@
 struct glance {
 	char connection[32], roles[32], disks[40];
 	unsigned long verified_percent;
+	uint64_t out_of_sync;
 };
 
 static void glance_at(const struct resource *resource, struct glance *out)
@@ -31,8 +32,10 @@ static void glance_at(const struct resource *resource, struct glance *out)
 		if (sscanf(line, " %11[0-9]", minor) == 1) {
 			ours = strcmp(minor, resource->minor) == 0;
 			if (ours)
-				sscanf(line, "%*s %31s %31s %39s", out->connection, out->roles,
+				sscanf(line, "%*s cs:%31s %31s %39s", out->connection, out->roles,
 				       out->disks);
+		} else if (ours && strstr(line, " oos:") != NULL) {
+			out->out_of_sync = strtoull(strrchr(line, ':') + 1, NULL, 10) * 1024;
 		} else if (ours && verified != NULL) {
 			out->verified_percent = strtoul(verified + strlen(key), NULL, 10);
 		}
@@ -43,6 +46,7 @@ static void glance_at(const struct resource *resource, struct glance *out)
 struct resource_state state_next(const struct resource *resource)
 {
 	static struct glance last;
+	static struct resource_state state;
 	struct glance now;
 	for (int waited = 0;; waited += GLANCE_MS) {
 		glance_at(resource, &now);
@@ -52,7 +56,12 @@ struct resource_state state_next(const struct resource *resource)
 		sleep_ms(GLANCE_MS);
 	}
 	last = now;
-	return resource_state(resource->row.name);
+	/* While a resync or a verification goes on, drbdsetup would only take CPU time from it. */
+	if (now.connection[0] != '\0' && strcmp(now.connection, state.replication) == 0)
+		state.out_of_sync = now.out_of_sync;
+	else
+		state = resource_state(resource->row.name);
+	return state;
 }
 
 uint64_t verified_bytes(const struct resource *resource, const struct resource_state *state)
