@@ -235,6 +235,16 @@ static int read_format(const char *format, const char *path, bool *out_qcow2, st
 	              path, format);
 }
 
+/* A converted file must not pass for its old format: the volume commands take NAME.raw as raw. */
+static void rename_converted(struct disk_end *to)
+{
+	char *dot = strrchr(to->path, '.');
+	if (dot == NULL || strcmp(dot, to->qcow2 ? ".raw" : ".qcow2") != 0)
+		return;
+	say(dot, sizeof to->path - (size_t)(dot - to->path), "%s", to->qcow2 ? ".qcow2" : ".raw");
+	to->volume[0] = '\0';
+}
+
 static int choose_target(const struct engine_view *view, const struct disk_request *request,
                          struct disk_copy *disk, struct step_why *why)
 {
@@ -252,6 +262,8 @@ static int choose_target(const struct engine_view *view, const struct disk_reque
 		              "the device '%s' cannot be created on the target: choose a storage "
 		              "with --storage",
 		              to->path);
+	else if (to->kind == DISK_FILE && to->qcow2 != disk->from.qcow2)
+		rename_converted(to);
 	if (status == 0 && to->kind != DISK_FILE && to->qcow2 && request->to_format != NULL)
 		return REFUSE(-EINVAL,
 		              "'%s' is a block device, which gets a raw disk: leave out --format",

@@ -305,11 +305,18 @@ void migration_departure_words(const char *memo, const char *out[2])
 	out[1] = migration_has(memo, MIGRATION_LIVE) ? "live" : "offline";
 }
 
-void migration_arrival_words(const char *memo, const char *out[2])
+uint32_t migration_arrival_words(const char *memo, const struct disk_list *disks,
+                                 const char *out[MIGRATION_ARRIVAL_WORDS])
 {
 	static char platform[MIGRATION_PLATFORM_SIZE];
 	out[0] = labels_of(memo);
 	out[1] = memo_get(memo, "platform", platform, sizeof platform) ? platform : ",";
+	uint32_t count = 2;
+	for (uint32_t i = 0; i < disks->count; i++) {
+		if (disks->disks[i].to.kind == DISK_FILE)
+			out[count++] = disks->disks[i].to.path;
+	}
+	return count;
 }
 
 /* An answer is either a description with an optional second line, or a list of objections. */

@@ -14,7 +14,10 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 
 /* The words after `departs UUID` and `receives UUID`. They point to static memory. */
 void migration_departure_words(const char *memo, const char *out[2]);
-void migration_arrival_words(const char *memo, const char *out[2]);
+/* The paths of the new files follow, and point into `disks`. Returns the number of words. */
+#define MIGRATION_ARRIVAL_WORDS (2 + DISKS_MAX)
+uint32_t migration_arrival_words(const char *memo, const struct disk_list *disks,
+                                 const char *out[MIGRATION_ARRIVAL_WORDS]);
 
 /* Judges the answer to `departs`, and notes in the memo what the target has to match. */
 bool migration_can_depart(const struct engine_view *view, const struct vm_row *row,

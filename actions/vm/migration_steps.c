@@ -97,13 +97,15 @@ JUDGE(migration_judge_source)
 
 BUILD(migration_ask_target)
 {
-	const char *words[2];
+	const char *words[MIGRATION_ARRIVAL_WORDS];
+	struct disk_changes changes;
+	const struct disk_list *disks = migration_disks(context, &changes);
 	const struct vm_row *row = vm_row_now(context, NULL, why);
-	if (row == NULL || !vm_ask_driver(context, "receives", out))
+	if (row == NULL || disks == NULL || !vm_ask_driver(context, "receives", out))
 		return false;
-	migration_arrival_words(context->memo, words);
-	command_word(out, "%s", words[0]);
-	command_word(out, "%s", words[1]);
+	uint32_t count = migration_arrival_words(context->memo, disks, words);
+	for (uint32_t i = 0; i < count; i++)
+		command_word(out, "%s", words[i]);
 	memcpy(out->input, row->definition.data, row->definition.size);
 	out->input_size = (uint32_t)row->definition.size;
 	return true;

@@ -365,15 +365,15 @@ static void take_source(struct preflight *p, const struct plan_context *context,
                         struct bytes answer)
 {
 	char uuid[VM_UUID_TEXT];
-	const char *words[4] = {"receives", uuid};
+	const char *words[2 + MIGRATION_ARRIVAL_WORDS] = {"receives", uuid};
 	struct vm_place place;
 	if (vm_place_kept(context, &place, &p->why) < 0 ||
 	    !migration_can_depart(context->view, place.row, answer, p->memo, &p->why) ||
 	    !migration_has_room(context->view, &p->disks, p->memo, &p->why))
 		return;
 	vm_uuid_text(&place.row->uuid, uuid);
-	migration_arrival_words(p->memo, words + 2);
-	ask_words(p, p->host, words, 4, take_target);
+	uint32_t count = 2 + migration_arrival_words(p->memo, &p->disks, words + 2);
+	ask_words(p, p->host, words, count, take_target);
 }
 
 static void rehearse_migration(struct preflight *p, const struct plan_context *context)

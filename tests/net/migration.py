@@ -107,6 +107,20 @@ def refusals(clusters):
     refused_both_ways(h, *TO_N2[:-1], "n1", says=["only until the guest stops", "--offline"])
 
 
+@case("migration: a dry run checks the new files, and a converted volume is renamed", lasts=25, long=True)
+def new_files(clusters):
+    s = Site(clusters)
+    essaim(s.h, 3, "create", "web", "--memory", "64M", "--disk", "4M@local", "--node", "n1")
+    s.file(2, f"{FOLDER}/web.raw").write_text("not ours")
+    refused_both_ways(s.h, *TO_N2, says=["web.raw exists on the target"])
+    s.migrate(2, "--format", "qcow2")
+    expect(s.files(2) == ["web.qcow2", "web.raw"], f"the name states the format: {s.files(2)}")
+    s.c.refused(3, "volume", "copy", "local/web", "other", says=["no volume"])
+    s.run(1, "sh", "-c", f"mkdir {LOCAL}/own && truncate -s 1M {LOCAL}/own/db.img")
+    define(s.h, "db", disk(f"{LOCAL}/own/db.img"))
+    refused_both_ways(s.h, "vm", "migrate", "db", "--to", "n2", says=[f"mkdir -p {LOCAL}/own"])
+
+
 @case("migration: UEFI variables, TPM state and a backing chain go along, off and live", lasts=60, long=True)
 def state_and_chain(clusters):
     s = Site(clusters)

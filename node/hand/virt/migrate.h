@@ -3,7 +3,8 @@
  *
  *     departs LABELS live|offline   can it leave? Its description, and a line with its platform
  *                                   and those disks' capacity and allocation
- *     receives LABELS PLATFORM      could the definition on stdin run here, given those disks?
+ *     receives LABELS PLATFORM [NEW-FILE]...
+ *                                   could the definition on stdin run here, given those disks?
  *     migrate TAG NODE RATE resume|hold [LABEL file|block raw|qcow2 PATH]...
  *     sent TAG, received            the source's and the target's state (migration_recovery.h)
  *     thaw, yield                   resume or stop a frozen source

@@ -1,6 +1,9 @@
 /*
  * migrate_check.c: finds what would make a migration fail or lose something, before it begins.
  */
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
 #include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -237,6 +240,25 @@ int virt_departs(virDomainPtr domain, char **words)
 	return d.code;
 }
 
+/* Creating the file checks this again, but a dry run does not get that far. */
+static int check_new_file(const char *path)
+{
+	char copy[PATH_MAX];
+	struct stat file;
+	if (lstat(path, &file) == 0)
+		return virt_fail(VIRT_REFUSED,
+		                 "%s exists on the target already: rename it, use --storage, or "
+		                 "declare the folder if both hosts share it\tessaim storage list",
+		                 path);
+	say(copy, sizeof copy, "%s", path);
+	const char *folder = dirname(copy);
+	if (stat(folder, &file) < 0 && errno == ENOENT)
+		return virt_fail(VIRT_REFUSED,
+		                 "the target lacks the folder %s\ton the target: mkdir -p %s",
+		                 folder, SHELL_WORD(folder));
+	return VIRT_DONE;
+}
+
 int virt_receives(virConnectPtr libvirt, const struct vm_uuid *uuid, char **words)
 {
 	static char given[VM_DEFINITION_MAX + 1], xml[VM_DEFINITION_MAX + 1];
@@ -252,5 +274,9 @@ int virt_receives(virConnectPtr libvirt, const struct vm_uuid *uuid, char **word
 	xmlDocPtr document = xpath_parse(xml);
 	int code = platform_check(libvirt, document, words[1]);
 	xmlFreeDoc(document);
+	for (char **path = words + 2; *path != NULL; path++) {
+		if (check_new_file(*path) != VIRT_DONE)
+			code = VIRT_REFUSED;
+	}
 	return code == VIRT_DONE ? virt_perform(libvirt, "accept", uuid, text_bytes(xml)) : code;
 }
