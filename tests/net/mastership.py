@@ -201,8 +201,10 @@ def _(clusters):
     c.put(left[0], "after", "1")
     name, later = wait_for(lambda: c.agree(left), "the others agree")
     expect(later > epoch, "a later epoch")
-    with open(c[old].log, errors="replace") as log:  # a lease let go, or run out, would bring a later epoch, too
-        expect("rule=HANDED_OVER" in log.read(), "it handed the lease to somebody")
+    with open(c[int(name[1:])].log, errors="replace") as log:  # a lease let go, or run out, would bring a later epoch, too
+        said = log.read()
+    expect(f"rule=TRANSFERRED subject={name} other={c[old].name}" in said and "rule=CANDIDATE" not in said,
+           "the new master was handed the lease, without an election")
     watch.check(released=True)
 
 
