@@ -230,6 +230,7 @@ def members(clusters):
     wait_for(lambda: c[1].status()["voters"]["total"] == 2, "two voters")
     c[2].kill()
     wait_for(lambda: c[1].status().get("master") is None, "no master", 60, 0.2)
+    wait_for(lambda: c[1].status()["voters"]["reachable"] == 1, "n1 has noticed that n2 is gone", 60, 0.2)
     c.wrong(4, "master", "--token", token, says=("1 of 2",), command="essaim cluster show")
     c.refused(4, "join", c[1].address, "--token", token, says=("no master", "1 of 2"))
 
