@@ -5,11 +5,16 @@ These machines have no libvirt, so the scenarios call essaim-drbd as the steps o
 from case import case
 from mirror_site import NETWORK, MirrorSite
 from site_of import expect, wait_for
+from stack_site import ACCEPT_PARTITIONS
 
 
 class Pair(MirrorSite):
     """One resource, and a device on it that holds one word."""
     name = device = ""
+
+    def power_on(self, name):
+        super().power_on(name)
+        self.sh(name, ACCEPT_PARTITIONS)  # lvm.conf does not survive a boot.
 
     def helper(self, host, word):
         """The noted row has no marks, like the row of a host whose ledger is behind."""
@@ -207,6 +212,7 @@ def boots(new_site):
 
 
 def classic(pair):
+    pair.site.both(ACCEPT_PARTITIONS)
     pair.essaim(f"drbd create r0 --legacy-stack --nodes a,b --on fast --size 8M --network {NETWORK}")
     pair.essaim("volume create r0/web 4M --node a")
     pair.name, pair.device = "r0", "/dev/r0/web"
