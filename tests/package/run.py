@@ -151,7 +151,8 @@ def privileges(folder):
     assert daemon["User"] == ["essaim"] and daemon["CapabilityBoundingSet"] == [""], daemon
     allowed = " ".join(daemon["SystemCallFilter"]).split()
     assert "clock_adjtime" in allowed, f"it could not ask the kernel how its clock is kept: {allowed}"
-    assert "User" not in hand and hand["RestrictAddressFamilies"] == ["AF_UNIX AF_NETLINK"], hand
+    # drbdadm exits if it cannot open an IP socket. IPAddressDeny keeps the hand off the network.
+    assert "User" not in hand and hand["RestrictAddressFamilies"] == ["AF_UNIX AF_NETLINK AF_INET AF_INET6"], hand
     assert hand["IPAddressDeny"] == ["any"] and hand["NoNewPrivileges"] == ["yes"], hand
     assert "--user essaim" in hand["ExecStart"][0] and hand["ExecStart"][0].startswith("/usr/libexec/"), hand
     assert socket["SocketUser"] == ["essaim"] and socket["SocketMode"] == ["0600"], socket
