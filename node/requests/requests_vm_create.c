@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/vm/vm_disks.h"
 #include "actions/engine/verb.h"
+#include "actions/vm/vm_disks.h"
 #include "node/control/control_verbs.h"
 #include "node/requests/requests_vms.h"
 #include "node/requests/storages.h"

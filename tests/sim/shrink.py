@@ -200,7 +200,7 @@ def bad_input(binary, blind, folder):
             "expected a node, a to c, not 'd'")
     refused(binary, folder, "time.play", "nodes 1\nrun long\n", ["play"], "time.play:2:",
             "invalid duration 'long'")
-    refused(binary, folder, "few.play", "nodes\n", ["play"], "few.play:1:", "expected 1 word after 'nodes'")
+    refused(binary, folder, "few.play", "nodes\n", ["play"], "few.play:1:", "expected at least 1 word after 'nodes'")
     for step in ("expect master a", "expect no master", "cut a>b", "token none", "step a 2s"):
         refused(binary, folder, "surplus.play", f"nodes 3\n{step} c\n", ["play"], "surplus.play:2:",
                 "unexpected word 'c'")

@@ -12,7 +12,7 @@ static void begin(struct alone *core)
 	if (a != NULL)
 		alone_free(a);
 	a = core;
-	g = core != NULL ? core->core : NULL;
+	g = core->core;
 }
 
 static void hear(uint32_t from, struct envelope e)
@@ -631,6 +631,7 @@ int main(void)
 	    cmocka_unit_test(a_permit_is_taken),
 	};
 	int failed = cmocka_run_group_tests(tests, NULL, NULL);
-	begin(NULL);
+	alone_free(a);
+	a = NULL;
 	return failed;
 }
