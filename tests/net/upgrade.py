@@ -234,23 +234,24 @@ def _(clusters):
     for i in (2, 3, 4, 5):
         change(c, i, daemon.ESSAIMD)
         c.wait_whole()
-    others = (1, 2, 3, 4)
     voters = [r["name"] for r in c[2].ask("node list") if r["voter"]]
-    expect("n5" not in voters and "n1" in voters, f"the first three vote: {voters}")
-    wait_for(lambda: all(ranges(c, i).get("n5") == NEW_RANGE for i in (2, 3)), "both heard that n5 is new")
-    c[5].terminate()  # its store is still one that the old daemon opens
+    expect(len(voters) == 3 and "n1" in voters, f"the founder and two others vote: {voters}")
+    late = max(i for i in c.nodes if c[i].name not in voters)  # Which two depends on the timing of the joins.
+    others = [i for i in c.nodes if i != late]
+    wait_for(lambda: all(ranges(c, i).get(c[late].name) == NEW_RANGE for i in others[1:]), "all heard that it is new")
+    c[late].terminate()  # its store is still one that the old daemon opens
     change(c, 1, daemon.ESSAIMD)
-    wait_for(lambda: {level(c, i) for i in others} == {5}, "the level rises without n5, last heard new")
-    c[5].essaimd = old_essaimd
-    c[5].start()
-    sentence = "n5 speaks wire version 1, the cluster 5: refused"
+    wait_for(lambda: {level(c, i) for i in others} == {5}, "the level rises without it, last heard new")
+    c[late].essaimd = old_essaimd
+    c[late].start()
+    sentence = f"n{late} speaks wire version 1, the cluster 5: refused"
     wait_for(lambda: any(sentence in c[i].tail(400) for i in others), "it is named")
     c.put(1, "without", "it")
-    expect(c.get(2, "without")["value"] == "it", "the others go on")
-    expect(c.state_of(1, 5) != "reachable" and not c[5].status().get("master"), "it is no peer")
-    change(c, 5, daemon.ESSAIMD)
+    expect(c.get(others[1], "without")["value"] == "it", "the others go on")
+    expect(c.state_of(1, late) != "reachable" and not c[late].status().get("master"), "it is no peer")
+    change(c, late, daemon.ESSAIMD)
     c.wait_whole()
-    expect(c.get(5, "without")["value"] == "it", "upgraded it is back")
+    expect(c.get(late, "without")["value"] == "it", "upgraded it is back")
 
 
 @case("three nodes of wire version 2 are upgraded one by one under writes and a fail-over, and come to 5", lasts=60)
