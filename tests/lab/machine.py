@@ -12,6 +12,8 @@ import threading
 import time
 
 BOOT_LIMIT_S = 300
+# With fixed addresses and no zeroing of new pages, emulated programs start twice as fast.
+FAST = "mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests"
 
 
 class Broken(Exception):
@@ -36,9 +38,9 @@ class Machine:
     def command(self):
         agent, control = self._path("agent"), self._path("qmp")
         words = ["qemu-system-x86_64", "-name", self.name, "-machine", "q35", "-cpu", "qemu64", "-accel",
-                 "tcg,thread=multi,tb-size=128", "-m", str(self.memory_mib), "-smp", "1", "-nodefaults", "-no-user-config",
+                 "tcg,thread=multi,tb-size=512", "-m", str(self.memory_mib), "-smp", "1", "-nodefaults", "-no-user-config",
                  "-display", "none", "-no-reboot", "-kernel", self.kernel, "-initrd", self.initrd,
-                 "-append", f"console=ttyS0 quiet panic=-1 mitigations=off no_timer_check apparmor=0 lab.name={self.name} lab.number={self.number}{self.words}",
+                 "-append", f"console=ttyS0 quiet panic=-1 {FAST} no_timer_check apparmor=0 lab.name={self.name} lab.number={self.number}{self.words}",
                  "-serial", f"file:{self._path('console')}", "-qmp", f"unix:{control},server=on,wait=off",
                  "-device", "virtio-serial-pci", "-chardev", f"socket,id=agent,path={agent},server=on,wait=off",
                  "-device", "virtserialport,chardev=agent,name=agent"]
