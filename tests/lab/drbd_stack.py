@@ -17,7 +17,7 @@ def failed_build_leaves_nothing(lab):
 def build(lab):
     lab.accept_partitions().essaim(lab.create_stack())
     lab.fails(lab.create_stack(), "already")
-    layers = lab.on_both("drbdadm role r0; pvs --noheadings --separator , -o pv_name,vg_free -S vg_name=r0")
+    layers = lab.on_both("drbdadm role r0; pvs --noheadings --separator , -o pv_name,vg_free -S vg_name=r0 2>/dev/null")
     expect(all(text.split() == ["Primary/Primary", "/dev/mapper/drbd1000p1,20.00m"] for text in layers.values()),
            f"{layers}")
 
@@ -28,6 +28,7 @@ def volumes(lab):
     lab.essaim("volume extend r0/first +4M", on="b")
     lab.essaim("volume rename r0/first web")
     before = lab.write("a", WEB)
+    lab.on_both("modprobe dm-snapshot")
     lab.essaim("volume snapshot r0/web earlier")
     lab.write("a", WEB)
     lab.expect_data({"/dev/r0/earlier": before}, "a")
