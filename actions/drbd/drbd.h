@@ -61,6 +61,9 @@ const struct drbd_resource *drbd_resource_of_minor(const struct drbd_seen *seen,
 
 /* ---- judging ---- */
 
+/* The tools of 8.4 already say Connected during the handshake, which can still find a split brain. This does not. */
+bool drbd_is_connected(const struct drbd_peer *peer);
+
 enum drbd_lineage {
 	LINEAGE_UNKNOWN,
 	LINEAGE_SAME,

@@ -52,21 +52,28 @@ static const struct drbd_peer *peer_in(const struct drbd_side *s)
 	               : NULL;
 }
 
-static bool connection_is(const struct drbd_side *s, const char *state)
+bool drbd_is_connected(const struct drbd_peer *peer)
 {
-	const struct drbd_peer *p = peer_in(s);
-	return p != NULL && strcmp(p->connection, state) == 0;
+	bool agreed = peer->volume_count == 0;
+	for (uint32_t i = 0; i < peer->volume_count; i++)
+		agreed |= strcmp(peer->volumes[i].replication, "Off") != 0 || strcmp(peer->volumes[i].disk, "UpToDate") == 0;
+	return agreed && strcmp(peer->connection, "Connected") == 0;
+}
+
+static bool is_connected(const struct drbd_side *s)
+{
+	return peer_in(s) != NULL && drbd_is_connected(peer_in(s));
 }
 
 static bool stands_alone(const struct drbd_side *s)
 {
-	return s->resource != NULL && (peer_in(s) == NULL || connection_is(s, "StandAlone"));
+	return s->resource != NULL && (peer_in(s) == NULL || strcmp(peer_in(s)->connection, "StandAlone") == 0);
 }
 
 static bool said(const struct drbd_side *s, enum drbd_word word)
 {
 	const struct drbd_peer *p = peer_in(s);
-	return p != NULL && strcmp(p->connection, "Connected") != 0 && p->said == word;
+	return p != NULL && !drbd_is_connected(p) && p->said == word;
 }
 
 static const struct drbd_volume *volume_numbered(const struct drbd_side *s, uint32_t number)
@@ -193,7 +200,7 @@ static bool rule_options(struct case_ *c)
 static bool rule_suspended(struct case_ *c)
 {
 	bool first = is_suspended(&c->sides[0]), second = is_suspended(&c->sides[1]);
-	bool diverged = c->lineage_split && c->sides[0].known && c->sides[1].known && !connection_is(&c->sides[0], "Connected");
+	bool diverged = c->lineage_split && c->sides[0].known && c->sides[1].known && !is_connected(&c->sides[0]);
 	return (first || second) && !diverged && give(c, DRBD_SUSPENDED, which(first, second));
 }
 
@@ -226,8 +233,8 @@ static bool rule_standalone(struct case_ *c)
 
 static bool rule_not_connected(struct case_ *c)
 {
-	bool first = !connection_is(&c->sides[0], "Connected");
-	bool second = !connection_is(&c->sides[1], "Connected");
+	bool first = !is_connected(&c->sides[0]);
+	bool second = !is_connected(&c->sides[1]);
 	if (!first && !second)
 		return false;
 	return give(c, c->lineage_split ? DRBD_DIVERGED : DRBD_CONNECTING, which(first, second));

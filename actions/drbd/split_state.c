@@ -11,7 +11,7 @@ bool drbd_is_split(const struct engine_view *view, const struct drbd_row *row)
 		const struct drbd_resource *seen =
 		    drbd_reported(view, view_known_as(view, row->copies[side].node), row->name);
 		if (seen == NULL || seen->peer_count == 0 || seen->volume_count == 0 ||
-		    strcmp(seen->peers[0].connection, "Connected") == 0)
+		    drbd_is_connected(&seen->peers[0]))
 			continue;
 		if (seen->peers[0].said == DRBD_SAID_SPLIT_BRAIN)
 			return true;

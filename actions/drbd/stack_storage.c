@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/drbd/drbd.h"
 #include "actions/drbd/split_state.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_hosts.h"
@@ -103,7 +104,7 @@ static const char *obstacle(const struct engine_view *view, const struct drbd_ro
 	const struct drbd_resource *seen = side < 0 ? NULL : drbd_reported(view, node, row->name);
 	if (seen == NULL || strcmp(seen->role, "Primary") != 0)
 		return "is not Primary";
-	if (seen->peer_count > 0 && strcmp(seen->peers[0].connection, "Connected") == 0)
+	if (seen->peer_count > 0 && drbd_is_connected(&seen->peers[0]))
 		return NULL;
 	bool peer_away = !drbd_member(view, row, !side, &peer) || peer.state == UNREACHABLE;
 	bool only_copy = row->copies[side].outdated == 0 && row->copies[!side].outdated != 0;

@@ -160,6 +160,18 @@ static void while_both_try_to_connect_it_is_not_yet_a_split_brain(void **state)
 	judged(DRBD_CONNECTING, 2);
 }
 
+static void a_handshake_is_not_a_connection(void **state)
+{
+	side_is(0, "Connected", "UpToDate", "Off", "DUnknown");
+	side_is(1, "Connected", "UpToDate", "Off", "Outdated");
+	judged(DRBD_CONNECTING, 2);
+	generation(0, 0x100, 0x50, 0);
+	generation(1, 0x200, 0x50, 0);
+	judged(DRBD_DIVERGED, 2);
+	drbd_kernel_line(&seen[0], "block drbd0: Split-Brain detected but unresolved");
+	judged(DRBD_SPLIT_BRAIN, 0);
+}
+
 static void the_kernels_words_tell_why_it_stands_alone(void **state)
 {
 	static const struct {
@@ -594,6 +606,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(standalone_alone_is_only_a_disconnect),
 		cmocka_unit_test(standalone_with_split_generations_is_a_split_brain),
 		cmocka_unit_test(while_both_try_to_connect_it_is_not_yet_a_split_brain),
+		cmocka_unit_test(a_handshake_is_not_a_connection),
 		cmocka_unit_test(the_kernels_words_tell_why_it_stands_alone),
 		cmocka_unit_test(one_sides_word_suffices_when_it_says_so_itself),
 		cmocka_unit_test(what_the_kernel_said_ends_when_they_are_connected),

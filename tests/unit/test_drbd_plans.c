@@ -17,6 +17,7 @@ static struct {
 	uint32_t count, level;
 	struct verb_changes changes; /* its memory holds the rows */
 	node_id unreachable;
+	bool handshake;
 	bool split; /* both hosts report a split brain of the first resource */
 } world;
 static struct operation_plan planned;
@@ -66,6 +67,12 @@ static bool fact(void *context, node_id owner, struct bytes key, struct fact_vie
 	                                           .volume_count = 1,
 	                                           .peer_count = 1,
 	                                           .peers = {{.said = DRBD_SAID_SPLIT_BRAIN}}};
+	if (world.handshake)
+		page.resources[0].peers[0] =
+		    (struct drbd_peer){.connection = "Connected",
+		                       .said = DRBD_SAID_SPLIT_BRAIN,
+		                       .volume_count = 1,
+		                       .volumes = {{.replication = "Off", .disk = "DUnknown"}}};
 	*out = (struct fact_view){.value = {value, 0}};
 	if (bytes_are(key, FACT_KEY_DRBD))
 		out->value.size = drbd_head_encode(&head, &arena, value, sizeof value);
@@ -207,6 +214,8 @@ static void no_side_of_a_split_brain_is_deleted(void **state)
 	refused(&verb_drbd_replace, "name=mirror node=a with=a", "drbd recover mirror/web");
 	refused(&verb_drbd_volume_remove, "volume=mirror/web", "split brain");
 	refused(&verb_drbd_volume_rename, "volume=mirror/web new=x", "split brain");
+	world.handshake = true;
+	refused(&verb_drbd_replace, "name=mirror node=a with=a", "drbd recover mirror/web");
 	world.unreachable = B;
 	assert_int_equal(plan(&verb_drbd_replace, "name=mirror node=b with=c"), 0);
 }
