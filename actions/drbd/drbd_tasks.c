@@ -1,6 +1,7 @@
 #include "actions/drbd/drbd_tasks.h"
 
 #define REPORT_DELAY (2 * SECOND) /* a machine may be reported just after its start has ended */
+#define EXIT_WAIT (10 * SECOND)   /* A QEMU without a frozen request exits by itself. */
 
 static bool self_outdated(const struct drbd_situation *s)
 {
@@ -19,6 +20,12 @@ static bool outdated_side_is_primary(const struct drbd_situation *s)
 	       (peer_outdated(s) && s->peer_reports_primary);
 }
 
+/* The target of a migration whose link broke. Its I/O will never be resumed. */
+static bool is_stranded(const struct drbd_situation *s)
+{
+	return s->placed_elsewhere && self_outdated(s) && s->local.primary && s->local.suspended;
+}
+
 static void note_events(const struct drbd_situation *s, struct drbd_progress *p)
 {
 	/* Only a current ledger tells a new daemon whether a migration is still open. */
@@ -34,6 +41,10 @@ static void note_events(const struct drbd_situation *s, struct drbd_progress *p)
 	}
 	if (s->machine_busy || !s->local.primary)
 		p->state_attached = false;
+	if (!is_stranded(s))
+		p->stranded_since = 0;
+	else if (p->stranded_since == 0)
+		p->stranded_since = s->now;
 	p->reconnect_due = !s->local.connected && (p->reconnect_due || outdated_side_is_primary(s));
 }
 
@@ -64,6 +75,8 @@ static enum drbd_task classic_task(const struct drbd_situation *s, const struct 
 
 static enum drbd_task per_disk_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
+	if (is_stranded(s) && s->has_master && s->now - p->stranded_since >= EXIT_WAIT)
+		return DRBD_TASK_FAIL_IO;
 	if (s->machine_busy || (!s->machine_runs && s->now - p->used_at < REPORT_DELAY))
 		return DRBD_TASK_NONE;
 	if (p->demote_due && !s->machine_runs)

@@ -20,6 +20,7 @@ enum drbd_task {
 	DRBD_TASK_RESUME, /* claim, then resume I/O */
 	DRBD_TASK_REPORT,
 	DRBD_TASK_CLEAR,
+	DRBD_TASK_FAIL_IO, /* so that the QEMU of a cancelled migration can exit */
 	DRBD_TASK_DEMOTE,
 	DRBD_TASK_UNSHARE, /* forbid two primaries */
 	DRBD_TASK_RECONNECT,
@@ -39,11 +40,12 @@ struct drbd_situation {
 	bool machine_runs; /* on this host */
 	bool machine_busy; /* an operation on its machine is open */
 	bool migrating;
+	bool placed_elsewhere; /* of a migrating machine, so the guest does not execute here */
 };
 
 /* Zeroed when the daemon starts. */
 struct drbd_progress {
-	instant up_since, used_at;
+	instant up_since, used_at, stranded_since;
 	bool brought_up, stack_mapped, had_master;
 	bool state_attached, state_detached;
 	bool demote_due, unshare_due, reconnect_due;

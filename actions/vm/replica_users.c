@@ -5,7 +5,7 @@
 #include "actions/vm/vm_rows.h"
 #include "proto/text.h"
 
-enum use { RUNS = 1, BUSY, MIGRATES, LOCKED };
+enum use { RUNS = 1, BUSY, MIGRATES, ELSEWHERE, LOCKED };
 
 static uint64_t key_of(enum use use, const char *name)
 {
@@ -63,8 +63,11 @@ static void add_machine(const struct engine_view *view, const struct operation_r
 	if (!memo_get(open->memo, "name", name, sizeof name) || !vm_find(view, name, &kept, NULL))
 		return;
 	const struct vm_replicas *replicas = vm_replicas_of(view, &kept.row);
-	for (uint32_t i = 0; i < replicas->count; i++)
+	for (uint32_t i = 0; i < replicas->count; i++) {
 		add(users, migrates ? MIGRATES : BUSY, replicas->disks[i].name);
+		if (migrates && kept.row.node != users->self)
+			add(users, ELSEWHERE, replicas->disks[i].name);
+	}
 	if (replicas->has_state)
 		add(users, BUSY, replicas->state.name);
 	if (migrates && proceeds && kept.row.node == users->self && target != users->self &&
@@ -125,6 +128,7 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 	    .holds_state = replica_state_owner(resource, &owner),
 	    .machine_runs = machine_runs(users, resource),
 	    .migrating = has(users, MIGRATES, resource->name),
+	    .placed_elsewhere = has(users, ELSEWHERE, resource->name),
 	};
 	/* QEMU holds a disk open, but nothing else shows that a state volume is in use. */
 	s.machine_busy = s.migrating || has(users, BUSY, resource->name) ||

@@ -148,6 +148,24 @@ def two_primaries_end(pair):
     pair.sh("a", f"kill {guest}")
 
 
+def frozen_reader_is_released(pair):
+    """The reader stands for the QEMU on the target of a migration whose link broke."""
+    stop_daemon(pair, "a")
+    pair.sh("a", f"drbdadm primary {pair.name}")
+    pair.run("b", "take-over")
+    pair.write("b", "moved")
+    pair.await_state("a", connection="StandAlone")
+    pair.sh("a", f"setsid sh -c 'head -n 1 {pair.device}; echo $? >/run/read' </dev/null >/dev/null 2>&1 & sleep 1")
+    pair.sh("a", "test ! -e /run/read")
+    pair.run("a", "fail-io")
+    wait_for(lambda: pair.site["a"].try_("test -s /run/read")[0] == 0, "the reader ends")
+    pair.site.start_daemon("a")
+    pair.healthy()
+    pair.run("b", "demote")
+    pair.run("a", "promote")
+    pair.holds("a", "moved")
+
+
 @case("drbd fencing: a stale copy is refused, and frozen I/O resumes after a late commit", lasts=240)
 def fencing(new_site):
     pair = per_disk(Pair(new_site))
@@ -156,6 +174,7 @@ def fencing(new_site):
     administrator_resumes(pair)
     dead_daemon_is_taken_over(pair)
     two_primaries_end(pair)
+    frozen_reader_is_released(pair)
 
 
 def boot_alone(pair, host):

@@ -21,6 +21,11 @@ VIRSH = "virsh -q -c qemu:///system"
 FOUND, COMPLETED = 0x9000, 0x9002  # where the guest keeps the counter that it booted with, and its last write
 WRITER = bytes.fromhex(
     "31c0 8ed8 8ec0 fb"     # ds = es = 0; enable interrupts
+    "be0006"                # Fill 10 MiB, so that a migration at 1 MiB/s can be interrupted:
+    "c74410ffff c744140f93"  # the source is the BIOS
+    "c74418ffff c7441c1093"  # the first target is at 1 MiB
+    "b90080 b487 cd15"      # copy 64 KiB
+    "fe441c 807c1cb0 72f0"  # repeat up to 11 MiB
     "bb0080 b90200 b600"    # the buffer is at 0x8000, and the counter in the second sector
     "b80102 cd13"           # read it
     "8b07 a30090"           # store it at FOUND
@@ -105,7 +110,7 @@ def migrate_web(site):
 
 def cut_link_while_migrating(site):
     a, b = site["a"], site["b"]
-    essaim(site, "vm migrate web --to a --limit-rate 1K --detach")
+    essaim(site, "vm migrate web --to a --limit-rate 1M --detach")
     wait_for(lambda: "web" in running(a), "the transfer has begun", limit=300, step=2)
     a.sh(f"drbdadm disconnect --force {resource(a, 'web')}")
     await_roles(a, "web", "Secondary/Primary")

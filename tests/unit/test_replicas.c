@@ -234,6 +234,25 @@ static void a_starting_daemon_ends_two_primaries_after_the_migration(void **stat
 	assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_NONE);
 }
 
+static void frozen_io_fails_only_on_the_outdated_target_of_a_migration(void **state)
+{
+	for (int outdated = 0; outdated < 2; outdated++) {
+		for (int target = 0; target < 2; target++) {
+			struct drbd_progress p = {.brought_up = true};
+			struct drbd_situation s = {
+			    .local = {.up = true, .primary = true, .suspended = true},
+			    .has_master = true,
+			    .migrating = true,
+			    .machine_busy = true,
+			    .placed_elsewhere = target};
+			resource.copies[0].outdated = (uint64_t)outdated;
+			assert_int_equal(after(SECOND, &s, &p), DRBD_TASK_NONE);
+			assert_int_equal(after(10 * SECOND, &s, &p),
+			                 outdated && target ? DRBD_TASK_FAIL_IO : DRBD_TASK_NONE);
+		}
+	}
+}
+
 static void a_split_resource_is_left_alone(void **state)
 {
 	struct drbd_progress p = {.brought_up = true};
@@ -274,6 +293,8 @@ int main(void)
 	    cmocka_unit_test_setup(an_unreported_copy_is_not_taken_for_lost, per_disk),
 	    cmocka_unit_test_setup(a_running_machine_is_armed_only_with_its_state_volume, per_disk),
 	    cmocka_unit_test_setup(a_starting_daemon_ends_two_primaries_after_the_migration,
+	                           per_disk),
+	    cmocka_unit_test_setup(frozen_io_fails_only_on_the_outdated_target_of_a_migration,
 	                           per_disk),
 	    cmocka_unit_test_setup(a_split_resource_is_left_alone, per_disk),
 	    cmocka_unit_test_setup(a_classic_stack_fails_over_only_with_a_fence, classic),

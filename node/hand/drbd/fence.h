@@ -9,6 +9,7 @@
  *     promote-second    the same, beside the source of a live migration
  *     take-over         the same, after cutting off a Primary whose machine has stopped
  *     demote            makes it Secondary
+ *     fail-io           ends frozen requests with errors; the next `demote` restores the disk
  *     share, unshare    allows and forbids two primaries
  *     reconnect         connects it if it is StandAlone
  *     use-copy          makes an Outdated disk UpToDate

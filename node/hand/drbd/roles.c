@@ -152,6 +152,44 @@ static int take_over(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
+/* This file exists from `fail-io` until the next `demote`. */
+static const char *detached_note(const struct resource *resource)
+{
+	static char path[PATH_MAX];
+	say(path, sizeof path, FENCE_FOLDER "/%s.detached", resource->row.name);
+	return path;
+}
+
+/* A process with a frozen request cannot be killed. Without disk and peer, the request fails. */
+static int fail_io(const struct resource *resource, char **arguments)
+{
+	const char *name = resource->row.name;
+	struct drbd_local local = resource_lock(resource);
+	if (!local.primary || !local.suspended || local.connected)
+		return DRBD_EXIT_DONE;
+	if (!local.standalone)
+		run(WORDS("drbdadm", "disconnect", "--force", name));
+	if (local.disk != DRBD_DISK_UNUSABLE) {
+		int fd = open(detached_note(resource), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+		if (fd < 0)
+			fail("cannot create %s: %s", detached_note(resource), strerror(errno));
+		close(fd);
+		run(WORDS("drbdadm", "detach", "--force", name));
+	}
+	run(WORDS("drbdadm", "resume-io", name));
+	return DRBD_EXIT_DONE;
+}
+
+/* DRBD accepts the disk again only after the resource has been down. */
+static void reattach(const struct resource *resource)
+{
+	if (access(detached_note(resource), F_OK) != 0)
+		return;
+	run(WORDS("drbdadm", "down", resource->row.name));
+	run(WORDS("drbdadm", "up", resource->row.name));
+	unlink(detached_note(resource));
+}
+
 static int demote(const struct resource *resource, char **arguments)
 {
 	bool secondary = !resource_lock(resource).primary;
@@ -168,6 +206,7 @@ static int demote(const struct resource *resource, char **arguments)
 			       resource->row.name, resource->device);
 		sleep_ms(POLL_MS);
 	}
+	reattach(resource);
 	return DRBD_EXIT_DONE;
 }
 
@@ -224,6 +263,7 @@ const struct helper_word role_words[] = {
     {.name = "promote", .run = promote},
     {.name = "promote-second", .run = promote_second},
     {.name = "take-over", .run = take_over},
+    {.name = "fail-io", .run = fail_io},
     {.name = "demote", .run = demote},
     {.name = "use-copy", .run = use_copy},
     {.name = "share", .run = share},
