@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "proto/shell.h"
 #include "proto/text.h"
 #include "actions/view_names.h"
 
@@ -47,6 +48,11 @@ bool vm_change(struct verb_changes *changes, const struct vm_row *row, bool dele
 	return true;
 }
 
+static bool has_name(void *name, const struct engine_member *node, const struct vm_seen *vm)
+{
+	return strcmp(vm->name, *(const char **)name) == 0;
+}
+
 int refuse_unknown_vm(const struct engine_view *view, const char *name, struct step_why *why)
 {
 	struct names_near near = {.wanted = name};
@@ -56,6 +62,9 @@ int refuse_unknown_vm(const struct engine_view *view, const char *name, struct s
 		names_near_offer(&near, kept.row.name);
 	names_near_say(&near, meant, sizeof meant);
 	verdict_why(why, STEP_FAILED, "no virtual machine of ours is called '%.100s'%s: essaim vm list shows them", name, meant);
+	if (vm_walk(view, has_name, &name))
+		verdict_why(why, STEP_FAILED, "'%s' is defined in libvirt, but essaim does not manage it: essaim vm adopt %s", name,
+		            SHELL_WORD(name));
 	return -ENOENT;
 }
 

@@ -33,6 +33,8 @@ def names(clusters):
     h = Hosts(clusters, 1, 1)
     for i, name in enumerate(("Windows 10", "Comptabilité", "srv(old)", "R&D's \"$HOME\" <%s>")):
         define(h, f"m{i}", name)
+        talk = h.c.refused(1, "vm", "migrate", name, "--to", "n1")
+        expect(advice(talk, "essaim vm adopt") == ["vm", "adopt", name], talk)
         essaim(h, 1, "adopt", name)
         essaim(h, 1, "start", name)
         talk = h.c.refused(1, "vm", "define", os.path.join(h.c.folder, f"m{i}.xml"))
