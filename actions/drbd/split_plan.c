@@ -182,6 +182,28 @@ static const struct split_part *same_volume(const struct split_report *report, u
 	return NULL;
 }
 
+static bool has_volume(const struct split_report *report, const char *name)
+{
+	for (uint32_t i = 0; i < report->part_count; i++) {
+		if (strcmp(report->parts[i].name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool split_picks_known(const struct split_pair *pair, const char *picks, struct step_why *why)
+{
+	for (struct pick pick; next_pick(&picks, pair->nodes, &pick);) {
+		if (has_volume(pair->reports[0], pick.volume) ||
+		    has_volume(pair->reports[1], pick.volume))
+			continue;
+		verdict_why(why, STEP_FAILED, "--pick names '%s', but '%s' has no such volume",
+		            pick.volume, pair->resource);
+		return false;
+	}
+	return true;
+}
+
 bool split_merge(const struct split_pair *pair, int survivor, const char *picks,
                  enum split_change threshold, enum split_fate out[SPLIT_PARTS_MAX],
                  struct step_why *why)

@@ -59,5 +59,7 @@ bool split_merge(const struct split_pair *pair, int survivor, const char *picks,
                  struct step_why *why);
 /* False, with the reason: an item of `picks` is malformed, repeated or names a third node. */
 bool split_picks_legal(const char *picks, const char *const nodes[2], struct step_why *why);
+/* Returns whether each picked volume exists on at least one side. */
+bool split_picks_known(const struct split_pair *pair, const char *picks, struct step_why *why);
 
 #endif

@@ -136,7 +136,8 @@ static bool rows_undo(const struct step_context *context, enum operation_state s
 	for (uint32_t i = 0; i < operation->target_count && i < 2; i++)
 		record_host(context, i, out, why);
 	if (state == OPERATION_DONE && step_argument(context, "discard") != NULL)
-		verdict_why(why, STEP_OK, "deleted the undo copies of '%s'", operation->subject);
+		verdict_why(why, STEP_OK, "no undo copy of '%s' is left%s", operation->subject,
+		            operation->target_count == 1 ? " on the reachable host" : "");
 	if (operation->target_count == 1)
 		say_more(why->text, sizeof why->text,
 		         "one host does not answer: repeat the command when it is back");

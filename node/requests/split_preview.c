@@ -99,6 +99,7 @@ static json_t *merge_json(const struct preview *p, int suggested)
 		verdict_why(&why, STEP_FAILED,
 		            "two versions of one disk cannot be merged: use --keep NODE");
 	bool possible = survivor >= 0 && split_picks_legal(p->picks, p->pair.nodes, &why) &&
+	                split_picks_known(&p->pair, p->picks, &why) &&
 	                split_merge(&p->pair, survivor, p->picks, SPLIT_CHANGED, fates, &why);
 	return json_pack("{s:b, s:s?, s:s}", "possible", possible, "base",
 	                 survivor < 0 ? NULL : p->hosts[survivor].name, "why", why.text);

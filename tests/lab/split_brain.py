@@ -70,6 +70,9 @@ def refusals(lab):
     lab.fails("drbd recover data2 --keep a --without-undo", "--confirm data2")
     holder = lab.sh("b", f"setsid sleep 900 <{TWO} >/dev/null 2>&1 & echo $!")
     lab.fails("drbd recover data2 --keep a", f"held open by process {holder} (sleep); the device drbdvg-two")
+    side = next(side for side in lab.essaim("drbd recover data2")["sides"] if side["node"] == "b")
+    changed = {volume["name"]: volume["changed"] for volume in side["volumes"]}
+    expect((changed["two"], changed["both"]) == ("yes", "possibly"), f"`both` only shares blocks with `two`: {changed}")
     lab.sh("b", f"kill {holder}; lvcreate -y -n filler -l 100%FREE vg0")
     lab.fails("drbd recover data2 --keep a", "the undo copy needs 8")
     lab.sh("b", "lvremove -y vg0/filler")
@@ -210,6 +213,17 @@ def without_undo(lab, resource):
     expect(not any("undo" in path for path in lab.volumes("a")), "no copy was saved")
 
 
+def successor_inherits_no_copy(lab, resource):
+    hashes = force_split(lab, resource, "ab")
+    lab.essaim("drbd recover mirror/disk --keep b")
+    lab.verdict(resource, "fine")
+    lab.essaim("volume remove mirror/disk")
+    lab.essaim("volume create mirror/disk 1M")
+    expect(lab.resource("mirror/disk") == resource, "the new volume has the old resource's name")
+    lab.essaim("drbd undo mirror/disk --discard --confirm mirror/disk")
+    lab.expect_data({lab.copy_of("a", "disk"): hashes["a"]}, "a")
+
+
 def cannot_be_recovered(lab, resource):
     lab.sh("a", f"drbdadm disconnect {resource}")
     lab.fails("drbd recover mirror/disk --keep a", "not in a split brain")
@@ -225,5 +239,5 @@ def cannot_be_recovered(lab, resource):
 def per_disk(new_site):
     lab = StackSite(new_site).add_mirror()
     lab.essaim("volume create mirror/disk 8M")
-    for part in (keep_the_unchanged_side, without_undo, cannot_be_recovered):
+    for part in (keep_the_unchanged_side, without_undo, successor_inherits_no_copy, cannot_be_recovered):
         part(lab, lab.resource("mirror/disk"))

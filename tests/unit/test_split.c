@@ -193,6 +193,8 @@ static void a_merge_leaves_each_conflict_to_the_user(void **state)
 	assert_false(split_picks_legal("db=a,db=b", pair.nodes, &why));
 	assert_false(split_picks_legal("db=c", pair.nodes, &why));
 	assert_false(split_picks_legal("db", pair.nodes, &why));
+	assert_true(split_picks_known(&pair, "web=b,db=a", &why));
+	assert_false(split_picks_known(&pair, "db=a,wbe=b", &why));
 }
 
 static void the_side_with_newer_metadata_survives_a_merge(void **state)

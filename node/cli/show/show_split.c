@@ -149,9 +149,10 @@ static void show_advice(const char *name, const json_t *result, const json_t *co
 	if (suggested[0] != '\0')
 		show_field("suggested", "%skeep %s, because %s", merges ? "merge; or else " : "",
 		           suggested, json_text(result, "reason"));
+	else if (merges)
+		show_field("suggested", "merge, because the sides changed different volumes");
 	else
-		show_field("suggested", "%sno side: %s", merges ? "merge; " : "",
-		           json_text(result, "reason"));
+		show_field("suggested", "none, because %s", json_text(result, "reason"));
 	if (!json_truth(result, "managed"))
 		show_field("first", "essaim drbd adopt %s", SHELL_WORD(name));
 	if (merges)

@@ -335,7 +335,9 @@ void show_drbds(const struct invocation *in, const json_t *result)
 	{
 		char names[256];
 		show_names(json_member(row, "outdated"), "", names, sizeof names);
-		if (names[0] != '\0')
+		if (json_array_size(json_member(row, "outdated")) > 1)
+			show_notice("%s: each copy lacks writes of the other", json_text(row, "name"));
+		else if (names[0] != '\0')
 			show_notice("%s: the copy on %s is outdated until it is synchronized", json_text(row, "name"), names);
 	}
 }

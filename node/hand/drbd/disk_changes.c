@@ -102,8 +102,15 @@ static void mark_range(const struct changes *changes, struct disk_range range,
                        struct split_part *part)
 {
 	bool possibly = changes->bitmap == NULL;
-	if (changes->bitmap != NULL)
-		part->changed_bytes += marked_bytes(changes->bitmap, range.offset, range.size);
+	if (changes->bitmap != NULL) {
+		/* In a partition that begins at sector 63, neighbours share the block between them.
+		 */
+		uint64_t first = (range.offset + BLOCK - 1) / BLOCK * BLOCK;
+		uint64_t end = (range.offset + range.size) / BLOCK * BLOCK;
+		if (first < end)
+			part->changed_bytes += marked_bytes(changes->bitmap, first, end - first);
+		possibly = marked_bytes(changes->bitmap, range.offset, range.size) > 0;
+	}
 	for (uint64_t i = range.offset / EXTENT;
 	     changes->active != NULL && i * EXTENT < range.offset + range.size; i++)
 		possibly |= changes->active[i];
