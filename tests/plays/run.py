@@ -11,6 +11,7 @@ def main():
         return 2
     binary, options = sys.argv[1], sys.argv[2:]
     plays = sorted(pathlib.Path(__file__).resolve().parent.glob("*.play"))
+    plays += sorted(pathlib.Path(__file__).resolve().parent.glob("regressions/*.play"))
     failed = 0
     for play in plays:
         done = subprocess.run([binary, "play", *options, str(play)], timeout=120,
