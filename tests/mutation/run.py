@@ -8,10 +8,12 @@ interrupted and resumed. Exits with 1 if a survivor is not explained in survivor
 import argparse
 import collections
 import concurrent.futures
+import functools
 import hashlib
 import json
 import os
 import pathlib
+import re
 import resource
 import shlex
 import shutil
@@ -27,8 +29,9 @@ FOLDERS = ["gossip/lease", "gossip/ledger", "actions/engine"]
 LIBRARIES = ["simulator/libessaim-simulator.a", "actions/coupling/libessaim-coupling.a",
              "gossip/libessaim-gossip-weakened.a", "actions/libessaim-actions-weakened.a"]
 PACKAGES = ["libsodium", "libprotobuf-c", "jansson", "expat", "inih", "smartcols", "cmocka"]
+# Prefixes of test_*.c.
 UNITS = ("lease", "permit", "level", "transaction", "writes", "rekey", "admit", "merge", "seize", "voters", "settings",
-         "capacity", "relay", "coupling", "engine", "ledger", "verb.", "exit_notice", "rows")  # prefixes of test_*.c
+         "capacity", "relay", "coupling", "engine", "ledger", "verb.", "exit_notice", "rows", "locks")
 SEEDS = 80  # the first seeds of the sweep in tests/sim/situations.txt
 MUTANTS_MAX = 16384  # as in select.h
 WANTED = 0.95
@@ -40,12 +43,23 @@ def digest(*parts):
     return hashlib.sha256(repr(parts).encode()).hexdigest()[:16]
 
 
+@functools.cache
 def compile_file(build, path, *options):
     output = build / "mutation" / (path.stem + ".o")
     compiler = ["ccache", "cc"] if shutil.which("ccache") else ["cc"]
     subprocess.run([*compiler, "-c", "-w", "-std=gnu11", "-D_GNU_SOURCE", "-iquote", ROOT, *options, path, "-o",
                     output], check=True)
     return output
+
+
+def unit_sources(build):
+    """Yields each unit test with its sources, including those of the fixture libraries that it links."""
+    targets = {target["name"]: target for target in json.loads((build / "meson-info/intro-targets.json").read_text())}
+    for name in targets:
+        if (name + ".").startswith(tuple("test_" + unit for unit in UNITS)):
+            inputs = subprocess.check_output(["ninja", "-C", build, "-t", "query", f"tests/unit/{name}"], text=True)
+            parts = [name, *sorted(set(re.findall(r"lib(\w+_fixture)\.a", inputs)))]
+            yield name, [source for part in parts for source in targets[part]["target_sources"][0]["sources"]]
 
 
 def build_programs(build):
@@ -58,10 +72,8 @@ def build_programs(build):
         objects.append(compile_file(build, copy, "-O1", "-DESSAIM_WEAKEN", "-include", HERE / "select.h"))
     assert len(mutants) < MUTANTS_MAX
     programs = {"essaim-sim": [build / "simulator/essaim-sim.p/main.c.o"]}
-    for target in json.loads((build / "meson-info/intro-targets.json").read_text()):
-        if (target["name"] + ".").startswith(tuple("test_" + unit for unit in UNITS)):
-            sources = target["target_sources"][0]["sources"]
-            programs[target["name"]] = [compile_file(build, pathlib.Path(source)) for source in sources]
+    for name, sources in unit_sources(build):
+        programs[name] = [compile_file(build, pathlib.Path(source)) for source in sources]
     libraries = [build / name for name in LIBRARIES] + sorted(build.glob("proto/*.a"))
     system = subprocess.check_output(["pkg-config", "--libs", *PACKAGES], text=True).split()
     for name, own in programs.items():

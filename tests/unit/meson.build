@@ -1,3 +1,11 @@
+# Fixtures that many tests share. tests/mutation/run.py finds them by the suffix of their names.
+core_fixture = declare_dependency(link_with: static_library('core_fixture', 'alone.c', 'peers.c',
+  c_args: strict, build_by_default: false, dependencies: [gossip, cmocka]))
+master_fixture = declare_dependency(link_with: static_library('master_fixture', 'alone_master.c', 'alone_engine.c',
+  c_args: strict, build_by_default: false, dependencies: [actions, cmocka]))
+target_fixture = declare_dependency(link_with: static_library('target_fixture', 'target_engine.c', 'alone_engine.c',
+  c_args: strict, build_by_default: false, dependencies: [actions, cmocka]))
+
 # One line a test: its sources and what it links. A test is a plain program (cmocka).
 unit_tests = {
   'add_words': {'sources': ['test_add_words.c'], 'deps': [add_words]},
@@ -85,6 +93,39 @@ unit_tests = {
   'lease_guards': {'sources': ['test_lease_guards.c', 'alone.c', 'peers.c'], 'deps': [gossip]},
   'ledger_guards': {'sources': ['test_ledger_guards.c', 'alone.c', 'peers.c'], 'deps': [gossip]},
   'engine_guards': {'sources': ['test_engine_guards.c', 'alone_engine.c'], 'deps': [actions]},
+  'engine_dispatch': {'sources': ['test_engine_dispatch.c'], 'deps': [master_fixture, actions]},
+  'engine_hooks': {'sources': ['test_engine_hooks.c'], 'deps': [master_fixture, actions]},
+  'engine_index': {'sources': ['test_engine_index.c'], 'deps': [master_fixture, actions]},
+  'engine_jobs': {'sources': ['test_engine_jobs.c'], 'deps': [master_fixture, actions]},
+  'engine_orders': {'sources': ['test_engine_orders.c'], 'deps': [target_fixture, actions]},
+  'engine_outcomes': {'sources': ['test_engine_outcomes.c'], 'deps': [master_fixture, actions]},
+  'engine_output': {'sources': ['test_engine_output.c'], 'deps': [target_fixture, actions]},
+  'engine_planning': {'sources': ['test_engine_planning.c'], 'deps': [master_fixture, actions]},
+  'engine_proposals': {'sources': ['test_engine_proposals.c'], 'deps': [master_fixture, actions]},
+  'engine_queue': {'sources': ['test_engine_queue.c'], 'deps': [master_fixture, actions]},
+  'engine_steps': {'sources': ['test_engine_steps.c'], 'deps': [target_fixture, actions]},
+  'engine_verb_support': {'sources': ['test_engine_verb_support.c'], 'deps': [target_fixture, actions]},
+  'engine_watchers': {'sources': ['test_engine_watchers.c'], 'deps': [target_fixture, actions]},
+  'lease_candidacy': {'sources': ['test_lease_candidacy.c'], 'deps': [core_fixture, gossip]},
+  'lease_hand_over': {'sources': ['test_lease_hand_over.c'], 'deps': [core_fixture, gossip]},
+  'lease_rounds': {'sources': ['test_lease_rounds.c'], 'deps': [core_fixture, gossip]},
+  'lease_slow_disk': {'sources': ['test_lease_slow_disk.c'], 'deps': [core_fixture, gossip]},
+  'lease_timers': {'sources': ['test_lease_timers.c'], 'deps': [core_fixture, gossip]},
+  'lease_voter': {'sources': ['test_lease_voter.c'], 'deps': [core_fixture, gossip]},
+  'lease_voter_changes': {'sources': ['test_lease_voter_changes.c'], 'deps': [core_fixture, gossip]},
+  'lease_voter_choice': {'sources': ['test_lease_voter_choice.c'], 'deps': [gossip]},
+  'ledger_audit': {'sources': ['test_ledger_audit.c'], 'deps': [core_fixture, gossip]},
+  'ledger_checkpoints': {'sources': ['test_ledger_checkpoints.c'], 'deps': [core_fixture, gossip]},
+  'ledger_join': {'sources': ['test_ledger_join.c'], 'deps': [core_fixture, gossip]},
+  'ledger_keys': {'sources': ['test_ledger_keys.c'], 'deps': [core_fixture, gossip]},
+  'ledger_learner': {'sources': ['test_ledger_learner.c'], 'deps': [core_fixture, gossip]},
+  'ledger_limits': {'sources': ['test_ledger_limits.c'], 'deps': [core_fixture, gossip]},
+  'ledger_locks': {'sources': ['test_ledger_locks.c'], 'deps': [core_fixture, gossip]},
+  'ledger_members': {'sources': ['test_ledger_members.c'], 'deps': [core_fixture, gossip]},
+  'ledger_permit_times': {'sources': ['test_ledger_permit_times.c'], 'deps': [core_fixture, gossip]},
+  'ledger_registry': {'sources': ['test_ledger_registry.c'], 'deps': [core_fixture, gossip]},
+  'ledger_routing': {'sources': ['test_ledger_routing.c'], 'deps': [core_fixture, gossip]},
+  'ledger_rows': {'sources': ['test_ledger_rows.c'], 'deps': [core_fixture, gossip]},
   'tunnel': {'sources': ['test_tunnel.c'], 'deps': [node]},
 }
 
