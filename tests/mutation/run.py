@@ -3,7 +3,7 @@
 
 All mutants are compiled into one simulator and one set of unit tests, in BUILD/mutation. Each mutant then meets the
 tests that reach it, cheapest first, until one fails or its CPU budget is spent. Results are kept there, so a run can be
-interrupted and resumed. Exits with 1 if a survivor is not explained in survivors.txt, or if too few mutants are caught.
+interrupted and resumed. Exits with 1 if a survivor is not explained in survivors/, or if too few mutants are caught.
 """
 import argparse
 import collections
@@ -164,8 +164,8 @@ def hunt(mutant, tests, journal, catches, budget):
 
 
 def explained():
-    """The names in survivors.txt, where each group of names is followed by an indented explanation."""
-    lines = (HERE / "survivors.txt").read_text().splitlines()
+    """The names in survivors/*.txt, where each group of names is followed by an indented explanation."""
+    lines = [line for path in HERE.glob("survivors/*.txt") for line in path.read_text().splitlines()]
     return {line for line in lines if line and line[0] not in "# "}
 
 
