@@ -113,7 +113,7 @@ static void fail(struct engine *e, struct execution *x, const char *why, bool al
 	output_trace(e, ENGINE_RULE_STEP_FAILED, x->record.number, 0, index_of(x), why);
 	bool committed = memo_is_committed(x->record.memo);
 	also = also || is_under_way(e, x);
-	if (step_of(e, x)->optional || (committed && index_of(x) > execution_verb(e, x)->step_count)) {
+	if (step_of(e, x)->optional || index_of(x) > execution_verb(e, x)->step_count) {
 		x->record.skipped |= also ? 0 : 1ull << x->record.step;
 		next_step(x);
 	} else if (committed) {

@@ -315,6 +315,21 @@ static void a_failure_quotes_the_end_of_stderr_if_there_is_any(void **state)
 	assert_non_null(strstr(failure_text(COMMAND_EXITED, err), "disk full"));
 }
 
+static void a_hook_after_the_last_step_cannot_undo_the_operation(void **state)
+{
+	FOR_VARIANTS("hangs lost")
+	{
+		target_begin();
+		give_order();
+		a->hooked = true;
+		give_verdict(STEP_OK, "");
+		give_verdict(STEP_OK, "");
+		alone_finish(a, is("lost") ? COMMAND_LOST : COMMAND_TIMED_OUT, 0, "");
+		assert_int_equal(a->sent.report.state, LEG_DONE);
+		assert_non_null(strstr(a->sent.report.text, "hooks after"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -337,6 +352,7 @@ int main(void)
 	    cmocka_unit_test(a_step_without_undo_is_left_behind_if_it_has_an_act),
 	    cmocka_unit_test(a_command_that_cannot_be_built_keeps_its_reason),
 	    cmocka_unit_test(a_failure_quotes_the_end_of_stderr_if_there_is_any),
+	    cmocka_unit_test(a_hook_after_the_last_step_cannot_undo_the_operation),
 	};
 	return cmocka_run_group_tests(tests, NULL, target_teardown);
 }
