@@ -87,6 +87,12 @@ static bool is_under_way(const struct engine *e, const struct execution *x)
 	return step_of(e, x)->resumable && x->record.attempt > 0;
 }
 
+/* An attempt before a crash may have had an effect, and no probe has ruled that out. */
+static bool was_interrupted(const struct engine *e, const struct execution *x)
+{
+	return x->record.attempt > 1 && !step_of(e, x)->probe.build;
+}
+
 static bool is_cancelled(const struct engine *e, const struct execution *x)
 {
 	return x->record.operation.state == OPERATION_CANCELLING && step_of(e, x)->cancellable &&
@@ -256,7 +262,7 @@ static void forward(struct engine *e, struct execution *x)
 		recover_forward(e, x, step);
 	} else if (is_cancelled(e, x) && !(step->optional && is_under_way(e, x))) {
 		r->cancelled = true;
-		turn_back(x, is_under_way(e, x));
+		turn_back(x, is_under_way(e, x) || was_interrupted(e, x));
 	} else {
 		consider(e, x, step);
 	}
@@ -373,7 +379,8 @@ void steps_run(struct engine *e, struct execution *x, enum execution_task task)
 		execution_wait(x, e->now.boot, task);
 		return;
 	}
-	if (task == TASK_ACT && step->resumable && is_cancelled(e, x)) { /* while it was journaled */
+	/* Either may have happened during the journal write. */
+	if (execution_superseded(e, x) || (task == TASK_ACT && is_cancelled(e, x))) {
 		x->state = EXECUTION_DECIDING;
 		return;
 	}

@@ -330,6 +330,45 @@ static void a_hook_after_the_last_step_cannot_undo_the_operation(void **state)
 	}
 }
 
+static enum silence_action keep_waiting(const struct step_context *context, node_id node,
+                                        struct step_why *why)
+{
+	return SILENCE_WAIT;
+}
+
+static void a_leg_that_is_stopped_during_the_journal_write_starts_no_command(void **state)
+{
+	FOR_VARIANTS("wanted cancelled superseded")
+	{
+		target_begin();
+		make_resumable(false);
+		t.verb.silence = keep_waiting;
+		t.held = true;
+		give_order();
+		if (is("cancelled"))
+			give_cancel();
+		t.row.step = is("superseded") ? 2 : 0;
+		t.version++;
+		give_row();
+		t.held = false;
+		give_journaled();
+		assert_only_in("wanted", a->run_count > 0);
+		assert_only_in("cancelled", a->sent.report.state == LEG_UNDONE);
+		assert_only_in("superseded", a->sent.report.state == LEG_UNKNOWN);
+	}
+}
+
+static void a_cancel_after_a_crash_undoes_the_interrupted_attempt(void **state)
+{
+	target_begin();
+	make_resumable(false);
+	t.steps[0].repeatable = true;
+	give_order();
+	target_restart();
+	give_cancel();
+	assert_true(runs("undo"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -353,6 +392,8 @@ int main(void)
 	    cmocka_unit_test(a_command_that_cannot_be_built_keeps_its_reason),
 	    cmocka_unit_test(a_failure_quotes_the_end_of_stderr_if_there_is_any),
 	    cmocka_unit_test(a_hook_after_the_last_step_cannot_undo_the_operation),
+	    cmocka_unit_test(a_leg_that_is_stopped_during_the_journal_write_starts_no_command),
+	    cmocka_unit_test(a_cancel_after_a_crash_undoes_the_interrupted_attempt),
 	};
 	return cmocka_run_group_tests(tests, NULL, target_teardown);
 }
