@@ -179,7 +179,7 @@ static void begin_act(struct engine *e, struct execution *x)
 	if (x->record.attempt >= ATTEMPTS_MAX) {
 		fail(e, x,
 		     "it was begun three times, and each time its node stopped before it ended",
-		     false);
+		     was_interrupted(e, x));
 		return;
 	}
 	output_trace(e, ENGINE_RULE_STEP, x->record.number, 0, index_of(x), step_of(e, x)->name);

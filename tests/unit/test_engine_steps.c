@@ -369,6 +369,26 @@ static void a_cancel_after_a_crash_undoes_the_interrupted_attempt(void **state)
 	assert_true(runs("undo"));
 }
 
+static void three_crashes_undo_a_step_unless_its_probe_finds_nothing(void **state)
+{
+	FOR_VARIANTS("repeatable probed")
+	{
+		target_begin();
+		if (is("repeatable"))
+			t.steps[0].probe.build = NULL;
+		t.steps[0].repeatable = is("repeatable");
+		give_order();
+		for (int i = 0; i < ATTEMPTS_MAX; i++) {
+			target_restart();
+			give_order();
+			if (is("probed"))
+				give_verdict(STEP_ABSENT, "");
+		}
+		assert_only_in("repeatable", runs("undo"));
+		assert_only_in("probed", a->sent.report.state == LEG_UNDONE);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -394,6 +414,7 @@ int main(void)
 	    cmocka_unit_test(a_hook_after_the_last_step_cannot_undo_the_operation),
 	    cmocka_unit_test(a_leg_that_is_stopped_during_the_journal_write_starts_no_command),
 	    cmocka_unit_test(a_cancel_after_a_crash_undoes_the_interrupted_attempt),
+	    cmocka_unit_test(three_crashes_undo_a_step_unless_its_probe_finds_nothing),
 	};
 	return cmocka_run_group_tests(tests, NULL, target_teardown);
 }
