@@ -68,6 +68,7 @@ static void propose_refused(struct engine *e, struct job *job, const struct engi
 	struct job_row row = job->row;
 	job_ran(&row, audit.number, e->now.wall, why);
 	p->job = (uint32_t)(job - e->jobs);
+	p->request = request->id;
 	p->audit = audit.number;
 	change_audit(e, &t, &audit, true);
 	change_job(e, &t, &row, job->version);
@@ -76,10 +77,14 @@ static void propose_refused(struct engine *e, struct job *job, const struct engi
 	output_trace(e, ENGINE_RULE_JOB_REFUSED, audit.number, 0, (int64_t)row.run, row.name);
 }
 
-static enum engine_result run(struct engine *e, struct job *job, struct step_why *why)
+/* A manual run takes the ID of its request, so that any master recognises a resend. NULL: it is scheduled. */
+static enum engine_result run(struct engine *e, struct job *job, const struct request_id *manual,
+                              struct step_why *why)
 {
 	struct engine_request request;
 	request_of(e, job, &request);
+	if (manual)
+		request.id = *manual;
 	enum engine_result result = operation_begin(e, &request, job, why);
 	if (result == ENGINE_STARTED)
 		output_trace(e, ENGINE_RULE_JOB_DUE, 0, 0, (int64_t)(job->row.run + 1),
@@ -110,7 +115,7 @@ void jobs_turn(struct engine *e)
 			due_at(e, left > 0 ? e->now.boot + (left < 10 * SECOND ? left : 10 * SECOND)
 			                   : job->propose_at);
 		else if (output_room(e, TURN_EFFECTS, TURN_BYTES))
-			run(e, job, &why);
+			run(e, job, NULL, &why);
 	}
 }
 
@@ -223,13 +228,8 @@ static void job_run(struct engine *e, const struct engine_request *request, stru
 		answer_now(e, &request->id, ENGINE_LOCKED, NULL, why.text);
 		return;
 	}
-	enum engine_result result = run(e, job, &why);
-	struct request_id id = {0, job->row.number, job->row.run + 1};
-	struct slot *slot = slot_by_id(e, &id);
-	for (uint32_t i = 0; i < PROPOSALS_MAX; i++) {
-		if (e->proposals[i].number && e->proposals[i].number == job->proposal && !slot)
-			e->proposals[i].request = request->id; /* answered when that is applied */
-	}
+	enum engine_result result = run(e, job, &request->id, &why);
+	struct slot *slot = slot_by_id(e, &request->id);
 	if (slot)
 		watcher_add(e, &request->id, slot->row.number, request->detach, false);
 	else if (result != ENGINE_STARTED && !job->proposal)

@@ -228,8 +228,7 @@ void proposals_forget(struct engine *e)
 {
 	for (uint32_t i = 0; i < PROPOSALS_MAX; i++) {
 		struct proposal *p = &e->proposals[i];
-		if (p->number && p->kind == PROPOSE_IMMEDIATE &&
-		    output_room(e, TURN_EFFECTS, TURN_BYTES))
+		if (p->number && p->request.origin && output_room(e, TURN_EFFECTS, TURN_BYTES))
 			answer_now(e, &p->request, ENGINE_NOT_MASTER, NULL, "");
 		p->number = 0;
 	}

@@ -238,8 +238,7 @@ static bool repeated(struct engine *e, const struct engine_request *request)
 	}
 	for (uint32_t i = 0; i < PROPOSALS_MAX; i++) {
 		const struct proposal *p = &e->proposals[i];
-		if (p->number && p->kind == PROPOSE_IMMEDIATE &&
-		    request_id_equal(&p->request, &request->id))
+		if (p->number && request_id_equal(&p->request, &request->id))
 			return true; /* under way: it is answered once */
 	}
 	return false;

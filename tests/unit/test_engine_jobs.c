@@ -148,6 +148,41 @@ static void a_new_job_does_not_inherit_the_proposal_of_a_removed_one(void **stat
 	}
 }
 
+static void a_resent_manual_run_is_the_same_run_for_any_master(void **state)
+{
+	FOR_VARIANTS("with-steps without-steps refused")
+	{
+		begin();
+		ask(job(ASK_JOB_ADD));
+		struct engine_request request = job(ASK_JOB_RUN);
+		ask(request);
+		if (is("with-steps")) {
+			assert_null(ask(request));
+			for (int leg = 0; leg < 3; leg++)
+				report(LEG_DONE, "", "");
+		}
+		alone_again(a, NULL);
+		a->answer_count = 0;
+		assert_int_equal(ask(request)->result, is("refused") ? ENGINE_UNDONE : ENGINE_DONE);
+		assert_int_equal(alone_job(a, "nightly")->run, 1);
+	}
+}
+
+static void a_pending_manual_run_is_answered_once_when_the_mastership_ends(void **state)
+{
+	FOR_VARIANTS("with-steps without-steps refused")
+	{
+		begin();
+		ask(job(ASK_JOB_ADD));
+		struct engine_request request = job(ASK_JOB_RUN);
+		step_request(request);
+		step_request(request);
+		assert_int_equal(effects(DO_ANSWER), 0);
+		step_mastership(false);
+		assert_int_equal(only_effect(DO_ANSWER)->answer->result, ENGINE_NOT_MASTER);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -159,6 +194,8 @@ int main(void)
 	    cmocka_unit_test(a_manual_run_disturbs_neither_other_requests_nor_the_schedule),
 	    cmocka_unit_test(a_run_that_does_not_fit_in_a_step_begins_in_the_next),
 	    cmocka_unit_test(a_new_job_does_not_inherit_the_proposal_of_a_removed_one),
+	    cmocka_unit_test(a_resent_manual_run_is_the_same_run_for_any_master),
+	    cmocka_unit_test(a_pending_manual_run_is_answered_once_when_the_mastership_ends),
 	};
 	return cmocka_run_group_tests(tests, NULL, tear_down);
 }
