@@ -86,13 +86,15 @@ static enum engine_result run(struct engine *e, struct job *job, const struct re
 	if (manual)
 		request.id = *manual;
 	enum engine_result result = operation_begin(e, &request, job, why);
-	if (result == ENGINE_STARTED)
+	if (result == ENGINE_STARTED) {
 		output_trace(e, ENGINE_RULE_JOB_DUE, 0, 0, (int64_t)(job->row.run + 1),
 		             job->row.name);
-	else if (result == ENGINE_UNAVAILABLE)
+	} else if (result == ENGINE_UNAVAILABLE) {
 		job->propose_at = e->now.boot + PROPOSE_AGAIN;
-	else
+		due_at(e, job->propose_at);
+	} else {
 		propose_refused(e, job, &request, why->text);
+	}
 	return result;
 }
 

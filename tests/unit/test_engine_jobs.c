@@ -183,6 +183,18 @@ static void a_pending_manual_run_is_answered_once_when_the_mastership_ends(void 
 	}
 }
 
+static void a_run_that_cannot_be_proposed_sets_a_timer(void **state)
+{
+	FOR_VARIANTS("with-steps without-steps")
+	{
+		begin();
+		ask(job(ASK_JOB_ADD));
+		occupy_proposals(true);
+		step_time(EVERY);
+		assert_int_equal(next_tick(), PROPOSE_AGAIN);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -196,6 +208,7 @@ int main(void)
 	    cmocka_unit_test(a_new_job_does_not_inherit_the_proposal_of_a_removed_one),
 	    cmocka_unit_test(a_resent_manual_run_is_the_same_run_for_any_master),
 	    cmocka_unit_test(a_pending_manual_run_is_answered_once_when_the_mastership_ends),
+	    cmocka_unit_test(a_run_that_cannot_be_proposed_sets_a_timer),
 	};
 	return cmocka_run_group_tests(tests, NULL, tear_down);
 }
