@@ -107,6 +107,7 @@ struct proposal {
 	uint32_t job;              /* JOB, and START of a job's run; UINT32_MAX: none */
 	struct request_id request; /* IMMEDIATE, JOB: who is answered */
 	uint64_t audit;
+	bool adds_job; /* counts against jobs_max while it is pending */
 };
 
 enum execution_state {

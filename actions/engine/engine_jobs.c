@@ -182,6 +182,7 @@ static void job_add(struct engine *e, const struct engine_request *request, stru
 	p->audit = audit.number;
 	change_audit(e, t, &audit, true);
 	change_job(e, t, &row, REGISTRY_ABSENT);
+	p->adds_job = true;
 }
 
 static void job_remove(struct engine *e, const struct engine_request *request,
@@ -200,6 +201,8 @@ static uint32_t jobs_count(const struct engine *e)
 	uint32_t count = 0;
 	for (uint32_t i = 0; i < e->settings.jobs_max; i++)
 		count += e->jobs[i].used;
+	for (uint32_t i = 0; i < PROPOSALS_MAX; i++)
+		count += e->proposals[i].number && e->proposals[i].adds_job;
 	return count;
 }
 

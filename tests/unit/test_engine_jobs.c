@@ -195,6 +195,21 @@ static void a_run_that_cannot_be_proposed_sets_a_timer(void **state)
 	}
 }
 
+static void a_pending_job_counts_against_the_limit(void **state)
+{
+	FOR_VARIANTS("pending failed other-write")
+	{
+		begin();
+		a->engine->settings.jobs_max = 1;
+		step_request(is("other-write") ? declare("db") : job(ASK_JOB_ADD));
+		if (is("failed"))
+			step_proposed(last_proposal(), PROPOSAL_REFUSED, "");
+		struct engine_request second = job(ASK_JOB_ADD);
+		say(second.job, sizeof second.job, "weekly");
+		assert_int_equal(ask(second)->result, is("pending") ? ENGINE_REFUSED : ENGINE_DONE);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -209,6 +224,7 @@ int main(void)
 	    cmocka_unit_test(a_resent_manual_run_is_the_same_run_for_any_master),
 	    cmocka_unit_test(a_pending_manual_run_is_answered_once_when_the_mastership_ends),
 	    cmocka_unit_test(a_run_that_cannot_be_proposed_sets_a_timer),
+	    cmocka_unit_test(a_pending_job_counts_against_the_limit),
 	};
 	return cmocka_run_group_tests(tests, NULL, tear_down);
 }
