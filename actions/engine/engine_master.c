@@ -115,6 +115,8 @@ static void end_from_row(struct engine *e, struct slot *slot, enum operation_sta
 
 static void begin(struct engine *e, struct slot *slot)
 {
+	if (slot->propose_at > e->now.boot)
+		e->queue_dirty = true; /* look again after the pause */
 	if (!may_propose(e, slot) || slot->abandon)
 		return;
 	struct engine_member member;

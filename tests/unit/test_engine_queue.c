@@ -110,6 +110,17 @@ static void an_abandoned_operation_does_not_begin_while_its_end_is_delayed(void 
 	assert_false(traced(ENGINE_RULE_BEGINS));
 }
 
+static void a_refused_beginning_is_proposed_again_after_a_pause(void **state)
+{
+	begin();
+	step_operation(operation(1, OPERATION_QUEUED));
+	step_proposed(last_proposal(), PROPOSAL_REFUSED, "");
+	assert_int_equal(next_tick(), PROPOSE_AGAIN);
+	step_time(PROPOSE_AGAIN);
+	assert_non_null(proposed(REGISTRY_OPERATION));
+	assert_false(a->engine->queue_dirty);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -120,6 +131,7 @@ int main(void)
 	    cmocka_unit_test(a_refusal_says_where_the_holder_came_from),
 	    cmocka_unit_test(a_queued_operation_needs_all_its_locks_and_room_on_its_node),
 	    cmocka_unit_test(an_abandoned_operation_does_not_begin_while_its_end_is_delayed),
+	    cmocka_unit_test(a_refused_beginning_is_proposed_again_after_a_pause),
 	};
 	return cmocka_run_group_tests(tests, NULL, tear_down);
 }
