@@ -127,11 +127,13 @@ static void begin(struct engine *e, struct slot *slot)
 		             "its node was removed before it could begin");
 		return;
 	}
+	if (!slot->verb)
+		return; /* only a master that knows the verb can write the rows of its first leg */
 	e->row = slot->row;
 	e->row.state = OPERATION_RUNNING;
 	e->row.started_wall = e->now.wall;
 	struct step_why why;
-	if (slot->verb && !leg_changes(e, slot, &why)) {
+	if (!leg_changes(e, slot, &why)) {
 		end_from_row(e, slot, OPERATION_UNDONE, why.text);
 		return;
 	}

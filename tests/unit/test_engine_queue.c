@@ -121,6 +121,15 @@ static void a_refused_beginning_is_proposed_again_after_a_pause(void **state)
 	assert_false(a->engine->queue_dirty);
 }
 
+static void an_operation_with_an_unknown_verb_stays_queued(void **state)
+{
+	begin();
+	struct operation_row row = operation(1, OPERATION_QUEUED);
+	row.verb[0] = 'x';
+	step_operation(row);
+	assert_int_equal(effects(DO_PROPOSE), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -132,6 +141,7 @@ int main(void)
 	    cmocka_unit_test(a_queued_operation_needs_all_its_locks_and_room_on_its_node),
 	    cmocka_unit_test(an_abandoned_operation_does_not_begin_while_its_end_is_delayed),
 	    cmocka_unit_test(a_refused_beginning_is_proposed_again_after_a_pause),
+	    cmocka_unit_test(an_operation_with_an_unknown_verb_stays_queued),
 	};
 	return cmocka_run_group_tests(tests, NULL, tear_down);
 }
