@@ -57,7 +57,7 @@ struct slot {
 	bool look;            /* whether its target is a member still */
 	bool reported;        /* `report` is about the present leg */
 	uint32_t lock_count;
-	uint64_t locks[LOCKS_PER_ROW_MAX]; /* hashes */
+	uint64_t locks[LOCKS_PER_ROW_MAX]; /* hashes of the first locks */
 	const struct verb *verb;           /* NULL: this version does not know it */
 	char wish[OPERATION_WHO_MAX + 64];
 	struct engine_report report; /* the last, of whatever leg */

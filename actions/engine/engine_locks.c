@@ -36,6 +36,12 @@ static bool holds(const struct slot *slot, const char *wanted)
 	return false;
 }
 
+/* It may have more locks than hashes, so its locks must be compared by name. */
+static bool has_many_locks(const struct slot *slot)
+{
+	return slot->lock_count == LOCKS_PER_ROW_MAX;
+}
+
 static struct slot *holder_of(struct engine *e, const struct verb *verb, const char *name)
 {
 	uint64_t hash = hash_of(name);
@@ -45,6 +51,8 @@ static struct slot *holder_of(struct engine *e, const struct verb *verb, const c
 			continue;
 		if (slot->verb && slot->verb->brief && !verb->brief && verb->step_count)
 			continue; /* it waits in the queue instead */
+		if (has_many_locks(slot) && holds(slot, name))
+			return slot;
 		for (uint32_t l = 0; l < slot->lock_count; l++) {
 			if (slot->locks[l] == hash && holds(slot, name))
 				return slot;
@@ -160,6 +168,29 @@ static bool waits_in_queue(const struct slot *slot)
 	return slot->row.state == OPERATION_QUEUED && !slot->proposal;
 }
 
+static bool share_a_lock(const struct slot *a, const struct slot *b)
+{
+	bool waits;
+	const char *name;
+	for (uint32_t cursor = 0; locks_next(&a->row.locks, &cursor, &waits, &name);) {
+		if (holds(b, name))
+			return true;
+	}
+	return false;
+}
+
+/* Finds the conflicts with earlier or running operations that the table of hashes cannot show. */
+static bool blocked_by_name(const struct engine *e, const struct slot *slot)
+{
+	for (uint32_t i = 0; i < e->ordered_count; i++) {
+		const struct slot *other = &e->slots[e->ordered[i]];
+		bool ahead = other->row.number < slot->row.number || !waits_in_queue(other);
+		if (ahead && (has_many_locks(slot) || has_many_locks(other)) && share_a_lock(slot, other))
+			return true;
+	}
+	return false;
+}
+
 void locks_queue(struct engine *e, void (*begin)(struct engine *e, struct slot *slot))
 {
 	if (e->ordered_count == 0)
@@ -177,7 +208,7 @@ void locks_queue(struct engine *e, void (*begin)(struct engine *e, struct slot *
 		struct slot *slot = &e->slots[e->ordered[i]];
 		if (!waits_in_queue(slot) || !mark_all(e, slot) || slot->cancel)
 			continue;
-		if (node_has_room(e, slot) && output_room(e, TURN_EFFECTS, TURN_BYTES)) {
+		if (node_has_room(e, slot) && output_room(e, TURN_EFFECTS, TURN_BYTES) && !blocked_by_name(e, slot)) {
 			begin(e, slot);
 			load_add(e, slot);
 		}

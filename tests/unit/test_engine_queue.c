@@ -130,6 +130,33 @@ static void an_operation_with_an_unknown_verb_stays_queued(void **state)
 	assert_int_equal(effects(DO_PROPOSE), 0);
 }
 
+static void locks_beyond_the_hashed_ones_count_too(void **state)
+{
+	FOR_VARIANTS("free free-long-waiter long-holder long-waiter later-holder queued-holder")
+	{
+		begin();
+		step_mastership(false);
+		struct operation_row holder =
+		    operation(is("later-holder") ? 3 : 1,
+		              is("queued-holder") ? OPERATION_QUEUED : OPERATION_RUNNING);
+		struct operation_row waiter = operation(2, OPERATION_QUEUED);
+		for (char name[] = "a"; name[0] < 'a' + LOCKS_PER_ROW_MAX; name[0]++)
+			locks_add(is("long-waiter free-long-waiter") ? &waiter.locks
+			                                             : &holder.locks,
+			          false, name);
+		locks_add(&holder.locks, false, is("free free-long-waiter") ? "disk" : "pool");
+		locks_add(&waiter.locks, false, "pool");
+		step_operation(holder);
+		const char *taken;
+		assert_only_in("free free-long-waiter",
+		               !locks_taken(a->engine, &make_verb, &waiter.locks, &taken));
+		step_operation(waiter);
+		begun = 0;
+		locks_queue(a->engine, note_begun);
+		assert_only_in("free free-long-waiter", begun & 1U << 2);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -142,6 +169,7 @@ int main(void)
 	    cmocka_unit_test(an_abandoned_operation_does_not_begin_while_its_end_is_delayed),
 	    cmocka_unit_test(a_refused_beginning_is_proposed_again_after_a_pause),
 	    cmocka_unit_test(an_operation_with_an_unknown_verb_stays_queued),
+	    cmocka_unit_test(locks_beyond_the_hashed_ones_count_too),
 	};
 	return cmocka_run_group_tests(tests, NULL, tear_down);
 }
