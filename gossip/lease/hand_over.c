@@ -14,6 +14,12 @@ static bool nobody_asked(const struct hand_over *h)
 	return h->asker.origin == 0;
 }
 
+static void forget_asker(struct hand_over *h)
+{
+	h->asker = (struct request_id){0};
+	h->who_size = 0;
+}
+
 /* ---- whom ---- */
 
 static const struct follower *follower_of(const struct gossip *g, node_id node)
@@ -181,6 +187,8 @@ void hand_over_on_ready(struct gossip *g, node_id from, const struct ready *m)
 	    (!ballot_equal(&m->successor, &successor) && !WEAKENED(g, WEAK_P9_SUCCESSOR)))
 		return;
 	core_trace(g, RULE_TRANSFERRING, from, 0, (int64_t)l->claim_epoch, 0, 0);
+	if (g->hand_over.to != 0 && g->hand_over.to != from)
+		forget_asker(&g->hand_over); /* an automatic offer won: the request is resent to the next master */
 	send_transfer(g, m);
 }
 
@@ -267,8 +275,7 @@ static void give_up(struct gossip *g)
 		answer(g, &h->asker, ANSWER_REFUSED, what_was_in_the_way(g));
 	h->wanted = false;
 	h->to = 0;
-	h->asker = (struct request_id){0};
-	h->who_size = 0;
+	forget_asker(h);
 }
 
 void hand_over_start(struct gossip *g, node_id to)

@@ -296,6 +296,21 @@ static void only_a_master_transfers_the_lease(void **state)
 	}
 }
 
+static void an_automatic_transfer_to_another_node_does_not_fulfil_a_request(void **state)
+{
+	FOR_VARIANTS("anybody same-node other-node")
+	{
+		begin(new_master());
+		hand_over_start(g, 0);
+		hear(3, request_for(is("anybody") ? 0 : id(1U + is("other-node"))));
+		ready(1);
+		struct owner owner = alone_owner(a, 1);
+		struct command claim = claim_of(g, &owner, &l->ballot, l->claim_epoch + 1);
+		hand_over_claimed(g, &claim);
+		assert_only_in("anybody same-node", queued(3, MESSAGE_ANSWER));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -316,6 +331,7 @@ int main(void)
 	    cmocka_unit_test(a_master_that_stays_unhealthy_hands_over),
 	    cmocka_unit_test(a_master_with_a_stalled_disk_offers_before_it_releases),
 	    cmocka_unit_test(only_a_master_transfers_the_lease),
+	    cmocka_unit_test(an_automatic_transfer_to_another_node_does_not_fulfil_a_request),
 	};
 	return cmocka_run_group_tests(tests, NULL, free_core);
 }
