@@ -275,6 +275,7 @@ static void give_up(struct gossip *g)
 		answer(g, &h->asker, ANSWER_REFUSED, what_was_in_the_way(g));
 	h->wanted = false;
 	h->to = 0;
+	h->offered_to = 0;
 	forget_asker(h);
 }
 

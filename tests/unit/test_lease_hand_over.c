@@ -311,6 +311,17 @@ static void an_automatic_transfer_to_another_node_does_not_fulfil_a_request(void
 	}
 }
 
+static void a_refused_hand_over_ignores_a_late_ready(void **state)
+{
+	begin(new_master());
+	hear(3, request_for(id(1)));
+	g->hand_over.until = a->now.boot;
+	tick_after(0);
+	assert_true(answered(3, ANSWER_REFUSED, NULL));
+	ready(1);
+	assert_true(alone_acts(a));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -332,6 +343,7 @@ int main(void)
 	    cmocka_unit_test(a_master_with_a_stalled_disk_offers_before_it_releases),
 	    cmocka_unit_test(only_a_master_transfers_the_lease),
 	    cmocka_unit_test(an_automatic_transfer_to_another_node_does_not_fulfil_a_request),
+	    cmocka_unit_test(a_refused_hand_over_ignores_a_late_ready),
 	};
 	return cmocka_run_group_tests(tests, NULL, free_core);
 }
