@@ -308,6 +308,7 @@ void hand_over_ask(struct gossip *g, const struct command *c)
 		answer(g, &c->request, ANSWER_REFUSED, why);
 	} else if (h->wanted && !nobody_asked(h)) {
 		if (h->asker.origin != c->request.origin ||
+		    h->asker.incarnation != c->request.incarnation ||
 		    h->asker.sequence != c->request.sequence)
 			answer(g, &c->request, ANSWER_BUSY, "");
 	} else {

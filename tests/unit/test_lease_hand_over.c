@@ -322,6 +322,16 @@ static void a_refused_hand_over_ignores_a_late_ready(void **state)
 	assert_true(alone_acts(a));
 }
 
+static void a_request_after_a_restart_is_not_a_repeat(void **state)
+{
+	begin(new_master());
+	struct envelope e = request_for(id(1));
+	hear(3, e);
+	e.request.command.request.incarnation++;
+	hear(3, e);
+	assert_true(answered(3, ANSWER_BUSY, NULL));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -344,6 +354,7 @@ int main(void)
 	    cmocka_unit_test(only_a_master_transfers_the_lease),
 	    cmocka_unit_test(an_automatic_transfer_to_another_node_does_not_fulfil_a_request),
 	    cmocka_unit_test(a_refused_hand_over_ignores_a_late_ready),
+	    cmocka_unit_test(a_request_after_a_restart_is_not_a_repeat),
 	};
 	return cmocka_run_group_tests(tests, NULL, free_core);
 }
