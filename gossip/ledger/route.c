@@ -166,12 +166,13 @@ static void propose(struct gossip *g, const struct command *asked)
 	if (c.kind == COMMAND_LOCK_ACQUIRE || c.kind == COMMAND_LOCK_RELEASE)
 		c.epoch = g->durable.generation.number;
 	uint64_t expected = g->log.last + 1;
-	g->route.inflight[expected % INFLIGHT_MAX] = c.request;
 	enum voters_going going = may_go(g, &c, &why);
 	if (going == VOTERS_STAYS)
 		refuse(g, &c.request, why.text);
 	else if (going == VOTERS_GOING || master_propose(g, &c) == 0)
 		route_deliver(g, &c.request, &answer);
+	else
+		g->route.inflight[expected % INFLIGHT_MAX] = c.request;
 }
 
 static void master_takes(struct gossip *g, const struct command *c)

@@ -316,6 +316,20 @@ static void the_masters_answer_completes_a_change_of_key(void **state)
 	}
 }
 
+static void a_request_is_in_flight_only_once_it_is_in_the_log(void **state)
+{
+	FOR_VARIANTS("appended busy")
+	{
+		begin(new_master());
+		block_proposals(is("busy"));
+		hear_request(command_of(COMMAND_KV_PUT));
+		block_proposals(false);
+		uint64_t last = master_propose(g, &(struct command){.kind = COMMAND_NOOP});
+		hear_request(command_of(COMMAND_KV_PUT));
+		assert_int_equal(g->log.last, last + is("busy"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -336,6 +350,7 @@ int main(void)
 	    cmocka_unit_test(a_departure_that_was_kept_waiting_names_the_voters),
 	    cmocka_unit_test(only_a_refusal_waits_for_other_copies_and_not_for_long),
 	    cmocka_unit_test(the_masters_answer_completes_a_change_of_key),
+	    cmocka_unit_test(a_request_is_in_flight_only_once_it_is_in_the_log),
 	};
 	return cmocka_run_group_tests(tests, NULL, free_core);
 }
