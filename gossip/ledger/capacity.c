@@ -2,6 +2,7 @@
 
 #include "gossip/ledger/expiry.h"
 #include "gossip/membership/member.h"
+#include "gossip/tags.h"
 #include "proto/lock.h"
 #include "proto/registry.h"
 #include "proto/text.h"
@@ -210,6 +211,12 @@ static bool adds_member(const struct gossip *g, const struct command *c)
 	       member_key(g, node_key_id(&c->member.key)) == NULL;
 }
 
+static bool sets_a_tag(const struct command *c)
+{
+	struct tag_set set = {0};
+	return tag_set_apply(&set, c->value, NULL) < 0 || set.size > 0;
+}
+
 static struct demand demand_of(const struct gossip *g, const struct command *c)
 {
 	if (c->kind == COMMAND_KV_PUT)
@@ -219,7 +226,7 @@ static struct demand demand_of(const struct gossip *g, const struct command *c)
 	if (c->kind == COMMAND_KV_PUT_TTL)
 		return (struct demand){WRITE_USER,
 		                       put_demand(g, c).bytes + c->key.size + ROW_OVERHEAD};
-	if (c->kind == COMMAND_MEMBER_TAGS)
+	if (c->kind == COMMAND_MEMBER_TAGS && sets_a_tag(c))
 		return (struct demand){WRITE_OPERATION,
 		                       2 * (NAME_MAX_SIZE + c->value.size + ROW_OVERHEAD)};
 	if (c->kind == COMMAND_LOCK_ACQUIRE)

@@ -210,6 +210,18 @@ static void the_capacity_rises_with_the_last_member_even_in_the_overdraft(void *
 	assert_int_equal(use().capacity_bytes, MIB + MIB / 4);
 }
 
+static void a_full_ledger_allows_the_removal_of_tags(void **state)
+{
+	begin(new_follower());
+	struct command c = command_of(COMMAND_MEMBER_TAGS);
+	c.value = text_bytes("a\n");
+	assert_int_equal(limit_of(c), UNLIMITED);
+	c.value = text_bytes("a\nb=c\n");
+	assert_int_equal(limit_of(c), CAPACITY);
+	c.value = text_bytes("?=c\n");
+	assert_int_equal(limit_of(c), CAPACITY);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -222,6 +234,7 @@ int main(void)
 	    cmocka_unit_test(the_smallest_active_member_sets_the_capacity),
 	    cmocka_unit_test(the_master_commits_a_capacity_that_matters_once),
 	    cmocka_unit_test(the_capacity_rises_with_the_last_member_even_in_the_overdraft),
+	    cmocka_unit_test(a_full_ledger_allows_the_removal_of_tags),
 	};
 	return cmocka_run_group_tests(tests, NULL, free_core);
 }
