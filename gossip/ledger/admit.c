@@ -131,6 +131,10 @@ void admit_join(struct gossip *g, uint64_t stream, uint64_t token, const struct 
 		turn_away(g, stream, ANSWER_BUSY, "this member has too many joins waiting: try again in a moment");
 		return;
 	}
+	if (g->route.used == PENDING_MAX) {
+		turn_away(g, stream, ANSWER_BUSY, "this member has too many requests waiting: try again in a moment");
+		return;
+	}
 	if (!level_allows(g, COMMAND_MEMBER_ADDRESSES))
 		c.member.more.count = 0; /* older members would keep another row than we */
 	route_request(g, 0, stream, &c, ADMIT_PATIENCE, 0);

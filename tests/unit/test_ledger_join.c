@@ -178,6 +178,18 @@ static void an_inquiry_reports_the_master_and_short_facts(void **state)
 	}
 }
 
+static void a_join_is_answered_when_no_more_requests_can_wait(void **state)
+{
+	begin(new_follower());
+	struct join m = signed_join(newcomer("e"), false);
+	for (int i = 0; i < PENDING_MAX; i++) {
+		request(command_of(COMMAND_KV_PUT));
+		alone_forget(a);
+	}
+	admit_join(g, 1, 1, &m);
+	assert_int_equal(reply().joined.code, ANSWER_BUSY);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -189,6 +201,7 @@ int main(void)
 	    cmocka_unit_test(only_an_admitted_node_learns_the_reachable_members),
 	    cmocka_unit_test(an_inquiry_predicts_the_refusal_of_a_key),
 	    cmocka_unit_test(an_inquiry_reports_the_master_and_short_facts),
+	    cmocka_unit_test(a_join_is_answered_when_no_more_requests_can_wait),
 	};
 	return cmocka_run_group_tests(tests, NULL, free_core);
 }
