@@ -95,7 +95,7 @@ static inline bool operation_open(enum operation_state state)
 }
 
 struct operation_row {
-	struct request_id id; /* its requester's; of a job's run: {0, job's number, run} */
+	struct request_id id; /* its requester's; of a scheduled run: {0, job's number, run} */
 	uint64_t number;      /* of its audit row: its name among people */
 	uint64_t epoch;       /* in which it was taken on */
 	char noun[OPERATION_WORD_MAX + 1], verb[OPERATION_WORD_MAX + 1];
