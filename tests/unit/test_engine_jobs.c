@@ -77,6 +77,7 @@ static void a_run_is_proposed_once_per_mastership(void **state)
 		assert_int_equal(effects(DO_PROPOSE), 0);
 		assert_int_equal(ask(job(ASK_JOB_RUN))->result, ENGINE_LOCKED);
 		step_mastership(true);
+		assert_int_equal(effects(DO_ANSWER), 0); /* nobody asked for this run */
 		assert_int_equal(proposed(REGISTRY_JOB)->row.job->run, 1);
 	}
 }
