@@ -108,6 +108,7 @@ unit_tests = {
   'engine_watchers': {'sources': ['test_engine_watchers.c'], 'deps': [target_fixture, actions]},
   'lease_candidacy': {'sources': ['test_lease_candidacy.c'], 'deps': [core_fixture, gossip]},
   'lease_hand_over': {'sources': ['test_lease_hand_over.c'], 'deps': [core_fixture, gossip]},
+  'lease_regressions': {'sources': ['test_lease_regressions.c'], 'deps': [core_fixture, gossip]},
   'lease_rounds': {'sources': ['test_lease_rounds.c'], 'deps': [core_fixture, gossip]},
   'lease_slow_disk': {'sources': ['test_lease_slow_disk.c'], 'deps': [core_fixture, gossip]},
   'lease_timers': {'sources': ['test_lease_timers.c'], 'deps': [core_fixture, gossip]},
