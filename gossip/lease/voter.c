@@ -60,7 +60,7 @@ void voter_adopt_config(struct gossip *g, const struct config *config)
 	g->durable.config = *config;
 	if (!WEAKENED(g, WEAK_V1_PERSIST)) {
 		persist_durable(g);
-		persist_sync(g);
+		g->entry_number = persist_sync(g); /* Replies that name it must wait for this write. */
 	}
 	core_trace(g, RULE_CONFIG, g->self, 0, (int64_t)config->version, config->voter_count, 0);
 	if (config_position(config, g->self) < 0 && WEAKENED(g, WEAK_R4_KEEPS))

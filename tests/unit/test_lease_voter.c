@@ -311,13 +311,19 @@ static void the_successor_claims_once_its_voter_has_taken_the_transfer(void **st
 
 static void a_round_without_news_waits_only_for_earlier_writes(void **state)
 {
-	FOR_VARIANTS("all-stored learned-entries new-ballot")
+	FOR_VARIANTS("all-stored learned-entries learned-config new-ballot")
 	{
 		begin(new_follower());
 		a->hold = true;
 		if (is("learned-entries"))
 			hear(2, committed_entries(3, 3));
-		struct envelope e = peer_accept(a, 2, 2);
+		struct envelope e = committed_entries(2, 2);
+		e.entries.config = g->durable.config;
+		e.entries.config.version++;
+		if (is("learned-config"))
+			hear(2, e);
+		e = peer_accept(a, 2, 2);
+		e.accept.config_version = g->durable.config.version;
 		e.accept.ballot.counter += is("new-ballot");
 		hear(1, e);
 		hear(1, e);
