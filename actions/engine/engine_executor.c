@@ -270,6 +270,13 @@ static struct execution *execution_free(struct engine *e)
 	return NULL;
 }
 
+/* A restored disk can bring back the record of a leg that has long ended. */
+static bool leg_is_over(struct engine *e, const struct execution *x)
+{
+	return x->record.phase == JOURNAL_ENDED || execution_superseded(e, x) ||
+	       (e->settings.journal_lost && e->settings.journal_lost(e->settings.view->context, x->record.number));
+}
+
 static void take_order(struct engine *e, node_id from, uint64_t epoch,
                        const struct engine_dispatch *d)
 {
@@ -281,7 +288,7 @@ static void take_order(struct engine *e, node_id from, uint64_t epoch,
 		again(e, x, epoch, d);
 		return;
 	}
-	if (x && (x->state != EXECUTION_RESTING || (x->record.phase != JOURNAL_ENDED && !execution_superseded(e, x)))) {
+	if (x && (x->state != EXECUTION_RESTING || !leg_is_over(e, x))) {
 		refuse(e, from, d, LEG_WAITING, "its node is still at another part of it");
 		return;
 	}

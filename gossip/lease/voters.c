@@ -305,7 +305,9 @@ static void add_step(struct gossip *g, node_id node)
 	/* The newcomer itself must have it all: "learners first" asks more than R3. */
 	bool learnt = (match_of(g, node) >= g->log.commit && match_of(g, node) > 0) ||
 	              WEAKENED(g, WEAK_R3_CARRIED);
-	if (learnt && carried(g, &next)) {
+	/* Its reply may be from before a restore, after which it never votes. */
+	bool restored = member_cloned_since(g, node, g->now.boot - slow_disk_patience(g));
+	if (learnt && !restored && carried(g, &next)) {
 		core_trace(g, RULE_VOTER_ADDED, node, 0, next.voter_count, 0, 0);
 		voters_install(g, &next);
 	} else if (g->now.boot - g->voters.training_since > TRAINING_PATIENCE) {

@@ -300,6 +300,13 @@ bool member_active(const struct gossip *g, node_id id)
 	return m != NULL && member_is_active(m);
 }
 
+bool member_cloned_since(const struct gossip *g, node_id id, instant since)
+{
+	const struct member *m = member_find(g, id);
+	const struct dispute *d = m == NULL ? NULL : dispute_known(g, m);
+	return d != NULL && d->alarms.clone_at != 0 && d->alarms.clone_at >= since;
+}
+
 bool member_reachable(const struct gossip *g, node_id id, bool or_suspect)
 {
 	const struct member *m = member_find(g, id);

@@ -75,6 +75,8 @@ void sounding_start(struct gossip *g, node_id to);
 bool member_active(const struct gossip *g, node_id id);
 /* Is it REACHABLE (or self)? SUSPECT counts as reachable only if `or_suspect`. */
 bool member_reachable(const struct gossip *g, node_id id, bool or_suspect);
+/* Has a second process, perhaps on a restored disk, used its key since that time? */
+bool member_cloned_since(const struct gossip *g, node_id id, instant since);
 /* Proven alive by a sealed packet within `within` of now. */
 bool member_heard(const struct gossip *g, node_id id, duration within);
 /* Incarnation number known by a sealed packet; 0 if none. */
