@@ -8,37 +8,43 @@ import time
 from pathlib import Path
 
 from report import figure
-from swarm import Cluster, lab, wait_for
+from swarm import lab, wait_for
+from cluster import new
 from copying import MIB, CopySite
+from migration_site import FOLDER, Site
+from vm_needs import define, disk
 
 
-def peak_kb(pid):
+def helper_peak_kb(status):
     try:
-        found = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())
+        found = re.match(r"Name:\t(essaim-copy|qemu-nbd|qemu-img)\n.*VmHWM:\s*(\d+)", status.read_text(), re.S)
     except OSError:
         return 0
-    return int(found[1]) if found else 0
+    return int(found[2]) if found else 0
 
 
-def timed_copy(site, name):
-    """Returns the seconds of the whole command, and the peak memory of both helpers together in MB."""
-    peaks, done = {1: 0, 2: 0}, threading.Event()
+def observed(command):
+    """Returns the command's seconds, and the peak memory of the helpers on both nodes together in MB."""
+    peaks, done = [], threading.Event()
 
     def sample():
-        while not done.wait(0.05):
-            for index in peaks:
-                peaks[index] = max([peaks[index], *map(peak_kb, site.helpers(index))])
+        while not done.wait(0.1):
+            peaks.append(sum(helper_peak_kb(folder / "status") for folder in Path("/proc").glob("[0-9]*")))
 
     threading.Thread(target=sample).start()
     os.sync()
     start = time.monotonic()
     try:
-        site.essaim("volume", "copy", f"local/{name}", "copy", "--to", "n2")
-        took = time.monotonic() - start
+        command()
+        return time.monotonic() - start, max(peaks) * 1024 / 1e6
     finally:
         done.set()
+
+
+def timed_copy(site, name):
+    result = observed(lambda: site.essaim("volume", "copy", f"local/{name}", "copy", "--to", "n2"))
     site.essaim("volume", "remove", "local/copy")
-    return took, sum(peaks.values()) * 1024 / 1e6
+    return result
 
 
 @contextlib.contextmanager
@@ -95,10 +101,29 @@ def measure(site):
         report(f"share of a {mbit} Mb/s link, %", [mib * MIB * 8 / timed_copy(site, name)[0] / mbit / 1e4], ">= 90")
 
 
-def disk_copy():
-    cluster = Cluster(2)
+def measure_qcow2(site):
+    """Flattening a chain needs qemu-nbd on both nodes. The data is scattered, to fill QEMU's table cache."""
+    base, top = f"{FOLDER}/base.qcow2", f"{FOLDER}/web.qcow2"
+    site.run(1, "qemu-img", "create", "-f", "qcow2", base, "1T")
+    site.run(1, "qemu-io", "-t", "unsafe", *(f"-cwrite {gib}G 256K" for gib in range(1024)), base)
+    site.run(1, "qemu-img", "create", "-f", "qcow2", "-b", base, "-F", "qcow2", top)
+    define(site.h, "web", disk(top, image="qcow2"))
+    report("memory of both helpers and qemu-nbd, 1 TiB qcow2 chain, MB", [observed(lambda: site.migrate(2))[1]], 64)
+
+
+@contextlib.contextmanager
+def closing_clusters():
+    clusters = []
     try:
-        measure(CopySite(cluster).start())
+        yield clusters
     finally:
-        cluster.close()
-        cluster.forget()
+        for cluster in clusters:
+            cluster.close()
+            cluster.forget()
+
+
+def disk_copy():
+    with closing_clusters() as clusters:
+        measure(CopySite(new(clusters, 2)).start())
+    with closing_clusters() as clusters:
+        measure_qcow2(Site(clusters))

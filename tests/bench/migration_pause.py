@@ -9,6 +9,7 @@ from pathlib import Path
 
 import counter
 from cluster import expect, wait_for
+from disk_copy import closing_clusters
 from migration_site import Site
 from report import figure
 from vm_needs import xml_file
@@ -51,13 +52,8 @@ def measure(s):
 
 
 def migration():
-    clusters = []
-    try:
+    with closing_clusters() as clusters:
         ours, plain = measure(Site(clusters))
-    finally:
-        for cluster in clusters:
-            cluster.close()
-            cluster.forget()
     figure("migration", 3, "default", "pause in vm migrate, ms", ours, digits=0)
     figure("migration", 3, "default", "pause in virsh migrate, ms", plain, digits=0)
     for name, pick in (("median", statistics.median), ("worst", max)):

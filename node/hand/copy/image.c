@@ -12,32 +12,49 @@
 
 #define STATUS_SPAN ((uint64_t)1 << 26) /* of one question to qemu-nbd */
 
+#define CHAIN_OPTIONS_MAX 14 /* QEMU allows 127 characters in the name of an option. */
+
 static void check_nbd(const struct image *image, const char *action, int64_t status)
 {
 	if (status < 0)
 		fail("cannot %s '%s' with qemu-nbd: %s", action, image->title, nbd_get_error());
 }
 
-/* QEMU's cache of cluster tables would grow with the disk, and a sequential copy needs little. */
-static void start_nbd(struct image *image, const char *path, const char *option)
+const char *image_qcow2_options(const char *path)
 {
-	char options[2 * DISK_KEPT_PATH_SIZE + 128];
-	union {
-		const char *const *given;
-		char **taken; /* libnbd copies them */
-	} argv = {WORDS(QEMU_NBD, option, "--image-opts", options)};
+	static char options[2 * DISK_KEPT_PATH_SIZE + 128 * (CHAIN_OPTIONS_MAX + 1)];
 	struct stat file;
-	bool device = fstat(image->fd, &file) == 0 && S_ISBLK(file.st_mode);
-	char *at = options + snprintf(options, sizeof options,
-	                              "driver=qcow2,l2-cache-size=4M,file.driver=%s,file.filename=",
-	                              device ? "host_device" : "file");
-	for (; *path != '\0'; path++) {
+	require_qemu_tools();
+	json_t *chain = run_tool_for_json(
+	    WORDS(QEMU_IMG, "info", "-U", "--backing-chain", "-f", "qcow2", "--output=json", path));
+	char *at = stpcpy(options, "driver=qcow2,");
+	for (size_t i = 0; i < json_array_size(chain) && i < CHAIN_OPTIONS_MAX; i++) {
+		const json_t *image = json_array_get(chain, i);
+		const char *format = json_string_value(json_object_get(image, "format"));
+		if (format == NULL || strcmp(format, "qcow2") != 0)
+			break;
+		for (size_t depth = 0; depth < i; depth++)
+			at = stpcpy(at, "backing.");
+		at = stpcpy(at, "l2-cache-size=512K,");
+	}
+	json_decref(chain);
+	bool device = stat(path, &file) == 0 && S_ISBLK(file.st_mode);
+	at = stpcpy(at, device ? "file.driver=host_device" : "file.driver=file");
+	for (at = stpcpy(at, ",file.filename="); *path != '\0'; path++) {
 		*at++ = *path;
 		if (*path == ',')
 			*at++ = ',';
 	}
 	*at = '\0';
-	require_qemu_tools();
+	return options;
+}
+
+static void start_nbd(struct image *image, const char *path, const char *option)
+{
+	union {
+		const char *const *given;
+		char **taken; /* libnbd copies them */
+	} argv = {WORDS(QEMU_NBD, option, "--image-opts", image_qcow2_options(path))};
 	image->nbd = nbd_create();
 	check_nbd(image, "open",
 	          image->nbd == NULL

@@ -27,6 +27,8 @@ struct image_window {
 void image_open_source(const char *path, bool qcow2, struct image *out);
 void image_open_target(const char *path, const char *title, bool qcow2, struct image *out);
 void image_close(struct image *image);
+/* For --image-opts. By default QEMU caches up to 32 MiB of tables for each image of the chain. */
+const char *image_qcow2_options(const char *path);
 
 void image_read(const struct image *image, uint64_t offset, size_t size, uint8_t *out);
 /* Reads at most IMAGE_WINDOW bytes past the page cache. The result points into `window`. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "node/hand/copy/copy.h"
+#include "node/hand/copy/image.h"
 #include "proto/shell.h"
 
 static void inspect_logical(const struct disk_list *list, struct disk_copy *disk)
@@ -82,8 +83,9 @@ static void inspect_qcow2(const struct disk_list *list, struct disk_copy *disk)
 			fail("'%s' is encrypted: it can only be copied offline, to a file and "
 			     "without a backing file",
 			     path);
-		json_t *measure = run_tool_for_json(WORDS(QEMU_IMG, "measure", "-U", "-f", "qcow2",
-		                                          "-O", "qcow2", "--output=json", path));
+		json_t *measure = run_tool_for_json(WORDS(QEMU_IMG, "measure", "-U", "-O", "qcow2",
+		                                          "--output=json", "--image-opts",
+		                                          image_qcow2_options(path)));
 		disk->size_bytes = number_of(info, "virtual-size");
 		disk->data_bytes = number_of(measure, "required");
 		json_decref(measure);
