@@ -8,6 +8,7 @@
 #define BEAT SECOND
 #define SHORT_BEAT (50 * MILLISECOND) /* of those who wait less than a second */
 #define HELD_ENOUGH (500 * MICROSECOND)
+#define KERNEL_TICK (4 * MILLISECOND) /* libevent's coarse clock would wake us early, and then again */
 
 struct round {
 	TAILQ_ENTRY(round) link;
@@ -39,7 +40,7 @@ static void arm(struct rounds *r)
 		first = round->due < first ? round->due : first;
 	if (first == NEVER)
 		return;
-	duration_timeval(first - now, &wait);
+	duration_timeval(first > now ? first - now + KERNEL_TICK : 0, &wait);
 	event_add(r->timer, &wait);
 }
 

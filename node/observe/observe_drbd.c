@@ -434,8 +434,8 @@ static bool may_listen(struct drbd_watch *w)
 	struct hand_view hand;
 	hand_look(w->body->hand, &hand);
 	duration stuck = tool_stuck_for(&w->stream), other = tool_stuck_for(&w->asker);
-	bool tools = tool_installed(PROGRAM_DRBD_EVENTS);
-	if (!loaded(w) || (!tools && !any_device()))
+	bool module = loaded(w), tools = module && tool_installed(PROGRAM_DRBD_EVENTS);
+	if (!module || (!tools && !any_device()))
 		tell_state(w, INVENTORY_NONE, 0);
 	else if (hand.standing == HAND_STANDING_NONE || !tools)
 		tell_state(w, INVENTORY_BLIND, 0);

@@ -131,11 +131,11 @@ static int check_file(struct store_file *file, struct error *error)
 	return status;
 }
 
-/* A small cache (512 KiB) and no mmap: the ledger lives in the mind's memory, not here. */
+/* A small cache (up to 2 MiB) and no mmap: the ledger lives in the mind's memory, not here. */
 static int prepare_file(struct store_file *file, struct error *error)
 {
 	static const char setup[] = "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL;"
-				    "PRAGMA cache_size=-256; PRAGMA mmap_size=0;"
+				    "PRAGMA cache_size=-2048; PRAGMA mmap_size=0;"
 				    "PRAGMA journal_size_limit=8388608;";
 	int64_t version = 0;
 	if (sqlite3_exec(file->db, setup, NULL, NULL, NULL) != SQLITE_OK ||
