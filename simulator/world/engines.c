@@ -116,9 +116,10 @@ static void schedule(struct world *w, struct machine *m, enum event_kind kind, u
 	queue_push(&w->queue, w->now + in, event);
 }
 
+/* Like every other fault, failures of tools end when the cluster is healed. */
 static enum tool_behaviour behaviour_of(const struct world *w, struct machine *m)
 {
-	return w->settings.faults && dice_chance(&m->dice, ODD_TOOLS_PPM) ?
+	return w->settings.faults && dice_chance(&m->dice, ODD_TOOLS_PPM) && !observe_is_healed(w) ?
 	               (enum tool_behaviour)prng_below(&m->dice, TOOL_BEHAVIOURS) : TOOL_WORKS;
 }
 
