@@ -262,6 +262,7 @@ void *put_join(struct arena *scratch, const struct envelope *in)
 	out->token = in->join.token;
 	out->member = put_member_record(scratch, &in->join.member);
 	out->sent_wall = in->join.sent_wall;
+	out->members_max = in->join.members_max;
 	return out;
 }
 
@@ -270,6 +271,7 @@ bool take_join(const void *message, struct arena *arena, struct envelope *out)
 	const Essaim__Wire__Join *in = message;
 
 	out->join.token = in->token;
+	out->join.members_max = in->members_max;
 	out->join.sent_wall = take_time(in->sent_wall);
 	return take_member_record(in->member, &out->join.member);
 }

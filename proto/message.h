@@ -501,6 +501,7 @@ struct join {
 	uint64_t token;
 	struct member_record member;
 	instant sent_wall;
+	uint32_t members_max; /* 0: an older release, which does not report it */
 };
 
 struct peer_hint {

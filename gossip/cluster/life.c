@@ -302,6 +302,7 @@ static void say_join(struct gossip *g)
 	struct envelope e = {.kind = MESSAGE_JOIN};
 	e.join.token = g->life.token;
 	e.join.sent_wall = g->now.wall;
+	e.join.members_max = g->settings.members_max;
 	own_record(g, &e.join.member);
 	size_t size =
 	    member_statement(&g->durable.cluster, g->life.token, &e.join.member, statement);

@@ -79,6 +79,13 @@ static bool key_in_use(const struct gossip *g, const struct member_record *who)
 	return admit_key_taken(g, who) || (member_active(g, id) && member_incarnation(g, id) != 0);
 }
 
+/* If the cluster's own limit is reached too, the master says so. */
+static bool joiner_too_small(const struct gossip *g, const struct join *m)
+{
+	uint32_t needed = g->membership.count + (member_key(g, node_key_id(&m->member.key)) == NULL);
+	return m->members_max != 0 && m->members_max < needed && needed <= g->settings.members_max;
+}
+
 /* Joins that wait for their answer: this stream's, or all (0). */
 static uint32_t joins_waiting(const struct gossip *g, uint64_t stream)
 {
@@ -120,6 +127,11 @@ void admit_join(struct gossip *g, uint64_t stream, uint64_t token, const struct 
 	if (key_in_use(g, &m->member)) {
 		refuse(g, stream, "a member already uses this node's key, probably from the same disk image; "
 		                  "make a new key with 'essaim node reset --yes && systemctl restart essaimd'");
+		return;
+	}
+	if (joiner_too_small(g, m)) {
+		refuse(g, stream, "the joining node's members_max is too small for this cluster, whose former members "
+		                  "count too; raise it in its essaim.conf and restart its essaimd");
 		return;
 	}
 	const char *unfit = role_refusal(g, token, m->member.role);

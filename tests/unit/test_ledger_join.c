@@ -72,6 +72,20 @@ static void an_unfit_join_is_refused_with_its_reason(void **state)
 	}
 }
 
+static void a_joiner_needs_room_for_every_member(void **state)
+{
+	FOR_VARIANTS("fits too-small not-reported cluster-full")
+	{
+		begin(new_follower());
+		struct join m = signed_join(newcomer("e"), false);
+		m.members_max = is("not-reported") ? 0 : g->membership.count + is("fits");
+		if (is("cluster-full"))
+			g->settings.members_max = g->membership.count;
+		admit_join(g, 1, 1, &m);
+		assert_only_in("too-small", refused_with("members_max is too small"));
+	}
+}
+
 static void a_key_that_is_in_use_cannot_join_again(void **state)
 {
 	FOR_VARIANTS("answer-lost left heard other-name")
@@ -195,6 +209,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_name_is_short_and_has_no_nul),
 	    cmocka_unit_test(an_unfit_join_is_refused_with_its_reason),
+	    cmocka_unit_test(a_joiner_needs_room_for_every_member),
 	    cmocka_unit_test(a_key_that_is_in_use_cannot_join_again),
 	    cmocka_unit_test(only_waiting_joins_count_against_the_limit_of_joins),
 	    cmocka_unit_test(further_addresses_need_level_2),
