@@ -15,6 +15,7 @@
 #include "node/cli/client.h"
 #include "node/cli/json.h"
 #include "node/cli/lock_supervisor.h"
+#include "node/cli/request.h"
 #include "node/cli/scripting.h"
 #include "node/cli/spinner.h"
 #include "proto/lock.h"
@@ -71,6 +72,8 @@ static int wait_for_grant(struct lock *lock, int64_t until_ms, struct failure *f
 	                         json_number(in->args, "ttl_ms"));
 	int64_t left_ms = until_ms - monotonic_ms();
 	bool limited = in->globals->timeout_given || json_truth(in->args, "no_wait");
+	if (json_truth(in->args, "dry_run"))
+		json_object_set_new(args, "dry_run", json_true());
 	if (limited)
 		json_object_set_new(args, "wait_ms", json_integer(left_ms > 0 ? left_ms : 0));
 	struct exchange x = {.socket = in->globals->socket,
@@ -211,8 +214,11 @@ static int hold(struct lock *lock, struct failure *f)
 int lock_run_perform(struct invocation *in, struct failure *f)
 {
 	struct lock lock = {.in = in, .ttl = json_number(in->args, "ttl_ms") * MILLISECOND};
-	int code = acquire(&lock, f);
-	if (code == CODE_DONE)
+	bool dry_run = json_truth(in->args, "dry_run");
+	int code = dry_run ? wait_for_grant(&lock, 0, f) : acquire(&lock, f);
+	if (code == CODE_DONE && dry_run)
+		request_show(in, lock.grant);
+	else if (code == CODE_DONE)
 		code = hold(&lock, f);
 	json_decref(lock.grant);
 	return code;

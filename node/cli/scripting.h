@@ -12,6 +12,7 @@ int prepare_event(struct invocation *in, struct failure *f);    /* prepare.c */
 
 /* show/show_scripting.c */
 void show_locks(const struct invocation *in, const json_t *result);
+void show_lock_dry_run(const struct invocation *in, const json_t *result);
 void show_cluster_event(const struct invocation *in, const json_t *event);
 void show_cluster_events(const struct invocation *in, const json_t *result);
 void show_event_sent(const struct invocation *in, const json_t *result);

@@ -160,6 +160,15 @@ static int count_waiters(const struct control *control)
 	return count;
 }
 
+static json_t *dry_run_json(const struct gossip *g, const char *name)
+{
+	const struct lock_row *row;
+	int ahead = 0;
+	for (uint32_t i = 0; (row = gossip_lock_at(g, i)) != NULL; i++)
+		ahead += strcmp(row->name, name) == 0;
+	return json_pack("{s:s, s:i}", "name", name, "ahead", ahead);
+}
+
 void verb_lock_acquire(struct client *client, const json_t *args)
 {
 	duration ttl = LOCK_TTL_DEFAULT;
@@ -179,6 +188,10 @@ void verb_lock_acquire(struct client *client, const json_t *args)
 		client_refuse(
 		    client, ERROR_LIMIT_REACHED, "essaim lock list", "the lock was not acquired",
 		    "this node has reached the limit of %d waiters", LOCK_WAITERS_PER_NODE);
+		return;
+	}
+	if (args_flag(args, "dry_run")) {
+		client_done(client, dry_run_json(client->body->gossip, name));
 		return;
 	}
 	struct lock_wait *wait = malloc(sizeof *wait);

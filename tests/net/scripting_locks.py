@@ -78,6 +78,9 @@ def queueing(clusters):
     wait_for(lambda: queue(c, there, "kept") == [f"n{here}", f"n{master}"], "one waiter")
     waiter = run(c, there, "kept", 0, "10s")
     wait_for(lambda: queue(c, there, "kept") == [f"n{here}", f"n{master}", f"n{there}"], "two waiters, in order")
+    for name, ahead in (("kept", 3), ("free", 0)):
+        answer = c.essaim(there, "lock", "run", name, "--dry-run", "false")
+        expect(answer == {"name": name, "ahead": ahead}, f"a dry run only counts the queue: {answer}")
     impatient.kill()
     wait_for(lambda: queue(c, there, "kept") == [f"n{here}", f"n{there}"], "a waiter that dies leaves the queue")
     c[here].terminate()

@@ -13,7 +13,7 @@
 			      {.word = "COMMAND", .key = "command", .count = ARGUMENT_MANY}},
 		.options = {{"ttl", "DURATION", "ttl_ms", OPTION_DURATION, "5s",
 			     "how long the lock lasts without a renewal: 1s to 1h"},
-			    {"no-wait", NULL, "no_wait", OPTION_FLAG, NULL, "exit with 75 if the lock is held"}},
+			    {"no-wait", NULL, "no_wait", OPTION_FLAG, NULL, "exit with 75 if the lock is held"}, DRY_RUN},
 		.summary = "run a command while holding a cluster-wide lock",
 		.help = "Waits for the lock, runs COMMAND and exits with its exit code. Put '--'\n"
 			"before COMMAND. The variable ESSAIM_FENCE holds a number that is larger\n"
@@ -25,7 +25,7 @@
 			"the supervisor itself is killed or paused, only ESSAIM_FENCE protects.",
 		.examples = {{"essaim lock run upgrade -- apt-get -y upgrade", "one node at a time"},
 			     {"essaim lock run report --no-wait -- ./report", "unless it is running"}},
-		.perform = lock_run_perform,
+		.perform = lock_run_perform, .show = show_lock_dry_run,
 	},
 	{
 		.noun = "event", .verb = "list", .bare = true,

@@ -92,6 +92,15 @@ void show_cluster_events(const struct invocation *in, const json_t *result)
 		show_cluster_event(in, json_array_get(result, i));
 }
 
+void show_lock_dry_run(const struct invocation *in, const json_t *result)
+{
+	long long ahead = json_number(result, "ahead");
+	if (ahead == 0)
+		printf("The lock is free, so the command would run at once.\n");
+	else
+		printf("The lock is held, and %lld more are waiting for it.\n", ahead - 1);
+}
+
 void show_event_sent(const struct invocation *in, const json_t *result)
 {
 	if (json_truth(in->args, "dry_run"))
