@@ -10,8 +10,8 @@ NEEDS_WHOLE_IMAGE = True
 def notice_leaves_the_unit(host):
     """The peer is a second daemon on the same host."""
     host.sh("mkdir /run/peer && systemd-run -u peer -p StandardError=file:/run/peer.log essaimd --name peer "
-            "--data /run/peer --socket /run/peer.sock --listen 10.9.0.1:7900 --http off")
-    join = "essaim --socket /run/peer.sock join 10.9.0.1 --token $(essaim token create) --timeout 50s"
+            "--data /run/peer --socket /run/peer.sock --listen 127.0.0.1:7900 --http off")
+    join = "essaim --socket /run/peer.sock join 127.0.0.1 --token $(essaim token create) --timeout 50s"
     wait_for(lambda: host.try_(join)[0] == 0, "the peer joins")
     put = "essaim --socket /run/peer.sock kv put k v --timeout 50s"
     host.sh(put)
