@@ -63,7 +63,7 @@ def observe(cluster, seconds):
         loads.append(os.getloadavg()[0])
         time.sleep(0.5)
     for _, i, line in cluster.log.since(start):
-        if "rule=LAPSED " in line or "rule=MASTER " in line:
+        if any(f"rule={rule} " in line for rule in ("LAPSED", "DISK_OVERDUE", "TRANSFERRING", "MASTER")):
             talk(f"{cluster.name}, {cluster.profile}, n{i}: {line}")
     elections = sum("rule=MASTER " in line for _, _, line in cluster.log.since(start))
     return elections, {"mean_write_s": round(sum(writes) / len(writes), 4), "longest_write_s": round(max(writes), 3),
