@@ -174,8 +174,11 @@ static bool keep(struct gossip *g, const struct member *m, const struct addresse
 static bool moved_for_good(const struct gossip *g, const struct member *m, struct addresses *out)
 {
 	const struct fact *x = told_by(g, m);
-	return member_is_active(m) && x != NULL && g->now.boot - x->arrived > MOVED_PATIENCE &&
-	       told(g, m, out) && mark_of(out) != m->ledger_mark;
+	if (!member_is_active(m) || x == NULL || !told(g, m, out) || mark_of(out) == m->ledger_mark)
+		return false;
+	/* Adding to its only recorded address, as after an upgrade, loses nothing and need not wait. */
+	struct addresses first = {.count = 1, .list = {out->list[0]}};
+	return mark_of(&first) == m->ledger_mark || g->now.boot - x->arrived > MOVED_PATIENCE;
 }
 
 bool addresses_moved(const struct gossip *g, struct address *out_recorded)
