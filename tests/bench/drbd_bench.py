@@ -16,7 +16,7 @@ from report import figure  # noqa: E402
 from site_of import Site  # noqa: E402
 
 BUILD = os.environ.get("ESSAIM_BUILD", os.path.join(os.path.dirname(TESTS), "build"))
-TRIALS, SYNC_MIB = 3, 48
+TRIALS, SYNC_MIB = 3, 256  # In a shorter sync, the programs that start on the emulated CPU dominate.
 TUNINGS = ("c-plan-ahead 0; resync-rate 1000M;",
            "c-plan-ahead 10; c-fill-target 1M; c-max-rate 1000M; resync-rate 100M;")
 RESOURCE = """resource hand {{
