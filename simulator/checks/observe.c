@@ -394,7 +394,7 @@ static void view_of(struct world *w, const struct machine *m, struct converge_vi
 	out->master = status.master_known ? status.master : 0;
 	out->self_master = status.self_master;
 	out->epoch = status.epoch;
-	out->commit = status.commit;
+	out->commit = status.standing == STANDING_OLD_GENERATION ? 0 : status.commit; /* It counts another log. */
 	out->members = status.members_total;
 	out->reachable = status.members_reachable;
 	out->generation = status.generation.number;
