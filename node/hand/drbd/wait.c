@@ -10,6 +10,7 @@
 #define PEER_PATIENCE (60 * SECOND)
 #define STALL_PATIENCE (600 * SECOND)
 #define GLANCE_MS 50
+#define FAR_FROM_DONE (64U << 20) /* bytes; until then, frequent glances only take CPU time */
 
 /* What /proc/drbd says about one minor. Reading it needs no process. DRBD 9 leaves it empty. */
 struct glance {
@@ -48,12 +49,13 @@ struct resource_state state_next(const struct resource *resource)
 	static struct glance last;
 	static struct resource_state state;
 	struct glance now;
-	for (int waited = 0;; waited += GLANCE_MS) {
+	unsigned pause_ms = last.out_of_sync > FAR_FROM_DONE ? 10 * GLANCE_MS : GLANCE_MS;
+	for (unsigned waited = 0;; waited += pause_ms) {
 		glance_at(resource, &now);
 		if (waited >= 1000 || strcmp(now.connection, last.connection) != 0 ||
 		    strcmp(now.roles, last.roles) != 0 || strcmp(now.disks, last.disks) != 0)
 			break;
-		sleep_ms(GLANCE_MS);
+		sleep_ms(pause_ms);
 	}
 	last = now;
 	/* While a resync or a verification goes on, drbdsetup would only take CPU time from it. */
