@@ -198,7 +198,7 @@ def _(clusters):
 @case("a power cut after which one disk is old and one machine missing costs the master, not a write")
 def _(clusters):
     c = new(clusters, 3, profile="lan").start().form()
-    master = c.master()
+    master = wait_for(c.master, "a master")
     back, behind = [i for i in c.nodes if i != master]
     snapshot = snapshot_of(c, back)
     wait_for(lambda: c.agree(), "one master")
@@ -247,7 +247,7 @@ def power_cut(c, missing):
 def _(clusters):
     c = new(clusters, 5, profile="lan").start().form()
     wait_for(lambda: len(voters(c)) == 5, "five voters")
-    power_cut(c, c.master())
+    power_cut(c, wait_for(c.master, "a master"))
     power_cut(c, c.other(c.master()))
 
 

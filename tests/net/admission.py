@@ -77,6 +77,8 @@ def _(clusters):
     done = c.essaim(gone, "join", c[other].address, "--token", token(c, other), check=False)
     expect(done.returncode == 1, f"the removed key may not join: exit {done.returncode}: {done.stderr}")
     left = [i for i in c.nodes if i != gone]
+    for i in left:
+        c.wait_caught_up(i)
     expect(all(c.state_of(i, gone) in ("removed", None) for i in left), "it stays removed")
     expect(spare, "the spare token was one of the revoked ones")
 
@@ -131,13 +133,14 @@ def _(clusters):
 @case("a joiner whose answer was lost with the member that it asked asks again, and is admitted once")
 def _(clusters):
     c = new(clusters, 4).start()
-    c.essaim(1, "init", "n1")
+    c.essaim(1, "init", "n1", "--profile", "default")  # With lan, the next master can answer before the kill.
     wait_for(c.master, "a master")
     for i in (2, 3):
         c.join(i, 1, token(c))
     wait_for(lambda: c.agree((1, 2, 3)), "all agree on one master")
     asked = next(i for i in (2, 3) if i != c.master())
     words = ["join", c[asked].address, "--token", token(c, asked)]
+    c.wait_caught_up(asked)
     c[c.master()].stop()  # what is asked now waits at the member
     with ThreadPoolExecutor(1) as user:
         joined = user.submit(c.essaim, 4, *words, check=False)

@@ -44,7 +44,8 @@ def _(clusters):
     next_row(c, 3, f"token revoke {made['subject']}")
 
     heir = c.essaim(4, "master", "transfer")["name"]
-    next_row(c, 1, f"master transfer {heir}", who="root", **{"from": "n4"}, epoch=c[1].status()["master"]["epoch"])
+    _, epoch = wait_for(c.agree, "all agree on the new master")
+    next_row(c, 1, f"master transfer {heir}", who="root", **{"from": "n4"}, epoch=epoch)
     c.essaim(1, "node", "remove", "n4", as_json=False)
     next_row(c, 2, "node remove n4", **{"from": "n1"})
     everything = json.dumps(last(c, 1, 1000))

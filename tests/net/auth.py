@@ -24,7 +24,7 @@ class Door(Cluster):
 
     def found(self):
         self.start()
-        self.essaim(1, "init", "n1")
+        self.essaim(1, "init", "n1", "--profile", "default")  # A lapse of lan's short lease would change a verdict.
         wait_for(self.master, "a master")
         return self
 

@@ -179,6 +179,19 @@ class Cluster:
             views = "\n".join(f"  {n.name}: {json.dumps(n.status())}" for n in self)
             raise Failure(f"{failure}\n{views}") from None
 
+    def wait_out_quarantine(self):
+        """A cluster is whole while a restarted voter is still mute. Once that voter may vote, it names
+        no master until the next renewal of the lease. This waits for both."""
+        self.wait_whole()  # A daemon that is still starting reports no quarantine.
+        wait_for(lambda: all((status := node.status()) and not status.get("quarantine_ms") for node in self),
+                 "no node is in quarantine")
+        self.wait_whole()
+
+    def wait_caught_up(self, i):
+        """Until node i has applied every acknowledged write. Its own can be acknowledged before that."""
+        commit = max(node.status().get("commit", 0) for node in self)
+        wait_for(lambda: self[i].status().get("applied", 0) >= commit, f"n{i} has applied entry {commit}")
+
     # ---- ending it ----
 
     # ---- what the doctor finds ----

@@ -91,7 +91,7 @@ def _(clusters):
     c.refused(1, "master", "transfer", c[dead].name, says=("unreachable",))
     expect(c[c.master()].name == before[0], "the master stayed")
     c[dead].start()
-    c.wait_whole()
+    c.wait_out_quarantine()
     before = c.agree()
     c.essaim(1, "master", "transfer", before[0])  # it is there already: that is no failure
     expect(c.agree() == before, "nothing changed")

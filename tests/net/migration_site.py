@@ -82,7 +82,7 @@ class Site:
         return done.returncode, done.stdout + done.stderr
 
     def lead(self, node):
-        self.c.wait_whole()
+        self.c.wait_out_quarantine()
         if self.c.master() != node:
             self.c.essaim(node, "master", "transfer", f"n{node}", as_json=False)
         wait_for(lambda: self.c.master() == node, f"n{node} is master")

@@ -50,7 +50,7 @@ def _(clusters):
         time.sleep(1)
     writer.check()
     watch.check(released=True)
-    old = c.master()
+    old = wait_for(c.master, "a master")
     c[old].kill()
     c.put(c.other(old), "after", "1")
     c[old].start()

@@ -187,6 +187,7 @@ def old_joiner_is_refused(c, stranger):
     _, old_essaim = release.previous()
     stranger.start()
     token = c.essaim(1, "token", "create")["token"]
+    c.wait_caught_up(2)
     done = subprocess.run([old_essaim, "--socket", stranger.socket, "join", c[2].address, "--token", token],
                           capture_output=True, text=True, timeout=60)
     expect(done.returncode == 1 and "too old for this cluster" in done.stderr,
@@ -233,14 +234,17 @@ def _(clusters):
     c = mixed(clusters, 5, old=range(1, 6)).start().form()
     for i in (2, 3, 4, 5):
         change(c, i, daemon.ESSAIMD)
-        c.wait_whole()
+        c.wait_out_quarantine()  # Two mute voters can cost n1 the lease, and a new master would add voters.
     voters = [r["name"] for r in c[2].ask("node list") if r["voter"]]
     expect(len(voters) == 3 and "n1" in voters, f"the founder and two others vote: {voters}")
     late = max(i for i in c.nodes if c[i].name not in voters)  # Which two depends on the timing of the joins.
     others = [i for i in c.nodes if i != late]
     wait_for(lambda: all(ranges(c, i).get(c[late].name) == NEW_RANGE for i in others[1:]), "all heard that it is new")
     c[late].terminate()  # its store is still one that the old daemon opens
-    change(c, 1, daemon.ESSAIMD)
+    c[1].terminate()  # It forgets the versions that it has heard, so it must not be the next master.
+    wait_for(lambda: c.agree(others[1:]), "an upgraded node is master")
+    c[1].essaimd = daemon.ESSAIMD
+    c[1].start()
     wait_for(lambda: {level(c, i) for i in others} == {5}, "the level rises without it, last heard new")
     c[late].essaimd = old_essaimd
     c[late].start()
