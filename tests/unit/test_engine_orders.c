@@ -146,6 +146,22 @@ static bool lost_first(void *context, uint64_t operation)
 	return operation == 1;
 }
 
+static void only_a_restored_journal_lets_a_new_leg_replace_an_unfinished_one(void **state)
+{
+	FOR_VARIANTS("lost intact")
+	{
+		target_begin();
+		t.row.number += is("intact");
+		give_order();
+		target_restart();
+		a->engine->settings.journal_lost = lost_first;
+		t.row.step = 2;
+		t.version++;
+		give_order();
+		assert_int_equal(a->sent.report.state, is("lost") ? LEG_UNKNOWN : LEG_WAITING);
+	}
+}
+
 static void only_operations_with_lost_records_end_as_unknown(void **state)
 {
 	FOR_VARIANTS("lost intact")
@@ -310,6 +326,7 @@ int main(void)
 	    cmocka_unit_test(legs_that_differ_only_in_their_end_are_told_apart),
 	    cmocka_unit_test(a_leg_stops_once_the_ledger_shows_that_the_master_went_on),
 	    cmocka_unit_test(a_new_leg_replaces_an_unfinished_one_only_if_idle_and_superseded),
+	    cmocka_unit_test(only_a_restored_journal_lets_a_new_leg_replace_an_unfinished_one),
 	    cmocka_unit_test(a_verb_with_a_level_waits_for_the_rows_of_its_order),
 	    cmocka_unit_test(only_operations_with_lost_records_end_as_unknown),
 	    cmocka_unit_test(a_command_starts_once_and_only_after_its_own_record_is_durable),
