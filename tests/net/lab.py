@@ -34,14 +34,20 @@ def enter(limit_s):
         os.environ["ESSAIM_LAB"] = "entered"  # for scripts that this one starts
     if os.environ.get("ESSAIM_LAB") == "entered":
         return
+    command = isolated_command(limit_s, sys.argv)
+    os.execvp(command[0], command)
+
+
+def isolated_command(limit_s, script):
+    """The command that runs a Python script and its arguments in new namespaces. The script must call `enter`."""
     command = ["timeout", "-k", "5", str(limit_s), "unshare", "-n", "-m", "-p", "--fork", "--kill-child",
-               "--mount-proc", "env", "ESSAIM_LAB=1", sys.executable] + sys.argv
+               "--mount-proc", "env", "ESSAIM_LAB=1", sys.executable, *script]
     if os.geteuid() != 0:
         if not shutil.which("sudo"):
             sys.exit("cannot make network namespaces: not root, and no sudo. Run it as root")
         kept = [f"{name}={value}" for name, value in os.environ.items() if name.startswith("ESSAIM_")]
         command = ["sudo", "-n", "env"] + kept + command
-    os.execvp(command[0], command)
+    return command
 
 
 def run(*command, text=None):

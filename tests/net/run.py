@@ -7,6 +7,7 @@ case says is printed whole when it ends. Ends with `N passed, N failed, N skippe
 """
 import argparse
 import ctypes
+import importlib
 import os
 import signal
 import subprocess
@@ -66,7 +67,8 @@ class Run:
     def __init__(self, chosen, more):
         self.case = chosen
         self.said = tempfile.TemporaryFile("w+", errors="replace")
-        words = [sys.executable, os.path.abspath(__file__), "--one", chosen.sentence] + more
+        words = lab.isolated_command(CASE_LIMIT_S, [os.path.abspath(__file__), "--one", chosen.function.__module__,
+                                                    chosen.sentence, *more])
         self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=self.said, stderr=subprocess.STDOUT,
                                         preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGTERM))
 
@@ -127,8 +129,10 @@ def run_all(waiting, jobs, more, until):
     return ends
 
 
-def run_here(sentence, keep):
-    """The process of one case."""
+def run_here(module, sentence, keep):
+    """The process of one case. It imports only that case's module: all of them take longer than many a case."""
+    lab.enter(CASE_LIMIT_S)
+    importlib.import_module(module)
     cluster.SLOWEST_POLL_S = 0.3
     chosen = next(c for c in CASES if c.sentence == sentence)
     end = run_one(sentence, chosen.function, keep)
@@ -141,7 +145,7 @@ def arguments():
     parser.add_argument("--keep", action="store_true", help="keep the folders of the cases")
     parser.add_argument("--long", action="store_true", help="cases that watch for a while watch for longer")
     parser.add_argument("--jobs", type=int, default=5 * len(os.sched_getaffinity(0)), help="at a time")
-    parser.add_argument("--one", help=argparse.SUPPRESS)
+    parser.add_argument("--one", nargs=2, help=argparse.SUPPRESS)
     parser.add_argument("words", nargs="*")
     return parser.parse_args()
 
@@ -149,10 +153,8 @@ def arguments():
 def main():
     asked = arguments()
     if asked.one:
-        lab.enter(CASE_LIMIT_S)
+        return run_here(*asked.one, asked.keep)
     load(os.path.dirname(os.path.abspath(__file__)))
-    if asked.one:
-        return run_here(asked.one, asked.keep)
     chosen = [c for c in CASES if all(w in c.sentence for w in asked.words)
               and (asked.long or asked.words or not c.long)]
     if asked.list:
