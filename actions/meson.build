@@ -6,6 +6,8 @@ actions_sources = files(
   'verbs.c',
   'view_names.c',
 )
+# Files with a rule that the simulator can disable. Only these are compiled twice.
+weakenable_sources = []
 subdir('engine')
 subdir('drbd')
 subdir('storage')
@@ -13,11 +15,13 @@ subdir('vm')
 subdir('doctor')
 
 actions_dependencies = [proto, jansson, expat]
-actions_lib = static_library('essaim-actions', actions_sources,
+actions_common = static_library('essaim-actions-common', actions_sources, build_by_default: false,
+  c_args: [strict, '-DESSAIM_COMMON_OBJECT'], dependencies: actions_dependencies).extract_all_objects(recursive: false)
+actions_lib = static_library('essaim-actions', weakenable_sources, objects: actions_common,
   c_args: strict, dependencies: actions_dependencies)
 actions = declare_dependency(link_with: actions_lib, dependencies: actions_dependencies)
 # The simulator's build, in which rules can be switched off one by one (engine/engine_weaken.h).
-actions_weakened_lib = static_library('essaim-actions-weakened', actions_sources,
+actions_weakened_lib = static_library('essaim-actions-weakened', weakenable_sources, objects: actions_common,
   c_args: [strict, '-DESSAIM_WEAKEN'], dependencies: actions_dependencies)
 actions_weakened = declare_dependency(link_with: actions_weakened_lib, dependencies: actions_dependencies)
 

@@ -38,6 +38,9 @@ enum engine_weakening {
 
 #ifdef ESSAIM_WEAKEN
 #define WEAKENED_IN(bits, bit) ((bits) >> (bit) & 1)
+#elif defined(ESSAIM_COMMON_OBJECT)
+/* The daemon and the simulator share this object file, so a switch in it would have no effect. */
+#define WEAKENED_IN(bits, bit) list_this_file_in_weakenable_sources_of_meson_build
 #else
 #define WEAKENED_IN(bits, bit) ((void)(bits), false)
 #endif

@@ -1,18 +1,20 @@
 actions_sources += files(
   'engine.c',
   'engine_audit.c',
-  'engine_executor.c',
   'engine_jobs.c',
   'engine_legs.c',
-  'engine_locks.c',
-  'engine_master.c',
   'engine_output.c',
-  'engine_propose.c',
-  'engine_requests.c',
   'engine_rows.c',
   'engine_rules.c',
-  'engine_steps.c',
   'engine_watchers.c',
   'far_end.c',
   'verb.c',
+)
+weakenable_sources += files(
+  'engine_executor.c',
+  'engine_locks.c',
+  'engine_master.c',
+  'engine_propose.c',
+  'engine_requests.c',
+  'engine_steps.c',
 )

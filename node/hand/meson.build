@@ -2,8 +2,10 @@
 hand_sources = files('group.c', 'hand.c', 'job.c', 'main.c', 'spawn.c', 'watchdog.c', 'watchdog_state.c',
   '../runner/hand_message.c')
 libexec = get_option('prefix') / 'libexec' / 'essaim'
-essaim_hand = executable('essaim-hand', hand_sources, 'group_signal.c', 'watchdog_device.c',
-  c_args: strict, dependencies: [actions, proto],
+hand = declare_dependency(dependencies: [actions, proto],
+  link_whole: static_library('essaim-hand', hand_sources, c_args: strict, dependencies: [actions, proto]))
+essaim_hand = executable('essaim-hand', 'group_signal.c', 'watchdog_device.c',
+  c_args: strict, dependencies: hand,
   install: true, install_dir: libexec)
 # Its helpers: programs of their own, one process a job.
 files_sources = files(
@@ -81,7 +83,6 @@ virt_sources = files(
   'virt/compose.c',
   'virt/describe.c',
   'virt/domain.c',
-  'virt/halt.c',
   'virt/inactive_volume.c',
   'virt/inspect.c',
   'virt/line.c',
@@ -97,17 +98,23 @@ virt_sources = files(
   'virt/state.c',
   'virt/state_mirror.c',
   'virt/state_slots.c',
-  'virt/survey.c',
   'virt/watch.c',
   'virt/words.c',
   'virt/write_image.c',
   'virt/xpath.c',
 )
 virt_sources += channel_sources
+# The files that use VIRT_URI or VIRT_NOTES. The tests compile them again with other values.
+virt_uri_sources = files('virt/halt.c', 'virt/survey.c')
+virt_main = files('virt/main.c')
 essaim_virt = []
 if libvirt.found()
-  essaim_virt = executable('essaim-virt', virt_sources, 'virt/main.c',
-    c_args: strict, dependencies: [actions, proto, libvirt, libxml, threads],
+  virt_dependencies = [actions, proto, libvirt, libxml, threads]
+  virt = declare_dependency(dependencies: virt_dependencies,
+    link_whole: static_library('essaim-virt', virt_sources,
+      c_args: [strict, '-DESSAIM_COMMON_OBJECT'], dependencies: virt_dependencies))
+  essaim_virt = executable('essaim-virt', virt_uri_sources, virt_main,
+    c_args: strict, dependencies: virt,
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
   essaim_virt_hook = executable('essaim-virt-hook', 'virt/hook.c', '../control/control_frame.c',

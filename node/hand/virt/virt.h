@@ -22,7 +22,9 @@
 #include "actions/vm/vm_definition.h"
 #include "actions/programs.h"
 
-#ifndef VIRT_URI /* tests have a build of their own, and the machines there no notes */
+#ifdef ESSAIM_COMMON_OBJECT
+/* The tests link this same object file, so it cannot use the two values: see virt_uri_sources in meson.build. */
+#elif !defined(VIRT_URI) /* tests have a build of their own, and the machines there no notes */
 #define VIRT_URI "qemu:///system"
 #define VIRT_NOTES "/run/libvirt/qemu"
 #else
