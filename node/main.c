@@ -209,7 +209,7 @@ int main(int argc, char **argv)
 	if (argc == 1 && strcmp(argv[0], COMPANION_NAME) == 0)
 		companion_main();
 	if (argc == 3 && strcmp(argv[1], "--resolve") == 0)
-		return resolve_main(argv[2]); /* our own child: resolve_child.h */
+		resolve_main(argv[2]); /* our own child: resolve_child.h */
 	struct options options = {0};
 	struct node_config config;
 	struct error error;

@@ -43,7 +43,7 @@ static bool answered(int status)
 	return status == 0 || status == EAI_NONAME || status == EAI_NODATA || status == EAI_ADDRFAMILY;
 }
 
-int resolve_main(const char *name)
+void resolve_main(const char *name)
 {
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *list = NULL;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -56,7 +56,9 @@ int resolve_main(const char *name)
 	if (list != NULL)
 		freeaddrinfo(list);
 	printf("%s\n", answered(status) ? END_MARK : MUTE_MARK);
-	return status == 0 ? 0 : 1;
+	/* The parent reads until this process ends, so exit handlers would only delay the answer. */
+	fflush(stdout);
+	_exit(status == 0 ? 0 : 1);
 }
 
 /* ---- the parent ---- */

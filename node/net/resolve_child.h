@@ -39,7 +39,7 @@ bool resolver_busy(struct resolver *resolver);
 /* False: it could not be started; `done` is not called. */
 bool resolver_start(struct resolver *resolver, const char *name, resolve_done *done, void *context);
 
-/* The child's main: prints addresses, returns the exit status. */
-int resolve_main(const char *name);
+/* The child's main: prints the addresses and exits. */
+_Noreturn void resolve_main(const char *name);
 
 #endif
