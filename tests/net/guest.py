@@ -12,6 +12,9 @@ from case import Skip
 HERE = os.path.dirname(os.path.abspath(__file__))
 INIT = os.path.join(HERE, "guest_init.sh")
 MODULES = ("button", "evdev", "virtio_pci", "virtio_blk")
+# Emulation makes each boot cost seconds of CPU time. These options skip set-up that the guest never uses.
+FAST_BOOT = ("cryptomgr.notests mitigations=off norandmaps nokaslr noreplace-smp rodata=off init_on_alloc=0 audit=0 "
+             "ipv6.disable=1 initcall_blacklist=slab_sysfs_init,init_kprobe_trace,trace_eval_init,tracer_init_tracefs")
 FOLDER, MISSING = "ESSAIM_GUEST", "ESSAIM_GUEST_MISSING"  # how the cases' own processes hear of it
 
 
@@ -52,5 +55,5 @@ def folder():
 
 def boots(obeys):
     """What libvirt's XML says of it, in <os>."""
-    words = "console=ttyS0 quiet cryptomgr.notests mitigations=off" + ("" if obeys else " deaf")
+    words = f"console=ttyS0 quiet {FAST_BOOT}" + ("" if obeys else " deaf")
     return f"<kernel>{folder()}/vmlinuz</kernel><initrd>{folder()}/initrd</initrd><cmdline>{words}</cmdline>"
