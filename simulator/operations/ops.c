@@ -4,6 +4,7 @@
 #include "simulator/operations/ops.h"
 
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -131,6 +132,9 @@ static int list(void)
 int verb_ops(int argc, char **argv)
 {
 	struct asked asked = {.first = 1, .last = 1000};
+	/* Each of many thousand runs allocates and frees megabytes. Keep them, or page faults take most of the time. */
+	mallopt(M_MMAP_THRESHOLD, 32 << 20);
+	mallopt(M_TRIM_THRESHOLD, 256 << 20);
 	for (int i = 2; i < argc; i++) {
 		if (!strcmp(argv[i], "enumerate"))
 			asked.enumerate = true;
