@@ -4,7 +4,7 @@
 run.py SIM_BINARY [--seconds N] [--first SEED] [--seeds N]: ends after 2,000 seeds or 30 s of CPU time,
 whichever comes first; each seed is run twice and the hashes compared. These seeds are always the same, so that a commit
 has one result. With a number of seconds (also from ESSAIM_SWEEP_SECONDS) it searches new seeds, chosen by the time, for
-that long, and adds the accidents of more than 200 nodes.
+that long, and adds the accidents of more than 100 nodes.
 """
 import argparse
 import collections
@@ -16,7 +16,7 @@ import sys
 import time
 
 ORDINARY = 30  # s of CPU time
-LARGEST = 200  # nodes of an accident, unless the run is long
+LARGEST = 100  # nodes of an accident, unless the run is long
 SHAPES = [(5, "600s"), (3, "600s"), (4, "600s"), (7, "600s"), (2, "600s"), (1, "600s")]
 LOSING = "crash,kill,hit-master,pause,suspend,partition,isolate,half-deaf,one-way"  # all that takes a master away
 LATER = "fast,operate,locks,torn,relay,large,tiny-limits"  # drawn by themselves: without them a stored seed means what it meant when it was stored

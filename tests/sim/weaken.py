@@ -19,14 +19,13 @@ import sys
 import tempfile
 import textwrap
 
-from run import LARGEST
-
 HERE = pathlib.Path(__file__).resolve().parent
 STORED = HERE / "weaken.txt"
 TABLE = HERE / "WEAKEN.md"
 MODELS = HERE.parent / "model"
 SHAPES = [(3, "200s"), (5, "600s"), (4, "300s")]
 LATER = "fast,operate,locks,torn,relay,large,tiny-limits"  # drawn by themselves: without them a seed means what it meant before there were such things
+LARGEST = 200  # nodes of an accident, unless the run is long; some rules have no effect at 100
 COVERED = "1..40"  # seeds that must not tell whether a covered rule is there
 
 
