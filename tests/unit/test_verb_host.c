@@ -76,6 +76,8 @@ static bool fact(void *context, node_id owner, struct bytes key, struct fact_vie
 {
 	static uint8_t value[64];
 	const struct vm_head head = {.state = INVENTORY_SEEN};
+	if (owner < 1 || owner > 3)
+		return false; /* a replaced key publishes nothing */
 	*out = (struct fact_view){.owner = owner, .age = spoke[owner - 1]};
 	if (bytes_are(key, FACT_KEY_VM))
 		out->value = (struct bytes){value, vm_head_encode(&head, value, sizeof value)};
