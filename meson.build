@@ -8,6 +8,8 @@ cc = meson.get_compiler('c')
 add_project_arguments('-D_GNU_SOURCE', '-DESSAIM_VERSION="@0@"'.format(meson.project_version()), language: 'c')
 # Includes name the path from the root: "gossip/lease/voter.h".
 add_project_arguments('-iquote', meson.project_source_root(), language: 'c')
+# Debug information names files from the root too, so that ccache can share objects between clones.
+add_project_arguments('-fdebug-prefix-map=@0@=.'.format(meson.project_source_root()), language: 'c')
 # Generated code is built without these: it is not ours to mend.
 strict = cc.get_supported_arguments('-Wshadow', '-Wconversion', '-Wstrict-prototypes',
   '-Wmissing-prototypes', '-Wvla', '-Wundef', '-Wwrite-strings', '-Wimplicit-fallthrough',
