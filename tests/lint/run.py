@@ -16,6 +16,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "essaim-lint")
+BATCHED = {"clang-format", "flake8"}  # these take longer to start than to check a file
 PLANTED = {  # linter: a file that it must reject
     "clang-format": ("layout.c", "int  x ;\n"),
     "clang-tidy": ("null.c", "int main(void)\n{\n\tint *p = 0;\n\treturn *p;\n}\n"),
@@ -63,10 +64,24 @@ def tidy_record(path: Path, build: Path) -> Path:
     return CACHE / hashlib.sha256(tidy_setup() + path.read_bytes() + expanded.stdout + expanded.stderr).hexdigest()
 
 
-def complaints(path: Path, build: Path) -> dict[str, str]:
-    """The output of each linter that rejects the file."""
+def passed_together(files: list[Path], build: Path) -> set[str]:
+    """The linters of BATCHED that accept all their files in one run. The others must run on each file."""
+    batches: dict[tuple[str, ...], list[str]] = {}
+    for path in files:
+        for command in commands(path, build):
+            if command[0] in BATCHED:
+                batches.setdefault(tuple(command[:-1]), []).append(command[-1])
+    failed = {command[0] for command, names in batches.items()
+              if subprocess.run([*command, *names], capture_output=True).returncode}
+    return BATCHED - failed
+
+
+def complaints(path: Path, build: Path, passed: set[str]) -> dict[str, str]:
+    """The output of each linter that rejects the file. Those in `passed` have accepted it already."""
     found = {}
     for command in commands(path, build):
+        if command[0] in passed:
+            continue
         record = tidy_record(path, build) if command[0] == "clang-tidy" else None
         if record and record.exists():
             continue
@@ -90,7 +105,7 @@ def check_planted(build: Path) -> list[bool]:
         for linter, (name, text) in PLANTED.items():
             path = Path(folder, name)
             path.write_text(text)
-            found = list(complaints(path, build))
+            found = list(complaints(path, build, passed_together([path], build)))
             results.append(report(f"{linter} rejects {name}", "" if found == [linter] else f"rejected by {found}"))
     return results
 
@@ -105,10 +120,11 @@ def main(build: Path, named: list[str]) -> int:
         files = [ROOT / name for name in listed.split("\0") if (ROOT / name).is_file()]
         gone = " ".join(sorted(str(path) for path in exempt - set(files)))
         results = [report("exempt.txt lists only files that exist", gone), *check_planted(build)]
+    files = [path for path in files if path not in exempt and commands(path, build)]
+    passed = passed_together(files, build)
     for path in files:
-        if path not in exempt and commands(path, build):
-            problem = "".join(f"{linter}: {text}" for linter, text in complaints(path, build).items())
-            results.append(report(os.path.relpath(path, ROOT), problem))
+        problem = "".join(f"{linter}: {text}" for linter, text in complaints(path, build, passed).items())
+        results.append(report(os.path.relpath(path, ROOT), problem))
     print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
     return 0 if all(results) else 1
 
