@@ -38,10 +38,10 @@ def enter(limit_s):
     os.execvp(command[0], command)
 
 
-def isolated_command(limit_s, script):
-    """The command that runs a Python script and its arguments in new namespaces. The script must call `enter`."""
+def isolated_command(limit_s, arguments):
+    """The command that runs Python with these arguments in new namespaces. Its script must call `enter`."""
     command = ["timeout", "-k", "5", str(limit_s), "unshare", "-n", "-m", "-p", "--fork", "--kill-child",
-               "--mount-proc", "env", "ESSAIM_LAB=1", sys.executable, *script]
+               "--mount-proc", "env", "ESSAIM_LAB=1", sys.executable, *arguments]
     if os.geteuid() != 0:
         if not shutil.which("sudo"):
             sys.exit("cannot make network namespaces: not root, and no sudo. Run it as root")

@@ -67,8 +67,9 @@ class Run:
     def __init__(self, chosen, more):
         self.case = chosen
         self.said = tempfile.TemporaryFile("w+", errors="replace")
-        words = lab.isolated_command(CASE_LIMIT_S, [os.path.abspath(__file__), "--one", chosen.function.__module__,
-                                                    chosen.sentence, *more])
+        # Cases use only the standard library, and without site packages (-S) Python starts faster.
+        words = lab.isolated_command(CASE_LIMIT_S, ["-S", os.path.abspath(__file__), "--one",
+                                                    chosen.function.__module__, chosen.sentence, *more])
         self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=self.said, stderr=subprocess.STDOUT,
                                         preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGTERM))
 
