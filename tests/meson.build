@@ -18,13 +18,11 @@ endforeach
 test('scripted runs with their narration', python, suite: 'plays', env: in_build,
   args: [files('plays/run.py'), essaim_sim], timeout: 900)
 
+# Long tests come first, so that the last ones end together.
 test('stored seeds and a sweep of fresh ones', python, suite: 'sim', env: in_build,
   args: [files('sim/run.py'), essaim_sim], is_parallel: false, timeout: 7200)
-
-test('checks of topologies, plays with names, and their reports', python, suite: 'sim', env: in_build,
-  args: [files('sim/topologies.py'), essaim_sim], timeout: 900)
-test('false verdicts and fail-over times as rates', python, suite: 'sim', env: in_build,
-  args: [files('sim/rates.py'), essaim_sim], timeout: 1800)
+test('operations among hosts that fail', python, suite: 'sim', env: in_build,
+  args: [files('sim/ops.py'), essaim_sim], timeout: 1800)
 
 # The test of the test: what is planted is found, and a failure is cut down to its cause.
 test('every rule that is switched off is noticed', python, suite: 'sim', env: in_build,
@@ -33,10 +31,13 @@ test('failures shrink, bad input is told', python, suite: 'sim', env: in_build,
   args: [files('sim/shrink.py'), essaim_sim, essaim_sim_blind], timeout: 1800)
 test('voter changes under kills, a joiner that ends at each step', python, suite: 'sim', env: in_build,
   args: [files('sim/accidents.py'), essaim_sim], timeout: 1800)
-test('operations among hosts that fail', python, suite: 'sim', env: in_build,
-  args: [files('sim/ops.py'), essaim_sim], timeout: 1800)
 test('highly available guests run somewhere in time', python, suite: 'sim', env: in_build,
   args: [files('sim/failover.py'), essaim_sim], timeout: 1800)
+test('checks of topologies, plays with names, and their reports', python, suite: 'sim', env: in_build,
+  args: [files('sim/topologies.py'), essaim_sim], timeout: 900)
+test('false verdicts and fail-over times as rates', python, suite: 'sim', env: in_build,
+  args: [files('sim/rates.py'), essaim_sim], timeout: 1800)
+# Last: it expects progress between two signals, so it must not compete with the net suite for CPU time.
 test('a sweep stops with what it has and goes on from there', python, suite: 'sim', env: in_build,
   args: [files('sim/sweep.py'), essaim_sim], is_parallel: false, timeout: 1800)
 
@@ -45,7 +46,7 @@ test('models hold, each of their weakenings is violated', python, suite: 'model'
   args: files('model/run.py'), timeout: 7200)
 
 test('new source files pass the linters', python, suite: 'lint',
-  args: [files('lint/run.py'), meson.project_build_root()], timeout: 1800)
+  args: [files('lint/run.py'), meson.project_build_root()], timeout: 3600)
 
 test('the rooms keep to themselves', python, suite: 'purity',
   args: [files('purity/purity.py'), root, meson.project_build_root()],

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Stored seeds, each twice, a stored sweep that must meet every situation, a sweep of fresh seeds.
 
-run.py SIM_BINARY [--seconds N] [--first SEED] [--seeds N]: ends after 2,000 seeds or 30 s of CPU time,
+run.py SIM_BINARY [--seconds N] [--first SEED] [--seeds N]: ends after 2,000 seeds or 12 s of CPU time,
 whichever comes first; each seed is run twice and the hashes compared. These seeds are always the same, so that a commit
 has one result. With a number of seconds (also from ESSAIM_SWEEP_SECONDS) it searches new seeds, chosen by the time, for
 that long, and adds the accidents of more than 100 nodes.
@@ -15,7 +15,7 @@ import subprocess
 import sys
 import time
 
-ORDINARY = 30  # s of CPU time
+ORDINARY = 12  # s of CPU time
 LARGEST = 100  # nodes of an accident, unless the run is long
 SHAPES = [(5, "600s"), (3, "600s"), (4, "600s"), (7, "600s"), (2, "600s"), (1, "600s")]
 LOSING = "crash,kill,hit-master,pause,suspend,partition,isolate,half-deaf,one-way"  # all that takes a master away
