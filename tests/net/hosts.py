@@ -34,7 +34,15 @@ exec sleep infinity
 """
 # Guests are daemons: whoever adopts them must also bury them, or libvirt waits for a dead one. The case's own process
 # is the first of its namespace and does not.
-UNDERTAKER = "libvirtd -f /etc/libvirt/libvirtd.conf -p /run/libvirt/lab.pid & while :; do sleep 3600 & wait; done"
+# libvirtd 9.0 can crash when it continues after SIGSTOP. As under systemd, it is restarted after SIGSEGV (139) or
+# SIGABRT (134). A case that ends it with another signal starts it again itself.
+UNDERTAKER = """
+while libvirtd -f /etc/libvirt/libvirtd.conf -p /run/libvirt/lab.pid; code=$?; [ $code = 139 ] || [ $code = 134 ]; do
+    echo "libvirtd crashed with $code and is restarted"
+    sleep 0.1
+done &
+while :; do sleep 3600 & wait; done
+"""
 VIRT_FOR_TESTS = os.path.join(daemon.BUILD, "tests", "hand", "essaim-virt-test")
 CAPABILITIES = os.path.join(daemon.BUILD, "qemu-capabilities")
 PR_SET_CHILD_SUBREAPER = 36
