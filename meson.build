@@ -7,9 +7,14 @@ project('essaim', 'c',
 cc = meson.get_compiler('c')
 add_project_arguments('-D_GNU_SOURCE', '-DESSAIM_VERSION="@0@"'.format(meson.project_version()), language: 'c')
 # Includes name the path from the root: "gossip/lease/voter.h".
-add_project_arguments('-iquote', meson.project_source_root(), language: 'c')
-# Debug information names files from the root too, so that ccache can share objects between clones.
-add_project_arguments('-fdebug-prefix-map=@0@=.'.format(meson.project_source_root()), language: 'c')
+# The compiler gets only relative paths, so that ccache can share objects between clones.
+relative_root = run_command('realpath', '--relative-to', meson.project_build_root(), meson.project_source_root(),
+  check: true).stdout().strip()
+add_project_arguments('-iquote', relative_root, language: 'c')
+# gcc 12 keeps the real folder in objects for link-time optimization. Without this option, ccache does not share them.
+if not get_option('b_lto')
+  add_project_arguments('-fdebug-prefix-map=@0@=.'.format(meson.project_source_root()), language: 'c')
+endif
 # Generated code is built without these: it is not ours to mend.
 strict = cc.get_supported_arguments('-Wshadow', '-Wconversion', '-Wstrict-prototypes',
   '-Wmissing-prototypes', '-Wvla', '-Wundef', '-Wwrite-strings', '-Wimplicit-fallthrough',

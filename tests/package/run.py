@@ -47,8 +47,8 @@ def copy_source(to):
 def build(folder, copy=copy_source):
     source = os.path.join(folder, "essaim")
     copy(source)
-    # debhelper changes HOME, so ccache is told where its cache is. The other settings are those of tools/build.
-    ccache = {"CCACHE_DIR": run("ccache", "--get-config", "cache_dir").strip(), "CCACHE_BASEDIR": source,
+    # debhelper changes HOME, so ccache is told where its cache is. Depend mode is as in tools/build.
+    ccache = {"CCACHE_DIR": run("ccache", "--get-config", "cache_dir").strip(),
               "CCACHE_DEPEND": "1"} if shutil.which("ccache") else {}
     run("dpkg-buildpackage", "-us", "-uc", "-b", cwd=source, limit=1800,
         env={"DEB_CFLAGS_APPEND": "-g0", **os.environ, **ccache, "DEB_BUILD_OPTIONS": "nocheck parallel=2 noautodbgsym"})
