@@ -112,7 +112,8 @@ def print_table(jobs: list[Job]) -> None:
 
 
 def arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="tools/test", allow_abbrev=False)
+    parser = argparse.ArgumentParser(prog="tools/test", allow_abbrev=False,
+                                     usage="%(prog)s [OPTION...] [SUITE...]; see %(prog)s --help")
     for flag in ("--no-install", "--quick", "--lab"):
         parser.add_argument(flag, action="store_true")
     parser.add_argument("--long", type=int, default=0, metavar="MINUTES")

@@ -114,6 +114,13 @@ def main(build: Path, named: list[str]) -> int:
     lines = Path(__file__).with_name("exempt.txt").read_text().splitlines()
     exempt = {ROOT / line for line in lines if not line.startswith("#")}
     files, results = [Path(name).resolve() for name in named], []
+    if not (build / "build.ninja").is_file():
+        sys.exit(f"{build} is not a build folder: run tools/build, and give build as the first argument")
+    for name, path in zip(named, files):
+        if not path.is_file():
+            sys.exit(f"{name}: no such file")
+        if path in exempt:
+            print(f"{name} is not checked: tests/lint/exempt.txt lists it")
     if not files:
         listed = output("git", "-c", f"safe.directory={ROOT}", "-C", str(ROOT), "ls-files", "-zco",
                         "--exclude-standard")
@@ -130,4 +137,6 @@ def main(build: Path, named: list[str]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(Path(sys.argv[1]).resolve(), sys.argv[2:]) if len(sys.argv) > 1 else __doc__)
+    if len(sys.argv) < 2 or sys.argv[1].startswith("-"):
+        sys.exit(__doc__)
+    sys.exit(main(Path(sys.argv[1]).resolve(), sys.argv[2:]))
