@@ -13,14 +13,11 @@ static struct disk_list other; /* large, and used for the length of one call */
 static bool find_machine(const struct engine_view *view, struct kept_successor *out)
 {
 	static struct vm_kept machine;
-	for (uint32_t cursor = 0; vm_next(view, &cursor, &machine);) {
-		if (!vm_uuid_equal(&machine.row.uuid, &out->uuid))
-			continue;
-		out->node = view_known_as(view, machine.row.node);
-		memcpy(out->machine, machine.row.name, sizeof out->machine);
-		return true;
-	}
-	return false;
+	if (!vm_find_by_uuid(view, &out->uuid, &machine))
+		return false;
+	out->node = view_known_as(view, machine.row.node);
+	memcpy(out->machine, machine.row.name, sizeof out->machine);
+	return true;
 }
 
 /* Replaces `move` by the migration that took its new volume further. */

@@ -38,15 +38,6 @@ static bool take_alive(void *context, const struct engine_member *node, const st
 	return false;
 }
 
-static bool find_row(const struct engine_view *view, const struct vm_uuid *uuid, struct vm_kept *out)
-{
-	for (uint32_t cursor = 0; vm_next(view, &cursor, out);) {
-		if (vm_uuid_equal(&out->row.uuid, uuid))
-			return true;
-	}
-	return false;
-}
-
 /* The first of its reasons: "\nREASON\tCOMMAND…", or a sentence. */
 static void object(struct step_why *why, const char *name, const struct step_why *objection)
 {
@@ -110,7 +101,7 @@ static uint32_t look_for_places(const struct plan_context *context, node_id node
 		struct vm_place place = {.row = &kept.row};
 		struct step_why objection = {""};
 		say(command, sizeof command, "essaim vm adopt %s", SHELL_WORD(there.list[i].name));
-		if (!find_row(context->view, &there.list[i].uuid, &kept))
+		if (!vm_find_by_uuid(context->view, &there.list[i].uuid, &kept))
 			step_why_more(why, command, "'%s' is none of the cluster's", there.list[i].name);
 		else if (rekeyed_refuse(context->view, kept.row.node, &objection) < 0)
 			object(why, kept.row.name, &objection);

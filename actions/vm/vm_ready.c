@@ -166,7 +166,7 @@ static bool is_outdated(const struct objections *o, const struct engine_member *
 {
 	static struct vm_kept kept; /* large, and used for the length of one call */
 	return leave_surely_off(o->view, node->id) ||
-	       (vm_find(o->view, vm->name, &kept, NULL) && vm_uuid_equal(&kept.row.uuid, &vm->uuid) && vm_report_is_outdated(o->view, node, &kept.row));
+	       (vm_find_by_uuid(o->view, &vm->uuid, &kept) && vm_report_is_outdated(o->view, node, &kept.row));
 }
 
 /* Does another machine that is alive write to one of its disks? What its node told last may be older than its start. */

@@ -35,6 +35,15 @@ bool vm_next(const struct engine_view *view, uint32_t *cursor, struct vm_kept *o
 	return false;
 }
 
+bool vm_find_by_uuid(const struct engine_view *view, const struct vm_uuid *uuid, struct vm_kept *out)
+{
+	for (uint32_t cursor = 0; vm_next(view, &cursor, out);) {
+		if (vm_uuid_equal(&out->row.uuid, uuid))
+			return true;
+	}
+	return false;
+}
+
 bool vm_change(struct verb_changes *changes, const struct vm_row *row, bool deleted, uint64_t expected)
 {
 	static uint8_t value[VM_ROW_MAX]; /* large, and used for the length of one call */

@@ -15,6 +15,8 @@ struct vm_kept {
 
 /* False: there is none. `version` may be NULL. */
 bool vm_find(const struct engine_view *view, const char *name, struct vm_kept *out, uint64_t *version);
+/* The same by UUID. Use this for a host's report, which may be older than a rename. */
+bool vm_find_by_uuid(const struct engine_view *view, const struct vm_uuid *uuid, struct vm_kept *out);
 /* Walks them; start with *cursor = 0. */
 bool vm_next(const struct engine_view *view, uint32_t *cursor, struct vm_kept *out);
 /* One change of the row that `row` names; `deleted`: it goes. False: no room. */

@@ -14,11 +14,8 @@ static const char *owner_name(const struct engine_view *view, const char *owner)
 {
 	static struct vm_kept machine;
 	struct vm_uuid uuid;
-	for (uint32_t cursor = 0;
-	     vm_uuid_parse(owner, &uuid) && vm_next(view, &cursor, &machine);) {
-		if (vm_uuid_equal(&machine.row.uuid, &uuid))
-			return machine.row.name;
-	}
+	if (vm_uuid_parse(owner, &uuid) && vm_find_by_uuid(view, &uuid, &machine))
+		return machine.row.name;
 	return owner;
 }
 

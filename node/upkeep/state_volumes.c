@@ -94,11 +94,8 @@ bool state_volumes_call(const struct engine_view *view, const struct drbd_situat
 		driver_ask(out, writable ? "detach-state" : "drop-state", &owner);
 		return true;
 	}
-	for (uint32_t cursor = 0; vm_next(view, &cursor, &kept);) {
-		if (vm_uuid_equal(&kept.row.uuid, &owner)) {
-			vm_call_attach_state(&kept.row, volume, "running", out);
-			return true;
-		}
-	}
-	return false;
+	if (!vm_find_by_uuid(view, &owner, &kept))
+		return false;
+	vm_call_attach_state(&kept.row, volume, "running", out);
+	return true;
 }
