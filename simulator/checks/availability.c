@@ -26,6 +26,16 @@ static const struct machine *host_of(const struct world *w, uint32_t guest)
 	return NULL;
 }
 
+/* A guest that its user has paused stays paused on the target of a migration. */
+static bool is_up(const struct world *w, uint32_t guest)
+{
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		if ((m->guest.received & m->guest.paused) >> guest & 1 && !m->asleep)
+			return true;
+	}
+	return host_of(w, guest) != NULL;
+}
+
 void availability_started(struct world *w, const struct machine *m, uint32_t guest)
 {
 	struct guest_watch *watch = &w->operations.guests.watches[guest];
@@ -209,7 +219,7 @@ static void check_guest(struct world *w, struct machine *master, uint32_t guest,
 	check_wanted(w, &row, guest);
 	bool wanted = row.wanted == VM_WANTED_UNKNOWN ? all->wanted >> guest & 1
 	                                              : row.wanted == VM_WANTED_RUNNING;
-	if (!undisturbed || !wanted || !row.restart || host_of(w, guest) != NULL ||
+	if (!undisturbed || !wanted || !row.restart || is_up(w, guest) ||
 	    tool_misbehaves(w, guest) || vm_copy_in_doubt(view, &row, all->generation) ||
 	    !has_host(w, view, &row, guest, &host_since)) {
 		watch->due_since = w->now;

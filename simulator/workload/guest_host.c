@@ -208,6 +208,7 @@ int guest_transfer(struct world *w, struct machine *m, uint32_t guest, node_id t
 	m->guest.runs &= ~bit;
 	m->guest.sent |= bit;
 	to->guest.received |= bit;
+	to->guest.paused = (to->guest.paused & ~bit) | (m->guest.paused & bit);
 	availability_excuse(w, guest);
 	guest_look_soon(w, m);
 	guest_look_soon(w, to);
