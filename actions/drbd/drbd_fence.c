@@ -43,6 +43,8 @@ struct drbd_local drbd_local_of(const struct drbd_resource *resource)
 	local.peer_primary = is(peer->role, "Primary");
 	local.peer_diskless = is(copy->disk, "Diskless") || is(copy->disk, "Failed");
 	local.peer_up_to_date = is(copy->disk, "UpToDate");
+	local.receives_resync =
+	    is(resource->volumes[0].disk, "Inconsistent") && local.peer_up_to_date;
 	local.in_sync =
 	    local.disk == DRBD_DISK_UP_TO_DATE && local.peer_up_to_date && copy->out_of_sync == 0 &&
 	    (is(copy->replication, "Established") || strncmp(copy->replication, "Verify", 6) == 0);

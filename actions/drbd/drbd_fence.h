@@ -41,6 +41,7 @@ struct drbd_local {
 	bool went_alone; /* its metadata has a bitmap generation: it has writes that the peer lacks
 	                  */
 	bool peer_primary, peer_diskless, peer_up_to_date; /* all false without a connection */
+	bool receives_resync;
 	bool in_sync;    /* connected, both UpToDate, and no block is known to differ */
 	bool has_failed; /* since it was proven current; only essaim-drbd knows this */
 };

@@ -59,6 +59,21 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	p->failure_forgotten &= drbd_is_proven_current(local);
 }
 
+/*
+ * A Primary without a disk sends its requests only to the peer. If that disk fails too and its own
+ * returns first, DRBD 8.4 forgets those requests until the connection ends. The Secondary must end
+ * it, because on the Primary the command can block for good. A new daemon assumes the worst.
+ */
+static void note_hanging_peer(const struct drbd_situation *s, struct drbd_progress *p)
+{
+	const struct drbd_local *local = &s->local;
+	bool without_data = local->disk == DRBD_DISK_UNUSABLE && !local->receives_resync &&
+	                    (local->peer_diskless || !p->seen_up);
+	p->peer_may_hang =
+	    local->peer_primary && !local->primary && (p->peer_may_hang || without_data);
+	p->seen_up |= local->up;
+}
+
 static void note_use(const struct drbd_situation *s, struct drbd_progress *p)
 {
 	/* Only a current ledger tells a new daemon whether a migration is still open. */
@@ -150,6 +165,8 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
 	if (has_lasted(p->stalled_since, DRBD_REPAIR_DELAY, s->now))
 		return s->row->kind == DRBD_PER_DISK ? DRBD_TASK_THAW : DRBD_TASK_NONE;
+	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
+		return DRBD_TASK_THAW_PEER;
 	bool due = has_lasted(p->standalone_since, DRBD_REPAIR_DELAY, s->now);
 	return due && !handshake_would_fail(s) ? DRBD_TASK_RECONNECT : DRBD_TASK_NONE;
 }
@@ -163,7 +180,9 @@ static enum drbd_task disk_task(const struct drbd_situation *s, const struct drb
 	bool would_go_back =
 	    s->local.primary && self_outdated(s) && !peer_outdated(s) && !s->local.peer_up_to_date;
 	uint32_t doublings = p->attachments < ATTACH_DOUBLINGS ? p->attachments : ATTACH_DOUBLINGS;
-	if (s->row->disconnected || would_go_back ||
+	/* A thaw repeats the waiting writes. After an attachment they could only fail. */
+	bool thaw_first = p->stalled_since != 0 && s->row->kind == DRBD_PER_DISK;
+	if (s->row->disconnected || would_go_back || thaw_first ||
 	    !has_lasted(p->diskless_since, DRBD_REPAIR_DELAY << doublings, s->now))
 		return DRBD_TASK_NONE;
 	return DRBD_TASK_ATTACH_DISK;
@@ -184,6 +203,7 @@ enum drbd_task drbd_next_task(const struct drbd_situation *s, struct drbd_progre
 	if (s->row->phase != DRBD_READY)
 		return DRBD_TASK_NONE;
 	note_states(s, progress);
+	note_hanging_peer(s, progress);
 	note_use(s, progress);
 	/* Bringing it up also proves that a resource of this name is the row's. */
 	wanted[0] = must_come_up(s, progress) ? DRBD_TASK_BRING_UP : mark_task(s);
@@ -224,6 +244,7 @@ void drbd_task_done(struct drbd_progress *progress, enum drbd_task task, instant
 		progress->standalone_since = 0;
 	if (task == DRBD_TASK_THAW)
 		progress->stalled_since = 0;
+	progress->peer_may_hang &= task != DRBD_TASK_THAW_PEER;
 	progress->failure_forgotten |= task == DRBD_TASK_FORGET_FAILURE;
 	progress->stack_mapped |= task == DRBD_TASK_MAP_STACK;
 	progress->state_attached |= task == DRBD_TASK_ATTACH_STATE;

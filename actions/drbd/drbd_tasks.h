@@ -13,6 +13,7 @@
  *     StandAlone                               connect it
  *     not StandAlone after `drbd disconnect`   disconnect it
  *     frozen although it can reach good data   connect it anew
+ *     the Primary has ended its wait for data  connect it anew
  *     Diskless                                 attach the disk
  *
  * actions/doctor/doctor_drbd.c reports the states that need an administrator.
@@ -47,6 +48,7 @@ enum drbd_task {
 	DRBD_TASK_RECONNECT,
 	DRBD_TASK_DISCONNECT,
 	DRBD_TASK_THAW,
+	DRBD_TASK_THAW_PEER,
 	DRBD_TASK_ATTACH_DISK,
 	DRBD_TASK_ATTACH_STATE,
 	DRBD_TASK_DETACH_STATE,
@@ -80,6 +82,8 @@ struct drbd_progress {
 	bool brought_up, stack_mapped, had_master;
 	bool state_attached, state_detached;
 	bool demote_due, unshare_due;
+	bool seen_up;           /* by this daemon */
+	bool peer_may_hang;     /* It may have waited for data during this connection. */
 	bool failure_forgotten; /* and it has been current ever since */
 };
 

@@ -39,6 +39,7 @@ static const struct {
     [DRBD_TASK_RECONNECT] = {PROGRAM_DRBD, "reconnect", "connect it"},
     [DRBD_TASK_DISCONNECT] = {PROGRAM_DRBD, "disconnect", "disconnect it"},
     [DRBD_TASK_THAW] = {PROGRAM_DRBD, "thaw", "restart its frozen I/O"},
+    [DRBD_TASK_THAW_PEER] = {PROGRAM_DRBD, "thaw-peer", "restart the other host's frozen I/O"},
     [DRBD_TASK_ATTACH_DISK] = {PROGRAM_DRBD, "attach", "attach its disk"},
     [DRBD_TASK_ATTACH_STATE] = {PROGRAM_VIRT, NULL, "replicate UEFI variables and TPM state"},
     [DRBD_TASK_DETACH_STATE] = {PROGRAM_VIRT, NULL, "save UEFI variables and TPM state"},

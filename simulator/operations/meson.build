@@ -1,6 +1,7 @@
 simulator_sources += files(
   'crowd.c',
   'drbd_copies.c',
+  'failed_disks.c',
   'fencing.c',
   'hosts.c',
   'hosts_check.c',

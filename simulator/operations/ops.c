@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "simulator/operations/crowd.h"
+#include "simulator/operations/failed_disks.h"
 #include "simulator/operations/fencing.h"
 #include "simulator/operations/model.h"
 
@@ -20,6 +21,8 @@ const char ops_usage[] =
     "      answers: every crash point of every step for every node, every cancel and change of\n"
     "      master; drawn ones of all kinds; a thousand operations and a killed master; list: the\n"
     "      rules that --weaken can switch off\n"
+    "  essaim-sim ops failed-disks\n"
+    "      both disks of a DRBD pair fail and return in every order: the guest goes on\n"
     "  essaim-sim ops fencing\n"
     "      every order of link cuts, crashes and late commits on a DRBD pair: no machine starts on a stale copy\n";
 
@@ -150,6 +153,8 @@ int verb_ops(int argc, char **argv)
 			asked.model = argv[++i];
 		else if (!strcmp(argv[i], "fencing") && argc == 3)
 			return fencing_explore();
+		else if (!strcmp(argv[i], "failed-disks") && argc == 3)
+			return failed_disks_explore();
 		else if (!strcmp(argv[i], "list"))
 			return list();
 		else if (!strcmp(argv[i], "--seeds") && i + 1 < argc &&

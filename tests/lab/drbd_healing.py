@@ -198,6 +198,21 @@ def both_disks_fail(pair: Pair) -> None:
     pair.holds("a", "newest")
 
 
+def both_disks_fail_and_the_primarys_returns_first(pair: Pair) -> None:
+    """The read goes to b alone, and DRBD does not restart it when a has its disk again."""
+    start_guest(pair, "a")
+    for host in "ab":
+        break_disk(pair, host)
+    pair.sh("a", f"rm -f /run/written; setsid sh -c 'dd if={pair.device} of=/dev/null bs=4096 count=1 iflag=direct "
+                 "&& touch /run/written' </dev/null >/dev/null 2>&1 &")
+    found(pair, "DRBD_NO_DATA", "b")
+    repair_disk(pair, "a")
+    pair.await_write("a")
+    repair_disk(pair, "b")
+    pair.healthy()
+    stop_guest(pair, "a")
+
+
 def frozen_write_never_reaches_the_new_host(pair: Pair) -> None:
     break_disk(pair, "a")
     pair.write("a", "remote")
@@ -264,6 +279,11 @@ def disks(new_site: Callable[..., Any]) -> None:
     frozen_write_never_reaches_the_new_host(pair)
     failed_disk_boots_first(pair)
     guest_group_is_hidden(pair)
+
+
+@case("drbd heals: a request that both disks have failed goes on when the Primary's disk returns", lasts=90)
+def forgotten_request(new_site: Callable[..., Any]) -> None:
+    both_disks_fail_and_the_primarys_returns_first(per_disk(Pair(new_site)))
 
 
 # ---- new node IDs ----

@@ -14,6 +14,7 @@
  *     reconnect [shared]  connects it if it is StandAlone; during a migration, with two primaries
  *     disconnect        makes it StandAlone, unless a Primary needs the other disk
  *     thaw              restarts I/O that waits for data which is within reach again
+ *     thaw-peer         the same for the other host, after that has attached its own disk
  *     attach            attaches a detached disk that can be read
  *     use-copy          makes an Outdated disk UpToDate, and forgets that it has failed
  *

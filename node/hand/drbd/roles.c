@@ -329,6 +329,17 @@ static int thaw(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
+/* The reason is at note_hanging_peer() in actions/drbd/drbd_tasks.c. */
+static int thaw_peer(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (local.primary || !local.peer_primary || !local.peer_up_to_date || module_version() != 8)
+		return DRBD_EXIT_DONE;
+	run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	resource_connect(resource, false);
+	return DRBD_EXIT_DONE;
+}
+
 /* ---- the disk ---- */
 
 static int attach(const struct resource *resource, char **arguments)
@@ -361,6 +372,7 @@ const struct helper_word role_words[] = {
     {.name = "reconnect", .run = reconnect, .arguments_max = 1},
     {.name = "disconnect", .run = disconnect},
     {.name = "thaw", .run = thaw},
+    {.name = "thaw-peer", .run = thaw_peer},
     {.name = "attach", .run = attach},
     {0},
 };

@@ -76,7 +76,7 @@ static void every_broken_state_has_a_way_out(void **state)
 		                 repairs && s.local.standalone &&
 		                     !(stale_primary && s.local.disk != DRBD_DISK_UNUSABLE));
 		assert_int_equal((tried & BIT(DRBD_TASK_ATTACH_DISK)) != 0,
-		                 repairs && s.local.diskless &&
+		                 repairs && s.local.diskless && !(tried & BIT(DRBD_TASK_THAW)) &&
 		                     !(stale_primary && !s.local.peer_up_to_date));
 		assert_int_equal((tried & BIT(DRBD_TASK_DISCONNECT)) != 0,
 		                 !s.split && row.disconnected && !s.local.standalone);
@@ -136,6 +136,33 @@ static void waiting_io_fails_only_for_a_machine_that_is_being_stopped(void **sta
 	                 BIT(DRBD_TASK_THAW));
 }
 
+static void a_secondary_reconnects_once_after_the_primary_has_waited_for_data(void **state)
+{
+	struct drbd_situation s = situation((struct drbd_local){.up = true,
+	                                                        .diskless = true,
+	                                                        .connected = true,
+	                                                        .peer_primary = true,
+	                                                        .peer_up_to_date = true});
+	const struct drbd_local one_disk = s.local;
+	s.has_master = false;
+	struct drbd_progress progress = {.brought_up = true, .seen_up = true};
+	assert_int_equal(drbd_next_task(&s, &progress), DRBD_TASK_NONE);
+	s.local.peer_diskless = true;
+	s.local.peer_up_to_date = false;
+	assert_int_equal(drbd_next_task(&s, &progress), DRBD_TASK_NONE);
+	s.local = one_disk;
+	assert_int_equal(drbd_next_task(&s, &progress), DRBD_TASK_THAW_PEER);
+	drbd_task_done(&progress, DRBD_TASK_THAW_PEER, s.now);
+	s.now += 3 * SECOND;
+	assert_int_equal(drbd_next_task(&s, &progress), DRBD_TASK_NONE);
+
+	/* A new daemon has not seen what happened, but it does not interrupt a resync. */
+	assert_true(tasks_tried(s) & BIT(DRBD_TASK_THAW_PEER));
+	s.local.diskless = false;
+	s.local.receives_resync = true;
+	assert_false(tasks_tried(s) & BIT(DRBD_TASK_THAW_PEER));
+}
+
 static void a_disk_that_keeps_failing_is_attached_less_often(void **state)
 {
 	struct drbd_situation s = situation((struct drbd_local){.up = true, .diskless = true});
@@ -172,6 +199,7 @@ int main(void)
 	    cmocka_unit_test(the_first_of_two_failed_disks_does_not_mark_the_other),
 	    cmocka_unit_test(both_marks_stay_until_both_copies_are_reclaimed),
 	    cmocka_unit_test(waiting_io_fails_only_for_a_machine_that_is_being_stopped),
+	    cmocka_unit_test(a_secondary_reconnects_once_after_the_primary_has_waited_for_data),
 	    cmocka_unit_test(a_disk_that_keeps_failing_is_attached_less_often),
 	    cmocka_unit_test(
 		a_disk_that_has_failed_is_not_promoted_alone_until_it_is_proven_current),

@@ -1,0 +1,126 @@
+#include "simulator/operations/failed_disks.h"
+
+#include <stdio.h>
+
+#include "actions/drbd/drbd_tasks.h"
+
+#define LATEST_S 40 /* of a repair or a restart; a later time stands for never */
+#define LASTS_S 150
+
+enum { PRIMARY, SECONDARY };
+
+struct schedule {
+	int repaired_at[2]; /* seconds */
+	int restarted_at;   /* the Secondary's daemon, which has been away until then */
+	enum drbd_task omitted;
+};
+
+struct kernel {
+	bool attached[2];
+	bool connected, suspended;
+	bool request;     /* It was sent to the Secondary only, and has not ended. */
+	bool negotiating; /* The Secondary's attachment waits for that request. */
+	bool deadlocked;
+};
+
+static struct drbd_local local_of(const struct kernel *k, int side)
+{
+	bool peer_has_disk = k->attached[1 - side];
+	return (struct drbd_local){
+	    .up = true,
+	    .disk = k->attached[side] ? DRBD_DISK_UP_TO_DATE : DRBD_DISK_UNUSABLE,
+	    .diskless = !k->attached[side] && !(side == SECONDARY && k->negotiating),
+	    .primary = side == PRIMARY,
+	    .suspended = side == PRIMARY && k->suspended,
+	    .connected = k->connected,
+	    .peer_primary = k->connected && side == SECONDARY,
+	    .peer_diskless = k->connected && !peer_has_disk,
+	    .peer_up_to_date = k->connected && peer_has_disk,
+	    .in_sync = k->connected && k->attached[side] && peer_has_disk,
+	};
+}
+
+/* The Primary's attachment ends the freeze, but restarts only requests to its own disk. */
+static void attach(struct kernel *k, int side)
+{
+	k->negotiating = side == SECONDARY && k->connected && k->request && !k->suspended;
+	k->attached[side] = !k->negotiating;
+	k->suspended = k->suspended && side == SECONDARY;
+}
+
+/* The Primary's command waits for its receiver, which waits for the request. */
+static void disconnect(struct kernel *k, int side)
+{
+	k->deadlocked = k->deadlocked || (side == PRIMARY && k->negotiating);
+	k->connected = k->negotiating = false;
+}
+
+static void connect_again(struct kernel *k)
+{
+	if (!k->connected && (k->attached[PRIMARY] || k->attached[SECONDARY]))
+		k->request = k->suspended = false;
+	k->connected = true;
+}
+
+static void reconcile(struct kernel *k, const struct schedule *schedule, int side, int second,
+                      struct drbd_progress *progress)
+{
+	const struct drbd_row row = {.kind = DRBD_PER_DISK, .phase = DRBD_READY};
+	const struct drbd_situation situation = {.row = &row,
+	                                         .side = side,
+	                                         .now = (second + 1) * SECOND,
+	                                         .local = local_of(k, side),
+	                                         .machine_runs = side == PRIMARY};
+	enum drbd_task task = drbd_next_task(&situation, progress);
+	int repaired_at = schedule->repaired_at[side];
+	bool works = repaired_at <= LATEST_S && repaired_at <= second;
+	if (task == schedule->omitted || (task == DRBD_TASK_ATTACH_DISK && !works)) {
+		drbd_task_failed(progress, task, situation.now);
+		return;
+	}
+	if (task == DRBD_TASK_ATTACH_DISK)
+		attach(k, side);
+	else if (task == DRBD_TASK_THAW || task == DRBD_TASK_THAW_PEER)
+		disconnect(k, side);
+	drbd_task_done(progress, task, situation.now);
+}
+
+static bool heals(const struct schedule *schedule)
+{
+	struct kernel k = {.connected = true, .suspended = true, .request = true};
+	struct drbd_progress progress[2] = {{.brought_up = true}, {.brought_up = true}};
+	for (int second = 0; second < LASTS_S && !k.deadlocked; second++) {
+		reconcile(&k, schedule, PRIMARY, second, &progress[PRIMARY]);
+		if (second >= schedule->restarted_at)
+			reconcile(&k, schedule, SECONDARY, second, &progress[SECONDARY]);
+		connect_again(&k);
+	}
+	for (int side = PRIMARY; side <= SECONDARY; side++) {
+		if (schedule->repaired_at[side] <= LATEST_S && (k.request || !k.attached[side]))
+			return false;
+	}
+	return true;
+}
+
+int failed_disks_explore(void)
+{
+	static const struct {
+		const char *name;
+		enum drbd_task omitted;
+	} variants[] = {
+	    {"none", DRBD_TASK_NONE}, {"thaw", DRBD_TASK_THAW}, {"thaw-peer", DRBD_TASK_THAW_PEER}};
+	const int times = LATEST_S + 2;
+	const int schedules = times * times * (LATEST_S / 10 + 1);
+	bool wrong = false;
+	for (size_t v = 0; v < sizeof variants / sizeof variants[0]; v++) {
+		bool violated = false;
+		for (int i = 0; i < schedules; i++)
+			violated |= !heals(&(struct schedule){{i % times, i / times % times},
+			                                      i / times / times * 10,
+			                                      variants[v].omitted});
+		printf("{\"weakened\": \"%s\", \"schedules\": %d, \"violations\": %d}\n",
+		       variants[v].name, schedules, violated);
+		wrong |= violated == (variants[v].omitted == DRBD_TASK_NONE);
+	}
+	return wrong;
+}
