@@ -45,6 +45,7 @@ bool disks_of(const struct step_context *context, struct disk_list *out)
 	    !disk_list_decode(row.bytes, out))
 		return false;
 	volume_tag(context->operation, out->tag);
+	out->move = out->move && !volume_memo_is(context, DISKS_SOURCES_STAY, "yes");
 	return !memo_get(context->memo, "disks", sizes, sizeof sizes) || read_sizes(sizes, out);
 }
 

@@ -46,6 +46,8 @@ JUDGE(disks_pulled);
 /* Notes DISKS_SHORTAGE in the memo if a live copy had run short of space. */
 JUDGE(disks_removed);
 #define DISKS_SHORTAGE "shortage"
+/* With this key in the memo, the sources of a move are neither renamed nor recorded as kept. */
+#define DISKS_SOURCES_STAY "sources_stay"
 
 #define DISKS_COPY_TIMEOUT (24 * 3600 * SECOND) /* of one attempt */
 #define DISKS_DEADLINE (14 * DISKS_COPY_TIMEOUT)

@@ -76,8 +76,7 @@ bool migration_rows(CONTEXT, enum operation_state state, struct verb_changes *ou
 	size_t size = migration_definition(context, row, definition, sizeof definition);
 	row->definition = (struct bytes){(const uint8_t *)definition, size};
 	verdict_why(why, STEP_OK,
-	            "the old disks are kept on the source; to remove them, and any that a revert "
-	            "has kept: essaim vm confirm %s",
+	            "the old disks are kept on the source; to remove them: essaim vm confirm %s",
 	            SHELL_WORD(row->name));
 	/* Without a result the definition was edited meanwhile, and the target records its own. */
 	return size == 0 || vm_change(out, row, false, version);

@@ -62,15 +62,20 @@ static bool needs_kept_disk(void *why, const struct engine_member *node, const s
 
 /* ---- the plan ---- */
 
+static bool names_operation(const char *title)
+{
+	uint64_t number;
+	return strcmp(title, kept.tag) == 0 ||
+	       (decimal_parse(title, UINT64_MAX, &number) && number == kept_operation(&kept));
+}
+
 static bool is_meant(const char *title)
 {
 	char source[DISK_OWNER_SIZE];
-	uint64_t number;
 	say(source, sizeof source, "%s/%s", kept.disks[0].from.storage, kept.disks[0].from.volume);
-	return strcmp(title, kept.owner) == 0 || strcmp(title, kept.tag) == 0 ||
+	return strcmp(title, kept.owner) == 0 || names_operation(title) ||
 	       (kept.count == 1 && kept.disks[0].from.volume[0] != '\0' &&
-	        strcmp(title, source) == 0) ||
-	       (decimal_parse(title, UINT64_MAX, &number) && number == kept_operation(&kept));
+	        strcmp(title, source) == 0);
 }
 
 static bool add_target(struct operation_plan *plan, node_id node)
@@ -155,7 +160,8 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 static int plan_for(const struct plan_context *context, const char *title, const char *subject,
                     struct operation_plan *out, struct step_why *why)
 {
-	uint32_t chosen = 0;
+	uint32_t chosen = 0, older = 0;
+	uint64_t newer = 0; /* a revert, whose disks are deleted only by its number */
 	verdict_why(why, STEP_FAILED,
 	            "no old disks of '%.170s' are kept: essaim volume kept lists all that are",
 	            subject);
@@ -163,12 +169,23 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
 		if (!is_meant(title))
 			continue;
+		if (kept.reverts && !names_operation(title)) {
+			newer = kept_operation(&kept);
+			continue;
+		}
+		older++;
 		if (chosen < RECORDS_MAX && (chosen > 0 || kept_lock(&kept, &out->locks)) &&
 		    choose(context, out, why))
 			chosen++;
 		else
 			memo_set(out->memo, "more", "yes");
 	}
+	if (older == 0 && newer != 0)
+		verdict_why(
+		    why, STEP_FAILED,
+		    "the kept disks of '%.170s' have writes that its present disks lack, because "
+		    "it was reverted. To delete them: essaim volume confirm %llu",
+		    subject, (unsigned long long)newer);
 	if (chosen == 0)
 		return -ENOENT;
 	if (out->target_count == 0)

@@ -5,10 +5,10 @@
  *
  * Invariants
  *   1. The guest is off: its host has undefined it, or is proven to be off (vm_leave.h).
- *   2. No disk is deleted. If their host answers, the newer disks become a record that never
- * expires.
+ *   2. No disk is deleted. If their host sees them all, the newer disks become a record that
+ *      never expires.
  *   3. The placement and the definition change together, at the end. Until the commit, all is
- * undone.
+ *      undone.
  */
 #include <errno.h>
 #include <string.h>
@@ -234,6 +234,22 @@ static JUDGE(judge_off)
 	return vm_must_be_off(context, why);
 }
 
+static BUILD(observe_newer)
+{
+	verdict_why(why, STEP_FAILED, "this node's ledger is behind");
+	return disks_of(context, &reverse) && disks_call(&reverse, "observe", out);
+}
+
+/* Lost disks are a reason to revert, so they do not stop it. */
+static JUDGE(judge_newer)
+{
+	if (result->end == COMMAND_EXITED && result->code == COPY_DONE)
+		return STEP_OK;
+	return memo_set(context->memo, DISKS_SOURCES_STAY, "yes")
+	           ? STEP_OK
+	           : volume_failed(result, why, STEP_FAILED);
+}
+
 static CHECK(folders_ready)
 {
 	if (!vm_ledger_follows(context))
@@ -301,6 +317,7 @@ static CHECK(is_still_off)
 static const struct verb_step steps[] = {
 	STEP("see that it is off", NEWER, .check = vm_leaves, .act = {describe, judge_off}, LOOKS),
 	STEP("wait until its edits are recorded", NEWER, .check = vm_edits_are_recorded, LOOKS),
+	STEP("find the newer disks", NEWER, .check = disks_moved, .act = {observe_newer, judge_newer}, LOOKS),
 	DEACTIVATE_VOLUMES(NEWER),
 	STEP("undefine it on its host", NEWER, .check = vm_leaves, .act = {vm_release, vm_forgotten},
 	     .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}),
@@ -327,7 +344,8 @@ static void describe_outcome(const struct vm_row *row, struct step_why *why)
 		say_more(why->text, sizeof why->text,
 		         "the newer disks are kept and do not expire: essaim volume kept");
 	for (uint32_t i = 0; !reverse.move && i < reverse.count; i++) {
-		say(text, sizeof text, "the newer disk %s stays where it is",
+		say(text, sizeof text,
+		    "the newer disk %s was left alone, and is not listed as kept",
 		    reverse.disks[i].from.path);
 		say_more(why->text, sizeof why->text, text);
 	}

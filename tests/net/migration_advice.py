@@ -17,6 +17,9 @@ from vm_needs import LOCAL, define, disk, qcow2, xml_file
 from vms import essaim, row_of
 
 NETWORK = "<network><name>lan</name><forward mode='bridge'/><bridge name='br0'/></network>"
+BACKUP = """<domainbackup mode='pull'><server transport='unix' socket='{folder}/backup.sock'/>
+<disks><disk name='vda' type='file'><scratch file='{folder}/scratch'/></disk></disks></domainbackup>"""
+BACKING = "<backingStore type='file'><format type='raw'/><source file='{path}'/><backingStore/></backingStore>"
 
 
 def moves(s: Site, name: str, *options: str, node: int = 2) -> None:
@@ -48,11 +51,12 @@ def obey(s: Site, name: str, says: str, *options: str, host: int = 1, editor: st
     follow(s, advice(s, *words, says=says), host, editor)
 
 
-def counting(s: Site, name: str, more: str = "", path: str = "") -> None:
+def counting(s: Site, name: str, more: str = "", path: str = "", cpu: str = "") -> None:
     """Starts a guest that shuts down when it is asked to."""
     path = path or s.h.disk(name)
     s.file(1, path).write_bytes(counter.image())
-    essaim(s.h, 3, "define", xml_file(s.h, counter.DOMAIN.format(name=name, path=path, more=more)), "--node", "n1")
+    definition = counter.DOMAIN.format(name=name, path=path, more=more).replace("</os>", f"</os>{cpu}")
+    essaim(s.h, 3, "define", xml_file(s.h, definition), "--node", "n1")
     essaim(s.h, 3, "start", name)
     wait_for(lambda: counter.read(s.file(1, path)).count, f"'{name}' counts", 60)
 
@@ -193,6 +197,55 @@ def running_guest(clusters: list[Any]) -> None:
     essaim(h, 3, "stop", "uefi")
 
 
+@case("migration advice: a failed disk, a backup job, another CPU and another backing file", lasts=60, long=True)
+def guest_is_hindered(clusters: list[Any]) -> None:
+    s = Site(clusters)
+    h = s.h
+    path = h.disk("failing")
+    Path(path).write_bytes(counter.image())
+    stopping = counter.DOMAIN.replace("type='raw'", "type='raw' error_policy='stop'")
+    essaim(h, 3, "define", xml_file(h, stopping.format(name="failing", path=path, more="")), "--node", "n1")
+    essaim(h, 3, "start", "failing")
+    limit = "prlimit --pid $(cat /run/libvirt/qemu/failing.pid) --fsize="
+    s.run(1, "sh", "-c", f"{limit}512:")
+    h.become(3, "failing", {"n1": "paused"})
+    command = advice(s, *to("failing", 2), says="paused by an I/O error")
+    s.run(1, "sh", "-c", f"{limit}unlimited:")
+    follow(s, command)
+    moves(s, "failing")
+    essaim(h, 3, "stop", "failing")
+
+    counting(s, "saved")
+    h[1].virsh("backup-begin", "saved", xml_file(h, BACKUP.format(folder=FOLDER)))
+    obey(s, "saved", "running a job")
+    h[1].virsh("domjobabort", "saved")
+    moves(s, "saved")
+    essaim(h, 3, "stop", "saved")
+
+    for name in ("old", "new"):
+        s.file(1, f"{FOLDER}/{name}.raw").write_bytes(name[0].encode() * MIB)
+    top = f"{FOLDER}/top.qcow2"
+    s.run(1, "qemu-img", "create", "-f", "qcow2", "-b", "old.raw", "-F", "raw", top)
+    define(h, "top", disk(top, image="qcow2", more=BACKING.format(path=f"{FOLDER}/new.raw")))
+    obey(s, "top", "names other backing files")
+    s.run(1, "qemu-img", "rebase", "-u", "-b", f"{FOLDER}/new.raw", "-F", "raw", top)
+    moves(s, "top")
+    s.run(2, "qemu-io", "-c", f"read -P {ord('n')} 0 1M", top)
+
+    remove_cpu_feature(s, 2, "popcnt")
+    counting(s, "modern", cpu="<cpu mode='maximum'/>")
+    goes_offline(s, "modern", "does not offer its CPU")
+
+
+def remove_cpu_feature(s: Site, node: int, feature: str) -> None:
+    """libvirt takes the host's CPU from its cached answers of QEMU."""
+    s.h[node].virsh("capabilities")
+    s.h[node].stop_libvirt()
+    for path in Path(s.h[node].folder, "cache/qemu/capabilities").glob("*.xml"):
+        path.write_text(re.sub(f"(name='{feature}' type='boolean' value=)'true'", r"\1'false'", path.read_text()))
+    s.h[node].start_libvirt()
+
+
 @case("migration advice: vm start --on compares CD images too", lasts=15)
 def other_seed(clusters: list[Any]) -> None:
     s = Site(clusters)
@@ -247,6 +300,17 @@ def revert_refusals(clusters: list[Any]) -> None:
     essaim(h, 3, "start", "web")
     s.counts_on(1, boots=2)
     expect(row_of(h, 3, "web")["placed"] == "n1", "it is back on n1")
+    follow(s, advice(s, "vm", "confirm", "web", says="it was reverted"))
+    expect(s.c.essaim(3, "volume", "kept")["kept"] == [], "the newer disk is deleted by its number")
+
+    essaim(h, 3, "stop", "web")
+    s.migrate(2)
+    s.file(2, s.path).unlink()
+    s.c.refused(3, "vm", "confirm", "web", says=["only copy", "essaim vm revert web"])
+    s.c.essaim(3, *revert, as_json=False)
+    expect(s.c.essaim(3, "volume", "kept")["kept"] == [], "a disk that is gone is not listed as kept")
+    essaim(h, 3, "start", "web")
+    s.counts_on(1, boots=3)
 
 
 @case("migration advice: a storage that is declared by a link is refused, and the real folder works", lasts=20,
