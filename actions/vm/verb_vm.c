@@ -83,6 +83,25 @@ PLAN(reset, "reset")
 PLAN(pause, "pause")
 PLAN(resume, "resume")
 
+struct leftovers {
+	const struct engine_view *view;
+	const struct vm_row *row;
+	struct operation_plan *plan;
+};
+
+/* A host that the machine has failed over from still has its definition, which would keep its disks in use. */
+static bool add_former_host(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	const struct leftovers *l = context;
+	bool former = false;
+	for (uint32_t i = 0; i < l->row->former_host_count; i++)
+		former = former || view_known_as(l->view, l->row->former_hosts[i]) == node->id;
+	if (former && node->state == REACHABLE && node->id != l->plan->targets[0] && vm_uuid_equal(&vm->uuid, &l->row->uuid) &&
+	    !vm_state_alive(vm->state))
+		l->plan->targets[l->plan->target_count++] = node->id;
+	return l->plan->target_count == OPERATION_TARGETS_MAX;
+}
+
 static int plan_undefine(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {
 	struct vm_place place;
@@ -96,7 +115,15 @@ static int plan_undefine(const struct plan_context *context, struct operation_pl
 		verdict_why(why, STEP_FAILED, "the older essaim on '%s' would delete its TPM state: upgrade that node first", place.node.name);
 		return -EPERM;
 	}
-	return plan_old(context, "forget the virtual machine", out, why);
+	r = plan_old(context, "forget the virtual machine", out, why);
+	if (r < 0)
+		return r;
+	vm_walk(context->view, add_former_host, &(struct leftovers){context->view, place.row, out});
+	if (out->target_count > 1 && !plan_revised(context, out))
+		out->target_count = 1;
+	if (out->target_count > 1)
+		say_more(out->told, sizeof out->told, "remove its definition from its former hosts");
+	return 0;
 }
 
 static bool rows_undefine(const struct step_context *context, enum operation_state state, struct verb_changes *out,
@@ -111,12 +138,17 @@ static bool rows_undefine(const struct step_context *context, enum operation_sta
 	return vm_change(out, &kept.row, true, version);
 }
 
-static const struct verb_step undefine_steps[] = {
-	PLACED,
-	LOOK,
-	{.name = "see that it is off", .check = vm_must_be_off, .harmless = true},
-	{.name = "take it out of libvirt", .check = vm_defined, .act = {vm_forget, vm_did}, .probe = {vm_show, vm_is_gone},
-	 .undo = {vm_define_kept, vm_did}, .timeout = CHANGING},
+#define MUST_BE_OFF {.name = "see that it is off", .check = vm_must_be_off, .harmless = true}
+#define TAKE_OUT \
+	{.name = "take it out of libvirt", .check = vm_defined, .act = {vm_forget, vm_did}, .probe = {vm_show, vm_is_gone}, \
+	 .undo = {vm_define_kept, vm_did}, .timeout = CHANGING}
+#define TAKE_OUT_ON(host) \
+	{.name = "remove its definition from a former host", .where = (host), .act = {vm_forget, vm_forgotten}, .timeout = CHANGING, \
+	 .repeatable = true, .harmless = true, .cancellable = true, .optional = true}
+
+static const struct verb_step undefine_steps[] = {PLACED, LOOK, MUST_BE_OFF, TAKE_OUT};
+static const struct verb_step undefine_everywhere_steps[] = {
+	PLACED, LOOK, MUST_BE_OFF, TAKE_OUT_ON(1), TAKE_OUT_ON(2), TAKE_OUT_ON(3), TAKE_OUT,
 };
 
 /* ---- the others ---- */
@@ -154,7 +186,11 @@ const struct verb verb_vm_adopt = { /* with the definition that its libvirt has:
 	.noun = "vm", .verb = "adopt", .help = "take a virtual machine that a host has into the cluster",
 	LIST(argument, define_arguments), LIST(step, define_steps), .plan = plan_define, .rows = vm_defined_rows,
 };
-VERB(undefine, "forget a virtual machine; its disks stay", LIST(argument, name_arguments), .rows = rows_undefine, .silence = vm_silence);
+static const struct verb undefine_everywhere = {
+	.noun = "vm", .verb = "undefine", LIST(step, undefine_everywhere_steps), .rows = rows_undefine, .silence = vm_silence,
+};
+VERB(undefine, "forget a virtual machine; its disks stay", LIST(argument, name_arguments), .rows = rows_undefine, .silence = vm_silence,
+     .revised = &undefine_everywhere);
 VERB(shutdown, "ask a guest to switch itself off, and wait", LIST(argument, name_arguments),
      .rows = vm_stopped_rows, .silence = vm_stop_silence);
 VERB(stop, "switch a virtual machine off at once", LIST(argument, name_arguments),

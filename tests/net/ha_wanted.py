@@ -132,6 +132,20 @@ def second_failure(clusters: list[Any]) -> None:
     expect(h.seen(5, "web")["n1"] == "off", "the first host's last report no longer counts")
 
 
+@case("ha: vm undefine also removes the definition that a fail-over has left behind", lasts=70, long=True)
+def undefined_everywhere(clusters: list[Any]) -> None:
+    h = sharing_hosts(clusters, 3, 2)
+    protect(h, 3, "web", "n1")
+    lead(h, 3)
+    lose(h, 1)
+    shows(h, 3, "web", node="n2", state="running")
+    h.c.network.heal()
+    h.become(3, "web", {"n1": "off", "n2": "running"})
+    essaim(h, 3, "stop", "web")
+    essaim(h, 3, "undefine", "web")
+    expect([h[node].virsh("list", "--all", "--name").stdout.split() for node in (1, 2)] == [[], []], "no host has it")
+
+
 @case("ha: an upgrade derives the wanted state without starting or stopping anything", lasts=30)
 def derived(clusters: list[Any]) -> None:
     old, _ = release.previous(5)
