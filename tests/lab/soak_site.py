@@ -118,8 +118,10 @@ class SoakSite(Site):
             self.order(words)
 
     def remove_guest(self) -> None:
-        for words in ("vm stop web", "vm undefine web", "volume remove mirror/web"):
-            self.order(words)
+        self.order("vm stop web")
+        self.order("vm undefine web")
+        wait_for(lambda: not self.order("vm list")["vms"], "no host reports the machine", step=1)
+        self.order("volume remove mirror/web")
 
     # ---- power ----
 
