@@ -151,22 +151,9 @@ static int lost_by(const struct exchange *x, int error, struct failure *f)
 	return lost(x, true, why, f);
 }
 
-/* Parsing a long result and printing it again takes as long as the daemon needs to make it. */
-static bool keep_compact(const struct exchange *x, char *text, size_t size)
-{
-	static const char done[] = "{\"code\":0,\"result\":";
-	size_t start = sizeof done - 1;
-	if (x->compact_result == NULL || strncmp(text, done, start) != 0 ||
-	    (text[start] != '{' && text[start] != '['))
-		return false;
-	*x->compact_result = memmove(text, text + start, size - start + 1);
-	return true;
-}
-
 /* Waits for a frame, turning the spinner; *out_frame is owned by the caller. 0 or negative errno.
  */
-static int next_frame(int fd, const struct exchange *x, int64_t until_ms, struct spinner *spinner,
-		      json_t **out_frame)
+static int next_frame(int fd, int64_t until_ms, struct spinner *spinner, json_t **out_frame)
 {
 	for (;;) {
 		struct pollfd waited = {.fd = fd, .events = POLLIN};
@@ -184,10 +171,6 @@ static int next_frame(int fd, const struct exchange *x, int64_t until_ms, struct
 	int result = control_frame_read(fd, &text, &size, FRAME_PATIENCE_MS);
 	if (result != 0)
 		return result;
-	if (keep_compact(x, text, size)) {
-		*out_frame = json_pack("{s:i}", "code", CODE_DONE);
-		return 0;
-	}
 	*out_frame = json_loadb(text, size, JSON_ALLOW_NUL, NULL);
 	free(text);
 	return json_is_object(*out_frame) ? 0 : -EPROTO;
@@ -256,7 +239,7 @@ static int receive(int fd, const struct exchange *x, json_t **out_result, struct
 	spinner_begin(&spinner, !x->endless);
 	for (bool more = true; more;) {
 		json_t *frame = NULL;
-		int result = next_frame(fd, x, until, &spinner, &frame);
+		int result = next_frame(fd, until, &spinner, &frame);
 		if (result == 0) {
 			more = take_frame(x, frame, &spinner, out_result, f, &code);
 		} else {

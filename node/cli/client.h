@@ -32,8 +32,6 @@ struct exchange {
 	 * after the last. May be NULL. */
 	const char *(*next_part)(void *context, size_t *out_size);
 	int *line; /* not NULL: the connection goes on behind the answer, and is the caller's; -1: it was refused */
-	/* If set, a list or object as the daemon wrote it may come here instead of as the result. The caller frees it. */
-	char **compact_result;
 	void *context;
 };
 

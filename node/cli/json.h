@@ -12,8 +12,6 @@
 
 void json_print(const json_t *value);      /* indented by two */
 void json_print_line(const json_t *value); /* compact, one line, flushed */
-/* Prints the compact list or object at the start of `text` as json_print would, without parsing it. */
-void json_print_compact(const char *text);
 
 const char *json_text(const json_t *object, const char *key);
 json_int_t json_number(const json_t *object, const char *key);

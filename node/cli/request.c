@@ -4,7 +4,6 @@
 #include "proto/words.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define QUIET_TIMEOUT_MS 2000 /* an extra question must not make the user wait */
@@ -40,7 +39,6 @@ void request_show(const struct invocation *in, const json_t *result)
 int request_run(struct invocation *in, struct failure *f)
 {
 	char verb[64], verify[KEY_MAX_SIZE + 64];
-	char *compact = NULL;
 	json_t *result;
 	if (in->command->prepare != NULL) {
 		int code = in->command->prepare(in, f);
@@ -61,15 +59,11 @@ int request_run(struct invocation *in, struct failure *f)
 	    .endless = is_endless(in),
 	    .on_event = print_event,
 	    .context = in,
-	    .compact_result = in->globals->json && !in->command->follows ? &compact : NULL,
 	};
 	int code = client_exchange(&x, &result, f);
 	f->one_line = in->command->follows;
-	if (compact != NULL)
-		json_print_compact(compact);
-	else if (result != NULL)
+	if (result != NULL)
 		request_show(in, result);
-	free(compact);
 	json_decref(result);
 	return code;
 }
