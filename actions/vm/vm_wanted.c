@@ -8,10 +8,36 @@
 #define MUTE_AFTER (15 * SECOND) /* A working node answers every second. */
 #define MEMO_LOST "lost"
 
+static void add_former_host(struct vm_row *row, node_id host)
+{
+	uint32_t kept = 0;
+	for (uint32_t i = row->former_host_count == VM_FORMER_HOSTS_MAX; i < row->former_host_count;
+	     i++) {
+		if (row->former_hosts[i] != row->node && row->former_hosts[i] != host)
+			row->former_hosts[kept++] = row->former_hosts[i];
+	}
+	row->former_hosts[kept] = host;
+	row->former_host_count = kept + 1;
+}
+
+/* A fail-over during an upgrade records no former host, so that is derived with the wanted state.
+ */
+static bool derive_former_host(void *context, const struct engine_member *node,
+                               const struct vm_seen *vm)
+{
+	struct vm_row *row = context;
+	if (node->id != row->node && node->state != REACHABLE && vm_state_alive(vm->state) &&
+	    vm_uuid_equal(&vm->uuid, &row->uuid))
+		add_former_host(row, node->id);
+	return false;
+}
+
 bool vm_want(const struct engine_view *view, struct vm_row *row, enum vm_wanted wanted)
 {
 	if (!row->restart || row->wanted == wanted || view_level(view) < VM_WANTED_LEVEL)
 		return false;
+	if (row->wanted == VM_WANTED_UNKNOWN && vm_armed(row))
+		vm_walk(view, derive_former_host, row);
 	row->wanted = wanted;
 	return true;
 }
@@ -36,17 +62,9 @@ bool vm_stopped_rows(CONTEXT, enum operation_state state, struct verb_changes *o
 void vm_row_move(const struct engine_view *view, struct vm_row *row, node_id to)
 {
 	node_id from = row->node;
-	uint32_t kept = 0;
 	row->node = to;
-	if (view_level(view) < VM_WANTED_LEVEL)
-		return;
-	for (uint32_t i = row->former_host_count == VM_FORMER_HOSTS_MAX; i < row->former_host_count;
-	     i++) {
-		if (row->former_hosts[i] != to && row->former_hosts[i] != from)
-			row->former_hosts[kept++] = row->former_hosts[i];
-	}
-	row->former_hosts[kept] = from;
-	row->former_host_count = kept + 1;
+	if (view_level(view) >= VM_WANTED_LEVEL)
+		add_former_host(row, from);
 }
 
 bool vm_report_is_outdated(const struct engine_view *view, const struct engine_member *node,
@@ -58,9 +76,11 @@ bool vm_report_is_outdated(const struct engine_view *view, const struct engine_m
 		if (view_known_as(view, row->former_hosts[i]) == node->id)
 			return node->state != REACHABLE;
 	}
-	/* During an upgrade former hosts are not recorded, and any silent host counts as one. */
-	return view_level(view) < VM_WANTED_LEVEL && row->restart && node->state != REACHABLE &&
-	       view->permit_wait != NULL && view->permit_wait(view->context, node->id) == 0;
+	/* Until the upgrade has derived the former hosts, any silent host counts as one. */
+	bool derived = view_level(view) >= VM_WANTED_LEVEL &&
+	               (row->wanted != VM_WANTED_UNKNOWN || !vm_armed(row));
+	return !derived && row->restart && node->state != REACHABLE && view->permit_wait != NULL &&
+	       view->permit_wait(view->context, node->id) == 0;
 }
 
 /* ---- nodes that do not answer ---- */
