@@ -108,6 +108,7 @@ struct dispute {
 	enum probe_outcome failed_outcome;
 	instant failed_at; /* when a probe we sent for another got no answer; 0: none */
 	instant urgent_at; /* last urgent probe to it outside of its suspicion's rhythm */
+	instant refusable_at; /* until then, a refused packet starts no further inquiry */
 	struct budget verifying, accusing;
 };
 

@@ -514,6 +514,9 @@ static void refused_relays(struct gossip *g, uint32_t slot)
 	}
 }
 
+/* Each delayed packet of a stopped daemon clears its suspicion, and the answer to each is refused. */
+#define REFUSAL_GAP (10 * MILLISECOND)
+
 void membership_refused(struct gossip *g, const struct address *from)
 {
 	struct member *m = member_by_address(g, from);
@@ -526,6 +529,10 @@ void membership_refused(struct gossip *g, const struct address *from)
 		return;
 	if (swarm_large(g) && accusations_stay(g) && !observer_of(g, g->self, m))
 		return; /* our word does not count; its observers are refused as well, and tell all */
+	struct dispute *dispute = dispute_of(g, m);
+	if (g->now.boot < dispute->refusable_at)
+		return;
+	dispute->refusable_at = g->now.boot + REFUSAL_GAP;
 	core_trace(g, RULE_REFUSED, m->id, 0, 0, 0, 0);
 	refused_relays(g, member_slot(g, m));
 	struct inquiry *q = inquiry_own(g, member_slot(g, m));
