@@ -12,6 +12,7 @@
 /* The promised 42 s, and a start of up to five commands of 2 s each that may have to be requested
  * twice. */
 #define IN_TIME (60 * SECOND)
+#define ORDER_WAIT (60 * SECOND) /* for a start of a lower order that hangs */
 #define ELECTION (10 * SECOND)
 #define MASTER_GAP (2 * SECOND)   /* without a check: there was no master */
 #define NOTICED (15 * SECOND)     /* Until then a host that has failed may still be chosen. */
@@ -108,8 +109,11 @@ static enum host_condition condition_of(struct world *w, const struct machine *m
 	const uint64_t damaging = 1ULL << FAULT_CLOG | 1ULL << FAULT_SWIZZLE |
 	                          1ULL << FAULT_CLOG_MASTER | 1ULL << FAULT_BLACK_HOLE;
 	struct status_view status;
+	/* A copy of a dead host renews its permit in its place. */
 	if (!operators_status(w, m, &status))
-		return HOST_LOST;
+		return w->restores.copied == m && machine_runs(&w->machines[w->count])
+		           ? HOST_HALF_BROKEN
+		           : HOST_LOST;
 	if (m->disk.mood != DISK_WELL || status.disk_failed || m->guest.has_lied ||
 	    m->guest.broken || m->guest.shuts_down || is_active(w, damaging, m))
 		return HOST_HALF_BROKEN;
@@ -192,6 +196,18 @@ static bool tool_misbehaves(const struct world *w, uint32_t guest)
 	return false;
 }
 
+static bool waits_for_hanging_start(const struct world *w, const struct machine *master,
+                                    uint32_t order)
+{
+	struct vm_row other;
+	for (uint32_t guest = 0; guest < guest_count(w); guest++) {
+		if (tool_misbehaves(w, guest) && guest_row(master, guest, &other) &&
+		    other.order != 0 && (order == 0 || other.order < order))
+			return true;
+	}
+	return false;
+}
+
 static void check_wanted(struct world *w, const struct vm_row *row, uint32_t guest)
 {
 	struct guest_watch *watch = &w->operations.guests.watches[guest];
@@ -229,12 +245,15 @@ static void check_guest(struct world *w, struct machine *master, uint32_t guest,
 	const struct machine *own = world_find(w, row.node);
 	if (own != NULL && own->guest.condition != HOST_SOUND)
 		watch->lost_host = own;
-	if (w->now - watch->due_since > IN_TIME && w->now - host_since > IN_TIME)
+	if (waits_for_hanging_start(w, master, row.order))
+		watch->held_at = w->now;
+	duration limit = IN_TIME + (watch->held_at > watch->due_since ? ORDER_WAIT : 0);
+	if (w->now - watch->due_since > limit && w->now - host_since > limit)
 		world_violation(
 		    w, "availability",
 		    "'%s' has run nowhere for %d s, though '%s' is master and has a host "
 		    "for it (%s)",
-		    guest_name(guest), (int)(IN_TIME / SECOND), master->name,
+		    guest_name(guest), (int)(limit / SECOND), master->name,
 		    vm_status_name(vm_status_of(view, &row, master->id).status));
 }
 

@@ -153,7 +153,9 @@ void restores_twin(struct world *w, struct fault *f, bool begins)
 {
 	struct restores *r = &w->restores;
 	if (begins) {
-		take_image(w, f, false);
+		if (operators_may_return(
+			&w->machines[f->node])) /* The disk of a leaver is no member's. */
+			take_image(w, f, false);
 	} else if (r->fault == f && r->copy != NULL) {
 		machine_crash(w, r->copy);
 		guest_crashed(r->copy);

@@ -22,6 +22,7 @@ struct world;
 /* What checks/availability.h remembers of a guest. Instants are in true time; 0: never. */
 struct guest_watch {
 	instant due_since, started_at, stop_given_at, commanded_at;
+	instant held_at;                 /* A start of a lower order was hanging. */
 	instant promised_at;             /* Its host died while it was reported as protected. */
 	const struct machine *lost_host; /* while its fail-over is timed */
 	uint64_t hosts;                  /* that it depends on */
