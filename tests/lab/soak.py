@@ -38,7 +38,7 @@ STARTED = time.monotonic()
 
 
 def say(text: str) -> None:
-    print(f"{time.monotonic() - STARTED:6.0f} s  {text}", flush=True)
+    print(f"{time.monotonic() - STARTED:6.0f} s  {text}\n", end="", flush=True)  # Several threads print.
 
 
 def perform(site: SoakSite, step: Step, names: list[str], repair: threading.Event) -> None:

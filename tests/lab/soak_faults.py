@@ -95,8 +95,10 @@ def disk_hangs(site: SoakSite, names: list[str], _: str) -> Fault:
 
 
 def disk_fills(site: SoakSite, names: list[str], _: str) -> Fault:
-    return scripted(site, names, "dd if=/dev/zero of=/dev/vg0/filler bs=1M oflag=direct",
-                    "[ -e /dev/vg0/filler ] || lvchange -ay vg0/filler; blkdiscard /dev/vg0/filler")
+    """A full pool accepts writes again only after its next commit, which `dmsetup status` causes."""
+    return scripted(site, names, "flock /run/filler dd if=/dev/zero of=/dev/vg0/filler bs=1M oflag=direct",
+                    "[ -e /dev/vg0/filler ] || lvchange -ay vg0/filler; "
+                    "flock /run/filler blkdiscard /dev/vg0/filler && dmsetup status vg0-pool-tpool")
 
 
 def kill(site: SoakSite, names: list[str], daemon: str) -> Fault:

@@ -37,10 +37,12 @@ done
 echo 'devices { global_filter = [ "r|^/dev/drbd1[0-2][0-9][0-9]$|" ] }' >/etc/lvm/lvmlocal.conf
 printf 'ON_SHUTDOWN=shutdown\nSHUTDOWN_TIMEOUT=1\n' >>/etc/default/libvirt-guests
 networkctl reload
+# A pool that passes discards down leaks their blocks if the power is cut meanwhile.
 vgcreate -q -s 1M vg0 /dev/vdb /dev/vdc
 lvcreate -qy -n pool -L 40M vg0 /dev/vdb
 lvcreate -qy -n metadata -L 4M vg0 /dev/vdc
-lvconvert -qy --type thin-pool --poolmetadata metadata --poolmetadataspare n --errorwhenfull y vg0/pool
+lvconvert -qy --type thin-pool --poolmetadata metadata --poolmetadataspare n --errorwhenfull y \
+    --discards nopassdown vg0/pool
 lvcreate -qy -n filler -V 48M --thinpool pool vg0
 """
 
