@@ -1,5 +1,6 @@
 #include "gossip/cluster/turnover.h"
 
+#include "gossip/ledger/timeouts.h"
 #include "gossip/membership/member.h"
 #include "gossip/settings.h"
 #include "proto/drbd_row.h"
@@ -243,7 +244,7 @@ void turnover_tick(struct gossip *g)
 		                    .judged_wall = g->now.wall,
 		                    .if_version = NO_VERSION,
 		                    .subject = m->id};
-		if (!is_needed(g, m->id) && master_propose(g, &c) != 0)
+		if (!is_needed(g, m->id) && timeout_propose(g, &c) != 0)
 			core_trace(g, RULE_FORGETTING, c.subject, 0, 0, 0, 0);
 		return; /* Each candidate costs a pass over the registry. */
 	}

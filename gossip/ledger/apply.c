@@ -6,6 +6,7 @@
 #include "gossip/ledger/admit.h"
 #include "gossip/ledger/keys.h"
 #include "gossip/ledger/locks.h"
+#include "gossip/ledger/timeouts.h"
 #include "gossip/membership/addresses.h"
 #include "gossip/settings.h"
 #include "gossip/tags.h"
@@ -603,7 +604,7 @@ struct result ledger_apply(struct gossip *g, uint64_t index, const struct comman
 	    ledger_replied(g, &command->request, &result))
 		return result;
 	uint64_t epoch = g->ledger.epoch;
-	result.outcome = apply_kind(g, index, command);
+	result.outcome = timeout_is_void(g, command) ? LEDGER_EPOCH : apply_kind(g, index, command);
 	result.version = index;
 	writes_note(g, index, command, result.outcome, epoch);
 	if (asked)

@@ -1,6 +1,7 @@
 #include "gossip/ledger/locks.h"
 
 #include "gossip/core.h"
+#include "gossip/ledger/timeouts.h"
 #include "proto/text.h"
 
 #define TABLE 'l'
@@ -222,7 +223,7 @@ enum outcome locks_apply(struct gossip *g, uint64_t index, const struct command 
 
 /* ---- at the master ---- */
 
-/* An expiry that an earlier epoch proposed has been applied by now, or never will be. */
+/* An expiry that an earlier epoch proposed has been applied by now, or is void (timeouts.h). */
 static void take_over_timers(struct gossip *g)
 {
 	struct locks *locks = g->ledger.locks;
@@ -247,7 +248,7 @@ static bool propose(struct gossip *g, enum command_kind kind, const struct lock_
 	                    .ttl = left,
 	                    .epoch = g->durable.generation.number,
 	                    .judged_wall = g->now.wall};
-	return lease_acts(g, &g->now) && master_propose(g, &c) != 0;
+	return lease_acts(g, &g->now) && timeout_propose(g, &c) != 0;
 }
 
 void locks_renew(struct gossip *g, const struct command *c)

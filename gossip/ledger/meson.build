@@ -11,6 +11,7 @@ gossip_sources += files(
   'permit.c',
   'rekey.c',
   'route.c',
+  'timeouts.c',
   'transaction.c',
   'writes.c',
 )

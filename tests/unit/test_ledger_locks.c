@@ -78,6 +78,24 @@ static void renewal_and_release_need_the_ticket_and_its_name(void **state)
 	}
 }
 
+static void a_timeout_counts_only_in_the_epoch_that_proposed_it(void **state)
+{
+	FOR_VARIANTS("own-epoch older-release earlier-epoch")
+	{
+		begin(new_follower());
+		apply(ticket(COMMAND_LOCK_ACQUIRE, 1));
+		g->ledger.epoch = 16;
+		struct command c = ticket(COMMAND_LOCK_IDLE, 1);
+		c.request = (struct request_id){0};
+		c.if_version = is("own-epoch") ? 16 : is("earlier-epoch") ? 14 : 0;
+		apply(c);
+		assert_only_in("own-epoch older-release", stored(1).idle);
+		c.kind = COMMAND_LOCK_RELEASE;
+		apply(c);
+		assert_only_in("earlier-epoch", stored(1).ticket == 1);
+	}
+}
+
 static void the_master_puts_the_generation_into_lock_entries(void **state)
 {
 	static const enum command_kind kinds[] = {COMMAND_LOCK_ACQUIRE, COMMAND_LOCK_RELEASE,
@@ -209,6 +227,7 @@ int main(void)
 	    cmocka_unit_test(a_client_that_will_not_wait_gets_only_a_free_lock),
 	    cmocka_unit_test(waiters_get_the_lock_in_the_order_of_arrival),
 	    cmocka_unit_test(renewal_and_release_need_the_ticket_and_its_name),
+	    cmocka_unit_test(a_timeout_counts_only_in_the_epoch_that_proposed_it),
 	    cmocka_unit_test(the_master_puts_the_generation_into_lock_entries),
 	    cmocka_unit_test(a_grant_is_announced_by_the_master_and_the_waiters_node),
 	    cmocka_unit_test(only_a_notice_wakes_a_waiter),
