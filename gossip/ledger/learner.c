@@ -11,6 +11,8 @@
 #define PUSH_BYTES 700 /* of entries: with their envelope no more than a packet */
 #define ENTRY_HEAD 40
 #define CHUNK_MAX (256 * 1024)
+#define LARGE_ANSWER 8192 /* bytes */
+#define LARGE_AGAIN (900 * MILLISECOND) /* Copies of it would only queue up behind it on a slow link. */
 
 void learner_init(struct gossip *g, struct carve *memory)
 {
@@ -74,7 +76,8 @@ static void caught_up(struct gossip *g, node_id from)
 
 /* ---- serving ---- */
 
-static void serve_snapshot(struct gossip *g, node_id to, const struct fetch *m)
+/* Both return the size of what they send. */
+static size_t serve_snapshot(struct gossip *g, node_id to, const struct fetch *m)
 {
 	struct ledger *d = &g->ledger;
 	struct envelope e = {.kind = MESSAGE_SNAPSHOT};
@@ -94,9 +97,10 @@ static void serve_snapshot(struct gossip *g, node_id to, const struct fetch *m)
 		.total = d->snapshot_size,
 		.chunk = {d->snapshot + offset, left < CHUNK_MAX ? left : CHUNK_MAX}};
 	core_send(g, to, &e);
+	return e.snapshot.chunk.size;
 }
 
-static void serve_entries(struct gossip *g, node_id to, uint64_t applied)
+static size_t serve_entries(struct gossip *g, node_id to, uint64_t applied)
 {
 	struct envelope e = {.kind = MESSAGE_ENTRIES};
 	struct entry *list = g->lease.list;
@@ -112,6 +116,7 @@ static void serve_entries(struct gossip *g, node_id to, uint64_t applied)
 	}
 	e.entries = (struct entries){g->log.commit, g->durable.config, count, list};
 	core_send(g, to, &e);
+	return size;
 }
 
 /* A stalled link delivers all its queued repetitions at once. Each answer can be large, so only one is sent. */
@@ -122,7 +127,6 @@ static bool just_served(struct gossip *g, node_id from, const struct fetch *m)
 		if (s->from == from && g->now.boot < s->until && memcmp(&s->fetch, m, sizeof *m) == 0)
 			return true;
 	}
-	l->served[l->served_count++ % SERVED_MAX] = (struct served_fetch){from, *m, g->now.boot + FETCH_AGAIN / 2};
 	return false;
 }
 
@@ -130,10 +134,10 @@ void learner_on_fetch(struct gossip *g, node_id from, const struct fetch *m)
 {
 	if (m->applied >= g->log.commit || just_served(g, from, m))
 		return;
-	if (m->applied + 1 >= g->log.first)
-		serve_entries(g, from, m->applied);
-	else
-		serve_snapshot(g, from, m);
+	struct learner *l = &g->learner;
+	size_t size = m->applied + 1 >= g->log.first ? serve_entries(g, from, m->applied) : serve_snapshot(g, from, m);
+	duration pause = size > LARGE_ANSWER ? LARGE_AGAIN : FETCH_AGAIN / 2;
+	l->served[l->served_count++ % SERVED_MAX] = (struct served_fetch){from, *m, g->now.boot + pause};
 }
 
 /* ---- taking ---- */
