@@ -43,9 +43,11 @@ struct ha_machine *ha_machine_of(struct ha *ha, const struct vm_uuid *uuid)
 	return i < ha->guard.count ? &ha->guard.list[i] : NULL;
 }
 
-static void add(struct ha *ha, const struct vm_row *row, const struct operation_row *migration,
-                uint32_t previous_count)
+/* Adds the machine in ha->kept. */
+static void add(struct ha *ha, const struct engine_view *view,
+                const struct operation_row *migration, uint32_t previous_count)
 {
+	const struct vm_row *row = &ha->kept.row;
 	struct ha_guard *g = &ha->guard;
 	struct ha_machine *m = &g->list[g->count++];
 	uint32_t old = index_in(g->previous, previous_count, &row->uuid);
@@ -66,6 +68,9 @@ static void add(struct ha *ha, const struct vm_row *row, const struct operation_
 	g->told = g->told && leaving == m->leaving;
 	m->leaving = leaving;
 	m->interrupted = m->interrupted || (leaving && ha->boot.state == HA_BOOT_STARTING);
+	/* Without a wanted state, only the source knows that a machine which is off should run. */
+	if (m->migrating && !m->in_transit && !ha_is_self(ha, row->node))
+		m->interrupted = m->interrupted || vm_reported_interrupted(view, row);
 	m->armed = vm_armed(row);
 	if (m->wanted != row->wanted) {
 		m->wanted = row->wanted;
@@ -93,7 +98,7 @@ static void read_rows(struct ha *ha, const struct engine_view *view)
 			    armed == 1 ? migration_find(view, &row->uuid, ha->self) : NULL;
 			if (migration != NULL || ha_is_self(ha, row->node) ||
 			    ha_is_self(ha, row->armed))
-				add(ha, row, migration, previous_count);
+				add(ha, view, migration, previous_count);
 			g->foreign_count += !ha_is_self(ha, row->node);
 		}
 	}

@@ -16,14 +16,21 @@ struct bytes vm_fact_of(const struct engine_view *view, node_id node, const char
 	return found && fact.value.data != NULL ? fact.value : (struct bytes){0};
 }
 
-bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row, bool unknown)
+bool vm_reported_interrupted(const struct engine_view *view, const struct vm_row *row)
 {
 	struct bytes stopped = vm_fact_of(view, row->node, FACT_KEY_VM_STOPPED);
-	struct vm_seen vm;
 	for (size_t at = 0; at + VM_UUID_SIZE <= stopped.size; at += VM_UUID_SIZE) {
 		if (memcmp(stopped.data + at, row->uuid.bytes, VM_UUID_SIZE) == 0)
 			return true;
 	}
+	return false;
+}
+
+bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row, bool unknown)
+{
+	struct vm_seen vm;
+	if (vm_reported_interrupted(view, row))
+		return true;
 	if (vm_seen_at_home(view, row, &vm))
 		return vm_state_alive(vm.state);
 	return unknown && vm_libvirt_of(view, row->node) != INVENTORY_SEEN;

@@ -18,6 +18,8 @@
 struct bytes vm_fact_of(const struct engine_view *view, node_id node, const char *key);
 /* Do its host's last reports say that the machine should run? `unknown`: if there are none. */
 bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row, bool unknown);
+/* Its host says that it is off although nobody has stopped it. Only without a wanted state. */
+bool vm_reported_interrupted(const struct engine_view *view, const struct vm_row *row);
 
 struct failover_host {
 	struct engine_member node;
