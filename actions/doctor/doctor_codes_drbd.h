@@ -67,7 +67,10 @@
 	     "journalctl -u essaimd --grep DRBD   # on {about}") \
 	CODE(117, DRBD_CONFIGURATION, STORAGE, ERROR, "the DRBD configuration on {about} has an error: {detail}", \
 	     "Managed resources keep working. Other LVM commands are refused, because they could write underneath DRBD.", \
-	     "drbdadm dump   # on {about}")
+	     "drbdadm dump   # on {about}") \
+	CODE(118, DRBD_MACHINE_WAITS, STORAGE, ERROR, "the machine '{detail}' on {about} hangs, because a disk of it has no usable copy", \
+	     "If both disks have failed together, DRBD may accept neither while the machine runs. After the stop, a start is refused for some seconds.", \
+	     "essaim vm stop {quoted}; essaim vm start {quoted}   # only if the disks and the link work again")
 /* clang-format on */
 
 #endif

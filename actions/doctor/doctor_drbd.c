@@ -17,18 +17,25 @@ static void short_title(const struct drbd_row *row, char out[FACT_DETAIL_MAX + 1
 	say(out, FACT_DETAIL_MAX + 1, "%s", strlen(title) <= FACT_DETAIL_MAX ? title : row->name);
 }
 
+/* NULL if no machine has it as a disk. Valid until the next call. */
+static const char *machine_of(const struct engine_view *view, const struct drbd_row *row)
+{
+	static struct vm_kept kept; /* too large for the stack */
+	for (uint32_t cursor = 0; row->kind == DRBD_PER_DISK && vm_next(view, &cursor, &kept);) {
+		if (vm_uses_replica(view, &kept.row, row))
+			return kept.row.name;
+	}
+	return NULL;
+}
+
 static void title_with_machine(const struct engine_view *view, const struct drbd_row *row,
                                char out[FACT_DETAIL_MAX + 1])
 {
-	static struct vm_kept kept; /* too large for the stack */
+	const char *machine = machine_of(view, row);
 	short_title(row, out);
-	for (uint32_t cursor = 0; row->kind == DRBD_PER_DISK && vm_next(view, &cursor, &kept);) {
-		if (vm_uses_replica(view, &kept.row, row)) {
-			size_t used = strlen(out);
-			say(out + used, FACT_DETAIL_MAX + 1 - used, " (machine %s)", kept.row.name);
-			return;
-		}
-	}
+	size_t used = strlen(out);
+	if (machine != NULL)
+		say(out + used, FACT_DETAIL_MAX + 1 - used, " (machine %s)", machine);
 }
 
 /* `drbd reclaim` takes a whole storage. */
@@ -53,8 +60,20 @@ static void add(struct problems *p, enum doctor_code code, node_id about)
 	    (struct finding){.code = code, .severity = code_info(code)->severity, .about = about};
 	if (code == DOCTOR_DRBD_ORPHANED)
 		say(finding->detail, sizeof finding->detail, "%s", reclaim_name(p->row));
+	else if (code == DOCTOR_DRBD_MACHINE_WAITS)
+		say(finding->detail, sizeof finding->detail, "%s",
+		    machine_of(p->drbd->view, p->row));
 	else
 		title_with_machine(p->drbd->view, p->row, finding->detail);
+}
+
+/* A name that would be cut could be another machine's. */
+static bool machine_waits(const struct problems *p, const struct drbd_local *local)
+{
+	if (!local->primary || !local->suspended || drbd_reaches_data(local))
+		return false;
+	const char *machine = machine_of(p->drbd->view, p->row);
+	return machine != NULL && strlen(machine) <= FACT_DETAIL_MAX;
 }
 
 /* `side` is -1 for a host that has the resource under an earlier node ID. */
@@ -69,6 +88,8 @@ static void add_of_host(struct problems *p, node_id host, int side)
 	else if ((local.primary || (local.diskless && local.peer_diskless)) &&
 	         !drbd_reaches_data(&local))
 		add(p, DOCTOR_DRBD_NO_DATA, host);
+	if (machine_waits(p, &local))
+		add(p, DOCTOR_DRBD_MACHINE_WAITS, host);
 	if (local.diskless)
 		add(p, DOCTOR_DRBD_DISK_FAILED, host);
 }

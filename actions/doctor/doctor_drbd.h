@@ -8,7 +8,7 @@
 #include "actions/doctor/doctor.h"
 #include "actions/drbd/drbd_rows.h"
 
-#define DRBD_PROBLEMS_MAX 7 /* three of the row, and two of each of two hosts */
+#define DRBD_PROBLEMS_MAX 9 /* three of the row, and three of each of two hosts */
 
 struct patient_drbd {
 	const struct engine_view *view;

@@ -5,7 +5,8 @@
  * The decisions are those of actions/drbd/drbd_tasks.h. The kernel behaves as DRBD 8.4 does.
  *
  * Invariants
- *   1. The request ends if one disk works again.
+ *   1. The request ends if one disk works again. If DRBD has lost a generation, that takes
+ *      `vm stop`, which the doctor advises.
  *   2. Every disk that works is attached in the end.
  */
 #ifndef ESSAIM_OPERATIONS_FAILED_DISKS_H

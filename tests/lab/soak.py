@@ -20,6 +20,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "net"))
 import image  # noqa: E402
 import lab  # noqa: E402
 import packages  # noqa: E402
+from machine import Broken  # noqa: E402
 from run import BUILD  # noqa: E402
 from site_of import Failure, expect  # noqa: E402
 from soak_checks import check_copies, is_healthy, watch_reports  # noqa: E402
@@ -33,7 +34,7 @@ DOCTOR_AFTER_S = 120  # An administrator first gives the cluster some time.
 HEALING_LIMIT_S = 900  # On a busy machine, emulated hosts take minutes to boot.
 SEED_LIMIT_S = 5400
 # The doctor's other commands only show something, give up data, or are for new hardware.
-SAFE_COMMAND = re.compile(r"essaim ((?:drbd connect|vm resume|vm start|op resume) [^;#]+)")
+SAFE_COMMAND = re.compile(r"essaim ((?:drbd connect|vm resume|vm stop|vm start|op resume) [^;#]+)")
 STARTED = time.monotonic()
 
 
@@ -64,22 +65,32 @@ def findings(site: SoakSite) -> list[dict[str, str]]:
     return list(site.ask(WITNESS, "doctor").get("findings", []))
 
 
-def follow_the_doctor(site: SoakSite) -> None:
-    for finding in findings(site):
-        for words in SAFE_COMMAND.findall(finding["command"]):
-            say(f"{finding['code']}: essaim {words}")
-            site.ask(WITNESS, words)
+def succeeds(site: SoakSite, words: str) -> bool:
+    try:
+        site.order(words)
+    except Broken:
+        return False
+    return True
+
+
+def follow_the_doctor(site: SoakSite, refused: list[str]) -> list[str]:
+    """Returns the commands that were refused. Like an administrator, the test tries those again."""
+    advised = [words.strip() for finding in findings(site) for words in SAFE_COMMAND.findall(finding["command"])]
+    for words in advised:
+        say(f"the doctor advises: essaim {words}")
+    return [words for words in dict.fromkeys(advised + refused) if not succeeds(site, words)]
 
 
 def await_health(site: SoakSite, guest: Acknowledgements) -> None:
     began = time.monotonic()
     consultation = began + DOCTOR_AFTER_S
+    refused: list[str] = []
     while not guest.violations and not is_healthy(site, guest):
         if time.monotonic() > began + HEALING_LIMIT_S:
             raise Failure(f"not healed within {HEALING_LIMIT_S} s\nmachine: {site.guest()}\nvolume: {site.volume()}\n"
                           + "\n".join(f"{finding['code']}: {finding['what']}" for finding in findings(site)))
         if time.monotonic() > consultation:
-            follow_the_doctor(site)
+            refused = follow_the_doctor(site, refused)
             consultation = time.monotonic() + 30
         time.sleep(2)
     expect(not guest.violations, "\n".join(guest.violations[:5]))
