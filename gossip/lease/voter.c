@@ -2,6 +2,7 @@
  * voter.c: V0-V5 of lease.md. A voter never looks at who it hopes to be; it only keeps its word.
  */
 #include "gossip/core.h"
+#include "gossip/membership/member.h"
 
 #define RATE_WINDOW (10 * SECOND) /* of the rate guard: shorter ones measure jitter */
 
@@ -91,6 +92,9 @@ static bool config_passes(struct gossip *g, node_id from, const struct ballot *m
 
 /* ---- V2 ---- */
 
+#define REFUSALS_PER_SECOND 400
+#define REFUSALS_BURST 200
+
 /*
  * Voter and candidate of one node share one log: who promised another ballot leaves its own, or its
  * claim and the other's entries would meet in the same slots.
@@ -106,6 +110,14 @@ static void raise_promised(struct gossip *g, const struct ballot *ballot)
 		master_abandon(g);
 }
 
+/* A stalled link delivers hundreds of old PREPAREs at once. A candidate that still waits asks again. */
+static void refuse_prepare(struct gossip *g, node_id from, const struct prepare *m, enum reject_reason reason)
+{
+	struct budget refusals = {g->lease.refusals_used_up};
+	if (from == g->self || budget_spend(&refusals, g->now.boot, REFUSALS_PER_SECOND, REFUSALS_BURST))
+		voter_reject(g, from, &m->ballot, reason);
+	g->lease.refusals_used_up = refusals.used_up;
+}
 
 static bool prepare_passes(struct gossip *g, node_id from, const struct prepare *m)
 {
@@ -116,13 +128,13 @@ static bool prepare_passes(struct gossip *g, node_id from, const struct prepare 
 			raise_promised(g, &m->ballot);
 		core_trace(g, RULE_PREPARE_LIVE, from, g->lease.grant.owner.node,
 		           voter_grant_now(g).left, 0, 0);
-		voter_reject(g, from, &m->ballot, REJECT_GRANT);
+		refuse_prepare(g, from, m, REJECT_GRANT);
 		return false;
 	}
 	if (ballot_compare(&m->ballot, &g->durable.promised) < 0) {
 		core_trace(g, RULE_PREPARE_LOW, from, 0, (int64_t)m->ballot.counter,
 		           (int64_t)g->durable.promised.counter, 0);
-		voter_reject(g, from, &m->ballot, REJECT_PROMISED);
+		refuse_prepare(g, from, m, REJECT_PROMISED);
 		return false;
 	}
 	if (from != g->self && !voter_entries_above(g, m->commit, g->lease.list, &count) &&
