@@ -218,6 +218,8 @@ static void check_wanted(struct world *w, const struct vm_row *row, uint32_t gue
 		world_violation(w, "guests",
 		                "'%s' is recorded as stopped, and nobody has stopped it",
 		                guest_name(guest));
+	if (vm_armed(row) != (watch->armed_at != 0))
+		watch->armed_at = vm_armed(row) ? w->now : 0;
 	watch->recorded = row->wanted;
 	watch->generation = w->operations.guests.generation;
 }
@@ -331,8 +333,10 @@ void availability_check_promises(struct world *w)
 bool availability_recovers(const struct world *w, int64_t healed_at, int64_t since)
 {
 	for (uint32_t guest = 0; guest < guest_count(w); guest++) {
-		instant started_at = w->operations.guests.watches[guest].started_at;
-		if (started_at + NOTICED > since && started_at < healed_at + IN_TIME)
+		const struct guest_watch *watch = &w->operations.guests.watches[guest];
+		instant last =
+		    watch->armed_at > watch->started_at ? watch->armed_at : watch->started_at;
+		if (last + NOTICED > since && last < healed_at + IN_TIME)
 			return true;
 	}
 	return false;

@@ -26,6 +26,7 @@ struct guest_watch {
 	instant promised_at;             /* Its host died while it was reported as protected. */
 	const struct machine *lost_host; /* while its fail-over is timed */
 	uint64_t hosts;                  /* that it depends on */
+	instant armed_at;                /* 0: it is not armed */
 	enum vm_wanted recorded;
 	uint64_t generation;
 };
