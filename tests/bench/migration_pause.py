@@ -23,15 +23,15 @@ exec "$0.real" "$@"
 """
 
 
-def pause_ms(path, migrate):
-    longest, last, changed = 0, counter.read(path), time.monotonic()
+def pause_ms(read, migrate):
+    longest, last, changed = 0, read(), time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         moving, done = pool.submit(migrate), False
         while not done:
             done = moving.done()
-            wait_for(lambda: counter.read(path) != last, "the guest counts", step=0.002)
+            wait_for(lambda: read() != last, "the guest counts", step=0.002)
             now = time.monotonic()
-            longest, last, changed = max(longest, now - changed), counter.read(path), now
+            longest, last, changed = max(longest, now - changed), read(), now
         moving.result()
     expect((last.boots, last.errors) == (1, 0), f"the guest has lost nothing: {last}")
     return longest * 1000
@@ -60,10 +60,10 @@ def measure(s):
     wait_for(lambda: counter.read(path).count, "the second guest counts")
     ours, plain = [], []
     for node in (2, 1) * (TRIALS // 2):
-        ours.append(pause_ms(s.path, lambda: s.migrate(node)))
-        plain.append(pause_ms(path, lambda: virsh_migrate(s, node)))
+        ours.append(pause_ms(lambda: counter.read(s.path), lambda: s.migrate(node)))
+        plain.append(pause_ms(lambda: counter.read(path), lambda: virsh_migrate(s, node)))
     hold_guests(s)
-    held = [pause_ms(s.path, lambda: s.migrate(node)) for node in (2, 1) * (HELD_TRIALS // 2)]
+    held = [pause_ms(lambda: counter.read(s.path), lambda: s.migrate(node)) for node in (2, 1) * (HELD_TRIALS // 2)]
     s.h[1].virsh("destroy web; destroy plain")
     return ours, plain, held
 

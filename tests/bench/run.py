@@ -29,6 +29,7 @@ from swarm import Swarm, lab  # noqa: E402
 from volumes import inventory, volumes  # noqa: E402
 from machines import vms  # noqa: E402
 from machine_failover import machine_failover  # noqa: E402
+from migration_drbd import migration_drbd  # noqa: E402
 from migration_pause import migration  # noqa: E402
 import daemon  # noqa: E402  (of tests/net)
 from facts import facts as facts_of  # noqa: E402
@@ -265,6 +266,7 @@ BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
 BENCHES["disk_copy"] = disk_copy
 WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
 WORD_ONLY |= {"handlers": handlers, "locks": locks, "checks": checks, "prefix": prefix}  # They need serf and etcd.
+WORD_ONLY["migration_drbd"] = migration_drbd
 WORD_ONLY["idle_traffic"] = idle_traffic
 
 

@@ -73,6 +73,13 @@ def between_kinds(new_site):
     ends(number, "done")
     expect_data(b, "/dev/vg0/web")
 
+    migrate = "volume migrate thick/web --node a --to b --storage files"
+    essaim("volume snapshot thick/web monday --size 4M --node a")
+    site.follow("a", f"--timeout 2m {migrate}", "has snapshots")
+    essaim("volume remove thick/monday --confirm thick/monday")
+    essaim(migrate)
+    expect_data(b, "/srv/files/web.raw")
+
 
 @case("volume copy stops before it fills a thin pool", lasts=90)
 def pool_keeps_space(new_site):

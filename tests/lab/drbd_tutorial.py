@@ -99,6 +99,13 @@ def start_web(site):
 
 
 def migrate_web(site):
+    """The refusals come first, and the migration shows that their commands help."""
+    essaim(site, "drbd disconnect mirror/web")
+    wait_for(lambda: essaim(site, "drbd list")["resources"][0]["outdated"], "b's copy is outdated", step=2)
+    site.follow("c", "vm migrate web --to b", "is outdated")
+    essaim(site, "drbd connect mirror/web")
+    wait_for(lambda: "error" not in str(site.essaim("c", "vm migrate web --to b --dry-run", limit=300, check=False)),
+             "web can migrate", limit=300, step=5)
     tutorial(site, "vm migrate web")
     await_writes(site["b"], "web")
     expect(counter(site["b"], "web", FOUND) == 0, "the guest did not boot again")
@@ -127,6 +134,26 @@ def migrate_on_classic_stack(site):
     await_writes(site["b"], "old")
     expect(counter(site["b"], "old", FOUND) == 0, "the guest did not boot again")
     essaim(site, "vm stop old")
+
+
+def lose_a_generation(site):
+    """b notices the loss of a's disk first, and cannot store the generation that it begins."""
+    a, b = site["a"], site["b"]
+    name = resource(b, "web")
+    volume = b.sh(f"dmsetup ls | grep -o 'vg0-{name.replace('-', '--')}[^[:space:]]*'").strip()
+    wait_for(lambda: not essaim(site, "drbd show mirror/web")["resources"][0]["outdated"], "both are current", step=2)
+    b.sh(f"{VIRSH} suspend web", limit=120)
+    b.sh(f"set -e; dmsetup table {volume} >/run/table; "
+         f"dmsetup load {volume} --table \"0 $(cut -d' ' -f2 /run/table) error\"; dmsetup resume {volume}")
+    a.sh(f"drbdadm detach {name}")
+    wait_for(lambda: b.sh(f"drbdadm dstate {name}").startswith("Diskless"), "b has no disk")
+    b.sh(f"dmsetup load {volume} </run/table && dmsetup resume {volume} && {VIRSH} resume web", limit=120)
+    wait_for(lambda: "Can only connect" in b.sh("dmesg"), "DRBD refuses a's copy", step=2)
+    advice = "essaim vm stop web; essaim vm start web"
+    wait_for(lambda: advice in str(site.essaim("c", "doctor", check=False)), "the doctor has advice", step=2)
+    essaim(site, "vm stop web")
+    wait_for(lambda: b.try_("essaim vm start web --timeout 120s", limit=600)[0] == 0, "web starts", 300, 5)
+    await_writes(b, "web")
 
 
 def start_db(site):
@@ -226,6 +253,6 @@ def power_cut(new_site):
     subprocess.run(["tune2fs", "-j", site["b"].disks[0]], check=True, capture_output=True)
     site.boot()
     site.at_once(prepare, "ab")
-    for part in (form, start_web, migrate_web, cut_link_while_migrating, migrate_on_classic_stack, start_db, create_win,
-                 start_win, cut_power, boot_again, move_onto_mirror, shut_down):
+    for part in (form, start_web, migrate_web, cut_link_while_migrating, migrate_on_classic_stack, lose_a_generation,
+                 start_db, create_win, start_win, cut_power, boot_again, move_onto_mirror, shut_down):
         part(site)

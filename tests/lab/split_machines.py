@@ -40,12 +40,14 @@ def has_last_write(lab, device):
 
 
 def merge_with_a_guest(lab):
-    lab.essaim(lab.create_stack("8M"))
+    lab.essaim(lab.create_stack("16M"))
     lab.essaim("volume create r0/other 4M --node a")
     start_guest(lab, "old", "r0")
+    lab.essaim("vm create idle --memory 16M --disk 4M@r0 --image /root/guest.raw --node b", "b")
     lab.cut("r0")
     other = lab.write("a", "/dev/r0/other")
     lab.rejoin("r0")
+    lab.site.follow("a", "vm start idle", "has a split brain")
     side = next(side for side in lab.essaim("drbd recover r0")["sides"] if side["node"] == "b")
     expect(side["running"] == ["old"] and ["old"] in [volume["machines"] for volume in side["volumes"]], f"{side}")
     lab.fails("drbd recover r0 --merge --keep a", "This shuts down old on b")
@@ -53,7 +55,8 @@ def merge_with_a_guest(lab):
     expect(running(lab.site["b"]) == ["old"], f"the guest runs again: {answer}")
     expect(has_last_write(lab, "/dev/r0/old"), "what it wrote while shutting down was merged")
     lab.expect_data({"/dev/r0/other": other}, "a")
-    lab.essaim("vm stop old")
+    for words in ("vm stop old", "vm start idle", "vm stop idle"):
+        lab.essaim(words)
 
 
 def keep_the_side_without_the_guest(lab):
