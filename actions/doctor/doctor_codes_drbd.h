@@ -27,8 +27,8 @@
 	     "They refuse to connect. Only a full copy from one side makes them a pair, and it overwrites the other.", \
 	     "essaim drbd show {detail}; drbdadm show-gi {detail}   # on both") \
 	CODE(87, DRBD_DIFFERS, STORAGE, WARNING, "{1} KiB of '{detail}' are known to differ between {where} and {about}", \
-	     "A verify found them. Both sides still say that they are up to date.", \
-	     "essaim drbd show {detail}") \
+	     "A verification found them, or they were being written when both disks failed. A repair keeps the Primary's copy, so check its disk first.", \
+	     "essaim drbd verify {detail} --repair   # only for a managed resource") \
 	CODE(88, DRBD_DEGRADED, STORAGE, ERROR, "the disk of '{detail}' on {about} is not up to date", \
 	     "At most one copy is usable.", \
 	     "essaim drbd show {detail}; dmesg | grep drbd   # on {about}") \

@@ -34,7 +34,7 @@ DOCTOR_AFTER_S = 120  # An administrator first gives the cluster some time.
 HEALING_LIMIT_S = 900  # On a busy machine, emulated hosts take minutes to boot.
 SEED_LIMIT_S = 5400
 # The doctor's other commands only show something, give up data, or are for new hardware.
-SAFE_COMMAND = re.compile(r"essaim ((?:drbd connect|vm resume|vm stop|vm start|op resume) [^;#]+)")
+SAFE_COMMAND = re.compile(r"essaim ((?:drbd connect|drbd verify|vm resume|vm stop|vm start|op resume) [^;#]+)")
 STARTED = time.monotonic()
 
 
