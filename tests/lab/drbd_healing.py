@@ -199,12 +199,17 @@ def both_disks_fail(pair: Pair) -> None:
 
 
 def both_disks_fail_and_the_primarys_returns_first(pair: Pair) -> None:
-    """The read goes to b alone, and DRBD does not restart it when a has its disk again."""
+    """The reads go to b alone. DRBD does not restart those that b refuses after the freeze has begun."""
     start_guest(pair, "a")
+    name = backing(pair, "b")
     for host in "ab":
         break_disk(pair, host)
-    pair.sh("a", f"rm -f /run/written; setsid sh -c 'dd if={pair.device} of=/dev/null bs=4096 count=1 iflag=direct "
-                 "&& touch /run/written' </dev/null >/dev/null 2>&1 &")
+    pair.sh("b", f"dmsetup suspend --nolockfs {name}")
+    reads = (f"for i in $(seq 0 15); do dd if={pair.device} of=/dev/null bs=4096 skip=$((2 * i)) count=1 "
+             "iflag=direct || touch /run/failed & done; wait; [ -e /run/failed ] || touch /run/written")
+    pair.sh("a", f"rm -f /run/written; setsid sh -c '{reads}' </dev/null >/dev/null 2>&1 &")
+    wait_for(lambda: pair.sh("a", "pidof dd | wc -w") == "16", "the reads wait", step=1)
+    pair.sh("b", f"dmsetup resume {name}")
     found(pair, "DRBD_NO_DATA", "b")
     repair_disk(pair, "a")
     pair.await_write("a")
