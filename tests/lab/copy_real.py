@@ -3,7 +3,7 @@ from case import case
 from site_of import expect, wait_for
 
 PREPARE = """set -e
-modprobe dm_thin_pool; mkdir -p /srv/files; mount -t tmpfs -o size=16m tmpfs /srv/files
+modprobe -a dm_thin_pool dm_snapshot; mkdir -p /srv/files; mount -t tmpfs -o size=16m tmpfs /srv/files
 yes old data | head -c 1048576 >/run/old
 for i in $(seq 48); do cat /run/old; done | dd of=/dev/vda bs=1M conv=fsync
 pvcreate -q /dev/vda; vgcreate -q vg0 /dev/vda
@@ -74,9 +74,9 @@ def between_kinds(new_site):
     expect_data(b, "/dev/vg0/web")
 
     migrate = "volume migrate thick/web --node a --to b --storage files"
-    essaim("volume snapshot thick/web monday --size 4M --node a")
+    essaim("volume snapshot thick/web monday --room 4M --node a")
     site.follow("a", f"--timeout 2m {migrate}", "has snapshots")
-    essaim("volume remove thick/monday --confirm thick/monday")
+    essaim("volume remove thick/monday")
     essaim(migrate)
     expect_data(b, "/srv/files/web.raw")
 

@@ -136,6 +136,13 @@ def migrate_on_classic_stack(site):
     essaim(site, "vm stop old")
 
 
+def found(site, code, command):
+    def look():
+        findings = site.essaim("c", "doctor", check=False).get("findings", [])
+        return any(finding["code"] == code and command in finding["command"] for finding in findings)
+    wait_for(look, f"the doctor finds {code}", step=2)
+
+
 def lose_a_generation(site):
     """b notices the loss of a's disk first, and cannot store the generation that it begins."""
     a, b = site["a"], site["b"]
@@ -149,8 +156,7 @@ def lose_a_generation(site):
     wait_for(lambda: b.sh(f"drbdadm dstate {name}").startswith("Diskless"), "b has no disk")
     b.sh(f"dmsetup load {volume} </run/table && dmsetup resume {volume} && {VIRSH} resume web", limit=120)
     wait_for(lambda: "Can only connect" in b.sh("dmesg"), "DRBD refuses a's copy", step=2)
-    advice = "essaim vm stop web; essaim vm start web"
-    wait_for(lambda: advice in str(site.essaim("c", "doctor", check=False)), "the doctor has advice", step=2)
+    found(site, "DRBD_MACHINE_WAITS", "essaim vm stop web; essaim vm start web")
     essaim(site, "vm stop web")
     wait_for(lambda: b.try_("essaim vm start web --timeout 120s", limit=600)[0] == 0, "web starts", 300, 5)
     await_writes(b, "web")

@@ -152,7 +152,8 @@ class Site:
     def follow(self, name, words, says):
         """The command is refused for that reason. Runs the command that the refusal prints, and returns it."""
         error = self.essaim(name, words, limit=300, check=False)
-        error = error.get("error") or json.JSONDecoder().raw_decode(error["text"], error["text"].index("{"))[0]["error"]
+        text = error.get("text", "")  # With lines of progress, the output is not one JSON value.
+        error = error.get("error") or json.JSONDecoder().raw_decode(text, text.index('{\n  "error"'))[0]["error"]
         reasons = [reason for reason in error.get("reasons") or [error] if says in reason["why"]]
         expect(reasons, f"essaim {words} was not refused with '{says}': {error}")
         command = reasons[0].get("command") or reasons[0]["why"]
