@@ -29,6 +29,7 @@
 #include "node/hand/virt/qemu_process.h"
 #include "proto/text.h"
 
+#define DETECTS_ZEROES_SINCE 10009000 /* libvirt 10.9.0 */
 #define PROGRESS_EVERY (250 * MILLISECOND)
 #define URI_SIZE (3 * MIGRATION_SOCKET_SIZE + 32)
 #define FLAGS                                                                                      \
@@ -143,6 +144,20 @@ static bool add_text(struct sender *t, const char *name, const char *value)
 	                               name, value) == 0;
 }
 
+/*
+ * From QEMU 9.1 on, a mirror allocates the zeros that it sends, unless libvirt (10.9) is asked to
+ * detect them. That is safe only for a target that reads as zeros, as a new file does.
+ */
+static bool keep_thin(struct sender *t, const struct disk_change *disk)
+{
+	unsigned long version = 0;
+	if (!disk->drops_zeros || disk->block)
+		return true;
+	return virConnectGetLibVersion(virDomainGetConnect(t->domain), &version) == 0 &&
+	       (version < DETECTS_ZEROES_SINCE ||
+	        add_text(t, "migrate_disks_detect_zeroes", disk->label));
+}
+
 static bool add_disks(struct sender *t)
 {
 	static char changed[4 * VM_DEFINITION_MAX]; /* a running guest's XML is the longer one */
@@ -154,7 +169,8 @@ static bool add_disks(struct sender *t)
 	             add_text(t, VIR_MIGRATE_PARAM_DISKS_URI, t->uris[NBD]);
 	free(xml);
 	for (uint32_t i = 0; added && i < t->disks.count; i++)
-		added = add_text(t, VIR_MIGRATE_PARAM_MIGRATE_DISKS, t->disks.list[i].label);
+		added = add_text(t, VIR_MIGRATE_PARAM_MIGRATE_DISKS, t->disks.list[i].label) &&
+		        keep_thin(t, &t->disks.list[i]);
 	/* Not SYNCHRONOUS_WRITES: in that mode QEMU 7.2 often aborts with a corrupt heap when the
 	 * target goes away, which would kill the guest. */
 	t->flags |= VIR_MIGRATE_NON_SHARED_DISK;
