@@ -181,11 +181,11 @@ static int plan_for(const struct plan_context *context, const char *title, const
 			memo_set(out->memo, "more", "yes");
 	}
 	if (older == 0 && newer != 0)
-		verdict_why(
-		    why, STEP_FAILED,
-		    "the kept disks of '%.170s' have writes that its present disks lack, because "
-		    "it was reverted. To delete them: essaim volume confirm %llu",
-		    subject, (unsigned long long)newer);
+		verdict_why(why, STEP_FAILED,
+		            "the kept disks of '%.170s' may have writes that its present disks "
+		            "lack, because "
+		            "it was reverted. To delete them: essaim volume confirm %llu",
+		            subject, (unsigned long long)newer);
 	if (chosen == 0)
 		return -ENOENT;
 	if (out->target_count == 0)

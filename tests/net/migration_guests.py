@@ -189,7 +189,8 @@ def way_back(clusters: list[Any]) -> None:
     wait_for(lambda: "declare-dead n2" in s.c.refused(3, *revert), "an unreachable host is no proof", 60, 0.5)
     s.c.essaim(3, "node", "declare-dead", "n2", "--confirm", "n2", as_json=False)
     expect("vm revert web" in s.c.refused(3, "vm", "start", "web", "--on", "n1"), "a start names the way back")
-    follow(s, advice(s, "vm", "confirm", "web", says="only copy") + " --confirm web")
+    by_number = advice(s, "vm", "confirm", "web", says="it was reverted").split()[1:]
+    follow(s, advice(s, *by_number, says="only copy") + " --confirm web")
     essaim(s.h, 3, "start", "web")
     s.counts_on(1, boots=2)
     expect(row_of(s.h, 3, "web")["placed"] == "n1" and s.files(2) == ["web.raw"], "the dead host keeps its disk")
