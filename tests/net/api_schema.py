@@ -10,7 +10,7 @@ import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
 SPEC = yaml.safe_load((ROOT / "docs/openapi.yaml").read_text())
-OPENAPI = Path("/usr/share/openapi-specification/schemas/v3.0/schema.json")
+OPENAPI = Path("/usr/share/openapi-specification/schemas/v3.0/schema.yaml")
 OPERATIONS = {(method.upper(), path): operation for path, item in SPEC["paths"].items()
               for method, operation in item.items() if method != "parameters"}
 
@@ -60,7 +60,7 @@ def check_exchange(method, target, body, status, media_type, answer):
     return key
 
 
-jsonschema.Draft4Validator(json.loads(OPENAPI.read_text())).validate(SPEC)
+jsonschema.Draft4Validator(yaml.safe_load(OPENAPI.read_text())).validate(SPEC)
 check_tables()
 untested = set(OPERATIONS) - {check_exchange(*exchange) for exchange in json.load(sys.stdin)}
 assert not untested, untested
