@@ -291,6 +291,28 @@ def forgotten_request(new_site: Callable[..., Any]) -> None:
     both_disks_fail_and_the_primarys_returns_first(per_disk(Pair(new_site)))
 
 
+@case("drbd heals: a disk that returns in the middle of an extension is resynchronized in full", lasts=90)
+def attached_while_growing(new_site: Callable[..., Any]) -> None:
+    pair = per_disk(Pair(new_site))
+    start_guest(pair, "a")
+    pair.site["a"].link(1, False)
+    pair.write("a", "ahead")
+    stop_guest(pair, "a")
+    stop_daemon(pair, "a")
+    # The backing volumes have room, and an extension configures the new size before it resizes.
+    pair.sh("a", f"set -e; drbdadm down {pair.name}; sed -i 's/size 2048s/size 4096s/' /etc/drbd.d/{pair.name}.res")
+    pair.site["a"].link(1, True)
+    # As after a boot at which the disk did not work.
+    pair.sh("a", f"set -e; for word in new-resource new-minor connect; do drbdadm $word {pair.name}; done")
+    pair.await_state("a", connection="Connected")
+    pair.site.start_daemon("a")
+    pair.healthy()
+    expect(pair.sh("a", "cat /sys/block/drbd1000/size") == "4096", "the attachment has changed the size")
+    expect("(will sync 2048 KB" in pair.sh("a", "dmesg | grep 'Began resync' | tail -n 1"), "every block was sent")
+    start_guest(pair, "b")
+    pair.holds("b", "ahead")
+
+
 # ---- new node IDs ----
 
 def empty_node(pair: Pair, host: str) -> None:

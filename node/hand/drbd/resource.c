@@ -294,6 +294,25 @@ void resource_connect(const struct resource *resource, bool shared)
 	                    : WORDS("drbdadm", "connect", name));
 }
 
+/*
+ * After an interrupted extension, an attachment moves the metadata or changes the device's size.
+ * DRBD 8.4 can then lose the marks of its activity log, so all blocks are marked.
+ */
+void resource_attach(const struct resource *resource)
+{
+	static const char full_sync_flag[] = "::::::::1";
+	struct resource_file file;
+	file_read(resource, &file);
+	/* The recorded size is 0 while the metadata is not at the end of the disk. */
+	if (file.ours && module_version() == 8 &&
+	    backing_recorded_size(resource) < size_to_configure(resource, &file)) {
+		run(WORDS("drbdadm", "apply-al", resource->row.name));
+		run(WORDS("drbdmeta", "--force", resource->minor, "v08", resource->own->backing,
+		          "internal", "set-gi", full_sync_flag));
+	}
+	run(WORDS("drbdadm", "attach", resource->row.name));
+}
+
 /* The disk is usable without the network, and the peer's without this disk. */
 static void start_in_parts(const struct resource *resource)
 {

@@ -349,7 +349,7 @@ static int attach(const struct resource *resource, char **arguments)
 	backing_require_readable(resource);
 	struct drbd_local local = resource_lock(resource);
 	if (local.diskless && !has_failed_io(resource, &local))
-		run(WORDS("drbdadm", "attach", resource->row.name));
+		resource_attach(resource);
 	return DRBD_EXIT_DONE;
 }
 
