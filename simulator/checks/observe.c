@@ -1,3 +1,4 @@
+#include "proto/text.h"
 #include "simulator/checks/observe.h"
 
 #include <assert.h>
@@ -413,6 +414,26 @@ static bool knows(struct world *w, uint32_t i, node_id id)
 	       member.state != GONE_REMOVED;
 }
 
+/* Nobody looks for a removed node, so it must find a member at one of the addresses that it knows: docs/promises.md. */
+static bool removed_out_of_reach(struct world *w, const struct converge_view *views, uint32_t i)
+{
+	const struct machine *m = &w->machines[i];
+	struct now now = machine_now(w, m);
+	struct member_view known;
+	for (uint32_t k = 0; k < w->count; k++) {
+		if (k == i || !views[k].runs)
+			continue;
+		if (knows(w, k, m->id))
+			return false;
+		for (uint32_t peer = 0; peer < w->count; peer++) {
+			if (peer != i && gossip_member(m->core, &now, w->machines[peer].id, &known) &&
+			    address_equal(&known.address, &w->machines[k].address))
+				return false;
+		}
+	}
+	return true;
+}
+
 /*
  * It was away while all whom it knew were replaced, or named dead with it: those who went on are strangers to it,
  * and nobody whom it would believe is left to tell it. It has no quorum and says so; `node reset` and a join
@@ -426,7 +447,7 @@ static bool left_behind(struct world *w, const struct converge_view *views, uint
 	for (uint32_t k = 0; k < w->count; k++) {
 		if (k == i || !views[k].runs)
 			continue;
-		if (knows(w, i, views[k].self))
+		if (knows(w, i, views[k].self) && !removed_out_of_reach(w, views, i))
 			return false;
 		somebody_acts |= views[k].self_master;
 	}
