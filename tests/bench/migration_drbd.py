@@ -81,7 +81,8 @@ def measure(site: Site) -> tuple[list[float], list[float]]:
 def migration_drbd() -> None:
     site = Site(BUILD, count=2, disk_mib=64, whole="ab")
     try:
-        with tempfile.TemporaryDirectory() as os.environ[packages.SHARED]:
+        with tempfile.TemporaryDirectory() as folder:
+            os.environ.setdefault(packages.SHARED, folder)
             ours, plain = measure(site)
     finally:
         site.close()
