@@ -62,9 +62,11 @@ static int start_job(struct stage *stage, const struct trials *trials, uint32_t 
                      struct job *out)
 {
 	int ends[2];
-	if (pipe(ends) != 0)
-		return error_set(stage->error, -1, "cannot make a pipe: %s; try fewer --jobs",
-		                 strerror(errno));
+	if (pipe(ends) != 0) {
+		error_set(stage->error, -1, "cannot make a pipe: %s; try fewer --jobs",
+		          strerror(errno));
+		return -1;
+	}
 	out->pid = fork();
 	if (out->pid == 0) {
 		close(ends[0]);
@@ -73,8 +75,8 @@ static int start_job(struct stage *stage, const struct trials *trials, uint32_t 
 	close(ends[1]);
 	if (out->pid < 0) {
 		close(ends[0]);
-		return error_set(stage->error, -1, "cannot fork: %s; try fewer --jobs",
-		                 strerror(errno));
+		error_set(stage->error, -1, "cannot fork: %s; try fewer --jobs", strerror(errno));
+		return -1;
 	}
 	out->output = fdopen(ends[0], "r");
 	assert(out->output != NULL);

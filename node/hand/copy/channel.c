@@ -175,15 +175,18 @@ int channel_take(struct channel *out, struct error *error)
 	int fd = channel_await_grant(CHANNEL_DAEMON_FD, &grant);
 	*out = (struct channel){.fd = fd, .local = grant.local != 0, .keys = grant.keys};
 	bytes_wipe(&grant.keys, sizeof grant.keys);
-	if (fd < 0)
-		return error_set(error, -ENOTCONN, "%s", grant.why.text);
+	if (fd < 0) {
+		error_set(error, -ENOTCONN, "%s", grant.why.text);
+		return -ENOTCONN;
+	}
 	out->sealed_out = malloc(SEALED_MAX);
 	out->sealed_in = malloc(SEALED_MAX);
 	out->plain_in = malloc(SEALED_MAX);
 	if (out->sealed_out == NULL || out->sealed_in == NULL || out->plain_in == NULL ||
 	    seal_start() < 0) {
 		channel_close(out);
-		return error_set(error, -ENOMEM, "out of memory");
+		error_set(error, -ENOMEM, "out of memory");
+		return -ENOMEM;
 	}
 	configure(out);
 	return 0;
