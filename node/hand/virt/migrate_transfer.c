@@ -144,20 +144,6 @@ static bool add_text(struct sender *t, const char *name, const char *value)
 	                               name, value) == 0;
 }
 
-/*
- * From QEMU 9.1 on, a mirror allocates the zeros that it sends, unless libvirt (10.9) is asked to
- * detect them. That is safe only for a target that reads as zeros, as a new file does.
- */
-static bool keep_thin(struct sender *t, const struct disk_change *disk)
-{
-	unsigned long version = 0;
-	if (!disk->drops_zeros || disk->block)
-		return true;
-	return virConnectGetLibVersion(virDomainGetConnect(t->domain), &version) == 0 &&
-	       (version < DETECTS_ZEROES_SINCE ||
-	        add_text(t, "migrate_disks_detect_zeroes", disk->label));
-}
-
 static bool add_disks(struct sender *t)
 {
 	static char changed[4 * VM_DEFINITION_MAX]; /* a running guest's XML is the longer one */
@@ -169,8 +155,7 @@ static bool add_disks(struct sender *t)
 	             add_text(t, VIR_MIGRATE_PARAM_DISKS_URI, t->uris[NBD]);
 	free(xml);
 	for (uint32_t i = 0; added && i < t->disks.count; i++)
-		added = add_text(t, VIR_MIGRATE_PARAM_MIGRATE_DISKS, t->disks.list[i].label) &&
-		        keep_thin(t, &t->disks.list[i]);
+		added = add_text(t, VIR_MIGRATE_PARAM_MIGRATE_DISKS, t->disks.list[i].label);
 	/* Not SYNCHRONOUS_WRITES: in that mode QEMU 7.2 often aborts with a corrupt heap when the
 	 * target goes away, which would kill the guest. */
 	t->flags |= VIR_MIGRATE_NON_SHARED_DISK;
@@ -316,12 +301,37 @@ static void run_threads(struct sender *t)
 		hand_over(t);
 }
 
+static bool can_detect_zeroes(virConnectPtr libvirt)
+{
+	unsigned long version = 0;
+	return virConnectGetLibVersion(libvirt, &version) == 0 && version >= DETECTS_ZEROES_SINCE;
+}
+
+/*
+ * From QEMU 9.1 on, a mirror allocates the zeros that it sends, unless libvirt is asked to detect
+ * them. That is safe only for a target that reads as zeros, as a new file does. An older libvirt on
+ * either host rejects the request.
+ */
+static bool keep_files_thin(struct sender *t, virConnectPtr target)
+{
+	if (t->disks.count == 0 || !can_detect_zeroes(virDomainGetConnect(t->domain)) ||
+	    !can_detect_zeroes(target))
+		return true;
+	for (uint32_t i = 0; i < t->disks.count; i++) {
+		const struct disk_change *disk = &t->disks.list[i];
+		if (disk->drops_zeros && !disk->block &&
+		    !add_text(t, "migrate_disks_detect_zeroes", disk->label))
+			return false;
+	}
+	return true;
+}
+
 static void run(struct sender *t)
 {
 	virConnectPtr target = virConnectOpen(t->uris[LIBVIRT]);
 	t->copy =
 	    target == NULL ? NULL : virDomainLookupByName(target, virDomainGetName(t->domain));
-	if (t->copy == NULL) {
+	if (t->copy == NULL || !keep_files_thin(t, target)) {
 		t->code = virt_failed();
 	} else {
 		t->returned_fd = eventfd(0, EFD_CLOEXEC);
@@ -329,8 +339,9 @@ static void run(struct sender *t)
 		run_threads(t);
 		close(t->qemu_fd);
 		close(t->returned_fd);
-		virDomainFree(t->copy);
 	}
+	if (t->copy != NULL)
+		virDomainFree(t->copy);
 	if (target != NULL)
 		virConnectClose(target);
 }
