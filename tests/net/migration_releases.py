@@ -115,7 +115,7 @@ def fails_over(clusters: list[Any]) -> None:
         s.c[dead].start()
 
 
-@case("migration: a thin local disk moves between two Debian releases, and stays thin from the older", lasts=40, long=True)
+@case("migration: a thin disk moves between two Debian releases, and stays thin from the older", lasts=40, long=True)
 def stays_thin(clusters: list[Any]) -> None:
     s = two_releases(clusters)
     s.path = f"{FOLDER}/web.raw"
