@@ -47,6 +47,8 @@ def merge_with_a_guest(lab):
     lab.cut("r0")
     other = lab.write("a", "/dev/r0/other")
     lab.rejoin("r0")
+    wait_for(lambda: "has a split brain" in str(lab.essaim("vm start idle --dry-run", check=False)),
+             "the kernel has reported the split brain", step=1)
     lab.site.follow("a", "vm start idle", "has a split brain")
     side = next(side for side in lab.essaim("drbd recover r0")["sides"] if side["node"] == "b")
     expect(side["running"] == ["old"] and ["old"] in [volume["machines"] for volume in side["volumes"]], f"{side}")
