@@ -291,26 +291,52 @@ def forgotten_request(new_site: Callable[..., Any]) -> None:
     both_disks_fail_and_the_primarys_returns_first(per_disk(Pair(new_site)))
 
 
-@case("drbd heals: a disk that returns in the middle of an extension is resynchronized in full", lasts=90)
+def tear_a_write(pair: Pair) -> None:
+    """Changes a's disk beneath DRBD, as a write does that was under way. Only the activity log covers it."""
+    pair.sh("a", f"echo torn | dd of=/dev/mapper/{backing(pair, 'a')} bs=4096 seek=100 conv=sync,fsync")
+
+
+def begin_extension(pair: Pair, size_mib: int) -> None:
+    """The steps of `volume extend` before DRBD takes the new size."""
+    for host in "ab":
+        pair.run(host, f"extend {size_mib << 20}")
+        pair.sh(host, f"sed -i 's/size [0-9]*s/size {size_mib * 2048}s/' /etc/drbd.d/{pair.name}.res && sync")
+
+
+def await_equal_copies(pair: Pair) -> None:
+    pair.healthy()
+    copies = {pair.sh(host, f"dd if=$(ls /dev/vg0/{pair.name}*) iflag=direct bs=1M count=1 2>/dev/null | od -c")
+              for host in "ab"}
+    expect(len(copies) == 1 and "" not in copies, f"the resync has covered the torn write: {copies}")
+
+
+@case("drbd heals: a torn write is resynchronized if the disk returns in the middle of an extension", lasts=90)
 def attached_while_growing(new_site: Callable[..., Any]) -> None:
     pair = per_disk(Pair(new_site))
     start_guest(pair, "a")
-    pair.site["a"].link(1, False)
-    pair.write("a", "ahead")
-    stop_guest(pair, "a")
+    pair.write("a", "before")
     stop_daemon(pair, "a")
-    # The backing volumes have room, and an extension configures the new size before it resizes.
-    pair.sh("a", f"set -e; drbdadm down {pair.name}; sed -i 's/size 2048s/size 4096s/' /etc/drbd.d/{pair.name}.res")
-    pair.site["a"].link(1, True)
-    # As after a boot at which the disk did not work.
-    pair.sh("a", f"set -e; for word in new-resource new-minor connect; do drbdadm $word {pair.name}; done")
-    pair.await_state("a", connection="Connected")
+    break_disk(pair, "a")
+    pair.write("a", "failed")
+    pair.await_state("a", disk="Diskless")
+    repair_disk(pair, "a")
+    tear_a_write(pair)
+    begin_extension(pair, 8)
     pair.site.start_daemon("a")
-    pair.healthy()
-    expect(pair.sh("a", "cat /sys/block/drbd1000/size") == "4096", "the attachment has changed the size")
-    expect("(will sync 2048 KB" in pair.sh("a", "dmesg | grep 'Began resync' | tail -n 1"), "every block was sent")
-    start_guest(pair, "b")
-    pair.holds("b", "ahead")
+    await_equal_copies(pair)
+    pair.holds("a", "failed")
+
+
+@case("drbd heals: a torn write is resynchronized if the power fails in the middle of an extension", lasts=90)
+def booted_while_growing(new_site: Callable[..., Any]) -> None:
+    pair = per_disk(Pair(new_site))
+    start_guest(pair, "a")
+    pair.write("a", "before")
+    tear_a_write(pair)
+    begin_extension(pair, 8)
+    pair.site["a"].power_off()
+    pair.power_on("a")
+    await_equal_copies(pair)
 
 
 # ---- new node IDs ----

@@ -161,15 +161,20 @@ void backing_remove(const struct resource *resource, enum backing_choice which)
 	free(text);
 }
 
-static uint64_t missing_bytes(const struct resource *resource, uint64_t size)
+static uint64_t present_bytes(const struct resource *resource)
 {
 	int fd = open(resource->own->backing, O_RDONLY | O_CLOEXEC);
 	off_t present = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
 	if (present < 0)
 		refuse("cannot open %s: %s", resource->own->backing, strerror(errno));
 	close(fd);
-	uint64_t needed = drbd_backing_size(size);
-	return needed > (uint64_t)present ? needed - (uint64_t)present : 0;
+	return (uint64_t)present;
+}
+
+static uint64_t missing_bytes(const struct resource *resource, uint64_t size)
+{
+	uint64_t needed = drbd_backing_size(size), present = present_bytes(resource);
+	return needed > present ? needed - present : 0;
 }
 
 void backing_require_room(const struct resource *resource, uint64_t size)
@@ -189,9 +194,26 @@ void backing_extend(const struct resource *resource, uint64_t size)
 	run(WORDS("lvm", "lvextend", "-L", words.size, resource->own->backing));
 }
 
+static bool size_is_noted(const struct resource *resource)
+{
+	char path[64], size[24] = "";
+	say(path, sizeof path, "/var/lib/drbd/drbd-minor-%s.lkbd", resource->minor);
+	FILE *in = fopen(path, "re");
+	if (in == NULL)
+		return false;
+	bool has_size = fscanf(in, "%23s", size) == 1;
+	fclose(in);
+	return has_size && strtoull(size, NULL, 10) == present_bytes(resource);
+}
+
 void backing_note_size(const struct resource *resource)
 {
-	run(WORDS("drbdsetup", "check-resize", resource->minor));
+	/* If the disk is detached, drbdsetup deletes the note and reports success. */
+	if (!size_is_noted(resource))
+		run(WORDS("drbdsetup", "check-resize", resource->minor));
+	if (!size_is_noted(resource))
+		fail("DRBD has not recorded the size of %s: essaim drbd show %s",
+		     resource->own->backing, resource->row.name);
 	int fd = open("/var/lib/drbd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0 || syncfs(fd) != 0)
 		fail("cannot write /var/lib/drbd: %s", strerror(errno));
