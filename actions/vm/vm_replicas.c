@@ -276,19 +276,22 @@ void vm_object_to_single_copy(const struct engine_view *view, const struct vm_ro
 	char command[COMMAND_SIZE], title[DRBD_TITLE_SIZE];
 	for (uint32_t i = 0; i < replicas->count; i++) {
 		const struct drbd_row *disk = &replicas->disks[i];
-		bool single = disk->disconnected;
+		bool single = disk->disconnected, differs = false;
 		for (int side = 0; side < 2; side++) {
 			struct drbd_local there = drbd_local_of(drbd_reported(
 			    view, view_known_as(view, disk->copies[side].node), disk->name));
 			single |= disk->copies[side].outdated != 0 ||
 			          (there.up &&
 			           !(there.disk == DRBD_DISK_UP_TO_DATE && there.peer_up_to_date));
+			differs |= there.up && !there.in_sync;
 		}
 		drbd_title(disk, title);
 		say(command, sizeof command, "essaim drbd %s %s",
 		    disk->disconnected ? "connect" : "show", title);
 		if (single)
 			step_why_more(why, command, "its disk %s is not being replicated", title);
+		else if (differs)
+			step_why_more(why, command, "the copies of its disk %s differ", title);
 	}
 }
 

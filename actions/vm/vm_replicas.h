@@ -44,7 +44,8 @@ bool replica_is_split(const struct engine_view *view, const struct drbd_row *res
  */
 void vm_object_to_replicas(const struct engine_view *view, const struct vm_row *row, node_id node,
                            bool live, struct step_why *why);
-/* The disks that have only one usable copy, also if that is the other host's. */
+/* The disks that have only one usable copy, also if that is the other host's, or whose copies
+ * differ. */
 void vm_object_to_single_copy(const struct engine_view *view, const struct vm_row *row,
                               struct step_why *why);
 /* What its resources have against `ha = restart`. */

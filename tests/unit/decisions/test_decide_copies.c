@@ -291,6 +291,19 @@ static void a_disk_is_replicated_only_while_both_copies_are_current(void **state
 	}
 }
 
+static void copies_that_differ_protect_nothing(void **state)
+{
+	FOR_VARIANTS("equal different")
+	{
+		struct drbd_resource side = side_of("Primary", "UpToDate", "UpToDate");
+		begin(DRBD_PER_DISK);
+		side.peers[0].volumes[0].out_of_sync = is("different") ? 4096 : 0;
+		report_resource(A, side);
+		vm_object_to_single_copy(view, web, &why);
+		assert_only_in("different", says("differ"));
+	}
+}
+
 /* ---- which resources a machine has ---- */
 
 static struct drbd_row another(const char *name, const char *volume)
@@ -380,6 +393,7 @@ int main(void)
 	    cmocka_unit_test(each_half_of_a_classic_stack_keeps_its_own_machines),
 	    cmocka_unit_test(a_machine_leaves_a_classic_stack_only_with_a_fence),
 	    cmocka_unit_test(a_disk_is_replicated_only_while_both_copies_are_current),
+	    cmocka_unit_test(copies_that_differ_protect_nothing),
 	    cmocka_unit_test(a_machine_has_the_resources_that_its_host_reports),
 	    cmocka_unit_test(a_machine_has_a_limited_number_of_replicated_disks),
 	    cmocka_unit_test(local_uefi_state_needs_a_replicated_volume),
