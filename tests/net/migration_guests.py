@@ -127,6 +127,21 @@ def allocation(clusters: list[Any]) -> None:
         essaim(s.h, 3, "stop", "web")
 
 
+@case("migration: a long transfer keeps the connection that resumes the guest at once", lasts=20)
+def long_transfer(clusters: list[Any]) -> None:
+    s = Site(clusters)
+    s.h[2].stop_libvirt()
+    with open(Path(s.h[2].folder, "etc/libvirtd.conf"), "a") as settings:
+        settings.write("keepalive_interval = 1\nkeepalive_count = 5\n")
+    s.h[2].start_libvirt()
+    s.create(FOLDER, ballast_mib=9)
+    wait_for(lambda: s.c.essaim(3, *to("web", 2), "--dry-run", check=False).returncode == 0, "n2 is ready", 60, 1)
+    s.migrate(2, "--limit-rate", "1M")
+    s.runs_on(2)
+    logs = "".join(path.read_text() for path in Path(s.h[2].folder, "log").iterdir() if path.is_file())
+    expect("libvirt version" in logs and "keepalive timeout" not in logs, f"libvirtd closes no connection: {logs}")
+
+
 @case("migration: a copy leaves the last space, and a guest on a full storage is reported and can move", lasts=45,
       long=True)
 def full_storages(clusters: list[Any]) -> None:

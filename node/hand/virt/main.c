@@ -172,7 +172,9 @@ int main(int argc, char **argv)
 	if (mirrored >= 0)
 		return mirrored;
 	virSetErrorFunc(NULL, keep_silent);
-	if (virEventRegisterDefaultImpl() < 0 || virInitialize() < 0)
+	/* A transfer runs no event loop. With one registered, libvirtd would close its connections for unanswered keepalives. */
+	bool transfers = argc > 1 && strcmp(argv[1], "migrate") == 0;
+	if ((!transfers && virEventRegisterDefaultImpl() < 0) || virInitialize() < 0)
 		return virt_failed();
 	virConnectPtr libvirt = open_libvirt(argc > 2); /* not of `watch`, `halt`, `off` */
 	int code = libvirt == NULL ? about_all(NULL, argc, argv) : perform(libvirt, argc, argv);
