@@ -23,6 +23,9 @@
 
 enum copy_exit { COPY_DONE = 0, COPY_FAILED = 1, COPY_INTERRUPTED = 3 };
 #define COPY_ADVANCED "advanced\n" /* in the output of a `pull` that has written something */
+/* For a live copy, `create` prints one letter for each disk. This one: its pool zeroes new chunks.
+ */
+#define COPY_ZEROED 'z'
 
 /* Stored: never renumber. */
 enum disk_kind {

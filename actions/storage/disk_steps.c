@@ -1,6 +1,6 @@
 /*
- * disk_steps.c: the memo holds `disks`, the output of `inspect`, and `disks_away`, the wall time in
- * seconds since which a copy has made no progress.
+ * disk_steps.c: the memo holds `disks`, the output of `inspect`; `disks_zeroed`, the output of
+ * `create`; and `disks_away`, the wall time in seconds since which a copy has made no progress.
  */
 #include "actions/storage/disk_steps.h"
 
@@ -173,6 +173,24 @@ BUILD(disks_release)
 JUDGE(disks_done)
 {
 	return result->code == COPY_DONE ? STEP_OK : volume_failed(result, why, STEP_FAILED);
+}
+
+JUDGE(disks_created)
+{
+	const char *said = result->out.size > 0 ? (const char *)result->out.data : "";
+	if (result->code == COPY_DONE && said[0] != '\0' && strlen(said) <= DISKS_MAX &&
+	    !memo_set(context->memo, "disks_zeroed", said))
+		return verdict_why(why, STEP_FAILED, "the new disks could not be recorded");
+	return disks_done(context, result, why);
+}
+
+bool disks_is_empty(const struct step_context *context, const struct disk_list *disks,
+                    uint32_t index)
+{
+	char zeroed[DISKS_MAX + 1] = "";
+	memo_get(context->memo, "disks_zeroed", zeroed, sizeof zeroed);
+	const struct disk_copy *disk = &disks->disks[index];
+	return disk_is_thin(disk) && (disk->to.kind == DISK_FILE || zeroed[index] == COPY_ZEROED);
 }
 
 JUDGE(disks_removed)

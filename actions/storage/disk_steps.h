@@ -18,6 +18,9 @@
 
 /* The operation's list, with its tag and what INSPECT found. False: the blob is not here yet. */
 bool disks_of(const struct step_context *context, struct disk_list *out);
+/* After DISKS_CREATE: is that target of a live copy thin, and does it read as zeros? */
+bool disks_is_empty(const struct step_context *context, const struct disk_list *disks,
+                    uint32_t index);
 /* Builds `essaim-copy WORD`. */
 bool disks_call(const struct disk_list *disks, const char *word, struct command_line *out);
 /* STEP_WAIT while a declared folder of the sources or targets is not mounted on this node. */
@@ -41,6 +44,7 @@ BUILD(disks_keep);
 BUILD(disks_restore);
 BUILD(disks_release);
 JUDGE(disks_inspected);
+JUDGE(disks_created);
 JUDGE(disks_done);
 JUDGE(disks_pulled);
 /* Notes DISKS_SHORTAGE in the memo if a live copy had run short of space. */
@@ -62,7 +66,7 @@ JUDGE(disks_removed);
 	           .timeout = LVM_TIMEOUT)
 #define DISKS_CREATE(target)                                                                       \
 	DISKS_STEP("create the new disks", target, .check = disks_storages_ready,                  \
-	           .act = {disks_create, disks_done}, .cancellable = true,                         \
+	           .act = {disks_create, disks_created}, .cancellable = true,                      \
 	           .undo = {disks_remove, disks_removed}, .timeout = LVM_TIMEOUT)
 #define DISKS_COPY(target)                                                                         \
 	DISKS_STEP("copy and verify", target, .check = disks_offline,                              \

@@ -82,19 +82,8 @@ static void put_attribute(struct rewriter *r, const char *name, const char *valu
 	put(r, "'");
 }
 
-/* QEMU punches holes only in a disk that may discard. An explicit discard='ignore' is respected. */
-static void put_zero_detection(struct rewriter *r, const char **attributes)
-{
-	bool ignores = false;
-	for (; attributes[0] != NULL; attributes += 2)
-		ignores = ignores || (is(attributes[0], "discard") && is(attributes[1], "ignore"));
-	put_attribute(r, "discard", ignores ? "ignore" : "unmap");
-	put_attribute(r, "detect_zeroes", ignores ? "on" : "unmap");
-}
-
 /* Returns the names of the old attributes that they replace. */
-static const char *put_new_attributes(struct rewriter *r, const char *element,
-                                      const char **attributes)
+static const char *put_new_attributes(struct rewriter *r, const char *element)
 {
 	const struct disk_change *change = r->change;
 	if (is(element, "disk")) {
@@ -106,10 +95,6 @@ static const char *put_new_attributes(struct rewriter *r, const char *element,
 		return ",file,dev,pool,volume,mode,";
 	}
 	put_attribute(r, "type", change->qcow2 ? "qcow2" : "raw");
-	if (change->drops_zeros) {
-		put_zero_detection(r, attributes);
-		return ",type,discard,detect_zeroes,";
-	}
 	if (strncmp(change->path, REPLICATED_PREFIX, strlen(REPLICATED_PREFIX)) != 0)
 		return ",type,";
 	/* With direct I/O a guest can change a page between DRBD's two reads of it. */
@@ -157,7 +142,7 @@ static void on_start(void *context, const char *element, const char **attributes
 	}
 	put(r, "<");
 	put(r, element);
-	const char *replaced = put_new_attributes(r, element, attributes);
+	const char *replaced = put_new_attributes(r, element);
 	for (; attributes[0] != NULL; attributes += 2) {
 		if (!is_listed(replaced, attributes[0]))
 			put_attribute(r, attributes[0], attributes[1]);

@@ -10,7 +10,6 @@ struct disk_change {
 	char label[VM_TARGET_MAX + 1]; /* "vda" */
 	const char *path;              /* NULL: the disk is removed */
 	bool block, qcow2;
-	bool drops_zeros; /* QEMU allocates no space for blocks of zeros that are written */
 };
 
 struct disk_changes {

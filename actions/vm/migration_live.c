@@ -118,7 +118,7 @@ BUILD(live_transfer)
 		command_word(out, "%s", disk->label);
 		command_word(out, disk->block ? "block" : "file");
 		command_word(out, disk->qcow2 ? "qcow2" : "raw");
-		command_word(out, disk_is_thin(&list->disks[i]) ? "thin" : "full");
+		command_word(out, disks_is_empty(context, list, i) ? "thin" : "full");
 		command_word(out, "%s", disk->path);
 	}
 	return true;

@@ -56,7 +56,7 @@ drbd_sources = files(
 )
 essaim_drbd = executable('essaim-drbd', drbd_sources, 'lvm/tools.c', '../control/control_frame.c',
   c_args: strict, dependencies: [actions, proto, jansson], install: true, install_dir: libexec)
-channel_sources = files('copy/channel.c', 'copy/forward.c', '../net/channel_message.c')
+channel_sources = files('copy/channel.c', 'copy/forward.c', 'copy/nbd_filter.c', '../net/channel_message.c')
 copy_sources = files(
   'copy/channel.c',
   'copy/forward.c',
@@ -64,6 +64,7 @@ copy_sources = files(
   'copy/image.c',
   'copy/logical.c',
   'copy/main.c',
+  'copy/nbd_filter.c',
   'copy/pull.c',
   'copy/send.c',
   'copy/sources.c',

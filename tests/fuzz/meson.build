@@ -21,6 +21,7 @@ fuzz_targets = {
   'host_certificate': {'deps': [proto, declare_dependency(sources: files('../../node/cli/add/host_certificate.c'))]},
   'disk_image': {'deps': [actions]},
   'disk_list': {'deps': [node]},
+  'nbd_filter': {'deps': [proto, declare_dependency(sources: files('../../node/hand/copy/nbd_filter.c'))]},
   'api': {'deps': [node]},
   'tags': {'deps': [proto]},
   'kv_txn': {'deps': [proto]},

@@ -39,11 +39,11 @@ def runs_on(site, name, path, boots=1):
 
 def is_ready(site):
     storages = [seen["state"] for storage in essaim(site, "storage list")["declared"] for seen in storage["seen"]]
-    return storages == ["fine"] * 3 and [node["libvirt"] for node in essaim(site, "vm list")["nodes"]] == ["seen"] * 2
+    return set(storages) == {"fine"} and [node["libvirt"] for node in essaim(site, "vm list")["nodes"]] == ["seen"] * 2
 
 
-@case("a guest migrates between a file and a logical volume with AppArmor enforcing", lasts=900)
-def confined(new_site):
+def guest_on_a_file(new_site, *storages):
+    """`storages`: the options of `storage add` for b's volume group, each after the command that prepares it."""
     site = new_site(count=2, whole="ab", shared_disk=True)
     a, b = site["a"], site["b"]
     for host in (a, b):
@@ -51,8 +51,10 @@ def confined(new_site):
     site.boot().at_once(prepare_host)
     site.form()
     wait_for(lambda: site.status("a").get("level", 0) >= 5, "the level is 5")
-    b.sh("yes old | head -c 16M >/dev/vdb; pvcreate -q /dev/vdb && vgcreate -q data /dev/vdb", limit=120)
-    essaim(site, "storage add data --type lvm --vg data --nodes b")
+    b.sh("yes old | head -c 96M >/dev/vdb; pvcreate -q /dev/vdb && vgcreate -q data /dev/vdb", limit=120)
+    for command, options in storages:
+        b.sh(command, limit=120)
+        essaim(site, f"storage add {options} --vg data --nodes b")
     essaim(site, "storage add vms --type dir --path /srv/vms")
     a.put(FILE, counter.image()[:512])
     a.put("/root/web.xml", counter.DOMAIN.format(name="web", path=FILE, more=""))
@@ -61,9 +63,32 @@ def confined(new_site):
     essaim(site, "vm define /root/web.xml --node a")
     essaim(site, "vm start web")
     runs_on(site, "a", FILE)
-    for name, path, options, boots in (("b", VOLUME, "vms=data", 1), ("a", FILE, "data=vms", 1),
-                                       ("b", VOLUME, "vms=data --offline", 2)):
+
+    def migrate(name, path, options, boots=1):
         wait_for(lambda: is_ready(site), "the reports are current", 300, 3)
         site.essaim("a", f"vm migrate web --to {name} --storage {options} --timeout 120s", limit=900)
         runs_on(site, name, path, boots)
         expect(site[name].sh(f"tail -c +1025 {path} | md5sum") == checksum, f"{name} has the same data")
+    return site, migrate
+
+
+@case("a guest migrates between a file and a logical volume with AppArmor enforcing", lasts=900)
+def confined(new_site):
+    _, migrate = guest_on_a_file(new_site, ("true", "data --type lvm"))
+    migrate("b", VOLUME, "vms=data")
+    migrate("a", FILE, "data=vms")
+    migrate("b", VOLUME, "vms=data --offline", boots=2)
+
+
+@case("a live copy stays thin in a thin pool, and exposes no old data in one without zeroing", lasts=900)
+def thin_pools(new_site):
+    site, migrate = guest_on_a_file(new_site, *(
+        (f"lvcreate -q -y -L 24M -c 512K -Z{zeroes} -T data/{pool}", f"{pool} --type lvm-thin --pool {pool}")
+        for pool, zeroes in (("zeroed", "y"), ("dirty", "n"))))
+    migrate("b", VOLUME, "vms=zeroed")
+    used = float(site["b"].sh("lvs --noheadings -o data_percent data/web 2>/dev/null", limit=120))
+    expect(used < 40, f"1 MiB of data and the boot sector take {used} % of 8 MiB")
+    migrate("a", FILE, "zeroed=vms")
+    used = int(site["a"].sh(f"du -k {FILE} | cut -f1"))
+    expect(used < 3300, f"back in a file, they take {used} KiB")
+    migrate("b", VOLUME, "vms=dirty")

@@ -4,7 +4,6 @@ ESSAIM_OTHER_ROOT names a root of that release with essaim's build dependencies,
 qemu-system-x86 and ovmf. n2 runs libvirtd and QEMU from there.
 """
 import os
-import re
 from pathlib import Path
 from typing import Any
 
@@ -115,7 +114,7 @@ def fails_over(clusters: list[Any]) -> None:
         s.c[dead].start()
 
 
-@case("migration: a thin disk moves between two Debian releases, and stays thin from the older", lasts=40, long=True)
+@case("migration: a thin disk stays thin between two Debian releases", lasts=40, long=True)
 def stays_thin(clusters: list[Any]) -> None:
     s = two_releases(clusters)
     s.path = f"{FOLDER}/web.raw"
@@ -123,10 +122,7 @@ def stays_thin(clusters: list[Any]) -> None:
     os.truncate(s.file(1, s.path), 256 << 20)
     essaim(s.h, 3, "define", xml_file(s.h, counter.DOMAIN.format(name="web", path=s.path, more="")), "--node", "n1")
     essaim(s.h, 3, "start", "web")
-    major = {node: int(re.findall(r"daemon: (\d+)", s.h[node].virsh("version", "--daemon").stdout)[0])
-             for node in (1, 2)}
     for node in (2, 1):
         s.migrate(node)
         s.runs_on(node)
-        if major[node] > major[3 - node]:  # docs/migration.md states the limit of the other direction.
-            expect(s.file(node, s.path).stat().st_blocks * 512 < 8 << 20, f"it is thin on n{node}")
+        expect(s.file(node, s.path).stat().st_blocks * 512 < 8 << 20, f"it is thin on n{node}")

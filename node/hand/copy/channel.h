@@ -12,6 +12,7 @@
 
 #include <sys/types.h>
 
+#include "node/hand/copy/nbd_filter.h"
 #include "proto/handshake.h"
 
 #define CHANNEL_DATA_MAX ((size_t)256 * 1024)
@@ -48,8 +49,9 @@ instant channel_clock(void); /* monotonic */
 #define CHANNEL_LISTENERS_MAX 4
 
 struct channel_listener {
-	int fd;           /* a listening socket */
-	const char *name; /* of the far end: `essaim-copy forward PATH` */
+	int fd;                   /* a listening socket */
+	const char *name;         /* of the far end: `essaim-copy forward PATH` */
+	struct nbd_filter filter; /* is used if it has exports, which must be in shared memory */
 };
 
 /*

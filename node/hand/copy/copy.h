@@ -56,6 +56,7 @@ uint64_t write_stamp(int fd);
 struct logical_volume {
 	bool exists, tagged, open;
 	bool has_snapshots; /* classic ones, which are removed with it */
+	bool zeroes;        /* a thin pool that fills new chunks with zeros */
 	uint64_t size_bytes, data_bytes;
 };
 

@@ -22,6 +22,7 @@
 struct link {
 	struct channel channel;
 	int socket;
+	struct nbd_filter filter;
 	void (*before_write)(size_t size);
 };
 
@@ -32,19 +33,38 @@ static void break_link(struct link *link)
 	shutdown(link->channel.fd, SHUT_RDWR);
 }
 
-static void *carry_out(void *argument)
+/* Empty: the socket has ended. */
+static struct bytes read_socket(struct link *link)
 {
 	static uint8_t buffer[CHANNEL_DATA_MAX]; /* each link has its own process */
+	if (link->filter.export_count > 0)
+		return nbd_filter_read(&link->filter, link->socket);
+	ssize_t got = read(link->socket, buffer, sizeof buffer);
+	return (struct bytes){buffer, got > 0 ? (size_t)got : 0};
+}
+
+static bool send_in_pieces(struct link *link, struct bytes data)
+{
+	for (; data.size > CHANNEL_DATA_MAX; data.size -= CHANNEL_DATA_MAX) {
+		if (channel_send(&link->channel, (struct bytes){data.data, CHANNEL_DATA_MAX}) < 0)
+			return false;
+		data.data += CHANNEL_DATA_MAX;
+	}
+	return channel_send(&link->channel, data) == 0;
+}
+
+static void *carry_out(void *argument)
+{
 	struct link *link = argument;
-	ssize_t got;
+	struct bytes data;
 	do {
-		got = read(link->socket, buffer, sizeof buffer);
-		if (channel_send(&link->channel,
-		                 (struct bytes){buffer, got > 0 ? (size_t)got : 0}) < 0) {
+		data = read_socket(link);
+		if (!send_in_pieces(link, data)) {
 			break_link(link);
 			break;
 		}
-	} while (got > 0);
+	} while (data.size > 0);
+	nbd_filter_free(&link->filter);
 	return NULL;
 }
 
@@ -91,7 +111,8 @@ static pid_t fork_dependent(void)
 
 static void accept_one(node_id peer, const struct channel_listener *listener)
 {
-	struct link link = {.socket = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC)};
+	struct link link = {.socket = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC),
+	                    .filter = listener->filter};
 	struct error error;
 	instant until = channel_clock() + PATIENCE;
 	int status;

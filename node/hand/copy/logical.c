@@ -76,6 +76,7 @@ static struct logical_volume look(const char *group, const char *name, const cha
 		found.exists = true;
 		found.tagged = has_tag(field(row, "lv_tags"), tag);
 		found.open = strlen(attributes) > 5 && attributes[5] == 'o';
+		found.zeroes = strlen(attributes) > 7 && attributes[7] == 'z';
 		found.size_bytes = found.data_bytes = strtoull(field(row, "lv_size"), NULL, 10);
 		if (thin && percent[0] != '\0')
 			found.data_bytes =

@@ -55,18 +55,31 @@ static _Noreturn void fail_taken(const struct target *t)
 	     t->end->path);
 }
 
+static bool is_in_pool(const struct disk_end *end)
+{
+	return end->kind == DISK_LVM && end->pool[0] != '\0';
+}
+
+/* Without zeroing, a write exposes old data in the rest of its chunk, so a live copy writes all. */
+static uint64_t bytes_needed(const struct disk_list *list, const struct disk_copy *disk)
+{
+	bool whole = disk_is_reserved(disk) ||
+	             (list->live && is_in_pool(&disk->to) && !logical_pool(&disk->to).zeroes);
+	return whole ? disk->size_bytes : disk->data_bytes;
+}
+
 /* The earlier disks of the same folder or pool have not taken their space yet. */
 static void require_space(const struct disk_list *list, uint32_t index)
 {
 	char needed_text[SIZE_SAID], free_text[SIZE_SAID], headroom_text[SIZE_SAID];
 	struct target t = target_at(list, index);
 	struct space space = space_of(t.end);
-	uint64_t needed = disk_is_reserved(t.disk) ? t.disk->size_bytes : t.disk->data_bytes;
+	uint64_t needed = bytes_needed(list, t.disk);
 	for (uint32_t i = 0; i < index; i++) {
 		struct target other = target_at(list, i);
 		if (!disk_is_reserved(other.disk) && strcmp(other.folder, t.folder) == 0 &&
 		    strcmp(other.end->pool, t.end->pool) == 0)
-			needed += other.disk->data_bytes;
+			needed += bytes_needed(list, other.disk);
 	}
 	if (needed + space.headroom_bytes > space.free_bytes)
 		fail("'%s%s' on the target has %s free, and %s are needed, besides %s that must "
@@ -141,8 +154,12 @@ void targets_create(const struct disk_list *list)
 		else if (list->disks[i].to.kind == DISK_LVM)
 			create_logical(list, i);
 	}
-	if (list->live)
-		targets_publish(list);
+	if (!list->live)
+		return;
+	targets_publish(list);
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++)
+		putchar(is_in_pool(&disk->to) && logical_pool(&disk->to).zeroes ? COPY_ZEROED
+		                                                                : '-');
 }
 
 /* ---- afterwards ---- */

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -27,9 +28,9 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/migrate.h"
 #include "node/hand/virt/qemu_process.h"
+#include "node/hand/virt/xpath.h"
 #include "proto/text.h"
 
-#define DETECTS_ZEROES_SINCE 10009000 /* libvirt 10.9.0 */
 #define PROGRESS_EVERY (250 * MILLISECOND)
 #define URI_SIZE (3 * MIGRATION_SOCKET_SIZE + 32)
 #define FLAGS                                                                                      \
@@ -45,6 +46,7 @@ struct sender {
 	uint64_t rate_bytes, digest, devices;
 	bool resume;
 	struct disk_changes disks;
+	bool is_empty[VM_DISKS_MAX]; /* that disk is thin on the target, and reads as zeros */
 	char labels[DISK_LABELS_SIZE];
 	char uris[SOCKETS][URI_SIZE];
 	virTypedParameterPtr parameters;
@@ -71,8 +73,8 @@ static bool read_words(char **words, struct sender *t)
 		size_t used = strlen(t->labels);
 		*disk = (struct disk_change){.path = at[4],
 		                             .block = strcmp(at[1], "block") == 0,
-		                             .qcow2 = strcmp(at[2], "qcow2") == 0,
-		                             .drops_zeros = strcmp(at[3], "thin") == 0};
+		                             .qcow2 = strcmp(at[2], "qcow2") == 0};
+		t->is_empty[t->disks.count - 1] = strcmp(at[3], "thin") == 0;
 		say(disk->label, sizeof disk->label, "%s", at[0]);
 		say(t->labels + used, sizeof t->labels - used, "%s,", disk->label);
 	}
@@ -121,12 +123,40 @@ static int listen_on(struct sender *t, int which)
 	return fd;
 }
 
+/* libvirt names each export after the alias of its disk. */
+static bool find_empty_exports(struct sender *t, struct nbd_filter *out)
+{
+	out->exports = mmap(NULL, VM_DISKS_MAX * sizeof *out->exports, PROT_READ | PROT_WRITE,
+	                    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	char *xml = virDomainGetXMLDesc(t->domain, 0);
+	xmlDocPtr document = xpath_parse(xml);
+	bool found = out->exports != MAP_FAILED && document != NULL;
+	for (uint32_t i = 0; found && i < t->disks.count; i++) {
+		const char *label = t->disks.list[i].label;
+		virDomainBlockInfo sizes = {0};
+		if (!t->is_empty[i])
+			continue;
+		struct nbd_export *export = &out->exports[out->export_count++];
+		say(export->name, sizeof export->name, "drive-%s",
+		    xpath(document, "/domain/devices/disk[target/@dev='%s']/alias/@name", label)
+		        .text);
+		found = virDomainGetBlockInfo(t->domain, label, &sizes, 0) == 0;
+		export->size_bytes = sizes.capacity;
+	}
+	xmlFreeDoc(document);
+	free(xml);
+	return found;
+}
+
 static pid_t start_forwarder(struct sender *t)
 {
 	struct channel_listener listeners[SOCKETS];
 	migrate_remove_sockets(t->domain);
 	for (int i = 0; i < SOCKETS; i++)
-		listeners[i] = (struct channel_listener){listen_on(t, i), channel_names[i]};
+		listeners[i] =
+		    (struct channel_listener){.fd = listen_on(t, i), .name = channel_names[i]};
+	if (t->disks.count > 0 && !find_empty_exports(t, &listeners[NBD].filter))
+		t->code = virt_failed();
 	pid_t forwarder =
 	    t->code == VIRT_DONE ? channel_forward(t->target, listeners, SOCKETS) : -1;
 	for (int i = 0; i < SOCKETS; i++) {
@@ -301,37 +331,12 @@ static void run_threads(struct sender *t)
 		hand_over(t);
 }
 
-static bool can_detect_zeroes(virConnectPtr libvirt)
-{
-	unsigned long version = 0;
-	return virConnectGetLibVersion(libvirt, &version) == 0 && version >= DETECTS_ZEROES_SINCE;
-}
-
-/*
- * From QEMU 9.1 on, a mirror allocates the zeros that it sends, unless libvirt is asked to detect
- * them. That is safe only for a target that reads as zeros, as a new file does. An older libvirt on
- * either host rejects the request.
- */
-static bool keep_files_thin(struct sender *t, virConnectPtr target)
-{
-	if (t->disks.count == 0 || !can_detect_zeroes(virDomainGetConnect(t->domain)) ||
-	    !can_detect_zeroes(target))
-		return true;
-	for (uint32_t i = 0; i < t->disks.count; i++) {
-		const struct disk_change *disk = &t->disks.list[i];
-		if (disk->drops_zeros && !disk->block &&
-		    !add_text(t, "migrate_disks_detect_zeroes", disk->label))
-			return false;
-	}
-	return true;
-}
-
 static void run(struct sender *t)
 {
 	virConnectPtr target = virConnectOpen(t->uris[LIBVIRT]);
 	t->copy =
 	    target == NULL ? NULL : virDomainLookupByName(target, virDomainGetName(t->domain));
-	if (t->copy == NULL || !keep_files_thin(t, target)) {
+	if (t->copy == NULL) {
 		t->code = virt_failed();
 	} else {
 		t->returned_fd = eventfd(0, EFD_CLOEXEC);
