@@ -127,7 +127,7 @@ enum file_exit {
  * now, or {} if there is none.
  *
  *     show UUID            nothing else
- *     describe UUID        as `show`, with everything that the machine needs (proto/vm_needs.h); `accept` answers likewise
+ *     describe UUID        as `show`, with everything that the machine needs (proto/records/vm_needs.h); `accept` answers likewise
  *     describe UUID media  the same, and a line MEDIA if it has CD images; `accept` and `admits` compare those that follow the UUID
  *     release UUID DIGEST  as `undefine`, but refused if its definition has another digest
  *     define UUID          its definition is on stdin, and has that uuid; what is there of that uuid is replaced

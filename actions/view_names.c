@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/storage.h"
+#include "proto/records/storage.h"
 
 static uint32_t least(uint32_t a, uint32_t b)
 {

@@ -20,10 +20,10 @@
 #ifndef ESSAIM_GOSSIP_H
 #define ESSAIM_GOSSIP_H
 
-#include "proto/codec.h"
+#include "proto/codec/codec.h"
 #include "gossip/rules.h"
-#include "proto/seal.h"
-#include "proto/view.h"
+#include "proto/crypto/seal.h"
+#include "proto/records/view.h"
 #include "gossip/weaken.h"
 
 struct gossip;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /*
  * Records lie one behind the other; a record that grew, or was deleted and written to the store, is

@@ -1,7 +1,7 @@
 #include "gossip/settings.h"
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static bool get_row(const struct gossip *g, struct bytes name, struct kv_row *out)
 {

@@ -1,5 +1,5 @@
 /*
- * settings.h: what the cluster agreed on besides its members: rows 's' + name (proto/setting.h has
+ * settings.h: what the cluster agreed on besides its members: rows 's' + name (proto/records/setting.h has
  * the table of names and legal values).
  *
  * Invariants
@@ -14,7 +14,7 @@
 
 #include "gossip/gossip.h"
 #include "gossip/ledger/ledger.h"
-#include "proto/setting.h"
+#include "proto/records/setting.h"
 
 #define SETTING_VALUE_ROOM 256 /* of a committed text: later builds may know longer ones */
 

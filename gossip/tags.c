@@ -1,7 +1,7 @@
 #include "gossip/tags.h"
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define TABLE_TAGS 'n'
 #define TABLE_CONFIGURED 'c'

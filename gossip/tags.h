@@ -1,5 +1,5 @@
 /*
- * tags.h: the members' tags, which are rows of the ledger in the format of proto/tag.h.
+ * tags.h: the members' tags, which are rows of the ledger in the format of proto/records/tag.h.
  *
  *     'n' + name   the member's tags
  *     'c' + name   the tags that its essaim.conf had when it last reported them
@@ -14,7 +14,7 @@
 #define ESSAIM_TAGS_H
 
 #include "gossip/gossip.h"
-#include "proto/tag.h"
+#include "proto/records/tag.h"
 
 /* As the key of COMMAND_MEMBER_TAGS: the value is the file's whole set, not a list of changes. */
 #define TAGS_FROM_FILE "file"

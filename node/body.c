@@ -29,7 +29,7 @@
 #include "node/store/store.h"
 #include "node/net/stream.h"
 #include "node/tell_systemd.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "node/net/tunnel.h"
 #include "node/net/udp.h"
 #include "node/upkeep/drbd_upkeep.h"

@@ -10,7 +10,7 @@
 #include "node/net/host_lookup.h"
 #include "node/net/net_address.h"
 #include "actions/programs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define HTTP_PORT 7801
 

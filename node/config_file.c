@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "node/store/data_folder.h"
-#include "proto/text_file.h"
+#include "proto/text/text_file.h"
 
 #define BLANKS " \t"
 #define FILE_SIZE_MAX (1 << 20) /* only keeps a wrong file from filling the memory */

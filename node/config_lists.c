@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "node/net/host_lookup.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 bool join_host_split(const char *host, char out_name[JOIN_HOST_SIZE], uint16_t *out_port)
 {

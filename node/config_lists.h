@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "proto/tag.h"
+#include "proto/records/tag.h"
 
 #define JOIN_HOSTS_MAX 16
 #define JOIN_HOST_SIZE 192

@@ -7,7 +7,7 @@
  * Invariants
  *   1. A line never blocks the loop: if stderr's reader is stuck the line is lost and counted, and
  *      the next line that gets through says how many.
- *   2. The text of a rule is rendered by proto/sentence.h, so it is the plays' sentence.
+ *   2. The text of a rule is rendered by proto/text/sentence.h, so it is the plays' sentence.
  *
  * (Not named log.h: that is the ledger's log, in gossip/.)
  */

@@ -14,7 +14,7 @@
 #include "node/runner/engine_body.h"
 #include "node/journal.h"
 #include "node/net/knock.h"
-#include "proto/sentence.h"
+#include "proto/text/sentence.h"
 #include "node/store/store.h"
 #include "node/net/stream.h"
 #include "node/net/tunnel.h"

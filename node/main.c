@@ -18,7 +18,7 @@
 #include "node/journal.h"
 #include "node/web/metrics_page.h"
 #include "node/net/resolve_child.h"
-#include "proto/seal.h"
+#include "proto/crypto/seal.h"
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 

@@ -13,7 +13,7 @@
 #ifndef ESSAIM_ENGINE_WORDS_H
 #define ESSAIM_ENGINE_WORDS_H
 
-#include "proto/registry.h"
+#include "proto/records/registry.h"
 
 enum engine_ask {
 	ASK_START = 1,  /* an operation: noun, verb, arguments */

@@ -422,7 +422,7 @@ enum command_kind {
 	COMMAND_MEMBER_REMOVE,
 	COMMAND_MEMBER_LEAVE,
 	/* of wire version 2: refused while the ledger's level is 1 (gossip/membership/level.h) */
-	COMMAND_SETTING_PUT,      /* key, value: as text (proto/setting.h) */
+	COMMAND_SETTING_PUT,      /* key, value: as text (proto/records/setting.h) */
 	COMMAND_MASTER_TRANSFER,  /* never in the log: subject, 0: whoever is fit */
 	COMMAND_LEVEL,
 	COMMAND_MEMBER_REKEY,
@@ -433,7 +433,7 @@ enum command_kind {
 	COMMAND_ENGINE,   /* never in the log: value, a user's request to the master's engine */
 	/* of wire version 5 */
 	COMMAND_MEMBER_RENAME, /* subject; key: its new name */
-	COMMAND_MEMBER_TAGS,   /* subject; value: changes (proto/tag.h); key: see TAGS_FROM_FILE */
+	COMMAND_MEMBER_TAGS,   /* subject; value: changes (proto/records/tag.h); key: see TAGS_FROM_FILE */
 	COMMAND_EVENT,         /* key: its name; value: its payload */
 	COMMAND_KV_PUT_TTL,    /* as COMMAND_KV_PUT; ttl */
 	/* Locks. key: the name; token: the ticket; epoch: the generation, filled in by the master. */
@@ -441,7 +441,7 @@ enum command_kind {
 	COMMAND_LOCK_RENEW,   /* never in the log */
 	COMMAND_LOCK_RELEASE,
 	/* of wire version 6 */
-	COMMAND_KV_TXN,           /* value: operations (proto/kv_txn.h); key: for the audit log */
+	COMMAND_KV_TXN,           /* value: operations (proto/records/kv_txn.h); key: for the audit log */
 	COMMAND_KV_DELETE_PREFIX, /* the same; its deletes were found under the prefix in `key` */
 	COMMAND_KV_REFRESH,       /* key, if_version, ttl */
 	COMMAND_KV_EXPIRE,        /* from the master; without a key it only records key_clock */

@@ -9,7 +9,7 @@
 #ifndef ESSAIM_TUNNEL_WORDS_H
 #define ESSAIM_TUNNEL_WORDS_H
 
-#include "proto/codec.h"
+#include "proto/codec/codec.h"
 
 #define TUNNEL_PIECE_MAX 16384
 #define TUNNEL_BYTES_MAX (TUNNEL_PIECE_MAX + 256)

@@ -14,13 +14,13 @@
 #include "simulator/play/play.h"
 #include "simulator/report.h"
 #include "simulator/faults/schedule.h"
-#include "proto/seal.h"
+#include "proto/crypto/seal.h"
 #include "simulator/shrink/shrink.h"
 #include "simulator/swarm/swarm_accident.h"
 #include "simulator/swarm/swarm_report.h"
 #include "simulator/sweep.h"
 #include "simulator/topology/check.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/weakening.h"
 
 #ifdef NDEBUG

@@ -13,7 +13,7 @@
 
 #include <sys/queue.h>
 
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "actions/coupling/coupling.h"
 
 /* Something the engine is to be told; what it means is said by `kind`. */

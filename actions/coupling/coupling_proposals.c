@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "actions/coupling/coupling_inside.h"
-#include "proto/text.h"
-#include "proto/vm.h"
+#include "proto/text/text.h"
+#include "proto/records/vm.h"
 
 #define PROPOSE_AGAIN (20 * MILLISECOND)
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "actions/coupling/coupling_inside.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static uint64_t applied(void *context)
 {

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "actions/vm/vm_since_boot.h"
-#include "proto/arguments.h"
-#include "proto/codec_registry.h"
-#include "proto/text.h"
+#include "proto/codec/codec_registry.h"
+#include "proto/text/arguments.h"
+#include "proto/text/text.h"
 
 #define PATIENCE (5 * SECOND) /* a request that found no master by then is made again */
 

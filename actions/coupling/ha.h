@@ -26,7 +26,7 @@
 
 #include "actions/engine/verb.h"
 #include "gossip/gossip.h"
-#include "proto/vm_status.h"
+#include "proto/records/vm_status.h"
 
 struct ha;
 

@@ -12,7 +12,7 @@
 
 #include "actions/vm/migration.h"
 #include "actions/vm/vm_portable.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define WHO "its own host"
 #define RETRY (10 * SECOND)

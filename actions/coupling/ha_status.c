@@ -1,6 +1,6 @@
 /*
- * ha_status.c: what a host publishes about protection (proto/vm_status.h): the plan for its own
- * machines, and its libvirt's verdicts on the definitions of the others.
+ * ha_status.c: what a host publishes about protection (proto/records/vm_status.h): the plan for its
+ * own machines, and its libvirt's verdicts on the definitions of the others.
  */
 #include "actions/coupling/ha_internal.h"
 

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "actions/doctor/doctor_inside.h"
-#include "proto/vm_status.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/records/vm_status.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 const struct thresholds thresholds_default = {
 	.clock_info = 250 * MILLISECOND,

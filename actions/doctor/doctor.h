@@ -22,10 +22,10 @@
 
 #include "actions/doctor/doctor_table.h"
 #include "actions/drbd/drbd_pairs.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "actions/storage/storage_seen.h"
-#include "proto/view.h"
-#include "proto/vm.h"
+#include "proto/records/view.h"
+#include "proto/records/vm.h"
 
 /* One member as the patient's part: what its facts say, as far as rules compare members by it. */
 struct patient_member {

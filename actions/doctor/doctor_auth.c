@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define CLOCK_OFF (2 * SECOND)
 #define DNS_SLOW_MS 1000

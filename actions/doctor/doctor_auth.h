@@ -12,7 +12,7 @@
 #ifndef ESSAIM_DOCTOR_AUTH_H
 #define ESSAIM_DOCTOR_AUTH_H
 
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "proto/message.h"
 
 /* AUTH_WARNING: worth mending, but no join fails by it. */

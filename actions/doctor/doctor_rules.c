@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "actions/doctor/doctor_inside.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define CLONE_SHOWN (600 * SECOND)
 /* Longer than the quarantine after a restart, and than the gap between two checks of a doubtful link. */

@@ -26,7 +26,7 @@
 #ifndef ESSAIM_DRBD_H
 #define ESSAIM_DRBD_H
 
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 
 /* ---- reading ---- */
 

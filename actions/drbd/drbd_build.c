@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* ---- the survey ---- */
 

@@ -17,7 +17,7 @@
 
 #define DRBD_TOO_LARGE "a DRBD volume can have at most 512T"
 
-/* One bit for each slot (proto/drbd_row.h). */
+/* One bit for each slot (proto/records/drbd_row.h). */
 struct drbd_slots {
 	uint8_t taken[DRBD_SLOTS / 8];
 };

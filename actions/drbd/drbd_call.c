@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MESSAGE_MAX 700 /* leaves room in an operation's text for the step and for undoing */
 

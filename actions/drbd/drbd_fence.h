@@ -20,7 +20,7 @@
 #ifndef ESSAIM_DRBD_FENCE_H
 #define ESSAIM_DRBD_FENCE_H
 
-#include "proto/drbd_row.h"
+#include "proto/records/drbd_row.h"
 
 #define DRBD_PEER_WAIT (30 * SECOND) /* after a boot; DRBD tries to connect every 10 s */
 

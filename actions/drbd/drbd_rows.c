@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "actions/view_names.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static bool decode(const struct registry_row *row, struct drbd_row *out, uint64_t *out_version)
 {

@@ -5,7 +5,7 @@
 #define ESSAIM_DRBD_ROWS_H
 
 #include "actions/engine/verb.h"
-#include "proto/drbd_row.h"
+#include "proto/records/drbd_row.h"
 
 /* False: there is no such row. `out_version` may be NULL. */
 bool drbd_find(const struct engine_view *view, const char *name, struct drbd_row *out,

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "actions/drbd/split_plan.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define VICTIM_TEXT_MAX 3000 /* leaves room in the memo for everything else */
 #define REMARK_MAX 240

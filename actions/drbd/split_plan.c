@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define ROLE_BIT UINT64_C(1) /* of a generation identifier */
 

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 struct writer {
 	char *text;

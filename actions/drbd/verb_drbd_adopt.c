@@ -10,7 +10,7 @@
 #include "actions/drbd/stack_storage.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define REPORT_TEXT_MAX 1024 /* without parts and history */
 

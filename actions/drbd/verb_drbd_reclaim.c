@@ -13,7 +13,7 @@
 
 #include "actions/drbd/verb_drbd.h"
 #include "actions/view_names.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MEMO_FORMER "former" /* the host's earlier ID */
 

@@ -10,7 +10,7 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
 #include "actions/verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static const char *const memo_keys[2] = {"copies0", "copies1"};
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "actions/engine/engine_inside.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static instant next_due(const struct job_row *row, instant now_wall)
 {

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "actions/engine/engine_inside.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static uint64_t hash_of(const char *text)
 {

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "actions/engine/engine_inside.h"
 
 struct slot *slot_by_id(struct engine *e, const struct request_id *id)

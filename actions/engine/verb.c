@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "actions/view_names.h"
 
 bool view_member_by_id(const struct engine_view *view, node_id id, struct engine_member *out)

@@ -29,10 +29,10 @@
 #ifndef ESSAIM_VERB_H
 #define ESSAIM_VERB_H
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "proto/engine_words.h"
 #include "proto/error.h"
-#include "proto/view.h"
+#include "proto/records/view.h"
 
 /* ---- what the world looks like from inside a verb: filled by the body, read-only ---- */
 

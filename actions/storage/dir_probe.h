@@ -11,7 +11,7 @@
 #ifndef ESSAIM_DIR_PROBE_H
 #define ESSAIM_DIR_PROBE_H
 
-#include "proto/storage.h"
+#include "proto/records/storage.h"
 #include "actions/engine/verb.h"
 
 /* What has to be asked for that storage. False: nothing, it is none of folders or pools. */

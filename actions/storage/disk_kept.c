@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "proto/text.h"
-#include "proto/value.h"
+#include "proto/text/text.h"
+#include "proto/text/value.h"
 
 bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
 {

@@ -5,7 +5,7 @@
 
 #include "actions/engine/verb.h"
 #include "actions/programs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define NUMBER_MAX ((json_int_t)1 << 60)
 

@@ -7,7 +7,7 @@
 #ifndef ESSAIM_DISK_LIST_H
 #define ESSAIM_DISK_LIST_H
 
-#include "proto/volume.h"
+#include "proto/records/volume.h"
 
 #define DISKS_LEVEL 5
 #define DISKS_MAX 12

@@ -6,7 +6,7 @@
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/view_names.h"
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define COPY_TEXT(field, text) say(field, sizeof(field), "%s", text)

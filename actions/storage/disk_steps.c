@@ -9,7 +9,7 @@
 #include "actions/programs.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/storage_reported.h"
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 #define SIZES_TEXT_MAX (DISKS_MAX * 44 + 1)
 #define SHORTAGE_TEXT_MAX 400

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/value.h"
-#include "proto/inventory.h"
+#include "proto/text/value.h"
+#include "proto/records/inventory.h"
 #include "actions/storage/volume_steps.h"
 
 /* The volume of LVM that is mounted there: into `path`, with what is free in its group. */

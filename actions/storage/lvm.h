@@ -16,7 +16,7 @@
 #define ESSAIM_LVM_H
 
 #include "proto/error.h"
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 #include "actions/engine/verb.h"
 
 /* ---- looking ---- */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 /* ---- one value ---- */
 

@@ -7,8 +7,8 @@
 
 #include "actions/storage/storage_rows.h"
 #include "actions/view_names.h"
-#include "proto/drbd_row.h"
-#include "proto/value.h"
+#include "proto/records/drbd_row.h"
+#include "proto/text/value.h"
 
 #define PORT_MIN 1024
 #define PORT_MAX (UINT16_MAX + 1 - DRBD_SLOTS)

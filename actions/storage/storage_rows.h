@@ -4,7 +4,7 @@
 #ifndef ESSAIM_STORAGE_ROWS_H
 #define ESSAIM_STORAGE_ROWS_H
 
-#include "proto/storage.h"
+#include "proto/records/storage.h"
 #include "actions/engine/verb.h"
 
 /* False: there is none of that name. `version` may be NULL. */

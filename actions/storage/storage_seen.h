@@ -13,7 +13,7 @@
 #ifndef ESSAIM_STORAGE_SEEN_H
 #define ESSAIM_STORAGE_SEEN_H
 
-#include "proto/storage.h"
+#include "proto/records/storage.h"
 
 enum storage_state {
 	STORAGE_UNSEEN = 0,  /* nobody can say */

@@ -7,7 +7,7 @@
 
 #include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* Replaces place->volume, which has only its names so far, by the former node's record. */
 static int find_former(const struct plan_context *context, struct volume_place *place,

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/value.h"
-#include "proto/inventory.h"
+#include "proto/text/value.h"
+#include "proto/records/inventory.h"
 #include "actions/programs.h"
 #include "actions/storage/storage_seen.h"
 #include "actions/storage/volume_steps.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "actions/storage/volume_disks.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* These are large, and used for the length of one call. */
 static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];

@@ -6,7 +6,7 @@
 #include "actions/programs.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_hosts.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 int resize_plan(const struct plan_context *context, const struct volume_place *place,
                 struct operation_plan *out, struct step_why *why)

@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/value.h"
-#include "proto/inventory.h"
+#include "proto/text/value.h"
+#include "proto/records/inventory.h"
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
 #include "actions/storage/volume_steps.h"

@@ -5,7 +5,7 @@
 #define ESSAIM_VOLUME_ROWS_H
 
 #include "actions/engine/verb.h"
-#include "proto/volume.h"
+#include "proto/records/volume.h"
 
 /* False: there is none. `node` 0: of a shared storage. `version` may be NULL. */
 bool volume_find(const struct engine_view *view, const char *storage, const char *name, node_id node,

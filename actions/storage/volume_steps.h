@@ -8,7 +8,7 @@
 #ifndef ESSAIM_VOLUME_STEPS_H
 #define ESSAIM_VOLUME_STEPS_H
 
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 #include "actions/storage/lvm.h"
 #include "actions/storage/volume_plan.h"
 

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_DISK_REWRITE_H
 #define ESSAIM_DISK_REWRITE_H
 
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 struct disk_change {
 	char label[VM_TARGET_MAX + 1]; /* "vda" */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "actions/programs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 void driver_ask(struct command_line *out, const char *word, const struct vm_uuid *uuid)
 {

@@ -9,13 +9,13 @@
  * {"uuid": "…", "name": "web", "state": "running", "memory": "1073741824", "cpus": "2", "persistent": "yes",
  *  "autostart": "no", "disks": [["vda", "/srv/vms/web.raw", "disk"], …], "bridges": ["br0"],
  *  "digest": "HEX", "described": "STATE", "needs": [["KIND", "FLAGS", "vda", "/srv/vms/web.raw"], …]}
- * with the numbers of proto/vm_needs.h.
+ * with the numbers of proto/records/vm_needs.h.
  */
 #ifndef ESSAIM_DRIVER_H
 #define ESSAIM_DRIVER_H
 
 #include "actions/engine/verb.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 void driver_ask(struct command_line *out, const char *word, const struct vm_uuid *uuid);
 

@@ -1,10 +1,10 @@
 /*
- * host_rows.h: what the ledger says of nodes as hosts of machines, as verbs look at it (proto/host.h).
+ * host_rows.h: what the ledger says of nodes as hosts of machines, as verbs look at it (proto/records/host.h).
  */
 #ifndef ESSAIM_HOST_ROWS_H
 #define ESSAIM_HOST_ROWS_H
 
-#include "proto/host.h"
+#include "proto/records/host.h"
 #include "actions/engine/verb.h"
 
 /* Zeroed but for `node` if there is no row; its version then is REGISTRY_ABSENT. `version` may be NULL. */

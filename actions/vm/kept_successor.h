@@ -9,7 +9,7 @@
 #define ESSAIM_KEPT_SUCCESSOR_H
 
 #include "actions/storage/disk_kept.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 struct kept_successor {
 	node_id node;                  /* that can observe them */

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /*
  * libvirt gives this folder to QEMU's user, and the AppArmor profile that it generates for a guest

@@ -20,7 +20,7 @@
 
 #include "actions/engine/verb.h"
 #include "actions/vm/vm_definition.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define MIGRATION_LEVEL 5
 #define MIGRATION_CHECKS_LEVEL 6 /* every host compares CD images and observes disks */

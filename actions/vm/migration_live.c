@@ -7,7 +7,7 @@
 #include "actions/vm/migration_plan.h"
 #include "actions/vm/vm_move_steps.h"
 #include "actions/vm/vm_replica_steps.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #define LIBVIRT_SOCKET "/run/libvirt/libvirt-sock"
 #define ATTEMPTED "attempted"

@@ -3,7 +3,7 @@
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/vm_wanted.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 static node_id source_of(CONTEXT)
 {

@@ -13,8 +13,8 @@
 #include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_ready.h"
 #include "actions/vm/vm_replicas.h"
-#include "proto/shell.h"
-#include "proto/value.h"
+#include "proto/text/shell.h"
+#include "proto/text/value.h"
 
 #define MEMO_SPARE 512 /* for the flags and states of later steps, which must not fail */
 

@@ -5,7 +5,7 @@
 #define ESSAIM_RECOVER_MACHINES_H
 
 #include "actions/drbd/recover_steps.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define RECOVER_MACHINES_MAX 80 /* on one host; two lists of their UUIDs fit a command */
 

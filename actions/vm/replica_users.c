@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "actions/vm/vm_rows.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 enum use { RUNS = 1, BUSY, MIGRATES, STOPS, ELSEWHERE, LOCKED, REPLACED };
 

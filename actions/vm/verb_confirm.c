@@ -14,8 +14,8 @@
 #include "actions/vm/migration.h"
 #include "actions/vm/vm_disks.h"
 #include "actions/vm/vm_steps.h"
-#include "proto/shell.h"
-#include "proto/value.h"
+#include "proto/text/shell.h"
+#include "proto/text/value.h"
 
 #define RECORDS_MAX 12 /* of one operation */
 

@@ -7,7 +7,7 @@
 #include "actions/drbd/drbd_fence.h"
 #include "actions/view_names.h"
 #include "actions/vm/vm_replica_steps.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LIST(field, list) .field##s = (list), .field##_count = sizeof(list) / sizeof((list)[0])
 

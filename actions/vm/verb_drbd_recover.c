@@ -13,7 +13,7 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
 #include "actions/vm/recover_machines.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define DAY (86400 * SECOND)
 

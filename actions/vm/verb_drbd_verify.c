@@ -15,7 +15,7 @@
 #include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define KEY_SIZE (DRBD_NAME_MAX + 4)
 #define RESULT_SIZE 160

@@ -10,8 +10,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "proto/arguments.h"
-#include "proto/shell.h"
+#include "proto/text/arguments.h"
+#include "proto/text/shell.h"
 #include "actions/vm/host_rows.h"
 #include "actions/vm/migration_plan.h"
 #include "actions/vm/rekeyed_rows.h"

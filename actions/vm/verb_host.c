@@ -14,11 +14,11 @@
 #include <errno.h>
 #include <string.h>
 
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "actions/vm/host_rows.h"
 #include "actions/programs.h"
 #include "actions/vm/rekeyed_rows.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "actions/verbs.h"
 #include "actions/view_names.h"
 #include "actions/vm/vm_leave.h"

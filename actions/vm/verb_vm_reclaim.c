@@ -13,8 +13,8 @@
 #include "actions/verbs.h"
 #include "actions/vm/vm_orphan.h"
 #include "actions/vm/vm_steps.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 static int find_orphan(const struct plan_context *context, struct vm_place *out,
                        struct step_why *why)

@@ -23,7 +23,7 @@
 #include "actions/vm/vm_move_steps.h"
 #include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_since_boot.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #define REFUSE(...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), -EINVAL)
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "actions/verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_wanted.h"
 

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "actions/verbs.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_resize.h"
 #include "actions/vm/vm_wanted.h"

@@ -16,8 +16,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "proto/arguments.h"
-#include "proto/shell.h"
+#include "proto/text/arguments.h"
+#include "proto/text/shell.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/verbs.h"
 #include "actions/vm/vm_activation.h"

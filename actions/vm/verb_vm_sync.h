@@ -8,7 +8,7 @@
 #define ESSAIM_VERB_VM_SYNC_H
 
 #include "actions/engine/verb.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define VM_SYNC_LEVEL 5
 

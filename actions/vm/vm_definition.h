@@ -5,7 +5,7 @@
 #ifndef ESSAIM_VM_DEFINITION_H
 #define ESSAIM_VM_DEFINITION_H
 
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 struct vm_definition {
 	struct vm_seen vm; /* state and the like are not its matter */

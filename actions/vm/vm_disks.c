@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "actions/storage/storage_rows.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "actions/storage/volume_plan.h"
 
 #define NAME_SAID 24 /* of a disk's own name, in a lock */

@@ -9,9 +9,9 @@
 #ifndef ESSAIM_VM_DISKS_H
 #define ESSAIM_VM_DISKS_H
 
-#include "proto/storage.h"
+#include "proto/records/storage.h"
 #include "actions/engine/verb.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define DISK_TITLE_MAX (NAME_MAX_SIZE + 1 + VM_PATH_MAX)
 

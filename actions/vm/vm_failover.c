@@ -4,8 +4,8 @@
 #include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_ready.h"
 #include "actions/vm/vm_replicas.h"
-#include "proto/facts.h"
-#include "proto/text.h"
+#include "proto/records/facts.h"
+#include "proto/text/text.h"
 
 #include <string.h>
 

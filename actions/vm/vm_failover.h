@@ -1,14 +1,14 @@
 /*
  * vm_failover.h: where the machines of a host would start if it died.
  *
- * Each host makes this plan for its own machines and publishes it (proto/vm_status.h). The master
- * follows the published plan, and makes its own if there is none or a start has failed.
+ * Each host makes this plan for its own machines and publishes it (proto/records/vm_status.h). The
+ * master follows the published plan, and makes its own if there is none or a start has failed.
  */
 #ifndef ESSAIM_VM_FAILOVER_H
 #define ESSAIM_VM_FAILOVER_H
 
 #include "actions/vm/vm_rows.h"
-#include "proto/vm_status.h"
+#include "proto/records/vm_status.h"
 
 /* The machines that a host has stopped although they should run, VM_UUID_SIZE bytes for each. */
 #define FACT_KEY_VM_STOPPED "vm.stopped"

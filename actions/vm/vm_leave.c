@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/vm/host_rows.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 enum leave_proof leave_judge(const struct leave_evidence *e)
 {

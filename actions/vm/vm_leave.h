@@ -24,7 +24,7 @@
 #define ESSAIM_VM_LEAVE_H
 
 #include "actions/engine/verb.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 enum leave_proof {
 	LEAVE_NOT = 0,

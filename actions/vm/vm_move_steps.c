@@ -5,7 +5,7 @@
 #include "actions/programs.h"
 #include "actions/vm/migration.h"
 #include "actions/vm/vm_portable.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MEDIA_TEXT_MAX (OPERATION_MEMO_MAX / 2) /* The later steps need the rest. */
 

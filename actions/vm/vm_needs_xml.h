@@ -4,7 +4,7 @@
 #ifndef ESSAIM_VM_NEEDS_XML_H
 #define ESSAIM_VM_NEEDS_XML_H
 
-#include "proto/vm_needs.h"
+#include "proto/records/vm_needs.h"
 
 /* Where libvirt keeps state if the definition names no path. */
 #define VM_NVRAM_FOLDER "/var/lib/libvirt/qemu/nvram"

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "actions/vm/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "actions/view_names.h"
 #include "actions/vm/vm_since_boot.h"
 

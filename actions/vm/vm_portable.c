@@ -8,8 +8,8 @@
 #include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define COMMAND_SIZE 512
 

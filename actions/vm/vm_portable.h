@@ -15,7 +15,7 @@
 #define ESSAIM_VM_PORTABLE_H
 
 #include "actions/engine/verb.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define VM_HA_LEVEL 4 /* An older master gives no permits. */
 

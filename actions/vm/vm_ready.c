@@ -4,16 +4,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/storage_seen.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_disks.h"
 #include "actions/vm/vm_portable.h"
 #include "actions/drbd/drbd_rows.h"
 #include "actions/vm/vm_replicas.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 #include "actions/vm/vm_since_boot.h"
 #include "actions/vm/vm_wanted.h"
 

@@ -14,7 +14,7 @@
 #define ESSAIM_VM_RECONCILE_H
 
 #include "actions/vm/vm_leave.h"
-#include "proto/vm_status.h"
+#include "proto/records/vm_status.h"
 
 enum vm_observed {
 	VM_OBSERVED_NOTHING,     /* libvirt does not answer */

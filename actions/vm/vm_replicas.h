@@ -9,7 +9,7 @@
 #define ESSAIM_VM_REPLICAS_H
 
 #include "actions/drbd/drbd_rows.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define VM_REPLICAS_MAX 24 /* their rows must fit one command's input */
 #define VM_STATE_VOLUME_PREFIX "state-"

@@ -5,7 +5,7 @@
 #define ESSAIM_VM_ROWS_H
 
 #include "actions/engine/verb.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 /* A row with room for its definition, which points into it: not to be copied. */
 struct vm_kept {

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 
 #define ASKER "autostart after boot "
 #define LATELY (10 * SECOND) /* what a node tells is known everywhere long before */

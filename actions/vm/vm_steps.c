@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/programs.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 /* ---- the memo ---- */
 

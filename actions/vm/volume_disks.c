@@ -14,8 +14,8 @@
 #include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/vm/vm_since_boot.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 void volume_mapped(const char *group, const char *name, char *out, size_t size)
 {

@@ -6,8 +6,8 @@
 #include "gossip/tags.h"
 #include "gossip/membership/member.h"
 #include "gossip/membership/paths.h"
-#include "proto/setting.h"
-#include "proto/text.h"
+#include "proto/records/setting.h"
+#include "proto/text/text.h"
 
 #define LEVEL_OF_SEIZED 2 /* whoever speaks less was named dead, and is not admitted again */
 #define TELL_EVERY (500 * MILLISECOND)

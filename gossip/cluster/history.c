@@ -1,7 +1,7 @@
 #include "gossip/cluster/history.h"
 
 #include "gossip/membership/member.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define HASH_ROW "shash"
 #define CLAIMS_ROW "sclaims" /* the index and the hash of each recent CLAIM, newest first */

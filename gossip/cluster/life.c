@@ -3,7 +3,7 @@
 #include "gossip/cluster/copy_check.h"
 #include "gossip/core.h"
 #include "gossip/membership/addresses.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define JOIN_PATIENCE (12 * SECOND)
 #define DIAL_AGAIN (150 * MILLISECOND)

@@ -1,7 +1,7 @@
 #include "gossip/cluster/rejoin.h"
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* Like a node that has just joined, it keeps only the members that it can ask for a snapshot. */
 static void forget_ledger(struct gossip *g)

@@ -2,7 +2,7 @@
 
 #include "gossip/core.h"
 #include "gossip/membership/member.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define SURVEY_EVERY (250 * MILLISECOND)
 #define SURVEY_LEAST (2 * SECOND)    /* time for somebody named dead to be heard */

@@ -3,9 +3,9 @@
 #include "gossip/ledger/timeouts.h"
 #include "gossip/membership/member.h"
 #include "gossip/settings.h"
-#include "proto/drbd_row.h"
-#include "proto/host.h"
-#include "proto/text.h"
+#include "proto/records/drbd_row.h"
+#include "proto/records/host.h"
+#include "proto/text/text.h"
 
 #define DELETIONS_MAX 32 /* by one entry; an upgraded cluster may have thousands of records */
 

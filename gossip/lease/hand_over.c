@@ -1,7 +1,7 @@
 #include "gossip/lease/hand_over.h"
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define OFFER_PATIENCE (150 * MILLISECOND)
 #define ASKED_PATIENCE (2 * SECOND)        /* then the asker is told what was in the way */

@@ -3,7 +3,7 @@
 #include "gossip/core.h"
 #include "gossip/settings.h"
 #include "gossip/tags.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LOOK_EVERY (100 * MILLISECOND)
 #define LOOK_SETTLED (500 * MILLISECOND) /* nothing was to be done, and nobody came or went */

@@ -3,7 +3,7 @@
  */
 #include "gossip/core.h"
 #include "gossip/settings.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static void add(char out[VOTERS_WHY_MAX], const char *text)
 {

@@ -4,7 +4,7 @@
 #include "gossip/ledger/admit.h"
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define ADMIT_PATIENCE (8 * SECOND)
 /* Of the requests that wait here: who holds an old token must not leave this node's users without. */

@@ -10,7 +10,7 @@
 #include "gossip/membership/addresses.h"
 #include "gossip/settings.h"
 #include "gossip/tags.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define TOKENS_MAX 128
 #define ROW_ROOM (VALUE_MAX_SIZE + 4096)

@@ -4,9 +4,9 @@
 #include "gossip/ledger/keys.h"
 #include "gossip/membership/member.h"
 #include "gossip/tags.h"
-#include "proto/lock.h"
-#include "proto/registry.h"
-#include "proto/text.h"
+#include "proto/records/lock.h"
+#include "proto/records/registry.h"
+#include "proto/text/text.h"
 
 #define KIB 1024u
 #define CAPACITY_LEVEL 5

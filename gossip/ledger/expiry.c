@@ -1,7 +1,7 @@
 #include "gossip/ledger/expiry.h"
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define TABLE 'e'
 #define CLOCK_ROW "skeyclock"

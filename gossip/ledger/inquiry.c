@@ -4,9 +4,9 @@
  */
 #include "gossip/core.h"
 #include "gossip/ledger/admit.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "gossip/membership/fact.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static enum inquired_token token_state(enum outcome judged)
 {

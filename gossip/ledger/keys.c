@@ -2,7 +2,7 @@
 
 #include "gossip/core.h"
 #include "gossip/ledger/expiry.h"
-#include "proto/kv_txn.h"
+#include "proto/records/kv_txn.h"
 
 #define ROW_OVERHEAD 64 /* record header, padding, version and time */
 

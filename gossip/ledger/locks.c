@@ -2,7 +2,7 @@
 
 #include "gossip/core.h"
 #include "gossip/ledger/timeouts.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define TABLE 'l'
 #define STOP_MARGIN (250 * MILLISECOND) /* for SIGKILL to take effect */

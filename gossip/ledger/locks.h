@@ -22,7 +22,7 @@
 #define ESSAIM_LOCKS_H
 
 #include "gossip/ledger/ledger.h"
-#include "proto/lock.h"
+#include "proto/records/lock.h"
 
 /* Holders and waiters in no particular order; NULL after the last. */
 const struct lock_row *gossip_lock_at(const struct gossip *g, uint32_t position);

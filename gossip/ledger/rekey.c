@@ -1,7 +1,7 @@
 #include "gossip/ledger/rekey.h"
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static size_t statement_of(const struct gossip *g, const struct member_record *m,
                            uint8_t out[STATEMENT_MAX])

@@ -6,7 +6,7 @@
 #include "gossip/ledger/keys.h"
 #include "gossip/ledger/locks.h"
 #include "gossip/settings.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define RESEND_EVERY (400 * MILLISECOND)
 #define RESEND_TAKEN (5 * SECOND) /* of what the engine works on */

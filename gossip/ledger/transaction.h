@@ -1,6 +1,6 @@
 /*
  * transaction.h: the rows that the engine of the master keeps in the ledger: operations, jobs, storages,
- * volumes, the audit (proto/registry.h has what is in them; here they are opaque).
+ * volumes, the audit (proto/records/registry.h has what is in them; here they are opaque).
  *
  *     engine of the master --INPUT_PROPOSE--> in the log --committed--> applied whole, or not at all
  *                          <--EFFECT_PROPOSED: what became of it        --EFFECT_ROW at every node

@@ -7,7 +7,7 @@
  *     'w' + ring + page   struct write_page: begun anew when the ring has come round
  *
  * Two rings, so that what programs put into the key-value store never pushes out who removed a member. What
- * the operation engine does has rows of its own (proto/registry.h).
+ * the operation engine does has rows of its own (proto/records/registry.h).
  *
  * Invariants
  *   1. Below level 4 nothing is recorded: an older member would not, and its rows would differ.

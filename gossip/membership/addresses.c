@@ -2,7 +2,7 @@
 
 #include "gossip/membership/fact.h"
 #include "gossip/membership/paths.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MOVED_PATIENCE (30 * SECOND) /* who passes through leaves no trace in the ledger */
 #define LOOK_AT 16 /* members in one turn: a thousand within two minutes */

@@ -1,7 +1,7 @@
 #include "gossip/membership/level.h"
 
 #include "gossip/core.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LOOK_EVERY SECOND
 #define TOLD_GAP (60 * SECOND)

@@ -1,7 +1,7 @@
 #include "gossip/membership/member.h"
 #include "gossip/membership/addresses.h"
 #include "gossip/membership/paths.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* ---- memory ---- */
 

@@ -1,6 +1,6 @@
 #include "gossip/membership/paths_inside.h"
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MISSES_DOWN 4 /* one in 10,000 probes at a loss of 5 % each way */
 #define RACE (20 * MILLISECOND) /* the slower of two that were asked at once gets so much longer */

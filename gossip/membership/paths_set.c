@@ -1,6 +1,6 @@
 #include "gossip/membership/paths_inside.h"
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* ---- pairs ---- */
 

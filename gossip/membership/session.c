@@ -1,6 +1,6 @@
 #include "gossip/membership/member.h"
 #include "gossip/membership/paths.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /*
  * Sessions: what makes a packet believable. A packet counts if it opens under the pair's key for

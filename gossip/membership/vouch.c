@@ -1,6 +1,6 @@
 #include "gossip/membership/fact.h"
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /*
  * One signature for all that a node says of itself.

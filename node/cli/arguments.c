@@ -1,6 +1,6 @@
 #include "node/cli/arguments.h"
 #include "node/cli/nearest.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #include <assert.h>
 #include <limits.h>

@@ -5,7 +5,7 @@
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"
 #include "node/net/host_lookup.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -7,8 +7,8 @@
 #include "node/cli/knock.h"
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"
-#include "proto/seal.h"
-#include "proto/text_file.h"
+#include "proto/crypto/seal.h"
+#include "proto/text/text_file.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  *   3. A noun without a verb means its row with `bare` set; no words at all mean `status`.
  *   4. `writes` is set for every verb that may change something: if its answer is lost, the
  *      outcome is unknown (exit code 4), never "failed".
- *   5. The placeholder of a text argument or option selects its reader (proto/value.h): SIZE, PATH,
+ *   5. The placeholder of a text argument or option selects its reader (proto/text/value.h): SIZE, PATH,
  *      or a list if it begins with "A,B". Repeated lists add up.
  */
 #ifndef ESSAIM_CLI_COMMANDS_H
@@ -31,7 +31,7 @@ struct argument {
 	const char *key;  /* in the request's args */
 	enum argument_count count;
 	bool is_node; /* completed with the names of members */
-	bool is_setting; /* a name of proto/setting.h: completed and explained from that table */
+	bool is_setting; /* a name of proto/records/setting.h: completed and explained from that table */
 };
 
 enum option_kind {

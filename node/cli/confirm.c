@@ -7,7 +7,7 @@
 #include "node/cli/json.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 static bool typed(const struct invocation *in, const char *warning, const char *name)
 {

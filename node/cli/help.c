@@ -4,8 +4,8 @@
 #include "node/cli/json.h"
 #include "node/cli/man.h"
 #include "node/cli/nearest.h"
-#include "proto/setting.h"
-#include "proto/value.h"
+#include "proto/records/setting.h"
+#include "proto/text/value.h"
 
 #include <assert.h>
 #include <stdlib.h>

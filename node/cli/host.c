@@ -6,7 +6,7 @@
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #include <stdio.h>
 #include <string.h>

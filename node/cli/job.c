@@ -6,7 +6,7 @@
 #include "node/cli/json.h"
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 #include <stdlib.h>
 #include <string.h>

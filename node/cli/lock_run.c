@@ -20,7 +20,7 @@
 #include "node/cli/request.h"
 #include "node/cli/scripting.h"
 #include "node/cli/spinner.h"
-#include "proto/lock.h"
+#include "proto/records/lock.h"
 
 /* Apart from essaim's other exit codes and those of most commands. 75 is EX_TEMPFAIL. */
 #define EXIT_LOCK_HELD 75

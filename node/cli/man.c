@@ -1,6 +1,6 @@
 #include "node/cli/man.h"
 #include "node/cli/commands.h"
-#include "proto/setting.h"
+#include "proto/records/setting.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 #include "node/cli/nearest.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "node/cli/human.h"
 #include "node/cli/json.h"
 #include "node/cli/request.h"
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 #include <poll.h>
 #include <signal.h>

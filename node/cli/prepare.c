@@ -1,6 +1,6 @@
 #include "node/cli/prepare.h"
 #include "node/cli/scripting.h"
-#include "proto/base64.h"
+#include "proto/text/base64.h"
 #include "node/cli/human.h"
 #include "node/cli/json.h"
 #include "node/cli/request.h"

@@ -8,7 +8,7 @@
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
 #include "node/cli/show/show.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 static bool given(const struct invocation *in, const char *key)
 {

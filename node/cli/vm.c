@@ -7,7 +7,7 @@
 #include "node/cli/reasons.h"
 #include "node/cli/request.h"
 #include "node/cli/show/show.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #include <errno.h>
 #include <poll.h>

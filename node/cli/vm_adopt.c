@@ -11,7 +11,7 @@
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
 #include "node/cli/vm.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 /* Runs another verb of the engine with this command's --detach and --dry-run. Takes `arguments`. */
 static int perform_as(const struct invocation *in, const char *verb, json_t *arguments,

@@ -3,7 +3,7 @@
 
 #include "node/control/api_request.h"
 #include "node/control/control_frame.h"
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 static char *trim(char *text)
 {

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "node/control/api_request.h"
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 enum parameter_type { TEXT, NUMBER, FLAG, LIST, OBJECTS };
 

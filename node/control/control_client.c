@@ -14,7 +14,7 @@
 #include "node/control/api_connection.h"
 #include "node/control/control_verbs.h"
 #include "node/journal.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define CLIENTS_HINT "pgrep -ax essaim   # lists the commands that are running"
 #define SURPLUS_MAX 64

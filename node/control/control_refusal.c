@@ -7,7 +7,7 @@
 #include "gossip/ledger/ledger.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static bool begins_with(struct bytes text, const char *prefix)
 {

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/base64.h"
-#include "proto/text.h"
-#include "proto/view.h"
+#include "proto/text/base64.h"
+#include "proto/text/text.h"
+#include "proto/records/view.h"
 
 static int take_verb(const json_t *root, struct control_request *out, struct error *error)
 {

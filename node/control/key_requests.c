@@ -11,8 +11,8 @@
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
-#include "proto/kv_txn.h"
-#include "proto/text.h"
+#include "proto/records/kv_txn.h"
+#include "proto/text/text.h"
 
 static uint8_t operations[VALUE_MAX_SIZE]; /* of the command that is being built */
 

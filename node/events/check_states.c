@@ -7,7 +7,7 @@
 #include "node/control/control_verbs.h"
 #include "node/events/cluster_events.h"
 #include "node/events/health_checks.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* The core announces no facts. A cluster without checks is looked at rarely. */
 #define LOOK_EVERY (100 * MILLISECOND)

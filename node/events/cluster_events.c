@@ -9,7 +9,7 @@
 #include "node/events/handlers.h"
 #include "node/events/health_checks.h"
 #include "node/requests/requests_tags.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define SETTLE_LIMIT                                                                               \
 	(3 * SECOND)          /* `start` waits this long for members that were not heard yet       \

@@ -12,7 +12,7 @@
 #include "node/events/check_states.h"
 #include "node/events/cluster_events.h"
 #include "node/events/handler_spawn.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define STATUS_LINE_START 12 /* "HTTP/1.1 200" */
 

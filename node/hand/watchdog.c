@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "node/hand/spawn.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define JOB_ID UINT64_MAX /* none of the daemon's */
 #define STOPPING "the hand is being stopped"

@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 union one_descriptor {
 	struct cmsghdr head;

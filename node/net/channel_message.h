@@ -10,7 +10,7 @@
 #ifndef ESSAIM_CHANNEL_MESSAGE_H
 #define ESSAIM_CHANNEL_MESSAGE_H
 
-#include "proto/handshake.h"
+#include "proto/crypto/handshake.h"
 
 #define CHANNEL_DAEMON_FD 3 /* in a helper; SOCK_SEQPACKET */
 #define CHANNEL_NAME_SIZE 64

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "node/net/net_address.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define HOST_SIZE 256 /* RFC 1035 limits a name to 255 bytes */
 

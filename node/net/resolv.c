@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LINE_SIZE 1024
 

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 #define SEARCH_MAX 6
 #define DOMAIN_SIZE 256

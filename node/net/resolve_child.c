@@ -14,7 +14,7 @@
 
 #include "node/body_clock.h"
 #include "node/net/net_address.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define OUTPUT_MAX 1024
 #define END_MARK "end"   /* without it the child has not said all */

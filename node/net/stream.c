@@ -9,7 +9,7 @@
 #include "node/body_clock.h"
 #include "node/net/net_address.h"
 #include "node/random_bytes.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* ---- finding ---- */
 

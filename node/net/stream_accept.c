@@ -10,7 +10,7 @@
 
 #include "node/journal.h"
 #include "node/net/net_address.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define BACKLOG 128
 /* Then the loop goes on: who has spoken is read before later ones can evict him. */

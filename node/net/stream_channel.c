@@ -12,7 +12,7 @@
 
 #include "node/body_clock.h"
 #include "node/runner/channel_broker.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* Uses the network that the cluster's own traffic takes at the moment. */
 static struct stream *dial(struct streams *streams, node_id peer)

@@ -13,7 +13,7 @@
 
 #include <sys/queue.h>
 
-#include "proto/handshake.h"
+#include "proto/crypto/handshake.h"
 #include "node/net/stream.h"
 
 #define UNPROVEN_MAX 64

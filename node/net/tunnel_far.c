@@ -9,7 +9,7 @@
 
 #include "node/runner/hand_client.h"
 #include "actions/programs.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define FAR_MAX 12 /* helpers for others at once: the hand has other work */
 #define WORDS_MAX 16

@@ -9,7 +9,7 @@
 #define ESSAIM_TUNNEL_INSIDE_H
 
 #include "node/net/tunnel.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 #include "proto/tunnel_words.h"
 
 struct piece {

@@ -9,7 +9,7 @@
 
 #include "node/body_clock.h"
 #include "node/rounds.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define BURST 32 /* pieces in one turn of the loop */
 #define LOOKS_EVERY 5000 /* ms */

@@ -9,7 +9,7 @@
 
 #include "node/body_clock.h"
 #include "node/net/net_address.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define AT_ONCE 16          /* packets per system call */
 #define PACKET_ROOM 2048    /* more than PACKET_MAX: the mind counts what is too long */

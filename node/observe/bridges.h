@@ -4,7 +4,7 @@
 #ifndef ESSAIM_BRIDGES_H
 #define ESSAIM_BRIDGES_H
 
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 /* As struct vm_head has them; "" if they cannot be looked at, or are too many. */
 void bridges_see(char out[VM_HOST_BRIDGES_MAX + 1]);

@@ -5,7 +5,7 @@
 #ifndef ESSAIM_DRBD_HELD_H
 #define ESSAIM_DRBD_HELD_H
 
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 
 /* "vg0-web", "vg0-web and 2 more", "/srv"; "" if there is nobody. */
 void drbd_held_by(uint32_t minor, char out[DRBD_HOLDER_MAX + 1]);

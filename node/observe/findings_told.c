@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/codec.h"
-#include "proto/text.h"
+#include "proto/codec/codec.h"
+#include "proto/text/text.h"
 
 /* Of each of our findings: how many others tell it. */
 struct hearing {

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/base64.h"
+#include "proto/text/base64.h"
 #include "node/body_clock.h"
 #include "node/observe/checkup.h"
 #include "node/control/control_verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define PLACES 1024u
 #define NEAR 16u /* places that an owner may have, from its own on */

@@ -12,7 +12,7 @@
 
 #include <event2/event.h>
 
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 
 struct lvm_parser;
 

@@ -7,7 +7,7 @@
 #ifndef ESSAIM_OBSERVE_CLOCK_H
 #define ESSAIM_OBSERVE_CLOCK_H
 
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 struct clock_watch {
 	bool begun;

@@ -17,7 +17,7 @@
 #include "node/net/resolv.h"
 #include "node/net/resolve_child.h"
 #include "node/rounds.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define RESOLV_FILE "/etc/resolv.conf"
 #define ASK_LIMIT "2.0" /* s, for one question to one server */

@@ -17,7 +17,7 @@
 #define ESSAIM_OBSERVE_DNS_H
 
 #include "node/body.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 struct dns_watch;
 

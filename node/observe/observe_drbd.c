@@ -16,7 +16,7 @@
 #include "node/observe/observe_storage.h"
 #include "node/observe/observe_tool.h"
 #include "actions/programs.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 #define LIMIT (10 * SECOND)
 #define ASK_EVERY 60 /* s: show and get-gi, if nothing changed */

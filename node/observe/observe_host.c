@@ -7,7 +7,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "proto/base64.h"
+#include "proto/text/base64.h"
 #include "node/body_clock.h"
 
 #define SSH_KEY_FILE "/etc/ssh/ssh_host_ed25519_key.pub"

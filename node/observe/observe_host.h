@@ -7,7 +7,7 @@
 #ifndef ESSAIM_OBSERVE_HOST_H
 #define ESSAIM_OBSERVE_HOST_H
 
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 void host_observe(struct host_fact *out);
 

@@ -6,7 +6,7 @@
 #include "node/net/knock.h"
 #include "node/observe/observer.h"
 #include "node/rounds.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LOOK_EVERY 3000 /* ms */
 #define ROUTINE_TURNS 4

@@ -8,7 +8,7 @@
 #ifndef ESSAIM_OBSERVE_PEERS_H
 #define ESSAIM_OBSERVE_PEERS_H
 
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "gossip/gossip.h"
 
 /* Fills the peers of `out` from what the mind measured. */

@@ -4,7 +4,7 @@
 
 #include "node/body_clock.h"
 #include "node/rounds.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LOOK_EVERY 1000 /* ms */
 #define LEVEL 3 /* before it, members keep fewer facts of each other than there are pages */

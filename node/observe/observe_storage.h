@@ -1,11 +1,11 @@
 /*
  * observe_storage.h: what this node sees of its storage and its virtual machines, as signed facts
- * (proto/inventory.h).
+ * (proto/records/inventory.h).
  *
  *     observe_lvm    fullreport on a timer, at once when LVM's own backup folder or the set of active volumes changed
  *     observe_drbd   a long-running `events2`, the kernel's log, `show` and `get-gi`; `events2 --now` while
  *                    something is resynchronised
- *     observe_vms    virtual machines (proto/vm.h): a stream, which tells of each change
+ *     observe_vms    virtual machines (proto/records/vm.h): a stream, which tells of each change
  *     observe_dirs   declared folders, NFS mounts and ZFS pools: each asked every 5 s
  *
  * LVM: 5 s after a change, doubling to 30 s while nothing changes, to 60 s while it fails.
@@ -21,7 +21,7 @@
 #define ESSAIM_OBSERVE_STORAGE_H
 
 #include "node/body.h"
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 
 struct storage_watch;
 struct lvm_watch;

@@ -14,7 +14,7 @@
 #include "node/upkeep/definition_sync.h"
 #include "node/upkeep/vm_guard.h"
 #include "actions/programs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define RESTART_MAX 300 /* s; each time libvirt's libraries are loaded, in vain where there is none */
 #define BRIDGES_EVERY 5 /* s */

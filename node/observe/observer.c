@@ -7,7 +7,7 @@
 
 #include "node/body_clock.h"
 #include "node/observe/checkup.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "node/observe/observe_clock.h"
 #include "node/observe/observe_host.h"
 #include "node/observe/observe_peers.h"

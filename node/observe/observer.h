@@ -1,5 +1,5 @@
 /*
- * observer.h: what this node says of itself, as signed facts (proto/facts.h):
+ * observer.h: what this node says of itself, as signed facts (proto/records/facts.h):
  *
  *   version  once
  *   host     once: what machine this is
@@ -17,7 +17,7 @@
 #define ESSAIM_OBSERVER_H
 
 #include "node/body.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 struct observer;
 

@@ -3,7 +3,7 @@
 #include "actions/doctor/doctor.h"
 #include "node/body_clock.h"
 #include "node/requests/watch.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define EVERY_MS 2000
 

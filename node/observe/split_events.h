@@ -6,7 +6,7 @@
 #define ESSAIM_SPLIT_EVENTS_H
 
 #include "node/body.h"
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 
 struct split_events {
 	struct body *body;

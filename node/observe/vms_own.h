@@ -10,7 +10,7 @@
 
 #include "actions/doctor/doctor.h"
 #include "gossip/gossip.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define VMS_ASTRAY_MAX 32
 

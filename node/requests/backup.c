@@ -10,8 +10,8 @@
 #include "node/requests/backup_lines.h"
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
-#include "proto/setting.h"
-#include "proto/text.h"
+#include "proto/records/setting.h"
+#include "proto/text/text.h"
 
 #define QUEUE_ENOUGH (256 * 1024) /* bytes queued in one go: the loop has other work, too */
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/base64.h"
-#include "proto/seal.h"
-#include "proto/text.h"
+#include "proto/text/base64.h"
+#include "proto/crypto/seal.h"
+#include "proto/text/text.h"
 
 static const char *const tables[BACKUP_TABLES] = {
 	[BACKUP_SETTING] = "setting", [BACKUP_MEMBER] = "member", [BACKUP_KV] = "kv",

@@ -13,9 +13,9 @@
 #include "node/requests/locate.h"
 #include "node/store/data_folder.h"
 #include "node/upkeep/auto_join.h"
-#include "proto/registry.h"
-#include "proto/text.h"
-#include "proto/token.h"
+#include "proto/records/registry.h"
+#include "proto/text/text.h"
+#include "proto/crypto/token.h"
 
 #define JOIN_ADDRESSES 16
 #define FORCED_RESET "essaim node reset --yes --force && systemctl restart essaimd"

@@ -18,8 +18,8 @@
 #include "node/observe/observe_dns.h"
 #include "node/observe/observer.h"
 #include "node/net/stream.h"
-#include "proto/text.h"
-#include "proto/token.h"
+#include "proto/text/text.h"
+#include "proto/crypto/token.h"
 
 #define STEP (100 * MILLISECOND)
 #define PACKET_AGAIN (300 * MILLISECOND)

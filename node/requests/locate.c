@@ -4,7 +4,7 @@
 
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define ATTEMPTS 16 /* One per PROGRESS_PERIOD; enough to greet MEMBERS_MAX members. */
 

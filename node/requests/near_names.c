@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 struct near {
 	char name[NAME_MAX_SIZE + 1];

@@ -14,7 +14,7 @@
 #include "node/body_clock.h"
 #include "node/net/tunnel.h"
 #include "node/runner/engine_body.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #define AGAIN (100 * MILLISECOND)
 #define PARALLEL 16 /* hosts that are asked at once */

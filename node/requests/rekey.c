@@ -8,8 +8,8 @@
 #include "node/store/data_folder.h"
 #include "node/runner/engine_body.h"
 #include "node/random_bytes.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "node/upkeep/vm_guard.h"
 #include "actions/vm/vm_rows.h"
 

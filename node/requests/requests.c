@@ -9,8 +9,8 @@
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "node/random_bytes.h"
-#include "proto/text.h"
-#include "proto/token.h"
+#include "proto/text/text.h"
+#include "proto/crypto/token.h"
 
 /* ---- kv ---- */
 

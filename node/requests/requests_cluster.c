@@ -3,8 +3,8 @@
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
-#include "proto/setting.h"
-#include "proto/text.h"
+#include "proto/records/setting.h"
+#include "proto/text/text.h"
 
 /* ---- settings ---- */
 

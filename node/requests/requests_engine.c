@@ -3,12 +3,12 @@
  */
 #include <string.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "node/body_clock.h"
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "node/requests/preflight.h"
 #include "node/requests/views_engine.h"
 

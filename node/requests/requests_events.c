@@ -7,7 +7,7 @@
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "node/events/cluster_events.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define EVENT_NAME_MAX 128
 #define PAYLOAD_MAX (16 * 1024)

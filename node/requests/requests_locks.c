@@ -10,8 +10,8 @@
 #include "node/control/control_verbs.h"
 #include "node/events/health_checks.h"
 #include "node/random_bytes.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define RETRY_AFTER (100 * MILLISECOND)
 #define LAST_PATIENCE (750 * MILLISECOND) /* for a request at the end of a limited wait */

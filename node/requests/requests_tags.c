@@ -5,7 +5,7 @@
 
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define STATES "unknown|reachable|suspect|unreachable|left|removed" /* as enum reachability */
 

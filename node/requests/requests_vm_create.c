@@ -10,7 +10,7 @@
 #include "node/control/control_verbs.h"
 #include "node/requests/requests_vms.h"
 #include "node/requests/storages.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define HELP "essaim help vm create"
 #define USAGE(c, ...)                                                                              \

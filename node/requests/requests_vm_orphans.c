@@ -8,8 +8,8 @@
 #include "node/control/control_verbs.h"
 #include "node/requests/requests_vms.h"
 #include "node/runner/engine_body.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 static struct vm_kept kept; /* Large, and used for the length of one request. */
 

@@ -11,7 +11,7 @@
 #include "node/runner/engine_body.h"
 #include "node/requests/requests_vms.h"
 #include "node/requests/storages.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 #include "node/net/tunnel.h"
 #include "actions/engine/verb.h"
 #include "node/requests/views_engine.h"

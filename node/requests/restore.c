@@ -6,7 +6,7 @@
 #include "node/requests/backup_lines.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 struct restore {
 	struct backup_check check;

@@ -9,7 +9,7 @@
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define REFUSED "'master seize' was refused"
 #define LOOK "essaim master seize"

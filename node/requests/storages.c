@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "node/requests/drbd_holders.h"
-#include "proto/registry.h"
-#include "proto/text.h"
+#include "proto/records/registry.h"
+#include "proto/text/text.h"
 
 bool storages_next(const struct gossip *g, uint32_t *cursor, struct storage_row *out)
 {

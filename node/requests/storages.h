@@ -8,7 +8,7 @@
 
 #include "gossip/gossip.h"
 #include "actions/storage/storage_seen.h"
-#include "proto/volume.h"
+#include "proto/records/volume.h"
 
 /* Walks them; start with *cursor = 0. */
 bool storages_next(const struct gossip *gossip, uint32_t *cursor, struct storage_row *out);

@@ -1,16 +1,16 @@
 /*
- * views_audit.c: `audit`: what was asked of the engine (proto/registry.h) and what was written
+ * views_audit.c: `audit`: what was asked of the engine (proto/records/registry.h) and what was written
  * otherwise (gossip/ledger/writes.h), in one list by the time at which it was asked.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "node/body_clock.h"
-#include "proto/codec.h"
+#include "proto/codec/codec.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
-#include "proto/registry.h"
-#include "proto/text.h"
+#include "proto/records/registry.h"
+#include "proto/text/text.h"
 #include "node/requests/views_engine.h"
 
 #define MOST (AUDIT_ROWS_MAX + 2048) /* that are kept, at all */

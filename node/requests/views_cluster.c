@@ -1,7 +1,7 @@
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
-#include "proto/setting.h"
-#include "proto/text.h"
+#include "proto/records/setting.h"
+#include "proto/text/text.h"
 
 static json_t *settings_json(const struct gossip *g)
 {

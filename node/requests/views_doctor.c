@@ -10,8 +10,8 @@
 #include "node/control/control_client.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
-#include "proto/sentence.h"
-#include "proto/text.h"
+#include "proto/text/sentence.h"
+#include "proto/text/text.h"
 
 #define SEEN_MAX 512 /* rows; beyond it the least bad are left out */
 

@@ -8,7 +8,7 @@
 
 #include "gossip/gossip.h"
 #include "node/body.h"
-#include "proto/drbd_row.h"
+#include "proto/records/drbd_row.h"
 
 /* The resource of STORAGE/VOLUME, written to `out`. Any other name is returned as it is. */
 const char *drbd_view_resolve(const struct gossip *g, const char *name,

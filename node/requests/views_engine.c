@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "node/body_clock.h"
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static uint8_t memory[ENGINE_ARENA_SIZE]; /* one thread, and each row is done with before the next */
 static struct registry_room room;

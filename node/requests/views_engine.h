@@ -8,7 +8,7 @@
 #include <jansson.h>
 
 #include "gossip/gossip.h"
-#include "proto/registry.h"
+#include "proto/records/registry.h"
 
 /* "1f3c…-7-12": as in JSON. `out` holds 64. */
 void views_operation_id(const struct request_id *id, char out[64]);

@@ -8,8 +8,8 @@
 #include "node/observe/checkup.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
-#include "proto/facts.h"
-#include "proto/text.h"
+#include "proto/records/facts.h"
+#include "proto/text/text.h"
 
 struct reader {
 	const struct gossip *g;

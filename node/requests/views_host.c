@@ -10,9 +10,9 @@
 
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "node/observe/host_keys.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 struct about {
 	struct arena arena;

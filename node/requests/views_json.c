@@ -8,7 +8,7 @@
 #include "node/observe/checkup.h"
 #include "node/runner/hand_client.h"
 #include "node/upkeep/auto_join.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "node/net/udp.h"
 
 static int64_t to_ms(duration d)

@@ -2,13 +2,13 @@
 #include <string.h>
 
 #include "node/body_clock.h"
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "node/events/check_states.h"
 #include "node/requests/requests_tags.h"
-#include "proto/host.h"
-#include "proto/text.h"
+#include "proto/records/host.h"
+#include "proto/text/text.h"
 
 static json_int_t to_ms(duration d)
 {

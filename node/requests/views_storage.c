@@ -9,10 +9,10 @@
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/requests/drbd_holders.h"
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 #include "node/requests/storages.h"
 #include "node/requests/views_drbd.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 struct walk {
 	const struct gossip *g;

@@ -11,12 +11,12 @@
 #include <string.h>
 
 #include "node/body_clock.h"
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
 #include "node/requests/storages.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "node/requests/views_engine.h"
 #include "actions/view_names.h"
 #include "actions/vm/vm_definition.h"

@@ -8,7 +8,7 @@
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/requests/storages.h"
-#include "proto/volume.h"
+#include "proto/records/volume.h"
 
 static bool storage_of(const struct gossip *g, const char *name, struct storage_row *out)
 {

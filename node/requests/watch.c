@@ -12,7 +12,7 @@
 #include "node/events/kv_watch.h"
 #include "node/requests/requests_locks.h"
 #include "actions/doctor/doctor.h"
-#include "proto/sentence.h"
+#include "proto/text/sentence.h"
 
 struct event_kept {
 	instant wall;

@@ -10,7 +10,7 @@
 #include <jansson.h>
 
 #include "node/body.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 #define EVENTS_KEPT 1000
 

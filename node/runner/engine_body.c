@@ -9,7 +9,7 @@
 #include "node/runner/engine_runner.h"
 #include "node/journal.h"
 #include "actions/programs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "actions/verbs.h"
 #include "node/upkeep/vm_guard.h"
 

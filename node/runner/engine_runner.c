@@ -40,7 +40,7 @@
 #include "node/journal.h"
 #include "node/net/tunnel.h"
 #include "actions/programs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define HOOKS_MAX 64 /* in one folder */
 #define OUTPUT_MAX (16 * 1024)

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/seal.h"
+#include "proto/crypto/seal.h"
 
 #define ID_DIGITS 32
 #define DMI_UUID "/sys/class/dmi/id/product_uuid"

@@ -12,8 +12,8 @@
 #include "node/net/resolve_child.h"
 #include "node/random_bytes.h"
 #include "node/store/data_folder.h"
-#include "proto/text.h"
-#include "proto/token.h"
+#include "proto/crypto/token.h"
+#include "proto/text/text.h"
 
 #define RETRY_STEP (250 * MILLISECOND) /* The wait grows by this with each failure. */
 #define RETRY_MAX (10 * SECOND)

@@ -6,7 +6,7 @@
 #include "gossip/tags.h"
 #include "node/body_clock.h"
 #include "node/rounds.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LOOK_MS 1000
 #define QUICK_ATTEMPTS 10

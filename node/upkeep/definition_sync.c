@@ -8,8 +8,8 @@
 #include "node/body_clock.h"
 #include "node/net/tunnel.h"
 #include "node/runner/engine_body.h"
-#include "proto/codec_registry.h"
-#include "proto/text.h"
+#include "proto/codec/codec_registry.h"
+#include "proto/text/text.h"
 
 #define AGAIN (5 * SECOND)
 #define NO_CLIENT (UINT64_C(3) << 62) /* nobody waits for the answers */

@@ -8,7 +8,7 @@
 #define ESSAIM_DEFINITION_SYNC_H
 
 #include "node/body.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 /* libvirt has just reported these machines. */
 void definition_sync_report(struct body *body, const struct vm_seen *list, uint32_t count);

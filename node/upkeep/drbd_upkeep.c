@@ -14,7 +14,7 @@
 #include "node/runner/engine_body.h"
 #include "node/upkeep/state_volumes.h"
 #include "node/upkeep/vm_ask.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 #define ROUND_MS 1000
 #define SLICE_MS 50

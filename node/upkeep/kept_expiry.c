@@ -7,7 +7,7 @@
 #include "node/rounds.h"
 #include "node/runner/engine_body.h"
 #include "node/upkeep/vm_ask.h"
-#include "proto/setting.h"
+#include "proto/records/setting.h"
 
 #define LOOK_EVERY_MS 3000
 #define RETRY_AFTER (3600 * SECOND) /* each failed attempt is an entry of the audit log */

@@ -11,13 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/runner/hand_client.h"
 #include "node/journal.h"
 #include "actions/programs.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 #include "actions/vm/vm_replica_steps.h"
 #include "node/body_clock.h"
 #include "node/runner/engine_body.h"

@@ -1,6 +1,6 @@
 #include "node/upkeep/vm_ask.h"
 
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 
 #define ASKS_AS (UINT64_C(1) << 63) /* none of the control's clients: the answer is nobody's */
 

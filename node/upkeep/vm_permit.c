@@ -5,9 +5,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "proto/arguments.h"
-#include "proto/codec_registry.h"
-#include "proto/shell.h"
+#include "proto/text/arguments.h"
+#include "proto/codec/codec_registry.h"
+#include "proto/text/shell.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
 #include "node/control/control_request.h"
@@ -16,7 +16,7 @@
 #include "node/journal.h"
 #include "actions/programs.h"
 #include "actions/vm/migration.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 #include "node/upkeep/vm_guard.h"
 
 #define ARRIVALS_MAX 8 /* as many as operations run on one node */

@@ -12,7 +12,7 @@
 #include "node/journal.h"
 #include "node/web/metrics.h"
 #include "node/net/net_address.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define HEAD_MAX 4096
 #define IDLE_LIMIT_S 60

@@ -5,8 +5,8 @@
 #include "actions/vm/vm_failover.h"
 #include "actions/vm/vm_ready.h"
 #include "actions/vm/vm_replicas.h"
-#include "proto/arguments.h"
-#include "proto/setting.h"
+#include "proto/records/setting.h"
+#include "proto/text/arguments.h"
 #include "simulator/world/world.h"
 
 /* The promised 42 s, and a start of up to five commands of 2 s each that may have to be requested

@@ -5,7 +5,7 @@
 #ifndef ESSAIM_CHECK_ENDS_H
 #define ESSAIM_CHECK_ENDS_H
 
-#include "proto/registry.h"
+#include "proto/records/registry.h"
 #include "simulator/checks/violation.h"
 
 /*

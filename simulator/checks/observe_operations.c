@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "simulator/checks/ends.h"
 #include "simulator/workload/thing.h"
 #include "simulator/world/world.h"

@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "proto/codec.h"
+#include "proto/codec/codec.h"
 
 static bool has(const struct config *c, node_id node)
 {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/world/world.h"
 
 static void add_row(struct backups *b, enum restore_table table, const struct kv_view *row)

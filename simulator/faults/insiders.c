@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/codec.h"
+#include "proto/codec/codec.h"
 #include "simulator/world/world.h"
 
 #define LIE_BIT(kind) ((uint32_t)1 << ((kind) - FAULT_REPLAY))

@@ -8,7 +8,7 @@
 
 #include "simulator/play/play_parse.h"
 #include "simulator/run.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 void schedule_finish(struct schedule *s)
 {

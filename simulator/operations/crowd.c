@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "simulator/world/world.h"
 
 #define NODES 3

@@ -6,7 +6,7 @@
 
 #include "simulator/operations/hosts.h"
 #include "simulator/workload/thing.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 
 #define LATENCY MILLISECOND
 #define DISK_WRITE MILLISECOND

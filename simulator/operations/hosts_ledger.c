@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "simulator/operations/model.h"
-#include "proto/inventory.h"
-#include "proto/text.h"
+#include "proto/records/inventory.h"
+#include "proto/text/text.h"
 
 node_id host_id(uint32_t index)
 {

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "simulator/operations/model.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "actions/verbs.h"
 
 #define TOOL_BEGINS (2 * MILLISECOND) /* until its effect */

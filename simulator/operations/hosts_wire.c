@@ -4,7 +4,7 @@
  */
 #include <assert.h>
 
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "simulator/operations/hosts_inside.h"
 
 static _Thread_local _Alignas(16) uint8_t memory[ENGINE_ARENA_SIZE];

@@ -5,7 +5,7 @@
 #include "actions/programs.h"
 #include "actions/storage/disk_list.h"
 #include "actions/vm/driver.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LOCAL_DISK "/srv/web.raw"
 #define DEFINITION(type, source)                                                                   \

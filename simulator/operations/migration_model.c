@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "actions/vm/migration.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/operations/migration_hosts.h"
 
 #define PERMIT_OVER (5 * SECOND)

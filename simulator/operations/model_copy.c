@@ -14,7 +14,7 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
 #include "actions/verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/operations/model.h"
 
 enum { BYSTANDER, SOURCE, TARGET };

@@ -10,7 +10,7 @@
  */
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/operations/drbd_copies.h"
 #include "simulator/operations/migration_hosts.h"
 

@@ -10,7 +10,7 @@
  */
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/operations/drbd_copies.h"
 
 #define SIZE (UINT64_C(1) << 30)

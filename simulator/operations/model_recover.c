@@ -12,7 +12,7 @@
 
 #include "actions/drbd/recover_steps.h"
 #include "actions/drbd/split_report.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/operations/model.h"
 
 #define SECOND_REQUEST (100 * SECOND)

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "actions/drbd/drbd_call.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/operations/model.h"
 
 #define COPIES 6 /* more than one transaction records */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LOSS_PERCENT_MAX 90 /* Streams retransmit until a segment arrives. */
 #define DELAY_MAX (10 * SECOND)

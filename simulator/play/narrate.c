@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "proto/sentence.h"
+#include "proto/text/sentence.h"
 
 void narrate_text(const struct world *w, const struct machine *m, instant since, const char *text,
                   char out[NARRATION_MAX])

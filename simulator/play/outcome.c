@@ -1,6 +1,6 @@
 #include "simulator/play/outcome.h"
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/play/stage_steps.h"
 
 #define PROBE_CLIENT (UINT64_C(1) << 63) /* plus the round */

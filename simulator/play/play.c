@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "proto/text_file.h"
+#include "proto/text/text_file.h"
 #include "simulator/play/stage.h"
 #include "simulator/reports/reports.h"
 

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/text.h"
-#include "proto/text_file.h"
+#include "proto/text/text.h"
+#include "proto/text/text_file.h"
 
 int play_fail(const struct play_text *t, const struct play_line *line, struct error *error,
               const char *format, ...)

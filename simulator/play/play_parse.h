@@ -18,7 +18,7 @@
  *     token [via A] [uses N]         kept for all joins to come; `token none`: a fresh one each
  *     join b via a                   join w via a witness
  *     hand a b|any                   asked at a: the mastership goes to b; with the gap of authority
- *     set a NAME VALUE               what the cluster agrees on (proto/setting.h)
+ *     set a NAME VALUE               what the cluster agrees on (proto/records/setting.h)
  *     why a                          tells how many voters, and why, as a sees it
  *     cut a b        cut a>b         both ways, one way
  *     heal           heal a b

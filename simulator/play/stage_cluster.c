@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "simulator/play/stage_steps.h"
-#include "proto/setting.h"
+#include "proto/records/setting.h"
 
 int step_set(struct stage *s)
 {

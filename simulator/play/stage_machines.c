@@ -6,7 +6,7 @@
 #include "simulator/checks/availability.h"
 #include "simulator/play/stage_steps.h"
 
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 /* Acts on a node, or on every node of a room. */
 static int with_machine(struct stage *s, void (*act)(struct world *, struct machine *))

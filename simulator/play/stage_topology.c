@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/play/stage_steps.h"
 
 #define VOTER_CHANGE SECOND /* is enough for one member to learn the ledger and vote */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "proto/codec.h"
+#include "proto/codec/codec.h"
 #include "gossip/core.h"
 #include "simulator/swarm/swarm_accident.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "proto/value.h"
+#include "proto/text/value.h"
 #include "simulator/topology/advice.h"
 
 #define FILE_SIZE_MAX (1 << 20)

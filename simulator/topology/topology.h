@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "proto/setting.h"
+#include "proto/records/setting.h"
 #include "simulator/play/cast.h"
 #include "simulator/workload/mirrors.h"
 

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "proto/text.h"
-#include "proto/text_file.h"
+#include "proto/text/text.h"
+#include "proto/text/text_file.h"
 
 #define LINE_SIZE 8192
 #define BLANKS " \t"

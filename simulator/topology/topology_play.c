@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 static void write_declarations(const struct topology *t, FILE *out)
 {

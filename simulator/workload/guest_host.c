@@ -5,7 +5,7 @@
 
 #include "actions/programs.h"
 #include "actions/vm/driver.h"
-#include "proto/value.h"
+#include "proto/text/value.h"
 #include "simulator/checks/availability.h"
 #include "simulator/world/world.h"
 

@@ -3,12 +3,12 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "proto/arguments.h"
-#include "proto/codec_registry.h"
+#include "proto/text/arguments.h"
+#include "proto/codec/codec_registry.h"
 #include "actions/vm/driver.h"
 #include "actions/vm/vm_portable.h"
-#include "proto/facts.h"
-#include "proto/text.h"
+#include "proto/records/facts.h"
+#include "proto/text/text.h"
 #include "simulator/checks/availability.h"
 #include "simulator/world/memory.h"
 #include "simulator/world/world.h"

@@ -2,8 +2,8 @@
 
 #include <inttypes.h>
 
-#include "proto/lock.h"
-#include "proto/text.h"
+#include "proto/records/lock.h"
+#include "proto/text/text.h"
 #include "simulator/world/world.h"
 
 #define PATIENCE (2 * SECOND)

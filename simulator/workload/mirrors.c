@@ -4,9 +4,9 @@
 
 #include "actions/drbd/drbd_tasks.h"
 #include "actions/vm/vm_failover.h"
-#include "proto/codec_registry.h"
-#include "proto/facts.h"
-#include "proto/text.h"
+#include "proto/codec/codec_registry.h"
+#include "proto/records/facts.h"
+#include "proto/text/text.h"
 #include "simulator/world/world.h"
 
 #define LOSS_NOTICED (5 * SECOND) /* ping-int plus ping-timeout of essaim's resource files */

@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "proto/arguments.h"
-#include "proto/codec_registry.h"
+#include "proto/text/arguments.h"
+#include "proto/codec/codec_registry.h"
 #include "simulator/world/world.h"
 
 #define PATIENCE (10 * SECOND)

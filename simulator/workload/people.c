@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "proto/token.h"
+#include "proto/crypto/token.h"
 #include "simulator/world/world.h"
 
 #define PATIENCE (10 * SECOND)

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "proto/kv_txn.h"
-#include "proto/text.h"
+#include "proto/records/kv_txn.h"
+#include "proto/text/text.h"
 #include "simulator/world/world.h"
 
 #define PATIENCE (2 * SECOND)

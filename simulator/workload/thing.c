@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static bool build(const struct step_context *context, struct command_line *out, char what,
                   uint32_t step)

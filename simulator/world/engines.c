@@ -5,11 +5,11 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "simulator/checks/availability.h"
 #include "simulator/world/memory.h"
 #include "actions/programs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "simulator/workload/thing.h"
 #include "actions/verbs.h"
 #include "actions/vm/verb_drbd_fence.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "simulator/faults/foreign.h"
-#include "proto/token.h"
+#include "proto/crypto/token.h"
 
 #define SETTLE_MAX (20 * SECOND)
 

@@ -8,7 +8,7 @@
 
 #include "actions/storage/disk_list.h"
 #include "node/net/channel_message.h"
-#include "proto/extent.h"
+#include "proto/records/extent.h"
 
 static void check_list(struct bytes input)
 {

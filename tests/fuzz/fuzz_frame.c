@@ -4,7 +4,7 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "proto/codec.h"
+#include "proto/codec/codec.h"
 
 #include <assert.h>
 #include <string.h>

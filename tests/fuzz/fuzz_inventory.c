@@ -3,7 +3,7 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 
 #include <assert.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/kv_txn.h"
+#include "proto/records/kv_txn.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -4,8 +4,8 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "proto/codec.h"
-#include "proto/seal.h"
+#include "proto/codec/codec.h"
+#include "proto/crypto/seal.h"
 
 #include <assert.h>
 #include <string.h>

@@ -4,8 +4,8 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "proto/codec_registry.h"
-#include "proto/storage.h"
+#include "proto/codec/codec_registry.h"
+#include "proto/records/storage.h"
 #include "proto/tunnel_words.h"
 
 #include <assert.h>

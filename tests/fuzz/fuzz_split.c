@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "node/hand/drbd/disk_layout.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define DISK_SIZE (UINT64_C(28) << 20)
 #define DATA_SIZE (DISK_SIZE - 40960)

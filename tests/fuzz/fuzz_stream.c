@@ -3,7 +3,7 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "proto/handshake.h"
+#include "proto/crypto/handshake.h"
 
 #include <assert.h>
 #include <stdlib.h>

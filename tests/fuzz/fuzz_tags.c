@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/tag.h"
+#include "proto/records/tag.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -3,8 +3,8 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "proto/text.h"
-#include "proto/token.h"
+#include "proto/text/text.h"
+#include "proto/crypto/token.h"
 
 #include <assert.h>
 #include <stdlib.h>

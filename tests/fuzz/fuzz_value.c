@@ -1,4 +1,5 @@
-/* Every reader of proto/value.h takes any text, and a value that it accepts survives a round trip.
+/* Every reader of proto/text/value.h takes any text, and a value that it accepts survives a round
+ * trip.
  */
 #include "tests/fuzz/fuzz.h"
 
@@ -7,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 static void check_quantities(const char *text)
 {

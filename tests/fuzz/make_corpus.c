@@ -3,14 +3,14 @@
  * every stored record, handshakes and frames, tokens. Run by hand when the wire changes; its
  * output is committed.
  */
-#include "proto/handshake.h"
-#include "proto/arguments.h"
-#include "proto/codec_registry.h"
-#include "proto/inventory.h"
-#include "proto/storage.h"
+#include "proto/crypto/handshake.h"
+#include "proto/text/arguments.h"
+#include "proto/codec/codec_registry.h"
+#include "proto/records/inventory.h"
+#include "proto/records/storage.h"
 #include "tests/unit/samples.h"
-#include "proto/text.h"
-#include "proto/token.h"
+#include "proto/text/text.h"
+#include "proto/crypto/token.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "node/hand/virt/virt.h"
 #include "actions/vm/vm_definition.h"
 

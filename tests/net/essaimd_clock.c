@@ -20,7 +20,7 @@
 #undef body_clock_wall
 #undef body_clock_sync
 
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "gossip/gossip.h"
 
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-"""handshake.py: the initiator's side of a stream, written a second time from proto/handshake.c's
+"""handshake.py: the initiator's side of a stream, written a second time from proto/crypto/handshake.c's
 description, so that tests can do what no honest daemon does: stop half-way, or say garbage.
 
 Run as a program (inside a node's namespace) it opens streams as told and holds them:

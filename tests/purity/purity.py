@@ -198,14 +198,14 @@ def check_itself():
             ("gossip", "gossip/a.c", '"', "loop.h"), ("gossip", "gossip/a.c", "<", "stdio.h"),
             ("proto", "proto/a.c", '"', "gossip.h"), ("node", "node/a.c", '"', "world.h"),
             ("simulator", "simulator/a.c", '"', "loop.h"), ("gossip", "gossip/a.c", '"', "wire.pb-c.h"),
-            ("proto", "proto/seal.c", '"', "wire.pb-c.h"), ("node", "node/a.c", "<", "sodium.h"),
+            ("proto", "proto/crypto/seal.c", '"', "wire.pb-c.h"), ("node", "node/a.c", "<", "sodium.h"),
             ("actions", "actions/a.c", "<", "unistd.h"), ("gossip", "gossip/a.c", "<", "stdarg.h"), ("actions", "actions/a.c", '"', "gossip.h"),
             ("actions/coupling", "actions/coupling/a.c", '"', "loop.h"), ("actions/coupling", "actions/coupling/a.c", "<", "time.h"),
             ("gossip", "gossip/a.c", '"', "coupling.h")):
         assert wrong_include(room, file, bracket, name, headers), f"missed {name} in {file}"
     for room, file, bracket, name in (
             ("gossip", "gossip/a.c", '"', "codec.h"), ("node", "node/a.c", '"', "gossip.h"),
-            ("simulator", "simulator/a.c", '"', "coupling.h"), ("proto", "proto/codec.c", '"', "wire.pb-c.h"), ("proto", "proto/seal.c", "<", "sodium.h")):
+            ("simulator", "simulator/a.c", '"', "coupling.h"), ("proto", "proto/codec/codec.c", '"', "wire.pb-c.h"), ("proto", "proto/crypto/seal.c", "<", "sodium.h")):
         assert not wrong_include(room, file, bracket, name, headers), f"refused {name} in {file}"
 
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "gossip/membership/member.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static const struct cluster_id cluster = {{7, 7}};
 

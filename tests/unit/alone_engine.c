@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* ---- a verb of two steps; the first has a probe and an undo ---- */
 

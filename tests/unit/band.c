@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define TICK MILLISECOND
 #define CLIENT 7

@@ -1,6 +1,6 @@
 #include "tests/unit/samples.h"
 
-#include "proto/view.h"
+#include "proto/records/view.h"
 
 #include <assert.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #ifndef ESSAIM_SAMPLES_H
 #define ESSAIM_SAMPLES_H
 
-#include "proto/codec.h"
+#include "proto/codec/codec.h"
 
 enum walk_mode { WALK_FILL, WALK_TRACE };
 

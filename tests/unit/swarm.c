@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "gossip/membership/membership.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LATENCY MILLISECOND
 #define BOOT_ORIGIN (3600 * SECOND)

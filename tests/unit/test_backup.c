@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "node/requests/backup_lines.h"
-#include "proto/seal.h"
+#include "proto/crypto/seal.h"
 
 #define LINES_MAX 16
 

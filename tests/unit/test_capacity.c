@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "gossip/ledger/capacity.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MIB (1024u * 1024)
 #define LARGE 60000

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "proto/arguments.h"
-#include "proto/codec_registry.h"
+#include "proto/text/arguments.h"
+#include "proto/codec/codec_registry.h"
 #include "proto/tunnel_words.h"
 
 static uint8_t memory[ENGINE_ARENA_SIZE], out[ENGINE_BYTES_MAX];

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "proto/base64.h"
+#include "proto/text/base64.h"
 #include "node/control/control_frame.h"
 #include "node/control/control_request.h"
 

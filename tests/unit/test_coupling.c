@@ -8,9 +8,9 @@
 #include <cmocka.h>
 
 #include "tests/unit/alone.h"
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 #include "actions/coupling/coupling.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* ---- a verb of one step ---- */
 

@@ -8,7 +8,7 @@
 
 #include "actions/drbd/verb_drbd.h"
 #include "actions/verbs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 enum { A = 1, B, C, WITNESS };
 

@@ -1,5 +1,5 @@
 /* When the master sends orders, when it wakes up, and what progress it shows. */
-#include "proto/host.h"
+#include "proto/records/host.h"
 #include "tests/unit/alone_master.h"
 #include "tests/unit/variants.h"
 

@@ -1,7 +1,7 @@
 /*
  * The values of facts: what was encoded is read back, and nothing else is taken.
  */
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -11,7 +11,7 @@
 
 #include "node/observe/findings_told.h"
 #include "tests/unit/swarm.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MEMBERS 40
 

@@ -1,7 +1,7 @@
 /*
  * Streams: both ends come to the same keys, or one of them refuses.
  */
-#include "proto/handshake.h"
+#include "proto/crypto/handshake.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
  * Pages of an inventory: what was encoded is read back, a change changes one page, and a thousand
  * volumes fit.
  */
-#include "proto/inventory.h"
+#include "proto/records/inventory.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

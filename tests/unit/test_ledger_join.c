@@ -1,6 +1,6 @@
 /* What a member answers to a node that joins, or that asks whether it could join. */
 #include "gossip/ledger/admit.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "tests/unit/ledger_core.h"
 
 static struct envelope reply(void)

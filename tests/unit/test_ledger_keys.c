@@ -1,6 +1,6 @@
 /* What watchers learn about keys, and how keys with a TTL expire. */
 #include "gossip/ledger/expiry.h"
-#include "proto/kv_txn.h"
+#include "proto/records/kv_txn.h"
 #include "tests/unit/ledger_core.h"
 
 #define NEXT_SCAN (10 * MILLISECOND)

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "gossip/ledger/locks.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "tests/unit/band.h"
 
 static struct band *cluster(void)

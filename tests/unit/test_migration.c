@@ -9,7 +9,7 @@
 
 #include "actions/vm/disk_rewrite.h"
 #include "actions/vm/migration_recovery.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define DOMAIN(devices)                                                                            \
 	"<domain><!-- kept --><title>a &amp; b</title><devices>" devices "</devices></domain>"

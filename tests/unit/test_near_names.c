@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static void an_insertion_a_deletion_and_a_wrong_letter_count_one(void **state)
 {

@@ -14,7 +14,7 @@
 
 #include "tests/unit/old_store.h"
 #include "node/store/store_file.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 struct old {
 	char folder[64];

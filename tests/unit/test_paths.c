@@ -9,7 +9,7 @@
 
 #include "gossip/membership/paths_inside.h"
 #include "tests/unit/swarm.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static uint32_t count_state(const struct member_view *view, enum path_state state)
 {

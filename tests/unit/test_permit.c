@@ -9,7 +9,7 @@
 
 #include "tests/unit/alone.h"
 #include "tests/unit/band.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* ---- the host ---- */
 

@@ -12,7 +12,7 @@
 #include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #include <cmocka.h>
 

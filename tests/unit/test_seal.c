@@ -1,7 +1,7 @@
 /*
  * Keys, sealed packets, signatures: both modes keep the same promises about shape and refusal.
  */
-#include "proto/seal.h"
+#include "proto/crypto/seal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

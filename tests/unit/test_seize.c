@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define CLIENT 5
 #define ANSWERED (20 * SECOND)

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define OFF(bit) weakened_with((weakened_set){0}, WEAK_##bit)
 

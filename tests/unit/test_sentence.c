@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "gossip/rules.h"
-#include "proto/sentence.h"
+#include "proto/text/sentence.h"
 
 static const int64_t numbers[3] = {7, -1, 2999999};
 static const struct address ends[2] = {{4, {192, 0, 2, 1}, 7800}, {6, {0x20, 1, 0xd, 0xb8}, 7801}};

@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "gossip/core.h"
-#include "proto/setting.h"
-#include "proto/text.h"
+#include "proto/records/setting.h"
+#include "proto/text/text.h"
 
 /* ---- the table ---- */
 

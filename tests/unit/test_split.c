@@ -9,7 +9,7 @@
 
 #include "actions/drbd/split_plan.h"
 #include "node/hand/drbd/disk_layout.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MIB (UINT64_C(1) << 20)
 #define BLOCK ((size_t)4096)

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "proto/storage.h"
+#include "proto/records/storage.h"
 
 static uint8_t memory[16384], out[STORAGE_ROW_MAX];
 

@@ -6,7 +6,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "proto/seal.h"
+#include "proto/crypto/seal.h"
 #include "simulator/swarm/swarm_report.h"
 
 static struct swarm_result result_of(uint32_t nodes, uint64_t seed, bool facts_off)

@@ -1,7 +1,7 @@
 /*
  * Addresses, identifiers, names, keys and durations as people write them.
  */
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -1,9 +1,9 @@
 /*
  * Tokens: what an administrator copies, and what is said when it was copied badly.
  */
-#include "proto/token.h"
+#include "proto/crypto/token.h"
 
-#include "proto/seal.h"
+#include "proto/crypto/seal.h"
 
 #include <errno.h>
 #include <setjmp.h>

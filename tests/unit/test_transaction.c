@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "tests/unit/alone.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 /* Node 0 alone votes, and acts. */
 static struct alone *master(void)

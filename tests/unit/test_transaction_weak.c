@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "tests/unit/alone.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static bool applies(weakened_set weakened, uint64_t epochs_ago, uint64_t if_version)
 {

@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "actions/engine/verb.h"
-#include "proto/setting.h"
-#include "proto/text.h"
-#include "proto/value.h"
+#include "proto/records/setting.h"
+#include "proto/text/text.h"
+#include "proto/text/value.h"
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 

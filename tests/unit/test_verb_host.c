@@ -7,12 +7,12 @@
 
 #include <cmocka.h>
 
-#include "proto/arguments.h"
-#include "proto/facts.h"
+#include "proto/text/arguments.h"
+#include "proto/records/facts.h"
 #include "actions/vm/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
 #include "actions/storage/storage_rows.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "actions/verbs.h"
 #include "actions/vm/vm_leave.h"
 #include "actions/vm/vm_rows.h"

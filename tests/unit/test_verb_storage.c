@@ -8,14 +8,14 @@
 
 #include <cmocka.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "actions/programs.h"
 #include "actions/vm/verb_drbd_fence.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_wanted.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
-#include "proto/volume.h"
+#include "proto/records/volume.h"
 
 #define ROWS 64
 

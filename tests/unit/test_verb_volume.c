@@ -8,12 +8,12 @@
 
 #include <cmocka.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
 #include "actions/verbs.h"
 #include "actions/vm/vm_disks.h"
-#include "proto/vm.h"
+#include "proto/records/vm.h"
 #include "actions/storage/volume_steps.h"
 
 #define ROWS 64

@@ -4,7 +4,7 @@
  */
 #include "actions/vm/driver.h"
 #include "actions/programs.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "actions/vm/vm_definition.h"
 #include "actions/vm/vm_resize.h"
 

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 
 /* ---- a ledger with a shared group and a shared folder ---- */
 

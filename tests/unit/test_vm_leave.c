@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 
 /* All sixteen: a host that answers is asked, whatever else is known; without any proof the machine stays. */
 static void a_host_that_answers_is_asked_and_one_without_proof_keeps_its_machines(void **state)

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "actions/vm/vm_plan.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 static void a_word_is_quoted_when_needed_and_never_cut(void **state)
 {

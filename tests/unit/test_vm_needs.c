@@ -13,7 +13,7 @@
 #include "actions/vm/vm_disks.h"
 #include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/vm_portable.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static struct vm_seen vm;
 

@@ -13,7 +13,7 @@
 #include "actions/vm/guard.h"
 #include "actions/vm/vm_failover.h"
 #include "actions/vm/vm_wanted.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static uint32_t digit(uint32_t *number, uint32_t base)
 {

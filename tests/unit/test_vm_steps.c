@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "proto/arguments.h"
+#include "proto/text/arguments.h"
 
 /* A ledger without machines, that has the operation if there is one. */
 static bool row(void *context, enum registry_kind kind, struct bytes name, struct registry_row *out)

@@ -9,9 +9,9 @@
 
 #include "tests/unit/alone.h"
 #include "gossip/membership/member.h"
-#include "proto/setting.h"
+#include "proto/records/setting.h"
 #include "gossip/settings.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define STEP (20 * MILLISECOND)
 #define SICK 8

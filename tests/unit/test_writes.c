@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "tests/unit/alone.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static _Alignas(16) uint8_t memory[WRITE_PAGE_ARENA];
 

@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static struct bytes variant;
 

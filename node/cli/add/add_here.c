@@ -4,8 +4,8 @@
 #include "node/cli/json.h"
 #include "node/cli/request.h"
 #include "node/cli/spinner.h"
-#include "proto/text.h"
-#include "proto/token.h"
+#include "proto/text/text.h"
+#include "proto/crypto/token.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -9,7 +9,7 @@
 
 #include <stddef.h>
 
-#include "proto/checksum.h"
+#include "proto/crypto/checksum.h"
 #include "proto/error.h"
 
 #define PACKAGE_SIZE_MAX (64u * 1024 * 1024) /* some hundred times ours: another file was named */

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "node/cli/add/host_certificate.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #define BLANKS " \t\r\n"
 #define TEXT_SIZE 32768 /* Holds one certificate of each key type, or the listing of one. */

@@ -13,7 +13,7 @@
 
 #include "node/cli/commands.h"
 #include "node/cli/json.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #define ESSAIM(...) ((const char *const[]){"essaim", __VA_ARGS__, NULL})
 

@@ -1,4 +1,4 @@
-#include "proto/base64.h"
+#include "proto/text/base64.h"
 #include "node/cli/human.h"
 #include "node/cli/json.h"
 #include "node/cli/show/show.h"

@@ -5,7 +5,7 @@
 #include "node/cli/scripting.h"
 #include "node/cli/show/show.h"
 #include "node/cli/table.h"
-#include "proto/tag.h"
+#include "proto/records/tag.h"
 
 const char *show_tags(const json_t *object)
 {

@@ -8,7 +8,7 @@
 #include "node/cli/recover.h"
 #include "node/cli/show/show.h"
 #include "node/cli/table.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #define CELL_SIZE 256
 

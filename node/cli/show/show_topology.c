@@ -7,7 +7,7 @@
 
 #include "node/cli/json.h"
 #include "node/cli/show/show.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define MACHINES_MAX 32 /* that essaim-sim accepts */
 #define LABEL_KEPT 50   /* bytes of a name that has to be changed */

@@ -6,7 +6,7 @@
 #include "node/cli/reasons.h"
 #include "node/cli/show/show.h"
 #include "node/cli/table.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "node/net/channel_message.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define LENGTH_SIZE 4
 #define SEALED_MAX (CHANNEL_MESSAGE_MAX + FRAME_OVERHEAD)

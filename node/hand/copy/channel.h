@@ -13,7 +13,7 @@
 #include <sys/types.h>
 
 #include "node/hand/copy/nbd_filter.h"
-#include "proto/handshake.h"
+#include "proto/crypto/handshake.h"
 
 #define CHANNEL_DATA_MAX ((size_t)256 * 1024)
 #define CHANNEL_MESSAGE_MAX (CHANNEL_DATA_MAX + 64) /* with room for a header */

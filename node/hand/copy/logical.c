@@ -9,7 +9,7 @@
 
 #include "actions/storage/lvm.h"
 #include "node/hand/copy/copy.h"
-#include "proto/value.h"
+#include "proto/text/value.h"
 
 static struct command_line command;
 

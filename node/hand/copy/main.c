@@ -7,8 +7,8 @@
 
 #include "node/hand/copy/channel.h"
 #include "node/hand/copy/copy.h"
-#include "proto/text.h"
-#include "proto/value.h"
+#include "proto/text/text.h"
+#include "proto/text/value.h"
 
 #define USAGE "usage: essaim-copy WORD ...: a helper of essaim-hand, see essaim-hand(8)"
 

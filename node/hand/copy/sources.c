@@ -9,7 +9,7 @@
 
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 static void inspect_logical(const struct disk_list *list, struct disk_copy *disk)
 {

@@ -13,7 +13,7 @@
 
 #include "actions/engine/verb.h"
 #include "node/hand/copy/copy.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 
 struct target {
 	const struct disk_copy *disk;

@@ -8,7 +8,7 @@
 #include <pthread.h>
 
 #include "node/hand/copy/image.h"
-#include "proto/extent.h"
+#include "proto/records/extent.h"
 
 #define BATCH_RANGES_MAX 2048
 

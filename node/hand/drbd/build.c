@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "node/hand/drbd/copies.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define CLOSE_ATTEMPTS 10 /* udev and LVM open a device for a moment after its promotion */
 #define CLOSE_PAUSE_MS 200

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "node/hand/lvm/lvm_helper.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define SECTOR ((size_t)512)
 #define LABEL_SECTORS 4

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "node/control/control_frame.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define DEFAULT_SOCKET "/run/essaim/essaim.sock"
 #define NOTE_FOLDER "/var/lib/drbd"

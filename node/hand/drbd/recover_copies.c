@@ -13,7 +13,7 @@
 #include "actions/drbd/recover_steps.h"
 #include "actions/storage/lvm.h"
 #include "node/hand/drbd/recover.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define TAG_UNDO "essaim.undo."
 #define TAG_PARTIAL "essaim.partial"

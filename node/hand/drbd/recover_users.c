@@ -10,7 +10,7 @@
 #include "actions/vm/vm_replicas.h"
 #include "node/hand/drbd/recover.h"
 #include "node/hand/drbd/stack.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define SHUTDOWN_PATIENCE (180 * SECOND) /* as in `vm shutdown` */
 #define ASK_AGAIN (20 * SECOND)          /* a guest that is booting misses its power button */

@@ -12,7 +12,7 @@
 
 #include "actions/drbd/drbd_build.h"
 #include "node/hand/drbd/copies.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 static struct address address_of(const struct sockaddr *in)
 {

@@ -14,7 +14,7 @@
 
 #include "actions/programs.h"
 #include "node/hand/lvm/lvm_helper.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define E2FSCK "/sbin/e2fsck"
 #define MIB (UINT64_C(1) << 20)

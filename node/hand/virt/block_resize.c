@@ -13,8 +13,8 @@
 
 #include "node/hand/virt/qemu_process.h"
 #include "node/hand/virt/volumes.h"
-#include "proto/shell.h"
-#include "proto/value.h"
+#include "proto/text/shell.h"
+#include "proto/text/value.h"
 
 #define TEXT_SIZE 4096
 

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "proto/text.h"
+#include "proto/text/text.h"
 #include "node/hand/virt/setup.h"
-#include "proto/shell.h"
+#include "proto/text/shell.h"
 #include "actions/vm/vm_needs_xml.h"
 #include "actions/vm/xml_walk.h"
 

@@ -10,7 +10,7 @@
 #include "actions/vm/vm_portable.h"
 #include "actions/vm/xml_walk.h"
 #include "node/hand/virt/inspect.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define CHAIN_MAX 200 /* libvirt's own limit; it also ends a loop of backing files */
 #define ANY_HISTORY                                                                                \

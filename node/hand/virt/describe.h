@@ -1,5 +1,5 @@
 /*
- * describe.h: resolves what a machine needs on this host (proto/vm_needs.h).
+ * describe.h: resolves what a machine needs on this host (proto/records/vm_needs.h).
  */
 #ifndef ESSAIM_VIRT_DESCRIBE_H
 #define ESSAIM_VIRT_DESCRIBE_H

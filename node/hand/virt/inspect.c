@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
-#include "proto/storage.h"
+#include "proto/records/storage.h"
 
 #define PATIENCE_S 5 /* well below the 15 s after which `watch` gives up */
 #define LINKS_MAX 40 /* as in the kernel */

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "actions/vm/migration_recovery.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define POLL_MICROSECONDS 100000
 #define POLLS 50

@@ -21,8 +21,8 @@
 #include "node/hand/virt/screens.h"
 #include "node/hand/virt/survey.h"
 #include "node/hand/virt/xpath.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define DISK "/domain/devices/disk[target/@dev='%s']"
 #define DISK_ERRORS_MAX 64

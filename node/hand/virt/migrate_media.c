@@ -14,8 +14,8 @@
 #include "actions/vm/vm_needs_xml.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/migrate.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 /*
  * An image of up to 64 MiB is read whole. Of a larger one, a dry run can afford the first 32 MiB,

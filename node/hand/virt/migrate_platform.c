@@ -7,8 +7,8 @@
 
 #include "node/hand/virt/migrate.h"
 #include "node/hand/virt/xpath.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define X(text) ((const xmlChar *)(text))
 #define HOST_MODEL "/domainCapabilities/cpu/mode[@name='host-model']"

@@ -9,8 +9,8 @@
 #include "node/hand/virt/migrate.h"
 #include "node/hand/virt/screens.h"
 #include "node/hand/virt/xpath.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 struct listing {
 	const struct vm_seen *vm;

@@ -29,7 +29,7 @@
 #include "node/hand/virt/migrate.h"
 #include "node/hand/virt/qemu_process.h"
 #include "node/hand/virt/xpath.h"
-#include "proto/text.h"
+#include "proto/text/text.h"
 
 #define PROGRESS_EVERY (250 * MILLISECOND)
 #define URI_SIZE (3 * MIGRATION_SOCKET_SIZE + 32)

@@ -9,8 +9,8 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/screens.h"
 #include "node/hand/virt/state.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "actions/vm/vm_definition.h"
 
 int virt_definition(virConnectPtr libvirt, virDomainPtr domain)

@@ -13,8 +13,8 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/volumes.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 /* A device that is mounted, or below another one, is refused to whoever wants it alone. */
 static int look_at_disk(const struct vm_need *disk, bool starting)

@@ -9,8 +9,8 @@
 
 #include "node/hand/virt/virt.h"
 #include "node/hand/virt/xpath.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define SCREEN "/domain/devices/graphics[listen/@type='address'][%d]"
 #define DEFAULT_ADDRESS "127.0.0.1" /* libvirt's, unless qemu.conf has another */

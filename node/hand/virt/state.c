@@ -15,9 +15,9 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/survey.h"
-#include "proto/base64.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/base64.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define FILE_MAX (128 << 20) /* the variable store of an ARM guest has 64 MiB */
 #define OURS ".essaim-"

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "proto/checksum.h"
+#include "proto/crypto/checksum.h"
 
 #define HASH_SIZE SHA256_TEXT_SIZE
 #define TEXT_MAX (STATE_SLOT_SIZE - HASH_SIZE - 1)

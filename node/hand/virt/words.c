@@ -8,8 +8,8 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/qemu_process.h"
 #include "node/hand/virt/state.h"
-#include "proto/shell.h"
-#include "proto/text.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "actions/vm/vm_definition.h"
 
 /* ---- what takes more than one call ---- */

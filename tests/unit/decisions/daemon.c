@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "actions/vm/vm_failover.h"
-#include "proto/codec_registry.h"
+#include "proto/codec/codec_registry.h"
 
 #define TEXT_SIZE 2048
 #define RENEW_WITH (20 * SECOND) /* left of the permit */

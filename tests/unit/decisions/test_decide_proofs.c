@@ -4,7 +4,7 @@
 #include "actions/verbs.h"
 #include "actions/vm/host_rows.h"
 #include "actions/vm/vm_wanted.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "tests/unit/decisions/verb_calls.h"
 
 static struct vm_row *web;

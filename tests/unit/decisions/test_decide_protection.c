@@ -1,6 +1,6 @@
 /* The answer to "would this machine start elsewhere?", and the hosts' verdicts behind it. */
 #include "actions/vm/vm_failover.h"
-#include "proto/facts.h"
+#include "proto/records/facts.h"
 #include "tests/unit/decisions/daemon.h"
 
 static struct vm_row *web, *db;

@@ -6,8 +6,8 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/host_rows.h"
 #include "actions/vm/vm_needs_xml.h"
-#include "proto/codec_registry.h"
-#include "proto/facts.h"
+#include "proto/codec/codec_registry.h"
+#include "proto/records/facts.h"
 
 #define ROWS_MAX (MACHINES_MAX + 64)
 #define FACTS_MAX 64

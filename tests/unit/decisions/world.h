@@ -9,9 +9,9 @@
 
 #include "actions/coupling/coupling.h"
 #include "actions/vm/vm_rows.h"
-#include "proto/drbd_row.h"
-#include "proto/host.h"
-#include "proto/storage.h"
+#include "proto/records/drbd_row.h"
+#include "proto/records/host.h"
+#include "proto/records/storage.h"
 #include "tests/unit/variants.h"
 
 #define MIB (UINT64_C(1) << 20)

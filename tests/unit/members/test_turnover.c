@@ -15,9 +15,9 @@
 #include <cmocka.h>
 
 #include "gossip/membership/member.h"
-#include "proto/drbd_row.h"
-#include "proto/host.h"
-#include "proto/text.h"
+#include "proto/records/drbd_row.h"
+#include "proto/records/host.h"
+#include "proto/text/text.h"
 
 #define TOKEN 7
 #define YOUNG 1000 /* joins of the cluster that the benchmark compares with */

@@ -1,0 +1,162 @@
+/*
+ * vm.h: virtual machines: as their node sees them (signed facts), and as the ledger keeps those that are ours
+ * (the value of a registry row of kind 'm').
+ *
+ *     driver --actions/driver--> vm_seen --vm_page_take, vm_page_encode--> facts "vm/N", and the head "vm"
+ *     vm define, create --> row 'm': name, uuid, placement, libvirt's own definition
+ *
+ * Invariants
+ *   1. A machine is its uuid; names are for people. What lies on a page depends on the uuid and the number of
+ *      pages alone, so a change of one machine changes one page.
+ *   2. `node` of a row is the placement: the only node on which essaim ever starts it.
+ *   3. `restart` counts only while `armed` is `node`: vm_armed. Then it runs there only while a master permits it
+ *      (gossip/ledger/permit.h).
+ *   4. Encoded, a page is at most FACT_VALUE_MAX bytes, a row VM_ROW_MAX; what does not fit a page is counted in
+ *      `more`. decode refuses what is outside these limits; decode(encode(x)) == x.
+ */
+#ifndef ESSAIM_VM_H
+#define ESSAIM_VM_H
+
+#include "proto/codec/codec.h"
+#include "proto/records/inventory.h"
+#include "proto/records/registry.h"
+#include "proto/records/vm_needs.h"
+
+#define FACT_KEY_VM "vm"
+
+#define VM_NAME_MAX 100
+#define VM_UUID_SIZE 16
+#define VM_UUID_TEXT 37 /* with its dashes and a NUL */
+#define VM_PATH_MAX 255
+#define VM_TARGET_MAX 15
+#define VM_BRIDGE_MAX 15 /* the kernel's own limit of an interface's name */
+#define VM_HOST_BRIDGES_MAX 1023
+#define VM_TAGS_MAX 200
+#define VM_ORDER_MAX 999
+#define VM_DISKS_MAX 8   /* that are told; libvirt allows more */
+#define VM_BRIDGES_MAX 4
+#define VMS_MAX 512      /* of one node */
+#define VM_PAGES_MAX 4
+#define VM_DEFINITION_MAX (32 * 1024) /* it is handed over with the commands that need it, through the hand */
+#define VM_ROW_MAX (VM_DEFINITION_MAX + 768)
+#define VM_FORMER_HOSTS_MAX 16
+#define VM_WANTED_LEVEL 6 /* An older master would drop `wanted` and `former_hosts` from the rows that it writes. */
+
+enum vm_state {
+	VM_OFF = 0,
+	VM_RUNNING = 1,
+	VM_PAUSED = 2,
+	VM_STOPPING = 3, /* it was asked to shut down, and does */
+	VM_CRASHED = 4,
+	VM_ASLEEP = 5,   /* suspended by itself */
+	VM_STATES
+};
+
+/* What the users want of a machine with `ha = restart`. */
+enum vm_wanted {
+	VM_WANTED_UNKNOWN = 0, /* not recorded yet: the reports of its host stand in for it */
+	VM_WANTED_OFF = 1,
+	VM_WANTED_RUNNING = 2,
+};
+
+struct vm_uuid {
+	uint8_t bytes[VM_UUID_SIZE];
+};
+
+struct vm_disk {
+	char target[VM_TARGET_MAX + 1]; /* "vda" */
+	char source[VM_PATH_MAX + 1];   /* a file or a device; "" an empty drive, or nothing of this machine */
+	bool removable;                 /* a CD or floppy: read, never written */
+};
+
+struct vm_seen {
+	struct vm_uuid uuid;
+	char name[VM_NAME_MAX + 1];
+	enum vm_state state;
+	uint64_t memory; /* bytes, at most */
+	uint32_t cpus;
+	bool persistent, autostart; /* by libvirt's own words */
+	bool io_error;              /* it is paused because its storage is full or has failed */
+	bool failed;                /* It is off because QEMU crashed or was killed. */
+	uint32_t disk_count, bridge_count;
+	struct vm_disk disks[VM_DISKS_MAX];
+	char bridges[VM_BRIDGES_MAX][VM_BRIDGE_MAX + 1];
+	uint64_t digest; /* vm_digest of the definition for its next start; 0: not known */
+	struct vm_needs needs;
+};
+
+struct vm_head {
+	enum inventory_state state;
+	instant since_wall; /* unknown, stuck: since when */
+	uint32_t page_count, vm_count, more;
+	bool describes; /* this host resolves what its machines need */
+	char bridges[VM_HOST_BRIDGES_MAX + 1]; /* its host's, each with a blank on both sides: " br0 br1 "; "": it does not say */
+};
+
+struct vm_page {
+	uint32_t count, more;
+	struct vm_seen list[VMS_MAX];
+};
+
+struct vm_row {
+	char name[VM_NAME_MAX + 1];
+	struct vm_uuid uuid;
+	node_id node;
+	node_id home;               /* `node evacuate` took it away from there; 0: it is where it belongs */
+	bool autostart;
+	uint32_t order;             /* after a boot the lower ones are started first; 0: after all that have one */
+	char tags[VM_TAGS_MAX + 1]; /* "prod,web"; "": none */
+	bool restart;            /* ha = restart: if its host dies it is started elsewhere ... */
+	node_id armed;           /* ... once that host has committed that it stops it without a permit; 0: none has */
+	enum vm_wanted wanted;
+	uint32_t former_host_count;
+	node_id former_hosts[VM_FORMER_HOSTS_MAX]; /* It was proven to be off there when it left them; the oldest first. */
+	uint64_t operation;      /* that made the row: for people */
+	struct bytes definition; /* borrowed: libvirt's XML, as it was given */
+};
+
+const char *vm_state_name(enum vm_state state); /* "running"; "?" if there is none */
+/* Is it using its disks? A paused one does. */
+bool vm_state_alive(enum vm_state state);
+
+/* Tells whether two copies of a definition differ. Never 0, and no protection against forgery. */
+uint64_t vm_digest(struct bytes definition);
+
+bool vm_uuid_parse(const char *text, struct vm_uuid *out); /* with or without dashes */
+void vm_uuid_text(const struct vm_uuid *uuid, char out[VM_UUID_TEXT]);
+bool vm_uuid_equal(const struct vm_uuid *a, const struct vm_uuid *b);
+/* Of one that has none yet: a hash of the operation that makes it, so the same however often that is tried. */
+void vm_uuid_make(const struct operation_row *making, struct vm_uuid *out);
+
+/* Letters, digits and + _ . - : what a shell, a path and libvirt take for nothing else. */
+bool vm_name_legal(const char *name);
+/* A name that libvirt already has: any text without '/' and control characters that does not begin with '-'. */
+bool vm_name_adoptable(const char *name);
+/* Legal names, with a comma between; "": none. */
+bool vm_tags_legal(const char *tags);
+#define VM_NOTE_ARMED " permit" /* in what is noted for libvirt's hook: node/upkeep/vm_permit.h */
+
+bool vm_row_legal(const struct vm_row *row);
+
+static inline bool vm_armed(const struct vm_row *row)
+{
+	return row->restart && row->armed == row->node;
+}
+
+uint32_t vm_pages_for(uint32_t count, uint32_t now);
+uint32_t vm_page_of(const struct vm_uuid *uuid, uint32_t pages);
+/* Those of `list` that belong to `page`, in its order. */
+void vm_page_take(const struct vm_seen *list, uint32_t count, uint32_t pages, uint32_t page, struct vm_page *out);
+
+/* As inventory.h's: the size, 0 if it does not fit; a page is cut, the rest counted in `more`. */
+size_t vm_head_encode(const struct vm_head *in, uint8_t *out, size_t room);
+size_t vm_page_encode(const struct vm_page *in, struct arena *scratch, uint8_t *out, size_t room);
+bool vm_head_decode(struct bytes in, struct arena *arena, struct vm_head *out);
+bool vm_page_decode(struct bytes in, struct arena *arena, struct vm_page *out);
+
+size_t vm_row_encode(const struct vm_row *in, uint8_t *out, size_t capacity);
+/* `definition` lies in the arena: VM_ROW_ARENA bytes are always enough. */
+#define VM_ROW_ARENA (VM_ROW_MAX + 1024)
+bool vm_row_decode(struct bytes in, struct arena *arena, struct vm_row *out);
+
+#endif
