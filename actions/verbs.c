@@ -1,9 +1,9 @@
 #include "actions/verbs.h"
 
-#include "actions/vm/verb_drbd_fence.h"
+#include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
 #include "actions/vm/verb_vm_sync.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/ha/vm_wanted.h"
 
 static const struct verb *const list[] = {
 	&verb_hook_run,

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "actions/vm/vm_since_boot.h"
+#include "actions/vm/ha/vm_since_boot.h"
 #include "proto/codec/codec_registry.h"
 #include "proto/text/arguments.h"
 #include "proto/text/text.h"

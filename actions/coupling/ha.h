@@ -4,7 +4,7 @@
  *
  *     ha_guard.c      on a host: permits, the hand's list, arming, and why a machine is off
  *     ha_boot.c       on a host: which machines are due after a boot
- *     ha_reconcile.c  the steps of actions/vm/vm_reconcile.h: starts, records and fences
+ *     ha_reconcile.c  the steps of actions/vm/ha/vm_reconcile.h: starts, records and fences
  *     ha_status.c     whether each machine is protected
  *
  * There is no clock and no I/O here. After each step the caller gives the protocol core every input

@@ -1,12 +1,12 @@
 /*
  * ha_boot.c: which machines a host still has to start after its boot. Each is started once per
- * boot, even if a user stops it and the daemon restarts (actions/vm/vm_since_boot.h).
+ * boot, even if a user stops it and the daemon restarts (actions/vm/ha/vm_since_boot.h).
  */
 #include "actions/coupling/ha_internal.h"
 
 #include "actions/coupling/coupling.h"
-#include "actions/vm/host_rows.h"
-#include "actions/vm/vm_since_boot.h"
+#include "actions/vm/ha/host_rows.h"
+#include "actions/vm/ha/vm_since_boot.h"
 
 #define GIVE_UP 600 /* seconds with a master */
 

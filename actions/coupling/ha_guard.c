@@ -10,8 +10,8 @@
 
 #include <string.h>
 
-#include "actions/vm/migration.h"
-#include "actions/vm/vm_portable.h"
+#include "actions/vm/migration/migration.h"
+#include "actions/vm/migration/vm_portable.h"
 #include "proto/text/text.h"
 
 #define WHO "its own host"

@@ -5,8 +5,8 @@
 #define ESSAIM_HA_INTERNAL_H
 
 #include "actions/coupling/ha.h"
-#include "actions/vm/vm_failover.h"
-#include "actions/vm/vm_reconcile.h"
+#include "actions/vm/ha/vm_failover.h"
+#include "actions/vm/ha/vm_reconcile.h"
 #include "proto/error.h"
 
 #define HA_MACHINES_MAX (4 * VMS_MAX) /* that one node decides about at once */

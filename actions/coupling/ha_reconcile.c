@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
-#include "actions/vm/vm_replicas.h"
 
 #define BY_MASTER "master, its host being silent"
 #define BY_HOST "its own host"

@@ -4,7 +4,7 @@
 
 #include "actions/doctor/doctor_inside.h"
 #include "actions/drbd/drbd_fence.h"
-#include "actions/vm/vm_replicas.h"
+#include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
 
 /* ---- names ---- */

@@ -1,6 +1,6 @@
 /*
  * recover_steps.h: the steps of `drbd recover` that concern the disks. They call the words of
- * node/hand/drbd/recover.h; actions/vm/verb_drbd_recover.c has the table.
+ * node/hand/drbd/recover.h; actions/vm/replicas/verb_drbd_recover.c has the table.
  *
  * The memo
  *     resource, place, merge   from the plan

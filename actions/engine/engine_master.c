@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "actions/engine/engine_inside.h"
-#include "actions/vm/host_rows.h"
+#include "actions/vm/ha/host_rows.h"
 
 /* ---- changes of a row ---- */
 

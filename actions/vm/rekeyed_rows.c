@@ -3,10 +3,10 @@
 #include <errno.h>
 #include <string.h>
 
-#include "actions/vm/host_rows.h"
+#include "actions/vm/ha/host_rows.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
-#include "actions/vm/vm_leave.h"
+#include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/storage/volume_rows.h"
 

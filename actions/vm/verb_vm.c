@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "actions/verbs.h"
-#include "actions/vm/vm_needs_xml.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/vm_wanted.h"
 
 /* What leaves no trace that a probe could find. */
 #define NUDGE(title, when, how) {.name = title, .check = when, .act = {how, vm_did}, .harmless = true, .timeout = CHANGING}

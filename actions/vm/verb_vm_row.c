@@ -9,8 +9,8 @@
 
 #include "actions/verbs.h"
 #include "proto/text/text.h"
-#include "actions/vm/vm_portable.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/ha/vm_wanted.h"
 
 static const char *given(const struct plan_context *context, const char *name)
 {

@@ -13,9 +13,9 @@
 #include "actions/verbs.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
-#include "actions/vm/vm_portable.h"
-#include "actions/vm/vm_resize.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/definition/vm_resize.h"
+#include "actions/vm/ha/vm_wanted.h"
 
 /* ---- what was given ---- */
 

@@ -21,11 +21,11 @@
 #include "actions/engine/engine_weaken.h"
 #include "actions/verbs.h"
 #include "actions/vm/vm_activation.h"
-#include "actions/vm/vm_choose.h"
-#include "actions/vm/vm_move_steps.h"
+#include "actions/vm/migration/vm_choose.h"
+#include "actions/vm/migration/vm_move_steps.h"
 #include "actions/vm/vm_ready.h"
-#include "actions/vm/vm_since_boot.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/ha/vm_wanted.h"
 
 #define LOOKED_AT (15 * SECOND) /* a node looks at its folders every 5 s */
 #define RECORDED (45 * SECOND)  /* and at its machines at least every 30 s */

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/vm/definition/xml_walk.h"
 #include "actions/vm/vm_plan.h"
-#include "actions/vm/xml_walk.h"
 
 /* A verb without steps is planned and written in one call, so the plan hands over the new row. */
 static struct vm_kept planned;

@@ -5,8 +5,8 @@
 #include "actions/programs.h"
 #include "actions/storage/lvm.h"
 #include "actions/storage/volume_hosts.h"
-#include "actions/vm/vm_leave.h"
-#include "actions/vm/xml_walk.h"
+#include "actions/vm/definition/xml_walk.h"
+#include "actions/vm/migration/vm_leave.h"
 
 struct shared_volume {
 	char storage[NAME_MAX_SIZE + 1];

@@ -6,7 +6,7 @@
 #ifndef ESSAIM_VM_ACTIVATION_H
 #define ESSAIM_VM_ACTIVATION_H
 
-#include "actions/vm/vm_replica_steps.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
 
 #define VM_SHARED_VOLUMES_MAX 40 /* one command line names them all */
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "actions/storage/storage_rows.h"
-#include "actions/vm/xml_walk.h"
+#include "actions/vm/definition/xml_walk.h"
 
 bool vm_is_orphan(const struct engine_view *view, const struct vm_row *row)
 {

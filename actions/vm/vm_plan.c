@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "proto/text/arguments.h"
-#include "actions/vm/host_rows.h"
+#include "actions/vm/ha/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/view_names.h"
-#include "actions/vm/vm_since_boot.h"
+#include "actions/vm/ha/vm_since_boot.h"
 
 #define NO_NAME "'%.120s' is no name: letters, digits and + _ . -, not first a . or -"
 

@@ -9,8 +9,8 @@
 #ifndef ESSAIM_VM_PLAN_H
 #define ESSAIM_VM_PLAN_H
 
-#include "actions/vm/vm_definition.h"
-#include "actions/vm/vm_leave.h"
+#include "actions/vm/definition/vm_definition.h"
+#include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/vm_rows.h"
 
 struct vm_place {

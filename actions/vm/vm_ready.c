@@ -9,13 +9,13 @@
 #include "actions/storage/storage_seen.h"
 #include "proto/text/text.h"
 #include "actions/vm/verb_vm_sync.h"
-#include "actions/vm/vm_disks.h"
-#include "actions/vm/vm_portable.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/migration/vm_portable.h"
 #include "actions/drbd/drbd_rows.h"
-#include "actions/vm/vm_replicas.h"
+#include "actions/vm/replicas/vm_replicas.h"
 #include "proto/text/shell.h"
-#include "actions/vm/vm_since_boot.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/ha/vm_wanted.h"
 
 struct objections {
 	const struct engine_view *view;

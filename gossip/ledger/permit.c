@@ -111,7 +111,7 @@ void gossip_permit(const struct gossip *g, const struct now *now, struct permit_
 
 /* ---- the master ---- */
 
-/* With more than half a permit, the hand would have to close the device after most pettings (actions/vm/guard.h). */
+/* With more than half a permit, the hand would have to close the device after most pettings (actions/vm/ha/guard.h). */
 static duration watchdog_time(const struct gossip *g)
 {
 	duration half = settings_number(g, SETTING_HA_PERMIT) / (2 * SECOND) * SECOND;

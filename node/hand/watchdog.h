@@ -4,14 +4,14 @@
  *     daemon --GUARD{until, machines}--> the watchdog is opened, and petted --GUARDED--> daemon
  *     the permit is over: `essaim-virt halt` switches them off; then the watchdog is stopped
  *
- * When that is done, and what covers which failure: actions/vm/guard.h. The device is opened only when there is such a
+ * When that is done, and what covers which failure: actions/vm/ha/guard.h. The device is opened only when there is such a
  * machine. When the hand itself is told to end it looks whether they are off, as they are when the host shuts down; if
  * not, the watchdog counts on, and the next hand has the rest of the permit to take over (watchdog_state.h).
  */
 #ifndef ESSAIM_WATCHDOG_H
 #define ESSAIM_WATCHDOG_H
 
-#include "actions/vm/guard.h"
+#include "actions/vm/ha/guard.h"
 #include "node/hand/job.h"
 #include "node/hand/watchdog_state.h"
 

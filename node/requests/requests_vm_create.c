@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "actions/engine/verb.h"
-#include "actions/vm/vm_disks.h"
+#include "actions/vm/definition/vm_disks.h"
 #include "node/control/control_verbs.h"
 #include "node/requests/requests_vms.h"
 #include "node/requests/storages.h"

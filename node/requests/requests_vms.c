@@ -15,7 +15,7 @@
 #include "node/net/tunnel.h"
 #include "actions/engine/verb.h"
 #include "node/requests/views_engine.h"
-#include "actions/vm/vm_resize.h"
+#include "actions/vm/definition/vm_resize.h"
 #include "actions/vm/vm_rows.h"
 
 static const char *text_of(const json_t *args, const char *key)

@@ -8,7 +8,7 @@
 #include "actions/drbd/split_plan.h"
 #include "actions/drbd/split_state.h"
 #include "actions/drbd/stack_storage.h"
-#include "actions/vm/recover_machines.h"
+#include "actions/vm/replicas/recover_machines.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"

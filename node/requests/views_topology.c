@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "actions/storage/storage_rows.h"
-#include "actions/vm/vm_disks.h"
-#include "actions/vm/vm_portable.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/vm_rows.h"
 #include "gossip/tags.h"
 #include "node/body_clock.h"

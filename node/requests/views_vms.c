@@ -19,13 +19,13 @@
 #include "proto/text/text.h"
 #include "node/requests/views_engine.h"
 #include "actions/view_names.h"
-#include "actions/vm/vm_definition.h"
-#include "actions/vm/vm_disks.h"
-#include "actions/vm/vm_failover.h"
-#include "actions/vm/vm_portable.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/definition/vm_definition.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/ha/vm_failover.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/vm_rows.h"
-#include "actions/vm/vm_since_boot.h"
+#include "actions/vm/ha/vm_since_boot.h"
 
 #define JUST SECOND
 #define LATELY (10 * SECOND) /* or somebody has only asked again how an old one ended; clocks differ */

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/verb_vm_sync.h"
-#include "actions/vm/vm_portable.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/net/tunnel.h"

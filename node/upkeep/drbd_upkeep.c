@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "actions/coupling/coupling.h"
-#include "actions/vm/replica_users.h"
-#include "actions/vm/vm_replica_steps.h"
+#include "actions/vm/replicas/replica_users.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
 #include "node/body_clock.h"
 #include "node/journal.h"
 #include "node/observe/observe_tool.h"

@@ -4,7 +4,7 @@
  *     its ledger has the row that says so, and a master is heard --> `node back` --> the row is gone
  *
  * As its ledger has that row, it knows which machines were placed elsewhere until then. Before that it starts none:
- * the master gives it none (actions/vm/host_rows.h), nor does it permit libvirt to start one (actions/vm/verb_vm_permit.c).
+ * the master gives it none (actions/vm/ha/host_rows.h), nor does it permit libvirt to start one (actions/vm/ha/verb_vm_permit.c).
  */
 #ifndef ESSAIM_HOST_BACK_H
 #define ESSAIM_HOST_BACK_H

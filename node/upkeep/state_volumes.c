@@ -1,6 +1,6 @@
 #include "node/upkeep/state_volumes.h"
 
-#include "actions/vm/vm_replica_steps.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/journal.h"

@@ -5,7 +5,7 @@
 #ifndef ESSAIM_STATE_VOLUMES_H
 #define ESSAIM_STATE_VOLUMES_H
 
-#include "actions/vm/replica_users.h"
+#include "actions/vm/replicas/replica_users.h"
 #include "node/body.h"
 
 void state_volumes_start(struct body *body);

@@ -15,7 +15,7 @@
 #include "node/runner/engine_runner.h"
 #include "node/journal.h"
 #include "actions/programs.h"
-#include "actions/vm/migration.h"
+#include "actions/vm/migration/migration.h"
 #include "proto/records/vm.h"
 #include "node/upkeep/vm_guard.h"
 

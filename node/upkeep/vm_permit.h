@@ -7,7 +7,7 @@
  *     an operation of ours is starting it      yes: its node was asked to
  *     it arrives by `vm migrate`               yes, once for each announcement by libvirt
  *     placed on another node                   no
- *     placed here, and a master is heard       that is asked (actions/vm/verb_vm_permit.c): it may be about to leave, or
+ *     placed here, and a master is heard       that is asked (actions/vm/ha/verb_vm_permit.c): it may be about to leave, or
  *                                              this node's ledger may be behind
  *                  and none is                 no: it may run elsewhere by now; `vm start --without-master` is asked
  *                                              of a person

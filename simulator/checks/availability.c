@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "actions/vm/vm_failover.h"
+#include "actions/vm/ha/vm_failover.h"
+#include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
-#include "actions/vm/vm_replicas.h"
 #include "proto/records/setting.h"
 #include "proto/text/arguments.h"
 #include "simulator/world/world.h"

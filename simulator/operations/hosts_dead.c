@@ -13,10 +13,10 @@
 #include <string.h>
 
 #include "simulator/world/dice.h"
-#include "actions/vm/host_rows.h"
+#include "actions/vm/ha/host_rows.h"
 #include "simulator/operations/hosts_inside.h"
 #include "actions/vm/vm_rows.h"
-#include "actions/vm/vm_since_boot.h"
+#include "actions/vm/ha/vm_since_boot.h"
 
 #define AT 1 /* the host that dies */
 #define GIVES_UP (60 * SECOND)

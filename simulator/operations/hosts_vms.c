@@ -28,14 +28,14 @@
 #include <string.h>
 
 #include "actions/vm/driver.h"
-#include "actions/vm/host_rows.h"
+#include "actions/vm/ha/host_rows.h"
 #include "simulator/operations/hosts_inside.h"
 #include "actions/programs.h"
 #include "proto/records/storage.h"
 #include "proto/text/text.h"
 #include "actions/vm/vm_rows.h"
-#include "actions/vm/vm_since_boot.h"
-#include "actions/vm/vm_definition.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/definition/vm_definition.h"
 
 #define UUID "11111111-1111-4111-8111-111111111111"
 #define AT 1 /* the host that it is placed on */

@@ -21,7 +21,7 @@
 #include "actions/programs.h"
 #include "actions/verbs.h"
 #include "actions/storage/volume_rows.h"
-#include "actions/vm/vm_definition.h"
+#include "actions/vm/definition/vm_definition.h"
 
 #define EXTENT (4u << 20)
 #define OLD_SIZE (12u << 20)

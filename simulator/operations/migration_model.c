@@ -14,7 +14,7 @@
  */
 #include <string.h>
 
-#include "actions/vm/migration.h"
+#include "actions/vm/migration/migration.h"
 #include "proto/text/text.h"
 #include "simulator/operations/migration_hosts.h"
 

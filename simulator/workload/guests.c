@@ -6,7 +6,7 @@
 #include "proto/text/arguments.h"
 #include "proto/codec/codec_registry.h"
 #include "actions/vm/driver.h"
-#include "actions/vm/vm_portable.h"
+#include "actions/vm/migration/vm_portable.h"
 #include "proto/records/facts.h"
 #include "proto/text/text.h"
 #include "simulator/checks/availability.h"

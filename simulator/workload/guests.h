@@ -1,6 +1,6 @@
 /*
  * guests.h: virtual machines with `ha = restart` in a cluster run. Every decision is the daemon's own code
- * (actions/coupling/ha.h, actions/vm/guard.h, the verbs). Only the surroundings are simulated:
+ * (actions/coupling/ha.h, actions/vm/ha/guard.h, the verbs). Only the surroundings are simulated:
  *
  *     guest_host.c  libvirt, the root process, and a watchdog that fires as late as it may
  *     guests.c      what the daemon carries between them and ha.h, and the users
@@ -12,7 +12,7 @@
 #define ESSAIM_GUESTS_H
 
 #include "actions/coupling/ha.h"
-#include "actions/vm/guard.h"
+#include "actions/vm/ha/guard.h"
 
 #define GUESTS_MAX 32
 

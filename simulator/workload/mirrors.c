@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "actions/drbd/drbd_tasks.h"
-#include "actions/vm/vm_failover.h"
+#include "actions/vm/ha/vm_failover.h"
 #include "proto/codec/codec_registry.h"
 #include "proto/records/facts.h"
 #include "proto/text/text.h"

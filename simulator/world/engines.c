@@ -12,8 +12,8 @@
 #include "proto/text/text.h"
 #include "simulator/workload/thing.h"
 #include "actions/verbs.h"
-#include "actions/vm/verb_drbd_fence.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/replicas/verb_drbd_fence.h"
+#include "actions/vm/ha/vm_wanted.h"
 #include "simulator/world/world.h"
 
 #define WORK_MIN (2 * MILLISECOND)

@@ -7,7 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "actions/vm/disk_image.h"
+#include "actions/vm/definition/disk_image.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -4,12 +4,12 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "actions/vm/disk_rewrite.h"
+#include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/driver.h"
-#include "actions/vm/vm_definition.h"
-#include "actions/vm/qcow2_header.h"
-#include "actions/vm/vm_needs_xml.h"
-#include "actions/vm/vm_resize.h"
+#include "actions/vm/definition/vm_definition.h"
+#include "actions/vm/definition/qcow2_header.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/definition/vm_resize.h"
 
 #include <assert.h>
 #include <string.h>

@@ -14,7 +14,7 @@
 
 #include "proto/text/text.h"
 #include "node/hand/virt/virt.h"
-#include "actions/vm/vm_definition.h"
+#include "actions/vm/definition/vm_definition.h"
 
 #include <cmocka.h>
 

@@ -38,7 +38,7 @@ GROUPS = {
     "machines": Group(
         ["actions/coupling/*.c", "gossip/membership/relay.c", "gossip/membership/exit_notice.c",
          "actions/drbd/drbd_fence.c", "actions/drbd/drbd_tasks.c",
-         *(f"actions/vm/{name}.c" for name in (
+         *(f"actions/vm/**/{name}.c" for name in (
              "guard", "host_rows", "migration_placement", "migration_recovery", "verb_drbd_fence", "verb_host",
              "verb_vm_permit", "vm_choose", "vm_failover", "vm_leave", "vm_ready", "vm_reconcile", "vm_replicas",
              "vm_since_boot", "vm_wanted"))],

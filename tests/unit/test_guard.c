@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "actions/vm/guard.h"
+#include "actions/vm/ha/guard.h"
 
 static struct now at(duration d)
 {

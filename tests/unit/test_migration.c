@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "actions/vm/disk_rewrite.h"
-#include "actions/vm/migration_recovery.h"
+#include "actions/vm/definition/disk_rewrite.h"
+#include "actions/vm/migration/migration_recovery.h"
 #include "proto/text/text.h"
 
 #define DOMAIN(devices)                                                                            \

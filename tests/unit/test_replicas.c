@@ -7,10 +7,10 @@
 
 #include "actions/drbd/drbd_tasks.h"
 #include "actions/storage/storage_rows.h"
-#include "actions/vm/verb_drbd_fence.h"
-#include "actions/vm/vm_failover.h"
-#include "actions/vm/vm_portable.h"
-#include "actions/vm/vm_replicas.h"
+#include "actions/vm/ha/vm_failover.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/verb_drbd_fence.h"
+#include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 

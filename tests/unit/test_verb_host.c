@@ -9,12 +9,12 @@
 
 #include "proto/text/arguments.h"
 #include "proto/records/facts.h"
-#include "actions/vm/host_rows.h"
+#include "actions/vm/ha/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
 #include "actions/storage/storage_rows.h"
 #include "proto/text/text.h"
 #include "actions/verbs.h"
-#include "actions/vm/vm_leave.h"
+#include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/storage/volume_rows.h"
 

@@ -10,9 +10,9 @@
 
 #include "proto/text/arguments.h"
 #include "actions/programs.h"
-#include "actions/vm/verb_drbd_fence.h"
+#include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/vm/verb_vm_sync.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/ha/vm_wanted.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
 #include "proto/records/volume.h"

@@ -12,7 +12,7 @@
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
 #include "actions/verbs.h"
-#include "actions/vm/vm_disks.h"
+#include "actions/vm/definition/vm_disks.h"
 #include "proto/records/vm.h"
 #include "actions/storage/volume_steps.h"
 

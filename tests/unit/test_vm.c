@@ -5,8 +5,8 @@
 #include "actions/vm/driver.h"
 #include "actions/programs.h"
 #include "proto/text/text.h"
-#include "actions/vm/vm_definition.h"
-#include "actions/vm/vm_resize.h"
+#include "actions/vm/definition/vm_definition.h"
+#include "actions/vm/definition/vm_resize.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /*
  * Two machines write to one disk if they call it by any of its names, and on two nodes only if it is shared.
  */
-#include "actions/vm/vm_disks.h"
+#include "actions/vm/definition/vm_disks.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
  * A machine leaves the node that it is placed on only if something proves that it does not run there; and which proof
  * that was stays with the operation.
  */
-#include "actions/vm/vm_leave.h"
+#include "actions/vm/migration/vm_leave.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

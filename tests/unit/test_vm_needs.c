@@ -9,10 +9,10 @@
 #include <cmocka.h>
 
 #include "actions/verbs.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/driver.h"
-#include "actions/vm/vm_disks.h"
-#include "actions/vm/vm_needs_xml.h"
-#include "actions/vm/vm_portable.h"
+#include "actions/vm/migration/vm_portable.h"
 #include "proto/text/text.h"
 
 static struct vm_seen vm;

@@ -2,7 +2,7 @@
  * The reconciler over all its situations, and what it is given: former hosts, operations on dead
  * nodes, the choice of a host and the published answers.
  */
-#include "actions/vm/vm_reconcile.h"
+#include "actions/vm/ha/vm_reconcile.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "actions/vm/guard.h"
-#include "actions/vm/vm_failover.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/ha/guard.h"
+#include "actions/vm/ha/vm_failover.h"
+#include "actions/vm/ha/vm_wanted.h"
 #include "proto/text/text.h"
 
 static uint32_t digit(uint32_t *number, uint32_t base)

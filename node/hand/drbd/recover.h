@@ -1,6 +1,6 @@
 /*
- * recover.h: the words of essaim-drbd that repair a split brain. actions/vm/verb_drbd_recover.c
- * puts them in order, and recover_words.c lists them.
+ * recover.h: the words of essaim-drbd that repair a split brain.
+ * actions/vm/replicas/verb_drbd_recover.c puts them in order, and recover_words.c lists them.
  *
  * Invariants
  *   1. `recover-discard` compares every changed part with its undo copy immediately before it lets

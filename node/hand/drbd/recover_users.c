@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "actions/vm/driver.h"
-#include "actions/vm/vm_replicas.h"
+#include "actions/vm/replicas/vm_replicas.h"
 #include "node/hand/drbd/recover.h"
 #include "node/hand/drbd/stack.h"
 #include "proto/text/text.h"

@@ -10,8 +10,8 @@
 #include "proto/text/text.h"
 #include "node/hand/virt/setup.h"
 #include "proto/text/shell.h"
-#include "actions/vm/vm_needs_xml.h"
-#include "actions/vm/xml_walk.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/definition/xml_walk.h"
 
 /* ---- what this host can run ---- */
 

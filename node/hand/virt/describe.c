@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/vm/vm_needs_xml.h"
-#include "actions/vm/vm_portable.h"
-#include "actions/vm/xml_walk.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/definition/xml_walk.h"
+#include "actions/vm/migration/vm_portable.h"
 #include "node/hand/virt/inspect.h"
 #include "proto/text/text.h"
 

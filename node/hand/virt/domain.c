@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "node/hand/virt/virt.h"
-#include "actions/vm/vm_definition.h"
+#include "actions/vm/definition/vm_definition.h"
 
 /* One line, whatever QEMU had to say: a line is a reason. */
 int virt_fail(int code, const char *format, ...)

@@ -24,7 +24,7 @@
 #include <unistd.h>
 
 #include "node/control/control_frame.h"
-#include "actions/vm/vm_definition.h"
+#include "actions/vm/definition/vm_definition.h"
 
 #define PATIENCE_MS 5000
 

@@ -7,7 +7,7 @@
 #include <limits.h>
 #include <sys/stat.h>
 
-#include "actions/vm/qcow2_header.h"
+#include "actions/vm/definition/qcow2_header.h"
 
 struct inspection {
 	/* Without links, also if it does not exist. A mapped device is /dev/mapper/NAME. */

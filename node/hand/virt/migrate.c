@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "actions/vm/migration_recovery.h"
+#include "actions/vm/migration/migration_recovery.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 

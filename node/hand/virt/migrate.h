@@ -29,7 +29,7 @@
 #include <jansson.h>
 #include <libxml/tree.h>
 
-#include "actions/vm/migration.h"
+#include "actions/vm/migration/migration.h"
 #include "node/hand/virt/virt.h"
 
 /* -1: it is none of these words. */

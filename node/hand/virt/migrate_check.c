@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "actions/storage/disk_list.h"
-#include "actions/vm/disk_rewrite.h"
+#include "actions/vm/definition/disk_rewrite.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/migrate.h"

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/migrate.h"
 #include "proto/text/shell.h"

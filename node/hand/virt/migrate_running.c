@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/virt/migrate.h"
 #include "node/hand/virt/screens.h"
 #include "node/hand/virt/xpath.h"

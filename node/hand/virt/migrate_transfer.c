@@ -23,7 +23,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "actions/vm/disk_rewrite.h"
+#include "actions/vm/definition/disk_rewrite.h"
 #include "node/hand/copy/channel.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/migrate.h"

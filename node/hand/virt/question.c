@@ -11,7 +11,7 @@
 #include "node/hand/virt/state.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
-#include "actions/vm/vm_definition.h"
+#include "actions/vm/definition/vm_definition.h"
 
 int virt_definition(virConnectPtr libvirt, virDomainPtr domain)
 {

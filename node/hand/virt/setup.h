@@ -18,7 +18,7 @@
 #include <jansson.h>
 #include <limits.h>
 
-#include "actions/vm/disk_image.h"
+#include "actions/vm/definition/disk_image.h"
 #include "node/hand/virt/virt.h"
 
 /* Runs the command in argv[1]. Returns an exit code, or -1 if it is not one of these. */

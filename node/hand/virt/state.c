@@ -10,8 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "actions/vm/vm_definition.h"
-#include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/definition/vm_definition.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/survey.h"

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/virt/state.h"
 #include "node/hand/virt/state_slots.h"
 

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_VIRT_SURVEY_H
 #define ESSAIM_VIRT_SURVEY_H
 
-#include "actions/vm/vm_disks.h"
+#include "actions/vm/definition/vm_disks.h"
 #include "node/hand/virt/virt.h"
 
 struct path_user {

@@ -19,7 +19,7 @@
 #include <libvirt/virterror.h>
 
 #include "actions/vm/driver.h"
-#include "actions/vm/vm_definition.h"
+#include "actions/vm/definition/vm_definition.h"
 #include "actions/programs.h"
 
 #ifdef ESSAIM_COMMON_OBJECT

@@ -10,7 +10,7 @@
 #include "node/hand/virt/state.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
-#include "actions/vm/vm_definition.h"
+#include "actions/vm/definition/vm_definition.h"
 
 /* ---- what takes more than one call ---- */
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "actions/vm/vm_failover.h"
+#include "actions/vm/ha/vm_failover.h"
 #include "proto/codec/codec_registry.h"
 
 #define TEXT_SIZE 2048

@@ -3,8 +3,8 @@
 
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/drbd_rows.h"
-#include "actions/vm/verb_drbd_fence.h"
-#include "actions/vm/vm_replicas.h"
+#include "actions/vm/replicas/verb_drbd_fence.h"
+#include "actions/vm/replicas/vm_replicas.h"
 #include "tests/unit/decisions/verb_calls.h"
 
 static struct vm_row *web;

@@ -1,5 +1,5 @@
 /* A host's part of `ha = restart`: permits, the hand's list, arming, and why a machine is off. */
-#include "actions/vm/migration.h"
+#include "actions/vm/migration/migration.h"
 #include "tests/unit/decisions/daemon.h"
 
 static struct vm_row *web;

@@ -1,7 +1,7 @@
 /* The master's part of a migration from A to B: the placement, and hosts that do not answer. */
 #include "actions/storage/disk_steps.h"
-#include "actions/vm/migration_placement.h"
-#include "actions/vm/migration_recovery.h"
+#include "actions/vm/migration/migration_placement.h"
+#include "actions/vm/migration/migration_recovery.h"
 #include "tests/unit/decisions/verb_calls.h"
 
 static struct vm_row *web;

@@ -2,8 +2,8 @@
 #include <errno.h>
 
 #include "actions/verbs.h"
-#include "actions/vm/host_rows.h"
-#include "actions/vm/vm_wanted.h"
+#include "actions/vm/ha/host_rows.h"
+#include "actions/vm/ha/vm_wanted.h"
 #include "proto/records/facts.h"
 #include "tests/unit/decisions/verb_calls.h"
 

@@ -1,5 +1,5 @@
 /* The answer to "would this machine start elsewhere?", and the hosts' verdicts behind it. */
-#include "actions/vm/vm_failover.h"
+#include "actions/vm/ha/vm_failover.h"
 #include "proto/records/facts.h"
 #include "tests/unit/decisions/daemon.h"
 

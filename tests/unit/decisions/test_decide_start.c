@@ -1,11 +1,11 @@
 /* What speaks against starting a machine on a host, and which host is chosen. */
 #include <errno.h>
 
-#include "actions/vm/vm_choose.h"
-#include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/migration/vm_choose.h"
 #include "actions/vm/vm_ready.h"
-#include "actions/vm/vm_since_boot.h"
-#include "actions/vm/vm_wanted.h"
 #include "tests/unit/decisions/world.h"
 
 static struct vm_row *web;

@@ -4,8 +4,8 @@
 
 #include "actions/drbd/drbd_rows.h"
 #include "actions/storage/storage_rows.h"
-#include "actions/vm/host_rows.h"
-#include "actions/vm/vm_needs_xml.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/host_rows.h"
 #include "proto/codec/codec_registry.h"
 #include "proto/records/facts.h"
 

@@ -1,0 +1,192 @@
+#include "actions/vm/definition/disk_rewrite.h"
+
+#include <expat.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/vm/definition/xml_walk.h"
+
+#define REPLICATED_PREFIX "/dev/essaim/"
+
+struct rewriter {
+	XML_Parser parser;
+	const struct disk_changes *changes;
+	uint32_t positions[VM_DISKS_MAX]; /* of each change's <disk> among all elements, from 1 */
+	uint32_t elements, last_disk;
+	const struct disk_change *change; /* of the open <disk> */
+	uint32_t depth;                   /* of open elements, from that <disk> on */
+	uint32_t dropped_at;              /* the depth of the element that is left out, or 0 */
+	char *out;
+	size_t size, room;
+};
+
+static bool is(const char *a, const char *b)
+{
+	return a != NULL && strcmp(a, b) == 0;
+}
+
+static bool is_listed(const char *list, const char *word)
+{
+	char item[64];
+	return snprintf(item, sizeof item, ",%s,", word) < (int)sizeof item &&
+	       strstr(list, item) != NULL;
+}
+
+bool disk_labels_have(const char *labels, const char *label)
+{
+	return is_listed(labels, label);
+}
+
+bool disk_labels_parse(const char *labels, struct disk_changes *out)
+{
+	*out = (struct disk_changes){0};
+	while (labels[0] == ',' && labels[1] != '\0') {
+		size_t size = strcspn(++labels, ",");
+		if (size == 0 || size > VM_TARGET_MAX || out->count == VM_DISKS_MAX)
+			return false;
+		memcpy(out->list[out->count++].label, labels, size);
+		labels += size;
+	}
+	return labels[0] == ',';
+}
+
+/* ---- output ---- */
+
+static void put_bytes(void *context, const char *text, int size)
+{
+	struct rewriter *r = context;
+	if (r->dropped_at != 0)
+		return;
+	if (r->size + (size_t)size < r->room)
+		memcpy(r->out + r->size, text, (size_t)size);
+	r->size += (size_t)size;
+}
+
+static void put(struct rewriter *r, const char *text)
+{
+	put_bytes(r, text, (int)strlen(text));
+}
+
+static void put_attribute(struct rewriter *r, const char *name, const char *value)
+{
+	char entity[8];
+	put(r, " ");
+	put(r, name);
+	put(r, "='");
+	for (; *value != '\0'; value++) {
+		if (strchr("<>&'\t\n\r", *value) == NULL)
+			put_bytes(r, value, 1);
+		else
+			put_bytes(r, entity, snprintf(entity, sizeof entity, "&#%d;", *value));
+	}
+	put(r, "'");
+}
+
+/* Returns the names of the old attributes that they replace. */
+static const char *put_new_attributes(struct rewriter *r, const char *element)
+{
+	const struct disk_change *change = r->change;
+	if (is(element, "disk")) {
+		put_attribute(r, "type", change->block ? "block" : "file");
+		return ",type,";
+	}
+	if (is(element, "source")) {
+		put_attribute(r, change->block ? "dev" : "file", change->path);
+		return ",file,dev,pool,volume,mode,";
+	}
+	put_attribute(r, "type", change->qcow2 ? "qcow2" : "raw");
+	if (strncmp(change->path, REPLICATED_PREFIX, strlen(REPLICATED_PREFIX)) != 0)
+		return ",type,";
+	/* With direct I/O a guest can change a page between DRBD's two reads of it. */
+	put_attribute(r, "cache", "writethrough");
+	return ",type,cache,io,";
+}
+
+/* ---- the two passes ---- */
+
+static void find_disks(void *context, const char *path, const char *attribute, const char *value)
+{
+	struct rewriter *r = context;
+	r->elements += value == NULL;
+	if (value == NULL && is(path, "domain/devices/disk"))
+		r->last_disk = r->elements;
+	if (!is(attribute, "dev") || !is(path, "domain/devices/disk/target"))
+		return;
+	for (uint32_t i = 0; i < r->changes->count; i++) {
+		if (is(value, r->changes->list[i].label))
+			r->positions[i] = r->last_disk;
+	}
+}
+
+static bool is_rewritten(const struct rewriter *r, const char *element)
+{
+	return r->dropped_at == 0 &&
+	       (r->depth == 1 || (r->depth == 2 && is_listed(",source,driver,", element)));
+}
+
+static void on_start(void *context, const char *element, const char **attributes)
+{
+	struct rewriter *r = context;
+	r->elements++;
+	for (uint32_t i = 0; i < r->changes->count; i++) {
+		if (r->positions[i] == r->elements)
+			r->change = &r->changes->list[i];
+	}
+	r->depth += r->change != NULL;
+	if (r->change != NULL && r->dropped_at == 0 &&
+	    (r->change->path == NULL || is(element, "backingStore")))
+		r->dropped_at = r->depth;
+	if (r->change == NULL || !is_rewritten(r, element)) {
+		XML_DefaultCurrent(r->parser);
+		return;
+	}
+	put(r, "<");
+	put(r, element);
+	const char *replaced = put_new_attributes(r, element);
+	for (; attributes[0] != NULL; attributes += 2) {
+		if (!is_listed(replaced, attributes[0]))
+			put_attribute(r, attributes[0], attributes[1]);
+	}
+	put(r, ">");
+}
+
+static void on_end(void *context, const char *element)
+{
+	struct rewriter *r = context;
+	if (is_rewritten(r, element)) {
+		put(r, "</");
+		put(r, element);
+		put(r, ">");
+	} else {
+		XML_DefaultCurrent(r->parser);
+	}
+	if (r->dropped_at == r->depth)
+		r->dropped_at = 0;
+	if (r->depth > 0 && --r->depth == 0)
+		r->change = NULL;
+}
+
+size_t disk_rewrite(struct bytes xml, const struct disk_changes *changes, char *out, size_t room)
+{
+	struct rewriter r = {.changes = changes, .out = out, .room = room};
+	if (xml_walk(xml, find_disks, &r, NULL) != NULL)
+		return 0;
+	for (uint32_t i = 0; i < changes->count; i++) {
+		if (r.positions[i] == 0)
+			return 0;
+	}
+	r.elements = 0;
+	r.parser = XML_ParserCreate("UTF-8");
+	if (r.parser == NULL)
+		return 0;
+	XML_SetUserData(r.parser, &r);
+	XML_SetElementHandler(r.parser, on_start, on_end);
+	XML_SetDefaultHandler(r.parser, put_bytes);
+	bool parsed =
+	    XML_Parse(r.parser, (const char *)xml.data, (int)xml.size, XML_TRUE) == XML_STATUS_OK;
+	XML_ParserFree(r.parser);
+	if (!parsed || r.size >= room)
+		return 0;
+	out[r.size] = '\0';
+	return r.size;
+}

@@ -1,0 +1,209 @@
+#include "actions/vm/ha/vm_failover.h"
+
+#include "actions/vm/ha/host_rows.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_replicas.h"
+#include "actions/vm/vm_ready.h"
+#include "proto/records/facts.h"
+#include "proto/text/text.h"
+
+#include <string.h>
+
+struct bytes vm_fact_of(const struct engine_view *view, node_id node, const char *key)
+{
+	struct fact_view fact;
+	bool found = view->fact != NULL && view->fact(view->context, node, text_bytes(key), &fact);
+	return found && fact.value.data != NULL ? fact.value : (struct bytes){0};
+}
+
+bool vm_reported_interrupted(const struct engine_view *view, const struct vm_row *row)
+{
+	struct bytes stopped = vm_fact_of(view, row->node, FACT_KEY_VM_STOPPED);
+	for (size_t at = 0; at + VM_UUID_SIZE <= stopped.size; at += VM_UUID_SIZE) {
+		if (memcmp(stopped.data + at, row->uuid.bytes, VM_UUID_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row, bool unknown)
+{
+	struct vm_seen vm;
+	if (vm_reported_interrupted(view, row))
+		return true;
+	if (vm_seen_at_home(view, row, &vm))
+		return vm_state_alive(vm.state);
+	return unknown && vm_libvirt_of(view, row->node) != INVENTORY_SEEN;
+}
+
+/* ---- the hosts ---- */
+
+static bool subtract_memory(void *context, const struct engine_member *node,
+                            const struct vm_seen *vm)
+{
+	struct failover_host *host = context;
+	if (vm_state_alive(vm->state) && host->free_bytes > 0)
+		host->free_bytes -= (int64_t)(vm->memory & INT64_MAX);
+	return false;
+}
+
+/* A host that has not reported its memory counts as having none. */
+static int64_t memory_of(const struct engine_view *view, node_id node)
+{
+	_Alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
+	struct arena arena = {memory, sizeof memory, 0};
+	struct host_fact host;
+	struct bytes value = vm_fact_of(view, node, FACT_KEY_HOST);
+	bool known = value.size > 0 && host_fact_decode(value, &arena, &host);
+	return known ? (int64_t)(host.memory_mib & UINT32_MAX) << 20 : 0;
+}
+
+void failover_hosts_find(const struct engine_view *view, struct failover_hosts *out)
+{
+	struct engine_member node;
+	struct step_why ignored;
+	out->count = 0;
+	for (uint32_t i = 0;
+	     out->count < FAILOVER_HOSTS_MAX && view->member(view->context, i, &node); i++) {
+		if (node.role == ROLE_WITNESS || node.state != REACHABLE ||
+		    vm_libvirt_of(view, node.id) != INVENTORY_SEEN ||
+		    host_takes(view, &node, &ignored) < 0)
+			continue;
+		struct failover_host *host = &out->list[out->count++];
+		*host = (struct failover_host){node, memory_of(view, node.id)};
+		vm_walk_node(view, &node, subtract_memory, host);
+	}
+}
+
+static bool is_better(const struct failover_host *a, const struct failover_host *b)
+{
+	return a->free_bytes != b->free_bytes ? a->free_bytes > b->free_bytes : a < b;
+}
+
+struct failover_host *failover_best(struct failover_hosts *hosts, uint64_t set, uint32_t skip)
+{
+	uint32_t size = 0;
+	for (uint64_t rest = set; rest != 0; rest &= rest - 1)
+		size++;
+	if (size == 0)
+		return NULL;
+	for (uint32_t i = 0; i < hosts->count; i++) {
+		uint32_t better = 0;
+		for (uint32_t k = 0; k < hosts->count; k++)
+			better += (set >> k & 1) && is_better(&hosts->list[k], &hosts->list[i]);
+		if ((set >> i & 1) && better == skip % size)
+			return &hosts->list[i];
+	}
+	return NULL;
+}
+
+bool failover_has_majority(const struct engine_view *view, node_id without)
+{
+	struct engine_member node;
+	uint32_t voters = 0;
+	uint32_t left = 0;
+	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
+		voters += node.voter;
+		left += node.voter && node.id != without && node.state == REACHABLE;
+	}
+	return left > voters / 2;
+}
+
+/* ---- one machine ---- */
+
+static bool is_namesake(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	const struct vm_row *const *row = context;
+	return strcmp(vm->name, (*row)->name) == 0 && !vm_uuid_equal(&vm->uuid, &(*row)->uuid);
+}
+
+/* The obstacles are numbered in the order of these checks, so the highest one came closest. */
+static enum vm_status obstacle_on(const struct engine_view *view, const struct engine_member *node,
+                                  const struct vm_row *row, const struct vm_seen *vm,
+                                  bool host_is_dead)
+{
+	struct step_why why = {""};
+	struct vm_answer verdict;
+	vm_object_to_replicas(view, row, node->id, !host_is_dead, &why);
+	if (!host_is_dead)
+		vm_object_to_single_copy(view, row, &why);
+	if (why.text[0] != '\0')
+		return VM_STATUS_NO_COPY;
+	if (!vm_has_surroundings(view, node, vm))
+		return VM_STATUS_NO_STORAGE;
+	if (!vm_answer_find(vm_fact_of(view, node->id, FACT_KEY_VM_ACCEPTS), &row->uuid,
+	                    &verdict) ||
+	    verdict.value != vm_digest(row->definition))
+		return VM_STATUS_UNCHECKED;
+	return verdict.status == VM_STATUS_PROTECTED ? VM_STATUS_PROTECTED : VM_STATUS_NOT_ACCEPTED;
+}
+
+struct failover_options failover_options_of(const struct engine_view *view,
+                                            const struct failover_hosts *hosts,
+                                            const struct vm_row *row, bool host_is_dead)
+{
+	struct vm_seen vm;
+	vm_described(view, row, &vm);
+	struct failover_options options = {.memory = vm.memory & INT64_MAX,
+	                                   .obstacle = VM_STATUS_NO_HOST};
+	for (uint32_t i = 0; i < hosts->count; i++) {
+		if (hosts->list[i].node.id == row->node)
+			continue;
+		enum vm_status obstacle =
+		    obstacle_on(view, &hosts->list[i].node, row, &vm, host_is_dead);
+		bool able = obstacle != VM_STATUS_NO_COPY && obstacle != VM_STATUS_NO_STORAGE;
+		if (able && vm_walk_node(view, &hosts->list[i].node, is_namesake, &row))
+			obstacle = VM_STATUS_NOT_ACCEPTED; /* libvirt would refuse to define it */
+		else if (able)
+			options.able |= UINT64_C(1) << i;
+		if (obstacle == VM_STATUS_PROTECTED)
+			options.accepted |= UINT64_C(1) << i;
+		else if (obstacle > options.obstacle)
+			options.obstacle = obstacle;
+	}
+	return options;
+}
+
+/* ---- the published answer ---- */
+
+static bool answers(const struct engine_view *view, node_id id)
+{
+	struct engine_member node;
+	return view_member_by_id(view, id, &node) &&
+	       (node.state == REACHABLE || node.state == SUSPECT);
+}
+
+/* The host's answer can be old, for example because the fault has stalled its daemon too. */
+static bool has_single_copy(const struct engine_view *view, const struct vm_row *row)
+{
+	struct step_why why = {""};
+	vm_object_to_single_copy(view, row, &why);
+	return why.text[0] != '\0';
+}
+
+struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_row *row,
+                              node_id master)
+{
+	struct vm_answer answer = {.uuid = row->uuid};
+	struct vm_answer found;
+	if (vm_answer_find(vm_fact_of(view, master, FACT_KEY_VM_STATUS), &row->uuid, &found) &&
+	    vm_status_is_down(found.status))
+		return found;
+	if (!answers(view, row->node)) {
+		answer.status = row->wanted == VM_WANTED_OFF ? VM_STATUS_STOPPED
+		                : vm_armed(row)              ? VM_STATUS_PERMIT_WAIT
+		                                             : VM_STATUS_NEEDS_PROOF;
+		return answer;
+	}
+	vm_answer_find(vm_fact_of(view, row->node, FACT_KEY_VM_STATUS), &row->uuid, &answer);
+	if (answer.status == VM_STATUS_PROTECTED && row->wanted == VM_WANTED_OFF)
+		answer.status = VM_STATUS_UNKNOWN; /* A start or a stop is not recorded yet. */
+	if (!vm_armed(row) &&
+	    (answer.status == VM_STATUS_PROTECTED || answer.status == VM_STATUS_UNKNOWN))
+		answer.status = VM_STATUS_NOT_ARMED;
+	else if (answer.status == VM_STATUS_PROTECTED && !answers(view, answer.value))
+		answer.status = VM_STATUS_UNKNOWN;
+	else if (answer.status == VM_STATUS_PROTECTED && has_single_copy(view, row))
+		answer.status = VM_STATUS_NO_COPY;
+	return answer;
+}

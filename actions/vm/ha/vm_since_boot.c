@@ -1,0 +1,59 @@
+#include "actions/vm/ha/vm_since_boot.h"
+
+#include <string.h>
+
+#include "proto/text/arguments.h"
+
+#define ASKER "autostart after boot "
+#define LATELY (10 * SECOND) /* what a node tells is known everywhere long before */
+
+void vm_boot_asks(const char *boot, char out[OPERATION_WHO_MAX + 1])
+{
+	say(out, OPERATION_WHO_MAX + 1, ASKER "%.8s", boot);
+}
+
+bool vm_boot_asked(const char *who)
+{
+	return strncmp(who, ASKER, sizeof ASKER - 1) == 0;
+}
+
+bool vm_started_by(const struct audit_row *row, const char *who, const char *name)
+{
+	const char *started = arguments_get(&row->arguments, "name");
+	return row->state == OPERATION_DONE && strcmp(row->who, who) == 0 && strcmp(row->noun, "vm") == 0 &&
+	       strcmp(row->verb, "start") == 0 && started != NULL && strcmp(started, name) == 0;
+}
+
+bool vm_started_since_boot(const struct engine_view *view, const char *who, const char *name)
+{
+	struct registry_row row;
+	if (!vm_boot_asked(who))
+		return false;
+	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_AUDIT, &cursor, &row);) {
+		if (vm_started_by(row.audit, who, name))
+			return true;
+	}
+	return false;
+}
+
+/* What is only kept of a machine leaves it as it is. */
+static bool is_about(const struct audit_row *row, const char *subject)
+{
+	bool leaves_it = strcmp(row->verb, "set") == 0 || strcmp(row->verb, "keep") == 0 || strcmp(row->verb, "arm") == 0;
+	return strcmp(row->noun, "vm") == 0 && !leaves_it && strcmp(row->subject, subject) == 0;
+}
+
+void vm_done_lately(const struct engine_view *view, const char *name, const char *node, instant now_wall, char out[OPERATION_WORD_MAX + 1])
+{
+	char subject[OPERATION_SUBJECT_MAX + 1]; /* as vm_plan.c has it */
+	struct registry_row row;
+	uint64_t last = 0;
+	out[0] = '\0';
+	say(subject, sizeof subject, "%s on %s", name, node);
+	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_AUDIT, &cursor, &row);) {
+		if (row.audit->number <= last || row.audit->state != OPERATION_DONE || !is_about(row.audit, subject))
+			continue;
+		last = row.audit->number;
+		say(out, OPERATION_WORD_MAX + 1, "%s", row.audit->ended_wall + LATELY > now_wall ? row.audit->verb : "");
+	}
+}

@@ -1,0 +1,566 @@
+#include "actions/vm/migration/migration_plan.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "actions/drbd/drbd_disks.h"
+#include "actions/storage/disk_plan.h"
+#include "actions/storage/storage_rows.h"
+#include "actions/vm/definition/disk_rewrite.h"
+#include "actions/vm/definition/vm_definition.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_replicas.h"
+#include "actions/vm/vm_ready.h"
+#include "proto/text/shell.h"
+#include "proto/text/value.h"
+
+#define MEMO_SPARE 512 /* for the flags and states of later steps, which must not fail */
+
+struct planner {
+	const struct plan_context *context;
+	struct step_why *why;
+	struct vm_place place;
+	struct vm_seen vm;
+	struct disk_list disks;
+	char labels[DISK_LABELS_SIZE];
+	uint32_t mapping_count;
+	struct {
+		char from[NAME_MAX_SIZE + 1], to[NAME_MAX_SIZE + 1]; /* from "": every local disk */
+		bool used;
+	} mappings[VM_DISKS_MAX];
+};
+
+#define REFUSE(why, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), -EINVAL)
+
+static const char *given(const struct plan_context *context, const char *name)
+{
+	return arguments_get(context->arguments, name);
+}
+
+static bool is_active(const struct plan_context *context)
+{
+	static struct vm_kept kept;
+	struct vm_seen vm;
+	const char *name = given(context, "name"), *state = given(context, "state");
+	if (state != NULL)
+		return strcmp(state, "off") != 0;
+	return name != NULL && vm_find(context->view, name, &kept, NULL) &&
+	       vm_seen_at_home(context->view, &kept.row, &vm) && vm_state_alive(vm.state);
+}
+
+bool migration_is_live(const struct plan_context *context)
+{
+	return given(context, "shutdown") == NULL && is_active(context);
+}
+
+/* ---- the disks ---- */
+
+static bool is_top_image(const struct vm_need *need)
+{
+	return need->kind == NEED_DISK && vm_need_at_next_start(need) &&
+	       !(need->flags & (NEED_BACKING | NEED_REMOVABLE));
+}
+
+/* Returns a hash of the images that it has removed from the description. */
+static uint64_t leave_out_copied(struct vm_seen *vm, const char *labels)
+{
+	struct vm_needs rest = {.state = vm->needs.state};
+	struct vm_need need;
+	uint64_t hash = 1;
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need.kind == NEED_UNKNOWN || !disk_labels_have(labels, need.label))
+			vm_needs_add(&rest, &need);
+		else if (is_top_image(&need))
+			hash += disk_hash(need.source, disk_hash(need.label, 0));
+	}
+	vm->needs = rest;
+	return hash;
+}
+
+static int add_mapping(struct planner *p, const char *text, size_t size)
+{
+	const char *equals = memchr(text, '=', size), *to = equals == NULL ? text : equals + 1;
+	size_t from_size = equals == NULL ? 0 : (size_t)(equals - text);
+	size_t to_size = size - (size_t)(to - text);
+	if (equals == text || to_size == 0 || from_size > NAME_MAX_SIZE || to_size > NAME_MAX_SIZE)
+		return REFUSE(p->why,
+		              "--storage takes FROM=TO or TO, and not '%.*s': essaim storage list",
+		              (int)size, text);
+	if (p->mapping_count == VM_DISKS_MAX)
+		return REFUSE(p->why, "--storage can be given at most %d times", VM_DISKS_MAX);
+	memcpy(p->mappings[p->mapping_count].from, text, from_size);
+	memcpy(p->mappings[p->mapping_count++].to, to, to_size);
+	return 0;
+}
+
+static int read_mappings(struct planner *p)
+{
+	char name[NAME_MAX_SIZE + 1];
+	const char *value = NULL;
+	int r = 0;
+	for (uint32_t cursor = 0; arguments_next(p->context->arguments, &cursor, name, &value);) {
+		for (bool more = strcmp(name, "storage") == 0; r == 0 && more;) {
+			size_t size = strcspn(value, ",");
+			r = add_mapping(p, value, size);
+			more = value[size] == ',';
+			value += size + 1;
+		}
+	}
+	return r;
+}
+
+static const char *mapped(struct planner *p, const char *from)
+{
+	for (uint32_t i = 0; i < p->mapping_count; i++) {
+		if (strcmp(p->mappings[i].from, from) == 0) {
+			p->mappings[i].used = true;
+			return p->mappings[i].to;
+		}
+	}
+	return NULL;
+}
+
+static bool has_local_image(const struct planner *p, const char *label)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&p->vm.needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK && vm_need_at_next_start(&need) &&
+		    strcmp(need.label, label) == 0 && !need_is_shared(p->context->view, &need))
+			return true;
+	}
+	return false;
+}
+
+struct format_search {
+	const char *label;
+	char format[16], path[VM_PATH_MAX + 1];
+};
+
+static void find_format(void *context, const struct written_need *written)
+{
+	struct format_search *search = context;
+	if (strcmp(written->need.label, search->label) != 0 || (written->need.flags & NEED_BACKING))
+		return;
+	say(search->format, sizeof search->format, "%s", written->format);
+	say(search->path, sizeof search->path, "%s", written->need.source);
+}
+
+static bool uses_last_disk(void *context, const struct engine_member *node,
+                           const struct vm_seen *other)
+{
+	struct planner *p = context;
+	const struct disk_end *disk = &p->disks.disks[p->disks.count - 1].from;
+	const char *reason = NULL;
+	if (vm_uuid_equal(&other->uuid, &p->vm.uuid) ||
+	    (!disk->shared && node->id != p->disks.source) ||
+	    disk_use_by(other, disk->path, &reason) != DISK_USED)
+		return false;
+	verdict_why(p->why, STEP_FAILED, "'%s' on '%s' needs its disk %s too: essaim vm show %s",
+	            other->name, node->name, disk->path, SHELL_WORD(other->name));
+	return true;
+}
+
+static int copy_disk(struct planner *p, const struct vm_need *need, const char *storage)
+{
+	const struct vm_row *row = p->place.row;
+	struct format_search search = {.label = need->label};
+	vm_needs_walk(row->definition, find_format, &search);
+	if (search.format[0] == '\0' || strlen(need->label) > VM_TARGET_MAX ||
+	    p->disks.count == VM_DISKS_MAX)
+		return REFUSE(p->why, "%s is not a disk that can be copied: essaim vm show %s",
+		              need->source, SHELL_WORD(row->name));
+	struct disk_request request = {.path = need->source,
+	                               .written_path = search.path,
+	                               .format = search.format,
+	                               .storage = storage,
+	                               .to_format = given(p->context, "format")};
+	int r = disks_add(p->context->view, &p->disks, &request, p->why);
+	if (r < 0)
+		return r;
+	if (vm_armed(row) && !p->disks.disks[p->disks.count - 1].to.shared)
+		return REFUSE(p->why,
+		              "on a local storage it could not fail over: essaim vm set %s --ha no",
+		              SHELL_WORD(row->name));
+	size_t used = strlen(p->labels);
+	say(p->labels + used, sizeof p->labels - used, "%s,", need->label);
+	return vm_walk(p->context->view, uses_last_disk, p) ? -EBUSY : 0;
+}
+
+/* A local image that has no place of its own on the target. Returns 0 for any other. */
+static int refuse_uncopied(struct planner *p, const struct vm_need *need, const char *storage)
+{
+	char command[2 * SHELL_WORD_SIZE + 64];
+	const char *name = p->vm.name;
+	p->why->text[0] = '\0';
+	if (strcmp(need->label, "filesystem") == 0 || strcmp(need->label, "memory") == 0) {
+		say(command, sizeof command, "on its host: virsh edit %s", SHELL_WORD(name));
+		step_why_more(
+		    p->why, command,
+		    "%s is attached from its host and cannot be copied: move it to a shared "
+		    "storage, or detach it",
+		    need->source);
+	} else if (storage == NULL && need_is_shared(p->context->view, need)) {
+		if (is_active(p->context))
+			say(command, sizeof command, "on its host: virsh blockpull %s %s --wait",
+			    SHELL_WORD(name), need->label);
+		else
+			say(command, sizeof command,
+			    "on its host: qemu-img rebase -f qcow2 -b '' %s",
+			    SHELL_WORD(need->source));
+		step_why_more(
+		    p->why, command,
+		    "its disk %s is shared, but has a local backing file: merge the two, or "
+		    "copy them with --storage",
+		    need->source);
+	}
+	return p->why->text[0] == '\0' ? 0 : -EINVAL;
+}
+
+static int choose_disks(struct planner *p)
+{
+	struct storage_row storage;
+	struct vm_need need;
+	int r = read_mappings(p);
+	for (uint32_t cursor = 0; r == 0 && vm_needs_next(&p->vm.needs, &cursor, &need);) {
+		if (!is_top_image(&need))
+			continue;
+		bool local = has_local_image(p, need.label);
+		const char *to = mapped(p, need.label);
+		if (to == NULL &&
+		    disk_storage_of(p->context->view, p->disks.source, need.source, &storage))
+			to = mapped(p, storage.name);
+		if (to == NULL && local)
+			to = mapped(p, "");
+		if (local)
+			r = refuse_uncopied(p, &need, to);
+		if (r == 0 && (local || to != NULL))
+			r = copy_disk(p, &need, to);
+	}
+	for (uint32_t i = 0; r == 0 && i < p->mapping_count; i++) {
+		const char *from = p->mappings[i].from;
+		if (!p->mappings[i].used)
+			r = REFUSE(
+			    p->why,
+			    "--storage %s%s%s applies to none of its disks: essaim vm show %s",
+			    from, from[0] == '\0' ? "" : "=", p->mappings[i].to,
+			    SHELL_WORD(p->vm.name));
+	}
+	if (r == 0 && p->disks.count == 0 && given(p->context, "format") != NULL)
+		r = REFUSE(p->why,
+		           "--format applies only to disks that are copied: add --storage FROM=TO");
+	return r;
+}
+
+/* ---- the plan ---- */
+
+static int choose_place(struct planner *p)
+{
+	int r = vm_place_of(p->context, &p->place, p->why);
+	if (r == 0)
+		r = vm_host_named(p->context, given(p->context, "to"), &p->place.node, p->why);
+	if (r == -EBUSY && given(p->context, "restores") != NULL &&
+	    p->place.node.id == p->place.row->home)
+		r = 0; /* `node restore` plans before it opens the node */
+	if (r < 0)
+		return r;
+	if (p->place.node.id == p->place.row->node)
+		return REFUSE(p->why, "it is on '%s' already: essaim vm list", p->place.node.name);
+	p->place.leaves = LEAVE_ASKED;
+	return 0;
+}
+
+static void describe_plan(const struct planner *p, bool active, struct operation_plan *out)
+{
+	char copy[2 * DISK_PATH_SIZE + 16];
+	const char *name = p->vm.name, *node = p->place.node.name;
+	if (p->disks.live)
+		say(out->told, sizeof out->told, "migrate '%s' live to %s", name, node);
+	else if (active)
+		say(out->told, sizeof out->told,
+		    "shut down '%s', migrate it to %s and start it there", name, node);
+	else
+		say(out->told, sizeof out->told, "migrate '%s', which is off, to %s", name, node);
+	for (uint32_t i = 0; i < p->disks.count; i++) {
+		say(copy, sizeof copy, "copy %s to %s", p->disks.disks[i].from.path,
+		    p->disks.disks[i].to.path);
+		say_more(out->told, sizeof out->told, copy);
+	}
+}
+
+int migration_plan(const struct plan_context *context, struct operation_plan *out,
+                   struct step_why *why)
+{
+	static struct planner p; /* too large for the stack */
+	p = (struct planner){.context = context, .why = why, .labels = ","};
+	int r = choose_place(&p);
+	if (r < 0)
+		return r;
+	const struct vm_row *row = p.place.row;
+	bool active = is_active(context);
+	vm_described(context->view, row, &p.vm);
+	p.disks = (struct disk_list){.source = row->node,
+	                             .target = p.place.node.id,
+	                             .move = true,
+	                             .live = migration_is_live(context)};
+	vm_uuid_text(&row->uuid, p.disks.owner);
+	r = choose_disks(&p);
+	if (r == 0)
+		r = vm_plan(&p.place, row->name, &row->uuid, out, why);
+	if (r == 0)
+		r = disks_plan(context, &p.disks, out, why);
+	if (r == 0)
+		r = drbd_disks_plan(context, out, why);
+	if (r < 0)
+		return r;
+	if (!disks_lock(context->view, &p.vm, row->node, &out->locks) ||
+	    !disks_lock_shared_volumes(context->view, &p.vm, &out->locks) ||
+	    !memo_set_hex(out->memo, "copied", leave_out_copied(&p.vm, p.labels)) ||
+	    !memo_set(out->memo, "to", p.place.node.name) ||
+	    !memo_set(out->memo, "labels", p.labels) ||
+	    (p.disks.live && !memo_set(out->memo, MIGRATION_LIVE, "yes")) ||
+	    (active && !memo_set(out->memo, MIGRATION_ACTIVE, "yes")))
+		return REFUSE(why, "its disks' names are too long together");
+	describe_plan(&p, active, out);
+	vm_object_to_migration(context, &p.place, &p.vm, why);
+	vm_object_to_replicas(context->view, row, p.place.node.id, p.disks.live, why);
+	return why->text[0] == '\0' ? 0 : -EBUSY;
+}
+
+/* ---- the hosts' answers ---- */
+
+static const char *labels_of(const char *memo)
+{
+	static char labels[DISK_LABELS_SIZE];
+	return memo_get(memo, "labels", labels, sizeof labels) ? labels : ",";
+}
+
+static bool next_size(const char **text, uint64_t *out)
+{
+	*text += strspn(*text, " ");
+	return decimal_scan(text, out);
+}
+
+/* The disks with the sizes that the source has answered. Valid until the next call. */
+static const struct disk_list *with_sizes(const struct disk_list *disks, const char *memo)
+{
+	static struct disk_list sized; /* too large for the stack */
+	char text[OPERATION_MEMO_MAX + 1] = "";
+	const char *at = text;
+	uint64_t capacity = 0, allocation = 0;
+	memo_get(memo, "sizes", text, sizeof text);
+	sized = *disks;
+	for (uint32_t i = 0;
+	     i < sized.count && next_size(&at, &capacity) && next_size(&at, &allocation); i++) {
+		struct disk_copy *disk = &sized.disks[i];
+		if (capacity > 0)
+			disk->size_bytes = capacity;
+		if (disk->from.kind == DISK_FILE)
+			disk->data_bytes = allocation < capacity ? allocation : capacity;
+	}
+	return &sized;
+}
+
+/* A new reference, or NULL below MIGRATION_CHECKS_LEVEL. */
+static json_t *guest_of(const char *memo)
+{
+	char text[OPERATION_MEMO_MAX + 1];
+	return memo_get(memo, "guest", text, sizeof text) ? json_loads(text, 0, NULL) : NULL;
+}
+
+void migration_devices_hash(const char *memo, char out[MIGRATION_HASH_SIZE])
+{
+	json_t *guest = guest_of(memo);
+	const char *hash =
+	    json_string_value(json_object_get(json_object_get(guest, "running"), "devices"));
+	say(out, MIGRATION_HASH_SIZE, "%s", hash == NULL ? "0" : hash);
+	json_decref(guest);
+}
+
+json_t *migration_demand(const struct engine_view *view, const struct vm_row *row,
+                         const struct disk_list *disks, const char *memo)
+{
+	static struct vm_definition read; /* too large for the stack */
+	json_t *guest = guest_of(memo), *running = json_object_get(guest, "running");
+	json_int_t memory = json_integer_value(json_object_get(running, "memory"));
+	if (running == NULL && vm_definition_read(row->definition, &read) == NULL)
+		memory = (json_int_t)migration_memory(&read);
+	json_decref(guest);
+	return json_pack("{s:I, s:o}", "memory", memory, "space",
+	                 disks_space(view, with_sizes(disks, memo)));
+}
+
+uint32_t migration_departure_words(const struct engine_view *view, const char *memo,
+                                   const char *out[MIGRATION_DEPARTURE_WORDS])
+{
+	out[0] = labels_of(memo);
+	out[1] = migration_has(memo, MIGRATION_LIVE) ? "live" : "offline";
+	out[2] = "media";
+	return view_level(view) >= MIGRATION_CHECKS_LEVEL ? 3 : 2;
+}
+
+/* No host reports the free space of a folder that is not declared, so the target is asked. */
+static json_t *folder_space(const struct engine_view *view, const struct disk_list *disks,
+                            const json_t *promised)
+{
+	json_t *space = disks_space(view, disks), *folders = json_object(), *bytes;
+	const char *name;
+	json_object_foreach(space, name, bytes)
+	{
+		json_int_t before = json_integer_value(json_object_get(promised, name));
+		if (name[0] == '/')
+			json_object_set_new(folders, name,
+			                    json_integer(json_integer_value(bytes) + before));
+	}
+	json_decref(space);
+	return folders;
+}
+
+static const char *arrival_options(const struct engine_view *view, const char *memo,
+                                   const struct disk_list *disks, const json_t *promised)
+{
+	static char text[2 * OPERATION_MEMO_MAX];
+	json_t *options = json_pack(
+	    "{s:b, s:o*, s:O*, s:o}", "live", migration_has(memo, MIGRATION_LIVE), "guest",
+	    guest_of(memo), "promised", json_object_get(promised, "memory"), "folders",
+	    folder_space(view, with_sizes(disks, memo), json_object_get(promised, "space")));
+	size_t size = options == NULL ? 0 : json_dumpb(options, text, sizeof text, JSON_COMPACT);
+	json_decref(options);
+	if (size == 0 || size >= sizeof text)
+		return "{"; /* the target refuses it */
+	text[size] = '\0';
+	return text;
+}
+
+uint32_t migration_arrival_words(const struct engine_view *view, const char *memo,
+                                 const struct disk_list *disks, const json_t *promised,
+                                 const char *out[MIGRATION_ARRIVAL_WORDS])
+{
+	static char platform[MIGRATION_PLATFORM_SIZE];
+	out[0] = labels_of(memo);
+	out[1] = memo_get(memo, "platform", platform, sizeof platform) ? platform : ",";
+	uint32_t count = 2;
+	if (view_level(view) >= MIGRATION_CHECKS_LEVEL)
+		out[count++] = arrival_options(view, memo, disks, promised);
+	for (uint32_t i = 0; i < disks->count; i++) {
+		if (disks->disks[i].to.kind == DISK_FILE)
+			out[count++] = disks->disks[i].to.path;
+	}
+	return count;
+}
+
+/* essaim-virt does not know the target's name, and writes NODE in its advice. */
+static void name_the_target(const char *memo, struct step_why *why)
+{
+	static const char placeholder[] = " --to NODE --offline";
+	char target[NAME_MAX_SIZE + 1];
+	if (!memo_get(memo, "to", target, sizeof target))
+		return;
+	for (size_t from = 0; strstr(why->text + from, placeholder) != NULL;) {
+		struct step_why old = *why;
+		const char *at = strstr(old.text + from, placeholder);
+		from = (size_t)(at - old.text);
+		verdict_why(why, STEP_FAILED, "%.*s --to %s --offline%s", (int)from, old.text,
+		            target, at + strlen(placeholder));
+		from++;
+	}
+}
+
+/* An answer is either a description with optional further lines, or a list of objections. */
+static bool read_answer(struct bytes answer, const char *memo, struct vm_seen *out,
+                        struct bytes *out_rest, struct step_why *why)
+{
+	while (answer.size > 0 && answer.data[answer.size - 1] == '\n')
+		answer.size--;
+	if (answer.size == 0) {
+		verdict_why(why, STEP_FAILED, "essaim-virt did not describe it");
+		return false;
+	}
+	const uint8_t *end = memchr(answer.data, '\n', answer.size);
+	size_t size = end == NULL ? answer.size : (size_t)(end + 1 - answer.data);
+	*out_rest = (struct bytes){answer.data + size, answer.size - size};
+	if (driver_read((struct bytes){answer.data, size}, out) == DRIVER_VM)
+		return true;
+	verdict_why(why, STEP_FAILED, "\n%.*s", (int)answer.size, (const char *)answer.data);
+	name_the_target(memo, why);
+	return false;
+}
+
+static bool state_is_as_planned(const struct vm_seen *vm, const char *memo)
+{
+	if (migration_has(memo, MIGRATION_LIVE))
+		return vm->state == VM_RUNNING || vm->state == VM_PAUSED;
+	return migration_has(memo, MIGRATION_ACTIVE) || !vm_state_alive(vm->state);
+}
+
+/* "PLATFORM SIZE...", and a line about the guest. */
+static bool note_details(struct bytes lines, char *memo)
+{
+	char text[OPERATION_MEMO_MAX + 1];
+	say(text, sizeof text, "%.*s", (int)lines.size, (const char *)lines.data);
+	char *guest = strchr(text, '\n');
+	if (guest != NULL)
+		*guest++ = '\0';
+	char *sizes = text + strcspn(text, " ");
+	bool noted = memo_set(memo, "sizes", sizes);
+	*sizes = '\0';
+	return noted && memo_set(memo, "platform", text) &&
+	       (guest == NULL || memo_set(memo, "guest", guest));
+}
+
+bool migration_can_depart(const struct engine_view *view, const struct vm_row *row,
+                          struct bytes answer, char *memo, struct step_why *why)
+{
+	struct vm_seen vm;
+	struct bytes rest;
+	if (!read_answer(answer, memo, &vm, &rest, why))
+		return false;
+	if (!state_is_as_planned(&vm, memo)) {
+		verdict_why(why, STEP_FAILED, "it is %s now: essaim vm show %s",
+		            vm_state_name(vm.state), SHELL_WORD(row->name));
+		return false;
+	}
+	if (vm.state == VM_PAUSED && !migration_has(memo, MIGRATION_LIVE)) {
+		verdict_why(why, STEP_FAILED,
+		            "\nit is paused and cannot shut down: migrate it live, or resume it "
+		            "first\tessaim vm resume %s",
+		            SHELL_WORD(row->name));
+		return false;
+	}
+	if (leave_out_copied(&vm, labels_of(memo)) != memo_get_hex(memo, "copied")) {
+		verdict_why(why, STEP_FAILED,
+		            "its disks have changed since its host last reported them: try again");
+		return false;
+	}
+	if (!vm_can_leave(view, row, &vm, why))
+		return false;
+	bool has_state =
+	    vm_needs_find(&vm.needs, NEED_NVRAM, NULL) || vm_needs_find(&vm.needs, NEED_TPM, NULL);
+	if (note_details(rest, memo) && memo_set(memo, "state", vm_state_name(vm.state)) &&
+	    memo_set_hex(memo, "digest", vm.digest) &&
+	    memo_set_hex(memo, "files", vm_fingerprint(&vm, false)) &&
+	    (!has_state || memo_set(memo, "carry", "yes")) &&
+	    strlen(memo) + MEMO_SPARE < OPERATION_MEMO_MAX)
+		return true;
+	verdict_why(why, STEP_FAILED, "the description of its CPU, disks and CDs is too long");
+	return false;
+}
+
+bool migration_has_room(const struct engine_view *view, const struct disk_list *disks,
+                        const char *memo, const json_t *promised, struct step_why *why)
+{
+	return disks_check_targets(view, with_sizes(disks, memo),
+	                           json_object_get(promised, "space"), why) == 0;
+}
+
+enum step_verdict migration_can_arrive(const struct engine_view *view, node_id target,
+                                       struct bytes answer, const char *memo, struct step_why *why)
+{
+	struct vm_seen vm;
+	struct bytes rest;
+	if (!read_answer(answer, memo, &vm, &rest, why) ||
+	    !vm_can_arrive(view, &vm, memo_get_hex(memo, "files"), 0, why))
+		return STEP_FAILED;
+	return vm_storages_observed(view, target, &vm, why);
+}

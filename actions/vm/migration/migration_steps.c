@@ -1,0 +1,199 @@
+#include "actions/vm/migration/migration_steps.h"
+
+#include <string.h>
+
+#include "actions/programs.h"
+#include "actions/storage/disk_steps.h"
+#include "actions/vm/migration/migration_plan.h"
+
+#define RETRY_FOR (60 * SECOND)
+
+enum source_state migration_source(const char *memo)
+{
+	char word[16] = "";
+	memo_get(memo, "source", word, sizeof word);
+	return source_state_parse(word);
+}
+
+const struct disk_list *migration_disks(CONTEXT, struct disk_changes *out)
+{
+	static struct disk_list list;
+	char labels[DISK_LABELS_SIZE];
+	if (!memo_get(context->memo, "labels", labels, sizeof labels) ||
+	    !disk_labels_parse(labels, out) || !disks_of(context, &list) ||
+	    list.count != out->count)
+		return NULL;
+	for (uint32_t i = 0; i < list.count; i++) {
+		out->list[i].path = list.disks[i].to.path;
+		out->list[i].block = list.disks[i].to.kind != DISK_FILE;
+		out->list[i].qcow2 = list.disks[i].to.qcow2;
+	}
+	return &list;
+}
+
+size_t migration_definition(CONTEXT, const struct vm_row *row, char *out, size_t room)
+{
+	struct disk_changes changes;
+	return migration_disks(context, &changes) == NULL
+	           ? 0
+	           : disk_rewrite(row->definition, &changes, out, room);
+}
+
+CHECK(migration_ledger_follows)
+{
+	return vm_ledger_follows(context)
+	           ? STEP_OK
+	           : verdict_why(why, STEP_WAIT, "this node's ledger is behind");
+}
+
+/* ---- retries ---- */
+
+static enum step_verdict limit_wait(CONTEXT, enum step_verdict verdict)
+{
+	instant since = (instant)memo_get_hex(context->memo, "waiting");
+	if (since == 0)
+		since = context->now_wall;
+	if (verdict == STEP_WAIT && context->now_wall - since >= RETRY_FOR)
+		verdict = STEP_FAILED;
+	memo_set_hex(context->memo, "waiting", verdict == STEP_WAIT ? (uint64_t)since : 0);
+	return verdict;
+}
+
+JUDGE(migration_insist)
+{
+	enum step_verdict verdict = vm_did(context, result, why);
+	if (verdict != STEP_UNCERTAIN && result->code != VIRT_AWAY)
+		return verdict;
+	struct step_why list = *why; /* progress shows a single line */
+	const char *first = list.text + (list.text[0] == '\n');
+	return verdict_why(why, STEP_WAIT, "%.*s", (int)strcspn(first, "\t\n"), first);
+}
+
+JUDGE(migration_retry)
+{
+	return limit_wait(context, migration_insist(context, result, why));
+}
+
+/* ---- the checks ---- */
+
+BUILD(migration_ask_source)
+{
+	const char *words[MIGRATION_DEPARTURE_WORDS];
+	uint32_t count = migration_departure_words(context->view, context->memo, words);
+	bool built = vm_ask_driver(context, "departs", out);
+	for (uint32_t i = 0; i < count; i++)
+		command_word(out, "%s", words[i]);
+	return built;
+}
+
+JUDGE(migration_judge_source)
+{
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	return row != NULL && vm_did(context, result, why) == STEP_OK &&
+	               migration_can_depart(context->view, row, result->out, context->memo, why)
+	           ? STEP_OK
+	           : STEP_FAILED;
+}
+
+BUILD(migration_ask_target)
+{
+	const char *words[MIGRATION_ARRIVAL_WORDS];
+	struct disk_changes changes;
+	const struct disk_list *disks = migration_disks(context, &changes);
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	if (row == NULL || disks == NULL || !vm_ask_driver(context, "receives", out))
+		return false;
+	uint32_t count = migration_arrival_words(context->view, context->memo, disks, NULL, words);
+	for (uint32_t i = 0; i < count; i++)
+		command_word(out, "%s", words[i]);
+	memcpy(out->input, row->definition.data, row->definition.size);
+	out->input_size = (uint32_t)row->definition.size;
+	return true;
+}
+
+JUDGE(migration_judge_target)
+{
+	struct disk_changes changes;
+	const struct disk_list *disks = migration_disks(context, &changes);
+	if (vm_did(context, result, why) != STEP_OK || disks == NULL ||
+	    !migration_has_room(context->view, disks, context->memo, NULL, why))
+		return STEP_FAILED;
+	return limit_wait(context, migration_can_arrive(context->view, context->self, result->out,
+	                                                context->memo, why));
+}
+
+CHECK(migration_target_guards)
+{
+	const struct engine_view *view = context->view;
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	struct step_why reason = {"it has no watchdog"};
+	if (row == NULL)
+		return STEP_FAILED;
+	if (!vm_armed(row))
+		return STEP_SKIP;
+	if (view->guarded == NULL || !view->guarded(view->context, row->uuid.bytes, &reason))
+		return verdict_why(
+		    why, STEP_WAIT,
+		    "it has ha = restart, and the target cannot protect it: %s: essaim doctor",
+		    reason.text);
+	migration_note(context, MIGRATION_GUARDED);
+	return STEP_OK;
+}
+
+/* ---- the target's copy ---- */
+
+BUILD(migration_define)
+{
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	if (row == NULL || !vm_ask_driver(context, "define", out))
+		return false;
+	if (vm_digest(row->definition) != memo_get_hex(context->memo, "digest")) {
+		verdict_why(why, STEP_FAILED, "it was edited during the migration: try again");
+		return false;
+	}
+	out->input_size =
+	    (uint32_t)migration_definition(context, row, out->input, sizeof out->input);
+	if (out->input_size == 0)
+		verdict_why(why, STEP_FAILED,
+		            "with the new paths its definition is longer than %d bytes",
+		            VM_DEFINITION_MAX);
+	return out->input_size > 0;
+}
+
+/* A source that was only cut off may still resume the target, just before a failover. */
+BUILD(migration_discard)
+{
+	bool built = vm_ask_driver(context, "discard", out);
+	command_word(out, migration_source(context->memo) == SOURCE_DEAD ? "any" : "paused");
+	return built;
+}
+
+JUDGE(migration_discarded)
+{
+	struct disk_changes disks;
+	enum step_verdict verdict = migration_insist(context, result, why);
+	if (verdict != STEP_OK)
+		return verdict == STEP_WAIT ? STEP_WAIT
+		                            : STEP_HALT; /* it may be using the new disks */
+	if (migration_source(context->memo) != SOURCE_DEAD ||
+	    migration_disks(context, &disks) == NULL || disks.count == 0)
+		return STEP_OK;
+	verdict_why(why, STEP_HALT,
+	            "the new disks may be incomplete, but are kept on the target because the "
+	            "source is dead");
+	for (uint32_t i = 0; i < disks.count; i++)
+		say_more(why->text, sizeof why->text, disks.list[i].path);
+	return STEP_HALT;
+}
+
+CHECK(migration_release)
+{
+	migration_note(context, MIGRATION_RELEASED);
+	return STEP_OK;
+}
+
+CHECK(migration_may_start)
+{
+	return migration_has(context->memo, MIGRATION_ACTIVE) ? vm_may_start(context, why)
+	                                                      : STEP_SKIP;
+}

@@ -1,0 +1,35 @@
+/*
+ * migration_steps.h: the steps that live and offline migrations share.
+ */
+#ifndef ESSAIM_MIGRATION_STEPS_H
+#define ESSAIM_MIGRATION_STEPS_H
+
+#include "actions/storage/disk_list.h"
+#include "actions/vm/definition/disk_rewrite.h"
+#include "actions/vm/migration/migration.h"
+#include "actions/vm/migration/migration_recovery.h"
+#include "actions/vm/vm_steps.h"
+
+enum source_state migration_source(const char *memo);
+/* The copied disks, in static memory, and their new paths. NULL: this node's ledger is behind. */
+const struct disk_list *migration_disks(CONTEXT, struct disk_changes *out);
+/* The row's definition with those paths. Returns its size, or 0. */
+size_t migration_definition(CONTEXT, const struct vm_row *row, char *out, size_t room);
+
+CHECK(migration_ledger_follows);
+BUILD(migration_ask_source);
+JUDGE(migration_judge_source);
+BUILD(migration_ask_target);
+JUDGE(migration_judge_target);
+CHECK(migration_target_guards);
+BUILD(migration_define);
+BUILD(migration_discard);
+JUDGE(migration_discarded);
+CHECK(migration_release);
+CHECK(migration_may_start);
+
+/* For resumable steps: like vm_did, but waits for libvirt, without limit or for a minute. */
+JUDGE(migration_insist);
+JUDGE(migration_retry);
+
+#endif

@@ -1,0 +1,357 @@
+/*
+ * verb_confirm.c: `vm confirm` and `volume confirm` delete the sources that migrations have kept.
+ * The memo maps the tag of each chosen record to "due" or "gone". `observe` names the record
+ * whose successor (kept_successor.h) the first target must see before anything is deleted.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/storage/disk_kept.h"
+#include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_steps.h"
+#include "actions/verbs.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/migration/kept_successor.h"
+#include "actions/vm/migration/migration.h"
+#include "actions/vm/vm_steps.h"
+#include "proto/text/shell.h"
+#include "proto/text/value.h"
+
+#define RECORDS_MAX 12 /* of one operation */
+
+/* Both are large, and used for the length of one call. */
+static struct disk_list kept;
+static struct kept_successor successor;
+
+static enum step_verdict refuse_unobserved(const char *reason, struct step_why *why)
+{
+	char command[SHELL_WORD_SIZE + 64];
+	if (successor.machine[0] != '\0')
+		say(command, sizeof command, "essaim vm revert %s", SHELL_WORD(successor.machine));
+	else
+		say(command, sizeof command, "essaim volume confirm %llu --forget",
+		    (unsigned long long)kept_operation(&kept));
+	why->text[0] = '\0';
+	step_why_more(
+	    why, command,
+	    "the old disks may be the only copy, because the new ones cannot be observed: "
+	    "%s. If they are lost, %s",
+	    reason,
+	    successor.machine[0] != '\0' ? "go back to the old ones"
+					 : "drop the record and keep the files");
+	return STEP_FAILED;
+}
+
+/* An administrator may have gone back to a kept disk by editing a definition. */
+static bool needs_kept_disk(void *why, const struct engine_member *node, const struct vm_seen *vm)
+{
+	char path[DISK_KEPT_PATH_SIZE];
+	const char *reason;
+	for (uint32_t i = 0; i < kept.count; i++) {
+		if (!disk_kept_path(&kept, i, path) ||
+		    (node->id != kept.source && !kept.disks[i].from.shared))
+			continue;
+		enum disk_use use = disk_use_by(vm, path, &reason);
+		if (use != DISK_UNUSED) {
+			disk_use_say(use, vm->name, node->name, reason, why);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- the plan ---- */
+
+static bool names_operation(const char *title)
+{
+	uint64_t number;
+	return strcmp(title, kept.tag) == 0 ||
+	       (decimal_parse(title, UINT64_MAX, &number) && number == kept_operation(&kept));
+}
+
+static bool is_meant(const char *title)
+{
+	char source[DISK_OWNER_SIZE];
+	say(source, sizeof source, "%s/%s", kept.disks[0].from.storage, kept.disks[0].from.volume);
+	return strcmp(title, kept.owner) == 0 || names_operation(title) ||
+	       (kept.count == 1 && kept.disks[0].from.volume[0] != '\0' &&
+	        strcmp(title, source) == 0);
+}
+
+static bool add_target(struct operation_plan *plan, node_id node)
+{
+	for (uint32_t i = 0; i < plan->target_count; i++) {
+		if (plan->targets[i] == node)
+			return true;
+	}
+	if (plan->target_count == OPERATION_TARGETS_MAX)
+		return false;
+	plan->targets[plan->target_count++] = node;
+	return true;
+}
+
+static bool successor_answers(const struct engine_view *view, struct step_why *why)
+{
+	char reason[NAME_MAX_SIZE + 32] = "their node has left";
+	struct engine_member node;
+	bool member = view_member_by_id(view, successor.node, &node);
+	if (member && node.state != UNREACHABLE && !leave_surely_off(view, node.id))
+		return true;
+	if (member)
+		say(reason, sizeof reason, "'%s' does not answer", node.name);
+	refuse_unobserved(reason, why);
+	return false;
+}
+
+/* One operation observes one successor, on its first target. */
+static bool plan_observation(const struct plan_context *context, struct operation_plan *plan,
+                             struct step_why *why)
+{
+	char first[DISK_PATH_SIZE];
+	kept_successor_find(context->view, &kept, &successor);
+	const char *name =
+	    successor.machine[0] != '\0' ? "machine" : successor.disks.disks[0].from.path;
+	if (!successor_answers(context->view, why))
+		return false;
+	if (view_level(context->view) < MIGRATION_CHECKS_LEVEL)
+		return true;
+	if (memo_get(plan->memo, "successor", first, sizeof first))
+		return strcmp(first, name) == 0 && plan->targets[0] == successor.node;
+	plan->targets[0] = successor.node;
+	plan->target_count = 1;
+	return plan_revised(context, plan) && memo_set(plan->memo, "successor", name) &&
+	       memo_set(plan->memo, "observe", kept.tag);
+}
+
+static bool may_delete(const struct plan_context *context, const struct engine_member *node,
+                       struct operation_plan *plan, struct step_why *why)
+{
+	if (node->state == UNREACHABLE) {
+		verdict_why(why, STEP_FAILED,
+		            "'%s' has the old disks and does not answer: essaim node show %s",
+		            node->name, node->name);
+		return false;
+	}
+	return !vm_walk(context->view, needs_kept_disk, why) &&
+	       plan_observation(context, plan, why) && add_target(plan, node->id) &&
+	       disks_lock_groups(&kept, false, &plan->locks);
+}
+
+static bool choose(const struct plan_context *context, struct operation_plan *plan,
+                   struct step_why *why)
+{
+	char path[DISK_KEPT_PATH_SIZE], text[2 * DISK_KEPT_PATH_SIZE];
+	struct engine_member node;
+	bool member = view_member_by_id(context->view, kept.source, &node);
+	bool deletes = member && arguments_get(context->arguments, "forget") == NULL;
+	if ((deletes && !may_delete(context, &node, plan, why)) ||
+	    !memo_set(plan->memo, kept.tag, deletes ? "due" : "gone"))
+		return false;
+	for (uint32_t i = 0; i < kept.count; i++) {
+		if (!disk_kept_path(&kept, i, path))
+			continue;
+		say(text, sizeof text, "%s %s on %s", deletes ? "delete" : "forget", path,
+		    member ? node.name : "a node that left");
+		say_more(plan->told, sizeof plan->told, text);
+	}
+	return true;
+}
+
+static int plan_for(const struct plan_context *context, const char *title, const char *subject,
+                    struct operation_plan *out, struct step_why *why)
+{
+	uint32_t chosen = 0, older = 0;
+	uint64_t newer = 0; /* a revert, whose disks are deleted only by its number */
+	verdict_why(why, STEP_FAILED,
+	            "no old disks of '%.170s' are kept: essaim volume kept lists all that are",
+	            subject);
+	say(out->subject, sizeof out->subject, "%s", subject);
+	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+		if (!is_meant(title))
+			continue;
+		if (kept.reverts && !names_operation(title)) {
+			newer = kept_operation(&kept);
+			continue;
+		}
+		older++;
+		if (chosen < RECORDS_MAX && (chosen > 0 || kept_lock(&kept, &out->locks)) &&
+		    choose(context, out, why))
+			chosen++;
+		else
+			memo_set(out->memo, "more", "yes");
+	}
+	if (older == 0 && newer != 0)
+		verdict_why(why, STEP_FAILED,
+		            "the kept disks of '%.170s' may have writes that its present disks "
+		            "lack, because "
+		            "it was reverted. To delete them: essaim volume confirm %llu",
+		            subject, (unsigned long long)newer);
+	if (chosen == 0)
+		return -ENOENT;
+	if (out->target_count == 0)
+		add_target(out, view_anybody(context->view, context->from));
+	why->text[0] = '\0';
+	return 0;
+}
+
+static int plan_volume(const struct plan_context *context, struct operation_plan *out,
+                       struct step_why *why)
+{
+	const char *title = arguments_get(context->arguments, "volume");
+	return plan_for(context, title, title, out, why);
+}
+
+static int plan_vm(const struct plan_context *context, struct operation_plan *out,
+                   struct step_why *why)
+{
+	static struct vm_kept machine;
+	char uuid[VM_UUID_TEXT];
+	const char *name = arguments_get(context->arguments, "name");
+	if (!vm_find(context->view, name, &machine, NULL))
+		return refuse_unknown_vm(context->view, name, why);
+	vm_uuid_text(&machine.row.uuid, uuid);
+	return plan_for(context, uuid, name, out, why);
+}
+
+/* ---- the steps ---- */
+
+static bool next_due(CONTEXT)
+{
+	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+		if (kept.source == context->self && volume_memo_is(context, kept.tag, "due"))
+			return true;
+	}
+	return false;
+}
+
+static CHECK(ledger_has_operation)
+{
+	uint8_t name[OPERATION_NAME_SIZE];
+	struct registry_row row;
+	operation_name(&context->operation->id, name);
+	return context->view->row(context->view->context, REGISTRY_OPERATION,
+	                          (struct bytes){name, sizeof name}, &row)
+	           ? STEP_OK
+	           : verdict_why(why, STEP_WAIT, "this node's ledger is behind");
+}
+
+static bool find_successor(CONTEXT)
+{
+	char tag[VOLUME_TAG_MAX + 1];
+	if (!memo_get(context->memo, "observe", tag, sizeof tag) ||
+	    !kept_find(context->view, tag, &kept))
+		return false;
+	kept_successor_find(context->view, &kept, &successor);
+	return successor.node == context->self;
+}
+
+static BUILD(observe)
+{
+	if (!find_successor(context)) {
+		verdict_why(why, STEP_FAILED, "the disks have moved meanwhile: try again");
+		return false;
+	}
+	if (successor.machine[0] == '\0')
+		return disks_call(&successor.disks, "observe", out);
+	driver_ask(out, "observe", &successor.uuid);
+	return true;
+}
+
+static JUDGE(observed)
+{
+	char reason[DISK_PATH_SIZE + 64];
+	if (result->end == COMMAND_EXITED && result->code == 0)
+		return STEP_OK;
+	say(reason, sizeof reason, "%.*s", (int)result->err.size,
+	    result->err.size > 0 ? (const char *)result->err.data : "");
+	reason[strcspn(reason, "\t\n")] = '\0';
+	find_successor(context);
+	return refuse_unobserved(reason, why);
+}
+
+static CHECK(any_due)
+{
+	if (ledger_has_operation(context, why) != STEP_OK)
+		return STEP_WAIT;
+	if (!next_due(context))
+		return STEP_SKIP;
+	if (vm_walk(context->view, needs_kept_disk, why))
+		return STEP_FAILED;
+	memo_set(context->memo, "deleting", kept.tag);
+	return disks_folders_ready(context, &kept, false, why);
+}
+
+static BUILD(delete_next)
+{
+	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+		char tag[VOLUME_TAG_MAX + 1];
+		if (memo_get(context->memo, "deleting", tag, sizeof tag) &&
+		    strcmp(tag, kept.tag) == 0)
+			return disks_call(&kept, "delete", out);
+	}
+	verdict_why(why, STEP_FAILED, "another operation has deleted them: essaim volume kept");
+	return false;
+}
+
+static JUDGE(deleted)
+{
+	char tag[VOLUME_TAG_MAX + 1];
+	if (result->code != COPY_DONE || !memo_get(context->memo, "deleting", tag, sizeof tag) ||
+	    !memo_set(context->memo, tag, "gone"))
+		return volume_failed(result, why, STEP_FAILED);
+	step_commit(context);
+	return STEP_AGAIN;
+}
+
+static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                 struct step_why *why)
+{
+	for (uint32_t cursor = 0;
+	     !out->more && state != OPERATION_UNDONE && kept_next(context->view, &cursor, &kept);) {
+		if (volume_memo_is(context, kept.tag, "gone"))
+			out->more = !kept_change(out, &kept, true);
+	}
+	if (volume_memo_is(context, "more", "yes"))
+		verdict_why(why, STEP_OK, "some old disks remain: run the command again");
+	return true;
+}
+
+#define DELETE_ON(at)                                                                              \
+	DISKS_STEP("delete the old disks", at, .check = any_due, .act = {delete_next, deleted},    \
+	           .harmless = true, .timeout = LVM_TIMEOUT)
+
+static const struct verb_step steps[] = {DELETE_ON(0), DELETE_ON(1), DELETE_ON(2), DELETE_ON(3)};
+static const struct verb_step observing_steps[] = {{.name = "observe the new disks",
+                                                    .check = ledger_has_operation,
+                                                    .act = {observe, observed},
+                                                    .repeatable = true,
+                                                    .harmless = true,
+                                                    .cancellable = true,
+                                                    .timeout = LVM_TIMEOUT},
+                                                   DELETE_ON(0),
+                                                   DELETE_ON(1),
+                                                   DELETE_ON(2),
+                                                   DELETE_ON(3)};
+
+static const struct verb_argument vm_arguments[] = {
+    {"name", ARGUMENT_TEXT, true, "the machine"},
+};
+static const struct verb_argument volume_arguments[] = {
+    {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME, or the number of a migration"},
+    {"forget", ARGUMENT_FLAG, false, "drop the record, and leave the disks where they are"},
+};
+
+#define CONFIRM(name, table)                                                                       \
+	.noun = (name), .verb = "confirm", .help = "delete the disks that a migration has kept",   \
+	.steps = (table), .step_count = sizeof(table) / sizeof(table)[0], .rows = rows,            \
+	.level = DISKS_LEVEL
+
+static const struct verb observing_vm = {CONFIRM("vm", observing_steps)};
+static const struct verb observing_volume = {CONFIRM("volume", observing_steps)};
+
+const struct verb verb_vm_confirm = {CONFIRM("vm", steps), .revised = &observing_vm,
+                                     .arguments = vm_arguments, .argument_count = 1,
+                                     .plan = plan_vm};
+const struct verb verb_volume_confirm = {CONFIRM("volume", steps), .revised = &observing_volume,
+                                         .arguments = volume_arguments, .argument_count = 2,
+                                         .plan = plan_volume};

@@ -1,0 +1,153 @@
+#include "actions/vm/replicas/replica_users.h"
+
+#include <string.h>
+
+#include "actions/vm/vm_rows.h"
+#include "proto/text/text.h"
+
+enum use { RUNS = 1, BUSY, MIGRATES, STOPS, ELSEWHERE, LOCKED, REPLACED };
+
+static uint64_t key_of(enum use use, const char *name)
+{
+	return text_hash(name, 0) << 3 | use;
+}
+
+static void add(struct replica_users *users, enum use use, const char *name)
+{
+	if (users->count == REPLICA_USES_MAX)
+		users->unknown = true;
+	else
+		users->uses[users->count++] = key_of(use, name);
+}
+
+static bool has(const struct replica_users *users, enum use use, const char *name)
+{
+	uint64_t key = key_of(use, name);
+	for (uint32_t i = 0; i < users->count; i++) {
+		if (users->uses[i] == key)
+			return true;
+	}
+	return false;
+}
+
+static bool add_running(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	char uuid[VM_UUID_TEXT];
+	struct vm_need need;
+	bool replicated = false;
+	for (uint32_t cursor = 0;
+	     vm_state_alive(vm->state) && vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK &&
+		    (strstr(need.source, STORAGE_DRBD_LINKS) == need.source ||
+		     strstr(need.source, "/dev/drbd") == need.source)) {
+			add(context, RUNS, need.source);
+			replicated = true;
+		}
+	}
+	vm_uuid_text(&vm->uuid, uuid);
+	if (replicated)
+		add(context, RUNS, uuid);
+	return false;
+}
+
+static void add_machine(const struct engine_view *view, const struct operation_row *open,
+                        struct replica_users *users)
+{
+	static struct vm_kept kept; /* too large for the stack */
+	char name[VM_NAME_MAX + 1];
+	/* Reading other rows invalidates `open`. */
+	bool migrates = strcmp(open->verb, "migrate") == 0;
+	bool stops = strcmp(open->verb, "stop") == 0;
+	bool proceeds = open->state == OPERATION_RUNNING && !open->undoing;
+	node_id target = open->targets[1]; /* of a migration */
+	uint64_t number = open->number;
+	if (!memo_get(open->memo, "name", name, sizeof name) || !vm_find(view, name, &kept, NULL))
+		return;
+	const struct vm_replicas *replicas = vm_replicas_of(view, &kept.row);
+	for (uint32_t i = 0; i < replicas->count; i++) {
+		add(users, migrates ? MIGRATES : BUSY, replicas->disks[i].name);
+		if (stops)
+			add(users, STOPS, replicas->disks[i].name);
+		if (migrates && kept.row.node != users->self)
+			add(users, ELSEWHERE, replicas->disks[i].name);
+	}
+	if (replicas->has_state)
+		add(users, BUSY, replicas->state.name);
+	if (migrates && proceeds && kept.row.node == users->self && target != users->self &&
+	    vm_replicas_outdated_on(view, replicas, target))
+		users->to_cancel = number;
+}
+
+static void add_operation(const struct engine_view *view, const struct operation_row *open,
+                          struct replica_users *users)
+{
+	char storage[NAME_MAX_SIZE + 1];
+	const char *lock;
+	bool waits, runs_here = false;
+	for (uint32_t cursor = 0; locks_next(&open->locks, &cursor, &waits, &lock);) {
+		if (strncmp(lock, "drbd ", 5) == 0)
+			add(users, LOCKED, lock + 5);
+	}
+	if (strcmp(open->verb, "replace") == 0 &&
+	    memo_get(open->memo, "d.storage", storage, sizeof storage))
+		add(users, REPLACED, storage);
+	for (uint32_t i = 0; i < open->target_count; i++)
+		runs_here |= open->state != OPERATION_QUEUED && open->targets[i] == users->self;
+	if (runs_here && (strcmp(open->noun, "vm") == 0 || strcmp(open->verb, "recover") == 0))
+		add_machine(view, open, users);
+}
+
+void replica_users_find(const struct engine_view *view, node_id self, struct replica_users *out)
+{
+	struct registry_row row;
+	out->self = self;
+	out->unknown = false;
+	out->to_cancel = 0;
+	out->count = 0;
+	vm_walk_node(view, &(struct engine_member){.id = self}, add_running, out);
+	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);)
+		add_operation(view, row.operation, out);
+}
+
+static bool machine_runs(const struct replica_users *users, const struct drbd_row *resource)
+{
+	char name[sizeof STORAGE_DRBD_LINKS + DRBD_TITLE_SIZE], device[24];
+	struct vm_uuid owner;
+	say(device, sizeof device, "/dev/drbd%u", resource->minor);
+	if (replica_state_owner(resource, &owner))
+		vm_uuid_text(&owner, name);
+	else
+		say(name, sizeof name, STORAGE_DRBD_LINKS "/%s/%s", resource->storage,
+		    resource->volume);
+	return has(users, RUNS, name) || has(users, RUNS, device);
+}
+
+struct drbd_situation replica_situation(const struct engine_view *view,
+                                        const struct replica_users *users,
+                                        const struct drbd_row *resource)
+{
+	struct vm_uuid owner;
+	struct drbd_situation s = {
+	    .row = resource,
+	    .side = drbd_side_of(view, resource, users->self),
+	    .local = drbd_local_of(drbd_reported(view, users->self, resource->name)),
+	    .locked = users->unknown || has(users, LOCKED, resource->name),
+	    .being_replaced = has(users, REPLACED, resource->storage),
+	    .peer_is_orphan = drbd_orphans(view, resource) > 0,
+	    .holds_state = replica_state_owner(resource, &owner),
+	    .machine_runs = machine_runs(users, resource),
+	    .migrating = has(users, MIGRATES, resource->name),
+	    .stopping = has(users, STOPS, resource->name),
+	    .placed_elsewhere = has(users, ELSEWHERE, resource->name),
+	};
+	/* QEMU holds a disk open, but nothing else shows that a state volume is in use. */
+	s.machine_busy = s.migrating || has(users, BUSY, resource->name) ||
+	                 (s.holds_state && vm_libvirt_of(view, users->self) != INVENTORY_SEEN);
+	s.split = resource->recovery != 0;
+	if (!s.local.connected) {
+		node_id peer = view_known_as(view, resource->copies[1 - s.side].node);
+		s.peer = drbd_local_of(drbd_reported(view, peer, resource->name));
+		s.split |= replica_is_split(view, resource);
+	}
+	return s;
+}

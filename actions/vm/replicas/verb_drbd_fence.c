@@ -1,0 +1,252 @@
+#include "actions/vm/replicas/verb_drbd_fence.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "actions/drbd/drbd.h"
+#include "actions/drbd/drbd_fence.h"
+#include "actions/view_names.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
+#include "proto/text/text.h"
+
+#define LIST(field, list) .field##s = (list), .field##_count = sizeof(list) / sizeof((list)[0])
+
+struct copy {
+	struct drbd_row row;
+	uint64_t version;
+	int side;
+};
+
+static bool find_copy(const struct engine_view *view, const char *name, node_id node,
+                      struct copy *out, struct step_why *why)
+{
+	struct drbd_row named;
+	if (drbd_named(view, name, &named, why) < 0 ||
+	    !drbd_find(view, named.name, &out->row, &out->version))
+		return false;
+	out->side = drbd_side_of(view, &out->row, node);
+	if (out->side < 0)
+		verdict_why(why, STEP_FAILED, "that node has no copy of '%s': essaim drbd show %s",
+		            name, out->row.name);
+	return out->side >= 0;
+}
+
+/* ---- outdate, resynced ---- */
+
+static int plan_mark(const struct plan_context *context, struct operation_plan *out,
+                     struct step_why *why)
+{
+	struct engine_member peer;
+	struct copy copy;
+	if (!find_copy(context->view, arguments_get(context->arguments, "name"), context->from,
+	               &copy, why))
+		return -ENOENT;
+	bool known = drbd_member(context->view, &copy.row, 1 - copy.side, &peer);
+	say(out->subject, sizeof out->subject, "%s on %s", copy.row.name,
+	    known ? peer.name : "a former member");
+	say(out->told, sizeof out->told, "record the state of %s", out->subject);
+	return 0;
+}
+
+static bool only_peer_has_machine(const struct engine_view *view, const struct copy *copy)
+{
+	static struct vm_kept kept; /* too large for the stack */
+	bool placed[2] = {false, false};
+	for (uint32_t cursor = 0;
+	     copy->row.kind == DRBD_PER_DISK && vm_next(view, &cursor, &kept);) {
+		int side = drbd_side_of(view, &copy->row, kept.row.node);
+		if (side >= 0)
+			placed[side] |= vm_uses_replica(view, &kept.row, &copy->row);
+	}
+	return placed[1 - copy->side] && !placed[copy->side];
+}
+
+static bool rows_outdate(CONTEXT, enum operation_state state, struct verb_changes *out,
+                         struct step_why *why)
+{
+	enum drbd_request request =
+	    step_argument(context, "report") != NULL ? DRBD_REPORT : DRBD_CLAIM;
+	struct copy copy;
+	if (!find_copy(context->view, step_argument(context, "name"), context->operation->from,
+	               &copy, why))
+		return false;
+	enum drbd_answer answer = drbd_outdate_peer(&copy.row, copy.version, copy.side, request,
+	                                            only_peer_has_machine(context->view, &copy));
+	if (answer == DRBD_GRANTED)
+		return drbd_change(out, &copy.row, false, copy.version);
+	verdict_why(why, STEP_FAILED, "%s: essaim drbd show %s",
+	            answer == DRBD_SELF_OUTDATED ? "this host's copy is outdated"
+	                                         : "its machine is placed on the other host",
+	            copy.row.name);
+	return false;
+}
+
+static bool rows_resynced(CONTEXT, enum operation_state state, struct verb_changes *out,
+                          struct step_why *why)
+{
+	struct copy copy;
+	uint64_t mark;
+	if (!find_copy(context->view, step_argument(context, "name"), context->operation->from,
+	               &copy, why))
+		return false;
+	if (node_id_parse(step_argument(context, "mark"), &mark) &&
+	    drbd_clear_peer(&copy.row, copy.side, mark))
+		return drbd_change(out, &copy.row, false, copy.version);
+	verdict_why(why, STEP_FAILED, "the record has changed since that resync");
+	return false;
+}
+
+static const struct verb_argument outdate_arguments[] = {
+    {"name", ARGUMENT_TEXT, true, "the resource"},
+    {"report", ARGUMENT_FLAG, false, "the requesting host already writes without its peer"},
+};
+
+const struct verb verb_drbd_outdate = {
+    .noun = "drbd",
+    .verb = "outdate",
+    .help = "record that the other host's copy lacks writes",
+    LIST(argument, outdate_arguments),
+    .plan = plan_mark,
+    .rows = rows_outdate,
+};
+
+static const struct verb_argument resynced_arguments[] = {
+    {"name", ARGUMENT_TEXT, true, "the resource"},
+    {"mark", ARGUMENT_TEXT, true, "the mark that was read before both copies were seen in sync"},
+};
+
+const struct verb verb_drbd_resynced = {
+    .noun = "drbd",
+    .verb = "resynced",
+    .help = "record that the other host's copy is current again",
+    LIST(argument, resynced_arguments),
+    .plan = plan_mark,
+    .rows = rows_resynced,
+};
+
+/* ---- use-copy ---- */
+
+static bool reports_drbd(const struct engine_view *view, node_id node)
+{
+	_Alignas(16) uint8_t memory[8192];
+	struct arena arena = {memory, sizeof memory, 0};
+	struct drbd_head head;
+	struct fact_view fact;
+	return view->fact(view->context, node, text_bytes(FACT_KEY_DRBD), &fact) &&
+	       fact.value.data != NULL && drbd_head_decode(fact.value, &arena, &head) &&
+	       head.state == INVENTORY_SEEN;
+}
+
+static struct drbd_generation generation_on(const struct engine_view *view,
+                                            const struct drbd_row *row, int side)
+{
+	const struct drbd_resource *seen =
+	    drbd_reported(view, view_known_as(view, row->copies[side].node), row->name);
+	return drbd_local_of(seen).disk < DRBD_DISK_CONSISTENT ? (struct drbd_generation){0}
+	                                                       : seen->volumes[0].generation;
+}
+
+/* After a restore, the hosts' reports can stand in for a replication link that is down. */
+static bool is_newer(const struct engine_view *view, const struct copy *copy)
+{
+	struct drbd_generation own = generation_on(view, &copy->row, copy->side);
+	struct drbd_generation other = generation_on(view, &copy->row, 1 - copy->side);
+	enum drbd_lineage lineage = drbd_compare(&own, &other);
+	return drbd_is_uncompared(&copy->row) &&
+	       (lineage == LINEAGE_SAME || lineage == LINEAGE_FIRST_NEWER);
+}
+
+static bool other_copy_is_away(const struct engine_view *view, const struct copy *copy,
+                               struct step_why *why)
+{
+	struct engine_member peer;
+	if (!drbd_member(view, &copy->row, 1 - copy->side, &peer) ||
+	    (peer.state != REACHABLE && peer.state != SUSPECT))
+		return true;
+	if (!reports_drbd(view, peer.id)) {
+		verdict_why(why, STEP_FAILED,
+		            "'%s' answers but does not report its copy: repair DRBD there, or "
+		            "switch it off",
+		            peer.name);
+		return false;
+	}
+	struct drbd_local there = drbd_local_of(drbd_reported(view, peer.id, copy->row.name));
+	if (!there.primary && (there.disk < DRBD_DISK_CONSISTENT || is_newer(view, copy)))
+		return true;
+	verdict_why(why, STEP_FAILED,
+	            "the copy on '%s' is not lost; connect the two instead: essaim drbd show %s",
+	            peer.name, copy->row.name);
+	return false;
+}
+
+static int plan_use_copy(const struct plan_context *context, struct operation_plan *out,
+                         struct step_why *why)
+{
+	const char *name = arguments_get(context->arguments, "name");
+	const char *host = arguments_get(context->arguments, "node");
+	const char *confirm = arguments_get(context->arguments, "confirm");
+	struct engine_member node;
+	struct copy copy;
+	if (!view_member_by_name(context->view, host, &node))
+		return refuse_unknown_node(context->view, host, why);
+	if (!find_copy(context->view, name, node.id, &copy, why) ||
+	    !other_copy_is_away(context->view, &copy, why))
+		return -EINVAL;
+	if (confirm == NULL || strcmp(confirm, name) != 0) {
+		verdict_why(why, STEP_FAILED,
+		            "this gives up writes, so type the name again: --confirm %s", name);
+		return -EPERM;
+	}
+	out->targets[out->target_count++] = node.id;
+	say(out->subject, sizeof out->subject, "%s on %s", copy.row.name, node.name);
+	say(out->told, sizeof out->told,
+	    "make the copy of '%s' on %s current, without the writes that only the other copy has",
+	    name, node.name);
+	return drbd_lock(out, copy.row.name) ? 0 : -ENOSPC;
+}
+
+static bool find_chosen(CONTEXT, struct copy *out, struct step_why *why)
+{
+	return find_copy(context->view, step_argument(context, "name"),
+	                 context->operation->targets[0], out, why);
+}
+
+static BUILD(revive_copy)
+{
+	struct copy copy;
+	return find_chosen(context, &copy, why) &&
+	       drbd_call(context, PROGRAM_DRBD, "use-copy", &copy.row, out, why);
+}
+
+static bool rows_use_copy(CONTEXT, enum operation_state state, struct verb_changes *out,
+                          struct step_why *why)
+{
+	struct copy copy;
+	if (state != OPERATION_DONE)
+		return true;
+	if (!find_chosen(context, &copy, why) || !other_copy_is_away(context->view, &copy, why))
+		return false;
+	copy.row.copies[copy.side].outdated = 0;
+	drbd_outdate_peer(&copy.row, copy.version, copy.side, DRBD_REPORT, false);
+	return drbd_change(out, &copy.row, false, copy.version);
+}
+
+static const struct verb_step use_copy_steps[] = {
+    {.name = "make the copy usable", .act = {revive_copy, drbd_call_done}, .repeatable = true},
+};
+
+static const struct verb_argument use_copy_arguments[] = {
+    {"name", ARGUMENT_TEXT, true, "the resource, or STORAGE/VOLUME"},
+    {"node", ARGUMENT_NODE, true, "the host whose copy is to be used"},
+    {"confirm", ARGUMENT_TEXT, false, "the name again"},
+};
+
+const struct verb verb_drbd_use_copy = {
+    .noun = "drbd",
+    .verb = "use-copy",
+    .help = "declare an outdated copy current",
+    LIST(argument, use_copy_arguments),
+    LIST(step, use_copy_steps),
+    .plan = plan_use_copy,
+    .rows = rows_use_copy,
+};

@@ -1,0 +1,506 @@
+/*
+ * verb_drbd_verify.c: `drbd verify [NAME] [--repair [--keep NODE]]`.
+ *
+ * Each resource is verified by the first target that has a copy, one at a time in the order of
+ * their names. To stay small, the memo holds only each target's position and the results other than
+ * "equal". Without --repair no resource is locked, so failover is never delayed.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/drbd/split_report.h"
+#include "actions/drbd/verb_drbd.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/replicas/vm_replicas.h"
+#include "actions/vm/vm_rows.h"
+#include "proto/text/text.h"
+
+#define KEY_SIZE (DRBD_NAME_MAX + 4)
+#define RESULT_SIZE 160
+#define MACHINES_SIZE 120
+#define REPORT_MAX 600 /* then the remaining resources are only counted */
+
+/* ---- which resources, and where ---- */
+
+static bool is_meant(const char *name, const struct drbd_row *row)
+{
+	char title[DRBD_TITLE_SIZE];
+	return name == NULL || strcmp(name, row->name) == 0 || strcmp(name, row->storage) == 0 ||
+	       strcmp(name, drbd_title(row, title)) == 0;
+}
+
+/* A resource that becomes ready during the run must not pass for verified. */
+static bool next_meant(CONTEXT, uint32_t *cursor, struct drbd_row *out, uint64_t *out_version)
+{
+	char text[2 * DRBD_SLOTS / 8 + 1] = "";
+	struct drbd_slots ready = {0};
+	memo_get(context->memo, "ready", text, sizeof text);
+	hex_parse(text, ready.taken, sizeof ready.taken);
+	while (drbd_next(context->view, cursor, out, out_version)) {
+		if (is_meant(step_argument(context, "name"), out) && out->phase == DRBD_READY &&
+		    out->operation < context->operation->number &&
+		    drbd_slot_is_taken(&ready, out->minor % DRBD_SLOTS))
+			return true;
+	}
+	return false;
+}
+
+/* 0: no target has a copy. */
+static node_id verifier(const struct engine_view *view, const struct drbd_row *row,
+                        const node_id *targets, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		if (drbd_side_of(view, row, targets[i]) >= 0)
+			return targets[i];
+	}
+	return 0;
+}
+
+static int add_verifier(const struct engine_view *view, const struct drbd_row *row,
+                        struct operation_plan *out, struct step_why *why)
+{
+	struct engine_member host;
+	for (int side = 0; side < 2 && !verifier(view, row, out->targets, out->target_count);
+	     side++) {
+		if (!drbd_member(view, row, side, &host) || host.state == UNREACHABLE)
+			continue;
+		if (out->target_count == OPERATION_TARGETS_MAX)
+			return DRBD_REFUSE(
+			    why, -E2BIG,
+			    "one run covers at most %d pairs of hosts: essaim drbd verify STORAGE",
+			    OPERATION_TARGETS_MAX);
+		out->targets[out->target_count++] = host.id;
+	}
+	return 0;
+}
+
+static bool reports_primary(const struct engine_view *view, const struct drbd_row *row, int side)
+{
+	const struct drbd_resource *seen =
+	    drbd_reported(view, view_known_as(view, row->copies[side].node), row->name);
+	return seen != NULL && strcmp(seen->role, "Primary") == 0;
+}
+
+static int plan_repair(const struct plan_context *context, const struct drbd_row *row,
+                       struct operation_plan *out, struct step_why *why)
+{
+	const struct engine_view *view = context->view;
+	const char *keep = arguments_get(context->arguments, "keep");
+	struct engine_member kept, other;
+	char title[DRBD_TITLE_SIZE];
+	int side = reports_primary(view, row, 1);
+	drbd_title(row, title);
+	if (keep == NULL && reports_primary(view, row, 0) == side)
+		return DRBD_REFUSE(why, -EINVAL,
+		                   "DRBD cannot tell which copy is right, and there is no single "
+		                   "Primary: essaim drbd verify %s --repair --keep NODE",
+		                   title);
+	if (keep != NULL)
+		side =
+		    view_member_by_name(view, keep, &kept) ? drbd_side_of(view, row, kept.id) : -1;
+	if (side < 0)
+		return DRBD_REFUSE(why, -EINVAL, "'%s' has no copy of '%s': essaim drbd show %s",
+		                   keep, title, row->name);
+	int r = drbd_require_ready(row, why);
+	if (r == 0)
+		r = drbd_require_host(view, row->copies[side].node, &kept, why);
+	if (r == 0)
+		r = drbd_require_host(view, row->copies[1 - side].node, &other, why);
+	if (r != 0)
+		return r;
+	out->targets[0] = kept.id;
+	drbd_lock(out, row->name);
+	say(out->told, sizeof out->told,
+	    "compare the copies of '%s', and overwrite differing blocks on %s with those on %s",
+	    title, other.name, kept.name);
+	return drbd_enter_storage(view, row->storage, false, out, why);
+}
+
+static int plan_verify(const struct plan_context *context, struct operation_plan *out,
+                       struct step_why *why)
+{
+	const char *name = arguments_get(context->arguments, "name");
+	bool repair = arguments_get(context->arguments, "repair") != NULL;
+	struct storage_row storage;
+	struct drbd_row row, last;
+	struct drbd_slots ready = {0};
+	char text[2 * sizeof ready.taken + 1];
+	uint32_t count = 0;
+	for (uint32_t cursor = 0; drbd_next(context->view, &cursor, &row, NULL);) {
+		if (!is_meant(name, &row))
+			continue;
+		if (add_verifier(context->view, &row, out, why) < 0)
+			return -E2BIG;
+		if (row.phase == DRBD_READY)
+			drbd_slots_take(&ready, row.minor % DRBD_SLOTS, 0);
+		last = row;
+		count++;
+	}
+	if (count == 0 && name != NULL &&
+	    !(storage_find(context->view, name, &storage, NULL) && storage.type == STORAGE_DRBD))
+		return drbd_named(context->view, name, &row, why);
+	if (repair && (count != 1 || name == NULL))
+		return DRBD_REFUSE(why, -EINVAL,
+		                   "--repair needs one volume or resource: essaim drbd verify "
+		                   "STORAGE/VOLUME --repair");
+	if (!repair && arguments_get(context->arguments, "keep") != NULL)
+		return DRBD_REFUSE(why, -EINVAL, "--keep is only used with --repair");
+	if (out->target_count == 0)
+		out->targets[out->target_count++] = view_anybody(context->view, context->from);
+	hex_format(ready.taken, sizeof ready.taken, text);
+	memo_set(out->memo, "ready", text);
+	locks_add(&out->locks, true, "verification of DRBD");
+	say(out->subject, sizeof out->subject, "%s", name != NULL ? name : "all resources");
+	say(out->told, sizeof out->told, "compare the copies of %u DRBD resource%s", count,
+	    count == 1 ? "" : "s");
+	return repair ? plan_repair(context, &last, out, why) : 0;
+}
+
+/* ---- results ---- */
+
+enum outcome { DIFFERENT, UNVERIFIED, REPAIRED, EQUAL, OUTCOMES };
+
+struct result {
+	enum outcome outcome;
+	/* Why it was not verified, or the differing bytes. On a classic stack the affected volumes
+	 * follow, if known. */
+	char detail[RESULT_SIZE];
+};
+
+static const char *result_key(const struct drbd_row *row, char out[KEY_SIZE])
+{
+	say(out, KEY_SIZE, "r.%s", row->name);
+	return out;
+}
+
+static const char *position_key(node_id node, char out[KEY_SIZE])
+{
+	say(out, KEY_SIZE, "at.%llx", (unsigned long long)node);
+	return out;
+}
+
+static node_id verifier_of(CONTEXT, const struct drbd_row *row)
+{
+	return verifier(context->view, row, context->operation->targets,
+	                context->operation->target_count);
+}
+
+static bool is_passed(CONTEXT, const struct drbd_row *row)
+{
+	char key[KEY_SIZE], position[DRBD_NAME_MAX + 1] = "";
+	memo_get(context->memo, position_key(verifier_of(context, row), key), position,
+	         sizeof position);
+	return strcmp(row->name, position) <= 0;
+}
+
+static uint64_t bytes_in(const char *detail)
+{
+	uint64_t bytes = 0;
+	detail += strspn(detail, " ");
+	decimal_scan(&detail, &bytes);
+	return bytes;
+}
+
+static struct result result_of(CONTEXT, const struct drbd_row *row)
+{
+	char key[KEY_SIZE], text[RESULT_SIZE];
+	struct result result = {UNVERIFIED, "its host is away, or the run ended early"};
+	if (!is_passed(context, row))
+		return result;
+	result = (struct result){EQUAL, "0"};
+	if (memo_get(context->memo, result_key(row, key), text, sizeof text) && text[0] >= '0' &&
+	    text[0] < '0' + OUTCOMES) {
+		result.outcome = (enum outcome)(text[0] - '0');
+		say(result.detail, sizeof result.detail, "%s", text + 1);
+	}
+	return result;
+}
+
+/* ---- the step: verify; if the copies differ, count, then locate or repair ---- */
+
+static bool find_turn(CONTEXT, struct drbd_row *out)
+{
+	struct drbd_row row;
+	bool found = false;
+	for (uint32_t cursor = 0; next_meant(context, &cursor, &row, NULL);) {
+		if (verifier_of(context, &row) == context->self && !is_passed(context, &row) &&
+		    (!found || strcmp(row.name, out->name) < 0)) {
+			*out = row;
+			found = true;
+		}
+	}
+	return found;
+}
+
+static CHECK(has_turn)
+{
+	struct drbd_row row;
+	if (!find_turn(context, &row))
+		return STEP_SKIP;
+	if (!volume_memo_is(context, "current", row.name))
+		memo_set(context->memo, "word", "verify");
+	return memo_set(context->memo, "current", row.name)
+	           ? STEP_OK
+	           : verdict_why(why, STEP_FAILED, "too many resources have problems");
+}
+
+static BUILD(call_word)
+{
+	char name[DRBD_NAME_MAX + 1] = "", word[16] = "", role[16] = "";
+	struct drbd_row row;
+	memo_get(context->memo, "current", name, sizeof name);
+	memo_get(context->memo, "word", word, sizeof word);
+	if (!drbd_find(context->view, name, &row, NULL))
+		return DRBD_REFUSE(why, false, "'%s' was removed meanwhile", name);
+	bool answers = strcmp(word, "settled") == 0 || strcmp(word, "inspect") == 0;
+	bool built =
+	    drbd_call(context, answers ? PROGRAM_DRBD : PROGRAM_DRBD_WAIT, word, &row, out, why);
+	if (strcmp(word, "inspect") == 0)
+		command_word(out, "%s", name);
+	if (strcmp(word, "repair") == 0 &&
+	    drbd_answer_of(context->memo, context->self, "role", role, sizeof role))
+		command_word(out, "%s", role);
+	return built;
+}
+
+static enum step_verdict finish_turn(CONTEXT, enum outcome outcome, const char *detail,
+                                     struct step_why *why)
+{
+	char key[KEY_SIZE], text[RESULT_SIZE];
+	struct drbd_row row = {0};
+	memo_get(context->memo, "current", row.name, sizeof row.name);
+	say(text, sizeof text, "%d%.*s", outcome, (int)strcspn(detail, "\t\n"), detail);
+	why->text[0] = '\0';
+	if ((outcome == EQUAL || memo_set(context->memo, result_key(&row, key), text)) &&
+	    memo_set(context->memo, position_key(context->self, key), row.name))
+		return STEP_AGAIN;
+	return verdict_why(why, STEP_FAILED, "too many resources have problems");
+}
+
+static enum step_verdict go_on_with(CONTEXT, const char *word, struct step_why *why)
+{
+	return memo_set(context->memo, "word", word)
+	           ? STEP_AGAIN
+	           : verdict_why(why, STEP_FAILED, "too many resources have problems");
+}
+
+/* Appends the logical volumes that have marked blocks, unless that is uncertain or too long. */
+static void add_volumes(const struct command_result *result, char detail[RESULT_SIZE])
+{
+	static struct split_report found; /* large, and used for the length of one call */
+	size_t start = strlen(detail);
+	if (result->code != DRBD_EXIT_DONE || !split_report_read(result->out, &found) ||
+	    !found.exact || !found.by_volume)
+		return;
+	for (uint32_t i = 0; i < found.part_count; i++) {
+		size_t used = strlen(detail);
+		if (found.parts[i].change != SPLIT_UNCHANGED)
+			say(detail + used, RESULT_SIZE - used, " %s", found.parts[i].name);
+	}
+	if (strlen(detail) == RESULT_SIZE - 1)
+		detail[start] = '\0';
+}
+
+static enum step_verdict counted(CONTEXT, const char *bytes, struct step_why *why)
+{
+	struct drbd_row row;
+	if (step_argument(context, "repair") != NULL) {
+		step_commit(context); /* a cancel must not leave the resource disconnected */
+		return go_on_with(context, "repair", why);
+	}
+	if (find_turn(context, &row) && row.kind == DRBD_CLASSIC)
+		return go_on_with(context, "inspect", why);
+	return finish_turn(context, DIFFERENT, bytes, why);
+}
+
+static JUDGE(word_ended)
+{
+	char detail[RESULT_SIZE] = "0";
+	bool compared = volume_memo_is(context, "word", "verify");
+	if (compared && result->code == DRBD_EXIT_NO)
+		return go_on_with(context, "settled", why);
+	bool worked = drbd_answered(context, result, why) == STEP_OK;
+	drbd_answer_of(context->memo, context->self, "differing", detail, sizeof detail);
+	if (volume_memo_is(context, "word", "inspect")) {
+		add_volumes(result, detail);
+		return finish_turn(context, DIFFERENT, detail, why);
+	}
+	if (volume_memo_is(context, "word", "repair")) {
+		finish_turn(context, worked ? REPAIRED : DIFFERENT, detail, &(struct step_why){""});
+		return worked ? STEP_OK : STEP_FAILED;
+	}
+	if (!worked)
+		return finish_turn(context, UNVERIFIED, why->text, why);
+	return compared ? finish_turn(context, EQUAL, "", why) : counted(context, detail, why);
+}
+
+static CHECK(all_equal)
+{
+	struct drbd_row row;
+	uint32_t counts[OUTCOMES] = {0};
+	for (uint32_t cursor = 0; next_meant(context, &cursor, &row, NULL);)
+		counts[result_of(context, &row).outcome]++;
+	if (counts[DIFFERENT] + counts[UNVERIFIED] == 0)
+		return STEP_OK;
+	step_commit(context); /* ends as failed: "undone" would suggest that nothing was found */
+	return verdict_why(why, STEP_FAILED, "%u different, %u not verified, %u equal",
+	                   counts[DIFFERENT], counts[UNVERIFIED], counts[EQUAL]);
+}
+
+/* ---- the report ---- */
+
+/* `volumes`: " NAME NAME" of that group, or "" for all. */
+static bool uses_any(const struct engine_view *view, const struct vm_row *machine,
+                     const char *group, const char *volumes)
+{
+	char path[2 * VOLUME_NAME_MAX + 8];
+	const char *reason;
+	struct vm_seen vm = {0};
+	if (!vm_seen_at_home(view, machine, &vm))
+		vm_needs_written(machine->definition, &vm.needs);
+	for (const char *at = volumes; *at == ' '; at += 1 + strcspn(at + 1, " ")) {
+		say(path, sizeof path, "/dev/%s/%.*s", group, (int)strcspn(at + 1, " "), at + 1);
+		if (disk_use_by(&vm, path, &reason) != DISK_UNUSED)
+			return true;
+	}
+	return volumes[0] == '\0';
+}
+
+static void name_machines(const struct engine_view *view, const struct drbd_row *row,
+                          const char *volumes, char out[MACHINES_SIZE])
+{
+	static struct vm_kept machine; /* large, and used for the length of one call */
+	out[0] = '\0';
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &machine);) {
+		size_t used = strlen(out);
+		if (vm_replicas_include(vm_replicas_of(view, &machine.row), row->name) &&
+		    uses_any(view, &machine.row, row->group, volumes))
+			say(out + used, MACHINES_SIZE - used, "%s%s", used == 0 ? "machine " : ", ",
+			    machine.row.name);
+	}
+	if (out[0] == '\0')
+		say(out, MACHINES_SIZE, "no machine");
+}
+
+static void report_one(CONTEXT, const struct drbd_row *row, const struct result *result,
+                       struct step_why *why)
+{
+	char title[DRBD_TITLE_SIZE], machines[MACHINES_SIZE], size[SIZE_SAID],
+	    command[DRBD_TITLE_SIZE + 32];
+	const char *volumes =
+	    result->outcome == DIFFERENT ? result->detail + strcspn(result->detail, " ") : "";
+	name_machines(context->view, row, volumes, machines);
+	say(command, sizeof command, "essaim drbd verify %s --repair", drbd_title(row, title));
+	size_say(bytes_in(result->detail), true, size);
+	if (result->outcome == DIFFERENT)
+		step_why_more(why, command, "%s (%s): %s differ%s%s", title, machines, size,
+		              volumes[0] != '\0' ? " in" : "", volumes);
+	else if (result->outcome == UNVERIFIED)
+		step_why_more(why, "", "%s (%s): not verified: %s", title, machines,
+		              result->detail);
+	else if (result->outcome == REPAIRED)
+		step_why_more(why, "", "%s (%s): %s repaired", title, machines, size);
+	else
+		step_why_more(why, "", "%s (%s): equal", title, machines);
+}
+
+/* The worst results come first. */
+static void report(CONTEXT, struct step_why *why)
+{
+	struct drbd_row row;
+	uint32_t omitted = 0;
+	for (enum outcome outcome = 0; outcome < OUTCOMES; outcome++) {
+		for (uint32_t cursor = 0; next_meant(context, &cursor, &row, NULL);) {
+			struct result result = result_of(context, &row);
+			if (result.outcome == outcome && strlen(why->text) < REPORT_MAX)
+				report_one(context, &row, &result, why);
+			else
+				omitted += result.outcome == outcome;
+		}
+	}
+	if (omitted > 0)
+		step_why_more(why, "essaim drbd list", "and %u more", omitted);
+	if (why->text[0] == '\0')
+		verdict_why(why, STEP_OK, "there is no managed DRBD resource to verify");
+}
+
+/* Only the text of a failure is shown as a list. */
+static void join_lines(struct step_why *why)
+{
+	struct step_why list = *why;
+	char line[OPERATION_TEXT_MAX + 1];
+	why->text[0] = '\0';
+	for (const char *at = list.text; *at != '\0'; at += strcspn(at, "\n")) {
+		at += *at == '\n';
+		size_t size = strcspn(at, "\t\n");
+		memcpy(line, at, size);
+		line[size] = '\0';
+		say_more(why->text, sizeof why->text, line);
+	}
+}
+
+static bool record_results(CONTEXT, enum operation_state state, struct verb_changes *out,
+                           struct step_why *why)
+{
+	struct drbd_row row;
+	uint64_t version;
+	for (uint32_t cursor = 0; !out->more && next_meant(context, &cursor, &row, &version);) {
+		struct result result = result_of(context, &row);
+		if (result.outcome == UNVERIFIED ||
+		    row.verified_wall == context->operation->started_wall)
+			continue;
+		row.verified_wall = context->operation->started_wall;
+		row.differing = result.outcome == DIFFERENT ? bytes_in(result.detail) : 0;
+		if (!drbd_change(out, &row, false, version))
+			return false;
+		out->more = out->count == VERB_CHANGES_MAX;
+	}
+	if (!out->more)
+		report(context, why);
+	if (state == OPERATION_DONE)
+		join_lines(why);
+	return true;
+}
+
+static enum silence_action give_up(CONTEXT, node_id node, struct step_why *why)
+{
+	struct engine_member host;
+	if (memo_is_committed(context->memo) || step_argument(context, "repair") != NULL)
+		return SILENCE_WAIT;
+	return drbd_require_host(context->view, node, &host, why) < 0 ? SILENCE_FAIL : SILENCE_WAIT;
+}
+
+#define VERIFY_STEP(at)                                                                            \
+	{                                                                                          \
+		.name = "compare the copies", .where = (at), .check = has_turn,                    \
+		.act = {call_word, word_ended}, .resumable = true, .harmless = true,               \
+		.cancellable = true, .timeout = DRBD_LONG_TIMEOUT                                  \
+	}
+
+static const struct verb_step verify_steps[] = {
+    VERIFY_STEP(0),
+    VERIFY_STEP(1),
+    VERIFY_STEP(2),
+    VERIFY_STEP(3),
+    {.name = "result", .where = 3, .check = all_equal, .harmless = true},
+};
+
+static const struct verb_argument verify_arguments[] = {
+    {"name", ARGUMENT_TEXT, false, "a storage, a volume or a resource; else all"},
+    {"repair", ARGUMENT_FLAG, false, "overwrite the differing blocks of one copy"},
+    {"keep", ARGUMENT_NODE, false, "the node whose copy is right; else the Primary"},
+};
+
+const struct verb verb_drbd_verify = {
+    .noun = "drbd",
+    .verb = "verify",
+    .help = "compare the two copies block by block",
+    .arguments = verify_arguments,
+    .argument_count = sizeof verify_arguments / sizeof verify_arguments[0],
+    DRBD_VERB(verify_steps),
+    .plan = plan_verify,
+    .rows = record_results,
+    .silence = give_up,
+};
