@@ -1,5 +1,5 @@
 #include "node/cli/arguments.h"
-#include "node/cli/nearest.h"
+#include "node/cli/terminal/nearest.h"
 #include "proto/text/text.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 #include "node/cli/auth.h"
 #include "node/cli/client.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"

@@ -1,8 +1,8 @@
 #include "node/cli/client.h"
 #include "node/control/control_frame.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
-#include "node/cli/spinner.h"
+#include "node/cli/terminal/spinner.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 #include "node/cli/drbd_override.h"
 
-#include "node/cli/confirm.h"
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
+#include "node/cli/terminal/confirm.h"
 
 int drbd_use_copy_perform(struct invocation *in, struct failure *f)
 {

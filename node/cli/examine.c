@@ -5,9 +5,9 @@
 
 #include "node/cli/client.h"
 #include "actions/doctor/doctor_table.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
-#include "node/cli/nearest.h"
+#include "node/cli/terminal/nearest.h"
 #include "node/cli/request.h"
 #include "node/cli/show/show.h"
 

@@ -1,7 +1,7 @@
 #include "node/cli/fail.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
-#include "node/cli/reasons.h"
+#include "node/cli/terminal/reasons.h"
 
 #include <stdarg.h>
 #include <stdio.h>

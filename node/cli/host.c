@@ -1,6 +1,6 @@
 #include "node/cli/host.h"
 #include "node/cli/client.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/move_method.h"
 #include "node/cli/operation.h"

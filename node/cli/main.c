@@ -3,7 +3,7 @@
  * table or JSON.
  */
 #include "node/cli/arguments.h"
-#include "node/cli/help.h"
+#include "node/cli/terminal/help.h"
 #include "node/cli/request.h"
 #include "node/cli/scripting.h"
 

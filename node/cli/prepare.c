@@ -1,7 +1,7 @@
 #include "node/cli/prepare.h"
 #include "node/cli/scripting.h"
 #include "proto/text/base64.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/request.h"
 #include "proto/words.h"

@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "node/cli/client.h"
-#include "node/cli/confirm.h"
 #include "node/cli/json.h"
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
 #include "node/cli/show/show.h"
+#include "node/cli/terminal/confirm.h"
 #include "proto/text/shell.h"
 
 static bool given(const struct invocation *in, const char *key)

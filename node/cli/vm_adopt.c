@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "node/cli/client.h"
-#include "node/cli/human.h"
 #include "node/cli/json.h"
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/vm.h"
 #include "proto/text/shell.h"
 

@@ -1,9 +1,9 @@
 #include "node/cli/add/add_inside.h"
 #include "node/cli/client.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/request.h"
-#include "node/cli/spinner.h"
+#include "node/cli/terminal/spinner.h"
 #include "proto/text/text.h"
 #include "proto/crypto/token.h"
 

@@ -1,7 +1,7 @@
 #include "node/cli/add/add_inside.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
-#include "node/cli/spinner.h"
+#include "node/cli/terminal/spinner.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "node/cli/add/add_inside.h"
 #include "node/cli/auth.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "node/cli/add/add_package.h"
 #include "node/cli/add/add_words.h"
-#include "node/cli/input_file.h"
+#include "node/cli/local/input_file.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "node/cli/spinner.h"
+#include "node/cli/terminal/spinner.h"
 
 #define PUMP_MS 50        /* a signal is noticed at the latest after this */
 #define PART_SIZE 32768u  /* of an input; what ssh takes in one packet */

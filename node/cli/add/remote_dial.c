@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "node/cli/spinner.h"
+#include "node/cli/terminal/spinner.h"
 
 static int cannot(const struct target *target, int code, struct error *error)
 {

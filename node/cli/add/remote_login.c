@@ -1,5 +1,5 @@
 #include "node/cli/add/remote_inside.h"
-#include "node/cli/input_file.h"
+#include "node/cli/local/input_file.h"
 
 #include <errno.h>
 #include <stdio.h>

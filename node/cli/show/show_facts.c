@@ -2,10 +2,10 @@
  * `clock` and `dns` for people.
  */
 #include "node/cli/examine.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/show/show.h"
-#include "node/cli/table.h"
+#include "node/cli/terminal/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>

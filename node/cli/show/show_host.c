@@ -2,10 +2,10 @@
  * The machines of the members: part of `node show` and `node list --wide`. What is not known is never
  * shown as a number, but as unknown, with the time since when.
  */
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/show/show.h"
-#include "node/cli/table.h"
+#include "node/cli/terminal/table.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 #include "proto/text/base64.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/show/show.h"
-#include "node/cli/table.h"
+#include "node/cli/terminal/table.h"
 #include "proto/words.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/show/show.h"
 

@@ -1,10 +1,10 @@
 /*
  * `storage list`, `volume list` and `show`, `drbd list` and `show` for people.
  */
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/show/show.h"
-#include "node/cli/table.h"
+#include "node/cli/terminal/table.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 #include "node/cli/show/show.h"
-#include "node/cli/table.h"
+#include "node/cli/terminal/table.h"
 
 /* The token alone on standard output: it is meant to be piped and pasted. */
 void show_token(const struct invocation *in, const json_t *result)

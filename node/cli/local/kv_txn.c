@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "node/cli/fail.h"
-#include "node/cli/input_file.h"
 #include "node/cli/json.h"
+#include "node/cli/local/input_file.h"
 #include "node/cli/scripting.h"
 
 #define FILE_MAX ((size_t)256 * 1024) /* as the body of an HTTP request */

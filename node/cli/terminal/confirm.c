@@ -1,12 +1,12 @@
-#include "node/cli/confirm.h"
+#include "node/cli/terminal/confirm.h"
 
 #include <stdio.h>
 #include <unistd.h>
 
-#include "node/cli/human.h"
 #include "node/cli/json.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
+#include "node/cli/terminal/human.h"
 #include "proto/text/shell.h"
 
 static bool typed(const struct invocation *in, const char *warning, const char *name)

@@ -1,4 +1,4 @@
-#include "node/cli/nearest.h"
+#include "node/cli/terminal/nearest.h"
 #include "proto/text/text.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "node/cli/complete.h"
+#include "node/cli/terminal/complete.h"
 #include "node/cli/commands.h"
 #include "proto/records/setting.h"
 

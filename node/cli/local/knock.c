@@ -1,4 +1,4 @@
-#include "node/cli/knock.h"
+#include "node/cli/local/knock.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
-#include "node/cli/bar.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/bar.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 
 #include <stdio.h>

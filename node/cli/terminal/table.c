@@ -1,5 +1,5 @@
-#include "node/cli/table.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/table.h"
+#include "node/cli/terminal/human.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "node/cli/descendants.h"
+#include "node/cli/local/descendants.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 
 #define DEPTH_MAX 4096 /* ends a walk that reused process IDs have turned into a circle */
 

@@ -1,4 +1,4 @@
-#include "node/cli/man.h"
+#include "node/cli/terminal/man.h"
 #include "node/cli/commands.h"
 #include "proto/records/setting.h"
 

@@ -1,4 +1,4 @@
-#include "node/cli/lock_supervisor.h"
+#include "node/cli/local/lock_supervisor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "node/body_clock.h"
-#include "node/cli/descendants.h"
+#include "node/cli/local/descendants.h"
 
 #define SLEEP_MAX (100 * MILLISECOND) /* poll() counts on neither clock of a deadline */
 #define KILL_AGAIN (10 * MILLISECOND) /* for processes that were born meanwhile */

@@ -1,4 +1,4 @@
-#include "node/cli/human.h"
+#include "node/cli/terminal/human.h"
 
 #include <ctype.h>
 #include <stdlib.h>

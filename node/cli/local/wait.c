@@ -7,7 +7,7 @@
 #include "node/cli/client.h"
 #include "node/cli/json.h"
 #include "node/cli/scripting.h"
-#include "node/cli/spinner.h"
+#include "node/cli/terminal/spinner.h"
 #include "proto/words.h"
 
 #define POLL_MS 50

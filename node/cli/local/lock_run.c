@@ -14,12 +14,12 @@
 
 #include "node/body_clock.h"
 #include "node/cli/client.h"
-#include "node/cli/descendants.h"
 #include "node/cli/json.h"
-#include "node/cli/lock_supervisor.h"
+#include "node/cli/local/descendants.h"
+#include "node/cli/local/lock_supervisor.h"
 #include "node/cli/request.h"
 #include "node/cli/scripting.h"
-#include "node/cli/spinner.h"
+#include "node/cli/terminal/spinner.h"
 #include "proto/records/lock.h"
 
 /* Apart from essaim's other exit codes and those of most commands. 75 is EX_TEMPFAIL. */

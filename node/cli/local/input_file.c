@@ -1,4 +1,4 @@
-#include "node/cli/input_file.h"
+#include "node/cli/local/input_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "node/cli/output_file.h"
+#include "node/cli/local/output_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

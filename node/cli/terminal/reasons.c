@@ -1,5 +1,5 @@
-#include "node/cli/reasons.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/reasons.h"
+#include "node/cli/terminal/human.h"
 #include "node/cli/json.h"
 
 #include <stdlib.h>

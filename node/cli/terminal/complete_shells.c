@@ -2,7 +2,7 @@
  * Completion for zsh and fish, from the same table as bash's.
  */
 #include "node/cli/commands.h"
-#include "node/cli/complete.h"
+#include "node/cli/terminal/complete.h"
 
 #include <stdio.h>
 #include <string.h>

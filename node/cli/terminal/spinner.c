@@ -1,5 +1,5 @@
-#include "node/cli/spinner.h"
-#include "node/cli/human.h"
+#include "node/cli/terminal/spinner.h"
+#include "node/cli/terminal/human.h"
 
 #include <stdio.h>
 #include <time.h>
