@@ -24,7 +24,7 @@
 #include "node/requests/restore.h"
 #include "node/upkeep/auto_join.h"
 #include "node/net/tunnel.h"
-#include "node/requests/views_engine.h"
+#include "node/requests/views/views_engine.h"
 
 /* ---- the end of a client ---- */
 

@@ -10,7 +10,7 @@
 #include "node/control/control_verbs.h"
 #include "proto/text/text.h"
 #include "node/requests/preflight.h"
-#include "node/requests/views_engine.h"
+#include "node/requests/views/views_engine.h"
 
 #define WAIT_PATIENCE (600 * SECOND) /* as long as the mind waits; then the command line asks anew */
 

@@ -14,7 +14,7 @@
 #include "proto/text/shell.h"
 #include "node/net/tunnel.h"
 #include "actions/engine/verb.h"
-#include "node/requests/views_engine.h"
+#include "node/requests/views/views_engine.h"
 #include "actions/vm/definition/vm_resize.h"
 #include "actions/vm/vm_rows.h"
 

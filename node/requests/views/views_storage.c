@@ -11,7 +11,7 @@
 #include "node/requests/drbd_holders.h"
 #include "proto/records/inventory.h"
 #include "node/requests/storages.h"
-#include "node/requests/views_drbd.h"
+#include "node/requests/views/views_drbd.h"
 #include "proto/text/text.h"
 
 struct walk {

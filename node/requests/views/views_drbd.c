@@ -1,4 +1,4 @@
-#include "node/requests/views_drbd.h"
+#include "node/requests/views/views_drbd.h"
 
 #include <string.h>
 

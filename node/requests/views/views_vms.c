@@ -17,7 +17,7 @@
 #include "node/runner/engine_body.h"
 #include "node/requests/storages.h"
 #include "proto/text/text.h"
-#include "node/requests/views_engine.h"
+#include "node/requests/views/views_engine.h"
 #include "actions/view_names.h"
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/vm/definition/vm_disks.h"

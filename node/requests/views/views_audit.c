@@ -11,7 +11,7 @@
 #include "node/control/control_verbs.h"
 #include "proto/records/registry.h"
 #include "proto/text/text.h"
-#include "node/requests/views_engine.h"
+#include "node/requests/views/views_engine.h"
 
 #define MOST (AUDIT_ROWS_MAX + 2048) /* that are kept, at all */
 

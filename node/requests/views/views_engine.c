@@ -1,4 +1,4 @@
-#include "node/requests/views_engine.h"
+#include "node/requests/views/views_engine.h"
 
 #include <stdlib.h>
 #include <string.h>
