@@ -17,15 +17,28 @@ PLACED = {  # files that do not belong to the layer of their folder
     "actions/view_names.c": "actions/engine",
     "actions/view_names.h": "actions/engine",
 }
+SUBFOLDERS = {  # The subfolders of these folders may include each other, except: (folder, what it must not include)
+    "actions/vm": (("definition", ("", "ha", "migration", "replicas")), ("replicas", ("ha",))),
+    "proto": (("text", ("codec", "crypto")), ("crypto", ("records",)), ("codec", ("crypto",))),
+    "node/cli": (("terminal", ("add", "local", "show")), ("show", ("add", "local")), ("local", ("add", "show"))),
+}
 PROGRAMS = ("node/cli/", "node/hand/")  # programs of their own, which the rest of node/ must not include
 BACK_EDGES = 18  # the length of back_edges.txt; it may only be lowered
 
 
 def layer_of(path: str) -> str:
-    return PLACED.get(path, os.path.dirname(path))
+    return "actions/vm" if path.startswith("actions/vm/") else PLACED.get(path, os.path.dirname(path))
+
+
+def crosses_subfolders(file: str, header: str) -> bool:
+    user, used = os.path.dirname(file), os.path.dirname(header)
+    return any(user == f"{parent}/{folder}" and used in (f"{parent}/{name}".rstrip("/") for name in forbidden)
+               for parent, rules in SUBFOLDERS.items() for folder, forbidden in rules)
 
 
 def allowed(file: str, header: str) -> bool:
+    if crosses_subfolders(file, header):
+        return False
     if any(header.startswith(program) and not file.startswith(program) for program in PROGRAMS):
         return False
     top = file.split("/")[0]
@@ -46,6 +59,7 @@ def check_planted() -> None:
     assert compare({back}, set()) and compare(set(), {" ".join(back)}) and not compare({back}, {" ".join(back)})
     assert allowed("gossip/ledger/a.c", "gossip/lease/b.h") and allowed("gossip/gossip.c", "gossip/cluster/b.h")
     assert not allowed("actions/vm/a.c", "actions/coupling/b.h") and not allowed("node/a.c", "node/cli/b.h")
+    assert not allowed("actions/vm/definition/a.c", "actions/vm/b.h") and allowed("actions/vm/ha/a.c", "actions/vm/b.h")
     assert not allowed("actions/unlisted/a.c", "actions/engine/b.h")
 
 
