@@ -31,4 +31,7 @@ extern const struct verb verb_drbd_create, verb_drbd_adopt, verb_drbd_forget, ve
 extern const struct verb verb_drbd_recover, verb_drbd_abandon; /* verb_drbd_recover.c */
 extern const struct verb verb_volume_adopt; /* verb_volume_adopt.c */
 
+/* verb_workflows.c */
+extern const struct verb verb_evacuate_workflow, verb_restore_workflow, verb_create_workflow, verb_adopt_workflow;
+
 #endif

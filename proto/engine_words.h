@@ -56,6 +56,18 @@ enum engine_result {
 	ENGINE_UNAVAILABLE = 9, /* could not be committed now, and was not: try again */
 };
 
+/* Why a plan was refused, for programs. On the wire: never renumber. */
+enum refusal_cause {
+	CAUSE_OTHER = 0, /* also from a master of release 0.1.0 */
+	CAUSE_NOT_FOUND = 1,
+	CAUSE_EXISTS = 2,
+	CAUSE_NO_SPACE = 3,
+	CAUSE_UNREACHABLE = 4,
+	CAUSE_CONFLICT = 5, /* the present state does not allow it */
+	CAUSE_OLD_MEMBERS = 6,
+	CAUSES
+};
+
 struct engine_answer {
 	struct request_id request;
 	enum engine_result result;
@@ -63,6 +75,7 @@ struct engine_answer {
 	uint64_t number; /* 0: it never became an operation */
 	enum operation_state state;
 	char text[OPERATION_TEXT_MAX + 1]; /* one sentence or several lines; "" if all is said */
+	enum refusal_cause cause;
 };
 
 /* Unknown sizes are 0, unknown times -1. */

@@ -166,6 +166,7 @@ struct engine {
 	uint64_t epoch_heard; /* highest of all */
 	uint64_t runs;
 	instant due;
+	enum refusal_cause cause; /* of the last refusal by operation_begin */
 	bool queue_dirty; /* who may begin is to be looked at */
 	uint32_t slot_count, ordered_count;
 	struct slot *slots;
@@ -258,6 +259,8 @@ void change_others(struct engine *e, struct registry_transaction *t, const struc
 void proposed_input(struct engine *e, uint64_t number, enum proposal_result result,
                     const char *text);
 void proposals_forget(struct engine *e);
+/* Is an operation without steps being committed for that request? */
+bool proposal_is_pending(const struct engine *e, const struct request_id *request);
 
 /* ---- engine_requests ---- */
 void request_input(struct engine *e, const struct engine_request *request);
@@ -287,6 +290,14 @@ bool master_may_abandon(const struct slot *slot, struct step_why *why);
 /* Gives the operation up if it waits for a node that was declared dead. */
 void master_abandon_if_dead(struct engine *e, struct slot *slot);
 void master_progress(const struct engine *e, const struct slot *slot, struct engine_progress *out);
+
+/* Propose e->row in place of the slot's row, or its end. */
+void master_propose_row(struct engine *e, struct slot *slot);
+void master_propose_end(struct engine *e, struct slot *slot, enum operation_state state, const char *text);
+
+/* ---- engine_workflow ---- */
+void workflow_turn(struct engine *e, struct slot *slot);
+void workflow_progress(const struct engine *e, const struct slot *slot, struct engine_progress *out);
 
 /* ---- engine_jobs ---- */
 void jobs_turn(struct engine *e);

@@ -104,6 +104,16 @@ static void propose_end(struct engine *e, struct slot *slot, enum operation_stat
 	             operation_state_name(state));
 }
 
+void master_propose_row(struct engine *e, struct slot *slot)
+{
+	propose_change(e, slot);
+}
+
+void master_propose_end(struct engine *e, struct slot *slot, enum operation_state state, const char *text)
+{
+	propose_end(e, slot, state, NULL, text);
+}
+
 static void end_from_row(struct engine *e, struct slot *slot, enum operation_state state,
                          const char *more)
 {
@@ -335,8 +345,11 @@ static void cancel(struct engine *e, struct slot *slot)
 {
 	e->row = slot->row;
 	e->row.state = OPERATION_CANCELLING;
-	say_more(e->row.text, sizeof(e->row.text),
-	         slot->cancel ? slot->wish : "its deadline passed");
+	const char *reason = slot->cancel ? slot->wish : "its deadline passed";
+	if (slot->verb->workflow) /* its text is a list of reasons */
+		say(e->row.text, sizeof(e->row.text), "%s\n%s", slot->row.text, reason);
+	else
+		say_more(e->row.text, sizeof(e->row.text), reason);
 	output_trace(e, ENGINE_RULE_CANCELLING, slot->row.number, 0, 0, e->row.text);
 	propose_change(e, slot);
 }
@@ -425,15 +438,20 @@ static void consider_running(struct engine *e, struct slot *slot)
 		give_up(e, slot);
 		return;
 	}
-	if (target_gone(e, slot, &leg) || report_decides(e, slot, &leg) || silence_decides(e, slot, &leg))
+	if (!slot->verb->workflow &&
+	    (target_gone(e, slot, &leg) || report_decides(e, slot, &leg) || silence_decides(e, slot, &leg)))
 		return;
 	bool stops = (slot->cancel || past_deadline(e, slot)) && !slot->row.undoing;
 	if (slot->row.state == OPERATION_RUNNING && stops) {
 		cancel(e, slot);
 		return;
 	}
-	dispatch(e, slot, &leg);
-	due_at(e, slot->dispatch_at);
+	if (slot->verb->workflow) {
+		workflow_turn(e, slot);
+	} else {
+		dispatch(e, slot, &leg);
+		due_at(e, slot->dispatch_at);
+	}
 	if (slot->row.state == OPERATION_RUNNING && !past_deadline(e, slot)) /* an undo may outlast it */
 		due_at_deadline(e, slot);
 }
@@ -531,6 +549,10 @@ void master_progress(const struct engine *e, const struct slot *slot, struct eng
 		out->step = out->step_count; /* the hooks after them */
 	if (slot->row.state == OPERATION_QUEUED) {
 		queued_waits(e, slot, out);
+		return;
+	}
+	if (slot->verb->workflow) {
+		workflow_progress(e, slot, out);
 		return;
 	}
 	struct engine_member member;

@@ -210,6 +210,7 @@ void proposed_input(struct engine *e, uint64_t number, enum proposal_result resu
                     const char *text)
 {
 	e->queue_dirty = true;
+	e->cause = CAUSE_OTHER;
 	for (uint32_t i = 0; i < PROPOSALS_MAX; i++) {
 		struct proposal settled = e->proposals[i];
 		if (!number || settled.number != number)
@@ -243,4 +244,13 @@ void proposals_forget(struct engine *e)
 		if (e->jobs[i].used)
 			e->jobs[i].proposal = 0;
 	}
+}
+
+bool proposal_is_pending(const struct engine *e, const struct request_id *request)
+{
+	for (uint32_t i = 0; i < PROPOSALS_MAX; i++) {
+		if (e->proposals[i].number && request_id_equal(&e->proposals[i].request, request))
+			return true;
+	}
+	return false;
 }

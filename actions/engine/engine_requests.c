@@ -183,11 +183,32 @@ static enum engine_result propose_immediate(struct engine *e, const struct engin
 	return ENGINE_STARTED;
 }
 
+static enum refusal_cause cause_of(int error)
+{
+	switch (-error) {
+	case ENOENT:
+		return CAUSE_NOT_FOUND;
+	case EEXIST:
+		return CAUSE_EXISTS;
+	case ENOSPC:
+		return CAUSE_NO_SPACE;
+	case EHOSTUNREACH:
+		return CAUSE_UNREACHABLE;
+	case EBUSY:
+		return CAUSE_CONFLICT;
+	case EPROTO:
+		return CAUSE_OLD_MEMBERS;
+	default:
+		return CAUSE_OTHER;
+	}
+}
+
 enum engine_result operation_begin(struct engine *e, const struct engine_request *request,
                                    struct job *job, struct step_why *why)
 {
 	const struct verb *verb = verb_find(e->settings.verbs, request->noun, request->verb);
 	why->text[0] = '\0';
+	e->cause = CAUSE_OTHER;
 	if (!verb) {
 		verdict_why(why, STEP_FAILED, "the master knows no '%s %s': essaim help",
 		            request->noun, request->verb);
@@ -197,8 +218,11 @@ enum engine_result operation_begin(struct engine *e, const struct engine_request
 		verdict_why(why, STEP_FAILED, "its arguments are too large or not well-formed");
 		return ENGINE_REFUSED;
 	}
-	if (plan(e, request, verb, why) || !targets_there(e, verb, why))
+	int r = plan(e, request, verb, why);
+	if (r != 0 || !targets_there(e, verb, why)) {
+		e->cause = cause_of(r != 0 ? r : -EHOSTUNREACH);
 		return ENGINE_REFUSED;
+	}
 	const char *name;
 	struct slot *holder = locks_taken(e, verb, &e->plan.locks, &name);
 	if (holder) {
@@ -238,12 +262,7 @@ static bool repeated(struct engine *e, const struct engine_request *request)
 		answer_ended(e, &request->id, row);
 		return true;
 	}
-	for (uint32_t i = 0; i < PROPOSALS_MAX; i++) {
-		const struct proposal *p = &e->proposals[i];
-		if (p->number && request_id_equal(&p->request, &request->id))
-			return true; /* under way: it is answered once */
-	}
-	return false;
+	return proposal_is_pending(e, &request->id); /* under way: it is answered once */
 }
 
 static void start(struct engine *e, const struct engine_request *request)
@@ -253,6 +272,7 @@ static void start(struct engine *e, const struct engine_request *request)
 	if (result != ENGINE_STARTED) {
 		output_trace(e, ENGINE_RULE_REFUSED, 0, request->from, 0, why.text);
 		answer_now(e, &request->id, result, NULL, why.text);
+		e->cause = CAUSE_OTHER;
 		return;
 	}
 	struct slot *slot = slot_by_id(e, &request->id);
@@ -296,6 +316,7 @@ static void about_one(struct engine *e, const struct engine_request *request)
 
 void request_input(struct engine *e, const struct engine_request *request)
 {
+	e->cause = CAUSE_OTHER;
 	if (!e->master) {
 		answer_now(e, &request->id, ENGINE_NOT_MASTER, NULL, "");
 		return;

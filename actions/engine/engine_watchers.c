@@ -18,6 +18,7 @@ void answer_now(struct engine *e, const struct request_id *request, enum engine_
 	memset(answer, 0, sizeof(*answer));
 	answer->request = *request;
 	answer->result = result;
+	answer->cause = result == ENGINE_REFUSED ? e->cause : CAUSE_OTHER;
 	if (slot) {
 		answer->operation = slot->row.id;
 		answer->number = slot->row.number;

@@ -7,7 +7,9 @@ actions_sources += files(
   'engine_rows.c',
   'engine_rules.c',
   'engine_watchers.c',
+  'engine_workflow.c',
   'far_end.c',
+  'workflow.c',
   'verb.c',
 )
 weakenable_sources += files(

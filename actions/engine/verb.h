@@ -340,6 +340,11 @@ struct verb {
 	/* The command that serves the data channel `name`, which `peer` opens to this node. NULL or false: it is refused. */
 	bool (*far_end)(const struct step_context *context, node_id peer, const char *name, struct command_line *out,
 	                struct step_why *why);
+	/*
+	 * Makes the verb a workflow (workflow.h). At the master, before each child: STEP_OK, STEP_SKIP, or a reason against it.
+	 * With NULL, after the last child: STEP_OK once the goal is reached. It may write the outcome's text.
+	 */
+	enum step_verdict (*workflow)(const struct step_context *context, const struct engine_request *child, struct step_why *why);
 };
 
 struct verb_table {

@@ -29,6 +29,7 @@ actions_sources += files(
   'verb_vm_row.c',
   'verb_vm_set.c',
   'verb_vm_sync.c',
+  'verb_workflows.c',
   'vm_activation.c',
   'migration/vm_choose.c',
   'definition/vm_definition.c',

@@ -100,6 +100,7 @@ size_t engine_told_encode(const struct engine_told *in, uint8_t *out, size_t cap
 	wire.operation = put_request_id(&scratch, &in->answer.operation);
 	wire.number = in->answer.number;
 	wire.state = in->answer.state;
+	wire.cause = in->answer.cause;
 	wire.text = put_line(in->answer.text, OPERATION_TEXT_MAX);
 	if (in->is_progress)
 		wire.progress = put_progress(&scratch, &in->progress);
@@ -118,6 +119,7 @@ bool engine_told_decode(struct bytes in, struct arena *arena, struct engine_told
 	take_request_id(wire->operation, &out->answer.operation);
 	out->answer.number = wire->number;
 	out->answer.state = (enum operation_state)wire->state;
+	out->answer.cause = wire->cause < CAUSES ? (enum refusal_cause)wire->cause : CAUSE_OTHER;
 	out->is_progress = wire->progress != NULL;
 	return take_line(&wire->text, OPERATION_TEXT_MAX, out->answer.text) &&
 	       take_progress(wire->progress, &out->progress);

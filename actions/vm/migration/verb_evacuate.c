@@ -2,10 +2,10 @@
  * verb_evacuate.c: `node evacuate`, `node restore`: a node is given no machines any more, and gets them back.
  *
  *     each machine that runs there: which other node can take it?  none: refused, with all reasons; nothing is changed
- *       --> the row says evacuated --> whoever asked has one after the other moved (node/cli/host.c):
- *           `vm migrate`, live or offline. With `evacuates` such a machine remembers where it came from
+ *       --> the row says evacuated
  *
- * A node stays evacuated if whoever asked goes away in the middle; asked again it goes on.
+ * These are the first children of the workflows of the same names (verb_workflows.c), which then move the machines.
+ * With the argument `evacuates`, a machine remembers where it came from.
  */
 #include <errno.h>
 #include <string.h>

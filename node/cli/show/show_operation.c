@@ -114,6 +114,14 @@ void show_operation(const struct invocation *in, const json_t *row)
 		short_time(row, "ended", asked);
 		show_field("ended", "%s", asked);
 	}
+	if (json_member(row, "parent") != NULL)
+		show_field("part of", "operation %lld", (long long)json_number(row, "parent"));
+	for (size_t i = 0; i < json_array_size(json_member(row, "children")); i++) {
+		const json_t *child = json_array_get(json_member(row, "children"), i);
+		what_of(child, text, sizeof text);
+		show_field(i == 0 ? "children" : "", "%lld: %s %s, %s", (long long)json_number(child, "operation"), text,
+			   json_text(child, "subject"), json_text(child, "state"));
+	}
 	if (*json_text(row, "phase") && json_number(row, "step_ms") > 0)
 		show_field("now", "%s, for %s", json_text(row, "phase"), show_duration(row, "step_ms"));
 	else if (*json_text(row, "phase"))

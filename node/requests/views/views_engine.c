@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/text/arguments.h"
+#include "actions/engine/workflow.h"
 #include "node/body_clock.h"
 #include "proto/codec/codec_registry.h"
 #include "node/control/control_request.h"
@@ -98,6 +99,12 @@ static json_int_t age_ms(instant since)
 	return (json_int_t)((body_clock_wall() - since) / MILLISECOND);
 }
 
+static void add_parent(json_t *out, const struct request_id *id)
+{
+	if (workflow_parent(id) != 0)
+		json_object_set_new(out, "parent", json_integer((json_int_t)workflow_parent(id)));
+}
+
 static json_t *operation_json(const struct gossip *g, const struct operation_row *o)
 {
 	char id[64];
@@ -117,6 +124,14 @@ static json_t *operation_json(const struct gossip *g, const struct operation_row
 	json_object_set_new(out, "left_ms", json_integer(over < 0 ? -over : 0));
 	json_object_set_new(out, "arguments", arguments_json(&o->arguments));
 	json_object_set_new(out, "text", json_string(o->text));
+	add_parent(out, &o->id);
+	struct workflow_state workflow = workflow_state_of(o);
+	if (workflow.count > 0) {
+		json_object_set_new(out, "step", json_integer(workflow.position));
+		json_object_set_new(out, "steps", json_integer(workflow.count));
+		json_object_set_new(out, "undoing", json_boolean(workflow.undoing));
+		json_object_set_new(out, "progress", json_real((double)workflow.position / workflow.count));
+	}
 	return out;
 }
 
@@ -138,6 +153,7 @@ static json_t *audit_json(const struct gossip *g, const struct audit_row *a)
 	                            : json_integer((a->ended_wall - a->asked_wall) / MILLISECOND));
 	json_object_set_new(out, "arguments", arguments_json(&a->arguments));
 	json_object_set_new(out, "text", json_string(a->text));
+	add_parent(out, &a->id);
 	return out;
 }
 
@@ -280,6 +296,25 @@ void verb_op_list(struct client *client, const json_t *args)
 	client_done(client, list);
 }
 
+static void add_children(struct client *client, json_t *parent, uint64_t number)
+{
+	const struct gossip *g = client->body->gossip;
+	json_t *children = json_array();
+	struct registry_row row;
+	for (uint64_t later = number + 1; later <= number + AUDIT_ROWS_MAX; later++) {
+		if (!views_audit_row(g, later, &row) || workflow_parent(&row.audit->id) != number)
+			continue;
+		struct request_id id = row.audit->id;
+		json_t *child = audit_json(g, row.audit);
+		if (read_operation(g, &id, &row))
+			json_object_set_new(child, "state", json_string(operation_state_name(row.operation->state)));
+		json_array_append_new(children, child);
+	}
+	if (json_array_size(children) > 0)
+		json_object_set(parent, "children", children);
+	json_decref(children);
+}
+
 void verb_op_show(struct client *client, const json_t *args)
 {
 	const struct gossip *g = client->body->gossip;
@@ -291,7 +326,7 @@ void verb_op_show(struct client *client, const json_t *args)
 		return;
 	}
 	if (!views_audit_row(g, (uint64_t)number, &row)) {
-		client_refuse(client, 1, "essaim audit", "no such operation",
+		client_refuse(client, ERROR_OPERATION_NOT_FOUND, "essaim audit", "no such operation",
 		              "%lld is not the number of an operation that is remembered",
 		              (long long)number);
 		return;
@@ -303,6 +338,7 @@ void verb_op_show(struct client *client, const json_t *args)
 		out = operation_json(g, row.operation);
 		add_progress(client, out, (uint64_t)number);
 	}
+	add_children(client, out, (uint64_t)number);
 	client_done(client, out);
 }
 
@@ -331,5 +367,5 @@ void verb_job_show(struct client *client, const json_t *args)
 	    read_row(client->body->gossip, registry_row_key(REGISTRY_JOB, bytes, key), &row))
 		client_done(client, job_json(client->body->gossip, row.job));
 	else
-		client_refuse(client, 1, "essaim job list", "no such job", "no job is called '%s'", name);
+		client_refuse(client, ERROR_JOB_NOT_FOUND, "essaim job list", "no such job", "no job is called '%s'", name);
 }

@@ -1,0 +1,70 @@
+/*
+ * workflow.h: an operation that consists of other operations, which run one after the other.
+ *
+ * Its blob is a JSON object {"subject": TEXT, "children": [CHILD, ...]}. A child has
+ *
+ *     noun, verb, arguments, blob   the request
+ *     title       names it in the outcome
+ *     group       after a failure, the rest of its group is skipped and the workflow goes on.
+ *                 Without a group, a failure ends the workflow
+ *     optional    a failure is only reported
+ *     any_node    the argument in which other members are tried if the request is refused
+ *     undo        a request that reverts it, after a cancel or a failure without a group
+ *
+ * The master runs the list (engine_workflow.c). Below WORKFLOW_LEVEL the daemon that was asked does.
+ * Both decide with these functions.
+ *
+ * Invariants
+ *   1. A child's request ID follows from its parent's number and its position, so no master starts
+ *      it twice.
+ *   2. Nothing is undone after a child that left something behind, or whose outcome is unknown.
+ */
+#ifndef ESSAIM_WORKFLOW_H
+#define ESSAIM_WORKFLOW_H
+
+#include <jansson.h>
+
+#include "actions/engine/verb.h"
+
+#define WORKFLOW_LEVEL 6
+
+struct workflow_state {
+	uint32_t count;
+	uint32_t position; /* of the next child; while undoing, the one before it is next */
+	uint32_t done;     /* children whose effect is there */
+	bool undoing, failed, left, unknown;
+	struct step_why outcome;
+};
+
+/* The next request, or NULL at the end. */
+const json_t *workflow_request(const json_t *children, const struct workflow_state *state);
+/* Records how that request ended: OPERATION_UNDONE also stands for a refusal. */
+void workflow_advance(const json_t *children, struct workflow_state *state,
+                      enum operation_state end, const char *text);
+/* Passes over a request that is no longer needed. */
+void workflow_skip(const json_t *children, struct workflow_state *state);
+/* Starts nothing more but the undo requests. */
+void workflow_cancel(const json_t *children, struct workflow_state *state);
+/* A list of reasons after a failure, and otherwise a sentence. */
+struct step_why workflow_text(const struct workflow_state *state);
+enum operation_state workflow_result(const struct workflow_state *state);
+
+struct request_id workflow_child_id(uint64_t parent, const struct workflow_state *state);
+/* The number of the workflow that started this operation, or 0. */
+uint64_t workflow_parent(const struct request_id *id);
+
+/* For the `applies` and the `plan` of a variant. `kind` and the subject make its lock. */
+bool workflow_applies(const struct plan_context *context);
+int workflow_plan(const struct plan_context *context, const char *kind, struct operation_plan *out,
+                  struct step_why *why);
+extern const struct verb_step workflow_steps[1];
+
+#define WORKFLOW_VARIANT                                                                           \
+	.variant = "workflow", .applies = workflow_applies, .level = WORKFLOW_LEVEL,               \
+	.steps = workflow_steps, .step_count = 1
+
+/* The state of a workflow's row. Writing is false if the memo is full. */
+struct workflow_state workflow_state_of(const struct operation_row *row);
+bool workflow_state_write(const struct workflow_state *state, struct operation_row *row);
+
+#endif
