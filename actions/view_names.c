@@ -67,7 +67,7 @@ static int refuse(const struct names_near *near, const char *what, const char *c
 {
 	char meant[NAMES_NEAR_MAX * (NAME_MAX_SIZE + 8) + 24];
 	names_near_say(near, meant, sizeof meant);
-	verdict_why(why, STEP_FAILED, "no %s is called '%.130s'%s: %s shows them", what, near->wanted, meant,
+	verdict_why(why, STEP_FAILED, "%s'%.130s'%s: %s shows them", what, near->wanted, meant,
 	            command);
 	return -ENOENT;
 }
@@ -78,7 +78,7 @@ int refuse_unknown_node(const struct engine_view *view, const char *name, struct
 	struct engine_member member;
 	for (uint32_t i = 0; view->member(view->context, i, &member); i++)
 		names_near_offer(&near, member.name);
-	return refuse(&near, "member", "essaim node list", why);
+	return refuse(&near, NO_SUCH_NODE, "essaim node list", why);
 }
 
 int refuse_unknown_storage(const struct engine_view *view, const char *name, struct step_why *why)
@@ -93,9 +93,9 @@ int refuse_unknown_storage(const struct engine_view *view, const char *name, str
 		names_near_offer(&near, text);
 	}
 	if (near.offered == 0) {
-		verdict_why(why, STEP_FAILED, "no storage is called '%.130s', as none is declared: essaim storage add",
+		verdict_why(why, STEP_FAILED, NO_SUCH_STORAGE "'%.130s', as none is declared: essaim storage add",
 		            name);
 		return -ENOENT;
 	}
-	return refuse(&near, "storage", "essaim storage list", why);
+	return refuse(&near, NO_SUCH_STORAGE, "essaim storage list", why);
 }

@@ -14,6 +14,9 @@ node_sources = files(
   'tell_systemd.c',
   'turns.c',
 )
+embed = find_program('web/embed')
+subdir('commands')
+subdir('procedures')
 subdir('net')
 subdir('store')
 subdir('control')
@@ -26,8 +29,8 @@ subdir('web')
 
 # The web page as it lies here, within the daemon.
 http_page = custom_target('http_page', input: 'web/page.html', output: 'http_page.S',
-  command: [find_program('web/embed'), '@INPUT@', '@OUTPUT@'])
-node_dependencies = [libevent, libevent_extra, sqlite, jansson, inih, threads]
+  command: [embed, '@INPUT@', '@OUTPUT@', 'http_page'])
+node_dependencies = [libevent, libevent_extra, microhttpd, sqlite, jansson, inih, threads]
 node_lib = static_library('essaim-node', node_sources, http_page,
   c_args: strict,
   dependencies: node_dependencies)
@@ -41,12 +44,12 @@ essaimd = executable('essaimd', 'main.c',
 
 subdir('hand')
 
-# The command line shares with the daemon the framing of the control socket and proto.
+# The command line shares with the daemon the table of commands, the framing of the control socket and proto.
 subdir('cli')
-essaim = executable('essaim', cli_sources, 'body_clock.c', 'net/host_lookup.c', 'net/net_address.c',
+essaim = executable('essaim', cli_sources, command_sources, openapi_sources, 'body_clock.c', 'net/host_lookup.c', 'net/net_address.c',
   'requests/backup_lines.c', 'control/control_frame.c',
-  c_args: strict,
+  c_args: [strict, '-DESSAIM_CLIENT'],
   dependencies: [jansson, smartcols, libssh, actions, proto],
   install: true)
-pveca = executable('pveca', 'cli/pveca/main.c', 'cli/json.c',
+pveca = executable('pveca', 'cli/pveca/main.c', 'commands/json.c',
   c_args: strict, dependencies: [jansson, proto], install: true)

@@ -35,7 +35,7 @@ static const struct option *option_find(const struct option *options, const char
 	return NULL;
 }
 
-static int usage_error(struct failure *f, const struct command *command, const char *what,
+static int usage_error(struct failure *f, const struct command_row *command, const char *what,
 		       const char *why)
 {
 	failure_set(f, CODE_USAGE, what, why);
@@ -49,7 +49,7 @@ static int usage_error(struct failure *f, const struct command *command, const c
 	return CODE_USAGE;
 }
 
-static int bad_option(struct failure *f, const struct command *command, const struct option *o,
+static int bad_option(struct failure *f, const struct command_row *command, const struct option *o,
 		      const char *why)
 {
 	char what[128];
@@ -61,7 +61,7 @@ static int bad_option(struct failure *f, const struct command *command, const st
  * The value of the option at *i, which moves to its last word. A flag's is "". NULL with *f filled
  * if it is missing, or given to a flag.
  */
-static const char *option_take(const struct words *words, int *i, const struct command *command,
+static const char *option_take(const struct words *words, int *i, const struct command_row *command,
 			       const struct option *o, struct failure *f)
 {
 	size_t size;
@@ -83,7 +83,7 @@ static const char *option_take(const struct words *words, int *i, const struct c
 }
 
 static int parse_milliseconds(const char *text, int64_t *out, struct failure *f,
-			      const struct command *command, const struct option *o)
+			      const struct command_row *command, const struct option *o)
 {
 	struct error error;
 	duration parsed;
@@ -173,7 +173,7 @@ int globals_parse(struct words *words, struct globals *out, struct failure *f)
 
 /* ---- a command's own ---- */
 
-static int unknown_option(struct failure *f, const struct command *command, const char *word)
+static int unknown_option(struct failure *f, const struct command_row *command, const char *word)
 {
 	const char *names[OPTION_NAMES_MAX];
 	char name[64], typed[64], what[192], why[256] = "it takes no option of its own";
@@ -262,7 +262,7 @@ static json_t *text_json(const char *placeholder, const char *text)
 }
 
 /* The option's value as it goes into the request; NULL with *f filled. */
-static json_t *option_json(const struct command *command, const struct option *o, const char *value,
+static json_t *option_json(const struct command_row *command, const struct option *o, const char *value,
 			   struct failure *f)
 {
 	int64_t number = 0;
@@ -393,7 +393,7 @@ static int argument_set(struct invocation *out, const struct argument **slot, co
 	return 0;
 }
 
-static int missing(struct failure *f, const struct command *command, const char *dashes,
+static int missing(struct failure *f, const struct command_row *command, const char *dashes,
 		   const char *word)
 {
 	char usage[256], why[320], what[64];
@@ -416,7 +416,7 @@ static int check_missing(const struct invocation *in, const struct argument *slo
 	return 0;
 }
 
-int arguments_parse(const struct command *command, const struct words *words,
+int arguments_parse(const struct command_row *command, const struct words *words,
 		    struct invocation *out, struct failure *f)
 {
 	const struct argument *slot = command->arguments;

@@ -7,8 +7,8 @@
 #ifndef ESSAIM_CLI_ARGUMENTS_H
 #define ESSAIM_CLI_ARGUMENTS_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 struct words {
 	int count;
@@ -26,7 +26,7 @@ bool word_is_option(const struct words *words, int i);
 int globals_parse(struct words *words, struct globals *out, struct failure *f);
 
 /* The rest of the words, for `command`; fills out->args and its flags. 0 or CODE_USAGE. */
-int arguments_parse(const struct command *command, const struct words *words,
+int arguments_parse(const struct command_row *command, const struct words *words,
 		    struct invocation *out, struct failure *f);
 
 #endif

@@ -1,7 +1,7 @@
 #include "node/cli/auth.h"
 #include "node/cli/client.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"
 #include "node/net/host_lookup.h"

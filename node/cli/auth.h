@@ -4,8 +4,8 @@
 #ifndef ESSAIM_CLI_AUTH_H
 #define ESSAIM_CLI_AUTH_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 /* Exit 0 while no point is wrong. */
 int auth_perform(struct invocation *in, struct failure *f);

@@ -1,7 +1,7 @@
 #include "node/cli/client.h"
 #include "node/control/control_frame.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/terminal/spinner.h"
 
 #include <assert.h>
@@ -95,7 +95,7 @@ static const char *new_option(const struct exchange *x)
 
 static int send_request(int fd, const struct exchange *x)
 {
-	json_t *request = json_pack("{s:s+, s:O, s:i}", "verb", x->verb, new_option(x), "args",
+	json_t *request = json_pack("{s:s+, s:O, s:i}", "verb", x->verb, x->procedure ? PROCEDURE_SUFFIX : new_option(x), "args",
 				    x->args, "timeout_ms", x->timeout_ms);
 	assert(request != NULL);
 	char *text = json_dumps(request, JSON_COMPACT);
@@ -181,7 +181,7 @@ static int daemon_is_older(const json_t *error, struct failure *f)
 	failure_set(f, CODE_FAILED, "the running daemon is older than this command; nothing was done",
 		    json_text(error, "why"));
 	failure_hint(f, "systemctl restart essaimd");
-	f->answered = true;
+	f->answered = f->older_daemon = true;
 	return failure_name(f, ERROR_UPGRADE_REQUIRED);
 }
 
@@ -217,7 +217,10 @@ static bool take_frame(const struct exchange *x, const json_t *frame, struct spi
 		return x->on_event == NULL || x->on_event(x->context, event);
 	}
 	if (json_member(frame, "notice") != NULL) {
-		fprintf(stderr, "essaim: %s\n", json_text(frame, "notice"));
+		spinner_end(spinner);
+		fputs(x->procedure ? "" : "essaim: ", stderr);
+		human_print(stderr, json_text(frame, "notice"));
+		fputc('\n', stderr);
 		return true;
 	}
 	if (progress != NULL) {
@@ -235,7 +238,7 @@ static int receive(int fd, const struct exchange *x, json_t **out_result, struct
 {
 	struct spinner spinner;
 	int code = CODE_DONE;
-	int64_t until = x->endless ? -1 : monotonic_ms() + x->timeout_ms + GRACE_MS;
+	int64_t until = x->endless || x->procedure ? -1 : monotonic_ms() + x->timeout_ms + GRACE_MS;
 	spinner_begin(&spinner, !x->endless);
 	for (bool more = true; more;) {
 		json_t *frame = NULL;

@@ -12,8 +12,8 @@
 #ifndef ESSAIM_CLI_CLIENT_H
 #define ESSAIM_CLI_CLIENT_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 struct exchange {
 	const char *socket;
@@ -22,6 +22,7 @@ struct exchange {
 	int timeout_ms;
 	bool writes;
 	const char *verify; /* the command that tells what became of a write; NULL only for reads */
+	bool procedure;     /* it is for the command's procedure, which has no limit of time */
 	bool endless;       /* no limit of time once connected */
 	/* Called for each event; false ends the exchange with CODE_DONE. May be NULL. */
 	bool (*on_event)(void *context, const json_t *event);

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_CLI_DRBD_OVERRIDE_H
 #define ESSAIM_CLI_DRBD_OVERRIDE_H
 
-#include "node/cli/commands.h"
+#include "node/commands/commands.h"
 
 int drbd_use_copy_perform(struct invocation *in, struct failure *f);
 int drbd_resume_perform(struct invocation *in, struct failure *f);

@@ -6,7 +6,8 @@
 #include "node/cli/client.h"
 #include "actions/doctor/doctor_table.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/finding_code.h"
+#include "node/commands/json.h"
 #include "node/cli/terminal/nearest.h"
 #include "node/cli/request.h"
 #include "node/cli/show/show.h"
@@ -60,13 +61,6 @@ static int check_area(const char *area, struct failure *f)
 
 /* ---- explain ---- */
 
-static json_t *code_json(const struct code_info *c)
-{
-	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "code", c->name, "area",
-			 area_name(c->area), "severity", severity_name(c->severity), "what",
-			 c->sentence, "why", c->why, "command", c->command);
-}
-
 static void show_code(const struct code_info *c)
 {
 	show_field("code", "%s", c->name);
@@ -84,7 +78,7 @@ static void explain_all(bool json)
 	for (uint32_t i = 0; code_at(i) != NULL; i++)
 		width = (int)strlen(code_at(i)->name) > width ? (int)strlen(code_at(i)->name) : width;
 	for (uint32_t i = 0; code_at(i) != NULL; i++) {
-		json_array_append_new(list, code_json(code_at(i)));
+		json_array_append_new(list, finding_code_json(code_at(i)));
 		if (!json)
 			printf("%-*s  %-7s  %s\n", width, code_at(i)->name, area_name(code_at(i)->area),
 			       severity_name(code_at(i)->severity));
@@ -105,7 +99,7 @@ int doctor_explain(struct invocation *in, struct failure *f)
 	if (found == NULL)
 		return unknown_code(code, f);
 	if (in->globals->json) {
-		json_t *json = code_json(found);
+		json_t *json = finding_code_json(found);
 		json_print(json);
 		json_decref(json);
 	} else {

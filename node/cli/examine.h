@@ -4,8 +4,8 @@
 #ifndef ESSAIM_CLI_EXAMINE_H
 #define ESSAIM_CLI_EXAMINE_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 /* `doctor`: exit 0 while nothing that was found is an error. */
 int doctor_perform(struct invocation *in, struct failure *f);

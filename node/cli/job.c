@@ -3,7 +3,7 @@
  */
 #include "node/cli/arguments.h"
 #include "node/cli/client.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
 #include "proto/text/value.h"
@@ -20,13 +20,13 @@ static int not_understood(struct failure *f, const char *why)
 }
 
 /* The row of the first two words; NULL with *f filled. */
-static const struct command *resolve(const json_t *words, struct failure *f)
+static const struct command_row *resolve(const json_t *words, struct failure *f)
 {
 	const char *noun = json_string_value(json_array_get(words, 0));
 	const char *verb = json_string_value(json_array_get(words, 1));
-	const struct command *command =
+	const struct command_row *command =
 		noun != NULL && verb != NULL ? command_find(noun, verb) : NULL;
-	if (command != NULL && command->perform == operation_perform)
+	if (command != NULL && command->operation && !command->has_procedure && command->perform == NULL)
 		return command;
 	char why[256];
 	snprintf(why, sizeof why, "'%.60s %.60s' is no operation, and only those can be jobs",
@@ -38,7 +38,7 @@ static const struct command *resolve(const json_t *words, struct failure *f)
 static int parse_inner(const struct invocation *in, const json_t *words, struct invocation *out,
 		       struct failure *f)
 {
-	const struct command *command = resolve(words, f);
+	const struct command_row *command = resolve(words, f);
 	size_t count = json_array_size(words);
 	if (command == NULL)
 		return CODE_USAGE;
@@ -108,7 +108,7 @@ int job_add_perform(struct invocation *in, struct failure *f)
 		return code;
 	json_t *args = json_pack("{s:s, s:s, s:s, s:o}", "name", json_text(in->args, "name"), "noun",
 				 inner.command->noun, "verb", inner.command->verb, "arguments",
-				 operation_arguments(&inner));
+				 operation_arguments(inner.args));
 	struct exchange x = {.verb = "job add", .args = args, .writes = true};
 	code = take_times(in, args, f);
 	if (code == CODE_DONE)

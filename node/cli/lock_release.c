@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "node/cli/client.h"
-#include "node/cli/json.h"
 #include "node/cli/request.h"
 #include "node/cli/scripting.h"
 #include "node/cli/terminal/confirm.h"
+#include "node/commands/json.h"
 
 /* The holder that was shown is pinned by its fence, so a later one is never released instead. */
 static int confirm_holder(struct invocation *in, struct failure *f)

@@ -3,7 +3,9 @@
  * table or JSON.
  */
 #include "node/cli/arguments.h"
+#include "node/cli/terminal/reasons.h"
 #include "node/cli/terminal/help.h"
+#include "node/cli/operation.h"
 #include "node/cli/request.h"
 #include "node/cli/scripting.h"
 
@@ -36,7 +38,7 @@ static int explain(struct words *words, struct failure *f)
 	}
 	const char *word = next_word(words);
 	const struct noun *noun = noun_find(word);
-	const struct command *command = command_find(NULL, word);
+	const struct command_row *command = command_find(NULL, word);
 	if (noun != NULL && has_word(words)) {
 		word = next_word(words);
 		command = command_find(noun->word, word);
@@ -51,13 +53,13 @@ static int explain(struct words *words, struct failure *f)
 }
 
 /* The row that the first words name; they are taken away. NULL with *f filled. */
-static const struct command *resolve(struct words *words, struct failure *f)
+static const struct command_row *resolve(struct words *words, struct failure *f)
 {
 	if (!has_word(words))
 		return command_find(NULL, "status");
 	const char *word = next_word(words);
 	const struct noun *noun = noun_find(word);
-	const struct command *command;
+	const struct command_row *command;
 	if (noun == NULL) {
 		command = command_find(NULL, word);
 	} else if (!has_word(words)) {
@@ -86,14 +88,16 @@ static int run(struct words *words, struct globals *globals, struct failure *f)
 	}
 	if (globals->help)
 		return explain(words, f);
-	const struct command *command = resolve(words, f);
+	const struct command_row *command = resolve(words, f);
 	if (command == NULL)
 		return CODE_USAGE;
 	int code = arguments_parse(command, words, &invocation, f);
 	if (code == CODE_DONE && command->run != NULL)
 		code = command->run(&invocation);
+	else if (code == CODE_DONE && command->perform != NULL)
+		code = command->perform(&invocation, f);
 	else if (code == CODE_DONE)
-		code = (command->perform ? command->perform : request_run)(&invocation, f);
+		code = (command->operation || command->has_procedure ? operation_perform : request_run)(&invocation, f);
 	json_decref(invocation.args);
 	return code;
 }

@@ -2,7 +2,7 @@
 #include "node/cli/terminal/bar.h"
 #include "node/cli/client.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/request.h"
 #include "proto/text/value.h"
 
@@ -55,7 +55,6 @@ static void say_farewell_at_interrupt(json_int_t number)
 struct waiting {
 	const struct invocation *in;
 	struct bar bar;
-	bool quiet; /* nothing goes to stdout */
 	bool heard; /* of the operation, once: from then on silence is a pause */
 };
 
@@ -63,9 +62,9 @@ static bool on_progress(void *context, const json_t *event)
 {
 	struct waiting *w = context;
 	w->heard = true;
-	if (w->in->globals->json && !w->quiet)
+	if (w->in->globals->json)
 		json_print_line(event);
-	else if (!w->in->globals->json)
+	else
 		bar_show(&w->bar, event);
 	return fflush(stdout) == 0 && !ferror(stdout);
 }
@@ -95,7 +94,7 @@ static int ask_once(const struct invocation *in, struct waiting *w, json_int_t n
 }
 
 /* What its end means for whoever waited. */
-static int judge(const struct invocation *in, json_t *result, bool quiet, struct failure *f)
+static int judge(const struct invocation *in, json_t *result, struct failure *f)
 {
 	const char *end = json_text(result, "result"), *verb = json_text(result, "what");
 	char what[160], typed[64];
@@ -104,8 +103,6 @@ static int judge(const struct invocation *in, json_t *result, bool quiet, struct
 		verb = typed;
 	}
 	if (strcmp(end, "done") == 0) {
-		if (quiet)
-			return CODE_DONE;
 		if (in->globals->json)
 			json_print_line(result);
 		else if (*json_text(result, "text"))
@@ -127,9 +124,9 @@ static int judge(const struct invocation *in, json_t *result, bool quiet, struct
 }
 
 /* `begun`: somebody told us that it exists. */
-static int wait_for(const struct invocation *in, json_int_t number, bool begun, bool quiet, struct failure *f)
+static int wait_for(const struct invocation *in, json_int_t number, bool begun, struct failure *f)
 {
-	struct waiting w = {.in = in, .quiet = quiet, .heard = begun};
+	struct waiting w = {.in = in, .heard = begun};
 	json_t *result = NULL;
 	int code;
 	bar_begin(&w.bar, !in->globals->json);
@@ -144,7 +141,7 @@ static int wait_for(const struct invocation *in, json_int_t number, bool begun, 
 	bar_end(&w.bar);
 	signal(SIGINT, SIG_DFL);
 	if (code == CODE_DONE && result != NULL)
-		code = judge(in, result, quiet, f);
+		code = judge(in, result, f);
 	json_decref(result);
 	return code;
 }
@@ -152,149 +149,68 @@ static int wait_for(const struct invocation *in, json_int_t number, bool begun, 
 int operation_wait_perform(struct invocation *in, struct failure *f)
 {
 	int code = operation_prepare(in, f);
-	return code != CODE_DONE ? code : wait_for(in, json_number(in->args, "operation"), false, false, f);
+	return code != CODE_DONE ? code : wait_for(in, json_number(in->args, "operation"), false, f);
 }
 
 /* ---- starting ---- */
-
-/* Everything as text: the engine knows what it means. */
-static json_t *as_text(const json_t *value)
-{
-	char number[24];
-	if (json_is_true(value))
-		return json_string("yes");
-	if (!json_is_integer(value))
-		return json_incref((json_t *)value);
-	snprintf(number, sizeof number, "%lld", (long long)json_integer_value(value));
-	return json_string(number);
-}
-
-json_t *operation_arguments(const struct invocation *in)
-{
-	json_t *out = json_object(), *value;
-	const char *key;
-	json_object_foreach(in->args, key, value)
-	{
-		bool ours = strcmp(key, "detach") == 0 || strcmp(key, "dry_run") == 0 || strcmp(key, "blob") == 0;
-		if (!ours && !json_is_false(value) && !json_is_null(value))
-			json_object_set_new(out, key, as_text(value));
-	}
-	return out;
-}
 
 static void show_started(const struct invocation *in, const json_t *result)
 {
 	if (in->globals->json)
 		json_print(result);
-	else if (json_truth(in->args, "dry_run"))
+	else if (json_number(result, "operation") == 0)
 		human_print(stdout, json_text(result, "text")), putchar('\n');
 	else
 		printf("%lld\n", (long long)json_number(result, "operation"));
 }
 
+static int start(const struct invocation *in, const json_t *args, json_t **out_result, struct failure *f)
+{
+	json_t *request = operation_request(in->command->noun, in->command->verb, args);
+	struct exchange x = {.verb = "op start", .args = request, .writes = true};
+	int code = request_exchange(in, &x, out_result, f);
+	json_decref(request);
+	return code;
+}
+
+/* Each of the procedure's own requests has the time limit, so the whole has none. */
+static int call_procedure(const struct invocation *in, json_t **out_result, struct failure *f)
+{
+	char name[64];
+	command_name(in->command, name, sizeof name);
+	struct exchange x = {.verb = name, .args = in->args, .writes = in->command->writes, .procedure = true};
+	int code = request_exchange(in, &x, out_result, f);
+	/* A daemon of 0.1.0 that has not been restarted can still start and stop machines. */
+	if (code != CODE_DONE && f->older_daemon && in->command->operation && !json_truth(in->args, "without_master")) {
+		*f = (struct failure){0};
+		code = start(in, in->args, out_result, f);
+	}
+	return code;
+}
+
 int operation_perform(struct invocation *in, struct failure *f)
 {
 	json_t *result = NULL;
-	json_t *args = json_pack("{s:s, s:s, s:o, s:b}", "noun", in->command->noun, "verb",
-				 in->command->verb, "arguments", operation_arguments(in), "dry_run",
-				 json_truth(in->args, "dry_run"));
-	struct exchange x = {.verb = "op start", .args = args, .writes = true};
-	if (json_member(in->args, "blob") != NULL)
-		json_object_set(args, "blob", json_member(in->args, "blob"));
-	int code = request_exchange(in, &x, &result, f);
-	json_decref(args);
+	int code = in->command->prepare != NULL ? in->command->prepare(in, f) : CODE_DONE;
+	if (code == CODE_DONE)
+		code = in->command->has_procedure ? call_procedure(in, &result, f) : start(in, in->args, &result, f);
 	json_int_t number = json_number(result, "operation");
-	bool only = json_truth(in->args, "detach") || json_truth(in->args, "dry_run");
-	if (code == CODE_DONE && (only || number == 0))
+	if (code == CODE_DONE && json_member(result, "operation") == NULL)
+		request_show(in, result);
+	else if (code == CODE_DONE && (json_truth(in->args, "detach") || number == 0))
 		show_started(in, result);
 	else if (code == CODE_DONE)
-		code = wait_for(in, number, true, false, f);
+		code = wait_for(in, number, true, f);
 	json_decref(result);
 	return code;
 }
 
-/* Takes `arguments` over. */
-static int start(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, bool dry_run, json_t **out_result, struct failure *f)
+int operation_plan(const struct invocation *in, json_t **out_plan, struct failure *f)
 {
-	json_t *args = json_pack("{s:s, s:s, s:O, s:b}", "noun", noun, "verb", verb, "arguments", arguments, "dry_run", dry_run);
-	struct exchange x = {.verb = "op start", .args = args, .writes = !dry_run};
-	if (json_member(arguments, "blob") != NULL) {
-		json_object_set(args, "blob", json_member(arguments, "blob"));
-		json_object_del(arguments, "blob");
-	}
-	if (json_object_set(args, "promised", json_member(arguments, "promised")) == 0)
-		json_object_del(arguments, "promised");
-	int code = request_exchange(in, &x, out_result, f);
-	json_decref(arguments);
-	json_decref(args);
-	return code;
-}
-
-static int run(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, bool quiet, struct failure *f)
-{
-	json_t *result = NULL;
-	int code = start(in, noun, verb, arguments, false, &result, f);
-	if (code == CODE_DONE)
-		code = wait_for(in, json_number(result, "operation"), true, quiet, f);
-	json_decref(result);
-	return code;
-}
-
-int operation_run(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, struct failure *f)
-{
-	return run(in, noun, verb, arguments, false, f);
-}
-
-int operation_run_quietly(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, struct failure *f)
-{
-	return run(in, noun, verb, arguments, true, f);
-}
-
-int operation_plan(const struct invocation *in, const char *noun, const char *verb, json_t *arguments, json_t *plans, struct failure *f)
-{
-	json_t *result = NULL;
-	int code = start(in, noun, verb, arguments, true, &result, f);
-	bool known = false;
-	for (size_t i = 0; i < json_array_size(plans); i++)
-		known = known || json_equal(json_array_get(plans, i), result);
-	if (code == CODE_DONE && !known)
-		json_array_append(plans, result);
-	json_decref(result);
-	return code;
-}
-
-void operation_show_plans(const struct invocation *in, const json_t *plans)
-{
-	json_t *all = json_array_size(plans) > 0 ? json_copy(json_array_get(plans, 0)) : json_pack("{s:s}", "text", "nothing would be done");
-	for (size_t i = 1; i < json_array_size(plans); i++)
-		json_object_set_new(all, "text", json_pack("s++", json_text(all, "text"), "; ", json_text(json_array_get(plans, i), "text")));
-	show_started(in, all);
-	json_decref(all);
-}
-
-bool operation_aside(const struct invocation *in, const char *noun, const char *verb, json_t *arguments)
-{
-	struct failure none = {0};
-	json_t *result = NULL, *end = NULL;
-	bool done = start(in, noun, verb, arguments, false, &result, &none) == CODE_DONE;
-	json_t *args = json_pack("{s:I}", "operation", json_number(result, "operation"));
-	struct exchange wait = {.verb = "op wait", .args = args, .endless = true};
-	done = done && request_exchange(in, &wait, &end, &none) == CODE_DONE && strcmp(json_text(end, "result"), "done") == 0;
-	json_decref(end);
-	json_decref(args);
-	json_decref(result);
-	return done;
-}
-
-int operation_end(const struct invocation *in, long long number, struct failure *f)
-{
-	json_t *args = json_pack("{s:I}", "operation", (json_int_t)number), *result = NULL, *end = NULL;
-	struct exchange cancel = {.verb = "op cancel", .args = args, .writes = true}, wait = {.verb = "op wait", .args = args, .endless = true};
-	int code = request_exchange(in, &cancel, &result, f);
-	if (code == CODE_DONE)
-		code = request_exchange(in, &wait, &end, f);
-	json_decref(end);
-	json_decref(result);
+	json_t *args = json_copy(in->args);
+	json_object_set_new(args, "dry_run", json_true());
+	json_object_set(args, "confirm", json_object_get(args, in->command->arguments[0].key));
+	int code = start(in, args, out_plan, f);
 	json_decref(args);
 	return code;
 }

@@ -2,7 +2,7 @@
 #include "node/cli/scripting.h"
 #include "proto/text/base64.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/request.h"
 #include "proto/words.h"
 

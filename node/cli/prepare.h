@@ -4,8 +4,8 @@
 #ifndef ESSAIM_CLI_PREPARE_H
 #define ESSAIM_CLI_PREPARE_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 /*
  * Asks the user to type the node's name, if there is a user: standard input is a terminal and

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_CLI_RECOVER_H
 #define ESSAIM_CLI_RECOVER_H
 
-#include "node/cli/commands.h"
+#include "node/commands/commands.h"
 
 int recover_perform(struct invocation *in, struct failure *f);
 int undo_perform(struct invocation *in, struct failure *f);

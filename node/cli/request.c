@@ -1,6 +1,6 @@
 #include "node/cli/request.h"
 #include "node/cli/client.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "proto/words.h"
 
 #include <stdio.h>

@@ -4,8 +4,8 @@
 #ifndef ESSAIM_CLI_REQUEST_H
 #define ESSAIM_CLI_REQUEST_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 /* Exit code; *f is filled unless it is CODE_DONE. */
 int request_run(struct invocation *invocation, struct failure *f);

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_CLI_SCRIPTING_H
 #define ESSAIM_CLI_SCRIPTING_H
 
-#include "node/cli/commands.h"
+#include "node/commands/commands.h"
 
 int lock_run_perform(struct invocation *in, struct failure *f);     /* lock_run.c */
 int wait_perform(struct invocation *in, struct failure *f);         /* wait.c */

@@ -5,8 +5,8 @@
 #ifndef ESSAIM_CLI_SEIZE_H
 #define ESSAIM_CLI_SEIZE_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 int seize_perform(struct invocation *in, struct failure *f);
 

@@ -1,151 +1,461 @@
 #include "node/control/api_connection.h"
 
-#include <errno.h>
 #include <event2/buffer.h>
+#include <fcntl.h>
+#include <microhttpd.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 
+#include "node/body_clock.h"
 #include "node/control/api_request.h"
+#include "node/control/api_response.h"
+#include "node/requests/backup.h"
 
-#define COMMON_HEADERS "Cache-Control: no-store\r\nConnection: close\r\n\r\n"
+#define STREAM_BLOCK ((size_t)64 * 1024)
 
-struct api_connection {
-	struct evbuffer *in;
-	struct api_head head; /* method is NULL until the head is complete */
-	bool streaming;
-	char head_text[API_HEAD_MAX + 1];
+struct api_server {
+	struct MHD_Daemon *library;
+	struct event *ready, *again;
+	LIST_HEAD(, api_connection) connections;
 };
 
-struct api_connection *api_connection_create(const uint8_t first[CONTROL_LENGTH_SIZE])
+enum api_phase { API_IDLE, API_HEAD, API_BODY, API_RUNNING, API_RESPONDING };
+
+struct api_connection {
+	LIST_ENTRY(api_connection) link;
+	struct api_server *server;
+	struct MHD_Connection *library; /* NULL until the library has taken it, and after its end */
+	int library_fd;
+	struct client *client; /* NULL after its end */
+	struct event *hang_up;
+	bool suspended, peer_gone, has_served;
+	/* the present request */
+	enum api_phase phase;
+	char *target; /* as it was sent */
+	struct evbuffer *body;
+	size_t body_size;
+	bool streaming;
+	struct api_request request;
+	struct api_response response;
+};
+
+/* The library must not be entered from its own callbacks, or from a step of the core. */
+static void wake(struct api_connection *api)
 {
-	struct api_connection *api = calloc(1, sizeof *api);
-	if (api == NULL)
-		return NULL;
-	api->in = evbuffer_new();
-	if (api->in != NULL && evbuffer_add(api->in, first, CONTROL_LENGTH_SIZE) == 0)
-		return api;
-	api_connection_free(api);
-	return NULL;
+	if (!api->suspended)
+		return;
+	api->suspended = false;
+	MHD_resume_connection(api->library);
+	event_active(api->server->ready, EV_READ, 0);
 }
 
-void api_connection_free(struct api_connection *api)
+static void suspend(struct api_connection *api)
 {
-	if (api != NULL && api->in != NULL)
-		evbuffer_free(api->in);
+	api->suspended = true;
+	MHD_suspend_connection(api->library);
+	if (api->peer_gone)
+		event_active(api->hang_up, EV_CLOSED, 0);
+}
+
+static void free_if_unused(struct api_connection *api)
+{
+	if (api->client != NULL || api->library != NULL)
+		return;
+	LIST_REMOVE(api, link);
+	if (api->body != NULL)
+		evbuffer_free(api->body);
+	free(api->target);
 	free(api);
-}
-
-/* ---- the request ---- */
-
-/* The size of the head with its empty line, or 0 if that has not arrived. */
-static size_t head_size(const char *text)
-{
-	for (const char *at = strchr(text, '\n'); at != NULL; at = strchr(at + 1, '\n')) {
-		const char *end = at + 1 + (at[1] == '\r');
-		if (*end == '\n')
-			return (size_t)(end + 1 - text);
-	}
-	return 0;
-}
-
-static int take_head(struct client *client, struct error *error)
-{
-	struct api_connection *api = client->api;
-	size_t copied = (size_t)evbuffer_copyout(api->in, api->head_text, API_HEAD_MAX);
-	size_t size = head_size(api->head_text);
-	if (size == 0 && strlen(api->head_text) < copied)
-		return error_set(error, ERROR_INVALID_REQUEST, "the head contains a NUL byte");
-	if (size == 0 && copied == API_HEAD_MAX)
-		return error_set(error, ERROR_TOO_LARGE,
-		                 "the path and headers exceed the limit of %d bytes", API_HEAD_MAX);
-	if (size == 0)
-		return 0;
-	api->head_text[size] = '\0';
-	evbuffer_drain(api->in, size);
-	int status = api_head_parse(api->head_text, &api->head, error);
-	if (status == 0 && api->head.expects_continue) {
-		evbuffer_add_printf(client->out, "HTTP/1.1 100 Continue\r\n\r\n");
-		event_add(client->writable, NULL);
-	}
-	return status;
-}
-
-static int take_request(struct client *client, struct error *error)
-{
-	struct api_connection *api = client->api;
-	json_t *request = NULL;
-	int status =
-	    api_route(&api->head, (const char *)evbuffer_pullup(api->in, -1), &request, error);
-	if (status != 0)
-		return status;
-	client->request = json_dumps(request, JSON_COMPACT);
-	json_decref(request);
-	if (client->request == NULL)
-		return error_set(error, ERROR_FAILED, "out of memory");
-	client->size = (uint32_t)strlen(client->request);
-	return 0;
-}
-
-bool api_connection_read(struct client *client)
-{
-	struct api_connection *api = client->api;
-	struct error error;
-	int got = evbuffer_read(api->in, client->fd, -1);
-	if (got <= 0)
-		return got < 0 && (errno == EAGAIN || errno == EINTR);
-	int status = api->head.method == NULL ? take_head(client, &error) : 0;
-	if (status == 0 && api->head.method != NULL &&
-	    evbuffer_get_length(api->in) >= api->head.body_size)
-		status = take_request(client, &error);
-	if (status != 0)
-		client_refuse(client, status, NULL, "the request was refused", "%s", error.text);
-	return true;
 }
 
 /* ---- the response ---- */
 
-static int status_of(const json_t *error)
-{
-	const char *name = json_string_value(json_object_get(error, "code"));
-	enum error_code code = ERROR_FAILED;
-	while (name != NULL && code < ERROR_CODES && strcmp(error_code_info(code).name, name) != 0)
-		code++;
-	return error == NULL ? 200 : error_code_info(code).http_status;
-}
-
-bool api_response(const json_t *frame, struct evbuffer *out)
-{
-	const json_t *error = json_object_get(frame, "error");
-	char *text =
-	    json_dumps(error != NULL ? frame : json_object_get(frame, "result"), JSON_COMPACT);
-	bool fits = text != NULL && strlen(text) <= CONTROL_REPLY_MAX;
-	if (fits)
-		evbuffer_add_printf(out,
-		                    "HTTP/1.1 %d %s\r\nContent-Type: application/json\r\n"
-		                    "Content-Length: %zu\r\n" COMMON_HEADERS "%s\n",
-		                    status_of(error), error != NULL ? "Error" : "OK",
-		                    strlen(text) + 1, text);
-	free(text);
-	return fits;
-}
-
 void api_connection_begin_stream(struct client *client)
 {
 	client->api->streaming = true;
-	evbuffer_add_printf(
-	    client->out,
-	    "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n" COMMON_HEADERS);
-	event_add(client->writable, NULL);
+	wake(client->api);
 }
 
 bool api_connection_write(struct client *client, const json_t *frame)
 {
-	const json_t *event = json_object_get(frame, "event");
-	event_add(client->writable, NULL);
-	if (!client->api->streaming) /* Progress has no place in a response. */
-		return json_object_get(frame, "code") == NULL || api_response(frame, client->out);
-	char *text = json_dumps(event != NULL ? event : frame, JSON_COMPACT);
-	bool queued = text != NULL && evbuffer_add_printf(client->out, "%s\n", text) > 0;
-	free(text);
+	struct api_connection *api = client->api;
+	const struct command_row *command = api->request.command;
+	bool is_final = json_object_get(frame, "code") != NULL;
+	bool is_line = json_object_get(frame, is_final ? "result" : "event") != NULL;
+	api->streaming |= is_line && command != NULL && (command->follows || command->streams);
+	if (!api->streaming && !is_final) /* Progress has no place in a response. */
+		return true;
+	wake(api);
+	return api->streaming
+	           ? api_response_line(command, frame, client->out)
+	           : api_response_whole(&api->request, frame, &api->response, client->out);
+}
+
+static ssize_t read_stream(void *context, uint64_t position, char *out, size_t size)
+{
+	struct api_connection *api = context;
+	struct client *c = api->client;
+	if (c == NULL)
+		return MHD_CONTENT_READER_END_WITH_ERROR;
+	if (c->backup != NULL && c->state == CLIENT_RUNNING && evbuffer_get_length(c->out) == 0)
+		backup_more(c);
+	if (evbuffer_get_length(c->out) > 0)
+		return evbuffer_remove(c->out, out, size);
+	if (c->state == CLIENT_FINISHING)
+		return MHD_CONTENT_READER_END_OF_STREAM;
+	suspend(api);
+	return 0;
+}
+
+static void add_header(struct MHD_Response *response, const char *name, const char *value)
+{
+	if (value[0] != '\0')
+		MHD_add_response_header(response, name, value);
+}
+
+static enum MHD_Result respond(struct api_connection *api)
+{
+	struct evbuffer *out = api->client->out;
+	struct MHD_Response *response =
+	    api->streaming
+		? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK, read_stream,
+	                                            api, NULL)
+		: MHD_create_response_from_buffer(evbuffer_get_length(out),
+	                                          evbuffer_pullup(out, -1), MHD_RESPMEM_MUST_COPY);
+	if (response == NULL)
+		return MHD_NO;
+	/* A stream ends with its connection and has no chunks, so any line reader can follow it. */
+	if (api->streaming)
+		MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
+	add_header(response, "Content-Type",
+	           api->streaming ? "application/x-ndjson" : "application/json");
+	add_header(response, "Cache-Control", "no-store");
+	add_header(response, "Allow", api->request.allowed);
+	add_header(response, "Location", api->response.location);
+	add_header(response, "ETag", api->response.tag);
+	api->phase = API_RESPONDING;
+	enum MHD_Result queued =
+	    MHD_queue_response(api->library, api->streaming ? 200 : api->response.status, response);
+	MHD_destroy_response(response);
 	return queued;
+}
+
+/* ---- the request ---- */
+
+static void refuse(struct api_connection *api, int code, const struct error *error)
+{
+	client_refuse(api->client, code, NULL, "the request was refused", "%s", error->text);
+}
+
+static const char *header(const struct api_connection *api, const char *name)
+{
+	return MHD_lookup_connection_value(api->library, MHD_HEADER_KIND, name);
+}
+
+static void run_request(struct api_connection *api, struct bytes body)
+{
+	struct client *c = api->client;
+	struct error error;
+	json_t *request = NULL;
+	int status = api_arguments(&api->request, body, &request, &error);
+	c->request = status == 0 ? json_dumps(request, JSON_COMPACT) : NULL;
+	json_decref(request);
+	if (status == 0 && c->request == NULL)
+		status = error_set(&error, ERROR_FAILED, "out of memory");
+	if (status != 0) {
+		refuse(api, status, &error);
+		return;
+	}
+	c->size = (uint32_t)strlen(c->request);
+	client_run_request(c);
+}
+
+static void take_head(struct api_connection *api, const char *method)
+{
+	struct error error;
+	api->request = (struct api_request){.method = method,
+	                                    .target = api->target,
+	                                    .if_match = header(api, "If-Match"),
+	                                    .if_none_match = header(api, "If-None-Match"),
+	                                    .if_unmodified = header(api, "If-Unmodified-Since")};
+	size_t size = MHD_get_connection_info(api->library, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)
+	                  ->header_size;
+	int status =
+	    size > API_HEAD_MAX
+		? error_set(&error, ERROR_TOO_LARGE,
+	                    "the path and headers exceed the limit of %d bytes", API_HEAD_MAX)
+		: api_route(&api->request, &error);
+	if (status != 0)
+		refuse(api, status, &error);
+	else if (client_may_use(api->client, api->request.command) && api->request.command->uploads)
+		run_request(api, (struct bytes){0});
+}
+
+static void upload_lines(struct api_connection *api)
+{
+	struct client *c = api->client;
+	size_t size = 0;
+	while (c->state == CLIENT_UPLOADING &&
+	       (c->request = evbuffer_readln(api->body, &size, EVBUFFER_EOL_CRLF)) != NULL) {
+		c->size = (uint32_t)size;
+		client_run_request(c);
+	}
+	api->body_size = evbuffer_get_length(api->body);
+}
+
+/* The body of a refused request is read too, so that its sender gets the response. */
+static void take_body(struct api_connection *api, const char *data, size_t size)
+{
+	enum client_state state = api->client->state;
+	struct error error;
+	if (state != CLIENT_READING && state != CLIENT_UPLOADING)
+		return;
+	evbuffer_add(api->body, data, size);
+	api->body_size += size;
+	if (state == CLIENT_UPLOADING)
+		upload_lines(api);
+	if (api->body_size > CONTROL_FRAME_MAX)
+		refuse(api,
+		       error_set(&error, ERROR_TOO_LARGE, "the body exceeds the limit of %d bytes",
+		                 CONTROL_FRAME_MAX),
+		       &error);
+}
+
+static void take_end(struct api_connection *api)
+{
+	struct error error;
+	if (api->client->state == CLIENT_READING)
+		run_request(api, (struct bytes){evbuffer_pullup(api->body, -1), api->body_size});
+	else if (api->body_size > 0)
+		take_body(api, "\n", 1);
+	if (api->client->state == CLIENT_UPLOADING)
+		refuse(
+		    api,
+		    error_set(&error, ERROR_INVALID_REQUEST, "the file in the body is incomplete"),
+		    &error);
+}
+
+/* The library calls this for the head, for each piece of the body, and then until it has a
+ * response. */
+static enum MHD_Result on_request(void *server, struct MHD_Connection *connection, const char *path,
+                                  const char *method, const char *version, const char *data,
+                                  size_t *size, void **context)
+{
+	struct api_connection *api = *context;
+	if (api == NULL || api->client == NULL || api->target == NULL)
+		return MHD_NO;
+	if (api->phase == API_HEAD) {
+		api->phase = API_BODY;
+		take_head(api, method);
+		return MHD_YES;
+	}
+	if (*size > 0) {
+		take_body(api, data, *size);
+		*size = 0;
+		return MHD_YES;
+	}
+	if (api->phase == API_BODY) {
+		api->phase = API_RUNNING;
+		take_end(api);
+	}
+	if (api->streaming || api->client->state == CLIENT_FINISHING)
+		return respond(api);
+	suspend(api);
+	return MHD_YES;
+}
+
+/* The library decodes the path before on_request, which loses the difference between / and %2F. */
+static void *on_target(void *server, const char *target, struct MHD_Connection *connection)
+{
+	struct api_connection *api =
+	    MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+	if (api == NULL || api->client == NULL || target == NULL)
+		return NULL;
+	free(api->target);
+	api->target = strdup(target);
+	api->phase = API_HEAD;
+	if (api->has_served)
+		client_limit(api->client, REQUEST_LIMIT);
+	return api;
+}
+
+static void on_completed(void *server, struct MHD_Connection *connection, void **context,
+                         enum MHD_RequestTerminationCode how)
+{
+	struct api_connection *api = *context;
+	*context = NULL;
+	if (api == NULL || api->client == NULL)
+		return;
+	struct client *c = api->client;
+	bool delivered = how == MHD_REQUEST_TERMINATED_COMPLETED_OK;
+	if (delivered)
+		evbuffer_drain(c->out, evbuffer_get_length(c->out));
+	client_end(c, delivered && !api->streaming);
+}
+
+/* ---- connections ---- */
+
+void api_connection_renew(struct api_connection *api, struct client *client)
+{
+	api->client = client;
+	api->has_served = true;
+	api->phase = API_IDLE;
+	api->body_size = 0;
+	api->request = (struct api_request){0};
+	api->response = (struct api_response){0};
+	evbuffer_drain(api->body, evbuffer_get_length(api->body));
+}
+
+void api_connection_time_out(struct api_connection *api)
+{
+	if (api->has_served && api->phase == API_IDLE)
+		return;
+	json_t *frame = error_frame(ERROR_INVALID_REQUEST, "the request was refused",
+	                            "it was not complete within the limit of 5 s", "");
+	api_refuse_connection(api->client->fd, frame);
+	json_decref(frame);
+}
+
+void api_connection_close(struct api_connection *api)
+{
+	if (api->hang_up != NULL) {
+		shutdown(event_get_fd(api->hang_up), SHUT_RDWR);
+		event_free(api->hang_up);
+	}
+	api->client = NULL;
+	wake(api);
+	free_if_unused(api);
+}
+
+/* The library does not watch a suspended connection. A peer that only stops sending still waits. */
+static void on_hang_up(evutil_socket_t fd, short what, void *context)
+{
+	struct api_connection *api = context;
+	struct pollfd state = {.fd = fd};
+	api->peer_gone = poll(&state, 1, 0) > 0;
+	if (api->peer_gone && api->suspended)
+		client_end(api->client, false);
+}
+
+static void on_connection(void *context, struct MHD_Connection *connection, void **own,
+                          enum MHD_ConnectionNotificationCode change)
+{
+	struct api_server *server = context;
+	struct api_connection *api = *own;
+	if (change == MHD_CONNECTION_NOTIFY_STARTED) {
+		int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)
+		             ->connect_fd;
+		api = LIST_FIRST(&server->connections);
+		while (api != NULL && (api->library != NULL || api->library_fd != fd))
+			api = LIST_NEXT(api, link);
+		if (api != NULL)
+			api->library = connection;
+		*own = api;
+	} else if (api != NULL) {
+		api->library = NULL;
+		api->library_fd = -1;
+		if (api->client != NULL)
+			client_end(api->client, false);
+		else
+			free_if_unused(api);
+	}
+}
+
+bool api_connection_open(struct client *client)
+{
+	const struct sockaddr_un peer = {.sun_family = AF_UNIX};
+	struct api_server *server = client->control->api;
+	struct api_connection *api = client->api = malloc(sizeof *api);
+	if (api == NULL)
+		return false;
+	*api = (struct api_connection){.server = server,
+	                               .client = client,
+	                               .library_fd = -1,
+	                               .body = evbuffer_new(),
+	                               .hang_up = event_new(client->body->base, client->fd,
+	                                                    EV_CLOSED | EV_ET | EV_PERSIST,
+	                                                    on_hang_up, api)};
+	LIST_INSERT_HEAD(&server->connections, api, link);
+	if (api->body == NULL || api->hang_up == NULL || event_add(api->hang_up, NULL) < 0)
+		return false;
+	api->library_fd = fcntl(client->fd, F_DUPFD_CLOEXEC, 0);
+	event_active(server->ready, EV_READ, 0);
+	return api->library_fd >= 0 &&
+	       MHD_add_connection(server->library, api->library_fd, (const struct sockaddr *)&peer,
+	                          sizeof peer) == MHD_YES;
+}
+
+/* ---- the server ---- */
+
+/* Returns whether the library has more work that no descriptor would announce. */
+static bool run_library(struct api_server *server)
+{
+	MHD_UNSIGNED_LONG_LONG wait_ms = 1;
+	MHD_run(server->library);
+	return MHD_get_timeout(server->library, &wait_ms) == MHD_YES && wait_ms == 0;
+}
+
+static void on_ready(evutil_socket_t fd, short what, void *context)
+{
+	struct api_server *server = context;
+	if (run_library(server)) /* A timer, so that the other descriptors get their turn. */
+		event_add(server->again, &(struct timeval){0, 0});
+}
+
+struct api_server *api_server_open(struct event_base *base)
+{
+	struct api_server *server = calloc(1, sizeof *server);
+	if (server == NULL)
+		return NULL;
+	/* The lenient mode accepts a request without Host, as release 0.1.0 did. */
+	server->library = MHD_start_daemon(
+	    MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
+	    on_request, server, MHD_OPTION_URI_LOG_CALLBACK, on_target, server,
+	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, server, MHD_OPTION_NOTIFY_CONNECTION,
+	    on_connection, server, MHD_OPTION_STRICT_FOR_CLIENT, -1, MHD_OPTION_END);
+	if (server->library != NULL)
+		server->ready = event_new(
+		    base, MHD_get_daemon_info(server->library, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
+		    EV_READ | EV_PERSIST, on_ready, server);
+	server->again = event_new(base, -1, 0, on_ready, server);
+	if (server->ready != NULL && server->again != NULL && event_add(server->ready, NULL) == 0)
+		return server;
+	api_server_close(server);
+	return NULL;
+}
+
+static bool is_answering(const struct api_server *server)
+{
+	for (const struct api_connection *api = LIST_FIRST(&server->connections); api != NULL;
+	     api = LIST_NEXT(api, link)) {
+		if (api->client != NULL && api->client->state == CLIENT_FINISHING)
+			return true;
+	}
+	return false;
+}
+
+void api_server_drain(struct api_server *server, instant until)
+{
+	struct pollfd ready = {.fd = event_get_fd(server->ready), .events = POLLIN};
+	while (is_answering(server) && body_clock_monotonic() < until) {
+		if (!run_library(server) && is_answering(server))
+			poll(&ready, 1, 10);
+	}
+}
+
+void api_server_close(struct api_server *server)
+{
+	if (server->library != NULL)
+		MHD_run(
+		    server->library); /* It must not have suspended connections when it stops. */
+	if (server->ready != NULL)
+		event_free(server->ready);
+	if (server->again != NULL)
+		event_free(server->again);
+	if (server->library != NULL)
+		MHD_stop_daemon(server->library);
+	free(server);
 }

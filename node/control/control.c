@@ -20,6 +20,7 @@
 #include "node/control/control_verbs.h"
 #include "node/requests/inquiry.h"
 #include "node/journal.h"
+#include "node/procedures/procedure.h"
 #include "node/requests/requests_locks.h"
 #include "node/requests/restore.h"
 #include "node/upkeep/auto_join.h"
@@ -36,6 +37,10 @@ static bool answer_sent(const struct client *c)
 /* If it was promised a tunnel, and knows it, the connection is that from now on. */
 static void end_connection(struct client *c)
 {
+	if (c->fd < 0) /* the next request of its HTTP connection has it */
+		return;
+	if (c->api != NULL)
+		api_connection_close(c->api);
 	if (c->tunnel != NULL && answer_sent(c)) {
 		tunnel_attach(c->tunnel, c->fd, c->tunnel_text);
 		return;
@@ -70,7 +75,7 @@ static void client_free(struct client *c)
 	backup_free(c->backup);
 	restore_free(c->restore);
 	inquiry_free(c->inquiry);
-	api_connection_free(c->api);
+	procedure_link_free(c->procedure);
 	free(c->prefix);
 	free(c->request);
 	free(c);
@@ -104,8 +109,8 @@ static void on_limit(evutil_socket_t fd, short what, void *context)
 		c->later = NULL;
 		step(c);
 	} else if (c->state == CLIENT_READING && c->api != NULL) {
-		client_refuse(c, ERROR_INVALID_REQUEST, NULL, "the request was refused",
-		              "it was not complete within the limit of %d s", (int)(REQUEST_LIMIT / SECOND));
+		api_connection_time_out(c->api);
+		client_free(c);
 	} else if (c->state == CLIENT_RUNNING)
 		client_overdue(c);
 	else
@@ -126,8 +131,6 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
 		backup_more(c);
 	if (evbuffer_get_length(c->out) > 0)
 		event_add(c->writable, NULL);
-	else if (c->state == CLIENT_FINISHING && c->api != NULL && c->verb[0] == '\0')
-		shutdown(fd, SHUT_WR); /* It may still be sending what was refused, and must not get EPIPE. */
 	else if (c->state == CLIENT_FINISHING)
 		client_free(c);
 }
@@ -136,10 +139,6 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
 
 static bool take_length(struct client *c)
 {
-	if (c->state == CLIENT_READING && api_is_first_byte(c->length[0]))
-		c->api = api_connection_create(c->length);
-	if (c->api != NULL)
-		return false;
 	if (!control_length_read(c->length, CONTROL_FRAME_MAX, &c->size)) {
 		client_refuse(c, 2, NULL, "the request was refused",
 		              "it is empty, or longer than %d bytes", CONTROL_FRAME_MAX);
@@ -186,7 +185,7 @@ uint64_t control_told(const struct control *control, instant *out_at)
 	return control == NULL ? 0 : control->told;
 }
 
-static void run_request(struct client *c)
+void client_run_request(struct client *c)
 {
 	if (c->state == CLIENT_UPLOADING) {
 		take_more(c);
@@ -232,8 +231,6 @@ static void read_end(struct client *c)
 {
 	char discarded[16 * 1024];
 	ssize_t got = recv(c->fd, discarded, sizeof discarded, MSG_DONTWAIT);
-	if (got > 0 && c->api != NULL)
-		return;
 	if (got > 0 && c->state == CLIENT_FOLLOWING)
 		client_free(c); /* unread, its end would go unseen for as long as nothing happens */
 	else if (got > 0)
@@ -255,18 +252,19 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 		read_end(c);
 		return;
 	}
-	if (c->api != NULL) {
-		if (!api_connection_read(c))
+	uint8_t first;
+	if (c->state == CLIENT_READING && c->used == 0 && recv(fd, &first, 1, MSG_PEEK | MSG_DONTWAIT) == 1 &&
+	    api_is_first_byte(first)) {
+		event_del(c->readable);
+		if (!api_connection_open(c))
 			client_free(c);
-		else if (c->request != NULL)
-			run_request(c);
 		return;
 	}
 	while (reading(c) && read_some(c)) {
 		if (c->used == sizeof c->length && !take_length(c))
 			return;
 		if (c->used > sizeof c->length && c->used == sizeof c->length + c->size) {
-			run_request(c);
+			client_run_request(c);
 			return;
 		}
 	}
@@ -277,18 +275,23 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 static bool make_events(struct client *c)
 {
 	struct event_base *base = c->body->base;
-	c->readable = event_new(base, c->fd, EV_READ | EV_PERSIST, on_readable, c);
-	c->writable = event_new(base, c->fd, EV_WRITE, on_writable, c);
 	c->limit = event_new(base, -1, 0, on_limit, c);
 	c->out = evbuffer_new();
+	if (c->api != NULL)
+		return c->limit != NULL && c->out != NULL;
+	c->readable = event_new(base, c->fd, EV_READ | EV_PERSIST, on_readable, c);
+	c->writable = event_new(base, c->fd, EV_WRITE, on_writable, c);
 	return c->readable != NULL && c->writable != NULL && c->limit != NULL && c->out != NULL &&
 	       event_add(c->readable, NULL) == 0;
 }
 
-static void client_create(struct control *control, int fd, bool may_write)
+/* `api`: it is a further request of that HTTP connection. */
+static void client_create(struct control *control, int fd, bool may_write, struct api_connection *api)
 {
 	struct client *c = calloc(1, sizeof *c);
 	if (c == NULL) {
+		if (api != NULL)
+			api_connection_close(api);
 		close(fd);
 		return;
 	}
@@ -297,13 +300,27 @@ static void client_create(struct control *control, int fd, bool may_write)
 	c->id = ++control->last_id;
 	c->fd = fd;
 	c->may_write = may_write;
+	c->role = may_write ? ACCESS_ADMIN : ACCESS_VIEWER;
+	c->api = api;
+	if (api != NULL)
+		api_connection_renew(api, c);
 	TAILQ_INSERT_TAIL(&control->clients, c, link);
 	control->client_count++;
 	control->reader_count += !c->may_write;
 	struct timeval limit;
-	duration_timeval(REQUEST_LIMIT, &limit);
+	duration_timeval(api != NULL ? API_IDLE_LIMIT : REQUEST_LIMIT, &limit);
 	if (!make_events(c) || event_add(c->limit, &limit) < 0)
 		client_free(c);
+}
+
+void client_end(struct client *c, bool keep)
+{
+	if (keep) {
+		int fd = c->fd;
+		c->fd = -1;
+		client_create(c->control, fd, c->may_write, c->api);
+	}
+	client_free(c);
 }
 
 /* Out of descriptors: polling the listener would spin, so it rests for a second. */
@@ -336,13 +353,13 @@ static void on_acceptable(evutil_socket_t listener, short what, void *context)
 	if (control->client_count >= CLIENTS_MAX || (!may_write && control->reader_count >= READERS_MAX))
 		control_turn_away(control, fd);
 	else
-		client_create(control, fd, may_write);
+		client_create(control, fd, may_write, NULL);
 }
 
 bool control_attach(struct control *control, int fd)
 {
 	if (control->client_count < CLIENTS_MAX && control->reader_count < READERS_MAX) {
-		client_create(control, fd, false);
+		client_create(control, fd, false, NULL);
 		return true;
 	}
 	close(fd);
@@ -497,8 +514,9 @@ int control_open(struct body *body, struct control **out, struct error *error)
 		                                on_acceptable, control);
 		control->accept_again = event_new(body->base, -1, 0, on_accept_again, control);
 		control->ticker = event_new(body->base, -1, 0, on_ticker, control);
+		control->api = api_server_open(body->base);
 		if (control->acceptable == NULL || control->accept_again == NULL ||
-		    control->ticker == NULL ||
+		    control->ticker == NULL || control->api == NULL ||
 		    event_add(control->acceptable, NULL) < 0)
 			status = error_set(error, -ENOMEM, "out of memory");
 	}
@@ -530,12 +548,14 @@ void control_drain(struct control *control, duration patience)
 		if (c->state == CLIENT_RUNNING && c->caught_up != NULL)
 			c->caught_up(c); /* Its write is done. */
 		if (c->state == CLIENT_RUNNING)
-			client_refuse(c, c->abandon ? ERROR_OUTCOME_UNKNOWN : ERROR_DAEMON_UNAVAILABLE, "essaim status", "no answer",
+			client_refuse(c, c->abandon || c->procedure != NULL ? ERROR_OUTCOME_UNKNOWN : ERROR_DAEMON_UNAVAILABLE, "essaim status", "no answer",
 			              "the daemon stops");
 		else if (c->state == CLIENT_FOLLOWING)
 			client_refuse(c, ERROR_DAEMON_UNAVAILABLE, "essaim status", "further changes are not shown", "the daemon stops");
-		drain_client(c, until);
+		if (c->api == NULL)
+			drain_client(c, until);
 	}
+	api_server_drain(control->api, until);
 }
 
 void control_close(struct control *control)
@@ -550,6 +570,7 @@ void control_close(struct control *control)
 		c->lock_wait = NULL;
 		client_free(c);
 	}
+	api_server_close(control->api);
 	event_free(control->acceptable);
 	event_free(control->accept_again);
 	event_free(control->ticker);

@@ -8,7 +8,7 @@
  *     READING --request--> WAITING --the ledger has it, or a second is over--> RUNNING
  *
  * Invariants
- *   1. One request per connection (its verb may want further frames); at most CLIENTS_MAX
+ *   1. One request per connection of frames (its verb may want further frames); at most CLIENTS_MAX
  *      connections, READERS_MAX of them of those who may only read; each frame must arrive within
  *      REQUEST_LIMIT; what waits to be read by a client is bounded.
  *   2. Everybody may read, but kv values only if `readers` in [kv] allows it.

@@ -40,3 +40,10 @@ bool access_may_write(int fd, int group)
 		return true;
 	return group >= 0 && (peer.gid == (gid_t)group || has_group(fd, (gid_t)group));
 }
+
+bool access_is_own_process(int fd)
+{
+	struct ucred peer;
+	socklen_t size = sizeof peer;
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid == getpid();
+}

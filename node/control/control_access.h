@@ -12,4 +12,7 @@ int access_group(void);
 /* uid 0, our own uid, or a process that has `group` (primary or supplementary). */
 bool access_may_write(int fd, int group);
 
+/* Is the peer a thread of this daemon? */
+bool access_is_own_process(int fd);
+
 #endif

@@ -12,6 +12,7 @@
 
 #include "node/body_clock.h"
 #include "node/control/api_connection.h"
+#include "node/control/api_response.h"
 #include "node/control/control_verbs.h"
 #include "node/journal.h"
 #include "proto/text/text.h"
@@ -57,7 +58,7 @@ static bool finished(const struct client *client)
 	return client->state == CLIENT_FINISHING;
 }
 
-static json_t *error_frame(int code, const char *what, const char *why, const char *hint)
+json_t *error_frame(int code, const char *what, const char *why, const char *hint)
 {
 	struct error_code_info info = error_code_info((enum error_code)code);
 	json_t *reason = json_string(why);
@@ -123,15 +124,11 @@ static void refuse_surplus(evutil_socket_t fd, short what, void *context)
 	control_log_limit(control, why);
 	json_t *frame = error_frame(ERROR_LIMIT_REACHED, "the daemon is busy and did nothing", why, CLIENTS_HINT);
 	bool http = recv(fd, request, sizeof request, MSG_DONTWAIT) > 0 && api_is_first_byte(request[0]);
-	struct evbuffer *response = http ? evbuffer_new() : NULL;
 	char *text = http ? NULL : json_dumps(frame, JSON_COMPACT);
-	if (response != NULL) {
-		api_response(frame, response);
-		evbuffer_write(response, fd);
-		evbuffer_free(response);
-	} else if (text != NULL) {
+	if (http)
+		api_refuse_connection(fd, frame);
+	else if (text != NULL)
 		control_frame_write(fd, text, strlen(text));
-	}
 	free(text);
 	json_decref(frame);
 	close(fd);
@@ -152,7 +149,7 @@ void client_refuse(struct client *client, int code, const char *hint, const char
 {
 	if (finished(client))
 		return;
-	char text[ERROR_TEXT_SIZE * 2];
+	char text[ERROR_TEXT_SIZE * 2 > 1280 ? ERROR_TEXT_SIZE * 2 : 1280]; /* a list of reasons */
 	va_list arguments;
 	va_start(arguments, why);
 	vsnprintf(text, sizeof text, why, arguments);
@@ -251,7 +248,9 @@ void client_who(const struct client *client, char out[WHO_MAX_SIZE + 1])
 {
 	struct ucred peer = {.uid = (uid_t)-1};
 	socklen_t size = sizeof peer;
-	if (getsockopt(client->fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0)
+	if (client->who[0] != '\0')
+		memcpy(out, client->who, sizeof client->who);
+	else if (getsockopt(client->fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0)
 		snprintf(out, WHO_MAX_SIZE + 1, "unknown");
 	else if (peer.uid == 0)
 		snprintf(out, WHO_MAX_SIZE + 1, "root");
@@ -328,7 +327,8 @@ static void poll_fresh(struct client *client)
 	else if (body_clock_monotonic() < client->catch_up_until)
 		client_later(client, CATCH_UP_POLL, poll_fresh);
 	else
-		client_refuse(client, ERROR_NO_MASTER, "essaim node sync", "this node is behind",
+		client_refuse(client, strcmp(client->verb, "node sync") == 0 ? ERROR_FAILED : ERROR_NO_MASTER,
+		              "essaim node sync --timeout 5m", "this node is behind",
 		              "it did not catch up with the master in time");
 }
 

@@ -7,9 +7,10 @@
 #include <jansson.h>
 #include <sys/queue.h>
 
+#include "node/commands/commands.h"
 #include "node/control/control.h"
 #include "node/control/control_frame.h"
-#include "node/control/error_code.h"
+#include "node/commands/error_code.h"
 
 #define CLIENTS_MAX 128
 #define READERS_MAX 48 /* of those, who may only read: nobody shuts the administrator out */
@@ -34,11 +35,13 @@ enum client_state {
 enum follow_kind { FOLLOW_NOTHING, FOLLOW_EVENTS, FOLLOW_KV, FOLLOW_CLUSTER };
 
 struct api_connection;
+struct api_server;
 struct lock_wait;
 struct backup;
 struct evbuffer;
 struct client;
 struct inquiry;
+struct procedure_link;
 struct restore;
 struct tunnel;
 
@@ -57,10 +60,13 @@ struct client {
 	struct body *body;
 	uint64_t id;
 	enum client_state state;
-	bool may_write;
+	bool may_write; /* its account does; that decides which limit it counts against */
+	enum access_role role;
+	char who[WHO_MAX_SIZE + 1]; /* "": see client_who */
 	int fd;
 	struct event *readable, *writable, *limit;
-	struct api_connection *api; /* NULL unless it speaks HTTP; owned */
+	struct api_connection *api; /* NULL unless it speaks HTTP */
+	struct procedure_link *procedure; /* owned */
 	/* the request */
 	uint8_t length[CONTROL_LENGTH_SIZE];
 	size_t used; /* of length and request together */
@@ -104,6 +110,7 @@ TAILQ_HEAD(client_list, client);
 struct control {
 	struct body *body;
 	int fd;
+	struct api_server *api;
 	struct event *acceptable;
 	struct event *accept_again; /* after the process ran out of descriptors */
 	struct client_list clients;
@@ -123,11 +130,17 @@ struct control {
 /* The client of that number, if it still waits for its answer; NULL. */
 struct client *control_client(struct control *control, uint64_t id);
 
+/* For api_connection.c: runs client->request, or feeds it to the upload. */
+void client_run_request(struct client *client);
+/* Ends the client. With `keep`, its HTTP connection gets a new one for the next request. */
+void client_end(struct client *client, bool keep);
+
 /* Logs why a client was turned away, at most once a minute. */
 void control_log_limit(struct control *control, const char *why);
 /* Tells a connection beyond the limits why it is refused, in its own protocol, and closes it. */
 void control_turn_away(struct control *control, int fd);
 
+json_t *error_frame(int code, const char *what, const char *why, const char *hint);
 /* The final frame. Takes `result` over; NULL means {}. */
 void client_done(struct client *client, json_t *result);
 /* `code` is an exit code or an enum error_code. */
@@ -182,6 +195,8 @@ void client_read_fresh(struct client *client, const json_t *args, client_step *s
 /* Runs a reading verb that answers at once, without a connection. Takes `args` over. NULL if it is refused. */
 json_t *control_view(struct body *body, void (*verb)(struct client *, const json_t *), json_t *args);
 
+/* Refuses the client unless it has the command's role. */
+bool client_may_use(struct client *client, const struct command_row *command);
 /* control_verbs.c: runs the verb of a whole request. */
 void control_dispatch(struct client *client, const char *json, size_t size);
 /* Is it answered by the master alone? Then this node's ledger need not have followed. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/view_names.h"
 #include "gossip/ledger/ledger.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
@@ -32,6 +33,10 @@ enum error_code refusal_code(const struct answer *answer)
 	    {outcome_text(LEDGER_LOCKS_FULL), ERROR_LIMIT_REACHED},
 	    {"this node has too many requests", ERROR_LIMIT_REACHED},
 	    {"this node is not a member", ERROR_NOT_MEMBER},
+	    {NO_SUCH_NODE, ERROR_NODE_NOT_FOUND},
+	    {NO_SUCH_STORAGE, ERROR_STORAGE_NOT_FOUND},
+	    {NO_SUCH_VOLUME, ERROR_VOLUME_NOT_FOUND},
+	    {NO_SUCH_VM, ERROR_VM_NOT_FOUND},
 	    {"the ledger is full", ERROR_LEDGER_FULL},
 	    {"not before every member runs", ERROR_UPGRADE_REQUIRED},
 	};

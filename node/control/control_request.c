@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/commands/commands.h"
+#include "node/commands/json.h"
 #include "proto/text/base64.h"
 #include "proto/text/text.h"
 #include "proto/records/view.h"
@@ -18,6 +20,9 @@ static int take_verb(const json_t *root, struct control_request *out, struct err
 	const char *option = strstr(verb, " --");
 	snprintf(out->verb, sizeof out->verb, "%.*s",
 	         (int)(option != NULL ? (size_t)(option - verb) : strlen(verb)), verb);
+	out->procedure = option != NULL && strcmp(option, PROCEDURE_SUFFIX) == 0;
+	snprintf(out->who, sizeof out->who, "%s", json_text(root, "who"));
+	out->role = (int)(json_number(root, "role") & 3);
 	return 0;
 }
 
@@ -151,25 +156,43 @@ static int value_too_long(size_t size, struct error *error)
 	                 VALUE_MAX_SIZE);
 }
 
-static int decode_value(const char *text, uint8_t **out, size_t *out_size, struct error *error)
+/* base64(1) and MIME encoders break their lines. The caller frees the result. */
+static char *without_line_breaks(const char *text)
 {
-	size_t size = strlen(text);
-	if (size > BASE64_SIZE(VALUE_MAX_SIZE))
-		return value_too_long(size / 4 * 3, error);
-	uint8_t *data = malloc(VALUE_MAX_SIZE + 1);
-	if (data == NULL)
-		return error_set(error, -EINVAL, "out of memory");
-	if (!base64_decode(text, size, data, VALUE_MAX_SIZE, out_size)) {
-		free(data);
-		return error_set(error, -EINVAL, "'value_base64' is not base64");
+	char *out = malloc(strlen(text) + 1), *end = out;
+	for (; out != NULL && *text != '\0'; text++) {
+		if (*text != '\n' && *text != '\r')
+			*end++ = *text;
 	}
-	*out = data;
-	return 0;
+	if (out != NULL)
+		*end = '\0';
+	return out;
+}
+
+static int decode_value(const char *lines, uint8_t **out, size_t *out_size, struct error *error)
+{
+	char *text = without_line_breaks(lines);
+	uint8_t *data = malloc(VALUE_MAX_SIZE + 1);
+	int status = 0;
+	if (text == NULL || data == NULL)
+		status = error_set(error, -EINVAL, "out of memory");
+	else if (strlen(text) > BASE64_SIZE(VALUE_MAX_SIZE))
+		status = value_too_long(strlen(text) / 4 * 3, error);
+	else if (!base64_decode(text, strlen(text), data, VALUE_MAX_SIZE, out_size))
+		status = error_set(error, -EINVAL, "'value_base64' is not base64");
+	free(text);
+	if (status < 0)
+		free(data);
+	else
+		*out = data;
+	return status;
 }
 
 int args_value(const json_t *args, uint8_t **out, size_t *out_size, struct error *error)
 {
 	const char *text;
+	if (!absent(args, "value_base64") && !absent(args, "value"))
+		return error_set(error, -EINVAL, "give either 'value' or 'value_base64', not both");
 	if (!absent(args, "value_base64")) {
 		int status = args_text(args, "value_base64", &text, error);
 		return status < 0 ? status : decode_value(text, out, out_size, error);

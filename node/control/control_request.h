@@ -18,6 +18,10 @@ struct control_request {
 	char verb[VERB_SIZE];
 	json_t *args; /* an object; owned */
 	duration patience;
+	bool procedure; /* the verb ended with PROCEDURE_SUFFIX */
+	/* For whom a procedure asks. Only the daemon's own process is believed. */
+	char who[32];
+	int role;
 };
 
 /* 0, or -EINVAL with the reason and nothing to free. */

@@ -23,7 +23,7 @@ void vm_refuse_unknown(struct client *client, const char *name);
 /* requests_vms.c: what only the libvirt of a machine's own node can answer */
 verb_run verb_vm_definition, verb_vm_resize, verb_vm_compose, verb_vm_check, verb_vm_console, verb_vm_why;
 verb_run verb_vm_permit; /* vm_permit.c */
-verb_run verb_drbd_resume;
+verb_run verb_drbd_resume, verb_doctor_explain, verb_node_sync;
 verb_run verb_vm_start_alone; /* vm_alone.c: without a master */
 /* The volumes that operations made; `seen`: all rows of `volume list`. NULLs: of all. */
 json_t *volumes_recorded(const struct gossip *gossip, const json_t *seen, const char *node, const char *storage);

@@ -1,6 +1,6 @@
 node_sources += files(
   'api_connection.c',
-  'api_head.c',
+  'api_response.c',
   'api_routes.c',
   'control.c',
   'control_access.c',

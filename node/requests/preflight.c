@@ -15,6 +15,7 @@
 #include "node/net/tunnel.h"
 #include "node/runner/engine_body.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define AGAIN (100 * MILLISECOND)
 #define PARALLEL 16 /* hosts that are asked at once */
@@ -112,7 +113,9 @@ static void settle(struct preflight *p)
 	} else if (client != NULL) {
 		say(what, sizeof what, "'%s %s' was refused", p->request.noun, p->request.verb);
 		say(hint, sizeof hint, "essaim help %s %s", p->request.noun, p->request.verb);
-		client_refuse(client, 1, hint, what, "%s", p->why.text);
+		client_refuse(client,
+		              refusal_code(&(struct answer){.text = text_bytes(p->why.text)}), hint,
+		              what, "%s", p->why.text);
 	}
 	event_free(p->timer);
 	free(p);
@@ -460,7 +463,7 @@ static begin_check *check_of(const struct engine_request *request)
 		return begin_volume;
 	if (verb == &verb_vm_migrate)
 		return begin_migrate;
-	if (verb == &verb_node_evacuate)
+	if (verb == &verb_node_evacuate && request->blob.size == 0) /* and not its workflow */
 		return begin_evacuate;
 	if (request->dry_run && verb == &verb_volume_snapshot)
 		return begin_snapshot;

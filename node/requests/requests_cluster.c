@@ -97,3 +97,13 @@ void verb_master_transfer(struct client *client, const json_t *args)
 	command.subject = name != NULL ? member.id : 0;
 	client_ask(client, &command, render_transfer);
 }
+
+static void answer_position(struct client *client)
+{
+	client_done(client, json_pack("{s:I}", "applied", (json_int_t)gossip_applied(client->body->gossip)));
+}
+
+void verb_node_sync(struct client *client, const json_t *args)
+{
+	client_read_fresh(client, args, answer_position);
+}

@@ -67,6 +67,22 @@ static void refuse_told(struct client *client, const struct engine_answer *a, in
 	client_refuse(client, code, hint, what, "%s", a->text);
 }
 
+static enum error_code code_of_refusal(const struct client *client, const struct engine_answer *a)
+{
+	static const enum error_code by_cause[CAUSES] = {
+		[CAUSE_OTHER] = ERROR_FAILED,          [CAUSE_NOT_FOUND] = ERROR_NOT_FOUND,
+		[CAUSE_EXISTS] = ERROR_ALREADY_EXISTS, [CAUSE_NO_SPACE] = ERROR_NO_SPACE,
+		[CAUSE_UNREACHABLE] = ERROR_NODE_UNREACHABLE, [CAUSE_CONFLICT] = ERROR_STATE_CONFLICT,
+		[CAUSE_OLD_MEMBERS] = ERROR_UPGRADE_REQUIRED,
+	};
+	if (a->result == ENGINE_LOCKED)
+		return ERROR_OPERATION_CONFLICT;
+	if (a->result == ENGINE_NOT_FOUND)
+		return strncmp(client->verb, "job", 3) == 0 ? ERROR_JOB_NOT_FOUND : ERROR_OPERATION_NOT_FOUND;
+	enum error_code code = refusal_code(&(struct answer){.text = text_bytes(a->text)});
+	return code != ERROR_FAILED ? code : by_cause[a->cause];
+}
+
 /* What is asked here next must find it so (control.h). 0: nothing was begun. */
 static void note_end(struct control *control, uint64_t number)
 {
@@ -103,7 +119,7 @@ static json_t *render_answer(struct client *client, const struct answer *answer)
 	case ENGINE_REFUSED:
 	case ENGINE_LOCKED:
 	case ENGINE_NOT_FOUND:
-		refuse_told(client, &told.answer, 1, "", " was refused");
+		refuse_told(client, &told.answer, code_of_refusal(client, &told.answer), "", " was refused");
 		return NULL;
 	case ENGINE_NOT_MASTER:
 	case ENGINE_UNAVAILABLE:

@@ -74,8 +74,8 @@ bool vm_take_isos(struct client *c, const json_t *args, json_t *out)
 	const json_t *option = json_object_get(args, "iso");
 	if (json_array_size(option) > VM_CDS_MAX)
 		return USAGE(c, "--iso can be given at most %d times", VM_CDS_MAX);
-	if (json_is_string(option) &&
-	    (strcmp(text(option), "none") == 0 || text(option)[0] == '\0'))
+	const char *only = value_at(option, 1) == NULL ? value_at(option, 0) : NULL;
+	if (only != NULL && (strcmp(only, "none") == 0 || only[0] == '\0'))
 		return true;
 	for (size_t i = 0; value_at(option, i) != NULL; i++) {
 		if (!take_file(c, value_at(option, i), out))

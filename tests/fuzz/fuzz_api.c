@@ -1,5 +1,6 @@
 /*
- * An HTTP request is refused with a reason, or becomes a control request with a verb.
+ * "METHOD TARGET", a line for If-Match and a body are refused with a reason, or become a control
+ * request with a verb.
  */
 #include "tests/fuzz/fuzz.h"
 
@@ -7,23 +8,25 @@
 #include <string.h>
 
 #include "node/control/api_request.h"
+#include "proto/text/text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	const char *text = (const char *)data,
-		   *end = data != NULL ? memmem(data, size, "\n\n", 2) : NULL;
-	char *copy = end != NULL ? strndup(text, (size_t)(end - text)) : NULL;
+	char *copy = data != NULL ? strndup((const char *)data, size) : NULL, *rest = copy;
 	struct error error = {""};
-	struct api_head head;
 	json_t *request = NULL;
-	if (copy == NULL)
-		return 0;
-	int status = api_head_parse(copy, &head, &error);
-	head.body_size = size - (size_t)(end + 2 - text);
-	if (status == 0)
-		status = api_route(&head, end + 2, &request, &error);
-	if (status == 0 ? !json_is_string(json_object_get(request, "verb")) : error.text[0] == '\0')
-		abort();
+	struct api_request in = {.method = strsep(&rest, " ")};
+	in.target = strsep(&rest, "\n");
+	const char *condition = strsep(&rest, "\n");
+	if (rest != NULL) {
+		in.if_match = condition[0] == '\0' ? NULL : condition;
+		int status = api_route(&in, &error);
+		if (status == 0)
+			status = api_arguments(&in, text_bytes(rest), &request, &error);
+		if (status == 0 ? !json_is_string(json_object_get(request, "verb"))
+		                : error.text[0] == '\0')
+			abort();
+	}
 	json_decref(request);
 	free(copy);
 	return 0;

@@ -179,6 +179,10 @@ def check_manual(binary, rewrite):
     return compare(output(binary, "help", "--man"), MAN, rewrite)
 
 
+def check_openapi(binary, rewrite):
+    return compare(output(binary, "help", "--openapi"), os.path.join(ROOT, "docs", "openapi.yaml"), rewrite)
+
+
 def check_metrics_manual(binary, rewrite):
     """Made of the daemon's one table of metrics, which also makes /metrics."""
     return compare(output(os.path.join(os.path.dirname(binary), "essaimd"), "--metrics-page"), METRICS_MAN, rewrite)
@@ -319,6 +323,7 @@ def check_no_stale_file(binary, rewrite):
 
 CHECKS = [
     ("the manual page is what the table says", check_manual),
+    ("the OpenAPI description is what the table says", check_openapi),
     ("the page of metrics is what their table says", check_metrics_manual),
     ("the manual pages are well-formed", check_manuals_are_man),
     ("the daemon's manual page has every key of its configuration", check_daemon_manual),

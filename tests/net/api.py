@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import pwd
+import socket
 import subprocess
 import time
 from pathlib import Path
@@ -116,7 +117,6 @@ def bad_requests(api):
         api.fails(400, "invalid_request", "PUT", "/v1/keys/k", body)
     for target in ("/v1/keys/big%00x", "/v1/keys/%ff", "/v1/keys?prefix=a&prefix=b", "/v1/events?lines=-1"):
         api.fails(400, "invalid_request", "GET", target)
-    api.fails(400, "invalid_request", "PUT", "/v1/keys/k", {}, "-H", "Transfer-Encoding: chunked")
     api.fails(413, "too_large", "PUT", "/v1/keys/k", {"value": "x" * 65537}, says="65536")
     api.fails(413, "too_large", "PUT", "/v1/keys/k", {"value": "x" * 900000}, says="262144")
     api.fails(413, "too_large", "GET", "/v1/keys/" + "k" * 9000, says="8192")
@@ -127,6 +127,63 @@ def bad_requests(api):
         surplus = api.send("GET", "/v1/status")
         api.node.cont()
         expect(surplus.getresponse().status == 429, "a surplus connection is refused in HTTP")
+
+
+def raw(node, request, half_close=False):
+    """The response to those bytes, up to the end of the connection."""
+    with connect(node) as connection:
+        connection.settimeout(30)
+        connection.sendall(request)
+        if half_close:
+            connection.shutdown(socket.SHUT_WR)
+        return connection.makefile("rb").read().decode()
+
+
+def conditional_writes(api):
+    version = api.call("PUT", "/v1/keys/once", {"value": "1"}, "-H", "If-None-Match: *")["version"]
+    api.fails(412, "precondition_failed", "PUT", "/v1/keys/once", {"value": "2"}, "-H", "If-None-Match: *")
+    api.fails(412, "precondition_failed", "DELETE", "/v1/keys/once", None, "-H", f'If-Match: "{version + 1}"')
+    for header in ("If-Match: *", 'If-None-Match: "1"', "If-Unmodified-Since: Sat, 01 Jan 2000 00:00:00 GMT"):
+        api.fails(400, "invalid_request", "PUT", "/v1/keys/once", {"value": "2"}, "-H", header)
+    api.fails(400, "invalid_request", "POST", "/v1/events?name=x", None, "-H", "If-None-Match: *")
+    response = api.send("GET", "/v1/keys/once").getresponse()
+    expect((json.load(response)["value"], response.headers["ETag"]) == ("1", f'"{version}"'), "the key is unchanged")
+    api.call("PUT", "/v1/keys/once", {"value": "2"}, "-H", f'If-Match: "{version}"')
+
+
+def ordinary_bodies(api):
+    client = http.client.HTTPConnection("localhost")
+    client.sock = kept = connect(api.node)
+    for body in (iter([b'{"value"', b': "x"}']), '{"value": "x", "ttl_ms": null}', '{"value": "x", "ttl_ms": 30000.0}',
+                 '{"value_base64": "eHh4\\neHh4\\n"}'):
+        client.request("PUT", "/v1/keys/k", body)
+        response = client.getresponse()
+        expect(response.status == 200 and "version" in json.load(response), f"{body} is accepted")
+    expect(client.sock is kept, "the connection is kept")
+    expect(api.call("GET", "/v1/keys/k")["value"] == "xxxxxx", "base64 may have line breaks")
+    api.fails(400, "invalid_request", "PUT", "/v1/keys/k", {"value": "a", "value_base64": "Yg=="}, says="not both")
+
+
+def ordinary_framing(api):
+    put = b'PUT /v1/keys/k HTTP/1.1\r\nContent-Length: 13\r\n\r\n{"value":"y"}'
+    expect(raw(api.node, put, half_close=True).startswith("HTTP/1.1 200"), "a half-closed connection is answered")
+    last = b" HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n"
+    both = raw(api.node, put + b"GET http://h/v1/keys/k" + last)
+    expect(both.count("HTTP/1.1 200") == 2 and '"value":"y"' in both, f"pipelining and the absolute form: {both}")
+    head = raw(api.node, b"HEAD /v1/status" + last)
+    expect(head.startswith("HTTP/1.1 200") and head.endswith("\r\n\r\n"), f"HEAD has no body: {head}")
+    expect("Allow: GET, HEAD\r\n" in raw(api.node, b"DELETE /v1/status" + last), "405 names the methods")
+    lines = raw(api.node, b"GET /v1/log?lines=2 HTTP/1.1\r\n\r\n").partition("\r\n\r\n")[2].splitlines()
+    expect([type(json.loads(line)) for line in lines] == [dict] * 2, "a stream has no chunks")
+    expect("limit of 5 s" in raw(api.node, put[:-3]), "an incomplete request is refused in time")
+
+
+@case("scripting: the HTTP API serves ordinary clients: chunks, conditions, kept and half-closed connections")
+def ordinary_clients(clusters):
+    api = Api(new(clusters, 1).start().form()[1])
+    conditional_writes(api)
+    ordinary_bodies(api)
+    ordinary_framing(api)
 
 
 @case("scripting: the HTTP API answers as its OpenAPI description says, with the control socket's permissions")

@@ -40,7 +40,7 @@ def check_tables():
               for method, path, rest in re.findall(r'\{"([A-Z]+)",\s+"(/v1/[^"]*)"(.*?)\}\}\}', source, re.S)}
     assert routes == {(method, path.split("{")[0]): query_names(op) | set(body_schema(op).get("properties", {}))
                       for (method, path), op in OPERATIONS.items()}, routes
-    codes = re.findall(r'\{"(\w+)", \d, (\d+)\}', (ROOT / "node/control/error_code.h").read_text())
+    codes = re.findall(r'\{"(\w+)", \d, (\d+)\}', (ROOT / "node/commands/error_code.h").read_text())
     listed = SPEC["components"]["schemas"]["Error"]["properties"]["error"]["properties"]["code"]["enum"]
     assert [name for name, _ in codes] == listed, codes
     manual = (ROOT / "docs/scripting.md").read_text()

@@ -17,8 +17,8 @@
 #ifndef ESSAIM_CLI_ADD_H
 #define ESSAIM_CLI_ADD_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 int add_perform(struct invocation *in, struct failure *f);
 /* `join`, which with --ssh fetches its token from a member. */

@@ -1,6 +1,6 @@
 #include "node/cli/add/add_inside.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/terminal/spinner.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "node/cli/add/add_inside.h"
 #include "node/cli/auth.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 #include "node/cli/add/add_inside.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 
 #include <stdio.h>
 #include <string.h>

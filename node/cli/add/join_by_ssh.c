@@ -8,8 +8,8 @@
 
 #include "node/cli/add/add_inside.h"
 #include "node/cli/auth.h"
-#include "node/cli/json.h"
 #include "node/cli/request.h"
+#include "node/commands/json.h"
 
 #define REMOTE_LIMIT_MS 30000
 

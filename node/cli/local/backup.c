@@ -3,7 +3,7 @@
 #include "node/requests/backup_lines.h"
 #include "node/cli/client.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/local/knock.h"
 #include "node/cli/prepare.h"
 #include "node/cli/request.h"

@@ -9,8 +9,8 @@
 #ifndef ESSAIM_CLI_BACKUP_H
 #define ESSAIM_CLI_BACKUP_H
 
-#include "node/cli/commands.h"
-#include "node/cli/fail.h"
+#include "node/commands/commands.h"
+#include "node/commands/fail.h"
 
 int backup_perform(struct invocation *in, struct failure *f);
 int restore_perform(struct invocation *in, struct failure *f);

@@ -3,7 +3,7 @@
  * or to the first VNC client that comes.
  */
 #include "node/cli/client.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/request.h"
 #include "node/cli/vm.h"
 

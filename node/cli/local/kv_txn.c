@@ -3,10 +3,10 @@
  */
 #include <stdio.h>
 
-#include "node/cli/fail.h"
-#include "node/cli/json.h"
 #include "node/cli/local/input_file.h"
 #include "node/cli/scripting.h"
+#include "node/commands/fail.h"
+#include "node/commands/json.h"
 
 #define FILE_MAX ((size_t)256 * 1024) /* as the body of an HTTP request */
 

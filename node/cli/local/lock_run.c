@@ -14,12 +14,13 @@
 
 #include "node/body_clock.h"
 #include "node/cli/client.h"
-#include "node/cli/json.h"
 #include "node/cli/local/descendants.h"
 #include "node/cli/local/lock_supervisor.h"
 #include "node/cli/request.h"
 #include "node/cli/scripting.h"
+#include "node/cli/terminal/reasons.h"
 #include "node/cli/terminal/spinner.h"
+#include "node/commands/json.h"
 #include "proto/records/lock.h"
 
 /* Apart from essaim's other exit codes and those of most commands. 75 is EX_TEMPFAIL. */
@@ -269,7 +270,7 @@ static bool takes_value(const struct option *options, const char *word)
 void lock_run_warn(int count, char *const *words)
 {
 	static const char *const start[] = {"lock", "run"};
-	const struct command *command = command_find(start[0], start[1]);
+	const struct command_row *command = command_find(start[0], start[1]);
 	int plain = 0; /* lock, run, NAME, COMMAND */
 	for (int i = 0; i < count; i++) {
 		if (strncmp(words[i], "--", 2) != 0 && strcmp(words[i], "-h") != 0) {

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "node/cli/client.h"
-#include "node/cli/json.h"
 #include "node/cli/scripting.h"
 #include "node/cli/terminal/spinner.h"
+#include "node/commands/json.h"
 #include "proto/words.h"
 
 #define POLL_MS 50

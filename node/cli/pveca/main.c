@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "node/cli/commands.h"
-#include "node/cli/json.h"
+#include "node/commands/commands.h"
+#include "node/commands/json.h"
 #include "proto/text/shell.h"
 
 #define ESSAIM(...) ((const char *const[]){"essaim", __VA_ARGS__, NULL})

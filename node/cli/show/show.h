@@ -6,7 +6,7 @@
 #ifndef ESSAIM_CLI_SHOW_H
 #define ESSAIM_CLI_SHOW_H
 
-#include "node/cli/commands.h"
+#include "node/commands/commands.h"
 
 void show_founded(const struct invocation *in, const json_t *result);
 void show_node_renamed(const struct invocation *in, const json_t *result);
@@ -58,6 +58,7 @@ void show_field(const char *title, const char *format, ...) __attribute__((forma
 void show_notice(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* "a, b" of an array of names, or of objects with a name; `none` if it is empty. */
+void show_caught_up(const struct invocation *in, const json_t *result);
 void show_names(const json_t *list, const char *none, char *out, size_t size);
 
 /* How long, in words, of a field in milliseconds. Valid until the fourth next call. */

@@ -1,5 +1,5 @@
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/table.h"
 

@@ -3,7 +3,7 @@
  */
 #include "node/cli/examine.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/table.h"
 

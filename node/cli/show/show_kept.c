@@ -1,10 +1,10 @@
 /*
  * show_kept.c: the table of `volume kept`.
  */
-#include "node/cli/json.h"
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/human.h"
 #include "node/cli/terminal/table.h"
+#include "node/commands/json.h"
 
 void show_kept_disks(const struct invocation *in, const json_t *result)
 {

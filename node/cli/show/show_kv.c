@@ -1,6 +1,6 @@
 #include "proto/text/base64.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/table.h"
 #include "proto/words.h"

@@ -1,5 +1,5 @@
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/show/show.h"
 
 #include <string.h>
@@ -32,4 +32,9 @@ void show_seized(const struct invocation *in, const json_t *result)
 	if (human_listens())
 		fprintf(stderr, "next: essaim status; on each removed machine: essaim node reset, then "
 				"join\n");
+}
+
+void show_caught_up(const struct invocation *in, const json_t *result)
+{
+	printf("up to date, at ledger index %lld\n", json_number(result, "applied"));
 }

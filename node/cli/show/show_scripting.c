@@ -1,10 +1,10 @@
 #include <string.h>
 
-#include "node/cli/json.h"
 #include "node/cli/scripting.h"
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/human.h"
 #include "node/cli/terminal/table.h"
+#include "node/commands/json.h"
 #include "proto/records/tag.h"
 
 const char *show_tags(const json_t *object)

@@ -3,11 +3,11 @@
  */
 #include <string.h>
 
-#include "node/cli/json.h"
 #include "node/cli/recover.h"
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/human.h"
 #include "node/cli/terminal/table.h"
+#include "node/commands/json.h"
 #include "proto/text/shell.h"
 
 #define CELL_SIZE 256

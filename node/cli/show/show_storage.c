@@ -2,7 +2,7 @@
  * `storage list`, `volume list` and `show`, `drbd list` and `show` for people.
  */
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/table.h"
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/cli/json.h"
 #include "node/cli/show/show.h"
+#include "node/commands/json.h"
 #include "proto/text/text.h"
 
 #define MACHINES_MAX 32 /* that essaim-sim accepts */

@@ -1,6 +1,6 @@
 #include "node/cli/terminal/bar.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 
 #include <stdio.h>
 #include <string.h>

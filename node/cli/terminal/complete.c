@@ -1,5 +1,5 @@
 #include "node/cli/terminal/complete.h"
-#include "node/cli/commands.h"
+#include "node/commands/commands.h"
 #include "proto/records/setting.h"
 
 #include <stdio.h>
@@ -14,7 +14,7 @@ static void print_option_words(const struct option *options)
 /* The verbs of a noun; with NULL the top-level verbs. */
 static void print_verbs(const char *noun)
 {
-	for (const struct command *c = commands; c->verb != NULL; c++)
+	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		if (noun == NULL ? c->noun == NULL : c->noun != NULL && strcmp(c->noun, noun) == 0)
 			printf(" %s", c->verb);
 }
@@ -28,7 +28,7 @@ static void print_nouns(void)
 /* "'kv put'|..." -> its options; with the names of members where a row takes one. */
 static void print_rows(void)
 {
-	for (const struct command *c = commands; c->verb != NULL; c++) {
+	for (const struct command_row *c = commands; c->verb != NULL; c++) {
 		char name[64];
 		if (c->run != NULL)
 			continue; /* help: print_help_words */
@@ -62,7 +62,7 @@ static void print_option_values(void)
 {
 	printf("\tcase $previous in\n"
 	       "\t--socket) COMPREPLY=($(compgen -f -- \"$current\")); return ;;\n");
-	for (const struct command *c = commands; c->verb != NULL; c++)
+	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		print_choices(c->options);
 	printf("\tesac\n");
 }

@@ -1,7 +1,7 @@
 /*
  * Completion for zsh and fish, from the same table as bash's.
  */
-#include "node/cli/commands.h"
+#include "node/commands/commands.h"
 #include "node/cli/terminal/complete.h"
 
 #include <stdio.h>
@@ -46,7 +46,7 @@ static void print_zsh_case(const char *typed)
 
 static void print_zsh_verbs(const char *noun)
 {
-	for (const struct command *c = commands; c->verb != NULL; c++) {
+	for (const struct command_row *c = commands; c->verb != NULL; c++) {
 		if (noun == NULL ? c->noun == NULL : c->noun != NULL && strcmp(c->noun, noun) == 0)
 			print_zsh_word(c->verb, c->summary);
 	}
@@ -61,7 +61,7 @@ static void print_zsh_options(const struct option *options)
 	}
 }
 
-static void print_zsh_row(const struct command *c)
+static void print_zsh_row(const struct command_row *c)
 {
 	char name[64];
 	command_name(c, name, sizeof name);
@@ -97,7 +97,7 @@ void complete_zsh(void)
 		print_zsh_verbs(n->word);
 		printf("\t\t) ;;\n");
 	}
-	for (const struct command *c = commands; c->verb != NULL; c++)
+	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		print_zsh_row(c);
 	printf("\tesac\n\tglobals=(\n");
 	print_zsh_options(global_options);
@@ -128,7 +128,7 @@ static void print_fish_options(const char *typed, const struct option *options)
 	}
 }
 
-static void print_fish_row(const struct command *c)
+static void print_fish_row(const struct command_row *c)
 {
 	char name[64];
 	command_name(c, name, sizeof name);
@@ -159,7 +159,7 @@ void complete_fish(void)
 	       ESSAIM_VERSION);
 	for (const struct noun *n = nouns; n->word != NULL; n++)
 		print_fish("", n->word, n->summary);
-	for (const struct command *c = commands; c->verb != NULL; c++)
+	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		print_fish_row(c);
 	for (const struct option *o = global_options; o->name != NULL; o++) {
 		printf("complete -c essaim -f -l %s -d ", o->name);

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "node/cli/json.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
 #include "node/cli/terminal/human.h"
+#include "node/commands/json.h"
 #include "proto/text/shell.h"
 
 static bool typed(const struct invocation *in, const char *warning, const char *name)
@@ -49,16 +49,12 @@ int shrink_perform(struct invocation *in, struct failure *f)
 int revert_perform(struct invocation *in, struct failure *f)
 {
 	char warning[sizeof f->why] = "";
-	const char *name = json_text(in->args, "name");
 	int code = CODE_DONE;
 	if (json_member(in->args, "confirm") == NULL && !json_truth(in->args, "dry_run")) {
-		json_t *plans = json_array();
-		code = operation_plan(in, "vm", "revert",
-		                      json_pack("{s:s, s:s}", "name", name, "confirm", name), plans,
-		                      f);
-		snprintf(warning, sizeof warning, "This will %s.",
-		         json_text(json_array_get(plans, 0), "text"));
-		json_decref(plans);
+		json_t *plan = NULL;
+		code = operation_plan(in, &plan, f);
+		snprintf(warning, sizeof warning, "This will %s.", json_text(plan, "text"));
+		json_decref(plan);
 	}
 	if (code == CODE_DONE)
 		code = confirm_by_name(in, warning, f);

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_CLI_CONFIRM_H
 #define ESSAIM_CLI_CONFIRM_H
 
-#include "node/cli/commands.h"
+#include "node/commands/commands.h"
 
 /*
  * Fills the argument "confirm" with the command's first argument once the user has typed it.

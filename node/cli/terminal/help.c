@@ -1,7 +1,9 @@
 #include "node/cli/terminal/help.h"
+#include "node/cli/terminal/reasons.h"
 #include "node/cli/terminal/complete.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
+#include "node/commands/openapi.h"
 #include "node/cli/terminal/man.h"
 #include "node/cli/terminal/nearest.h"
 #include "proto/records/setting.h"
@@ -38,7 +40,7 @@ static void show_options(const struct option *options)
 
 static void show_rows(const char *noun)
 {
-	for (const struct command *c = commands; c->verb != NULL; c++)
+	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		if (noun == NULL ? c->noun == NULL : c->noun != NULL && strcmp(c->noun, noun) == 0)
 			entry(c->verb, VERB_WIDTH, c->summary);
 }
@@ -62,12 +64,12 @@ void help_overview(void)
 
 void help_noun(const struct noun *noun)
 {
-	const struct command *bare = command_bare(noun->word);
+	const struct command_row *bare = command_bare(noun->word);
 	char title[256];
 	snprintf(title, sizeof title, "essaim %s: %s", noun->word, noun->summary);
 	human_wrap(stdout, title, 0, HELP_WIDTH);
 	putchar('\n');
-	for (const struct command *c = commands; c->verb != NULL; c++) {
+	for (const struct command_row *c = commands; c->verb != NULL; c++) {
 		char usage[256];
 		if (c->noun == NULL || strcmp(c->noun, noun->word) != 0)
 			continue;
@@ -115,7 +117,7 @@ static void show_settings(void)
 	}
 }
 
-void help_command(const struct command *command)
+void help_command(const struct command_row *command)
 {
 	char usage[256];
 	command_usage(command, usage, sizeof usage);
@@ -139,9 +141,9 @@ void help_command(const struct command *command)
 }
 
 /* The first noun that has this verb: `essaim put` means `essaim kv put`. */
-static const struct command *row_with_verb(const char *verb)
+static const struct command_row *row_with_verb(const char *verb)
 {
-	for (const struct command *c = commands; c->verb != NULL; c++)
+	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		if (c->noun != NULL && strcmp(c->verb, verb) == 0)
 			return c;
 	return NULL;
@@ -156,7 +158,7 @@ static const char *synonym(const char *noun, const char *word)
 	for (size_t i = 0; noun != NULL && i < sizeof groups / sizeof groups[0]; i++) {
 		if (choice_parse(groups[i], word, &position, NULL) < 0)
 			continue;
-		for (const struct command *c = commands; c->verb != NULL; c++) {
+		for (const struct command_row *c = commands; c->verb != NULL; c++) {
 			if (c->noun != NULL && strcmp(c->noun, noun) == 0 &&
 			    choice_parse(groups[i], c->verb, &position, NULL) == 0)
 				return c->verb;
@@ -169,7 +171,7 @@ static const char *nearest_word(const char *noun, const char *word)
 {
 	const char *known[WORDS_MAX];
 	size_t count = 0;
-	for (const struct command *c = commands; c->verb != NULL; c++) {
+	for (const struct command_row *c = commands; c->verb != NULL; c++) {
 		assert(count < WORDS_MAX);
 		if (noun == NULL ? c->noun == NULL : c->noun != NULL && strcmp(c->noun, noun) == 0)
 			known[count++] = c->verb;
@@ -186,7 +188,7 @@ int unknown_word(const char *noun, const char *word, struct failure *f)
 {
 	char what[160], why[128];
 	const char *near = nearest_word(noun, word);
-	const struct command *elsewhere = noun == NULL ? row_with_verb(word) : NULL;
+	const struct command_row *elsewhere = noun == NULL ? row_with_verb(word) : NULL;
 	snprintf(what, sizeof what, "unknown %s '%.60s'", noun ? "verb" : "command", word);
 	if (near != NULL)
 		snprintf(why, sizeof why, "did you mean 'essaim %s%s%s'?", noun ? noun : "",
@@ -206,7 +208,7 @@ static int help_words(const struct invocation *in, const char *noun, const char 
 {
 	struct failure f;
 	const struct noun *found = noun_find(noun);
-	const struct command *command = found ? command_find(noun, verb) : command_find(NULL, noun);
+	const struct command_row *command = found ? command_find(noun, verb) : command_find(NULL, noun);
 	if (found != NULL && *verb == '\0')
 		help_noun(found);
 	else if (command != NULL)
@@ -230,6 +232,8 @@ int help_run(const struct invocation *in)
 		complete_fish();
 	else if (json_truth(in->args, "man"))
 		man_page();
+	else if (json_truth(in->args, "openapi"))
+		openapi_print();
 	else if (*noun)
 		return help_words(in, noun, json_text(in->args, "verb"));
 	else

@@ -1,5 +1,5 @@
 #include "node/cli/terminal/man.h"
-#include "node/cli/commands.h"
+#include "node/commands/commands.h"
 #include "proto/records/setting.h"
 
 #include <stdio.h>
@@ -80,7 +80,7 @@ static void put_examples(const struct example *examples)
 	}
 }
 
-static void put_command(const struct command *command)
+static void put_command(const struct command_row *command)
 {
 	char usage[256];
 	command_usage(command, usage, sizeof usage);
@@ -100,7 +100,7 @@ static void put_command(const struct command *command)
 
 static void put_commands(const char *noun)
 {
-	for (const struct command *c = commands; c->verb != NULL; c++)
+	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		if (noun == NULL ? c->noun == NULL : c->noun != NULL && strcmp(c->noun, noun) == 0)
 			put_command(c);
 }
@@ -125,7 +125,7 @@ static void put_ending(void)
 void man_page(void)
 {
 	printf(
-	    ".\\\" Printed by: essaim help --man. Change node/cli/commands.c, not this file.\n"
+	    ".\\\" Printed by: essaim help --man. Change node/commands/commands.c, not this file.\n"
 	    ".TH ESSAIM 1 \"\" \"essaim %s\" \"User commands\"\n"
 	    ".SH NAME\nessaim \\- talk to the cluster through the daemon on this machine\n"
 	    ".SH SYNOPSIS\n.B essaim\n[\\fIVERB\\fR | \\fINOUN\\fR [\\fIVERB\\fR]] "

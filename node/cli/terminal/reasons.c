@@ -1,26 +1,9 @@
 #include "node/cli/terminal/reasons.h"
 #include "node/cli/terminal/human.h"
-#include "node/cli/json.h"
+#include "node/commands/json.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-bool reasons_listed(const char *why)
-{
-	return strchr(why, '\n') != NULL;
-}
-
-json_t *reasons_json(const char *why)
-{
-	json_t *out = json_array();
-	for (const char *at = strchr(why, '\n'); at != NULL && at[1] != '\0'; at = strchr(at + 1, '\n')) {
-		size_t size = strcspn(at + 1, "\n"), head = strcspn(at + 1, "\t\n");
-		const char *command = at + 1 + head;
-		json_array_append_new(out, json_pack("{s:s%, s:s%}", "why", at + 1, head, "command",
-						     head < size ? command + 1 : "", head < size ? size - head - 1 : (size_t)0));
-	}
-	return out;
-}
 
 void reasons_print(FILE *to, const json_t *reasons)
 {
@@ -56,4 +39,56 @@ char *reasons_line(const char *why)
 	}
 	*end = '\0';
 	return out;
+}
+
+static void print_json(const struct failure *f)
+{
+	char *why = reasons_line(f->why);
+	const char *name = *f->name ? f->name : error_code_info((enum error_code)f->code).name;
+	json_t *error = json_pack("{s:s, s:s, s:s}", "code", name, "what", f->what, "why", why);
+	free(why);
+	if (reasons_listed(f->why))
+		json_object_set_new(error, "reasons", reasons_json(f->why));
+	if (*f->hint)
+		json_object_set_new(error, "hint", json_string(f->hint));
+	json_t *answer = json_pack("{s:o, s:i}", "error", error, "code", f->code);
+	if (f->report != NULL)
+		json_object_set_new(answer, "doctor", f->report);
+	if (f->one_line)
+		json_print_line(answer);
+	else
+		json_print(answer);
+	json_decref(answer);
+}
+
+static void print_why(const char *why)
+{
+	char head[sizeof ((struct failure *)0)->why];
+	size_t size = strcspn(why, "\n");
+	snprintf(head, sizeof head, "%.*s", (int)(size >= 2 && why[size] == '\n' ? size - 2 : size), why); /* "start it: " */
+	if (*head != '\0') {
+		fprintf(stderr, ": ");
+		human_print(stderr, head);
+	}
+	fprintf(stderr, "%s\n", reasons_listed(why) ? ":" : "");
+	json_t *reasons = reasons_json(why);
+	reasons_print(stderr, reasons);
+	json_decref(reasons);
+}
+
+int failure_print(const struct failure *f, bool json)
+{
+	if (json) {
+		print_json(f);
+		return f->code;
+	}
+	fprintf(stderr, "essaim: ");
+	human_print(stderr, f->what);
+	print_why(f->why);
+	if (*f->hint) {
+		fprintf(stderr, "  try: ");
+		human_print(stderr, f->hint);
+		fputc('\n', stderr);
+	}
+	return f->code;
 }

@@ -9,12 +9,14 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-bool reasons_listed(const char *why);
-/* [{"why", "command"}]; empty if it is no list. */
-json_t *reasons_json(const char *why);
+#include "node/commands/fail.h"
+
 /* A reason a line, its command below it, whole: it is there to be copied. */
 void reasons_print(FILE *to, const json_t *reasons);
 /* All of it in one line: "REASON: COMMAND; REASON". To be freed. */
 char *reasons_line(const char *why);
+
+/* To stderr, or with `json` to stdout as {"error":{...},"code":N}. Returns the code. */
+int failure_print(const struct failure *f, bool json);
 
 #endif

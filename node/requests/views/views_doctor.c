@@ -7,6 +7,7 @@
 
 #include "node/body_clock.h"
 #include "node/observe/checkup.h"
+#include "node/commands/finding_code.h"
 #include "node/control/control_client.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
@@ -301,4 +302,17 @@ void verb_doctor(struct client *client, const json_t *args)
 	client_done(client, json_pack("{s:o, s:i, s:o, s:s}", "findings", findings, "asked", (int)s->asked,
 	                              "silent", s->silent, "standing", standing_name(status.standing)));
 	free(s);
+}
+
+void verb_doctor_explain(struct client *client, const json_t *args)
+{
+	const char *code = json_string_value(json_object_get(args, "code"));
+	if (code != NULL && code_named(code) == NULL) {
+		client_refuse(client, ERROR_NOT_FOUND, "essaim doctor explain", "unknown code", "no finding has the code '%.40s'", code);
+		return;
+	}
+	json_t *result = code != NULL ? finding_code_json(code_named(code)) : json_array();
+	for (uint32_t i = 0; code == NULL && code_at(i) != NULL; i++)
+		json_array_append_new(result, finding_code_json(code_at(i)));
+	client_done(client, result);
 }

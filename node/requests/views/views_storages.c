@@ -85,7 +85,7 @@ void storage_refuse_unknown(struct client *client, const char *name)
 	for (uint32_t cursor = 0; storages_next(client->body->gossip, &cursor, &row);)
 		names_near_offer(&near, row.name);
 	names_near_say(&near, meant, sizeof meant);
-	client_refuse(client, 1, "essaim storage list", "there is no such storage", "no storage is called '%.80s'%s",
+	client_refuse(client, ERROR_STORAGE_NOT_FOUND, "essaim storage list", "there is no such storage", "no storage is called '%.80s'%s",
 	              name, meant);
 }
 

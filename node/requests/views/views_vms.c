@@ -513,7 +513,7 @@ void vm_refuse_unknown(struct client *client, const char *name)
 		names_near_offer(&near, json_string_value(json_object_get(row, "name")));
 	names_near_say(&near, meant, sizeof meant);
 	json_decref(all);
-	client_refuse(client, 1, "essaim vm list", "there is no such virtual machine", "no node has one called '%.100s'%s", name,
+	client_refuse(client, ERROR_VM_NOT_FOUND, "essaim vm list", "there is no such virtual machine", "no node has one called '%.100s'%s", name,
 	              meant);
 }
 

@@ -1,0 +1,57 @@
+/* Requests of procedures, helpers and older clients: rows of the table in node/commands/commands.c. */
+	/* Starts any verb of the engine. */
+	{
+		.noun = "op", .verb = "start", .role = ACCESS_ADMIN, HANDLER(verb_op_start),
+	},
+	/* For `lock run`, and for holders that use the API. */
+	{
+		.noun = "lock", .verb = "renew", .role = ACCESS_ADMIN, HANDLER(verb_lock_renew),
+		.summary = "restart the TTL of a lock",
+		.arguments = {{.word = "NAME", .key = "name"}},
+		.api_only = {API_REQUIRED("ticket", TYPE_TEXT, "from the grant"),
+			     API_TEXT("check", "renew it only while this health check passes")},
+		.route = {"PUT", "/v1/locks/{name}", "renewLock"}, .result = "Renewed",
+	},
+	/* The preview. */
+	{
+		.noun = "drbd", .verb = "recover", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_split_preview),
+		.summary = "show what each side of a split brain has changed",
+		.arguments = {{.word = "NAME", .key = "name"}},
+		.route = {"GET", "/v1/drbd/{name}/split-brain", "drbdSplitBrain"}, .result = "SplitBrain",
+	},
+	/* The members' ssh host keys, for `node add`. */
+	{
+		.noun = "node", .verb = "keys", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_node_keys),
+	},
+	/* For `node sync` of release 0.1.0. */
+	{
+		.noun = "master", .verb = "position", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_master_position),
+	},
+	/* Without the reasons against a start. */
+	{
+		.noun = "vm", .verb = "why", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_vm_why),
+	},
+	/* Without a master. */
+	{
+		.noun = "vm", .verb = "start", .role = ACCESS_ADMIN, HANDLER(verb_vm_start_alone),
+	},
+	/* For libvirt's hook. */
+	{
+		.noun = "vm", .verb = "permit", .role = ACCESS_VIEWER, .needs = NEEDS_NOTHING, HANDLER(verb_vm_permit),
+	},
+	/* A definition can hold passwords. */
+	{
+		.noun = "vm", .verb = "definition", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, HANDLER(verb_vm_definition),
+	},
+	/* The definition with other memory, processors or CDs. */
+	{
+		.noun = "vm", .verb = "resize", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, HANDLER(verb_vm_resize),
+	},
+	/* The definition of a new machine, from its host. */
+	{
+		.noun = "vm", .verb = "compose", .role = ACCESS_ADMIN, HANDLER(verb_vm_compose),
+	},
+	/* The host's reasons against a start. */
+	{
+		.noun = "vm", .verb = "check", .role = ACCESS_ADMIN, HANDLER(verb_vm_check),
+	},

@@ -1,0 +1,14 @@
+/*
+ * command_functions.h: everything that a row of the table names with DAEMON().
+ */
+#ifndef ESSAIM_CONTROL_COMMAND_FUNCTIONS_H
+#define ESSAIM_CONTROL_COMMAND_FUNCTIONS_H
+
+#include "node/control/control_verbs.h"
+#include "node/observe/checkup.h"
+#include "node/procedures/procedure.h"
+#include "node/requests/inquiry.h"
+#include "node/requests/requests_identity.h"
+#include "node/requests/watch.h"
+
+#endif

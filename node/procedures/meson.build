@@ -1,0 +1,10 @@
+node_sources += files(
+  'drbd_recover.c',
+  'evacuate.c',
+  'move_method.c',
+  'procedure.c',
+  'vm_adopt.c',
+  'vm_create.c',
+  'vm_power.c',
+  'workflow_start.c',
+)
