@@ -11,6 +11,7 @@
 #include "node/body_clock.h"
 #include "node/companion.h"
 #include "node/control/control.h"
+#include "node/events/cluster_events.h"
 #include "node/runner/engine_body.h"
 #include "node/journal.h"
 #include "node/net/knock.h"
@@ -94,6 +95,7 @@ static void carry(struct body *b, const struct now *now, const struct effect *e)
 		vm_notes_changed(b->vm_notes, e);
 		vm_guard_effect(b->vm_guard, e);
 		control_rows(b->control);
+		cluster_events_rows(b->events, e);
 		if (e->kind == EFFECT_ROWS)
 			watch_missed(b->watch);
 		break;

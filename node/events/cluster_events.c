@@ -8,6 +8,7 @@
 #include "node/events/check_states.h"
 #include "node/events/handlers.h"
 #include "node/events/health_checks.h"
+#include "node/events/resource_events.h"
 #include "node/requests/requests_tags.h"
 #include "proto/text/text.h"
 
@@ -29,6 +30,7 @@ struct cluster_events {
 	struct handlers *handlers;
 	struct health_checks *health;
 	struct check_states *check_states;
+	struct resource_events *resources;
 	struct event *timer;
 	bool started;
 	instant start_by; /* 0: not a member yet */
@@ -80,7 +82,8 @@ const struct handlers *cluster_events_handlers(const struct cluster_events *e)
 	return e->handlers;
 }
 
-static void publish(struct cluster_events *e, const char *type, json_t *fields)
+static void publish_to(struct cluster_events *e, enum handler_queue queue, const char *type,
+                       json_t *fields)
 {
 	json_t *event = cluster_event_json(e->body, type, e->history.end + 1, fields);
 	history_add(&e->history, 0, event);
@@ -90,8 +93,13 @@ static void publish(struct cluster_events *e, const char *type, json_t *fields)
 		if (client->follow == FOLLOW_CLUSTER)
 			client_event(client, cluster_event_for(client, event));
 	}
+	handlers_add(e->handlers, queue, e->history.end, event);
 	json_decref(event);
-	handlers_wake(e->handlers);
+}
+
+static void publish(struct cluster_events *e, const char *type, json_t *fields)
+{
+	publish_to(e, QUEUE_CLUSTER, type, fields);
 }
 
 static void look_in(struct cluster_events *e, duration wait)
@@ -119,6 +127,7 @@ static char *describe(const struct gossip *g, const struct member_view *member)
 static void publish_member(struct cluster_events *e, const char *type, const struct reported *r,
                            const char *reason, const char *previous)
 {
+	resource_events_members(e->resources);
 	if (e->started)
 		publish(e, type,
 		        json_pack("{s:o, s:s*, s:o*}", "member",
@@ -235,6 +244,7 @@ static bool start(struct cluster_events *e, bool at_once)
 		return false;
 	}
 	check_all_members(e, &now);
+	resource_events_start(e->resources);
 	e->started = true;
 	publish(e, "start", json_object());
 	if (handlers_were_interrupted(e->handlers))
@@ -294,6 +304,16 @@ void cluster_events_check_change(struct cluster_events *e, json_t *check)
 		publish(e, "check-change", json_pack("{s:O}", "check", check));
 }
 
+void cluster_events_rows(struct cluster_events *e, const struct effect *effect)
+{
+	resource_events_rows(e->resources, effect);
+}
+
+void cluster_events_resource(struct cluster_events *e, const char *type, json_t *fields)
+{
+	publish_to(e, QUEUE_RESOURCES, type, fields);
+}
+
 void cluster_events_missed(struct cluster_events *e)
 {
 	struct now now;
@@ -316,7 +336,9 @@ struct cluster_events *cluster_events_create(struct body *body)
 	e->handlers = handlers_create(body);
 	e->health = health_checks_create(body);
 	e->check_states = check_states_create(body);
-	if (e->timer != NULL && e->handlers != NULL && e->health != NULL && e->check_states != NULL)
+	e->resources = resource_events_create(body);
+	if (e->timer != NULL && e->resources != NULL && e->handlers != NULL && e->health != NULL &&
+	    e->check_states != NULL)
 		return e;
 	cluster_events_destroy(e);
 	return NULL;
@@ -329,6 +351,7 @@ void cluster_events_destroy(struct cluster_events *e)
 	handlers_destroy(e->handlers);
 	health_checks_destroy(e->health);
 	check_states_destroy(e->check_states);
+	resource_events_destroy(e->resources);
 	if (e->timer != NULL)
 		event_free(e->timer);
 	history_clear(&e->history);

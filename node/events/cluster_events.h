@@ -30,6 +30,10 @@ void cluster_events_user(struct cluster_events *events, const struct effect *eff
 /* Takes `finding` over. */
 void cluster_events_finding(struct cluster_events *events, json_t *finding, bool over);
 void cluster_events_check_change(struct cluster_events *events, json_t *check);
+/* EFFECT_ROW or EFFECT_ROWS */
+void cluster_events_rows(struct cluster_events *events, const struct effect *effect);
+/* Publishes an event of resource_events.h. Takes `fields` over. */
+void cluster_events_resource(struct cluster_events *events, const char *type, json_t *fields);
 /* EFFECT_ROWS */
 void cluster_events_missed(struct cluster_events *events);
 

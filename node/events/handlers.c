@@ -15,12 +15,18 @@
 #include "node/events/handler_spawn.h"
 
 #define OUTPUT_KEPT 400 /* the last bytes of a handler's output, for the log */
+#define IN_ORDER_MAX 16 /* With more events waiting, QUEUE_CLUSTER goes first. */
+
+struct queue {
+	struct history events; /* A record's position is the event's sequence. */
+	uint64_t next;
+};
 
 struct handlers {
 	struct body *body;
 	char folder[CONFIG_PATH_SIZE + 16];
 	struct event *wake, *exited, *timeout;
-	uint64_t next_event;
+	struct queue queues[HANDLER_QUEUES];
 	bool unfinished;  /* An event has not been handled yet. */
 	json_t *failures; /* by file name: how its last run failed */
 	/* the event being delivered */
@@ -32,6 +38,11 @@ struct handlers {
 	struct event *readable;
 	char output[OUTPUT_KEPT + 1];
 };
+
+static void wake(struct handlers *h)
+{
+	event_add(h->wake, &(struct timeval){0});
+}
 
 static void report(const struct handlers *h, enum rule_level level, const char *outcome)
 {
@@ -99,7 +110,7 @@ static void on_exited(evutil_socket_t signal, short what, void *context)
 	       : h->output[0] != '\0' ? LEVEL_info
 	                              : LEVEL_debug,
 	       outcome);
-	handlers_wake(h);
+	wake(h);
 }
 
 static void on_timeout(evutil_socket_t none, short what, void *context)
@@ -155,32 +166,61 @@ static void forget_event(struct handlers *h)
 	h->file_count = h->next_file = 0;
 }
 
+static uint64_t waiting(const struct queue *q)
+{
+	return q->events.end - q->next;
+}
+
+/* Returns how many events were skipped. */
+static uint64_t skip_all(struct queue *q)
+{
+	uint64_t count = waiting(q);
+	q->next = q->events.end;
+	history_clear(&q->events);
+	return count;
+}
+
+/* NULL: no event waits. */
+static struct queue *next_queue(struct handlers *h)
+{
+	struct queue *cluster = &h->queues[QUEUE_CLUSTER], *resources = &h->queues[QUEUE_RESOURCES];
+	if (waiting(cluster) == 0)
+		return waiting(resources) > 0 ? resources : NULL;
+	if (waiting(resources) == 0 || waiting(cluster) + waiting(resources) > IN_ORDER_MAX)
+		return cluster;
+	return history_at(&resources->events, resources->next)->position <
+	               history_at(&cluster->events, cluster->next)->position
+	           ? resources
+	           : cluster;
+}
+
 /* Returns false if there is nothing to run. */
 static bool take_next_event(struct handlers *h)
 {
-	const struct history *history = cluster_events_history(h->body->events);
+	struct queue *q = next_queue(h), *resources = &h->queues[QUEUE_RESOURCES];
 	forget_event(h);
-	if (h->next_event == history->end)
+	if (q == NULL)
 		return false;
 	h->file_count = scandir(h->folder, &h->files, is_handler_name, alphasort);
 	if (h->file_count < 0 && errno != ENOENT)
 		journal_say(LEVEL_warning, "cannot list the event handlers in '%s': %s", h->folder,
 		            strerror(errno));
 	if (h->file_count <= 0) {
-		h->next_event = history->end;
+		skip_all(&h->queues[QUEUE_CLUSTER]);
+		skip_all(resources);
 		return false;
 	}
-	if (h->next_event >= history->first) {
-		h->event = json_loads(history_at(history, h->next_event++)->text, 0, NULL);
+	if (q->next >= q->events.first) {
+		h->event = json_loads(history_at(&q->events, q->next++)->text, 0, NULL);
 		return true;
 	}
 	/* The whole backlog is skipped. Otherwise its oldest event would be gone again after this
 	 * one. */
-	json_int_t count = (json_int_t)(history->end - h->next_event);
+	json_int_t count = (json_int_t)skip_all(q);
+	count += (json_int_t)skip_all(resources);
 	journal_say(LEVEL_warning, "the event handlers are too slow and miss %lld events", count);
-	h->next_event = history->end;
 	h->event =
-	    cluster_event_json(h->body, "missed", history->end,
+	    cluster_event_json(h->body, "missed", cluster_events_history(h->body->events)->end,
 	                       json_pack("{s:s, s:I}", "reason", "overflow", "count", count));
 	return true;
 }
@@ -195,12 +235,14 @@ static void on_wake(evutil_socket_t none, short what, void *context)
 		return;
 	run_next_file(h);
 	if (h->child == 0)
-		handlers_wake(h);
+		wake(h);
 }
 
-void handlers_wake(struct handlers *h)
+void handlers_add(struct handlers *h, enum handler_queue queue, uint64_t sequence,
+                  const json_t *event)
 {
-	event_add(h->wake, &(struct timeval){0});
+	history_add(&h->queues[queue].events, sequence, event);
+	wake(h);
 }
 
 static void marker_path(const struct handlers *h, char out[PATH_MAX])
@@ -275,5 +317,7 @@ void handlers_destroy(struct handlers *h)
 			event_free(events[i]);
 	}
 	forget_event(h);
+	for (size_t i = 0; i < HANDLER_QUEUES; i++)
+		history_clear(&h->queues[i].events);
 	free(h);
 }

@@ -6,5 +6,6 @@ node_sources += files(
   'health_checks.c',
   'history.c',
   'kv_watch.c',
+  'resource_events.c',
   'scripting_findings.c',
 )
