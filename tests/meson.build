@@ -54,8 +54,9 @@ test('the rooms keep to themselves', python, suite: 'purity',
   args: [files('purity/purity.py'), root, meson.project_build_root()],
   depends: [proto_lib, gossip_lib, actions_lib, coupling_lib])
 
+run_procedure = executable('run-procedure', 'golden/run_procedure.c', c_args: strict, dependencies: node)
 test('the command line against committed expectations', python, suite: 'golden', env: in_build,
-  args: [files('golden/run.py'), essaim], depends: essaimd, timeout: 600)
+  args: [files('golden/run.py'), essaim], depends: [essaimd, run_procedure], timeout: 600)
 
 
 # The daemon itself, but for what tests set: clocks, the release it says it is (net/essaimd_clock.c).

@@ -4,7 +4,7 @@ name: of the file; rule: the sentence that the case proves; argv; answers: verb 
 fake_daemon.py); stdin: bytes; terminal: on a pseudo-terminal; zone: TZ; json: standard output must parse to
 exactly this; wide: lines may be wider than 80 columns (data, not tables). Files are in the case's
 own FOLDER: file: bytes of b before; written: (name, bytes) after; absent: a name not there after,
-nor anything beside it. A list for stdin is one answer to each question on the terminal.
+nor anything beside it. level: the cluster's, for a procedure. A list for stdin is one answer to each question on the terminal.
 """
 
 import hashlib
@@ -777,8 +777,10 @@ CASES = [
     *both("storage", "storage list shows each node's groups, what is old, missing or twice", "storage list", "storage list", STORAGES, wide=True),
     case("storage-none", "a cluster without storages says so", "storage", {"storage list": done({"declared": [], "nodes": [], "storages": [], "devices": []})}),
     case("vm-define", "a definition goes with the operation as it is in the file", "vm define - --node n2", {
+        "op start": done(STARTED), "op wait": ended("done")}, stdin=b"<domain type='kvm'><name>web</name></domain>\n"),
+    case("vm-define-old-cluster", "below level 5, the daemon records what libvirt has added", "vm define - --node n2", {
         "vm definition": done(VM_OFF | {"managed": True, "definition": "<domain><mac/></domain>"}),
-        "op start": done(STARTED) * 2, "op wait": ended("done") * 2}, stdin=b"<domain type='kvm'><name>web</name></domain>\n"),
+        "op start": done(STARTED) * 2, "op wait": ended("done") * 3}, stdin=b"<domain type='kvm'><name>web</name></domain>\n", level=4),
     case("vm-define-no-file", "a file that is not there is said", "vm define /nonexistent/web.xml"),
     case("vm-undefine", "'vm undefine' is an operation about one machine", "vm undefine web",
          {"op start": done(STARTED), "op wait": ended("done")}),
@@ -822,7 +824,7 @@ CASES = [
     case("vm-start-on-dry-no", "and what both have against it is said", "vm start web --on n2 --dry-run", {
         "op start": refused(1, "'vm start' was refused", "\nit is running on 'n1'\tessaim vm shutdown web"),
         "vm check": done({"vm": VM_OFF, "reasons": [{"why": "there is no bridge 'br0'", "command": "ip link show type bridge"}]})}),
-    case("vm-start-on-alone", "which needs a master", "vm start web --on n2 --without-master"),
+    case("vm-start-on-alone", "which needs a master", "vm start web --on n2 --without-master", {}),
     case("vm-start-alone", "without a master its name is typed", "vm start web --without-master",
          {"vm start": done({})}, terminal=True, stdin=b"web\n"),
     case("vm-start-alone-no", "and nothing is sent if it is not", "vm start web --without-master", {"vm start": done({})}),

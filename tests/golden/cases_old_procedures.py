@@ -6,6 +6,6 @@ CASES = [
          {"op start": done(STARTED), "op wait": ended("done")}),
     case("volume-shrink-unconfirmed", "nothing is sent without the name", "volume shrink pve/data 10G"),
     case("node-sync", "'node sync' waits for the master's commit index", "node sync",
-         {"master position": done({"commit": 9, "applied": 7}), "status": done({"applied": 9})}),
+         {"node sync": done({"applied": 9})}),
     case("join-ssh-and-token", "a token is given or fetched", "join 127.0.0.1 --ssh root@127.0.0.1 --token x"),
 ]

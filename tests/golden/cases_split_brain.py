@@ -22,7 +22,7 @@ RUNS = {"op start": done(STARTED), "op wait": ended("done")}
 
 def recover(name, sentence, options, preview):
     return case(f"drbd-recover-{name}", sentence, f"drbd recover r0 {options}".strip(),
-                {"drbd recover": done(preview), **RUNS})
+                {"drbd recover": done(preview) * 2, **RUNS})
 
 
 CASES = [

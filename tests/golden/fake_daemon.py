@@ -7,6 +7,7 @@ import json
 import os
 import socket
 import struct
+import subprocess
 import threading
 import time
 
@@ -18,9 +19,13 @@ class FakeDaemon:
     number is a pause in seconds, an Event is waited for, "upload" takes frames up to the one with a
     checksum (their number is kept with the request), "close" ends the connection early, "hold" keeps it open and
     silent until the client goes away. What was asked is kept in `requests`.
+
+    A request for a procedure runs the daemon's real code (run_procedure.c) at cluster level `level`. The procedure's own
+    requests are answered from `answers` too.
     """
 
-    def __init__(self, folder, answers):
+    def __init__(self, folder, answers, runner=None, level=6):
+        self.runner, self.level, self.procedure = runner, level, None
         self.path = os.path.join(folder, "control.sock")
         self.answers = {verb: list(steps) if isinstance(steps, list) else steps for verb, steps in answers.items()}
         self.requests = []
@@ -35,6 +40,8 @@ class FakeDaemon:
     def stop(self):
         self.stopping = True
         self.thread.join()
+        if self.procedure:
+            self.procedure.join()
         self.listener.close()
         os.unlink(self.path)
 
@@ -56,6 +63,10 @@ class FakeDaemon:
         if request is None:
             return
         self.requests.append(request)
+        if request["verb"].endswith(" --procedure"):
+            self.procedure = threading.Thread(target=self.run_procedure, args=(connection.dup(), request))
+            self.procedure.start()
+            return
         steps = self.answers.get(request["verb"].split(" --")[0], [])
         try:
             while steps:
@@ -64,6 +75,15 @@ class FakeDaemon:
                     return
         except (BrokenPipeError, ConnectionResetError):
             return
+
+    def run_procedure(self, connection, request):
+        ours, theirs = socket.socketpair()
+        command = [self.runner, self.path, str(self.level), request["verb"].split(" --")[0], json.dumps(request["args"])]
+        with connection, ours, subprocess.Popen(command, stdout=theirs) as child:
+            theirs.close()
+            frames = [json.loads(line) for line in ours.makefile()]
+            for frame in frames if child.wait() == 0 else []:
+                send(connection, {"progress": {"text": frame["progress"]}} if "progress" in frame else frame)
 
     def take(self, connection, step):
         """Carries out one step; False ends the connection."""

@@ -109,7 +109,8 @@ def check_files(case, folder):
 def run_case(binary, case):
     """The transcript and standard output of one case."""
     with tempfile.TemporaryDirectory(prefix="essaim-golden-") as folder:
-        daemon = FakeDaemon(folder, case["answers"]) if "answers" in case else None
+        runner = os.path.join(os.path.dirname(binary), "..", "tests", "run-procedure")
+        daemon = FakeDaemon(folder, case["answers"], runner, case.get("level", 6)) if "answers" in case else None
         path = os.path.join(folder, "control.sock")
         if case.get("dead_socket"):
             dead = FakeDaemon(folder, {})
@@ -129,6 +130,8 @@ def run_case(binary, case):
                 daemon.stop()
         check_files(case, folder)
         for request in requests:
+            request.pop("who", None)
+            request.pop("role", None)
             if len(request["args"].get("value", "")) > 1000:
                 request["args"]["value"] = "(%d characters)" % len(request["args"]["value"])
         return transcript(case, requests, out, err, code, folder), out
