@@ -1,7 +1,7 @@
 """`node evacuate` checks every machine first, and asks the host again at the end."""
 from cases import STARTED, VM_OFF, case, done, ended, refused
 
-PLAN = {**STARTED, "operation": 0, "text": "mark n1 as evacuated"}
+PLAN = {**STARTED, "operation": 0, "text": "evacuate n1"}
 NO_NETWORK = refused(1, "'vm migrate' was refused", "\nlibvirt has no network 'lan'\tvirsh net-list --all")
 NOT_LIVE = refused(1, "'vm migrate' was refused", "\nit cannot migrate live: it has a transient disk\tessaim help")
 
