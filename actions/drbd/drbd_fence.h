@@ -59,6 +59,17 @@ bool drbd_peer_is_current(const struct drbd_local *local);
 bool drbd_may_share(const struct drbd_local *local);
 /* Whether this copy has or can get writes that the peer does not store. */
 bool drbd_peer_misses_writes(const struct drbd_local *local);
+/*
+ * Whether a returning disk must be marked inconsistent before it is attached. If the peer's disk
+ * fails during the attachment, DRBD 8.4 calls this one UpToDate without a resync, and the machine
+ * reads old data. A disk that `went_alone` is never marked, because that would hide a split brain.
+ */
+bool drbd_returns_as_target(const struct drbd_local *local, bool went_alone);
+/*
+ * After such a failure, DRBD 8.4 accepts only the old generation of the Primary's inconsistent disk
+ * on the Secondary, until the connection ends.
+ */
+bool drbd_attaches_disconnected(const struct drbd_local *local);
 
 /* ---- the ledger; `side` is the requester's position in the row ---- */
 

@@ -26,6 +26,7 @@ struct kernel {
 	bool request;     /* It was sent to the Secondary only, and has not ended. */
 	bool negotiating; /* The Secondary's attachment waits for that request. */
 	bool deadlocked;
+	bool stale[2]; /* The other disk has had writes without this one. */
 };
 
 static struct drbd_local local_of(const struct kernel *k, int side)
@@ -126,20 +127,38 @@ static bool heals(const struct schedule *schedule)
 	return true;
 }
 
+/*
+ * Only the disk of `side` has failed. The other one fails while that is being attached, so no
+ * resync begins, and DRBD believes the metadata of the returning disk.
+ */
+static bool reads_old_data(int side, bool marks_inconsistent)
+{
+	struct kernel k = {.connected = true};
+	k.attached[1 - side] = k.stale[side] = true;
+	struct drbd_local before = local_of(&k, side);
+	k.attached[side] = !(marks_inconsistent && drbd_returns_as_target(&before, false));
+	k.attached[1 - side] = false;
+	struct drbd_local primary = local_of(&k, PRIMARY);
+	return k.stale[side] && drbd_reaches_data(&primary);
+}
+
 int failed_disks_explore(void)
 {
 	static const struct {
 		const char *name;
 		enum drbd_task omitted;
-	} variants[] = {{"none", DRBD_TASK_NONE},
-	                {"thaw", DRBD_TASK_THAW},
-	                {"thaw-peer", DRBD_TASK_THAW_PEER},
-	                {"fail-io", DRBD_TASK_FAIL_IO}};
+		bool trusts_metadata;
+	} variants[] = {{"none", DRBD_TASK_NONE, false},
+	                {"thaw", DRBD_TASK_THAW, false},
+	                {"thaw-peer", DRBD_TASK_THAW_PEER, false},
+	                {"fail-io", DRBD_TASK_FAIL_IO, false},
+	                {"mark-inconsistent", DRBD_TASK_NONE, true}};
 	const int times = LATEST_S + 2;
 	const int schedules = 2 * times * times * (LATEST_S / 10 + 1);
 	bool wrong = false;
 	for (size_t v = 0; v < sizeof variants / sizeof variants[0]; v++) {
-		bool violated = false;
+		bool marks = !variants[v].trusts_metadata;
+		bool violated = reads_old_data(PRIMARY, marks) || reads_old_data(SECONDARY, marks);
 		for (int i = 0; i < schedules; i++)
 			violated |= !heals(&(struct schedule){
 			    .generation_lost = i % 2 == 1,
@@ -148,7 +167,7 @@ int failed_disks_explore(void)
 			    .omitted = variants[v].omitted});
 		printf("{\"weakened\": \"%s\", \"schedules\": %d, \"violations\": %d}\n",
 		       variants[v].name, schedules, violated);
-		wrong |= violated == (variants[v].omitted == DRBD_TASK_NONE);
+		wrong |= violated == (v == 0);
 	}
 	return wrong;
 }

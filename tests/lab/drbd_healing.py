@@ -327,6 +327,31 @@ def attached_while_growing(new_site: Callable[..., Any]) -> None:
     pair.holds("a", "failed")
 
 
+@case("drbd heals: a returning disk is not used if the other one fails during the attachment", lasts=120)
+def peer_fails_during_attachment(new_site: Callable[..., Any]) -> None:
+    pair = per_disk(Pair(new_site))
+    start_guest(pair, "a")
+    pair.write("a", "before")
+    for host in "ab":
+        stop_daemon(pair, host)
+    break_disk(pair, "a")
+    pair.write("a", "failed")
+    pair.await_state("a", disk="Diskless")
+    repair_disk(pair, "a")
+    pair.write("a", "newest")
+    begin_extension(pair, 8)  # The new size makes b write its metadata during the attachment.
+    break_disk(pair, "b")
+    pair.helper("a", "attach")
+    pair.await_state("b", disk="Diskless")
+    disk = pair.state("a", pair.name)["disk"]
+    expect(disk != "UpToDate", f"the old copy is {disk}")
+    repair_disk(pair, "b")
+    for host in "ab":
+        pair.site.start_daemon(host)
+    await_equal_copies(pair)
+    pair.holds("a", "newest")
+
+
 @case("drbd heals: a torn write is resynchronized if the power fails in the middle of an extension", lasts=90)
 def booted_while_growing(new_site: Callable[..., Any]) -> None:
     pair = per_disk(Pair(new_site))

@@ -103,7 +103,8 @@ void resource_up(const struct resource *resource);
 /* Connects a StandAlone resource. `shared`: it allows two primaries. */
 void resource_connect(const struct resource *resource, bool shared);
 /* Attaches the disk of a resource that has been up without it. */
-void resource_attach(const struct resource *resource);
+struct drbd_local;
+void resource_attach(const struct resource *resource, const struct drbd_local *local);
 /* Activates the backing volume if it is inactive. */
 void resource_activate(const struct resource *resource);
 /* Takes the resource down and removes its link. Refuses if the device is open. */

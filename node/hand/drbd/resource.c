@@ -13,6 +13,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "actions/drbd/drbd_fence.h"
 #include "node/hand/drbd/copies.h"
 
 #define FOLDER CONFIG_FOLDER
@@ -294,23 +295,44 @@ void resource_connect(const struct resource *resource, bool shared)
 	                    : WORDS("drbdadm", "connect", name));
 }
 
-/*
- * After an interrupted extension, an attachment moves the metadata or changes the device's size.
- * DRBD 8.4 can then lose the marks of its activity log, so all blocks are marked.
- */
-void resource_attach(const struct resource *resource)
+/* Reads the metadata of a detached disk, or with `fields` sets those that are not empty. */
+static const char *generation_fields(const struct resource *resource, const char *fields)
 {
-	static const char full_sync_flag[] = "::::::::1";
+	return run(WORDS("drbdmeta", "--force", resource->minor, "v08", resource->own->backing,
+	                 "internal", fields == NULL ? "get-gi" : "set-gi", fields));
+}
+
+static void prepare_metadata(const struct resource *resource, const struct resource_file *file,
+                             const struct drbd_local *local)
+{
+	static const char full_sync[] = "::::::::1", inconsistent[] = "::::0:0";
+	struct drbd_generation generation;
+	/* The recorded size is 0 while the metadata is not at the end of the disk. */
+	bool grows = backing_recorded_size(resource) < size_to_configure(resource, file);
+	run(WORDS("drbdadm", "apply-al", resource->row.name));
+	/* If an attachment changes the size, DRBD 8.4 loses the marks of its activity log. */
+	if (grows)
+		generation_fields(resource, full_sync);
+	if (!drbd_generation_parse(generation_fields(resource, NULL), &generation))
+		fail("cannot read the generation identifiers on %s", resource->own->backing);
+	if (resource->row.kind == DRBD_PER_DISK &&
+	    drbd_returns_as_target(local, generation.bitmap > 1))
+		generation_fields(resource, inconsistent);
+}
+
+void resource_attach(const struct resource *resource, const struct drbd_local *local)
+{
 	struct resource_file file;
 	file_read(resource, &file);
-	/* The recorded size is 0 while the metadata is not at the end of the disk. */
-	if (file.ours && module_version() == 8 &&
-	    backing_recorded_size(resource) < size_to_configure(resource, &file)) {
-		run(WORDS("drbdadm", "apply-al", resource->row.name));
-		run(WORDS("drbdmeta", "--force", resource->minor, "v08", resource->own->backing,
-		          "internal", "set-gi", full_sync_flag));
-	}
+	bool prepares = file.ours && module_version() == 8;
+	bool disconnects = prepares && drbd_attaches_disconnected(local);
+	if (prepares)
+		prepare_metadata(resource, &file, local);
+	if (disconnects)
+		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
 	run(WORDS("drbdadm", "attach", resource->row.name));
+	if (disconnects)
+		resource_connect(resource, false);
 }
 
 /* The disk is usable without the network, and the peer's without this disk. */

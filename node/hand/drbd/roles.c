@@ -349,7 +349,7 @@ static int attach(const struct resource *resource, char **arguments)
 	backing_require_readable(resource);
 	struct drbd_local local = resource_lock(resource);
 	if (local.diskless && !has_failed_io(resource, &local))
-		resource_attach(resource);
+		resource_attach(resource, &local);
 	return DRBD_EXIT_DONE;
 }
 
