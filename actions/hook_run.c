@@ -17,7 +17,7 @@ static int plan(const struct plan_context *context, struct operation_plan *out, 
 	struct engine_member member;
 	char lock[OPERATION_SUBJECT_MAX + 1];
 	if (!program_hook_name(name)) {
-		verdict_why(why, STEP_FAILED, "'%s' is no name of a hook: use letters, digits and . - _", name);
+		verdict_why(why, STEP_FAILED, "'%s' is not a valid hook name: use letters, digits and . - _", name);
 		return -EINVAL;
 	}
 	if (!view_member_by_name(context->view, node, &member)) {
@@ -25,14 +25,14 @@ static int plan(const struct plan_context *context, struct operation_plan *out, 
 		return -ENOENT;
 	}
 	if (member.role == ROLE_WITNESS) {
-		verdict_why(why, STEP_FAILED, "'%s' is a witness: it votes and keeps the ledger, and runs nothing", member.name);
+		verdict_why(why, STEP_FAILED, "'%s' is a witness, and witnesses do not run hooks", member.name);
 		return -EPERM;
 	}
 	out->target_count = 1;
 	out->targets[0] = member.id;
 	snprintf(out->subject, sizeof out->subject, "%.60s on %.60s", name, node);
 	snprintf(lock, sizeof lock, "hook %.50s on %.60s", name, node);
-	snprintf(out->told, sizeof out->told, "run %.60s, of the hooks' folder run.d, on %.60s", name, node);
+	snprintf(out->told, sizeof out->told, "run the hook run.d/%.60s on %.60s", name, node);
 	return locks_add(&out->locks, queues, lock) ? 0 : -ENOSPC;
 }
 
@@ -52,7 +52,7 @@ static enum step_verdict judge(const struct step_context *context, const struct 
 		size--;
 	if (result->code == 0)
 		return STEP_OK;
-	return verdict_why(why, STEP_FAILED, "it ended with exit code %d%s%.*s", result->code,
+	return verdict_why(why, STEP_FAILED, "the hook exited with code %d%s%.*s", result->code,
 	                size > 0 ? ": " : "", size, size > 0 ? (const char *)result->err.data : "");
 }
 

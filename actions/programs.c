@@ -170,7 +170,7 @@ bool program_config_allowed(const char *config)
 static bool refuse(struct error *error, const struct program_row *row, const char *argument,
                    const char *why)
 {
-	return error_set(error, 0, "%s is not run with '%.80s': %s", row->name, argument, why) != 0;
+	return error_set(error, 0, "%s may not be run with '%.80s': %s", row->name, argument, why) != 0;
 }
 
 /* The argument at `i`, if it holds the value of lvm's --config; else NULL. */
@@ -186,9 +186,9 @@ static bool check_argument(const struct program_row *row, const char *const *arg
 {
 	const char *argument = arguments[i], *config = row->lvm_lock ? config_value(arguments, i) : NULL;
 	if (row->options != NULL && argument[0] == '-' && !option_allowed(row->options, argument))
-		return refuse(error, row, argument, "that option is not in the hand's table");
+		return refuse(error, row, argument, "essaim-hand does not allow that option");
 	if (config != NULL && !program_config_allowed(config))
-		return refuse(error, row, argument, "that setting is not in the hand's table");
+		return refuse(error, row, argument, "essaim-hand does not allow that setting");
 	return true;
 }
 
@@ -200,7 +200,7 @@ static bool check_size(const struct program_row *row, uint32_t count, const char
 		bytes += strlen(arguments[i]) + 1;
 	if (count <= PROGRAM_ARGUMENTS_MAX && bytes <= PROGRAM_ARGUMENTS_BYTES)
 		return true;
-	error_set(error, 0, "%s is run with at most %d arguments of %d bytes together", row->name,
+	error_set(error, 0, "%s may be run with at most %d arguments, of %d bytes in total", row->name,
 	          PROGRAM_ARGUMENTS_MAX, PROGRAM_ARGUMENTS_BYTES);
 	return false;
 }
@@ -211,7 +211,7 @@ static bool check_word(const struct program_row *row, uint32_t count, const char
 	const char *word = row->word_at < count ? arguments[row->word_at] : "";
 	if (row->words == NULL || listed(row->words, word, strlen(word)))
 		return true;
-	return refuse(error, row, word, "that command is not in the hand's table");
+	return refuse(error, row, word, "essaim-hand does not allow that command");
 }
 
 bool program_check(uint32_t program, uint32_t count, const char *const *arguments,
@@ -219,12 +219,12 @@ bool program_check(uint32_t program, uint32_t count, const char *const *argument
 {
 	const struct program_row *row = program_row(program);
 	if (row == NULL)
-		return error_set(error, 0, "program %u is not in the hand's table", program) != 0;
+		return error_set(error, 0, "essaim-hand does not know program %u", program) != 0;
 	if (!check_size(row, count, arguments, error) || !check_word(row, count, arguments, error))
 		return false;
 	if (program == PROGRAM_HOOK && (count == 0 || !program_hook_path(arguments[0])))
 		return refuse(error, row, count == 0 ? "" : arguments[0],
-		              "a hook is a file of before.d, after.d or run.d: letters, digits, '-' and '_'");
+		              "a hook must be a file in before.d, after.d or run.d, named with letters, digits, '-' and '_'");
 	for (uint32_t i = 0; i < count; i++) {
 		if (!check_argument(row, arguments, i, error))
 			return false;

@@ -93,7 +93,7 @@ int refuse_unknown_storage(const struct engine_view *view, const char *name, str
 		names_near_offer(&near, text);
 	}
 	if (near.offered == 0) {
-		verdict_why(why, STEP_FAILED, NO_SUCH_STORAGE "'%.130s', as none is declared: essaim storage add",
+		verdict_why(why, STEP_FAILED, NO_SUCH_STORAGE "'%.130s'; no storage is declared yet: essaim storage add",
 		            name);
 		return -ENOENT;
 	}

@@ -83,7 +83,7 @@ bool proposal_wish(struct coupling *c, const struct engine_effect *effect)
 		                  &command.changes[i]);
 	if (!fits) {
 		tell_proposed(c, effect->propose.number, PROPOSAL_TOO_LARGE,
-		              "it is larger than what the ledger takes at once");
+		              "the change is too large for one ledger transaction");
 		return false;
 	}
 	wish_for(c, keep(c, effect->propose.number, &command, (size_t)(at - c->scratch)));

@@ -98,7 +98,7 @@ static bool guarded(void *context, const uint8_t *uuid, struct step_why *why)
 	struct permit_view permit;
 	gossip_permit(c->gossip, &c->now, &permit);
 	if (!permit.live || !permit.known) {
-		verdict_why(why, STEP_FAILED, permit.live ? "this node's ledger is behind its master's" : "no master permits it to run there");
+		verdict_why(why, STEP_FAILED, permit.live ? "this node's ledger is behind its master's" : "its host has no permit from the master");
 		return false;
 	}
 	return c->settings.guarded != NULL && c->settings.guarded(c->settings.context, uuid, why);

@@ -396,10 +396,10 @@ bool ha_guards(const struct ha *ha, const struct now *now, const struct vm_uuid 
 	gossip_permit(ha->gossip, now, &permit);
 	*out_why = "its host does not guard it yet";
 	if (!permit.live)
-		*out_why = "no master permits it to run here";
+		*out_why = "this host has no permit from the master";
 	else if (!permit.known)
-		*out_why = "this node's ledger is behind its master's, so it may have been placed "
-			   "elsewhere";
+		*out_why = "this node's ledger is behind its master's, so the placement may be out "
+		           "of date";
 	else if (!g->good && g->why[0] != '\0')
 		*out_why = g->why;
 	else if (i < g->count && (g->list[i].exempt || (g->list[i].immovable && !g->list[i].armed)))

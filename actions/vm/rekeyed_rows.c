@@ -23,7 +23,7 @@ int rekeyed_refuse(const struct engine_view *view, node_id node, struct step_why
 	if (!changed(view, node))
 		return 0;
 	bool there = view_member_by_id(view, view_known_as(view, node), &member);
-	verdict_why(why, STEP_FAILED, "%s%s%s has another key since a moment, and what is recorded of it is being carried over: try again",
+	verdict_why(why, STEP_FAILED, "%s%s%s has just changed its key, and its records are being moved to its new id: try again",
 	            there ? "'" : "", there ? member.name : "its node", there ? "'" : "");
 	return -EBUSY;
 }
@@ -176,7 +176,7 @@ static int plan_carry(const struct plan_context *context, struct operation_plan 
 		return -EBUSY;
 	}
 	if (!rekeyed_left(context->view)) {
-		verdict_why(why, STEP_FAILED, "nothing is recorded under the id of a key that was changed");
+		verdict_why(why, STEP_FAILED, "no records remain under a node's old id");
 		return -ENOENT;
 	}
 	say(out->subject, sizeof out->subject, "what is recorded under an old id");

@@ -45,12 +45,12 @@ bool vm_defined_rows(const struct step_context *context, enum operation_state st
 	row.definition = (struct bytes){(const uint8_t *)whole, size};
 	if (size > 0 && vm_memo_uuid(context, &row.uuid) && vm_change(out, &row, false, REGISTRY_ABSENT))
 		return true;
-	verdict_why(why, STEP_FAILED, "it was defined, and there is no room for it in the ledger");
+	verdict_why(why, STEP_FAILED, "the machine was defined in libvirt, but its record does not fit in the ledger");
 	return false;
 }
 
 static const struct verb_step define_steps[] = {
-	{.name = "give it a uuid", .check = vm_gets_uuid, .harmless = true},
+	{.name = "assign a UUID", .check = vm_gets_uuid, .harmless = true},
 	LOOK,
 	{.name = "define it in libvirt", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
 	 .undo = {vm_forget, vm_did}, .timeout = CHANGING},
@@ -76,9 +76,9 @@ static int plan_old(const struct plan_context *context, const char *what, struct
 	{                                                                                                                \
 		return plan_old(context, what, out, why);                                                                \
 	}
-PLAN(shutdown, "ask the guest to shut down:")
-PLAN(stop, "pull the plug of")
-PLAN(reboot, "ask the guest to reboot:")
+PLAN(shutdown, "shut down")
+PLAN(stop, "power off")
+PLAN(reboot, "reboot")
 PLAN(reset, "reset")
 PLAN(pause, "pause")
 PLAN(resume, "resume")
@@ -115,7 +115,7 @@ static int plan_undefine(const struct plan_context *context, struct operation_pl
 		verdict_why(why, STEP_FAILED, "the older essaim on '%s' would delete its TPM state: upgrade that node first", place.node.name);
 		return -EPERM;
 	}
-	r = plan_old(context, "forget the virtual machine", out, why);
+	r = plan_old(context, "undefine the virtual machine", out, why);
 	if (r < 0)
 		return r;
 	vm_walk(context->view, add_former_host, &(struct leftovers){context->view, place.row, out});
@@ -138,9 +138,9 @@ static bool rows_undefine(const struct step_context *context, enum operation_sta
 	return vm_change(out, &kept.row, true, version);
 }
 
-#define MUST_BE_OFF {.name = "see that it is off", .check = vm_must_be_off, .harmless = true}
+#define MUST_BE_OFF {.name = "check that it is off", .check = vm_must_be_off, .harmless = true}
 #define TAKE_OUT \
-	{.name = "take it out of libvirt", .check = vm_defined, .act = {vm_forget, vm_did}, .probe = {vm_show, vm_is_gone}, \
+	{.name = "undefine it in libvirt", .check = vm_defined, .act = {vm_forget, vm_did}, .probe = {vm_show, vm_is_gone}, \
 	 .undo = {vm_define_kept, vm_did}, .timeout = CHANGING}
 #define TAKE_OUT_ON(host) \
 	{.name = "remove its definition from a former host", .where = (host), .act = {vm_forget, vm_forgotten}, .timeout = CHANGING, \
@@ -156,14 +156,14 @@ static const struct verb_step undefine_everywhere_steps[] = {
 static const struct verb_step shutdown_steps[] = {
 	PLACED,
 	LOOK,
-	{.name = "ask its guest", .check = vm_hears, .act = {vm_shutdown, vm_was_asked}, .repeatable = true, .harmless = true},
+	{.name = "ask the guest to shut down", .check = vm_hears, .act = {vm_shutdown, vm_was_asked}, .repeatable = true, .harmless = true},
 	ASK_AGAIN(vm_went_off),
 	ASK_AGAIN(vm_went_off),
 	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING},
 };
 
 static const struct verb_step stop_steps[] = {PLACED, LOOK, CHANGE("stop it", vm_alive, vm_stop, vm_is_off)};
-static const struct verb_step reboot_steps[] = {PLACED, LOOK, NUDGE("ask its guest", vm_must_run, vm_reboot)};
+static const struct verb_step reboot_steps[] = {PLACED, LOOK, NUDGE("ask the guest to reboot", vm_must_run, vm_reboot)};
 static const struct verb_step reset_steps[] = {PLACED, LOOK, NUDGE("reset it", vm_must_run, vm_reset)};
 static const struct verb_step pause_steps[] = {PLACED, LOOK, CHANGE("pause it", vm_runs, vm_pause, vm_has_paused)};
 static const struct verb_step resume_steps[] = {PLACED, LOOK, CHANGE("resume it", vm_is_paused, vm_resume, vm_has_resumed)};

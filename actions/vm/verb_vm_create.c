@@ -20,13 +20,13 @@ static int fits(const struct vm_definition *definition, const struct volume_plac
 {
 	char path[VM_PATH_MAX + 1];
 	if (strcmp(definition->vm.name, disk->volume.name) != 0) {
-		verdict_why(why, STEP_FAILED, "its disk has to be called as the machine is, '%s'", definition->vm.name);
+		verdict_why(why, STEP_FAILED, "its disk must have the same name as the machine, '%s'", definition->vm.name);
 		return -EINVAL;
 	}
 	if (storage_volume_path(&disk->storage, disk->volume.name, path, sizeof path) && definition->disk_count > 0 &&
 	    strcmp(definition->vm.disks[0].source, path) == 0)
 		return 0;
-	verdict_why(why, STEP_FAILED, "its definition lies on another disk than '%s/%s': try again", disk->storage.name, disk->volume.name);
+	verdict_why(why, STEP_FAILED, "its definition does not use the disk '%s/%s': try again", disk->storage.name, disk->volume.name);
 	return -EINVAL;
 }
 
@@ -56,13 +56,13 @@ static int plan_create(const struct plan_context *context, struct operation_plan
 	say(lock, sizeof lock, "vm %s", definition.vm.name);
 	vm_uuid_text(&definition.vm.uuid, uuid);
 	say(out->subject, sizeof out->subject, "%s on %s", definition.vm.name, place.node.name);
-	say(out->told, sizeof out->told, "make the virtual machine '%s' on %s, with a disk '%s/%s' of %llu bytes%s%s", definition.vm.name,
+	say(out->told, sizeof out->told, "create the virtual machine '%s' on %s, with a disk '%s/%s' of %llu bytes%s%s", definition.vm.name,
 	    place.node.name, disk.storage.name, disk.volume.name, (unsigned long long)size, image != NULL ? ", from " : "",
 	    image != NULL ? image : "");
 	if (disk.node.id == place.node.id && locks_add(&out->locks, false, lock) && memo_set(out->memo, "uuid", uuid))
 		return 0;
-	verdict_why(why, STEP_FAILED, disk.node.id == place.node.id ? "its name and its storage's are too long together"
-	                                                           : "its disk would be on another node: say which with --node NAME");
+	verdict_why(why, STEP_FAILED, disk.node.id == place.node.id ? "the combined names of the machine and its storage are too long"
+	                                                           : "its disk would be on a different node: choose the node with --node NAME");
 	return -EINVAL;
 }
 
@@ -95,7 +95,7 @@ static JUDGE(image_written)
 }
 
 #define DEFINE_STEPS \
-	{.name = "give it a uuid", .check = vm_gets_uuid, .harmless = true}, LOOK, \
+	{.name = "assign a UUID", .check = vm_gets_uuid, .harmless = true}, LOOK, \
 	{.name = "define it in libvirt", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, \
 	 .undo = {vm_forget, vm_did}, .timeout = CHANGING}
 

@@ -82,7 +82,7 @@ static CHECK(still_recorded)
 {
 	uint64_t version = 0;
 	if (!vm_ledger_follows(context))
-		return verdict_why(why, STEP_WAIT, "this node's ledger does not have it yet");
+		return verdict_why(why, STEP_WAIT, "this node's ledger is behind");
 	return vm_row_now(context, &version, why) != NULL ? STEP_OK : STEP_FAILED;
 }
 

@@ -30,7 +30,7 @@ static int plan_rename(const struct plan_context *context, struct operation_plan
 	if (r == 0)
 		r = vm_name_free(context, &place, name, why);
 	if (r == 0 && vm_definition_renamed(place.row->definition, name, definition, sizeof definition) == 0) {
-		verdict_why(why, STEP_FAILED, "its definition has not just one name, or is too long: undefine it, and define it anew");
+		verdict_why(why, STEP_FAILED, "its definition does not have exactly one name, or is too long: undefine it and define it again");
 		r = -EINVAL;
 	}
 	if (r == 0)
@@ -38,10 +38,10 @@ static int plan_rename(const struct plan_context *context, struct operation_plan
 	if (r < 0)
 		return r;
 	say(lock, sizeof lock, "vm %s", name);
-	say(out->told, sizeof out->told, "call '%s' on %s '%s'", place.row->name, place.node.name, name);
+	say(out->told, sizeof out->told, "rename '%s' on %s to '%s'", place.row->name, place.node.name, name);
 	if (locks_add(&out->locks, false, lock) && memo_set(out->memo, "new", name))
 		return 0;
-	verdict_why(why, STEP_FAILED, "both names together are too long");
+	verdict_why(why, STEP_FAILED, "the old and new names together are too long");
 	return -ENAMETOOLONG;
 }
 
@@ -58,14 +58,14 @@ static bool rows_rename(CONTEXT, enum operation_state state, struct verb_changes
 	                                 vm_definition_renamed(row->definition, row->name, definition, sizeof definition)};
 	if (row->definition.size > 0 && vm_change(out, row, false, REGISTRY_ABSENT))
 		return true;
-	verdict_why(why, STEP_FAILED, "it has its new name in libvirt, and there is no room for it in the ledger");
+	verdict_why(why, STEP_FAILED, "the machine was renamed in libvirt, but its new record does not fit in the ledger");
 	return false;
 }
 
 static const struct verb_step rename_steps[] = {
 	PLACED,
 	LOOK,
-	{.name = "see that it is off", .check = vm_must_be_off, .harmless = true},
+	{.name = "check that it is off", .check = vm_must_be_off, .harmless = true},
 	{.name = "rename it in libvirt", .check = vm_defined, .act = {vm_rename, vm_did}, .probe = {vm_show, vm_is_renamed},
 	 .undo = {vm_rename_back, vm_did}, .timeout = CHANGING},
 };
@@ -77,10 +77,10 @@ static int plan_arm(const struct plan_context *context, struct operation_plan *o
 	struct vm_place place;
 	int r = vm_place_of(context, &place, why);
 	if (r == 0 && !place.row->restart) {
-		verdict_why(why, STEP_FAILED, "it is not to be started elsewhere: essaim vm set %s --ha restart", place.row->name);
+		verdict_why(why, STEP_FAILED, "it does not have ha = restart: essaim vm set %s --ha restart", place.row->name);
 		r = -EINVAL;
 	}
-	say(out->told, sizeof out->told, "see that its host stops '%s' without a permit", r == 0 ? place.row->name : "it");
+	say(out->told, sizeof out->told, "arm '%s', so that its host stops it if the permit expires", r == 0 ? place.row->name : "it");
 	if (r == 0)
 		r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r == 0 && vm_armed(place.row) && given(context, "arriving") != NULL)
@@ -104,7 +104,7 @@ static bool rows_arm(CONTEXT, enum operation_state state, struct verb_changes *o
 	row->armed = host;
 	if (row->restart && row->node == row->armed && vm_note_armed_host(row->armed, row->name, out) && vm_change(out, row, false, version))
 		return true;
-	verdict_why(why, STEP_FAILED, "it was set or placed otherwise meanwhile");
+	verdict_why(why, STEP_FAILED, "its ha setting or its placement changed meanwhile");
 	return false;
 }
 
@@ -117,7 +117,7 @@ static CHECK(can_be_armed)
 	return row != NULL && vm_can_fail_over(context->view, row, why) ? vm_guarded(context, why) : STEP_FAILED;
 }
 
-static const struct verb_step arm_steps[] = {{.name = "see that it is guarded there", .check = can_be_armed, .harmless = true}};
+static const struct verb_step arm_steps[] = {{.name = "check that its host guards it", .check = can_be_armed, .harmless = true}};
 
 /* ---- the verbs ---- */
 

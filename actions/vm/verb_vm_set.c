@@ -50,15 +50,15 @@ static int take_settings(const struct arguments *arguments, struct vm_row *row, 
 	const char *autostart = arguments_get(arguments, "autostart"), *order = arguments_get(arguments, "order");
 	const char *tags = arguments_get(arguments, "tags"), *ha = arguments_get(arguments, "ha");
 	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && !is_redefined(arguments))
-		verdict_why(why, STEP_FAILED, "nothing is to be set: say --memory, --cpus, --iso, --autostart, --order, --tags or --ha");
+		verdict_why(why, STEP_FAILED, "no setting was given: use --memory, --cpus, --iso, --autostart, --order, --tags or --ha");
 	else if (ha != NULL && strcmp(ha, "restart") != 0 && strcmp(ha, "no") != 0)
-		verdict_why(why, STEP_FAILED, "--ha is restart or no, not '%.40s'", ha);
+		verdict_why(why, STEP_FAILED, "--ha must be restart or no, not '%.40s'", ha);
 	else if (autostart != NULL && strcmp(autostart, "yes") != 0 && strcmp(autostart, "no") != 0)
-		verdict_why(why, STEP_FAILED, "--autostart is yes or no, not '%.40s'", autostart);
+		verdict_why(why, STEP_FAILED, "--autostart must be yes or no, not '%.40s'", autostart);
 	else if (order != NULL && !take_order(order, &row->order))
-		verdict_why(why, STEP_FAILED, "--order is 1 to %d, or none, not '%.40s'", VM_ORDER_MAX, order);
+		verdict_why(why, STEP_FAILED, "--order must be 1 to %d, or none, not '%.40s'", VM_ORDER_MAX, order);
 	else if (tags != NULL && (strlen(tags) > VM_TAGS_MAX || !vm_tags_legal(tags)))
-		verdict_why(why, STEP_FAILED, "--tags are words with commas between, of letters, digits and + _ . -, at most %d characters",
+		verdict_why(why, STEP_FAILED, "--tags must be comma-separated words of letters, digits and + _ . -, at most %d characters in total",
 		            VM_TAGS_MAX);
 	else {
 		row->autostart = autostart != NULL ? strcmp(autostart, "yes") == 0 : row->autostart;
@@ -79,14 +79,14 @@ static int take_definition(const struct plan_context *context, const struct vm_p
 {
 	const char *wrong = vm_definition_read(context->blob, read);
 	if (wrong != NULL || !vm_uuid_equal(&read->vm.uuid, &place->row->uuid)) {
-		verdict_why(why, STEP_FAILED, "that is no definition of '%s'%s%s", place->row->name, wrong != NULL ? ": " : "", wrong != NULL ? wrong : "");
+		verdict_why(why, STEP_FAILED, "the XML is not a definition of '%s'%s%s", place->row->name, wrong != NULL ? ": " : "", wrong != NULL ? wrong : "");
 		return -EINVAL;
 	}
 	if (vm_definition_kept(read, why) < 0)
 		return -EINVAL;
 	if (context->blob.size <= VM_DEFINITION_MAX)
 		return 0;
-	verdict_why(why, STEP_FAILED, "a definition has at most %d bytes, and this one %zu", VM_DEFINITION_MAX, context->blob.size);
+	verdict_why(why, STEP_FAILED, "a definition can have at most %d bytes, but this one has %zu", VM_DEFINITION_MAX, context->blob.size);
 	return -EFBIG;
 }
 
@@ -95,20 +95,20 @@ static int plan_resized(const struct plan_context *context, const struct vm_plac
 	static struct vm_definition read; /* large, and used for the length of one call */
 	char memory[SIZE_SAID];
 	if (context->blob.size == 0) {
-		verdict_why(why, STEP_FAILED, "memory, processors and CDs are changed by the command itself, in the definition that it brings");
+		verdict_why(why, STEP_FAILED, "a request that changes memory, CPUs or CDs must include the new definition");
 		return -EINVAL;
 	}
 	int r = take_definition(context, place, &read, why);
 	if (r == 0 && strcmp(read.vm.name, place->row->name) != 0) {
-		verdict_why(why, STEP_FAILED, "that is no definition of '%s'; after 'virsh domrename': essaim vm adopt %s", place->row->name,
+		verdict_why(why, STEP_FAILED, "the XML is not a definition of '%s'; after 'virsh domrename': essaim vm adopt %s", place->row->name,
 		            SHELL_WORD(place->row->name));
 		return -EINVAL;
 	}
 	if (r == 0 && is_resized(context->arguments))
-		say(out->told, sizeof out->told, "let '%s' on %s have %s of memory and %u processor%s from its next start on", place->row->name,
+		say(out->told, sizeof out->told, "set '%s' on %s to %s of memory and %u processor%s, effective at its next start", place->row->name,
 		    place->node.name, size_say(read.vm.memory, true, memory), read.vm.cpus, read.vm.cpus == 1 ? "" : "s");
 	if (r == 0 && arguments_get(context->arguments, "iso") != NULL)
-		say_more(out->told, sizeof out->told, "change what is in its CD drives");
+		say_more(out->told, sizeof out->told, "change the media in its CD drives");
 	return r;
 }
 
@@ -132,7 +132,7 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 		r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r == 0 && resized)
 		return plan_resized(context, &place, out, why);
-	say(out->told, sizeof out->told, "change what is kept of '%s'", place.row->name);
+	say(out->told, sizeof out->told, "change the settings of '%s'", place.row->name);
 	out->target_count = 1;
 	out->targets[0] = view_anybody(context->view, context->from);
 	return r;
@@ -145,7 +145,7 @@ static CHECK(still_ours)
 	return vm_row_now(context, &version, why) != NULL ? STEP_OK : STEP_FAILED;
 }
 
-#define STILL_OURS {.name = "see that it is ours", .check = still_ours, .harmless = true, .cancellable = true}
+#define STILL_OURS {.name = "check that essaim manages it", .check = still_ours, .harmless = true, .cancellable = true}
 
 static CHECK(gets_resized)
 {
@@ -160,7 +160,7 @@ static BUILD(redefine)
 	out->input_size = (uint32_t)vm_given_definition(context, &read, out->input, sizeof out->input);
 	driver_ask(out, "media", &read.vm.uuid); /* `define`, and the running guest gets the CDs too */
 	if (out->input_size == 0)
-		verdict_why(why, STEP_FAILED, "its definition is not there any more");
+		verdict_why(why, STEP_FAILED, "the definition sent with the request is no longer available");
 	return out->input_size > 0;
 }
 
@@ -197,7 +197,7 @@ static BUILD(size_back)
 
 static const struct verb_step set_steps[] = {
 	STILL_OURS,
-	{.name = "give its libvirt the definition", .check = gets_resized, .act = {redefine, was_resized}, .undo = {size_back, vm_did},
+	{.name = "update its definition in libvirt", .check = gets_resized, .act = {redefine, was_resized}, .undo = {size_back, vm_did},
 	 .repeatable = true, .timeout = CHANGING},
 };
 
@@ -221,7 +221,7 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 	    (is_redefined(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
 		return false;
 	if (is_resized(&context->operation->arguments) && vm_alive(context, why) == STEP_OK)
-		verdict_why(why, STEP_OK, "it runs on with what it had, until it is shut down and started again; a reboot is not enough");
+		verdict_why(why, STEP_OK, "the change takes effect when the machine is shut down and started again; a reboot is not enough");
 	return true;
 }
 
@@ -233,7 +233,7 @@ static int plan_new_name(const struct plan_context *context, const struct vm_pla
 {
 	char lock[VM_NAME_MAX + 4];
 	if (view_level(context->view) < 5) {
-		verdict_why(why, STEP_FAILED, "libvirt calls it '%s', which cannot be recorded before every member runs this version of essaim", name);
+		verdict_why(why, STEP_FAILED, "its new name in libvirt, '%s', cannot be recorded before every member runs this version of essaim", name);
 		return -EOPNOTSUPP;
 	}
 	int r = vm_name_unused(context, place, name, why);
@@ -250,7 +250,7 @@ static int plan_keep(const struct plan_context *context, struct operation_plan *
 		r = take_definition(context, &place, &read, why);
 	if (r < 0)
 		return r;
-	say(out->told, sizeof out->told, "keep '%s' as its libvirt has it", place.row->name);
+	say(out->told, sizeof out->told, "record libvirt's current definition of '%s'", place.row->name);
 	r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r == 0 && strcmp(read.vm.name, place.row->name) != 0)
 		r = plan_new_name(context, &place, read.vm.name, out, why);

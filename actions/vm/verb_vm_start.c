@@ -35,16 +35,16 @@ static int plan_start(const struct plan_context *context, struct operation_plan 
 	struct vm_place place;
 	bool anywhere = arguments_get(context->arguments, "anywhere") != NULL;
 	if (!anywhere && arguments_get(context->arguments, "on") == NULL && arguments_get(context->arguments, "shutdown") != NULL) {
-		verdict_why(why, STEP_FAILED, "it is shut down only to be started elsewhere: --on says where");
+		verdict_why(why, STEP_FAILED, "--shutdown applies only to a start on another node: add --on NODE");
 		return -EINVAL;
 	}
 	int r = anywhere ? vm_place_best(context, &place, why) : vm_place_on(context, &place, why);
 	if (r == 0 && vm_started_since_boot(context->view, context->who, place.row->name)) {
-		verdict_why(why, STEP_FAILED, "it was started since that boot, and may have been switched off: essaim audit");
+		verdict_why(why, STEP_FAILED, "it has already been started since its host booted, and may have been stopped on purpose: essaim audit");
 		r = -EALREADY;
 	}
 	if (r == 0 && vm_boot_asked(context->who) && place.row->node != context->from) {
-		verdict_why(why, STEP_FAILED, "it was placed on another node while that one was away");
+		verdict_why(why, STEP_FAILED, "it was placed on another node while its host was down");
 		r = -EPERM;
 	}
 	if (r == 0 && arguments_get(context->arguments, "if_wanted") != NULL && (!place.row->restart || place.row->wanted == VM_WANTED_OFF)) {
@@ -59,7 +59,7 @@ static int plan_start(const struct plan_context *context, struct operation_plan 
 	    place.node.name);
 	r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r == 0 && !vm_locks_disks(context->view, &place, out)) {
-		verdict_why(why, STEP_FAILED, "its disks' names are too long together");
+		verdict_why(why, STEP_FAILED, "the combined names of its disks are too long");
 		r = -ENAMETOOLONG;
 	}
 	if (r == 0 && vm_moves_whole(context->view, place.node.id) &&
@@ -97,7 +97,7 @@ static bool place_on(CONTEXT, node_id from, node_id to, node_id home, enum leave
 		struct engine_member host;
 		bool forward = to == goes_to(context), stays_armed = vm_armed(&kept.row) && view_level(context->view) >= VM_WANTED_LEVEL;
 		if (there && proof != LEAVE_NOT && (!view_member_by_id(context->view, to, &host) || host.state == UNREACHABLE)) {
-			verdict_why(why, STEP_FAILED, "its new host does not answer any more");
+			verdict_why(why, STEP_FAILED, "its new host no longer answers");
 			return false;
 		}
 		vm_row_move(context->view, &kept.row, to);
@@ -158,20 +158,20 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 #define QUESTION(title, host, when, ask, judge) \
 	{.name = title, .where = host, .check = when, .act = {ask, judge}, .repeatable = true, .harmless = true, .cancellable = true}
 #define AWAIT_EDITS \
-	{.name = "wait until its edits are recorded", .where = OLD, .check = vm_edits_are_recorded, .harmless = true, .cancellable = true, \
+	{.name = "wait until its definition is recorded", .where = OLD, .check = vm_edits_are_recorded, .harmless = true, .cancellable = true, \
 	 .timeout = RECORDED}
 #define SHUT_DOWN \
-	QUESTION("look at it at its old host", OLD, vm_is_asked, vm_show, vm_looked), \
-	{.name = "ask its guest to shut down", .where = OLD, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
+	QUESTION("read its state on the old host", OLD, vm_is_asked, vm_show, vm_looked), \
+	{.name = "ask the guest to shut down", .where = OLD, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
 	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_did}, .timeout = CHANGING}, \
 	ASK_AGAIN(vm_obeyed), \
 	ASK_AGAIN(vm_obeyed), \
 	{.name = "wait until it is off", .where = OLD, .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING}
 #define TAKE_OUT(how) \
-	{.name = "take it out of its old host's libvirt", .where = OLD, .check = vm_leaves, .act = {how, vm_forgotten}, \
+	{.name = "undefine it on the old host", .where = OLD, .check = vm_leaves, .act = {how, vm_forgotten}, \
 	 .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}, .timeout = CHANGING}
 #define MAY_RUN \
-	{.name = "see that it may run here", .where = NEW, .check = vm_may_start, .harmless = true, .cancellable = true, .timeout = LOOKED_AT}
+	{.name = "check that it may run here", .where = NEW, .check = vm_may_start, .harmless = true, .cancellable = true, .timeout = LOOKED_AT}
 /* It stays defined: it belongs there. */
 #define DEFINE_IF_MISSING(host) \
 	{.name = "define it in libvirt", .where = host, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, \
@@ -181,19 +181,19 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 	{.name = "start it", .where = NEW, .check = vm_stays, .act = {vm_start, vm_started}, .probe = {vm_show, vm_has_started}, \
 	 .timeout = CHANGING}, \
 	DEFINE_IF_MISSING(NEW), \
-	{.name = "forget what libvirt has of it from before", .where = NEW, .check = vm_arrives, .act = {vm_forget, vm_forgotten}, \
+	{.name = "remove an earlier definition", .where = NEW, .check = vm_arrives, .act = {vm_forget, vm_forgotten}, \
 	 .probe = {vm_show, vm_is_gone}, .harmless = true, .timeout = CHANGING}, \
-	{.name = "define it in its new host's libvirt", .where = NEW, .check = vm_arrives, .act = {vm_define_kept, vm_did}, \
+	{.name = "define it on the new host", .where = NEW, .check = vm_arrives, .act = {vm_define_kept, vm_did}, \
 	 .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_forgotten}, .timeout = CHANGING}
 #define START_DEFINED \
-	{.name = "start it, now that libvirt has it", .where = NEW, .check = vm_is_new, .act = {vm_start, vm_did}, \
+	{.name = "start it with the new definition", .where = NEW, .check = vm_is_new, .act = {vm_start, vm_did}, \
 	 .probe = {vm_show, vm_has_started}, .timeout = CHANGING}, \
-	{.name = "let it run, as libvirt has not", .where = NEW, .check = vm_was_held, .act = {vm_resume, vm_did}, \
+	{.name = "resume the guest", .where = NEW, .check = vm_was_held, .act = {vm_resume, vm_did}, \
 	 .probe = {vm_show, vm_has_resumed}, .timeout = CHANGING}
 
 /* For operations that were planned below level 5. Their number and order must not change. */
 static const struct verb_step start_steps[] = {
-	QUESTION("see that it could run there", NEW, vm_will_arrive, vm_accepted, vm_did),
+	QUESTION("check that it can run on the new host", NEW, vm_will_arrive, vm_accepted, vm_did),
 	SHUT_DOWN,
 	TAKE_OUT(vm_forget),
 	MAY_RUN,
@@ -204,14 +204,14 @@ static const struct verb_step start_steps[] = {
 /* The state is copied before the placement changes, so a move that is given up never leaves it placed without its state. */
 static const struct verb_step revised_steps[] = {
 	/* The hooks run where the first step does. */
-	{.name = "reach its new host", .where = NEW, .harmless = true, .cancellable = true},
-	QUESTION("see that it can leave its host", OLD, vm_leaves, vm_describe, vm_judge_departure),
+	{.name = "contact the new host", .where = NEW, .harmless = true, .cancellable = true},
+	QUESTION("check that it can leave its host", OLD, vm_leaves, vm_describe, vm_judge_departure),
 	DEFINE_IF_MISSING(OLD),
-	QUESTION("see that it can leave its host", OLD, vm_was_missing, vm_describe, vm_judge_defined_departure),
+	QUESTION("check that it can leave its host", OLD, vm_was_missing, vm_describe, vm_judge_defined_departure),
 	AWAIT_EDITS,
-	QUESTION("see that it could run there", NEW, vm_will_arrive, vm_accepted, vm_judge_arrival),
+	QUESTION("check that it can run on the new host", NEW, vm_will_arrive, vm_accepted, vm_judge_arrival),
 	SHUT_DOWN,
-	QUESTION("see that it can still leave", OLD, vm_is_asked, vm_describe, vm_judge_defined_departure),
+	QUESTION("check that it can still leave its host", OLD, vm_is_asked, vm_describe, vm_judge_defined_departure),
 	AWAIT_EDITS,
 	{.name = "copy its UEFI variables and TPM state", .where = NEW, .check = vm_has_state, .act = {vm_import_state, vm_did},
 	 .repeatable = true, .harmless = true, .cancellable = true, .timeout = CHANGING},
@@ -221,7 +221,7 @@ static const struct verb_step revised_steps[] = {
 	ACTIVATE_VOLUMES(NEW),
 	ATTACH_STATE(NEW),
 	START_OR_DEFINE,
-	QUESTION("see that it has the same disks here", NEW, vm_arrives, vm_describe, vm_judge_arrival),
+	QUESTION("check that it has the same disks here", NEW, vm_arrives, vm_describe, vm_judge_arrival),
 	START_DEFINED,
 };
 

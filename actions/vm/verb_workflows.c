@@ -1,6 +1,7 @@
 /*
- * verb_workflows.c: the workflows (actions/engine/workflow.h) of hosts and machines. The daemon that
- * is asked lists their children (node/procedures/). The master checks here that each is still needed.
+ * verb_workflows.c: the workflows (actions/engine/workflow.h) of hosts and machines. The daemon
+ * that is asked lists their children (node/procedures/). The master checks here that each is still
+ * needed.
  */
 #include <string.h>
 
@@ -93,15 +94,21 @@ static enum step_verdict check_evacuate(const struct step_context *context,
 static enum step_verdict check_restore(const struct step_context *context,
                                        const struct engine_request *child, struct step_why *why)
 {
-	return child == NULL ? verdict_why(why, STEP_OK, "%s takes virtual machines again",
+	return child == NULL ? verdict_why(why, STEP_OK, "%s accepts virtual machines again",
 	                                   step_argument(context, "name"))
 	                     : must_move(context, child, true);
 }
 
-const struct verb verb_evacuate_workflow = {
-    .noun = "node", .verb = "evacuate", WORKFLOW_VARIANT, .plan = plan_host, .workflow = check_evacuate};
-const struct verb verb_restore_workflow = {
-    .noun = "node", .verb = "restore", WORKFLOW_VARIANT, .plan = plan_host, .workflow = check_restore};
+const struct verb verb_evacuate_workflow = {.noun = "node",
+                                            .verb = "evacuate",
+                                            WORKFLOW_VARIANT,
+                                            .plan = plan_host,
+                                            .workflow = check_evacuate};
+const struct verb verb_restore_workflow = {.noun = "node",
+                                           .verb = "restore",
+                                           WORKFLOW_VARIANT,
+                                           .plan = plan_host,
+                                           .workflow = check_restore};
 
 /* ---- vm create, vm adopt ---- */
 
@@ -137,7 +144,13 @@ static enum step_verdict check_machine(const struct step_context *context,
 	           : verdict_why(why, STEP_FAILED, "another volume has that name now");
 }
 
-const struct verb verb_create_workflow = {
-    .noun = "vm", .verb = "create", WORKFLOW_VARIANT, .plan = plan_machine, .workflow = check_machine};
-const struct verb verb_adopt_workflow = {
-    .noun = "vm", .verb = "adopt", WORKFLOW_VARIANT, .plan = plan_machine, .workflow = check_machine};
+const struct verb verb_create_workflow = {.noun = "vm",
+                                          .verb = "create",
+                                          WORKFLOW_VARIANT,
+                                          .plan = plan_machine,
+                                          .workflow = check_machine};
+const struct verb verb_adopt_workflow = {.noun = "vm",
+                                         .verb = "adopt",
+                                         WORKFLOW_VARIANT,
+                                         .plan = plan_machine,
+                                         .workflow = check_machine};

@@ -12,7 +12,7 @@
 #include "actions/view_names.h"
 #include "actions/vm/ha/vm_since_boot.h"
 
-#define NO_NAME "'%.120s' is no name: letters, digits and + _ . -, not first a . or -"
+#define NO_NAME "'%.120s' is not a valid name: use letters, digits and + _ . -, and do not begin with . or -"
 
 static struct vm_kept kept; /* large, and used for the length of one plan */
 
@@ -22,7 +22,7 @@ static struct vm_kept kept; /* large, and used for the length of one plan */
 static int node_serves(const struct plan_context *context, const struct engine_member *node, struct step_why *why)
 {
 	if (node->state == UNREACHABLE) {
-		verdict_why(why, STEP_FAILED, "'%s' does not answer, and only it can do that: essaim node show %s", node->name,
+		verdict_why(why, STEP_FAILED, "'%s' does not answer, and the command has to run there: essaim node show %s", node->name,
 		            node->name);
 		return -EHOSTUNREACH;
 	}
@@ -39,7 +39,7 @@ static int node_serves(const struct plan_context *context, const struct engine_m
 		break;
 	case INVENTORY_BLIND:
 	case INVENTORY_STATES:
-		verdict_why(why, STEP_FAILED, "'%s' has not told of its libvirt: its essaimd needs essaim-hand, and [storage] observe = yes",
+		verdict_why(why, STEP_FAILED, "'%s' does not report its libvirt state: its essaimd needs essaim-hand, and [storage] observe = yes",
 		            node->name);
 		break;
 	}
@@ -73,8 +73,8 @@ int vm_place_of(const struct plan_context *context, struct vm_place *out, struct
 		return r;
 	if (out->node.id != 0)
 		return node_serves(context, &out->node, why);
-	verdict_why(why, STEP_FAILED, "the node that it is placed on is no member any more. If its host has joined again: essaim vm adopt %s "
-	            "--node NODE; else: essaim vm start %s --on NODE", SHELL_WORD(out->row->name), SHELL_WORD(out->row->name));
+	verdict_why(why, STEP_FAILED, "its node is no longer a member. If that host has joined again: essaim vm adopt %s --node NODE; otherwise: "
+	            "essaim vm start %s --on NODE", SHELL_WORD(out->row->name), SHELL_WORD(out->row->name));
 	return -EHOSTUNREACH;
 }
 
@@ -89,11 +89,11 @@ static int leave(const struct plan_context *context, struct vm_place *place, str
 	if (place->leaves != LEAVE_NOT)
 		return 0;
 	if (place->node.id != 0)
-		verdict_why(why, STEP_FAILED, "'%s', where it is placed, does not answer, so nobody can say whether it runs there. If that host is surely "
+		verdict_why(why, STEP_FAILED, "its host '%s' does not answer, so the machine may still be running there. If you are sure that the host is "
 		            "off: essaim node declare-dead %s", place->node.name, place->node.name);
 	else
-		verdict_why(why, STEP_FAILED, "the node that it is placed on is no member any more, and nobody can say whether it runs there. If that host "
-		            "has joined again: essaim vm adopt %s --node NODE. If it is surely off: essaim node declare-dead %s", SHELL_WORD(place->row->name), id);
+		verdict_why(why, STEP_FAILED, "its node is no longer a member, and the machine may still be running there. If that host has joined again: "
+		            "essaim vm adopt %s --node NODE. If you are sure that it is off: essaim node declare-dead %s", SHELL_WORD(place->row->name), id);
 	return -EHOSTUNREACH;
 }
 
@@ -119,7 +119,7 @@ int vm_place_on(const struct plan_context *context, struct vm_place *out, struct
 	struct engine_member node;
 	int r = name == NULL ? vm_place_of(context, out, why) : vm_place_kept(context, out, why);
 	if (name == NULL && r == -EHOSTUNREACH && out->node.state == UNREACHABLE)
-		verdict_why(why, STEP_FAILED, "'%s', where it is placed, does not answer; on another node it is started by: essaim vm start %s --on NODE",
+		verdict_why(why, STEP_FAILED, "its host '%s' does not answer; to start it on another node: essaim vm start %s --on NODE",
 		            out->node.name, SHELL_WORD(out->row->name));
 	if (name == NULL)
 		return r < 0 ? r : host_takes(context->view, &out->node, why);
@@ -164,7 +164,7 @@ static int free_there(const struct plan_context *context, const struct engine_me
 	vm_done_lately(context->view, wanted->name, node->name, context->now_wall, last);
 	if (strcmp(last, "undefine") == 0 || strcmp(last, "rename") == 0)
 		return 0;
-	verdict_why(why, STEP_FAILED, "'%s' has another machine called '%s': there, virsh domrename %s NEW", node->name, wanted->name,
+	verdict_why(why, STEP_FAILED, "'%s' has another machine called '%s'; on that node: virsh domrename %s NEW", node->name, wanted->name,
 	            SHELL_WORD(wanted->name));
 	return -EEXIST;
 }
@@ -181,7 +181,7 @@ static int take_node(const struct plan_context *context, const struct search *th
 	else if (name == NULL && !view_member_by_id(context->view, context->from, out))
 		return refuse_unknown_node(context->view, "", why);
 	if (is_there && out->id != there->node.id) {
-		verdict_why(why, STEP_FAILED, "that machine is on '%s' already: leave --node away, or there: virsh undefine %s",
+		verdict_why(why, STEP_FAILED, "the machine is already defined on '%s': omit --node, or on that node: virsh undefine %s",
 		            there->node.name, SHELL_WORD(there->found.name));
 		return -EEXIST;
 	}
@@ -194,7 +194,7 @@ static int not_ours_yet(const struct engine_view *view, const struct vm_definiti
 	for (uint32_t cursor = 0; vm_next(view, &cursor, &kept);) {
 		if (strcmp(kept.row.name, vm->name) != 0 && !(definition->has_uuid && vm_uuid_equal(&kept.row.uuid, &vm->uuid)))
 			continue;
-		verdict_why(why, STEP_FAILED, "there is a virtual machine '%s' of ours already%s: essaim vm show %s", kept.row.name,
+		verdict_why(why, STEP_FAILED, "essaim already manages a virtual machine '%s'%s: essaim vm show %s", kept.row.name,
 		            strcmp(kept.row.name, vm->name) != 0 ? ", with the same uuid" : "", SHELL_WORD(kept.row.name));
 		return -EEXIST;
 	}
@@ -206,7 +206,7 @@ int vm_definition_kept(const struct vm_definition *definition, struct step_why *
 	if (definition->too_long)
 		verdict_why(why, STEP_FAILED, "its name is longer than %d bytes (virsh domrename), or a disk's path longer than %d", VM_NAME_MAX, VM_PATH_MAX);
 	else if (definition->disk_count > VM_DISKS_MAX)
-		verdict_why(why, STEP_FAILED, "it has %u disks: a machine of the cluster has at most %d; detach some with virsh detach-disk",
+		verdict_why(why, STEP_FAILED, "it has %u disks, but a managed machine can have at most %d; detach some with virsh detach-disk",
 		            definition->disk_count, VM_DISKS_MAX);
 	else
 		return 0;
@@ -218,7 +218,7 @@ static int name_recordable(const struct engine_view *view, const char *name, str
 {
 	if (vm_name_legal(name) || (vm_name_adoptable(name) && view_level(view) >= 5))
 		return 0;
-	verdict_why(why, STEP_FAILED, "'%s' is no name that essaim can record%s. To rename the machine on its host: virsh domrename -- %s NEW", name,
+	verdict_why(why, STEP_FAILED, "essaim cannot record the name '%s'%s. To rename the machine on its host: virsh domrename -- %s NEW", name,
 	            vm_name_adoptable(name) ? " before every member runs this version" : ": it is empty, contains '/' or begins with '-'",
 	            SHELL_WORD(name));
 	return -EINVAL;
@@ -228,9 +228,9 @@ static int understand(const struct plan_context *context, struct vm_definition *
 {
 	const char *wrong = vm_definition_read(context->blob, out);
 	if (context->blob.size == 0 || context->blob.size > VM_DEFINITION_MAX - 64) /* a uuid may come to it */
-		verdict_why(why, STEP_FAILED, "a definition has 1 to %d bytes, and this one %zu", VM_DEFINITION_MAX - 64, context->blob.size);
+		verdict_why(why, STEP_FAILED, "a definition must have 1 to %d bytes, but this one has %zu", VM_DEFINITION_MAX - 64, context->blob.size);
 	else if (wrong != NULL)
-		verdict_why(why, STEP_FAILED, "that is no definition of a virtual machine as libvirt has them: %s", wrong);
+		verdict_why(why, STEP_FAILED, "the XML is not a valid libvirt domain definition: %s", wrong);
 	else if (vm_definition_kept(out, why) < 0)
 		return -EINVAL;
 	else
@@ -270,7 +270,7 @@ int vm_name_unused(const struct plan_context *context, const struct vm_place *pl
 	if (name_recordable(context->view, name, why) < 0)
 		return -EINVAL;
 	if (vm_find(context->view, name, &other, NULL)) {
-		verdict_why(why, STEP_FAILED, "there is a virtual machine '%s' of ours already: essaim vm show %s", name, SHELL_WORD(name));
+		verdict_why(why, STEP_FAILED, "essaim already manages a virtual machine '%s': essaim vm show %s", name, SHELL_WORD(name));
 		return -EEXIST;
 	}
 	memcpy(wanted.name, name, strlen(name));

@@ -304,11 +304,11 @@ enum step_verdict vm_storages_observed(const struct engine_view *view, node_id n
 	struct objections o = {.view = view, .vm = *vm, .why = why};
 	why->text[0] = '\0';
 	if (!view_member_by_id(view, node, &o.node))
-		return verdict_why(why, STEP_FAILED, "the node is no member any more");
+		return verdict_why(why, STEP_FAILED, "the node is no longer a member");
 	object_to_storages(&o);
 	if (why->text[0] != '\0')
 		return STEP_FAILED;
-	return o.unseen ? verdict_why(why, STEP_WAIT, "'%s' has not observed its storage yet: essaim storage list", o.node.name) : STEP_OK;
+	return o.unseen ? verdict_why(why, STEP_WAIT, "'%s' has not checked the machine's storage yet: essaim storage list", o.node.name) : STEP_OK;
 }
 
 bool vm_has_surroundings(const struct engine_view *view, const struct engine_member *node, const struct vm_seen *vm)
@@ -345,7 +345,7 @@ CHECK(vm_may_start)
 		why->text[strcspn(why->text, "\t\n")] = '\0';
 		return STEP_WAIT;
 	}
-	return o->unseen ? verdict_why(why, STEP_WAIT, "its storage was not looked at yet here") : STEP_OK;
+	return o->unseen ? verdict_why(why, STEP_WAIT, "this node has not checked the machine's storage yet") : STEP_OK;
 }
 
 bool vm_copy_in_doubt(const struct engine_view *view, const struct vm_row *row, uint64_t generation)

@@ -35,7 +35,7 @@ struct vm_row *vm_row_now(CONTEXT, uint64_t *version, struct step_why *why)
 	memo_get(context->memo, "name", name, sizeof name);
 	if (vm_find(context->view, name, &kept, version))
 		return &kept.row;
-	verdict_why(why, STEP_FAILED, "it is not ours any more: essaim vm list");
+	verdict_why(why, STEP_FAILED, "essaim no longer manages this machine: essaim vm list");
 	return NULL;
 }
 
@@ -54,7 +54,7 @@ bool vm_ledger_follows(CONTEXT)
 /* A node that has just started may be asked before it has learned what was committed before that. */
 static enum step_verdict behind(struct step_why *why)
 {
-	return verdict_why(why, STEP_WAIT, "this node's ledger does not have it yet");
+	return verdict_why(why, STEP_WAIT, "this node's ledger is behind");
 }
 
 static enum step_verdict placed_by_ledger(CONTEXT, struct step_why *why)
@@ -64,7 +64,7 @@ static enum step_verdict placed_by_ledger(CONTEXT, struct step_why *why)
 	struct vm_uuid uuid;
 	memo_get(context->memo, "name", name, sizeof name);
 	if (!vm_find(context->view, name, &kept, NULL) || !vm_memo_uuid(context, &uuid) || !vm_uuid_equal(&uuid, &kept.row.uuid))
-		return verdict_why(why, STEP_FAILED, "it is not ours any more: essaim vm list");
+		return verdict_why(why, STEP_FAILED, "essaim no longer manages this machine: essaim vm list");
 	if (kept.row.node != context->self)
 		return verdict_why(why, STEP_FAILED, "it is placed on another node: essaim vm show %s", SHELL_WORD(name));
 	return STEP_OK;
@@ -202,7 +202,7 @@ static enum step_verdict said(const struct command_result *result, enum step_ver
 	while (size > 0 && result->err.data[size - 1] == '\n')
 		size--;
 	if (size == 0)
-		return verdict_why(why, verdict, "essaim-virt ended with %d and said nothing", result->code);
+		return verdict_why(why, verdict, "essaim-virt exited with code %d and no message", result->code);
 	bool list = memchr(result->err.data, '\n', size) != NULL || memchr(result->err.data, '\t', size) != NULL;
 	return verdict_why(why, verdict, "%s%.*s", list ? "\n" : "", (int)size, (const char *)result->err.data);
 }
@@ -276,7 +276,7 @@ JUDGE(vm_forgotten)
 	enum step_verdict verdict = vm_did(context, result, why);
 	if (verdict != STEP_OK || answer(result, &vm) == DRIVER_NONE || (leaves_it_there(context) && !vm_state_alive(vm.state)))
 		return verdict;
-	return verdict_why(why, STEP_UNCERTAIN, "it is there still, and runs");
+	return verdict_why(why, STEP_UNCERTAIN, "the machine is still in libvirt, and is running");
 }
 
 #define PROBE(name, condition)                                                  \
@@ -377,7 +377,7 @@ BUILD(vm_define_given)
 	struct vm_uuid uuid = read.vm.uuid;
 	char text[VM_UUID_TEXT];
 	if (size == 0) {
-		verdict_why(why, STEP_FAILED, "its definition is not there any more");
+		verdict_why(why, STEP_FAILED, "the definition sent with the request is no longer available");
 		return false;
 	}
 	if (!read.has_uuid)
@@ -508,7 +508,7 @@ CHECK(vm_went_off)
 		note_lag(context, false);
 	else if (!report_lags(context))
 		return STEP_OK;
-	return verdict_why(why, STEP_WAIT, "its guest was asked and has not switched itself off; the plug is pulled by: essaim vm stop %s",
+	return verdict_why(why, STEP_WAIT, "the guest was asked to shut down but is still running; to power it off: essaim vm stop %s",
 	                   SHELL_WORD(name));
 }
 

@@ -74,8 +74,8 @@ JUDGE(vm_is_renamed);
 
 /* ---- steps that several verbs have ---- */
 
-#define LOOK {.name = "look at it", .act = {vm_show, vm_looked}, .repeatable = true, .harmless = true, .cancellable = true}
-#define PLACED {.name = "see that it is placed here", .check = vm_placed_here, .harmless = true}
+#define LOOK {.name = "read the machine's state", .act = {vm_show, vm_looked}, .repeatable = true, .harmless = true, .cancellable = true}
+#define PLACED {.name = "check that it is placed here", .check = vm_placed_here, .harmless = true}
 #define CHANGE(title, when, how, probe_is) \
 	{.name = title, .check = when, .act = {how, vm_did}, .probe = {vm_show, probe_is}, .timeout = CHANGING}
 #define CHANGING (2 * 60 * SECOND)
@@ -86,8 +86,8 @@ JUDGE(vm_is_renamed);
  * pressed again. `obeyed`: vm_went_off, or in a start elsewhere vm_obeyed.
  */
 #define ASK_AGAIN(obeyed) \
-	{.name = "give it time", .check = obeyed##_soon, .harmless = true, .cancellable = true, .timeout = OBEYING}, \
-	{.name = "ask its guest again", .check = obeyed##_not, .act = {vm_shutdown, vm_was_asked_again}, .repeatable = true, .harmless = true}
+	{.name = "wait for the guest to shut down", .check = obeyed##_soon, .harmless = true, .cancellable = true, .timeout = OBEYING}, \
+	{.name = "ask the guest again to shut down", .check = obeyed##_not, .act = {vm_shutdown, vm_was_asked_again}, .repeatable = true, .harmless = true}
 CHECK(vm_went_off_soon);
 CHECK(vm_obeyed_soon);
 CHECK(vm_went_off_not);

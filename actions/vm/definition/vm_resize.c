@@ -20,11 +20,11 @@ static const struct {
 	bool memory, cpus;
 	const char *why;
 } more[] = {
-	{"domain/cpu/numa/cell", NULL, true, true, "it has NUMA cells, each with memory and processors of its own"},
-	{"domain/maxMemory", NULL, true, false, "it has room for memory to be plugged in (maxMemory)"},
-	{"domain/devices/memory", NULL, true, false, "it has memory modules of its own"},
-	{"domain/vcpu", "current", false, true, "some of its processors are not there at first (vcpu current)"},
-	{"domain/vcpus", NULL, false, true, "some of its processors are not there at first (vcpus)"},
+	{"domain/cpu/numa/cell", NULL, true, true, "it has NUMA cells, each with its own memory and CPUs"},
+	{"domain/maxMemory", NULL, true, false, "it is configured for memory hotplug (maxMemory)"},
+	{"domain/devices/memory", NULL, true, false, "it has memory devices (devices/memory)"},
+	{"domain/vcpu", "current", false, true, "it is configured for CPU hotplug (vcpu current)"},
+	{"domain/vcpus", NULL, false, true, "its CPUs are configured individually (vcpus)"},
 };
 
 static void on_seen(void *context, const char *path, const char *attribute, const char *value)
@@ -51,11 +51,11 @@ static const char *objection(const struct sizes *s, uint64_t memory, uint32_t cp
 	if (memory > 0 && s->against_memory != NULL)
 		return s->against_memory;
 	if (memory > 0 && s->current[0] != '\0' && strcmp(s->current, s->memory) != 0)
-		return "its guest is given less memory than it may have (currentMemory)";
+		return "its current memory differs from its maximum (currentMemory)";
 	if (cpus > 0 && s->against_cpus != NULL)
 		return s->against_cpus;
 	if (cpus > 0 && s->topology > 0 && s->topology != cpus)
-		return "its sockets, cores and threads make another number of processors (topology)";
+		return "its sockets, cores and threads give a different CPU count (topology)";
 	return NULL;
 }
 
@@ -77,10 +77,10 @@ const char *vm_resize(struct bytes xml, uint64_t memory, uint32_t cpus, char *ou
 	if ((memory > 0 && !xml_put_text(out, &size, room, "domain/memory", kib)) ||
 	    (memory > 0 && sizes.current[0] != '\0' && !xml_put_text(out, &size, room, "domain/currentMemory", kib)) ||
 	    (cpus > 0 && !xml_put_text(out, &size, room, "domain/vcpu", count)))
-		return "its definition does not say that, or is too long";
+		return "its definition has no <memory> or <vcpu> value to change, or is too long";
 	if (vm_definition_read((struct bytes){(const uint8_t *)out, size}, &read) != NULL ||
 	    (memory > 0 && read.vm.memory != wanted * 1024) || (cpus > 0 && read.vm.cpus != cpus))
-		return "its definition says that in another way than libvirt does";
+		return "its definition does not give <memory> or <vcpu> in libvirt's usual form";
 	*out_size = size;
 	return NULL;
 }

@@ -55,7 +55,7 @@ static void on_start(void *context, const char *name, const char **attributes)
 	char value[XML_VALUE_MAX + 1];
 	tell_text(w);
 	if (used + size + 2 > sizeof w->path) {
-		stop(w, "its elements lie too deep in each other");
+		stop(w, "its XML elements are nested too deeply");
 		return;
 	}
 	if (used == 0)
@@ -99,14 +99,14 @@ static void on_text(void *context, const char *text, int size)
 
 static void on_doctype(void *context, const char *name, const char *system, const char *public, int has_subset)
 {
-	stop(context, "it has a DOCTYPE, which is not read");
+	stop(context, "it has a DOCTYPE, which is not supported");
 }
 
 static const char *go(struct walk *w, struct bytes in)
 {
 	w->parser = XML_ParserCreate(NULL);
 	if (w->parser == NULL)
-		return "there is no memory to read it";
+		return "there is not enough memory to parse it";
 	XML_SetUserData(w->parser, w);
 	XML_SetElementHandler(w->parser, on_start, on_end);
 	XML_SetCharacterDataHandler(w->parser, on_text);

@@ -39,10 +39,10 @@ int host_takes(const struct engine_view *view, const struct engine_member *node,
 	struct host_row row;
 	host_find(view, node->id, &row, NULL);
 	if (row.dead)
-		verdict_why(why, STEP_FAILED, "'%s' was declared dead, and learns first what was decided since: try again in a moment",
+		verdict_why(why, STEP_FAILED, "'%s' was declared dead and is still catching up with the cluster: try again in a moment",
 		            node->name);
 	else if (row.evacuated)
-		verdict_why(why, STEP_FAILED, "'%s' is evacuated and is given no machines: essaim node restore %s", node->name, node->name);
+		verdict_why(why, STEP_FAILED, "'%s' is evacuated and accepts no machines: essaim node restore %s", node->name, node->name);
 	else
 		return 0;
 	return -EBUSY;

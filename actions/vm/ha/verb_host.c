@@ -51,12 +51,12 @@ static int surely_silent(const struct engine_view *view, const struct engine_mem
 	duration heard = heard_of(view, node->id);
 	bool unheard = node->state == REACHABILITY_UNKNOWN; /* since the master's daemon began: that may be a moment ago */
 	if (unheard && node->since < UNHEARD)
-		verdict_why(why, STEP_FAILED, "the master has just started, and listens for '%s': try again in half a minute", node->name);
+		verdict_why(why, STEP_FAILED, "the master has just started, and has not heard from '%s' yet: try again in half a minute", node->name);
 	else if (!unheard && node->state != UNREACHABLE)
-		verdict_why(why, STEP_FAILED, "'%s' answers, so it is not dead: its machines leave it by 'essaim node evacuate %s'", node->name,
+		verdict_why(why, STEP_FAILED, "'%s' answers, so it is not dead; to move its machines: essaim node evacuate %s", node->name,
 		            node->name);
 	else if (heard >= 0 && heard + UNDER_WAY < node->since)
-		verdict_why(why, STEP_FAILED, "the master does not reach '%s', but others do: it spoke %lld s ago: essaim node show %s", node->name,
+		verdict_why(why, STEP_FAILED, "the master cannot reach '%s', but other members can: it was heard %lld s ago: essaim node show %s", node->name,
 		            (long long)(heard / SECOND), node->name);
 	else
 		return 0;
@@ -91,7 +91,7 @@ static int plan_declare(const struct plan_context *context, struct operation_pla
 	if (r < 0)
 		return r;
 	if (!fences && (confirm == NULL || strcmp(confirm, name) != 0)) {
-		verdict_why(why, STEP_FAILED, "its name has to be typed again by somebody who knows that it is off: --confirm %s", name);
+		verdict_why(why, STEP_FAILED, "confirm that the node is powered off by repeating its name: --confirm %s", name);
 		return -EPERM;
 	}
 	out->target_count = 1;
@@ -101,7 +101,7 @@ static int plan_declare(const struct plan_context *context, struct operation_pla
 	say(lock, sizeof lock, "host %s", name);
 	say(out->subject, sizeof out->subject, "%s", name);
 	say(out->told, sizeof out->told, "declare %s dead%s: its machines may then be started elsewhere", name,
-	    fences ? ", once its fence has said that it is off" : "");
+	    fences ? ", once the fence has powered it off" : "");
 	return locks_add(&out->locks, false, lock) && memo_set(out->memo, "host", id) && memo_set(out->memo, "life", life) ? 0 : -ENOSPC;
 }
 
@@ -139,9 +139,9 @@ static bool build_fence(const struct step_context *context, struct command_line 
 	const char *fence = NULL;
 	out->program = PROGRAM_HOOK;
 	if (!view_member_by_name(view, step_argument(context, "name"), &node))
-		verdict_why(why, STEP_FAILED, "it is no member any more");
+		verdict_why(why, STEP_FAILED, "the node is no longer a member");
 	else if (view->fence == NULL || (fence = view->fence(view->context, node.id, &host)) == NULL)
-		verdict_why(why, STEP_FAILED, "this node has no fence: 'fence' in [node] of its essaim.conf names one, see essaimd(8)");
+		verdict_why(why, STEP_FAILED, "this node has no fence: set 'fence' in [node] of its essaim.conf; see essaimd(8)");
 	else
 		fence_words(fence, &host, out);
 	return fence != NULL;
@@ -154,7 +154,7 @@ static enum step_verdict judge_fence(const struct step_context *context, const s
 		size--;
 	if (result->end == COMMAND_EXITED && result->code == 0)
 		return STEP_OK;
-	return verdict_why(why, STEP_FAILED, "its exit code is %d, so nothing is proven%s%.*s", result->code, size > 0 ? ": " : "", size,
+	return verdict_why(why, STEP_FAILED, "the fence failed (exit code %d), so the node may still be running%s%.*s", result->code, size > 0 ? ": " : "", size,
 	                   size > 0 ? (const char *)result->err.data : "");
 }
 
@@ -168,9 +168,9 @@ static bool still_holds(const struct step_context *context, node_id host, struct
 	say(life, sizeof life, "%llu", (unsigned long long)node.incarnation);
 	memo_get(context->memo, "life", noted, sizeof noted);
 	if (strcmp(life, noted) != 0 || (answers && step_argument(context, "fence") == NULL))
-		verdict_why(why, STEP_FAILED, "it is back, and may run its machines again: essaim node list");
+		verdict_why(why, STEP_FAILED, "the node is back and may be running its machines again: essaim node list");
 	else if (context->epoch != context->operation->epoch)
-		verdict_why(why, STEP_FAILED, "there is another master since, who cannot say whether it was back meanwhile: try again");
+		verdict_why(why, STEP_FAILED, "the master has changed, and the new one cannot tell whether the node was back meanwhile: try again");
 	else
 		return true;
 	return false;
@@ -198,12 +198,12 @@ static enum silence_action declare_silence(const struct step_context *context, n
 {
 	struct engine_member member;
 	bool silent = view_member_by_id(context->view, node, &member) && member.state == UNREACHABLE;
-	verdict_why(why, STEP_FAILED, "the master has changed, or the node that was to prove it is silent: try again");
+	verdict_why(why, STEP_FAILED, "the master has changed, or the node that runs this operation does not answer: try again");
 	return silent || context->epoch != context->operation->epoch ? SILENCE_FAIL : SILENCE_WAIT;
 }
 
 static const struct verb_step declare_steps[] = {
-	{.name = "have it fenced", .check = is_fenced, .act = {build_fence, judge_fence}, .timeout = FENCING, .cancellable = true,
+	{.name = "fence the node", .check = is_fenced, .act = {build_fence, judge_fence}, .timeout = FENCING, .cancellable = true,
 	 .repeatable = true, .harmless = true},
 };
 
@@ -231,11 +231,11 @@ static int plan_back(const struct plan_context *context, struct operation_plan *
 	host_find(context->view, context->from, &row, &version);
 	say(seen, sizeof seen, "%llu", (unsigned long long)version);
 	if (!row.dead || strcmp(seen, given(context, "seen")) != 0 || !view_member_by_id(context->view, context->from, &node)) {
-		verdict_why(why, STEP_FAILED, "it was not declared dead, or anew since");
+		verdict_why(why, STEP_FAILED, "the node is not declared dead, or was declared dead again");
 		return -ENOENT;
 	}
 	if (is_being_left(context->view, context->from)) {
-		verdict_why(why, STEP_FAILED, "its machines are being started elsewhere: in a moment");
+		verdict_why(why, STEP_FAILED, "its machines are being started elsewhere: try again in a moment");
 		return -EBUSY;
 	}
 	say(out->subject, sizeof out->subject, "%s", node.name);

@@ -86,7 +86,7 @@ static int add_mapping(struct planner *p, const char *text, size_t size)
 	size_t to_size = size - (size_t)(to - text);
 	if (equals == text || to_size == 0 || from_size > NAME_MAX_SIZE || to_size > NAME_MAX_SIZE)
 		return REFUSE(p->why,
-		              "--storage takes FROM=TO or TO, and not '%.*s': essaim storage list",
+		              "--storage takes FROM=TO or TO, not '%.*s': essaim storage list",
 		              (int)size, text);
 	if (p->mapping_count == VM_DISKS_MAX)
 		return REFUSE(p->why, "--storage can be given at most %d times", VM_DISKS_MAX);
@@ -266,7 +266,7 @@ static int choose_place(struct planner *p)
 	if (r < 0)
 		return r;
 	if (p->place.node.id == p->place.row->node)
-		return REFUSE(p->why, "it is on '%s' already: essaim vm list", p->place.node.name);
+		return REFUSE(p->why, "it is already on '%s': essaim vm list", p->place.node.name);
 	p->place.leaves = LEAVE_ASKED;
 	return 0;
 }
@@ -321,7 +321,7 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 	    !memo_set(out->memo, "labels", p.labels) ||
 	    (p.disks.live && !memo_set(out->memo, MIGRATION_LIVE, "yes")) ||
 	    (active && !memo_set(out->memo, MIGRATION_ACTIVE, "yes")))
-		return REFUSE(why, "its disks' names are too long together");
+		return REFUSE(why, "the combined names of its disks are too long");
 	describe_plan(&p, active, out);
 	vm_object_to_migration(context, &p.place, &p.vm, why);
 	vm_object_to_replicas(context->view, row, p.place.node.id, p.disks.live, why);
@@ -474,7 +474,7 @@ static bool read_answer(struct bytes answer, const char *memo, struct vm_seen *o
 	while (answer.size > 0 && answer.data[answer.size - 1] == '\n')
 		answer.size--;
 	if (answer.size == 0) {
-		verdict_why(why, STEP_FAILED, "essaim-virt did not describe it");
+		verdict_why(why, STEP_FAILED, "essaim-virt returned no description of the machine");
 		return false;
 	}
 	const uint8_t *end = memchr(answer.data, '\n', answer.size);

@@ -32,13 +32,12 @@ static enum step_verdict refuse_unobserved(const char *reason, struct step_why *
 		say(command, sizeof command, "essaim volume confirm %llu --forget",
 		    (unsigned long long)kept_operation(&kept));
 	why->text[0] = '\0';
-	step_why_more(
-	    why, command,
-	    "the old disks may be the only copy, because the new ones cannot be observed: "
-	    "%s. If they are lost, %s",
-	    reason,
-	    successor.machine[0] != '\0' ? "go back to the old ones"
-					 : "drop the record and keep the files");
+	step_why_more(why, command,
+	              "the old disks may be the only copy, because the new ones cannot be checked: "
+	              "%s. If they are lost, %s",
+	              reason,
+	              successor.machine[0] != '\0' ? "go back to the old ones"
+	                                           : "drop the record and keep the files");
 	return STEP_FAILED;
 }
 
@@ -92,7 +91,7 @@ static bool add_target(struct operation_plan *plan, node_id node)
 
 static bool successor_answers(const struct engine_view *view, struct step_why *why)
 {
-	char reason[NAME_MAX_SIZE + 32] = "their node has left";
+	char reason[NAME_MAX_SIZE + 32] = "their node has left the cluster";
 	struct engine_member node;
 	bool member = view_member_by_id(view, successor.node, &node);
 	if (member && node.state != UNREACHABLE && !leave_surely_off(view, node.id))
@@ -321,7 +320,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	           .harmless = true, .timeout = LVM_TIMEOUT)
 
 static const struct verb_step steps[] = {DELETE_ON(0), DELETE_ON(1), DELETE_ON(2), DELETE_ON(3)};
-static const struct verb_step observing_steps[] = {{.name = "observe the new disks",
+static const struct verb_step observing_steps[] = {{.name = "check the new disks",
                                                     .check = ledger_has_operation,
                                                     .act = {observe, observed},
                                                     .repeatable = true,

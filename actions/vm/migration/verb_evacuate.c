@@ -102,7 +102,7 @@ static uint32_t look_for_places(const struct plan_context *context, node_id node
 		struct step_why objection = {""};
 		say(command, sizeof command, "essaim vm adopt %s", SHELL_WORD(there.list[i].name));
 		if (!vm_find_by_uuid(context->view, &there.list[i].uuid, &kept))
-			step_why_more(why, command, "'%s' is none of the cluster's", there.list[i].name);
+			step_why_more(why, command, "'%s' is not managed by essaim", there.list[i].name);
 		else if (rekeyed_refuse(context->view, kept.row.node, &objection) < 0)
 			object(why, kept.row.name, &objection);
 		else if (kept.row.node == node && vm_choose(&start, &place, &objection) < 0 &&
@@ -130,12 +130,12 @@ static int plan_evacuate(const struct plan_context *context, struct operation_pl
 	if (r < 0)
 		return r;
 	if (node.state != REACHABLE && node.state != SUSPECT) {
-		verdict_why(why, STEP_FAILED, "'%s' does not answer. If it is surely off: essaim node declare-dead %s", node.name, node.name);
+		verdict_why(why, STEP_FAILED, "'%s' does not answer. If you are sure that it is off: essaim node declare-dead %s", node.name, node.name);
 		return -EHOSTUNREACH;
 	}
 	why->text[0] = '\0';
 	uint32_t count = look_for_places(context, node.id, why);
-	say(out->told, sizeof out->told, "move the %u virtual machine%s on %s to other nodes, and give it none", count, count == 1 ? " that runs" : "s that run", node.name);
+	say(out->told, sizeof out->told, "move the %u virtual machine%s on %s to other nodes, and place no new ones on it", count, count == 1 ? " that runs" : "s that run", node.name);
 	return why->text[0] == '\0' ? 0 : -EBUSY;
 }
 
@@ -144,7 +144,7 @@ static int plan_restore(const struct plan_context *context, struct operation_pla
 	struct engine_member node;
 	int r = plan_one(context, &node, out, why);
 	if (r == 0)
-		say(out->told, sizeof out->told, "give %s virtual machines again, and bring back those that left it", node.name);
+		say(out->told, sizeof out->told, "allow virtual machines on %s again, and move back those that were evacuated", node.name);
 	return r;
 }
 
@@ -154,11 +154,11 @@ static enum step_verdict still_a_member(const struct step_context *context, stru
 	struct engine_member node;
 	if (view_member_by_name(context->view, step_argument(context, "name"), &node))
 		return STEP_OK;
-	return verdict_why(why, STEP_FAILED, "it is no member any more");
+	return verdict_why(why, STEP_FAILED, "the node is no longer a member");
 }
 
 static const struct verb_step steps[] = {
-	{.name = "see that it is a member", .check = still_a_member, .harmless = true, .cancellable = true},
+	{.name = "check that the node is a member", .check = still_a_member, .harmless = true, .cancellable = true},
 };
 
 static bool change(const struct step_context *context, enum operation_state state, bool evacuated, struct verb_changes *out)

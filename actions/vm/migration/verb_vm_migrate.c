@@ -33,7 +33,7 @@ static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line
 	STEP(title, host, .check = (when), .act = {__VA_ARGS__}, .repeatable = true, .harmless = true, .cancellable = true)
 #define CHECK_SOURCE(when) \
 	ASK("check the source", SOURCE, when, migration_ask_source, migration_judge_source), \
-	STEP("wait until its edits are recorded", SOURCE, .check = vm_edits_are_recorded, .harmless = true, .cancellable = true)
+	STEP("wait until its definition is recorded", SOURCE, .check = vm_edits_are_recorded, .harmless = true, .cancellable = true)
 #define CHECK_TARGET \
 	STEP("check the target", TARGET, .check = migration_ledger_follows, .act = {migration_ask_target, migration_judge_target}, \
 	     .resumable = true, .harmless = true, .cancellable = true), \
@@ -47,7 +47,7 @@ static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line
 #define START(when) \
 	STEP("start it on the target", TARGET, .check = (when), .act = {vm_start, vm_did}, .probe = {vm_show, vm_has_started}, \
 	     .pivot = true), \
-	STEP("let it run", TARGET, .check = vm_was_held, .act = {vm_resume, migration_retry}, .resumable = true)
+	STEP("resume the guest", TARGET, .check = vm_was_held, .act = {vm_resume, migration_retry}, .resumable = true)
 #define RESUME_ON_TARGET \
 	STEP("resume it on the target", TARGET, .check = live_may_resume, .act = {live_resume, live_resumed}, .resumable = true, \
 	     .harmless = true)
@@ -56,12 +56,12 @@ static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line
 
 /* Until the guest has started on the target, everything can be undone. */
 static const struct verb_step offline_steps[] = {
-	ASK("look at it", SOURCE, migration_ledger_follows, vm_show, vm_looked),
+	ASK("read the machine's state", SOURCE, migration_ledger_follows, vm_show, vm_looked),
 	STEP("define it on the source", SOURCE, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true,
 	     .harmless = true),
 	CHECK_SOURCE(NULL),
 	CHECK_TARGET,
-	STEP("ask its guest to shut down", SOURCE, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked},
+	STEP("ask the guest to shut down", SOURCE, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked},
 	     .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_did}),
 	ASK_AGAIN(vm_obeyed),
 	ASK_AGAIN(vm_obeyed),
@@ -78,7 +78,7 @@ static const struct verb_step offline_steps[] = {
 	STEP("undefine it on the source", SOURCE, .act = {vm_release, vm_forgotten}, .probe = {vm_show, vm_is_gone},
 	     .undo = {vm_define_kept, vm_did}),
 	STEP("place it on the target", SOURCE, .check = migration_release, .harmless = true),
-	STEP("see that it may run on the target", TARGET, .check = migration_may_start, .harmless = true, .cancellable = true),
+	STEP("check that it may run on the target", TARGET, .check = migration_may_start, .harmless = true, .cancellable = true),
 	ACTIVATE_VOLUMES(TARGET),
 	ATTACH_STATE(TARGET),
 	START(is_active),
@@ -97,7 +97,7 @@ static const struct verb_step live_steps[] = {
 	SHARE_REPLICAS(TARGET),
 	ACTIVATE_VOLUMES(TARGET),
 	DEFINE_ON_TARGET,
-	STEP("expect the guest", TARGET, .check = live_prepare, .harmless = true),
+	STEP("prepare to receive the guest", TARGET, .check = live_prepare, .harmless = true),
 	{.name = "transfer the guest", .where = SOURCE, .check = live_first_attempt, .act = {live_transfer, live_transferred},
 	 .undo = {live_thaw_source, migration_insist}, .resumable = true, .optional = true, .cancellable = true,
 	 .timeout = DISKS_COPY_TIMEOUT},

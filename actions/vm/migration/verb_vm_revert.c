@@ -200,7 +200,7 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 	if (size == 0 || !memo_set(out->memo, "kept", kept.tag) || !kept_lock(&kept, &out->locks) ||
 	    !disks_lock_groups(&reverse, true, &out->locks) ||
 	    !disks_lock_groups(&reverse, false, &out->locks))
-		return REFUSE("the names of its disks are too long together");
+		return REFUSE("the combined names of its disks are too long");
 	out->blob[size] = '\0';
 	out->blob_size = (uint32_t)size + 1;
 	return 0;
@@ -275,7 +275,7 @@ static JUDGE(judge_kept)
 {
 	enum step_verdict verdict = disks_done(context, result, why);
 	if (verdict != STEP_OK)
-		say_more(why->text, sizeof why->text, "if it was renamed, give it that name again");
+		say_more(why->text, sizeof why->text, "if the disk was renamed, restore its name");
 	return verdict;
 }
 
@@ -315,8 +315,8 @@ static CHECK(is_still_off)
 #define LOOKS .repeatable = true, .harmless = true, .cancellable = true
 
 static const struct verb_step steps[] = {
-	STEP("see that it is off", NEWER, .check = vm_leaves, .act = {describe, judge_off}, LOOKS),
-	STEP("wait until its edits are recorded", NEWER, .check = vm_edits_are_recorded, LOOKS),
+	STEP("check that it is off", NEWER, .check = vm_leaves, .act = {describe, judge_off}, LOOKS),
+	STEP("wait until its definition is recorded", NEWER, .check = vm_edits_are_recorded, LOOKS),
 	STEP("find the newer disks", NEWER, .check = disks_moved, .act = {observe_newer, judge_newer}, LOOKS),
 	DEACTIVATE_VOLUMES(NEWER),
 	STEP("undefine it on its host", NEWER, .check = vm_leaves, .act = {vm_release, vm_forgotten},
@@ -345,7 +345,7 @@ static void describe_outcome(const struct vm_row *row, struct step_why *why)
 		         "the newer disks are kept and do not expire: essaim volume kept");
 	for (uint32_t i = 0; !reverse.move && i < reverse.count; i++) {
 		say(text, sizeof text,
-		    "the newer disk %s was left alone, and is not listed as kept",
+		    "the newer disk %s was not changed, and is not listed as kept",
 		    reverse.disks[i].from.path);
 		say_more(why->text, sizeof why->text, text);
 	}

@@ -37,7 +37,7 @@ bool vm_note_media(struct bytes *answer, char *memo, struct step_why *why)
 	say(media, sizeof media, "%.*s", (int)size - 1, (const char *)end + 1);
 	if (size <= MEDIA_TEXT_MAX && memo_set(memo, "media", media))
 		return true;
-	verdict_why(why, STEP_FAILED, "the paths of its CD images are too long together");
+	verdict_why(why, STEP_FAILED, "the combined paths of its CD images are too long");
 	return false;
 }
 
@@ -89,7 +89,8 @@ JUDGE(vm_judge_arrival)
 	if (vm_did(context, result, why) != STEP_OK)
 		return STEP_FAILED;
 	if (driver_read(result->out, &vm) != DRIVER_VM)
-		return verdict_why(why, STEP_FAILED, "essaim-virt did not describe it");
+		return verdict_why(why, STEP_FAILED,
+		                   "essaim-virt returned no description of the machine");
 	/* In a move the old host has vouched for the rest, and the volumes may not be active here
 	 * yet. */
 	unsigned checks = leave_is_sure(leave_read(context->memo).proof) ? PORTABLE_UNDERSTOOD : 0;

@@ -58,7 +58,7 @@ static void object_to_local_disk(const struct engine_view *view, const struct vm
 	bool may_revert = kept_latest(view, uuid, &kept) && leave_surely_off(view, kept.target);
 	if (may_revert)
 		say(command, sizeof command, "essaim vm revert %s", SHELL_WORD(vm->name));
-	step_why_more(why, command, "its %s %s is on no storage that is declared as shared%s",
+	step_why_more(why, command, "its %s %s is not on a storage that is declared as shared%s",
 	              need->flags & NEED_BACKING ? "backing file" : "disk", need->source,
 	              may_revert ? ", but its last migration has kept an older copy" : "");
 }
@@ -70,7 +70,7 @@ void vm_object_to_local(const struct engine_view *view, const struct vm_seen *vm
 	struct vm_need need;
 	say(edit, sizeof edit, "on its host: virsh edit %s", SHELL_WORD(vm->name));
 	if ((checks & PORTABLE_UNDERSTOOD) && vm->needs.state == NEEDS_PARTIAL)
-		step_why_more(why, "", "not everything that it needs is known: " VM_PARTIAL_REASON);
+		step_why_more(why, "", "its dependencies are not fully known: " VM_PARTIAL_REASON);
 	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
 		if (!vm_need_at_next_start(&need) || (need.flags & NEED_REMOVABLE))
 			continue;
@@ -84,7 +84,7 @@ void vm_object_to_local(const struct engine_view *view, const struct vm_seen *vm
 		         !need_is_shared(view, &need) && !vm_state_is_replicated(view, vm))
 			object_to_state(&need, why);
 		else if ((checks & PORTABLE_UNDERSTOOD) && need.kind == NEED_UNKNOWN)
-			step_why_more(why, edit, "not everything that it needs is known: %s",
+			step_why_more(why, edit, "its dependencies are not fully known: %s",
 			              need.source);
 		else if ((checks & PORTABLE_UNDERSTOOD) && need.kind == NEED_POOL_VOLUME &&
 		         vm->needs.state == NEEDS_WRITTEN)
@@ -155,11 +155,11 @@ bool vm_can_arrive(const struct engine_view *view, const struct vm_seen *vm, uin
 	why->text[0] = '\0';
 	if (vm->needs.state != NEEDS_RESOLVED)
 		step_why_more(why, "",
-		              "the new host cannot tell what it needs: " VM_PARTIAL_REASON);
+		              "the new host cannot determine its dependencies: " VM_PARTIAL_REASON);
 	else if (fingerprint != 0 && fingerprint != vm_fingerprint(vm, checks & PORTABLE_STATE))
 		step_why_more(why, "",
-		              "on the new host its definition leads to other files: compare the "
-		              "links and pools of both hosts");
+		              "on the new host its definition resolves to different files: compare "
+		              "the links and pools of both hosts");
 	vm_object_to_local(view, vm, PORTABLE_DISKS | checks, why);
 	return why->text[0] == '\0';
 }

@@ -194,7 +194,8 @@ static int plan_use_copy(const struct plan_context *context, struct operation_pl
 		return -EINVAL;
 	if (confirm == NULL || strcmp(confirm, name) != 0) {
 		verdict_why(why, STEP_FAILED,
-		            "this gives up writes, so type the name again: --confirm %s", name);
+		            "this discards writes; confirm by repeating the name: --confirm %s",
+		            name);
 		return -EPERM;
 	}
 	out->targets[out->target_count++] = node.id;

@@ -65,7 +65,7 @@ static bool check_options(const struct plan_context *context, const struct recov
 		            "--merge and --undo-on need the undo copy: leave out --without-undo");
 	else if (without_undo && !recover_may_stop(arguments))
 		verdict_why(why, STEP_FAILED,
-		            "the changes on '%s' would be gone for good: add --confirm %s",
+		            "the changes on '%s' would be lost permanently: add --confirm %s",
 		            r->hosts[VICTIM].name, r->name);
 	else if (picks != NULL && !r->merges)
 		verdict_why(why, STEP_FAILED, "--pick needs --merge");

@@ -206,7 +206,7 @@ static uint64_t bytes_in(const char *detail)
 static struct result result_of(CONTEXT, const struct drbd_row *row)
 {
 	char key[KEY_SIZE], text[RESULT_SIZE];
-	struct result result = {UNVERIFIED, "its host is away, or the run ended early"};
+	struct result result = {UNVERIFIED, "its host is unreachable, or the run ended early"};
 	if (!is_passed(context, row))
 		return result;
 	result = (struct result){EQUAL, "0"};
