@@ -207,7 +207,7 @@ void finding_sentence(const struct finding *finding, const char *where, const ch
 {
 	const struct code_info *info = code_info(finding->code);
 	struct blanks blanks = {finding, where, about};
-	fill(info == NULL ? "a finding of a later version (about {about}: {detail})" : info->sentence,
+	fill(info == NULL ? "a finding from a newer version of essaim (about {about}: {detail})" : info->sentence,
 	     &blanks, out, size);
 }
 

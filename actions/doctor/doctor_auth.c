@@ -56,18 +56,18 @@ static void judge_address(struct work *w)
 	struct auth_check *c = add(w, "address", e->reach == REACH_OPEN ? AUTH_OK : AUTH_WRONG);
 	switch (e->reach) {
 	case REACH_OPEN:
-		SAY(c, "%s takes TCP connections (%s)", e->address, in);
+		SAY(c, "%s accepts TCP connections (%s)", e->address, in);
 		return;
 	case REACH_MUTED:
 		c->state = AUTH_UNKNOWN;
-		SAY(c, "not tried: this node speaks to nobody until it is reset");
+		SAY(c, "not tried: this node sends nothing until it is reset");
 		return;
 	case REACH_REFUSED:
-		SAY(c, "%s refuses TCP (%s): the machine is there, and no daemon listens", e->address, in);
-		MEND(c, "systemctl status essaimd   # there; check the port, too");
+		SAY(c, "%s refuses TCP (%s): the host is up, but no daemon listens", e->address, in);
+		MEND(c, "systemctl status essaimd   # on the other host; also check the port");
 		return;
 	case REACH_SILENT:
-		SAY(c, "no answer to TCP from %s within %s: a firewall, or no such machine", e->address, in);
+		SAY(c, "no answer to TCP from %s within %s: a firewall blocks it, or the host is down", e->address, in);
 		MEND(c, "nft list ruleset   # on both: port 7800, tcp and udp");
 		return;
 	case REACH_NO_ROUTE:
@@ -96,9 +96,9 @@ static void judge_udp(struct work *w)
 		break;
 	}
 	if (w->e->member)
-		SAY(c, "this node heard no packet from a member at that address");
+		SAY(c, "this node has received no packet from a member at that address");
 	else
-		SAY(c, "nobody answers the packets of a node that is no member: its key is not known there");
+		SAY(c, "not tested: members do not answer UDP from a node that has not joined");
 }
 
 static void judge_packet(struct work *w)
@@ -107,9 +107,9 @@ static void judge_packet(struct work *w)
 	bool small = e->too_big || (e->segment != 0 && e->segment < SEGMENT_LEAST);
 	struct auth_check *c = add(w, "packet", small ? AUTH_WRONG : e->segment != 0 ? AUTH_OK : AUTH_UNKNOWN);
 	if (e->too_big)
-		SAY(c, "packets of 1232 bytes do not fit the way to %s", e->address);
+		SAY(c, "packets of 1232 bytes exceed the MTU of the path to %s", e->address);
 	else if (small)
-		SAY(c, "the two ends agreed on TCP segments of %u bytes: packets of 1232 bytes do not fit",
+		SAY(c, "the TCP segment size is only %u bytes: packets of 1232 bytes do not fit",
 		    e->segment);
 	else if (e->segment != 0)
 		SAY(c, "the links of both ends carry packets of 1232 bytes");
@@ -134,9 +134,9 @@ static void say_no_answer(const struct work *w, struct auth_check *c)
 	else if (w->e->reach != REACH_OPEN)
 		SAY(c, "not known without a connection");
 	else if (w->e->door == DOOR_PROVEN)
-		SAY(c, "%s did not answer the question: an older release does not know it", w->e->address);
+		SAY(c, "%s did not answer the query: it probably runs an older release", w->e->address);
 	else
-		SAY(c, "not known: a member tells nothing before the token is proven");
+		SAY(c, "not known: a member answers only after it has verified the token");
 }
 
 static void judge_cluster(struct work *w)
@@ -147,12 +147,12 @@ static void judge_cluster(struct work *w)
 	struct auth_check *c = add(w, "cluster", AUTH_UNKNOWN);
 	if (e->has_token && e->member && !same) {
 		c->state = AUTH_WRONG;
-		SAY(c, "the token is of another cluster than this node");
-		MEND(c, "essaim leave   # only if this node shall go over to the other one");
+		SAY(c, "the token is for a different cluster than this node's");
+		MEND(c, "essaim leave   # only if this node should move to the other cluster");
 	} else if (answered(w)) {
 		c->state = AUTH_OK;
 		hex_format(e->answer.cluster.bytes, CLUSTER_ID_SIZE, id);
-		SAY(c, "%s is of cluster %s, generation %llu, as the token says", w->peer, id,
+		SAY(c, "%s belongs to cluster %s, generation %llu, which matches the token", w->peer, id,
 		    (unsigned long long)e->answer.generation.number);
 	} else {
 		say_no_answer(w, c);
@@ -172,7 +172,7 @@ static void judge_versions(struct work *w)
 	}
 	bool meet = e->wire_min <= a->wire_max && a->wire_min <= e->wire_max;
 	c->state = meet && e->wire_max >= a->level ? AUTH_OK : AUTH_WRONG;
-	SAY(c, "this node speaks wire %u-%u, %s %u-%u, its cluster agreed on %u", e->wire_min,
+	SAY(c, "this node supports protocol versions %u-%u, %s supports %u-%u, and its cluster uses %u", e->wire_min,
 	    e->wire_max, w->peer, a->wire_min, a->wire_max, a->level);
 	if (c->state == AUTH_WRONG)
 		MEND(c, "apt install essaim   # %s", e->wire_max < a->wire_max ? "here" : "there");
@@ -187,7 +187,7 @@ static void say_expired(struct work *w, struct auth_check *c)
 	duration_format(a->received_wall - a->expires_wall, ago);
 	duration_format(a->expires_wall - w->e->now_wall, left);
 	if (a->expires_wall > w->e->now_wall)
-		SAY(c, "the token expired %s ago by the clock of %s; by this node's it has %s left: see 'clock'",
+		SAY(c, "the token expired %s ago by the clock of %s, but has %s left by this node's clock: see 'clock'",
 		    ago, w->peer, left);
 	else
 		SAY(c, "the token expired %s ago", ago);
@@ -210,7 +210,7 @@ static void judge_answered_token(struct work *w, struct auth_check *c)
 		SAY(c, "the token is used up");
 		return;
 	case INQUIRED_TOKEN_REVOKED:
-		SAY(c, "the token was revoked: by hand, or because a member was removed since");
+		SAY(c, "the token was revoked, either manually or because a member was removed");
 		return;
 	case INQUIRED_TOKEN_EXPIRED:
 		say_expired(w, c);
@@ -225,7 +225,7 @@ static void judge_answered_token(struct work *w, struct auth_check *c)
 		return;
 	}
 	duration_format(a->expires_wall - a->received_wall, left);
-	SAY(c, "the token is good for another %s and %u join%s, as a %s", left, a->uses_left,
+	SAY(c, "the token is valid for another %s and %u join%s, as a %s", left, a->uses_left,
 	    a->uses_left == 1 ? "" : "s", role_word(a->role));
 	c->state = AUTH_OK;
 	c->command[0] = '\0';
@@ -240,15 +240,15 @@ static void judge_token(struct work *w)
 		return;
 	case DOOR_SHUT:
 		c->state = AUTH_WRONG;
-		SAY(c, "%s closed the connection without a word: it does not know the token (mistyped, "
-		       "of another cluster, or it is no member)", w->e->address);
+		SAY(c, "%s closed the connection without an answer: it does not know the token (the token is "
+		       "mistyped or for another cluster, or the host is not a member)", w->e->address);
 		MEND(c, "essaim token create   # on a member of the right cluster");
 		return;
 	case DOOR_PROVEN:
-		SAY(c, "the token is known there; whether it is still good was not answered");
+		SAY(c, "the member knows the token, but did not say whether it is still valid");
 		return;
 	case DOOR_SILENT:
-		SAY(c, "%s took the connection and said nothing: is it essaimd, and does it run?",
+		SAY(c, "%s accepted the connection but did not answer: check that essaimd is running on that port",
 		    w->e->address);
 		MEND(c, "systemctl status essaimd   # there");
 		return;
@@ -267,18 +267,18 @@ static void judge_key(struct work *w)
 	enum inquired_key key = answered(w) ? e->answer.key : 0;
 	if (e->removed || key == INQUIRED_KEY_REMOVED) {
 		c->state = AUTH_WRONG;
-		SAY(c, "this node's key was removed from its cluster: it never comes back");
+		SAY(c, "this node's key was removed from its cluster and cannot be used again");
 		MEND(c, "essaim node reset --yes && systemctl restart essaimd   # here, then join with a new token");
 	} else if (key == INQUIRED_KEY_TAKEN && e->member) {
 		c->state = AUTH_OK;
-		SAY(c, "this key is a member already, under another name than '%s'", e->name);
+		SAY(c, "this key already belongs to a member with a name other than '%s'", e->name);
 	} else if (key == INQUIRED_KEY_TAKEN) {
 		c->state = AUTH_WRONG;
 		SAY(c, "another member uses this node's key, probably from the same disk image");
-		MEND(c, "essaim node reset --yes && systemctl restart essaimd   # here: it makes a new key");
+		MEND(c, "essaim node reset --yes && systemctl restart essaimd   # here: generates a new key");
 	} else if (key == INQUIRED_KEY_MEMBER || (e->member && !answered(w))) {
 		c->state = AUTH_OK;
-		SAY(c, "this key is a member already, as '%s'", e->name);
+		SAY(c, "this key already belongs to the member '%s'", e->name);
 	} else if (answered(w)) {
 		c->state = AUTH_OK;
 		SAY(c, "this key is new to the cluster");
@@ -305,12 +305,12 @@ static void judge_name(struct work *w)
 		return;
 	case INQUIRED_CLUSTER_FULL:
 		c->state = AUTH_WRONG;
-		SAY(c, "the cluster has as many members as it can keep, those removed included");
+		SAY(c, "the cluster has reached its limit of members, which counts removed ones too");
 		MEND(c, "essaim node list   # there");
 		return;
 	case INQUIRED_KEY_REMOVED:
 	case INQUIRED_KEY_TAKEN:
-		SAY(c, "not looked at: the key comes first");
+		SAY(c, "not checked: fix the problem with the key first");
 		return;
 	case INQUIRED_KEY_NEW:
 	case INQUIRED_KEY_MEMBER:
@@ -318,7 +318,7 @@ static void judge_name(struct work *w)
 		break;
 	}
 	c->state = AUTH_OK;
-	SAY(c, "nobody else is called '%s'", e->name);
+	SAY(c, "no other member is called '%s'", e->name);
 }
 
 static void judge_master(struct work *w)
@@ -337,17 +337,17 @@ static void judge_master(struct work *w)
 	}
 	c->state = AUTH_WRONG;
 	if (a->voters_reachable < a->voters_needed) {
-		SAY(c, "no master: %s reaches %u of %u voters, %u are needed to admit anybody", w->peer,
+		SAY(c, "no master: %s reaches %u of %u voters, %u are needed to admit a node", w->peer,
 		    a->voters_reachable, a->voters_total, a->voters_needed);
 		MEND(c, "essaim cluster show; essaim help master seize   # there");
 	} else if (a->quarantine_left > QUARANTINE_MOST) {
-		SAY(c, "no master: the disk of %s went back in time, and it never votes again", w->peer);
+		SAY(c, "no master: the data folder of %s was rolled back, so it can no longer vote", w->peer);
 		MEND(c, "essaim node remove %s   # on another member; then there: essaim node reset", w->peer);
 	} else if (a->quarantine_left > 0) {
 		duration_format(a->quarantine_left, left);
-		SAY(c, "no master: %s was just started and does not vote yet; clears by itself in %s",
+		SAY(c, "no master: %s has just started and does not vote yet; this clears by itself in %s",
 		    w->peer, left);
-		MEND(c, "essaim join %s --token TOKEN   # again, then", w->e->address);
+		MEND(c, "essaim join %s --token TOKEN   # retry after that time", w->e->address);
 	} else {
 		SAY(c, "no master: %u of %u voters are reachable, an election should be under way", a->voters_reachable,
 		    a->voters_total);
@@ -361,7 +361,7 @@ static const char *whose_clock(const struct auth_evidence *e)
 {
 	bool here = e->ours.clock_known && !e->ours.synchronised;
 	bool there = e->theirs.clock_known && !e->theirs.synchronised;
-	return here == there ? "look at both" : here ? "here" : "there";
+	return here == there ? "check both hosts" : here ? "here" : "there";
 }
 
 static void judge_clock(struct work *w)
@@ -378,17 +378,17 @@ static void judge_clock(struct work *w)
 	duration_format(e->error, error);
 	c->state = size - e->error > CLOCK_OFF ? AUTH_WRONG : AUTH_OK;
 	if (size <= e->error)
-		SAY(c, "no difference to the clock of %s that could be measured (+- %s)", w->peer, error);
+		SAY(c, "no measurable offset from the clock of %s (+- %s)", w->peer, error);
 	else
-		SAY(c, "the clock of %s is %s %s of this node's (+- %s)", w->peer, off,
-		    e->offset > 0 ? "ahead" : "behind", error);
+		SAY(c, "the clock of %s is %s %s this node's (+- %s)", w->peer, off,
+		    e->offset > 0 ? "ahead of" : "behind", error);
 	if (c->state == AUTH_WRONG)
 		MEND(c, "timedatectl set-ntp true; chronyc makestep   # %s", whose_clock(e));
 }
 
 static const char *kept(const struct auth_side *side)
 {
-	return !side->clock_known ? "not known" : side->synchronised ? "kept" : "kept by nobody";
+	return !side->clock_known ? "not known" : side->synchronised ? "synchronized" : "not synchronized";
 }
 
 static void judge_ntp(struct work *w)
@@ -397,7 +397,7 @@ static void judge_ntp(struct work *w)
 	bool here = a->clock_known && !a->synchronised, there = b->clock_known && !b->synchronised;
 	struct auth_check *c = add(w, "ntp", here || there ? AUTH_WARNING
 	                           : a->clock_known && b->clock_known ? AUTH_OK : AUTH_UNKNOWN);
-	SAY(c, "this node's clock: %s; that of %s: %s", kept(a), w->peer, kept(b));
+	SAY(c, "this node's clock: %s; clock of %s: %s", kept(a), w->peer, kept(b));
 	if (here || there)
 		MEND(c, "apt install chrony   # %s", here && there ? "on both" : here ? "here" : "there");
 }
@@ -447,7 +447,7 @@ static void conclude(struct auth_report *out)
 	}
 	if (unknown > 0)
 		snprintf(out->verdict, sizeof out->verdict,
-		         "nothing is wrong that could be looked at; %u of %u points are not known", unknown,
+		         "no problem found; %u of %u checks could not be completed", unknown,
 		         out->count);
 	else
 		snprintf(out->verdict, sizeof out->verdict, "nothing is wrong");

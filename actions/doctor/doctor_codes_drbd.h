@@ -6,25 +6,25 @@
 /* clang-format off */
 #define DOCTOR_CODES_DRBD(CODE) \
 	CODE(80, DRBD_SPLIT_BRAIN, STORAGE, ERROR, "split brain of '{detail}' between {where} and {about}", \
-	     "Both sides were written while apart. One of the two versions has to be given up, or the two have to be merged.", \
+	     "Both sides were written to while disconnected. Discard one of the two versions, or merge them.", \
 	     "essaim drbd recover {detail}") \
-	CODE(81, DRBD_DIVERGED, STORAGE, ERROR, "'{detail}' went on by itself on both {where} and {about}, which are apart", \
+	CODE(81, DRBD_DIVERGED, STORAGE, ERROR, "'{detail}' has diverged on {where} and {about}, which are disconnected", \
 	     "It becomes a split brain as soon as the two connect again, even if nothing was written.", \
 	     "essaim drbd recover {detail}") \
 	CODE(82, DRBD_STALE, STORAGE, ERROR, "'{detail}' is silently stale on {about}", \
-	     "The other side believes it up to date, and it is not: a fail-over would go back in time.", \
+	     "The peer considers this copy up to date, but it is not. A failover would lose recent writes.", \
 	     "essaim drbd show {detail}") \
 	CODE(83, DRBD_STANDALONE, STORAGE, WARNING, "'{detail}' is disconnected on {about}", \
 	     "Writes do not reach the other side. A resource that essaim does not manage needs 'drbdadm connect'.", \
 	     "essaim drbd show {detail}") \
-	CODE(84, DRBD_AUTHENTICATION, STORAGE, ERROR, "'{detail}' does not connect {where} and {about}: their secrets differ", \
-	     "What is written on one side does not reach the other.", \
+	CODE(84, DRBD_AUTHENTICATION, STORAGE, ERROR, "'{detail}' cannot connect between {where} and {about}: their shared secrets differ", \
+	     "Writes on one side do not reach the other.", \
 	     "drbdadm dump {detail} | grep -A9 net   # on both") \
 	CODE(85, DRBD_OPTIONS, STORAGE, ERROR, "the options of '{detail}' differ between {where} and {about}", \
-	     "The two refuse each other at the next connect, if not now.", \
+	     "The two hosts will refuse the next connection, if they are not disconnected already.", \
 	     "drbdsetup show --show-defaults {detail}   # on both") \
-	CODE(86, DRBD_UNRELATED, STORAGE, ERROR, "the data of '{detail}' on {where} and {about} never were the same", \
-	     "They refuse to connect. Only a full copy from one side makes them a pair, and it overwrites the other.", \
+	CODE(86, DRBD_UNRELATED, STORAGE, ERROR, "the copies of '{detail}' on {where} and {about} hold unrelated data", \
+	     "They refuse to connect. Only a full synchronization can pair them, and it overwrites one side.", \
 	     "essaim drbd show {detail}; drbdadm show-gi {detail}   # on both") \
 	CODE(87, DRBD_DIFFERS, STORAGE, WARNING, "{1} KiB of '{detail}' are known to differ between {where} and {about}", \
 	     "A verification found them, or they were being written when both disks failed. A repair keeps the Primary's copy, so check its disk first.", \
@@ -33,19 +33,19 @@
 	     "At most one copy is usable.", \
 	     "essaim drbd show {detail}; dmesg | grep drbd   # on {about}") \
 	CODE(89, DRBD_CONNECTING, STORAGE, WARNING, "'{detail}' has no connection between {where} and {about}", \
-	     "What is written on one side does not reach the other until they meet.", \
+	     "Writes on one side do not reach the other until they reconnect.", \
 	     "essaim drbd show {detail}; nft list ruleset   # on both") \
 	CODE(90, DRBD_DOWN, STORAGE, WARNING, "'{detail}' is not up on {about}", \
 	     "At most one copy is usable. A resource that essaim does not manage needs 'drbdadm up'.", \
 	     "essaim drbd show {detail}") \
-	CODE(91, DRBD_TOOLS, STORAGE, ERROR, "DRBD runs on {about}, and its tools are not there", \
-	     "Nobody can say what lies below it, so LVM is left alone there, too: nothing of either is seen or changed.", \
+	CODE(91, DRBD_TOOLS, STORAGE, ERROR, "DRBD is running on {about}, but its tools are not installed", \
+	     "essaim cannot identify DRBD's backing devices, so it neither monitors nor changes DRBD or LVM on that node.", \
 	     "apt install drbd-utils   # on {about}") \
 	CODE(92, DRBD_SUSPENDED, STORAGE, ERROR, "I/O on '{detail}' is suspended on {about}", \
 	     "Reads and writes hang or fail there. The cause is 'drbdadm suspend-io', fencing, lost quorum or no usable disk.", \
 	     "essaim drbd show {detail}") \
-	CODE(110, DRBD_FROZEN, STORAGE, ERROR, "I/O on {detail} is frozen on {about}, because no master can record that it goes on alone", \
-	     "It resumes when the other host is back, or a master that knows this copy. Resume it by hand only if the other host stays off.", \
+	CODE(110, DRBD_FROZEN, STORAGE, ERROR, "I/O on {detail} is frozen on {about}, because no master can record that it continues without its peer", \
+	     "It resumes when the other host is back, or when there is a master that knows this copy. Resume it manually only if the other host stays off.", \
 	     "essaim drbd resume {first}   # on {about}") \
 	CODE(111, DRBD_NO_DATA, STORAGE, ERROR, "{detail} has no usable copy within reach of {about}", \
 	     "I/O waits until the link or a disk works again. Otherwise stop the machine, and start it on the host that has the data.", \
@@ -68,7 +68,7 @@
 	CODE(117, DRBD_CONFIGURATION, STORAGE, ERROR, "the DRBD configuration on {about} has an error: {detail}", \
 	     "Managed resources keep working. Other LVM commands are refused, because they could write underneath DRBD.", \
 	     "drbdadm dump   # on {about}") \
-	CODE(118, DRBD_MACHINE_WAITS, STORAGE, ERROR, "the machine '{detail}' on {about} hangs, because a disk of it has no usable copy", \
+	CODE(118, DRBD_MACHINE_WAITS, STORAGE, ERROR, "the machine '{detail}' on {about} hangs, because one of its disks has no usable copy", \
 	     "If both disks have failed together, DRBD may accept neither while the machine runs. After the stop, a start is refused for some seconds.", \
 	     "essaim vm stop {quoted}; essaim vm start {quoted}   # only if the disks and the link work again")
 /* clang-format on */

@@ -6,11 +6,11 @@
 /* clang-format off */
 #define DOCTOR_CODES_GUESTS(CODE) \
 	CODE(95, VM_TWICE, HOST, ERROR, "the virtual machine '{detail}' runs on both {where} and {about}", \
-	     "Both write to the same disks, and destroy what is on them. Nothing is switched off by itself: one of the two may " \
+	     "Both instances write to the same disks and corrupt them. essaim stops neither, because either may " \
 	     "have the newer data.", \
 	     "essaim vm show {quoted}; virsh destroy {quoted}   # on one of the two") \
-	CODE(96, VM_ELSEWHERE, HOST, ERROR, "the virtual machine '{detail}' runs on {where}, and is placed on {about}", \
-	     "It was started by hand. The node that it is placed on may start it, too, and then both write to the same disks.", \
+	CODE(96, VM_ELSEWHERE, HOST, ERROR, "the virtual machine '{detail}' runs on {where}, but is placed on {about}", \
+	     "It was started outside essaim. The node that it is placed on may start it too, and then both write to the same disks.", \
 	     "virsh shutdown {quoted}   # on {where}; then essaim vm start {quoted}") \
 	CODE(97, VM_ORPHANED, HOST, WARNING, \
 	     "the virtual machine '{detail}' runs on {where}, and the node that it was placed on has left the cluster", \

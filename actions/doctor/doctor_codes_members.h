@@ -5,7 +5,7 @@
 
 /* clang-format off */
 #define DOCTOR_CODES_MEMBERS(CODE) \
-	CODE(20, KEY_CLONE, NETWORK, ERROR, "the key of {about} is alive in two places: {detail}",  \
+	CODE(20, KEY_CLONE, NETWORK, ERROR, "the key of {about} is in use at two addresses: {detail}",  \
 	     "A data folder was copied. The node whose 'essaim status' says 'copy' takes no part in the cluster.",        \
 	     "essaim node reset --yes && systemctl restart essaimd   # on the copy, then essaim join") \
 	CODE(36, ROLLED_BACK, QUORUM, ERROR, "{about} has no vote: its data folder is older than its last start", \

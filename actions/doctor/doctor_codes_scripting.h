@@ -5,7 +5,7 @@
 
 /* clang-format off */
 #define DOCTOR_CODES_SCRIPTING(CODE) \
-	CODE(150, LOCK_HOLDER_AWAY, QUORUM, WARNING, "the lock {detail} is held by {about}, which is away", \
+	CODE(150, LOCK_HOLDER_AWAY, QUORUM, WARNING, "the lock {detail} is held by {about}, which is absent", \
 	     "Waiters are blocked until the holder returns or its TTL is over. Release the lock only if " \
 	     "the holder has stopped working.", \
 	     "essaim lock list   # then: essaim lock release NAME --force") \

@@ -29,7 +29,7 @@ int drbd_build_plan(const struct plan_context *context, const struct storage_row
 	if (storage_find(context->view, storage->source, &below, NULL) && below.pool[0] != '\0')
 		say(pool, sizeof pool, "%s/%s", below.group, below.pool);
 	if (!drbd_survey_plan(plan->memo, storage, pool))
-		return DRBD_REFUSE(why, -E2BIG, "the operation's memo is full");
+		return DRBD_REFUSE(why, -E2BIG, "the operation's saved state is too large");
 	return drbd_enter_storage(context->view, storage->name, false, plan, why);
 }
 
@@ -81,7 +81,7 @@ JUDGE(drbd_surveyed_last)
 {
 	enum step_verdict verdict = drbd_answered(context, result, why);
 	if (verdict == STEP_OK && !memo_set(context->memo, "d.stage", "surveyed"))
-		return verdict_why(why, STEP_FAILED, "the operation's memo is full");
+		return verdict_why(why, STEP_FAILED, "the operation's saved state is too large");
 	return verdict;
 }
 

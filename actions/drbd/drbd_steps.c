@@ -170,7 +170,8 @@ JUDGE(drbd_each_done)
 	enum step_verdict verdict = drbd_call_done(context, result, why);
 	if (verdict == STEP_OK && first_not_done(context, &row)) {
 		if (!memo_set(context->memo, "d.done", row.name))
-			return verdict_why(why, STEP_FAILED, "the operation's memo is full");
+			return verdict_why(why, STEP_FAILED,
+			                   "the operation's saved state is too large");
 		if (first_not_done(context, &row))
 			return STEP_AGAIN;
 	}
@@ -196,7 +197,8 @@ JUDGE(drbd_answered)
 	for (size_t i = 0; result->out.size > 0 && i < sizeof keys / sizeof keys[0]; i++) {
 		if (memo_get((const char *)result->out.data, keys[i], value, sizeof value) &&
 		    !memo_set(context->memo, answer_key(context->self, keys[i], key), value))
-			return verdict_why(why, STEP_FAILED, "the operation's memo is full");
+			return verdict_why(why, STEP_FAILED,
+			                   "the operation's saved state is too large");
 	}
 	return STEP_OK;
 }

@@ -45,7 +45,7 @@ void execution_progress(const struct engine *e, const struct execution *x,
 	memcpy(out->waits, x->waits, sizeof(out->waits));
 	if (x->state == EXECUTION_COMMAND && e->now.boot > x->command_deadline + STUCK_AFTER)
 		say(out->waits, sizeof(out->waits),
-		    "its command was killed %lld s ago and does not end",
+		    "its command was killed %lld s ago but has not exited",
 		    (long long)((e->now.boot - x->command_deadline) / SECOND));
 }
 
@@ -182,7 +182,7 @@ void executor_journaled(struct engine *e, uint64_t number, bool failed)
 		if (failed) {
 			output_trace(e, ENGINE_RULE_JOURNAL_FAILED, x->record.number, 0, 0, NULL);
 			say(x->waits, sizeof(x->waits),
-			    "its node's journal cannot be written: is its disk full?");
+			    "the node cannot write its operation journal: check whether its disk is full");
 			execution_wait(x, e->now.boot + JOURNAL_AGAIN,
 			               x->then == TASK_FORGET ? TASK_FORGET : TASK_JOURNAL);
 			return;
@@ -289,13 +289,13 @@ static void take_order(struct engine *e, node_id from, uint64_t epoch,
 		return;
 	}
 	if (x && (x->state != EXECUTION_RESTING || !leg_is_over(e, x))) {
-		refuse(e, from, d, LEG_WAITING, "its node is still at another part of it");
+		refuse(e, from, d, LEG_WAITING, "the node is still running earlier steps of this operation");
 		return;
 	}
 	if (!x)
 		x = execution_free(e);
 	if (!x) {
-		refuse(e, from, d, LEG_WAITING, "its node does as much at once as it can");
+		refuse(e, from, d, LEG_WAITING, "the node has reached its limit of concurrent operations");
 		return;
 	}
 	record_begin(x, epoch, d);
@@ -309,15 +309,15 @@ static const char *wrong_order(struct engine *e, const struct engine_dispatch *d
 	const struct operation_row *row = &d->operation;
 	const struct verb *verb = operation_verb(e, row);
 	if (!verb || verb_step_count(verb) > STEPS_MAX)
-		return "its node's essaim is too old to know how";
+		return "essaim on the node is too old for this operation";
 	if (row->step > verb_step_count(verb) ||
 	    (row->undoing ? !row->step : row->step == verb_step_count(verb)))
-		return "its steps are not those of its node's essaim";
+		return "essaim on the node defines different steps for this operation";
 	struct leg leg = leg_of(verb, row);
 	if (leg.from != d->from || leg.to != d->to)
-		return "its steps are not those of its node's essaim";
+		return "essaim on the node defines different steps for this operation";
 	if (leg.where >= row->target_count || row->targets[leg.where] != e->settings.self)
-		return "it is another node's";
+		return "these steps belong to another node";
 	return NULL;
 }
 
@@ -329,7 +329,7 @@ void executor_dispatch(struct engine *e, node_id from, uint64_t epoch,
 	if (epoch < e->epoch_heard && !ENGINE_WEAKENED(e, ENGINE_WEAK_EPOCH)) {
 		output_trace(e, ENGINE_RULE_OLD_EPOCH, d->operation.number, from, (int64_t)epoch,
 		             NULL);
-		refuse(e, from, d, LEG_OLD_EPOCH, "its node has heard of a later master");
+		refuse(e, from, d, LEG_OLD_EPOCH, "the node knows a newer master");
 		return;
 	}
 	if (epoch > e->epoch_heard)
@@ -337,7 +337,7 @@ void executor_dispatch(struct engine *e, node_id from, uint64_t epoch,
 	bool stale;
 	if (over(e, d, &stale)) {
 		output_trace(e, ENGINE_RULE_NOT_OPEN, d->operation.number, from, 0, NULL);
-		refuse(e, from, d, LEG_NONE, "by its node's ledger it has ended");
+		refuse(e, from, d, LEG_NONE, "the node's ledger shows that the operation has ended");
 		return;
 	}
 	const char *wrong = stale ? NULL : wrong_order(e, d);

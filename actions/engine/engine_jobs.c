@@ -130,17 +130,17 @@ static bool fit(struct engine *e, const struct engine_request *request, struct s
 	if (name_check(request->job, &error))
 		verdict_why(why, STEP_FAILED, "%s", error.text);
 	else if (job_by_name(e, request->job))
-		verdict_why(why, STEP_FAILED, "there is a job '%s' already: essaim job show %s",
+		verdict_why(why, STEP_FAILED, "job '%s' already exists: essaim job show %s",
 		            request->job, request->job);
 	else if (!verb)
-		verdict_why(why, STEP_FAILED, "the master knows no '%s %s': essaim help",
+		verdict_why(why, STEP_FAILED, "the master does not support '%s %s': essaim help",
 		            request->noun, request->verb);
 	else if (request->every && request->every < JOB_EVERY_MIN)
-		verdict_why(why, STEP_FAILED, "a job runs every 10 s at the most");
+		verdict_why(why, STEP_FAILED, "the interval of a job must be at least 10 s");
 	else if (!request->every && request->first_wall <= e->now.wall)
-		verdict_why(why, STEP_FAILED, "a job needs --every, or an --at that is not over");
+		verdict_why(why, STEP_FAILED, "a job needs --every, or an --at time in the future");
 	else if (request->blob.size)
-		verdict_why(why, STEP_FAILED, "a job cannot bring a file");
+		verdict_why(why, STEP_FAILED, "a job cannot include a file");
 	else
 		return verb_arguments_check(verb, e->settings.view, &request->arguments, why) == 0;
 	return false;
@@ -213,7 +213,7 @@ static void job_change(struct engine *e, const struct engine_request *request,
 	struct proposal *p = proposal_begin(e, PROPOSE_IMMEDIATE, &t);
 	if (!p) {
 		answer_now(e, &request->id, ENGINE_UNAVAILABLE, NULL,
-		           "too much is being written at once: try again");
+		           "too many writes are in progress: try again");
 		return;
 	}
 	p->request = request->id;
@@ -249,7 +249,7 @@ void job_request(struct engine *e, const struct engine_request *request)
 		answer_now(e, &request->id, ENGINE_REFUSED, NULL, why.text);
 	} else if (request->ask == ASK_JOB_ADD && jobs_count(e) >= e->settings.jobs_max) {
 		answer_now(e, &request->id, ENGINE_REFUSED, NULL,
-		           "there are as many jobs as there can be: essaim job list");
+		           "the maximum number of jobs has been reached: essaim job list");
 	} else if (request->ask != ASK_JOB_ADD && !job) {
 		verdict_why(&why, STEP_FAILED, "there is no job '%s': essaim job list",
 		            request->job);

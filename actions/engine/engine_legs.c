@@ -107,7 +107,7 @@ static enum step_verdict after_judge(const struct step_context *context,
                                      const struct command_result *result, struct step_why *why)
 {
 	if (result->code)
-		hook_words(result, "done, but a hook after it failed", why);
+		hook_words(result, "done, but a post-operation hook failed", why);
 	return STEP_OK;
 }
 

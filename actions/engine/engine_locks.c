@@ -97,7 +97,7 @@ void locks_say(struct engine *e, const struct slot *holder, const char *name, st
 	say_length(row->deadline_wall - e->now.wall, left);
 	verdict_why(
 	    why, STEP_FAILED,
-	    "'%s' is locked by operation %llu, %s %s, of %s from %s, for %s; it ends in %s at the "
+	    "'%s' is locked by operation %llu (%s %s), requested by %s from %s, %s ago; it ends in %s at the "
 	    "latest: essaim op wait %llu",
 	    name, (unsigned long long)row->number, row->noun, row->verb, row->who,
 	    row->job[0] ? row->job

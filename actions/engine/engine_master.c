@@ -365,8 +365,7 @@ static bool target_gone(struct engine *e, struct slot *slot, const struct leg *l
 	slot->look = true; /* until that is committed */
 	char text[160];
 	say(text, sizeof(text),
-	    "the node that did it was removed from the cluster at step %u: how far it went is not "
-	    "known",
+	    "its node was removed from the cluster at step %u: the outcome is unknown",
 	    slot->row.step);
 	output_trace(e, ENGINE_RULE_TARGET_GONE, slot->row.number, slot->row.targets[leg->where], 0,
 	             NULL);
@@ -388,7 +387,7 @@ static void consider_queued(struct engine *e, struct slot *slot)
 static void give_up(struct engine *e, struct slot *slot)
 {
 	char text[sizeof(slot->wish) + 80];
-	say(text, sizeof(text), "%s: what its node did last is not known", slot->wish);
+	say(text, sizeof(text), "%s: the outcome of its last step is unknown", slot->wish);
 	end_from_row(e, slot, OPERATION_UNKNOWN, text);
 }
 
@@ -403,7 +402,7 @@ void master_abandon_if_dead(struct engine *e, struct slot *slot)
 	    !is_declared_dead(e, slot->row.targets[leg_of(slot->verb, &slot->row).where]))
 		return;
 	slot->abandon = true;
-	say(slot->wish, sizeof(slot->wish), "given up because its node is dead and a machine needs its lock");
+	say(slot->wish, sizeof(slot->wish), "abandoned because its node is dead and a machine needs its lock");
 }
 
 /* True: the verb does not wait for this leg's node, and its decision takes the place of a report. */
@@ -522,14 +521,14 @@ static void queued_waits(const struct engine *e, const struct slot *slot,
 				if (slot->locks[a] != other->locks[b])
 					continue;
 				say(out->waits, sizeof(out->waits),
-				    "waits for operation %llu, %s %s",
+				    "waiting for operation %llu, %s %s",
 				    (unsigned long long)other->row.number, other->row.noun,
 				    other->row.verb);
 				return;
 			}
 		}
 	}
-	say(out->waits, sizeof(out->waits), "waits for its turn");
+	say(out->waits, sizeof(out->waits), "waiting for its turn");
 }
 
 void master_progress(const struct engine *e, const struct slot *slot, struct engine_progress *out)
@@ -541,7 +540,7 @@ void master_progress(const struct engine *e, const struct slot *slot, struct eng
 	out->state = slot->row.state;
 	out->undoing = slot->row.undoing || out->undoing;
 	if (!slot->verb) {
-		say(out->waits, sizeof(out->waits), "this master is too old to know what it is");
+		say(out->waits, sizeof(out->waits), "the master's version is too old for this operation");
 		return;
 	}
 	out->step_count = slot->verb->step_count;
@@ -560,14 +559,14 @@ void master_progress(const struct engine *e, const struct slot *slot, struct eng
 	bool known = view_member_by_id(e->settings.view, slot->row.targets[leg.where], &member);
 	if (known && member.state == UNREACHABLE)
 		say(out->waits, sizeof(out->waits),
-		    "'%s', where it runs, is unreachable: it is finished when that is back",
+		    "its node '%s' is unreachable: it continues when the node is back",
 		    member.name);
 	else if (known && is_declared_dead(e, member.id))
-		say(out->waits, sizeof(out->waits), "'%s' was declared dead, and learns first what was decided since", member.name);
+		say(out->waits, sizeof(out->waits), "'%s' was declared dead and must first catch up with the ledger", member.name);
 	else if (slot->reported &&
 	         (slot->report.state == LEG_NONE || slot->report.state == LEG_WAITING))
 		say(out->waits, sizeof(out->waits), "%.*s", (int)sizeof(out->waits) - 1,
 		    slot->report.text);
 	else if (!slot->reported && known)
-		say(out->waits, sizeof(out->waits), "'%s' is asked how far it is", member.name);
+		say(out->waits, sizeof(out->waits), "waiting for '%s' to report its progress", member.name);
 }

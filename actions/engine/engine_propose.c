@@ -125,7 +125,7 @@ void change_others(struct engine *e, struct registry_transaction *t, const struc
 
 /* ---- what came of them ---- */
 
-static const char *const meanwhile = "something it depends on changed meanwhile: try again";
+static const char *const meanwhile = "the cluster's state changed while the request was processed: try again";
 
 static void answer_proposal(struct engine *e, const struct proposal *p, enum proposal_result result,
                             const char *text)

@@ -85,13 +85,13 @@ static bool targets_there(struct engine *e, const struct verb *verb, struct step
 		struct engine_member member;
 		if (!view_member_by_id(e->settings.view, e->plan.targets[i], &member)) {
 			verdict_why(why, STEP_FAILED,
-			            "a node it would run on is no member any more");
+			            "one of its target nodes is no longer a member");
 			return false;
 		}
 		if (member.state == UNREACHABLE && verb->step_count) {
 			verdict_why(why, STEP_FAILED,
-			            "'%s', where it would run, is unreachable: essaim node show %s "
-			            "says since when and why",
+			            "the target node '%s' is unreachable: essaim node show %s says since when and "
+			            "why",
 			            member.name, member.name);
 			return false;
 		}
@@ -110,7 +110,7 @@ static enum engine_result propose_operation(struct engine *e, const struct engin
 		if (slot)
 			slot_drop(e, slot);
 		verdict_why(why, STEP_FAILED,
-		            "%u operations are open, no more are taken on: essaim op list",
+		            "the limit of %u open operations has been reached: essaim op list",
 		            e->settings.operations_max);
 		return ENGINE_UNAVAILABLE;
 	}
@@ -159,7 +159,7 @@ static enum engine_result propose_immediate(struct engine *e, const struct engin
 	struct registry_transaction t;
 	struct proposal *p = proposal_begin(e, PROPOSE_IMMEDIATE, &t);
 	if (!p) {
-		verdict_why(why, STEP_FAILED, "too much is being written at once: try again");
+		verdict_why(why, STEP_FAILED, "too many writes are in progress: try again");
 		return ENGINE_UNAVAILABLE;
 	}
 	p->request = request->id;
@@ -210,12 +210,12 @@ enum engine_result operation_begin(struct engine *e, const struct engine_request
 	why->text[0] = '\0';
 	e->cause = CAUSE_OTHER;
 	if (!verb) {
-		verdict_why(why, STEP_FAILED, "the master knows no '%s %s': essaim help",
+		verdict_why(why, STEP_FAILED, "the master does not support '%s %s': essaim help",
 		            request->noun, request->verb);
 		return ENGINE_REFUSED;
 	}
 	if (request->blob.size > OPERATION_BLOB_MAX || !arguments_legal(&request->arguments)) {
-		verdict_why(why, STEP_FAILED, "its arguments are too large or not well-formed");
+		verdict_why(why, STEP_FAILED, "its arguments are too large or malformed");
 		return ENGINE_REFUSED;
 	}
 	int r = plan(e, request, verb, why);
@@ -301,14 +301,14 @@ static void about_one(struct engine *e, const struct engine_request *request)
 	}
 	if (!watcher_add(e, &request->id, request->number, false, request->ask == ASK_CANCEL)) {
 		answer_now(e, &request->id, ENGINE_UNAVAILABLE, slot,
-		           "too many wait for answers: try again");
+		           "too many clients are waiting for results: try again");
 		return;
 	}
 	if (request->ask == ASK_CANCEL || request->ask == ASK_ABANDON) {
 		slot->cancel = slot->cancel || request->ask == ASK_CANCEL;
 		slot->abandon = slot->abandon || request->ask == ASK_ABANDON;
 		say(slot->wish, sizeof(slot->wish), "%s by %s",
-		    request->ask == ASK_CANCEL ? "cancelled" : "given up", request->who);
+		    request->ask == ASK_CANCEL ? "cancelled" : "abandoned", request->who);
 		e->queue_dirty = true;
 	}
 	watchers_committed(e, slot); /* perhaps it is being cancelled already */

@@ -147,7 +147,7 @@ static void leave_behind(struct engine *e, struct execution *x, const char *why)
 static void nobody_knows(struct engine *e, struct execution *x)
 {
 	char head[NAME_MAX_SIZE + 64];
-	say(head, sizeof(head), "%s: it is not known whether that was done%s", step_of(e, x)->name,
+	say(head, sizeof(head), "%s: it is not known whether this step was completed%s", step_of(e, x)->name,
 	    x->why.text[0] ? ": " : "");
 	note(x, head, x->why.text);
 	end_leg(e, x, LEG_UNKNOWN);
@@ -178,7 +178,7 @@ static void begin_act(struct engine *e, struct execution *x)
 	}
 	if (x->record.attempt >= ATTEMPTS_MAX) {
 		fail(e, x,
-		     "it was begun three times, and each time its node stopped before it ended",
+		     "its node stopped during each of three attempts",
 		     was_interrupted(e, x));
 		return;
 	}
@@ -279,7 +279,7 @@ static void recover_backward(struct engine *e, struct execution *x, const struct
 	} else if (step->repeatable && x->record.attempt < ATTEMPTS_MAX) {
 		begin(e, x, TASK_UNDO);
 	} else {
-		leave_behind(e, x, "its node stopped in the middle of undoing it");
+		leave_behind(e, x, "its node stopped while undoing this step");
 	}
 }
 
@@ -317,7 +317,7 @@ void steps_decide(struct engine *e, struct execution *x)
 		if (!output_room(e, TURN_EFFECTS, TURN_BYTES))
 			return;
 		if (e->settings.journal_lost && e->settings.journal_lost(e->settings.view->context, x->record.number)) {
-			note(x, "", "its node's disk went back to an earlier state, so it is not known which steps were done there");
+			note(x, "", "its node's disk was rolled back, so it is not known which steps were completed there");
 			end_leg(e, x, LEG_UNKNOWN);
 		} else if (execution_superseded(e, x)) {
 			end_leg(e, x, LEG_UNKNOWN);
@@ -452,17 +452,17 @@ static void say_end(const struct command_result *result, struct step_why *why)
 		            (int)kept, tail);
 		return;
 	case COMMAND_SIGNALED:
-		verdict_why(why, STEP_FAILED, "ended by signal %d%s%.*s", result->code,
+		verdict_why(why, STEP_FAILED, "killed by signal %d%s%.*s", result->code,
 		            kept ? ": " : "", (int)kept, tail);
 		return;
 	case COMMAND_TIMED_OUT:
-		verdict_why(why, STEP_FAILED, "it did not end in its time and was killed");
+		verdict_why(why, STEP_FAILED, "the command timed out and was killed");
 		return;
 	case COMMAND_KILLED:
-		verdict_why(why, STEP_FAILED, "it was killed");
+		verdict_why(why, STEP_FAILED, "the command was killed");
 		return;
 	case COMMAND_NOT_STARTED:
-		verdict_why(why, STEP_FAILED, "it could not be started%s%.*s", kept ? ": " : "",
+		verdict_why(why, STEP_FAILED, "the command could not be started%s%.*s", kept ? ": " : "",
 		            (int)kept, tail);
 		return;
 	case COMMAND_LOST:
@@ -510,7 +510,7 @@ static void act_ended(struct engine *e, struct execution *x, enum step_verdict v
 		fail(e, x, why, false);
 	} else if (step->probe.build) {
 		verdict_why(&x->why, STEP_UNCERTAIN, "%s",
-		            *why ? why : "it is not clear how it ended");
+		            *why ? why : "the outcome is unknown");
 		probe(e, x);
 	} else if (step->repeatable || step->resumable) {
 		fail(e, x, why, !step->harmless);
@@ -569,7 +569,7 @@ static void probe_ended(struct engine *e, struct execution *x, enum step_verdict
 	} else if (verdict == STEP_ABSENT) {
 		found_absent(e, x);
 	} else if (++x->probes < PROBES_MAX) {
-		say(x->waits, sizeof(x->waits), "asks whether that was done: %.80s", why);
+		say(x->waits, sizeof(x->waits), "checking whether the step was completed: %.80s", why);
 		execution_wait(x, e->now.boot + PROBE_AGAIN, TASK_PROBE);
 	} else if (goes_back(x)) {
 		leave_behind(e, x, why);

@@ -10,24 +10,24 @@
 
 #define ENGINE_WEAKENINGS(WEAK)                                                                                     \
 	WEAK(JOURNAL, "engine-journal", "engine", "a command is run before its journal record is durable")          \
-	WEAK(PROBE, "engine-probe", "engine", "after a crash a step is begun again without asking its probe")       \
-	WEAK(LOST, "engine-lost", "engine", "a lost result is taken for a failure without effect")                  \
-	WEAK(EPOCH, "engine-epoch", "engine", "an executor takes orders of an older epoch")                         \
-	WEAK(ENDED, "engine-ended", "engine", "an executor begins what its own ledger shows as ended")              \
-	WEAK(ADOPT, "engine-adopt", "engine", "a new master leaves running operations alone")                       \
-	WEAK(REPEAT, "engine-repeat", "engine", "a request asked again is taken on again")                          \
-	WEAK(EXPECT, "engine-expect", "engine", "proposals do not say which versions they were judged by")          \
-	WEAK(PENDING, "engine-pending", "engine", "locks of what is not committed yet do not count")                \
-	WEAK(COMMIT, "engine-commit", "engine", "a leg is dispatched before it is committed that it runs")          \
+	WEAK(PROBE, "engine-probe", "engine", "after a crash, a step is repeated without checking whether it was done") \
+	WEAK(LOST, "engine-lost", "engine", "a lost result is treated as a failure without effect") \
+	WEAK(EPOCH, "engine-epoch", "engine", "an executor accepts requests from an older epoch")  \
+	WEAK(ENDED, "engine-ended", "engine", "an executor starts an operation that its own ledger shows as ended") \
+	WEAK(ADOPT, "engine-adopt", "engine", "a new master does not take over running operations") \
+	WEAK(REPEAT, "engine-repeat", "engine", "a repeated request creates a second operation")   \
+	WEAK(EXPECT, "engine-expect", "engine", "proposals do not check the versions of the records they depend on") \
+	WEAK(PENDING, "engine-pending", "engine", "the locks of uncommitted operations are ignored") \
+	WEAK(COMMIT, "engine-commit", "engine", "steps are dispatched before the operation is committed as running") \
 	WEAK(UNDO, "engine-undo", "engine", "a failed operation ends at once as undone")                            \
-	WEAK(PERMIT_PETTED, "permit-petted", "permits", "a watchdog is petted without a permit, too")               \
+	WEAK(PERMIT_PETTED, "permit-petted", "permits", "the watchdog is reset even without a permit") \
 	WEAK(PERMIT_RESTARTS, "permit-restarts", "permits",                                                         \
-	     "a host that said that a machine is off there may start it again")                                     \
+	     "a host that reported a machine as off may start it again")                           \
 	WEAK(PERMIT_ANY_STOPPED, "permit-any-stopped", "permits",                                                   \
-	     "that a machine is off where it was placed before counts, too")                                        \
-	WEAK(PERMIT_UNARMED, "permit-unarmed", "permits", "a host's silence counts though it never said that it is armed") \
+	     "an 'off' report from a machine's previous host also counts")                         \
+	WEAK(PERMIT_UNARMED, "permit-unarmed", "permits", "a silent host counts as fenced even if it never reported being armed") \
 	WEAK(PERMIT_FENCE_ISSUE, "permit-fence-issue", "permits",                                                   \
-	     "that a host was off counts, though it is heard again and has permits")                                    \
+	     "a host counts as off even though it is back and has permits")                        \
 	WEAK(HA_FAILOVER, "ha-failover", "permits", "the machines of a dead host are not started elsewhere")
 
 enum engine_weakening {

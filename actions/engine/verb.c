@@ -197,7 +197,7 @@ static bool of_kind(const struct verb_argument *argument, const struct engine_vi
 			return true;
 		verdict_why(
 		    why, STEP_FAILED,
-		    "'%s' is no name: letters, digits and ._+- are, not beginning with - or .",
+		    "'%s' is not a valid name: use letters, digits and ._+-, and do not begin with - or .",
 		    value);
 		return false;
 	case ARGUMENT_NODE:
@@ -236,7 +236,7 @@ int verb_arguments_check(const struct verb *verb, const struct engine_view *view
 	for (uint32_t cursor = 0; arguments_next(arguments, &cursor, name, &value);) {
 		const struct verb_argument *argument = argument_find(verb, name);
 		if (!argument) {
-			verdict_why(why, STEP_FAILED, "'%s %s' knows no argument '%s'", verb->noun,
+			verdict_why(why, STEP_FAILED, "'%s %s' has no argument '%s'", verb->noun,
 			            verb->verb, name);
 			return -EINVAL;
 		}

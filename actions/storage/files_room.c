@@ -38,13 +38,13 @@ static void say_source(CONTEXT, const struct dir_seen *dir, uint64_t missing, st
 	if (dir == NULL || dir->source[0] == '\0')
 		return;
 	if (dir->kind == DIR_NFS)
-		snprintf(text, sizeof text, "the room is that of %s: make it there", dir->source);
+		snprintf(text, sizeof text, "free some space on the NFS export %s", dir->source);
 	else if (!lies_on(context, dir->source, path, sizeof path, &free))
 		return;
 	else if (free >= missing)
-		snprintf(text, sizeof text, "its volume can grow: lvextend --resizefs -L +%llub %s", (unsigned long long)missing, path);
+		snprintf(text, sizeof text, "extend the underlying volume: lvextend --resizefs -L +%llub %s", (unsigned long long)missing, path);
 	else
-		snprintf(text, sizeof text, "it lies on %s, whose group has only %s free", path, size_say(free, false, there));
+		snprintf(text, sizeof text, "it is on %s, whose volume group has only %s free", path, size_say(free, false, there));
 	say_more(why->text, sizeof why->text, text);
 }
 
@@ -60,7 +60,7 @@ static void say_volume(CONTEXT, const char *storage, uint64_t missing, struct st
 	}
 	if (best.size == UINT64_MAX)
 		return;
-	snprintf(text, sizeof text, "if nobody needs it: essaim volume remove %s/%s", storage, best.name);
+	snprintf(text, sizeof text, "if this volume is not needed: essaim volume remove %s/%s", storage, best.name);
 	say_more(why->text, sizeof why->text, text);
 }
 
@@ -76,5 +76,5 @@ void files_say_room(CONTEXT, const struct command_result *result, struct step_wh
 	say_source(context, files_folder(context, storage), missing, why);
 	say_volume(context, storage, missing, why);
 	if (strcmp(context->operation->verb, "create") == 0 && !volume_memo_is(context, "sparse", "yes"))
-		say_more(why->text, sizeof why->text, "or with --sparse, which takes room only when it is written to");
+		say_more(why->text, sizeof why->text, "or use --sparse, which allocates space only as data is written");
 }

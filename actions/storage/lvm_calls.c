@@ -211,17 +211,17 @@ int lvm_name_check(const char *name, struct error *error)
 	static const char legal[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+_.-";
 	size_t size = strlen(name);
 	if (size == 0 || size > VOLUME_NAME_MAX)
-		return error_set(error, -EINVAL, "a volume's name has 1 to %d characters", VOLUME_NAME_MAX);
+		return error_set(error, -EINVAL, "a volume name must have 1 to %d characters", VOLUME_NAME_MAX);
 	for (size_t i = 0; i < size; i++) {
 		if (strchr(legal, name[i]) == NULL)
 			return error_set(error, -EINVAL,
-			                 "'%s' is no name for a volume: only letters, digits and + _ . - are", name);
+			                 "'%s' is not a valid volume name: use only letters, digits and + _ . -", name);
 	}
 	if (name[0] == '-' || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
-		return error_set(error, -EINVAL, "'%s' is no name for a volume: choose one that begins with a letter",
+		return error_set(error, -EINVAL, "'%s' is not a valid volume name: choose one that begins with a letter",
 		                 name);
 	if (reserved(name))
-		return error_set(error, -EINVAL, "'%s' is a name that LVM keeps for its own parts", name);
+		return error_set(error, -EINVAL, "the name '%s' is reserved by LVM", name);
 	return 0;
 }
 

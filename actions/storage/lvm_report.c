@@ -274,7 +274,7 @@ int lvm_report_parse(struct bytes out, struct bytes err, struct lvm_seen *seen, 
 {
 	json_t *all = json_load_callback(read_as_ascii, &out, 0, NULL);
 	const json_t *reports = json_object_get(all, "report");
-	const char *wrong = all == NULL ? "it is no JSON" : json_is_array(reports) ? NULL : "it has no 'report'";
+	const char *wrong = all == NULL ? "it is not valid JSON" : json_is_array(reports) ? NULL : "it has no 'report'";
 	seen->group_count = seen->device_count = seen->volume_count = seen->more = 0; /* all of it is a megabyte */
 	for (size_t i = 0; i < json_array_size(reports); i++)
 		take_report(json_array_get(reports, i), seen);

@@ -90,7 +90,7 @@ static enum step_verdict failed(const struct command_result *result, struct step
 	while (size > 0 && result->err.data[size - 1] == '\n')
 		size--;
 	if (size == 0)
-		return verdict_why(why, verdict, "the helper for folders ended with %d", result->code);
+		return verdict_why(why, verdict, "the file helper exited with status %d", result->code);
 	return verdict_why(why, verdict, "%.*s", size, (const char *)result->err.data);
 }
 
@@ -138,13 +138,13 @@ static enum step_verdict looked(const struct step_context *context, const struct
 		return STEP_OK;
 	}
 	if (!id_parse(marker, &found))
-		return verdict_why(why, STEP_FAILED, "its file " FILE_MARKER " holds no storage's id: look at it, and remove it");
+		return verdict_why(why, STEP_FAILED, "the folder's file " FILE_MARKER " does not contain a storage ID: check the file, then remove it");
 	if (declared(context->view, &found, &other))
-		return verdict_why(why, STEP_FAILED, "the folder is that of the storage '%s': essaim storage show %s",
+		return verdict_why(why, STEP_FAILED, "the folder belongs to the storage '%s': essaim storage show %s",
 		                   other.name, other.name);
 	if (!memo_get(context->memo, ADOPT, adopt, sizeof adopt))
-		return verdict_why(why, STEP_FAILED, "the folder is marked by a storage that is not declared here (%s): "
-		                   "another cluster's, or one that was removed. --adopt takes it over", marker);
+		return verdict_why(why, STEP_FAILED, "the folder has the marker of an unknown storage (%s), which "
+		                   "was removed or belongs to another cluster. --adopt takes it over", marker);
 	memo_set(context->memo, FOUND, marker);
 	memo_set(context->memo, THERE, "yes");
 	return STEP_OK;

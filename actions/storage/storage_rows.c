@@ -49,7 +49,7 @@ static int add_node(const struct engine_view *view, const char *name, struct sto
 			return 0;
 	}
 	if (out->node_count == STORAGE_NODES_MAX) {
-		verdict_why(why, STEP_FAILED, "at most %d nodes can be named; 'all' means every one", STORAGE_NODES_MAX);
+		verdict_why(why, STEP_FAILED, "at most %d nodes can be named; use 'all' for every node", STORAGE_NODES_MAX);
 		return -E2BIG;
 	}
 	out->nodes[out->node_count++] = member.id;
@@ -84,12 +84,12 @@ static const struct place {
 	size_t at, size;
 } places[] = {
 #define PLACE(field) offsetof(struct storage_row, field), sizeof(((struct storage_row *)0)->field)
-	{"path", "the folder, as --path /srv/vm", storage_has_path, 0, PLACE(path)},
-	{"source", "what is mounted there, as --source SERVER:/EXPORT", storage_has_source, STORAGE_NFS, PLACE(source)},
-	{"resource", "DRBD's resource below it, as --resource r0", storage_has_source, STORAGE_DRBD_LVM, PLACE(source)},
-	{"on", "the LVM storage that will hold the copies, as --on fast", storage_has_source, STORAGE_DRBD, PLACE(source)},
-	{"vg", "its volume group, as --vg vg0", storage_has_group, 0, PLACE(group)},
-	{"pool", "its pool, as --pool thin (zfs: --pool tank/vm)", storage_has_pool, 0, PLACE(pool)},
+	{"path", "a folder, such as --path /srv/vm", storage_has_path, 0, PLACE(path)},
+	{"source", "an NFS export, such as --source SERVER:/EXPORT", storage_has_source, STORAGE_NFS, PLACE(source)},
+	{"resource", "a DRBD resource, such as --resource r0", storage_has_source, STORAGE_DRBD_LVM, PLACE(source)},
+	{"on", "the LVM storage that will hold the copies, such as --on fast", storage_has_source, STORAGE_DRBD, PLACE(source)},
+	{"vg", "a volume group, such as --vg vg0", storage_has_group, 0, PLACE(group)},
+	{"pool", "a pool, such as --pool thin (zfs: --pool tank/vm)", storage_has_pool, 0, PLACE(pool)},
 #undef PLACE
 };
 
@@ -108,7 +108,7 @@ static int take_place(const struct place *place, const struct arguments *argumen
 	if (value == NULL)
 		verdict_why(why, STEP_FAILED, "a storage of type '%s' needs %s", type, place->what);
 	else if (!belongs(place, out->type))
-		verdict_why(why, STEP_FAILED, "a storage of type '%s' has no --%s", type, place->option);
+		verdict_why(why, STEP_FAILED, "a storage of type '%s' does not take --%s", type, place->option);
 	else if (value[0] == '\0' || strlen(value) >= place->size)
 		verdict_why(why, STEP_FAILED, "--%s is empty or longer than %zu characters", place->option,
 		            place->size - 1);
@@ -123,7 +123,7 @@ static int take_type(const char *text, struct storage_row *out, struct step_why 
 {
 	if (storage_type_parse(text, &out->type))
 		return 0;
-	verdict_why(why, STEP_FAILED, "'%.40s' is no type: dir, nfs, zfs, drbd, lvm, lvm-thin and drbd-lvm are", text);
+	verdict_why(why, STEP_FAILED, "'%.40s' is not a storage type: use dir, nfs, zfs, drbd, lvm, lvm-thin or drbd-lvm", text);
 	return -EINVAL;
 }
 
@@ -133,8 +133,8 @@ static int take_shared(const struct arguments *arguments, struct storage_row *ou
 	out->shared = always || arguments_get(arguments, "shared") != NULL;
 	if (!out->shared || (out->type != STORAGE_LVM_THIN && out->type != STORAGE_ZFS))
 		return 0;
-	verdict_why(why, STEP_FAILED, "a storage of type '%s' cannot be shared: two nodes that use one pool at once "
-	            "destroy it", storage_type_name(out->type));
+	verdict_why(why, STEP_FAILED, "a storage of type '%s' cannot be shared: using a pool from two nodes at "
+	            "once corrupts it", storage_type_name(out->type));
 	return -EINVAL;
 }
 
@@ -144,7 +144,7 @@ int storage_row_from(const struct engine_view *view, const struct arguments *arg
 	const char *name = arguments_get(arguments, "name"), *nodes = arguments_get(arguments, "nodes");
 	int r = take_type(arguments_get(arguments, "type"), out, why);
 	if (r == 0 && !storage_name_legal(name)) {
-		verdict_why(why, STEP_FAILED, "'%.80s' is no name of a storage: at most %d letters, digits and ._+- are",
+		verdict_why(why, STEP_FAILED, "'%.80s' is not a valid storage name: use at most %d letters, digits and ._+-",
 		            name, NAME_MAX_SIZE);
 		r = -EINVAL;
 	}
@@ -163,8 +163,9 @@ int storage_row_from(const struct engine_view *view, const struct arguments *arg
 		r = -EINVAL;
 	}
 	if (r == 0 && !storage_row_legal(out)) {
-		verdict_why(why, STEP_FAILED, "its place is not well-formed: a path is absolute, without '..' and a '/' at "
-		            "its end; SERVER:/EXPORT; groups, pools and resources are plain names");
+		verdict_why(why, STEP_FAILED, "the storage's location is not valid: a path must be absolute, "
+		            "without '..' or a trailing '/'; an NFS source must be SERVER:/EXPORT; groups, pools "
+		            "and resources must be plain names");
 		r = -EINVAL;
 	}
 	for (const char *at = out->path; r == 0 && view_level(view) < 5 && *at != 0; at++) {

@@ -27,7 +27,7 @@ const char *storage_state_name(enum storage_state state)
 	return "unseen";
 }
 
-#define BLIND "nobody looks there: its daemon has no hand, or its DRBD no tools"
+#define BLIND "not monitored: essaim-hand is not running, or the DRBD tools are missing"
 
 #define TELL(out, verdict, ...) ((out)->state = (verdict), say((out)->why, sizeof((out)->why), __VA_ARGS__))
 
@@ -69,7 +69,7 @@ static bool lies_on(const struct lvm_head *lvm, uint32_t group, const struct drb
 static bool see_resource(const struct storage_row *row, const struct storage_evidence *e, struct storage_seen *out)
 {
 	if (!e->drbd_known)
-		TELL(out, STORAGE_UNSEEN, "its DRBD was not seen");
+		TELL(out, STORAGE_UNSEEN, "the node's DRBD state is unknown");
 	else if (e->resource == NULL)
 		TELL(out, STORAGE_MISSING, "there is no DRBD resource '%s'", row->source);
 	else if (strcmp(e->resource->role, "Primary") != 0)
@@ -87,7 +87,7 @@ static void see_pool(const struct storage_row *row, const struct storage_evidenc
 	} else if (e->pools_known) {
 		TELL(out, STORAGE_MISSING, "'%s' has no thin pool '%s'", row->group, row->pool);
 	} else {
-		TELL(out, STORAGE_UNSEEN, "its volumes were not seen");
+		TELL(out, STORAGE_UNSEEN, "the node has not reported its volumes");
 	}
 }
 
@@ -100,9 +100,9 @@ static void see_group(const struct storage_row *row, const struct storage_eviden
 	out->free = g->free;
 	out->uuid = g->uuid;
 	if (row->type == STORAGE_DRBD_LVM && !lies_on(e->lvm, at, e->resource))
-		TELL(out, STORAGE_OTHER, "'%s' does not lie on the DRBD resource '%s'", row->group, row->source);
+		TELL(out, STORAGE_OTHER, "'%s' is not on the DRBD resource '%s'", row->group, row->source);
 	else if (row->shared && reference != NULL && strcmp(reference->text, g->uuid.text) != 0)
-		TELL(out, STORAGE_OTHER, "'%s' has another UUID than on the other nodes", row->group);
+		TELL(out, STORAGE_OTHER, "'%s' has a different UUID than on the other nodes", row->group);
 	else if (row->type == STORAGE_LVM_THIN)
 		see_pool(row, e, out);
 }
@@ -118,9 +118,9 @@ static void see_mark(const struct storage_row *row, const struct dir_seen *d, st
 	if (d->marker[0] != '\0')
 		TELL(out, STORAGE_OTHER, "'%.80s' holds the marker of another storage", row->path);
 	else if (!d->mounted)
-		TELL(out, STORAGE_UNMOUNTED, "nothing is mounted on '%.80s', and its marker is not there", row->path);
+		TELL(out, STORAGE_UNMOUNTED, "nothing is mounted on '%.80s', and its marker is missing", row->path);
 	else
-		TELL(out, STORAGE_OTHER, "what is mounted on '%.80s' has no marker", row->path);
+		TELL(out, STORAGE_OTHER, "the file system on '%.80s' has no marker", row->path);
 }
 
 static void see_looked(const struct storage_row *row, const struct dir_seen *d, struct storage_seen *out)
@@ -140,14 +140,14 @@ static void see_looked(const struct storage_row *row, const struct dir_seen *d, 
 	else if (storage_marked(row))
 		see_mark(row, d, out);
 	if (out->state == STORAGE_FINE && !d->writable)
-		say(out->why, sizeof out->why, "it cannot be written to");
+		say(out->why, sizeof out->why, "it is not writable");
 }
 
 static void see_dir(const struct storage_row *row, const struct dir_seen *d, struct storage_seen *out)
 {
 	bool pool = row->type == STORAGE_ZFS;
 	if (d == NULL) {
-		TELL(out, STORAGE_UNSEEN, "it was not looked at yet");
+		TELL(out, STORAGE_UNSEEN, "it has not been checked yet");
 		return;
 	}
 	switch (d->state) {
@@ -156,19 +156,19 @@ static void see_dir(const struct storage_row *row, const struct dir_seen *d, str
 		return;
 	case INVENTORY_NONE:
 		if (strcmp(d->health, DIR_NO_TOOL) == 0)
-			TELL(out, STORAGE_MISSING, "there is no zpool for '%.50s': apt install zfsutils-linux", d->path);
+			TELL(out, STORAGE_MISSING, "no zpool command for '%.50s': apt install zfsutils-linux", d->path);
 		else
 			TELL(out, STORAGE_MISSING, "there is no %s '%.80s'", pool ? "ZFS pool" : "folder", d->path);
 		return;
 	case INVENTORY_STUCK:
-		TELL(out, STORAGE_STALE, "'%.80s' does not answer", d->path);
+		TELL(out, STORAGE_STALE, "'%.80s' does not respond", d->path);
 		return;
 	case INVENTORY_BLIND:
 		TELL(out, STORAGE_UNSEEN, BLIND);
 		return;
 	case INVENTORY_UNKNOWN:
 	case INVENTORY_STATES:
-		TELL(out, STORAGE_UNSEEN, "it could not be looked at");
+		TELL(out, STORAGE_UNSEEN, "it could not be checked");
 	}
 }
 
@@ -186,7 +186,7 @@ void storage_see(const struct storage_row *row, const struct storage_evidence *e
 	else if (e->lvm != NULL && e->lvm->state == INVENTORY_BLIND)
 		TELL(out, STORAGE_UNSEEN, BLIND);
 	else if (e->lvm == NULL || e->lvm->state == INVENTORY_UNKNOWN || e->lvm->state == INVENTORY_STUCK)
-		TELL(out, STORAGE_UNSEEN, "its LVM was not seen");
+		TELL(out, STORAGE_UNSEEN, "the node's LVM state is unknown");
 	else if (at == LVM_NO_GROUP)
 		TELL(out, STORAGE_MISSING, "there is no volume group '%s'", row->group);
 	else

@@ -34,7 +34,7 @@ static int plan_marking(const struct plan_context *context, const struct storage
 	out->target_count = 1;
 	out->targets[0] = mark ? storage_marker_node(context->view, row, context->from) : context->from;
 	if (out->targets[0] == 0) {
-		verdict_why(why, STEP_FAILED, "none of the nodes of '%s' answers, so nobody could mark its folder: essaim node list",
+		verdict_why(why, STEP_FAILED, "no node of '%s' is reachable, so its folder cannot be marked: essaim node list",
 		            row->name);
 		return -EHOSTUNREACH;
 	}
@@ -53,18 +53,18 @@ int storage_may_add(const struct engine_view *view, const struct storage_row *ro
 	uint32_t count = 0;
 	for (uint32_t cursor = 0; storage_next(view, &cursor, &other); count++) {
 		if (strcmp(other.name, row->name) == 0) {
-			verdict_why(why, STEP_FAILED, "there is a storage '%s' already: essaim storage show %s", row->name,
+			verdict_why(why, STEP_FAILED, "the storage '%s' already exists: essaim storage show %s", row->name,
 			            row->name);
 			return -EEXIST;
 		}
 		if (storage_same_place(&other, row)) {
-			verdict_why(why, STEP_FAILED, "that place is declared already, as the storage '%s'", other.name);
+			verdict_why(why, STEP_FAILED, "that location is already declared as the storage '%s'", other.name);
 			return -EEXIST;
 		}
 	}
 	if (count < STORAGES_MAX)
 		return 0;
-	verdict_why(why, STEP_FAILED, "%u storages are declared, no more are taken: essaim storage remove", count);
+	verdict_why(why, STEP_FAILED, "the limit of %u storages has been reached: essaim storage remove", count);
 	return -ENOSPC;
 }
 
@@ -106,15 +106,15 @@ static int changed(const struct engine_view *view, const struct arguments *argum
 	if (!storage_find(view, name, row, version))
 		return refuse_unknown_storage(view, name, why);
 	if (nodes == NULL && shared == NULL) {
-		verdict_why(why, STEP_FAILED, "nothing is to be changed: --nodes and --shared can be");
+		verdict_why(why, STEP_FAILED, "nothing to change: give --nodes or --shared");
 		return -EINVAL;
 	}
 	if (shared != NULL && strcmp(shared, "yes") != 0 && strcmp(shared, "no") != 0) {
-		verdict_why(why, STEP_FAILED, "--shared is yes or no, not '%.40s'", shared);
+		verdict_why(why, STEP_FAILED, "--shared must be yes or no, not '%.40s'", shared);
 		return -EINVAL;
 	}
 	if (shared != NULL && row->type != STORAGE_DIR && row->type != STORAGE_LVM) {
-		verdict_why(why, STEP_FAILED, "whether it is shared follows from its type, '%s'", storage_type_name(row->type));
+		verdict_why(why, STEP_FAILED, "--shared cannot be changed for a storage of type '%s'", storage_type_name(row->type));
 		return -EINVAL;
 	}
 	if (shared != NULL)
@@ -132,7 +132,7 @@ static int places_allow(const struct engine_view *view, const struct storage_row
 	for (uint32_t cursor = 0; storage_next(view, &cursor, &other);) {
 		if (strcmp(other.name, row->name) == 0 || !storage_same_place(&other, row))
 			continue;
-		verdict_why(why, STEP_FAILED, "on one of these nodes that place is the storage '%s'", other.name);
+		verdict_why(why, STEP_FAILED, "on one of these nodes, that location is already the storage '%s'", other.name);
 		return -EEXIST;
 	}
 	return 0;
@@ -147,14 +147,14 @@ static int volumes_allow(const struct engine_view *view, const struct storage_ro
 		if (strcmp(volume.storage, row->name) != 0)
 			continue;
 		if ((volume.node == 0) != row->shared) {
-			verdict_why(why, STEP_FAILED, "the volume '%s/%s' is recorded as %s: --shared can be changed only without volumes",
-			            row->name, volume.name, row->shared ? "one node's own" : "that of all its nodes");
+			verdict_why(why, STEP_FAILED, "the volume '%s/%s' is recorded as %s: --shared can be changed only while the storage has no volumes",
+			            row->name, volume.name, row->shared ? "local" : "shared");
 			return -EBUSY;
 		}
 		volume.node = volume.node == 0 ? 0 : view_known_as(view, volume.node);
 		if (volume.node == 0 || storage_on(row, volume.node) || !view_member_by_id(view, volume.node, &node))
 			continue;
-		verdict_why(why, STEP_FAILED, "'%s' has the volume '%s/%s', and would not be one of its nodes: essaim volume list --storage %s",
+		verdict_why(why, STEP_FAILED, "'%s' has the volume '%s/%s', so it must remain a node of the storage: essaim volume list --storage %s",
 		            node.name, row->name, volume.name, row->name);
 		return -EBUSY;
 	}
@@ -229,17 +229,17 @@ static int unused(const struct engine_view *view, const char *storage, struct st
 		first[strcspn(first, "@")] = '\0'; /* the node's number says nothing to people */
 	}
 	if (count > 0) {
-		verdict_why(why, STEP_FAILED, "%u volumes are recorded on it, '%.120s' and others: essaim volume list --storage %s",
+		verdict_why(why, STEP_FAILED, "it still has %u volumes, including '%.120s': essaim volume list --storage %s",
 		            count, first, storage);
 		if (count == 1)
-			verdict_why(why, STEP_FAILED, "the volume '%.120s' is recorded on it: essaim volume list --storage %s",
+			verdict_why(why, STEP_FAILED, "it still has the volume '%.120s': essaim volume list --storage %s",
 			            first, storage);
 		return -EBUSY;
 	}
 	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);) {
 		if (!speaks_of(row.operation, storage))
 			continue;
-		verdict_why(why, STEP_FAILED, "operation %llu is at work on it: essaim op show %llu",
+		verdict_why(why, STEP_FAILED, "operation %llu is using it: essaim op show %llu",
 		            (unsigned long long)row.operation->number, (unsigned long long)row.operation->number);
 		return -EBUSY;
 	}
@@ -255,7 +255,7 @@ static int plan_remove(const struct plan_context *context, struct operation_plan
 	int r = unused(context->view, name, why);
 	out->target_count = 1;
 	out->targets[0] = view_anybody(context->view, context->from);
-	snprintf(out->told, sizeof out->told, "forget the storage '%s'; what lies there stays", row.name);
+	snprintf(out->told, sizeof out->told, "forget the storage '%s'; its data is not deleted", row.name);
 	return r < 0 ? r : plan_common(name, out);
 }
 
@@ -266,7 +266,7 @@ static enum step_verdict still_unused(const struct step_context *context, struct
 }
 
 static const struct verb_step remove_steps[] = {
-	{.name = "see that nothing lies on it", .check = still_unused, .harmless = true, .cancellable = true},
+	{.name = "check that the storage is unused", .check = still_unused, .harmless = true, .cancellable = true},
 };
 
 static bool rows_remove(const struct step_context *context, enum operation_state state, struct verb_changes *out,
@@ -277,7 +277,7 @@ static bool rows_remove(const struct step_context *context, enum operation_state
 	if (state != OPERATION_DONE)
 		return true;
 	if (!storage_find(context->view, step_argument(context, "name"), &row, &version)) {
-		verdict_why(why, STEP_FAILED, "it is not declared any more");
+		verdict_why(why, STEP_FAILED, "the storage is no longer declared");
 		return false;
 	}
 	return unused(context->view, row.name, why) == 0 && storage_change(out, row.name, NULL, version);

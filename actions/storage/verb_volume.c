@@ -41,11 +41,11 @@ static int plan_create(const struct plan_context *context, struct operation_plan
 	bool files = storage_has_path(place.storage.type);
 	place.volume.sparse = given(context, "sparse") != NULL;
 	if ((place.volume.sparse && !files) || (given(context, "inactive") != NULL && files)) {
-		verdict_why(why, STEP_FAILED, "%s", files ? "--inactive is for volumes of LVM: a file is never active"
-		                                          : "--sparse is for files: a volume in a thin pool takes only what is written, too");
+		verdict_why(why, STEP_FAILED, "%s", files ? "--inactive applies only to LVM volumes, not to files"
+		                                          : "--sparse applies only to files: use a thin pool for sparse LVM volumes");
 		return -EINVAL;
 	}
-	say(out->told, sizeof out->told, "make the volume '%s/%s' of %llu bytes on %s", place.storage.name, place.volume.name,
+	say(out->told, sizeof out->told, "create the volume '%s/%s' of %llu bytes on %s", place.storage.name, place.volume.name,
 	    (unsigned long long)size, place.node.name);
 	return volume_plan(&place, NULL, size, out, why);
 }
@@ -67,7 +67,7 @@ bool volume_created_rows(const struct step_context *context, enum operation_stat
 	memo_get(context->memo, "name", row.name, sizeof row.name);
 	memo_get(context->memo, "storage", row.storage, sizeof row.storage);
 	if (!storage_find(context->view, row.storage, &storage, NULL)) {
-		verdict_why(why, STEP_FAILED, "it was made, and its storage is not declared any more");
+		verdict_why(why, STEP_FAILED, "the volume was created, but its storage is no longer declared");
 		return false;
 	}
 	row.node = storage.shared ? 0 : context->operation->targets[0];
@@ -85,7 +85,7 @@ static int plan_extend(const struct plan_context *context, struct operation_plan
 	uint64_t size = 0;
 	int r = volume_place_of(context, &place, why);
 	if (r == 0 && storage_is_thick(&place.storage) && place.volume.origin[0] != '\0') {
-		verdict_why(why, STEP_FAILED, "it is a snapshot of '%s': it stays as large as that was", place.volume.origin);
+		verdict_why(why, STEP_FAILED, "it is a snapshot of '%s' and cannot be extended", place.volume.origin);
 		r = -EINVAL;
 	}
 	if (r == 0)
@@ -190,7 +190,7 @@ static int take_room(const struct plan_context *context, const struct volume_pla
 		return -EOPNOTSUPP;
 	}
 	if (room != NULL && !storage_is_thick(&place->storage)) {
-		verdict_why(why, STEP_FAILED, "--room is for storages of type lvm: elsewhere a snapshot takes what it needs");
+		verdict_why(why, STEP_FAILED, "--room applies only to storages of type lvm: other snapshots grow as needed");
 		return -EINVAL;
 	}
 	int r = room == NULL ? 0 : volume_size(room, 0, &bytes, why);
@@ -213,7 +213,7 @@ static int plan_snapshot(const struct plan_context *context, struct operation_pl
 		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
 		return r;
-	say(out->told, sizeof out->told, "make a snapshot of '%s/%s' on %s, called '%s'", place.storage.name, place.volume.name,
+	say(out->told, sizeof out->told, "create a snapshot of '%s/%s' on %s, called '%s'", place.storage.name, place.volume.name,
 	    place.node.name, name);
 	return volume_plan(&place, name, place.volume.size, out, why);
 }
@@ -236,9 +236,9 @@ static const struct verb_step snapshot_steps[] = {
 	SEE_STORAGE,
 	LVM_HOSTS(lvm_exclusive),
 	LVM_LOOK,
-	{.name = "make the snapshot", .check = lvm_only, .act = {lvm_snapshot, lvm_made}, .probe = {lvm_find, lvm_found},
+	{.name = "create the snapshot", .check = lvm_only, .act = {lvm_snapshot, lvm_made}, .probe = {lvm_find, lvm_found},
 	 .undo = {lvm_unmake, NULL}, .timeout = LVM_TIMEOUT},
-	FILES_MAKE("copy its file", files_copy, WRITING),
+	FILES_MAKE("copy the file", files_copy, WRITING),
 	FILES_PLACE,
 };
 
@@ -254,7 +254,7 @@ static int plan_remove(const struct plan_context *context, struct operation_plan
 		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
 		return r;
-	say(out->told, sizeof out->told, "remove '%s/%s' on %s, with all that is on it", place.storage.name, place.volume.name,
+	say(out->told, sizeof out->told, "remove '%s/%s' on %s, with all its data", place.storage.name, place.volume.name,
 	    place.node.name);
 	return volume_plan(&place, NULL, place.volume.size, out, why);
 }
@@ -276,7 +276,7 @@ static const struct verb_step remove_steps[] = {
 	LVM_UNUSED,
 	{.name = "remove the volume", .check = lvm_only, .act = {lvm_remove, lvm_made}, .probe = {lvm_find_old, lvm_is_gone},
 	 .timeout = LVM_TIMEOUT},
-	{.name = "take the file's name", .check = files_only, .act = {files_take, files_done},
+	{.name = "rename the file for removal", .check = files_only, .act = {files_take, files_done},
 	 .probe = {files_state_old, files_is_taken}, .undo = {files_give_back, files_done}},
 	{.name = "remove the file", .check = files_only, .act = {files_forget, files_done}, .probe = {files_state_old, files_is_gone},
 	 .timeout = WRITING},
@@ -290,13 +290,13 @@ static int plan_forget(const struct plan_context *context, struct operation_plan
 	char lock[OPERATION_SUBJECT_MAX + 1];
 	struct volume_row row;
 	if (!volume_lost(context->view, title, &row)) {
-		verdict_why(why, STEP_FAILED, "no '%.170s' is recorded of a node that is no member any more: essaim volume list", title);
+		verdict_why(why, STEP_FAILED, "no volume '%.170s' is recorded for a former member: essaim volume list", title);
 		return -ENOENT;
 	}
 	out->target_count = 1;
 	out->targets[0] = view_anybody(context->view, context->from);
 	say(out->subject, sizeof out->subject, "%s", title);
-	say(out->told, sizeof out->told, "forget '%s', whose node is no member any more; what lies there stays", title);
+	say(out->told, sizeof out->told, "forget '%s', whose node is no longer a member; its data is not deleted", title);
 	say(lock, sizeof lock, "volume %s of nobody", title);
 	return locks_add(&out->locks, false, lock) ? 0 : -ENOSPC;
 }
@@ -307,7 +307,7 @@ static enum step_verdict still_lost(const struct step_context *context, struct s
 	struct volume_row row;
 	if (volume_lost(context->view, step_argument(context, "volume"), &row))
 		return STEP_OK;
-	return verdict_why(why, STEP_FAILED, "it is not recorded any more, or its node is back");
+	return verdict_why(why, STEP_FAILED, "the volume is no longer recorded, or its node is a member again");
 }
 
 static bool rows_forget(const struct step_context *context, enum operation_state state, struct verb_changes *out,
@@ -319,14 +319,14 @@ static bool rows_forget(const struct step_context *context, enum operation_state
 		return true;
 	if (!volume_lost(context->view, step_argument(context, "volume"), &row) ||
 	    !volume_find(context->view, row.storage, row.name, row.node, &row, &version)) {
-		verdict_why(why, STEP_FAILED, "it is not recorded any more");
+		verdict_why(why, STEP_FAILED, "the volume is not recorded any more");
 		return false;
 	}
 	return volume_change(out, &row, true, version);
 }
 
 static const struct verb_step forget_steps[] = {
-	{.name = "see that its node is gone", .check = still_lost, .harmless = true, .cancellable = true},
+	{.name = "check that its node has left", .check = still_lost, .harmless = true, .cancellable = true},
 };
 
 /* ---- the verbs ---- */

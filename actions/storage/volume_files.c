@@ -71,7 +71,7 @@ CHECK(volume_storage)
 	char storage[NAME_MAX_SIZE + 1];
 	struct storage_row row;
 	if (!memo_get(context->memo, "storage", storage, sizeof storage) || !storage_find(context->view, storage, &row, NULL))
-		return verdict_why(why, STEP_FAILED, "its storage is not declared any more");
+		return verdict_why(why, STEP_FAILED, "its storage is no longer declared");
 	return storage_has_path(row.type) ? folder_there(context, &row, why) : STEP_OK;
 }
 
@@ -99,7 +99,7 @@ enum step_verdict volume_failed(const struct command_result *result, struct step
 	if (from < end && text[end - 1] == '.')
 		end--;
 	if (from == end)
-		return verdict_why(why, verdict, "the tool ended with %d and said nothing", result->code);
+		return verdict_why(why, verdict, "the command exited with status %d and no error message", result->code);
 	return verdict_why(why, verdict, "%.*s", (int)(end - from < 400 ? end - from : 400), text + from);
 }
 
@@ -221,7 +221,7 @@ JUDGE(files_looked)
 	if (!read_state(result, &seen))
 		return volume_failed(result, why, STEP_FAILED);
 	if (!seen.there)
-		return verdict_why(why, STEP_FAILED, "its file is not there any more: it was removed or renamed by hand");
+		return verdict_why(why, STEP_FAILED, "the volume's file is missing: it was removed or renamed outside essaim");
 	snprintf(text, sizeof text, "%llu", (unsigned long long)seen.inode);
 	memo_set(context->memo, "inode", text);
 	return STEP_OK;

@@ -167,10 +167,10 @@ static enum step_verdict inactive_on(const struct engine_view *view,
 		    "If that host is off, leave it out: essaim storage set %s --nodes NODE,...",
 		    host->name, host->name, place->storage.name);
 	if (mapping.active)
-		return verdict_why(
-		    why, STEP_FAILED,
-		    "it is active on '%s', too: there, if nobody uses it, lvchange -an %s/%s",
-		    host->name, group, name);
+		return verdict_why(why, STEP_FAILED,
+		                   "it is also active on '%s': if it is not in use there, run on "
+		                   "that node: lvchange -an %s/%s",
+		                   host->name, group, name);
 	if (mapping.behind)
 		return verdict_why(
 		    why, STEP_WAIT,

@@ -94,7 +94,7 @@ static bool read_words(CONTEXT, struct words *w, struct step_why *why)
 {
 	w->other[0] = w->tag[0] = w->pool[0] = '\0';
 	if (!memo_get(context->memo, "group", w->group, sizeof w->group) || !memo_get(context->memo, "name", w->name, sizeof w->name)) {
-		verdict_why(why, STEP_FAILED, "its plan does not say what it is about");
+		verdict_why(why, STEP_FAILED, "the operation's plan does not name a volume");
 		return false;
 	}
 	memo_get(context->memo, "new", w->other, sizeof w->other);
@@ -206,10 +206,10 @@ JUDGE(lvm_looked)
 		return STEP_FAILED;
 	}
 	if (!seen.there)
-		return verdict_why(why, STEP_FAILED, "'%s' has no volume with the tag '%s' any more: it was removed by hand", w.group,
+		return verdict_why(why, STEP_FAILED, "'%s' has no volume with the tag '%s' any more: it was removed outside essaim", w.group,
 		                   w.tag);
 	if (strcmp(seen.name, w.name) != 0)
-		return verdict_why(why, STEP_FAILED, "it was renamed by hand: lvrename %s %s %s", w.group, seen.name, w.name);
+		return verdict_why(why, STEP_FAILED, "it was renamed outside essaim: lvrename %s %s %s", w.group, seen.name, w.name);
 	snprintf(text, sizeof text, "%llu", (unsigned long long)seen.size);
 	memo_set(context->memo, "actual", text);
 	memo_set(context->memo, "open", seen.open ? "yes" : "no");
@@ -252,11 +252,11 @@ CHECK(lvm_unused)
 	if (lvm_only(context, why) == STEP_SKIP || !device_path(context, path, sizeof path))
 		return STEP_SKIP;
 	if (below_drbd(context, path, resource))
-		return verdict_why(why, STEP_FAILED, "it is in use: the DRBD resource '%s' lies on it: essaim drbd show %s", resource,
+		return verdict_why(why, STEP_FAILED, "it is in use as the backing device of the DRBD resource '%s': essaim drbd show %s", resource,
 		                   resource);
 	bool own = volume_memo_is(context, "kind", "lvm"); /* those of a thin pool stand by themselves */
 	if (own && memo_get(context->memo, "snapshots", snapshots, sizeof snapshots))
-		return verdict_why(why, STEP_FAILED, "it is in use: its snapshots would go with it (%s): remove them first", snapshots);
+		return verdict_why(why, STEP_FAILED, "it is in use: it has snapshots (%s): remove them first", snapshots);
 	return volume_memo_is(context, "open", "yes") ? STEP_OK : STEP_SKIP;
 }
 
@@ -280,7 +280,7 @@ JUDGE(lvm_mounted)
 	device_path(context, path, sizeof path);
 	if (result->code == 0 && where[0] == '/')
 		return verdict_why(why, STEP_FAILED, "it is in use: mounted at %.*s", (int)strcspn(where, "\n"), where);
-	return verdict_why(why, STEP_FAILED, "it is in use: a process or a device above has it open: fuser -v %s; lsblk %s", path,
+	return verdict_why(why, STEP_FAILED, "it is in use: a process or another device has it open: fuser -v %s; lsblk %s", path,
 	                   path);
 }
 
@@ -345,11 +345,11 @@ static enum step_verdict say_room(CONTEXT, const char *group, uint64_t needed, u
 	uint64_t extent = known == NULL ? 0 : known->extent;
 	unsigned long long missing = needed - available;
 	if (extent == 0)
-		return verdict_why(why, STEP_FAILED, "'%s' has too little room: %llu extents are needed, %llu are free, %llu are missing",
+		return verdict_why(why, STEP_FAILED, "'%s' has too little space: %llu extents are needed, %llu are free, %llu are missing",
 		                   group, (unsigned long long)needed, (unsigned long long)available, missing);
 	char all[SIZE_SAID], there[SIZE_SAID], less[SIZE_SAID], disk[SIZE_SAID];
-	return verdict_why(why, STEP_FAILED, "'%s' has too little room: %s are needed, %s are free, %s are missing. "
-	                   "With another disk of at least %s: pvcreate /dev/DISK; vgextend %s /dev/DISK", group,
+	return verdict_why(why, STEP_FAILED, "'%s' has too little space: %s are needed, %s are free, %s are "
+	                   "missing. With another disk of at least %s: pvcreate /dev/DISK; vgextend %s /dev/DISK", group,
 	                   size_say(needed * extent, true, all), size_say(available * extent, false, there),
 	                   size_say(missing * extent, true, less), size_say((missing + 1) * extent, true, disk), group);
 }
@@ -394,7 +394,7 @@ JUDGE(lvm_found)
 		return STEP_THERE;
 	/* LVM makes an empty volume first, and of that a snapshot: its machine ended in between. */
 	memo_get(context->memo, "group", group, sizeof group);
-	return verdict_why(why, STEP_UNCERTAIN, "it was begun, and is no snapshot: lvremove %s/%s", group, name);
+	return verdict_why(why, STEP_UNCERTAIN, "an interruption left an empty volume instead of the snapshot: lvremove %s/%s", group, name);
 }
 
 /* lvcreate wipes a volume as the last thing it does: the volume is there, with its tag, before. */
@@ -404,7 +404,7 @@ JUDGE(lvm_found_new)
 	bool wiped = volume_memo_is(context, "kind", "lvm") && step_argument(context, "inactive") == NULL;
 	if (found != STEP_THERE || !wiped || memo_set(context->memo, "wipe", "yes"))
 		return found;
-	return verdict_why(why, STEP_UNCERTAIN, "it is there, and its memo is too full to note that it has to be wiped");
+	return verdict_why(why, STEP_UNCERTAIN, "the volume exists and must be wiped, but the operation's saved state is too large to record that");
 }
 
 CHECK(lvm_unwiped)

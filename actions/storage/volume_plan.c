@@ -19,13 +19,13 @@ static int split(const char *title, struct volume_row *out, struct step_why *why
 {
 	size_t size = strcspn(title, "/");
 	if (title[size] == '\0' || size == 0 || size > NAME_MAX_SIZE) {
-		verdict_why(why, STEP_FAILED, "'%.170s' is no volume: say STORAGE/NAME", title);
+		verdict_why(why, STEP_FAILED, "'%.170s' is not a volume: give STORAGE/NAME", title);
 		return -EINVAL;
 	}
 	memcpy(out->storage, title, size);
 	out->storage[size] = '\0';
 	if (!volume_name_legal(title + size + 1)) {
-		verdict_why(why, STEP_FAILED, "'%.120s' is no name of a volume: at most %d letters, digits and ._+-, not first . or -",
+		verdict_why(why, STEP_FAILED, "'%.120s' is not a valid volume name: use at most %d letters, digits and ._+-, and do not begin with . or -",
 		            title + size + 1, VOLUME_TITLE_MAX);
 		return -EINVAL;
 	}
@@ -37,7 +37,7 @@ static int name_fits(const struct storage_row *storage, const char *name, struct
 {
 	struct error error;
 	if (!volume_name_legal(name)) {
-		verdict_why(why, STEP_FAILED, "'%.120s' is no name of a volume: at most %d letters, digits and ._+-, not first . or -",
+		verdict_why(why, STEP_FAILED, "'%.120s' is not a valid volume name: use at most %d letters, digits and ._+-, and do not begin with . or -",
 		            name, VOLUME_TITLE_MAX);
 		return -EINVAL;
 	}
@@ -55,7 +55,7 @@ int volume_name_free(const struct engine_view *view, const struct volume_place *
 	int r = name_fits(&place->storage, name, why);
 	if (r < 0 || !volume_find(view, place->storage.name, name, place->volume.node, &other, NULL))
 		return r;
-	verdict_why(why, STEP_FAILED, "there is a volume '%s/%s' already: essaim volume show %s/%s", other.storage, other.name,
+	verdict_why(why, STEP_FAILED, "the volume '%s/%s' already exists: essaim volume show %s/%s", other.storage, other.name,
 	            other.storage, other.name);
 	return -EEXIST;
 }
@@ -66,12 +66,12 @@ int volume_size(const char *text, uint64_t was, uint64_t *out, struct step_why *
 {
 	uint64_t more, start = was != 0 && text[0] == '+' ? was : 0;
 	if (!verb_size(text + (start != 0), &more)) {
-		verdict_why(why, STEP_FAILED, "'%.40s' is no size: 20G, 512M or bytes as 1048576B are%s", text,
-		            was != 0 ? ", or +5G for that much more" : "");
+		verdict_why(why, STEP_FAILED, "'%.40s' is not a size: use a value such as 20G, 512M or 1048576B%s", text,
+		            was != 0 ? ", or +5G to add that much" : "");
 		return -EINVAL;
 	}
 	if (more == 0 || more > SIZE_MAX_BYTES || start > SIZE_MAX_BYTES - more || more % VOLUME_UNIT != 0) {
-		verdict_why(why, STEP_FAILED, "'%.40s' is no size of a volume: a multiple of %d bytes, at most 1024P", text,
+		verdict_why(why, STEP_FAILED, "'%.40s' is not a valid volume size: it must be a multiple of %d bytes, at most 1024P", text,
 		            VOLUME_UNIT);
 		return -EINVAL;
 	}
@@ -79,9 +79,9 @@ int volume_size(const char *text, uint64_t was, uint64_t *out, struct step_why *
 	if (*out > was)
 		return 0;
 	if (*out == was)
-		verdict_why(why, STEP_FAILED, "it has %llu bytes already", (unsigned long long)was);
+		verdict_why(why, STEP_FAILED, "the volume already has %llu bytes", (unsigned long long)was);
 	else
-		verdict_why(why, STEP_FAILED, "it has %llu bytes: nothing is ever shrunk here, as that loses what lies at its end",
+		verdict_why(why, STEP_FAILED, "the volume has %llu bytes, and this command cannot shrink it: data at its end would be lost",
 		            (unsigned long long)was);
 	return -EINVAL;
 }
@@ -121,11 +121,11 @@ static int take_any(const struct plan_context *context, struct volume_place *out
 	if (here || count == 1 || (storage->shared && count > 0))
 		return 0;
 	if (count == 0) {
-		verdict_why(why, STEP_FAILED, "none of the nodes of '%s' answers: essaim storage show %s", storage->name,
+		verdict_why(why, STEP_FAILED, "no node of the storage '%s' is reachable: essaim storage show %s", storage->name,
 		            storage->name);
 		return -EHOSTUNREACH;
 	}
-	verdict_why(why, STEP_FAILED, "'%s' is on %u nodes, each has its own: say which with --node NAME", storage->name, count);
+	verdict_why(why, STEP_FAILED, "'%s' is local to each of %u nodes: choose one with --node NAME", storage->name, count);
 	return -EINVAL;
 }
 
@@ -133,7 +133,7 @@ static int answers(const struct volume_place *place, struct step_why *why)
 {
 	if (place->node.state != UNREACHABLE)
 		return 0;
-	verdict_why(why, STEP_FAILED, "'%s' does not answer, and only it can do that: essaim node show %s", place->node.name,
+	verdict_why(why, STEP_FAILED, "'%s' is unreachable, and no other node can do this: essaim node show %s", place->node.name,
 	            place->node.name);
 	return -EHOSTUNREACH;
 }
@@ -178,12 +178,12 @@ static int take_storage(const struct plan_context *context, struct volume_place 
 		return r;
 	unsigned long long number = being_forgotten(context->view, out->volume.storage);
 	if (number != 0) {
-		verdict_why(why, STEP_FAILED, "operation %llu is about to forget its storage: essaim op show %llu", number, number);
+		verdict_why(why, STEP_FAILED, "operation %llu is removing its storage: essaim op show %llu", number, number);
 		return -EBUSY;
 	}
 	if (out->storage.type != STORAGE_ZFS)
 		return 0;
-	verdict_why(why, STEP_FAILED, "on a storage of type '%s' no volumes are made by this command: it is only monitored",
+	verdict_why(why, STEP_FAILED, "essaim cannot create volumes on a storage of type '%s': it is only monitored",
 	            storage_type_name(out->storage.type));
 	return -EOPNOTSUPP;
 }
@@ -231,12 +231,12 @@ static int take_holder(const struct plan_context *context, struct volume_place *
 	if (count == 0)
 		return refuse_unknown_volume(context->view, title, why);
 	if (count > 1) {
-		verdict_why(why, STEP_FAILED, "%u nodes have a '%.170s': say which with --node NAME", count, title);
+		verdict_why(why, STEP_FAILED, "%u nodes have a volume '%.170s': choose one with --node NAME", count, title);
 		return -EINVAL;
 	}
 	if (!view_member_by_id(context->view, node, &out->node)) {
-		verdict_why(why, STEP_FAILED, "the node that had it is no member any more: essaim volume adopt %.170s --node NODE, or "
-		                              "essaim volume forget %.170s", title, title);
+		verdict_why(why, STEP_FAILED, "the volume's node is no longer a member: essaim volume adopt %.170s "
+		                              "--node NODE, or essaim volume forget %.170s", title, title);
 		return -EHOSTUNREACH;
 	}
 	out->volume.node = node;
@@ -322,7 +322,7 @@ int volume_plan(const struct volume_place *place, const char *also, uint64_t siz
 	if (volume_lock(place, place->volume.name, out) && (also == NULL || volume_lock(place, also, out)) &&
 	    lock_group(place, out) && tell_steps(place, also, size, out->memo))
 		return 0;
-	verdict_why(why, STEP_FAILED, "the names of its storage, group or folder and of the volume are too long together");
+	verdict_why(why, STEP_FAILED, "the names of the storage, its group or folder, and the volume are too long together");
 	return -ENAMETOOLONG;
 }
 

@@ -94,8 +94,8 @@ static enum step_verdict say_missing(CONTEXT, const char *more, struct step_why 
 	uint64_t missing = volume_memo_number(context, "missing"), free = volume_memo_number(context, "free");
 	char all[SIZE_SAID], there[SIZE_SAID], less[SIZE_SAID];
 	group_of(context, group, sizeof group);
-	return verdict_why(why, STEP_FAILED, "'%s' has too little room: %s are needed, %s are free, %s are missing. %s"
-	                   "With another disk of more than %s: pvcreate /dev/DISK; vgextend %s /dev/DISK", group,
+	return verdict_why(why, STEP_FAILED, "'%s' has too little space: %s are needed, %s are free, %s are "
+	                   "missing. %sWith another disk of more than %s: pvcreate /dev/DISK; vgextend %s /dev/DISK", group,
 	                   size_say(missing + free, true, all), size_say(free, false, there), size_say(missing, true, less), more, less,
 	                   group);
 }
@@ -123,7 +123,7 @@ static enum step_verdict pass_on(CONTEXT, const char *reason, struct step_why *w
 	if (count[0] < '0' + ROOM_ASKED_MAX && memo_set(context->memo, "asked", count) && memo_set(context->memo, "block", "0") &&
 	    memo_set(context->memo, "tried", all) && choose(context, group, volume_memo_number(context, "missing")))
 		return STEP_OK;
-	snprintf(more, sizeof more, "Nothing there can give them: %s. ", all);
+	snprintf(more, sizeof more, "No volume can be shrunk to free enough: %s. ", all);
 	return say_missing(context, more, why);
 }
 
@@ -197,8 +197,8 @@ JUDGE(room_looked)
 	if (strncmp(type, "ext", 3) == 0 && block[0] != '\0' && memo_set(context->memo, "block", block))
 		return STEP_OK;
 	if (strcmp(type, "xfs") == 0)
-		return pass_on(context, "holds xfs, which cannot be made smaller", why);
-	snprintf(reason, sizeof reason, "holds what is not made smaller by a known way (%s)", type[0] != '\0' ? type : "unknown");
+		return pass_on(context, "holds xfs, which cannot be shrunk", why);
+	snprintf(reason, sizeof reason, "holds data that essaim cannot shrink (%s)", type[0] != '\0' ? type : "unknown");
 	return pass_on(context, reason, why);
 }
 
@@ -231,11 +231,11 @@ JUDGE(room_computed)
 	uint64_t left = had - volume_memo_number(context, "missing");
 	giver(context, path, sizeof path);
 	if (least == 0)
-		return pass_on(context, "does not say how small it could be", why);
+		return pass_on(context, "does not report its minimum size", why);
 	snprintf(reason, sizeof reason, "needs at least %s of its %s", size_say(least, true, needed), size_say(had, false, all));
 	if (least > left)
 		return pass_on(context, reason, why);
-	snprintf(more, sizeof more, "%s can give them; unused, and after a backup, on that node: umount %s; "
-	         "essaim volume shrink %s %lluB. ", path, path, path, (unsigned long long)left);
+	snprintf(more, sizeof more, "Shrinking %s would free enough; stop using it, back it up, then run on that "
+	         "node: umount %s; essaim volume shrink %s %lluB. ", path, path, path, (unsigned long long)left);
 	return say_missing(context, more, why);
 }

@@ -108,7 +108,7 @@ JUDGE(files_is_gone);
 
 /* ---- steps that several verbs have ---- */
 
-#define SEE_STORAGE {.name = "see its storage", .check = volume_storage, .harmless = true, .cancellable = true, \
+#define SEE_STORAGE {.name = "check the storage", .check = volume_storage, .harmless = true, .cancellable = true, \
 		     .timeout = LOOKED_AT}
 /*
  * Journals number the steps, so every released verb has this one. Its checks never start the command: that only runs
@@ -117,19 +117,19 @@ JUDGE(files_is_gone);
 #define LVM_HOSTS(when) {.name = "check the other hosts", .check = when, .act = {lvm_version, NULL}, \
 			 .repeatable = true, .harmless = true, .cancellable = true}
 #define LVM_CONFIG LVM_HOSTS(lvm_no_check)
-#define LVM_LOOK {.name = "look for it", .check = lvm_only, .act = {lvm_look, lvm_looked}, .repeatable = true, \
+#define LVM_LOOK {.name = "find the volume", .check = lvm_only, .act = {lvm_look, lvm_looked}, .repeatable = true, \
 		  .harmless = true, .cancellable = true}
-#define LVM_UNUSED {.name = "see who uses it", .check = lvm_unused, .act = {lvm_mounts, lvm_mounted}, .repeatable = true, \
+#define LVM_UNUSED {.name = "check that the volume is unused", .check = lvm_unused, .act = {lvm_mounts, lvm_mounted}, .repeatable = true, \
 		    .harmless = true, .cancellable = true}
 #define LVM_ROOM(title, when, how, means) {.name = title, .check = when, .act = {how, means}, .repeatable = true, \
 					   .harmless = true, .cancellable = true}
-#define LVM_ROOM_OF(which) LVM_ROOM("see what " which " could give", room_missing, room_signature, room_looked), \
-			   LVM_ROOM("see how small " which " could be", room_resizable, room_minimum, room_computed)
-#define LVM_ROOMS LVM_ROOM("look for room", room_doubtful, room_ask, room_told), \
-		  LVM_ROOM_OF("the largest volume"), LVM_ROOM_OF("the next one"), LVM_ROOM_OF("the third")
-#define FILES_LOOK {.name = "look for its file", .check = files_only, .act = {files_look, files_looked}, .repeatable = true, \
+#define LVM_ROOM_OF(which) LVM_ROOM("inspect " which " for free space", room_missing, room_signature, room_looked), \
+			   LVM_ROOM("find how far " which " can shrink", room_resizable, room_minimum, room_computed)
+#define LVM_ROOMS LVM_ROOM("check the free space", room_doubtful, room_ask, room_told), \
+		  LVM_ROOM_OF("the largest volume"), LVM_ROOM_OF("the second largest volume"), LVM_ROOM_OF("the third largest volume")
+#define FILES_LOOK {.name = "find the volume's file", .check = files_only, .act = {files_look, files_looked}, .repeatable = true, \
 		    .harmless = true, .cancellable = true}
-#define FILES_PLACE {.name = "give the file its name", .check = files_only, .act = {files_place, files_done}, \
+#define FILES_PLACE {.name = "give the file its final name", .check = files_only, .act = {files_place, files_done}, \
 		     .probe = {files_state, files_is_placed}, .undo = {files_withdraw, files_done}}
 #define FILES_MAKE(what, how, limit) {.name = what, .check = files_only, .act = {how, files_done}, \
 				      .probe = {files_state, files_is_pending}, .undo = {files_drop, files_done}, \
@@ -143,11 +143,11 @@ JUDGE(files_is_gone);
 	SEE_STORAGE, LVM_CONFIG, LVM_ROOMS, \
 	{.name = "create the volume", .check = lvm_only, .act = {lvm_make, lvm_made}, .probe = {lvm_find, lvm_found_new}, \
 	 .undo = {lvm_unmake, NULL}, .timeout = LVM_TIMEOUT}, \
-	FILES_MAKE("make its file", files_make, WRITING), FILES_PLACE, \
+	FILES_MAKE("create the file", files_make, WRITING), FILES_PLACE, \
 	/* Only if its making was cut off: else LVM has wiped it. */ \
-	{.name = "activate it again", .check = lvm_unwiped, .act = {lvm_activate, NULL}, .repeatable = true, .harmless = true, \
+	{.name = "activate the volume", .check = lvm_unwiped, .act = {lvm_activate, NULL}, .repeatable = true, .harmless = true, \
 	 .timeout = LVM_TIMEOUT}, \
-	{.name = "wipe what lay there before", .check = lvm_unwiped, .act = {lvm_wipe, NULL}, .repeatable = true, \
+	{.name = "wipe the volume's old contents", .check = lvm_unwiped, .act = {lvm_wipe, NULL}, .repeatable = true, \
 	 .harmless = true}
 
 /* The rows of what they made: verb_volume.c. */
