@@ -22,11 +22,11 @@
 	WEAK(OWNER_BY_BALLOT, "owner-by-ballot", "State",                                          \
 	     "the owner of a grant is whose node and incarnation the ballot names")                \
 	WEAK(OWNER_REFUTED, "owner-refuted", "State",                                              \
-	     "who refutes that it is dead is another owner from then on")                          \
+	     "a node that refutes its death counts as another owner")                          \
 	WEAK(CLONE, "clone", "State", "a start that has another's number counts as that one")      \
-	WEAK(OLD_SELF, "old-self", "State", "who is told that its disk is old goes on to vote")    \
+	WEAK(OLD_SELF, "old-self", "State", "a node that is told that its disk is old keeps voting")    \
 	WEAK(TORN_PARTS, "torn-parts", "State",                                                    \
-	     "of a transaction that a power cut tore, what is there counts")                       \
+	     "the written part of a transaction torn by a power cut counts")                       \
 	WEAK(CLOCK_OWNER, "clock-owner", "Time",                                                   \
 	     "an owner counts by the smaller of its two elapsed times")                            \
 	WEAK(CLOCK_VOTER, "clock-voter", "Time",                                                   \
@@ -64,7 +64,7 @@
 	     "an answer counts entries whose write nobody waits for yet")                          \
 	WEAK(V3_DURABLE, "v3-durable", "V3", "ACCEPTED leaves before its entries are durable")     \
 	WEAK(V3_FAILED, "v3-failed", "V3", "a write that failed is answered as if it had succeeded") \
-	WEAK(V3_DISK, "v3-disk", "V3", "an overdue disk check is not minded")                          \
+	WEAK(V3_DISK, "v3-disk", "V3", "an overdue disk check is ignored")                          \
 	WEAK(NOTICE_PAUSED, "notice-paused", "V4", "the exit notice is sent for a paused daemon")  \
 	WEAK(NOTICE_OWNER, "notice-owner", "V4", "an exit notice clears whatever grant is live")   \
 	WEAK(V4_EXACT, "v4-exact", "V4", "a RELEASE clears whatever grant is live")                \
@@ -73,15 +73,15 @@
 	WEAK(V5_SIGNED, "v5-signed", "V5", "the signature of a TRANSFER is not looked at")         \
 	WEAK(P1_DEADLINE, "p1-deadline", "P1", "the first authority counts from the answer")       \
 	WEAK(P1_LAGGING, "p1-lagging", "P1", "a lagging candidate is promised without the entries it lacks") \
-	WEAK(P1_MAJORITY, "p1-majority", "P1", "who sees no majority asks for the lease all the same") \
-	WEAK(P1_HEALTHY, "p1-healthy", "P1", "who is sick, or whose disk is, asks for the lease, too") \
+	WEAK(P1_MAJORITY, "p1-majority", "P1", "a node that sees no majority still asks for the lease") \
+	WEAK(P1_HEALTHY, "p1-healthy", "P1", "a node with bad health or a bad disk asks for the lease, too") \
 	WEAK(P1_RANK, "p1-rank", "P1", "all ask for the lease at once when it has run out")        \
-	WEAK(P1_BACKOFF, "p1-backoff", "P1", "who failed asks again without a random wait")        \
+	WEAK(P1_BACKOFF, "p1-backoff", "P1", "a failed candidate asks again without a random wait")        \
 	WEAK(P1_WITNESS, "p1-witness", "P1", "a witness asks for the lease, too")                  \
 	WEAK(P2_IDENTITY, "p2-identity", "P2", "answers are counted, not voters")                  \
 	WEAK(P2_OPEN, "p2-open", "P2", "a promise counts though it reports another's live grant")  \
 	WEAK(P2_CONFIG, "p2-config", "P2", "a candidate that meets a higher config goes on")       \
-	WEAK(P3_REPROPOSE, "p3-repropose", "P3", "what is not known committed is not proposed again") \
+	WEAK(P3_REPROPOSE, "p3-repropose", "P3", "entries not known to be committed are not proposed again") \
 	WEAK(P3_HIGHEST, "p3-highest", "P3", "of two entries for a slot the own one is kept")      \
 	WEAK(P3_WHOLE, "p3-whole", "P3",                                                           \
 	     "of two logs the one whose last entry is higher is kept whole, not slot by slot")     \
@@ -95,7 +95,7 @@
 	WEAK(P5_DEADLINE, "p5-deadline", "P5", "a renewal's authority counts from the answer")     \
 	WEAK(P6_RESUME, "p6-resume", "P6", "a ballot that lapsed is resumed")                      \
 	WEAK(P6_UNKNOWN, "p6-unknown", "P6",                                                       \
-	     "who asked for what may still be committed is told that there was no master")         \
+	     "a client whose write may still be committed is told that there was no master")         \
 	WEAK(P7_AUTHORITY, "p7-authority", "P7", "a read is answered without asking for authority") \
 	WEAK(P7_NOW, "p7-now", "P7", "an input is judged by the time of the turn before")          \
 	WEAK(P8_RELEASE, "p8-release", "P8", "an owner releases and goes on acting")               \
@@ -120,21 +120,21 @@
 	WEAK(APPLY_ONCE, "apply-once", "P6", "a request asked again is applied again")             \
 	WEAK(TOMBSTONE, "tombstone", "membership", "a removed member that is heard is a member again") \
 	WEAK(ONE_ACCUSER, "one-accuser", "membership", "a refusal is a verdict")                   \
-	WEAK(OBSERVERS, "observers", "membership", "anybody's word counts about a member of a large swarm") \
+	WEAK(OBSERVERS, "observers", "membership", "any member's accusation counts in a large cluster") \
 	WEAK(CONFIRMATIONS, "confirmations", "membership", "a suspicion is as short as if many confirmed it") \
 	WEAK(ACCUSATION_BUDGET, "accusation-budget", "membership", "one author's accusations are not counted") \
-	WEAK(SICK_ONE, "sick-one", "membership", "who hears few accuses them all")                 \
-	WEAK(UNHEARD_ACCUSER, "unheard-accuser", "membership", "who is unreachable itself accuses others") \
-	WEAK(JUDGE_LATE, "judge-late", "membership", "a judge who comes late judges at once")      \
-	WEAK(RUMOUR_ENDS, "rumour-ends", "membership", "a rumour is told again and again")         \
+	WEAK(SICK_ONE, "sick-one", "membership", "a node that hears few members accuses all the others")                 \
+	WEAK(UNHEARD_ACCUSER, "unheard-accuser", "membership", "an unreachable node accuses others") \
+	WEAK(JUDGE_LATE, "judge-late", "membership", "a node that was stalled gives its verdicts at once")      \
+	WEAK(RUMOUR_ENDS, "rumour-ends", "membership", "a rumour is gossiped without end")         \
 	WEAK(FACT_SIGNED, "fact-signed", "membership", "the signature of a fact is not looked at") \
-	WEAK(HEARSAY, "hearsay", "membership", "who only heard of a silence does not look for itself") \
-	WEAK(ACCUSE_ALL, "accuse-all", "membership", "a suspicion is told to all, not to who has a word in it") \
+	WEAK(HEARSAY, "hearsay", "membership", "a node does not probe a member that others report as silent") \
+	WEAK(ACCUSE_ALL, "accuse-all", "membership", "a suspicion is sent to all members, not only to those concerned") \
 	WEAK(FOUND_STILL, "found-still", "membership",                                             \
-	     "who was not heard yet is lost, though others are still being found")                 \
-	WEAK(LATE_PATIENCE, "late-patience", "membership", "who is late himself waits for answers no longer than others") \
-	WEAK(SICK_ASKS, "sick-asks", "membership", "who is late himself asks for facts as often as ever") \
-	WEAK(VOUCH, "vouch", "membership", "each fact of a large swarm is verified by itself")     \
+	     "a member not heard yet counts as lost, though others are still being found")                 \
+	WEAK(LATE_PATIENCE, "late-patience", "membership", "an overloaded node waits for answers no longer than others") \
+	WEAK(SICK_ASKS, "sick-asks", "membership", "an overloaded node asks for facts as often as ever") \
+	WEAK(VOUCH, "vouch", "membership", "each fact of a large cluster is verified by itself")     \
 	WEAK(REPLAY, "replay", "membership", "a packet seen before counts again")                  \
 	WEAK(REKEY_SIGNED, "rekey-signed", "rekey", "a key is changed without both signatures")    \
 	WEAK(REGISTRY_EPOCH, "registry-epoch", "registry",                                         \
@@ -144,33 +144,33 @@
 	WEAK(PERMIT_WATCHDOG, "permit-watchdog", "permits",                                        \
 	     "the wait for a silent host leaves its watchdog out")                                 \
 	WEAK(PERMIT_INHERIT, "permit-inherit", "permits",                                          \
-	     "a new master counts the silence of before it was active")                            \
+	     "a new master counts the silence from before it was active")                            \
 	WEAK(PERMIT_RECEIPT, "permit-receipt", "permits", "a permit lasts from its receipt")       \
 	WEAK(PERMIT_ANY_ASK, "permit-any-ask", "permits",                                          \
-	     "a permit of an older ask counts for the present one")                                \
+	     "a permit for an older request counts for the present one")                                \
 	WEAK(LOCK_INHERIT, "lock-inherit", "locks", "a new master does not restart the timers of locks") \
 	WEAK(LOCK_EXPIRING, "lock-expiring", "locks", "a lock is renewed while its expiry is being committed") \
-	WEAK(PERMIT_NONCE, "permit-nonce", "permits", "the nonces of a host's asks begin anew after its start") \
+	WEAK(PERMIT_NONCE, "permit-nonce", "permits", "the nonces of a host's permit requests begin anew after its start") \
 	WEAK(PERMIT_INDEX, "permit-index", "permits",                                              \
 	     "a host starts a machine before its ledger has what the permit's master had")         \
 	WEAK(PERMIT_EPOCH, "permit-epoch", "permits", "a permit of an older epoch is taken")       \
 	WEAK(PERMIT_ARMED, "permit-armed", "permits",                                              \
-	     "the silence of before it was committed that the host is armed counts")               \
+	     "silence counts from before the host's arming was committed")               \
 	WEAK(PERMIT_CHANGE, "permit-change", "permits", "the master waits less as soon as the times are lowered") \
 	WEAK(PERMIT_SEIZED, "permit-seized", "permits",                                            \
 	     "waiting counts for hosts that did not follow into this generation")                  \
 	WEAK(PERMIT_FENCE_BOOT, "permit-fence-boot", "permits",                                    \
 	     "a host that was lost for good, as a seizure was told, is switched on again")          \
-	WEAK(LEVEL_EARLY, "level-early", "level", "the level rises while a member speaks less")    \
-	WEAK(SEIZE_QUORUM, "seize-quorum", "seize", "what others reach, a quorum or the dead, stops no seizure") \
+	WEAK(LEVEL_EARLY, "level-early", "level", "the level rises while a member has an older wire version")    \
+	WEAK(SEIZE_QUORUM, "seize-quorum", "seize", "a seizure goes on though others reach a quorum or a node named dead") \
 	WEAK(SEIZE_WAIT, "seize-wait", "seize", "a seizer founds at once: leases of the old generation live") \
 	WEAK(SEIZE_BEST_LOG, "seize-best-log", "seize",                                            \
-	     "a seizer goes on from its own log, whatever those have who follow")                  \
+	     "a seizer goes on from its own log, even if its followers have more")                  \
 	WEAK(SEIZE_UNNAMED, "seize-unnamed", "seize",                                              \
 	     "members that neither consent nor were named dead do not stop a seizure")             \
-	WEAK(SEIZE_FREEZE, "seize-freeze", "seize", "who consented goes on to vote and to learn")  \
-	WEAK(SEIZE_SHARED, "seize-shared", "seize", "who seizes, or consented to another, consents") \
-	WEAK(SEIZE_ATTEMPT, "seize-attempt", "seize", "who did not consent to this attempt follows") \
+	WEAK(SEIZE_FREEZE, "seize-freeze", "seize", "a node that consented keeps voting and learning")  \
+	WEAK(SEIZE_SHARED, "seize-shared", "seize", "a node that seizes, or consented to another, consents") \
+	WEAK(SEIZE_ATTEMPT, "seize-attempt", "seize", "a node that did not consent to this attempt follows") \
 	WEAK(SEIZE_EARLY, "seize-early", "seize",                                                  \
 	     "the wait begins with the survey, not with the last consent")                         \
 	WEAK(SEIZE_VOLATILE, "seize-volatile", "seize", "a start has forgotten the consent")       \
@@ -187,7 +187,7 @@
 	     "only members that vote must consent or be named dead")                               \
 	WEAK(GENERATION_ORDER, "generation-order", "seize", "rivals with one number both go on")   \
 	WEAK(GENERATION_FRAMES, "generation-frames", "seize",                                      \
-	     "a frame of another generation is taken as one of ours")                              \
+	     "a frame of another generation is accepted")                              \
 	WEAK(LOST_WRITES, "lost-writes", "disks", "a voter ignores that it had acknowledged more than its disk has") \
 	WEAK(DISK_MARK, "disk-mark", "disks", "a node ignores its own disk marks")                 \
 	WEAK(LOG_HASH, "log-hash", "disks", "members do not compare the hashes of their logs")     \

@@ -42,30 +42,30 @@ static const char usage[] =
 	"  essaim-sim run [--nodes N] [--duration 1h] [--seed S] [--no-faults]\n"
 	"                 [--trace | --trace-all] [--weaken RULE[,RULE]]\n"
 	"                 [--beyond] [--kinds KIND,... | --without KIND,...] [--faults FILE] [--write-faults FILE]\n"
-	"      one run; its result as JSON, exit code 1 if a checker objects; --faults replays a list\n"
+	"      one run; its result as JSON, exit code 1 if a check fails; --faults replays a list\n"
 	"      that --write-faults or shrink wrote, with its nodes, duration and seed\n"
 	"  essaim-sim run --membership [--nodes N] [--duration 60s] [--seed S] [--no-facts] [--trace]\n"
-	"      many cores of membership alone: all find each other, one dies, ten die at once;\n"
-	"      --no-facts: nobody says anything of itself\n"
+	"      simulates only membership, for large clusters: all nodes meet, one dies, ten die at once;\n"
+	"      --no-facts: the nodes publish no facts\n"
 	"  essaim-sim run --accident NAME [--nodes N] [--duration 60s] [--seed S] [--cores C] [--weaken RULE[,RULE]]\n"
-	"      the same until all is quiet, then an accident that large swarms of others had;\n"
-	"      --accident-list names them, with what came of them there; with --cores all daemons share\n"
-	"      so many processors, and --trace tells every 5 s how busy these are, and with what\n"
+	"      the same until the cluster is stable, then a failure known from other large clusters;\n"
+	"      --accident-list lists these failures and their effects there; with --cores all daemons share\n"
+	"      C processors, and --trace prints their load and the traffic every 5 s\n"
 	"  essaim-sim sweep --seeds A..B [--jobs N] [--nodes N] [--duration D] [--no-faults]\n"
 	"                   [--twice] [--keep-going] [--budget D] [--beyond] [--resume FILE]\n"
-	"      many runs; stops at the first objection and prints the command that replays it;\n"
+	"      many runs; stops at the first failed check and prints the command that replays it;\n"
 	"      --budget bounds the CPU time; --beyond lets clocks drift beyond the bound: authority\n"
-	"      may overlap then, which is counted, and the ledger must hold all the same; --resume keeps\n"
-	"      the tally in FILE and goes on from there, after Ctrl-C too: each seed is counted once\n"
+	"      may overlap then, which is counted, but the ledger must stay consistent; --resume keeps\n"
+	"      the totals in FILE and continues from there, even after Ctrl-C: each seed is counted once\n"
 	"  essaim-sim sweep --weaken RULE[,RULE] [--stored LIST] [--seeds A..B] ...\n"
 	"      the same with rules switched off: the runs stored for them come first\n"
 	"  essaim-sim sweep --weaken list\n"
 	"      the rules that can be switched off\n"
 	"  essaim-sim shrink [--nodes N] [--duration D] [--seed S] [--faults FILE] [--weaken RULE[,RULE]]\n"
 	"                    [--write-faults FILE] [--write-play FILE] [--budget D]\n"
-	"      takes faults, nodes, time and what befell single messages away from a failing run for as\n"
-	"      long as it fails, and tells what is left, as a list or a play; --budget bounds the CPU\n"
-	"      time (default 60s); if no file is named, both are written here, by the seed's number\n";
+	"      removes faults, nodes, time and message losses or delays from a failing run for as\n"
+	"      long as it fails, and writes what is left as a list or a play; --budget bounds the CPU\n"
+	"      time (default 60s); if no file is named, both go to the current folder, named by seed\n";
 
 struct options {
 	struct run_settings run;
@@ -91,7 +91,7 @@ static uint64_t number_of(const char *text, const char *option)
 {
 	uint64_t value;
 	if (!decimal_parse(text, UINT64_MAX, &value)) {
-		fprintf(stderr, "essaim-sim: %s wants a number, not '%s'\n", option, text);
+		fprintf(stderr, "essaim-sim: %s needs a number, not '%s'\n", option, text);
 		exit(2);
 	}
 	return value;
@@ -113,7 +113,7 @@ static void seeds_of(const char *text, struct sweep_settings *out)
 	char first[32];
 	const char *dots = strstr(text, "..");
 	if (!dots || (size_t)(dots - text) >= sizeof(first)) {
-		fprintf(stderr, "essaim-sim: --seeds wants A..B, not '%s'\n", text);
+		fprintf(stderr, "essaim-sim: --seeds needs A..B, not '%s'\n", text);
 		exit(2);
 	}
 	snprintf(first, sizeof(first), "%.*s", (int)(dots - text), text);
@@ -129,7 +129,7 @@ static void accident_of(const char *text, struct run_settings *run)
 {
 	enum swarm_accident accident;
 	if (!swarm_accident_parse(text, &accident)) {
-		fprintf(stderr, "essaim-sim: --accident '%s' is none; there are:\n", text);
+		fprintf(stderr, "essaim-sim: unknown accident '%s'; the accidents are:\n", text);
 		swarm_accident_list(stderr);
 		exit(2);
 	}
@@ -142,7 +142,7 @@ static uint64_t kinds_of(const char *text)
 	uint64_t kinds;
 	if (fault_kinds_parse(text, &kinds))
 		return kinds;
-	fprintf(stderr, "essaim-sim: --kinds '%s' names an unknown fault; there are:", text);
+	fprintf(stderr, "essaim-sim: --kinds '%s' names an unknown fault; the faults are:", text);
 	for (int kind = 0; kind < FAULT_COUNT; kind++)
 		fprintf(stderr, " %s", fault_name((enum fault_kind)kind));
 	fputc('\n', stderr);
@@ -292,9 +292,9 @@ static void parse(int argc, char **argv, struct options *o)
 		i++;
 	}
 	if (o->run.nodes < 1 || o->run.nodes > MEMBERS_MAX)
-		misused("1 to 4096 is the range of", "--nodes");
+		misused("expected 1 to 4096 for", "--nodes");
 	if (o->sweep.jobs < 1 || o->sweep.jobs > 256)
-		misused("1 to 256 is the range of", "--jobs");
+		misused("expected 1 to 256 for", "--jobs");
 	o->sweep.run = o->run;
 	o->sweep.run.trace = NULL;
 }
@@ -418,7 +418,7 @@ static int verb_shrink(struct options *o)
 	file = code ? NULL : open_faults(o->play_to);
 	if (file) {
 		shrink_write_play(&kept, file);
-		printf("play: %s, for tests/plays; `essaim-sim play --rewrite` narrates it once the cause is mended\n",
+		printf("play: %s, for tests/plays; `essaim-sim play --rewrite` narrates it once the cause is fixed\n",
 		       o->play_to);
 	}
 	close_faults(o->play_to, file);
@@ -432,7 +432,7 @@ static int try_stored(const struct options *o)
 {
 	struct error error;
 	if (!o->stored && access(WEAKENINGS_STORED, F_OK)) {
-		fprintf(stderr, "essaim-sim: '%s' is not here, nor the runs that it names: only seeds are tried\n",
+		fprintf(stderr, "essaim-sim: cannot read the stored runs in '%s': only seeds are tried\n",
 		        WEAKENINGS_STORED);
 		return 0;
 	}
@@ -453,7 +453,7 @@ static int verb_sweep(const struct options *o)
 	if (noticed)
 		return noticed < 0 ? 2 : 1;
 	if (!o->seeds_given && !weakened_any(&o->run.weakened))
-		misused("sweep wants", "--seeds A..B");
+		misused("sweep needs", "--seeds A..B");
 	return sweep(&o->sweep);
 }
 
@@ -462,7 +462,7 @@ static int verb_play(const struct options *o)
 	int worst = 0;
 	json_t *report = NULL;
 	if (!o->file_count)
-		misused("play wants a", "FILE");
+		misused("play needs a", "FILE");
 	for (int i = 0; i < o->file_count; i++)
 		if (reports_check(&o->reports, o->files[i]))
 			return 2;
@@ -496,14 +496,14 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	if (argc < 2)
-		misused("it wants a verb, such as", "run");
+		misused("expected a command, such as", "run");
 	if (!strcmp(argv[1], "--help") || !strcmp(argv[1], "help")) {
 		fputs(usage, stdout);
 		fputs(ops_usage, stdout);
 		return 0;
 	}
 	if (seal_start()) {
-		fprintf(stderr, "essaim-sim: libsodium does not start\n");
+		fprintf(stderr, "essaim-sim: cannot initialize libsodium\n");
 		return 1;
 	}
 	if (!strcmp(argv[1], "ops"))
@@ -521,5 +521,5 @@ int main(int argc, char **argv)
 		return verb_sweep(&o);
 	if (!strcmp(argv[1], "shrink"))
 		return verb_shrink(&o);
-	misused("unknown verb", argv[1]);
+	misused("unknown command", argv[1]);
 }

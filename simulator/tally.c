@@ -175,7 +175,7 @@ static int read_lines(struct tally *t, FILE *in, const char *path, const char *s
 	uint64_t first = t->first;
 	bool end = false;
 	if (!fgets(line, sizeof(line), in) || (line[strcspn(line, "\n")] = '\0', strcmp(line, shape)))
-		return error_set(error, -1, "%s:1: expected a tally of '%s': remove the file to begin anew",
+		return error_set(error, -1, "%s:1: expected a tally of '%s': remove the file to start again",
 		                 path, shape);
 	while (!end && fgets(line, sizeof(line), in)) {
 		number++;
@@ -187,7 +187,7 @@ static int read_lines(struct tally *t, FILE *in, const char *path, const char *s
 		return error_set(error, -1, "%s:%u: expected 'end 0': the file is cut short", path,
 		                 number);
 	if (t->first != first)
-		return error_set(error, -1, "%s: it is of seeds from %" PRIu64 ", not from %" PRIu64, path,
+		return error_set(error, -1, "%s: the file counts seeds from %" PRIu64 ", not from %" PRIu64, path,
 		                 t->first, first);
 	return 0;
 }

@@ -155,7 +155,7 @@ static int try_accident(const struct play_text *text, const struct play_line *li
 	swarm_run(&settings, &result);
 	if (swarm_good(&result))
 		return 0;
-	fprintf(out, "%s\n  a swarm did not live through that\n", line->text);
+	fprintf(out, "%s\n  the cluster did not survive that accident\n", line->text);
 	return 1;
 }
 

@@ -227,7 +227,7 @@ static const char *log_unfit(struct gossip *g)
 		room += entry.command.size + ENTRY_ROOM;
 		if (command_decode(entry.command.data, entry.command.size, &g->command_arena, &c) &&
 		    takes_us(&c, g->self))
-			return "the last entries of the ledger take this node out of the cluster: seize "
+			return "the last entries of the ledger remove this node from the cluster: seize "
 			       "on another member";
 	}
 	if (room > g->rows.capacity - g->rows.live)
@@ -535,7 +535,7 @@ static void restore_begin(struct gossip *g, const struct input *input)
 	c->restored_profile = PROFILE_DEFAULT;
 	if (c->restored_from.number == 0 || c->restored_index == 0 ||
 	    c->restored_index > UINT64_MAX / 2 || c->restored_from.number > UINT64_MAX / 2)
-		restore_failed(g, "the head of the backup is not legal");
+		restore_failed(g, "the header of the backup is invalid");
 }
 
 static const char *restore_kv(struct gossip *g, char table, const struct input *input)
@@ -545,12 +545,12 @@ static const char *restore_kv(struct gossip *g, char table, const struct input *
 	struct kv_row row = {input->restore.version, input->restore.changed_wall,
 		input->restore.value};
 	if (name.size == 0 || name.size > KEY_MAX_SIZE || row.value.size > VALUE_MAX_SIZE)
-		return "a row of the backup is too large";
+		return "a key or value in the backup is too large";
 	if (row.version == 0 || row.version > g->generation.restored_index)
-		return "a row of the backup is newer than the backup";
+		return "a key in the backup is newer than the backup itself";
 	struct bytes full = row_key(key, table, name);
 	if (rows_get(&g->rows, full, &old))
-		return "a row of the backup is there twice";
+		return "a key appears twice in the backup";
 	size_t size = kv_row_encode(&row, g->scratch, SCRATCH_SIZE);
 	if (size == 0 || !rows_put(&g->rows, full, (struct bytes){g->scratch, size}, false) ||
 	    (table == 'k' && !expiry_restore(g, name, input->restore.expires_wall, input->restore.ttl_left)) ||
@@ -566,10 +566,10 @@ static const char *restore_setting(struct gossip *g, const struct input *input)
 	struct bytes name = input->restore.key, value = input->restore.value, old;
 	struct kv_row row = {g->generation.restored_index, input->restore.changed_wall, value};
 	if (setting_find(name, &setting, NULL) < 0 || setting_check(setting, value, NULL) < 0)
-		return "the backup has a setting, or a value of one, that this version does not know";
+		return "the backup has a setting or a setting value that this version does not know";
 	struct bytes full = row_key(key, 's', name);
 	if (rows_get(&g->rows, full, &old))
-		return "a setting of the backup is there twice";
+		return "a setting appears twice in the backup";
 	if (setting == SETTING_PROFILE)
 		g->generation.restored_profile = (enum profile)setting_value(setting, value);
 	size_t size = kv_row_encode(&row, g->scratch, SCRATCH_SIZE);
@@ -592,7 +592,7 @@ static void restore_row(struct gossip *g, const struct input *input)
 		break;
 	case RESTORE_TAGS:
 		if (!tags_restore(g, input->restore.key, input->restore.value))
-			why = "the tags of a member in the backup are not legal, or do not fit into the ledger";
+			why = "the tags of a member in the backup are invalid, or do not fit into the ledger";
 		break;
 	case RESTORE_SETTING:
 		why = restore_setting(g, input);
@@ -638,7 +638,7 @@ void generation_restore(struct gossip *g, const struct input *input)
 		return;
 	case RESTORE_ABANDON:
 		if (g->generation.restoring)
-			restore_failed(g, "the restore was given up");
+			restore_failed(g, "the restore was aborted");
 		return;
 	}
 }

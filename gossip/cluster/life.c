@@ -127,7 +127,7 @@ static void become_member(struct gossip *g)
 /* What was loaded is what the store has: only this start's record must be tried again. */
 static void starting_failed(struct gossip *g)
 {
-	static const char why[] = "the store cannot be written";
+	static const char why[] = "cannot write to the data folder";
 	g->life.start_again = g->now.boot + START_AGAIN;
 	if (!g->life.outcome_wanted)
 		return;

@@ -252,14 +252,14 @@ static const char *unfit(const struct gossip *g)
 	if (g->durable.role == ROLE_WITNESS)
 		return "this node is a witness, which is never master: seize on another member";
 	if (g->seize.phase != SEIZE_IDLE)
-		return "this node is seizing already";
+		return "this node is already seizing the cluster";
 	if (g->durable.old_self)
-		return "this node's disk is older than what it once said, so its ledger may lack "
+		return "this node's data folder is an old copy, so its ledger may lack "
 		       "entries: seize on another member";
 	if (!voter_disk_well(g))
-		return "this node's store does not work";
+		return "this node cannot write to its data folder";
 	if (g->settings.wire_max < LEVEL_OF_SEIZED)
-		return "this node speaks no version in which a generation can be founded";
+		return "this node's wire version is too old to seize the cluster";
 	return NULL;
 }
 
@@ -274,7 +274,7 @@ static const char *take_words(struct gossip *g, const struct input *input)
 		if (id == g->self)
 			return "this node itself was named dead";
 		if (!member_active(g, id))
-			return "somebody named dead is no member of the cluster";
+			return "a node named dead is not a member of the cluster";
 		if (mark_of(g, id) == MARK_DEAD)
 			continue;
 		set_mark(g, id, MARK_DEAD);
@@ -319,7 +319,7 @@ void seize_input(struct gossip *g, const struct input *input)
 	else if (g->durable.consent_to != 0)
 		refuse_member(g, g->durable.consent_to,
 		              mark_of(g, g->durable.consent_to) == MARK_DEAD
-		                  ? " was named dead, and was heard a moment ago"
+		                  ? " was named dead, but was heard a moment ago"
 		                  : " is seizing, and this node consented: wait for it, or name it "
 		                    "dead as well");
 	else
@@ -330,7 +330,7 @@ void seize_abandon(struct gossip *g, uint64_t client)
 {
 	struct seize *s = &g->seize;
 	if ((s->phase == SEIZE_SURVEYING || s->phase == SEIZE_WAITING) && s->client == client)
-		refuse_with(g, "nobody waits for it any more");
+		refuse_with(g, "the command was interrupted");
 }
 
 /* ---- what they answer ---- */
@@ -343,7 +343,7 @@ static void on_refusal(struct gossip *g, node_id from, const struct survey_answe
 	case SURVEY_REFUSALS:
 		return;
 	case SURVEY_NAMED_DEAD:
-		refuse_member(g, from, " was named dead, and answers");
+		refuse_member(g, from, " was named dead, but answers");
 		return;
 	case SURVEY_MASTER:
 		refuse_member(g, from, " is master: the quorum is not lost");
@@ -355,22 +355,22 @@ static void on_refusal(struct gossip *g, node_id from, const struct survey_answe
 	case SURVEY_OTHER:
 		s->why[0] = '\0';
 		say_name(g, from);
-		say(g, m->other == from ? " is seizing itself" : " consented to the seizure of ");
+		say(g, m->other == from ? " is seizing the cluster too" : " consented to the seizure by ");
 		if (m->other != from)
 			say_name(g, m->other);
-		say(g, ": wait for it, or name the one that seizes dead as well");
+		say(g, ": wait for it, or name the seizing node dead as well");
 		refuse(g);
 		return;
 	case SURVEY_HEARD:
 		s->why[0] = '\0';
 		say_name(g, m->other);
-		say(g, " was named dead, and ");
+		say(g, " was named dead, but ");
 		say_name(g, from);
 		say(g, " heard it just now");
 		refuse(g);
 		return;
 	case SURVEY_AHEAD:
-		refuse_member(g, from, "'s ledger is further: try again in a moment, when this node has "
+		refuse_member(g, from, "'s ledger is more recent: try again in a moment, when this node has "
 		              "caught up, or seize there");
 		return;
 	}
@@ -406,7 +406,7 @@ void seize_on_answer(struct gossip *g, node_id from, const struct survey_answer 
 		return;
 	}
 	if (mark_of(g, from) == MARK_DEAD) {
-		refuse_member(g, from, " was named dead, and answers");
+		refuse_member(g, from, " was named dead, but answers");
 		return;
 	}
 	if (m->refusal != SURVEY_CONSENTS) {
@@ -417,7 +417,7 @@ void seize_on_answer(struct gossip *g, node_id from, const struct survey_answer 
 		return;
 	take_state(g, m);
 	if (!WEAKENED(g, WEAK_SEIZE_BEST_LOG) && !candidate_merge(g, &m->state)) {
-		refuse_member(g, from, "'s ledger is further: try again in a moment, when this node has "
+		refuse_member(g, from, "'s ledger is more recent: try again in a moment, when this node has "
 		              "caught up, or seize there");
 		return;
 	}
@@ -432,7 +432,7 @@ static bool dead_answers(struct gossip *g)
 {
 	if (count_members(g, dead_heard) == 0)
 		return false;
-	refuse_members(g, "named dead, and heard all the same: ", dead_heard, "");
+	refuse_members(g, "these members were named dead, but are still running: ", dead_heard, "");
 	return true;
 }
 
@@ -459,7 +459,7 @@ static bool strangers_decide(struct gossip *g)
 {
 	if (!is_quorum(g, count_strangers(g)))
 		return false;
-	refuse_with(g, "this node's ledger is behind: most of the last voters joined later than it reaches, and "
+	refuse_with(g, "this node's ledger is behind: most of the last voters joined after its last entry, and "
 	               "may have a master: seize on one of them, or restore a backup");
 	return true;
 }
@@ -493,7 +493,7 @@ static void survey_step(struct gossip *g)
 		if (!quorum_left(g) && !strangers_decide(g))
 			begin_wait(g);
 	} else if (count_members(g, unable) > 0) {
-		refuse_members(g, "these members run a version of essaim that cannot follow, upgrade them "
+		refuse_members(g, "these members run a version of essaim that is too old for a seizure; upgrade them "
 		               "first: ", unable, "");
 	} else if (since >= SURVEY_PATIENCE) {
 		refuse_members(g, "these members did not answer and were not named dead: ", silent,

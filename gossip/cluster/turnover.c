@@ -185,7 +185,7 @@ bool turnover_admits(struct gossip *g, const struct command *c, struct error *ou
 	const char *name = gossip_name(g, old);
 	if (table_is_full(g, c)) {
 		error_set(out_why, 0,
-		          "the table of members is full of earlier keys that are still needed: "
+		          "the member table is full of former members' keys that are still needed: "
 		          "raise members_max in [limits] on every node");
 		return false;
 	}
@@ -194,7 +194,7 @@ bool turnover_admits(struct gossip *g, const struct command *c, struct error *ou
 	if (level_of(g) < TURNOVER_LEVEL)
 		error_set(out_why, 0, "%s", level_missing(g, TURNOVER_LEVEL));
 	else if (!member_active(g, old))
-		error_set(out_why, 0, "'%s' is no member any more: join with an ordinary token",
+		error_set(out_why, 0, "'%s' is no longer a member: join with an ordinary token",
 		          name);
 	else if (member_reachable(g, old, true))
 		error_set(out_why, 0, "'%s' is running, so it cannot be replaced", name);

@@ -236,19 +236,19 @@ static const char *why_not(const struct gossip *g, node_id to)
 	const struct config *c = &g->durable.config;
 	if (to == 0)
 		return c->voter_count > 1 ? NULL
-		                          : "no other member votes, so no other can be master";
+		                          : "there is no other voter, and only a voter can be master";
 	if (!member_active(g, to))
 		return "there is no such member";
 	if (config_position(c, to) < 0)
-		return "it is no voter: only a voter can be master";
+		return "that node is not a voter: only a voter can be master";
 	if (config_witness(c, to))
-		return "it is a witness: it votes, and is never master";
+		return "that node is a witness: it votes, but is never master";
 	if (!member_reachable(g, to, true))
-		return "it is unreachable";
+		return "that node is unreachable";
 	const struct follower *f = follower_of(g, to);
 	/* Who has not answered yet may be about to: this master is new. */
 	if (f != NULL && f->answered_at != 0 && g->now.boot - f->answered_at > c->lease)
-		return "it has not answered for a while: is it reachable, and is its disk well?";
+		return "that node has not answered for a while: check its network and its disk";
 	return NULL;
 }
 
@@ -261,10 +261,10 @@ static const char *what_was_in_the_way(const struct gossip *g)
 	if (h->to == 0)
 		return "no other voter was ready to take over";
 	if (h->unfit)
-		return "it is not fit to be master: its health or its disk is bad";
+		return "that node is not fit to be master: its health score or its disk is bad";
 	if (!same_log(g, h->to))
-		return "its ledger lags behind";
-	return "it did not say that it is ready";
+		return "that node's ledger lags behind";
+	return "that node did not confirm that it is ready";
 }
 
 static void give_up(struct gossip *g)

@@ -409,15 +409,15 @@ static enum voters_going refuse(struct gossip *g, node_id node, const struct vot
 	if (plan->move != VOTERS_STUCK) {
 		core_trace(g, RULE_NODE_STAYS, node, 0, 0, 0, 0);
 		error_set(why, 0,
-		          "'%s' cannot go: no member that can be master would remain; "
+		          "'%s' cannot be removed: no member that can be master would remain; "
 		          "let another node join first",
 		          name);
 		return VOTERS_STAYS;
 	}
 	core_trace(g, RULE_VOTER_STAYS, node, 0, plan->answering, plan->needed, 0);
 	error_set(why, 0,
-	          "'%s' cannot go now: of the voters that would remain %u answer and %u are "
-	          "needed; bring back or remove who does not answer first (essaim node list)",
+	          "'%s' cannot be removed now: %u of the remaining voters answer and %u are "
+	          "needed; first bring back or remove the unreachable voters (essaim node list)",
 	          name, plan->answering, plan->needed);
 	return VOTERS_STAYS;
 }

@@ -26,9 +26,9 @@ static void say_wanted(const struct voter_facts *facts, uint32_t wanted, char ou
 	struct error e;
 	uint32_t all = facts->nodes + facts->witnesses;
 	if (facts->wish != 0 && wanted == facts->wish)
-		error_set(&e, 0, "%u voters are wanted, as was set", wanted);
+		error_set(&e, 0, "%u voters are configured", wanted);
 	else if (facts->wish != 0)
-		error_set(&e, 0, "%u voters were set, %u members allow %u", facts->wish, all,
+		error_set(&e, 0, "%u voters are configured, but %u members allow only %u", facts->wish, all,
 		          wanted);
 	else
 		error_set(&e, 0, "%u member%s make%s %u voter%s", all, all == 1 ? "" : "s",
@@ -43,12 +43,12 @@ static void say_kept(const struct voter_facts *facts, uint32_t wanted, char out[
 	for (uint32_t i = 0; i < facts->count; i++)
 		voters += facts->list[i].voter;
 	if (voters < wanted) {
-		error_set(&e, 0, "; there %s %u, as no other member is well",
+		error_set(&e, 0, "; there %s %u, as no other member is healthy",
 		          voters == 1 ? "is" : "are", voters);
 		add(out, e.text);
 	}
 	if (silent > 0) {
-		error_set(&e, 0, "; %u of them silent, and nobody takes that place yet", silent);
+		error_set(&e, 0, "; %u of them unreachable and not yet replaced", silent);
 		add(out, e.text);
 	}
 }
@@ -68,13 +68,13 @@ static void say_step(const struct gossip *g, const struct voter_facts *facts, ui
 		return;
 	case VOTERS_ADD:
 		error_set(&e, 0, "; '%s' %s", name,
-		          g->voters.training == plan.node ? "learns the ledger first" : "is next");
+		          g->voters.training == plan.node ? "is catching up with the ledger first" : "becomes a voter next");
 		break;
 	case VOTERS_DROP:
-		error_set(&e, 0, "; '%s' goes next", name);
+		error_set(&e, 0, "; '%s' loses its vote next", name);
 		break;
 	case VOTERS_STUCK:
-		error_set(&e, 0, "; '%s' cannot go: of the others %u answer and %u are needed",
+		error_set(&e, 0, "; '%s' must remain a voter: %u of the others answer and %u are needed",
 		          name, plan.answering, plan.needed);
 		break;
 	}

@@ -59,8 +59,8 @@ static const char *role_refusal(const struct gossip *g, uint64_t token, enum rol
 	if (!ledger_token(g, token, &row) || row.role == wanted)
 		return NULL;
 	return row.role == ROLE_WITNESS
-	           ? "this token admits a witness: join with --witness, or take another token"
-	           : "this token admits no witness: make one with 'essaim token create --witness'";
+	           ? "this token admits a witness: join with --witness, or use another token"
+	           : "this token does not admit a witness: create one with 'essaim token create --witness'";
 }
 
 bool admit_key_taken(const struct gossip *g, const struct member_record *who)
@@ -111,12 +111,12 @@ void admit_join(struct gossip *g, uint64_t stream, uint64_t token, const struct 
 		return;
 	}
 	if (!admit_name_legal(&m->member.name)) {
-		refuse(g, stream, "the joining node's name is not a legal name");
+		refuse(g, stream, "the joining node's name is invalid");
 		return;
 	}
 	if (m->member.wire_min > g->settings.wire_max || m->member.wire_max < WIRE_VERSION_MIN) {
 		core_drop(g, DROP_VERSION);
-		refuse(g, stream, "this member speaks no wire version that the joining node speaks");
+		refuse(g, stream, "this member and the joining node have no wire version in common");
 		return;
 	}
 	if (m->member.wire_max < level_of(g)) {

@@ -283,13 +283,14 @@ bool capacity_admits(struct gossip *g, const struct command *c, struct error *ou
 	uint32_t rows = row_limit(g, agreement.limits.ledger_bytes, demand.class);
 	if (takes_a_place(g, c) &&
 	    turnover_members(g) + under_way >= agreement.limits.members_max) {
-		error_set(out_why, 0,
-		          "there is no room for one more key: members_max is %u%s; raise "
-		          "it " HOW_TO_RAISE,
-		          agreement.limits.members_max,
-		          level_of(g) < TURNOVER_LEVEL
-		              ? " and counts former members until all are upgraded"
-		              : "");
+		error_set(
+		    out_why, 0,
+		    "the member table has no room for another node key: members_max is %u%s; raise "
+		    "it " HOW_TO_RAISE,
+		    agreement.limits.members_max,
+		    level_of(g) < TURNOVER_LEVEL
+			? " and counts former members until all are upgraded"
+			: "");
 		return false;
 	}
 	if (c->kind == COMMAND_TOKEN_CREATE && ledger_tokens_full(g, g->now.wall)) {
@@ -298,11 +299,12 @@ bool capacity_admits(struct gossip *g, const struct command *c, struct error *ou
 	}
 	if (rows != 0 && demand.bytes > 0 &&
 	    g->rows.count + (under_way + 1) * ROWS_PER_ENTRY > rows) {
-		error_set(out_why, 0,
-		          "the ledger is full: it has %u rows, and the limit is %u while a member "
-		          "runs an older "
-		          "essaim; delete keys with 'essaim kv delete', or upgrade every member",
-		          g->rows.count, rows);
+		error_set(
+		    out_why, 0,
+		    "the ledger is full: it has %u records, and the limit is %u while a member "
+		    "runs an older "
+		    "essaim; delete keys with 'essaim kv delete', or upgrade every member",
+		    g->rows.count, rows);
 		return false;
 	}
 	return bytes_admit(g, &agreement, demand, out_why);

@@ -132,7 +132,7 @@ static const char *refusal(struct gossip *g, const struct command *c, struct err
 	if (c->kind == COMMAND_SETTING_PUT && settings_check(g, c, why) < 0)
 		return why->text;
 	if (c->kind == COMMAND_MEMBER_REKEY && members_active(g) == 1)
-		return "the only node cannot change its key, since nobody else could vote for it meanwhile: let another node join first";
+		return "the only node cannot change its key, since no other node could vote in the meantime: let another node join first";
 	if (c->kind == COMMAND_KV_DELETE_PREFIX && keys_growth(g, c) > 0)
 		return outcome_text(LEDGER_MALFORMED);
 	return capacity_admits(g, c, why) ? NULL : why->text;
@@ -370,9 +370,9 @@ static void say_no_master(struct gossip *g, struct pending *p)
 	if (seen >= needed)
 		error_set(&why, 0, "no master was found in time");
 	else
-		error_set(&why, 0, "of %u voters %u can be reached from here and %u "
+		error_set(&why, 0, "only %u of %u voters can be reached from here and %u "
 		                   "are needed; bring others back, or if they are lost for good see "
-		                   "'essaim help master seize'", c->voter_count, seen, needed);
+		                   "'essaim help master seize'", seen, c->voter_count, needed);
 	answer_code(g, p, ANSWER_NO_MASTER, why.text);
 }
 
@@ -388,7 +388,7 @@ static void say_waits(struct gossip *g, struct pending *p)
 	struct voters_view voters;
 	struct error why;
 	gossip_voters(g, &g->now, &voters);
-	error_set(&why, 0, "in this time the master did not let it go as a voter (%s); it may still be done: "
+	error_set(&why, 0, "the master did not remove the node's vote in time (%s); it may still do so: "
 	          "see 'essaim node list', and ask again", voters.why);
 	answer_code(g, p, ANSWER_UNKNOWN, why.text);
 }
@@ -402,7 +402,7 @@ static void give_up(struct gossip *g, struct pending *p)
 		say_waits(g, p);
 	else if (p->may_commit && !WEAKENED(g, WEAK_P6_UNKNOWN))
 		answer_code(g, p, ANSWER_UNKNOWN,
-		            "no answer from a master in time: the write may still be done");
+		            "no answer from a master in time: the write may still be applied");
 	else
 		say_no_master(g, p);
 }

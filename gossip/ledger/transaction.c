@@ -119,7 +119,7 @@ void transaction_propose(struct gossip *g, const struct input *input)
 	else if (!capacity_admits(g, &c, &g->ledger.refusal))
 		tell_proposed(g, c.token, ANSWER_REFUSED, 0, g->ledger.refusal.text)->proposed.full = true;
 	else if (master_propose(g, &c) == 0)
-		tell_proposed(g, c.token, ANSWER_BUSY, 0, "the ledger has too much to do");
+		tell_proposed(g, c.token, ANSWER_BUSY, 0, "the ledger is busy");
 }
 
 /* ---- what the body is told ---- */

@@ -70,7 +70,7 @@ const char *level_missing(struct gossip *g, uint32_t level)
 	size_t size = sizeof g->level.why, used = put_text(out, 0, size, waits);
 	node_id old = older(g, level);
 	if (old == 0) {
-		put_text(out, used, size, "the master has not seen that yet, try again in a moment");
+		put_text(out, used, size, "the master has not seen the upgrade yet, try again in a moment");
 		return out;
 	}
 	used = put_text(out, used, size, "upgrade '");

@@ -140,7 +140,7 @@ static int part_read(const struct part *part, const char *text, size_t size, siz
 		if (base32_digit(text[start + i]) < 0)
 			return error_set(error, -EINVAL,
 			                 "the token has a character at position %zu (in its %s) that is "
-			                 "none of a-z 2-7",
+			                 "not one of a-z 2-7",
 			                 start + i + 1, part->name);
 	if (length != base32_size(part->size))
 		return error_set(error, -EINVAL,
@@ -166,7 +166,7 @@ static int parts_read(const char *text, size_t size, uint8_t raw[RAW_SIZE + CHEC
 	for (size_t i = 0; i < PART_COUNT; i++) {
 		if (at >= size || text[at] != '-')
 			return error_set(error, -EINVAL,
-			                 "the token has no %s: was it copied whole? a new one: 'essaim "
+			                 "the token has no %s: was it copied whole? For a new one, run 'essaim "
 			                 "token create'",
 			                 parts[i].name);
 		at++;
@@ -175,7 +175,7 @@ static int parts_read(const char *text, size_t size, uint8_t raw[RAW_SIZE + CHEC
 			return failure;
 	}
 	if (at != size)
-		return error_set(error, -EINVAL, "the token goes on after its checksum, at position %zu",
+		return error_set(error, -EINVAL, "the token has extra characters after its checksum, at position %zu",
 		                 at + 1);
 	return 0;
 }
@@ -205,7 +205,7 @@ int token_parse(const char *text, struct token *out, struct error *error)
 			token_fill(raw, out);
 		else
 			result = error_set(error, -EINVAL,
-			                   "the token's checksum does not fit: a character was probably "
+			                   "the token's checksum does not match: a character was probably "
 			                   "mistyped");
 	}
 	sodium_memzero(raw, sizeof raw);

@@ -29,19 +29,19 @@ static const struct word profile_words[] = {
 
 static const struct row rows[SETTINGS] = {
 	[SETTING_VOTERS] = {{"voters", "auto", "auto, 3, 5 or 7",
-		"how many members vote: auto is 1, 2, 3 or 5 by their number"}, voters_words, 0, 0},
+		"how many members vote: auto chooses 1, 2, 3 or 5 by the size of the cluster"}, voters_words, 0, 0},
 	[SETTING_VOTER_PATIENCE] = {{"voter-patience", "5m", "a duration from 1s to 7d",
-		"how long a voter may be silent before another member takes its place"},
+		"how long a voter may be unreachable before another member replaces it"},
 		NULL, SECOND, 7 * 24 * HOUR},
 	[SETTING_PROFILE] = {{"profile", "", "default or lan",
-		"times of the lease: default rides out 1.5 s, lan fails over in well under 1 s"},
+		"lease timing: default tolerates pauses of 1.5 s, lan fails over in well under 1 s"},
 		profile_words, 0, 0},
 	[SETTING_CLOCK_INFO] = {{"clock-info", "250ms", "a duration from 1ms to 1h",
-		"a clock that is off by more is mentioned"}, NULL, MILLISECOND, HOUR},
+		"clock offset above which the doctor reports a note"}, NULL, MILLISECOND, HOUR},
 	[SETTING_CLOCK_WARNING] = {{"clock-warning", "2s", "a duration from 1ms to 1h",
-		"a clock that is off by more is warned of"}, NULL, MILLISECOND, HOUR},
+		"clock offset above which the doctor reports a warning"}, NULL, MILLISECOND, HOUR},
 	[SETTING_CLOCK_ERROR] = {{"clock-error", "5s", "a duration from 1ms to 1h",
-		"a clock that is off by more is an error"}, NULL, MILLISECOND, HOUR},
+		"clock offset above which the doctor reports an error"}, NULL, MILLISECOND, HOUR},
 	[SETTING_KEEP_SOURCES] = {{"keep-sources", "7d", "a duration from 1s to 3650d",
 		"how long the old disks of a migration are kept"}, NULL, SECOND, 3650 * 24 * HOUR},
 	[SETTING_HA_PERMIT] = {{"ha-permit", "30s", "whole seconds from 10s to 30s",
@@ -85,7 +85,7 @@ int setting_find(struct bytes name, enum setting *out, struct error *error)
 		return 0;
 	}
 	list_names(names, sizeof names);
-	return error_set(error, -ENOENT, "there is no setting '%.*s': there are %s",
+	return error_set(error, -ENOENT, "there is no setting '%.*s': the settings are %s",
 	                 (int)(name.size < SETTING_NAME_MAX ? name.size : SETTING_NAME_MAX),
 	                 (const char *)name.data, names);
 }
@@ -135,7 +135,7 @@ int setting_check(enum setting setting, struct bytes value, struct error *error)
 	int64_t number;
 	if (parse(setting, value, &number))
 		return 0;
-	return error_set(error, -EINVAL, "'%.*s' is no legal value of '%s': it is %s",
+	return error_set(error, -EINVAL, "'%.*s' is not a valid value for '%s': expected %s",
 	                 (int)(value.size < SETTING_VALUE_MAX ? value.size : SETTING_VALUE_MAX),
 	                 (const char *)value.data, rows[setting].info.name,
 	                 rows[setting].info.legal);

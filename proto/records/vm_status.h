@@ -14,8 +14,8 @@
 	S(1, PROTECTED, "protected", "it would be restarted on another host") \
 	S(2, STOPPED, "stopped", "it was stopped, and stays off until it is started") \
 	S(3, NOT_ARMED, "not_armed", "its host does not guard it with a watchdog, or it cannot run elsewhere") \
-	S(4, NO_MAJORITY, "no_majority", "without its host, the reachable voters are no majority") \
-	S(5, NO_HOST, "no_host", "no other reachable host takes virtual machines") \
+	S(4, NO_MAJORITY, "no_majority", "without its host, the reachable voters are not a majority") \
+	S(5, NO_HOST, "no_host", "no other reachable host accepts virtual machines") \
 	S(6, NO_COPY, "no_copy", "no other host has a current copy of its disks") \
 	S(7, NO_STORAGE, "no_storage", "no other host has its storages and bridges") \
 	S(8, NOT_ACCEPTED, "not_accepted", "no other host's libvirt can start its definition") \

@@ -71,16 +71,16 @@ int address_parse(const char *text, struct address *out, struct error *error)
 
 	if (!address_split(text, ip, sizeof ip, &port))
 		return error_set(error, -EINVAL,
-		                 "'%.64s' is no address: write '192.0.2.1:%d' or '[2001:db8::1]:%d'",
+		                 "'%.64s' is not an address: write '192.0.2.1:%d' or '[2001:db8::1]:%d'",
 		                 text, DEFAULT_PORT, DEFAULT_PORT);
 	if (inet_pton(AF_INET, ip, parsed.ip) == 1 && *text != '[')
 		parsed.family = 4;
 	else if (inet_pton(AF_INET6, ip, parsed.ip) == 1)
 		parsed.family = 6;
 	else
-		return error_set(error, -EINVAL, "'%.64s' is no numeric address", text);
+		return error_set(error, -EINVAL, "'%.64s' is not a numeric address", text);
 	if (port != NULL && !port_parse(port, &parsed.port))
-		return error_set(error, -EINVAL, "the port of '%.64s' is not within 1 to 65535", text);
+		return error_set(error, -EINVAL, "the port of '%.64s' is not between 1 and 65535", text);
 	*out = parsed;
 	return 0;
 }
@@ -152,7 +152,7 @@ int name_check(const char *name, struct error *error)
 	for (size_t i = 0; i < size; i++)
 		if (!name_character(name[i]))
 			return error_set(error, -EINVAL,
-			                 "the node name '%s' has a character that is none of a-z 0-9 . -",
+			                 "the node name '%s' has a character other than a-z 0-9 . -",
 			                 name);
 	if (!name_edge(name[0]) || !name_edge(name[size - 1]))
 		return error_set(error, -EINVAL, "the node name '%s' begins or ends with '.' or '-'",

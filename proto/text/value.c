@@ -67,7 +67,7 @@ int choice_parse(const char *choices, const char *text, uint32_t *out_position, 
 	if (position < 0 && find_text("warn", text) == 0)
 		position = find_text(choices, "warning");
 	if (position < 0)
-		return error_set(error, -EINVAL, "'%.40s' is none of %s", text, choices);
+		return error_set(error, -EINVAL, "'%.40s' is not one of %s", text, choices);
 	*out_position = (uint32_t)position;
 	return 0;
 }

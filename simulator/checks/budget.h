@@ -54,10 +54,10 @@ static inline void budget_report(struct budget_window *b, struct violations *v, 
 	uint64_t sent = (packets - b->packets) / seconds, size = (bytes - b->bytes) / seconds;
 	*b = (struct budget_window){at, packets, bytes};
 	if (sent > most->packets)
-		violation_add(v, at, "budget", "node %u sent %" PRIu64 " packets a second, %" PRIu64 " at most are due",
+		violation_add(v, at, "budget", "node %u sent %" PRIu64 " packets a second, %" PRIu64 " is the limit",
 		              node, sent, most->packets);
 	if (size > most->bytes)
-		violation_add(v, at, "budget", "node %u sent %" PRIu64 " bytes a second, %" PRIu64 " at most are due",
+		violation_add(v, at, "budget", "node %u sent %" PRIu64 " bytes a second, %" PRIu64 " is the limit",
 		              node, size, most->bytes);
 }
 

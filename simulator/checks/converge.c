@@ -32,9 +32,9 @@ static bool same(const struct converge_view *a, const struct converge_view *b, c
 		         "node %u is of generation %" PRIu64 " at level %u, node %u of %" PRIu64 " at %u",
 		         a->node, a->generation, a->level, b->node, b->generation, b->level);
 	else if (b->settings != a->settings)
-		snprintf(why, size, "nodes %u and %u have other settings", a->node, b->node);
+		snprintf(why, size, "nodes %u and %u have different settings", a->node, b->node);
 	else if (b->commit == a->commit && b->rows != a->rows)
-		snprintf(why, size, "nodes %u and %u have other rows at commit %" PRIu64, a->node, b->node,
+		snprintf(why, size, "nodes %u and %u have different data at commit %" PRIu64, a->node, b->node,
 		         a->commit);
 	else
 		return true;
@@ -57,7 +57,7 @@ bool converge_agree(const struct converge_view *views, uint32_t count, char *why
 		master_runs |= views[i].self_master && views[i].self == first->master;
 	}
 	if (!master_runs)
-		snprintf(why, size, "the master everyone names does not act");
+		snprintf(why, size, "the node that all name as master does not act as master");
 	return master_runs;
 }
 

@@ -44,7 +44,7 @@ void facts_held(const struct facts_check *f, struct violations *v, instant at, u
 	if (!made || !made->name)
 		violation_add(v, at, "facts", "node %u holds a fact that its owner never made", node);
 	else if (made->content && made->content != (content | 1))
-		violation_add(v, at, "facts", "node %u holds another content of a fact than its owner made",
+		violation_add(v, at, "facts", "node %u holds a fact that differs from what its owner published",
 		              node);
 }
 

@@ -39,7 +39,7 @@ static inline void failover_judge(struct failover *f, struct violations *v, inst
 	if (f->judged_since == NEVER || at - f->judged_since <= bound)
 		return;
 	violation_add(v, at, "failover",
-	              "%d ms after node %u was lost, and with no other fault, nobody acted",
+	              "%d ms after node %u was lost, and with no other fault, there was no master",
 	              (int)((at - f->judged_since) / MILLISECOND), f->lost);
 	f->judged_since = NEVER;
 }

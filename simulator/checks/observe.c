@@ -89,7 +89,7 @@ static void see_authority(struct world *w, struct machine *m, const struct now *
 	uint64_t epoch = 0;
 	bool acts = gossip_acts(m->core, now, &epoch);
 	if (acts && operators_role(w, m->index) == ROLE_WITNESS)
-		world_violation(w, "witness", "node %u, a witness, acts", m->index);
+		world_violation(w, "witness", "node %u, a witness, acts as master", m->index);
 	if (acts) {
 		ask_the_others(w, m);
 		if (epochs_report(&o->epochs, of_authority(w), w->now, m->index, m->life, epoch))
@@ -315,7 +315,7 @@ static void look_at_members(struct world *w, struct machine *m)
 	for (uint32_t i = 0; gossip_member_at(m->core, &now, i, &view); i++) {
 		const struct machine *member = world_find(w, view.id);
 		if (!member)
-			world_violation(w, "members", "node %u lists a member nobody made",
+			world_violation(w, "members", "node %u lists a member that does not exist",
 			                m->index);
 		else
 			removed_report(&w->observe.removed, &w->observe.violations, w->now, m->index,

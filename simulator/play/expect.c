@@ -59,11 +59,11 @@ static int expect_value(struct stage *s, uint32_t word, bool there)
 	struct bytes name = {(const uint8_t *)key, strlen(key)};
 	bool found = m->core && gossip_kv(m->core, name, &view);
 	if (!there)
-		return found ? play_fail(s->text, s->line, s->error, "'%s' has '%s'", m->name,
+		return found ? play_fail(s->text, s->line, s->error, "'%s' has the key '%s'", m->name,
 		                         key) :
 		               0;
 	if (!found)
-		return play_fail(s->text, s->line, s->error, "'%s' has no '%s'", m->name, key);
+		return play_fail(s->text, s->line, s->error, "'%s' has no key '%s'", m->name, key);
 	if (view.value.size == strlen(value) && !memcmp(view.value.data, value, view.value.size))
 		return 0;
 	return play_fail(s->text, s->line, s->error, "'%s' has '%s' = '%.*s'", m->name, key,
@@ -111,8 +111,8 @@ static int expect_rule(struct stage *s, uint32_t word, bool seen)
 		return -1;
 	if (s->seen[m->index][rule] == seen)
 		return 0;
-	return play_fail(s->text, s->line, s->error, "'%s' %s to %s in that step", m->name,
-	                 seen ? "did not come" : "came", rule_info(rule)->name);
+	return play_fail(s->text, s->line, s->error, "'%s' %s rule %s in that step", m->name,
+	                 seen ? "did not log" : "logged", rule_info(rule)->name);
 }
 
 static int expect_answer(struct stage *s, const char *value)

@@ -29,7 +29,7 @@ static int compare(struct stage *s, uint32_t from, uint32_t to)
 		if (i < expected && i < s->said_count && !strcmp(want, got))
 			continue;
 		uint32_t number = i < expected ? t->lines[from + i].number : s->line->number;
-		return error_set(s->error, -1, "%s:%u: expected\n%s\nbut it went\n%s", t->path,
+		return error_set(s->error, -1, "%s:%u: expected\n%s\nbut got\n%s", t->path,
 		                 number, want, got);
 	}
 	return 0;

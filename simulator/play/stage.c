@@ -152,7 +152,7 @@ int stage_running(struct stage *s, uint32_t word, struct machine **out)
 	if (stage_machine(s, word, out))
 		return -1;
 	if ((*out)->state != MACHINE_UP)
-		return play_fail(s->text, s->line, s->error, "'%s' does not run here",
+		return play_fail(s->text, s->line, s->error, "'%s' is not running",
 		                 (*out)->name);
 	return 0;
 }

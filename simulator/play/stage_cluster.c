@@ -38,7 +38,7 @@ int step_hand(struct stage *s)
 	else if (a->code != ANSWER_DONE)
 		stage_say(s, m, "hand over: code %d: %s", (int)a->code, asked->text);
 	else
-		stage_say(s, m, "hand over: done, epoch %" PRIu64 ", nobody acted for %" PRIu64 " us",
+		stage_say(s, m, "hand over: done, epoch %" PRIu64 ", no master for %" PRIu64 " us",
 		          a->epoch, a->version / 1000);
 	return 0;
 }
@@ -118,7 +118,7 @@ static int rekey_unsigned(struct stage *s, struct machine *m)
 {
 	struct command command = {.kind = COMMAND_MEMBER_REKEY, .if_version = NO_VERSION, .subject = m->id};
 	if (!operators_new_key(s->world, m))
-		return play_fail(s->text, s->line, s->error, "'%s' had keys enough", m->name);
+		return play_fail(s->text, s->line, s->error, "'%s' cannot change its key again in this play", m->name);
 	command.member.old_key = m->keys.public_key;
 	command.member.key = m->next.public_key;
 	return stage_ask(s, m, &command, "rekey", "unsigned");
@@ -138,7 +138,7 @@ int step_rekey(struct stage *s)
 	input.rekey.client = ASKED_CLIENT;
 	input.rekey.patience = STAGE_PATIENCE;
 	if (!operators_new_key(s->world, m))
-		return play_fail(s->text, s->line, s->error, "'%s' had keys enough", m->name);
+		return play_fail(s->text, s->line, s->error, "'%s' cannot change its key again in this play", m->name);
 	input.rekey.next = &m->next;
 	world_ask_by(s->world, m, &input, STAGE_PATIENCE);
 	tell(s, m, "rekey");

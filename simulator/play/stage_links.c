@@ -116,7 +116,7 @@ int step_replay(struct stage *s)
 		return -1;
 	if (tape_replay(s->world, from, to) > 0)
 		return 0;
-	return play_fail(s->text, s->line, s->error, "nothing is on the tape of '%s'",
+	return play_fail(s->text, s->line, s->error, "no message was recorded for '%s'",
 	                 play_word(s->line, 1));
 }
 

@@ -18,7 +18,7 @@ int stage_found(struct stage *s, struct machine *m)
 {
 	wake(s, m);
 	if (m->state != MACHINE_UP)
-		return play_fail(s->text, s->line, s->error, "'%s' does not run here", m->name);
+		return play_fail(s->text, s->line, s->error, "'%s' is not running", m->name);
 	if (world_found(s->world, m))
 		return stage_tag_room(s, m, m);
 	stage_say(s, m, "cannot found a cluster: %s", m->outcome);
@@ -79,7 +79,7 @@ int stage_join(struct stage *s, struct machine *m, struct machine *via, bool wit
 		return -1;
 	wake(s, m);
 	if (m->state != MACHINE_UP)
-		return play_fail(s->text, s->line, s->error, "'%s' does not run here", m->name);
+		return play_fail(s->text, s->line, s->error, "'%s' is not running", m->name);
 	if (world_join(s->world, m, via, s->token, &s->token_hash))
 		return stage_tag_room(s, m, via);
 	stage_say(s, m, "cannot join: %s", m->outcome);

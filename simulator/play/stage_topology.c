@@ -197,7 +197,8 @@ int step_form(struct stage *s)
 	uint64_t hosts = cast_all(&s->cast) & ~s->cast.witnesses;
 	uint64_t early = 0;
 	if (hosts == 0)
-		return play_fail(s->text, s->line, s->error, "expected a node that is no witness");
+		return play_fail(s->text, s->line, s->error,
+		                 "expected a node that is not a witness");
 	uint32_t first = (uint32_t)__builtin_ctzll(hosts);
 	if (s->line->count > 1 && read_host(s, 1, &first) != 0)
 		return -1;

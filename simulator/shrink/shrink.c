@@ -92,7 +92,7 @@ void shrink_write_play(const struct schedule *s, FILE *out)
 	assert(lines);
 	schedule_write(s, lines);
 	fclose(lines);
-	fprintf(out, "# (say here what went wrong, and why it cannot any more)\n");
+	fprintf(out, "# (say here what went wrong, and how it was fixed)\n");
 	for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
 		fprintf(out, "seeded %s\n", line);
 	fprintf(out, "seeded run\n");

@@ -19,17 +19,17 @@
 #define SWARM_ACCIDENTS(ACCIDENT)                                                                  \
 	ACCIDENT(NONE, "none", "one process dies, then ten hosts at once", "-", "-")               \
 	ACCIDENT(FLIP_FLOP, "flip-flop",                                                           \
-	         "one in a hundred hears nothing for 20 s, then all for 20 s, and so on",          \
+	         "one node in a hundred receives nothing for 20 s, then everything for 20 s, and so on",          \
 	         "Rapid (ATC 2018), N=1000",                                                       \
 	         "memberlist oscillates and never removes all of them; Rapid removes exactly the faulty") \
-	ACCIDENT(LOSSY, "lossy", "one in a hundred loses 80 % of what it sends",                   \
+	ACCIDENT(LOSSY, "lossy", "one node in a hundred loses 80 % of what it sends",                   \
 	         "Rapid (ATC 2018), N=1000",                                                       \
 	         "Akka removes benign nodes; memberlist oscillates; Rapid removes exactly the faulty") \
 	ACCIDENT(CRASHES, "crashes", "ten hosts die at once", "Rapid (ATC 2018), N=1000",          \
 	         "one view change, about 10 s later than memberlist")                              \
 	ACCIDENT(HALF_DETACHED, "half-detached", "one member reaches only a tenth of the others",  \
 	         "consul 5928", "a storm of suspicions through the whole pool")                    \
-	ACCIDENT(RESTART, "restart", "three of four stop cleanly and start again at once",         \
+	ACCIDENT(RESTART, "restart", "three nodes in four stop cleanly and start again at once",         \
 	         "serf 662, 150 of 200", "some stay 'leaving' for ever")                           \
 	ACCIDENT(RAIN, "rain", "every link loses one packet of ten", "-", "-")                  \
 	ACCIDENT(DOWNPOUR, "downpour", "every link loses one packet of five", "-", "-")         \
@@ -41,8 +41,8 @@
 	ACCIDENT(CROWDED, "crowded", "the same on sixteen processors, of which two are left for good",  \
 	         "-", "-")                                                                         \
 	ACCIDENT(STALLED, "stalled", "on two processors that other work keeps busy, all daemons stand still for 10 s", \
-	         "ours, 530 real daemons on two cores", "72,000 false verdicts, and no end")      \
-	ACCIDENT(ACCUSER, "accuser", "one member accuses whom it observes, 200 times a second",    \
+	         "essaim, 530 real daemons on two cores", "72,000 false verdicts, and no end")      \
+	ACCIDENT(ACCUSER, "accuser", "one member accuses the members that it observes, 200 times a second",    \
 	         "consul 5567", "a storm of refutations that spreads")
 
 enum swarm_accident {
