@@ -104,7 +104,7 @@ static uint32_t keep_running(void *context)
 {
 	struct companion *c = context;
 	if (c->pid != 0 && waitpid(c->pid, NULL, WNOHANG) != 0) {
-		journal_say(LEVEL_warning, COMPANION_NAME " has ended: starting it again");
+		journal_say(LEVEL_warning, COMPANION_NAME " exited: restarting it");
 		c->pid = 0;
 	}
 	if (c->pid == 0)

@@ -43,22 +43,22 @@ struct key {
 static const struct key keys[] = {
 	{"node", "name", TYPE_NAME, AT(name), 0, 0, NULL, "", "this node's name in the cluster"},
 	{"node", "data", TYPE_PATH, AT(data), 0, CONFIG_PATH_SIZE, NULL, "/var/lib/essaim",
-	 "folder of the key and the store; one daemon per folder"},
+	 "folder for the node's key and store; one daemon per folder"},
 	{"node", "listen", TYPE_ADDRESSES, AT(listen), 0, 0, NULL, "",
-	 "ADDRESS:PORT, UDP and TCP; up to 4 with commas, all with one port"},
+	 "ADDRESS:PORT for UDP and TCP; up to 4, comma-separated, all with the same port"},
 	{"node", "advertise", TYPE_ADDRESSES, AT(advertise), 0, 0, NULL, "",
-	 "ADDRESS:PORT the others reach this node at; up to 4; default: those of listen"},
+	 "ADDRESS:PORT at which other nodes reach this one; up to 4; default: same as listen"},
 	{"node", "socket", TYPE_PATH, AT(socket), 0, SOCKET_PATH_SIZE, NULL,
 	 "/run/essaim/essaim.sock", "control socket for the essaim command"},
 	{"node", "hand", TYPE_PATH, AT(hand), 0, SOCKET_PATH_SIZE, NULL, "",
-	 "socket of essaim-hand, which acts as root for this daemon; default: none"},
+	 "socket of essaim-hand, which runs commands as root for this daemon; default: none"},
 	{"node", "hooks", TYPE_PATH, AT(hooks), 0, CONFIG_PATH_SIZE, NULL, "/etc/essaim/hooks",
-	 "folder of your executables: before.d and after.d (operations), run.d (by name), event.d (events)"},
+	 "folder for hooks: before.d and after.d (operations), run.d (by name), event.d (events)"},
 	{"node", "fence", TYPE_HOOK, AT(fence), 0, 0, NULL, "",
-	 "executable in run.d that switches a dead host off, and ends with 0 once it is; default: none"},
-	{"node", "tags", TYPE_TAGS, AT(tags), 0, 0, NULL, "", "this node's tags: KEY=VALUE, with commas"},
+	 "executable in run.d that powers off a failed host and exits with 0 once it is off; default: none"},
+	{"node", "tags", TYPE_TAGS, AT(tags), 0, 0, NULL, "", "this node's tags: KEY=VALUE, comma-separated"},
 	{"node", "join", TYPE_HOSTS, AT(join), 0, 0, NULL, "",
-	 "HOST[:PORT] of up to 16 members, with commas; a blank node tries them until it is admitted"},
+	 "HOST[:PORT] of up to 16 members, comma-separated; a node without a cluster tries them until it is admitted"},
 	{"node", "token_file", TYPE_PATH, AT(token_file), 0, CONFIG_PATH_SIZE, NULL, "",
 	 "file with the token for 'join'; the daemon's user must be able to read it"},
 	{"node", "witness", TYPE_CHOICE, AT(witness), 0, 0, "no|yes", "no", "yes or no: 'join' as a witness"},
@@ -67,22 +67,22 @@ static const struct key keys[] = {
 	{"http", "listen", TYPE_WINDOW, AT(http), 0, 0, NULL, "127.0.0.1:7801",
 	 "ADDRESS:PORT of the web page, the JSON API and the metrics (all read-only), or off"},
 	{"http", "token", TYPE_PATH, AT(http_token), 0, CONFIG_PATH_SIZE, NULL, "",
-	 "file with the token that its readers must bear; a must unless it listens on loopback"},
+	 "file with the bearer token that HTTP clients must send; required unless listening on loopback"},
 	{"kv", "readers", TYPE_CHOICE, AT(kv_readers), 0, 0, "all|group", "all",
 	 "who may read kv values on this node: all, or group (root and the group essaim)"},
 	{"storage", "observe", TYPE_CHOICE, AT(observe), 0, 0, "no|yes", "yes",
-	 "yes or no: look at LVM and DRBD, and tell the cluster what is there"},
+	 "yes or no: monitor LVM and DRBD, and report their state to the cluster"},
 	{"dns", "observe", TYPE_CHOICE, AT(observe_dns), 0, 0, "no|yes", "yes",
-	 "yes or no: ask the name servers for the members, and tell the cluster what they answer"},
+	 "yes or no: look up the members' names in DNS, and report the results to the cluster"},
 	{"log", "format", TYPE_CHOICE, AT(format), 0, 0, "text|json", "text", "text or json"},
 	{"log", "level", TYPE_CHOICE, AT(level), 0, 0, "debug|info|notice|warning|error", "info",
 	 "debug, info, notice, warning or error"},
 	/* Memory is reserved by it at start but touched only as members come. */
 	{"limits", "members_max", TYPE_COUNT, AT(members_max), 1, MEMBERS_MAX, NULL, "1000",
-	 "members this node can remember, removed ones included"},
+	 "maximum number of members, including removed ones"},
 	/* Less than 1M would not hold the largest values; 1G is far beyond a small ledger. */
 	{"limits", "ledger_size", TYPE_SIZE, AT(ledger_size), 1u << 20, 1u << 30, NULL, "16M",
-	 "capacity of the ledger's rows, in bytes or with K, M, G"},
+	 "capacity of the ledger, in bytes or with K, M, G"},
 	{"limits", "console_idle", TYPE_SECONDS, AT(console_idle), 10, 7 * 24 * 3600, NULL, "900",
 	 "idle time after which a virtual machine's console is closed, in seconds or with a unit"},
 };
@@ -114,7 +114,7 @@ static int set_path(char *out, size_t capacity, const char *value, struct error 
 	if (length >= capacity)
 		return error_set(error, -EINVAL, "'%s' is longer than %zu bytes", value, capacity - 1);
 	if (!prints_back(value, length))
-		return error_set(error, -EINVAL, "a path may hold no ';', control character or outer blank");
+		return error_set(error, -EINVAL, "a path must not contain ';' or control characters, or begin or end with a space");
 	if (needs_quotes(value) && strchr(value, '"') != NULL && strchr(value, '\'') != NULL)
 		return error_set(error, -EINVAL, "a path that needs quotes cannot contain both kinds of quote");
 	memset(out, 0, capacity); /* equal configs are equal bytes */
@@ -135,7 +135,7 @@ static int set_name(char *out, const char *value, struct error *error)
 static int set_hook(char *out, const char *value, struct error *error)
 {
 	if (value[0] != '\0' && (strlen(value) > NAME_MAX_SIZE || !program_hook_name(value)))
-		return error_set(error, -EINVAL, "'%.80s' is no name of a hook: use letters, digits and . - _", value);
+		return error_set(error, -EINVAL, "'%.80s' is not a valid hook name: use letters, digits and . - _", value);
 	memset(out, 0, NAME_MAX_SIZE + 1);
 	memcpy(out, value, strlen(value));
 	return 0;
@@ -361,7 +361,7 @@ static int check_wildcard(const struct addresses *in, const struct address *one,
 		address_format(one, all);
 		address_format(&in->list[i], text);
 		return error_set(error, -EINVAL,
-		                 "listen: '%s' means every address, '%s' too: give one of the two", all,
+		                 "listen: '%s' is a wildcard address that includes '%s': give only one of them", all,
 		                 text);
 	}
 	return 0;
@@ -375,7 +375,7 @@ static int check_listen(const struct addresses *listen, struct error *error)
 	int status = check_no_twins("listen", listen, error);
 	for (uint32_t i = 0; status == 0 && i < listen->count; i++) {
 		if (listen->list[i].port == 0)
-			return error_set(error, -EINVAL, "listen: port 0 cannot be told to others");
+			return error_set(error, -EINVAL, "listen: port 0 cannot be advertised to other nodes");
 		if (listen->list[i].port != listen->list[0].port)
 			return error_set(error, -EINVAL,
 			                 "listen: all addresses need the same port, not %u and %u",
@@ -395,7 +395,7 @@ static int check_advertise(const struct node_config *config, struct error *error
 		address_format(one, text);
 		if (address_is_wildcard(one))
 			return error_set(error, -EINVAL,
-			                 "'%s' means every address, so --advertise, or 'advertise' in [node], must say which ones the others use",
+			                 "'%s' is a wildcard address: set --advertise, or 'advertise' in [node], to the addresses that other nodes use",
 			                 text);
 		if (one->port == 0)
 			return error_set(error, -EINVAL, "advertise: port 0 cannot be reached");
@@ -415,7 +415,7 @@ static int check_window(const struct node_config *config, struct error *error)
 		return 0;
 	address_format(at, text);
 	return error_set(error, -EINVAL,
-	                 "http: '%s' is not a loopback address, so 'token' in [http] must name a file with one",
+	                 "http: '%s' is not a loopback address, so 'token' in [http] must name a token file",
 	                 text);
 }
 

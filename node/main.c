@@ -35,20 +35,18 @@ struct options {
 
 static const char usage[] =
 	"usage: essaimd --name NAME --listen ADDRESS:PORT [--data DIR] [--socket PATH]\n"
-	"               [--config FILE] [--check-config]\n"
-	"\n"
+	"               [--config FILE] [--check-config]\n\n"
 	"The daemon of one node. It runs in the foreground and waits for 'essaim init' or\n"
-	"'essaim join'; after a restart it simply resumes.\n"
-	"\n"
+	"'essaim join'; after a restart it resumes its membership.\n\n"
 	"  --name NAME            this node's name in the cluster\n"
 	"  --listen ADDRESS:PORT  UDP and TCP; up to 4 times, for several networks\n"
 	"                         (default port 7800)\n"
-	"  --advertise ADDRESS:PORT  where the others reach this node, if that is not\n"
-	"                         where it listens; up to 4 times\n"
+	"  --advertise ADDRESS:PORT  where other nodes reach this one, if that differs\n"
+	"                         from --listen; up to 4 times\n"
 	"  --http ADDRESS:PORT    where the read-only web page listens, or off\n"
 	"                         (127.0.0.1:7801)\n"
-	"  --hooks DIR            executables around operations (/etc/essaim/hooks)\n"
-	"  --data DIR             folder of the key and the store (/var/lib/essaim)\n"
+	"  --hooks DIR            folder for hooks (/etc/essaim/hooks)\n"
+	"  --data DIR             folder for the key and the store (/var/lib/essaim)\n"
 	"  --socket PATH          control socket (/run/essaim/essaim.sock)\n"
 	"  --hand PATH            socket of essaim-hand (none)\n"
 	"  --config FILE          read this file; options override it. Unless --name and\n"
@@ -98,7 +96,7 @@ static bool parse_options(int argc, char **argv, struct options *out)
 		}
 	}
 	if (optind < argc)
-		fprintf(stderr, "essaimd: '%s' is not understood\n", argv[optind]);
+		fprintf(stderr, "essaimd: unexpected argument '%s'\n", argv[optind]);
 	return optind == argc;
 }
 
@@ -188,7 +186,7 @@ static int run(const struct node_config *config)
 	signal(SIGPIPE, SIG_IGN);
 	raise_descriptor_limit();
 	if (seal_start() < 0) {
-		fprintf(stderr, "essaimd: libsodium cannot start\n");
+		fprintf(stderr, "essaimd: cannot initialize libsodium\n");
 		return EXIT_FAILED;
 	}
 	journal_start((enum journal_format)config->format, (enum rule_level)config->level);

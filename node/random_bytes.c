@@ -13,7 +13,7 @@ void random_bytes(void *out, size_t size)
 		if (got < 0 && errno == EINTR)
 			continue;
 		if (got <= 0) {
-			fputs("essaimd: the kernel gives no random bytes\n", stderr);
+			fputs("essaimd: cannot get random bytes from the kernel\n", stderr);
 			abort();
 		}
 		at += got;

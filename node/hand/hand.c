@@ -81,7 +81,7 @@ static duration lvm_stuck_for(struct hand *h, instant now)
 static void tell_lvm_stuck(struct hand *h, uint64_t job, duration age)
 {
 	struct error why;
-	error_set(&why, 0, "LVM is stuck: a command that was started %lld s ago does not end, and cannot be killed",
+	error_set(&why, 0, "LVM is stuck: a command started %lld s ago has not finished and cannot be killed",
 	          (long long)(age / SECOND));
 	tell_ended(h, &(struct hand_ended){.job = job, .outcome = HAND_LVM_STUCK, .code = (int32_t)(age / SECOND),
 	                                   .sentence = {(const uint8_t *)why.text, strlen(why.text)}});
@@ -141,15 +141,15 @@ static bool acceptable(struct hand *h, const struct hand_run *run, bool has_line
 		return false;
 	if ((program_row(run->program)->line || program_row(run->program)->channel) != has_line)
 		return error_set(error, 0, "'%s' %s", program_name(run->program),
-		                 has_line ? "has no line" : "needs a line to whoever asked") != 0;
+		                 has_line ? "does not take a connection" : "needs a connection to the caller") != 0;
 	if (h->stopping)
-		return error_set(error, 0, "the hand is being stopped") != 0;
+		return error_set(error, 0, "essaim-hand is stopping") != 0;
 	if (job_of(h, run->job) != NULL)
 		return error_set(error, 0, "job %llu is running already", (unsigned long long)run->job) != 0;
 	if (!watchdog_allows(&h->watchdog, run, error))
 		return false;
 	if (free_job(h) == NULL)
-		return error_set(error, 0, "the hand has %d jobs already, and takes no more", HAND_JOBS_MAX) != 0;
+		return error_set(error, 0, "essaim-hand is at its limit of %d running commands", HAND_JOBS_MAX) != 0;
 	return true;
 }
 
@@ -230,7 +230,7 @@ static void take_packet(struct hand *h, struct bytes packet, int *line, instant 
 		h->state_due = true;
 	}
 	else {
-		fprintf(stderr, "essaim-hand: a garbled packet of %zu bytes came: hanging up\n", packet.size);
+		fprintf(stderr, "essaim-hand: received a malformed packet of %zu bytes: closing the connection\n", packet.size);
 		drop_daemon(h, now);
 	}
 }
@@ -327,7 +327,7 @@ static void settle_job(struct hand *h, struct job *job, bool became_stuck)
 	struct hand_ended ended;
 	job_result(job, &ended);
 	if (became_stuck)
-		fprintf(stderr, "essaim-hand: '%s' (process %d) does not die\n", job->row->name, (int)job->pid);
+		fprintf(stderr, "essaim-hand: '%s' (process %d) cannot be killed\n", job->row->name, (int)job->pid);
 	if (!job->orphan)
 		tell_ended(h, &ended);
 	if (became_stuck)
@@ -387,7 +387,7 @@ static void accept_daemon(struct hand *h)
 		h->state_due = true;
 		return;
 	}
-	fprintf(stderr, "essaim-hand: process %d of user %u knocked, and may not\n", (int)who.pid, who.uid);
+	fprintf(stderr, "essaim-hand: refused a connection from process %d of user %u\n", (int)who.pid, who.uid);
 	close(fd);
 }
 

@@ -36,7 +36,7 @@ int main(void)
 	for (;;) {
 		ssize_t got = read(fd, record, KERNEL_LOG_RECORD_MAX);
 		if (got == 0)
-			return fail("ends: it is not the kernel's log");
+			return fail("reached end of file: it is not the kernel log");
 		if (got < 0 && (!is_skipped(errno) || ++refused > REFUSED_MAX))
 			return fail(strerror(errno));
 		if (got < 0)
@@ -44,6 +44,6 @@ int main(void)
 		refused = 0;
 		record[got] = '\0';
 		if (kernel_log_line(record, line, sizeof line) && puts(line) < 0)
-			return fail("is read, and nobody listens");
+			return fail("cannot be forwarded: standard output is closed");
 	}
 }

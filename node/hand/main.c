@@ -40,20 +40,17 @@ struct options {
 
 static const char usage[] =
 	"usage: essaim-hand [--user NAME] [--hooks DIR] [--cgroup own|DIR] [--watchdog DEVICE]\n"
-	"                   [-- essaimd ARGUMENTS]\n"
-	"\n"
-	"Runs, as root, the few programs of a fixed table for essaimd, which has no\n"
-	"privileges. With a command after '--' it starts that as the daemon; without, it\n"
-	"expects a listening socket from systemd.\n"
-	"\n"
-	"  --user NAME     who the daemon is; nobody else is served\n"
+	"                   [-- essaimd ARGUMENTS]\n\n"
+	"Runs a fixed set of programs as root for essaimd, which has no privileges.\n"
+	"A command after '--' is started as the daemon. Without one, essaim-hand\n"
+	"expects a listening socket from systemd.\n\n"
+	"  --user NAME     the daemon's user; no other user may connect\n"
 	"  --hooks DIR     folder of the hooks (/etc/essaim/hooks)\n"
-	"  --cgroup DIR    where each job gets a cgroup; own: below the hand's\n"
-	"  --watchdog DEV  for machines that need a permit (the first that is there)\n"
-	"  --version, --help\n"
-	"\n"
+	"  --cgroup DIR    parent of each command's cgroup; own: essaim-hand's cgroup\n"
+	"  --watchdog DEV  watchdog for HA machines (default: the first available)\n"
+	"  --version, --help\n\n"
 	/* debian/essaim-maintain recognizes a hand that keeps this file by this line. */
-	"While the watchdog counts, its state is kept in " WATCHDOG_STATE ".\n";
+	"While the watchdog is armed, its state is kept in " WATCHDOG_STATE ".\n";
 
 static int fail(const char *what, const char *subject)
 {
@@ -139,7 +136,7 @@ static void become_daemon(const struct options *options, const struct passwd *us
 	fcntl(link, F_SETFD, 0);
 	prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 	if (user != NULL && !drop_privileges(user))
-		_exit(fail("cannot become", user->pw_name));
+		_exit(fail("cannot switch to user", user->pw_name));
 	execvp(options->daemon[0], options->daemon);
 	_exit(fail("cannot run", options->daemon[0]));
 }
@@ -197,7 +194,7 @@ static int run(const struct options *options)
 	if (options->daemon != NULL && !start_daemon(&h, options, user))
 		return fail("cannot start", options->daemon[0]);
 	if (options->daemon == NULL && !take_listener(&h)) {
-		fprintf(stderr, "essaim-hand: no listening socket came from systemd, and no daemon is named after '--'\n");
+		fprintf(stderr, "essaim-hand: systemd passed no listening socket, and no daemon is given after '--'\n");
 		return EXIT_USAGE;
 	}
 	hand_loop(&h);

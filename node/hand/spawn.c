@@ -39,13 +39,13 @@ static bool find_hook(const struct job_places *places, struct spawn_order *order
 {
 	const char *name = order->run->arguments[0];
 	if (places->hooks == NULL)
-		return error_set(error, 0, "no folder of hooks is set") != 0;
+		return error_set(error, 0, "no hooks folder is configured") != 0;
 	snprintf(order->path, sizeof order->path, "%s/%s", places->hooks, name);
 	if (access(order->path, X_OK) != 0)
 		return error_set(error, 0, "hook '%s' cannot be run: %s", order->path, strerror(errno)) != 0;
 	if (is_roots_own(places->hooks, S_IFDIR) && is_roots_folder(order->path) && is_roots_own(order->path, S_IFREG))
 		return true;
-	return error_set(error, 0, "hook '%s' is not run: it and its folders must be root's and writable only by root",
+	return error_set(error, 0, "hook '%s' is not run: it and its folders must be owned by root and writable only by root",
 	                 order->path) != 0;
 }
 

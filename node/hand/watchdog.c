@@ -13,7 +13,7 @@
 #include "proto/text/text.h"
 
 #define JOB_ID UINT64_MAX /* none of the daemon's */
-#define STOPPING "the hand is being stopped"
+#define STOPPING "essaim-hand is stopping"
 #define LOOK_MS 10000 /* essaimd may be stopped during the last look, so that must end well within a permit */
 
 static instant read_clock(clockid_t clock)
@@ -93,7 +93,7 @@ static bool arm(struct watchdog *w, const struct job_places *places, struct erro
 	if (w->guard.armed)
 		return reopen(w) || error_set(error, 0, "cannot open '%s': %s", w->state.device, strerror(errno)) != 0;
 	if (!spawn_find(places, &helper, error))
-		return error_set(error, 0, "this host could not stop the machine: apt install essaim-virt") != 0;
+		return error_set(error, 0, "essaim-virt is needed to stop the machine on this host: apt install essaim-virt") != 0;
 	close_device(w); /* an unstoppable one needs its short timeout again */
 	w->fd = watchdog_open(w->unstoppable ? w->state.device : w->path, device, error);
 	if (w->fd < 0)
@@ -141,7 +141,7 @@ bool watchdog_guard(struct watchdog *w, const struct job_places *places, const s
 	/* Opening the device pets it, possibly with the longest timeout. The permit must cover that. */
 	duration allowed = order->watchdog_s != 0 ? order->watchdog_s * SECOND : PERMIT_WATCHDOG;
 	if (deadline_due_at(&order->until, &now) - now.boot <= PERMIT_WATCHDOG - allowed)
-		return error_set(error, 0, "the permit is over already") != 0;
+		return error_set(error, 0, "the HA permit has already expired") != 0;
 	if (w->ending && !w->guard.armed)
 		return error_set(error, 0, STOPPING) != 0;
 	if (!arm(w, places, error))
@@ -182,7 +182,7 @@ bool watchdog_allows(const struct watchdog *w, const struct hand_run *run, struc
 	if (run->program != PROGRAM_VIRT || run->count < 2 || strcmp(run->arguments[0], "start") != 0 ||
 	    !is_one(w, run->arguments[1]) || (w->guard.armed && !deadline_due(&w->guard.until, &now)))
 		return true;
-	return error_set(error, 0, "no master permits it to run on this host now") != 0;
+	return error_set(error, 0, "this host has no HA permit from the master to run it") != 0;
 }
 
 /* ---- switching them off ---- */
@@ -217,7 +217,7 @@ static void job_ended(struct watchdog *w, bool starting)
 	w->looked = w->ending;
 	guard_halted(&w->guard, &now, off);
 	if (!off && !w->ending)
-		fprintf(stderr, "essaim-hand: not all machines that need a permit could be switched off: the watchdog will reset this host\n");
+		fprintf(stderr, "essaim-hand: not all HA machines could be powered off: the watchdog will reset this host\n");
 }
 
 static void step_job(struct watchdog *w, const struct job_places *places, bool starting)
@@ -243,7 +243,7 @@ static void halt(struct watchdog *w, const struct job_places *places)
 		guard_halted(&w->guard, &now, false); /* one from before a permit came back: again in a moment */
 		return;
 	}
-	fprintf(stderr, "essaim-hand: no master permits it any more: the machines that would be started elsewhere are switched off\n");
+	fprintf(stderr, "essaim-hand: the master's permit has expired: powering off the HA machines\n");
 	start_job(w, places, "halt");
 }
 

@@ -36,7 +36,7 @@ static int open_one(const char *path, char out_device[WATCHDOG_PATH_SIZE], struc
 		return error_set(error, -1, "the path of the watchdog is longer than %d bytes", WATCHDOG_PATH_SIZE - 1);
 	int seconds = LONGEST, fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0 && errno == ENOENT)
-		return error_set(error, -1, "this host has no watchdog: modprobe softdog, and softdog in /etc/modules-load.d");
+		return error_set(error, -1, "this host has no watchdog: modprobe softdog, and add softdog to /etc/modules-load.d");
 	if (fd < 0 && errno == EBUSY)
 		return error_set(error, -1, "'%s' is in use by another program, perhaps systemd (RuntimeWatchdogSec)", path);
 	if (fd < 0)

@@ -71,7 +71,7 @@ int host_lookup(const char *text, uint16_t default_port, struct host_addresses *
 	int status;
 	if (address_split(text, host, sizeof host, &port_text) && port_text != NULL &&
 	    (!decimal_parse(port_text, UINT16_MAX, &port) || port == 0))
-		return error_set(error, -EINVAL, "the port of '%.64s' is not within 1 to 65535",
+		return error_set(error, -EINVAL, "the port of '%.64s' is not between 1 and 65535",
 		                 text);
 	if (host_is_name(text)) {
 		status = resolve(host, (uint16_t)port, &found, error);

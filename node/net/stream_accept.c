@@ -66,7 +66,7 @@ static void on_accept(struct evconnlistener *listener, evutil_socket_t fd, struc
 static void on_accept_error(struct evconnlistener *listener, void *context)
 {
 	struct streams *streams = context;
-	journal_say(LEVEL_warning, "cannot take a connection: %s", strerror(errno));
+	journal_say(LEVEL_warning, "cannot accept a connection: %s", strerror(errno));
 	rest(streams, 1);
 }
 

@@ -62,7 +62,7 @@ static void end_here(struct tunnel *t, const char *why)
 	if (!t->opener) {
 		end_helper(t);
 	} else if (t->told != NULL) {
-		tell(t, NULL, t->collects || why[0] != '\0' ? why : "it ended at once");
+		tell(t, NULL, t->collects || why[0] != '\0' ? why : "the connection closed immediately");
 		tunnel_free(t);
 	} else if (t->near != NULL) {
 		end_near(t);
@@ -198,7 +198,7 @@ void tunnel_hear(struct tunnel *t, const struct tunnel_message *m)
 		return;
 	}
 	if (m->order != t->heard + 1 || m->taken > t->sent || m->taken < t->taken_there) {
-		tunnel_end(t, "a piece was lost between the nodes");
+		tunnel_end(t, "data was lost between the nodes");
 		return;
 	}
 	t->heard = m->order;

@@ -79,7 +79,7 @@ static const char *taken(struct tunnel *t, const char *word, const char *uuid)
 	TAILQ_FOREACH(other, &t->all->list, link) {
 		if (other == t || other->opener || other->over || strcmp(other->console, t->console) != 0)
 			continue;
-		snprintf(why, sizeof why, "somebody at '%s' has it open, and one client at a time has it",
+		snprintf(why, sizeof why, "the console is in use from '%s', and allows only one client at a time",
 		         gossip_name(t->all->body->gossip, other->peer));
 		return why;
 	}
@@ -93,34 +93,34 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 	struct hand_request request = {.program = PROGRAM_VIRT_LINE, .arguments = list};
 	int pair[2];
 	if (words.size == 0 || words.data[words.size - 1] != '\0')
-		return "its words are garbled";
+		return "the request is malformed";
 	for (size_t at = 0; at < words.size && request.count < WORDS_MAX; at += strlen((const char *)words.data + at) + 1)
 		list[request.count++] = (const char *)words.data + at;
 	const char *why = request.count == 2 ? taken(t, list[0], list[1]) : NULL;
 	if (why != NULL)
 		return why;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
-		return "there are no descriptors left";
+		return "too many open files";
 	if (!tunnel_take_near(t, pair[0])) {
 		close(pair[1]);
-		return "there is no memory left";
+		return "out of memory";
 	}
 	if (request.count >= 2 && (strcmp(list[0], "accepts") == 0 || strcmp(list[0], "admits") == 0 || strcmp(list[0], "receives") == 0) &&
 	    !give_definition(t, list[1])) {
 		close(pair[1]);
-		return "its ledger does not have that machine yet: try again";
+		return "its host does not know that machine yet: try again";
 	}
 	if (strcmp(list[0], "inspect") == 0)
 		request.program = PROGRAM_DRBD_LINE;
 	request.line = pair[1];
 	t->job = hand_run(t->all->body->hand, &request, on_helper_ended, t);
 	close(pair[1]);
-	return t->job == 0 ? "there is no memory left" : NULL;
+	return t->job == 0 ? "out of memory" : NULL;
 }
 
 void tunnel_accept(struct tunnels *ts, node_id from, const struct tunnel_message *m)
 {
-	const char *why = "it does as much for others as it can at once: close a console";
+	const char *why = "the node has too many open consoles and queries: close a console";
 	struct tunnel *t = tunnel_create(ts, from, m->number, false);
 	if (t == NULL)
 		return;

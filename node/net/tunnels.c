@@ -120,11 +120,11 @@ static bool still_good(struct tunnel *t, instant now)
 	char why[sizeof t->why] = "";
 	const char *name = gossip_name(t->all->body->gossip, t->peer);
 	if (now - t->heard_at > SILENT)
-		snprintf(why, sizeof why, "'%s' does not answer any more: essaim node show %s", name, name);
+		snprintf(why, sizeof why, "'%s' stopped answering: essaim node show %s", name, name);
 	else if (t->told != NULL && now - t->began > ANSWERED)
-		snprintf(why, sizeof why, "the libvirt of '%s' does not answer: there, systemctl status libvirtd", name);
+		snprintf(why, sizeof why, "libvirt on '%s' does not answer: run 'systemctl status libvirtd' there", name);
 	else if (t->opener && now - t->used_at > idle)
-		snprintf(why, sizeof why, "closed: nothing was said for %lld s", (long long)(idle / SECOND));
+		snprintf(why, sizeof why, "closed after %lld s of inactivity", (long long)(idle / SECOND));
 	if (why[0] == '\0')
 		return true;
 	tunnel_end(t, why);

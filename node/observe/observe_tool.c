@@ -16,7 +16,7 @@
 static void hold(struct tool *t, pid_t process)
 {
 	t->held = (int)syscall(SYS_pidfd_open, process, 0);
-	journal_say(LEVEL_warning, "process %d of an observer does not end, not even killed: it is not asked again before",
+	journal_say(LEVEL_warning, "monitoring process %d cannot be killed: its query is suspended until it exits",
 	            (int)process);
 }
 

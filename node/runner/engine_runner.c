@@ -306,7 +306,7 @@ static void start_next(struct run *r)
 	r->out.used = r->err.used = 0;
 	pid_t child = spawn(r, path, pipes);
 	if (child < 0) {
-		not_started(r, "it cannot be started: no memory, or too many open files");
+		not_started(r, "it cannot be started: out of memory, or too many open files");
 		return;
 	}
 	r->child = child;
@@ -368,7 +368,7 @@ static void look_at_stuck(struct run *r)
 
 static void hold(struct run *r, pid_t process)
 {
-	journal_say(LEVEL_warning, "'%s' (process %d) does not end, not even killed: its operation waits for it",
+	journal_say(LEVEL_warning, "'%s' (process %d) cannot be killed: its operation waits until it exits",
 	            program_name(r->command.program), (int)process);
 	r->stuck = process;
 	look_at_stuck(r);
@@ -484,7 +484,7 @@ static void on_export_open(struct body *body, uint64_t id, struct tunnel *tunnel
 	if (r != NULL && r->killed)
 		end(r, COMMAND_KILLED, 0);
 	else if (r != NULL)
-		not_started(r, tunnel == NULL ? why : "there are no descriptors left");
+		not_started(r, tunnel == NULL ? why : "too many open files");
 }
 
 /* `import UUID NODE` reads what `export UUID` writes on that node. */
@@ -493,14 +493,14 @@ static void begin_import(struct run *r)
 	node_id from;
 	if (r->command.word_count != 3 || !node_id_parse(r->command.words[2], &from) ||
 	    !tunnel_open(r->body->tunnels, from, (const char *const[]){"export", r->command.words[1]}, 2, on_export_open, r->id))
-		not_started(r, "its old host cannot be asked");
+		not_started(r, "its old host cannot be queried");
 }
 
 static void begin_with_channels(struct run *r)
 {
 	r->broker = channel_broker_open(r->body, r->operation, &r->line);
 	if (r->broker == NULL) {
-		not_started(r, "there are no descriptors left");
+		not_started(r, "too many open files");
 		return;
 	}
 	r->command.output_limit = PROGRAM_OUTPUT_MAX; /* hours of progress lines, which are not kept */
@@ -568,7 +568,7 @@ static void on_begin(evutil_socket_t none, short what, void *context)
 		else if (by_hand(r))
 			give_next(r);
 		else
-			not_started(r, "this node has no hand, which would run it: start it with essaim-hand, see essaim-hand(8)");
+			not_started(r, "this node runs without essaim-hand, which is needed to run it: see essaim-hand(8)");
 		return;
 	}
 	begin_hooks(r);

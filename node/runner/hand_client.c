@@ -146,13 +146,13 @@ static bool take_state(struct hand_client *h, const struct hand_state *state)
 {
 	bool was_stuck = h->view.lvm_stuck > 0, is_stuck = state->lvm_stuck_ms > 0;
 	if (state->protocol != HAND_PROTOCOL) {
-		journal_say(LEVEL_error, "the hand speaks version %u, this daemon %d: restart both (systemctl restart essaim-hand essaimd)",
+		journal_say(LEVEL_error, "essaim-hand uses protocol version %u, this daemon %d: restart both (systemctl restart essaim-hand essaimd)",
 		            state->protocol, HAND_PROTOCOL);
 		return false;
 	}
 	if (is_stuck != was_stuck)
 		journal_say(is_stuck ? LEVEL_error : LEVEL_notice,
-		            is_stuck ? "LVM is stuck: a command does not end, and cannot be killed"
+		            is_stuck ? "LVM is stuck: a command has not finished and cannot be killed"
 		                     : "LVM is no longer stuck");
 	h->view.lvm_stuck = (duration)(state->lvm_stuck_ms % ((uint64_t)NEVER / MILLISECOND)) * MILLISECOND;
 	h->view.running = state->running;
@@ -217,7 +217,7 @@ static void try_again(struct hand_client *h)
 		event_add(h->again, &later);
 }
 
-static const char gone_sentence[] = "the hand is gone: whether the command did its work is unknown";
+static const char gone_sentence[] = "lost the connection to essaim-hand: the command's outcome is unknown";
 
 static void fail_all(struct hand_client *h)
 {
@@ -242,14 +242,14 @@ static void fail_all(struct hand_client *h)
 
 static void lose(struct hand_client *h, const char *why)
 {
-	journal_say(LEVEL_error, "the hand is gone (%s): operations are refused until it is back", why);
+	journal_say(LEVEL_error, "lost the connection to essaim-hand (%s): operations are refused until it is back", why);
 	event_free(h->readable);
 	h->readable = NULL;
 	close(h->fd);
 	h->fd = -1;
 	be_gone(h);
 	if (h->guarded != NULL)
-		h->guarded(h->guarded_context, false, "the hand is gone");
+		h->guarded(h->guarded_context, false, "essaim-hand is not running");
 	fail_all(h);
 	try_again(h);
 }
@@ -263,11 +263,11 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 		if (got < 0 && (errno == EAGAIN || errno == EINTR))
 			return;
 		if (got <= 0) {
-			lose(h, got == 0 ? "it ended" : strerror(errno));
+			lose(h, got == 0 ? "it exited" : strerror(errno));
 			return;
 		}
 		if (!take_packet(h, (struct bytes){packet, (size_t)got})) {
-			lose(h, "it said what cannot be understood");
+			lose(h, "it sent a malformed message");
 			return;
 		}
 	}
@@ -278,7 +278,7 @@ static void say_anew(struct hand_client *h)
 	uint8_t packet[16];
 	size_t size = hand_message_write(&(struct hand_message){.kind = HAND_ANEW}, packet);
 	if (send(h->fd, packet, size, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
-		journal_say(LEVEL_warning, "the hand takes no word: %s", strerror(errno));
+		journal_say(LEVEL_warning, "cannot send to essaim-hand: %s", strerror(errno));
 }
 
 static bool join(struct hand_client *h, int fd)
@@ -309,7 +309,7 @@ static void connect_to(struct hand_client *h)
 			return;
 	} else {
 		if (!h->complained)
-			journal_say(LEVEL_notice, "no hand at '%s' (%s): operations are refused until there is one",
+			journal_say(LEVEL_notice, "cannot connect to essaim-hand at '%s' (%s): operations are refused until it is available",
 			            h->path, strerror(errno));
 		h->complained = true;
 		be_gone(h);
@@ -353,14 +353,14 @@ static bool may_ask(const struct hand_client *h, const struct hand_request *requ
 	if (!program_check(request->program, request->count, request->arguments, error))
 		return false;
 	if (request->input.size > PROGRAM_INPUT_MAX)
-		return error_set(error, 0, "%zu bytes of input are too many: at most %d", request->input.size,
+		return error_set(error, 0, "the input has %zu bytes: the limit is %d", request->input.size,
 		                 PROGRAM_INPUT_MAX) != 0;
 	if (h->fd < 0)
 		return error_set(error, 0, h->view.standing == HAND_STANDING_NONE
-		                 ? "this daemon was started without a hand: nothing can be done on this node (see essaim-hand(8))"
-		                 : "the hand is gone: nothing can be done on this node (systemctl status essaim-hand)") != 0;
+		                 ? "this daemon was started without essaim-hand, so this node cannot run operations (see essaim-hand(8))"
+		                 : "essaim-hand is not running, so this node cannot run operations (systemctl status essaim-hand)") != 0;
 	if (h->under_way >= HAND_JOBS_MAX)
-		return error_set(error, 0, "%d commands are under way already, and no more are taken",
+		return error_set(error, 0, "this node is at its limit of %d running commands",
 		                 HAND_JOBS_MAX) != 0;
 	return true;
 }
@@ -427,7 +427,7 @@ uint64_t hand_follow(struct hand_client *h, const struct hand_request *asked, ha
 	TAILQ_INSERT_TAIL(&h->calls, call, link);
 	h->under_way++;
 	if (good && !send_run(h, &request, call))
-		good = error_set(&error, 0, "the hand takes no request now: %s", strerror(errno)) != 0;
+		good = error_set(&error, 0, "cannot send the request to essaim-hand: %s", strerror(errno)) != 0;
 	if (!good) {
 		memcpy(call->sentence, error.text, sizeof call->sentence);
 		refuse(h, call);
@@ -448,7 +448,7 @@ void hand_cancel(struct hand_client *h, uint64_t job)
 		return;
 	size_t size = hand_message_write(&(struct hand_message){.kind = HAND_CANCEL, .cancel = job}, packet);
 	if (send(h->fd, packet, size, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
-		journal_say(LEVEL_warning, "the hand takes no word to cancel: %s", strerror(errno));
+		journal_say(LEVEL_warning, "cannot send a cancellation to essaim-hand: %s", strerror(errno));
 }
 
 bool hand_guard(struct hand_client *h, const struct hand_guard *order)

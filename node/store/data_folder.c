@@ -76,7 +76,7 @@ int data_folder_check(const char *folder, bool had_store, bool initialised, stru
 	bool key = data_folder_has(folder, "node.key");
 	if (key && !had_store)
 		return error_set(error, -EINVAL,
-		                 "'%s' has a node.key but no store.db: without it the node could break its promises; restore the file, or empty the folder and join as a new node",
+		                 "'%s' has a node.key but no store.db: without its record of votes the node is unsafe; restore the file, or empty the folder and join as a new node",
 		                 folder);
 	if (initialised && !key)
 		return error_set(error, -EINVAL,
@@ -138,7 +138,7 @@ static int seed_check(int fd, const char *path, struct error *error)
 		return error_set(error, -errno, "cannot read '%s': %s", path, strerror(errno));
 	if ((st.st_mode & 077) != 0)
 		return error_set(error, -EPERM,
-		                 "'%s' can be read by others: whoever has it is this node; chmod 600 it, or remove this node and join anew if it may have been copied",
+		                 "'%s' can be read by others: anyone with this key can impersonate the node; chmod 600 it, or remove this node and join again if it may have been copied",
 		                 path);
 	if (st.st_size != NODE_SEED_SIZE)
 		return error_set(error, -EINVAL, "'%s' holds %lld bytes instead of %d: it is damaged", path,
@@ -216,7 +216,7 @@ int node_seed_switch(const char *folder, struct error *error)
 	data_folder_path(folder, "node.key", to);
 	int status = rename(from, to) < 0 ? -errno : sync_folder(folder);
 	if (status < 0)
-		return error_set(error, status, "cannot put '%s' in the place of '%s': %s", from, to,
+		return error_set(error, status, "cannot rename '%s' to '%s': %s", from, to,
 		                 strerror(-status));
 	return 0;
 }

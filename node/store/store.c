@@ -353,7 +353,7 @@ static bool enqueue(struct store *s, struct job *job)
 static void reject(struct store *s, uint64_t number)
 {
 	if (!s->gapped)
-		journal_say(LEVEL_error, "the disk is too far behind: writes are given up");
+		journal_say(LEVEL_error, "the disk is too slow: the store's queue is full, and writes are dropped");
 	s->gapped = true;
 	s->fail_upto = number;
 	event_active(s->wake, EV_READ, 0);

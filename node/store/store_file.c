@@ -83,7 +83,7 @@ static int check_whole(struct store_file *file, struct error *error)
 	} else {
 		const char *verdict = (const char *)sqlite3_column_text(statement, 0);
 		if (verdict == NULL || strcmp(verdict, "ok") != 0)
-			status = corrupt(file, verdict != NULL ? verdict : "no verdict", error);
+			status = corrupt(file, verdict != NULL ? verdict : "no result", error);
 	}
 	sqlite3_finalize(statement);
 	return status;
@@ -111,7 +111,7 @@ static int check_log(struct store_file *file, struct error *error)
 	snprintf(path, sizeof path, "%s-wal", file->path);
 	if (store_wal_whole(path, file->path))
 		return 0;
-	return corrupt(file, "its log is damaged before its end: the disk lost what it had called written",
+	return corrupt(file, "its log is damaged before its end: the disk lost data that it had reported as written",
 	               error);
 }
 

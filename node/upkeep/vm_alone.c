@@ -88,7 +88,7 @@ static void finish(struct alone *a, const struct hand_result *r)
 {
 	struct client *c = control_client(a->body->control, a->client);
 	bool good = r->outcome == HAND_EXITED && r->code == VIRT_DONE, refused = r->sentence != NULL && r->sentence[0] != '\0';
-	journal_say(LEVEL_warning, "virtual machine '%s' was %s without a master, as a person asked for it", a->name,
+	journal_say(LEVEL_warning, "virtual machine '%s' was %s without a master, at an administrator's request", a->name,
 	            good ? "started" : "not started");
 	if (c != NULL && good)
 		client_done(c, NULL);
@@ -142,19 +142,19 @@ static bool may_start(struct client *c, struct alone *a, const char *name, const
 	client_status(c, &status);
 	snprintf(hint, sizeof hint, "essaim vm start %s", SHELL_WORD(name));
 	if (!find(a, name)) {
-		client_refuse(c, 1, "essaim vm list", what, "no virtual machine of ours is called '%.100s'", name);
+		client_refuse(c, 1, "essaim vm list", what, "the cluster manages no virtual machine called '%.100s'", name);
 	} else if (gossip_known_as(a->body->gossip, a->row.node) != node_key_id(&a->body->keys.public_key)) {
-		client_refuse(c, 1, "essaim vm show NAME", what, "it is placed on '%s': only there, and by that node's own daemon",
+		client_refuse(c, 1, "essaim vm show NAME", what, "it is placed on '%s': run the command on that node",
 		              gossip_name(a->body->gossip, a->row.node));
 	} else if (vm_armed(&a->row)) {
-		client_refuse(c, 1, "essaim master show", what, "it runs only under a master's permit, as it is started elsewhere when its host dies");
+		client_refuse(c, 1, "essaim master show", what, "it is an HA machine and cannot run without the master's permit");
 	} else if (status.master_known) {
-		client_refuse(c, 1, hint, what, "there is a master");
+		client_refuse(c, 1, hint, what, "the cluster has a master");
 	} else if (a->body->vm_alone != NULL) {
-		client_refuse(c, 1, "essaim vm list", what, "'%s' is being started in this way: one after the other", a->body->vm_alone);
+		client_refuse(c, 1, "essaim vm list", what, "'%s' is being started without a master: wait until that has finished", a->body->vm_alone);
 	} else if (strcmp(confirm, name) != 0) {
 		snprintf(hint, sizeof hint, "essaim vm start %s --without-master --confirm %s", SHELL_WORD(name), SHELL_WORD(name));
-		client_refuse(c, 1, hint, what, "its name has to be typed again by somebody who knows that it runs nowhere else");
+		client_refuse(c, 1, hint, what, "make sure that it is not running on another host, then confirm its name");
 	} else {
 		return true;
 	}
@@ -181,7 +181,7 @@ void verb_vm_start_alone(struct client *c, const json_t *args)
 	const char *node = alive_elsewhere(a, rows);
 	client_limit(c, c->patience + ANSWER_GRACE);
 	if (node != NULL)
-		client_refuse(c, 1, "essaim vm show NAME", "'vm start --without-master' was refused", "when '%s' was last heard it ran there", node);
+		client_refuse(c, 1, "essaim vm show NAME", "'vm start --without-master' was refused", "it was running on '%s' when that node last reported", node);
 	else if (begin(a))
 		a = NULL;
 	else

@@ -56,7 +56,7 @@ static uint32_t look(void *context)
 	enum ha_boot_state state = ha_boot_step(ha, engine_body_view(b->body->engine, &now), &now);
 	vm_ask_ha(b->body, ha);
 	if (state == HA_BOOT_GAVE_UP)
-		journal_say(LEVEL_warning, "not all virtual machines that start by themselves could be started: essaim audit says why");
+		journal_say(LEVEL_warning, "not all autostart virtual machines could be started: see 'essaim audit'");
 	return state == HA_BOOT_STARTING ? BEAT : finish(b);
 }
 

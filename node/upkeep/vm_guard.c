@@ -35,7 +35,7 @@ static void on_guarded(void *context, bool good, const char *sentence)
 static void write_note(struct vm_guard *v)
 {
 	if (!vm_ran_write(v->body->config.data, ha_ran(v->ha)))
-		journal_say(LEVEL_warning, "'%s/" VM_RAN "' cannot be written: a machine that is switched off while this daemon is away may stay off",
+		journal_say(LEVEL_warning, "'%s/" VM_RAN "' cannot be written: a machine that is powered off while this daemon is down may stay off",
 		            v->body->config.data);
 }
 
@@ -45,7 +45,7 @@ static void look_for_shutdown(struct vm_guard *v)
 		return;
 	v->shuts_down = true;
 	ha_host_shuts_down(v->ha);
-	journal_say(LEVEL_info, "the host shuts down: its armed machines will be started elsewhere");
+	journal_say(LEVEL_info, "the host is shutting down: its HA machines will be restarted elsewhere");
 }
 
 static void on_verdict(struct body *body, uint64_t client, struct tunnel *none, struct bytes objections, const char *why)
@@ -81,7 +81,7 @@ static duration step(struct vm_guard *v)
 	struct hand_guard order = {effects.until, effects.count, {(const uint8_t *)effects.machines, (size_t)effects.count * GUARDED_SIZE},
 	                           effects.watchdog < PERMIT_WATCHDOG ? (uint32_t)(effects.watchdog / SECOND) : 0};
 	if (effects.tell && !hand_guard(v->body->hand, &order))
-		ha_guard_answered(v->ha, false, "the hand is gone");
+		ha_guard_answered(v->ha, false, "essaim-hand is not running");
 	if (effects.save)
 		write_note(v);
 	duration wait = ha_reconcile_step(v->ha, engine_body_view(v->body->engine, &now), &now);

@@ -73,7 +73,7 @@ static void on_due(evutil_socket_t none, short what, void *context)
 	snprintf(path, sizeof path, "%s/" VM_NOTES, n->body->config.data);
 	snprintf(fresh, sizeof fresh, "%s.new", path);
 	if (!write_notes(n, fresh) || rename(fresh, path) < 0)
-		journal_say(LEVEL_warning, "'%s' cannot be written: without this daemon libvirt's hook knows no machine of ours", path);
+		journal_say(LEVEL_warning, "'%s' cannot be written: while this daemon is down, libvirt's hook cannot recognize the cluster's machines", path);
 }
 
 void vm_notes_changed(struct vm_notes *n, const struct effect *effect)
@@ -112,7 +112,7 @@ static void refuse(struct client *c, const char *why)
 	const char *name = json_string_value(c->kept);
 	char hint[SHELL_WORD_SIZE + 48], what[VM_NAME_MAX + 48];
 	snprintf(hint, sizeof hint, "essaim vm why %s", SHELL_WORD(name));
-	snprintf(what, sizeof what, "'%s' is not started here", name);
+	snprintf(what, sizeof what, "'%s' cannot be started here", name);
 	client_refuse(c, 1, hint, what, "%s", why);
 }
 
@@ -121,8 +121,8 @@ static void refuse_alone(struct client *c)
 	const char *name = json_string_value(c->kept);
 	char hint[SHELL_WORD_SIZE + 48], what[VM_NAME_MAX + 48];
 	snprintf(hint, sizeof hint, "essaim vm start %s --without-master", SHELL_WORD(name));
-	snprintf(what, sizeof what, "'%s' is not started here", name);
-	client_refuse(c, 1, hint, what, "no master is heard, so nobody can say whether it runs elsewhere");
+	snprintf(what, sizeof what, "'%s' cannot be started here", name);
+	client_refuse(c, 1, hint, what, "no master is reachable, so it may be running elsewhere");
 }
 
 /* What the master says. NULL: it was refused. */
@@ -132,7 +132,7 @@ static json_t *judge_answer(struct client *c, const struct answer *answer)
 	static struct engine_told told; /* large, and one thread */
 	struct arena arena = {memory, sizeof memory, 0};
 	if (!engine_told_decode(answer->value, &arena, &told) || told.is_progress)
-		refuse(c, "the master's essaim speaks another version");
+		refuse(c, "the master runs an incompatible version of essaim");
 	else if (told.answer.result == ENGINE_DONE)
 		return json_object();
 	else if (told.answer.result == ENGINE_NOT_MASTER || told.answer.result == ENGINE_UNAVAILABLE)
@@ -165,7 +165,7 @@ static void refuse_elsewhere(struct client *c, const struct now *now, const stru
 		return;
 	}
 	snprintf(hint, sizeof hint, "essaim vm adopt %s --node %s", SHELL_WORD(row->name), gossip_name(g, node_key_id(&c->body->keys.public_key)));
-	snprintf(text, sizeof text, "'%s' is not started here", row->name);
+	snprintf(text, sizeof text, "'%s' cannot be started here", row->name);
 	client_refuse(c, 1, hint, text, "the node that it was placed on has left the cluster");
 }
 
@@ -196,7 +196,7 @@ static void judge(struct client *c, const struct vm_row *row, const char *uuid)
 		client_done(c, NULL);
 		return;
 	case HA_START_UNGUARDED:
-		snprintf(why, sizeof why, "it is started elsewhere when its host dies, and %s", unguarded);
+		snprintf(why, sizeof why, "it is an HA machine, and %s", unguarded);
 		refuse(c, why);
 		return;
 	case HA_START_PLACED_ELSEWHERE:
@@ -218,7 +218,7 @@ void verb_vm_permit(struct client *c, const json_t *args)
 	struct vm_uuid uuid;
 	struct vm_row row;
 	if (text == NULL || !vm_uuid_parse(text, &uuid)) {
-		client_refuse(c, 2, "essaim help", "the command is not understood", "'uuid' is missing, or is none");
+		client_refuse(c, 2, "essaim help", "the command is not understood", "'uuid' is missing or invalid");
 		return;
 	}
 	if (json_is_true(json_object_get(args, "incoming"))) {

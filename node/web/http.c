@@ -168,7 +168,7 @@ static void answer_api(struct http *h, struct evhttp_request *request, const cha
 	if (strcmp(path, "/api/events") == 0)
 		http_call_follow(&h->calls, request);
 	else if (r == NULL)
-		refuse(request, HTTP_NOTFOUND, "no such thing: /api/ lists what there is");
+		refuse(request, HTTP_NOTFOUND, "not found: /api/ lists the available paths");
 	else
 		http_call(&h->calls, request, r->verb, r->argument,
 		          r->argument == NULL ? NULL : path + strlen(r->path));
@@ -180,9 +180,9 @@ static void on_request(struct evhttp_request *request, void *context)
 	const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
 	const char *path = uri == NULL ? NULL : evhttp_uri_get_path(uri);
 	if (evhttp_request_get_command(request) != EVHTTP_REQ_GET)
-		refuse(request, HTTP_BADMETHOD, "only GET: nothing can be changed here");
+		refuse(request, HTTP_BADMETHOD, "only GET is allowed: this interface is read-only");
 	else if (!host_legal(request))
-		refuse(request, 403, "ask by address or as localhost");
+		refuse(request, 403, "the Host header must be an IP address or localhost");
 	else if (path == NULL || path[0] == '\0' || strcmp(path, "/") == 0)
 		answer_page(request); /* it holds nothing: it asks for the token, and then for the rest */
 	else if (!admitted(h, request))
@@ -210,7 +210,7 @@ static bool read_token(struct http *h, const struct node_config *config)
 	if (strlen(h->token) >= TOKEN_LEAST ||
 	    (config->http_token[0] == '\0' && address_is_loopback(&config->http)))
 		return true;
-	journal_say(LEVEL_warning, "no web page: '%s' holds no token of %d characters or more",
+	journal_say(LEVEL_warning, "web page disabled: '%s' must contain a token of at least %d characters",
 	            config->http_token, TOKEN_LEAST);
 	return false;
 }
@@ -227,7 +227,7 @@ static bool listen_on(struct http *h, const struct address *address)
 	}
 	if (evhttp_bind_socket(h->server, text, address->port) == 0)
 		return true;
-	journal_say(LEVEL_warning, "no web page: cannot listen on %s port %u: %s", text, address->port,
+	journal_say(LEVEL_warning, "web page disabled: cannot listen on %s port %u: %s", text, address->port,
 	            strerror(errno));
 	return false;
 }

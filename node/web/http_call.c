@@ -239,7 +239,7 @@ static struct http_call *call_new(struct http_calls *calls, struct evhttp_reques
 	                          ? NULL
 	                          : calloc(1, sizeof *c);
 	if (c == NULL) {
-		evhttp_send_reply(request, HTTP_SERVUNAVAIL, "too many at once", NULL);
+		evhttp_send_reply(request, HTTP_SERVUNAVAIL, "too many requests", NULL);
 		return NULL;
 	}
 	*c = (struct http_call){.calls = calls, .request = request, .follows = follows};

@@ -40,11 +40,12 @@ void metrics_page(FILE *out)
 {
 	struct metric_info info;
 	fprintf(out, ".TH ESSAIM\\-METRICS 7 \"\" \"essaim %s\" \"System administration\"\n", ESSAIM_VERSION);
-	fputs(".SH NAME\nessaim\\-metrics \\- numbers that essaimd tells a monitoring system\n"
+	fputs(".SH NAME\nessaim\\-metrics \\- metrics that essaimd exports for monitoring\n"
 	      ".SH DESCRIPTION\nEach daemon answers\n.B GET /metrics\n"
-	      "where its window listens (\n.B 127.0.0.1:7801\nunless essaimd.conf says otherwise), as OpenMetrics"
-	      " 1.0 to whoever accepts that, else as Prometheus text 0.0.4.\n"
-	      "Beyond the loopback address it asks for the bearer token of\n.B token\nin\n.B [http]\n.SH METRICS\n",
+	      "on its HTTP address (by default\n.BR 127.0.0.1:7801 ),\n"
+	      "as OpenMetrics 1.0 if the client accepts it, and otherwise as Prometheus text 0.0.4.\n"
+	      "On any address but loopback, clients must send the bearer token from the file named by\n"
+	      ".B token\nin\n.BR [http] .\n.SH METRICS\n",
 	      out);
 	for (uint32_t i = 0; metric_at(i, &info); i++)
 		put_metric(out, &info);

@@ -81,8 +81,8 @@ static const struct view_metric metrics[] = {
      {"operation", "noun", "verb", "subject", "state"},
      "age"},
     {{"essaim_operation_progress_ratio", "gauge", "ratio",
-      "by operation: the finished share of its bytes, or else of its steps; known on the master "
-      "and where it runs"},
+      "by operation: the completed fraction of its bytes, or else of its steps; exported by the "
+      "master and the executing node"},
      "operations",
      {"operation"},
      "progress"},

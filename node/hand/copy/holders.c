@@ -61,7 +61,7 @@ static void require_free(const char *path, bool of_readers)
 {
 	for (int attempt = 1; is_held(path, of_readers); attempt++) {
 		if (attempt == ATTEMPTS)
-			fail("'%s' is in use: fuser and lsblk on its node show by what", path);
+			fail("'%s' is in use: check with fuser and lsblk on its node", path);
 		usleep(ATTEMPT_US);
 	}
 }
@@ -102,7 +102,7 @@ uint64_t write_stamp(int fd)
 {
 	struct stat file;
 	if (fstat(fd, &file) < 0)
-		fail_errno("look at", "the source");
+		fail_errno("examine", "the source");
 	if (!S_ISBLK(file.st_mode))
 		return (uint64_t)file.st_mtim.tv_sec * 1000000000 + (uint64_t)file.st_mtim.tv_nsec;
 	fsync(fd); /* cached writes are counted only when they reach the device */

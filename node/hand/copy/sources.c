@@ -19,14 +19,13 @@ static void inspect_logical(const struct disk_list *list, struct disk_copy *disk
 	if (volume.open && !list->live) {
 		sleep(1); /* udev opens a volume briefly after each change */
 		if (logical_look(from->path, from->tag).open)
-			fail("'%s' is in use: fuser and lsblk on its node show by what",
-			     from->path);
+			fail("'%s' is in use: check with fuser and lsblk on its node", from->path);
 	}
 	if (from->tag[0] != '\0' && !volume.tagged)
 		fail("'%s' is not the recorded volume, since it lacks the tag %s", from->path,
 		     from->tag);
 	if (list->move && volume.has_snapshots)
-		fail("'%s' has snapshots, which cannot go along: remove them first (essaim volume "
+		fail("'%s' has snapshots, which cannot be moved: remove them first (essaim volume "
 		     "list)",
 		     from->path);
 	disk->data_bytes = volume.data_bytes;

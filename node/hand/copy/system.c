@@ -88,7 +88,7 @@ bool path_exists(const char *path)
 	if (lstat(path, &file) == 0)
 		return true;
 	if (errno != ENOENT && errno != ENOTDIR)
-		fail_errno("look at", path);
+		fail_errno("examine", path);
 	return false;
 }
 

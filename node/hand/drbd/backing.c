@@ -77,7 +77,7 @@ static void require_free(const struct resource *resource, const char *group, uin
 	uint64_t available = field == NULL ? 0 : strtoull(field + strlen(key), NULL, 10);
 	if (available < needed)
 		refuse(
-		    "there is no room: the volume group '%s' has %s free, and %s are needed with "
+		    "not enough space: the volume group '%s' has %s free, and %s are needed with "
 		    "DRBD's metadata: vgextend %s DEVICE, or essaim help volume shrink",
 		    group, size_say(available, false, has), size_say(needed, true, needs), group);
 }
@@ -88,8 +88,8 @@ static void refuse_second_copy(const struct resource *resource)
 	char *text = tagged_volumes(resource), *rest = text;
 	const char *path = next_path(&rest);
 	if (path != NULL && !resource_state(resource->row.name).exists)
-		refuse("the volume group has no room beside this host's earlier copy %s; take that "
-		       "back with 'essaim drbd reclaim', or delete it: lvremove %s",
+		refuse("the volume group has no space left beside this host's earlier copy %s; "
+		       "reuse that with 'essaim drbd reclaim', or delete it: lvremove %s",
 		       path, path);
 	free(text);
 }

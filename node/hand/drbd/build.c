@@ -106,8 +106,9 @@ static int make_primary(const struct resource *resource, char **arguments)
 static int make_secondary(const struct resource *resource, char **arguments)
 {
 	if (resource_state(resource->row.name).primary && !try_demote(resource))
-		refuse("it is in use: %s is open or mounted; stop or move its user: fuser -v %s",
-		       resource->device, resource->device);
+		refuse(
+		    "it is in use: %s is open or mounted; stop or move what uses it: fuser -v %s",
+		    resource->device, resource->device);
 	return DRBD_EXIT_DONE;
 }
 

@@ -49,7 +49,8 @@ static struct place find_place(const char *given, const char *backing)
 		const char *report = run_try(
 		    WORDS("lvm", "lvs", REPORT, "-o", "vg_name,pool_lv,segtype", backing), &found);
 		if (!found)
-			refuse("%s is not a logical volume, so the undo copy has no place: " ADVICE,
+			refuse("%s is not a logical volume, so no undo copy can be stored beside "
+			       "it: " ADVICE,
 			       backing);
 		field(report, "VG_NAME", place.group);
 		if (strcmp(field(report, "SEGTYPE", text), "thin") == 0)
@@ -87,7 +88,7 @@ static struct place find_room(const char *given, const struct split_report *repo
 			          place.extent;
 	}
 	if (needed > place.free_bytes)
-		refuse("the undo copy needs %s, and '%s' has %s free: make room, " ADVICE,
+		refuse("the undo copy needs %s, and '%s' has %s free: free some space, " ADVICE,
 		       size_say(needed, true, needed_text),
 		       place.pool[0] != '\0' ? place.pool : place.group,
 		       size_say(place.free_bytes, false, free_text));

@@ -69,7 +69,7 @@ WORD(word_isolate)
 	const char *name = resource->row.name;
 	json_t *record = record_begin(resource);
 	if (!holds_own_version(resource, record))
-		refuse("'%s' has a new generation since this recovery began: give it up with "
+		refuse("'%s' has a new generation since this recovery began: cancel it with "
 		       "--abandon, "
 		       "and start again",
 		       name);

@@ -125,7 +125,7 @@ static int make_primary(const struct resource *resource, const struct drbd_local
 		refuse("this host has no complete copy of %s: essaim drbd show %s", title, name);
 	case DRBD_REFUSE_FAILED:
 		refuse("the disk under %s has failed here, so the other copy may be newer: bring "
-		       "that back, or if it is lost, see 'essaim help drbd use-copy'",
+		       "that copy online, or if it is lost, see 'essaim help drbd use-copy'",
 		       title);
 	case DRBD_PEER_IS_PRIMARY:
 		if (!second)

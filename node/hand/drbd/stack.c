@@ -141,9 +141,10 @@ static void check_options(const char *name)
 		const char *option, *wanted, *also, *danger;
 	} rules[] = {
 	    {"protocol", "C", "C", "a write can be lost with its host"},
-	    {"after-sb-0pri", "discard-zero-changes", "disconnect", "DRBD discards changes unseen"},
-	    {"after-sb-1pri", "consensus", "disconnect", "DRBD discards changes unseen"},
-	    {"after-sb-2pri", "disconnect", "disconnect", "DRBD discards changes unseen"},
+	    {"after-sb-0pri", "discard-zero-changes", "disconnect",
+	     "DRBD silently discards changes"},
+	    {"after-sb-1pri", "consensus", "disconnect", "DRBD silently discards changes"},
+	    {"after-sb-2pri", "disconnect", "disconnect", "DRBD silently discards changes"},
 	};
 	const char *value = configured_net_option(name, "allow-two-primaries");
 	if (value == NULL || strcmp(value, "no") == 0)

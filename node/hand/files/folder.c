@@ -108,7 +108,7 @@ int folder_open(const char *path, struct folder *out)
 		return files_fail(FILE_USAGE, "'%s' is not absolute", path);
 	out->fd = open_path(path);
 	if (out->fd == -ELOOP)
-		return files_fail(FILE_USAGE, "'%s' is reached by a symbolic link: name the folder itself (readlink -f %s)",
+		return files_fail(FILE_USAGE, "'%s' contains a symbolic link: give the folder's real path (readlink -f %s)",
 		                  path, path);
 	return out->fd < 0 ? files_failed(-out->fd, path) : FILE_DONE;
 }

@@ -149,7 +149,7 @@ void files_largest(const struct folder *folder, char *out, size_t size)
 	if (dir != NULL)
 		closedir(dir);
 	for (int i = 0; i < LARGEST && largest[i].at.st_blocks > 0 && used < size; i++)
-		used += (size_t)snprintf(out + used, size - used, "%s%.60s (%s)", i == 0 ? "; most there is taken by " : ", ",
+		used += (size_t)snprintf(out + used, size - used, "%s%.60s (%s)", i == 0 ? "; largest files: " : ", ",
 		                         largest[i].name, size_say((uint64_t)largest[i].at.st_blocks * 512, false, taken));
 }
 
@@ -180,7 +180,7 @@ static int state_of(const struct folder *folder, const char *file, const char *w
 	if (!folder_stat(folder, file, &at))
 		return errno == ENOENT ? FILE_DONE : files_failed(errno, file);
 	if (!S_ISREG(at.st_mode))
-		return files_fail(FILE_EXISTS, "'%s/%s' is there, but is no regular file", folder->path, file);
+		return files_fail(FILE_EXISTS, "'%s/%s' exists, but is not a regular file", folder->path, file);
 	printf("%s", word);
 	print_sizes(&at);
 	printf(" %u\n", (unsigned)at.st_nlink);

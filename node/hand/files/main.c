@@ -29,7 +29,7 @@ static bool take_name(const char *text, const char **out)
 	*out = text;
 	if (program_volume_name(text))
 		return true;
-	files_fail(FILE_USAGE, "'%.80s' is no volume's name: letters, digits and -_.+, at most 127", text);
+	files_fail(FILE_USAGE, "'%.80s' is not a valid volume name: use at most 127 letters, digits and -_.+", text);
 	return false;
 }
 
@@ -41,7 +41,7 @@ static bool take_size(const char *text, uint64_t *out)
 	if (text[0] >= '0' && text[0] <= '9' && *end == '\0' && errno == 0 && *out > 0 && *out <= SIZE_MAX_BYTES &&
 	    *out % SECTOR == 0)
 		return true;
-	files_fail(FILE_USAGE, "'%.40s' is no size: bytes, a multiple of %d", text, SECTOR);
+	files_fail(FILE_USAGE, "'%.40s' is not a valid size: expected bytes, a multiple of %d", text, SECTOR);
 	return false;
 }
 
@@ -51,7 +51,7 @@ static bool take_operation(const char *text, const char **out)
 	*out = text;
 	if (size > 0 && size <= 20 && text[size] == '\0')
 		return true;
-	files_fail(FILE_USAGE, "'%.40s' is no operation's number", text);
+	files_fail(FILE_USAGE, "'%.40s' is not an operation number", text);
 	return false;
 }
 
@@ -61,7 +61,7 @@ static bool take_id(const char *text, const char **out)
 	*out = text;
 	if (size == 32 && text[size] == '\0')
 		return true;
-	files_fail(FILE_USAGE, "'%.40s' is no storage's id: 32 hexadecimal digits", text);
+	files_fail(FILE_USAGE, "'%.40s' is not a storage ID: expected 32 hexadecimal digits", text);
 	return false;
 }
 
@@ -93,11 +93,11 @@ static bool take_all(const char *wants, int count, char **given, struct files_ca
 		if (i == count && optional)
 			break;
 		if (i == count)
-			return files_fail(FILE_USAGE, "something is missing behind the folder") == FILE_DONE;
+			return files_fail(FILE_USAGE, "missing argument after the folder") == FILE_DONE;
 		if (!take(*wants, given[i++], out))
 			return false;
 	}
-	return i == count || files_fail(FILE_USAGE, "'%.40s' is too much", given[i]) == FILE_DONE;
+	return i == count || files_fail(FILE_USAGE, "unexpected argument '%.40s'", given[i]) == FILE_DONE;
 }
 
 static int perform(int argc, char **argv)

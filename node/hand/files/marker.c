@@ -62,7 +62,7 @@ static int judge(const struct folder *folder, const char *id, int r)
 	if (strcmp(found, id) == 0)
 		return FILE_DONE;
 	if (found[0] != '\0')
-		return files_fail(FILE_EXISTS, "'%s' is marked already: its " FILE_MARKER " holds '%s'", folder->path, found);
+		return files_fail(FILE_EXISTS, "'%s' already belongs to a storage: its " FILE_MARKER " holds '%s'", folder->path, found);
 	return files_failed(r < 0 ? -r : EAGAIN, FILE_MARKER);
 }
 
@@ -92,7 +92,7 @@ int files_unmark(const struct files_call *call)
 	if (found[0] == '\0')
 		return FILE_DONE;
 	if (strcmp(found, call->id) != 0)
-		return files_fail(FILE_EXISTS, "'%s' is marked by another: its " FILE_MARKER " holds '%s'", call->folder.path,
+		return files_fail(FILE_EXISTS, "'%s' belongs to another storage: its " FILE_MARKER " holds '%s'", call->folder.path,
 		                  found);
 	if (unlinkat(call->folder.fd, FILE_MARKER, 0) < 0 && errno != ENOENT)
 		return files_failed(errno, FILE_MARKER);

@@ -81,7 +81,7 @@ int room_allocate(int fd, uint64_t from, uint64_t to)
 	if (r == 0 && fsync(fd) < 0)
 		r = -errno;
 	if (r < 0 && ftruncate(fd, (off_t)from) < 0)
-		files_failed(errno, "what was allocated cannot be given back");
+		files_failed(errno, "cannot release the allocated space");
 	return r;
 }
 

@@ -23,13 +23,13 @@ static int open_volume(const struct folder *folder, const char *file, const char
 {
 	int fd = folder_open_file(folder, file, O_RDWR);
 	if (fd == -EMEDIUMTYPE)
-		return -files_fail(FILE_FAILED, "'%s/%s' is no regular file", folder->path, file);
+		return -files_fail(FILE_FAILED, "'%s/%s' is not a regular file", folder->path, file);
 	if (fd < 0)
 		return -files_failed(-fd, file);
 	if (fstat(fd, out) == 0 && (out->st_nlink == 1 || half_moved(folder, also, out)))
 		return fd;
 	close(fd);
-	return -files_fail(FILE_FAILED, "'%s/%s' has another name, too: it is left alone", folder->path, file);
+	return -files_fail(FILE_FAILED, "'%s/%s' has another hard link, so it was not changed", folder->path, file);
 }
 
 /* The same, and nobody else has it open; who comes later waits until it is closed. */
@@ -40,7 +40,7 @@ static int open_unused(const struct folder *folder, const char *file, const char
 	if (fd < 0 || !file_in_use(fd, &at))
 		return fd;
 	close(fd);
-	return -files_fail(FILE_IN_USE, "'%s/%s' is in use: a process has it open, or a loop device (fuser -v %s/%s)",
+	return -files_fail(FILE_IN_USE, "'%s/%s' is in use: a process or a loop device has it open (fuser -v %s/%s)",
 	                   folder->path, file, folder->path, file);
 }
 
@@ -54,7 +54,7 @@ static int move(const struct folder *folder, const char *from, const char *to)
 {
 	int r = folder_rename(folder, from, to);
 	if (r == -EEXIST)
-		return files_fail(FILE_EXISTS, "'%s/%s' is there already", folder->path, to);
+		return files_fail(FILE_EXISTS, "'%s/%s' already exists", folder->path, to);
 	return r < 0 ? files_failed(-r, from) : settle(folder);
 }
 
@@ -64,7 +64,7 @@ static int absent(const struct folder *folder, const char *name)
 	struct stat at;
 	volume_file(name, file);
 	if (folder_stat(folder, file, &at))
-		return files_fail(FILE_EXISTS, "'%s/%s' is there already", folder->path, file);
+		return files_fail(FILE_EXISTS, "'%s/%s' already exists", folder->path, file);
 	return errno == ENOENT ? FILE_DONE : files_failed(errno, file);
 }
 
@@ -219,7 +219,7 @@ int files_extend(const struct files_call *call)
 		return -fd;
 	uint64_t size = (uint64_t)at.st_size;
 	if (size > call->size)
-		code = files_fail(FILE_FAILED, "'%s/%s' has %" PRIu64 " bytes already: it is never shrunk", call->folder.path,
+		code = files_fail(FILE_FAILED, "'%s/%s' has %" PRIu64 " bytes already and cannot be shrunk", call->folder.path,
 		                  file, size);
 	else if (call->sparse)
 		r = ftruncate(fd, (off_t)call->size) < 0 || fsync(fd) < 0 ? -errno : 0;

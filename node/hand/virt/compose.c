@@ -51,7 +51,7 @@ static int look(virConnectPtr libvirt, struct host *out)
 	const char *wrong = xml_walk(text_bytes(text), on_seen, out, NULL);
 	free(text);
 	if (wrong != NULL || out->type[0] == '\0')
-		return virt_fail(VIRT_REFUSED, "libvirt of this host runs no machines of its own architecture: virsh capabilities");
+		return virt_fail(VIRT_REFUSED, "libvirt on this host does not support guests of the host's architecture: virsh capabilities");
 	return VIRT_DONE;
 }
 

@@ -133,7 +133,8 @@ static void add_chain(struct resolver *r, struct written_need image)
 		image.need.source = paths[depth % 2];
 		image.need.flags |= NEED_BACKING | NEED_READONLY;
 	}
-	add_unknown(r, image.need, "cannot follow the backing chain of", "it does not end");
+	add_unknown(r, image.need, "cannot follow the backing chain of",
+	            "it is too long or has a loop");
 }
 
 static void add_remote(struct resolver *r, const struct written_need *image)

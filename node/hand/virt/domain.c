@@ -27,7 +27,7 @@ int virt_failed(void)
 {
 	const virError *error = virGetLastError();
 	if (error == NULL)
-		return virt_fail(VIRT_FAILED, "libvirt failed, and did not say why");
+		return virt_fail(VIRT_FAILED, "libvirt failed without an error message");
 	switch (error->code) { /* libvirt's own numbers, of which there are a hundred */
 	case VIR_ERR_NO_DOMAIN:
 		return virt_fail(VIRT_MISSING, "%s", error->message);

@@ -27,7 +27,7 @@ static int halt_one(virConnectPtr libvirt, const struct vm_uuid *uuid, bool stop
 	int active = virDomainIsActive(domain);
 	if (active == 1 && stop)
 		active = virDomainDestroy(domain) < 0 ? virDomainIsActive(domain) : 0; /* it may just have ended */
-	int code = active == 0 ? VIRT_DONE : virt_fail(VIRT_FAILED, "'%s' runs", virDomainGetName(domain));
+	int code = active == 0 ? VIRT_DONE : virt_fail(VIRT_FAILED, "'%s' is still running", virDomainGetName(domain));
 	virDomainFree(domain);
 	return code;
 }
@@ -47,7 +47,7 @@ static void halt_some(struct halting *h, virConnectPtr libvirt)
 {
 	struct vm_uuid uuid;
 	for (char *line; next_line(h, &line);) {
-		int code = vm_uuid_parse(line, &uuid) ? halt_one(libvirt, &uuid, h->stop) : virt_fail(VIRT_USAGE, "'%.40s' is no uuid", line);
+		int code = vm_uuid_parse(line, &uuid) ? halt_one(libvirt, &uuid, h->stop) : virt_fail(VIRT_USAGE, "'%.40s' is not a UUID", line);
 		pthread_mutex_lock(&h->lock);
 		h->worst = code != VIRT_DONE ? code : h->worst;
 		pthread_mutex_unlock(&h->lock);

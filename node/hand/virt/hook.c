@@ -112,12 +112,12 @@ static int judge_alone(const struct asked *a)
 	if (!is_noted(a, &armed) || (!armed && unlink(allowed) == 0))
 		return 0;
 	if (armed) {
-		fprintf(stderr, "essaim: '%s' is started elsewhere when its host dies, so it runs only under a master's permit, and essaimd does not "
+		fprintf(stderr, "essaim: '%s' is an HA machine and needs the master's permit to run, but essaimd does not "
 		                "answer on this host: systemctl start essaimd\n", a->name);
 		return 1;
 	}
-	fprintf(stderr, "essaim: '%s' belongs to the cluster, and essaimd does not answer on this host, so nobody can say whether it "
-	                "runs elsewhere: systemctl start essaimd. If it surely runs nowhere else, allow it once: touch %s\n",
+	fprintf(stderr, "essaim: '%s' is managed by the cluster and may be running elsewhere, but essaimd does not answer on "
+	                "this host: systemctl start essaimd. If you are sure that it is not, allow one start: touch %s\n",
 	        a->name, allowed);
 	return 1;
 }

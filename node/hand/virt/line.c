@@ -118,7 +118,7 @@ static int run(struct ends *e)
 	const int events = VIR_EVENT_HANDLE_READABLE;
 	fcntl(STDIN_FILENO, F_SETFL, O_NONBLOCK);
 	if (write(STDOUT_FILENO, "+", 1) != 1)
-		return virt_fail(VIRT_FAILED, "nobody listens");
+		return virt_fail(VIRT_FAILED, "cannot write to standard output");
 	e->line_watch = virEventAddHandle(STDIN_FILENO, events, on_line, e, NULL);
 	if (e->stream == NULL)
 		e->fd_watch = virEventAddHandle(e->fd, events, on_fd, e, NULL);
@@ -129,7 +129,7 @@ static int run(struct ends *e)
 		if (virEventRunDefaultImpl() < 0)
 			return virt_failed();
 	}
-	return e->far_ended ? virt_fail(VIRT_DONE, "it was switched off, or moved") : VIRT_DONE;
+	return e->far_ended ? virt_fail(VIRT_DONE, "the machine was stopped or migrated") : VIRT_DONE;
 }
 
 int virt_serial(virConnectPtr libvirt, virDomainPtr domain)

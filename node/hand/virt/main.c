@@ -183,6 +183,6 @@ int main(int argc, char **argv)
 	virConnectClose(libvirt);
 	/* An answer that did not come out whole is none. */
 	if (fflush(stdout) != 0 && code == VIRT_DONE)
-		return virt_fail(VIRT_FAILED, "stdout cannot be written");
+		return virt_fail(VIRT_FAILED, "cannot write to standard output");
 	return code;
 }

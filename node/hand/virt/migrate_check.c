@@ -304,8 +304,8 @@ static void check_copied_disk(struct departure *d, const struct vm_need *disk)
 	check_internal_snapshots(d, disk);
 	if (!d->live && !headers_agree(d, disk))
 		d->code = virt_fail(VIRT_REFUSED,
-		                    "its definition names other backing files than the image "
-		                    "does\ton its host: qemu-img info --backing-chain %s",
+		                    "its definition and the image name different backing files\ton "
+		                    "its host: qemu-img info --backing-chain %s",
 		                    SHELL_WORD(disk->source));
 }
 

@@ -147,7 +147,7 @@ static int check_medium(const json_t *medium, const char *machine)
 	                 "its CD image %s is %s on the target: copy the file there, or eject "
 	                 "it\tessaim vm set %s --iso none",
 	                 path,
-	                 error == 0        ? "another file"
+	                 error == 0        ? "a different file"
 	                 : error == ENOENT ? "missing"
 	                                   : "unreadable",
 	                 SHELL_WORD(machine));

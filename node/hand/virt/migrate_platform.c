@@ -124,7 +124,7 @@ int platform_check(virConnectPtr libvirt, xmlDocPtr domain, const char *platform
 	return virt_fail(
 	    VIRT_REFUSED,
 	    "the target does not offer its CPU: %s\tessaim vm migrate %s --to NODE --offline",
-	    cpu[0] == '=' ? "the host's own is passed through, and the hosts differ"
+	    cpu[0] == '=' ? "it uses host passthrough, and the hosts' CPUs differ"
 			  : virGetLastErrorMessage(),
 	    SHELL_WORD(name.text));
 }

@@ -67,5 +67,5 @@ int virt_noted_off(const char *path, const char *uuids)
 	}
 	if (folder != NULL)
 		closedir(folder);
-	return off ? VIRT_DONE : virt_fail(VIRT_AWAY, "libvirt does not answer, and by its notes they may run");
+	return off ? VIRT_DONE : virt_fail(VIRT_AWAY, "libvirt does not answer, and its status files show that the machines may be running");
 }

@@ -18,7 +18,7 @@ int virt_definition(virConnectPtr libvirt, virDomainPtr domain)
 	char *xml = virt_whole_xml(domain);
 	if (xml == NULL)
 		return virt_failed();
-	int code = fputs(xml, stdout) >= 0 ? VIRT_DONE : virt_fail(VIRT_FAILED, "nobody listens");
+	int code = fputs(xml, stdout) >= 0 ? VIRT_DONE : virt_fail(VIRT_FAILED, "cannot write to standard output");
 	free(xml);
 	return code;
 }
@@ -43,7 +43,7 @@ static void compare_variables(void *context, const char *name, const struct vm_s
 	struct variables_search *s = context;
 	struct vm_need theirs;
 	if (other == NULL)
-		s->code = virt_fail(VIRT_REFUSED, "cannot tell where '%s' on the new host has its UEFI variables", name);
+		s->code = virt_fail(VIRT_REFUSED, "cannot locate the UEFI variables of '%s' on the new host", name);
 	else if (!vm_uuid_equal(&other->uuid, &s->arriving->uuid) && vm_needs_find(&other->needs, NEED_NVRAM, &theirs) &&
 	         strcmp(theirs.source, s->variables.source) == 0)
 		s->code = virt_fail(VIRT_REFUSED, "'%s' on the new host has its UEFI variables in %s too\trename that file, then: virsh edit %s",
@@ -67,13 +67,13 @@ int virt_can_replace(virConnectPtr libvirt, const struct vm_seen *vm)
 	virDomainPtr domain = virDomainLookupByName(libvirt, vm->name);
 	if (domain != NULL) {
 		if (virDomainGetUUID(domain, uuid.bytes) == 0 && !vm_uuid_equal(&uuid, &vm->uuid))
-			code = virt_fail(VIRT_REFUSED, "the new host has another machine of that name\tthere: virsh domrename %s NEW", SHELL_WORD(vm->name));
+			code = virt_fail(VIRT_REFUSED, "the new host has another machine of that name\ton the new host: virsh domrename %s NEW", SHELL_WORD(vm->name));
 		virDomainFree(domain);
 	}
 	domain = virDomainLookupByUUID(libvirt, vm->uuid.bytes);
 	if (domain != NULL) {
 		if (virt_is_off(domain) != VIRT_DONE || refuse_history(domain) != VIRT_DONE)
-			code = virt_fail(VIRT_REFUSED, "that is an earlier copy of it on the new host");
+			code = virt_fail(VIRT_REFUSED, "this concerns an earlier copy of the machine on the new host");
 		virDomainFree(domain);
 	}
 	return code == VIRT_DONE ? state_place_is_free(libvirt, vm) : code;
@@ -83,7 +83,7 @@ int virt_accept(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *x
 {
 	const char *wrong = vm_definition_read(text_bytes(xml), out);
 	if (wrong != NULL || !out->has_uuid || !vm_uuid_equal(&out->vm.uuid, uuid))
-		return virt_fail(VIRT_USAGE, "the definition is not of that machine: %s", wrong != NULL ? wrong : "its uuid is another");
+		return virt_fail(VIRT_USAGE, "the definition does not match the machine: %s", wrong != NULL ? wrong : "its UUID differs");
 	int code = virt_ready(libvirt, xml, false, out);
 	if (screens_check_definition(xml, out->vm.name, false) != VIRT_DONE)
 		code = VIRT_REFUSED;

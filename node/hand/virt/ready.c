@@ -127,9 +127,9 @@ int virt_has_memory(uint64_t wanted, uint64_t promised)
 	if (left == 0 || wanted + promised <= left)
 		return VIRT_DONE;
 	if (promised > 0)
-		return virt_fail(VIRT_REFUSED, "it takes %llu MiB of memory, the machines before it take %llu, and %llu are left\tfree -m",
+		return virt_fail(VIRT_REFUSED, "it needs %llu MiB of memory, the machines before it need %llu, and %llu are available\tfree -m",
 		                 (unsigned long long)(wanted >> 20), (unsigned long long)(promised >> 20), (unsigned long long)(left >> 20));
-	return virt_fail(VIRT_REFUSED, "it takes %llu MiB of memory, and %llu are left\tfree -m", (unsigned long long)(wanted >> 20),
+	return virt_fail(VIRT_REFUSED, "it needs %llu MiB of memory, and %llu are available\tfree -m", (unsigned long long)(wanted >> 20),
 	                 (unsigned long long)(left >> 20));
 }
 

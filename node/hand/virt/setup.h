@@ -38,6 +38,6 @@ int virt_find_file(const char *what, const char *path, char out[PATH_MAX]);
 int virt_check_image(const char *source, uint64_t room_bytes, char out_path[PATH_MAX],
                      struct disk_image *out);
 
-#define VIRT_CD "what is to be in its CD drive"
+#define VIRT_CD "the CD image"
 
 #endif

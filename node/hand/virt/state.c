@@ -118,7 +118,7 @@ int virt_export(virConnectPtr libvirt, virDomainPtr domain)
 			code = VIRT_FAILED;
 	}
 	if (code == VIRT_DONE && (putchar('+') < 0 || json_dumpf(all, stdout, JSON_COMPACT) < 0))
-		code = virt_fail(VIRT_FAILED, "the other host does not take its state");
+		code = virt_fail(VIRT_FAILED, "cannot send its state to the other host");
 	json_decref(all);
 	free(xml);
 	return code;

@@ -216,11 +216,11 @@ static int attach(struct mirror *m, const char *minor, const char *mode)
 		                 "attach-state needs a minor, and a definition with UEFI or a TPM");
 	int code = open_device(m);
 	if (code == VIRT_DONE && device_wins(m, mode, attached))
-		code =
-		    m->record != NULL
-			? restore(m)
-			: virt_fail(VIRT_REFUSED, "its old host has not replicated them; to start "
-		                                  "it without them, add --without-state");
+		code = m->record != NULL
+		           ? restore(m)
+		           : virt_fail(VIRT_REFUSED,
+		                       "its old host has not replicated its UEFI or TPM state; to "
+		                       "start without it, add --without-state");
 	if (code == VIRT_DONE)
 		code = save(m, 0);
 	if (code == VIRT_DONE && json_dump_file(m->note, m->note_path, JSON_COMPACT) != 0)

@@ -108,5 +108,6 @@ int virt_survey(virConnectPtr libvirt, int argc, char **argv)
 	/* A storage server may have this helper, but neither libvirtd nor any machine. */
 	if (matches_nothing(VIRT_DEFINITIONS "/*.xml") && matches_nothing(VIRT_NOTES "/*.xml"))
 		return VIRT_DONE;
-	return virt_fail(VIRT_AWAY, "libvirt does not answer: there, systemctl status libvirtd");
+	return virt_fail(VIRT_AWAY,
+	                 "libvirt does not answer: run 'systemctl status libvirtd' on that host");
 }

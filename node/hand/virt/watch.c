@@ -48,7 +48,7 @@ int virt_tell(virConnectPtr libvirt, char **before)
 	free(*before);
 	*before = text;
 	if (!same && (printf("%send\n", text) < 0 || fflush(stdout) != 0))
-		return virt_fail(VIRT_FAILED, "nobody listens");
+		return virt_fail(VIRT_FAILED, "cannot write to standard output");
 	return VIRT_DONE;
 }
 

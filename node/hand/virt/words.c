@@ -80,7 +80,7 @@ static int define(virConnectPtr libvirt, const struct vm_uuid *uuid, struct byte
 		return virt_fail(VIRT_USAGE, "the definition is empty or longer than %d bytes", VM_DEFINITION_MAX);
 	const char *wrong = vm_definition_read(xml, &read);
 	if (wrong != NULL || !read.has_uuid || !vm_uuid_equal(&read.vm.uuid, uuid))
-		return virt_fail(VIRT_USAGE, "the definition is not of that machine: %s", wrong != NULL ? wrong : "its uuid is another");
+		return virt_fail(VIRT_USAGE, "the definition does not match the machine: %s", wrong != NULL ? wrong : "its UUID differs");
 	memcpy(text, xml.data, xml.size);
 	text[xml.size] = '\0';
 	virDomainPtr domain = virDomainDefineXML(libvirt, text);
@@ -148,7 +148,7 @@ int virt_print(const struct vm_seen *vm)
 {
 	char line[DRIVER_LINE_MAX] = "{}";
 	if (vm != NULL && driver_write(vm, line, sizeof line) == 0)
-		return virt_fail(VIRT_FAILED, "what it is does not fit a line");
+		return virt_fail(VIRT_FAILED, "the machine's description is too long");
 	puts(line);
 	return VIRT_DONE;
 }
@@ -178,7 +178,7 @@ static int change(virConnectPtr libvirt, const char *word, const struct vm_uuid 
 		virDomainFree(domain);
 		return code;
 	}
-	return virt_fail(VIRT_USAGE, "'%s' is no word of essaim-virt: see essaim-hand(8)", word);
+	return virt_fail(VIRT_USAGE, "'%s' is not a command of essaim-virt: see essaim-hand(8)", word);
 }
 
 int virt_release(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *digest)
