@@ -304,7 +304,7 @@ static void a_volume_grows_and_never_shrinks(void **state)
 	DO("extend", folder, "disk", "2048");
 	DO("extend", folder, "disk", "2048");
 	REFUSED(FILE_FAILED, "extend", folder, "disk", "1024");
-	assert_non_null(strstr(err, "never shrunk"));
+	assert_non_null(strstr(err, "cannot be shrunk"));
 	DO("extend", folder, "disk", MEGABYTE, "sparse");
 	assert_int_equal(look("disk.raw").st_size, 1048576);
 	assert_true(look("disk.raw").st_blocks * 512 < 1048576);
@@ -345,7 +345,7 @@ static void without_room_it_says_how_much_is_missing_and_leaves_nothing(void **s
 	REFUSED(FILE_NO_ROOM, "create", folder, "disk", "2097152", "7");
 	assert_non_null(strstr(err, "1.0 MiB are missing: 2.0 MiB are needed, 1.0 MiB are free"));
 	assert_int_equal(strncmp(err, "missing 1048576\n", 16), 0);
-	assert_null(strstr(err, "taken by"));
+	assert_null(strstr(err, "largest files"));
 	DO("list", folder);
 	assert_string_equal(out, "");
 	DO("create", folder, "small", "4096", "7");
@@ -353,7 +353,7 @@ static void without_room_it_says_how_much_is_missing_and_leaves_nothing(void **s
 	DO("create", folder, "disk", "524288", "7");
 	DO("place", folder, "disk", "7");
 	REFUSED(FILE_NO_ROOM, "create", folder, "more", "1048576", "8");
-	assert_non_null(strstr(err, "; most there is taken by disk (512.0 KiB), small (4.0 KiB)\n"));
+	assert_non_null(strstr(err, "; largest files: disk (512.0 KiB), small (4.0 KiB)\n"));
 	DO("remove", folder, "small");
 	REFUSED(FILE_NO_ROOM, "extend", folder, "disk", "2097152");
 	assert_int_equal(look("disk.raw").st_size, 524288);

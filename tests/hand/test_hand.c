@@ -418,7 +418,7 @@ static void without_a_hand_everything_is_refused_with_a_sentence_and_never_at_on
 	assert_int_not_equal(hand_run(alone, &request, ask_again, &h), 0);
 	assert_int_equal(h.ends, 0);
 	await(s, &h, 1);
-	assert_non_null(strstr(h.sentence, "without a hand"));
+	assert_non_null(strstr(h.sentence, "without essaim-hand"));
 	hand_close(alone);
 }
 

@@ -197,7 +197,7 @@ def group_on_drbd(new_site):
             raise AssertionError(f"{failure}; seen: {seen('r', 'state')} {seen('r', 'why')}") from None
     become(a="fine", b="standby")
     uuid = seen("r", "uuid")["a"]
-    wait_for(lambda: seen("wrong", "why")["a"] == "'vg_back' does not lie on the DRBD resource 'r0'", "it lies beside it")
+    wait_for(lambda: seen("wrong", "why")["a"] == "'vg_back' is not on the DRBD resource 'r0'", "it lies beside it")
     volumes = lambda: {(v["node"], v["storage"], v["name"]) for v in site.essaim("b", "volume list", check=False).get("volumes", [])}
     wait_for(lambda: ("a", "vg_r", "web") in volumes(), "what is on it is seen where it is used")
     expect(not any(node == "b" and group == "vg_r" for node, group, _ in volumes()), "and not through b's backing device")

@@ -8,7 +8,7 @@ WEB = "/dev/r0/web"
 
 
 def failed_build_leaves_nothing(lab):
-    lab.fails(lab.create_stack() + " --vg vg0", "declared already, as the storage")
+    lab.fails(lab.create_stack() + " --vg vg0", "already declared as the storage")
     lab.fails(lab.create_stack("4M"), "the filters in lvm.conf must accept /dev/mapper/drbd")
     left = lab.on_both("ls /sys/block /etc/drbd.d; lvs --noheadings -o lv_name")
     expect(not any(word in text for text in left.values() for word in ("drbd1", "dm-", "r0", "essaim")), f"{left}")

@@ -63,7 +63,7 @@ def failures_leave_nothing(lab):
     lab.site.refused("a", create, "on b, the DRBD kernel module is not loaded")
     lab.sh("b", "modprobe drbd")
     lab.sh("a", "lvcreate -q -an -Zn -l 100%FREE -n filler vg0")
-    lab.site.refused("a", create, "on a, there is no room")
+    lab.site.refused("a", create, "on a, not enough space")
     lab.sh("a", "lvremove -q -y vg0/filler")
     lab.site.refused("a", f"{create} --node c", "is not on 'c'")
     lab.site.refused("a", "storage add three --type drbd --nodes a,b,c --on fast", "exactly two nodes")

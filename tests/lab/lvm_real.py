@@ -103,7 +103,7 @@ def hanging(site):
     try:
         wait_for(lambda: node().get("lvm") == "stuck" and node().get("since"), "LVM on a is stuck, since when is told")
         told = found(site, "LVM_STUCK", "error")
-        expect("does not answer since" in told["what"], f"{told}")
+        expect("has not responded for" in told["what"], f"{told}")
         said = str(site.essaim("b", "volume extend fast/web 16M", check=False))
         expect("LVM is stuck" in said, f"an operation is refused, not sent after it: {said}")
         site.essaim("a", "kv put meanwhile calm")

@@ -21,7 +21,7 @@ STATE = "/run/essaim-hand/guard"
 WATCHDOG_S = 10
 INSTALL = "dpkg -i /root/essaim.deb /root/essaim-virt.deb 2>&1"
 BREAK_CONFIG, FIX_CONFIG = f"echo nonsense >>{CONFIG}", f"sed -i /^nonsense/d {CONFIG}"
-HALTED = "are switched off"
+HALTED = "powering off the HA machines"
 
 
 def unpack_release(folder):

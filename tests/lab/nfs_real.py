@@ -50,7 +50,7 @@ def shared(new_site):
     become("fine", None, "it answers again")
     export(b, "ro")
     why = lambda: {seen["node"]: seen["why"] for seen in site.essaim("b", "storage show vms", check=False).get("seen", [])}
-    wait_for(lambda: why() == dict.fromkeys("ab", "it cannot be written to"), "the server lets nobody write")
+    wait_for(lambda: why() == dict.fromkeys("ab", "it is not writable"), "the server lets nobody write")
     export(b, "rw")
     wait_for(lambda: why() == dict.fromkeys("ab", ""), "and lets them again")
     a.sh(f"umount {PATH}")

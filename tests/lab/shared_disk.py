@@ -59,10 +59,10 @@ def volumes(new_site):
     site.essaim("a", "volume extend san/web 16M --node a", limit=120)
     expect(size(a) == size(b) == 16 * MIB, "whichever host extends it")
 
-    site.refused("a", "volume snapshot san/web before", "it is active on 'a', too")
+    site.refused("a", "volume snapshot san/web before", "it is also active on 'a'")
     a.sh("lvchange -an san/web")
     wait_until_reported(site, a="inactive", b="open")
-    site.refused("a", "volume snapshot san/web before --node a", "it is active on 'b', too")
+    site.refused("a", "volume snapshot san/web before --node a", "it is also active on 'b'")
     site.essaim("a", "volume snapshot san/web before", limit=120)
     write(b, "NEW")
     expect(b.sh("head -c 3 /dev/san/before") == "OLD", "the snapshot keeps the old data")

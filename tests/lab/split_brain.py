@@ -56,7 +56,7 @@ def preview_and_adopt(lab):
     expect(sides["a"]["changed_bytes"] == 33 * 4096 and preview["merge"]["possible"], f"{preview}")
     lab.fails("drbd recover data2 --keep a", "essaim drbd adopt data2")
     configure(lab, "discard-secondary")
-    lab.fails("drbd adopt data2", "DRBD discards changes unseen")
+    lab.fails("drbd adopt data2", "DRBD silently discards changes")
     configure(lab, "disconnect")
     lab.essaim("drbd adopt data2")
     expect(before == lab.on_both("md5sum /dev/drbd0 /etc/drbd.d/data2.res; drbdadm get-gi data2"), "nothing changed")

@@ -32,7 +32,7 @@ def volumes(new_site):
     essaim("volume snapshot fast/web monday --room 4M")
     expect(lvs(a)["monday"][:2] == (4 << 20, "web"), f"the snapshot, with its room: {lvs(a)}")
     text = refused("volume remove fast/web")
-    expect("its snapshots would go with it (monday)" in text, text)
+    expect("it has snapshots (monday)" in text, text)
     for name in ("monday", "web"):
         essaim(f"volume remove fast/{name}")
     expect("web" not in lvs(a) and "monday" not in lvs(a), "both are gone")

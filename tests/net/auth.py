@@ -70,9 +70,9 @@ def right(clusters):
         expect(not any(p["state"] == "wrong" for p in points.values()), points)
         for known in ("address", "packet", "cluster", "versions", "token", "key", "name", "master", "clock"):
             expect(points[known]["state"] == "ok", points[known])
-        expect(points["udp"]["state"] == "unknown" and "no member" in points["udp"]["what"], points["udp"])
+        expect(points["udp"]["state"] == "unknown" and "has not joined" in points["udp"]["what"], points["udp"])
         expect("1 join" in points["token"]["what"] and "n1 is master" in points["master"]["what"], points)
-        expect("nothing is wrong" in verdict, verdict)
+        expect("no problem found" in verdict, verdict)
     c.outside(2)
     points, _ = c.auth(2)  # without one the member tells nothing
     expect(points["address"]["state"] == "ok" and points["cluster"]["state"] == "unknown" and
@@ -112,15 +112,15 @@ def foreign(clusters):
     c.essaim(3, "init", "n3")
     wait_for(lambda: c[3].status().get("self_master"), "the other master")
     token = c.token(3)
-    points = c.wrong(2, "token", "--token", token, says=("without a word",), command="essaim token create")
+    points = c.wrong(2, "token", "--token", token, says=("without an answer",), command="essaim token create")
     expect(points["cluster"]["state"] == "unknown" and points["master"]["state"] == "unknown", points)
-    talk = c.refused(2, "join", c[1].address, "--token", token, says=("without a word", "essaim token create"))
+    talk = c.refused(2, "join", c[1].address, "--token", token, says=("without an answer", "essaim token create"))
     expect(talk.index("address") < talk.index("essaim: "), f"the screen, then the error: {talk}")
     c.refused(2, "join", "127.0.0.1:1", c[1].address, "--token", token,
               says=("\ntoken: ", "127.0.0.1:1: address: 127.0.0.1:1 refuses TCP"))  # each address is looked at
     done = c.essaim(2, "join", c[1].address, "--token", token, check=False)
     expect(json.loads(done.stdout)["doctor"]["verdict"].startswith("token: "), done.stdout)
-    c.wrong(3, "cluster", "--token", c.token(1), says=("another cluster",))
+    c.wrong(3, "cluster", "--token", c.token(1), says=("different cluster",))
     expect(c[2].status()["standing"] == "uninitialised", "n2 stayed outside")
 
 
@@ -243,6 +243,6 @@ def older(clusters):
     c.found()
     token = c.token(1)
     points, _ = c.auth(2, "--token", token)
-    expect(points["token"]["state"] == "unknown" and "known there" in points["token"]["what"], points["token"])
+    expect(points["token"]["state"] == "unknown" and "knows the token" in points["token"]["what"], points["token"])
     expect(points["versions"]["state"] == "unknown" and "older release" in points["versions"]["what"], points)
     c.outside(2)

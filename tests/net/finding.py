@@ -55,7 +55,7 @@ def tcp(clusters):
 def one_way(clusters):
     c = swarm(clusters, 3)
     c.network.cut(1, 2, one_way=True)
-    c.found(3, "ONE_WAY_LINK", "n2", says=("n1 hears n2",))
+    c.found(3, "ONE_WAY_LINK", "n2", says=("n1 receives packets from n2",))
     c.network.heal()
     c.over(3, "ONE_WAY_LINK")
 
@@ -175,7 +175,7 @@ def unknown(clusters):
     wait_for(lambda: any(n["name"] == "n2" and n["synchronised"] for n in c[1].ask("clock show")["nodes"]),
              "n2's clock is known to be kept")
     c[2].set_clock(0, kept=None)
-    c.found(1, "FACTS_OLD", "n2", says=("time", "unknown since"))
+    c.found(1, "FACTS_OLD", "n2", says=("time", "has not reported"))
     row = next(n for n in c[1].ask("clock show")["nodes"] if n["name"] == "n2")
     expect(row["unknown"] and row["unknown_since"] and not row["synchronised"], row)
     expect("unknown since" in c.essaim(1, "clock", as_json=False), "the table says so too")
@@ -184,7 +184,7 @@ def unknown(clusters):
     c.over(1, "FACTS_OLD", "n2")
     os.rename(c[2].data, c[2].data + ".away")
     try:
-        c.found(1, "FACTS_OLD", "n2", says=("usage", "unknown since"))
+        c.found(1, "FACTS_OLD", "n2", says=("usage", "has not reported"))
         expect(not c.codes(1) & {"DISK_FULL", "ROOT_FULL"}, c.findings(1))
         shown_unknown(c, "usage", "the usage of n2")
     finally:
@@ -217,7 +217,7 @@ def bad_resolver(clusters):
     for how in ("garbage", "die", "flood"):
         with open(c[2].resolver, "w") as out:
             out.write(how)
-        c.found(1, "FACTS_OLD", "n2", says=("dns", "unknown since"))
+        c.found(1, "FACTS_OLD", "n2", says=("dns", "has not reported"))
         told = c[1].ask("dns show")
         expect("n2" in told["unknown"] and told["unknown_since"]["n2"], "the name service as n2 sees it is unknown")
         expect([r["verdict"] for r in told["servers"] if (r["node"], r["server"]) == ("n2", "system")] == ["unknown"], told)

@@ -66,7 +66,7 @@ def _(clusters):
     for owner, readable in (("nobody", True), ("root", False)):
         os.chown(token, pwd.getpwnam(owner).pw_uid, 0)
         node.start()
-        expect(("no web page" not in node.tail()) == readable, f"of {owner}: {node.tail()}")
+        expect(("web page disabled" not in node.tail()) == readable, f"of {owner}: {node.tail()}")
         os.kill(child_of(node.process.pid), signal.SIGKILL)
         expect(node.process.wait(20) == 128 + signal.SIGKILL, f"128 and the signal: {node.process.returncode}")
 
@@ -84,8 +84,8 @@ def _(clusters):
     try:
         ask = lambda: daemon.ask(c[1].socket, "status")
         wait_for(lambda: ask()["hand"]["state"] == "gone", "it knows that the hand is gone")
-        expect("the hand is gone" in c[1].tail(), "and says so")
-        c.found(2, "HAND_GONE", "n1", says=("is gone since", "systemctl status essaim-hand"))
+        expect("lost the connection to essaim-hand" in c[1].tail(), "and says so")
+        c.found(2, "HAND_GONE", "n1", says=("has been unavailable for", "systemctl status essaim-hand"))
         expect(lvm() in ("unknown", "none"), f"its storage is not known: {lvm()}")
         expect("LVM_STUCK" not in c.codes(2), "which is not LVM's fault")
         daemon.ask(c[1].socket, "kv put", {"key": "k", "value": "v"})
@@ -194,9 +194,9 @@ def outlives_its_cancelling(c):
     number = start(c, 2, 1)
     wait_for(lambda: ran(c, 1), "it runs")
     c.essaim(2, "op", "cancel", number)
-    wait_for(lambda: "does not end, not even killed" in c[1].tail(100), "the daemon says so")
+    wait_for(lambda: "cannot be killed: its operation waits" in c[1].tail(100), "the daemon says so")
     waits = lambda: c[1].ask("op show", {"operation": number}).get("waits", "")
-    wait_for(lambda: "its command was killed " in waits() and " s ago and does not end" in waits(),
+    wait_for(lambda: "its command was killed " in waits() and " s ago but has not exited" in waits(),
              "and the operation tells for how long")
     c.refused(2, "hook", "run", "n1", "slow", says=(f"locked by operation {number}",))
     expect([o["operation"] for o in c[2].ask("op list")] == [number], "it has not ended")

@@ -83,7 +83,7 @@ def _(clusters):
     c.refused(1, "master", "transfer", "n4", says=("witness",))
     plain = next((name for name, row in roles.items() if not row["voter"]), None)
     if plain:
-        c.refused(1, "master", "transfer", plain, says=("no voter",))
+        c.refused(1, "master", "transfer", plain, says=("not a voter",))
     expect(c.agree() == before, "the master stayed")
     dead = next(i for i in (2, 3, 5) if roles[c[i].name]["voter"] and c[i].name != before[0])
     c[dead].kill()

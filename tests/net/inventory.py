@@ -178,7 +178,7 @@ def stuck_lvm(clusters):
         disks.configure()
         try:
             wait_for(lambda: node().get("lvm") == "stuck" and node()["since"], "n1 says that its LVM is stuck", 90)
-            told = cluster.found(2, "LVM_STUCK", "n1", says=("does not answer since",))
+            told = cluster.found(2, "LVM_STUCK", "n1", says=("has not responded for",))
             expect(told["severity"] == "error", f"{told}")
             expect("LVM hangs since" in cluster.essaim(2, "storage", "list", as_json=False), "the list says so too")
             expect(cluster[1].status()["hand"]["lvm_stuck_ms"] >= 10000, "the hand tells its age")

@@ -227,7 +227,7 @@ def guest_is_hindered(clusters: list[Any]) -> None:
     top = f"{FOLDER}/top.qcow2"
     s.run(1, "qemu-img", "create", "-f", "qcow2", "-b", "old.raw", "-F", "raw", top)
     define(h, "top", disk(top, image="qcow2", more=BACKING.format(path=f"{FOLDER}/new.raw")))
-    obey(s, "top", "names other backing files")
+    obey(s, "top", "name different backing files")
     s.run(1, "qemu-img", "rebase", "-u", "-b", f"{FOLDER}/new.raw", "-F", "raw", top)
     moves(s, "top")
     s.run(2, "qemu-io", "-c", f"read -P {ord('n')} 0 1M", top)
@@ -256,7 +256,7 @@ def other_seed(clusters: list[Any]) -> None:
     s.c.essaim(3, *start, "n2", as_json=False)
     essaim(s.h, 3, "stop", "web")
     s.file(1, seed).write_bytes(b"SEED" * 1024)
-    follow(s, advice(s, *start, "n1", says="another file"))
+    follow(s, advice(s, *start, "n1", says="a different file"))
     s.c.essaim(3, *start, "n1", as_json=False)
     expect(seed not in s.h[1].virsh("domblklist", "web").stdout, "it runs without the other file")
 
@@ -269,7 +269,7 @@ def memory_adds_up(clusters: list[Any]) -> None:
         define(s.h, name, disk(s.h.disk(name)), sizes=f"<memory unit='MiB'>{free_kib * 2 // 3 >> 10}</memory>")
         essaim(s.h, 3, "start", name)
         s.c.essaim(3, *to(name, 2), "--dry-run")
-    evacuate, reason = ("node", "evacuate", "n1"), "the machines before it take"
+    evacuate, reason = ("node", "evacuate", "n1"), "the machines before it need"
     follow(s, advice(s, *evacuate, says=reason), 2)
     for name in ("one", "two"):
         s.h[1].virsh("setmaxmem", name, "64M", "--config")

@@ -223,7 +223,7 @@ def refusals_help(clusters: list[Any]) -> None:
     for node in (1, 2):
         s.file(node, seed).write_bytes(bytes([node]) * 4096)
     running(s, "seeded", disk(s.h.disk("seeded")) + cd(seed))
-    follow(s, advice(s, *to("seeded", 2), says="another file"))
+    follow(s, advice(s, *to("seeded", 2), says="a different file"))
     s.c.essaim(3, *to("seeded", 2), as_json=False)
     s.file(1, seed).unlink()
     s.h[2].virsh("change-media", "seeded", "sda", seed, "--live")

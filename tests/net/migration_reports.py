@@ -118,7 +118,7 @@ def late_seed(clusters: list[Any]) -> None:
     code, said = s.outcome(number)
     expect(code == 1 and "was changed during the migration" in said, f"it fails: {said}")
     s.runs_on(1)
-    follow(s, advice(s, *to("web", 2), says="another file"))
+    follow(s, advice(s, *to("web", 2), says="a different file"))
     moves(s, "web")
     s.runs_on(2)
 

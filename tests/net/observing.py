@@ -150,7 +150,7 @@ def calm(c):
     for node in c:
         frames = daemon.frames(node.socket, "events", {"lines": 1000})
         bad = [f["event"] for f in frames if f.get("event", {}).get("rule") == "UNREACHABLE"
-               and "unreachable since" not in f["event"]["text"]]
+               and "has been unreachable for" not in f["event"]["text"]]
         expect(not bad, f"{node.name}: {bad}")
 
 

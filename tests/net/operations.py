@@ -278,7 +278,7 @@ def _(clusters):
         expect(done.returncode == 1 and "group 'essaim'" in done.stderr, f"{words}: {done.stderr}")
     expect(c[1].ask("op list") == [] and operations(c, 1) == [] and not ran(c, 1), "nothing happened")
     for words, says in ((("hook", "run", "n9", "quick"), "no member is called 'n9'"),
-                        (("hook", "run", "n1", "../quick"), "is no name"),
+                        (("hook", "run", "n1", "../quick"), "is not a valid name"),
                         (("op", "wait", "77"), "77"), (("job", "run", "none"), "no job")):
         c.refused(1, *words, says=(says,))
     try:
@@ -292,8 +292,8 @@ def _(clusters):
 @case("a witness runs nothing: a hook on one is refused")
 def _(clusters):
     c = new(clusters, 3).start().form(witnesses=(3,))
-    c.refused(1, "hook", "run", "n3", "backup", says=("n3", "witness", "runs nothing"))
-    c.refused(3, "hook", "run", "n3", "backup", says=("n3", "witness", "runs nothing"))
+    c.refused(1, "hook", "run", "n3", "backup", says=("n3", "witness", "do not run hooks"))
+    c.refused(3, "hook", "run", "n3", "backup", says=("n3", "witness", "do not run hooks"))
 
 
 @case("a host is declared dead only if nobody hears it and its name is typed, or its fence says that it is off; it comes back by itself",
@@ -313,7 +313,7 @@ def declared_dead(clusters):
     wait_for(lambda: all(c.state_of(i, 1) == "unreachable" for i in (2, 3)), "nobody hears n1", 60)
     wait_for(lambda: c.agree((2, 3)), "there is a master")
     c.refused(2, "node", "declare-dead", "n1", says=["was not confirmed"])
-    c.refused(2, "node", "declare-dead", "n1", "--confirm", "n2", says=["has to be typed again"])
+    c.refused(2, "node", "declare-dead", "n1", "--confirm", "n2", says=["by repeating its name"])
     c.refused(2, "node", "declare-dead", "n1", "--fence", says=["this node has no fence"])
     c.refused(3, "node", "declare-dead", "n1", "--fence", says=["the board does not answer"])
     with open(os.path.join(c.folder, "hooks", "n3", "dead"), "w"):

@@ -66,7 +66,7 @@ def loses(c, net, take, give_back):
     c.put(writer, "bigger", big)
     expect(c.get(c.other(writer), "bigger")["value"] == big, "large values move to the other network")
     for node in c:
-        expect(said(node, " is down: it answers by another"), f"{node.name} tells of a dead path")
+        expect(said(node, " is down: it answers on another path"), f"{node.name} tells of a dead path")
     wait_for(lambda: "paths" in c[writer].ask("node show", {"name": name})["facts"],
              "the master's dead paths are known to others as its fact")
     give_back()
@@ -158,7 +158,7 @@ def _(clusters):
         c[i].nets = [2, 3]
         c[i].start()
         c.wait_whole()
-    wait_for(lambda: all(said(c[3], f"keeps the addresses that {c[i].name} ") for i in (1, 2)),
+    wait_for(lambda: all(said(c[3], f"recorded the new addresses of {c[i].name} ") for i in (1, 2)),
              "the ledger keeps where the others are now", 120)
     c[3].terminate()
     c[3].nets = [2, 3]
@@ -182,13 +182,13 @@ def _(clusters):
     c.put(1, "k", "v")
     expect(c.get(3, "k")["value"] == "v", "a write goes on")
     for node in (c[2], c[3]):
-        expect(not said(node, "keeps the addresses"), "nothing is written that the old one cannot read")
+        expect(not said(node, "recorded the new addresses"), "nothing is written that the old one cannot read")
     c.network.heal()
     c[1].terminate()
     c[1].essaimd, c[1].nets = new_essaimd, [0, 1]
     c[1].start()
     c.wait_whole()
-    wait_for(lambda: all(said(c[2], f"keeps the addresses that {n.name} ") for n in c),
+    wait_for(lambda: all(said(c[2], f"recorded the new addresses of {n.name} ") for n in c),
              "the ledger learns all addresses once all are new", 120)
     wait_for(lambda: all_up(c, 4), "every pair of addresses works")
 
@@ -209,7 +209,7 @@ def _(clusters):
             (["192.0.2.1", "192.0.2.1"], "listen: '192.0.2.1:7800' is given twice"),
             (["192.0.2.1:7800", "192.0.2.2:7801"], "listen: all addresses need the same port"),
             ([f"192.0.2.{i}" for i in range(1, 6)], "--listen: more than 4 addresses"),
-            (["0.0.0.0", "192.0.2.1"], "means every address"),
+            (["0.0.0.0", "192.0.2.1"], "is a wildcard address that includes"),
             (["0.0.0.0"], "--advertise")):
         done = check_config(*[word for one in words for word in ("--listen", one)])
         expect(done.returncode == 2 and why in done.stderr, f"{words}: {done}")

@@ -51,7 +51,7 @@ def permit_over(clusters):
     lasted = time.monotonic() - cut
     expect(PERMIT_S - 8 < lasted < PERMIT_S + WATCHDOG_S, f"when its permit is over: after {lasted:.1f} s")
     refused = h[1].virsh("start", "web", check=False)
-    expect("no master permits it" in refused.stderr, f"nor does anybody start it there: {refused.stderr}")
+    expect("no permit from the master" in refused.stderr, f"nor does anybody start it there: {refused.stderr}")
     c.network.heal()
     wait_for(lambda: h[1].running() == {"web", "own"}, "with a new permit it is started again", 60)
     wait_for(lambda: not c.essaim(3, "op", "list"), "nobody works on it any more")

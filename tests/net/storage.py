@@ -191,7 +191,7 @@ def alarm_names_both(c, real, copy):
     def heard():
         return [i for i in (1, 2) if (c[i].ask("node show", {"name": "n3"}).get("clone") or {}).get("address") == copy]
     viewer = wait_for(heard, "node show tells where the copy spoke")[0]
-    sentence = f"the key of n3 is alive in two places: {real} and {copy}"
+    sentence = f"the key of n3 is in use at two addresses: {real} and {copy}"
     expect(sentence in c[viewer].tail(400), f"the log names both: {c[viewer].tail(5)}")
     told = c.essaim(viewer, "events", as_json=False)
     expect(told.count(sentence) == 1, f"one event, not more than one in a minute: {told}")

@@ -109,7 +109,7 @@ def declared_badly(clusters):
     wait_for(lambda: c.state_of(1, 3) == "unreachable", "n3 is away", 60)
     c.essaim(1, "storage", "add", "far", "--type", "lvm", "--vg", "vg0", "--nodes", "n3", as_json=False)
     c.refused(1, "storage", "add", "marked", "--type", "dir", "--path", "/srv/m", "--shared", "--nodes", "n3",
-              says=["none of the nodes of 'marked' answers"])
+              says=["no node of 'marked' is reachable"])
     c[3].start()
     wait_for(lambda: set(declared(3)) == {"iso", "far"}, "n3 learns of it when it is back", 60)
 
@@ -246,7 +246,7 @@ def zfs_pool(clusters):
     seen = lambda: {s["node"]: (s["state"], s["why"]) for s in sides()}
 
     def become(state, why=""):
-        missing = ("missing", "there is no zpool for 'tank': apt install zfsutils-linux")
+        missing = ("missing", "no zpool command for 'tank': apt install zfsutils-linux")
         wait_for(lambda: seen() == {"n1": (state, why), "n2": (state, why), "n3": missing}, f"{state}: {why}", SEEN_S)
     become("fine")
     there = next(s for s in sides() if s["node"] == "n1")

@@ -40,7 +40,7 @@ def host_names(clusters):
     run(*check, "--config", "-", stdin=printed.encode(), says=printed)
     run(*check, "--name", "a", "--listen", "one.test", says="readers = all")
     run(*check, "--listen", "debian", code=2, says="loopback")
-    run(*check, "--listen", "10.0.1", code=2, says="no numeric address")
+    run(*check, "--listen", "10.0.1", code=2, says="not a numeric address")
 
     c.essaim(1, "init", "n1")
     wait_for(c.master, "the founder is master")

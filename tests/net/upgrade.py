@@ -248,7 +248,7 @@ def _(clusters):
     wait_for(lambda: {level(c, i) for i in others} == {release.LEVEL}, "the level rises without it, last heard new")
     c[late].essaimd = old_essaimd
     c[late].start()
-    sentence = f"n{late} speaks wire version 1, the cluster {release.LEVEL}: refused"
+    sentence = f"n{late} supports wire version 1, but the cluster uses {release.LEVEL}: refused"
     wait_for(lambda: any(sentence in c[i].tail(400) for i in others), "it is named")
     c.put(1, "without", "it")
     expect(c.get(others[1], "without")["value"] == "it", "the others go on")

@@ -174,9 +174,9 @@ def refused_moves(clusters):
         h[node].virsh("pool-create-as", "default", "dir", "--target", LOCAL)
         os.symlink(h.disk(f"of-n{node}"), Path(h[node].folder, "cache/link"))
     define(h, "pooled", pool_disk("default", "db.img"))
-    refused_both_ways(h, "vm", "start", "pooled", "--on", "n2", says=[f"{LOCAL}/db.img is on no storage"])
+    refused_both_ways(h, "vm", "start", "pooled", "--on", "n2", says=[f"{LOCAL}/db.img is not on a storage"])
     define(h, "linked", disk(f"{LOCAL}/link"))
-    refused_both_ways(h, "vm", "start", "linked", "--on", "n2", says=["leads to other files"])
+    refused_both_ways(h, "vm", "start", "linked", "--on", "n2", says=["resolves to different files"])
     h[1].virsh("domrename", "linked", "other")
     refused_both_ways(h, "vm", "start", "linked", "--on", "n2", says=["essaim vm adopt other"])
     wait_for(lambda: "essaim vm adopt other" in essaim(h, 2, "show", "linked"), "the new name is shown")
@@ -205,7 +205,7 @@ def refused_moves(clusters):
 
     essaim(h, 2, "start", "m")  # without a guest system nobody hears the power button
     move = essaim(h, 2, "start", "m", "--on", "n2", "--shutdown", "--detach").strip()
-    wait_for(lambda: "give it time" in h.c.essaim(1, "op", "show", move, as_json=False), "the move waits for the guest")
+    wait_for(lambda: "wait for the guest to shut down" in h.c.essaim(1, "op", "show", move, as_json=False), "the move waits for the guest")
     essaim(h, 2, "stop", "m")
     expect(h[1].running() | h[2].running() == set(), "the plug can be pulled during a move")
 
@@ -242,7 +242,7 @@ def failover_promise(clusters):
     h = two_hosts(clusters, emulated=False)
     local = disk(f"{LOCAL}/db.img", "vdb")
     essaim(h, 1, "define", h.definition("db", more=local))
-    refused_both_ways(h, "vm", "set", "db", "--ha", "restart", says=[f"{LOCAL}/db.img is on no storage"])
+    refused_both_ways(h, "vm", "set", "db", "--ha", "restart", says=[f"{LOCAL}/db.img is not on a storage"])
     h[1].virsh("domrename", "db", "other")
 
     uuid = "11111111-1111-4111-8111-111111111111"

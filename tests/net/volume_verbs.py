@@ -93,10 +93,10 @@ def on_lvm(clusters):
         at.disks.create("vg0", "foreign", 1)
         c.refused(1, "volume", "create", "fast/foreign", "4M", says=["already exists"])
         c.refused(1, "volume", "remove", "fast/foreign", says=["no volume that was made here is called 'fast/foreign'"])
-        c.refused(1, "storage", "remove", "fast", says=["the volume 'fast/shop' is recorded on it"])
+        c.refused(1, "storage", "remove", "fast", says=["it still has the volume 'fast/shop'"])
         at.disks.lvm("lvrename", "vg0", "shop", "elsewhere")
         at.disks.lvm("lvrename", "vg0", "foreign", "shop")
-        c.refused(1, "volume", "remove", "fast/shop", says=["renamed by hand: lvrename vg0 elsewhere shop"])
+        c.refused(1, "volume", "remove", "fast/shop", says=["renamed outside essaim: lvrename vg0 elsewhere shop"])
         at.disks.lvm("lvrename", "vg0", "shop", "foreign")
         at.disks.lvm("lvrename", "vg0", "elsewhere", "shop")
         essaim(c, 1, "volume", "remove", "fast/shop")
@@ -106,22 +106,22 @@ def on_lvm(clusters):
         at.disks.detach()
 
 
-@case("volumes: too little room, bad names and sizes, another's node: said clearly, and nothing is left")
+@case("volumes: too little space, bad names and sizes, another's node: said clearly, and nothing is left")
 def refused_on_lvm(clusters):
     at = OnLvm(clusters)
     c = at.c
     try:
-        c.refused(1, "volume", "create", "fast/big", "1G", says=["too little room", "missing"])
+        c.refused(1, "volume", "create", "fast/big", "1G", says=["too little space", "missing"])
         expect(at.truth() == {}, f"nothing was made: {at.truth()}")
         essaim(c, 1, "volume", "create", "fast/web", "8M")
-        c.refused(1, "volume", "extend", "fast/web", "2G", says=["too little room", "missing"])
-        c.refused(1, "volume", "extend", "fast/web", "4M", says=["nothing is ever shrunk"])
+        c.refused(1, "volume", "extend", "fast/web", "2G", says=["too little space", "missing"])
+        c.refused(1, "volume", "extend", "fast/web", "4M", says=["cannot shrink it"])
         c.refused(1, "volume", "extend", "fast/web", "8M", says=["already"])
-        c.refused(1, "volume", "create", "fast/web", "8M", says=["there is a volume 'fast/web' already"])
+        c.refused(1, "volume", "create", "fast/web", "8M", says=["the volume 'fast/web' already exists"])
         c.refused(1, "volume", "create", "fast/b", "8", says=["invalid size", "no unit"])
         c.refused(1, "volume", "create", "fast/b", "1000B", says=["multiple of 512"])
-        c.refused(1, "volume", "create", "fast/snapshot1", "8M", says=["LVM keeps"])
-        c.refused(1, "volume", "create", "fast/-b", "8M", says=["is no name"])
+        c.refused(1, "volume", "create", "fast/snapshot1", "8M", says=["reserved by LVM"])
+        c.refused(1, "volume", "create", "fast/-b", "8M", says=["is not a valid volume name"])
         c.refused(1, "volume", "create", "web", "8M", says=["STORAGE/NAME"])
         c.refused(1, "volume", "create", "fats/b", "8M", says=["did you mean 'fast'"])
         c.refused(1, "volume", "create", "fast/b", "8M", "--node", "n1", says=["is not on 'n1'"])
@@ -135,7 +135,7 @@ def refused_on_lvm(clusters):
         def named():  # by n2's last look, which may have met lvcreate in the middle of its work: the next one is right
             text = c.refused(1, "volume", "create", "fast/big", "32M", says=["20.0 MiB are missing", "vgextend vg0"])
             expect("fast/big" not in str(recorded(c, 1)) and set(at.truth()) == {"web", "foreign"}, text)
-            return "Nothing there can give them: /dev/vg0/foreign" in text
+            return "No volume can be shrunk to free enough: /dev/vg0/foreign" in text
         wait_for(named, "the refusal names the volume that could give the room", 30)
         at.disks.lvm("lvremove", "-y", "vg0/foreign")
         both = [subprocess.Popen([daemon.ESSAIM, "--socket", c[i].socket, "volume", "extend", "fast/web", f"{8 + 4 * i}M"],
@@ -187,10 +187,10 @@ def in_a_folder(clusters):
         for words in (("remove", "vms/web"), ("rename", "vms/web", "shop")):
             c.refused(1, "volume", *words, says=["in use", "fuser -v"])
     expect(files() == ["monday.raw", "thin.raw", "web.raw"], f"nothing is left of what was refused: {files()}")
-    c.refused(1, "volume", "create", "vms/huge", "900P", says=["missing", "taken by web (", "--sparse"])
-    c.refused(1, "volume", "create", "vms/web", "1M", "--node", "n2", says=["there is a volume 'vms/web' already"])
+    c.refused(1, "volume", "create", "vms/huge", "900P", says=["missing", "largest files: web (", "--sparse"])
+    c.refused(1, "volume", "create", "vms/web", "1M", "--node", "n2", says=["the volume 'vms/web' already exists"])
     open(path("foreign"), "w").close()
-    c.refused(1, "volume", "rename", "vms/web", "foreign", says=["is there already"])
+    c.refused(1, "volume", "rename", "vms/web", "foreign", says=["already exists"])
     essaim(c, 1, "volume", "rename", "vms/web", "shop")
     for name in ("shop", "monday", "thin"):
         essaim(c, 1, "volume", "remove", f"vms/{name}")
@@ -225,7 +225,7 @@ def copied_slowly(clusters):
             told = json.loads(line)
             if told["total_bytes"]:
                 break
-        expect((told["phase"], told["done_bytes"], told["total_bytes"]) == ("copy its file", MIB, 4 * MIB), f"{told}")
+        expect((told["phase"], told["done_bytes"], told["total_bytes"]) == ("copy the file", MIB, 4 * MIB), f"{told}")
         if cancelled:
             c.essaim(2, "op", "cancel", number)
         else:

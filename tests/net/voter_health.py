@@ -55,7 +55,7 @@ def rolled_back(clusters):
     expect(c[back].process.wait(30) == 1 and "start essaimd again" in c[back].tail(), c[back].tail())
     c.start(back)
     all_report(c, [(c[back].name, "ROLLED_BACK")])
-    expect("mute for ever" in c[back].tail(100), c[back].tail(100))
+    expect("voting is disabled" in c[back].tail(100), c[back].tail(100))
     expect(not follow(c, back, c.found(other, "VOTER_SILENT", c[back].name)["command"])["votes"], "it has no vote")
     follow(c, back, c.found(other, "ROLLED_BACK", c[back].name)["command"])
     c.join(back, master, c.token(master))

@@ -216,7 +216,7 @@ def bad_input(binary, blind, folder):
             "expected a message such as release, not 'gossips'")
     refused(binary, folder, "early.play", "crash a\n", ["play"], "early.play:1:", "expected 'nodes N' first")
     refused(binary, folder, "down.play", "nodes 1\nquiet all\ninit a\ncrash a\ninit a\n", ["play"], "down.play:5:",
-            "'a' does not run here")
+            "'a' is not running")
     nothing = call(binary, "play", folder)
     test("a folder is no play", nothing.returncode == 2 and "cannot read" in nothing.stderr, nothing.stderr)
     unknown = call(binary, "sweep", "--weaken", "v9-nothing")

@@ -130,7 +130,7 @@ def bad_files(binary, path):
     good = path.read_text()
     cases = [(good.replace("done ", "dune "), ":4: expected a number's name and its value, not 'dune"),
              (good.replace("end 0\n", ""), "expected 'end 0': the file is cut short"),
-             (good.replace("first 1\n", "first 2\n"), "it is of seeds from 2, not from 1")]
+             (good.replace("first 1\n", "first 2\n"), "the file counts seeds from 2, not from 1")]
     for content, sentence in cases:
         path.write_text(content)
         done = call(sweep_of(binary, SEEDS, "--resume", path))

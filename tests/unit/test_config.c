@@ -90,8 +90,8 @@ static void values_are_bounded(void **state)
 	refuses("[limits]\nledger_size = 99999999999999999999\n", "essaim.conf:2: ledger_size:");
 	refuses("[limits]\nledger_size = 4G\n", "essaim.conf:2: ledger_size: '4G' is not between");
 	refuses("[log]\nlevel = loud\n",
-	        "essaim.conf:2: level: 'loud' is none of debug|info|notice|warning|error");
-	refuses("[log]\nlevel = inf\n", "essaim.conf:2: level: 'inf' is none of");
+	        "essaim.conf:2: level: 'loud' is not one of debug|info|notice|warning|error");
+	refuses("[log]\nlevel = inf\n", "essaim.conf:2: level: 'inf' is not one of");
 	refuses("[node]\nname = Web_1\n", "essaim.conf:2: name:");
 	refuses("[node]\nlisten = example.org\n", "essaim.conf:2: listen:");
 	refuses("[node]\nsocket = /aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
@@ -147,7 +147,7 @@ static void addresses_that_do_not_fit_together_are_named(void **state)
 	            "listen: all addresses need the same port, not 7800 and 7801");
 	check_fails("0.0.0.0:7800, 192.0.2.1:7800", "192.0.2.1:7800",
 	            "listen: '0.0.0.0:7800' means every address, '192.0.2.1:7800' too");
-	check_fails("192.0.2.1:7800, [::]:7800", NULL, "'[::]:7800' means every address, so --advertise");
+	check_fails("192.0.2.1:7800, [::]:7800", NULL, "'[::]:7800' is a wildcard address: set --advertise");
 	check_fails("192.0.2.1:7800", "203.0.113.1:7800, 203.0.113.1:7800",
 	            "advertise: '203.0.113.1:7800' is given twice");
 	check_fails("192.0.2.1:7800", "203.0.113.1:7800, [2001:db8::1]:7800",

@@ -76,7 +76,7 @@ static void an_older_release_is_not_taken_for_a_wrong_token(void **state)
 	assert_int_equal(judged(&e, "token")->state, AUTH_UNKNOWN);
 	assert_non_null(strstr(judged(&e, "versions")->what, "older release"));
 	e.door = DOOR_SHUT;
-	is_wrong(&e, "token", "without a word", "essaim token create");
+	is_wrong(&e, "token", "without an answer", "essaim token create");
 }
 
 static void a_difference_within_its_bound_is_none(void **state)
@@ -89,7 +89,7 @@ static void a_difference_within_its_bound_is_none(void **state)
 	e.ours.synchronised = false;
 	is_wrong(&e, "clock", "ahead", "# here");
 	e.ours.synchronised = true;
-	is_wrong(&e, "clock", "ahead", "# look at both");
+	is_wrong(&e, "clock", "ahead", "# check both hosts");
 	e.theirs.synchronised = false;
 	is_wrong(&e, "clock", "ahead", "# there");
 }
@@ -100,9 +100,9 @@ static void it_clears_by_itself_only_if_the_voters_are_there(void **state)
 	e.master = "";
 	assert_null(strstr(judged(&e, "master")->what, "clears by itself"));
 	e.answer.quarantine_left = 3 * SECOND;
-	is_wrong(&e, "master", "clears by itself in 3 s", "again");
+	is_wrong(&e, "master", "clears by itself in 3 s", "retry");
 	e.answer.quarantine_left = (duration)1 << 60; /* its disk went back in time: mute for ever */
-	is_wrong(&e, "master", "never votes again", "essaim node remove n1");
+	is_wrong(&e, "master", "can no longer vote", "essaim node remove n1");
 	assert_null(strstr(judged(&e, "master")->what, "clears by itself"));
 	e.answer.voters_reachable = 1;
 	is_wrong(&e, "master", "1 of 3", "essaim cluster show");
@@ -113,9 +113,9 @@ static void each_cause_names_the_command_that_mends_it(void **state)
 {
 	struct auth_evidence e = well();
 	e.answer.level = 3;
-	is_wrong(&e, "versions", "agreed on 3", "# there");
+	is_wrong(&e, "versions", "cluster uses 3", "# there");
 	e.answer.wire_max = 3;
-	is_wrong(&e, "versions", "agreed on 3", "# here");
+	is_wrong(&e, "versions", "cluster uses 3", "# here");
 	e = well();
 	e.role_given = true;
 	e.role = ROLE_WITNESS;
@@ -130,7 +130,7 @@ static void each_cause_names_the_command_that_mends_it(void **state)
 	e.ours.synchronised = false;
 	const struct auth_check *ntp = judged(&e, "ntp");
 	assert_int_equal(ntp->state, AUTH_WARNING);
-	assert_non_null(strstr(ntp->what, "kept by nobody"));
+	assert_non_null(strstr(ntp->what, "not synchronized"));
 	assert_non_null(strstr(ntp->command, "# here"));
 	struct auth_report report;
 	doctor_auth(&e, &report);

@@ -114,7 +114,7 @@ static void what_is_wrong_is_refused_before_anything_is_written(void **state)
 	a->other_unreachable = true;
 	request = alone_make(a, "web", true);
 	assert_non_null(
-	    strstr(alone_ask(a, &request)->text, "'n2', where it would run, is unreachable"));
+	    strstr(alone_ask(a, &request)->text, "the target node 'n2' is unreachable"));
 	request = alone_make(a, "web", false);
 	request.arguments.text[request.arguments.size - 1] = 'x';
 	assert_int_equal(alone_ask(a, &request)->result, ENGINE_REFUSED);
@@ -139,7 +139,7 @@ static void a_taken_lock_names_who_holds_it(void **state)
 	const struct engine_answer *answer = alone_ask(a, &two);
 	assert_int_equal(answer->result, ENGINE_LOCKED);
 	assert_string_equal(answer->text,
-	                    "'web' is locked by operation 1, thing make, of anna from n2, for 7 s; "
+	                    "'web' is locked by operation 1 (thing make), requested by anna from n2, 7 s ago; "
 	                    "it ends in 93 s at the latest: essaim op wait 1");
 	alone_finish(a, COMMAND_EXITED, 0, "");
 	alone_finish(a, COMMAND_EXITED, 0, "");
@@ -155,7 +155,7 @@ static void locks_that_are_taken_in_turns_are_waited_for(void **state)
 	alone_ask(a, &one);
 	assert_null(alone_ask(a, &two));
 	assert_int_equal(alone_operation(a, 2)->state, OPERATION_QUEUED);
-	assert_string_equal(a->progress.waits, "waits for operation 1, thing make");
+	assert_string_equal(a->progress.waits, "waiting for operation 1, thing make");
 	alone_finish(a, COMMAND_EXITED, 0, "");
 	alone_finish(a, COMMAND_EXITED, 0, "");
 	assert_int_equal(alone_operation(a, 2)->state, OPERATION_RUNNING);
@@ -200,7 +200,7 @@ static void a_lost_result_is_asked_for(void **state)
 	assert_string_equal(word(), "second");
 	alone_finish(a, COMMAND_TIMED_OUT, 0, ""); /* this one has no probe */
 	assert_int_equal(last()->result, ENGINE_UNKNOWN);
-	assert_non_null(strstr(last()->text, "second step: it is not known whether that was done"));
+	assert_non_null(strstr(last()->text, "second step: it is not known whether this step was completed"));
 	assert_int_equal(alone_count(a, REGISTRY_OPERATION), 0);
 }
 
@@ -281,7 +281,7 @@ static void a_target_that_was_removed_leaves_it_unknown(void **state)
 	assert_int_equal(a->sent.kind, ENGINE_MESSAGE_DISPATCH);
 	a->other_unreachable = true;
 	alone_pass(a, 2 * SECOND);
-	assert_non_null(strstr(a->progress.waits, "'n2', where it runs, is unreachable"));
+	assert_non_null(strstr(a->progress.waits, "its node 'n2' is unreachable"));
 	a->other_gone = true;
 	alone_give(a, &(struct engine_input){.kind = ENGINE_MEMBER});
 	assert_int_equal(last()->result, ENGINE_UNKNOWN);
@@ -297,7 +297,7 @@ static void given_up_it_ends_unknown_and_its_locks_are_free(void **state)
 	abandon.number = 1;
 	assert_int_equal(alone_ask(a, &abandon)->result, ENGINE_UNKNOWN);
 	assert_string_equal(alone_audit(a, 1)->text,
-	                    "given up by anna: what its node did last is not known");
+	                    "abandoned by anna: the outcome of its last step is unknown");
 	assert_null(alone_ask(a, &next));
 }
 
@@ -395,7 +395,7 @@ static void orders_that_are_not_understood_are_refused(void **state)
 	m = order(9);
 	m.dispatch.operation.targets[0] = OTHER;
 	send_order(&m);
-	assert_string_equal(a->sent.report.text, "it is another node's");
+	assert_string_equal(a->sent.report.text, "these steps belong to another node");
 	m = order(9);
 	m.dispatch.operation.step = 77;
 	send_order(&m);
@@ -428,7 +428,7 @@ static void a_step_that_ends_its_node_is_not_begun_for_ever(void **state)
 		alone_finish(a, COMMAND_EXITED, 0, "absent");
 	}
 	assert_int_equal(alone_audit(a, 1)->state, OPERATION_UNDONE);
-	assert_non_null(strstr(alone_audit(a, 1)->text, "begun three times"));
+	assert_non_null(strstr(alone_audit(a, 1)->text, "each of three attempts"));
 }
 
 static void nothing_is_begun_while_the_journal_cannot_be_written(void **state)
@@ -439,7 +439,7 @@ static void nothing_is_begun_while_the_journal_cannot_be_written(void **state)
 	alone_pass(a, 3 * SECOND);
 	alone_pass(a, 3 * SECOND);
 	assert_int_equal(a->run_count, 0);
-	assert_non_null(strstr(a->progress.waits, "journal cannot be written"));
+	assert_non_null(strstr(a->progress.waits, "cannot write its operation journal"));
 	a->journal_fails = false;
 	alone_pass(a, 3 * SECOND);
 	assert_string_equal(word(), "first");
@@ -521,7 +521,7 @@ static void a_hook_that_fails_afterwards_undoes_nothing(void **state)
 	alone_finish(a, COMMAND_EXITED, 3, "mail is down");
 	assert_int_equal(last()->result, ENGINE_DONE);
 	assert_string_equal(last()->text,
-	                    "done, but a hook after it failed (exit 3): mail is down");
+	                    "done, but a post-operation hook failed (exit 3): mail is down");
 }
 
 /* ---- audit ---- */
@@ -660,7 +660,7 @@ static void bad_jobs_are_refused(void **state)
 	add = job_add("x", 60 * SECOND, 0);
 	assert_int_equal(alone_ask(a, &add)->result, ENGINE_DONE);
 	add = job_add("x", 60 * SECOND, 0);
-	assert_non_null(strstr(alone_ask(a, &add)->text, "there is a job 'x' already"));
+	assert_non_null(strstr(alone_ask(a, &add)->text, "job 'x' already exists"));
 	struct engine_request remove = alone_request(a, ASK_JOB_REMOVE);
 	memcpy(remove.job, "y", 2);
 	assert_int_equal(alone_ask(a, &remove)->result, ENGINE_NOT_FOUND);

@@ -173,7 +173,7 @@ static void a_report_ends_the_operation(void **state)
 		assert_only_in("right", outcome() == OPERATION_DONE);
 		assert_only_in("refused waiting", strcmp(a->progress.waits, "not now") == 0);
 		assert_only_in("right refused waiting",
-		               !strstr(a->progress.waits, "is asked how far"));
+		               !strstr(a->progress.waits, "to report its progress"));
 	}
 }
 
@@ -199,8 +199,8 @@ static void a_step_with_an_unknown_result_is_handled_as_it_allows(void **state)
 		assert_only_in("resumable", runs("first"));
 		assert_only_in("plain", outcome() == OPERATION_UNKNOWN);
 		assert_only_in("harmless not-started", outcome() == OPERATION_UNDONE);
-		assert_only_in(
-		    "plain", strstr(alone_audit(a, 1)->text, "was done: its result was lost: why"));
+		assert_only_in("plain", strstr(alone_audit(a, 1)->text,
+		                               "was completed: its result was lost: why"));
 		assert_only_in("not-started",
 		               strstr(alone_audit(a, 1)->text, "could not be started: why"));
 	}
@@ -321,7 +321,7 @@ static void nothing_follows_the_command_of_an_abandoned_operation(void **state)
 	for (int code = 0; code < 2; code++) {
 		begin();
 		ask(alone_make(a, "web", false));
-		assert_non_null(strstr(ask_about(ASK_ABANDON, 1)->text, "given up by anna"));
+		assert_non_null(strstr(ask_about(ASK_ABANDON, 1)->text, "abandoned by anna"));
 		alone_finish(a, COMMAND_EXITED, code, "");
 		assert_int_equal(a->run_count, 1);
 		assert_int_equal(a->dropped, 1);
@@ -381,7 +381,7 @@ static void progress_has_the_step_the_rate_and_a_stuck_command(void **state)
 	engine_figures(a->engine, &a->now, &figures);
 	assert_int_equal(figures.stuck_run, a->run);
 	assert_true(engine_progress_of(a->engine, 1, &a->now, &p) &&
-	            strstr(p.waits, "does not end"));
+	            strstr(p.waits, "has not exited"));
 	succeed();
 	alone_finish(a, COMMAND_EXITED, 1, "");
 	assert_true(engine_progress_of(a->engine, 1, &a->now, &p) && p.undoing && p.step == 1);
@@ -397,7 +397,7 @@ static void a_lock_tells_its_holder_and_how_long_it_lasts(void **state)
 		ask(request);
 		alone_pass(a, is("overdue") * 101 * SECOND);
 		const char *text = ask(alone_make(a, "web", false))->text;
-		assert_non_null(strstr(text, "of anna from n2"));
+		assert_non_null(strstr(text, "requested by anna from n2"));
 		assert_non_null(strstr(text, is("seconds")   ? "in 100 s"
 		                             : is("minutes") ? "in 10 min"
 		                             : is("hours")   ? "in 3 h"
@@ -417,7 +417,7 @@ static void a_queued_operation_ends_without_running(void **state)
 			request.deadline = i * 5 * SECOND;
 			ask(request);
 		}
-		assert_non_null(strstr(a->progress.waits, "waits for operation 1"));
+		assert_non_null(strstr(a->progress.waits, "waiting for operation 1"));
 		ask_about(is("cancelled")   ? ASK_CANCEL
 		          : is("abandoned") ? ASK_ABANDON
 		                            : ASK_WAIT,

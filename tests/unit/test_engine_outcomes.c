@@ -316,7 +316,7 @@ static void requests_to_stop_are_kept_until_they_can_be_committed(void **state)
 		assert_only_in("cancel-abandon-unsafe",
 		               dispatched()->state == OPERATION_CANCELLING);
 		if (is("abandon-wait"))
-			assert_non_null(strstr(outcome()->text, "given up by anna"));
+			assert_non_null(strstr(outcome()->text, "abandoned by anna"));
 	}
 }
 

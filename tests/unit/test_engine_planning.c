@@ -106,7 +106,7 @@ static void an_unusable_plan_is_refused_for_its_first_fault(void **state)
 		assert_int_equal(answer->result, ENGINE_REFUSED);
 		assert_only_in("bad-locks", strstr(answer->text, "more locks"));
 		assert_only_in("refused", strstr(answer->text, "no space"));
-		assert_only_in("no-member", strstr(answer->text, "no member"));
+		assert_only_in("no-member", strstr(answer->text, "no longer a member"));
 	}
 }
 

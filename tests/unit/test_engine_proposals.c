@@ -13,7 +13,7 @@ static void a_failed_start_is_answered_with_its_cause(void **state)
 	    {PROPOSAL_TOO_LARGE, ENGINE_REFUSED, "full", "full"},
 	    {PROPOSAL_REFUSED, ENGINE_UNAVAILABLE, NULL, ""},
 	    {PROPOSAL_CONFLICT, ENGINE_UNAVAILABLE, NULL,
-	     "something it depends on changed meanwhile: try again"},
+	     "the cluster's state changed while the request was processed: try again"},
 	};
 	begin();
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

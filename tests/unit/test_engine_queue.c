@@ -97,7 +97,7 @@ static void a_queued_operation_needs_all_its_locks_and_room_on_its_node(void **s
 		assert_int_equal(begun, is("free") ? 1U << 2 : 0);
 		struct engine_progress progress;
 		master_progress(a->engine, slot, &progress);
-		assert_only_in("first-lock-taken", strstr(progress.waits, "waits for operation"));
+		assert_only_in("first-lock-taken", strstr(progress.waits, "waiting for operation"));
 	}
 }
 

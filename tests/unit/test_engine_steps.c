@@ -165,8 +165,8 @@ static void probes_that_give_up_pass_on_their_reason(void **state)
 			give_verdict(STEP_UNCERTAIN, is("reason") ? "no LVM" : "");
 			alone_pass(a, PROBE_AGAIN);
 		}
-		assert_only_in("reason", strstr(a->sent.report.text, "was done: no LVM"));
-		assert_only_in("reason", strstr(a->sent.report.text, "was done:"));
+		assert_only_in("reason", strstr(a->sent.report.text, "was completed: no LVM"));
+		assert_only_in("reason", strstr(a->sent.report.text, "was completed:"));
 	}
 }
 
@@ -307,9 +307,10 @@ static void a_failure_quotes_the_end_of_stderr_if_there_is_any(void **state)
 {
 	char err[2 * OPERATION_TEXT_MAX];
 	assert_string_equal(failure_text(COMMAND_EXITED, " \n"), "exit 9");
-	assert_string_equal(failure_text(COMMAND_SIGNALED, ""), "ended by signal 9");
-	assert_string_equal(failure_text(COMMAND_SIGNALED, "oom\n"), "ended by signal 9: oom");
-	assert_string_equal(failure_text(COMMAND_NOT_STARTED, ""), "it could not be started");
+	assert_string_equal(failure_text(COMMAND_SIGNALED, ""), "killed by signal 9");
+	assert_string_equal(failure_text(COMMAND_SIGNALED, "oom\n"), "killed by signal 9: oom");
+	assert_string_equal(failure_text(COMMAND_NOT_STARTED, ""),
+	                    "the command could not be started");
 	assert_string_equal(failure_text(COMMAND_LOST, ""), "its result was lost");
 	say(err, sizeof err, "%*s", (int)sizeof err - 1, "disk full");
 	assert_non_null(strstr(failure_text(COMMAND_EXITED, err), "disk full"));

@@ -521,10 +521,10 @@ static void a_refused_hand_over_names_its_reason(void **state)
 		peers_follow(a, is("silent") * 2 * SECOND);
 		assert_int_equal(a->answer.code, ANSWER_REFUSED);
 		assert_only_in("anybody", strstr(a->text, "no other voter was ready"));
-		assert_only_in("silent", strstr(a->text, "did not say"));
+		assert_only_in("silent", strstr(a->text, "did not confirm"));
 		assert_only_in("unfit", strstr(a->text, "not fit"));
 		assert_only_in("stranger", strstr(a->text, "no such member"));
-		assert_only_in("not-a-voter", strstr(a->text, "no voter"));
+		assert_only_in("not-a-voter", strstr(a->text, "not a voter"));
 		assert_only_in("witness", strstr(a->text, "witness"));
 		assert_only_in("unreachable", strstr(a->text, "is unreachable"));
 		assert_only_in("not-answering", strstr(a->text, "has not answered"));

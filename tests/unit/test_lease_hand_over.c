@@ -126,7 +126,7 @@ static void a_fulfilled_or_impossible_request_is_answered_at_once(void **state)
 		g->durable.config.voter_count = is("only-voter") ? 1 : 3;
 		hear(3, e);
 		assert_only_in("self anybody-earlier", answered(3, ANSWER_DONE, NULL));
-		assert_only_in("only-voter", answered(3, ANSWER_REFUSED, "no other member votes"));
+		assert_only_in("only-voter", answered(3, ANSWER_REFUSED, "no other voter, and"));
 	}
 }
 

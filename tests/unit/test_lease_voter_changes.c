@@ -253,7 +253,8 @@ static void a_needed_voter_is_refused_after_four_seconds_without_a_break(void **
 		answer_after(2 * SECOND, "02");
 		assert_int_equal(let_go(2), is("stuck") ? VOTERS_STAYS : VOTERS_GOING);
 		if (is("stuck"))
-			assert_non_null(strstr(why.text, "1 answer and 2 are needed"));
+			assert_non_null(
+			    strstr(why.text, "1 of the remaining voters answer and 2 are needed"));
 	}
 }
 
@@ -313,16 +314,17 @@ static void the_explanation_gives_the_wanted_number_and_what_is_missing(void **s
 		const char *why;
 	} cases[] = {
 	    {1, 1, 1, "auto", false, "1 member makes 1 voter"},
-	    {4, 3, 4, "3", false, "3 voters are wanted, as was set"},
-	    {4, 3, 4, "5", false, "5 voters were set, 4 members allow 3"},
+	    {4, 3, 4, "3", false, "3 voters are configured"},
+	    {4, 3, 4, "5", false, "5 voters are configured, but 4 members allow only 3"},
 	    {2, 1, 1, "auto", false,
-	     "2 members make 2 voters; there is 1, as no other member is well"},
+	     "2 members make 2 voters; there is 1, as no other member is healthy"},
 	    {3, 2, 2, "auto", false,
-	     "3 members make 3 voters; there are 2, as no other member is well"},
+	     "3 members make 3 voters; there are 2, as no other member is healthy"},
 	    {3, 3, 2, "auto", false,
-	     "3 members make 3 voters; 1 of them silent, and nobody takes that place yet"},
-	    {3, 2, 3, "auto", false, "3 members make 3 voters; 'c' is next"},
-	    {3, 2, 3, "auto", true, "3 members make 3 voters; 'c' learns the ledger first"},
+	     "3 members make 3 voters; 1 of them unreachable and not yet replaced"},
+	    {3, 2, 3, "auto", false, "3 members make 3 voters; 'c' becomes a voter next"},
+	    {3, 2, 3, "auto", true,
+	     "3 members make 3 voters; 'c' is catching up with the ledger first"},
 	};
 	struct voters_view view;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

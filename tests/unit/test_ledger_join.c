@@ -64,10 +64,10 @@ static void an_unfit_join_is_refused_with_its_reason(void **state)
 		admit_join(g, 1, 1U + is("other-token"), &m);
 		assert_only_in("right", g->route.used == 1);
 		assert_only_in("other-token unsigned", refused_with("did not prove"));
-		assert_only_in("name", refused_with("legal name"));
+		assert_only_in("name", refused_with("name is invalid"));
 		assert_only_in("too-new no-wire", refused_with("no wire version"));
 		assert_only_in("below-level", refused_with("too old"));
-		assert_only_in("witness", refused_with("admits no witness"));
+		assert_only_in("witness", refused_with("does not admit a witness"));
 		assert_only_in("witness-token", refused_with("admits a witness"));
 	}
 }

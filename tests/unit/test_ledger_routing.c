@@ -256,10 +256,10 @@ static void a_request_that_cannot_commit_ends_with_no_master(void **state)
 			g->durable.config.voter_count = 0;
 		age_requests(SECOND);
 		assert_int_equal(a->answer.code, ANSWER_NO_MASTER);
-		assert_non_null(
-		    strstr(a->text, is("no-quorum")
-		                        ? "of 3 voters 1 can be reached from here and 2 are needed"
-		                        : "no master was found"));
+		assert_non_null(strstr(
+		    a->text, is("no-quorum")
+				 ? "only 1 of 3 voters can be reached from here and 2 are needed"
+				 : "no master was found"));
 	}
 }
 
@@ -273,7 +273,8 @@ static void a_departure_that_was_kept_waiting_names_the_voters(void **state)
 			hear_answer((struct answer){.request = id, .code = ANSWER_BUSY});
 		age_requests(SECOND);
 		assert_int_equal(a->answer.code, ANSWER_UNKNOWN);
-		assert_only_in("leave remove rekey", strstr(a->text, "as a voter") != NULL);
+		assert_only_in("leave remove rekey",
+		               strstr(a->text, "remove the node's vote") != NULL);
 	}
 }
 

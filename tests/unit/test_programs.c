@@ -173,7 +173,7 @@ static void a_refusal_says_what_and_why(void **state)
 	const char *arguments[] = {"up", "-c"};
 	program_check(PROGRAM_DRBD_CHANGE, 2, arguments, &error);
 	assert_string_equal(error.text,
-	                    "drbdadm is not run with '-c': that option is not in the hand's table");
+	                    "drbdadm may not be run with '-c': essaim-hand does not allow that option");
 }
 
 int main(void)

@@ -222,7 +222,7 @@ static void it_is_refused_while_somebody_named_dead_answers(void **state)
 	band_cut(b, 0, 5);
 	band_run(b, 5 * SECOND);
 	assert_int_equal(SEIZE(b, 0, 1, 2, 3, 5), ANSWER_REFUSED);
-	assert_true(says(b, 0, "'f' was named dead, and 'e' heard it"));
+	assert_true(says(b, 0, "'f' was named dead, but 'e' heard it"));
 	band_free(b);
 }
 
@@ -288,10 +288,10 @@ static void words_that_make_no_sense_are_refused(void **state)
 	input.seize.dead = &nobody;
 	band_input(b, 0, &input);
 	assert_int_equal(b->nodes[0].code, ANSWER_REFUSED);
-	assert_true(says(b, 0, "no member"));
+	assert_true(says(b, 0, "not a member"));
 	ask_seize(b, 0, 2, (uint32_t[]){1, 2});
 	ask_seize(b, 0, 2, (uint32_t[]){1, 2});
-	assert_true(says(b, 0, "seizing already"));
+	assert_true(says(b, 0, "already seizing"));
 	band_free(b);
 }
 
@@ -600,9 +600,9 @@ static void two_seizers_that_hear_each_other_refuse_each_other(void **state)
 	ask_seize(b, 1, 3, (uint32_t[]){2, 3, 4});
 	band_run(b, 15 * SECOND);
 	assert_int_equal(b->nodes[0].code, ANSWER_REFUSED);
-	assert_true(says(b, 0, "'b' is seizing itself"));
+	assert_true(says(b, 0, "'b' is seizing the cluster too"));
 	assert_int_equal(b->nodes[1].code, ANSWER_REFUSED);
-	assert_true(says(b, 1, "'a' is seizing itself"));
+	assert_true(says(b, 1, "'a' is seizing the cluster too"));
 	assert_int_equal(generation(b, 0), 1);
 	assert_int_equal(generation(b, 1), 1);
 	band_free(b);

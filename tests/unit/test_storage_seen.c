@@ -67,7 +67,7 @@ static void what_was_not_looked_at_is_not_missing(void **state)
 	assert_int_equal(see(NULL), STORAGE_UNSEEN);
 	lvm.state = INVENTORY_BLIND;
 	assert_int_equal(see(NULL), STORAGE_UNSEEN);
-	assert_string_equal(seen.why, "nobody looks there: its daemon has no hand, or its DRBD no tools");
+	assert_string_equal(seen.why, "not monitored: essaim-hand is not running, or the DRBD tools are missing");
 	lvm.state = INVENTORY_NONE; /* there is no LVM at all */
 	assert_int_equal(see(NULL), STORAGE_MISSING);
 	evidence.lvm = NULL;
@@ -109,7 +109,7 @@ static void a_shared_folder_is_what_its_marker_says(void **state)
 	folder.writable = false;
 	storage_see(&row, &evidence, NULL, &seen);
 	assert_int_equal(seen.state, STORAGE_FINE);
-	assert_string_equal(seen.why, "it cannot be written to");
+	assert_string_equal(seen.why, "it is not writable");
 }
 
 static void an_nfs_folder_is_mounted_from_where_it_was_declared(void **state)
@@ -153,7 +153,7 @@ static void a_pool_that_cannot_be_used_is_missing(void **state)
 	assert_string_equal(seen.why, "there is no ZFS pool 'tank'");
 	strcpy(folder.health, DIR_NO_TOOL);
 	assert_int_equal(see(NULL), STORAGE_MISSING);
-	assert_string_equal(seen.why, "there is no zpool for 'tank': apt install zfsutils-linux");
+	assert_string_equal(seen.why, "no zpool command for 'tank': apt install zfsutils-linux");
 }
 
 static void another_uuid_matters_only_where_it_is_shared(void **state)

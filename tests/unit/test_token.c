@@ -107,7 +107,7 @@ static void a_refusal_says_which_part_is_wrong(void **state)
 	changed[34 + 1 + 13] = '\0';
 	check_refusal(changed, "no secret");
 	snprintf(changed, sizeof changed, "%s-x", text);
-	check_refusal(changed, "goes on after its checksum");
+	check_refusal(changed, "extra characters after its checksum");
 }
 
 static void the_hash_depends_on_every_part(void **state)

@@ -180,7 +180,7 @@ static void a_sentence_names_what_it_is_about(void **state)
 	struct engine_trace trace = {ENGINE_RULE_OLD_EPOCH, 17, 1, 3, ""};
 	char text[128], cut[12];
 	engine_trace_sentence(&trace, "n1", text, sizeof(text));
-	assert_string_equal(text, "operation 17: refused n1, which speaks for epoch 3");
+	assert_string_equal(text, "operation 17: refused a request of n1 from the outdated epoch 3");
 	engine_trace_sentence(&trace, "n1", cut, sizeof(cut));
 	assert_string_equal(cut, "operation 1");
 	for (int rule = 0; rule < ENGINE_RULE_COUNT; rule++) {

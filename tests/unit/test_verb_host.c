@@ -197,7 +197,7 @@ static void who_is_heard_by_anybody_is_not_declared_dead(void **state)
 	dies(60 * SECOND);
 	spoke[0] = 20 * SECOND; /* others have passed on what it said */
 	assert_int_equal(ask(&verb_node_declare_dead, 2, "name", "n1", "confirm", "n1"), -EBUSY);
-	assert_non_null(strstr(why.text, "others do: it spoke 20 s ago"));
+	assert_non_null(strstr(why.text, "other members can: it was heard 20 s ago"));
 	spoke[0] = -1;
 	members[0].state = REACHABILITY_UNKNOWN;
 	members[0].since = 10 * SECOND;
@@ -510,7 +510,7 @@ static void until_it_is_carried_nothing_is_done_to_it(void **state)
 	record_by_the_old_key();
 	rekeyed = true;
 	assert_int_equal(ask(&verb_vm_start, 3, "name", "web", NULL, NULL), -EBUSY);
-	assert_non_null(strstr(why.text, "'n1' has another key"));
+	assert_non_null(strstr(why.text, "'n1' has just changed its key"));
 	assert_int_equal(ask(&verb_vm_start, 3, "name", "web", "on", "n2"), -EBUSY);
 	assert_int_equal(ask(&verb_vm_may_start, 1, "name", "web", NULL, NULL), -EBUSY);
 	assert_int_equal(ask(&verb_vm_undefine, 3, "name", "web", NULL, NULL), -EBUSY);

@@ -171,11 +171,11 @@ static void each_type_is_taken_with_what_it_needs(void **state)
 static void what_is_missing_or_too_much_is_said(void **state)
 {
 	assert_int_equal(PLAN(verb_storage_add, "name=a", "type=nfs", "path=/srv/a"), -EINVAL);
-	assert_string_equal(why.text, "a storage of type 'nfs' needs what is mounted there, as --source SERVER:/EXPORT");
+	assert_string_equal(why.text, "a storage of type 'nfs' needs an NFS export, such as --source SERVER:/EXPORT");
 	assert_int_equal(PLAN(verb_storage_add, "name=a", "type=lvm", "vg=vg0", "path=/srv/a"), -EINVAL);
-	assert_string_equal(why.text, "a storage of type 'lvm' has no --path");
+	assert_string_equal(why.text, "a storage of type 'lvm' does not take --path");
 	assert_int_equal(PLAN(verb_storage_add, "name=a", "type=raid"), -EINVAL);
-	assert_non_null(strstr(why.text, "lvm-thin and drbd-lvm are"));
+	assert_non_null(strstr(why.text, "lvm-thin or drbd-lvm"));
 	assert_int_equal(PLAN(verb_storage_add, "name=a", "type=dir", "path=/srv/../a"), -EINVAL);
 	assert_int_equal(PLAN(verb_storage_add, "name=a", "type=dir", "path="), -EINVAL);
 	assert_int_equal(PLAN(verb_storage_add, "name=-a", "type=dir", "path=/srv/a"), -EINVAL);
@@ -188,7 +188,7 @@ static void an_unknown_node_or_storage_is_answered_with_the_nearest_names(void *
 	assert_int_equal(PLAN(verb_storage_add, "name=a", "type=lvm", "vg=v", "nodes=node1,nod2"), -ENOENT);
 	assert_string_equal(why.text, "no member is called 'nod2' (did you mean 'node2' or 'node1'?): essaim node list shows them");
 	assert_int_equal(PLAN(verb_storage_remove, "name=iso"), -ENOENT);
-	assert_string_equal(why.text, "no storage is called 'iso', as none is declared: essaim storage add");
+	assert_string_equal(why.text, "no storage is called 'iso'; no storage is declared yet: essaim storage add");
 	declare("isos", "/srv/iso");
 	declare("fast", "/srv/fast");
 	assert_int_equal(PLAN(verb_storage_set, "name=iso", "nodes=all"), -ENOENT);
@@ -415,7 +415,7 @@ static void a_change_loses_no_volume_from_sight(void **state)
 	rows[row_count - 1].size = volume_row_encode(&volume, rows[row_count - 1].value, STORAGE_ROW_MAX);
 	assert_true(rows[row_count - 1].size > 0);
 	assert_int_equal(PLAN(verb_storage_set, "name=iso", "nodes=node1"), -EBUSY);
-	assert_string_equal(why.text, "'node2' has the volume 'iso/web', and would not be one of its nodes: essaim volume list --storage iso");
+	assert_string_equal(why.text, "'node2' has the volume 'iso/web', so it must remain a node of the storage: essaim volume list --storage iso");
 	assert_int_equal(PLAN(verb_storage_set, "name=iso", "shared=yes"), -EBUSY);
 	assert_false(COMMITTED(verb_storage_set, &row, "name=iso", "nodes=node1")); /* it was made meanwhile */
 	assert_int_equal(PLAN(verb_storage_set, "name=iso", "nodes=node2"), 0);
@@ -430,7 +430,7 @@ static void a_storage_with_volumes_is_not_forgotten(void **state)
 	assert_true(changes.list[0].deleted);
 	add_row(REGISTRY_VOLUME, "iso/web", NULL);
 	assert_int_equal(PLAN(verb_storage_remove, "name=iso"), -EBUSY);
-	assert_string_equal(why.text, "the volume 'iso/web' is recorded on it: essaim volume list --storage iso");
+	assert_string_equal(why.text, "it still has the volume 'iso/web': essaim volume list --storage iso");
 	assert_false(COMMITTED(verb_storage_remove, NULL, "name=iso")); /* it was made meanwhile */
 	add_row(REGISTRY_VOLUME, "iso/db", NULL);
 	assert_int_equal(PLAN(verb_storage_remove, "name=iso"), -EBUSY);
@@ -447,7 +447,7 @@ static void a_storage_at_which_somebody_works_is_not_forgotten(void **state)
 	assert_int_equal(PLAN(verb_storage_remove, "name=iso"), 0);
 	arguments_add(&open_operation.arguments, "storage", "iso");
 	assert_int_equal(PLAN(verb_storage_remove, "name=iso"), -EBUSY);
-	assert_string_equal(why.text, "operation 9 is at work on it: essaim op show 9");
+	assert_string_equal(why.text, "operation 9 is using it: essaim op show 9");
 }
 
 /* An operation without steps is one transaction, and no hook hears of it. */

@@ -194,12 +194,12 @@ static void bad_words_are_refused_with_the_reason(void **state)
 {
 	declare("fast", STORAGE_LVM, 2);
 	assert_int_equal(PLAN(verb_volume_create, "volume=web", "size=1G"), -EINVAL);
-	assert_true(said("say STORAGE/NAME"));
+	assert_true(said("give STORAGE/NAME"));
 	assert_int_equal(PLAN(verb_volume_create, "volume=/web", "size=1G"), -EINVAL);
 	assert_int_equal(PLAN(verb_volume_create, "volume=fast/a/b", "size=1G"), -EINVAL);
 	assert_int_equal(PLAN(verb_volume_create, "volume=fast/../b", "size=1G"), -EINVAL);
 	assert_int_equal(PLAN(verb_volume_create, "volume=fast/x_rimage", "size=1G"), -EINVAL);
-	assert_true(said("LVM keeps"));
+	assert_true(said("reserved by LVM"));
 	assert_int_equal(PLAN(verb_volume_create, "volume=fsat/web", "size=1G"), -ENOENT);
 	assert_true(said("did you mean 'fast'"));
 	assert_int_equal(PLAN(verb_volume_create, "volume=fast/web", "size=1G", "node=nod2"), -EINVAL);
@@ -227,7 +227,7 @@ static void nothing_is_shrunk(void **state)
 	declare("fast", STORAGE_LVM, 2);
 	record("fast", "web", 2);
 	assert_int_equal(PLAN(verb_volume_extend, "volume=fast/web", "size=9M"), -EINVAL);
-	assert_true(said("nothing is ever shrunk"));
+	assert_true(said("cannot shrink it"));
 	assert_int_equal(PLAN(verb_volume_extend, "volume=fast/web", "size=10M"), -EINVAL);
 	assert_int_equal(PLAN(verb_volume_extend, "volume=fast/web", "size=+1048576P"), -EINVAL);
 	assert_int_equal(PLAN(verb_volume_extend, "volume=fast/web", "size=+2M"), 0);
@@ -354,7 +354,7 @@ static void a_shared_volume_that_another_node_has_active_stays(void **state)
 	memset(&planned, 0, sizeof planned);
 	srv_active = true; /* on node2 */
 	assert_int_equal(verb_volume_remove.plan(&asked, &planned, &why), -EBUSY);
-	assert_string_equal(why.text, "it is active on 'node2', too: there, if nobody uses it, lvchange -an vg0/srv");
+	assert_string_equal(why.text, "it is also active on 'node2': if it is not in use there, run on that node: lvchange -an vg0/srv");
 	srv_active = false;
 	assert_int_equal(verb_volume_remove.plan(&asked, &planned, &why), 0);
 }
@@ -371,7 +371,7 @@ static void on_a_storage_that_is_being_forgotten_nothing_is_made(void **state)
 	open_operation.arguments.size = 0;
 	arguments_add(&open_operation.arguments, "name", "fast");
 	assert_int_equal(PLAN(verb_volume_create, "volume=fast/web", "size=10M"), -EBUSY);
-	assert_string_equal(why.text, "operation 9 is about to forget its storage: essaim op show 9");
+	assert_string_equal(why.text, "operation 9 is removing its storage: essaim op show 9");
 }
 
 /* ---- steps ---- */
@@ -464,8 +464,8 @@ static void what_was_cut_off_while_it_was_made_is_wiped_again(void **state)
 	for (int i = 0; i < 2; i++) {
 		STEPS(verb_volume_create, cases[i][0], cases[i][1], cases[i][2]);
 		const struct verb_step *make = step(&verb_volume_create, "create the volume");
-		const struct verb_step *active = step(&verb_volume_create, "activate it again");
-		const struct verb_step *wipe = step(&verb_volume_create, "wipe what lay there before");
+		const struct verb_step *active = step(&verb_volume_create, "activate the volume");
+		const struct verb_step *wipe = step(&verb_volume_create, "wipe the volume's old contents");
 		volume_tag(&operation, tag);
 		snprintf(there, sizeof there, "{\"report\":[{\"lv\":[{\"lv_name\":\"web\",\"lv_tags\":\"%s\"}]}]}", tag);
 		assert_int_equal(judged(&make->act, 0, "", ""), STEP_OK);
@@ -561,7 +561,7 @@ static void a_snapshot_needs_every_other_host_to_report_the_volume_inactive(void
 	with.fact = fact_of;
 	srv_active = true;
 	assert_int_equal(plan_shared(&with, &verb_volume_snapshot, "new=old", "node=node1"), -EBUSY);
-	assert_true(said("it is active on 'node2'"));
+	assert_true(said("it is also active on 'node2'"));
 	assert_int_equal(plan_shared(&with, &verb_volume_snapshot, "new=old", NULL), -EBUSY);
 	assert_true(said("it may be active on 'node1'"));
 	srv_active = false;
@@ -603,8 +603,8 @@ static void missing_room_is_looked_for_before(void **state)
 	declare("fast", STORAGE_LVM, 2);
 	STEPS(verb_volume_create, "volume=fast/web", "size=8M");
 	context.view = &with_facts;
-	const struct verb_step *room = step(&verb_volume_create, "look for room"), *what = step(&verb_volume_create, "see what the largest volume could give");
-	const struct verb_step *least = step(&verb_volume_create, "see how small the largest volume could be");
+	const struct verb_step *room = step(&verb_volume_create, "check the free space"), *what = step(&verb_volume_create, "inspect the largest volume for free space");
+	const struct verb_step *least = step(&verb_volume_create, "find how far the largest volume can shrink");
 	assert_int_equal(room->check(&context, &why), STEP_SKIP); /* it fits */
 	STEPS(verb_volume_create, "volume=fast/web", "size=9M");
 	context.view = &with_facts;
@@ -617,8 +617,8 @@ static void missing_room_is_looked_for_before(void **state)
 	assert_int_equal(what->check(&context, &why), STEP_OK);
 	assert_string_equal(built(&what->act), "-p -o export /dev/vg0/srv"); /* not ours, though larger */
 	assert_int_equal(judged(&what->act, 0, "TYPE=xfs\nBLOCK_SIZE=512\n", ""), STEP_FAILED);
-	assert_true(said("12.0 MiB are needed, 8.0 MiB are free, 4.0 MiB are missing. Nothing there can give them: "
-	                 "/dev/vg0/srv holds xfs, which cannot be made smaller. With another disk"));
+	assert_true(said("12.0 MiB are needed, 8.0 MiB are free, 4.0 MiB are missing. No volume can be shrunk to free enough: "
+	                 "/dev/vg0/srv holds xfs, which cannot be shrunk. With another disk"));
 	assert_int_equal(judged(&what->act, 2, "", ""), STEP_FAILED);
 	assert_true(said("(unknown)"));
 	assert_int_equal(judged(&what->act, 0, "BLOCK_SIZE=4096\nTYPE=ext4\n", ""), STEP_OK);
@@ -628,7 +628,7 @@ static void missing_room_is_looked_for_before(void **state)
 	assert_int_equal(judged(&least->act, 0, "Estimated minimum size of the filesystem: 9217\n", ""), STEP_FAILED);
 	assert_true(said("needs at least 36.1 MiB of its 40.0 MiB"));
 	assert_int_equal(judged(&least->act, 1, "", "no"), STEP_FAILED);
-	assert_true(said("does not say how small it could be"));
+	assert_true(said("does not report its minimum size"));
 	STEPS(verb_volume_create, "volume=fast/web", "size=90M");
 	context.view = &with_facts;
 	assert_int_equal(judged(&room->act, 0, VGS("8388608"), ""), STEP_FAILED); /* nobody has so much */
@@ -644,7 +644,7 @@ static void who_cannot_give_room_is_passed_over_for_the_next_largest(void **stat
 	declare("fast", STORAGE_LVM, 2);
 	STEPS(verb_volume_create, "volume=fast/web", "size=9M");
 	context.view = &with_facts;
-	const struct verb_step *first = step(&verb_volume_create, "look for room") + 1;
+	const struct verb_step *first = step(&verb_volume_create, "check the free space") + 1;
 	assert_int_equal(judged(&first[-1].act, 0, VGS("8388608"), ""), STEP_OK);
 	assert_int_equal(judged(&first[0].act, 0, "TYPE=xfs\nBLOCK_SIZE=512\n", ""), STEP_OK);
 	assert_int_equal(first[1].check(&context, &why), STEP_SKIP); /* xfs has no minimum */
@@ -654,8 +654,8 @@ static void who_cannot_give_room_is_passed_over_for_the_next_largest(void **stat
 	assert_int_equal(judged(&first[3].act, 0, "Estimated minimum size of the filesystem: 5000\n", ""), STEP_OK);
 	assert_string_equal(built(&first[4].act), "-p -o export /dev/vg0/b");
 	assert_int_equal(judged(&first[4].act, 0, "TYPE=crypto_LUKS\n", ""), STEP_FAILED); /* c is not asked */
-	assert_true(said("/dev/vg0/srv holds xfs, which cannot be made smaller; /dev/vg0/a needs at least 19.6 MiB of its 20.0 MiB; "
-	                 "/dev/vg0/b holds what is not made smaller by a known way (crypto_LUKS). With another disk"));
+	assert_true(said("/dev/vg0/srv holds xfs, which cannot be shrunk; /dev/vg0/a needs at least 19.6 MiB of its 20.0 MiB; "
+	                 "/dev/vg0/b holds data that essaim cannot shrink (crypto_LUKS). With another disk"));
 	others = 0;
 }
 
@@ -664,10 +664,10 @@ static void only_what_was_made_here_is_changed(void **state)
 	declare("fast", STORAGE_LVM, 2);
 	record("fast", "web", 2);
 	STEPS(verb_volume_remove, "volume=fast/web");
-	const struct verb_step *look = step(&verb_volume_remove, "look for it");
+	const struct verb_step *look = step(&verb_volume_remove, "find the volume");
 	assert_non_null(strstr(built(&look->act), "-S lv_tags=" TAG "||origin=\"web\" vg0"));
 	assert_int_equal(judged(&look->act, 0, REPORT(""), ""), STEP_FAILED);
-	assert_true(said("removed by hand"));
+	assert_true(said("removed outside essaim"));
 	assert_int_equal(judged(&look->act, 0, REPORT(LV("shop", TAG, "12582912", "")), ""), STEP_FAILED);
 	assert_true(said("lvrename vg0 shop web"));
 	assert_int_equal(judged(&look->act, 0, REPORT(LV("web", "x" TAG, "12582912", "")), ""), STEP_FAILED);
@@ -680,7 +680,7 @@ static void what_is_in_use_is_refused_with_by_what(void **state)
 	declare("fast", STORAGE_LVM, 2);
 	record("fast", "web", 2);
 	STEPS(verb_volume_remove, "volume=fast/web");
-	const struct verb_step *look = step(&verb_volume_remove, "look for it"), *who = step(&verb_volume_remove, "see who uses it");
+	const struct verb_step *look = step(&verb_volume_remove, "find the volume"), *who = step(&verb_volume_remove, "check that the volume is unused");
 	assert_int_equal(judged(&look->act, 0, REPORT(LV("web", TAG, "12582912", "")), ""), STEP_OK);
 	assert_int_equal(who->check(&context, &why), STEP_SKIP);
 	assert_int_equal(judged(&look->act, 0, REPORT(LV("web", TAG, "12582912", "open")), ""), STEP_OK);
@@ -692,7 +692,7 @@ static void what_is_in_use_is_refused_with_by_what(void **state)
 	assert_true(said("fuser -v /dev/vg0/web"));
 	assert_int_equal(judged(&look->act, 0, REPORT(LV("web", TAG, "12582912", "") "," LV("s1", "", "4", "") "," LV("s2", "", "4", "")), ""), STEP_OK);
 	assert_int_equal(who->check(&context, &why), STEP_FAILED);
-	assert_true(said("its snapshots would go with it (s1, s2)"));
+	assert_true(said("it has snapshots (s1, s2)"));
 }
 
 static void lvm_has_rounded_up_far_enough_sometimes(void **state)
@@ -700,7 +700,7 @@ static void lvm_has_rounded_up_far_enough_sometimes(void **state)
 	declare("fast", STORAGE_LVM, 2);
 	record("fast", "web", 2);
 	STEPS(verb_volume_extend, "volume=fast/web", "size=12M");
-	const struct verb_step *look = step(&verb_volume_extend, "look for it"), *grow = step(&verb_volume_extend, "extend the volume");
+	const struct verb_step *look = step(&verb_volume_extend, "find the volume"), *grow = step(&verb_volume_extend, "extend the volume");
 	assert_int_equal(judged(&look->act, 0, REPORT(LV("web", TAG, "12582912", "open")), ""), STEP_OK);
 	assert_int_equal(grow->check(&context, &why), STEP_SKIP);
 	STEPS(verb_volume_extend, "volume=fast/web", "size=13M");
@@ -719,21 +719,21 @@ static void snapshots_and_thin_volumes(void **state)
 	STEPS(verb_volume_snapshot, "volume=fast/web", "new=monday", "room=2M");
 	volume_tag(&operation, tag);
 	snprintf(text, sizeof text, "lvcreate --yes --addtag %s -n monday -s -L 2097152b vg0/web", tag);
-	assert_string_equal(built(&step(&verb_volume_snapshot, "make the snapshot")->act), text);
+	assert_string_equal(built(&step(&verb_volume_snapshot, "create the snapshot")->act), text);
 	static const char *const origins[] = {"web", ""}; /* the second was cut off between its two halves */
 	for (int i = 0; i < 2; i++) {
 		snprintf(text, sizeof text, REPORT("{\"lv_name\":\"monday\",\"lv_tags\":\"%s\",\"origin\":\"%s\"}"), tag,
 		         origins[i]);
-		assert_int_equal(judged(&step(&verb_volume_snapshot, "make the snapshot")->probe, 0, text, ""),
+		assert_int_equal(judged(&step(&verb_volume_snapshot, "create the snapshot")->probe, 0, text, ""),
 		                 i == 0 ? STEP_THERE : STEP_UNCERTAIN);
 	}
 	assert_true(said("lvremove vg0/monday"));
 	STEPS(verb_volume_snapshot, "volume=fast/web", "new=monday");
-	assert_non_null(strstr(built(&step(&verb_volume_snapshot, "make the snapshot")->act), "-L 10485760b"));
+	assert_non_null(strstr(built(&step(&verb_volume_snapshot, "create the snapshot")->act), "-L 10485760b"));
 	declare("pooled", STORAGE_LVM_THIN, 2);
 	record("pooled", "web", 2);
 	STEPS(verb_volume_snapshot, "volume=pooled/web", "new=monday");
-	assert_non_null(strstr(built(&step(&verb_volume_snapshot, "make the snapshot")->act), "-n monday -s -kn vg0/web"));
+	assert_non_null(strstr(built(&step(&verb_volume_snapshot, "create the snapshot")->act), "-n monday -s -kn vg0/web"));
 	assert_int_equal(PLAN(verb_volume_snapshot, "volume=pooled/web", "new=monday", "room=2M"), -EINVAL);
 	STEPS(verb_volume_create, "volume=pooled/new", "size=1G");
 	assert_non_null(strstr(built(&step(&verb_volume_create, "create the volume")->act), "-n new -V 1073741824b -T vg0/pool"));
@@ -779,14 +779,14 @@ static void what_the_kernel_lacks_is_told_with_its_command(void **state)
 	assert_string_equal(why.text, "snapshot: Required device-mapper target(s) not detected in your kernel; "
 	                              "modprobe -a dm_snapshot dm_thin_pool");
 	assert_int_equal(judged(&make->act, 3, "", "Run `lvcreate --help' for more information.\n"), STEP_UNCERTAIN);
-	assert_true(said("said nothing"));
+	assert_true(said("no error message"));
 }
 
 static void files_are_pending_under_the_operations_number_before_they_have_a_name(void **state)
 {
 	declare("vms", STORAGE_DIR, 2);
 	STEPS(verb_volume_create, "volume=vms/web", "size=3M", "sparse=");
-	const struct verb_step *make = step(&verb_volume_create, "make its file"), *place = step(&verb_volume_create, "give the file its name");
+	const struct verb_step *make = step(&verb_volume_create, "create the file"), *place = step(&verb_volume_create, "give the file its final name");
 	assert_int_equal(step(&verb_volume_create, "create the volume")->check(&context, &why), STEP_SKIP);
 	assert_string_equal(built(&make->act), "create /srv/vms web 3145728 9 sparse");
 	assert_string_equal(built(&make->undo), "drop /srv/vms web 9");
@@ -808,7 +808,7 @@ static void nothing_is_written_where_the_folder_is_not_the_storage(void **state)
 	struct storage_row row;
 	declare("vms", STORAGE_NFS, 2);
 	STEPS(verb_volume_create, "volume=vms/web", "size=3M");
-	const struct verb_step *see = step(&verb_volume_create, "see its storage");
+	const struct verb_step *see = step(&verb_volume_create, "check the storage");
 	assert_int_equal(see->check(&context, &why), STEP_OK); /* nobody has looked yet */
 	*seen = (struct dir_seen){.kind = DIR_NFS, .storage = "vms", .path = "/srv/vms", .state = INVENTORY_SEEN,
 	                          .writable = true};
@@ -840,17 +840,17 @@ static void a_folder_without_room_says_what_would_make_it(void **state)
 	operation.verb[0] = '\0';
 	strcat(operation.verb, "create");
 	context.view = &with_facts;
-	const struct step_act *make = &step(&verb_volume_create, "make its file")->act;
+	const struct step_act *make = &step(&verb_volume_create, "create the file")->act;
 	assert_int_equal(judged(make, FILE_NO_ROOM, "", "missing 4194304\n4.0 MiB are missing: a\n"), STEP_FAILED);
-	assert_string_equal(why.text, "4.0 MiB are missing: a; its volume can grow: lvextend --resizefs -L +4194304b /dev/vg0/srv; "
-	                              "if nobody needs it: essaim volume remove vms/old; or with --sparse, which takes room only "
-	                              "when it is written to");
+	assert_string_equal(why.text, "4.0 MiB are missing: a; extend the underlying volume: lvextend --resizefs -L +4194304b /dev/vg0/srv; "
+	                              "if this volume is not needed: essaim volume remove vms/old; or use --sparse, which allocates space only "
+	                              "as data is written");
 	assert_int_equal(judged(make, FILE_NO_ROOM, "", "missing 11534336\n11.0 MiB are missing: a\n"), STEP_FAILED);
-	assert_true(said("it lies on /dev/vg0/srv, whose group has only 8.0 MiB free; or with --sparse"));
+	assert_true(said("it is on /dev/vg0/srv, whose volume group has only 8.0 MiB free; or use --sparse"));
 	folders.list[0].kind = DIR_NFS;
 	strcpy(folders.list[0].source, "nas:/vms");
 	assert_int_equal(judged(make, FILE_NO_ROOM, "", "missing 1\n1 B are missing: a\n"), STEP_FAILED);
-	assert_true(said("the room is that of nas:/vms: make it there"));
+	assert_true(said("free some space on the NFS export nas:/vms"));
 	assert_int_equal(judged(make, FILE_NO_ROOM, "", "'web': No space left on device\n"), STEP_FAILED);
 	assert_string_equal(why.text, "'web': No space left on device");
 }
@@ -860,13 +860,13 @@ static void the_other_files_words(void **state)
 	declare("vms", STORAGE_DIR, 2);
 	record("vms", "web", 2);
 	STEPS(verb_volume_snapshot, "volume=vms/web", "new=monday");
-	assert_string_equal(built(&step(&verb_volume_snapshot, "copy its file")->act), "copy /srv/vms web monday 9");
-	assert_string_equal(built(&step(&verb_volume_snapshot, "give the file its name")->act), "place /srv/vms monday 9");
+	assert_string_equal(built(&step(&verb_volume_snapshot, "copy the file")->act), "copy /srv/vms web monday 9");
+	assert_string_equal(built(&step(&verb_volume_snapshot, "give the file its final name")->act), "place /srv/vms monday 9");
 	STEPS(verb_volume_extend, "volume=vms/web", "size=11M");
 	assert_string_equal(built(&step(&verb_volume_extend, "extend the file")->act), "extend /srv/vms web 11534336");
 	STEPS(verb_volume_rename, "volume=vms/web", "new=shop");
 	const struct verb_step *s = step(&verb_volume_rename, "rename the file");
-	assert_int_equal(judged(&step(&verb_volume_rename, "look for its file")->act, 0, "volume 10485760 0 1 5\n", ""), STEP_OK);
+	assert_int_equal(judged(&step(&verb_volume_rename, "find the volume's file")->act, 0, "volume 10485760 0 1 5\n", ""), STEP_OK);
 	assert_string_equal(built(&s->act), "rename /srv/vms web shop");
 	assert_string_equal(built(&s->undo), "rename /srv/vms shop web");
 	assert_int_equal(judged(&s->probe, 0, "volume 10485760 0 1 5\n", ""), STEP_THERE);
@@ -874,11 +874,11 @@ static void the_other_files_words(void **state)
 	assert_int_equal(judged(&s->probe, 0, "volume 10485760 0 1 5 1\n", ""), STEP_THERE);
 	assert_int_equal(judged(&s->probe, 0, "volume 10485760 0 1 5 2\n", ""), STEP_ABSENT); /* it has the old one still */
 	STEPS(verb_volume_remove, "volume=vms/web");
-	assert_string_equal(built(&step(&verb_volume_remove, "take the file's name")->act), "withdraw /srv/vms web 9");
-	const struct step_act *taken = &step(&verb_volume_remove, "take the file's name")->probe;
+	assert_string_equal(built(&step(&verb_volume_remove, "rename the file for removal")->act), "withdraw /srv/vms web 9");
+	const struct step_act *taken = &step(&verb_volume_remove, "rename the file for removal")->probe;
 	assert_int_equal(judged(taken, 0, "pending 1 0 1 5 1\n", ""), STEP_THERE);
 	assert_int_equal(judged(taken, 0, "volume 1 0 1 5 2\npending 1 0 1 5 2\n", ""), STEP_ABSENT); /* both names lead to it */
-	assert_string_equal(built(&step(&verb_volume_remove, "take the file's name")->undo), "place /srv/vms web 9");
+	assert_string_equal(built(&step(&verb_volume_remove, "rename the file for removal")->undo), "place /srv/vms web 9");
 	assert_string_equal(built(&step(&verb_volume_remove, "remove the file")->act), "drop /srv/vms web 9");
 	assert_int_equal(judged(&step(&verb_volume_remove, "remove the file")->probe, 0, "pending 1 0 1 5\n", ""), STEP_ABSENT);
 }

@@ -140,13 +140,13 @@ static void what_one_number_cannot_say_is_refused(void **state)
 		{MEMORY("1048576", "524288"), one, "", "(currentMemory)", NULL},
 		{"  <maxMemory slots='4' unit='KiB'>9000000</maxMemory>\n" MEMORY("1048576", "1048576"), one, "", "(maxMemory)", NULL},
 		{plain, one, "  <cpu><numa><cell id='0' cpus='0' memory='1048576' unit='KiB'/></numa></cpu>\n", "NUMA", "NUMA"},
-		{plain, one, "  <devices><memory model='dimm'/></devices>\n", "memory modules", NULL},
+		{plain, one, "  <devices><memory model='dimm'/></devices>\n", "memory devices", NULL},
 		{plain, "<vcpu placement='static' current='1'>4</vcpu>", "", NULL, "(vcpu current)"},
 		{plain, one, "  <vcpus><vcpu id='0' enabled='yes'/></vcpus>\n", NULL, "(vcpus)"},
 		{plain, one, "  <cpu><topology sockets='1' dies='1' cores='1' threads='1'/></cpu>\n", NULL, "(topology)"},
-		{"  <memory unit='MiB'>1024</memory>\n", one, "", "another way", NULL},
-		{"", "", "", "does not say", "does not say"},
-		{"<memory>1</memory><memory>2</memory>", "<vcpu>1</vcpu><vcpu>2</vcpu>", "", "another way", "another way"},
+		{"  <memory unit='MiB'>1024</memory>\n", one, "", "usual form", NULL},
+		{"", "", "", "value to change", "value to change"},
+		{"<memory>1</memory><memory>2</memory>", "<vcpu>1</vcpu><vcpu>2</vcpu>", "", "usual form", "usual form"},
 	};
 	char xml[1000], out[1000];
 	size_t size;
@@ -185,9 +185,9 @@ static void what_is_no_definition_is_refused_with_a_reason(void **state)
 	char deep[8192] = "";
 	for (int i = 0; i < 2100; i++)
 		strcat(deep, "<a>");
-	assert_string_equal(understand(deep), "its elements lie too deep in each other");
+	assert_string_equal(understand(deep), "its XML elements are nested too deeply");
 	strcpy(deep + 3 * 2048, "<b/>"); /* stopped in one that ends at once */
-	assert_string_equal(understand(deep), "its elements lie too deep in each other");
+	assert_string_equal(understand(deep), "its XML elements are nested too deeply");
 	for (size_t size = 0; size < strlen(web) - 1; size++) /* what was cut off is no whole */
 		assert_non_null(vm_definition_read((struct bytes){(const uint8_t *)web, size}, &read));
 }

@@ -224,7 +224,7 @@ static void a_leaver_whose_heir_takes_too_long_is_told_what_it_waited_for(void *
 	ask_for(a, &c, SECOND);
 	agree(a, 0x6, 2 * SECOND); /* the heir does not learn */
 	expect_answer(a, ANSWER_UNKNOWN);
-	assert_non_null(strstr(a->text, "did not let it go as a voter"));
+	assert_non_null(strstr(a->text, "did not remove the node's vote"));
 	alone_free(a);
 }
 

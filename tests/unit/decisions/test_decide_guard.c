@@ -85,7 +85,7 @@ static void nothing_is_armed_without_a_permit_a_current_ledger_and_libvirt(void 
 	begin(A, 0, VM_RUNNING);
 	w.renews[A] = false;
 	w.permit.until = (struct deadline){0};
-	run(3, "0 permits on; unguarded: no master permits it to run here");
+	run(3, "0 permits on; unguarded: this host has no permit from the master");
 	w.renews[A] = true;
 	w.permit.known = false;
 	run(3, "0 unguarded: this node's ledger is behind its master's");
@@ -179,7 +179,7 @@ static void a_machine_that_cannot_move_runs_without_a_permit_once_no_arming_is_o
 	want(VM_WANTED_UNKNOWN);
 	w.status.level--;
 	w.renews[A] = false;
-	run(40, "21 unguarded: no master permits it to run here");
+	run(40, "21 unguarded: this host has no permit from the master");
 	w.renews[A] = true;
 	equip(web, DISK("/vms/web"));
 	guest(A, web, VM_RUNNING);
@@ -208,7 +208,7 @@ static void a_machine_that_stops_with_its_permit_is_started_again(void **state)
 	w.renews[A] = false;
 	run(29, "");
 	guest(A, web, VM_OFF);
-	run(40, "0 unguarded: no master permits it to run here");
+	run(40, "0 unguarded: this host has no permit from the master");
 	w.renews[A] = true;
 	run(2, "0 start web if_wanted=yes; guarded");
 	guest(A, web, VM_RUNNING);
@@ -223,7 +223,7 @@ static void an_older_master_learns_of_the_stop_before_it_happens(void **state)
 	w.renews[A] = false;
 	run(29, "27 interrupted web");
 	guest(A, web, VM_OFF);
-	run(5, "0 unguarded: no master permits it to run here");
+	run(5, "0 unguarded: this host has no permit from the master");
 	w.renews[A] = true;
 	run(2, "0 start web; guarded");
 	guest(A, web, VM_RUNNING);

@@ -68,7 +68,7 @@ static void a_declaration_needs_the_name_again_or_a_fence(void **state)
 		if (!is("untyped"))
 			give(is("fence") ? "fence" : "confirm", is("typed") ? "b" : "yes");
 		assert_int_equal(plan_of(&verb_node_declare_dead), is("typed fence") ? 0 : -EPERM);
-		assert_only_in("fence", strstr(plan.told, "once its fence") != NULL);
+		assert_only_in("fence", strstr(plan.told, "once the fence") != NULL);
 		assert_only_in("typed fence", plan.locks.size > 0);
 		assert_only_in("fence",
 		               verb_node_declare_dead.steps[0].check(context(), &why) == STEP_OK);
@@ -149,7 +149,7 @@ static void the_fence_gets_each_address_of_the_host_once(void **state)
 		assert_only_in("right",
 		               verb_node_declare_dead.steps[0].act.build(context(), &line, &why));
 		assert_int_equal(line.word_count, is("right") ? 6 : 0);
-		assert_only_in("former", says("no member"));
+		assert_only_in("former", says("no longer a member"));
 		assert_null(view->fence(view->context, NODES, &(struct member_view){0}));
 	}
 }
@@ -163,10 +163,13 @@ static void only_a_fence_that_exits_with_zero_proves_something(void **state)
 	assert_int_equal(step->act.judge(context(), &result, &why), STEP_OK);
 	result.end = COMMAND_SIGNALED;
 	assert_int_equal(step->act.judge(context(), &result, &why), STEP_FAILED);
-	assert_string_equal(why.text, "its exit code is 0, so nothing is proven");
+	assert_string_equal(why.text,
+	                    "the fence failed (exit code 0), so the node may still be running");
 	result = (struct command_result){COMMAND_EXITED, 1, .err = text_bytes("no answer\n")};
 	assert_int_equal(step->act.judge(context(), &result, &why), STEP_FAILED);
-	assert_string_equal(why.text, "its exit code is 1, so nothing is proven: no answer");
+	assert_string_equal(
+	    why.text,
+	    "the fence failed (exit code 1), so the node may still be running: no answer");
 	result.err = (struct bytes){memset(long_text, 'x', sizeof long_text), sizeof long_text};
 	step->act.judge(context(), &result, &why);
 	assert_int_equal(strlen(strchr(why.text, ':') + 2), 300);

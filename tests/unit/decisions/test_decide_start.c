@@ -207,7 +207,7 @@ static void a_shared_storage_must_have_been_seen_to_be_fine(void **state)
 		    vm_storages_observed(view, is("former") ? GONE : B, seen, &why);
 		assert_only_in("missing former", verdict == STEP_FAILED);
 		assert_only_in("unseen withdrawn damaged", verdict == STEP_WAIT);
-		assert_only_in("former", says("no member"));
+		assert_only_in("former", says("no longer a member"));
 		planned_on(B);
 		assert_only_in("fine local drbd classic former",
 		               vm_has_surroundings(view, &place.node, seen));
@@ -254,7 +254,7 @@ static void the_hosts_of_a_shared_group_must_see_the_same_one(void **state)
 			set_fact(B, FACT_KEY_LVM, text_bytes("x"));
 		assert_only_in("same alone outsider",
 		               vm_storages_observed(view, B, seen, &why) == STEP_OK);
-		assert_only_in("other", says("another UUID"));
+		assert_only_in("other", says("different UUID"));
 	}
 }
 
@@ -376,7 +376,7 @@ static void a_host_waits_for_its_guard_and_its_storage(void **state)
 		assert_only_in("missing",
 		               says("is missing on 'a'") && strchr(why.text, '\n') == NULL);
 		assert_only_in("behind", says("ledger is behind"));
-		assert_only_in("no-permit", says("no master permits"));
+		assert_only_in("no-permit", says("no permit from the master"));
 	}
 }
 
