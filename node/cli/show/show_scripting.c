@@ -69,8 +69,28 @@ void show_cluster_event(const struct invocation *in, const json_t *event)
 {
 	const json_t *member = json_member(event, "member"),
 		     *finding = json_member(event, "finding");
+	const json_t *operation = json_member(event, "operation"), *vm = json_member(event, "vm"),
+		     *volume = json_member(event, "volume");
+	char number[24] = "", size[32] = "";
+	if (json_is_object(operation))
+		snprintf(number, sizeof number, "%lld",
+		         (long long)json_number(operation, "operation"));
+	if (json_is_object(volume))
+		snprintf(size, sizeof size, "%lld bytes", (long long)json_number(volume, "size"));
 	const char *words[] = {
 	    json_text(event, "type"),
+	    number,
+	    json_text(operation, "noun"),
+	    json_text(operation, "verb"),
+	    json_text(operation, "subject"),
+	    json_text(operation, "state"),
+	    json_text(event, "change"),
+	    json_text(vm, "name"),
+	    json_text(vm, "node"),
+	    json_text(vm, "state"),
+	    json_text(volume, "volume"),
+	    json_text(volume, "node"),
+	    size,
 	    json_text(member, "name"),
 	    json_text(event, "reason"),
 	    json_object_size(json_member(member, "tags")) > 0 ? show_tags(member) : "",
