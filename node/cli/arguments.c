@@ -271,11 +271,11 @@ static json_t *option_json(const struct command_row *command, const struct optio
 	uint32_t position;
 	uint64_t count;
 	if (!is_utf8(value)) {
-		bad_option(f, command, o, "its value is no UTF-8");
+		bad_option(f, command, o, "its value is not valid UTF-8");
 		return NULL;
 	}
 	if (lacks_item(o, value)) {
-		bad_option(f, command, o, "wants names with commas between them: A,B");
+		bad_option(f, command, o, "needs a comma-separated list of names: A,B");
 		return NULL;
 	}
 	switch (o->kind) {
@@ -291,7 +291,7 @@ static json_t *option_json(const struct command_row *command, const struct optio
 	case OPTION_NUMBER:
 		if (decimal_parse(value, INT64_MAX, &count))
 			return json_integer((json_int_t)count);
-		snprintf(why, sizeof why, "'%.40s' is no whole number", value);
+		snprintf(why, sizeof why, "'%.40s' is not a whole number", value);
 		bad_option(f, command, o, why);
 		return NULL;
 	case OPTION_DURATION:
@@ -371,13 +371,13 @@ static int argument_set(struct invocation *out, const struct argument **slot, co
 	const struct argument *a = *slot;
 	if (a->word == NULL) {
 		snprintf(what, sizeof what, "unexpected word '%.60s'", word);
-		return usage_error(f, out->command, what, "there is no argument left for it");
+		return usage_error(f, out->command, what, "the command takes no further arguments");
 	}
 	json_t *text = is_utf8(word) ? text_json(a->word, word) : NULL;
 	if (text == NULL) {
 		snprintf(what, sizeof what, "argument %s", a->word);
 		return usage_error(f, out->command, what,
-				   "it is no UTF-8 (binary values: from standard input)");
+				   "it is not valid UTF-8; pass binary values on standard input");
 	}
 	if (a->count != ARGUMENT_MANY) {
 		json_object_set_new(out->args, a->key, text);

@@ -28,7 +28,7 @@ static int cannot_connect(const char *path, int error, struct failure *f)
 		failure_hint(f, "systemctl start essaimd, or name its socket with --socket PATH");
 		break;
 	case ECONNREFUSED:
-		failure_set(f, CODE_FAILED, what, "nobody listens there; it has stopped");
+		failure_set(f, CODE_FAILED, what, "nothing is listening on the socket; the daemon has stopped");
 		failure_hint(f, "systemctl start essaimd");
 		break;
 	case EACCES:
@@ -38,7 +38,7 @@ static int cannot_connect(const char *path, int error, struct failure *f)
 		break;
 	case EAGAIN: /* the backlog was full for all of the time limit */
 		failure_set(f, CODE_FAILED, what,
-			    "it takes no connections; it is overloaded or paused");
+			    "it is not accepting connections; it is overloaded or paused");
 		failure_hint(f, "systemctl status essaimd");
 		break;
 	default:
@@ -122,7 +122,7 @@ static int lost(const struct exchange *x, bool sent, const char *why, struct fai
 		return failure_name(f, ERROR_DAEMON_UNAVAILABLE);
 	}
 	snprintf(what, sizeof what, "the outcome of '%s' is unknown", x->verb);
-	snprintf(whole, sizeof whole, "%s; it may be done, or may still be", why);
+	snprintf(whole, sizeof whole, "%s; the change may have been made, or may still be made", why);
 	failure_set(f, CODE_UNKNOWN, what, whole);
 	failure_hint(f, "%s", x->verify);
 	return CODE_UNKNOWN;
@@ -264,7 +264,7 @@ static int end_exchange(int fd, int sent, const struct exchange *x, json_t **out
 		code = receive(fd, x, out_result, f);
 	else
 		code =
-		    lost(x, false, sent == -EAGAIN ? "it takes no requests" : strerror(-sent), f);
+		    lost(x, false, sent == -EAGAIN ? "the daemon is not accepting requests" : strerror(-sent), f);
 	/* invariant 1 */
 	if (sent != 0 && code == CODE_UNKNOWN)
 		code = lost(x, false, "the daemon closed the connection", f);

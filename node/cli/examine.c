@@ -24,7 +24,7 @@ static int unknown_code(const char *code, struct failure *f)
 	for (uint32_t i = 0; code_at(i) != NULL && count < CODES_MAX; i++)
 		names[count++] = code_at(i)->name;
 	const char *near = nearest(code, names, count);
-	snprintf(why, sizeof why, "'%.40s' is no code of the doctor's%s%s%s", code,
+	snprintf(why, sizeof why, "'%.40s' is not the code of a finding%s%s%s", code,
 		 near != NULL ? "; did you mean " : "", near != NULL ? near : "",
 		 near != NULL ? "?" : "");
 	failure_set(f, CODE_USAGE, "unknown code", why);
@@ -50,7 +50,7 @@ static int check_area(const char *area, struct failure *f)
 	char why[200];
 	if (*area == '\0' || area_parse(area, &found))
 		return CODE_DONE;
-	size_t used = (size_t)snprintf(why, sizeof why, "'%.40s' is none of", area);
+	size_t used = (size_t)snprintf(why, sizeof why, "'%.40s' is not one of", area);
 	for (int i = 0; i < AREA_COUNT && used < sizeof why; i++)
 		used += (size_t)snprintf(why + used, sizeof why - used, "%s %s", i == 0 ? "" : ",",
 					 area_name((enum doctor_area)i));
@@ -158,7 +158,7 @@ static void show_alike(const json_t *list, size_t i, size_t count)
 		json_array_append(named, json_member(json_array_get(list, i + k), "about"));
 	show_names(named, "", names, sizeof names);
 	json_decref(named);
-	snprintf(text, sizeof text, "%s: %zu more of this kind, about %s%s; of one alone: essaim doctor --node NAME",
+	snprintf(text, sizeof text, "%s: %zu more of this kind, about %s%s; for one node: essaim doctor --node NAME",
 		 json_text(json_array_get(list, i), "code"), count, names, count > ALIKE_NAMED ? " …" : "");
 	printf("\n");
 	human_wrap(stdout, text, INDENT, human_width());
@@ -187,7 +187,7 @@ void show_findings(const struct invocation *in, const json_t *result)
 		       (long long)json_number(result, "asked"));
 	show_names(json_member(result, "silent"), "", silent, sizeof silent);
 	if (*silent != '\0')
-		show_notice("no word from %s", silent);
+		show_notice("no report from %s", silent);
 }
 
 static bool has_error(const json_t *result)

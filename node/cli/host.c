@@ -22,9 +22,9 @@ static int let_type(struct invocation *in, struct failure *f)
 	if (!in->globals->json && isatty(STDIN_FILENO)) {
 		fprintf(stderr, "If '");
 		human_print(stderr, name);
-		fprintf(stderr, "' still runs, its virtual machines do.\n"
-				"Two of one at once destroy what is on its disks.\n"
-				"If that host is surely off, type its name to go on: ");
+		fprintf(stderr, "' is still running, so are its virtual machines.\n"
+				"Starting a second instance of a machine destroys the data on its disks.\n"
+				"If you are sure that the host is off, type its name to go on: ");
 		fflush(stderr);
 		if (prepare_typed(name)) {
 			json_object_set_new(in->args, "confirm", json_string(name));
@@ -32,7 +32,7 @@ static int let_type(struct invocation *in, struct failure *f)
 		}
 	}
 	failure_set(f, CODE_FAILED, "'node declare-dead' was not confirmed; nothing was changed",
-		    "its name has to be typed by somebody who knows that it is off");
+		    "make sure that the host is off, then confirm with its name");
 	failure_hint(f, "essaim node declare-dead %s --confirm %s", name, name);
 	return CODE_FAILED;
 }

@@ -29,7 +29,7 @@ static const struct command_row *resolve(const json_t *words, struct failure *f)
 	if (command != NULL && command->operation && !command->has_procedure && command->perform == NULL)
 		return command;
 	char why[256];
-	snprintf(why, sizeof why, "'%.60s %.60s' is no operation, and only those can be jobs",
+	snprintf(why, sizeof why, "'%.60s %.60s' cannot be a job, because it does not start an operation",
 		 noun != NULL ? noun : "", verb != NULL ? verb : "");
 	not_understood(f, why);
 	return NULL;
@@ -93,7 +93,7 @@ static int take_times(const struct invocation *in, json_t *args, struct failure 
 		return not_understood(f, parsed.year <= 1970 ? "--at must be after 1970"
 							     : "the change to daylight saving time skips the time of --at");
 	if (!*at && every == 0)
-		return not_understood(f, "when? --every DURATION, --at TIME, or both");
+		return not_understood(f, "give --every DURATION, --at TIME, or both");
 	json_object_set_new(args, "first_ms", json_integer(first));
 	json_object_set_new(args, "every_ms", json_integer(every));
 	return CODE_DONE;

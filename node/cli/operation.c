@@ -45,7 +45,7 @@ static void say_farewell_at_interrupt(json_int_t number)
 {
 	struct sigaction action = {.sa_handler = on_interrupt};
 	snprintf(farewell, sizeof farewell,
-		 "\noperation %lld goes on; 'essaim op wait %lld' shows it again, 'essaim op cancel %lld' ends it\n",
+		 "\noperation %lld continues; 'essaim op wait %lld' follows it, 'essaim op cancel %lld' stops it\n",
 		 (long long)number, (long long)number, (long long)number);
 	sigaction(SIGINT, &action, NULL);
 }
@@ -113,9 +113,9 @@ static int judge(const struct invocation *in, json_t *result, struct failure *f)
 	}
 	bool unknown = strcmp(end, "unknown") == 0;
 	if (strcmp(end, "undone") == 0)
-		snprintf(what, sizeof what, "'%.60s' was not done, and nothing of it is left", verb);
+		snprintf(what, sizeof what, "'%.60s' did not complete and was rolled back", verb);
 	else if (unknown)
-		snprintf(what, sizeof what, "how far '%.60s' went is not known", verb);
+		snprintf(what, sizeof what, "the outcome of '%.60s' is unknown", verb);
 	else
 		snprintf(what, sizeof what, "'%.60s' failed", verb);
 	failure_set(f, unknown ? CODE_UNKNOWN : CODE_FAILED, what, json_text(result, "text"));
@@ -134,8 +134,8 @@ static int wait_for(const struct invocation *in, json_int_t number, bool begun, 
 	while (interrupted(code = ask_once(in, &w, number, &result, f), f)) {
 		if (!w.heard && !f->answered)
 			break; /* no daemon from the beginning: that is no pause */
-		bar_say(&w.bar, f->answered ? "nobody answers for the cluster at the moment; the operation goes on"
-					    : "the daemon is away; the operation goes on");
+		bar_say(&w.bar, f->answered ? "no master answers at the moment; the operation continues"
+					    : "the daemon is unavailable; the operation continues");
 		poll(NULL, 0, AGAIN_MS);
 	}
 	bar_end(&w.bar);

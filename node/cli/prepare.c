@@ -114,7 +114,7 @@ static void set_value(struct invocation *in, const uint8_t *data, size_t size)
 static int too_large(struct failure *f)
 {
 	char why[96];
-	snprintf(why, sizeof why, "at most %d bytes (64 KiB) fit", VALUE_MAX_SIZE);
+	snprintf(why, sizeof why, "the limit is %d bytes (64 KiB)", VALUE_MAX_SIZE);
 	failure_set(f, CODE_FAILED, "the value is too large", why);
 	return failure_name(f, ERROR_TOO_LARGE);
 }
@@ -148,7 +148,7 @@ int prepare_token(struct invocation *in, struct failure *f)
 	explicit_bzero(data, sizeof data);
 	if (text == NULL)
 		return failure_set(f, CODE_USAGE, "there is no token on standard input",
-				   n == 0 ? "it is empty" : "what is there is none");
+				   n == 0 ? "it is empty" : "the input is not a token");
 	json_object_set_new(in->args, "token", text);
 	return 0;
 }

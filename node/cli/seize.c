@@ -22,10 +22,10 @@ static void tell_dead(const json_t *plan)
 		const char *name = json_text(dead, "name");
 		const char *voter = json_truth(dead, "voter") ? "a voter, " : "";
 		if (json_number(dead, "heard_ms") < 0)
-			show_notice("%s: %snever heard since this daemon started; what it took since "
-				    "it last spoke to this node is lost", name, voter);
+			show_notice("%s: %sno contact since this daemon started; writes that it accepted after "
+				    "its last contact with this node are lost", name, voter);
 		else
-			show_notice("%s: %slast heard %s ago; what it took since is lost", name, voter,
+			show_notice("%s: %slast heard %s ago; writes that it accepted since then are lost", name, voter,
 				    show_duration(dead, "heard_ms"));
 	}
 }
@@ -38,16 +38,16 @@ static void tell(const json_t *plan)
 	show_field("cluster", "%s, generation %lld becomes %lld", json_text(plan, "cluster"),
 		   (long long)json_number(plan, "generation"),
 		   (long long)json_number(plan, "generation") + 1);
-	show_field("begins with", "entry %lld, which is what %s has",
+	show_field("begins with", "entry %lld, the latest that %s has committed",
 		   (long long)json_number(plan, "commit"), json_text(plan, "node"));
 	show_field("only voter", "%s, until others have followed", json_text(plan, "node"));
 	show_field("follow", "%s", follow);
-	show_field("removed", "%s, for ever: their daemons are refused and told so", dead);
+	show_field("removed", "%s, permanently: their daemons will be rejected", dead);
 	show_field("lasts", "about %s", show_duration(plan, "wait_ms"));
 	putchar('\n');
 	tell_dead(plan);
-	show_notice("if one of them runs on, cut off, it may be master there until its lease ends, and "
-		    "go on serving what it has: power it off first");
+	show_notice("if one of them is only cut off, it may remain master until its lease ends and "
+		    "keep serving its old data: power it off first");
 	putchar('\n');
 	fflush(stdout);
 }
@@ -84,7 +84,7 @@ static int let_type(const struct invocation *in, const json_t *plan, struct fail
 	json_t *dead;
 	char id[SHORT_ID + 1];
 	if (in->globals->json || !isatty(STDIN_FILENO))
-		return not_confirmed(f, "nobody is there to type the names, and --confirm does not give them",
+		return not_confirmed(f, "there is no terminal to type the names on, and --confirm was not given",
 				     plan);
 	tell(plan);
 	json_array_foreach(json_member(plan, "dead"), i, dead)

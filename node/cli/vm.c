@@ -37,10 +37,10 @@ int prepare_vm_define(struct invocation *in, struct failure *f)
 	if (from != stdin)
 		fclose(from);
 	if (!whole)
-		return fail(f, file, size > DEFINITION_MAX ? "it is longer than 64 KiB: that is no definition" : "it cannot be read");
+		return fail(f, file, size > DEFINITION_MAX ? "it is larger than 64 KiB, which is too large for a definition" : "it cannot be read");
 	json_t *blob = json_stringn(text, size);
 	if (blob == NULL)
-		return fail(f, file, "it is no text in UTF-8");
+		return fail(f, file, "it is not valid UTF-8");
 	json_object_set_new(in->args, "definition", blob);
 	json_object_del(in->args, "file");
 	return CODE_DONE;
@@ -77,10 +77,10 @@ static int let_type(struct invocation *in, struct failure *f)
 	if (json_member(in->args, "confirm") != NULL)
 		return CODE_DONE;
 	if (!in->globals->json && isatty(STDIN_FILENO)) {
-		fprintf(stderr, "Without a master nobody can say whether '");
+		fprintf(stderr, "Without a master, essaim cannot tell whether '");
 		human_print(stderr, name);
-		fprintf(stderr, "' runs on another node.\nTwo of it at once destroy what is on its disks.\n"
-				"If it surely runs nowhere else, type its name to go on: ");
+		fprintf(stderr, "' runs on another node.\nStarting a second instance destroys the data on its disks.\n"
+				"If you are sure that it runs nowhere else, type its name to go on: ");
 		fflush(stderr);
 		if (prepare_typed(name)) {
 			json_object_set_new(in->args, "confirm", json_string(name));
@@ -88,7 +88,7 @@ static int let_type(struct invocation *in, struct failure *f)
 		}
 	}
 	failure_set(f, CODE_FAILED, "'vm start --without-master' was not confirmed; nothing was started",
-		    "its name has to be typed by somebody who knows that it runs nowhere else");
+		    "make sure that the machine runs nowhere else, then confirm with its name");
 	failure_hint(f, "essaim vm start %s --without-master --confirm %s", SHELL_WORD(name), SHELL_WORD(name));
 	return CODE_FAILED;
 }
@@ -116,8 +116,8 @@ void show_vm_why(const struct invocation *in, const json_t *result)
 	const char *placed = json_text(vm, "placed");
 	bool old = json_number(vm, "age_ms") >= 10000; /* its node would have told of a change */
 	show_field("vm", "%s", json_text(vm, "name"));
-	show_field("state", "%s on %s%s%s%s%s", json_text(vm, "state"), json_text(vm, "node"), *placed != '\0' ? ", placed on " : ", and not ours",
-		   placed, old ? "; nobody has seen it for " : "", old ? show_duration(vm, "age_ms") : "");
+	show_field("state", "%s on %s%s%s%s%s", json_text(vm, "state"), json_text(vm, "node"), *placed != '\0' ? ", placed on " : ", not managed by essaim",
+		   placed, old ? "; not reported for " : "", old ? show_duration(vm, "age_ms") : "");
 	if (strcmp(json_text(vm, "ha"), "restart") == 0)
 		show_field("ha", "%s", json_member(vm, "protected") != NULL ? "restart" : "restart: if its host dies it is started elsewhere");
 	else if (strcmp(json_text(vm, "ha"), "not armed") == 0)

@@ -27,49 +27,49 @@
 #define KEY {.word = "KEY", .key = "key"}
 #define PREFIX {.word = "PREFIX", .key = "prefix", .count = ARGUMENT_OPTIONAL}
 #define LOCAL {"local", NULL, "local", OPTION_FLAG, NULL, \
-	       "read this node's own copy, which may be older, without asking the master"}
+	       "read this node's copy, which may be stale, without asking the master"}
 #define IF_VERSION {"if-version", "N", "if_version", OPTION_NUMBER, NULL, \
 		    "only if the key is at version N now; 0: only if it does not exist"}
 #define WITNESS(help) {"witness", NULL, "role", OPTION_WORD, "node", help}
 #define OPERATION {.word = "OP", .key = "operation", .is_number = true}
 #define JOB_NAME {.word = "NAME", .key = "name"}
 #define DETACH {"detach", NULL, "detach", OPTION_FLAG, NULL, \
-		"print the operation's number and do not wait for its end"}
+		"print the operation's number and do not wait for it to finish"}
 #define DRY_RUN {"dry-run", NULL, "dry_run", OPTION_FLAG, NULL, \
-		 "only say what would be done, or why not"}
+		 "only show what would be done, or why it would be refused"}
 #define STORAGE_NAME {.word = "NAME", .key = "name"}
 #define VOLUME_NAME {.word = "STORAGE/NAME", .key = "volume"}
-#define VOLUME_NODE {"node", "NAME", "node", OPTION_TEXT, NULL, "on this node; needed if several have one of that name"}
+#define VOLUME_NODE {"node", "NAME", "node", OPTION_TEXT, NULL, "the node; required if the name is not unique"}
 #define VM_NAME {.word = "NAME", .key = "name"}
-#define YES {"yes", NULL, NULL, OPTION_FLAG, NULL, "do not ask on a terminal"}
+#define YES {"yes", NULL, NULL, OPTION_FLAG, NULL, "do not ask for confirmation"}
 
 /* clang-format on */
 
 const struct option global_options[] = {
     {"socket", "PATH", NULL, OPTION_TEXT, "/run/essaim/essaim.sock",
-     "the daemon's socket; the variable ESSAIM_SOCKET says the same"},
+     "the daemon's socket; can also be set with ESSAIM_SOCKET"},
     {"timeout", "DURATION", NULL, OPTION_DURATION, "10s", "how long to wait for an answer"},
     {"json", NULL, NULL, OPTION_FLAG, NULL, "print the result, or the error, as JSON"},
-    {"help", NULL, NULL, OPTION_FLAG, NULL, "explain the command and do nothing"},
+    {"help", NULL, NULL, OPTION_FLAG, NULL, "show the command's help and exit"},
     {"version", NULL, NULL, OPTION_FLAG, NULL, "print the version of this program"},
     {0},
 };
 
 const struct noun nouns[] = {
-    {"node", "the members of the cluster and what they think of each other"},
-    {"master", "the one member that may decide, elected by lease"},
-    {"cluster", "what all members agreed on: voters, settings, generation; its backup"},
-    {"token", "one-time secrets with which new nodes join"},
-    {"clock", "the clocks of all nodes, compared"},
-    {"dns", "the name service of all nodes, judged"},
-    {"storage", "where volumes can lie, as each node sees it"},
+    {"node", "the members of the cluster"},
+    {"master", "the elected member that coordinates all changes"},
+    {"cluster", "voters, settings, backup and restore"},
+    {"token", "secrets with which new nodes join"},
+    {"clock", "clock offsets between the nodes"},
+    {"dns", "name resolution on all nodes"},
+    {"storage", "the folders, volume groups and pools that hold volumes"},
     {"volume", "the volumes of all nodes"},
     {"vm", "the virtual machines of all nodes"},
-    {"drbd", "resources that two nodes share, seen from both sides"},
-    {"doctor", "what is wrong in the cluster, and the command that mends it"},
-    {"op", "operations: what the cluster does for somebody, until it ends"},
-    {"job", "operations that begin by themselves, at a time or again and again"},
-    {"hook", "executables of your own, run on a node or around every operation"},
+    {"drbd", "disks that are replicated between two nodes"},
+    {"doctor", "problems in the cluster, and the commands that fix them"},
+    {"op", "running and finished operations"},
+    {"job", "scheduled operations"},
+    {"hook", "your own executables, run on demand or with every operation"},
     {"kv", "a small replicated key-value store for your own use"},
     {"lock", "cluster-wide locks for your own commands"},
     {"check", "health checks of your own services"},

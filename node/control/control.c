@@ -91,7 +91,7 @@ static void client_overdue(struct client *c)
 	uint64_t id = c->id;
 	bool abandon = c->abandon;
 	struct body *body = c->body;
-	client_refuse(c, 4, "essaim status", "no answer in time", "it may be done, or may still be");
+	client_refuse(c, 4, "essaim status", "no answer in time", "the change may have been made, or may still be made");
 	if (abandon)
 		body_step(body, &(struct input){.kind = INPUT_ABANDON, .abandon = {.client = id}});
 }
@@ -328,7 +328,7 @@ static void rest(struct control *control, int code)
 {
 	if (code != EMFILE && code != ENFILE && code != ENOMEM && code != ENOBUFS)
 		return;
-	journal_say(LEVEL_warning, "cannot take a control connection: %s", strerror(code));
+	journal_say(LEVEL_warning, "cannot accept a control connection: %s", strerror(code));
 	event_del(control->acceptable);
 	struct timeval second = {1, 0};
 	event_add(control->accept_again, &second);
@@ -549,9 +549,9 @@ void control_drain(struct control *control, duration patience)
 			c->caught_up(c); /* Its write is done. */
 		if (c->state == CLIENT_RUNNING)
 			client_refuse(c, c->abandon || c->procedure != NULL ? ERROR_OUTCOME_UNKNOWN : ERROR_DAEMON_UNAVAILABLE, "essaim status", "no answer",
-			              "the daemon stops");
+			              "the daemon is stopping");
 		else if (c->state == CLIENT_FOLLOWING)
-			client_refuse(c, ERROR_DAEMON_UNAVAILABLE, "essaim status", "further changes are not shown", "the daemon stops");
+			client_refuse(c, ERROR_DAEMON_UNAVAILABLE, "essaim status", "further changes are not shown", "the daemon is stopping");
 		if (c->api == NULL)
 			drain_client(c, until);
 	}

@@ -87,7 +87,7 @@ static void finish(struct client *client, json_t *frame)
 	}
 	if (!queue_frame(client, frame))
 		queue_frame(client, error_frame(ERROR_LIMIT_REACHED, "the answer is too long",
-		                                "it is beyond what one frame holds", "essaim kv list PREFIX"));
+		                                "it exceeds the size limit of a response", "essaim kv list PREFIX"));
 	client->state = CLIENT_FINISHING;
 	client->abandon = false;
 	/* A follower keeps its place until it has read why its stream ends, however slow it is. */

@@ -40,7 +40,7 @@ static int take_args(const json_t *root, struct control_request *out, struct err
 {
 	json_t *args = json_object_get(root, "args");
 	if (args != NULL && !json_is_object(args))
-		return error_set(error, -EINVAL, "the request's args are no object");
+		return error_set(error, -EINVAL, "the request's args are not an object");
 	out->args = args != NULL ? json_incref(args) : json_object();
 	return 0;
 }
@@ -53,7 +53,7 @@ int control_request_parse(const char *json, size_t size, struct control_request 
 	json_t *root = json_loadb(json, size, JSON_REJECT_DUPLICATES, &reason);
 	if (!json_is_object(root)) {
 		json_decref(root);
-		return error_set(error, -EINVAL, "the request is no JSON object");
+		return error_set(error, -EINVAL, "the request is not a JSON object");
 	}
 	int status = take_verb(root, out, error);
 	if (status == 0)
@@ -82,7 +82,7 @@ int args_text(const json_t *args, const char *key, const char **out, struct erro
 {
 	const json_t *value = json_object_get(args, key);
 	if (!json_is_string(value))
-		return error_set(error, -EINVAL, "'%s' is missing or no text", key);
+		return error_set(error, -EINVAL, "'%s' is missing or not a string", key);
 	*out = json_string_value(value);
 	return 0;
 }
@@ -92,7 +92,7 @@ int args_number(const json_t *args, const char *key, int64_t min, int64_t max, i
 {
 	const json_t *value = json_object_get(args, key);
 	if (!json_is_integer(value))
-		return error_set(error, -EINVAL, "'%s' is missing or no number", key);
+		return error_set(error, -EINVAL, "'%s' is missing or not a number", key);
 	int64_t number = json_integer_value(value);
 	if (number < min || number > max)
 		return error_set(error, -EINVAL, "'%s' must be between %lld and %lld", key,
@@ -120,7 +120,7 @@ int args_role(const json_t *args, enum role *out, struct error *error)
 		return status;
 	*out = strcmp(name, role_name(ROLE_WITNESS)) == 0 ? ROLE_WITNESS : ROLE_NODE;
 	if (strcmp(name, role_name(*out)) != 0)
-		return error_set(error, -EINVAL, "'%s' is no role: node or witness", name);
+		return error_set(error, -EINVAL, "'%s' is not a role: use node or witness", name);
 	return 0;
 }
 
@@ -152,7 +152,7 @@ int args_name_check(const char *what, const char *name, size_t max, struct error
 
 static int value_too_long(size_t size, struct error *error)
 {
-	return error_set(error, -E2BIG, "the value has %zu bytes; at most %d are kept", size,
+	return error_set(error, -E2BIG, "the value has %zu bytes; the limit is %d", size,
 	                 VALUE_MAX_SIZE);
 }
 

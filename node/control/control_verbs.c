@@ -19,7 +19,7 @@ static const char *lacks(enum standing standing, enum command_need need, const c
 	if (need != NEEDS_MEMBERSHIP)
 		return NULL;
 	if (standing == STANDING_OLD_GENERATION)
-		return "the cluster was founded anew without this node: reset it, then let it join";
+		return "the cluster was recreated without this node: reset it, then let it join";
 	if (standing == STANDING_DIVERGED) {
 		*out_hint = "essaim node rejoin";
 		return "this node's ledger differs from the majority's";
@@ -143,6 +143,6 @@ bool client_find_member(struct client *client, const char *name, struct member_v
 	char near[NEAR_NAMES_TEXT];
 	near_names(client->body->gossip, &now, name, near);
 	client_refuse(client, ERROR_NODE_NOT_FOUND, "essaim node list", "no such node", "no member is called '%s'%s%s%s",
-	              name, near[0] != '\0' ? "; is it " : "", near, near[0] != '\0' ? "?" : "");
+	              name, near[0] != '\0' ? "; did you mean " : "", near, near[0] != '\0' ? "?" : "");
 	return false;
 }

@@ -176,7 +176,7 @@ void verb_cluster_backup(struct client *client, const json_t *args)
 	TAILQ_FOREACH(other, &client->control->clients, link) {
 		if (other->backup != NULL) {
 			client_refuse(client, 1, "essaim cluster backup FILE (again, in a moment)",
-			              "'cluster backup' was refused", "another one is under way");
+			              "'cluster backup' was refused", "another backup is in progress");
 			return;
 		}
 	}

@@ -111,10 +111,10 @@ static int take_head(struct backup_check *check, const json_t *object, struct er
 	json_int_t generation = json_integer_value(json_object_get(object, "generation"));
 	struct backup_head *head = &check->head;
 	if (!json_is_integer(format))
-		return complain(check, error, "this is no backup of essaim");
+		return complain(check, error, "this is not an essaim backup");
 	if (json_integer_value(format) != BACKUP_FORMAT)
 		return complain(check, error,
-		                "it is of another format than this essaim reads (1): a newer one wrote it");
+		                "a newer essaim wrote it; this version reads only format 1");
 	if (cluster == NULL || !hex_parse(cluster, head->cluster.bytes, CLUSTER_ID_SIZE))
 		return complain(check, error, "it names no cluster");
 	if (generation < 1 || hash == NULL ||
@@ -153,7 +153,7 @@ static int decode_value(const struct backup_check *check, const json_t *object,
 	                         &row->value.size)) {
 		row->value.data = row->room;
 	} else {
-		return complain(check, error, "the row has no value");
+		return complain(check, error, "the record has no value");
 	}
 	return row->value.size <= VALUE_MAX_SIZE ? 0
 	                                         : complain(check, error, "its value is too large");
@@ -169,12 +169,12 @@ static int parse_row(const struct backup_check *check, const json_t *object, str
 		return complain(check, error, "it belongs to no table that this essaim knows");
 	row->key = json_string_value(key);
 	if (row->key == NULL)
-		return complain(check, error, "the row has no key");
+		return complain(check, error, "the record has no key");
 	size_t size = json_string_length(key);
 	bool engine = row->table == BACKUP_REGISTRY;
 	if (engine && (size == 0 || size % 2 != 0 || size / 2 > KEY_MAX_SIZE ||
 	               !hex_parse(row->key, row->name, size / 2)))
-		return complain(check, error, "its key is not legal");
+		return complain(check, error, "its key is invalid");
 	row->name_size = engine ? size / 2 : 0;
 	if (!engine && key_check((const uint8_t *)row->key, size, &why) < 0)
 		return complain(check, error, why.text);
@@ -190,7 +190,7 @@ static int parse_row(const struct backup_check *check, const json_t *object, str
 	row->changed = json_integer_value(json_object_get(object, "changed_ns"));
 	bool versioned = row->table == BACKUP_KV || row->table == BACKUP_REGISTRY;
 	if (versioned && (!json_is_integer(version) || json_integer_value(version) < 1))
-		return complain(check, error, "the row has no version");
+		return complain(check, error, "the record has no version");
 	return decode_value(check, object, row, error);
 }
 
@@ -199,7 +199,7 @@ static int check_order(struct backup_check *check, const struct backup_row *row,
 {
 	bool first = check->rows == 0 || row->table > check->table;
 	if (!first && (row->table < check->table || strcmp(row->key, check->last) <= 0))
-		return complain(check, error, "the row is out of order, or there twice");
+		return complain(check, error, "the record is out of order or duplicated");
 	check->table = row->table;
 	snprintf(check->last, sizeof check->last, "%s", row->key);
 	return 0;
@@ -252,10 +252,10 @@ int backup_check_line(struct backup_check *check, const char *line, size_t size,
                       void *context, struct error *error)
 {
 	if (size > BACKUP_LINE_MAX)
-		return complain(check, error, "it is longer than any row");
+		return complain(check, error, "it is too long for a record");
 	json_t *object = json_loadb(line, size, JSON_REJECT_DUPLICATES, NULL);
 	int status = json_is_object(object) ? take_object(check, object, take, context, error)
-	                                    : complain(check, error, "it is no JSON object");
+	                                    : complain(check, error, "it is not a JSON object");
 	json_decref(object);
 	if (status == 0 && check->state != BACKUP_WHOLE)
 		backup_sum_add(&check->sum, line, size);

@@ -122,7 +122,7 @@ static int take_profile(const json_t *args, enum profile *out, struct error *err
 		return status;
 	*out = strcmp(name, "lan") == 0 ? PROFILE_LAN : PROFILE_DEFAULT;
 	if (strcmp(name, profile_name(*out)) != 0)
-		return error_set(error, -EINVAL, "'%s' is no profile: default or lan", name);
+		return error_set(error, -EINVAL, "'%s' is not a profile: use default or lan", name);
 	return 0;
 }
 
@@ -172,7 +172,7 @@ static int take_addresses(const json_t *args, struct address *out, uint32_t *out
 	for (size_t i = 0; i < count; i++) {
 		const char *text = json_string_value(json_array_get(list, i));
 		if (text == NULL)
-			return error_set(error, -EINVAL, "'addresses' holds something that is no text");
+			return error_set(error, -EINVAL, "'addresses' must contain only strings");
 		int status = address_parse(text, &out[i], error);
 		if (status < 0)
 			return status;

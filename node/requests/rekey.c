@@ -57,13 +57,13 @@ static bool guards_nothing(struct client *client, const struct engine_view *view
 			continue;
 		snprintf(hint, sizeof hint, "essaim vm set %s --ha no", SHELL_WORD(kept.row.name));
 		client_refuse(client, 1, hint, REFUSED,
-		              "'%s' runs here only while a master permits it to this node's present key, as it is started elsewhere when "
-		              "its host dies", kept.row.name);
+		              "'%s' is highly available, and its permit to run here is tied to this node's "
+		              "current key", kept.row.name);
 		return false;
 	}
 	if (vm_guard_rests(client->body->vm_guard))
 		return true;
-	client_refuse(client, 1, "essaim node rekey", REFUSED, "a machine that ran by a permit is just being let go: try again in a moment");
+	client_refuse(client, 1, "essaim node rekey", REFUSED, "the permit of a highly available machine is still being released: try again in a moment");
 	return false;
 }
 
@@ -75,7 +75,7 @@ static bool is_at_nothing(struct client *client, const struct engine_view *view,
 		for (uint32_t i = 0; i < row.operation->target_count; i++) {
 			if (row.operation->targets[i] != self)
 				continue;
-			client_refuse(client, 1, "essaim op list", REFUSED, "operation %llu, '%s %s', is at work here: wait for its end, or cancel it",
+			client_refuse(client, 1, "essaim op list", REFUSED, "operation %llu, '%s %s', is running on this node: wait for it to finish, or cancel it",
 			              (unsigned long long)row.operation->number, row.operation->noun, row.operation->verb);
 			return false;
 		}
@@ -94,7 +94,7 @@ void verb_node_rekey(struct client *client, const json_t *args)
 	client_status(client, &status);
 	if (status.standing != STANDING_MEMBER) {
 		client_refuse(client, 1, "essaim status", REFUSED,
-		              "this node is no member at the moment: %s", standing_name(status.standing));
+		              "this node is not an active member: %s", standing_name(status.standing));
 		return;
 	}
 	body_clock_read(&now);

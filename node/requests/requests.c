@@ -287,7 +287,7 @@ void verb_node_remove(struct client *client, const json_t *args)
 		return;
 	if (member.self) { /* one wrong name must not take down the node that one works on */
 		client_refuse(client, 1, "essaim leave", "'node remove' was refused",
-		              "'%s' is this very node, which goes by 'essaim leave'", name);
+		              "'%s' is the local node; use 'essaim leave' to remove it", name);
 		return;
 	}
 	command.subject = member.id;

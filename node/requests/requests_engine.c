@@ -103,7 +103,7 @@ static json_t *render_answer(struct client *client, const struct answer *answer)
 	struct arena arena = {memory, sizeof memory, 0};
 	if (!engine_told_decode(answer->value, &arena, &told) || told.is_progress) {
 		client_refuse(client, 4, "essaim op list", "the answer is not understood",
-		              "the master's essaim speaks another version");
+		              "the master runs an incompatible version of essaim");
 		return NULL;
 	}
 	bool ended = told.answer.result == ENGINE_FAILED || told.answer.result == ENGINE_UNDONE ||
@@ -129,10 +129,10 @@ static json_t *render_answer(struct client *client, const struct answer *answer)
 		refuse_told(client, &told.answer, 1, "", " failed");
 		return NULL;
 	case ENGINE_UNDONE:
-		refuse_told(client, &told.answer, 1, "", " was not done, and nothing of it is left");
+		refuse_told(client, &told.answer, 1, "", " did not complete and was rolled back");
 		return NULL;
 	case ENGINE_UNKNOWN:
-		refuse_told(client, &told.answer, 4, "how far ", " went is not known");
+		refuse_told(client, &told.answer, 4, "the outcome of ", " is unknown");
 		return NULL;
 	}
 	return NULL;
@@ -146,7 +146,7 @@ static bool tell_pause(struct client *client, char *out, size_t size)
 	if (status.master_known)
 		snprintf(out, size, "waiting for the operation");
 	else
-		snprintf(out, size, "there is no master at the moment: the operation goes on, and so does the wait");
+		snprintf(out, size, "there is no master at the moment: the operation continues; still waiting");
 	return true;
 }
 
@@ -182,7 +182,7 @@ static void ask(struct client *client, const struct engine_request *request)
 	struct command command = {.kind = COMMAND_ENGINE, .if_version = NO_VERSION};
 	size_t size = engine_request_encode(request, bytes, sizeof bytes);
 	if (size == 0) {
-		client_refuse(client, 2, NULL, "the command is too long", "its arguments do not fit");
+		client_refuse(client, 2, NULL, "the command is too long", "its arguments exceed the size limit");
 		return;
 	}
 	command.value = (struct bytes){bytes, size};
@@ -216,7 +216,7 @@ static bool take_arguments(struct client *client, const json_t *args, struct arg
 			fits = fits && json_is_string(one) &&
 			       arguments_add(out, name, json_string_value(one));
 		if (!fits || (!json_is_string(value) && !json_is_array(value))) {
-			error_set(&error, 0, "argument '%.60s' is no text, or does not fit", name);
+			error_set(&error, 0, "argument '%.60s' is not a string, or is too long", name);
 			return usage(client, &error);
 		}
 	}
@@ -280,7 +280,7 @@ static bool take_blob(struct client *client, const json_t *args, struct bytes *o
 	*out = text_bytes(text == NULL ? "" : text);
 	if (out->size <= OPERATION_BLOB_MAX)
 		return true;
-	error_set(&error, 0, "what comes with it has %zu bytes, and %d are taken", out->size, OPERATION_BLOB_MAX);
+	error_set(&error, 0, "the attached data has %zu bytes; the limit is %d", out->size, OPERATION_BLOB_MAX);
 	return usage(client, &error);
 }
 

@@ -96,7 +96,7 @@ static bool take_disk(struct client *c, const char *name, const char *disk,
 	char volume[PATH_SIZE], suffix[32] = "";
 	const char *at = strchr(disk, '@');
 	if (at == NULL || at == disk || at[1] == '\0' || strchr(disk, '/') != NULL)
-		return USAGE(c, "a disk is SIZE@STORAGE, as 20G@fast, not '%.60s'", disk);
+		return USAGE(c, "a disk is SIZE@STORAGE, such as 20G@fast, not '%.60s'", disk);
 	if (json_array_size(out->disks) > 0)
 		say(suffix, sizeof suffix, "-disk%zu", json_array_size(out->disks) + 1);
 	say(volume, sizeof volume, "%s/%s%s", at + 1, name, suffix);
@@ -111,9 +111,10 @@ static bool take_files(struct client *c, const json_t *args, const struct machin
 		     *image = json_object_get(args, "image");
 	const char *name = text(json_object_get(args, "name"));
 	if (!vm_name_legal(name))
-		return USAGE(
-		    c, "a name has at most %d letters, digits and + _ . -, not first a . or -",
-		    VM_NAME_MAX);
+		return USAGE(c,
+		             "a name has at most %d letters, digits and + _ . -, and cannot begin "
+		             "with . or -",
+		             VM_NAME_MAX);
 	if (value_at(disks, 0) == NULL || json_array_size(disks) > VM_NEW_DISKS_MAX)
 		return USAGE(c, "--disk must be given 1 to %d times", VM_NEW_DISKS_MAX);
 	for (size_t i = 0; value_at(disks, i) != NULL; i++) {

@@ -82,7 +82,7 @@ static void ask(struct client *c, const char *node, const char *const *words, ui
 	client_limit(c, c->patience + ANSWER_GRACE);
 	bool asked = (goes_on ? tunnel_open : tunnel_ask)(c->body->tunnels, member.id, words, count, told, c->id);
 	if (!asked)
-		refuse_told(c, "there is no memory left, or the names are too long");
+		refuse_told(c, "out of memory, or the names are too long");
 }
 
 /* ---- which machine ---- */
@@ -101,8 +101,8 @@ static json_t *find(struct client *c, const json_t *args)
 	if (found == NULL)
 		vm_refuse_unknown(c, name);
 	else if (count > 1 && strcmp(text_of(found, "placed"), text_of(found, "node")) != 0) {
-		client_refuse(c, 1, "essaim vm list", "that is not the name of one virtual machine",
-		              "%zu are called '%.100s': say which with --node NAME", count, name);
+		client_refuse(c, 1, "essaim vm list", "the name is ambiguous",
+		              "%zu virtual machines are called '%.100s': choose one with --node NAME", count, name);
 		found = NULL;
 	}
 	json_incref(found);
@@ -130,7 +130,7 @@ static void on_definition(struct body *body, uint64_t client, struct tunnel *non
 	if (c == NULL)
 		return;
 	if (xml == NULL) {
-		refuse_told(c, "its definition is no text in UTF-8");
+		refuse_told(c, "its definition is not valid UTF-8");
 		return;
 	}
 	json_t *result = json_copy(c->kept);
@@ -158,9 +158,9 @@ bool vm_take_sizes(struct client *c, const json_t *args, const char *help, uint6
 	*out_memory = 0;
 	*out_cpus = cpus > UINT32_MAX ? UINT32_MAX : (uint32_t)cpus;
 	if (memory != NULL && (!verb_size(memory, out_memory) || *out_memory < 1u << 20))
-		wrong = "--memory is a size, as 2G or 512M";
+		wrong = "--memory must be a size, such as 2G or 512M";
 	else if (given != NULL && cpus < 1)
-		wrong = "--cpus is 1 or more";
+		wrong = "--cpus must be 1 or more";
 	if (wrong != NULL)
 		client_refuse(c, 2, help, "the command is not understood", "%s", wrong);
 	return wrong == NULL;
@@ -182,7 +182,7 @@ static void on_resized(struct body *body, uint64_t client, struct tunnel *none, 
 	const char *name = text_of(c->kept, "name"), *node = text_of(c->kept, "node");
 	char command[NAME_MAX_SIZE + 2 * SHELL_WORD_SIZE + 64];
 	snprintf(command, sizeof command, "on %s: virsh edit %s; and then: essaim vm adopt %s", node, SHELL_WORD(name), SHELL_WORD(name));
-	client_refuse(c, 1, command, "'vm set' was refused", "%s: only its XML can say what is wanted", wrong);
+	client_refuse(c, 1, command, "'vm set' was refused", "%s: edit its XML instead", wrong);
 }
 
 /* Its definition, as its libvirt has it, with other memory, processors or CDs: for `vm set`. */

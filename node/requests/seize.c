@@ -40,7 +40,7 @@ static bool take_name(struct client *client, const json_t *item, struct dead *ou
 	const char *name = json_string_value(item);
 	if (name == NULL) {
 		client_refuse(client, 2, "essaim help master seize", REFUSED,
-		              "'dead' holds something that is no name");
+		              "'dead' must contain only node names");
 		return false;
 	}
 	if (!client_find_member(client, name, &m))

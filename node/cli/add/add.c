@@ -18,14 +18,14 @@ struct step {
 
 static const struct step steps[] = {
     {"here", "ask this node for its cluster, its versions and its address", add_here},
-    {"connect", "connect to that port", add_connect},
-    {"host key", "compare its key with --host-key or those known, or have it confirmed", add_host_key},
-    {"log in", "by agent, key files, or a password typed here", add_log_in},
-    {"look", "system, clock, is essaim there, does it belong to a cluster", add_look},
-    {"install", "copy the package, check its sum, apt-get install", add_install},
+    {"connect", "connect to the host's ssh port", add_connect},
+    {"host key", "check the host key against --host-key or known keys, or ask", add_host_key},
+    {"log in", "with the ssh agent, key files or a password", add_log_in},
+    {"look", "check the system, the clock, essaim and any cluster membership", add_look},
+    {"install", "copy the package, verify its checksum, apt-get install", add_install},
     {"daemon", "start it if it does not answer, compare the versions and the name", add_daemon},
-    {"token", "make one for one join, good for ten minutes", add_token},
-    {"join", "give it the token on standard input; revoke it if that fails", add_join},
+    {"token", "create a single-use token, valid for ten minutes", add_token},
+    {"join", "pass the token on standard input; revoke it if the join fails", add_join},
     {"seen", "wait until this node reaches the new member", add_seen},
 };
 
@@ -107,7 +107,7 @@ static void show_cause(const struct adding *a, struct failure *f)
 {
 	if (f->report == NULL || a->in->globals->json)
 		return;
-	printf("What %s found:\n\n", a->target_text);
+	printf("Checks run on %s:\n\n", a->target_text);
 	show_auth(a->in, f->report);
 	putchar('\n');
 	fflush(stdout);
@@ -161,7 +161,7 @@ static void show_plan(const struct adding *a)
 	json_t *list = json_array();
 	if (!a->in->globals->json)
 		printf("%-*s %s\n%-*s %s\n\n", TITLE_WIDTH, "target", a->target_text, TITLE_WIDTH, "package",
-		       a->package.data != NULL ? a->package.version : "none: essaim must be there");
+		       a->package.data != NULL ? a->package.version : "none: essaim must be installed already");
 	for (size_t i = 0; i < STEPS; i++) {
 		json_array_append_new(list, json_pack("{s:s, s:s}", "step", steps[i].title, "does",
 						      steps[i].plan));
@@ -190,15 +190,15 @@ static int take_package(struct adding *a, struct failure *f)
 	const char *path = json_string_value(json_object_get(a->in->args, "package"));
 	bool forbidden = json_truth(a->in->args, "no_install");
 	if (path != NULL && forbidden)
-		return usage(f, "--package and --no-install", "only one of them can be meant");
+		return usage(f, "--package and --no-install", "give only one of them");
 	/* What is found rather than named is for a machine that has none: it upgrades nothing. */
 	a->package_named = path != NULL;
 	if (path == NULL && !forbidden)
 		package_find(&a->package, &error); /* or none: that matters only if that machine has none */
 	if (path == NULL || package_read(path, &a->package, &error) == 0)
 		return 0;
-	failure_set(f, CODE_FAILED, "the package is of no use", error.text);
-	failure_hint(f, "dpkg-deb -I FILE   # what a package is");
+	failure_set(f, CODE_FAILED, "the package cannot be used", error.text);
+	failure_hint(f, "dpkg-deb -I FILE   # describes a package");
 	return CODE_FAILED;
 }
 
@@ -215,13 +215,13 @@ int add_take_target(struct adding *a, const char *text, struct failure *f)
 	}
 	if (target_parse(text, &a->target, &error) != 0) {
 		char what[160];
-		snprintf(what, sizeof what, "'%.120s' is no target", text);
+		snprintf(what, sizeof what, "'%.120s' is not a valid target", text);
 		return usage(f, what, error.text);
 	}
 	target_format(&a->target, a->target_text, sizeof a->target_text);
 	a->given_key = json_string_value(json_object_get(args, "host_key"));
 	if (a->given_key != NULL && !fingerprint_valid(a->given_key))
-		return usage(f, "option '--host-key'", "wants SHA256: and 43 digits, as ssh-keygen -l prints it");
+		return usage(f, "option '--host-key'", "must be SHA256: and 43 characters, as ssh-keygen -l prints it");
 	a->identity = json_string_value(json_object_get(args, "identity"));
 	a->witness = strcmp(json_text(args, "role"), "witness") == 0;
 	a->somebody_there = isatty(STDIN_FILENO) && human_listens() && !a->in->globals->json;

@@ -29,16 +29,16 @@ static int ask_for_key(struct adding *a, struct failure *f)
 	fprintf(stderr, "The %s host key of %s is not known here:\n  %s\n", a->key.kind, a->target.host,
 		a->key.fingerprint);
 	if (a->met == RECORDED_OTHER)
-		fprintf(stderr, "While that address was '%s' it had another:\n  %s\n"
-			"It was installed anew, or another machine answers.\n", a->met_as, a->met_key);
-	fprintf(stderr, "Compare it with what that machine says at its own console:\n"
+		fprintf(stderr, "As the member '%s', that address had another key:\n  %s\n"
+			"The host was reinstalled, or another host answers.\n", a->met_as, a->met_key);
+	fprintf(stderr, "Compare it with the output of this command on the host's console:\n"
 		"  ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub\n"
 		"Type 'yes' to go on: ",
 		strstr(a->key.kind, "rsa") != NULL ? "rsa" : strstr(a->key.kind, "ecdsa") != NULL ? "ecdsa"
 		: "ed25519");
 	fflush(stderr);
 	if (!prepare_typed("yes"))
-		return failure_set(f, CODE_FAILED, "", "its key was not confirmed");
+		return failure_set(f, CODE_FAILED, "", "the host key was not confirmed");
 	add_say(a, "%s (%s), confirmed", a->key.fingerprint, a->key.kind);
 	return keep_key(a);
 }
@@ -46,9 +46,9 @@ static int ask_for_key(struct adding *a, struct failure *f)
 static int key_changed(const struct adding *a, struct failure *f)
 {
 	char why[400];
-	snprintf(why, sizeof why, "it shows %s (%s), but is known with %s: another machine answers, or it "
-		 "was installed anew", a->key.fingerprint, a->key.kind, a->key.other);
-	failure_set(f, CODE_FAILED, "the key of that machine has changed", why);
+	snprintf(why, sizeof why, "it presents %s (%s), but its known key is %s: another host answers, or "
+		 "it was reinstalled", a->key.fingerprint, a->key.kind, a->key.other);
+	failure_set(f, CODE_FAILED, "the host key has changed", why);
 	const struct target *known_as = remote_target(a->remote);
 	if (known_as->port == SSH_PORT)
 		failure_hint(f, "ssh-keygen -R %s   # only if its console shows the new key", known_as->host);
@@ -67,7 +67,7 @@ int add_host_key(struct adding *a, struct failure *f)
 	if (a->key.revoked_in != NULL) {
 		snprintf(why, sizeof why, "its key %s, or the authority that signed it, is marked @revoked in %.200s",
 			 a->key.fingerprint, a->key.revoked_in);
-		return add_refuse(f, why, "give that machine a new host key");
+		return add_refuse(f, why, "generate a new host key on that host");
 	}
 	if (a->key.has_authority && a->key.recorded != RECORDED_SAME && a->given_key == NULL)
 		add_warn(a, "no valid certificate of its @cert-authority was found (the check needs openssh-client and no proxy)");
@@ -78,7 +78,7 @@ int add_host_key(struct adding *a, struct failure *f)
 	enum recorded recorded = a->met == RECORDED_SAME ? RECORDED_SAME : a->key.recorded;
 	switch (trust_decide(a->key.fingerprint, a->given_key, recorded, a->somebody_there)) {
 	case TRUST_GIVEN:
-		add_say(a, "%s (%s), as --host-key says", a->key.fingerprint, a->key.kind);
+		add_say(a, "%s (%s), matches --host-key", a->key.fingerprint, a->key.kind);
 		return a->key.recorded == RECORDED_NOTHING ? keep_key(a) : 0;
 	case TRUST_RECORDED:
 		if (a->met == RECORDED_SAME) {
@@ -92,16 +92,16 @@ int add_host_key(struct adding *a, struct failure *f)
 	case REFUSE_CHANGED:
 		return key_changed(a, f);
 	case REFUSE_NOT_GIVEN:
-		snprintf(why, sizeof why, "it shows %s (%s), and --host-key says %s", a->key.fingerprint,
+		snprintf(why, sizeof why, "it presents %s (%s), but --host-key is %s", a->key.fingerprint,
 			 a->key.kind, a->given_key);
 		return add_refuse(f, why, "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub   # at its console");
 	case REFUSE_NOBODY:
 		break;
 	}
-	size_t used = (size_t)snprintf(why, sizeof why, "it shows %s (%s), which is not known here, and nobody "
-				       "is at a terminal to compare it", a->key.fingerprint, a->key.kind);
+	size_t used = (size_t)snprintf(why, sizeof why, "it presents %s (%s), which is not known here, and there "
+				       "is no terminal to confirm it", a->key.fingerprint, a->key.kind);
 	if (a->met == RECORDED_OTHER)
-		snprintf(why + used, sizeof why - used, "; while that address was '%s' it had %s", a->met_as,
+		snprintf(why + used, sizeof why - used, "; as the member '%s', that address had %s", a->met_as,
 			 a->met_key);
 	add_refuse(f, why, "");
 	failure_hint(f, "once compared: --host-key %s", a->key.fingerprint);

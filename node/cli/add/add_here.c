@@ -51,7 +51,7 @@ static int take_status(struct adding *a, const json_t *status, struct failure *f
 	a->level = json_number(status, "level");
 	if (strcmp(json_text(status, "standing"), "member") == 0)
 		return 0;
-	failure_set(f, CODE_FAILED, "", "this node is no member of a cluster itself");
+	failure_set(f, CODE_FAILED, "", "this node does not belong to a cluster");
 	failure_hint(f, "essaim init NAME   # or run 'essaim node add' on a member");
 	return CODE_FAILED;
 }
@@ -128,7 +128,7 @@ int add_keep_token(struct adding *a, const char *text, struct failure *f)
 	struct token token;
 	struct error error;
 	if (token_parse(text, &token, &error) != 0)
-		return failure_set(f, CODE_FAILED, "our daemon's token is malformed", error.text);
+		return failure_set(f, CODE_FAILED, "the local daemon returned a malformed token", error.text);
 	node_id_format(token.id, a->token_id);
 	explicit_bzero(&token, sizeof token);
 	a->token = strdup(text);
@@ -161,7 +161,7 @@ void add_revoke(struct adding *a, char *out, size_t size)
 		return;
 	a->token_open = false;
 	if (ask(a, "token revoke", json_pack("{s:s}", "id", a->token_id), true, &result, &f) != 0)
-		snprintf(out, size, "token %s could not be revoked (%.100s); it ends by itself within ten "
+		snprintf(out, size, "token %s could not be revoked (%.100s); it expires within ten "
 			 "minutes", a->token_id, f.what);
 	json_decref(result);
 }
@@ -212,9 +212,9 @@ int add_seen(struct adding *a, struct failure *f)
 		add_say(a, "'%s' at %s, reachable from here", a->name, json_text(a->member, "address"));
 		return 0;
 	}
-	failure_set(f, CODE_FAILED, "", a->member == NULL ? "it joined, and our daemon does not list it yet"
-		    : *a->stop ? "interrupted; it is a member, and not heard yet"
-		    : "it is a member, but was not heard here for 30 s: packets from it do not arrive");
+	failure_set(f, CODE_FAILED, "", a->member == NULL ? "it joined, but the local daemon does not list it yet"
+		    : *a->stop ? "interrupted; it is a member, but not reachable yet"
+		    : "it is a member, but no packet from it has arrived here for 30 s");
 	failure_hint(f, "essaim node show %s   # then: essaim doctor network --node %s", a->name, a->name);
 	return CODE_FAILED;
 }

@@ -61,11 +61,11 @@ static int copy(struct adding *a, char *out_folder, size_t size, struct failure 
 	if (remote_run(a->remote, &task, &a->output, &error) != 0)
 		return add_refuse(f, error.text, add_ssh_words(a));
 	if (a->output.code != 0)
-		return add_ended_badly(a, "the package was not copied whole", "df -h /tmp   # there", f);
+		return add_ended_badly(a, "the package was not copied completely", "df -h /tmp   # there", f);
 	line_value(a->output.text, "folder", folder, sizeof folder);
 	if (!folder_valid(folder))
-		return failure_set(f, CODE_FAILED, "the package was copied", "but its folder has a name that "
-				   "cannot be trusted");
+		return failure_set(f, CODE_FAILED, "the package was copied", "but the host reported an unsafe name for "
+				   "its temporary folder");
 	*out_folder = '\0';
 	quote_append(out_folder, size, folder);
 	return 0;
@@ -77,7 +77,7 @@ static int install(struct adding *a, const char *folder, struct failure *f)
 	snprintf(script, sizeof script, ADD_PATHS "d=%s; DEBIAN_FRONTEND=noninteractive apt-get -q -y "
 		 "-o DPkg::Lock::Timeout=60 --no-remove install \"$d/essaim.deb\" </dev/null; code=$?; rm -rf \"$d\"; "
 		 "exit $code", folder);
-	add_progress(a, "install", "apt-get installs it");
+	add_progress(a, "install", "running apt-get install");
 	int code = add_run(a, script, INSTALL_LIMIT_MS, f);
 	if (code != 0) {
 		add_done(a, "apt-get was started there, and may have installed the package");
@@ -85,7 +85,7 @@ static int install(struct adding *a, const char *folder, struct failure *f)
 	}
 	if (a->output.code != 0) {
 		add_done(a, "apt-get was tried there");
-		return add_ended_badly(a, "apt-get there did not install it", "apt-get -f install   # there", f);
+		return add_ended_badly(a, "apt-get failed to install the package", "apt-get -f install   # there", f);
 	}
 	a->installed = true;
 	add_done(a, "the package is installed there");
@@ -94,8 +94,8 @@ static int install(struct adding *a, const char *folder, struct failure *f)
 
 static int must_not_miss(struct failure *f)
 {
-	return add_refuse(f, "essaim is not there, and there is no package to install: none was named, and this "
-		      "essaim was not installed as one, or was changed since",
+	return add_refuse(f, "essaim is not installed there, and there is no package to install: --package was not given, "
+		      "and the local essaim is not an unmodified Debian package",
 		      "essaim node add ... --package essaim_VERSION_ARCHITECTURE.deb");
 }
 
@@ -104,7 +104,7 @@ int add_install(struct adding *a, struct failure *f)
 	char folder[256], size[HUMAN_SIZE];
 	if (!add_must_install(a) && !a->daemon_there)
 		return json_truth(a->in->args, "no_install")
-			   ? add_refuse(f, "essaim is not there, and --no-install forbids to install it",
+			   ? add_refuse(f, "essaim is not installed there, and --no-install was given",
 				    "leave --no-install out, or install it there by hand")
 			   : must_not_miss(f);
 	if (!add_must_install(a)) {
@@ -118,6 +118,6 @@ int add_install(struct adding *a, struct failure *f)
 		return code;
 	snprintf(a->there_version, sizeof a->there_version, "%s", a->package.version);
 	human_size((int64_t)a->package.size, size);
-	add_say(a, "essaim %s, %s, sum checked", a->package.version, size);
+	add_say(a, "essaim %s, %s, checksum verified", a->package.version, size);
 	return 0;
 }

@@ -49,7 +49,7 @@ static int check_name(struct adding *a, struct failure *f)
 		return 0;
 	json_decref(taken);
 	snprintf(why, sizeof why, "a member is called '%s' already", a->name);
-	return add_refuse(f, why, "--name with another one");
+	return add_refuse(f, why, "choose another name with --name");
 }
 
 int add_daemon(struct adding *a, struct failure *f)
@@ -144,7 +144,7 @@ int add_join(struct adding *a, struct failure *f)
 							        : 2 * a->in->globals->timeout_ms + 10000;
 	if (!join_script(a, script, sizeof script))
 		return failure_set(f, CODE_USAGE, "", "the names and addresses are too long");
-	add_progress(a, "join", "it knocks");
+	add_progress(a, "join", "joining the cluster");
 	int status = remote_run(a->remote, &task, &a->output, &error);
 	if (status != 0)
 		add_refuse(f, error.text, "essaim node list");

@@ -99,7 +99,7 @@ static int take_look(struct adding *a, char *out_machine, size_t size, struct fa
 	    strcmp(a->package.architecture, architecture) != 0) {
 		snprintf(why, sizeof why, "the package is for '%s', and that machine is '%s'",
 			 a->package.architecture, architecture);
-		return add_refuse(f, why, "--package with one that was built for it");
+		return add_refuse(f, why, "--package with a package for that architecture");
 	}
 	return 0;
 }
@@ -112,7 +112,7 @@ static int refuse_member(const struct adding *a, const json_t *status, struct fa
 	if (strcmp(standing, "uninitialised") == 0)
 		return 0;
 	if (*standing == '\0')
-		return add_refuse(f, "what its essaim says of itself is not understood", add_ssh_words(a));
+		return add_refuse(f, "the output of 'essaim status' there cannot be parsed", add_ssh_words(a));
 	if (strcmp(cluster, a->cluster) == 0 && strcmp(standing, "member") == 0) {
 		snprintf(why, sizeof why, "it is a member of this cluster already, as '%.64s'",
 			 json_text(status, "node"));
@@ -156,9 +156,9 @@ int add_look(struct adding *a, struct failure *f)
 		return code;
 	tell_clock(a, clock, sizeof clock);
 	add_say(a, "%s; %s; essaim %s", machine, clock,
-		!a->daemon_there    ? "is not there"
+		!a->daemon_there    ? "is not installed"
 		: *a->there_version ? a->there_version
-				    : "is there, not as a package");
+				    : "is installed, but not as a package");
 	if (llabs(a->offset_ms) > CLOCK_WARNING_MS + a->bound_ms)
 		add_warn(a, "its clock is off; there: apt-get install chrony && chronyc makestep");
 	return 0;

@@ -48,7 +48,7 @@ static int read_control(const char *path, const char *readable, struct package *
 		return error_set(error, -ENAMETOOLONG, "the name '%.100s...' is too long", path);
 	first_line(command, line, sizeof line);
 	if (sscanf(line, "%63s %63s %31s", name, out->version, out->architecture) != 3)
-		return error_set(error, -EINVAL, "'%.200s' is no Debian package", path);
+		return error_set(error, -EINVAL, "'%.200s' is not a Debian package", path);
 	if (strcmp(name, "essaim") != 0)
 		return error_set(error, -EINVAL, "'%.150s' is the package '%.60s', not 'essaim'", path, name);
 	return 0;
@@ -104,12 +104,12 @@ static int rebuild(struct package *out, struct error *error)
 {
 	char folder[] = "/tmp/essaim-package-XXXXXX", command[4096], said[16], path[64];
 	if (mkdtemp(folder) == NULL)
-		return error_set(error, -errno, "no folder can be made in /tmp: %s", strerror(errno));
+		return error_set(error, -errno, "cannot create a folder in /tmp: %s", strerror(errno));
 	snprintf(command, sizeof command, "cd %s && { %s; }", folder, REBUILD);
 	first_line(command, said, sizeof said);
 	snprintf(path, sizeof path, "%s/essaim.deb", folder);
 	int status = strcmp(said, "made") == 0 ? package_read(path, out, error)
-					       : error_set(error, -EIO, "the installed package cannot be made anew: dpkg --verify essaim");
+					       : error_set(error, -EIO, "the installed package cannot be rebuilt: dpkg --verify essaim");
 	snprintf(command, sizeof command, "rm -rf %s", folder);
 	first_line(command, said, sizeof said);
 	return status;

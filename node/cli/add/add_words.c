@@ -51,7 +51,7 @@ static int take_port(const char *text, struct target *out, struct error *error)
 	char *end;
 	unsigned long port = strtoul(text, &end, 10);
 	if (!isdigit((unsigned char)*text) || *end != '\0' || port == 0 || port > 65535)
-		return error_set(error, -EINVAL, "'%.20s' is no port: 1 to 65535", text);
+		return error_set(error, -EINVAL, "'%.20s' is not a port from 1 to 65535", text);
 	out->port = (unsigned)port;
 	out->port_given = true;
 	return 0;

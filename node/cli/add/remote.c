@@ -35,10 +35,10 @@ static int greet(struct remote *r, struct error *error)
 		return error_set(error, -EPROTO, "cannot reach '%.100s' through the proxy in ~/.ssh/config: %.150s",
 				 r->target.host, ssh_get_error(r->session));
 	if (monotonic_ms() - begun >= r->limit_ms)
-		return error_set(error, -ETIMEDOUT, "port %u of '%.150s' takes the connection and says "
-				 "nothing for %d s: no ssh server, or one that hangs", r->target.port,
+		return error_set(error, -ETIMEDOUT, "port %u of '%.150s' accepts the connection but sends "
+				 "nothing for %d s: it is not an ssh server, or it hangs", r->target.port,
 				 r->target.host, r->limit_ms / 1000);
-	return error_set(error, -EPROTO, "no ssh with port %u of '%.100s': %.150s", r->target.port,
+	return error_set(error, -EPROTO, "the ssh handshake failed on port %u of '%.100s': %.150s", r->target.port,
 			 r->target.host, ssh_get_error(r->session));
 }
 

@@ -18,14 +18,14 @@ static int cannot(const struct target *target, int code, struct error *error)
 	target_format(target, name, sizeof name);
 	switch (-code) {
 	case ECONNREFUSED:
-		why = "nobody listens on that port";
+		why = "nothing is listening on that port";
 		break;
 	case ETIMEDOUT:
-		why = "no answer; it is off, or something drops the packets on the way";
+		why = "no answer; the host is off, or the network drops the packets";
 		break;
 	case EHOSTUNREACH:
 	case ENETUNREACH:
-		why = "there is no way to that address";
+		why = "there is no route to that address";
 		break;
 	}
 	return error_set(error, code, "cannot connect to port %u of '%.200s': %s", target->port,

@@ -64,7 +64,7 @@ int remote_key(struct remote *r, struct remote_key *out, struct error *error)
 	ssh_key key;
 	*out = (struct remote_key){.recorded = RECORDED_NOTHING};
 	if (ssh_get_server_publickey(r->session, &key) != SSH_OK)
-		return error_set(error, -EPROTO, "it shows no key: %.200s", ssh_get_error(r->session));
+		return error_set(error, -EPROTO, "it presents no host key: %.200s", ssh_get_error(r->session));
 	int status = remote_fingerprint(key, out->fingerprint);
 	snprintf(out->kind, sizeof out->kind, "%s", ssh_key_type_to_char(ssh_key_type(key)));
 	ssh_key_free(key);
@@ -168,7 +168,7 @@ static bool try_identity(struct login *l, const char *file, struct error *error,
 		return false;
 	}
 	if (ssh_pki_import_privkey_file(readable, NULL, ask_passphrase, l, &key) != SSH_OK) {
-		*out_status = error_set(error, -EINVAL, "'%.200s' is no private key, or its passphrase is "
+		*out_status = error_set(error, -EINVAL, "'%.200s' is not a private key, or its passphrase is "
 					"missing or wrong", file);
 		return false;
 	}
@@ -199,7 +199,7 @@ static bool try_passwords(struct login *l)
 	char prompt[TARGET_USER_SIZE + TARGET_HOST_SIZE + 32], password[PASSWORD_SIZE];
 	bool in = false;
 	if (!l->somebody_there) {
-		note_tried(l, "no password, as nobody is there to type it");
+		note_tried(l, "no password (no terminal to ask on)");
 		return false;
 	}
 	snprintf(prompt, sizeof prompt, "Password of %s@%s: ", l->remote->target.user, l->remote->target.host);
@@ -218,7 +218,7 @@ static void offered(unsigned methods, char out[96])
 {
 	snprintf(out, 96, "%s%s%s%s", methods & SSH_AUTH_METHOD_PUBLICKEY ? " keys" : "",
 		 methods & SSH_AUTH_METHOD_PASSWORD ? " passwords" : "",
-		 methods & SSH_AUTH_METHOD_INTERACTIVE ? " questions" : "",
+		 methods & SSH_AUTH_METHOD_INTERACTIVE ? " keyboard-interactive" : "",
 		 methods & SSH_AUTH_METHOD_GSSAPI_MIC ? " Kerberos" : "");
 	if (*out == '\0')
 		snprintf(out, 96, " nothing");
@@ -228,7 +228,7 @@ static bool try_all(struct login *l, const char *identity, unsigned *out_methods
 		    int *out_status)
 {
 	ssh_session s = l->remote->session;
-	snprintf(l->how, sizeof l->how, "nothing: the machine asks for no proof");
+	snprintf(l->how, sizeof l->how, "nothing: the host requires no authentication");
 	if (ssh_userauth_none(s, NULL) == SSH_AUTH_SUCCESS)
 		return true;
 	*out_methods = (unsigned)ssh_userauth_list(s, NULL);
@@ -255,6 +255,6 @@ int remote_login(struct remote *remote, const char *identity, bool somebody_ther
 	if (!ssh_is_connected(remote->session))
 		return error_set(error, -EIO, "it closed the connection: %.200s", ssh_get_error(remote->session));
 	offered(methods, takes);
-	return error_set(error, -EACCES, "'%s' was not let in; it takes:%s; tried: %s",
-			 remote->target.user, takes, *l.tried ? l.tried : "nothing that it takes");
+	return error_set(error, -EACCES, "authentication failed for '%s'; the host accepts:%s; tried: %s",
+			 remote->target.user, takes, *l.tried ? l.tried : "none of these");
 }

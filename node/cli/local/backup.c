@@ -66,7 +66,7 @@ static int received(struct writing *w, json_t *result, const char *file, struct 
 	backup_sum_format(&w->sum, sum);
 	if (w->error == EPROTO || (w->error == 0 && strcmp(sum, json_text(result, "checksum")) != 0))
 		return failure_set(f, CODE_FAILED, "no backup was written",
-				   "what arrived is not what the daemon summed");
+				   "the received data does not match the daemon's checksum");
 	const char *why = w->error == 0 ? complete(w, result) : strerror(w->error);
 	if (why != NULL)
 		return file_failed(f, "write", file, why);
@@ -158,7 +158,7 @@ static void count_row(void *context, const struct backup_row *row)
 static int not_a_backup(struct failure *f, const char *file, const char *why)
 {
 	char what[256];
-	snprintf(what, sizeof what, "'%.200s' is no whole backup; nothing was changed", file);
+	snprintf(what, sizeof what, "'%.200s' is not a complete backup; nothing was changed", file);
 	return failure_set(f, CODE_FAILED, what, why);
 }
 
@@ -199,9 +199,9 @@ static void tell(const struct reading *r, const struct backup_head *head, const 
 		(unsigned long long)r->keys, plural((int64_t)r->keys),
 		(unsigned long long)r->settings, plural((int64_t)r->settings));
 	if (r->engine > 0)
-		fprintf(stderr, ", %llu row%s of operations and what they made",
+		fprintf(stderr, ", %llu record%s of operations, storages and machines",
 			(unsigned long long)r->engine, plural((int64_t)r->engine));
-	fprintf(stderr, "; %llu member%s, who must join anew.\n", (unsigned long long)r->members,
+	fprintf(stderr, "; %llu member%s, which must join again.\n", (unsigned long long)r->members,
 		plural((int64_t)r->members));
 }
 
@@ -210,9 +210,9 @@ static void warn(const struct reading *r)
 {
 	if (r->alive[0] == '\0')
 		return;
-	fputs("careful: somebody takes connections where '", stderr);
+	fputs("warning: connections are accepted at the address of '", stderr);
 	human_print(stderr, r->alive);
-	fputs("' was. If the old cluster lives, join that one instead: else there will be two.\n", stderr);
+	fputs("'. If the old cluster is still running, join it instead, or there will be two clusters.\n", stderr);
 }
 
 static int send_file(struct invocation *in, struct reading *r, struct failure *f)

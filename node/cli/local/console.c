@@ -70,7 +70,7 @@ static int on_terminal(const struct invocation *in, int line)
 	struct termios before, raw;
 	bool typed = tcgetattr(STDIN_FILENO, &before) == 0;
 	if (typed) {
-		fprintf(stderr, "console of %s; Ctrl-] leaves it\n", json_text(in->args, "name"));
+		fprintf(stderr, "console of %s; Ctrl-] exits\n", json_text(in->args, "name"));
 		raw = before;
 		cfmakeraw(&raw);
 		tcsetattr(STDIN_FILENO, TCSANOW, &raw);
@@ -109,13 +109,13 @@ static int for_client(const struct invocation *in, int line, struct failure *f)
 	int listener = offer(in), client = -1;
 	struct pollfd fds[2] = {{.fd = listener, .events = POLLIN}, {.fd = line, .events = POLLRDHUP}};
 	if (listener < 0)
-		return failure_set(f, CODE_FAILED, "no port can be offered", strerror(errno));
+		return failure_set(f, CODE_FAILED, "cannot listen on a local port", strerror(errno));
 	if (poll(fds, 2, COME_MS) > 0 && fds[0].revents != 0)
 		client = accept(listener, NULL, NULL);
 	close(listener); /* one client */
 	if (client < 0)
 		return failure_set(f, CODE_FAILED, "the screen was closed",
-				   fds[1].revents != 0 ? "the machine was switched off, or moved" : "no client came within a minute");
+				   fds[1].revents != 0 ? "the machine was switched off, or moved" : "no client connected within a minute");
 	tie(line, client, client, false);
 	close(client);
 	return CODE_DONE;

@@ -105,7 +105,7 @@ void show_cluster(const struct invocation *in, const json_t *result)
 	show_field("cluster", "%s", json_text(result, "cluster"));
 	show_field("generation", "%lld (%.16s)", (long long)json_number(result, "generation"),
 		   json_text(result, "hash"));
-	show_field("level", "%lld, what every member was heard to understand",
+	show_field("level", "%lld, supported by every member",
 		   (long long)json_number(result, "level"));
 	show_field("profile", "%s", json_text(result, "profile"));
 	show_voters(result);

@@ -103,7 +103,7 @@ static const char *kept_by(const json_t *node)
 static void show_kept(const json_t *nodes)
 {
 	static const struct column columns[] = {
-	    {"CLOCK OF", COLUMN_WORD}, {"KEPT BY", COLUMN_WORD}, {"BOUND", COLUMN_NUMBER},
+	    {"CLOCK OF", COLUMN_WORD}, {"SYNCED BY", COLUMN_WORD}, {"BOUND", COLUMN_NUMBER},
 	    {"RATE", COLUMN_NUMBER},   {"LAST STEP", COLUMN_WORD}, {0},
 	};
 	size_t i;

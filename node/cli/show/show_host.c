@@ -56,8 +56,8 @@ void show_host(const json_t *node)
 			   (long long)json_number(usage, "memory_percent"),
 			   (long long)json_number(usage, "root_percent"),
 			   (long long)json_number(usage, "data_percent"));
-	if (known("clock kept", kept))
-		show_field("clock kept", "%s%s", json_truth(kept, "synchronised") ? "by " : "by nothing",
+	if (known("clock sync", kept))
+		show_field("clock sync", "%s%s", json_truth(kept, "synchronised") ? "by " : "not synchronized",
 			   !json_truth(kept, "synchronised") ? ""
 			   : *json_text(kept, "service")     ? json_text(kept, "service")
 							     : "an unknown service");
@@ -93,7 +93,7 @@ static void notice_unknown(const json_t *node)
 {
 	static const char *const facts[][2] = {
 	    {"usage", "the usage of"},
-	    {"time", "the keeping of the clock of"},
+	    {"time", "the clock synchronization of"},
 	    {"dns", "the name service of"},
 	};
 	const char *name = json_text(node, "name");

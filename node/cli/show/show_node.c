@@ -12,8 +12,8 @@ static const char *outcome_words(const char *outcome)
 	static const char *const words[][2] = {
 	    {"silent", "no answer"},
 	    {"refused", "refused"},
-	    {"host_up", "its machine answers, its daemon does not"},
-	    {"host up", "its machine answers, its daemon does not"},
+	    {"host_up", "its host answers, its daemon does not"},
+	    {"host up", "its host answers, its daemon does not"},
 	};
 	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
 		if (strcmp(words[i][0], outcome) == 0)
@@ -34,7 +34,7 @@ static void list_accusers(const json_t *member, char *out, size_t size)
 			 json_text(accuser, "name"), outcome_words(json_text(accuser, "outcome")));
 		used = strlen(out);
 		if (health > 0)
-			snprintf(out + used, size - used, "; itself unwell, health %lld)", health);
+			snprintf(out + used, size - used, "; itself degraded, health %lld)", health);
 		else
 			snprintf(out + used, size - used, ")");
 	}
@@ -50,7 +50,7 @@ void show_why(const json_t *member, char *out, size_t size)
 		return;
 	list_accusers(member, accusers, sizeof accusers);
 	if (unknown)
-		snprintf(out, size, "%s was not heard since this daemon started",
+		snprintf(out, size, "%s has not been heard from since this daemon started",
 			 json_text(member, "name"));
 	else if (json_member(member, "heard_ms") == NULL || json_number(member, "heard_ms") < 0)
 		snprintf(out, size, "%s is %s, not heard since this node started", json_text(member, "name"), state);
@@ -79,7 +79,7 @@ static void show_lot(const json_t *member)
 	if (strcmp(lot, "dead") == 0)
 		show_notice("%s was declared dead: its virtual machines may be started elsewhere, until it is back", name);
 	else if (strcmp(lot, "evacuated") == 0)
-		show_notice("%s is evacuated, and is given no virtual machines: essaim node restore %s", name, name);
+		show_notice("%s is evacuated and accepts no virtual machines: essaim node restore %s", name, name);
 }
 
 static const char *duty(const json_t *member)
@@ -203,9 +203,9 @@ static void show_clock(const json_t *node)
 	human_duration(llabs(offset), text);
 	show_field("clock", "%s %s, give or take %s; round trip %s",
 		   offset == 0 ? "equal to" : text,
-		   offset == 0  ? "ours"
-		   : offset > 0 ? "ahead of ours"
-				: "behind ours",
+		   offset == 0  ? "this node's"
+		   : offset > 0 ? "ahead of this node's"
+				: "behind this node's",
 		   show_duration(clock, "error_ms"), show_duration(clock, "round_trip_ms"));
 }
 

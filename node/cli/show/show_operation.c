@@ -57,7 +57,7 @@ void show_operations(const struct invocation *in, const json_t *result)
 	size_t i;
 	json_t *row;
 	if (json_array_size(result) == 0) {
-		printf("No operation is open.\n");
+		printf("No operation is in progress.\n");
 		return;
 	}
 	struct libscols_table *table = table_begin(columns);
@@ -142,7 +142,7 @@ void show_audit(const struct invocation *in, const json_t *result)
 	size_t i;
 	json_t *row;
 	if (json_array_size(result) == 0) {
-		printf("Nobody has written anything yet.\n");
+		printf("The audit log is empty.\n");
 		return;
 	}
 	struct libscols_table *table = table_begin(columns);
@@ -206,7 +206,7 @@ void show_job(const struct invocation *in, const json_t *row)
 		show_field("ran", "%lld times; last as operation %lld", (long long)json_number(row, "runs"),
 			   (long long)json_number(row, "last"));
 	else
-		show_field("ran", "never yet");
+		show_field("ran", "never");
 	show_field("made by", "%s on %s", json_text(row, "who"), json_text(row, "from"));
 	if (*json_text(row, "note"))
 		show_notice("%s", json_text(row, "note"));
@@ -216,7 +216,7 @@ void show_cancelled(const struct invocation *in, const json_t *result)
 {
 	long long number = (long long)json_number(result, "operation");
 	if (strcmp(json_text(result, "state"), "cancelling") == 0)
-		show_notice("it is being stopped and undone: essaim op wait %lld tells how that ends", number);
+		show_notice("it is being stopped and undone: essaim op wait %lld shows the result", number);
 }
 
 void show_job_started(const struct invocation *in, const json_t *result)

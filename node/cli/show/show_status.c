@@ -11,16 +11,16 @@
 static const struct {
 	const char *standing, *notice;
 } standings[] = {
-    {"starting", "this node is starting: it takes part as soon as its disk has noted that"},
-    {"joining", "this node is joining: it takes part once a master has committed that"},
+    {"starting", "this node is starting: it takes part once the start is recorded on its disk"},
+    {"joining", "this node is joining: it takes part once a master has committed the join"},
     {"leaving", "this node is leaving"},
     {"left",
      "this node has left its cluster; to use it again: essaim node reset, then essaim join"},
     {"removed",
-     "this node was removed from its cluster, for ever; to use it again: essaim node reset, "
+     "this node was removed from its cluster permanently; to use it again: essaim node reset, "
      "then essaim join with a new token"},
     {"old generation",
-     "the cluster was founded anew without this node; to bring it back: essaim node "
+     "the cluster was recreated without this node; to bring it back: essaim node "
      "reset, then essaim join with a new token"},
     {"copy",
      "this node runs on a copy of a member's data folder and takes no part in the cluster; to make it a "
@@ -54,13 +54,13 @@ static void show_blank(const json_t *status)
 	const char *name = json_text(status, "node");
 	printf("This node%s%s%s belongs to no cluster yet.\n\n", *name ? " (" : "", name,
 	       *name ? ")" : "");
-	printf("  essaim init                           found a new cluster\n");
-	printf("  essaim join ADDRESS... --token TOKEN  join one; a member makes the token with\n");
+	printf("  essaim init                           create a new cluster\n");
+	printf("  essaim join ADDRESS... --token TOKEN  join one; get a token on a member with\n");
 	printf("                                        essaim token create\n");
 	if (*json_text(status, "join_problem"))
-		show_notice("it keeps trying to join, as essaim.conf says: %s", json_text(status, "join_problem"));
+		show_notice("it keeps trying to join, as configured in essaim.conf: %s", json_text(status, "join_problem"));
 	if (json_truth(status, "disk_failed"))
-		show_notice("its disk fails: see the daemon's log");
+		show_notice("its disk is failing: see the daemon's log");
 }
 
 static void show_node_line(const json_t *status)
@@ -130,7 +130,7 @@ static void show_ledger_use(const json_t *ledger)
 	human_size(json_number(ledger, "user_limit_bytes"), limit);
 	show_field("", "%s of %s used", used, limit);
 	if (json_number(ledger, "user_limit_rows") > 0)
-		show_field("", "%lld of %lld rows used", (long long)json_number(ledger, "rows"),
+		show_field("", "%lld of %lld records used", (long long)json_number(ledger, "rows"),
 			   (long long)json_number(ledger, "user_limit_rows"));
 }
 
@@ -194,21 +194,21 @@ static int notice_seizures(const json_t *status)
 	const char *consented = json_text(status, "consented_to");
 	int given = 0;
 	if (*by && json_truth(status, "rival")) {
-		show_notice("%s seized the cluster at the same time as this node's side, and goes before "
-			    "it: this side has stopped, and what it wrote since is lost", by);
+		show_notice("%s seized the cluster at the same time as this node's side, and takes precedence: "
+			    "this side has stopped, and its writes since then are lost", by);
 		given++;
 	} else if (*by) {
-		show_notice("%s founded the newer generation", by);
+		show_notice("%s created the newer generation", by);
 		given++;
 	}
 	if (*consented) {
-		show_notice("%s seizes the cluster: this node follows it, and does not vote until that "
+		show_notice("%s is seizing the cluster: this node follows it, and does not vote until that "
 			    "has ended; if %s is lost: essaim master seize --dead %s", consented,
 			    consented, consented);
 		given++;
 	}
 	if (*json_text(status, "seizing")) {
-		show_notice("this node seizes the cluster (%s)", json_text(status, "seizing"));
+		show_notice("this node is seizing the cluster (%s)", json_text(status, "seizing"));
 		given++;
 	}
 	return given;
@@ -219,8 +219,8 @@ static int notice_own_trouble(const json_t *status)
 	int given = 0;
 	if (json_truth(status, "disk_failed")) {
 		show_notice(
-		    "this node's disk fails: it does not vote until a write succeeds; see the "
-		    "daemon's log and the space left");
+		    "this node's disk is failing: it does not vote until a write succeeds; see the "
+		    "daemon's log and the free space");
 		given++;
 	} else if (json_number(status, "quarantine_ms") > QUARANTINE_MOST_MS) {
 		show_notice("this node's data folder is older than its last start, so it has no vote until it has "
@@ -235,8 +235,8 @@ static int notice_own_trouble(const json_t *status)
 	if (json_number(status, "health") > 0 && !*json_text(status, "relay") &&
 	    json_array_size(json_member(status, "cut_from")) == 0) {
 		show_notice(
-		    "this node is slow or overloaded (health %lld; 0 is well, 8 is worst): it "
-		    "distrusts its own suspicions",
+		    "this node is slow or overloaded (health %lld; 0 is best, 8 is worst): it waits "
+		    "longer before suspecting other nodes",
 		    (long long)json_number(status, "health"));
 		given++;
 	}

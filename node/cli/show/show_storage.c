@@ -41,15 +41,15 @@ static void note_old(const json_t *nodes)
 	{
 		const char *state = json_text(row, "lvm");
 		if (strcmp(state, "none") == 0)
-			show_notice("%s: no LVM there", json_text(row, "node"));
+			show_notice("%s: LVM is not installed", json_text(row, "node"));
 		else if (strcmp(state, "blind") == 0)
-			show_notice("%s: nobody looks there, its daemon has no hand, or its DRBD no tools: essaim doctor",
+			show_notice("%s: storage is not monitored, because essaim-hand or the DRBD tools are missing: essaim doctor",
 			            json_text(row, "node"));
 		else if (strcmp(state, "stuck") == 0)
-			show_notice("%s: LVM hangs since %s; what is shown is older", json_text(row, "node"),
+			show_notice("%s: LVM has not answered since %s; the data shown is older", json_text(row, "node"),
 			            json_text(row, "since"));
 		else if (json_truth(row, "old"))
-			show_notice("%s: not seen now; what is shown is old", json_text(row, "node"));
+			show_notice("%s: no current report; the data shown is old", json_text(row, "node"));
 	}
 }
 
@@ -200,7 +200,7 @@ static void percent_text(const json_t *row, const char *key, char out[16])
 }
 
 static const struct column recorded_columns[] = {
-    {"MADE HERE", COLUMN_TEXT}, {"NODE", COLUMN_WORD}, {"SIZE", COLUMN_NUMBER}, {"THERE", COLUMN_WORD}, {0},
+    {"MANAGED", COLUMN_TEXT}, {"NODE", COLUMN_WORD}, {"SIZE", COLUMN_NUMBER}, {"PRESENT", COLUMN_WORD}, {0},
 };
 
 static void show_recorded(const json_t *list)
@@ -225,7 +225,7 @@ static void show_recorded(const json_t *list)
 void show_volume(const struct invocation *in, const json_t *result)
 {
 	show_field("volume", "%s/%s", json_text(result, "storage"), json_text(result, "name"));
-	show_field("node", "%s", *json_text(result, "node") ? json_text(result, "node") : "any of its storage's");
+	show_field("node", "%s", *json_text(result, "node") ? json_text(result, "node") : "any node of its storage");
 	show_field("size", "%lld bytes", (long long)json_number(result, "size"));
 	if (*json_text(result, "path"))
 		show_field("path", "%s", json_text(result, "path"));
@@ -233,7 +233,7 @@ void show_volume(const struct invocation *in, const json_t *result)
 		show_field("snapshot of", "%s", json_text(result, "origin"));
 	show_field("tag", "%s", json_text(result, "tag"));
 	show_field("made by", "operation %lld", (long long)json_number(result, "operation"));
-	show_field("there", "%s", json_text(result, "there"));
+	show_field("present", "%s", json_text(result, "there"));
 }
 
 void show_volumes(const struct invocation *in, const json_t *result)
@@ -262,7 +262,7 @@ void show_volumes(const struct invocation *in, const json_t *result)
 	}
 	table_end(table);
 	if (json_number(result, "more") > 0)
-		show_notice("%lld more are not shown: a node tells of 1024 volumes at most",
+		show_notice("%lld more are not shown: a node reports at most 1024 volumes",
 		            (long long)json_number(result, "more"));
 }
 
@@ -354,7 +354,7 @@ static void show_side(const json_t *side)
 	json_t *v;
 	printf("\n");
 	show_field("node", "%s%s", json_text(side, "node"),
-	           json_truth(side, "known") ? "" : " (not seen now: what follows is old)");
+	           json_truth(side, "known") ? "" : " (no current report: the following data is old)");
 	show_field("role", "%s%s", json_text(side, "role"),
 	           json_truth(side, "suspended") ? ", suspended" : "");
 	show_field("connection", "%s", json_text(side, "connection"));

@@ -10,7 +10,7 @@ void show_token(const struct invocation *in, const json_t *result)
 	putchar('\n');
 	if (human_listens())
 		fprintf(stderr,
-			"good until %s\non the new machine: essaim join ADDRESS --token TOKEN\n",
+			"valid until %s\non the new machine: essaim join ADDRESS --token TOKEN\n",
 			json_text(result, "expires"));
 }
 

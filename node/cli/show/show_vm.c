@@ -31,7 +31,7 @@ static void note_blind(const json_t *nodes)
 		if (strcmp(state, "unknown") == 0 || strcmp(state, "stuck") == 0)
 			show_notice("%s: its libvirt has not answered for %s", json_text(row, "node"), show_duration(row, "age_ms"));
 		else if (strcmp(state, "blind") == 0)
-			show_notice("%s cannot look: its essaimd runs without essaim-hand", json_text(row, "node"));
+			show_notice("%s cannot list its machines: its essaimd runs without essaim-hand", json_text(row, "node"));
 	}
 }
 
@@ -95,7 +95,7 @@ void show_vms(const struct invocation *in, const json_t *result)
 		note_unprotected(row);
 	note_blind(json_member(result, "nodes"));
 	if (json_number(result, "more") > 0)
-		show_notice("%lld more are not shown: a node tells of 512 at most", (long long)json_number(result, "more"));
+		show_notice("%lld more are not shown: a node reports at most 512 machines", (long long)json_number(result, "more"));
 }
 
 static void show_disks(const json_t *row)
@@ -104,7 +104,7 @@ static void show_disks(const json_t *row)
 	json_t *disk;
 	json_array_foreach(json_member(row, "disks"), i, disk)
 		show_field(i == 0 ? "disks" : "", "%s %s%s%s%s", json_text(disk, "target"), json_text(disk, "storage"),
-		           *json_text(disk, "storage") ? ": " : "", *json_text(disk, "source") ? json_text(disk, "source") : "(nothing in it)",
+		           *json_text(disk, "storage") ? ": " : "", *json_text(disk, "source") ? json_text(disk, "source") : "(empty)",
 		           json_truth(disk, "removable") ? ", removable" : "");
 }
 
@@ -170,7 +170,7 @@ static void show_sizes(const json_t *row)
 	if (defined == NULL || (json_number(defined, "memory") == json_number(row, "memory") && json_number(defined, "cpus") == json_number(row, "cpus")))
 		return;
 	human_size(json_number(defined, "memory"), memory);
-	show_field("defined", "with %lld cpu%s, %s, as the cluster keeps it", (long long)json_number(defined, "cpus"), plural(json_number(defined, "cpus")), memory);
+	show_field("defined", "with %lld cpu%s, %s, as recorded in the cluster", (long long)json_number(defined, "cpus"), plural(json_number(defined, "cpus")), memory);
 }
 
 void show_vm(const struct invocation *in, const json_t *result)
@@ -190,7 +190,7 @@ void show_vm(const struct invocation *in, const json_t *result)
 		if (json_truth(row, "managed"))
 			show_field("placed", "on %s", json_text(row, "placed"));
 		else
-			show_field("placed", "nowhere, as it is none of the cluster's: essaim vm adopt %s", SHELL_WORD(json_text(row, "name")));
+			show_field("placed", "nowhere, because essaim does not manage it: essaim vm adopt %s", SHELL_WORD(json_text(row, "name")));
 		show_field("state", "%s, seen %s%s", state_text(row), age, strcmp(age, "now") == 0 ? "" : " ago");
 		if (json_truth(row, "io_error"))
 			show_field("paused", "by an I/O error: its storage is full or has failed");

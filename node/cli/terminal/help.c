@@ -56,9 +56,9 @@ void help_overview(void)
 	}
 	printf("\nOptions of every command\n");
 	show_options(global_options);
-	printf("\nA bare 'essaim' is its status; a bare noun is its list or show.\n"
+	printf("\n'essaim' alone runs 'status'; a noun alone runs its 'list' or 'show'.\n"
 	       "Exit codes: 0 done, 1 refused or failed, 2 usage, 3 no master and nothing done,\n"
-	       "4 outcome unknown: it may be done.\n\n"
+	       "4 outcome unknown: the change may have been made.\n\n"
 	       "More: essaim help NOUN, essaim help NOUN VERB, man essaim\n");
 }
 
@@ -196,7 +196,7 @@ int unknown_word(const char *noun, const char *word, struct failure *f)
 	else if (elsewhere != NULL)
 		snprintf(why, sizeof why, "did you mean 'essaim %s %s'?", elsewhere->noun, word);
 	else if (noun != NULL)
-		snprintf(why, sizeof why, "'essaim %s' does not have it", noun);
+		snprintf(why, sizeof why, "'essaim %s' has no such verb", noun);
 	else
 		snprintf(why, sizeof why, "essaim has no such verb or noun");
 	failure_set(f, CODE_USAGE, what, why);

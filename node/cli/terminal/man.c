@@ -113,7 +113,7 @@ static void put_ending(void)
 	    ".TP\n.B 1\nrefused or failed\n"
 	    ".TP\n.B 2\nthe command line was wrong; nothing was done\n"
 	    ".TP\n.B 3\nthere is no master, and nothing was sent that may still be committed\n"
-	    ".TP\n.B 4\nthe outcome is unknown: the write may be done, or may still be\n"
+	    ".TP\n.B 4\nthe outcome is unknown: the change may have been made, or may still be made\n"
 	    ".SH ENVIRONMENT\n"
 	    ".TP\n.B ESSAIM_SOCKET\nthe daemon\\(aqs socket, if \\-\\-socket is not given\n"
 	    ".SH FILES\n"
@@ -127,18 +127,18 @@ void man_page(void)
 	printf(
 	    ".\\\" Printed by: essaim help --man. Change node/commands/commands.c, not this file.\n"
 	    ".TH ESSAIM 1 \"\" \"essaim %s\" \"User commands\"\n"
-	    ".SH NAME\nessaim \\- talk to the cluster through the daemon on this machine\n"
+	    ".SH NAME\nessaim \\- manage the cluster through the daemon on this host\n"
 	    ".SH SYNOPSIS\n.B essaim\n[\\fIVERB\\fR | \\fINOUN\\fR [\\fIVERB\\fR]] "
 	    "[\\fIARGUMENT\\fR...] [\\fIOPTION\\fR...]\n"
-	    ".SH DESCRIPTION\nEvery command works on any node; what only the master can decide is "
-	    "sent on to it.\nA bare essaim is its status; a bare noun is its list or show.\n.PP\n"
-	    "Standard output is data, standard error is talk. With \\-\\-json the result is "
+	    ".SH DESCRIPTION\nEvery command works on any node; requests that need the master are "
+	    "forwarded to it.\nWithout arguments, essaim runs status. A noun alone runs its list or show.\n.PP\n"
+	    "Results go to standard output, and messages to standard error. With \\-\\-json the result is "
 	    "printed\n"
 	    "as JSON; an error then comes on standard output as\n"
-	    "{\"error\": {\"what\", \"why\", \"hint\"}, \"code\"}. What follows changes (events, "
+	    "{\"error\": {\"what\", \"why\", \"hint\"}, \"code\"}. Commands that follow changes (events, "
 	    "kv watch)\n"
-	    "prints one compact object per line.\n"
-	    ".SH OPTIONS\nThey may stand anywhere; after \\-\\- nothing is an option.\n",
+	    "print one compact object per line.\n"
+	    ".SH OPTIONS\nOptions may appear anywhere; after \\-\\- nothing is an option.\n",
 	    ESSAIM_VERSION);
 	put_options(global_options);
 	printf(".SH COMMANDS\n");

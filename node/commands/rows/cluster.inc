@@ -1,9 +1,9 @@
 /* The master, settings, backup and tokens: rows of the table in node/commands/commands.c. */
 	{
 		.noun = "master", .verb = "show", .bare = true,
-		.summary = "who is master, in which epoch, and for how long",
-		.help = "Exits with 3 if this node knows of no master. The epoch grows with\n"
-			"every change of master; the lease is renewed long before it ends.",
+		.summary = "show the master, its epoch and the time left on its lease",
+		.help = "Exits with 3 if this node knows of no master. The epoch increases with every\n"
+			"change of master. The master renews its lease long before it expires.",
 		.examples = {{"essaim master", "the same: show is the default"}},
 		.show = CLIENT(show_master),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/master", "getMaster"}, .result = "Master",
@@ -14,16 +14,15 @@
 		.verify = "essaim master show",
 		.arguments = {{.word = "NAME", .key = "to", .count = ARGUMENT_OPTIONAL,
 			       .is_node = true}},
-		.summary = "hand the lease to another voter at once",
-		.help = "Without NAME the master picks whoever is fit. Asked on any node. Nothing\n"
-			"is lost: the new master has everything that was committed before it\n"
-			"begins, and writes wait for the few milliseconds between. It is refused,\n"
-			"with the reason, if NAME does not vote, is a witness, is unreachable or\n"
-			"lags behind.\n"
+		.summary = "make another voter the master",
+		.help = "Without NAME the master chooses a suitable voter. No data is lost: the new\n"
+			"master has every committed write before it takes over, and writes pause for a\n"
+			"few milliseconds. The transfer is refused if NAME is not a voter, is a\n"
+			"witness, is unreachable or lags behind.\n"
 			"\n"
-			"A daemon that is stopped cleanly hands over by itself.",
-		.examples = {{"essaim master transfer", "to whoever is fit"},
-			     {"essaim master transfer n2", "to n2, or not at all"}},
+			"A master that is stopped cleanly transfers its role automatically.",
+		.examples = {{"essaim master transfer", "to any suitable voter"},
+			     {"essaim master transfer n2", "to n2 only"}},
 		.show = CLIENT(show_transfer),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/master/transfer", NULL}, .result = "Transferred",
 		HANDLER(verb_master_transfer),
@@ -31,26 +30,27 @@
 	{
 		.noun = "master", .verb = "seize", .writes = true, .verify = "essaim cluster show",
 		.options = {{"dead", "A,B", "dead", OPTION_LIST, NULL,
-			     "nodes that are dead and stay dead; otherwise all unreachable ones"},
+			     "the permanently lost nodes; default: all unreachable ones"},
 			    {"confirm", "A,B", "confirm", OPTION_LIST, NULL,
 			     "for scripts: the same names again, instead of typing them"}},
-		.summary = "found the cluster anew when its majority is lost for good",
-		.help = "The last resort. Without a majority of the voters nobody can be master.\n"
-			"If the missing ones will come back, bring them back instead: nothing\n"
-			"is lost then. If they are gone for good, this node founds a new\n"
-			"generation of the cluster with itself as its voter; the members it\n"
-			"reaches follow, the ones you name are removed for ever.\n"
+		.summary = "force a new master after the majority is permanently lost",
+		.help = "This is the last resort. Without a majority of the voters there is no master.\n"
+			"If the missing voters can be brought back, do that instead, and no data is\n"
+			"lost. Otherwise this command starts a new generation of the cluster with this\n"
+			"node as its only voter. Reachable members follow it, and the nodes that you\n"
+			"declare dead are removed permanently.\n"
 			"\n"
-			"YOU promise that the named nodes are dead, or powered off and reset\n"
-			"before they are switched on again. essaim cannot see that: a node that\n"
-			"is only cut off may still be master on its side, and what it took\n"
-			"since is lost. It is refused while a majority is reachable, while a\n"
-			"named node answers, and on a node that has less than another one.\n"
+			"YOU must make sure that those nodes are dead, or are powered off and will be\n"
+			"reset before they return. essaim cannot verify that. A node that is only cut\n"
+			"off may still be master on its side, and the writes that it has accepted since\n"
+			"are lost. The command is refused while a majority is reachable, while a node\n"
+			"declared dead answers, or if another node has a newer ledger than this one.\n"
 			"\n"
-			"On a terminal it shows what will happen and what is lost, and asks you\n"
-			"to type each name and the first eight digits of the cluster's id. A\n"
-			"script gives the names twice; there is no --yes.",
-		.examples = {{"essaim master seize", "look at it; nothing happens before you typed all"},
+			"On a terminal the command shows what will happen and what will be lost. It\n"
+			"then asks you to type each node's name and the first eight digits of the\n"
+			"cluster ID. A script gives the names to both --dead and --confirm; there is no\n"
+			"--yes.",
+		.examples = {{"essaim master seize", "shows the plan; nothing changes until you confirm"},
 			     {"essaim master seize --dead n2,n3", "only these two are dead"},
 			     {"essaim master seize --dead n2,n3 --confirm n2,n3", "from a script"}},
 		.perform = CLIENT(seize_perform), .show = CLIENT(show_seized),
@@ -60,10 +60,11 @@
 	},
 	{
 		.noun = "cluster", .verb = "show", .bare = true,
-		.summary = "identity, generations, voters and why these, settings",
-		.help = "The voters line says how many there are, how many there should be, and\n"
-			"why. Each generation but the first was founded by a seizure or a\n"
-			"restore: when, by whom, and without whom.",
+		.summary = "show the cluster's ID, generations, voters and settings",
+		.help = "The voters line shows how many voters there are, how many there should be, and\n"
+			"why. Every generation after the first was created by 'master seize' or\n"
+			"'cluster restore'. The output shows when, on which node, and which nodes were\n"
+			"removed.",
 		.examples = {{"essaim cluster", "the same: show is the default"}},
 		.show = CLIENT(show_cluster),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/cluster", NULL}, .result = "Cluster",
@@ -74,10 +75,10 @@
 		.arguments = {{.word = "NAME", .key = "name", .is_setting = true},
 			      {.word = "VALUE", .key = "value"}},
 		.summary = "change a setting for the whole cluster",
-		.help = "Settings are committed, so they are equal on all nodes. What cannot be\n"
-			"changed at once safely, as the times of the lease or the voters, is\n"
-			"carried out step by step; 'essaim cluster show' says how far it is.",
-		.examples = {{"essaim cluster set voters 5", "five voters, if there are members for it"},
+		.help = "Settings are stored in the ledger, so they are the same on all nodes. A change\n"
+			"that is unsafe to make at once, such as the lease timing or the number of\n"
+			"voters, is applied in steps. 'essaim cluster show' shows the progress.",
+		.examples = {{"essaim cluster set voters 5", "five voters, if there are enough members"},
 			     {"essaim cluster set profile lan", "replace a dead master faster"}},
 		.show = CLIENT(show_setting),
 		.role = ACCESS_ADMIN, .route = {"PUT", "/v1/cluster/settings/{name}", NULL}, .result = "SettingChanged",
@@ -100,17 +101,16 @@
 	{
 		.noun = "cluster", .verb = "backup",
 		.arguments = {{.word = "FILE", .key = "file"}},
-		.summary = "write what the cluster agreed on into a file",
-		.help = "Keys and values, settings, storages, volumes, virtual machines (with the\n"
-			"passwords in their definitions), jobs, operations, and to look at, the\n"
-			"members, as this node has them at one moment; with or without a master.\n"
-			"On the master nothing that was acknowledged before is missing; another\n"
-			"node may be some milliseconds behind.\n"
+		.summary = "write a backup of the cluster's ledger to a file",
+		.help = "The backup is a consistent snapshot of this node's ledger and needs no master.\n"
+			"It holds keys and values, settings, storages, volumes, virtual machines\n"
+			"(including the passwords in their definitions), jobs and operations. The\n"
+			"members are listed for information only. A backup taken on the master has\n"
+			"every acknowledged write; another node may be a few milliseconds behind.\n"
 			"\n"
-			"One JSON object a line, a checksum at the end. Neither keys of nodes\n"
-			"nor tokens are in it. FILE appears when it is whole; an older one is\n"
-			"replaced. A link is followed, a pipe is written into, and '-' is\n"
-			"standard output.",
+			"The file has one JSON object per line and ends with a checksum. It contains no\n"
+			"node keys and no tokens. FILE is created or replaced only when the backup is\n"
+			"complete. It may be a symbolic link or a pipe, and '-' is standard output.",
 		.examples = {{"essaim cluster backup /var/backups/essaim.jsonl", NULL}},
 		.perform = CLIENT(backup_perform), .show = CLIENT(show_backup),
 		.role = ACCESS_ADMIN, .route = {"GET", "/v1/cluster/backup", NULL}, .result = "BackupLine",
@@ -121,18 +121,18 @@
 		.noun = "cluster", .verb = "restore", .writes = true, .verify = "essaim cluster show",
 		.arguments = {{.word = "FILE", .key = "file"}},
 		.options = {{"name", "NAME", "name", OPTION_TEXT, NULL,
-			     "this node's name; otherwise the daemon's own --name"},
+			     "this node's name; default: the name configured for the daemon"},
 			    YES},
-		.summary = "found the cluster anew from a backup, on a blank node",
-		.help = "For a cluster of which nothing is left. The node must be blank. It\n"
-			"becomes the only member of the same cluster in the next generation,\n"
-			"with the keys, values and settings of FILE; the others join anew.\n"
-			"What was written after the backup is lost. FILE is checked as a whole\n"
-			"before anything is changed. It may be a pipe; '-' is standard input.\n"
+		.summary = "recreate the cluster from a backup, on a node without a cluster",
+		.help = "Use it when no node of the cluster is left. This node must not belong to a\n"
+			"cluster. It becomes the only member of the cluster's next generation, with the\n"
+			"keys, values and settings in FILE. The other nodes must join again. Writes\n"
+			"made after the backup are lost. The whole file is verified before anything is\n"
+			"changed. FILE may be a pipe, and '-' is standard input.\n"
 			"\n"
-			"If any node of the old cluster still has its data, start that one\n"
-			"instead: it knows more than the file. If somebody still takes\n"
-			"connections where one of its members was, you are warned.",
+			"If any node of the old cluster still has its data, start that node instead:\n"
+			"its data is newer than the backup. The command warns you if the address of a\n"
+			"former member still accepts connections.",
 		.examples = {{"essaim cluster restore essaim.jsonl --name n1", NULL}},
 		.perform = CLIENT(restore_perform), .show = CLIENT(show_restored),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/cluster/restore", NULL}, .result = "Restored",
@@ -143,14 +143,14 @@
 		.noun = "token", .verb = "create", .writes = true, .verify = "essaim token list",
 		.options = {WITNESS("admit a witness: a node that votes and does nothing else"),
 			    {"expires", "DURATION", "expires_ms", OPTION_DURATION, "3h",
-			     "how long it is good for: 90s, 3h, 7d"},
+			     "how long the token is valid, such as 90s, 3h or 7d"},
 			    {"uses", "N", "uses", OPTION_NUMBER, "1", "how many nodes it admits"}},
-		.summary = "make a token with which a new node can join",
-		.help = "The token goes to standard output and nowhere else: the cluster keeps\n"
-			"only a hash, so it cannot be shown again. Whoever has it can join, so\n"
-			"hand it over with care.",
+		.summary = "create a token with which a new node can join",
+		.help = "The token is printed on standard output. The cluster stores only its hash, so\n"
+			"it cannot be shown again. Anyone who has the token can join the cluster, so\n"
+			"keep it secret.",
 		.examples = {{"essaim token create", "for one node, within three hours"},
-			     {"essaim token create --uses 4 --expires 30m", "for four"},
+			     {"essaim token create --uses 4 --expires 30m", "for four nodes, within 30 minutes"},
 			     {"essaim token create --witness", "for the third vote"}},
 		.show = CLIENT(show_token),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/tokens", NULL}, .result = "NewToken",
@@ -158,8 +158,8 @@
 	},
 	{
 		.noun = "token", .verb = "list", .bare = true,
-		.summary = "tokens that were made: role, expiry, uses left",
-		.help = "The secret part is not shown; it is not kept anywhere.",
+		.summary = "list the tokens with their role, expiry and remaining uses",
+		.help = "The secret part of a token is not stored and cannot be shown.",
 		.examples = {{"essaim token", "the same: list is the default"}},
 		.show = CLIENT(show_tokens),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/tokens", NULL}, .result = "Token[]",
@@ -168,8 +168,9 @@
 	{
 		.noun = "token", .verb = "revoke", .writes = true, .verify = "essaim token list",
 		.arguments = {{.word = "ID", .key = "id"}},
-		.summary = "make a token useless from now on",
-		.help = "ID is the one in 'essaim token list'. Nodes that already joined stay.",
+		.summary = "revoke a token",
+		.help = "ID is shown by 'essaim token list'. Nodes that have already joined with the\n"
+			"token remain members.",
 		.examples = {{"essaim token revoke 5f3a9c0b11d2e477", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"DELETE", "/v1/tokens/{id}", NULL}, .result = "Done",

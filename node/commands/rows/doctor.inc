@@ -3,18 +3,18 @@
 		.noun = "doctor", .verb = "examine", .bare = true, .bare_takes = true,
 		.arguments = {{.word = "AREA", .key = "area", .count = ARGUMENT_OPTIONAL}},
 		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL,
-			     "only what concerns this node"},
+			     "only findings about this node"},
 			    {"ignore", "CODE,CODE", "ignore", OPTION_LIST, NULL,
-			     "leave these out"}},
-		.summary = "everything that is wrong on the nodes that answer",
-		.help = "AREA is one of clock, dns, network, quorum, version, disk, host, storage.\n"
-			"Each finding has a code that stays the same, what it is, why it matters and a\n"
-			"command to paste. Exits with 0 while nothing that was found is an error, so\n"
-			"that it can be used as a check. Nodes examine themselves all the time: this\n"
-			"only asks what they found.",
+			     "omit findings with these codes"}},
+		.summary = "list the problems found on all reachable nodes",
+		.help = "AREA is one of clock, dns, network, quorum, version, disk, host, storage. Each\n"
+			"finding has a stable code, a description, the reason why it matters and a\n"
+			"suggested command. The exit code is 0 unless a finding is an error, so the\n"
+			"command can serve as a monitoring check. Nodes examine themselves\n"
+			"continuously; this command only collects their findings.",
 		.examples = {{"essaim doctor", "examine is the default"},
 			     {"essaim doctor clock", "only clocks"},
-			     {"essaim doctor --node n2 --ignore VOTERS_TWO", "of n2, without that"}},
+			     {"essaim doctor --node n2 --ignore VOTERS_TWO", "findings about n2, except VOTERS_TWO"}},
 		.perform = CLIENT(doctor_perform), .show = CLIENT(show_findings),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/findings", NULL}, .result = "Findings",
 		.needs = NEEDS_LEDGER, HANDLER(verb_doctor),
@@ -23,21 +23,21 @@
 		.noun = "doctor", .verb = "auth",
 		.arguments = {{.word = "ADDRESS", .key = "addresses", .count = ARGUMENT_MANY}},
 		.options = {{"token", "TOKEN", "token", OPTION_TEXT, NULL,
-			     "the token that did not work ('-': standard input); without it the member "
-			     "tells nothing"},
+			     "the join token ('-': standard input); without it only the network is checked"},
 			    {"name", "NAME", "name", OPTION_TEXT, NULL,
-			     "the name to join under; otherwise the daemon's own --name"}},
-		.summary = "why this node cannot join, or reach, the member at an address",
-		.help = "Looks at the way there (TCP, UDP, the largest packet) and, once the token\n"
-			"has proven itself, asks the member what would become of a join: token,\n"
-			"key, name, versions, master, both clocks, both name services. It never\n"
-			"joins, and does not use the token up. On a node that belongs to no\n"
-			"cluster yet, and on a member.\n"
+			     "the name to join under; default: the name configured for the daemon"}},
+		.summary = "find out why this node cannot join or reach a member",
+		.help = "Tests the network path to ADDRESS: TCP, UDP and the MTU. With a valid token it\n"
+			"then asks the member whether a join would succeed, which checks the token, the\n"
+			"key, the name, the versions, the master, and the clocks and DNS of both sides.\n"
+			"It never joins and does not use up the token. It works on a member and on a\n"
+			"node that belongs to no cluster.\n"
 			"\n"
-			"One line a point: ok, wrong or unknown, and below what is wrong the\n"
-			"command that mends it. Mend the first one first. Of several addresses\n"
-			"the one that tells most is shown so, and a line for each other. Exits\n"
-			"with 0 while nothing is wrong at that one.",
+			"Each check is printed on one line as ok, wrong or unknown. A failed check is\n"
+			"followed by a suggested command; fix them from the top. With several\n"
+			"addresses, the one that gave the most information is shown in full, and each\n"
+			"other one on a single line. The exit code is 0 if no check failed at the\n"
+			"address shown in full.",
 		.examples = {{"essaim doctor auth 192.0.2.1 --token essaim1-...",
 			      "on the node that is to join"}},
 		.perform = CLIENT(auth_perform), .show = CLIENT(show_auth),
@@ -49,7 +49,7 @@
 	{
 		.noun = "doctor", .verb = "explain",
 		.arguments = {{.word = "CODE", .key = "code", .count = ARGUMENT_OPTIONAL}},
-		.summary = "what a code means; without one, all of them",
+		.summary = "explain the code of a finding, or list all codes",
 		.help = "Works without a daemon.",
 		.examples = {{"essaim doctor explain NAME_MISMATCH", NULL}},
 		.perform = CLIENT(doctor_explain),

@@ -1,12 +1,14 @@
 /* DRBD resources: rows of the table in node/commands/commands.c. */
 	{
 		.noun = "drbd", .verb = "list", .bare = true,
-		.summary = "each resource with a verdict from both sides' own words",
-		.help = "Two nodes' views are put side by side. The verdicts: fine, resyncing, verifying;\n"
-			"differs (a verify found blocks), connecting, diverged (a split brain when they\n"
-			"meet), disconnected (StandAlone), authentication, options, unrelated, split-brain,\n"
-			"stale (believed up to date, and is not), degraded, empty, down, suspended\n"
-			"(I/O is frozen or has no quorum), unknown. The worst volume decides.",
+		.summary = "list the DRBD resources and their health",
+		.help = "The verdict combines what both nodes of a resource report. It is one of: fine,\n"
+			"resyncing, verifying, differs (a verification found differing blocks),\n"
+			"connecting, diverged (reconnecting will reveal a split brain), disconnected\n"
+			"(StandAlone), authentication, options, unrelated, split-brain, stale (a copy\n"
+			"is marked up to date but is not), degraded, empty, down, suspended (I/O is\n"
+			"frozen or has no quorum) and unknown. A resource with several volumes gets the\n"
+			"verdict of the worst one.",
 		.examples = {{"essaim drbd", "the same: list is the default"}},
 		.show = CLIENT(show_drbds),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/drbd", NULL}, .result = "DrbdResources",
@@ -15,9 +17,9 @@
 	{
 		.noun = "drbd", .verb = "show",
 		.arguments = {{.word = "RESOURCE", .key = "name"}},
-		.summary = "one resource as each of its nodes sees it",
-		.help = "What each side says of itself and of the other, and what both together mean.\n"
-			"A volume of a drbd storage can be named as STORAGE/VOLUME.",
+		.summary = "show a resource as each of its nodes reports it",
+		.help = "Shows what each node reports about itself and its peer, and the resulting\n"
+			"verdict. A volume on a storage of type drbd can be named as STORAGE/VOLUME.",
 		.examples = {{"essaim drbd show r0", NULL}},
 		.show = CLIENT(show_drbd),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/drbd/{name}", NULL}, .result = "DrbdResources",
@@ -27,7 +29,7 @@
 		.noun = "drbd", .verb = "verify", .writes = true, .verify = "essaim drbd list",
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
 		.options = {{"repair", NULL, "repair", OPTION_FLAG, NULL, "overwrite the differing blocks of one copy"},
-			    {"keep", "NODE", "keep", OPTION_TEXT, NULL, "with --repair: whose copy is right; else the Primary's"},
+			    {"keep", "NODE", "keep", OPTION_TEXT, NULL, "with --repair: the node with the correct copy; default: the Primary"},
 			    DETACH, DRY_RUN},
 		.summary = "compare both copies block by block, while machines run",
 		.help = "NAME is a storage, STORAGE/VOLUME or a resource. Without it, every managed resource\n"
@@ -87,7 +89,7 @@
 		.arguments = {{.word = "NAME", .key = "name"}},
 		.options = {{"node", "OLD", "node", OPTION_REQUIRED, NULL, "the node whose copy is given up"},
 			    {"with", "NEW", "with", OPTION_REQUIRED, NULL, "the node that gets a new copy; may be OLD"},
-			    {"network", "CIDR", "network", OPTION_TEXT, NULL, "where NEW's address is; else as for the storage"},
+			    {"network", "CIDR", "network", OPTION_TEXT, NULL, "NEW's replication network; default: the storage's"},
 			    DETACH, DRY_RUN},
 		.summary = "replace the copies on a dead host or disk",
 		.help = "NAME is a storage of type drbd, STORAGE/VOLUME or a resource. The copy that stays\n"

@@ -2,12 +2,12 @@
 	{
 		.noun = "drbd", .verb = "create", .writes = true, .verify = "essaim drbd list",
 		.arguments = {{.word = "NAME", .key = "name"}},
-		.options = {{"legacy-stack", NULL, "legacy_stack", OPTION_FLAG, NULL, "build the classic stack; must be given"},
+		.options = {{"legacy-stack", NULL, "legacy_stack", OPTION_FLAG, NULL, "build the classic stack; required"},
 			    {"nodes", "A,B", "nodes", OPTION_REQUIRED, NULL, "its two hosts"},
 			    {"on", "STORAGE", "on", OPTION_REQUIRED, NULL, "the lvm or lvm-thin storage for the backing volumes"},
 			    {"size", "SIZE", "size", OPTION_REQUIRED, NULL, "the space for volumes"},
-			    {"vg", "VG", "vg", OPTION_TEXT, NULL, "the name of the new volume group; else NAME"},
-			    {"network", "NETWORK", "network", OPTION_TEXT, NULL, "replicate over this network, as 10.0.1.0/24"},
+			    {"vg", "VG", "vg", OPTION_TEXT, NULL, "the name of the new volume group; default: NAME"},
+			    {"network", "NETWORK", "network", OPTION_TEXT, NULL, "replicate over this network, such as 10.0.1.0/24"},
 			    {"port", "PORT", "port", OPTION_NUMBER, NULL, "the first TCP port to try"},
 			    DETACH, DRY_RUN},
 		.summary = "build a volume group on a dual-primary resource",
@@ -22,7 +22,7 @@
 	{
 		.noun = "drbd", .verb = "adopt", .writes = true, .verify = "essaim storage list",
 		.arguments = {{.word = "RESOURCE", .key = "name"}},
-		.options = {{"storage", "NAME", "storage", OPTION_TEXT, NULL, "the name of its new storage; else RESOURCE"},
+		.options = {{"storage", "NAME", "storage", OPTION_TEXT, NULL, "the name of its new storage; default: RESOURCE"},
 			    DETACH, DRY_RUN},
 		.summary = "manage a dual-primary resource that was built by hand",
 		.help = "The resource must be up on both hosts; it may be in a split brain. Its data and\n"

@@ -2,20 +2,23 @@
 	{
 		.noun = "node", .verb = "declare-dead", .writes = true, .verify = "essaim node show",
 		.arguments = {NODE_NAME},
-		.options = {{"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "its name again, instead of typing it when asked"},
-			    {"fence", NULL, "fence", OPTION_FLAG, NULL, "have this node's fence switch it off; then nothing is typed"},
+		.options = {{"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "the name again, instead of typing it when asked"},
+			    {"fence", NULL, "fence", OPTION_FLAG, NULL, "power the host off with this node's fence program; needs no confirmation"},
 			    DETACH, DRY_RUN},
-		.summary = "say that a node is off, so that its machines may start elsewhere",
-		.help = "For a host that died with virtual machines on it: then 'vm start NAME --on NODE' goes on\n"
-			"where their disks are. Refused while any node hears it.\n"
+		.summary = "declare a host dead, so that its machines can start elsewhere",
+		.help = "Use it when a host has failed with virtual machines on it.\n"
+			"'vm start NAME --on NODE' can then start them on another node that has their\n"
+			"disks. The command is refused while any node can still reach the host.\n"
 			"\n"
-			"YOU promise that it is off. If it only cannot be reached its machines run on, and a second\n"
-			"one on the same disk destroys what is there. With --fence that is proven: the command that\n"
-			"'fence' in this node's essaim.conf names has to end with 0.\n"
+			"YOU must make sure that the host is powered off. If it is only unreachable,\n"
+			"its machines are still running, and a second instance on the same disk\n"
+			"destroys the data. With --fence, essaim powers the host off by running the\n"
+			"program that 'fence' names in this node's essaim.conf, which must exit with 0.\n"
 			"\n"
-			"When the node is back it learns first what was placed elsewhere, and that is all.",
+			"When the host returns, it first learns which machines were placed elsewhere.\n"
+			"No further command is needed.",
 		.examples = {{"essaim node declare-dead n1", "asks for the name on a terminal"},
-			     {"essaim node declare-dead n1 --fence", "power it off, and be sure"}},
+			     {"essaim node declare-dead n1 --fence", "power it off first"}},
 		.perform = CLIENT(host_dead_perform), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/members/{name}/declare-dead", NULL}, .result = "Outcome",
 		.operation = true,
@@ -25,15 +28,22 @@
 		.arguments = {NODE_NAME},
 		.options = {{"offline", NULL, "offline", OPTION_FLAG, NULL, "shut each machine down and start it again"},
 			    DETACH, DRY_RUN},
-		.summary = "move a node's virtual machines elsewhere, and give it no more",
-		.help = "Before work on a host. First it is said which of its machines no other node can take, and\n"
-			"why: then nothing is begun. Otherwise they migrate live, one after the other, with their local\n"
-			"disks. A machine that cannot is shut down, migrated and started again, unless it is paused.\n"
-			"The method for each is printed first. One that is off stays where it is.\n"
+		.summary = "move a node's running machines away and place no more on it",
+		.help = "Use it before maintenance of a host. Every move is checked first. If no other\n"
+			"node can take one of the machines, the command says why and changes nothing.\n"
+			"Otherwise it prints how each machine will move, and migrates them live, one at\n"
+			"a time, with their local disks. A machine that cannot migrate live is shut\n"
+			"down, migrated and started again, unless it is paused. Machines that are off\n"
+			"stay on the node.\n"
 			"\n"
-			"A machine whose move fails runs on where it was. Broken off in the\n"
-			"middle and given again, the command goes on. 'node restore' brings them back.",
-		.examples = {{"essaim node evacuate n1", NULL}, {"essaim node evacuate n1 --dry-run", "only say how each would move"}},
+			"If a move fails, that machine keeps running on the node. Repeat the command to\n"
+			"move the remaining machines. 'node restore' brings the machines back.\n"
+			"\n"
+			"The evacuation runs in the cluster as one operation with child operations. It\n"
+			"continues if the command is interrupted or the master fails. 'op show' shows\n"
+			"its progress, and 'op cancel' stops it. While any member runs essaim 0.1.0, it\n"
+			"runs in the local daemon instead and ends if that daemon stops.",
+		.examples = {{"essaim node evacuate n1", NULL}, {"essaim node evacuate n1 --dry-run", "only show how each machine would move"}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/members/{name}/evacuate", NULL}, .result = "Outcome",
 		PROCEDURE(procedure_node_evacuate),
@@ -43,9 +53,15 @@
 		.arguments = {NODE_NAME},
 		.options = {{"offline", NULL, "offline", OPTION_FLAG, NULL, "shut each machine down and start it again"},
 			    DETACH, DRY_RUN},
-		.summary = "bring back what 'node evacuate' took from a node",
-		.help = "The node is given machines again. Those that were evacuated from it and still run migrate\n"
-			"back live, one after the other. A machine that cannot is shut down and started there.",
+		.summary = "move evacuated machines back to their node",
+		.help = "The node accepts machines again. Those that were evacuated from it and are\n"
+			"still running migrate back live, one at a time. A machine that cannot migrate\n"
+			"live is shut down, migrated and started again.\n"
+			"\n"
+			"The command runs in the cluster as one operation with child operations. It\n"
+			"continues if the command is interrupted or the master fails. 'op show' shows\n"
+			"its progress, and 'op cancel' stops it. While any member runs essaim 0.1.0, it\n"
+			"runs in the local daemon instead and ends if that daemon stops.",
 		.examples = {{"essaim node restore n1", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/members/{name}/restore", NULL}, .result = "Outcome",

@@ -2,23 +2,23 @@
 	{
 		.noun = "node", .verb = "rekey", .writes = true, .verify = "essaim node list",
 		.options = {YES},
-		.summary = "give this node a new key; its name and its state stay",
-		.help = "For a key that somebody may have copied: a backup that was lost, a\n"
-			"disk that was sold. The old key signs for the new one, the cluster\n"
-			"commits it, and from then on the old key opens nothing. If this node\n"
-			"is master it hands over first; if it votes, it is let go first.\n"
+		.summary = "replace this node's key, keeping its name and data",
+		.help = "Use it when the key may have been copied, for example from a lost backup or a\n"
+			"discarded disk. The old key signs the new one, and once the cluster has\n"
+			"committed the change, the old key is rejected. If this node is the master or a\n"
+			"voter, it first gives up those roles.\n"
 			"\n"
-			"Run it on the machine itself. The old key must still be there: if it\n"
-			"is lost, 'essaim node remove' elsewhere and join anew.\n"
+			"Run it on the node itself, which must still have its old key. If the key is\n"
+			"lost, run 'essaim node remove' on another member and join again.\n"
 			"\n"
-			"Its volumes and virtual machines stay its own, and machines run on. For\n"
-			"some seconds afterwards no command changes them, while the master records\n"
-			"them under the node's new id.\n"
+			"The node keeps its volumes and virtual machines, and the machines keep\n"
+			"running. They cannot be changed for a few seconds, while the master records\n"
+			"them under the node's new ID.\n"
 			"\n"
-			"Refused while an operation is at work here, and while a machine is placed\n"
-			"here that is started elsewhere if its host dies: 'essaim vm set NAME --ha no'\n"
-			"first, and '--ha restart' again afterwards.",
-		.examples = {{"essaim node rekey", "on the machine whose key is to change"}},
+			"The command is refused while an operation is running on this node, or while a\n"
+			"highly available machine is placed on it. Run 'essaim vm set NAME --ha no'\n"
+			"first, and set '--ha restart' again afterwards.",
+		.examples = {{"essaim node rekey", "on the node whose key is to be replaced"}},
 		.prepare = CLIENT(prepare_confirmed), .show = CLIENT(show_rekeyed),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/node/rekey", NULL}, .result = "Rekeyed",
 		HANDLER(verb_node_rekey),
@@ -42,8 +42,8 @@
 		.noun = "node", .verb = "replace", .writes = true, .verify = "essaim token list",
 		.arguments = {NODE_NAME},
 		.options = {{"expires", "DURATION", "expires_ms", OPTION_DURATION, "3h",
-			     "how long the token is good for: 90s, 3h, 7d"}},
-		.summary = "make a token with which a reinstalled host takes a dead member's place",
+			     "how long the token is valid, such as 90s, 3h or 7d"}},
+		.summary = "create a token for a reinstalled host to replace a dead member",
 		.help = "The member must have been fenced or declared dead. The host that joins\n"
 			"with the token gets its name and tags, and the records of its machines\n"
 			"and volumes. It does not inherit its vote. The join revokes the old key\n"
@@ -56,7 +56,7 @@
 	{
 		.noun = "node", .verb = "rejoin", .writes = true, .verify = "essaim status",
 		.options = {DRY_RUN},
-		.summary = "bring this node back after its ledger diverged or its disk was restored",
+		.summary = "rejoin after this node's ledger diverged or its disk was restored",
 		.help = "A diverged node discards its ledger and fetches the cluster's. A copy of\n"
 			"the old one stays in the data folder as diverged.db. The node keeps its\n"
 			"key and name, and votes again once a majority without it has confirmed\n"
@@ -69,7 +69,7 @@
 	{
 		.noun = "node", .verb = "moved", .writes = true, .verify = "essaim status",
 		.options = {DRY_RUN},
-		.summary = "declare that this node has moved to new hardware for good",
+		.summary = "declare that this node has moved permanently to new hardware",
 		.help = "A node stays idle if its host has another DMI UUID or machine ID than at\n"
 			"its last start, because it may be a clone. Run this only if the old host\n"
 			"will never run with the same data folder again. The node starts no\n"
@@ -83,7 +83,7 @@
 		.noun = "node", .verb = "reset", .writes = true, .verify = "essaim status",
 		.options = {YES, {"force", NULL, "force", OPTION_FLAG, NULL,
 				  "also reset a member, or the only copy of a ledger"}},
-		.summary = "delete this node's key and ledger, so that it can join anew",
+		.summary = "delete this node's key and ledger, so that it can join again",
 		.help = "Deletes what essaim keeps in its data folder, and stops the daemon. Start\n"
 			"it again before 'essaim join'. Volumes and virtual machines are not\n"
 			"deleted.\n"
@@ -93,7 +93,7 @@
 			"must leave first. If it cannot, use --force, and 'essaim node remove' on\n"
 			"another member. The cluster loses this node's vote, and machines with\n"
 			"'--ha restart' that run here are switched off.",
-		.examples = {{"essaim node reset", "on the machine that was removed"}},
+		.examples = {{"essaim node reset", "on the node that was removed"}},
 		.prepare = CLIENT(prepare_confirmed), .show = CLIENT(show_reset),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/node/reset", NULL}, .result = "NodeReset",
 		.needs = NEEDS_NOTHING, HANDLER(verb_node_reset),

@@ -8,7 +8,7 @@
 		.noun = "lock", .verb = "renew", .role = ACCESS_ADMIN, HANDLER(verb_lock_renew),
 		.summary = "restart the TTL of a lock",
 		.arguments = {{.word = "NAME", .key = "name"}},
-		.api_only = {API_REQUIRED("ticket", TYPE_TEXT, "from the grant"),
+		.api_only = {API_REQUIRED("ticket", TYPE_TEXT, "the ticket that was returned when the lock was acquired"),
 			     API_TEXT("check", "renew it only while this health check passes")},
 		.route = {"PUT", "/v1/locks/{name}", "renewLock"}, .result = "Renewed",
 	},

@@ -3,18 +3,18 @@
 		.verb = "init", .writes = true, .verify = "essaim status",
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
 		.options = {{"profile", "default|lan", "profile", OPTION_CHOICE, NULL,
-			     "how fast a dead master is replaced; equal on all nodes"}},
-		.summary = "found a new cluster with this node as its first member",
-		.help = "NAME is the name of this node, not of the cluster: at most 63 of a-z,\n"
-			"0-9, '.' and '-'. Without it the name in essaim.conf is used. Repeating\n"
-			"the command on the founder succeeds and changes nothing. To undo it on\n"
-			"the wrong host, use 'essaim node reset'.\n"
+			     "how fast a failed master is replaced; applies to all nodes"}},
+		.summary = "create a new cluster with this node as its first member",
+		.help = "NAME is the name of this node, not of the cluster: up to 63 characters from\n"
+			"a-z, 0-9, '.' and '-'. The default is the name in essaim.conf. Repeating the\n"
+			"command on the same node succeeds and changes nothing. If you ran it on the\n"
+			"wrong host, use 'essaim node reset'.\n"
 			"\n"
-			"The profile holds for every node. 'lan', which a new cluster gets without\n"
-			"--profile, replaces a silent master after 0.6 s. 'default', the timing of\n"
-			"the first release, waits 1.5 s and suits hosts or links that stall for\n"
-			"up to a second. 'essaim cluster set profile' changes it later.",
-		.examples = {{"essaim init", "found a cluster"},
+			"The profile applies to every node. 'lan', which a new cluster gets without\n"
+			"--profile, replaces an unresponsive master after 0.6 s. 'default', the timing\n"
+			"of the first release, waits 1.5 s and suits hosts or links that stall for up\n"
+			"to a second. 'essaim cluster set profile' changes it later.",
+		.examples = {{"essaim init", "create a cluster"},
 			     {"essaim init n1 --profile default", "as n1, with the long lease"}},
 		.show = CLIENT(show_founded),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/node/init", NULL}, .result = "Joined",
@@ -24,37 +24,37 @@
 		.verb = "join", .writes = true, .verify = "essaim status",
 		.arguments = {{.word = "ADDRESS", .key = "addresses", .count = ARGUMENT_MANY}},
 		.options = {{"token", "TOKEN", "token", OPTION_TEXT, NULL,
-			     "made by 'essaim token create' on any member; '-' reads it from standard input"},
+			     "from 'essaim token create' on any member; '-' reads it from standard input"},
 			    {"name", "NAME", "name", OPTION_TEXT, NULL,
-			     "this node's name; otherwise the daemon's own --name"},
-			    WITNESS("join as a witness: it votes and keeps the ledger, no more"),
+			     "this node's name; default: the name configured for the daemon"},
+			    WITNESS("join as a witness, which only votes and stores the ledger"),
 			    {"ssh", "USER@HOST", "ssh", OPTION_TEXT, NULL, "create the token on that member, over ssh"},
 			    {"host-key", "SHA256:...", "host_key", OPTION_TEXT, NULL, "with --ssh: the fingerprint of its host key"},
 			    {"identity", "FILE", "identity", OPTION_TEXT, NULL, "with --ssh: the private key to log in with"}},
 		.summary = "make this node a member of an existing cluster",
-		.help = "ADDRESS is any member's, as HOST, IP, HOST:PORT or [IPv6]:PORT; the port is\n"
-			"7800 unless said otherwise. Several addresses are tried in turn. Any\n"
-			"member will do: it need not be the master.\n"
+		.help = "ADDRESS is the address of any member, as HOST, IP, HOST:PORT or [IPv6]:PORT.\n"
+			"The default port is 7800. Several addresses are tried in turn. The member need\n"
+			"not be the master.\n"
 			"\n"
-			"Both sides prove that they know the token before either says anything\n"
-			"else.\n"
+			"Both sides prove that they know the token before they exchange any other data.\n"
 			"\n"
-			"On a node that is a member already, the command needs no token and no\n"
-			"master. It looks for members of its own cluster at those addresses,\n"
-			"which brings a cluster together after all its addresses have changed.\n"
-			"Repeating a join succeeds and changes nothing.\n"
+			"On a node that is already a member, the command needs no token and no master.\n"
+			"It looks for members of its own cluster at those addresses, which reconnects a\n"
+			"cluster after all its addresses have changed. Repeating a join succeeds and\n"
+			"changes nothing.\n"
 			"\n"
-			"A witness is never master and runs nothing. It is the third vote of two\n"
-			"machines, at home on a small board. Its token is made with 'essaim\n"
-			"token create --witness'.\n"
+			"A witness never becomes master and runs no virtual machines. It provides the\n"
+			"third vote for two hosts, and a small computer is enough for it. Create its\n"
+			"token with 'essaim token create --witness'.\n"
 			"\n"
-			"If it fails it looks for the cause by itself, as 'essaim doctor auth'.",
+			"If the join fails, the command runs the checks of 'essaim doctor auth' to find\n"
+			"the cause.",
 		.examples = {{"essaim join 192.0.2.1 --token essaim1-...",
 			      "join through one member"},
 			     {"essaim join 192.0.2.1 192.0.2.2:7801 --token essaim1-... --name n3",
-			      "two members to try, and a name of its own"},
+			      "try two members, and join under the name n3"},
 			     {"essaim join 192.0.2.1 --token essaim1-... --witness",
-			      "only to vote"},
+			      "join as a witness"},
 			     {"essaim join 198.51.100.1", "on a member: a peer has moved there"}},
 		.perform = CLIENT(join_by_ssh_perform), .show = CLIENT(show_founded),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/node/join", NULL}, .result = "Joined",
@@ -65,13 +65,13 @@
 		.verb = "leave", .writes = true, .verify = "essaim node list (on another member)",
 		.options = {YES},
 		.summary = "take this node out of the cluster and stop its daemon",
-		.help = "The departure is committed first, so nobody will wait for this node;\n"
-			"then its daemon stops. To come back it must be reset ('essaim node\n"
-			"reset') and join anew.\n"
+		.help = "The departure is committed first, so that no member waits for this node. Then\n"
+			"the daemon stops. To return, the node must be reset with 'essaim node reset'\n"
+			"and join again.\n"
 			"\n"
-			"For a machine that is gone for good, use 'essaim node remove' on\n"
-			"another member.",
-		.examples = {{"essaim leave", "on the machine that leaves"}},
+			"For a host that is permanently lost, run 'essaim node remove' on another\n"
+			"member.",
+		.examples = {{"essaim leave", "on the node that is to leave"}},
 		.prepare = CLIENT(prepare_confirmed), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/node/leave", NULL}, .result = "Done",
 		HANDLER(verb_leave),

@@ -4,10 +4,10 @@
 		.arguments = {KEY},
 		.options = {LOCAL},
 		.summary = "print the value of a key",
-		.help = "Asks the master, so the value is the latest that was committed. With\n"
-			"--local it comes from this node at once, even without a master. Only\n"
-			"the value is printed, byte for byte; --json adds the version. Exits\n"
-			"with 1 if there is no such key.",
+		.help = "Reads from the master, so the value is the latest committed one. With --local\n"
+			"it reads this node's copy, which needs no master. Only the value is printed,\n"
+			"byte for byte; --json adds the version. Exits with 1 if the key does not\n"
+			"exist.",
 		.examples = {{"essaim kv get motd", NULL},
 			     {"essaim kv get motd --local --json", "with version and age"}},
 		.show = CLIENT(show_value),
@@ -20,13 +20,14 @@
 		.options = {IF_VERSION,
 			    {"ttl", "DURATION", "ttl_ms", OPTION_DURATION, NULL,
 			     "delete the key after this time, unless it is written again"}},
-		.summary = "set a key, on any node",
-		.help = "VALUE is at most 64 KiB; '-' reads it from standard input, byte for\n"
-			"byte. If it begins with '--', put '--' before it. With --if-version\n"
-			"the write is refused if somebody else was faster: read, change, write\n"
-			"back, try again.\n\n"
-			"Values are stored unencrypted on every node. Every local account can\n"
-			"read them, unless that node's essaim.conf has 'readers = group' in [kv].",
+		.summary = "set the value of a key",
+		.help = "VALUE is at most 64 KiB; '-' reads it from standard input, byte for byte. If\n"
+			"it begins with '--', put '--' before it. With --if-version the write is\n"
+			"refused if the key has changed since you read it (compare-and-swap). Read the\n"
+			"key again and retry.\n"
+			"\n"
+			"Values are stored unencrypted on every node. Every local account can read\n"
+			"them, unless that node's essaim.conf has 'readers = group' in [kv].",
 		.examples = {{"essaim kv put motd 'back at noon'", NULL},
 			     {"essaim kv put motd - < /etc/motd", "from a file"},
 			     {"essaim kv put owner n1 --if-version 0", "only if it does not exist"},
@@ -85,13 +86,13 @@
 	{
 		.noun = "kv", .verb = "list", .bare = true,
 		.arguments = {PREFIX},
-		.options = {LOCAL, {"values", NULL, "values", OPTION_FLAG, NULL, "also the values, all from one position"}},
-		.summary = "the keys, their versions and sizes",
-		.help = "With PREFIX only keys that begin with it. The list shows every write\n"
-			"that was acknowledged before, so it needs a master unless --local is given.\n"
-			"With --values and --json, 'position' is where 'kv watch --after' goes on.",
+		.options = {LOCAL, {"values", NULL, "values", OPTION_FLAG, NULL, "also print the values, as one consistent snapshot"}},
+		.summary = "list keys with their versions and sizes",
+		.help = "With PREFIX, lists only the keys that begin with it. The list includes every\n"
+			"acknowledged write, so it needs a master unless --local is given. With\n"
+			"--values and --json, the field 'position' can be passed to 'kv watch --after'.",
 		.examples = {{"essaim kv", "all of them: list is the default"},
-			     {"essaim kv list web/", "those below web/"}},
+			     {"essaim kv list web/", "the keys that begin with web/"}},
 		.show = CLIENT(show_keys),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/keys", "listKeys"}, .result = "Keys",
 		.needs = NEEDS_LEDGER, HANDLER(verb_keys_list),

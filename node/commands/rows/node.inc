@@ -2,17 +2,17 @@
 	{
 		.noun = "node", .verb = "list", .bare = true,
 		.options = {{"wide", NULL, "wide", OPTION_FLAG, NULL,
-			     "also the versions, and what each machine is and how full and busy"},
+			     "also show versions, hardware, load, and memory and disk usage"},
 			    {"tag", "KEY[=VALUE]", "tag", OPTION_MANY, NULL,
 			     "only members with this tag; if repeated, with all of them"},
 			    {"check", "CHECK", "check", OPTION_TEXT, NULL, "only members on which this health check passes"},
 			    {"state", "A,B", "state", OPTION_LIST, NULL, "only members in one of these states"}},
-		.summary = "all members: state, duty, address, since when, accused by whom",
-		.help = "STATE is this node's opinion: reachable, suspect, unreachable, unknown\n"
-			"(never heard since the daemon started), left or removed. DUTY is\n"
-			"master, voter or nothing. INC is the incarnation: how often that\n"
-			"daemon was started. Below the table stands why a node is not\n"
-			"reachable, and who says so.",
+		.summary = "list the members with their state, duty and address",
+		.help = "STATE is as seen from this node: reachable, suspect, unreachable, unknown (no\n"
+			"contact since the daemon started), left or removed. DUTY is master, voter or\n"
+			"empty. INC is the incarnation, which counts the starts of that member's\n"
+			"daemon. Notes below the table say why a node is not reachable, and which\n"
+			"members report it.",
 		.examples = {{"essaim node", "the same: list is the default"},
 			     {"essaim node list --wide", "before and after an upgrade"},
 			     {"essaim node list --tag role=web --state reachable", NULL}},
@@ -40,14 +40,14 @@
 	{
 		.noun = "node", .verb = "show",
 		.arguments = {NODE_NAME},
-		.summary = "everything known of one member: key, clock, machine, paths, facts",
-		.help = "The clock line compares its wall clock with ours. A path is a pair of\n"
-			"addresses, ours and its; the node is reachable as long as one of them\n"
-			"works. Facts are what that node says of itself, each with the time\n"
-			"since it reached this node.\n"
+		.summary = "show a member's key, clock, host, network paths and facts",
+		.help = "The clock line compares the member's wall clock with this node's. A path is a\n"
+			"pair of a local and a remote address; the member is reachable as long as one\n"
+			"path works. Facts are values that the member publishes about itself. Each is\n"
+			"shown with the time since this node received it.\n"
 			"\n"
-			"If two processes use this node's key, or its disk went back in time,\n"
-			"it says so with both addresses.",
+			"If two processes use the member's key, or its disk was rolled back, the output\n"
+			"says so and shows both addresses.",
 		.examples = {{"essaim node show n2", NULL}},
 		.show = CLIENT(show_node),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/members/{name}", "getMember"}, .result = "Member",
@@ -67,46 +67,48 @@
 		.noun = "node", .verb = "add", .writes = true, .verify = "essaim node list",
 		.arguments = {{.word = "USER@HOST[:PORT]", .key = "target"}},
 		.options = {{"host-key", "SHA256:...", "host_key", OPTION_TEXT, NULL,
-			     "the key that machine must show, as ssh-keygen -l prints it there"},
+			     "the fingerprint of the host's ssh key, as ssh-keygen -l prints it"},
 			    {"identity", "FILE", "identity", OPTION_TEXT, NULL,
-			     "log in with this key file and nothing else"},
+			     "log in only with this private key"},
 			    {"package", "FILE", "package", OPTION_TEXT, NULL,
-			     "the essaim .deb to install there, also over another version"},
+			     "the essaim .deb to install, replacing any other version"},
 			    {"no-install", NULL, "no_install", OPTION_FLAG, NULL,
-			     "install nothing: refuse if essaim is not there"},
+			     "install nothing, and fail if essaim is missing"},
 			    {"name", "NAME", "name", OPTION_TEXT, NULL,
-			     "the new member's name; otherwise its daemon's own"},
-			    WITNESS("as a witness: it votes and keeps the ledger, no more"),
+			     "the new member's name; default: the name configured for its daemon"},
+			    WITNESS("add it as a witness, which only votes and stores the ledger"),
 			    {"through", "ADDRESS", "through", OPTION_TEXT, NULL,
-			     "where it is to join; otherwise this node, then other members"},
+			     "the address to join through; default: this node, then other members"},
 			    {"dry-run", NULL, "dry_run", OPTION_FLAG, NULL,
 			     "print the steps and do nothing"}},
-		.summary = "make another machine a member, from here, over ssh",
-		.help = "Logs in there as root, or as somebody whom sudo asks for no password,\n"
-			"looks, installs essaim if it is missing, starts it, and lets it join\n"
-			"with a token made for this one join. The token goes over the connection,\n"
-			"on no command line, and is revoked if the join fails. One line a step;\n"
-			"an error names the step, why, what is done already, and the command\n"
-			"that helps. A second try begins anew and leaves alone what is right.\n"
+		.summary = "add another host to the cluster over ssh",
+		.help = "Logs in to the host as root, or as a user with passwordless sudo. It checks\n"
+			"the host, installs essaim if it is missing, starts the daemon and joins it\n"
+			"with a single-use token. The token is sent over the connection, never on a\n"
+			"command line, and is revoked if the join fails. Each step is printed on one\n"
+			"line. An error names the step, the cause, the changes made so far and a\n"
+			"suggested command. It is safe to repeat the command.\n"
 			"\n"
-			"The machine must show a key that known_hosts has, that --host-key names,\n"
-			"or that it had as a member (if the daemon here has seen it since its own\n"
-			"start); else it is shown to you, once, and remembered when you type yes.\n"
-			"Keys of the agent and of ~/.ssh are tried, then a password is asked for.\n"
-			"~/.ssh/config applies as far as libssh supports it: HostName, User (then\n"
-			"USER@ may be left out), Port, IdentityFile, the first UserKnownHostsFile,\n"
-			"ProxyJump and ProxyCommand, but not HostKeyAlias or StrictHostKeyChecking.\n"
-			"A key marked @revoked in known_hosts is always refused. A certificate of a\n"
-			"@cert-authority is accepted if openssh-client is installed and no proxy\n"
-			"is used. Unlike ssh, libssh compares later Host lines with the HostName, so\n"
-			"keep an alias's settings in one block.\n"
+			"The host key must be in known_hosts, match --host-key, or be the key that the\n"
+			"host had as a member (if the local daemon has seen it since it started).\n"
+			"Otherwise its fingerprint is shown, and stored if you type yes. The keys of\n"
+			"the ssh agent and in ~/.ssh are tried first, then a password is asked for.\n"
 			"\n"
-			"Without --package the one that essaim was installed from here is taken\n"
-			"if that machine has none. Its address is the one that its\n"
-			"/etc/essaim/essaim.conf says; the first is made from its route outside.",
-		.examples = {{"essaim node add root@192.0.2.7", "with the essaim that this host has, if it has none"},
+			"~/.ssh/config applies as far as libssh supports it: HostName, User (then USER@\n"
+			"may be left out), Port, IdentityFile, the first UserKnownHostsFile, ProxyJump\n"
+			"and ProxyCommand, but not HostKeyAlias or StrictHostKeyChecking. A key marked\n"
+			"@revoked in known_hosts is always refused. A certificate of a @cert-authority\n"
+			"is accepted if openssh-client is installed and no proxy is used. Unlike ssh,\n"
+			"libssh compares later Host lines with the HostName, so keep an alias's\n"
+			"settings in one block.\n"
+			"\n"
+			"Without --package, a host that lacks essaim gets a copy of the package that is\n"
+			"installed on this node. The new member uses the address in its\n"
+			"/etc/essaim/essaim.conf, which a first installation takes from the host's\n"
+			"default route.",
+		.examples = {{"essaim node add root@192.0.2.7", "installs this node's package if essaim is missing"},
 			     {"essaim node add root@192.0.2.7 --package essaim_0.2.0_amd64.deb",
-			      "install this one first"},
+			      "install this package first"},
 			     {"essaim node add root@pi:2222 --witness --host-key SHA256:...",
 			      "from a script"}},
 		.perform = CLIENT(add_perform), .show = CLIENT(show_added),
@@ -116,15 +118,15 @@
 		.noun = "node", .verb = "remove", .writes = true, .verify = "essaim node list",
 		.arguments = {NODE_NAME},
 		.options = {YES},
-		.summary = "remove a member for ever; its key can never come back",
-		.help = "For machines that are lost, or must be shut out. The decision is\n"
-			"committed; the removed daemon is told and stops, and all open tokens\n"
-			"are revoked, since it may know them. The machine itself may join again\n"
-			"after 'essaim node reset', as a new node with a new key.\n"
+		.summary = "remove a member permanently and revoke its key",
+		.help = "Use it for a host that is lost or must be locked out. Once the removal is\n"
+			"committed, the removed daemon is notified and stops. All open tokens are\n"
+			"revoked, because the node may know them. After 'essaim node reset' the host\n"
+			"can join again, as a new node with a new key.\n"
 			"\n"
-			"A voter is let go first, and another member takes its place if there\n"
-			"is one; a master hands over first. It is refused, with the reason, if\n"
-			"what is left could not decide anything any more.",
+			"A master first transfers its role. A voter first gives up its vote, which goes\n"
+			"to another member if there is one. The command is refused if the remaining\n"
+			"voters could not form a majority.",
 		.examples = {{"essaim node remove n3", "asks for the name on a terminal"},
 			     {"essaim node remove n3 --yes", "does not ask"}},
 		.prepare = CLIENT(prepare_confirmed), .show = CLIENT(show_done),

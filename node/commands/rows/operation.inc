@@ -1,9 +1,10 @@
 /* Operations, jobs and hooks: rows of the table in node/commands/commands.c. */
 	{
 		.noun = "op", .verb = "list", .bare = true,
-		.summary = "operations that are open, with their locks",
-		.help = "A lock belongs to its operation and ends with it: who waits for one finds\n"
-			"here whose it is. What ended is in 'essaim audit'.",
+		.summary = "list the unfinished operations and their locks",
+		.help = "An operation holds its locks until it ends. If a command is blocked by a lock,\n"
+			"this list shows which operation holds it. Finished operations are in\n"
+			"'essaim audit'.",
 		.examples = {{"essaim op", "the same: list is the default"}},
 		.show = CLIENT(show_operations),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/operations", NULL}, .result = "Operation[]",
@@ -11,8 +12,9 @@
 	},
 	{
 		.noun = "op", .verb = "show", .arguments = {OPERATION},
-		.summary = "one operation: who asked, how far it is, how it ended",
-		.help = "Also of those that have ended, as long as they are remembered.",
+		.summary = "show an operation's requester, progress and result",
+		.help = "It also shows a finished operation, as long as that is in the audit log. Child\n"
+			"operations are listed with their parent.",
 		.examples = {{"essaim op show 12", NULL}},
 		.prepare = CLIENT(operation_prepare), .show = CLIENT(show_operation),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/operations/{operation}", NULL}, .result = "Operation",
@@ -21,9 +23,9 @@
 	{
 		.noun = "op", .verb = "wait", .arguments = {OPERATION},
 		.summary = "watch an operation until it ends",
-		.help = "Shows how far it is, and ends as the command that began it would have. If the\n"
-			"master or this node's daemon goes away meanwhile, it waits until it is back.\n"
-			"Ctrl-C ends the watching, not the operation.",
+		.help = "Shows the progress, and exits with the same code as the command that started\n"
+			"the operation. If the master or this node's daemon becomes unavailable, it\n"
+			"waits for their return. Ctrl-C stops the waiting, not the operation.",
 		.examples = {{"essaim op wait 12", NULL}},
 		.perform = CLIENT(operation_wait_perform),
 		.role = ACCESS_OPERATOR, .route = {"GET", "/v1/operations/{operation}/result", NULL}, .result = "Outcome",
@@ -32,14 +34,14 @@
 	{
 		.noun = "op", .verb = "cancel", .arguments = {OPERATION}, .writes = true,
 		.options = {{"abandon", NULL, "abandon", OPTION_FLAG, NULL,
-			     "give it up: its node will not answer any more. Its locks are free then"}},
+			     "give up an operation whose node is lost, and release its locks"}},
 		.verify = "essaim op list",
-		.summary = "stop an operation where that can be done, and undo it",
-		.help = "A step that cannot be stopped is finished first. What was done is undone from\n"
-			"the last step to the first.\n"
+		.summary = "stop an operation and roll it back, where possible",
+		.help = "A step that cannot be interrupted is finished first. The completed steps are\n"
+			"then undone in reverse order.\n"
 			"\n"
-			"--abandon is for a node that is gone for good: nobody can say how far it got,\n"
-			"and nothing is undone there.",
+			"Use --abandon if the operation's node is permanently lost. The outcome on that\n"
+			"node stays unknown, and nothing is undone there.",
 		.examples = {{"essaim op cancel 12", NULL}},
 		.perform = CLIENT(operation_cancel_perform), .show = CLIENT(show_cancelled),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/operations/{operation}/cancel", NULL}, .result = "Outcome",
@@ -47,8 +49,8 @@
 	},
 	{
 		.noun = "job", .verb = "list", .bare = true,
-		.summary = "all jobs, and when they run next",
-		.help = "LAST is the number of the last run's operation.",
+		.summary = "list the jobs and their next run times",
+		.help = "LAST is the operation number of the latest run.",
 		.examples = {{"essaim job", "the same: list is the default"}},
 		.show = CLIENT(show_jobs),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/jobs", NULL}, .result = "Job[]",
@@ -56,8 +58,8 @@
 	},
 	{
 		.noun = "job", .verb = "show", .arguments = {JOB_NAME},
-		.summary = "one job: what it does, when, and how the last run was",
-		.help = "Why a run was refused is said here.",
+		.summary = "show a job's command, schedule and last result",
+		.help = "If a run was refused, the reason is shown.",
 		.examples = {{"essaim job show nightly", NULL}},
 		.show = CLIENT(show_job),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/jobs/{name}", NULL}, .result = "Job",
@@ -66,14 +68,15 @@
 	{
 		.noun = "job", .verb = "add", .writes = true, .verify = "essaim job list",
 		.arguments = {JOB_NAME, {.word = "WORDS", .key = "command", .count = ARGUMENT_MANY}},
-		.options = {{"every", "DURATION", "every_ms", OPTION_DURATION, NULL, "again and again"},
+		.options = {{"every", "DURATION", "every_ms", OPTION_DURATION, NULL, "repeat at this interval"},
 			    {"at", "TIME", "at", OPTION_TEXT, NULL,
-			     "the first time: 14:30, 2026-03-01T14:30, or with a Z for UTC"}},
-		.summary = "run an operation at a time, or again and again",
-		.help = "After '--' stand the words of an operation, as they would be typed. The master\n"
-			"decides by its clock that a run is due, and writes that down first: each run\n"
-			"happens once, whoever is master. What was missed while there was none is run\n"
-			"once, late.",
+			     "the time of the first run: 14:30 or 2026-03-01T14:30; append Z for UTC"}},
+		.summary = "schedule an operation to run once or repeatedly",
+		.help = "Give the command after '--', without the word 'essaim'. It must be one that\n"
+			"starts an operation. The master decides by its own clock that a run is due,\n"
+			"and records that first, so each run happens once even if the master changes.\n"
+			"If runs were missed while there was no master, the job runs once when there is\n"
+			"one again.",
 		.examples = {{"essaim job add nightly --every 24h --at 02:30 -- hook run n1 backup",
 			      "every night on n1"}},
 		.perform = CLIENT(job_add_perform), .show = CLIENT(show_done),
@@ -88,8 +91,8 @@
 	{
 		.noun = "job", .verb = "run", .arguments = {JOB_NAME}, .writes = true,
 		.verify = "essaim job show",
-		.summary = "run a job now, beside its times",
-		.help = "Prints the number of the operation; 'essaim op wait' watches it.",
+		.summary = "run a job now, in addition to its schedule",
+		.help = "Prints the number of the operation. Use 'essaim op wait' to follow it.",
 		.examples = {{"essaim job run nightly", NULL}},
 		.show = CLIENT(show_job_started),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/jobs/{name}/run", NULL}, .result = "Outcome",
@@ -98,8 +101,9 @@
 	{
 		.noun = "job", .verb = "remove", .arguments = {JOB_NAME}, .writes = true,
 		.verify = "essaim job list",
-		.summary = "forget a job; what it has begun goes on",
-		.help = "An operation that it began is ended by 'essaim op cancel'.",
+		.summary = "remove a job",
+		.help = "An operation that the job has already started continues. Use\n"
+			"'essaim op cancel' to stop it.",
 		.examples = {{"essaim job remove nightly", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"DELETE", "/v1/jobs/{name}", NULL}, .result = "Outcome",
@@ -109,19 +113,19 @@
 		.noun = "hook", .verb = "run", .writes = true, .verify = "essaim op list",
 		.arguments = {{.word = "NODE", .key = "node", .is_node = true}, {.word = "NAME", .key = "name"}},
 		.options = {{"queue", NULL, "queue", OPTION_FLAG, NULL,
-			     "wait while it runs there already, instead of being refused"},
+			     "if the hook is already running there, wait instead of failing"},
 			    DETACH, DRY_RUN},
-		.summary = "run an executable of your own on a node, as an operation",
-		.help = "NAME is a file in the folder run.d of the hooks of NODE (/etc/essaim/hooks). An\n"
-			"exit code of 0 is success; else the first words on its standard error are the\n"
-			"reason. It is taken to have changed nothing then. After a crash of that\n"
-			"node's daemon it is run again, so it must bear that.\n"
+		.summary = "run one of your own executables on a node, as an operation",
+		.help = "NAME is a file in /etc/essaim/hooks/run.d on NODE. Exit code 0 means success.\n"
+			"Otherwise the start of its standard error is reported as the reason, and\n"
+			"essaim assumes that it has changed nothing. If that node's daemon crashes, the\n"
+			"hook is run again, so it must be idempotent.\n"
 			"\n"
-			"Executables in before.d and after.d run around every operation on that node;\n"
-			"one in before.d refuses it by an exit code above 0. They read the operation\n"
-			"as JSON.",
-		.examples = {{"essaim hook run n2 rotate-logs", "and wait for its end"},
-			     {"essaim hook run n2 backup --detach", "go on at once"}},
+			"Executables in before.d and after.d run before and after every operation on\n"
+			"that node. They get the operation as JSON on standard input. A hook in\n"
+			"before.d refuses the operation by exiting with a code other than 0.",
+		.examples = {{"essaim hook run n2 rotate-logs", "waits until the hook has finished"},
+			     {"essaim hook run n2 backup --detach", "returns at once"}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/hooks/{name}/run", NULL}, .result = "Outcome",
 		.operation = true,

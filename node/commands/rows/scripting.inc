@@ -1,7 +1,7 @@
 /* Locks and events: rows of the table in node/commands/commands.c. */
 	{
 		.noun = "lock", .verb = "list", .bare = true,
-		.summary = "the locks, with their holders and waiters",
+		.summary = "list the locks with their holders and waiters",
 		.help = "Shows this node's copy of the ledger. Waiters are listed in the order\n"
 			"in which they get the lock.",
 		.examples = {{"essaim lock list", NULL}},
@@ -16,7 +16,7 @@
 		.options = {{"ttl", "DURATION", "ttl_ms", OPTION_DURATION, "5s",
 			     "how long the lock lasts without a renewal: 1s to 1h"},
 			    {"no-wait", NULL, "no_wait", OPTION_FLAG, NULL, "exit with 75 if the lock is held"},
-			    {"holders", "N", "holders", OPTION_NUMBER, NULL, "let up to N hold the lock at once: 1 to 128"},
+			    {"holders", "N", "holders", OPTION_NUMBER, NULL, "allow up to N holders at once: 1 to 128"},
 			    {"check", "CHECK", "check", OPTION_TEXT, NULL,
 			     "hold the lock only while this node's health check passes"}, DRY_RUN},
 		.summary = "run a command while holding a cluster-wide lock",
@@ -39,7 +39,7 @@
 		.options = {{"ttl", "DURATION", "ttl_ms", OPTION_DURATION, NULL,
 			     "release the lock after this time, 1s to 1h; default: never"},
 			    {"no-wait", NULL, "no_wait", OPTION_FLAG, NULL, "exit with 75 if the lock is held"},
-			    {"holders", "N", "holders", OPTION_NUMBER, NULL, "let up to N hold the lock at once: 1 to 128"}, DRY_RUN},
+			    {"holders", "N", "holders", OPTION_NUMBER, NULL, "allow up to N holders at once: 1 to 128"}, DRY_RUN},
 		.summary = "take a lock and keep it until 'lock release'",
 		.help = "Waits for the lock and prints its fencing number. This node then holds\n"
 			"it across commands, restarts and reboots. The wait has no limit unless\n"
@@ -72,12 +72,12 @@
 			     {"essaim lock release reboot --force", "its holder will not come back"}},
 		.perform = CLIENT(lock_release_perform), .show = CLIENT(show_lock_released),
 		.role = ACCESS_ADMIN, .route = {"DELETE", "/v1/locks/{name}", "releaseLock"}, .result = "Released",
-		.api_only = {API_TEXT("ticket", "from the grant")},
+		.api_only = {API_TEXT("ticket", "the ticket that was returned when the lock was acquired")},
 		HANDLER(verb_lock_release),
 	},
 	{
 		.noun = "check", .verb = "list", .bare = true,
-		.summary = "the health checks of all members",
+		.summary = "list the health checks of all members",
 		.help = "A section [check NAME] in a node's essaim.conf defines a check by one of\n"
 			"'command', 'tcp' and 'http', with 'interval', 'timeout' and 'failures'.\n"
 			"Its state is passing, failing or unknown, and needs no master. The reason\n"
@@ -89,12 +89,13 @@
 	},
 	{
 		.noun = "event", .verb = "list", .bare = true,
-		.options = {{"lines", "N", "lines", OPTION_NUMBER, "50", "the last N events"}},
-		.summary = "recent events, as this node's handlers get them",
-		.help = "Handlers are the executables in /etc/essaim/hooks/event.d. Each gets\n"
-			"every event as JSON on standard input. The types are start, member-join,\n"
+		.options = {{"lines", "N", "lines", OPTION_NUMBER, "50", "show the last N events"}},
+		.summary = "list recent events, as this node's handlers get them",
+		.help = "Handlers are the executables in /etc/essaim/hooks/event.d. Each gets every\n"
+			"event as JSON on standard input. The types are start, member-join,\n"
 			"member-leave, member-fail, member-return, member-update, master-change,\n"
-			"check-change, finding-open, finding-close, user and missed. For the protocol's own\n"
+			"check-change, finding-open, finding-close, vm-change, volume-change,\n"
+			"operation-start, operation-end, user and missed. For the protocol's own\n"
 			"decisions, see 'essaim events'.",
 		.examples = {{"essaim event list --json", NULL}},
 		.show = CLIENT(show_cluster_events),

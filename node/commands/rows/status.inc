@@ -1,11 +1,10 @@
 /* Status, events, audit, version and help: rows of the table in node/commands/commands.c. */
 	{
 		.verb = "status",
-		.summary = "this node, its cluster, the master, and what needs attention",
-		.help = "The first thing to look at. It answers on every node, with or without\n"
-			"a master, and exits with 0 as long as the daemon answers. When there\n"
-			"is no master it says how many voters are needed and which are\n"
-			"unreachable.",
+		.summary = "show this node, its cluster, the master and any problems",
+		.help = "Start here. It works on every node, with or without a master, and exits with 0\n"
+			"as long as the daemon answers. If there is no master, it shows how many voters\n"
+			"are needed and which ones are unreachable.",
 		.examples = {{"essaim", "the same: status is the default"},
 			     {"essaim status --json", "for programs"}},
 		.show = CLIENT(show_status),
@@ -15,13 +14,13 @@
 	{
 		.verb = "events", .follows = true,
 		.options = {{"follow", NULL, "follow", OPTION_FLAG, NULL,
-			     "go on printing new events as they happen"},
+			     "keep printing new events as they happen"},
 			    {"lines", "N", "lines", OPTION_NUMBER, "50",
 			     "begin with the last N events"}},
-		.summary = "what this node noticed: elections, suspicions, joins, departures",
-		.help = "Each line ends with the name of the rule that made the decision, in\n"
-			"brackets: the daemon's log shows the same sentence. With --json each\n"
-			"event is one line.",
+		.summary = "show this node's log of elections, suspicions and membership",
+		.help = "Each line ends with the name of the protocol rule that made the decision, in\n"
+			"brackets. The daemon's log has the same messages. With --json each event is\n"
+			"one line.",
 		.examples = {{"essaim events --lines 200", "the last two hundred"},
 			     {"essaim events --follow", "watch; end with Ctrl-C"}},
 		.show = CLIENT(show_event),
@@ -30,13 +29,14 @@
 	},
 	{
 		.verb = "audit",
-		.options = {{"lines", "N", "lines", OPTION_NUMBER, "50", "the last N"}},
-		.summary = "every write: who asked for it, where, when, and what became of it",
-		.help = "Operations and jobs have a number: 'essaim op show' tells all of one. The\n"
-			"last 4096 of them are kept, the last 512 changes of keys, and the last 512\n"
-			"of everything else: settings, tokens, members, the master's seat. WHO is what\n"
-			"the kernel says of whoever asked on the node FROM. Values are never kept.\n"
-			"What the master refused before it was written is not here.",
+		.options = {{"lines", "N", "lines", OPTION_NUMBER, "50", "show the last N entries"}},
+		.summary = "show the audit log: who changed what, when, and the result",
+		.help = "Operations and jobs have a number, which 'essaim op show' takes. The log keeps\n"
+			"the last 4096 of them, the last 512 changes of keys, and the last 512 other\n"
+			"changes: settings, tokens, members and changes of master. WHO is the account\n"
+			"that made the request on the node FROM, as identified by that node's kernel.\n"
+			"Values are never logged, nor are requests that the master refused before\n"
+			"writing them to the ledger.",
 		.examples = {{"essaim audit --lines 5", "the last five"}},
 		.show = CLIENT(show_audit),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/audit", NULL}, .result = "AuditEntry[]",
@@ -44,9 +44,10 @@
 	},
 	{
 		.verb = "version",
-		.summary = "the version of the daemon and of the wire format it speaks",
-		.help = "Nodes of different versions work together as long as their wire ranges\n"
-			"meet. The version of this program alone: 'essaim --version'.",
+		.summary = "show the versions of the daemon and of its wire protocol",
+		.help = "Nodes of different releases work together as long as their ranges of wire\n"
+			"versions overlap. 'essaim --version' prints the version of this program\n"
+			"without contacting the daemon.",
 		.examples = {{"essaim version", NULL}},
 		.show = CLIENT(show_version),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/version", NULL}, .result = "Version",
@@ -60,9 +61,10 @@
 			     "print a completion script for that shell"},
 			    {"man", NULL, "man", OPTION_FLAG, NULL,
 			     "print the manual page essaim(1)"},
-			    {"openapi", NULL, "openapi", OPTION_FLAG, NULL, "print the description of the HTTP API"}},
-		.summary = "explain a command, a noun, or everything",
-		.help = "Every command also explains itself with --help.",
+			    {"openapi", NULL, "openapi", OPTION_FLAG, NULL, "print the OpenAPI description of the HTTP API"}},
+		.summary = "show help for a command, a group of commands, or all commands",
+		.help = "Every command also accepts --help. With --openapi, the command prints the\n"
+			"description of the HTTP API in OpenAPI format.",
 		.examples = {{"essaim help kv", "the verbs of a noun"},
 			     {"essaim help kv put", "one command, with examples"},
 			     {"source <(essaim help --complete bash)", "complete words with Tab"}},

@@ -1,16 +1,17 @@
 /* Storages and volumes: rows of the table in node/commands/commands.c. */
 	{
 		.noun = "storage", .verb = "list", .bare = true,
-		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "only of this node"}},
-		.summary = "what is declared and what is there, on every node",
-		.help = "First what is declared, with its state on each of its nodes ('storage show' says\n"
-			"why), then the volume groups that are there, declared or not.\n"
+		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "show only this node"}},
+		.summary = "list the declared storages and the volume groups of all nodes",
+		.help = "The first table shows each declared storage and its state on each of its\n"
+			"nodes; 'storage show' gives the reasons. The second shows all volume groups,\n"
+			"declared or not.\n"
 			"\n"
-			"Each node looks by itself and says what changed; what hangs or cannot be seen\n"
-			"is said to be old, with the time since when. Below the table: devices that are\n"
-			"missing, and PVs that are there twice.",
+			"Each node monitors its own storage and reports changes. If a node is\n"
+			"unreachable or its LVM hangs, its data is marked as old. Notes below the\n"
+			"tables list missing devices and duplicate physical volumes.",
 		.examples = {{"essaim storage", "the same: list is the default"},
-			     {"essaim storage list --node b", "of one node"}},
+			     {"essaim storage list --node b", "only node b"}},
 		.show = CLIENT(show_storages),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/storages", NULL}, .result = "Storages",
 		.needs = NEEDS_LEDGER, HANDLER(verb_storage_list),
@@ -18,11 +19,12 @@
 	{
 		.noun = "storage", .verb = "show",
 		.arguments = {STORAGE_NAME},
-		.summary = "one storage: what is declared, and what each node has of it",
-		.help = "The states: fine; missing; not the same (another group of that name, or not on the\n"
-			"declared DRBD resource); standby (drbd-lvm: used at its other side); unseen (the\n"
-			"node could not look, not mounted: the folder is there and nothing is on it). Below the\n"
-			"table: why.",
+		.summary = "show a storage's definition and its state on each node",
+		.help = "The states are: fine; missing; not the same (another volume group has that\n"
+			"name, or the group is not on the declared DRBD resource); standby (drbd-lvm:\n"
+			"in use on the other node); not mounted (the folder exists, but nothing is\n"
+			"mounted on it); hangs; and unseen (the node could not check). The reasons are\n"
+			"printed below the table.",
 		.examples = {{"essaim storage show fast", NULL}},
 		.show = CLIENT(show_storage),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/storages/{name}", NULL}, .result = "Storage",
@@ -31,27 +33,29 @@
 	{
 		.noun = "storage", .verb = "add", .writes = true, .verify = "essaim storage list",
 		.arguments = {STORAGE_NAME},
-		.options = {{"type", "dir|nfs|zfs|lvm|lvm-thin|drbd|drbd-lvm", "type", OPTION_CHOICE, NULL, "what it is; must be given"},
+		.options = {{"type", "dir|nfs|zfs|lvm|lvm-thin|drbd|drbd-lvm", "type", OPTION_CHOICE, NULL, "the type of the storage; required"},
 			    {"path", "PATH", "path", OPTION_TEXT, NULL, "dir, nfs: the folder"},
-			    {"source", "SERVER:/EXPORT", "source", OPTION_TEXT, NULL, "nfs: what is mounted there"},
+			    {"source", "SERVER:/EXPORT", "source", OPTION_TEXT, NULL, "nfs: the export that is mounted on the folder"},
 			    {"vg", "VG", "vg", OPTION_TEXT, NULL, "lvm, lvm-thin, drbd-lvm: the volume group"},
 			    {"pool", "POOL", "pool", OPTION_TEXT, NULL, "lvm-thin: its thin pool; zfs: POOL/DATASET"},
-			    {"resource", "RESOURCE", "resource", OPTION_TEXT, NULL, "drbd-lvm: DRBD's resource below the group"},
+			    {"resource", "RESOURCE", "resource", OPTION_TEXT, NULL, "drbd-lvm: the DRBD resource that holds the volume group"},
 			    {"on", "STORAGE", "on", OPTION_TEXT, NULL, "drbd: the lvm or lvm-thin storage that holds the copies"},
-			    {"network", "CIDR", "network", OPTION_TEXT, NULL, "drbd: the replication network; else the cluster's"},
-			    {"port", "PORT", "port", OPTION_TEXT, NULL, "drbd: the first of 256 TCP ports; else 7900"},
-			    {"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "where it is; else on all nodes, those to come too"},
-			    {"shared", NULL, "shared", OPTION_FLAG, NULL, "dir, lvm: its nodes reach one and the same"},
-			    {"adopt", NULL, "adopt", OPTION_FLAG, NULL, "take over a marker that no storage here has"},
+			    {"network", "CIDR", "network", OPTION_TEXT, NULL, "drbd: the replication network; default: the cluster's"},
+			    {"port", "PORT", "port", OPTION_TEXT, NULL, "drbd: the first of 256 TCP ports; default: 7900"},
+			    {"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "the nodes that have it; default: all, including future members"},
+			    {"shared", NULL, "shared", OPTION_FLAG, NULL, "dir, lvm: all its nodes access the same data"},
+			    {"adopt", NULL, "adopt", OPTION_FLAG, NULL, "reuse a marker file that belongs to no storage of this cluster"},
 			    DETACH, DRY_RUN},
 		.summary = "declare a storage, once for all nodes",
-		.help = "It is declared, not made: folder, mount, group or pool are the administrator's.\n"
-			"Each node then says what it has of it. 'storage list' shows both side by side.\n"
+		.help = "The command only declares the storage: you must create the folder, mount,\n"
+			"volume group or pool yourself. Each node then reports its state, which\n"
+			"'storage list' shows. A node that is unreachable learns of the storage when it\n"
+			"returns.\n"
 			"\n"
-			"A shared folder (nfs always is) gets a file .essaim-storage with its id, by one\n"
-			"of its nodes; a node that does not see that id there has another folder or an\n"
-			"empty mount point. A shared group is proven by its UUID, drbd-lvm by the\n"
-			"resource below it. A node that is away learns of it when it is back.\n"
+			"In a shared folder (nfs is always shared), one node creates the marker file\n"
+			".essaim-storage with the storage's ID. A node that does not find that ID has a\n"
+			"different folder or an empty mount point. A shared volume group is identified\n"
+			"by its UUID, and a drbd-lvm storage by its DRBD resource.\n"
 			"\n"
 			"A storage of type drbd has exactly two nodes. Each of its volumes is a DRBD\n"
 			"resource, which essaim builds from a logical volume on each node.",
@@ -66,14 +70,14 @@
 	{
 		.noun = "storage", .verb = "set", .writes = true, .verify = "essaim storage list",
 		.arguments = {STORAGE_NAME},
-		.options = {{"nodes", "A,B|all", "nodes", OPTION_TEXT, NULL, "where it is from now on"},
-			    {"shared", "yes|no", "shared", OPTION_CHOICE, NULL, "dir, lvm: do its nodes reach one and the same"},
+		.options = {{"nodes", "A,B|all", "nodes", OPTION_TEXT, NULL, "the nodes that have the storage"},
+			    {"shared", "yes|no", "shared", OPTION_CHOICE, NULL, "dir, lvm: whether all its nodes access the same data"},
 			    DETACH, DRY_RUN},
-		.summary = "change on which nodes a storage is, or whether it is shared",
-		.help = "Nothing that lies there is touched. Its type and place stay: remove it and add it\n"
-			"anew for another.",
+		.summary = "change a storage's nodes, or whether it is shared",
+		.help = "The data on the storage is not touched. To change its type or location, remove\n"
+			"the storage and add it again.",
 		.examples = {{"essaim storage set fast --nodes a,b,c", NULL},
-			     {"essaim storage set iso --shared yes", "its folder is marked"}},
+			     {"essaim storage set iso --shared yes", "creates the marker file in its folder"}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"PATCH", "/v1/storages/{name}", NULL}, .result = "Outcome",
 		.operation = true,
@@ -82,9 +86,10 @@
 		.noun = "storage", .verb = "remove", .writes = true, .verify = "essaim storage list",
 		.arguments = {STORAGE_NAME},
 		.options = {DETACH, DRY_RUN},
-		.summary = "forget a storage; what lies there stays",
-		.help = "Refused while volumes are recorded on it, or an operation is at work there. The\n"
-			"marker of a shared folder stays: 'storage add --adopt' takes it over again.",
+		.summary = "remove a storage's definition; its data is not deleted",
+		.help = "Refused while the storage has recorded volumes or an operation is using it.\n"
+			"The marker file of a shared folder is left in place; 'storage add --adopt'\n"
+			"reuses it.",
 		.examples = {{"essaim storage remove iso", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"DELETE", "/v1/storages/{name}", NULL}, .result = "Outcome",
@@ -92,18 +97,18 @@
 	},
 	{
 		.noun = "volume", .verb = "list", .bare = true,
-		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "only of this node"},
-			    {"storage", "NAME", "storage", OPTION_TEXT, NULL, "only of this storage, or volume group"}},
-		.summary = "volumes that were made here, and all logical volumes of all nodes",
-		.help = "First the volumes that 'volume create' made, with their exact sizes; THERE is whether\n"
-			"their node sees them (files are not looked at yet). Then what LVM has on each\n"
-			"node, whoever made it.\n"
+		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "show only this node"},
+			    {"storage", "NAME", "storage", OPTION_TEXT, NULL, "show only this storage or volume group"}},
+		.summary = "list the managed volumes and the logical volumes of all nodes",
+		.help = "The first table shows the volumes that essaim manages, with their sizes.\n"
+			"PRESENT says whether their node finds them. The second table shows all logical\n"
+			"volumes of each node, whoever created them.\n"
 			"\n"
-			"FULL is how much of a thin pool, thin volume or snapshot is taken. STATE is off,\n"
-			"active, in use (somebody has it open), sick, or unknown where the kernel has no\n"
-			"device-mapper to ask.",
+			"FULL is the used part of a thin pool, thin volume or snapshot. STATE is off,\n"
+			"active, in use (the device is open), sick (LVM reports a fault), or unknown if\n"
+			"the kernel has no device-mapper.",
 		.examples = {{"essaim volume", "the same: list is the default"},
-			     {"essaim volume list --storage vg0", "of one volume group, wherever it is"}},
+			     {"essaim volume list --storage vg0", "one volume group, on all nodes"}},
 		.show = CLIENT(show_volumes),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/volumes", NULL}, .result = "Volumes",
 		.needs = NEEDS_LEDGER, HANDLER(verb_volume_list),
@@ -111,8 +116,9 @@
 	{
 		.noun = "volume", .verb = "show",
 		.arguments = {VOLUME_NAME}, .options = {VOLUME_NODE},
-		.summary = "one volume that was made here: where it is, how large, whose snapshot",
-		.help = "Its size is what was asked for, to the byte; LVM rounds up to whole extents.",
+		.summary = "show a managed volume's location, size and origin",
+		.help = "The size shown is the requested size in bytes. LVM rounds it up to whole\n"
+			"extents.",
 		.examples = {{"essaim volume show fast/web", NULL}},
 		.show = CLIENT(show_volume),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/volumes/{volume}", NULL}, .result = "VolumeDetails",
@@ -122,13 +128,13 @@
 		.noun = "volume", .verb = "create", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME, {.word = "SIZE", .key = "size"}},
 		.options = {VOLUME_NODE,
-			    {"inactive", NULL, "inactive", OPTION_FLAG, NULL, "LVM: do not activate it; what lay there before stays readable"},
-			    {"sparse", NULL, "sparse", OPTION_FLAG, NULL, "files: room is taken only when it is written to"},
+			    {"inactive", NULL, "inactive", OPTION_FLAG, NULL, "LVM: do not activate or wipe it; old data in its extents stays readable"},
+			    {"sparse", NULL, "sparse", OPTION_FLAG, NULL, "files: allocate space only when it is written"},
 			    DETACH, DRY_RUN},
-		.summary = "make a volume in a folder, on LVM or on DRBD",
-		.help = "SIZE is 20G, 512M, or bytes as 1048576B, of 1024, a multiple of 512 bytes. Where each\n"
-			"node has a storage of its own it is made on --node, else where the command is\n"
-			"given, if the storage is there.",
+		.summary = "create a volume in a folder, on LVM or on DRBD",
+		.help = "SIZE is written as 20G, 512M or 1048576B. Units are powers of 1024, and the\n"
+			"size must be a multiple of 512 bytes. On a storage that is not shared, the\n"
+			"volume is created on --node. The default is this node, if it has the storage.",
 		.examples = {{"essaim volume create fast/web 20G --node b", NULL},
 			     {"essaim volume create vms/test 100G --sparse", "a file that grows as it is written to"}},
 		.show = CLIENT(show_done),
@@ -139,10 +145,11 @@
 		.noun = "volume", .verb = "extend", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME, {.word = "SIZE", .key = "size"}},
 		.options = {VOLUME_NODE, DETACH, DRY_RUN},
-		.summary = "make a volume larger, also while it is used",
-		.help = "SIZE is the new size, or +SIZE for that much more. Nothing is ever shrunk. A running\n"
-			"machine gets the new size at once. Partitions and file systems on the volume do not\n"
-			"grow: use growpart, resize2fs or xfs_growfs in the guest.",
+		.summary = "enlarge a volume, even while it is in use",
+		.help = "SIZE is the new size, or +SIZE for the amount to add. This command never\n"
+			"shrinks a volume. A running machine gets the new size at once. Partitions and\n"
+			"file systems on the volume do not grow: use growpart, resize2fs or xfs_growfs\n"
+			"in the guest.",
 		.examples = {{"essaim volume extend fast/web 40G", NULL}, {"essaim volume extend fast/web +5G", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/volumes/{volume}/extend", NULL}, .result = "Outcome",
@@ -155,7 +162,7 @@
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the volume's name again"},
 			    DETACH, DRY_RUN},
 		.summary = "shrink an unmounted ext3 or ext4 file system and its volume",
-		.help = "Frees room in a volume group: checks the file system, shrinks it, then shrinks\n"
+		.help = "Frees space in a volume group: checks the file system, shrinks it, then shrinks\n"
 			"the logical volume. SIZE is the new size, rounded up to whole extents. A volume\n"
 			"that essaim did not create is named as GROUP/NAME or /dev/GROUP/NAME.\n"
 			"\n"
@@ -171,8 +178,8 @@
 		.noun = "volume", .verb = "rename", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME, {.word = "NEW", .key = "new"}},
 		.options = {VOLUME_NODE, DETACH, DRY_RUN},
-		.summary = "give a volume another name on its storage",
-		.help = "Refused while it is used: whoever uses it would look for its old path.",
+		.summary = "rename a volume within its storage",
+		.help = "Refused while the volume is in use, because its path changes.",
 		.examples = {{"essaim volume rename fast/web web-old", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/volumes/{volume}/rename", NULL}, .result = "Outcome",
@@ -181,12 +188,13 @@
 	{
 		.noun = "volume", .verb = "snapshot", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME, {.word = "NEW", .key = "new"}},
-		.options = {{"room", "SIZE", "room", OPTION_TEXT, NULL, "lvm: how much may change before the snapshot is lost; else all"},
+		.options = {{"room", "SIZE", "room", OPTION_TEXT, NULL, "lvm: space for changes, beyond which the snapshot is lost; default: the volume's size"},
 			    VOLUME_NODE, DETACH, DRY_RUN},
-		.summary = "keep a volume as it is now, as a volume of its own",
-		.help = "On lvm-thin it shares what is unchanged and can be written to. On lvm it takes room\n"
-			"of its own, and keeps its origin from being removed. A file is copied: at once\n"
-			"where the file system shares blocks, else whole, and then it must not be in use.",
+		.summary = "take a snapshot of a volume, as a new volume",
+		.help = "On lvm-thin the snapshot is writable and shares unchanged blocks with its\n"
+			"origin. On lvm it needs its own space, and its origin cannot be removed while\n"
+			"it exists. A file is cloned instantly if the file system supports reflinks.\n"
+			"Otherwise it is copied in full and must not be in use.",
 		.examples = {{"essaim volume snapshot fast/web web-monday --room 2G", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/volumes/{volume}/snapshot", NULL}, .result = "Outcome",
@@ -196,10 +204,10 @@
 		.noun = "volume", .verb = "remove", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME},
 		.options = {VOLUME_NODE, DETACH, DRY_RUN},
-		.summary = "remove a volume and all that is on it",
-		.help = "Refused while it is in use, with the word by what: mounted, below DRBD, open, the\n"
-			"origin of snapshots. Only what 'volume create' made is removed, whatever has\n"
-			"the same name.",
+		.summary = "delete a volume and its data",
+		.help = "Refused while the volume is mounted, is open, is the backing device of a DRBD\n"
+			"resource or has snapshots; the error says which. Only volumes that essaim\n"
+			"manages are removed, never another volume of the same name.",
 		.examples = {{"essaim volume remove fast/web --node b", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"DELETE", "/v1/volumes/{volume}", NULL}, .result = "Outcome",
@@ -209,10 +217,10 @@
 		.noun = "volume", .verb = "forget", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME},
 		.options = {DETACH, DRY_RUN},
-		.summary = "forget a volume whose node is gone for good",
-		.help = "For one that 'essaim volume list' shows on 'a node that left': it was removed, or\n"
-			"joined anew with another key. Only the record goes, which keeps its storage from\n"
-			"being removed; what lies on that machine stays.",
+		.summary = "delete the record of a volume whose node has left the cluster",
+		.help = "Use it for a volume that 'essaim volume list' shows on 'a node that left': the\n"
+			"node was removed, or has joined again with another key. Such a record prevents\n"
+			"the removal of its storage. The data on that host is not touched.",
 		.examples = {{"essaim volume forget fast/web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/volumes/{volume}/forget", NULL}, .result = "Outcome",

@@ -1,14 +1,16 @@
 /* Listing, defining and configuring virtual machines: rows of the table in node/commands/commands.c. */
 	{
 		.noun = "vm", .verb = "list", .bare = true,
-		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "only of this node"},
-			    {"tag", "WORD", "tag", OPTION_TEXT, NULL, "only those with this tag (vm set --tags)"}},
-		.summary = "the virtual machines of all nodes, whoever made them",
-		.help = "Each node tells what its libvirt has, and any node shows it. SEEN is how long ago that was\n"
-			"known to be so: a node that is away, or whose libvirt does not answer, is shown as it\n"
-			"was last.\n\n"
-			"PLACED is where the cluster has it and starts it: here, on another node, or (-) nowhere, as it is\n"
-			"none of the cluster's: 'vm adopt' takes it in.",
+		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "show only this node"},
+			    {"tag", "WORD", "tag", OPTION_TEXT, NULL, "show only machines with this tag (see vm set --tags)"}},
+		.summary = "list the virtual machines of all nodes, managed or not",
+		.help = "Each node reports the machines in its libvirt. SEEN is the age of that report.\n"
+			"If a node is unreachable or its libvirt does not answer, its last known state\n"
+			"is shown.\n"
+			"\n"
+			"PLACED is the node on which the cluster starts the machine: 'here' for the\n"
+			"node in that line, or the name of another node. '-' means that essaim does not\n"
+			"manage the machine; see 'vm adopt'.",
 		.examples = {{"essaim vm", "the same: list is the default"}, {"essaim vm list --node b", NULL}},
 		.show = CLIENT(show_vms),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/vms", NULL}, .result = "Machines",
@@ -17,8 +19,9 @@
 	{
 		.noun = "vm", .verb = "show",
 		.arguments = {{.word = "NAME", .key = "name"}},
-		.summary = "one virtual machine: where it is, its disks and bridges",
-		.help = "NAME may be its uuid, too. If several nodes have one of that name, each is shown.",
+		.summary = "show a virtual machine's host, state, disks and bridges",
+		.help = "NAME may also be a UUID. If several nodes have a machine of that name, each is\n"
+			"shown.",
 		.examples = {{"essaim vm show web", NULL}},
 		.show = CLIENT(show_vm),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/vms/{name}", NULL}, .result = "MachineDetails",
@@ -27,19 +30,19 @@
 	{
 		.noun = "vm", .verb = "define", .writes = true, .verify = "essaim vm list",
 		.arguments = {{.word = "FILE", .key = "file"}},
-		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "where it is placed; else where it is already, or here"},
-			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start it by itself when its node has booted"},
+		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "the node to place it on; default: the node that has it, or this node"},
+			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start the machine when its node boots"},
 			    DETACH, DRY_RUN},
-		.summary = "take a virtual machine into the cluster, by libvirt's definition",
-		.help = "FILE is libvirt's XML, as 'virsh dumpxml' prints it; '-' is standard input. It is kept\n"
-			"whole in the ledger, at most 32 KiB, and given to the libvirt of one node: from then on\n"
-			"essaim starts the machine there and nowhere else.\n"
+		.summary = "add a virtual machine to the cluster from its libvirt XML",
+		.help = "FILE is libvirt's XML, as 'virsh dumpxml' prints it; '-' is standard input.\n"
+			"The definition, at most 32 KiB, is stored in the ledger and defined in libvirt\n"
+			"on one node. From then on essaim starts the machine only on that node.\n"
 			"\n"
-			"A machine that libvirt has there already is taken over as it is, also while it runs. If\n"
-			"libvirt starts it by itself after a boot, essaim does so from then on, once a master was\n"
-			"heard.",
+			"A machine that libvirt already has there is taken over unchanged, even while\n"
+			"it runs. If it has libvirt's autostart flag, essaim takes over that task and\n"
+			"starts it after a boot, once the node has reached a master.",
 		.examples = {{"essaim vm define web.xml --node b", NULL},
-			     {"virsh dumpxml --inactive web | essaim vm define -", "one that this host has already"}},
+			     {"virsh dumpxml --inactive web | essaim vm define -", "a machine that already exists on this host"}},
 		.prepare = CLIENT(prepare_vm_define), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms/define", NULL}, .result = "Outcome",
 		.cli_only = "file",
@@ -49,18 +52,27 @@
 	{
 		.noun = "vm", .verb = "adopt", .writes = true, .verify = "essaim vm list",
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
-		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "on this node; needed if several have one of that name"},
-			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start it by itself when its node has booted"},
+		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "the node; required if the name is not unique"},
+			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start the machine when its node boots"},
 			    DETACH, DRY_RUN},
-		.summary = "take a virtual machine that a host has into the cluster",
-		.help = "From any node, also while it runs: it is placed where it is. Its definition is kept in the\n"
-			"ledger, with its passwords. If libvirt starts it by itself after a boot, essaim does so from\n"
-			"then on, once a master was heard.\n"
+		.summary = "manage a virtual machine that already exists on a host",
+		.help = "The machine may be running, and is placed on its current host. Its definition\n"
+			"is stored in the ledger, including its passwords. If it has libvirt's\n"
+			"autostart flag, essaim takes over that task and starts it after a boot, once\n"
+			"the node has reached a master.\n"
 			"\n"
-			"For a machine that the cluster has already, the name and definition that libvirt has now are recorded.\n"
+			"For a machine that is already managed, the command records its current name\n"
+			"and definition from libvirt.\n"
 			"\n"
-			"After 'cluster restore', or when a host was removed and has joined again, it takes the machine back\n"
-			"with its local volumes. Without NAME it takes back every such machine that libvirt has on --node.",
+			"After 'cluster restore', or when a host was removed and has joined again, it\n"
+			"takes the machine back with its local volumes. Without NAME it takes back\n"
+			"every such machine that libvirt has on --node.\n"
+			"\n"
+			"Taking machines back runs in the cluster as one operation with child\n"
+			"operations. It continues if the command is interrupted or the master fails.\n"
+			"'op show' shows its progress, and 'op cancel' stops it. While any member runs\n"
+			"essaim 0.1.0, it runs in the local daemon instead and ends if that daemon\n"
+			"stops.",
 		.examples = {{"essaim vm adopt web", NULL}, {"essaim vm adopt --node b", "after a restore: all machines of b"}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms/adopt", NULL}, .result = "Outcome",
@@ -70,23 +82,31 @@
 		.noun = "vm", .verb = "create", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
 		.options = {{"disk", "SIZE@STORAGE", "disk", OPTION_REQUIRED_MANY, NULL, "a new disk: 20G@fast; can be repeated"},
-			    {"memory", "SIZE", "memory", OPTION_TEXT, "1G", "2G, 512M"},
-			    {"cpus", "N", "cpus", OPTION_NUMBER, "1", "how many processors it has"},
+			    {"memory", "SIZE", "memory", OPTION_TEXT, "1G", "the memory size, such as 2G or 512M"},
+			    {"cpus", "N", "cpus", OPTION_NUMBER, "1", "the number of virtual CPUs"},
 			    {"image", "FILE", "image", OPTION_TEXT, NULL, "a qcow2 or raw image to copy into the first disk"},
 			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD drive with this file; can be repeated"},
 			    {"firmware", "bios|uefi", "firmware", OPTION_CHOICE, NULL, "bios by default; uefi uses the q35 machine type"},
 			    {"tpm", NULL, "tpm", OPTION_FLAG, NULL, "an emulated TPM 2.0"},
 			    {"network", "NAME", "network", OPTION_TEXT, NULL, "a network card on this libvirt network"},
 			    {"bridge", "NAME", "bridge", OPTION_TEXT, NULL, "a network card on this bridge of the host"},
-			    {"node", "NAME", "node", OPTION_TEXT, NULL, "where; else here"},
-			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start it by itself when its node has booted"},
+			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the node to create it on; default: this node"},
+			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start the machine when its node boots"},
 			    DETACH, DRY_RUN},
-		.summary = "make a virtual machine and its disk",
-		.help = "The disks are new volumes called NAME, NAME-disk2 and so on. If the command fails, it removes them.\n"
-			"The machine has a serial console, a screen (vm console) and a channel for the guest agent, and is off:\n"
-			"'vm start' starts it. For anything else there is 'vm define' with libvirt's XML.\n"
+		.summary = "create a virtual machine and its disks",
+		.help = "The disks are new volumes called NAME, NAME-disk2 and so on. If the command\n"
+			"fails, it removes them. The machine has a serial console, a screen (see\n"
+			"'vm console') and a channel for the guest agent. It stays off until\n"
+			"'vm start'. For other hardware, use 'vm define' with libvirt's XML.\n"
 			"\n"
-			"FILE is STORAGE/FILE, STORAGE/VOLUME or a path on the machine's host. Nothing is uploaded.",
+			"FILE is STORAGE/FILE, STORAGE/VOLUME or a path on the machine's host. Nothing\n"
+			"is uploaded.\n"
+			"\n"
+			"With several disks, the command runs in the cluster as one operation with\n"
+			"child operations. It continues if the command is interrupted or the master\n"
+			"fails. 'op show' shows its progress, and 'op cancel' stops it. While any\n"
+			"member runs essaim 0.1.0, it runs in the local daemon instead and ends if that\n"
+			"daemon stops.",
 		.examples = {{"essaim vm create web --memory 2G --cpus 2 --disk 20G@fast --bridge br0", NULL},
 			     {"essaim vm create web --disk 20G@fast --image vms/debian.qcow2", "from a cloud image"},
 			     {"essaim vm create win --disk 80G@fast --firmware uefi --tpm --iso vms/w.iso", NULL}},
@@ -98,9 +118,9 @@
 		.noun = "vm", .verb = "undefine", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
-		.summary = "forget a virtual machine; its disks stay",
-		.help = "Refused while it runs. It is taken out of libvirt, too. If its node has left the cluster, only\n"
-			"its record is removed.",
+		.summary = "remove a virtual machine, but keep its disks",
+		.help = "Refused while the machine is running. It is also undefined in libvirt. If its\n"
+			"node has left the cluster, only its record is removed.",
 		.examples = {{"essaim vm undefine web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"DELETE", "/v1/vms/{name}", NULL}, .result = "Outcome",
@@ -109,9 +129,9 @@
 	{
 		.noun = "vm", .verb = "why",
 		.arguments = {VM_NAME},
-		.summary = "why a virtual machine is locked, is off, or cannot be started",
-		.help = "Who works on it, what was done with it last and how that ended, and all that speaks against\n"
-			"a start, each with the command that helps.",
+		.summary = "explain why a virtual machine is locked, off or unable to start",
+		.help = "Shows the operation that has locked the machine, its last operation with the\n"
+			"result, and everything that prevents a start, each with a suggested command.",
 		.examples = {{"essaim vm why web", NULL}},
 		.show = CLIENT(show_vm_why),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/vms/{name}/why", NULL}, .result = "MachineDiagnosis",
@@ -120,40 +140,45 @@
 	{
 		.noun = "vm", .verb = "console",
 		.arguments = {VM_NAME},
-		.options = {{"serial", NULL, "serial", OPTION_FLAG, NULL, "its serial console, here; this is the default"},
-			    {"vnc", NULL, "vnc", OPTION_FLAG, NULL, "its screen: print vnc://127.0.0.1:PORT, for one client"}},
-		.summary = "a virtual machine's console, from any node",
-		.help = "The serial console takes the terminal until Ctrl-] is typed. Its screen is at a port of this\n"
-			"machine for the first client that comes within a minute, and as long as that stays.\n"
+		.options = {{"serial", NULL, "serial", OPTION_FLAG, NULL, "attach to the serial console; this is the default"},
+			    {"vnc", NULL, "vnc", OPTION_FLAG, NULL, "offer the screen to one client, and print vnc://127.0.0.1:PORT"}},
+		.summary = "open a virtual machine's console, from any node",
+		.help = "The serial console uses the terminal until you type Ctrl-]. With --vnc, the\n"
+			"screen is offered on a local port to the first client that connects within a\n"
+			"minute, until that client disconnects.\n"
 			"\n"
-			"One client at a time has a console. It is closed when the machine is switched off or moved, and\n"
-			"after a quarter of an hour in which nothing was said.",
-		.examples = {{"essaim vm console web", "its serial console; Ctrl-] leaves it"},
-			     {"essaim vm console web --vnc", "for a VNC client on this machine"}},
+			"A console serves one client at a time. It is closed when the machine is\n"
+			"powered off or moved, and after 15 minutes without traffic.",
+		.examples = {{"essaim vm console web", "the serial console; Ctrl-] exits"},
+			     {"essaim vm console web --vnc", "for a VNC client on this host"}},
 		.perform = CLIENT(vm_console_perform), .show = CLIENT(show_vm),
 		.role = ACCESS_ADMIN, .local = "it takes over the caller's terminal", .needs = NEEDS_LEDGER, HANDLER(verb_vm_console),
 	},
 	{
 		.noun = "vm", .verb = "set", .writes = true, .verify = "essaim vm show",
 		.arguments = {VM_NAME},
-		.options = {{"memory", "SIZE", "memory", OPTION_TEXT, NULL, "2G, 512M; from its next start on"},
-			    {"cpus", "N", "cpus", OPTION_NUMBER, NULL, "how many processors it has, from its next start on"},
-			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD, as in 'vm create'; can be repeated; none ejects all"},
-			    {"autostart", "yes|no", "autostart", OPTION_CHOICE, NULL, "start it by itself when its node has booted"},
-			    {"order", "N", "order", OPTION_TEXT, NULL, "then the lower ones first: 1 to 999; none: after those"},
-			    {"tags", "A,B", "tags", OPTION_TEXT, NULL, "words of your own; empty: none"},
-			    {"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "start it elsewhere if its host dies"}, DETACH, DRY_RUN},
-		.summary = "change a virtual machine's memory, processors, starts and tags",
-		.help = "Only what is given is changed. Memory and processors are changed in its definition, which its libvirt\n"
-			"has to take: a machine that runs goes on with what it has until it is shut down and started again.\n"
-			"CDs change at once: the files go into its drives in order, and the other drives are emptied.\n\n"
-			"Of those that start by themselves the next ones are started when all of a lower order run, or a\n"
-			"minute later.\n\n"
-			"With --ha restart its host runs it only while a master permits that, and has to have a watchdog: see\n"
-			"essaim-hand(8). If the host dies or is cut off, the machine is started elsewhere, 42 seconds later at most.\n"
-			"Its disks have to lie on a shared storage.",
+		.options = {{"memory", "SIZE", "memory", OPTION_TEXT, NULL, "the memory size, such as 2G; applies at the next start"},
+			    {"cpus", "N", "cpus", OPTION_NUMBER, NULL, "the number of virtual CPUs; applies at the next start"},
+			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD, as in 'vm create'; can be repeated; 'none' ejects all"},
+			    {"autostart", "yes|no", "autostart", OPTION_CHOICE, NULL, "start the machine when its node boots"},
+			    {"order", "N", "order", OPTION_TEXT, NULL, "the autostart order, 1 to 999, lowest first; 'none' starts last"},
+			    {"tags", "A,B", "tags", OPTION_TEXT, NULL, "your own tags; an empty value removes all"},
+			    {"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "restart the machine on another node if its host fails"}, DETACH, DRY_RUN},
+		.summary = "change a virtual machine's memory, CPUs, CDs, startup and tags",
+		.help = "Only the given settings change. Memory and CPUs are changed in the definition,\n"
+			"which libvirt must accept. A running machine keeps its current values until it\n"
+			"is shut down and started again. CDs change at once: the files go into the\n"
+			"drives in order, and the other drives are emptied.\n"
+			"\n"
+			"Machines with --autostart start in ascending --order. Each group starts when\n"
+			"all machines of a lower order are running, or after a minute.\n"
+			"\n"
+			"With --ha restart, the host runs the machine only while it has a permit from\n"
+			"the master, and must have a watchdog: see essaim-hand(8). If the host fails or\n"
+			"is cut off, the machine is started elsewhere, by default within 42 seconds.\n"
+			"Its disks must be on shared storage or on DRBD.",
 		.examples = {{"essaim vm set web --memory 4G --cpus 2", NULL},
-			     {"essaim vm set db --autostart yes --order 1", "before all others"},
+			     {"essaim vm set db --autostart yes --order 1", "start it before all others"},
 			     {"essaim vm set web --tags prod,shop", NULL},
 			     {"essaim vm set web --ha restart", NULL}},
 		.prepare = CLIENT(prepare_vm_files), .show = CLIENT(show_done),
@@ -164,8 +189,9 @@
 		.noun = "vm", .verb = "rename", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME, {.word = "NEW", .key = "new"}},
 		.options = {DETACH, DRY_RUN},
-		.summary = "give a virtual machine another name",
-		.help = "In the ledger and in libvirt, while it is off. Its disks keep their names.",
+		.summary = "rename a virtual machine",
+		.help = "The machine must be off. It is renamed in the ledger and in libvirt. Its disks\n"
+			"keep their names.",
 		.examples = {{"essaim vm rename web shop", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms/{name}/rename", NULL}, .result = "Outcome",

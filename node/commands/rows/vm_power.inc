@@ -2,29 +2,31 @@
 	{
 		.noun = "vm", .verb = "start", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
-		.options = {{"on", "NODE", "on", OPTION_TEXT, NULL, "place it there and start it; else where it is placed"},
+		.options = {{"on", "NODE", "on", OPTION_TEXT, NULL, "move the machine to this node and start it there"},
 			    {"shutdown", NULL, "shutdown", OPTION_FLAG, NULL, "with --on: shut it down first, if it runs"},
 			    {"without-state", NULL, "without_state", OPTION_FLAG, NULL,
-			     "with --on, if its host is dead: do without the UEFI variables and TPM state there"},
+			     "with --on, if its host is dead: start without its UEFI variables and TPM state"},
 			    DETACH, DRY_RUN,
 			    {"without-master", NULL, "without_master", OPTION_FLAG, NULL,
-			     "when there is none: only on its own node, for who knows that it runs nowhere else"},
-			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "its name again, instead of typing it when asked"}},
-		.summary = "start a virtual machine where it is placed, or elsewhere",
-		.help = "From any node. Refused, with every reason and a command for each, if it runs elsewhere,\n"
-			"if a storage or disk is missing or in use by another machine, or if a bridge or memory is\n"
-			"missing. One that runs already is left alone.\n"
+			     "start it on its own node without a master; you must be sure that it runs nowhere else"},
+			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "the name again, instead of typing it when asked"}},
+		.summary = "start a virtual machine on its node or on another one",
+		.help = "The start is refused if the machine is running elsewhere, if a storage or disk\n"
+			"is missing or used by another machine, or if the host lacks a bridge or enough\n"
+			"memory. Every reason is listed with a suggested command. If the machine is\n"
+			"already running on its node, nothing changes.\n"
 			"\n"
-			"--on places it on another node first. It has to be off (or --shutdown), with its disks on a\n"
-			"shared storage, and the node that it leaves has to answer. The new one is asked first whether\n"
-			"it could run there. If it does not start there, all is as it was. Its UEFI variables, TPM state\n"
-			"and edits made with virsh go along. Snapshots, checkpoints and saved memory prevent the move.\n"
+			"--on first moves the machine to another node. It must be off (or use\n"
+			"--shutdown), its disks must be on shared storage, and its current node must be\n"
+			"reachable. The target is checked first. If the machine does not start there,\n"
+			"the move is undone. UEFI variables, TPM state and edits made with virsh move\n"
+			"with it. Snapshots, checkpoints and saved memory prevent the move.\n"
 			"\n"
-			"Without a master no machine is started, as nobody can say whether it runs elsewhere by now.\n"
-			"--without-master leaves that to you.",
+			"Without a master no machine is started, because essaim cannot tell whether it\n"
+			"is running elsewhere. With --without-master, you take that responsibility.",
 		.examples = {{"essaim vm start web", NULL},
-			     {"essaim vm start web --on b", "from now on it belongs to b"},
-			     {"essaim vm start web --dry-run", "only say what would be done, or why not"}},
+			     {"essaim vm start web --on b", "move it to b and start it"},
+			     {"essaim vm start web --dry-run", "only show what would be done, or why it would be refused"}},
 		.prepare = CLIENT(prepare_vm_start), .show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/start", NULL}, .result = "Outcome",
 		.operation = true, PROCEDURE(procedure_vm_start),
@@ -33,10 +35,11 @@
 		.noun = "vm", .verb = "shutdown", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
-		.summary = "ask a guest to switch itself off, and wait until it has",
-		.help = "A guest that is still booting does not hear it, so it is asked twice more, 15 seconds later each time.\n"
-			"It may ignore that, too: three minutes later this is said, and nothing else is done.\n"
-			"'vm stop' does not ask, and need not wait for that.",
+		.summary = "ask a guest to shut down, and wait until it is off",
+		.help = "A guest that is still booting misses the request, so it is repeated twice at\n"
+			"intervals of 15 seconds. If the guest is still running after three minutes,\n"
+			"the command reports that and leaves it running. 'vm stop' powers it off at\n"
+			"once, even during that wait.",
 		.examples = {{"essaim vm shutdown web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/shutdown", NULL}, .result = "Outcome",
@@ -46,9 +49,9 @@
 		.noun = "vm", .verb = "stop", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
-		.summary = "switch a virtual machine off at once, as pulling the plug does",
-		.help = "What the guest has not written to its disks is lost. A 'vm shutdown' or a move that still waits for the\n"
-			"guest is ended first.",
+		.summary = "power off a virtual machine at once, like pulling the plug",
+		.help = "Data that the guest has not written to its disks is lost. A 'vm shutdown' or a\n"
+			"move that is still waiting for the guest is cancelled first.",
 		.examples = {{"essaim vm stop web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/stop", NULL}, .result = "Outcome",
@@ -59,7 +62,7 @@
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
 		.summary = "ask a guest to reboot",
-		.help = "It is not waited for.",
+		.help = "The command does not wait for the reboot.",
 		.examples = {{"essaim vm reboot web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/reboot", NULL}, .result = "Outcome",
@@ -69,8 +72,8 @@
 		.noun = "vm", .verb = "reset", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
-		.summary = "reset a virtual machine at once, as its reset button does",
-		.help = "What the guest has not written to its disks is lost.",
+		.summary = "reset a virtual machine at once, like pressing its reset button",
+		.help = "Data that the guest has not written to its disks is lost.",
 		.examples = {{"essaim vm reset web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/reset", NULL}, .result = "Outcome",
@@ -80,8 +83,8 @@
 		.noun = "vm", .verb = "pause", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
-		.summary = "stop a virtual machine's processors; its memory stays",
-		.help = "Its disks stay in use, and its clock stands still.",
+		.summary = "pause a virtual machine, keeping it in memory",
+		.help = "Its disks stay in use, and its clock stops.",
 		.examples = {{"essaim vm pause web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/pause", NULL}, .result = "Outcome",
@@ -91,8 +94,8 @@
 		.noun = "vm", .verb = "resume", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
 		.options = {DETACH, DRY_RUN},
-		.summary = "let a paused virtual machine go on",
-		.help = "One that runs is left alone.",
+		.summary = "resume a paused virtual machine",
+		.help = "If the machine is already running, nothing changes.",
 		.examples = {{"essaim vm resume web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/resume", NULL}, .result = "Outcome",
@@ -119,7 +122,7 @@
 			"another name until 'vm confirm' or until they expire.",
 		.examples = {{"essaim vm migrate web --to n3", NULL},
 			     {"essaim vm migrate web --to n3 --storage local=fast --limit-rate 50M", NULL},
-			     {"essaim vm migrate web --to n3 --dry-run", "only check, and say what would be copied"}},
+			     {"essaim vm migrate web --to n3 --dry-run", "only check, and show what would be copied"}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/migrate", NULL}, .result = "Outcome",
 		.operation = true,

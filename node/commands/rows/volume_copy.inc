@@ -5,7 +5,7 @@
 	{"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the target storage"}, \
 	{"node", "NAME", "node", OPTION_TEXT, NULL, "the source node, if several have a volume of that name"}, \
 	{"limit-rate", "RATE", "limit_rate", OPTION_TEXT, NULL, "bytes per second, such as 50M"}, \
-	{"retry-for", "DURATION", "retry_for", OPTION_TEXT, NULL, "how long to wait for a source that is away; default 10m"}, \
+	{"retry-for", "DURATION", "retry_for", OPTION_TEXT, NULL, "how long to wait for an unreachable source; default 10m"}, \
 	DETACH, DRY_RUN}
 	{
 		.noun = "volume", .verb = "copy", .writes = true, .verify = "essaim volume list",

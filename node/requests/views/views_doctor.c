@@ -273,7 +273,7 @@ static int take_filter(const json_t *args, struct filter *out, struct error *err
 	if (status == 0)
 		status = args_text_optional(args, "node", &out->node, error);
 	if (status == 0 && area != NULL && !area_parse(area, &out->area))
-		status = error_set(error, -EINVAL, "'%s' is no area of the doctor's: essaim help doctor examine", area);
+		status = error_set(error, -EINVAL, "'%s' is not an area of findings: essaim help doctor examine", area);
 	out->by_area = area != NULL;
 	return status;
 }

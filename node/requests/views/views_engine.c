@@ -327,7 +327,7 @@ void verb_op_show(struct client *client, const json_t *args)
 	}
 	if (!views_audit_row(g, (uint64_t)number, &row)) {
 		client_refuse(client, ERROR_OPERATION_NOT_FOUND, "essaim audit", "no such operation",
-		              "%lld is not the number of an operation that is remembered",
+		              "operation %lld does not exist, or is no longer in the audit log",
 		              (long long)number);
 		return;
 	}

@@ -306,7 +306,7 @@ static void answer_pairs(struct client *client, const struct drbd_holders *h, co
 		json_array_append_new(list, pair_json(h, &pairs[i]));
 	if (pairs == NULL || !h->whole) {
 		json_decref(list);
-		client_refuse(client, 1, "essaim drbd list", "out of memory", "the resources do not fit the memory");
+		client_refuse(client, 1, "essaim drbd list", "out of memory", "the resources cannot be listed");
 		free(pairs);
 		return;
 	}

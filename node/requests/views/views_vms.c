@@ -480,7 +480,7 @@ static json_t *gather(struct body *body, const char *node, const char *name, con
 
 static void refuse_memory(struct client *client)
 {
-	client_refuse(client, 1, "essaim status", "out of memory", "the machines do not fit the memory");
+	client_refuse(client, 1, "essaim status", "out of memory", "the machines cannot be listed");
 }
 
 void verb_vm_list(struct client *client, const json_t *args)
@@ -513,7 +513,7 @@ void vm_refuse_unknown(struct client *client, const char *name)
 		names_near_offer(&near, json_string_value(json_object_get(row, "name")));
 	names_near_say(&near, meant, sizeof meant);
 	json_decref(all);
-	client_refuse(client, ERROR_VM_NOT_FOUND, "essaim vm list", "there is no such virtual machine", "no node has one called '%.100s'%s", name,
+	client_refuse(client, ERROR_VM_NOT_FOUND, "essaim vm list", "there is no such virtual machine", "no node has a machine called '%.100s'%s", name,
 	              meant);
 }
 

@@ -138,10 +138,10 @@ void verb_volume_show(struct client *client, const json_t *args)
 	if (found == 1)
 		client_done(client, json_incref(result));
 	else if (found > 1)
-		client_refuse(client, 1, "essaim volume list", "that is not one volume", "%u nodes have a '%.170s': say which with --node NAME",
+		client_refuse(client, 1, "essaim volume list", "the volume name is ambiguous", "%u nodes have a volume '%.170s': choose one with --node NAME",
 		              found, title);
 	else
-		client_refuse(client, ERROR_VOLUME_NOT_FOUND, "essaim volume list", "there is no such volume", "none that was made here is called '%.170s'",
+		client_refuse(client, ERROR_VOLUME_NOT_FOUND, "essaim volume list", "there is no such volume", "no managed volume is called '%.170s'",
 		              title == NULL ? "" : title);
 	json_decref(list);
 	json_decref(seen);
