@@ -250,14 +250,14 @@ def package(clusters):
               "Maintainer: nobody <nobody@example.org>\nDescription: for a test\n")
         run("dpkg-deb", "-Znone", "-b", tree, os.path.join(c.folder, name + ".deb"))
     deb = os.path.join(c.folder, "essaim.deb")
-    c.not_added("--no-install", says=("install:", "is not there", "--no-install", "nothing was changed"))
+    c.not_added("--no-install", says=("install:", "is not installed there", "--no-install", "nothing was changed"))
     c.not_added(says=("install:", "no package to install", "--package"))
     c.not_added("--package", os.path.join(c.folder, "other.deb"), says=("the package 'other', not 'essaim'",))
     for pipe in ("-", "/dev/stdin"):
         with open(os.path.join(c.folder, "other.deb"), "rb") as other, open(c.identity, "rb") as key:
             c.not_added("--package", pipe, stdin=other.read(), says=(f"'{pipe}' is the package 'other'",))
-            c.not_added("--identity", pipe, "--no-install", stdin=key.read(), says=("install:", "is not there"))
-    c.not_added("--package", c.identity, says=("is no Debian package",))
+            c.not_added("--identity", pipe, "--no-install", stdin=key.read(), says=("install:", "is not installed there"))
+    c.not_added("--package", c.identity, says=("is not a Debian package",))
     c.not_added("--package", "/nowhere", says=("cannot read '/nowhere'",))
     c.not_added("--package", deb, "--no-install", says=("only one of them",), code=2)
     expect(not c.fars[2].was_asked("apt-get"), "nothing was installed")
@@ -302,7 +302,7 @@ def installed_here(clusters):
     env = {"PATH": near + ":" + os.environ["PATH"]}
     write(there + "/settings", "a = 2\n")  # an administrator may
     write(there + "/program", "#!/bin/false\n", 0o755)
-    c.not_added(says=("install:", "no package to install", "was changed since"), env=env)
+    c.not_added(says=("install:", "no package to install", "not an unmodified Debian package"), env=env)
     write(there + "/program", "#!/bin/sh\n", 0o755)
     code, seen = c.on_terminal([], "--timeout", "20s", env=env)
     expect(code == 0 and "n2 is a member" in seen, seen)
@@ -327,7 +327,7 @@ def host_keys(clusters):
     theirs, wrong = far.fingerprint(), far.fingerprint(other)
     c.not_added("--host-key", wrong, says=("host key:", theirs, wrong, "nothing was changed"))
     c.know()
-    c.not_added(says=("host key:", theirs, "nobody is at a terminal", "--host-key " + theirs))
+    c.not_added(says=("host key:", theirs, "there is no terminal", "--host-key " + theirs))
     expect(c.known() == "", "nothing was kept")
     c.know(text=far.known_line(other))
     c.not_added(says=("host key:", "has changed", theirs, wrong, "known_hosts"))
@@ -366,8 +366,8 @@ def known_from_facts(clusters):
     as_before(c, 2, c.fars[2].key)
     as_before(c, 3, other)
     c.know()
-    c.not_added(where=f"root@{c.fars[3].ip}", says=("host key:", c.fars[3].fingerprint(), "nobody is at a terminal",
-                                                    "was 'n3' it had " + c.fars[3].fingerprint(other)))
+    c.not_added(where=f"root@{c.fars[3].ip}", says=("host key:", c.fars[3].fingerprint(), "there is no terminal",
+                                                    "'n3', that address had " + c.fars[3].fingerprint(other)))
     expect(c.known() == "", c.known())
     done = c.add("--timeout", "20s")
     expect(done.returncode == 0 and b"the one that 'n2' had" in b" ".join(done.stderr.split()), done)
@@ -407,7 +407,7 @@ def host_key_option(clusters):
     elsewhere = os.path.join(c.folder, "elsewhere")
     shutil.move(c.identity, elsewhere)
     c.not_added("--host-key", far.fingerprint(), "--identity", "/nowhere", says=("log in:", "cannot read '/nowhere'"))
-    c.not_added("--host-key", far.fingerprint(), "--identity", far.asked, says=("is no private key",))
+    c.not_added("--host-key", far.fingerprint(), "--identity", far.asked, says=("is not a private key",))
     found = c.added("--host-key", far.fingerprint(), "--identity", elsewhere, "--name", "pi", "--witness", "--timeout", "20s")
     expect(found["node"] == "pi" and found["host_key"] == far.fingerprint() and found["installed"] is False, found)
     expect([r["role"] for r in c[1].ask("node list") if r["name"] == "pi"] == ["witness"], c[1].ask("node list"))
@@ -419,8 +419,8 @@ def log_in(clusters):
     c[2].start()
     far = c.fars[2]
     far.admit("")
-    talk = c.not_added(says=("log in:", "'root' was not let in", "keys passwords", "SSH_AUTH_SOCK is not set",
-                             "the keys in ~/.ssh", "nobody is there to type it", "nothing was changed", "ssh-copy-id"))
+    talk = c.not_added(says=("log in:", "authentication failed for 'root'", "keys passwords", "SSH_AUTH_SOCK is not set",
+                             "the keys in ~/.ssh", "no terminal to ask on", "nothing was changed", "ssh-copy-id"))
     expect("swarm" not in talk, talk)
     code, seen = c.on_terminal(["wrong", "", "x"])
     expect(code == 1 and "tried: no agent" in seen and "a password" in seen, seen)
@@ -464,19 +464,19 @@ class Listener:
 def roads(clusters):
     c = new(clusters)
     ip = c.fars[2].ip
-    c.not_added(where=f"root@{ip}:23", says=("connect:", "nobody listens on that port", "nothing was changed"))
+    c.not_added(where=f"root@{ip}:23", says=("connect:", "nothing is listening on that port", "nothing was changed"))
     c.not_added("--timeout", "2s", where="root@no.such.host.invalid", says=("connect:", "has no address"))
     c.network.isolate(2)
     c.not_added("--timeout", "1s", says=("connect:", "no answer"))
     c.network.heal()
     with Listener(c, 2, 24, ""):
-        c.not_added("--timeout", "1s", where=f"root@{ip}:24", says=("connect:", "says nothing for 1 s", "hangs"))
+        c.not_added("--timeout", "1s", where=f"root@{ip}:24", says=("connect:", "sends nothing for 1 s", "hangs"))
     with Listener(c, 2, 25, "220 mail \x1b[31m ESMTP\r\n" * 3000):
-        c.not_added("--timeout", "1s", where=f"root@{ip}:25", says=("connect:", "no ssh"))
+        c.not_added("--timeout", "1s", where=f"root@{ip}:25", says=("connect:", "ssh handshake failed"))
     for bad in ("nobody", "@h", "root@", "root@h:0", "root@[::1", "root@h;id", "-x@h"):
-        c.not_added(where=bad, says=("is no target",), code=2)
+        c.not_added(where=bad, says=("is not a valid target",), code=2)
     done = c.add("--dry-run", where="root@nowhere.invalid")
-    expect(done.returncode == 0 and b"revoke it if that fails" in done.stdout, done)
+    expect(done.returncode == 0 and b"revoke it if the join fails" in done.stdout, done)
     c[1].terminate()
     done = c.add()
     expect(done.returncode == 1 and b"here: cannot reach the daemon" in done.stderr, done)
@@ -523,7 +523,7 @@ def far_words(clusters):
     far.program("systemctl", "printf 'no unit \\033[2J here\\n' >&2; exit 5\n")
     c.not_added(says=("daemon:", "cannot be started", "exit code 10", "\\x1b[2J here", "journalctl"))
     far.program("essaim", "head -c 30000000 /dev/zero | tr '\\0' x\n")
-    c.not_added(says=("look:", "is not understood"))
+    c.not_added(says=("look:", "cannot be parsed"))
     far.program("essaim", 'echo \'{"version":"\\u001b[31m","wire_min":9,"wire_max":9,"standing":"uninitialised"}\'\n')
     c.not_added(says=("daemon:", "wire versions 9 to 9", "\\x1b[31m"))
     far.program("date", "exec sleep 60\n")

@@ -179,7 +179,7 @@ def unknown(clusters):
     row = next(n for n in c[1].ask("clock show")["nodes"] if n["name"] == "n2")
     expect(row["unknown"] and row["unknown_since"] and not row["synchronised"], row)
     expect("unknown since" in c.essaim(1, "clock", as_json=False), "the table says so too")
-    shown_unknown(c, "time", "the keeping of the clock of n2")
+    shown_unknown(c, "time", "the clock synchronization of n2")
     c[2].set_clock(0)
     c.over(1, "FACTS_OLD", "n2")
     os.rename(c[2].data, c[2].data + ".away")

@@ -180,7 +180,7 @@ def stuck_lvm(clusters):
             wait_for(lambda: node().get("lvm") == "stuck" and node()["since"], "n1 says that its LVM is stuck", 90)
             told = cluster.found(2, "LVM_STUCK", "n1", says=("has not responded for",))
             expect(told["severity"] == "error", f"{told}")
-            expect("LVM hangs since" in cluster.essaim(2, "storage", "list", as_json=False), "the list says so too")
+            expect("LVM has not answered since" in cluster.essaim(2, "storage", "list", as_json=False), "the list says so too")
             expect(cluster[1].status()["hand"]["lvm_stuck_ms"] >= 10000, "the hand tells its age")
             expect(cluster[2].ask("storage list")["storages"][0]["name"] == "vgc", "what was seen last stays")
             expect(cluster.essaim(2, "status")["master"]["epoch"] == epoch, "the master stayed")
@@ -203,5 +203,5 @@ def without_hand(clusters):
     lvm = lambda i: {n["node"]: n["lvm"] for n in cluster[i].ask("storage list")["nodes"]}
     wait_for(lambda: lvm(2) == {"n1": "blind"}, "n2 knows that n1 is blind", SEEN_S)
     text = " ".join(cluster.essaim(2, "storage", "list", as_json=False).split())
-    expect("n1: nobody looks there, its daemon has no hand, or its DRBD no tools" in text, text)
+    expect("n1: storage is not monitored, because essaim-hand or the DRBD tools are missing" in text, text)
     expect(not {"LVM_STUCK", "HAND_GONE"} & cluster.codes(2), "that is no fault")

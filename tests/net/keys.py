@@ -40,7 +40,7 @@ def owner(clusters):
     h.become(3, "web", {"n1": "running"})
     c.essaim(3, "vm", "set", "db", "--ha", "restart", as_json=False)
     wait_for(lambda: is_armed(c, "db"), "it is armed", 30)
-    c.refused(1, "node", "rekey", "--yes", says=("'db' runs here only while a master permits it", "essaim vm set db --ha no"))
+    c.refused(1, "node", "rekey", "--yes", says=("'db' is highly available, and its permit", "essaim vm set db --ha no"))
     wait_for(lambda: in_use(c, "vm", "set", "db", "--ha", "no"), "it is not any more", 30)
     before = id_of(c, 1)
     wait_for(lambda: try_change(c, 1), "it is at nothing any more")

@@ -197,7 +197,7 @@ def _(clusters):
     wait_for(lambda: ran(c, target), "it runs")
     c.essaim(3, "op", "cancel", number)
     code, last = end_of(waiter)
-    expect(code == 1 and "not done" in last["error"]["what"], f"exit {code}: {last}")
+    expect(code == 1 and "rolled back" in last["error"]["what"], f"exit {code}: {last}")
     ended_everywhere(c, number, "undone")
     expect(ran(c, target) == ["run slow"], "it was ended in the middle")
 

@@ -228,7 +228,7 @@ def _(clusters):
     c[4].start()
     said = restore_there(c, 4, path)
     restored = json.loads(said.stdout)
-    expect("careful" not in said.stderr, f"nobody of the old ones lives: {said.stderr}")
+    expect("old cluster" not in said.stderr, f"nobody of the old ones lives: {said.stderr}")
     expect(restored == {"cluster": cluster, "generation": 2}, f"the same cluster, one later: {restored}")
     wait_for(lambda: c[4].status().get("self_master"), "it is its master")
     for key, value in VALUES.items():
@@ -260,7 +260,7 @@ def warned_of_the_living(c, path):
     """Where the old cluster may still live it is said; a blank node's own address is no sign of it."""
     c.start(5)
     talk = restore_there(c, 5, path).stderr
-    expect("careful" in talk and "'n1'" in talk and "join that one" in talk, f"it says who may live: {talk}")
+    expect("old cluster" in talk and "'n1'" in talk and "join it instead" in talk, f"it says who may live: {talk}")
 
 
 def old_and_restored_stay_apart(c):
@@ -294,12 +294,12 @@ def _(clusters):
                    whole.replace(b"\n", b"\n\n", 1), whole + whole):
         with open(bad, "wb") as out:
             out.write(damage)
-        c.refused(2, "cluster", "restore", bad, says=("no whole backup", "nothing was changed"))
+        c.refused(2, "cluster", "restore", bad, says=("not a complete backup", "nothing was changed"))
     lines = whole.splitlines()
     for sent, word in ((lines[:20] + lines[21:], "checksum"),  # a row is missing
-                       (lines[1:], "no backup"),
-                       (lines[:5] + [lines[4]] + lines[5:], "line 6: the row is out of order"),
-                       ([b"{}"], "no backup"), ([b"nonsense"], "no JSON"), (lines[:3] + [b"["], "line 4: it is no JSON")):
+                       (lines[1:], "not an essaim backup"),
+                       (lines[:5] + [lines[4]] + lines[5:], "line 6: the record is out of order"),
+                       ([b"{}"], "not an essaim backup"), ([b"nonsense"], "not a JSON"), (lines[:3] + [b"["], "line 4: it is not a JSON")):
         answer = upload(c[2], "n2", sent)
         expect(answer["code"] == 1 and word in answer["error"]["why"], f"the daemon checks by itself: {answer}")
         expect(c[2].status()["standing"] == "uninitialised", f"still blank: {c[2].status()}")
@@ -351,7 +351,7 @@ def busy(c):
     try:
         c[1].ask("cluster backup", timeout=5)
     except Refused as refusal:
-        return "under way" in refusal.error["why"]
+        return "in progress" in refusal.error["why"]
     return False
 
 

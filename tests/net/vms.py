@@ -131,7 +131,7 @@ def refused_starts(clusters):
     text = c.refused(2, "vm", "start", "web", says=["there is no bridge 'br7'"])
     os.rename(f"{h.shared}/web.raw", f"{h.shared}/away.raw")
     text = c.refused(2, "vm", "start", "web", says=["there is no bridge 'br7'", "web.raw cannot be used: No such file"])
-    expect("nothing of it is left" in text and h[1].running() == set(), text)
+    expect("was rolled back" in text and h[1].running() == set(), text)
     c.refused(1, "vm", "define", c[1].log, says=["not a valid libvirt domain definition"])
     disks = "".join(f"<disk type='file' device='disk'><source file='{h.shared}/{i}.raw'/><target dev='vd{i}'/></disk>" for i in "bcdefghi")
     c.refused(1, "vm", "define", h.definition("many", more=disks), says=["it has 9 disks"])
@@ -261,7 +261,7 @@ def made(clusters):
     wait_for(lambda: c[3].ask("storage list")["declared"], "n3 knows the storage")
     c.refused(3, "vm", "create", "web", "--disk", "8M@vsm", "--node", "n1", says=["no storage is called 'vsm' (did you mean 'vms'?)"])
     c.refused(3, "vm", "create", "web", "--disk", "8M@vms", "--node", "n2", says=["without essaim-hand"])
-    c.refused(3, "vm", "create", "web", "--disk", "8M@vms", "--cpus", "0", "--node", "n1", code=2, says=["--cpus is 1 or more"])
+    c.refused(3, "vm", "create", "web", "--disk", "8M@vms", "--cpus", "0", "--node", "n1", code=2, says=["--cpus must be 1 or more"])
     c.refused(3, "vm", "create", "web", "--disk", "8M@vms", "--iso", "vms/debian.iso", "--node", "n1", says=["debian.iso, cannot be used"])
     with open(os.path.join(h.shared, "debian.iso"), "w"):
         pass
@@ -319,7 +319,7 @@ def resized(clusters):
     shown = c.essaim(2, "vm", "show", "web")["vms"][0]
     expect((shown["cpus"], shown["defined"]["cpus"]) == (1, 2), f"there, too: {shown}")
     text = c.refused(3, "vm", "set", "web", "--cpus", "5000", "--tags", "huge", says=["Maximum CPUs greater than specified machine type limit"])
-    expect("nothing of it is left" in text, text)
+    expect("was rolled back" in text, text)
     wait_for(lambda: row_of(h, 3, "web")["tags"] == "big", "what its libvirt refuses is not kept")
     essaim(h, 3, "shutdown", "web")
     h[1].virsh("undefine", "web")  # so that the ledger's is taken
@@ -399,7 +399,7 @@ def started_elsewhere(clusters):
     h.become(3, "web", {"n1": "off", "n2": "off"})
     os.rename(f"{h.shared}/web.raw", f"{h.shared}/away.raw")
     text = c.refused(3, "vm", "start", "web", "--on", "n1", says=["web.raw cannot be used"])
-    expect("nothing of it is left" in text, text)
+    expect("was rolled back" in text, text)
     wait_for(lambda: row_of(h, 3, "web")["placed"] == "n2", "it did not start there, and is where it was")
     os.rename(f"{h.shared}/away.raw", f"{h.shared}/web.raw")
     essaim(h, 3, "start", "web", "--on", "n1")
@@ -446,7 +446,7 @@ def not_started_elsewhere(clusters):
     boot = h.count("web")[1]
     wait_for(lambda: "cd.iso is missing" in c.refused(3, "vm", "start", "web", "--on", "n2", "--shutdown", "--dry-run"), "n2 sees the storage", 30)
     text = c.refused(3, "vm", "start", "web", "--on", "n2", "--shutdown", says=["cd.iso is missing"])
-    expect("nothing of it is left" in text, text)
+    expect("was rolled back" in text, text)
     h.counts("web")
     expect(h.count("web")[1] == boot, "n2 was asked first: its guest was not shut down for nothing")
     shutil.copy(os.path.join(h[1].folder, "cache", "cd.iso"), os.path.join(h[2].folder, "cache", "cd.iso"))
@@ -455,7 +455,7 @@ def not_started_elsewhere(clusters):
     os.chmod(out.name, 0o755)
     essaim(h, 3, "start", "web", "--on", "n2", "--shutdown", "--dry-run")
     text = c.refused(3, "vm", "start", "web", "--on", "n2", "--shutdown", says=["not today"])
-    expect("nothing of it is left" in text, text)
+    expect("was rolled back" in text, text)
     expect((h[1].running(), h[2].running()) == ({"web"}, set()), "it runs on n1 again")
     wait_for(lambda: row_of(h, 3, "web")["placed"] == "n1", "where it is placed")
     expect(h[2].virsh("list", "--all", "--name").stdout.split() == [], "n2 has nothing of it")
@@ -615,7 +615,7 @@ def libvirt_dies(clusters):
             # as much as destroy the machine: what is left to us is to say so
             expect(start.returncode == 1 and "not undone: start it" in said, said)
             return
-        expect(start.returncode == 0 or (start.returncode == 1 and "nothing of it is left" in said and "libvirt" in said), said)
+        expect(start.returncode == 0 or (start.returncode == 1 and "was rolled back" in said and "libvirt" in said), said)
         expect(h[1].running() == ({"web"} if start.returncode == 0 else set()), f"it is as was said: {said}")
         wait_for(lambda: h.libvirt(3)["n1"] == "seen", "libvirt answers again", 60)
 

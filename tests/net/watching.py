@@ -54,7 +54,7 @@ def limits(clusters):
         expect("limit of 128 connections" in read_to_end(idle[-1])[1], "the surplus connection gets the reason")
         expect(not select.select(watches, [], [], 0)[0], "the watches are undisturbed")
         c[1].terminate()
-        expect("the daemon stops" in read_to_end(watches[0])[1], "a stop is announced")
+        expect("the daemon is stopping" in read_to_end(watches[0])[1], "a stop is announced")
 
 
 @case("watch: a node that catches up from a snapshot ends its watches with an error", lasts=15)

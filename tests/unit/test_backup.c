@@ -197,7 +197,7 @@ static void the_engines_rows_keep_names_that_are_no_text(void **state)
 	assert_int_equal(seen.value_size, 2);
 	assert_int_equal(seen.version, 7);
 	replace(&file, 2, "{\"table\":\"registry\",\"key\":\"6fx\",\"version\":1,\"value\":\"\"}");
-	refused(&file, "its key is not legal");
+	refused(&file, "its key is invalid");
 	file_free(&file);
 }
 
@@ -267,10 +267,10 @@ static void row_that_makes_no_sense_is_refused_with_its_line(void **state)
 		{"{\"table\":\"kv\",\"key\":7,\"value\":\"x\",\"version\":1}", "no key"},
 		{"{\"table\":\"moon\",\"key\":\"a\",\"value\":\"x\"}", "no table"},
 		{"{\"key\":\"a\",\"value\":\"x\"}", "no table"},
-		{"[1]", "no JSON object"},
-		{"{", "no JSON object"},
-		{"{\"a\":1,\"a\":2}", "no JSON object"},
-		{"", "no JSON object"},
+		{"[1]", "not a JSON object"},
+		{"{", "not a JSON object"},
+		{"{\"a\":1,\"a\":2}", "not a JSON object"},
+		{"", "not a JSON object"},
 	};
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		struct file file = {.count = 0};
@@ -309,8 +309,8 @@ static void other_files_are_told_apart(void **state)
 	static const struct {
 		const char *head, *word;
 	} heads[] = {
-		{"{\"hello\":1}", "no backup of essaim"},
-		{"{\"essaim_backup\":2}", "newer one"},
+		{"{\"hello\":1}", "not an essaim backup"},
+		{"{\"essaim_backup\":2}", "newer essaim"},
 		{"{\"essaim_backup\":1,\"cluster\":\"3f\"}", "no cluster"},
 		{"{\"essaim_backup\":1,\"cluster\":\"3f9a1c5e7b2d4860a1b2c3d4e5f60718\",\"generation\":0}",
 		 "no generation"},
@@ -332,7 +332,7 @@ static void line_beyond_the_bound_is_not_even_parsed(void **state)
 	assert_non_null(line);
 	memset(line, ' ', BACKUP_LINE_MAX + 1);
 	assert_true(backup_check_line(&check_state, line, BACKUP_LINE_MAX + 1, NULL, NULL, &error) < 0);
-	assert_non_null(strstr(error.text, "longer"));
+	assert_non_null(strstr(error.text, "too long"));
 	free(line);
 }
 
