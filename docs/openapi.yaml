@@ -13,7 +13,7 @@ paths:
   /v1/node/init:
     post:
       operationId: init
-      summary: "found a new cluster with this node as its first member"
+      summary: "create a new cluster with this node as its first member"
       x-command: init
       x-role: admin
       parameters:
@@ -26,7 +26,7 @@ paths:
               additionalProperties: false
               properties:
                 "name": {"type": "string"}
-                "profile": {"type": "string", "enum": ["default", "lan"], "description": "how fast a dead master is replaced; equal on all nodes"}
+                "profile": {"type": "string", "enum": ["default", "lan"], "description": "how fast a failed master is replaced; applies to all nodes"}
       responses:
         '200':
           description: Done.
@@ -48,9 +48,9 @@ paths:
               additionalProperties: false
               properties:
                 "addresses": {"type": "array", "items": {"type": "string"}}
-                "token": {"type": "string", "description": "made by 'essaim token create' on any member; '-' reads it from standard input"}
-                "name": {"type": "string", "description": "this node's name; otherwise the daemon's own --name"}
-                "role": {"type": "string", "enum": ["node", "witness"], "default": "node", "description": "join as a witness: it votes and keeps the ledger, no more"}
+                "token": {"type": "string", "description": "from 'essaim token create' on any member; '-' reads it from standard input"}
+                "name": {"type": "string", "description": "this node's name; default: the name configured for the daemon"}
+                "role": {"type": "string", "enum": ["node", "witness"], "default": "node", "description": "join as a witness, which only votes and stores the ledger"}
               required: ["addresses"]
       responses:
         '200':
@@ -73,7 +73,7 @@ paths:
   /v1/status:
     get:
       operationId: getStatus
-      summary: "this node, its cluster, the master, and what needs attention"
+      summary: "show this node, its cluster, the master and any problems"
       x-command: status
       x-role: viewer
       parameters:
@@ -86,12 +86,12 @@ paths:
   /v1/log:
     get:
       operationId: events
-      summary: "what this node noticed: elections, suspicions, joins, departures"
+      summary: "show this node's log of elections, suspicions and membership"
       x-command: events
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
-        - {"name": "follow", "in": "query", "required": false, "schema": {"type": "boolean", "description": "go on printing new events as they happen"}}
+        - {"name": "follow", "in": "query", "required": false, "schema": {"type": "boolean", "description": "keep printing new events as they happen"}}
         - {"name": "lines", "in": "query", "required": false, "schema": {"type": "integer", "default": 50, "description": "begin with the last N events"}}
       responses:
         '200':
@@ -101,12 +101,12 @@ paths:
   /v1/audit:
     get:
       operationId: audit
-      summary: "every write: who asked for it, where, when, and what became of it"
+      summary: "show the audit log: who changed what, when, and the result"
       x-command: audit
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
-        - {"name": "lines", "in": "query", "required": false, "schema": {"type": "integer", "default": 50, "description": "the last N"}}
+        - {"name": "lines", "in": "query", "required": false, "schema": {"type": "integer", "default": 50, "description": "show the last N entries"}}
       responses:
         '200':
           description: Done.
@@ -115,7 +115,7 @@ paths:
   /v1/version:
     get:
       operationId: version
-      summary: "the version of the daemon and of the wire format it speaks"
+      summary: "show the versions of the daemon and of its wire protocol"
       x-command: version
       x-role: viewer
       parameters:
@@ -128,12 +128,12 @@ paths:
   /v1/members:
     get:
       operationId: listMembers
-      summary: "all members: state, duty, address, since when, accused by whom"
+      summary: "list the members with their state, duty and address"
       x-command: node list
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
-        - {"name": "wide", "in": "query", "required": false, "schema": {"type": "boolean", "description": "also the versions, and what each machine is and how full and busy"}}
+        - {"name": "wide", "in": "query", "required": false, "schema": {"type": "boolean", "description": "also show versions, hardware, load, and memory and disk usage"}}
         - {"name": "tag", "in": "query", "required": false, "schema": {"type": "array", "items": {"type": "string"}, "description": "only members with this tag; if repeated, with all of them"}}
         - {"name": "check", "in": "query", "required": false, "schema": {"type": "string", "description": "only members on which this health check passes"}}
         - {"name": "state", "in": "query", "required": false, "schema": {"type": "array", "items": {"type": "string"}, "description": "only members in one of these states"}}
@@ -160,7 +160,7 @@ paths:
               properties:
                 "tag": {"type": "array", "items": {"type": "string"}, "description": "set a tag; repeat the option for more"}
                 "untag": {"type": "array", "items": {"type": "string"}, "description": "remove a tag; may be repeated"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -168,7 +168,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     get:
       operationId: getMember
-      summary: "everything known of one member: key, clock, machine, paths, facts"
+      summary: "show a member's key, clock, host, network paths and facts"
       x-command: node show
       x-role: viewer
       parameters:
@@ -181,7 +181,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: nodeRemove
-      summary: "remove a member for ever; its key can never come back"
+      summary: "remove a member permanently and revoke its key"
       x-command: node remove
       x-role: admin
       parameters:
@@ -208,7 +208,7 @@ paths:
   /v1/members/{name}/declare-dead:
     post:
       operationId: nodeDeclareDead
-      summary: "say that a node is off, so that its machines may start elsewhere"
+      summary: "declare a host dead, so that its machines can start elsewhere"
       x-command: node declare-dead
       x-role: admin
       parameters:
@@ -221,9 +221,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "confirm": {"type": "string", "description": "its name again, instead of typing it when asked"}
-                "fence": {"type": "boolean", "description": "have this node's fence switch it off; then nothing is typed"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "confirm": {"type": "string", "description": "the name again, instead of typing it when asked"}
+                "fence": {"type": "boolean", "description": "power the host off with this node's fence program; needs no confirmation"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -235,7 +235,7 @@ paths:
   /v1/members/{name}/evacuate:
     post:
       operationId: nodeEvacuate
-      summary: "move a node's virtual machines elsewhere, and give it no more"
+      summary: "move a node's running machines away and place no more on it"
       x-command: node evacuate
       x-role: operator
       parameters:
@@ -249,7 +249,7 @@ paths:
               additionalProperties: false
               properties:
                 "offline": {"type": "boolean", "description": "shut each machine down and start it again"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -261,7 +261,7 @@ paths:
   /v1/members/{name}/restore:
     post:
       operationId: nodeRestore
-      summary: "bring back what 'node evacuate' took from a node"
+      summary: "move evacuated machines back to their node"
       x-command: node restore
       x-role: operator
       parameters:
@@ -275,7 +275,7 @@ paths:
               additionalProperties: false
               properties:
                 "offline": {"type": "boolean", "description": "shut each machine down and start it again"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -287,7 +287,7 @@ paths:
   /v1/node/rekey:
     post:
       operationId: nodeRekey
-      summary: "give this node a new key; its name and its state stay"
+      summary: "replace this node's key, keeping its name and data"
       x-command: node rekey
       x-role: admin
       parameters:
@@ -314,7 +314,7 @@ paths:
               additionalProperties: false
               properties:
                 "to": {"type": "string"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["to"]
       responses:
         '200':
@@ -324,7 +324,7 @@ paths:
   /v1/members/{name}/replace:
     post:
       operationId: nodeReplace
-      summary: "make a token with which a reinstalled host takes a dead member's place"
+      summary: "create a token for a reinstalled host to replace a dead member"
       x-command: node replace
       x-role: admin
       parameters:
@@ -337,7 +337,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "expires_ms": {"type": "integer", "default": 10800000, "description": "how long the token is good for: 90s, 3h, 7d"}
+                "expires_ms": {"type": "integer", "default": 10800000, "description": "how long the token is valid, such as 90s, 3h or 7d"}
       responses:
         '200':
           description: Done.
@@ -346,7 +346,7 @@ paths:
   /v1/node/rejoin:
     post:
       operationId: nodeRejoin
-      summary: "bring this node back after its ledger diverged or its disk was restored"
+      summary: "rejoin after this node's ledger diverged or its disk was restored"
       x-command: node rejoin
       x-role: admin
       parameters:
@@ -358,7 +358,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -367,7 +367,7 @@ paths:
   /v1/node/moved:
     post:
       operationId: nodeMoved
-      summary: "declare that this node has moved to new hardware for good"
+      summary: "declare that this node has moved permanently to new hardware"
       x-command: node moved
       x-role: admin
       parameters:
@@ -379,7 +379,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -388,7 +388,7 @@ paths:
   /v1/node/reset:
     post:
       operationId: nodeReset
-      summary: "delete this node's key and ledger, so that it can join anew"
+      summary: "delete this node's key and ledger, so that it can join again"
       x-command: node reset
       x-role: admin
       parameters:
@@ -409,7 +409,7 @@ paths:
   /v1/master:
     get:
       operationId: getMaster
-      summary: "who is master, in which epoch, and for how long"
+      summary: "show the master, its epoch and the time left on its lease"
       x-command: master show
       x-role: viewer
       parameters:
@@ -422,7 +422,7 @@ paths:
   /v1/master/transfer:
     post:
       operationId: masterTransfer
-      summary: "hand the lease to another voter at once"
+      summary: "make another voter the master"
       x-command: master transfer
       x-role: admin
       parameters:
@@ -443,7 +443,7 @@ paths:
   /v1/master/seize:
     post:
       operationId: masterSeize
-      summary: "found the cluster anew when its majority is lost for good"
+      summary: "force a new master after the majority is permanently lost"
       x-command: master seize
       x-role: admin
       parameters:
@@ -455,7 +455,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dead": {"type": "array", "items": {"type": "string"}, "description": "nodes that are dead and stay dead; otherwise all unreachable ones"}
+                "dead": {"type": "array", "items": {"type": "string"}, "description": "the permanently lost nodes; default: all unreachable ones"}
                 "confirm": {"type": "array", "items": {"type": "string"}, "description": "for scripts: the same names again, instead of typing them"}
                 "plan": {"type": "boolean", "description": "only show what would happen"}
       responses:
@@ -466,7 +466,7 @@ paths:
   /v1/cluster:
     get:
       operationId: clusterShow
-      summary: "identity, generations, voters and why these, settings"
+      summary: "show the cluster's ID, generations, voters and settings"
       x-command: cluster show
       x-role: viewer
       parameters:
@@ -515,7 +515,7 @@ paths:
   /v1/cluster/backup:
     get:
       operationId: clusterBackup
-      summary: "write what the cluster agreed on into a file"
+      summary: "write a backup of the cluster's ledger to a file"
       x-command: cluster backup
       x-role: admin
       parameters:
@@ -528,12 +528,12 @@ paths:
   /v1/cluster/restore:
     post:
       operationId: clusterRestore
-      summary: "found the cluster anew from a backup, on a blank node"
+      summary: "recreate the cluster from a backup, on a node without a cluster"
       x-command: cluster restore
       x-role: admin
       parameters:
         - $ref: '#/components/parameters/Timeout'
-        - {"name": "name", "in": "query", "required": false, "schema": {"type": "string", "description": "this node's name; otherwise the daemon's own --name"}}
+        - {"name": "name", "in": "query", "required": false, "schema": {"type": "string", "description": "this node's name; default: the name configured for the daemon"}}
       requestBody:
         content: {application/x-ndjson: {schema: {$ref: '#/components/schemas/BackupLine'}}}
       responses:
@@ -544,7 +544,7 @@ paths:
   /v1/tokens:
     post:
       operationId: tokenCreate
-      summary: "make a token with which a new node can join"
+      summary: "create a token with which a new node can join"
       x-command: token create
       x-role: admin
       parameters:
@@ -557,7 +557,7 @@ paths:
               additionalProperties: false
               properties:
                 "role": {"type": "string", "enum": ["node", "witness"], "default": "node", "description": "admit a witness: a node that votes and does nothing else"}
-                "expires_ms": {"type": "integer", "default": 10800000, "description": "how long it is good for: 90s, 3h, 7d"}
+                "expires_ms": {"type": "integer", "default": 10800000, "description": "how long the token is valid, such as 90s, 3h or 7d"}
                 "uses": {"type": "integer", "default": 1, "description": "how many nodes it admits"}
       responses:
         '200':
@@ -566,7 +566,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     get:
       operationId: tokenList
-      summary: "tokens that were made: role, expiry, uses left"
+      summary: "list the tokens with their role, expiry and remaining uses"
       x-command: token list
       x-role: viewer
       parameters:
@@ -579,7 +579,7 @@ paths:
   /v1/tokens/{id}:
     delete:
       operationId: tokenRevoke
-      summary: "make a token useless from now on"
+      summary: "revoke a token"
       x-command: token revoke
       x-role: admin
       parameters:
@@ -593,7 +593,7 @@ paths:
   /v1/operations:
     get:
       operationId: opList
-      summary: "operations that are open, with their locks"
+      summary: "list the unfinished operations and their locks"
       x-command: op list
       x-role: viewer
       parameters:
@@ -606,7 +606,7 @@ paths:
   /v1/operations/{operation}:
     get:
       operationId: opShow
-      summary: "one operation: who asked, how far it is, how it ended"
+      summary: "show an operation's requester, progress and result"
       x-command: op show
       x-role: viewer
       parameters:
@@ -634,7 +634,7 @@ paths:
   /v1/operations/{operation}/cancel:
     post:
       operationId: opCancel
-      summary: "stop an operation where that can be done, and undo it"
+      summary: "stop an operation and roll it back, where possible"
       x-command: op cancel
       x-role: admin
       parameters:
@@ -647,7 +647,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "abandon": {"type": "boolean", "description": "give it up: its node will not answer any more. Its locks are free then"}
+                "abandon": {"type": "boolean", "description": "give up an operation whose node is lost, and release its locks"}
       responses:
         '200':
           description: Done.
@@ -659,7 +659,7 @@ paths:
   /v1/jobs:
     get:
       operationId: jobList
-      summary: "all jobs, and when they run next"
+      summary: "list the jobs and their next run times"
       x-command: job list
       x-role: viewer
       parameters:
@@ -671,7 +671,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: jobAdd
-      summary: "run an operation at a time, or again and again"
+      summary: "schedule an operation to run once or repeatedly"
       x-command: job add
       x-role: admin
       parameters:
@@ -684,7 +684,7 @@ paths:
               additionalProperties: false
               properties:
                 "name": {"type": "string"}
-                "every_ms": {"type": "integer", "description": "again and again"}
+                "every_ms": {"type": "integer", "description": "repeat at this interval"}
                 "noun": {"type": "string", "description": "the first word of the operation, such as vm"}
                 "verb": {"type": "string", "description": "its second word, such as start"}
                 "arguments": {"type": "object", "description": "its parameters as strings; a flag is \"yes\""}
@@ -701,7 +701,7 @@ paths:
   /v1/jobs/{name}:
     get:
       operationId: jobShow
-      summary: "one job: what it does, when, and how the last run was"
+      summary: "show a job's command, schedule and last result"
       x-command: job show
       x-role: viewer
       parameters:
@@ -714,7 +714,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: jobRemove
-      summary: "forget a job; what it has begun goes on"
+      summary: "remove a job"
       x-command: job remove
       x-role: admin
       parameters:
@@ -731,7 +731,7 @@ paths:
   /v1/jobs/{name}/run:
     post:
       operationId: jobRun
-      summary: "run a job now, beside its times"
+      summary: "run a job now, in addition to its schedule"
       x-command: job run
       x-role: admin
       parameters:
@@ -748,7 +748,7 @@ paths:
   /v1/hooks/{name}/run:
     post:
       operationId: hookRun
-      summary: "run an executable of your own on a node, as an operation"
+      summary: "run one of your own executables on a node, as an operation"
       x-command: hook run
       x-role: admin
       parameters:
@@ -762,8 +762,8 @@ paths:
               additionalProperties: false
               properties:
                 "node": {"type": "string"}
-                "queue": {"type": "boolean", "description": "wait while it runs there already, instead of being refused"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "queue": {"type": "boolean", "description": "if the hook is already running there, wait instead of failing"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["node"]
       responses:
         '200':
@@ -782,7 +782,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "key", "in": "path", "required": true, "schema": {"type": "string"}}
-        - {"name": "local", "in": "query", "required": false, "schema": {"type": "boolean", "description": "read this node's own copy, which may be older, without asking the master"}}
+        - {"name": "local", "in": "query", "required": false, "schema": {"type": "boolean", "description": "read this node's copy, which may be stale, without asking the master"}}
       responses:
         '200':
           description: Done.
@@ -790,7 +790,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     put:
       operationId: putKey
-      summary: "set a key, on any node"
+      summary: "set the value of a key"
       x-command: kv put
       x-role: admin
       parameters:
@@ -865,7 +865,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
                 "operations": {"type": "array", "items": {"type": "object"}, "description": "up to 64 checks, puts and deletes"}
               required: ["operations"]
       responses:
@@ -876,14 +876,14 @@ paths:
   /v1/keys:
     get:
       operationId: listKeys
-      summary: "the keys, their versions and sizes"
+      summary: "list keys with their versions and sizes"
       x-command: kv list
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "prefix", "in": "query", "required": false, "schema": {"type": "string"}}
-        - {"name": "local", "in": "query", "required": false, "schema": {"type": "boolean", "description": "read this node's own copy, which may be older, without asking the master"}}
-        - {"name": "values", "in": "query", "required": false, "schema": {"type": "boolean", "description": "also the values, all from one position"}}
+        - {"name": "local", "in": "query", "required": false, "schema": {"type": "boolean", "description": "read this node's copy, which may be stale, without asking the master"}}
+        - {"name": "values", "in": "query", "required": false, "schema": {"type": "boolean", "description": "also print the values, as one consistent snapshot"}}
       responses:
         '200':
           description: Done.
@@ -908,7 +908,7 @@ paths:
   /v1/locks:
     get:
       operationId: listLocks
-      summary: "the locks, with their holders and waiters"
+      summary: "list the locks with their holders and waiters"
       x-command: lock list
       x-role: viewer
       parameters:
@@ -934,7 +934,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "holders": {"type": "integer", "description": "let up to N hold the lock at once: 1 to 128"}
+                "holders": {"type": "integer", "description": "allow up to N holders at once: 1 to 128"}
                 "ttl_ms": {"type": "integer", "description": "how long the lock lasts without a renewal: 1000 to 3600000"}
                 "wait_ms": {"type": "integer", "description": "how long to wait for it"}
                 "keep": {"type": "boolean", "description": "this node holds it until it is released, without renewals"}
@@ -956,8 +956,8 @@ paths:
         - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "with --force: the holder on this node"}}
         - {"name": "fence", "in": "query", "required": false, "schema": {"type": "integer", "description": "the holder with this fencing number"}}
         - {"name": "confirm", "in": "query", "required": false, "schema": {"type": "string", "description": "the lock's name, instead of typing it"}}
-        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only say what would be done, or why not"}}
-        - {"name": "ticket", "in": "query", "required": false, "schema": {"type": "string", "description": "from the grant"}}
+        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
+        - {"name": "ticket", "in": "query", "required": false, "schema": {"type": "string", "description": "the ticket that was returned when the lock was acquired"}}
       responses:
         '200':
           description: Done.
@@ -978,7 +978,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "ticket": {"type": "string", "description": "from the grant"}
+                "ticket": {"type": "string", "description": "the ticket that was returned when the lock was acquired"}
                 "check": {"type": "string", "description": "renew it only while this health check passes"}
               required: ["ticket"]
       responses:
@@ -989,7 +989,7 @@ paths:
   /v1/checks:
     get:
       operationId: listChecks
-      summary: "the health checks of all members"
+      summary: "list the health checks of all members"
       x-command: check list
       x-role: viewer
       parameters:
@@ -1002,12 +1002,12 @@ paths:
   /v1/events:
     get:
       operationId: listEvents
-      summary: "recent events, as this node's handlers get them"
+      summary: "list recent events, as this node's handlers get them"
       x-command: event list
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
-        - {"name": "lines", "in": "query", "required": false, "schema": {"type": "integer", "default": 50, "description": "the last N events"}}
+        - {"name": "lines", "in": "query", "required": false, "schema": {"type": "integer", "default": 50, "description": "show the last N events"}}
       responses:
         '200':
           description: Done.
@@ -1029,7 +1029,7 @@ paths:
               properties:
                 "name": {"type": "string"}
                 "payload": {"type": "string"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["name"]
       responses:
         '200':
@@ -1052,7 +1052,7 @@ paths:
   /v1/clocks:
     get:
       operationId: clockShow
-      summary: "by how much they differ, who keeps them, who is off"
+      summary: "show the clock offsets and time services of all nodes"
       x-command: clock show
       x-role: viewer
       parameters:
@@ -1065,7 +1065,7 @@ paths:
   /v1/dns:
     get:
       operationId: dnsShow
-      summary: "each node's name servers, and names that lead elsewhere"
+      summary: "show each node's name servers and any wrong DNS answers"
       x-command: dns show
       x-role: viewer
       parameters:
@@ -1078,12 +1078,12 @@ paths:
   /v1/storages:
     get:
       operationId: storageList
-      summary: "what is declared and what is there, on every node"
+      summary: "list the declared storages and the volume groups of all nodes"
       x-command: storage list
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
-        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "only of this node"}}
+        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "show only this node"}}
       responses:
         '200':
           description: Done.
@@ -1104,19 +1104,19 @@ paths:
               additionalProperties: false
               properties:
                 "name": {"type": "string"}
-                "type": {"type": "string", "enum": ["dir", "nfs", "zfs", "lvm", "lvm-thin", "drbd", "drbd-lvm"], "description": "what it is; must be given"}
+                "type": {"type": "string", "enum": ["dir", "nfs", "zfs", "lvm", "lvm-thin", "drbd", "drbd-lvm"], "description": "its type; required"}
                 "path": {"type": "string", "description": "dir, nfs: the folder"}
-                "source": {"type": "string", "description": "nfs: what is mounted there"}
+                "source": {"type": "string", "description": "nfs: the export that is mounted on the folder"}
                 "vg": {"type": "string", "description": "lvm, lvm-thin, drbd-lvm: the volume group"}
                 "pool": {"type": "string", "description": "lvm-thin: its thin pool; zfs: POOL/DATASET"}
-                "resource": {"type": "string", "description": "drbd-lvm: DRBD's resource below the group"}
+                "resource": {"type": "string", "description": "drbd-lvm: the DRBD resource that holds the volume group"}
                 "on": {"type": "string", "description": "drbd: the lvm or lvm-thin storage that holds the copies"}
-                "network": {"type": "string", "description": "drbd: the replication network; else the cluster's"}
-                "port": {"type": "string", "description": "drbd: the first of 256 TCP ports; else 7900"}
-                "nodes": {"type": "string", "description": "where it is; else on all nodes, those to come too"}
-                "shared": {"type": "boolean", "description": "dir, lvm: its nodes reach one and the same"}
-                "adopt": {"type": "boolean", "description": "take over a marker that no storage here has"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "network": {"type": "string", "description": "drbd: the replication network; default: the cluster's"}
+                "port": {"type": "string", "description": "drbd: the first of 256 TCP ports; default: 7900"}
+                "nodes": {"type": "string", "description": "the nodes that have it; default: all, including future members"}
+                "shared": {"type": "boolean", "description": "dir, lvm: all its nodes access the same data"}
+                "adopt": {"type": "boolean", "description": "reuse a marker file that belongs to no storage of this cluster"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["name"]
       responses:
         '200':
@@ -1129,7 +1129,7 @@ paths:
   /v1/storages/{name}:
     get:
       operationId: storageShow
-      summary: "one storage: what is declared, and what each node has of it"
+      summary: "show a storage's definition and its state on each node"
       x-command: storage show
       x-role: viewer
       parameters:
@@ -1142,7 +1142,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     patch:
       operationId: storageSet
-      summary: "change on which nodes a storage is, or whether it is shared"
+      summary: "change a storage's nodes, or whether it is shared"
       x-command: storage set
       x-role: admin
       parameters:
@@ -1155,9 +1155,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "nodes": {"type": "string", "description": "where it is from now on"}
-                "shared": {"type": "string", "enum": ["yes", "no"], "description": "dir, lvm: do its nodes reach one and the same"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "nodes": {"type": "string", "description": "the nodes that have the storage"}
+                "shared": {"type": "string", "enum": ["yes", "no"], "description": "dir, lvm: whether all its nodes access the same data"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1168,13 +1168,13 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: storageRemove
-      summary: "forget a storage; what lies there stays"
+      summary: "remove a storage's definition; its data is not deleted"
       x-command: storage remove
       x-role: admin
       parameters:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
-        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only say what would be done, or why not"}}
+        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
       responses:
         '200':
           description: Done.
@@ -1186,13 +1186,13 @@ paths:
   /v1/volumes:
     get:
       operationId: volumeList
-      summary: "volumes that were made here, and all logical volumes of all nodes"
+      summary: "list the managed volumes and the logical volumes of all nodes"
       x-command: volume list
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
-        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "only of this node"}}
-        - {"name": "storage", "in": "query", "required": false, "schema": {"type": "string", "description": "only of this storage, or volume group"}}
+        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "show only this node"}}
+        - {"name": "storage", "in": "query", "required": false, "schema": {"type": "string", "description": "show only this storage or volume group"}}
       responses:
         '200':
           description: Done.
@@ -1200,7 +1200,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: volumeCreate
-      summary: "make a volume in a folder, on LVM or on DRBD"
+      summary: "create a volume in a folder, on LVM or on DRBD"
       x-command: volume create
       x-role: admin
       parameters:
@@ -1214,10 +1214,10 @@ paths:
               properties:
                 "volume": {"type": "string"}
                 "size": {"type": "string"}
-                "node": {"type": "string", "description": "on this node; needed if several have one of that name"}
-                "inactive": {"type": "boolean", "description": "LVM: do not activate it; what lay there before stays readable"}
-                "sparse": {"type": "boolean", "description": "files: room is taken only when it is written to"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "node": {"type": "string", "description": "the node; required if the name is not unique"}
+                "inactive": {"type": "boolean", "description": "LVM: do not activate or wipe it; old data in its extents stays readable"}
+                "sparse": {"type": "boolean", "description": "files: allocate space only when it is written"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["volume", "size"]
       responses:
         '200':
@@ -1230,13 +1230,13 @@ paths:
   /v1/volumes/{volume}:
     get:
       operationId: volumeShow
-      summary: "one volume that was made here: where it is, how large, whose snapshot"
+      summary: "show a managed volume's location, size and origin"
       x-command: volume show
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "volume", "in": "path", "required": true, "schema": {"type": "string"}}
-        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "on this node; needed if several have one of that name"}}
+        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "the node; required if the name is not unique"}}
       responses:
         '200':
           description: Done.
@@ -1244,14 +1244,14 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: volumeRemove
-      summary: "remove a volume and all that is on it"
+      summary: "delete a volume and its data"
       x-command: volume remove
       x-role: admin
       parameters:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "volume", "in": "path", "required": true, "schema": {"type": "string"}}
-        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "on this node; needed if several have one of that name"}}
-        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only say what would be done, or why not"}}
+        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "the node; required if the name is not unique"}}
+        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
       responses:
         '200':
           description: Done.
@@ -1263,7 +1263,7 @@ paths:
   /v1/volumes/{volume}/extend:
     post:
       operationId: volumeExtend
-      summary: "make a volume larger, also while it is used"
+      summary: "enlarge a volume, even while it is in use"
       x-command: volume extend
       x-role: admin
       parameters:
@@ -1277,8 +1277,8 @@ paths:
               additionalProperties: false
               properties:
                 "size": {"type": "string"}
-                "node": {"type": "string", "description": "on this node; needed if several have one of that name"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "node": {"type": "string", "description": "the node; required if the name is not unique"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["size"]
       responses:
         '200':
@@ -1307,7 +1307,7 @@ paths:
                 "size": {"type": "string"}
                 "node": {"type": "string", "description": "the node that has it; default: the storage's only node, or this one"}
                 "confirm": {"type": "string", "description": "for scripts: the volume's name again"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["size"]
       responses:
         '200':
@@ -1320,7 +1320,7 @@ paths:
   /v1/volumes/{volume}/rename:
     post:
       operationId: volumeRename
-      summary: "give a volume another name on its storage"
+      summary: "rename a volume within its storage"
       x-command: volume rename
       x-role: admin
       parameters:
@@ -1334,8 +1334,8 @@ paths:
               additionalProperties: false
               properties:
                 "new": {"type": "string"}
-                "node": {"type": "string", "description": "on this node; needed if several have one of that name"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "node": {"type": "string", "description": "the node; required if the name is not unique"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["new"]
       responses:
         '200':
@@ -1348,7 +1348,7 @@ paths:
   /v1/volumes/{volume}/snapshot:
     post:
       operationId: volumeSnapshot
-      summary: "keep a volume as it is now, as a volume of its own"
+      summary: "take a snapshot of a volume, as a new volume"
       x-command: volume snapshot
       x-role: admin
       parameters:
@@ -1362,9 +1362,9 @@ paths:
               additionalProperties: false
               properties:
                 "new": {"type": "string"}
-                "room": {"type": "string", "description": "lvm: how much may change before the snapshot is lost; else all"}
-                "node": {"type": "string", "description": "on this node; needed if several have one of that name"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "room": {"type": "string", "description": "lvm: space for changes, beyond which the snapshot is lost; default: the volume's size"}
+                "node": {"type": "string", "description": "the node; required if the name is not unique"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["new"]
       responses:
         '200':
@@ -1377,7 +1377,7 @@ paths:
   /v1/volumes/{volume}/forget:
     post:
       operationId: volumeForget
-      summary: "forget a volume whose node is gone for good"
+      summary: "delete the record of a volume whose node has left the cluster"
       x-command: volume forget
       x-role: admin
       parameters:
@@ -1390,7 +1390,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1417,7 +1417,7 @@ paths:
               properties:
                 "node": {"type": "string", "description": "the node that has the volume now"}
                 "from": {"type": "string", "description": "its former node, if several had a volume of that name"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["node"]
       responses:
         '200':
@@ -1448,8 +1448,8 @@ paths:
                 "storage": {"type": "string", "description": "the target storage"}
                 "node": {"type": "string", "description": "the source node, if several have a volume of that name"}
                 "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
-                "retry_for": {"type": "string", "description": "how long to wait for a source that is away; default 10m"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "retry_for": {"type": "string", "description": "how long to wait for an unreachable source; default 10m"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1479,8 +1479,8 @@ paths:
                 "storage": {"type": "string", "description": "the target storage"}
                 "node": {"type": "string", "description": "the source node, if several have a volume of that name"}
                 "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
-                "retry_for": {"type": "string", "description": "how long to wait for a source that is away; default 10m"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "retry_for": {"type": "string", "description": "how long to wait for an unreachable source; default 10m"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1519,7 +1519,7 @@ paths:
               additionalProperties: false
               properties:
                 "forget": {"type": "boolean", "description": "drop the record, and leave the disks where they are"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1531,13 +1531,13 @@ paths:
   /v1/vms:
     get:
       operationId: vmList
-      summary: "the virtual machines of all nodes, whoever made them"
+      summary: "list the virtual machines of all nodes, managed or not"
       x-command: vm list
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
-        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "only of this node"}}
-        - {"name": "tag", "in": "query", "required": false, "schema": {"type": "string", "description": "only those with this tag (vm set --tags)"}}
+        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "show only this node"}}
+        - {"name": "tag", "in": "query", "required": false, "schema": {"type": "string", "description": "show only machines with this tag (see vm set --tags)"}}
       responses:
         '200':
           description: Done.
@@ -1545,7 +1545,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: vmCreate
-      summary: "make a virtual machine and its disk"
+      summary: "create a virtual machine and its disks"
       x-command: vm create
       x-role: admin
       parameters:
@@ -1559,17 +1559,17 @@ paths:
               properties:
                 "name": {"type": "string"}
                 "disk": {"type": "array", "items": {"type": "string"}, "description": "a new disk: 20G@fast; can be repeated"}
-                "memory": {"type": "string", "default": "1G", "description": "2G, 512M"}
-                "cpus": {"type": "integer", "default": 1, "description": "how many processors it has"}
+                "memory": {"type": "string", "default": "1G", "description": "the memory size, such as 2G or 512M"}
+                "cpus": {"type": "integer", "default": 1, "description": "the number of virtual CPUs"}
                 "image": {"type": "string", "description": "a qcow2 or raw image to copy into the first disk"}
                 "iso": {"type": "array", "items": {"type": "string"}, "description": "a CD drive with this file; can be repeated"}
                 "firmware": {"type": "string", "enum": ["bios", "uefi"], "description": "bios by default; uefi uses the q35 machine type"}
                 "tpm": {"type": "boolean", "description": "an emulated TPM 2.0"}
                 "network": {"type": "string", "description": "a network card on this libvirt network"}
                 "bridge": {"type": "string", "description": "a network card on this bridge of the host"}
-                "node": {"type": "string", "description": "where; else here"}
-                "autostart": {"type": "boolean", "description": "start it by itself when its node has booted"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "node": {"type": "string", "description": "the node to create it on; default: this node"}
+                "autostart": {"type": "boolean", "description": "start the machine when its node boots"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["name", "disk"]
       responses:
         '200':
@@ -1582,7 +1582,7 @@ paths:
   /v1/vms/{name}:
     get:
       operationId: vmShow
-      summary: "one virtual machine: where it is, its disks and bridges"
+      summary: "show a virtual machine's host, state, disks and bridges"
       x-command: vm show
       x-role: viewer
       parameters:
@@ -1595,13 +1595,13 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: vmUndefine
-      summary: "forget a virtual machine; its disks stay"
+      summary: "remove a virtual machine, but keep its disks"
       x-command: vm undefine
       x-role: admin
       parameters:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
-        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only say what would be done, or why not"}}
+        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
       responses:
         '200':
           description: Done.
@@ -1612,7 +1612,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     patch:
       operationId: vmSet
-      summary: "change a virtual machine's memory, processors, starts and tags"
+      summary: "change a virtual machine's memory, CPUs, CDs, startup and tags"
       x-command: vm set
       x-role: admin
       parameters:
@@ -1625,14 +1625,14 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "memory": {"type": "string", "description": "2G, 512M; from its next start on"}
-                "cpus": {"type": "integer", "description": "how many processors it has, from its next start on"}
-                "iso": {"type": "array", "items": {"type": "string"}, "description": "a CD, as in 'vm create'; can be repeated; none ejects all"}
-                "autostart": {"type": "string", "enum": ["yes", "no"], "description": "start it by itself when its node has booted"}
-                "order": {"type": "string", "description": "then the lower ones first: 1 to 999; none: after those"}
-                "tags": {"type": "string", "description": "words of your own; empty: none"}
-                "ha": {"type": "string", "enum": ["restart", "no"], "description": "start it elsewhere if its host dies"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "memory": {"type": "string", "description": "the memory size, such as 2G; applies at the next start"}
+                "cpus": {"type": "integer", "description": "the number of virtual CPUs; applies at the next start"}
+                "iso": {"type": "array", "items": {"type": "string"}, "description": "a CD, as in 'vm create'; can be repeated; 'none' ejects all"}
+                "autostart": {"type": "string", "enum": ["yes", "no"], "description": "start the machine when its node boots"}
+                "order": {"type": "string", "description": "the autostart order, 1 to 999, lowest first; 'none' starts last"}
+                "tags": {"type": "string", "description": "your own tags; an empty value removes all"}
+                "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the machine on another node if its host fails"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1644,7 +1644,7 @@ paths:
   /v1/vms/define:
     post:
       operationId: vmDefine
-      summary: "take a virtual machine into the cluster, by libvirt's definition"
+      summary: "add a virtual machine to the cluster from its libvirt XML"
       x-command: vm define
       x-role: admin
       parameters:
@@ -1656,9 +1656,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "node": {"type": "string", "description": "where it is placed; else where it is already, or here"}
-                "autostart": {"type": "boolean", "description": "start it by itself when its node has booted"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "node": {"type": "string", "description": "the node to place it on; default: the node that has it, or this node"}
+                "autostart": {"type": "boolean", "description": "start the machine when its node boots"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
                 "definition": {"type": "string", "description": "libvirt's XML, at most 32 KiB"}
               required: ["definition"]
       responses:
@@ -1672,7 +1672,7 @@ paths:
   /v1/vms/adopt:
     post:
       operationId: vmAdopt
-      summary: "take a virtual machine that a host has into the cluster"
+      summary: "manage a virtual machine that already exists on a host"
       x-command: vm adopt
       x-role: admin
       parameters:
@@ -1685,9 +1685,9 @@ paths:
               additionalProperties: false
               properties:
                 "name": {"type": "string"}
-                "node": {"type": "string", "description": "on this node; needed if several have one of that name"}
-                "autostart": {"type": "boolean", "description": "start it by itself when its node has booted"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "node": {"type": "string", "description": "the node; required if the name is not unique"}
+                "autostart": {"type": "boolean", "description": "start the machine when its node boots"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1699,7 +1699,7 @@ paths:
   /v1/vms/{name}/why:
     get:
       operationId: vmWhy
-      summary: "why a virtual machine is locked, is off, or cannot be started"
+      summary: "explain why a virtual machine is locked, off or unable to start"
       x-command: vm why
       x-role: viewer
       parameters:
@@ -1713,7 +1713,7 @@ paths:
   /v1/vms/{name}/rename:
     post:
       operationId: vmRename
-      summary: "give a virtual machine another name"
+      summary: "rename a virtual machine"
       x-command: vm rename
       x-role: admin
       parameters:
@@ -1727,7 +1727,7 @@ paths:
               additionalProperties: false
               properties:
                 "new": {"type": "string"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["new"]
       responses:
         '200':
@@ -1740,7 +1740,7 @@ paths:
   /v1/vms/{name}/start:
     post:
       operationId: vmStart
-      summary: "start a virtual machine where it is placed, or elsewhere"
+      summary: "start a virtual machine on its node or on another one"
       x-command: vm start
       x-role: operator
       parameters:
@@ -1753,12 +1753,12 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "on": {"type": "string", "description": "place it there and start it; else where it is placed"}
+                "on": {"type": "string", "description": "move the machine to this node and start it there"}
                 "shutdown": {"type": "boolean", "description": "with --on: shut it down first, if it runs"}
-                "without_state": {"type": "boolean", "description": "with --on, if its host is dead: do without the UEFI variables and TPM state there"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
-                "without_master": {"type": "boolean", "description": "when there is none: only on its own node, for who knows that it runs nowhere else"}
-                "confirm": {"type": "string", "description": "its name again, instead of typing it when asked"}
+                "without_state": {"type": "boolean", "description": "with --on, if its host is dead: start without its UEFI variables and TPM state"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "without_master": {"type": "boolean", "description": "start it on its own node without a master; you must be sure that it runs nowhere else"}
+                "confirm": {"type": "string", "description": "the name again, instead of typing it when asked"}
       responses:
         '200':
           description: Done.
@@ -1770,7 +1770,7 @@ paths:
   /v1/vms/{name}/shutdown:
     post:
       operationId: vmShutdown
-      summary: "ask a guest to switch itself off, and wait until it has"
+      summary: "ask a guest to shut down, and wait until it is off"
       x-command: vm shutdown
       x-role: operator
       parameters:
@@ -1783,7 +1783,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1795,7 +1795,7 @@ paths:
   /v1/vms/{name}/stop:
     post:
       operationId: vmStop
-      summary: "switch a virtual machine off at once, as pulling the plug does"
+      summary: "power off a virtual machine at once, like pulling the plug"
       x-command: vm stop
       x-role: operator
       parameters:
@@ -1808,7 +1808,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1833,7 +1833,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1845,7 +1845,7 @@ paths:
   /v1/vms/{name}/reset:
     post:
       operationId: vmReset
-      summary: "reset a virtual machine at once, as its reset button does"
+      summary: "reset a virtual machine at once, like pressing its reset button"
       x-command: vm reset
       x-role: operator
       parameters:
@@ -1858,7 +1858,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1870,7 +1870,7 @@ paths:
   /v1/vms/{name}/pause:
     post:
       operationId: vmPause
-      summary: "stop a virtual machine's processors; its memory stays"
+      summary: "pause a virtual machine, keeping it in memory"
       x-command: vm pause
       x-role: operator
       parameters:
@@ -1883,7 +1883,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1895,7 +1895,7 @@ paths:
   /v1/vms/{name}/resume:
     post:
       operationId: vmResume
-      summary: "let a paused virtual machine go on"
+      summary: "resume a paused virtual machine"
       x-command: vm resume
       x-role: operator
       parameters:
@@ -1908,7 +1908,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1939,7 +1939,7 @@ paths:
                 "format": {"type": "string", "enum": ["raw", "qcow2"], "description": "convert the copied disks"}
                 "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
                 "retry_for": {"type": "string", "description": "how long an offline copy waits for its source; default 10m"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["to"]
       responses:
         '200':
@@ -1965,7 +1965,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1991,7 +1991,7 @@ paths:
               additionalProperties: false
               properties:
                 "confirm": {"type": "string", "description": "for scripts: the machine's name again"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -2003,7 +2003,7 @@ paths:
   /v1/drbd:
     get:
       operationId: drbdList
-      summary: "each resource with a verdict from both sides' own words"
+      summary: "list the DRBD resources and their health"
       x-command: drbd list
       x-role: viewer
       parameters:
@@ -2028,14 +2028,14 @@ paths:
               additionalProperties: false
               properties:
                 "name": {"type": "string"}
-                "legacy_stack": {"type": "boolean", "description": "build the classic stack; must be given"}
+                "legacy_stack": {"type": "boolean", "description": "build the classic stack; required"}
                 "nodes": {"type": "string", "description": "its two hosts"}
                 "on": {"type": "string", "description": "the lvm or lvm-thin storage for the backing volumes"}
                 "size": {"type": "string", "description": "the space for volumes"}
-                "vg": {"type": "string", "description": "the name of the new volume group; else NAME"}
-                "network": {"type": "string", "description": "replicate over this network, as 10.0.1.0/24"}
+                "vg": {"type": "string", "description": "the name of the new volume group; default: NAME"}
+                "network": {"type": "string", "description": "replicate over this network, such as 10.0.1.0/24"}
                 "port": {"type": "integer", "description": "the first TCP port to try"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["name", "nodes", "on", "size"]
       responses:
         '200':
@@ -2048,7 +2048,7 @@ paths:
   /v1/drbd/{name}:
     get:
       operationId: drbdShow
-      summary: "one resource as each of its nodes sees it"
+      summary: "show a resource as each of its nodes reports it"
       x-command: drbd show
       x-role: viewer
       parameters:
@@ -2076,8 +2076,8 @@ paths:
               properties:
                 "name": {"type": "string"}
                 "repair": {"type": "boolean", "description": "overwrite the differing blocks of one copy"}
-                "keep": {"type": "string", "description": "with --repair: whose copy is right; else the Primary's"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "keep": {"type": "string", "description": "with --repair: the node with the correct copy; default: the Primary"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -2102,7 +2102,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -2127,7 +2127,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -2153,7 +2153,7 @@ paths:
               additionalProperties: false
               properties:
                 "node": {"type": "string", "description": "the host that still has its copies"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["node"]
       responses:
         '200':
@@ -2181,8 +2181,8 @@ paths:
               properties:
                 "node": {"type": "string", "description": "the node whose copy is given up"}
                 "with": {"type": "string", "description": "the node that gets a new copy; may be OLD"}
-                "network": {"type": "string", "description": "where NEW's address is; else as for the storage"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "network": {"type": "string", "description": "NEW's replication network; default: the storage's"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["node", "with"]
       responses:
         '200':
@@ -2210,7 +2210,7 @@ paths:
               properties:
                 "node": {"type": "string", "description": "the host whose copy is to be used"}
                 "confirm": {"type": "string", "description": "the name again, instead of typing it when asked"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["node"]
       responses:
         '200':
@@ -2258,8 +2258,8 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "storage": {"type": "string", "description": "the name of its new storage; else RESOURCE"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "storage": {"type": "string", "description": "the name of its new storage; default: RESOURCE"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -2284,7 +2284,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -2317,7 +2317,7 @@ paths:
                 "generations": {"type": "string", "description": "from a preview's JSON: refuse any other split brain"}
                 "abandon": {"type": "boolean", "description": "give up a recovery that cannot be finished"}
                 "confirm": {"type": "string", "description": "the name again, instead of typing it"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -2344,7 +2344,7 @@ paths:
               properties:
                 "discard": {"type": "boolean", "description": "delete the undo copies instead"}
                 "confirm": {"type": "string", "description": "the name again, instead of typing it"}
-                "dry_run": {"type": "boolean", "description": "only say what would be done, or why not"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -2356,14 +2356,14 @@ paths:
   /v1/findings:
     get:
       operationId: doctorExamine
-      summary: "everything that is wrong on the nodes that answer"
+      summary: "list the problems found on all reachable nodes"
       x-command: doctor examine
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "area", "in": "query", "required": false, "schema": {"type": "string"}}
-        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "only what concerns this node"}}
-        - {"name": "ignore", "in": "query", "required": false, "schema": {"type": "array", "items": {"type": "string"}, "description": "leave these out"}}
+        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "only findings about this node"}}
+        - {"name": "ignore", "in": "query", "required": false, "schema": {"type": "array", "items": {"type": "string"}, "description": "omit findings with these codes"}}
       responses:
         '200':
           description: Done.
@@ -2372,7 +2372,7 @@ paths:
   /v1/node/check-join:
     post:
       operationId: doctorAuth
-      summary: "why this node cannot join, or reach, the member at an address"
+      summary: "find out why this node cannot join or reach a member"
       x-command: doctor auth
       x-role: admin
       parameters:
@@ -2384,8 +2384,8 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "token": {"type": "string", "description": "the token that did not work ('-': standard input); without it the member tells nothing"}
-                "name": {"type": "string", "description": "the name to join under; otherwise the daemon's own --name"}
+                "token": {"type": "string", "description": "the join token ('-': standard input); without it only the network is checked"}
+                "name": {"type": "string", "description": "the name to join under; default: the name configured for the daemon"}
                 "address": {"type": "string", "description": "IP:PORT of a member"}
               required: ["address"]
       responses:
@@ -2396,7 +2396,7 @@ paths:
   /v1/finding-codes:
     get:
       operationId: doctorExplain
-      summary: "what a code means; without one, all of them"
+      summary: "explain the code of a finding, or list all codes"
       x-command: doctor explain
       x-role: viewer
       parameters:
@@ -2444,104 +2444,509 @@ components:
           properties:
             code:
               type: string
-              enum: [failed, invalid_request, no_master, outcome_unknown, too_large, route_not_found,
-                     method_not_allowed, permission_denied, daemon_unavailable, not_member, upgrade_required,
-                     limit_reached, ledger_full, node_not_found, key_not_found, version_mismatch, history_lost,
-                     too_slow, lock_held, lock_lost, check_failed]
+              enum: [failed, invalid_request, no_master, outcome_unknown, too_large, route_not_found, method_not_allowed,
+                     permission_denied, daemon_unavailable, not_member, upgrade_required, limit_reached, ledger_full,
+                     node_not_found, key_not_found, version_mismatch, history_lost, too_slow, lock_held, lock_lost,
+                     check_failed, vm_not_found, storage_not_found, volume_not_found, operation_not_found, job_not_found,
+                     not_found, already_exists, operation_conflict, state_conflict, no_space, node_unreachable,
+                     precondition_failed]
             what: {type: string}
             why: {type: string}
             hint: {type: string}
-    Check:
+            reasons:
+              type: array
+              items: {$ref: '#/components/schemas/Reason'}
+              description: 'The parts of `why`, if it is a list.'
+    Reason:
       type: object
-      required: [node, name, state]
-      properties:
-        node: {type: string}
-        name: {type: string}
-        state: {type: string, enum: [passing, failing, unknown]}
-        reason: {type: string, description: Why the last attempt failed; only for this node's own checks.}
-    Operation:
-      type: object
-      additionalProperties: false
-      required: [op, key]
-      properties:
-        op: {type: string, enum: [check, put, delete]}
-        key: {type: string}
-        if_version: {type: integer, minimum: 0}
-        value: {type: string}
-        value_base64: {type: string}
-        ttl_ms: {type: integer, minimum: 1000, maximum: 31536000000}
-    Values:
-      type: object
-      required: [position, keys]
-      properties:
-        position: {type: integer}
-        keys: {type: array, items: {$ref: '#/components/schemas/Value'}}
-    Purged:
-      type: object
-      required: [prefix, deleted]
-      properties: {prefix: {type: string}, deleted: {type: integer}}
-    Progress:
-      type: object
-      required: [position, has_master]
-      properties: {position: {type: integer}, has_master: {type: boolean}}
+      required: [why, command]
+      properties: {why: {type: string}, command: {type: string, description: What would help; may be empty.}}
+    Done: {type: object, additionalProperties: false}
+    Role: {type: string, enum: [node, witness]}
+    Severity: {type: string, enum: [info, warning, error]}
+    Tags: {type: object, additionalProperties: {type: string}}
+    Standing:
+      type: string
+      enum: [uninitialised, starting, joining, member, leaving, left, removed, diverged, outdated, restarting, copy,
+             old generation, stopped, key changed]
     Status:
       type: object
-      required: [node, cluster, standing, master, self_master, members, voters, position, version]
+      required: [node, cluster, standing, generation, profile, master, self_master, lease_remaining_ms, members, voters,
+                 position, version, votes, disk_failed, health, commit, applied, quarantine_ms, uptime_s, hand, dropped]
       properties:
         node: {type: string}
         cluster: {type: string, nullable: true}
-        standing: {type: string, example: member}
-        master: {type: object, nullable: true, properties: {name: {type: string}, epoch: {type: integer}}}
+        standing: {$ref: '#/components/schemas/Standing'}
+        generation: {type: integer}
+        profile: {type: string, enum: [default, lan, null], nullable: true}
+        master:
+          type: object
+          required: [name, epoch]
+          properties: {name: {type: string}, epoch: {type: integer}}
+          nullable: true
         self_master: {type: boolean}
-        members: {$ref: '#/components/schemas/Count'}
-        voters: {$ref: '#/components/schemas/Count'}
+        lease_remaining_ms: {type: integer}
+        members:
+          type: object
+          required: [total, reachable]
+          properties: {total: {type: integer}, reachable: {type: integer}}
+        voters:
+          type: object
+          required: [total, reachable, needed]
+          properties: {total: {type: integer}, reachable: {type: integer}, needed: {type: integer}}
         position: {type: integer, description: How far this node has applied the ledger.}
         version: {type: string}
+        votes: {type: boolean}
+        disk_failed: {type: boolean}
+        health: {type: integer, description: '0 is best.'}
+        commit: {type: integer}
+        applied: {type: integer}
+        quarantine_ms: {type: integer, description: Time until it may vote again.}
+        uptime_s: {type: integer}
+        hand:
+          type: object
+          required: [state, lvm_stuck_ms, running, waiting]
+          properties: {
+            state: {type: string, enum: [none, joined, gone]}, lvm_stuck_ms: {type: integer}, running: {type: integer},
+            waiting: {type: integer}}
+          description: The helper that runs as root.
+        dropped: {type: object, additionalProperties: {type: integer}, description: Packets by reason.}
         join_problem: {type: string, description: Why the last unattended join failed.}
-    Count:
+        seizing: {type: string, enum: [surveying, waiting, founding, null], nullable: true}
+        consented_to: {type: string, nullable: true}
+        superseded_by: {type: string, nullable: true}
+        rival: {type: boolean}
+        voters_usable: {type: integer}
+        voters_wanted: {type: integer}
+        voters_why: {type: string}
+        voters_impaired:
+          type: array
+          items:
+            type: object
+            required: [name, code, why]
+            properties: {name: {type: string}, code: {type: string}, why: {type: string}}
+        cut_from: {type: array, items: {type: string}}
+        cut_elsewhere:
+          type: array
+          items: {type: object, required: [from, to], properties: {from: {type: string}, to: {type: string}}}
+        relay: {type: string, nullable: true}
+        moved_from: {type: string, nullable: true, description: Its former address.}
+        configured_name: {type: string}
+        ledger:
+          type: object
+          required: [used_bytes, user_limit_bytes, capacity_bytes, rows, user_limit_rows, members, members_max, smallest]
+          properties: {
+            used_bytes: {type: integer}, user_limit_bytes: {type: integer}, capacity_bytes: {type: integer},
+            rows: {type: integer}, user_limit_rows: {type: integer}, members: {type: integer}, members_max: {type: integer},
+            smallest: {type: string, nullable: true}}
+        level: {type: integer, description: The wire version that all members have.}
+        versions: {type: object, additionalProperties: {type: integer}, description: Members by release.}
+        clones: {type: array, items: {type: string}}
+    Version:
       type: object
-      required: [total, reachable]
-      properties: {total: {type: integer}, reachable: {type: integer}}
-    Master:
+      required: [version, wire_min, wire_max]
+      properties: {version: {type: string}, wire_min: {type: integer}, wire_max: {type: integer}}
+    Position: {type: object, required: [applied], properties: {applied: {type: integer}}}
+    LogEntry:
       type: object
-      required: [name, epoch]
-      properties: {name: {type: string}, epoch: {type: integer}, lease_remaining_ms: {type: integer}}
+      required: [time, rule, level, subject, other, text]
+      properties: {
+        time: {type: string, format: date-time}, rule: {type: string},
+        level: {type: string, enum: [debug, info, notice, warning, error]}, subject: {type: string, nullable: true},
+        other: {type: string, nullable: true}, text: {type: string}}
+    Joined:
+      type: object
+      required: [cluster, node, changed, configured_name]
+      properties: {
+        cluster: {type: string}, node: {type: string}, changed: {type: boolean}, configured_name: {type: string},
+        found: {type: array, items: {type: string}, description: The members at the given addresses.}}
+    JoinCheck:
+      type: object
+      required: [verdict, checks]
+      properties:
+        verdict: {type: string}
+        checks:
+          type: array
+          items:
+            type: object
+            required: [check, state, what, command]
+            properties: {
+              check: {type: string}, state: {type: string, enum: [ok, warning, wrong, unknown]}, what: {type: string},
+              command: {type: string}}
+    Rekeyed: {type: object, required: [old_id, new_id], properties: {old_id: {type: string}, new_id: {type: string}}}
+    NodeRestart: {type: object, required: [dry_run], properties: {dry_run: {type: boolean}}}
+    NodeReset: {type: object, additionalProperties: false}
     State: {type: string, enum: [unknown, reachable, suspect, unreachable, left, removed]}
-    Tags: {type: object, additionalProperties: {type: string}}
     Identity:
       type: object
       required: [name, id, address, role, tags]
+      properties: {
+        name: {type: string}, id: {type: string}, address: {type: string, description: With its port.},
+        role: {$ref: '#/components/schemas/Role'}, tags: {$ref: '#/components/schemas/Tags'}}
+    Member:
+      type: object
+      required: [name, id, address, role, tags, state, since_ms, heard_ms, voter, master, self, incarnation, wire, accusers,
+                 clone, successor, host]
       properties:
         name: {type: string}
         id: {type: string}
-        address: {type: string, example: '192.0.2.1:7800'}
-        role: {type: string, enum: [node, witness]}
+        address: {type: string, description: With its port.}
+        role: {$ref: '#/components/schemas/Role'}
         tags: {$ref: '#/components/schemas/Tags'}
-    Member:
-      allOf:
-        - {$ref: '#/components/schemas/Identity'}
-        - type: object
-          required: [state, since_ms, voter, master, self, incarnation]
-          properties:
-            state: {$ref: '#/components/schemas/State'}
-            since_ms: {type: integer, description: Time in this state.}
-            voter: {type: boolean}
-            master: {type: boolean}
-            self: {type: boolean}
-            incarnation: {type: integer}
-            checks: {type: object, additionalProperties: {type: string}, description: States by name; only in the list.}
+        state: {$ref: '#/components/schemas/State'}
+        since_ms: {type: integer, description: Time in this state.}
+        heard_ms: {type: integer, nullable: true}
+        voter: {type: boolean}
+        master: {type: boolean}
+        self: {type: boolean}
+        incarnation: {type: integer}
+        wire: {type: array, items: {type: integer}, description: Its lowest and highest wire version.}
+        accusers:
+          type: array
+          items:
+            type: object
+            required: [name, health, outcome]
+            properties: {
+              name: {type: string}, health: {type: integer},
+              outcome: {type: string, enum: [alive, silent, refused, 'host up, daemon silent', unknown]}}
+        clone:
+          type: object
+          required: [address, ago_ms]
+          properties: {address: {type: string}, ago_ms: {type: integer}}
+          nullable: true
+          description: Another host that uses its key.
+        successor: {type: string, nullable: true}
+        host:
+          anyOf: [{type: string, enum: ['', dead, evacuated]}, {$ref: '#/components/schemas/Host'}]
+          description: 'In a wide list and for one member, Host replaces the word once it is known.'
+        usage:
+          type: object
+          required: [unknown, unknown_since]
+          properties: {
+            unknown: {type: boolean}, unknown_since: {type: string, format: date-time, nullable: true},
+            load_percent: {type: integer}, memory_percent: {type: integer}, root_percent: {type: integer},
+            data_percent: {type: integer}}
+        time:
+          type: object
+          required: [unknown, unknown_since]
+          properties: {
+            unknown: {type: boolean}, unknown_since: {type: string, format: date-time, nullable: true},
+            synchronised: {type: boolean}, service: {type: string}}
+        clock:
+          type: object
+          required: [offset_ms, error_ms, round_trip_ms]
+          properties: {offset_ms: {type: number}, error_ms: {type: number}, round_trip_ms: {type: number}}
+          nullable: true
+        dns:
+          type: object
+          required: [unknown, unknown_since]
+          properties: {
+            unknown: {type: boolean}, unknown_since: {type: string, format: date-time, nullable: true},
+            verdict: {$ref: '#/components/schemas/DnsVerdict'}}
+        checks:
+          type: object
+          additionalProperties: {$ref: '#/components/schemas/CheckState'}
+          description: States by name; only in the list.
+        version: {type: string, nullable: true, description: Only in the list.}
+        key: {type: string}
+        paths:
+          type: array
+          items:
+            type: object
+            required: [local, remote, state, used, round_trip_ms, heard_ms]
+            properties: {
+              local: {type: string}, remote: {type: string}, state: {type: string, enum: [unknown, up, down]},
+              used: {type: boolean}, round_trip_ms: {type: number, nullable: true},
+              heard_ms: {type: integer, nullable: true}}
+        facts:
+          type: object
+          additionalProperties:
+            type: object
+            required: [version, age_ms]
+            properties: {
+              version: {type: integer}, age_ms: {type: integer}, value: {type: string, nullable: true},
+              value_base64: {type: string}}
+    Host:
+      type: object
+      required: [uname, kernel, version, virtualisation, distribution, cpus, memory_mib, booted, up_s, ssh_key]
+      properties: {
+        uname: {type: string}, kernel: {type: string}, version: {type: string}, virtualisation: {type: string},
+        distribution: {type: string}, cpus: {type: integer}, memory_mib: {type: integer},
+        booted: {type: string, format: date-time, nullable: true}, up_s: {type: integer, nullable: true},
+        ssh_key: {type: string, nullable: true}}
     Tagged:
       type: object
       required: [node, tags]
       properties: {node: {type: string}, tags: {$ref: '#/components/schemas/Tags'}}
+    NodeRenamed:
+      type: object
+      required: [old_name, node, changed]
+      properties: {old_name: {type: string}, node: {type: string}, changed: {type: boolean}}
+    NewToken:
+      type: object
+      required: [token, expires]
+      properties: {token: {type: string}, expires: {type: string, format: date-time}}
+    Token:
+      type: object
+      required: [id, role, expires, uses_left, revoked]
+      properties: {
+        id: {type: string}, role: {$ref: '#/components/schemas/Role'}, expires: {type: string, format: date-time},
+        uses_left: {type: integer}, revoked: {type: boolean}}
+    Master:
+      type: object
+      required: [name, epoch, lease_remaining_ms]
+      properties: {name: {type: string}, epoch: {type: integer}, lease_remaining_ms: {type: integer}}
+    Transferred:
+      type: object
+      required: [name, epoch, gap_ms]
+      properties: {
+        name: {type: string}, epoch: {type: integer},
+        gap_ms: {type: number, nullable: true, description: Time without a master.}}
+    Seizure: {anyOf: [{$ref: '#/components/schemas/SeizurePlan'}, {$ref: '#/components/schemas/Seized'}]}
+    SeizurePlan:
+      type: object
+      required: [plan, cluster, generation, node, commit, wait_ms, follow, dead]
+      properties:
+        plan: {type: boolean}
+        cluster: {type: string}
+        generation: {type: integer}
+        node: {type: string}
+        commit: {type: integer}
+        wait_ms: {type: integer}
+        follow: {type: array, items: {type: string}}
+        dead:
+          type: array
+          items:
+            type: object
+            required: [name, voter, state, heard_ms]
+            properties: {
+              name: {type: string}, voter: {type: boolean}, state: {$ref: '#/components/schemas/State'},
+              heard_ms: {type: integer, description: '-1 if never.'}}
+    Seized:
+      type: object
+      required: [generation, hash, followed, removed]
+      properties: {
+        generation: {type: integer}, hash: {type: string}, followed: {type: array, items: {type: string}},
+        removed: {type: array, items: {type: string}}}
+    Cluster:
+      type: object
+      required: [cluster, generation, hash, level, profile, settings, voters, voters_wanted, voters_why, generations]
+      properties:
+        cluster: {type: string}
+        generation: {type: integer}
+        hash: {type: string}
+        level: {type: integer}
+        profile: {type: string, enum: [default, lan]}
+        settings:
+          type: object
+          additionalProperties:
+            type: object
+            required: [value, set, legal]
+            properties: {
+              value: {type: string}, set: {type: boolean}, legal: {type: string, description: The values that it takes.}}
+        voters:
+          type: array
+          items:
+            type: object
+            required: [name, witness, reachable, master, health]
+            properties: {
+              name: {type: string}, witness: {type: boolean}, reachable: {type: boolean}, master: {type: boolean},
+              health: {type: integer, nullable: true}}
+        voters_wanted: {type: integer}
+        voters_why: {type: string}
+        generations:
+          type: array
+          items:
+            type: object
+            required: [number, hash, how, by, when, index, dead, followed]
+            properties: {
+              number: {type: integer}, hash: {type: string}, how: {type: string, enum: [restored, seized]},
+              by: {type: string}, when: {type: string, format: date-time}, index: {type: integer},
+              dead: {type: array, items: {type: string}}, followed: {type: array, items: {type: string}}}
+    SettingChanged: {type: object, required: [name, value], properties: {name: {type: string}, value: {type: string}}}
+    Topology:
+      type: object
+      required: [fence, settings, nodes, drbd, machines]
+      properties:
+        fence: {type: boolean, description: This node has a fence command.}
+        settings: {type: object, additionalProperties: {type: string}}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [name, room, witness, voter, master, self, reachable, round_trip_us]
+            properties: {
+              name: {type: string}, room: {type: string, nullable: true}, witness: {type: boolean}, voter: {type: boolean},
+              master: {type: boolean}, self: {type: boolean}, reachable: {type: boolean},
+              round_trip_us: {type: integer, nullable: true}}
+        drbd:
+          type: array
+          items:
+            type: object
+            required: [name, type, nodes]
+            properties: {
+              name: {type: string}, type: {type: string, enum: [managed, classic]},
+              nodes: {type: array, items: {type: string}}}
+        machines:
+          type: array
+          items:
+            type: object
+            required: [name, host, ha, armed, drbd]
+            properties: {
+              name: {type: string}, host: {type: string, nullable: true}, ha: {type: boolean}, armed: {type: boolean},
+              drbd: {type: string, nullable: true}}
+    BackupLine:
+      anyOf:
+        - {$ref: '#/components/schemas/BackupHead'}
+        - {$ref: '#/components/schemas/BackupRow'}
+        - {$ref: '#/components/schemas/BackupFoot'}
+      description: The checksum covers the exact bytes of the lines.
+    BackupHead:
+      type: object
+      required: [essaim_backup, cluster, generation, hash, index, made, node]
+      properties: {
+        essaim_backup: {type: integer, description: The format.}, cluster: {type: string}, generation: {type: integer},
+        hash: {type: string}, index: {type: integer}, made: {type: string, format: date-time}, node: {type: string}}
+    BackupRow:
+      type: object
+      required: [table, key]
+      properties: {
+        table: {type: string}, key: {type: string}, value: {type: string},
+        value_base64: {type: string, description: For a value that is not UTF-8 text.}, version: {type: integer},
+        changed_ns: {type: integer}, expires_ns: {type: integer}, ttl_left_ns: {type: integer}, id: {type: string},
+        address: {type: string}, role: {$ref: '#/components/schemas/Role'}, tags: {type: string}}
+    BackupFoot: {type: object, required: [rows, checksum], properties: {rows: {type: integer}, checksum: {type: string}}}
+    Restored:
+      type: object
+      required: [cluster, generation]
+      properties: {cluster: {type: string}, generation: {type: integer}}
+    Outcome:
+      type: object
+      required: [operation, result, text]
+      properties:
+        operation: {type: integer, description: '0 if none was started.'}
+        result: {type: string, enum: [done, started, refused, locked, failed, undone, unknown, not found, unavailable]}
+        text: {type: string}
+        id: {type: string}
+        what: {type: string}
+        state: {type: string, enum: ['', queued, running, cancelling, done, failed, undone, unknown]}
+        demand:
+          type: object
+          required: [memory, space]
+          properties: {memory: {type: integer}, space: {type: object, additionalProperties: {type: integer}}}
+          description: 'What a planned migration needs on its target, in bytes.'
+        orphans: {type: array, items: {type: string}}
+        unseen: {type: array, items: {type: string}, description: Machines of former members that no host has.}
+    Arguments: {type: object, additionalProperties: {anyOf: [{type: string}, {type: array, items: {type: string}}]}}
+    Operation:
+      type: object
+      required: [operation, id, noun, verb, subject, who, from, epoch, state, asked, arguments, text]
+      properties: {
+        operation: {type: integer}, id: {type: string}, noun: {type: string}, verb: {type: string}, subject: {type: string},
+        who: {type: string}, from: {type: string, description: The node where it was requested.}, epoch: {type: integer},
+        state: {type: string, enum: [open, queued, running, cancelling, done, failed, undone, unknown]},
+        asked: {type: string, format: date-time, nullable: true}, arguments: {$ref: '#/components/schemas/Arguments'},
+        text: {type: string}, parent: {type: integer},
+        children: {type: array, items: {$ref: '#/components/schemas/Operation'}},
+        ended: {type: string, format: date-time, nullable: true}, lasted_ms: {type: integer, nullable: true},
+        started: {type: string, format: date-time, nullable: true},
+        deadline: {type: string, format: date-time, nullable: true}, age_ms: {type: integer},
+        left_ms: {type: integer, description: Time until the deadline.}, undoing: {type: boolean},
+        targets: {type: array, items: {type: string}}, locks: {type: array, items: {type: string}}, step: {type: integer},
+        steps: {type: integer}, progress: {type: number, description: From 0 to 1.}, phase: {type: string},
+        step_ms: {type: integer}, waits: {type: string}, done_bytes: {type: integer}, total_bytes: {type: integer}}
+    AuditEntry:
+      type: object
+      required: [operation, noun, verb, subject, who, from, epoch, state, asked, ended, lasted_ms, arguments, text]
+      properties: {
+        operation: {type: integer, nullable: true, description: Null for a plain write.}, noun: {type: string},
+        verb: {type: string}, subject: {type: string}, who: {type: string}, from: {type: string}, epoch: {type: integer},
+        state: {type: string, enum: [open, refused, queued, running, cancelling, done, failed, undone, unknown]},
+        asked: {type: string, format: date-time, nullable: true}, ended: {type: string, format: date-time, nullable: true},
+        lasted_ms: {type: integer, nullable: true}, arguments: {$ref: '#/components/schemas/Arguments'},
+        text: {type: string}, id: {type: string}, index: {type: integer}, parent: {type: integer}}
+    Job:
+      type: object
+      required: [name, noun, verb, who, from, arguments, every_ms, due, runs, last, note]
+      properties: {
+        name: {type: string}, noun: {type: string}, verb: {type: string}, who: {type: string}, from: {type: string},
+        arguments: {$ref: '#/components/schemas/Arguments'}, every_ms: {type: integer, description: '0 if it runs once.'},
+        due: {type: string, format: date-time, nullable: true}, runs: {type: integer},
+        last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}}
+    Keys: {anyOf: [{type: array, items: {$ref: '#/components/schemas/KeyInfo'}}, {$ref: '#/components/schemas/Values'}]}
+    KeyInfo:
+      type: object
+      required: [key, version, size]
+      properties: {
+        key: {type: string}, version: {type: integer}, size: {type: integer}, expires: {type: string, format: date-time}}
+    Values:
+      type: object
+      required: [position, keys]
+      properties: {position: {type: integer}, keys: {type: array, items: {$ref: '#/components/schemas/Value'}}}
+    Value:
+      type: object
+      required: [key, version]
+      properties: {
+        key: {type: string}, version: {type: integer}, value: {type: string},
+        value_base64: {type: string, description: For a value that is not UTF-8 text.},
+        expires: {type: string, format: date-time, description: Only in a list.},
+        age_ms: {type: integer, description: Only in a local read.}}
+      oneOf: [{required: [value]}, {required: [value_base64]}]
+    Written: {type: object, required: [key, version], properties: {key: {type: string}, version: {type: integer}}}
+    Deleted:
+      anyOf: [{type: object, required: [key], properties: {key: {type: string}}}, {$ref: '#/components/schemas/Purged'}]
+    Purged: {type: object, required: [prefix, deleted], properties: {prefix: {type: string}, deleted: {type: integer}}}
+    Transacted:
+      type: object
+      required: [version]
+      properties: {version: {type: integer, nullable: true, description: Null in a dry run.}}
+    Change: {anyOf: [{$ref: '#/components/schemas/KeyChange'}, {$ref: '#/components/schemas/Progress'}]}
+    KeyChange:
+      type: object
+      required: [key, version, position, index]
+      properties: {
+        key: {type: string}, version: {type: integer}, position: {type: integer}, index: {type: integer},
+        more: {type: boolean, description: More changes of the same transaction follow.},
+        value: {type: string, nullable: true, description: Null if the key was deleted or has expired.},
+        value_base64: {type: string}}
+      oneOf: [{required: [value]}, {required: [value_base64]}]
+    Progress:
+      type: object
+      required: [position, has_master]
+      properties: {position: {type: integer}, has_master: {type: boolean}}
+    Lock:
+      type: object
+      required: [name, fence, holders, holder, waiters]
+      properties: {
+        name: {type: string}, fence: {type: integer},
+        holders: {type: integer, description: How many may hold it at once. Each has a row of its own.},
+        holder: {$ref: '#/components/schemas/Contender'},
+        waiters: {type: array, items: {$ref: '#/components/schemas/Contender'}}}
+    Contender:
+      type: object
+      required: [node, who, ttl_ms, since, kept]
+      properties: {
+        node: {type: string}, who: {type: string}, ttl_ms: {type: integer}, since: {type: string, format: date-time},
+        kept: {type: boolean, description: Held by `lock acquire`. A ttl_ms of 0 then means no expiry.}}
+    Grant:
+      type: object
+      required: [name, ticket, fence, ttl_ms, valid_ms]
+      properties: {
+        name: {type: string}, ticket: {type: string}, fence: {type: integer}, ttl_ms: {type: integer},
+        valid_ms: {type: integer, description: The lock lasts this long from before the request was sent.}}
+    Renewed: {type: object, required: [fence], properties: {fence: {type: integer}}}
+    Released:
+      type: object
+      properties: {name: {type: string}, node: {type: string}, fence: {type: integer}}
+      description: Empty after a release by ticket.
     Event:
       type: object
       required: [type, sequence, time, node]
       properties:
         type:
           type: string
-          enum: [start, member-join, member-leave, member-fail, member-return, member-update, master-change,
-                 check-change, finding-open, finding-close, user, missed]
+          enum: [start, member-join, member-leave, member-fail, member-return, member-update, master-change, check-change,
+                 finding-open, finding-close, user, missed, operation-start, operation-end, vm-change, volume-change]
         sequence: {type: integer, description: Counts this node's events since its daemon started.}
         time: {type: string, format: date-time}
         node: {type: string, description: The node that reports the event.}
@@ -2554,86 +2959,396 @@ components:
         finding:
           type: object
           required: [code, severity, about, what, command]
-          properties:
-            code: {type: string}
-            severity: {type: string, enum: [info, warning, error]}
-            about: {type: string, nullable: true}
-            what: {type: string}
-            command: {type: string}
+          properties: {
+            code: {type: string}, severity: {$ref: '#/components/schemas/Severity'}, about: {type: string, nullable: true},
+            what: {type: string}, command: {type: string}}
         name: {type: string}
         payload: {type: string}
         from: {type: string}
         index: {type: integer, description: Identifies a user event on all nodes.}
         count: {type: integer, nullable: true}
-    Sent:
+        operation:
+          type: object
+          required: [operation, noun, verb, subject, who, state, text]
+          properties: {
+            operation: {type: integer}, noun: {type: string}, verb: {type: string}, subject: {type: string},
+            who: {type: string},
+            state: {type: string, enum: [open, queued, running, cancelling, done, failed, undone, unknown]},
+            text: {type: string}, parent: {type: integer}}
+        change: {type: string, enum: [added, removed, changed]}
+        vm:
+          type: object
+          required: [name, uuid, node, state, managed]
+          properties: {
+            name: {type: string}, uuid: {type: string}, node: {type: string},
+            state: {$ref: '#/components/schemas/MachineState'}, managed: {type: boolean}}
+        volume:
+          type: object
+          required: [volume, node, size]
+          properties: {volume: {type: string}, node: {type: string, nullable: true}, size: {type: integer}}
+    Sent: {type: object, required: [name], properties: {name: {type: string}}}
+    CheckState: {type: string, enum: [passing, failing, unknown]}
+    Check:
       type: object
-      required: [name]
-      properties: {name: {type: string}}
-    KeyInfo:
+      required: [node, name, state]
+      properties: {
+        node: {type: string}, name: {type: string}, state: {$ref: '#/components/schemas/CheckState'},
+        reason: {type: string, description: Why the last attempt failed; only for this node's own checks.}}
+    Finding:
       type: object
-      required: [key, version, size]
+      required: [code, severity, area, about, where, what, why, command, since]
+      properties: {
+        code: {type: string}, severity: {$ref: '#/components/schemas/Severity'}, area: {type: string},
+        about: {type: string, nullable: true},
+        where: {type: array, items: {type: string}, description: The nodes that report it.}, what: {type: string},
+        why: {type: string}, command: {type: string}, since: {type: string, format: date-time}}
+    Findings:
+      type: object
+      required: [findings, asked, silent, standing]
+      properties: {
+        findings: {type: array, items: {$ref: '#/components/schemas/Finding'}}, asked: {type: integer},
+        silent: {type: array, items: {type: string}, description: Members that cannot be reached.},
+        standing: {$ref: '#/components/schemas/Standing'}}
+    FindingCodes:
+      anyOf: [{type: array, items: {$ref: '#/components/schemas/FindingCode'}}, {$ref: '#/components/schemas/FindingCode'}]
+      description: 'A list, unless one code was requested.'
+    FindingCode:
+      type: object
+      required: [code, area, severity, what, why, command]
+      properties: {
+        code: {type: string}, area: {type: string}, severity: {$ref: '#/components/schemas/Severity'}, what: {type: string},
+        why: {type: string}, command: {type: string}}
+    Clocks:
+      type: object
+      required: [nodes, offsets, measured, findings]
       properties:
-        key: {type: string}
-        version: {type: integer}
-        size: {type: integer}
-        expires: {type: string, format: date-time}
-    Value:
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [name, unknown, unknown_since, synchronised, service, max_error_ms, rate_ppm, stepped_ms, stepped]
+            properties: {
+              name: {type: string}, unknown: {type: boolean},
+              unknown_since: {type: string, format: date-time, nullable: true}, synchronised: {type: boolean},
+              service: {type: string}, max_error_ms: {type: number}, rate_ppm: {type: number}, stepped_ms: {type: number},
+              stepped: {type: string, format: date-time, nullable: true}}
+        offsets:
+          type: array
+          items:
+            type: object
+            required: [from, to, offset_ms, error_ms]
+            properties: {from: {type: string}, to: {type: string}, offset_ms: {type: number}, error_ms: {type: number}}
+        measured:
+          type: array
+          items:
+            type: object
+            required: [to, offset_us, bound_us]
+            properties: {to: {type: string}, offset_us: {type: number}, bound_us: {type: number}}
+          description: This node's latest measurements.
+        findings: {type: array, items: {$ref: '#/components/schemas/Finding'}}
+    DnsVerdict: {type: string, enum: [ok, slow, dead, refuses, not found, differs, unknown]}
+    Dns:
       type: object
-      required: [key, version]
-      oneOf: [{required: [value]}, {required: [value_base64]}]
+      required: [servers, problems, unknown, unknown_since]
       properties:
-        key: {type: string}
-        version: {type: integer}
-        expires: {type: string, format: date-time, description: Only in a list.}
-        value: {type: string}
-        value_base64: {type: string, description: For a value that is not UTF-8 text.}
-    Written:
+        servers:
+          type: array
+          items:
+            type: object
+            required: [node, server, verdict, rcode, worst_ms]
+            properties: {
+              node: {type: string}, server: {type: string}, verdict: {$ref: '#/components/schemas/DnsVerdict'},
+              rcode: {type: integer}, worst_ms: {type: integer}}
+        problems:
+          type: array
+          items:
+            type: object
+            required: [node, about, kind, server, verdict, worst_ms]
+            properties: {
+              node: {type: string}, about: {type: string}, kind: {type: string, enum: [name, address, system]},
+              server: {type: string}, verdict: {$ref: '#/components/schemas/DnsVerdict'}, worst_ms: {type: integer}}
+        unknown: {type: array, items: {type: string}}
+        unknown_since: {type: object, additionalProperties: {type: string, format: date-time, nullable: true}}
+    InventoryState: {type: string, enum: [none, seen, unknown, stuck, blind]}
+    Storages:
       type: object
-      required: [key, version]
-      properties: {key: {type: string}, version: {type: integer}}
-    Deleted:
-      type: object
-      required: [key]
-      properties: {key: {type: string}}
-    Change:
-      type: object
-      required: [key, version, position]
-      oneOf: [{required: [value]}, {required: [value_base64]}]
+      required: [declared, nodes, storages, devices]
       properties:
-        key: {type: string}
-        version: {type: integer}
-        position: {type: integer}
-        more: {type: boolean, description: More changes of the same transaction follow.}
-        value: {type: string, nullable: true, description: Null if the key was deleted or has expired.}
-        value_base64: {type: string}
-    Contender:
+        declared: {type: array, items: {$ref: '#/components/schemas/Storage'}}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [node, lvm, old, since, volumes, more]
+            properties: {
+              node: {type: string}, lvm: {$ref: '#/components/schemas/InventoryState'}, old: {type: boolean},
+              since: {type: string, format: date-time, nullable: true}, volumes: {type: integer}, more: {type: integer}}
+        storages:
+          type: array
+          items:
+            type: object
+            required: [node, type, name, uuid, size, free, extent, devices, missing, partial, exported]
+            properties: {
+              node: {type: string}, type: {type: string, enum: [lvm]}, name: {type: string}, uuid: {type: string},
+              size: {type: integer}, free: {type: integer}, extent: {type: integer}, devices: {type: integer},
+              missing: {type: integer}, partial: {type: boolean}, exported: {type: boolean}}
+          description: The volume groups that the nodes see.
+        devices:
+          type: array
+          items:
+            type: object
+            required: [node, path, group, uuid, size, free, missing, duplicate, other]
+            properties: {
+              node: {type: string}, path: {type: string}, group: {type: string}, uuid: {type: string},
+              size: {type: integer}, free: {type: integer}, missing: {type: boolean}, duplicate: {type: boolean},
+              other: {type: string}}
+    Storage:
       type: object
-      required: [node, who, ttl_ms, since]
+      required: [name, id, type, shared, path, source, vg, pool, all_nodes, nodes, seen]
+      properties:
+        name: {type: string}
+        id: {type: string}
+        type: {type: string, enum: [dir, nfs, zfs, lvm, lvm-thin, drbd, drbd-lvm]}
+        shared: {type: boolean}
+        path: {type: string}
+        source: {type: string}
+        vg: {type: string}
+        pool: {type: string}
+        network: {type: string}
+        port: {type: integer}
+        all_nodes: {type: boolean}
+        nodes: {type: array, items: {type: string}}
+        seen:
+          type: array
+          items:
+            type: object
+            required: [node, state, old, size, free, uuid, why]
+            properties: {
+              node: {type: string},
+              state: {type: string, enum: [fine, standby, missing, not the same, not mounted, hangs, unseen]},
+              old: {type: boolean}, size: {type: integer}, free: {type: integer}, uuid: {type: string}, why: {type: string}}
+    Volumes:
+      type: object
+      required: [recorded, volumes, more]
+      properties: {
+        recorded: {type: array, items: {$ref: '#/components/schemas/VolumeDetails'}},
+        volumes: {type: array, items: {$ref: '#/components/schemas/LogicalVolume'}},
+        more: {type: integer, description: How many the nodes left out.}}
+    VolumeDetails:
+      type: object
+      required: [storage, name, node, size, seen_size, path, tag, origin, sparse, operation, there]
+      properties: {
+        storage: {type: string}, name: {type: string}, node: {type: string, description: Empty on shared storage.},
+        size: {type: integer}, seen_size: {type: integer}, path: {type: string}, tag: {type: string},
+        origin: {type: string}, sparse: {type: boolean}, operation: {type: integer},
+        there: {type: string, enum: ['yes', not seen, unseen], description: '`unseen` means that no node can tell.'}}
+    LogicalVolume:
+      type: object
+      required: [node, storage, name, uuid, kind, size, active, open, sick, data_percent, metadata_percent, origin, pool,
+                 tags]
+      properties: {
+        node: {type: string}, storage: {type: string}, name: {type: string}, uuid: {type: string},
+        kind: {type: string, enum: [linear, pool, thin, snapshot, other]}, size: {type: integer},
+        active: {type: boolean, nullable: true}, open: {type: boolean, nullable: true}, sick: {type: boolean},
+        data_percent: {type: number, nullable: true}, metadata_percent: {type: number, nullable: true},
+        origin: {type: string}, pool: {type: string}, tags: {type: string}}
+    KeptDisks:
+      type: object
+      required: [kept]
+      properties:
+        kept:
+          type: array
+          items:
+            type: object
+            required: [operation, owner, node, path, size, expires, expires_in_ms]
+            properties: {
+              operation: {type: integer}, owner: {type: string}, node: {type: string}, path: {type: string},
+              size: {type: integer}, expires: {type: boolean}, expires_in_ms: {type: integer}}
+    DrbdResources:
+      type: object
+      required: [resources]
+      properties: {resources: {type: array, items: {$ref: '#/components/schemas/DrbdResource'}}}
+    DrbdResource:
+      type: object
+      required: [name, verdict, sentence, well, about, out_of_sync, options_differ, peer, done_percent, sides]
+      properties:
+        name: {type: string}
+        verdict:
+          type: string
+          enum: [fine, resyncing, verifying, differs, connecting, diverged, disconnected, authentication, options,
+                 unrelated, split-brain, stale, degraded, empty, down, unknown, suspended]
+        sentence: {type: string}
+        well: {type: boolean}
+        about: {type: string}
+        out_of_sync: {type: integer}
+        options_differ: {type: boolean}
+        peer: {type: string}
+        done_percent: {type: number, nullable: true}
+        sides: {type: array, items: {$ref: '#/components/schemas/DrbdSide'}}
+        managed: {type: string, enum: [adopted, created]}
+        phase: {type: string, enum: [building, ready, removing]}
+        storage: {type: string}
+        volume: {type: string}
+        nodes: {type: array, items: {type: string}}
+        outdated: {type: array, items: {type: string}}
+        port: {type: integer}
+        verified: {type: string, format: date-time, nullable: true}
+        differing: {type: integer}
+        disconnected: {type: boolean}
+        problems:
+          type: array
+          items:
+            type: object
+            required: [code, sentence, why, command]
+            properties: {code: {type: string}, sentence: {type: string}, why: {type: string}, command: {type: string}}
+    DrbdSide:
+      type: object
+      required: [node, known, role, suspended, incomplete, connection, volumes]
       properties:
         node: {type: string}
-        who: {type: string}
-        ttl_ms: {type: integer}
-        since: {type: string, format: date-time}
-        kept: {type: boolean, description: Held by `lock acquire`. A ttl_ms of 0 then means no expiry.}
-    Lock:
+        known: {type: boolean}
+        role: {type: string}
+        suspended: {type: boolean}
+        incomplete: {type: boolean}
+        connection: {type: string}
+        volumes:
+          type: array
+          items:
+            type: object
+            required: [volume, minor, disk, size, open, holder, backing, replication, peer_disk, out_of_sync, done_percent]
+            properties: {
+              volume: {type: integer}, minor: {type: integer}, disk: {type: string}, size: {type: integer},
+              open: {type: boolean}, holder: {type: string}, backing: {type: string}, replication: {type: string},
+              peer_disk: {type: string}, out_of_sync: {type: integer}, done_percent: {type: number, nullable: true}}
+    Resumed: {type: object, additionalProperties: false}
+    SplitBrain: {anyOf: [{$ref: '#/components/schemas/SplitPreview'}, {$ref: '#/components/schemas/SplitUnfinished'}]}
+    SplitPreview:
       type: object
-      required: [name, fence, holder, waiters]
+      required: [resource, managed, generations, suggested, reason, merge, sides]
+      properties:
+        resource: {type: string}
+        managed: {type: boolean}
+        generations: {type: string}
+        suggested: {type: string, nullable: true}
+        reason: {type: string}
+        merge:
+          type: object
+          required: [possible, base, why]
+          properties: {possible: {type: boolean}, base: {type: string, nullable: true}, why: {type: string}}
+        sides:
+          type: array
+          items:
+            type: object
+            required: [node, role, disk, changed_bytes, exact, running, volumes]
+            properties:
+              node: {type: string}
+              role: {type: string, enum: [Primary, Secondary]}
+              disk: {type: string}
+              changed_bytes: {type: integer}
+              exact: {type: boolean}
+              running: {type: array, items: {type: string}}
+              volumes:
+                type: array
+                items:
+                  type: object
+                  required: [name, size, changed, changed_bytes, machines]
+                  properties: {
+                    name: {type: string}, size: {type: integer}, changed: {type: string, enum: ['no', possibly, 'yes']},
+                    changed_bytes: {type: integer}, machines: {type: array, items: {type: string}}}
+    SplitUnfinished:
+      type: object
+      required: [resource, managed, unfinished]
+      properties:
+        resource: {type: string}
+        managed: {type: boolean}
+        unfinished:
+          type: object
+          required: [operation, keep, merge]
+          properties: {operation: {type: integer}, keep: {type: string}, merge: {type: boolean}}
+    MachineState: {type: string, enum: ['off', running, paused, stopping, crashed, asleep, missing]}
+    Machine:
+      type: object
+      required: [name, node, state, uuid, managed, placed, home, age_ms, memory, cpus, persistent, autostart, order, ha,
+                 tags, disks, bridges, saved]
       properties:
         name: {type: string}
-        fence: {type: integer}
-        holders: {type: integer, description: How many may hold it at once. Each has a row of its own.}
-        holder: {$ref: '#/components/schemas/Contender'}
-        waiters: {type: array, items: {$ref: '#/components/schemas/Contender'}}
-    Grant:
+        node: {type: string}
+        state: {$ref: '#/components/schemas/MachineState'}
+        uuid: {type: string}
+        managed: {type: boolean}
+        placed: {type: string, description: Where the cluster has placed it; empty unless it is managed.}
+        home: {type: string, description: 'The node that it was evacuated from, or empty.'}
+        age_ms: {type: integer, description: The age of the report; -1 if there is none.}
+        memory: {type: integer, description: In bytes.}
+        cpus: {type: integer}
+        persistent: {type: boolean}
+        autostart: {type: boolean}
+        order: {type: integer}
+        ha: {type: string, enum: ['no', restart, not armed]}
+        tags: {type: string}
+        disks:
+          type: array
+          items:
+            type: object
+            required: [target, storage, source, removable]
+            properties: {
+              target: {type: string}, storage: {type: string}, source: {type: string}, removable: {type: boolean}}
+        bridges: {type: array, items: {type: string}}
+        saved: {type: boolean, description: It has saved memory.}
+        wanted: {type: string, enum: [unknown, 'off', running]}
+        protected: {type: boolean}
+        ha_status:
+          type: string
+          enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
+                 no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
+                 no_libvirt, host_stops, copy_in_doubt]
+        ha_reason: {type: string}
+        failover_to: {type: string}
+        defined:
+          type: object
+          required: [memory, cpus]
+          properties: {memory: {type: integer}, cpus: {type: integer}}
+          description: What the next start uses.
+        needs:
+          type: array
+          items:
+            type: object
+            required: [kind, target, source, when]
+            properties: {
+              kind: {type: string}, target: {type: string}, source: {type: string},
+              when: {type: string, enum: [start, running, snapshot]}}
+        io_error: {type: boolean}
+        libvirt_name: {type: string}
+        edited: {type: boolean, description: libvirt's definition differs from the recorded one.}
+        ha_obstacles: {type: string}
+    Machines:
       type: object
-      required: [name, ticket, fence, ttl_ms, valid_ms]
+      required: [vms, nodes, more]
       properties:
-        name: {type: string}
-        ticket: {type: string}
-        fence: {type: integer}
-        ttl_ms: {type: integer}
-        valid_ms: {type: integer, description: The lock lasts this long from before the request was sent.}
-    Renewed:
+        vms: {type: array, items: {$ref: '#/components/schemas/Machine'}}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [node, libvirt, age_ms, vms]
+            properties: {
+              node: {type: string}, libvirt: {$ref: '#/components/schemas/InventoryState'}, age_ms: {type: integer},
+              vms: {type: integer}}
+        more: {type: integer, description: How many the nodes left out.}
+    MachineDetails:
       type: object
-      required: [fence]
-      properties: {fence: {type: integer}}
+      required: [vms]
+      properties: {
+        vms: {type: array, items: {$ref: '#/components/schemas/Machine'}, description: One for each node that has it.}}
+    MachineDiagnosis:
+      type: object
+      required: [vm, locked, last]
+      properties:
+        vm: {$ref: '#/components/schemas/Machine'}
+        locked:
+          type: object
+          allOf: [{$ref: '#/components/schemas/Operation'}]
+          nullable: true
+          description: The operation that holds it.
+        last: {type: object, allOf: [{$ref: '#/components/schemas/Operation'}], nullable: true}
+        reasons: {type: array, items: {$ref: '#/components/schemas/Reason'}, description: What would prevent a start.}

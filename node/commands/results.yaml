@@ -1,4 +1,7 @@
 # The schemas that the rows of the table name. `essaim help --openapi` includes them in its output.
+# tests/net/api_schema.py fails if an answer has a field that is not listed here.
+
+# ---- errors and common parts ----
 Error:
   type: object
   required: [code, error]
@@ -10,104 +13,521 @@ Error:
       properties:
         code:
           type: string
-          enum: [failed, invalid_request, no_master, outcome_unknown, too_large, route_not_found,
-                 method_not_allowed, permission_denied, daemon_unavailable, not_member, upgrade_required,
-                 limit_reached, ledger_full, node_not_found, key_not_found, version_mismatch, history_lost,
-                 too_slow, lock_held, lock_lost, check_failed]
+          enum: [failed, invalid_request, no_master, outcome_unknown, too_large, route_not_found, method_not_allowed,
+                 permission_denied, daemon_unavailable, not_member, upgrade_required, limit_reached, ledger_full,
+                 node_not_found, key_not_found, version_mismatch, history_lost, too_slow, lock_held, lock_lost,
+                 check_failed, vm_not_found, storage_not_found, volume_not_found, operation_not_found, job_not_found,
+                 not_found, already_exists, operation_conflict, state_conflict, no_space, node_unreachable,
+                 precondition_failed]
         what: {type: string}
         why: {type: string}
         hint: {type: string}
-Check:
+        reasons:
+          type: array
+          items: {$ref: '#/components/schemas/Reason'}
+          description: 'The parts of `why`, if it is a list.'
+Reason:
   type: object
-  required: [node, name, state]
-  properties:
-    node: {type: string}
-    name: {type: string}
-    state: {type: string, enum: [passing, failing, unknown]}
-    reason: {type: string, description: Why the last attempt failed; only for this node's own checks.}
-Operation:
-  type: object
-  additionalProperties: false
-  required: [op, key]
-  properties:
-    op: {type: string, enum: [check, put, delete]}
-    key: {type: string}
-    if_version: {type: integer, minimum: 0}
-    value: {type: string}
-    value_base64: {type: string}
-    ttl_ms: {type: integer, minimum: 1000, maximum: 31536000000}
-Values:
-  type: object
-  required: [position, keys]
-  properties:
-    position: {type: integer}
-    keys: {type: array, items: {$ref: '#/components/schemas/Value'}}
-Purged:
-  type: object
-  required: [prefix, deleted]
-  properties: {prefix: {type: string}, deleted: {type: integer}}
-Progress:
-  type: object
-  required: [position, has_master]
-  properties: {position: {type: integer}, has_master: {type: boolean}}
+  required: [why, command]
+  properties: {why: {type: string}, command: {type: string, description: What would help; may be empty.}}
+Done: {type: object, additionalProperties: false}
+Role: {type: string, enum: [node, witness]}
+Severity: {type: string, enum: [info, warning, error]}
+Tags: {type: object, additionalProperties: {type: string}}
+
+# ---- this node ----
+Standing:
+  type: string
+  enum: [uninitialised, starting, joining, member, leaving, left, removed, diverged, outdated, restarting, copy,
+         old generation, stopped, key changed]
 Status:
   type: object
-  required: [node, cluster, standing, master, self_master, members, voters, position, version]
+  required: [node, cluster, standing, generation, profile, master, self_master, lease_remaining_ms, members, voters,
+             position, version, votes, disk_failed, health, commit, applied, quarantine_ms, uptime_s, hand, dropped]
   properties:
     node: {type: string}
     cluster: {type: string, nullable: true}
-    standing: {type: string, example: member}
-    master: {type: object, nullable: true, properties: {name: {type: string}, epoch: {type: integer}}}
+    standing: {$ref: '#/components/schemas/Standing'}
+    generation: {type: integer}
+    profile: {type: string, enum: [default, lan, null], nullable: true}
+    master:
+      type: object
+      required: [name, epoch]
+      properties: {name: {type: string}, epoch: {type: integer}}
+      nullable: true
     self_master: {type: boolean}
-    members: {$ref: '#/components/schemas/Count'}
-    voters: {$ref: '#/components/schemas/Count'}
+    lease_remaining_ms: {type: integer}
+    members:
+      type: object
+      required: [total, reachable]
+      properties: {total: {type: integer}, reachable: {type: integer}}
+    voters:
+      type: object
+      required: [total, reachable, needed]
+      properties: {total: {type: integer}, reachable: {type: integer}, needed: {type: integer}}
     position: {type: integer, description: How far this node has applied the ledger.}
     version: {type: string}
+    votes: {type: boolean}
+    disk_failed: {type: boolean}
+    health: {type: integer, description: '0 is best.'}
+    commit: {type: integer}
+    applied: {type: integer}
+    quarantine_ms: {type: integer, description: Time until it may vote again.}
+    uptime_s: {type: integer}
+    hand:
+      type: object
+      required: [state, lvm_stuck_ms, running, waiting]
+      properties: {
+        state: {type: string, enum: [none, joined, gone]}, lvm_stuck_ms: {type: integer}, running: {type: integer},
+        waiting: {type: integer}}
+      description: The helper that runs as root.
+    dropped: {type: object, additionalProperties: {type: integer}, description: Packets by reason.}
     join_problem: {type: string, description: Why the last unattended join failed.}
-Count:
+    seizing: {type: string, enum: [surveying, waiting, founding, null], nullable: true}
+    consented_to: {type: string, nullable: true}
+    superseded_by: {type: string, nullable: true}
+    rival: {type: boolean}
+    voters_usable: {type: integer}
+    voters_wanted: {type: integer}
+    voters_why: {type: string}
+    voters_impaired:
+      type: array
+      items:
+        type: object
+        required: [name, code, why]
+        properties: {name: {type: string}, code: {type: string}, why: {type: string}}
+    cut_from: {type: array, items: {type: string}}
+    cut_elsewhere:
+      type: array
+      items: {type: object, required: [from, to], properties: {from: {type: string}, to: {type: string}}}
+    relay: {type: string, nullable: true}
+    moved_from: {type: string, nullable: true, description: Its former address.}
+    configured_name: {type: string}
+    ledger:
+      type: object
+      required: [used_bytes, user_limit_bytes, capacity_bytes, rows, user_limit_rows, members, members_max, smallest]
+      properties: {
+        used_bytes: {type: integer}, user_limit_bytes: {type: integer}, capacity_bytes: {type: integer},
+        rows: {type: integer}, user_limit_rows: {type: integer}, members: {type: integer}, members_max: {type: integer},
+        smallest: {type: string, nullable: true}}
+    level: {type: integer, description: The wire version that all members have.}
+    versions: {type: object, additionalProperties: {type: integer}, description: Members by release.}
+    clones: {type: array, items: {type: string}}
+Version:
   type: object
-  required: [total, reachable]
-  properties: {total: {type: integer}, reachable: {type: integer}}
-Master:
+  required: [version, wire_min, wire_max]
+  properties: {version: {type: string}, wire_min: {type: integer}, wire_max: {type: integer}}
+Position: {type: object, required: [applied], properties: {applied: {type: integer}}}
+LogEntry:
   type: object
-  required: [name, epoch]
-  properties: {name: {type: string}, epoch: {type: integer}, lease_remaining_ms: {type: integer}}
+  required: [time, rule, level, subject, other, text]
+  properties: {
+    time: {type: string, format: date-time}, rule: {type: string},
+    level: {type: string, enum: [debug, info, notice, warning, error]}, subject: {type: string, nullable: true},
+    other: {type: string, nullable: true}, text: {type: string}}
+Joined:
+  type: object
+  required: [cluster, node, changed, configured_name]
+  properties: {
+    cluster: {type: string}, node: {type: string}, changed: {type: boolean}, configured_name: {type: string},
+    found: {type: array, items: {type: string}, description: The members at the given addresses.}}
+JoinCheck:
+  type: object
+  required: [verdict, checks]
+  properties:
+    verdict: {type: string}
+    checks:
+      type: array
+      items:
+        type: object
+        required: [check, state, what, command]
+        properties: {
+          check: {type: string}, state: {type: string, enum: [ok, warning, wrong, unknown]}, what: {type: string},
+          command: {type: string}}
+Rekeyed: {type: object, required: [old_id, new_id], properties: {old_id: {type: string}, new_id: {type: string}}}
+NodeRestart: {type: object, required: [dry_run], properties: {dry_run: {type: boolean}}}
+NodeReset: {type: object, additionalProperties: false}
+
+# ---- members ----
 State: {type: string, enum: [unknown, reachable, suspect, unreachable, left, removed]}
-Tags: {type: object, additionalProperties: {type: string}}
 Identity:
   type: object
   required: [name, id, address, role, tags]
+  properties: {
+    name: {type: string}, id: {type: string}, address: {type: string, description: With its port.},
+    role: {$ref: '#/components/schemas/Role'}, tags: {$ref: '#/components/schemas/Tags'}}
+Member:
+  type: object
+  required: [name, id, address, role, tags, state, since_ms, heard_ms, voter, master, self, incarnation, wire, accusers,
+             clone, successor, host]
   properties:
     name: {type: string}
     id: {type: string}
-    address: {type: string, example: '192.0.2.1:7800'}
-    role: {type: string, enum: [node, witness]}
+    address: {type: string, description: With its port.}
+    role: {$ref: '#/components/schemas/Role'}
     tags: {$ref: '#/components/schemas/Tags'}
-Member:
-  allOf:
-    - {$ref: '#/components/schemas/Identity'}
-    - type: object
-      required: [state, since_ms, voter, master, self, incarnation]
-      properties:
-        state: {$ref: '#/components/schemas/State'}
-        since_ms: {type: integer, description: Time in this state.}
-        voter: {type: boolean}
-        master: {type: boolean}
-        self: {type: boolean}
-        incarnation: {type: integer}
-        checks: {type: object, additionalProperties: {type: string}, description: States by name; only in the list.}
+    state: {$ref: '#/components/schemas/State'}
+    since_ms: {type: integer, description: Time in this state.}
+    heard_ms: {type: integer, nullable: true}
+    voter: {type: boolean}
+    master: {type: boolean}
+    self: {type: boolean}
+    incarnation: {type: integer}
+    wire: {type: array, items: {type: integer}, description: Its lowest and highest wire version.}
+    accusers:
+      type: array
+      items:
+        type: object
+        required: [name, health, outcome]
+        properties: {
+          name: {type: string}, health: {type: integer},
+          outcome: {type: string, enum: [alive, silent, refused, 'host up, daemon silent', unknown]}}
+    clone:
+      type: object
+      required: [address, ago_ms]
+      properties: {address: {type: string}, ago_ms: {type: integer}}
+      nullable: true
+      description: Another host that uses its key.
+    successor: {type: string, nullable: true}
+    host:
+      anyOf: [{type: string, enum: ['', dead, evacuated]}, {$ref: '#/components/schemas/Host'}]
+      description: 'In a wide list and for one member, Host replaces the word once it is known.'
+    usage:
+      type: object
+      required: [unknown, unknown_since]
+      properties: {
+        unknown: {type: boolean}, unknown_since: {type: string, format: date-time, nullable: true},
+        load_percent: {type: integer}, memory_percent: {type: integer}, root_percent: {type: integer},
+        data_percent: {type: integer}}
+    time:
+      type: object
+      required: [unknown, unknown_since]
+      properties: {
+        unknown: {type: boolean}, unknown_since: {type: string, format: date-time, nullable: true},
+        synchronised: {type: boolean}, service: {type: string}}
+    clock:
+      type: object
+      required: [offset_ms, error_ms, round_trip_ms]
+      properties: {offset_ms: {type: number}, error_ms: {type: number}, round_trip_ms: {type: number}}
+      nullable: true
+    dns:
+      type: object
+      required: [unknown, unknown_since]
+      properties: {
+        unknown: {type: boolean}, unknown_since: {type: string, format: date-time, nullable: true},
+        verdict: {$ref: '#/components/schemas/DnsVerdict'}}
+    checks:
+      type: object
+      additionalProperties: {$ref: '#/components/schemas/CheckState'}
+      description: States by name; only in the list.
+    version: {type: string, nullable: true, description: Only in the list.}
+    key: {type: string}
+    paths:
+      type: array
+      items:
+        type: object
+        required: [local, remote, state, used, round_trip_ms, heard_ms]
+        properties: {
+          local: {type: string}, remote: {type: string}, state: {type: string, enum: [unknown, up, down]},
+          used: {type: boolean}, round_trip_ms: {type: number, nullable: true},
+          heard_ms: {type: integer, nullable: true}}
+    facts:
+      type: object
+      additionalProperties:
+        type: object
+        required: [version, age_ms]
+        properties: {
+          version: {type: integer}, age_ms: {type: integer}, value: {type: string, nullable: true},
+          value_base64: {type: string}}
+Host:
+  type: object
+  required: [uname, kernel, version, virtualisation, distribution, cpus, memory_mib, booted, up_s, ssh_key]
+  properties: {
+    uname: {type: string}, kernel: {type: string}, version: {type: string}, virtualisation: {type: string},
+    distribution: {type: string}, cpus: {type: integer}, memory_mib: {type: integer},
+    booted: {type: string, format: date-time, nullable: true}, up_s: {type: integer, nullable: true},
+    ssh_key: {type: string, nullable: true}}
 Tagged:
   type: object
   required: [node, tags]
   properties: {node: {type: string}, tags: {$ref: '#/components/schemas/Tags'}}
+NodeRenamed:
+  type: object
+  required: [old_name, node, changed]
+  properties: {old_name: {type: string}, node: {type: string}, changed: {type: boolean}}
+NewToken:
+  type: object
+  required: [token, expires]
+  properties: {token: {type: string}, expires: {type: string, format: date-time}}
+Token:
+  type: object
+  required: [id, role, expires, uses_left, revoked]
+  properties: {
+    id: {type: string}, role: {$ref: '#/components/schemas/Role'}, expires: {type: string, format: date-time},
+    uses_left: {type: integer}, revoked: {type: boolean}}
+
+# ---- the cluster ----
+Master:
+  type: object
+  required: [name, epoch, lease_remaining_ms]
+  properties: {name: {type: string}, epoch: {type: integer}, lease_remaining_ms: {type: integer}}
+Transferred:
+  type: object
+  required: [name, epoch, gap_ms]
+  properties: {
+    name: {type: string}, epoch: {type: integer},
+    gap_ms: {type: number, nullable: true, description: Time without a master.}}
+Seizure: {anyOf: [{$ref: '#/components/schemas/SeizurePlan'}, {$ref: '#/components/schemas/Seized'}]}
+SeizurePlan:
+  type: object
+  required: [plan, cluster, generation, node, commit, wait_ms, follow, dead]
+  properties:
+    plan: {type: boolean}
+    cluster: {type: string}
+    generation: {type: integer}
+    node: {type: string}
+    commit: {type: integer}
+    wait_ms: {type: integer}
+    follow: {type: array, items: {type: string}}
+    dead:
+      type: array
+      items:
+        type: object
+        required: [name, voter, state, heard_ms]
+        properties: {
+          name: {type: string}, voter: {type: boolean}, state: {$ref: '#/components/schemas/State'},
+          heard_ms: {type: integer, description: '-1 if never.'}}
+Seized:
+  type: object
+  required: [generation, hash, followed, removed]
+  properties: {
+    generation: {type: integer}, hash: {type: string}, followed: {type: array, items: {type: string}},
+    removed: {type: array, items: {type: string}}}
+Cluster:
+  type: object
+  required: [cluster, generation, hash, level, profile, settings, voters, voters_wanted, voters_why, generations]
+  properties:
+    cluster: {type: string}
+    generation: {type: integer}
+    hash: {type: string}
+    level: {type: integer}
+    profile: {type: string, enum: [default, lan]}
+    settings:
+      type: object
+      additionalProperties:
+        type: object
+        required: [value, set, legal]
+        properties: {
+          value: {type: string}, set: {type: boolean}, legal: {type: string, description: The values that it takes.}}
+    voters:
+      type: array
+      items:
+        type: object
+        required: [name, witness, reachable, master, health]
+        properties: {
+          name: {type: string}, witness: {type: boolean}, reachable: {type: boolean}, master: {type: boolean},
+          health: {type: integer, nullable: true}}
+    voters_wanted: {type: integer}
+    voters_why: {type: string}
+    generations:
+      type: array
+      items:
+        type: object
+        required: [number, hash, how, by, when, index, dead, followed]
+        properties: {
+          number: {type: integer}, hash: {type: string}, how: {type: string, enum: [restored, seized]},
+          by: {type: string}, when: {type: string, format: date-time}, index: {type: integer},
+          dead: {type: array, items: {type: string}}, followed: {type: array, items: {type: string}}}
+SettingChanged: {type: object, required: [name, value], properties: {name: {type: string}, value: {type: string}}}
+Topology:
+  type: object
+  required: [fence, settings, nodes, drbd, machines]
+  properties:
+    fence: {type: boolean, description: This node has a fence command.}
+    settings: {type: object, additionalProperties: {type: string}}
+    nodes:
+      type: array
+      items:
+        type: object
+        required: [name, room, witness, voter, master, self, reachable, round_trip_us]
+        properties: {
+          name: {type: string}, room: {type: string, nullable: true}, witness: {type: boolean}, voter: {type: boolean},
+          master: {type: boolean}, self: {type: boolean}, reachable: {type: boolean},
+          round_trip_us: {type: integer, nullable: true}}
+    drbd:
+      type: array
+      items:
+        type: object
+        required: [name, type, nodes]
+        properties: {
+          name: {type: string}, type: {type: string, enum: [managed, classic]},
+          nodes: {type: array, items: {type: string}}}
+    machines:
+      type: array
+      items:
+        type: object
+        required: [name, host, ha, armed, drbd]
+        properties: {
+          name: {type: string}, host: {type: string, nullable: true}, ha: {type: boolean}, armed: {type: boolean},
+          drbd: {type: string, nullable: true}}
+BackupLine:
+  anyOf:
+    - {$ref: '#/components/schemas/BackupHead'}
+    - {$ref: '#/components/schemas/BackupRow'}
+    - {$ref: '#/components/schemas/BackupFoot'}
+  description: The checksum covers the exact bytes of the lines.
+BackupHead:
+  type: object
+  required: [essaim_backup, cluster, generation, hash, index, made, node]
+  properties: {
+    essaim_backup: {type: integer, description: The format.}, cluster: {type: string}, generation: {type: integer},
+    hash: {type: string}, index: {type: integer}, made: {type: string, format: date-time}, node: {type: string}}
+BackupRow:
+  type: object
+  required: [table, key]
+  properties: {
+    table: {type: string}, key: {type: string}, value: {type: string},
+    value_base64: {type: string, description: For a value that is not UTF-8 text.}, version: {type: integer},
+    changed_ns: {type: integer}, expires_ns: {type: integer}, ttl_left_ns: {type: integer}, id: {type: string},
+    address: {type: string}, role: {$ref: '#/components/schemas/Role'}, tags: {type: string}}
+BackupFoot: {type: object, required: [rows, checksum], properties: {rows: {type: integer}, checksum: {type: string}}}
+Restored:
+  type: object
+  required: [cluster, generation]
+  properties: {cluster: {type: string}, generation: {type: integer}}
+
+# ---- operations and jobs ----
+Outcome:
+  type: object
+  required: [operation, result, text]
+  properties:
+    operation: {type: integer, description: '0 if none was started.'}
+    result: {type: string, enum: [done, started, refused, locked, failed, undone, unknown, not found, unavailable]}
+    text: {type: string}
+    id: {type: string}
+    what: {type: string}
+    state: {type: string, enum: ['', queued, running, cancelling, done, failed, undone, unknown]}
+    demand:
+      type: object
+      required: [memory, space]
+      properties: {memory: {type: integer}, space: {type: object, additionalProperties: {type: integer}}}
+      description: 'What a planned migration needs on its target, in bytes.'
+    orphans: {type: array, items: {type: string}}
+    unseen: {type: array, items: {type: string}, description: Machines of former members that no host has.}
+Arguments: {type: object, additionalProperties: {anyOf: [{type: string}, {type: array, items: {type: string}}]}}
+Operation:
+  type: object
+  required: [operation, id, noun, verb, subject, who, from, epoch, state, asked, arguments, text]
+  properties: {
+    operation: {type: integer}, id: {type: string}, noun: {type: string}, verb: {type: string}, subject: {type: string},
+    who: {type: string}, from: {type: string, description: The node where it was requested.}, epoch: {type: integer},
+    state: {type: string, enum: [open, queued, running, cancelling, done, failed, undone, unknown]},
+    asked: {type: string, format: date-time, nullable: true}, arguments: {$ref: '#/components/schemas/Arguments'},
+    text: {type: string}, parent: {type: integer},
+    children: {type: array, items: {$ref: '#/components/schemas/Operation'}},
+    ended: {type: string, format: date-time, nullable: true}, lasted_ms: {type: integer, nullable: true},
+    started: {type: string, format: date-time, nullable: true},
+    deadline: {type: string, format: date-time, nullable: true}, age_ms: {type: integer},
+    left_ms: {type: integer, description: Time until the deadline.}, undoing: {type: boolean},
+    targets: {type: array, items: {type: string}}, locks: {type: array, items: {type: string}}, step: {type: integer},
+    steps: {type: integer}, progress: {type: number, description: From 0 to 1.}, phase: {type: string},
+    step_ms: {type: integer}, waits: {type: string}, done_bytes: {type: integer}, total_bytes: {type: integer}}
+AuditEntry:
+  type: object
+  required: [operation, noun, verb, subject, who, from, epoch, state, asked, ended, lasted_ms, arguments, text]
+  properties: {
+    operation: {type: integer, nullable: true, description: Null for a plain write.}, noun: {type: string},
+    verb: {type: string}, subject: {type: string}, who: {type: string}, from: {type: string}, epoch: {type: integer},
+    state: {type: string, enum: [open, refused, queued, running, cancelling, done, failed, undone, unknown]},
+    asked: {type: string, format: date-time, nullable: true}, ended: {type: string, format: date-time, nullable: true},
+    lasted_ms: {type: integer, nullable: true}, arguments: {$ref: '#/components/schemas/Arguments'},
+    text: {type: string}, id: {type: string}, index: {type: integer}, parent: {type: integer}}
+Job:
+  type: object
+  required: [name, noun, verb, who, from, arguments, every_ms, due, runs, last, note]
+  properties: {
+    name: {type: string}, noun: {type: string}, verb: {type: string}, who: {type: string}, from: {type: string},
+    arguments: {$ref: '#/components/schemas/Arguments'}, every_ms: {type: integer, description: '0 if it runs once.'},
+    due: {type: string, format: date-time, nullable: true}, runs: {type: integer},
+    last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}}
+
+# ---- keys and locks ----
+Keys: {anyOf: [{type: array, items: {$ref: '#/components/schemas/KeyInfo'}}, {$ref: '#/components/schemas/Values'}]}
+KeyInfo:
+  type: object
+  required: [key, version, size]
+  properties: {
+    key: {type: string}, version: {type: integer}, size: {type: integer}, expires: {type: string, format: date-time}}
+Values:
+  type: object
+  required: [position, keys]
+  properties: {position: {type: integer}, keys: {type: array, items: {$ref: '#/components/schemas/Value'}}}
+Value:
+  type: object
+  required: [key, version]
+  properties: {
+    key: {type: string}, version: {type: integer}, value: {type: string},
+    value_base64: {type: string, description: For a value that is not UTF-8 text.},
+    expires: {type: string, format: date-time, description: Only in a list.},
+    age_ms: {type: integer, description: Only in a local read.}}
+  oneOf: [{required: [value]}, {required: [value_base64]}]
+Written: {type: object, required: [key, version], properties: {key: {type: string}, version: {type: integer}}}
+Deleted:
+  anyOf: [{type: object, required: [key], properties: {key: {type: string}}}, {$ref: '#/components/schemas/Purged'}]
+Purged: {type: object, required: [prefix, deleted], properties: {prefix: {type: string}, deleted: {type: integer}}}
+Transacted:
+  type: object
+  required: [version]
+  properties: {version: {type: integer, nullable: true, description: Null in a dry run.}}
+Change: {anyOf: [{$ref: '#/components/schemas/KeyChange'}, {$ref: '#/components/schemas/Progress'}]}
+KeyChange:
+  type: object
+  required: [key, version, position, index]
+  properties: {
+    key: {type: string}, version: {type: integer}, position: {type: integer}, index: {type: integer},
+    more: {type: boolean, description: More changes of the same transaction follow.},
+    value: {type: string, nullable: true, description: Null if the key was deleted or has expired.},
+    value_base64: {type: string}}
+  oneOf: [{required: [value]}, {required: [value_base64]}]
+Progress:
+  type: object
+  required: [position, has_master]
+  properties: {position: {type: integer}, has_master: {type: boolean}}
+Lock:
+  type: object
+  required: [name, fence, holders, holder, waiters]
+  properties: {
+    name: {type: string}, fence: {type: integer},
+    holders: {type: integer, description: How many may hold it at once. Each has a row of its own.},
+    holder: {$ref: '#/components/schemas/Contender'},
+    waiters: {type: array, items: {$ref: '#/components/schemas/Contender'}}}
+Contender:
+  type: object
+  required: [node, who, ttl_ms, since, kept]
+  properties: {
+    node: {type: string}, who: {type: string}, ttl_ms: {type: integer}, since: {type: string, format: date-time},
+    kept: {type: boolean, description: Held by `lock acquire`. A ttl_ms of 0 then means no expiry.}}
+Grant:
+  type: object
+  required: [name, ticket, fence, ttl_ms, valid_ms]
+  properties: {
+    name: {type: string}, ticket: {type: string}, fence: {type: integer}, ttl_ms: {type: integer},
+    valid_ms: {type: integer, description: The lock lasts this long from before the request was sent.}}
+Renewed: {type: object, required: [fence], properties: {fence: {type: integer}}}
+Released:
+  type: object
+  properties: {name: {type: string}, node: {type: string}, fence: {type: integer}}
+  description: Empty after a release by ticket.
+
+# ---- events and health ----
 Event:
   type: object
   required: [type, sequence, time, node]
   properties:
     type:
       type: string
-      enum: [start, member-join, member-leave, member-fail, member-return, member-update, master-change,
-             check-change, finding-open, finding-close, user, missed]
+      enum: [start, member-join, member-leave, member-fail, member-return, member-update, master-change, check-change,
+             finding-open, finding-close, user, missed, operation-start, operation-end, vm-change, volume-change]
     sequence: {type: integer, description: Counts this node's events since its daemon started.}
     time: {type: string, format: date-time}
     node: {type: string, description: The node that reports the event.}
@@ -120,86 +540,400 @@ Event:
     finding:
       type: object
       required: [code, severity, about, what, command]
-      properties:
-        code: {type: string}
-        severity: {type: string, enum: [info, warning, error]}
-        about: {type: string, nullable: true}
-        what: {type: string}
-        command: {type: string}
+      properties: {
+        code: {type: string}, severity: {$ref: '#/components/schemas/Severity'}, about: {type: string, nullable: true},
+        what: {type: string}, command: {type: string}}
     name: {type: string}
     payload: {type: string}
     from: {type: string}
     index: {type: integer, description: Identifies a user event on all nodes.}
     count: {type: integer, nullable: true}
-Sent:
+    operation:
+      type: object
+      required: [operation, noun, verb, subject, who, state, text]
+      properties: {
+        operation: {type: integer}, noun: {type: string}, verb: {type: string}, subject: {type: string},
+        who: {type: string},
+        state: {type: string, enum: [open, queued, running, cancelling, done, failed, undone, unknown]},
+        text: {type: string}, parent: {type: integer}}
+    change: {type: string, enum: [added, removed, changed]}
+    vm:
+      type: object
+      required: [name, uuid, node, state, managed]
+      properties: {
+        name: {type: string}, uuid: {type: string}, node: {type: string},
+        state: {$ref: '#/components/schemas/MachineState'}, managed: {type: boolean}}
+    volume:
+      type: object
+      required: [volume, node, size]
+      properties: {volume: {type: string}, node: {type: string, nullable: true}, size: {type: integer}}
+Sent: {type: object, required: [name], properties: {name: {type: string}}}
+CheckState: {type: string, enum: [passing, failing, unknown]}
+Check:
   type: object
-  required: [name]
-  properties: {name: {type: string}}
-KeyInfo:
+  required: [node, name, state]
+  properties: {
+    node: {type: string}, name: {type: string}, state: {$ref: '#/components/schemas/CheckState'},
+    reason: {type: string, description: Why the last attempt failed; only for this node's own checks.}}
+Finding:
   type: object
-  required: [key, version, size]
+  required: [code, severity, area, about, where, what, why, command, since]
+  properties: {
+    code: {type: string}, severity: {$ref: '#/components/schemas/Severity'}, area: {type: string},
+    about: {type: string, nullable: true},
+    where: {type: array, items: {type: string}, description: The nodes that report it.}, what: {type: string},
+    why: {type: string}, command: {type: string}, since: {type: string, format: date-time}}
+Findings:
+  type: object
+  required: [findings, asked, silent, standing]
+  properties: {
+    findings: {type: array, items: {$ref: '#/components/schemas/Finding'}}, asked: {type: integer},
+    silent: {type: array, items: {type: string}, description: Members that cannot be reached.},
+    standing: {$ref: '#/components/schemas/Standing'}}
+FindingCodes:
+  anyOf: [{type: array, items: {$ref: '#/components/schemas/FindingCode'}}, {$ref: '#/components/schemas/FindingCode'}]
+  description: 'A list, unless one code was requested.'
+FindingCode:
+  type: object
+  required: [code, area, severity, what, why, command]
+  properties: {
+    code: {type: string}, area: {type: string}, severity: {$ref: '#/components/schemas/Severity'}, what: {type: string},
+    why: {type: string}, command: {type: string}}
+Clocks:
+  type: object
+  required: [nodes, offsets, measured, findings]
   properties:
-    key: {type: string}
-    version: {type: integer}
-    size: {type: integer}
-    expires: {type: string, format: date-time}
-Value:
+    nodes:
+      type: array
+      items:
+        type: object
+        required: [name, unknown, unknown_since, synchronised, service, max_error_ms, rate_ppm, stepped_ms, stepped]
+        properties: {
+          name: {type: string}, unknown: {type: boolean},
+          unknown_since: {type: string, format: date-time, nullable: true}, synchronised: {type: boolean},
+          service: {type: string}, max_error_ms: {type: number}, rate_ppm: {type: number}, stepped_ms: {type: number},
+          stepped: {type: string, format: date-time, nullable: true}}
+    offsets:
+      type: array
+      items:
+        type: object
+        required: [from, to, offset_ms, error_ms]
+        properties: {from: {type: string}, to: {type: string}, offset_ms: {type: number}, error_ms: {type: number}}
+    measured:
+      type: array
+      items:
+        type: object
+        required: [to, offset_us, bound_us]
+        properties: {to: {type: string}, offset_us: {type: number}, bound_us: {type: number}}
+      description: This node's latest measurements.
+    findings: {type: array, items: {$ref: '#/components/schemas/Finding'}}
+DnsVerdict: {type: string, enum: [ok, slow, dead, refuses, not found, differs, unknown]}
+Dns:
   type: object
-  required: [key, version]
-  oneOf: [{required: [value]}, {required: [value_base64]}]
+  required: [servers, problems, unknown, unknown_since]
   properties:
-    key: {type: string}
-    version: {type: integer}
-    expires: {type: string, format: date-time, description: Only in a list.}
-    value: {type: string}
-    value_base64: {type: string, description: For a value that is not UTF-8 text.}
-Written:
+    servers:
+      type: array
+      items:
+        type: object
+        required: [node, server, verdict, rcode, worst_ms]
+        properties: {
+          node: {type: string}, server: {type: string}, verdict: {$ref: '#/components/schemas/DnsVerdict'},
+          rcode: {type: integer}, worst_ms: {type: integer}}
+    problems:
+      type: array
+      items:
+        type: object
+        required: [node, about, kind, server, verdict, worst_ms]
+        properties: {
+          node: {type: string}, about: {type: string}, kind: {type: string, enum: [name, address, system]},
+          server: {type: string}, verdict: {$ref: '#/components/schemas/DnsVerdict'}, worst_ms: {type: integer}}
+    unknown: {type: array, items: {type: string}}
+    unknown_since: {type: object, additionalProperties: {type: string, format: date-time, nullable: true}}
+
+# ---- storage; sizes are in bytes ----
+InventoryState: {type: string, enum: [none, seen, unknown, stuck, blind]}
+Storages:
   type: object
-  required: [key, version]
-  properties: {key: {type: string}, version: {type: integer}}
-Deleted:
-  type: object
-  required: [key]
-  properties: {key: {type: string}}
-Change:
-  type: object
-  required: [key, version, position]
-  oneOf: [{required: [value]}, {required: [value_base64]}]
+  required: [declared, nodes, storages, devices]
   properties:
-    key: {type: string}
-    version: {type: integer}
-    position: {type: integer}
-    more: {type: boolean, description: More changes of the same transaction follow.}
-    value: {type: string, nullable: true, description: Null if the key was deleted or has expired.}
-    value_base64: {type: string}
-Contender:
+    declared: {type: array, items: {$ref: '#/components/schemas/Storage'}}
+    nodes:
+      type: array
+      items:
+        type: object
+        required: [node, lvm, old, since, volumes, more]
+        properties: {
+          node: {type: string}, lvm: {$ref: '#/components/schemas/InventoryState'}, old: {type: boolean},
+          since: {type: string, format: date-time, nullable: true}, volumes: {type: integer}, more: {type: integer}}
+    storages:
+      type: array
+      items:
+        type: object
+        required: [node, type, name, uuid, size, free, extent, devices, missing, partial, exported]
+        properties: {
+          node: {type: string}, type: {type: string, enum: [lvm]}, name: {type: string}, uuid: {type: string},
+          size: {type: integer}, free: {type: integer}, extent: {type: integer}, devices: {type: integer},
+          missing: {type: integer}, partial: {type: boolean}, exported: {type: boolean}}
+      description: The volume groups that the nodes see.
+    devices:
+      type: array
+      items:
+        type: object
+        required: [node, path, group, uuid, size, free, missing, duplicate, other]
+        properties: {
+          node: {type: string}, path: {type: string}, group: {type: string}, uuid: {type: string},
+          size: {type: integer}, free: {type: integer}, missing: {type: boolean}, duplicate: {type: boolean},
+          other: {type: string}}
+Storage:
   type: object
-  required: [node, who, ttl_ms, since]
+  required: [name, id, type, shared, path, source, vg, pool, all_nodes, nodes, seen]
+  properties:
+    name: {type: string}
+    id: {type: string}
+    type: {type: string, enum: [dir, nfs, zfs, lvm, lvm-thin, drbd, drbd-lvm]}
+    shared: {type: boolean}
+    path: {type: string}
+    source: {type: string}
+    vg: {type: string}
+    pool: {type: string}
+    network: {type: string}
+    port: {type: integer}
+    all_nodes: {type: boolean}
+    nodes: {type: array, items: {type: string}}
+    seen:
+      type: array
+      items:
+        type: object
+        required: [node, state, old, size, free, uuid, why]
+        properties: {
+          node: {type: string},
+          state: {type: string, enum: [fine, standby, missing, not the same, not mounted, hangs, unseen]},
+          old: {type: boolean}, size: {type: integer}, free: {type: integer}, uuid: {type: string}, why: {type: string}}
+Volumes:
+  type: object
+  required: [recorded, volumes, more]
+  properties: {
+    recorded: {type: array, items: {$ref: '#/components/schemas/VolumeDetails'}},
+    volumes: {type: array, items: {$ref: '#/components/schemas/LogicalVolume'}},
+    more: {type: integer, description: How many the nodes left out.}}
+VolumeDetails:
+  type: object
+  required: [storage, name, node, size, seen_size, path, tag, origin, sparse, operation, there]
+  properties: {
+    storage: {type: string}, name: {type: string}, node: {type: string, description: Empty on shared storage.},
+    size: {type: integer}, seen_size: {type: integer}, path: {type: string}, tag: {type: string},
+    origin: {type: string}, sparse: {type: boolean}, operation: {type: integer},
+    there: {type: string, enum: ['yes', not seen, unseen], description: '`unseen` means that no node can tell.'}}
+LogicalVolume:
+  type: object
+  required: [node, storage, name, uuid, kind, size, active, open, sick, data_percent, metadata_percent, origin, pool,
+             tags]
+  properties: {
+    node: {type: string}, storage: {type: string}, name: {type: string}, uuid: {type: string},
+    kind: {type: string, enum: [linear, pool, thin, snapshot, other]}, size: {type: integer},
+    active: {type: boolean, nullable: true}, open: {type: boolean, nullable: true}, sick: {type: boolean},
+    data_percent: {type: number, nullable: true}, metadata_percent: {type: number, nullable: true},
+    origin: {type: string}, pool: {type: string}, tags: {type: string}}
+KeptDisks:
+  type: object
+  required: [kept]
+  properties:
+    kept:
+      type: array
+      items:
+        type: object
+        required: [operation, owner, node, path, size, expires, expires_in_ms]
+        properties: {
+          operation: {type: integer}, owner: {type: string}, node: {type: string}, path: {type: string},
+          size: {type: integer}, expires: {type: boolean}, expires_in_ms: {type: integer}}
+DrbdResources:
+  type: object
+  required: [resources]
+  properties: {resources: {type: array, items: {$ref: '#/components/schemas/DrbdResource'}}}
+DrbdResource:
+  type: object
+  required: [name, verdict, sentence, well, about, out_of_sync, options_differ, peer, done_percent, sides]
+  properties:
+    name: {type: string}
+    verdict:
+      type: string
+      enum: [fine, resyncing, verifying, differs, connecting, diverged, disconnected, authentication, options,
+             unrelated, split-brain, stale, degraded, empty, down, unknown, suspended]
+    sentence: {type: string}
+    well: {type: boolean}
+    about: {type: string}
+    out_of_sync: {type: integer}
+    options_differ: {type: boolean}
+    peer: {type: string}
+    done_percent: {type: number, nullable: true}
+    sides: {type: array, items: {$ref: '#/components/schemas/DrbdSide'}}
+    managed: {type: string, enum: [adopted, created]}
+    phase: {type: string, enum: [building, ready, removing]}
+    storage: {type: string}
+    volume: {type: string}
+    nodes: {type: array, items: {type: string}}
+    outdated: {type: array, items: {type: string}}
+    port: {type: integer}
+    verified: {type: string, format: date-time, nullable: true}
+    differing: {type: integer}
+    disconnected: {type: boolean}
+    problems:
+      type: array
+      items:
+        type: object
+        required: [code, sentence, why, command]
+        properties: {code: {type: string}, sentence: {type: string}, why: {type: string}, command: {type: string}}
+DrbdSide:
+  type: object
+  required: [node, known, role, suspended, incomplete, connection, volumes]
   properties:
     node: {type: string}
-    who: {type: string}
-    ttl_ms: {type: integer}
-    since: {type: string, format: date-time}
-    kept: {type: boolean, description: Held by `lock acquire`. A ttl_ms of 0 then means no expiry.}
-Lock:
+    known: {type: boolean}
+    role: {type: string}
+    suspended: {type: boolean}
+    incomplete: {type: boolean}
+    connection: {type: string}
+    volumes:
+      type: array
+      items:
+        type: object
+        required: [volume, minor, disk, size, open, holder, backing, replication, peer_disk, out_of_sync, done_percent]
+        properties: {
+          volume: {type: integer}, minor: {type: integer}, disk: {type: string}, size: {type: integer},
+          open: {type: boolean}, holder: {type: string}, backing: {type: string}, replication: {type: string},
+          peer_disk: {type: string}, out_of_sync: {type: integer}, done_percent: {type: number, nullable: true}}
+Resumed: {type: object, additionalProperties: false}
+SplitBrain: {anyOf: [{$ref: '#/components/schemas/SplitPreview'}, {$ref: '#/components/schemas/SplitUnfinished'}]}
+SplitPreview:
   type: object
-  required: [name, fence, holder, waiters]
+  required: [resource, managed, generations, suggested, reason, merge, sides]
+  properties:
+    resource: {type: string}
+    managed: {type: boolean}
+    generations: {type: string}
+    suggested: {type: string, nullable: true}
+    reason: {type: string}
+    merge:
+      type: object
+      required: [possible, base, why]
+      properties: {possible: {type: boolean}, base: {type: string, nullable: true}, why: {type: string}}
+    sides:
+      type: array
+      items:
+        type: object
+        required: [node, role, disk, changed_bytes, exact, running, volumes]
+        properties:
+          node: {type: string}
+          role: {type: string, enum: [Primary, Secondary]}
+          disk: {type: string}
+          changed_bytes: {type: integer}
+          exact: {type: boolean}
+          running: {type: array, items: {type: string}}
+          volumes:
+            type: array
+            items:
+              type: object
+              required: [name, size, changed, changed_bytes, machines]
+              properties: {
+                name: {type: string}, size: {type: integer}, changed: {type: string, enum: ['no', possibly, 'yes']},
+                changed_bytes: {type: integer}, machines: {type: array, items: {type: string}}}
+SplitUnfinished:
+  type: object
+  required: [resource, managed, unfinished]
+  properties:
+    resource: {type: string}
+    managed: {type: boolean}
+    unfinished:
+      type: object
+      required: [operation, keep, merge]
+      properties: {operation: {type: integer}, keep: {type: string}, merge: {type: boolean}}
+
+# ---- virtual machines ----
+MachineState: {type: string, enum: ['off', running, paused, stopping, crashed, asleep, missing]}
+Machine:
+  type: object
+  required: [name, node, state, uuid, managed, placed, home, age_ms, memory, cpus, persistent, autostart, order, ha,
+             tags, disks, bridges, saved]
   properties:
     name: {type: string}
-    fence: {type: integer}
-    holders: {type: integer, description: How many may hold it at once. Each has a row of its own.}
-    holder: {$ref: '#/components/schemas/Contender'}
-    waiters: {type: array, items: {$ref: '#/components/schemas/Contender'}}
-Grant:
+    node: {type: string}
+    state: {$ref: '#/components/schemas/MachineState'}
+    uuid: {type: string}
+    managed: {type: boolean}
+    placed: {type: string, description: Where the cluster has placed it; empty unless it is managed.}
+    home: {type: string, description: 'The node that it was evacuated from, or empty.'}
+    age_ms: {type: integer, description: The age of the report; -1 if there is none.}
+    memory: {type: integer, description: In bytes.}
+    cpus: {type: integer}
+    persistent: {type: boolean}
+    autostart: {type: boolean}
+    order: {type: integer}
+    ha: {type: string, enum: ['no', restart, not armed]}
+    tags: {type: string}
+    disks:
+      type: array
+      items:
+        type: object
+        required: [target, storage, source, removable]
+        properties: {
+          target: {type: string}, storage: {type: string}, source: {type: string}, removable: {type: boolean}}
+    bridges: {type: array, items: {type: string}}
+    saved: {type: boolean, description: It has saved memory.}
+    wanted: {type: string, enum: [unknown, 'off', running]}
+    protected: {type: boolean}
+    ha_status:
+      type: string
+      enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
+             no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
+             no_libvirt, host_stops, copy_in_doubt]
+    ha_reason: {type: string}
+    failover_to: {type: string}
+    defined:
+      type: object
+      required: [memory, cpus]
+      properties: {memory: {type: integer}, cpus: {type: integer}}
+      description: What the next start uses.
+    needs:
+      type: array
+      items:
+        type: object
+        required: [kind, target, source, when]
+        properties: {
+          kind: {type: string}, target: {type: string}, source: {type: string},
+          when: {type: string, enum: [start, running, snapshot]}}
+    io_error: {type: boolean}
+    libvirt_name: {type: string}
+    edited: {type: boolean, description: libvirt's definition differs from the recorded one.}
+    ha_obstacles: {type: string}
+Machines:
   type: object
-  required: [name, ticket, fence, ttl_ms, valid_ms]
+  required: [vms, nodes, more]
   properties:
-    name: {type: string}
-    ticket: {type: string}
-    fence: {type: integer}
-    ttl_ms: {type: integer}
-    valid_ms: {type: integer, description: The lock lasts this long from before the request was sent.}
-Renewed:
+    vms: {type: array, items: {$ref: '#/components/schemas/Machine'}}
+    nodes:
+      type: array
+      items:
+        type: object
+        required: [node, libvirt, age_ms, vms]
+        properties: {
+          node: {type: string}, libvirt: {$ref: '#/components/schemas/InventoryState'}, age_ms: {type: integer},
+          vms: {type: integer}}
+    more: {type: integer, description: How many the nodes left out.}
+MachineDetails:
   type: object
-  required: [fence]
-  properties: {fence: {type: integer}}
+  required: [vms]
+  properties: {
+    vms: {type: array, items: {$ref: '#/components/schemas/Machine'}, description: One for each node that has it.}}
+MachineDiagnosis:
+  type: object
+  required: [vm, locked, last]
+  properties:
+    vm: {$ref: '#/components/schemas/Machine'}
+    locked:
+      type: object
+      allOf: [{$ref: '#/components/schemas/Operation'}]
+      nullable: true
+      description: The operation that holds it.
+    last: {type: object, allOf: [{$ref: '#/components/schemas/Operation'}], nullable: true}
+    reasons: {type: array, items: {$ref: '#/components/schemas/Reason'}, description: What would prevent a start.}

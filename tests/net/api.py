@@ -13,6 +13,22 @@ from cluster import expect, new, wait_for
 from watching import connect
 
 
+def run_schema(*words, **given):
+    return subprocess.run(["/usr/bin/python3", Path(__file__).with_name("api_schema.py"), *words],
+                          input=json.dumps(given), text=True, capture_output=True)
+
+
+def check_schemas(exchanges, succeed=(), refuse=()):
+    """Every answer fits its schema; the routes in `succeed` and `refuse` have done that at least once."""
+    done = run_schema(exchanges=exchanges, succeed=succeed, refuse=refuse)
+    expect(done.returncode == 0, done.stderr[-3000:])
+
+
+def nobody():
+    account = pwd.getpwnam("nobody")
+    return {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": [], "cwd": "/"}
+
+
 class Api:
     def __init__(self, node):
         self.node, self.exchanges = node, []
@@ -101,13 +117,11 @@ def locks(api):
 
 
 def permissions(api):
-    account = pwd.getpwnam("nobody")
-    nobody = {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": [], "cwd": "/"}
-    expect("s3cret" not in str(api.call("GET", "/v1/events", **nobody)), "payloads are as private as values")
+    expect("s3cret" not in str(api.call("GET", "/v1/events", **nobody())), "payloads are as private as values")
     for request in ("GET /v1/keys/big", "GET /v1/keys?values", "POST /v1/txn",
                     "GET /v1/watch/keys", "DELETE /v1/keys/big", "POST /v1/locks/x",
                     "POST /v1/events?name=x", "PATCH /v1/members/n1?untag=role"):
-        api.fails(403, "permission_denied", *request.split(), **nobody)
+        api.fails(403, "permission_denied", *request.split(), **nobody())
 
 
 def bad_requests(api):
@@ -201,6 +215,4 @@ def conformance(clusters):
     bad_requests(api)
     c[1].terminate()
     expect(next(changes)["error"]["code"] == "daemon_unavailable", "the last line of a watch says why it ends")
-    done = subprocess.run(["/usr/bin/python3", Path(__file__).with_name("api_schema.py")],
-                          input=json.dumps(api.exchanges), text=True, capture_output=True)
-    expect(done.returncode == 0, done.stderr[-3000:])
+    check_schemas(api.exchanges)

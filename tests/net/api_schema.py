@@ -1,4 +1,8 @@
-"""Checks docs/openapi.yaml, and the exchanges on standard input against it. Runs with Debian's Python."""
+"""Checks docs/openapi.yaml, and exchanges with the API against it. Runs with Debian's Python.
+
+usage: api_schema.py routes     prints [method, path, role] of every route
+       api_schema.py            reads {"exchanges": [...], "succeed": ["GET /v1/status", ...], "refuse": [...]}
+"""
 import json
 import re
 import sys
@@ -9,58 +13,95 @@ import jsonschema
 import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
-SPEC = yaml.safe_load((ROOT / "docs/openapi.yaml").read_text())
 OPENAPI = Path("/usr/share/openapi-specification/schemas/v3.0/schema.yaml")
+
+
+def load(path):
+    return yaml.load(path.read_text(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
+
+
+SPEC = load(ROOT / "docs/openapi.yaml")
+SCHEMAS = SPEC["components"]["schemas"]
 OPERATIONS = {(method.upper(), path): operation for path, item in SPEC["paths"].items()
-              for method, operation in item.items() if method != "parameters"}
+              for method, operation in item.items()}
+CODES = dict(re.findall(r'\{"(\w+)", \d, (\d+)\}', (ROOT / "node/commands/error_code.h").read_text()))
 
 
-def allow_null(schema):
-    """JSON Schema does not know OpenAPI's `nullable`."""
-    return schema | {"type": [schema["type"], "null"]} if schema.get("nullable") else schema
+def strict(schema):
+    """Refuses fields that are not listed, and translates OpenAPI's `nullable`, which JSON Schema does not know."""
+    if schema.get("type") == "object" and "properties" in schema:
+        schema = {"additionalProperties": False} | schema
+    if schema.get("nullable") is True:
+        return {"anyOf": [schema, {"type": "null"}]}
+    return schema
 
 
-def validate(value, schema):
-    whole = json.dumps(schema | {"components": SPEC["components"]})
-    jsonschema.Draft4Validator(json.loads(whole, object_hook=allow_null)).validate(value)
+COMPONENTS = json.loads(json.dumps(SPEC["components"]), object_hook=strict)
 
 
-def body_schema(operation):
-    return operation.get("requestBody", {}).get("content", {}).get("application/json", {}).get("schema", {})
+def innermost(error):
+    return [line for inner in error.context for line in innermost(inner)] or \
+        [f"{'/'.join(map(str, error.absolute_path))}: {error.message[:200]}"]
 
 
-def query_names(operation):
-    return {parameter["name"] for parameter in operation.get("parameters", [])}
+def mismatches(value, schema):
+    validator = jsonschema.Draft4Validator(schema | {"components": COMPONENTS})
+    return [line for error in validator.iter_errors(value) for line in innermost(error)]
 
 
-def check_tables():
-    """The daemon's routes, parameters and error codes are exactly the documented ones."""
-    source = (ROOT / "node/control/api_routes.c").read_text()
-    routes = {(method, path): set(re.findall(r'\{"(\w+)"', rest))
-              for method, path, rest in re.findall(r'\{"([A-Z]+)",\s+"(/v1/[^"]*)"(.*?)\}\}\}', source, re.S)}
-    assert routes == {(method, path.split("{")[0]): query_names(op) | set(body_schema(op).get("properties", {}))
-                      for (method, path), op in OPERATIONS.items()}, routes
-    codes = re.findall(r'\{"(\w+)", \d, (\d+)\}', (ROOT / "node/commands/error_code.h").read_text())
-    listed = SPEC["components"]["schemas"]["Error"]["properties"]["error"]["properties"]["code"]["enum"]
-    assert [name for name, _ in codes] == listed, codes
-    manual = (ROOT / "docs/scripting.md").read_text()
-    assert all(f"| `{name}` | {status} |" in manual for name, status in codes), "the table in scripting.md"
+def check_description():
+    jsonschema.Draft4Validator(load(OPENAPI)).validate(SPEC)
+    named = set(re.findall(r"#/components/schemas/(\w+)", json.dumps(SPEC)))
+    assert named == set(SCHEMAS), f"missing or unused schemas: {named ^ set(SCHEMAS)}"
+    listed = SCHEMAS["Error"]["properties"]["error"]["properties"]["code"]["enum"]
+    assert list(CODES) == listed, f"error_code.h has {list(CODES)}"
+    manual = ROOT / "docs/api.md"
+    if manual.exists():
+        rows = dict(re.findall(r"^\| `(\w+)` \| (\d{3}) \|", manual.read_text(), re.M))
+        assert rows == CODES, f"the table in api.md: {set(rows.items()) ^ set(CODES.items())}"
+
+
+def route_of(method, target):
+    """As in the daemon, the route with the most literal characters wins."""
+    path = urlsplit(target).path
+    found = [key for key in OPERATIONS if key[0] == method and re.fullmatch(re.sub("{.*}", ".+", key[1]), path)]
+    return max(found, key=lambda key: len(re.sub("{.*}", "", key[1])), default=None)
 
 
 def check_exchange(method, target, body, status, media_type, answer):
-    """Returns the operation if it succeeded."""
-    if status != 200:
-        validate(answer, SPEC["components"]["responses"]["Error"]["content"][media_type]["schema"])
-        return None
-    url = urlsplit(target)
-    key, = [key for key in OPERATIONS if key[0] == method and re.fullmatch(re.sub("{.*}", ".+", key[1]), url.path)]
-    assert set(parse_qs(url.query)) <= query_names(OPERATIONS[key]), target
-    validate(body or {}, body_schema(OPERATIONS[key]))
-    validate(answer, OPERATIONS[key]["responses"]["200"]["content"][media_type]["schema"])
-    return key
+    """Returns what is wrong with it."""
+    if status >= 300:
+        return mismatches(answer, SPEC["components"]["responses"]["Error"]["content"][media_type]["schema"]) or \
+            ([] if CODES[answer["error"]["code"]] == str(status) else [f"status {status} for {answer}"])
+    operation = OPERATIONS[route_of(method, target)]
+    if str(status) not in operation["responses"]:
+        return [f"status {status} is not described"]
+    wrong = mismatches(answer, operation["responses"][str(status)]["content"][media_type]["schema"])
+    names = {parameter.get("name", "timeout_ms") for parameter in operation["parameters"]}
+    wrong += [f"'{name}' is not described" for name in set(parse_qs(urlsplit(target).query)) - names]
+    if request := operation.get("requestBody", {}).get("content", {}).get("application/json"):
+        wrong += mismatches(body or {}, request["schema"])
+    return wrong
 
 
-jsonschema.Draft4Validator(yaml.safe_load(OPENAPI.read_text())).validate(SPEC)
-check_tables()
-untested = set(OPERATIONS) - {check_exchange(*exchange) for exchange in json.load(sys.stdin)}
-assert not untested, untested
+def check_exchanges(exchanges, succeed, refuse):
+    wrong, succeeded, refused = [], set(), set()
+    for exchange in exchanges:
+        method, target, body, status, _, answer = exchange
+        route = " ".join(route_of(method, target) or ())
+        wrong += [f"{route or target}: {line}" for line in check_exchange(*exchange)]
+        if status < 300 and "error" not in answer and "dry_run" not in target and not (body or {}).get("dry_run"):
+            succeeded.add(route)
+        elif status >= 300 and status not in (400, 403):
+            refused.add(route)
+    wrong += [f"{route} never succeeded" for route in set(succeed) - succeeded]
+    wrong += [f"{route} was never refused by its command" for route in set(refuse) - refused]
+    return sorted(set(wrong))
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["routes"]:
+        check_description()
+        json.dump([[*key, operation["x-role"]] for key, operation in OPERATIONS.items()], sys.stdout)
+    else:
+        sys.exit("\n".join(check_exchanges(**json.load(sys.stdin))) or 0)
