@@ -111,9 +111,9 @@ static bool start_child(struct engine *e, struct slot *slot, const json_t *child
 	/* A start that the ledger refuses comes back here without a reason. */
 	if (has_waited(e, slot, 3 * REFUSAL_PATIENCE))
 		verdict_why(&why, STEP_FAILED, "the ledger did not accept it: essaim doctor");
-	else if (verdict == STEP_OK && operation_begin(e, &request, NULL, &why) == ENGINE_STARTED)
-		return false;
-	else if (!has_waited(e, slot, REFUSAL_PATIENCE) ||
+	else if ((verdict == STEP_OK &&
+	          operation_begin(e, &request, NULL, &why) == ENGINE_STARTED) ||
+	         !has_waited(e, slot, REFUSAL_PATIENCE) ||
 	         (verdict == STEP_OK && start_on_any_node(e, slot, child)))
 		return false;
 	workflow_advance(children, state, OPERATION_UNDONE, why.text);
@@ -130,6 +130,8 @@ static void finish(struct engine *e, struct slot *slot, struct workflow_state *s
 		state->outcome = why;
 	} else if (!state->failed && why.text[0] != '\0') {
 		state->outcome = why;
+	} else if (!state->failed && slot->row.state == OPERATION_CANCELLING) {
+		step_why_more(&state->outcome, "", "it was too late to stop");
 	}
 	master_propose_end(e, slot, workflow_result(state), workflow_text(state).text);
 }
