@@ -73,6 +73,7 @@ struct hosts_plan {
 	duration spread;
 	uint64_t seed;
 	uint32_t weakened;
+	bool may_be_unknown; /* the model itself withholds an outcome */
 	bool impatient; /* requests are asked again every 100 ms */
 	FILE *trace;    /* NULL: silent */
 };

@@ -216,7 +216,7 @@ static void check_job(struct hosts *w)
 
 static bool alone(const struct hosts_plan *plan)
 {
-	return !plan->tool_percent && !plan->crashes && plan->tool_fault_count < 2;
+	return !plan->may_be_unknown && !plan->tool_percent && !plan->crashes && plan->tool_fault_count < 2;
 }
 
 void hosts_check_end(struct hosts *w)

@@ -212,9 +212,12 @@ void host_volume_tool(struct process *p, const struct command_line *command);
 void host_volume_effect(struct host *h, struct process *p);
 void host_volume_ended(struct host *h, const struct process *p); /* well: nothing cut it off */
 bool host_volume_knows(const char *word);
+struct model_volume *host_volume_add(struct host *h, bool files, const char *name, uint64_t size);
 
 /* hosts_vms.c */
 void hosts_vms_seed(struct hosts *w);
+void hosts_seed_evacuated(struct hosts *w, uint32_t node);
+bool hosts_is_evacuated(struct hosts *w, uint32_t node);
 duration hosts_vms_ask(struct hosts *w, uint32_t index, struct engine_request *out);
 /* Is it a verb that leaves no trace? Then nobody may know whether it was done. */
 bool hosts_vms_nudges(const struct hosts *w);

@@ -322,21 +322,21 @@ static enum vm_state state_before(const struct hosts *w)
 }
 
 /* Is its host given no machines? */
-static bool is_evacuated(struct hosts *w)
+bool hosts_is_evacuated(struct hosts *w, uint32_t node)
 {
 	static _Alignas(16) uint8_t memory[1024];
 	struct arena arena = {memory, sizeof(memory), 0};
 	uint8_t name[HOST_NAME_SIZE];
 	struct host_row row;
-	host_name(host_id(AT), name);
+	host_name(host_id(node), name);
 	const struct kept_row *kept = hosts_find(&w->committed, REGISTRY_HOST, (struct bytes){name, sizeof(name)});
 	return kept && host_row_decode(kept->value->bytes, &arena, &row) && row.evacuated;
 }
 
-static void seed_evacuated(struct hosts *w)
+void hosts_seed_evacuated(struct hosts *w, uint32_t node)
 {
 	static uint8_t value[256], name[HOST_NAME_SIZE];
-	const struct host_row row = {.node = host_id(AT), .evacuated = true, .evacuated_wall = 1};
+	const struct host_row row = {.node = host_id(node), .evacuated = true, .evacuated_wall = 1};
 	struct registry_transaction t = {.count = 1};
 	host_name(row.node, name);
 	t.changes[0].expected = REGISTRY_ABSENT;
@@ -364,7 +364,7 @@ void hosts_vms_seed(struct hosts *w)
 	                                         .bytes = {value, vm_row_encode(&row, value, sizeof(value))}};
 	hosts_seed(w, &t);
 	if (is(w, "restore"))
-		seed_evacuated(w);
+		hosts_seed_evacuated(w, AT);
 	w->hosts[AT].vm = (struct model_vm){.defined = !is(w, "start") || w->plan->seed % 2, .state = state_before(w), .memory = 1024 * 1024, .tpm = 1};
 }
 
@@ -505,8 +505,8 @@ void hosts_vms_check(struct hosts *w, enum operation_state state)
 		return;
 	}
 	if (is_emptied(w) && (state == OPERATION_DONE || state == OPERATION_UNDONE) &&
-	    is_evacuated(w) != (is(w, "evacuate") == (state == OPERATION_DONE)))
-		hosts_wrong(w, "%s is %s, and its host is %s", w->plan->verb, operation_state_name(state), is_evacuated(w) ? "evacuated" : "not");
+	    hosts_is_evacuated(w, AT) != (is(w, "evacuate") == (state == OPERATION_DONE)))
+		hosts_wrong(w, "%s is %s, and its host is %s", w->plan->verb, operation_state_name(state), hosts_is_evacuated(w, AT) ? "evacuated" : "not");
 	if (is(w, "create") || is(w, "rename")) {
 		(is(w, "create") ? check_create : check_rename)(w, state);
 		return;

@@ -49,7 +49,7 @@ static struct model_volume *by_tag(struct host *h, const char *tag)
 	return NULL;
 }
 
-static struct model_volume *add(struct host *h, bool files, const char *name, uint64_t size)
+struct model_volume *host_volume_add(struct host *h, bool files, const char *name, uint64_t size)
 {
 	uint32_t i = 0;
 	while (h->disk[i].used)
@@ -103,7 +103,7 @@ static int lvcreate(struct host *h, struct process *p)
 	const char *name = word_after(p, "-n");
 	if (find(h, false, name, 0))
 		return 5;
-	struct model_volume *v = add(h, false, name, extents(word_after(p, "-L")));
+	struct model_volume *v = host_volume_add(h, false, name, extents(word_after(p, "-L")));
 	say(v->tag, sizeof(v->tag), "%s", word_after(p, "--addtag"));
 	v->snapshot = word_after(p, "-s")[0] != '\0';
 	v->old_signatures = !v->snapshot; /* it is in the metadata before it is wiped */
@@ -175,7 +175,7 @@ static int file_make(struct host *h, struct process *p)
 		return FILE_MISSING;
 	if (left)
 		left->used = false;
-	add(h, true, name, copies ? from->size : strtoull(p->words[3], NULL, 10))->pending = operation;
+	host_volume_add(h, true, name, copies ? from->size : strtoull(p->words[3], NULL, 10))->pending = operation;
 	return FILE_DONE;
 }
 
@@ -318,9 +318,9 @@ void hosts_volumes_seed(struct hosts *w)
 {
 	for (int files = 0; files < 2; files++) {
 		seed_storage(w, files);
-		struct model_volume *old = add(&w->hosts[AT], files, "old", files ? OLD_SIZE - 2 * VOLUME_UNIT : OLD_SIZE);
+		struct model_volume *old = host_volume_add(&w->hosts[AT], files, "old", files ? OLD_SIZE - 2 * VOLUME_UNIT : OLD_SIZE);
 		say(old->tag, sizeof(old->tag), OLD_TAG);
-		add(&w->hosts[AT], files, "foreign", OLD_SIZE);
+		host_volume_add(&w->hosts[AT], files, "foreign", OLD_SIZE);
 	}
 }
 

@@ -20,5 +20,7 @@ simulator_sources += files(
   'model_list.c',
   'model_recover.c',
   'model_stack.c',
+  'model_workflow.c',
   'ops.c',
+  'workflow_children.c',
 )

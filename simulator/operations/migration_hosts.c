@@ -8,9 +8,6 @@
 #include "proto/text/text.h"
 
 #define LOCAL_DISK "/srv/web.raw"
-#define DEFINITION(type, source)                                                                   \
-	"<domain><name>web</name><uuid>" MODEL_UUID "</uuid><devices><disk type='" type            \
-	"'><driver type='raw'/>" source "<target dev='vda'/></disk></devices></domain>"
 
 struct call {
 	struct hosts *w;
@@ -29,10 +26,34 @@ static bool is_alive(const struct migration_host *host)
 	return host->qemu >= QEMU_RUNNING;
 }
 
+const char *migration_hosts_name(const struct migration_world *m)
+{
+	static const char *const names[MODEL_MACHINES_MAX] = {"web", "db", "mail"};
+	return names[m->number];
+}
+
+const char *migration_hosts_uuid(const struct migration_world *m)
+{
+	static const char *const uuids[MODEL_MACHINES_MAX] = {
+	    MODEL_UUID, "22222222-2222-4222-8222-222222222222",
+	    "33333333-3333-4333-8333-333333333333"};
+	return uuids[m->number];
+}
+
 const char *migration_hosts_definition(const struct migration_world *m)
 {
-	return m->scenario->armed ? DEFINITION("network", "<source protocol='rbd' name='web'/>")
-	                          : DEFINITION("file", "<source file='" LOCAL_DISK "'/>");
+	static char texts[MODEL_MACHINES_MAX][2][320];
+	char *text = texts[m->number][m->scenario->armed], source[64] = "file='" LOCAL_DISK "'";
+	if (text[0] != '\0')
+		return text;
+	if (m->scenario->armed)
+		say(source, sizeof source, "protocol='rbd' name='%s'", migration_hosts_name(m));
+	say(text, sizeof texts[0][0],
+	    "<domain><name>%s</name><uuid>%s</uuid><devices><disk type='%s'><driver type='raw'/>"
+	    "<source %s/><target dev='vda'/></disk></devices></domain>",
+	    migration_hosts_name(m), migration_hosts_uuid(m),
+	    m->scenario->armed ? "network" : "file", source);
+	return text;
 }
 
 void migration_hosts_write(struct migration_world *m)
@@ -48,25 +69,34 @@ void migration_hosts_write(struct migration_world *m)
 static void describe(const struct migration_world *m, const struct migration_host *host,
                      bool with_local, struct vm_seen *out)
 {
-	*out = (struct vm_seen){.name = "web", .persistent = true, .needs.state = NEEDS_RESOLVED};
-	vm_uuid_parse(MODEL_UUID, &out->uuid);
+	char remote[16];
+	*out = (struct vm_seen){.persistent = true, .needs.state = NEEDS_RESOLVED};
+	say(out->name, sizeof out->name, "%s", migration_hosts_name(m));
+	say(remote, sizeof remote, "rbd:%s", migration_hosts_name(m));
+	vm_uuid_parse(migration_hosts_uuid(m), &out->uuid);
 	out->digest = vm_digest(text_bytes(migration_hosts_definition(m)));
 	if (is_alive(host))
 		out->state = host->qemu == QEMU_RUNNING ? VM_RUNNING : VM_PAUSED;
 	if (m->scenario->armed)
-		vm_needs_add(&out->needs, &(struct vm_need){NEED_REMOTE_DISK, 0, "vda", "rbd:web"});
+		vm_needs_add(&out->needs, &(struct vm_need){NEED_REMOTE_DISK, 0, "vda", remote});
 	else if (with_local)
 		vm_needs_add(&out->needs, &(struct vm_need){NEED_DISK, 0, "vda", LOCAL_DISK});
 }
 
-bool migration_hosts_fact(struct hosts *w, uint32_t node, struct bytes key, struct fact_view *out)
+bool migration_hosts_report(const struct migration_world *machines, uint32_t count, uint32_t node,
+                            struct bytes key, struct fact_view *out)
 {
 	static _Alignas(16) uint8_t memory[INVENTORY_SCRATCH];
 	static uint8_t value[4096];
 	static struct vm_page page;
-	const struct migration_world *m = w->state;
+	const struct migration_world *defined[MODEL_MACHINES_MAX];
 	size_t size = 0;
-	page.count = m->hosts[node].defined;
+	uint32_t found = 0;
+	for (uint32_t i = 0; i < count; i++) {
+		if (machines[i].hosts[node].defined)
+			defined[found++] = &machines[i];
+	}
+	page.count = found;
 	if (bytes_are(key, FACT_KEY_VM)) {
 		struct vm_head head = {.state = INVENTORY_SEEN,
 		                       .page_count = 1,
@@ -74,12 +104,18 @@ bool migration_hosts_fact(struct hosts *w, uint32_t node, struct bytes key, stru
 		                       .describes = true};
 		size = vm_head_encode(&head, value, sizeof value);
 	} else if (bytes_are(key, FACT_KEY_VM "/0")) {
-		describe(m, &m->hosts[node], true, &page.list[0]);
+		for (uint32_t i = 0; i < found; i++)
+			describe(defined[i], &defined[i]->hosts[node], true, &page.list[i]);
 		size = vm_page_encode(&page, &(struct arena){memory, sizeof memory, 0}, value,
 		                      sizeof value);
 	}
 	*out = (struct fact_view){.owner = host_id(node), .key = key, .value = {value, size}};
 	return size > 0;
+}
+
+bool migration_hosts_fact(struct hosts *w, uint32_t node, struct bytes key, struct fact_view *out)
+{
+	return migration_hosts_report(w->state, 1, node, key, out);
 }
 
 static void answer(const struct call *c)
@@ -168,9 +204,8 @@ static int change_disk(const struct call *c)
 	return COPY_DONE;
 }
 
-void migration_hosts_perform(struct host *h, struct process *p)
+void migration_hosts_perform_on(struct migration_world *m, struct host *h, struct process *p)
 {
-	struct migration_world *m = h->world->state;
 	struct call c = {
 	    h->world, m, &m->hosts[h->index], &m->hosts[MODEL_SOURCE], &m->hosts[MODEL_TARGET], p};
 	if (p->command->program == PROGRAM_VIRT_MIGRATE) {
@@ -181,4 +216,9 @@ void migration_hosts_perform(struct host *h, struct process *p)
 	} else {
 		p->code = change_disk(&c);
 	}
+}
+
+void migration_hosts_perform(struct host *h, struct process *p)
+{
+	migration_hosts_perform_on(h->world->state, h, p);
 }

@@ -11,6 +11,7 @@
 
 #define MODEL_SOURCE 1
 #define MODEL_TARGET 2
+#define MODEL_MACHINES_MAX 3
 #define MODEL_UUID "11111111-1111-4111-8111-111111111111"
 
 enum qemu_state {
@@ -47,11 +48,18 @@ struct migration_world {
 	struct migration_host hosts[HOSTS_MAX];
 	uint64_t writes;
 	uint32_t boots;
+	uint32_t number; /* selects its name and UUID; only machine 0 may have a local disk */
 };
 
+const char *migration_hosts_name(const struct migration_world *m);
+const char *migration_hosts_uuid(const struct migration_world *m);
 const char *migration_hosts_definition(const struct migration_world *m);
 void migration_hosts_write(struct migration_world *m);
 void migration_hosts_perform(struct host *h, struct process *p);
 bool migration_hosts_fact(struct hosts *w, uint32_t node, struct bytes key, struct fact_view *out);
+/* The same two for a model with several machines. */
+void migration_hosts_perform_on(struct migration_world *m, struct host *h, struct process *p);
+bool migration_hosts_report(const struct migration_world *machines, uint32_t count, uint32_t node,
+                            struct bytes key, struct fact_view *out);
 
 #endif

@@ -7,14 +7,9 @@ extern const struct hosts_model drbd_migration_model;
 
 extern const struct hosts_model migration_model;
 
-extern const struct hosts_model recover_model, stack_model;
+extern const struct hosts_model recover_model, stack_model, workflow_model;
 
 const struct hosts_model *const hosts_models[] = {
-    &copy_model,
-    &drbd_volumes_model,
-    &drbd_migration_model,
-    &migration_model,
-    &recover_model,
-    &stack_model,
-    NULL,
+    &copy_model,    &drbd_volumes_model, &drbd_migration_model, &migration_model,
+    &recover_model, &stack_model,        &workflow_model,       NULL,
 };

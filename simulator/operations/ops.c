@@ -89,7 +89,7 @@ static int run_models(const struct asked *asked)
 		struct hosts_tally t = {0};
 		struct hosts_plan base = {.model = *model, .verb = asked->verb, .operations = 1, .seed = 1, .weakened = asked->weakened};
 		(*model)->enumerate(&base, &t);
-		if (!t.ended[OPERATION_DONE] && !t.violations++)
+		if (!(asked->verb ? t.runs : t.ended[OPERATION_DONE]) && !t.violations++) /* One case may be meant to fail. */
 			say(t.first, sizeof(t.first), "no operation succeeded");
 		bad |= print((*model)->name, &t);
 		found = true;

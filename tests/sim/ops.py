@@ -59,6 +59,9 @@ def check_models():
         test(f"the model '{part['part']}' holds at every crash point", part["violations"] == 0, part["first"])
         print(f"# {part}")
     test("every model ran to its end", code == 0, err)
+    workflow = next((part for part in parts if part["part"] == "workflow"), {})
+    test("workflows were taken over by a new master, and ended in each way", all(
+        workflow.get(what, 0) > 100 for what in ("adopted", "found", "done", "failed", "undone", "unknown")))
 
 
 def check_fencing():
