@@ -1,5 +1,5 @@
 /*
- * put_client.c: puts through a daemon's control socket, without the cost of starting a program for
+ * put_client.c: puts through a daemon's HTTP API, without the cost of starting a program for
  * each. usage: put_client SOCKET COUNT CLIENTS
  *
  * With an IPv4 address in place of the socket's absolute path, it sends the same puts to etcd, over gRPC.
@@ -27,45 +27,35 @@ static int64_t now_ns(void)
 	return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
 }
 
-static void read_all(int fd, void *to, size_t size)
-{
-	for (size_t done = 0; done < size;) {
-		ssize_t n = read(fd, (char *)to + done, size - done);
-
-		if (n <= 0)
-			exit(3);
-		done += (size_t)n;
-	}
-}
-
-/* One request on a connection of its own, as the protocol wants it; exits unless the code is 0. */
+/* One request on the client's kept HTTP connection; exits unless the status is 200. */
 static void put(const char *path, int client, int number)
 {
+	static FILE *answers;
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
-	char request[256], answer[4096];
-	int size = snprintf(request + 4, sizeof request - 4,
-	                    "{\"verb\":\"kv put\",\"args\":{\"key\":\"bench/%d/%d\",\"value\":\"0123456789abcdef0123456789abcdef"
-	                    "0123456789abcdef0123456789abcdef\"},\"timeout_ms\":10000}",
-	                    client, number % 100);
-	uint32_t length = htonl((uint32_t)size);
-	int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+	char request[256], line[512];
+	size_t length = 0;
+	int size = snprintf(request, sizeof request,
+	                    "PUT /v1/keys/bench/%d/%d HTTP/1.1\r\nHost: essaim\r\nContent-Type: application/json\r\n"
+	                    "Content-Length: 76\r\n\r\n{\"value\":\"%064d\"}", client, number % 100, 0);
 
-	memcpy(request, &length, 4);
-	strncpy(to.sun_path, path, sizeof to.sun_path - 1);
-	if (fd < 0 || connect(fd, (struct sockaddr *)&to, sizeof to) < 0 ||
-	    write(fd, request, (size_t)size + 4) != size + 4)
-		exit(2);
-	read_all(fd, &length, 4);
-	length = ntohl(length);
-	if (length >= sizeof answer)
-		exit(4);
-	read_all(fd, answer, length);
-	answer[length] = '\0';
-	close(fd);
-	if (!strstr(answer, "\"code\":0") && !strstr(answer, "\"code\": 0")) {
-		fprintf(stderr, "%s\n", answer);
+	if (number == 0) {
+		int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+
+		strncpy(to.sun_path, path, sizeof to.sun_path - 1);
+		if (fd < 0 || connect(fd, (struct sockaddr *)&to, sizeof to) < 0 || !(answers = fdopen(fd, "r")))
+			exit(2);
+	}
+	if (write(fileno(answers), request, (size_t)size) != size || !fgets(line, sizeof line, answers))
+		exit(3);
+	if (strncmp(line, "HTTP/1.1 200 ", 13) != 0) {
+		fputs(line, stderr);
 		exit(5);
 	}
+	while (fgets(line, sizeof line, answers) && line[0] != '\r')
+		if (strncmp(line, "Content-Length:", 15) == 0)
+			length = strtoul(line + 15, NULL, 10);
+	if (length > sizeof line || fread(line, length, 1, answers) != 1)
+		exit(4);
 }
 
 /* As much of HTTP/2 (RFC 9113) as one call at a time needs. A gRPC library would cost etcd's side more CPU time. */
