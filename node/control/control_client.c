@@ -264,6 +264,9 @@ void client_ask(struct client *client, const struct command *command, answer_ren
 	struct command asked = *command;
 	client_who(client, who);
 	asked.who = text_bytes(who);
+	snprintf(client->key, sizeof client->key, "%.*s", (int)command->key.size,
+	         command->key.size > 0 ? (const char *)command->key.data : "");
+	client->if_version = command->if_version;
 	client->render = render;
 	client->abandon = true;
 	client_limit(client, client->patience + ANSWER_GRACE);

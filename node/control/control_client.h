@@ -77,6 +77,8 @@ struct client {
 	/* while it runs */
 	bool abandon; /* the mind works for it */
 	answer_render *render;
+	char key[KEY_MAX_SIZE + 1]; /* These two: of the last command, for its error. */
+	uint64_t if_version;
 	/* If set, it takes every answer instead. It runs inside a step of the core: see client_later. */
 	void (*on_answer)(struct client *client, const struct answer *answer);
 	client_step *later;

@@ -8,6 +8,7 @@
 #include "gossip/ledger/ledger.h"
 #include "node/body_clock.h"
 #include "node/control/control_client.h"
+#include "proto/text/shell.h"
 #include "proto/text/text.h"
 
 static bool begins_with(struct bytes text, const char *prefix)
@@ -82,6 +83,21 @@ static const char *hint_of(const char *verb)
 	return NULL;
 }
 
+/* The ledger's sentence does not name the key. */
+static void refuse_key(struct client *c, enum error_code code, const char *what)
+{
+	char hint[SHELL_WORD_SIZE + 32];
+	snprintf(hint, sizeof hint, "essaim kv get --json -- %s", SHELL_WORD(c->key));
+	if (code == ERROR_KEY_NOT_FOUND)
+		client_refuse(c, code, "essaim kv list", what, "the key '%s' does not exist",
+		              c->key);
+	else if (c->if_version == 0)
+		client_refuse(c, code, hint, what, "the key '%s' already exists", c->key);
+	else
+		client_refuse(c, code, hint, what, "the key '%s' does not have version %llu",
+		              c->key, (unsigned long long)c->if_version);
+}
+
 void client_refuse_answer(struct client *c, const struct answer *answer)
 {
 	char what[80];
@@ -105,5 +121,10 @@ void client_refuse_answer(struct client *c, const struct answer *answer)
 		break;
 	}
 	snprintf(what, sizeof what, "'%s' was refused", c->verb);
-	client_refuse(c, refusal_code(answer), hint_of(c->verb), what, "%.*s", length, text);
+	enum error_code code = refusal_code(answer);
+	if ((code == ERROR_KEY_NOT_FOUND || code == ERROR_VERSION_MISMATCH) && c->key[0] != '\0' &&
+	    begins_with(text_bytes(c->verb), "kv "))
+		refuse_key(c, code, what);
+	else
+		client_refuse(c, code, hint_of(c->verb), what, "%.*s", length, text);
 }

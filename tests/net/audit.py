@@ -31,7 +31,7 @@ def _(clusters):
 
     c.essaim(2, "kv", "put", "motd", "a-secret-value", as_json=False)
     next_row(c, 3, "kv put motd", who="root", **{"from": "n2"}, epoch=epoch, state="done", operation=None)
-    c.refused(3, "kv", "put", "motd", "a-secret-value", "--if-version", "1", says=("another version",))
+    c.refused(3, "kv", "put", "motd", "a-secret-value", "--if-version", "1", says=("the key 'motd' does not have version 1",))
     next_row(c, 1, "kv put motd", **{"from": "n3"}, state="refused", text="the row has another version")
     c.essaim(1, "kv", "delete", "motd", as_json=False)
     next_row(c, 4, "kv delete motd", **{"from": "n1"}, state="done")
