@@ -112,6 +112,8 @@ static json_t *render_answer(struct client *client, const struct answer *answer)
 		note_end(client->control, told.answer.number);
 	if (client->follow_operation && ended)
 		return render_told(client, &told.answer); /* the wait itself went well */
+	if (told.answer.result == ENGINE_UNDONE && strcmp(client->verb, "op cancel") == 0)
+		return render_told(client, &told.answer); /* That is what was asked for. */
 	switch (told.answer.result) {
 	case ENGINE_DONE:
 	case ENGINE_STARTED:
