@@ -3,6 +3,7 @@
  * machine, and the moves become the children of one workflow.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "actions/engine/workflow.h"
@@ -122,10 +123,28 @@ static int require_empty(struct evacuation *e)
 	return CODE_FAILED;
 }
 
+/* Otherwise the moves of another workflow would be reported as obstacles to those of this one. */
+static int require_no_workflow(struct evacuation *e)
+{
+	struct procedure *p = e->p;
+	if (p->level < WORKFLOW_LEVEL)
+		return CODE_DONE;
+	json_t *list = json_pack("{s:s, s:O}", "subject", e->node, "children", e->children);
+	char *text = json_dumps(list, JSON_COMPACT);
+	json_t *args = json_pack("{s:s, s:s}", "name", e->node, "definition", text);
+	int code = procedure_plan(p, "node", p->command->verb, args, NULL, &p->failure);
+	json_decref(args);
+	free(text);
+	json_decref(list);
+	return code;
+}
+
 static int move_machines(struct evacuation *e)
 {
 	struct procedure *p = e->p;
-	int code = find_machines(e);
+	int code = require_no_workflow(e);
+	if (code == CODE_DONE)
+		code = find_machines(e);
 	if (code == CODE_DONE)
 		code = plan_moves(e);
 	if (code != CODE_DONE || json_truth(p->args, "dry_run"))

@@ -816,7 +816,7 @@ CASES = [
     case("node-dead-no", "and nothing is sent if nobody does", "node declare-dead n1"),
     case("node-dead-fence", "a fence's proof needs no typing", "node declare-dead n1 --fence", {"op start": done(STARTED), "op wait": ended("done")}),
     case("node-restore", "what is off by then stays where it is", "node restore n1", {
-        "op start": done(STARTED) * 2, "op wait": ended("done"), "vm list": done({"vms": [
+        "op start": done(STARTED) * 3, "op wait": ended("done"), "vm list": done({"vms": [
             {**VM_OFF, "managed": True, "placed": "n2", "node": "n2", "home": "n1"}], "nodes": [], "more": 0})}),
     case("vm-start-on", "with --on it says where", "vm start web --on n2", {"op start": done(STARTED), "op wait": ended("done")}),
     case("vm-start-on-dry", "before a start elsewhere the master and that node are asked", "vm start web --on n2 --shutdown --dry-run", {

@@ -17,19 +17,19 @@ CASES = [
              "op start": done(STARTED) * 8, "vm list": running("web", "db") * 5,
              "op wait": ended("done") * 2 + ended("undone", text="its guest does not obey")}, level=5),
     case("evacuate-no-host", "every host is tried before the command is refused", "node evacuate n1", {
-        "op start": done(STARTED) + NO_NETWORK * 2, "vm list": running("web") * 2}),
+        "op start": done(PLAN) * 2 + NO_NETWORK * 2, "vm list": running("web") * 2}),
     case("evacuate-old-cluster", "a cluster that cannot migrate restarts its machines",
          "node evacuate n1 --dry-run --offline", {
              "op start": done(PLAN) + NOT_LIVE + done(PLAN), "vm list": running("web") * 2}, level=4),
     case("evacuate-sums", "each machine is checked beside those before it", "node evacuate n1 --dry-run", {
-        "op start": done(PLAN) + done({**PLAN, "demand": {"memory": 100, "space": {"ssd": 7}}}) * 3,
+        "op start": done(PLAN) * 2 + done({**PLAN, "demand": {"memory": 100, "space": {"ssd": 7}}}) * 3,
         "vm list": running("web", "db", "mail") * 4}),
     case("vm-revert", "the age of the old disks is stated before the name is typed", "vm revert web", {
         "op start": done({**STARTED, "text": "return 'web' to its disks on n1, which are 3 h old"})}),
     case("evacuate-not-empty", "a machine that starts meanwhile fails the command", "node evacuate n1", {
         "op start": done(STARTED) * 3, "op wait": ended("done"), "vm list": running() + running("web")}, level=5),
     case("evacuate-methods", "a machine is shut down only if it cannot migrate live", "node evacuate n1", {
-        "op start": done(STARTED) * 2 + NOT_LIVE + done(STARTED) * 2,
+        "op start": done(PLAN) * 3 + NOT_LIVE + done(PLAN) + done(STARTED),
         "op wait": ended("done"), "vm list": running("web", "db") * 3}),
     case("evacuate-no-longer-live", "a machine that was announced as live is never shut down", "node evacuate n1", {
         "op start": done(STARTED) * 3 + NOT_LIVE + done(STARTED), "op wait": ended("done"),
