@@ -48,7 +48,7 @@ subdir('hand')
 subdir('cli')
 essaim = executable('essaim', cli_sources, command_sources, openapi_sources, 'body_clock.c', 'net/host_lookup.c', 'net/net_address.c',
   'requests/backup_lines.c', 'control/control_frame.c',
-  c_args: [strict, '-DESSAIM_CLIENT'],
+  c_args: strict,
   dependencies: [jansson, smartcols, libssh, actions, proto],
   install: true)
 pveca = executable('pveca', 'cli/pveca/main.c', 'commands/json.c',

@@ -4,6 +4,7 @@ cli_sources = files(
   'local/backup.c',
   'terminal/bar.c',
   'client.c',
+  'command_table.c',
   'terminal/complete.c',
   'terminal/complete_shells.c',
   'terminal/confirm.c',

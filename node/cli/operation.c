@@ -173,6 +173,13 @@ static int start(const struct invocation *in, const json_t *args, json_t **out_r
 	return code;
 }
 
+/* The operation alone would ignore these. */
+static bool needs_procedure(const json_t *args)
+{
+	return json_truth(args, "without_master") || json_member(args, "memory") != NULL ||
+	       json_member(args, "cpus") != NULL || json_array_size(json_member(args, "iso")) > 0;
+}
+
 /* Each of the procedure's own requests has the time limit, so the whole has none. */
 static int call_procedure(const struct invocation *in, json_t **out_result, struct failure *f)
 {
@@ -181,7 +188,7 @@ static int call_procedure(const struct invocation *in, json_t **out_result, stru
 	struct exchange x = {.verb = name, .args = in->args, .writes = in->command->writes, .procedure = true};
 	int code = request_exchange(in, &x, out_result, f);
 	/* A daemon of 0.1.0 that has not been restarted can still start and stop machines. */
-	if (code != CODE_DONE && f->older_daemon && in->command->operation && !json_truth(in->args, "without_master")) {
+	if (code != CODE_DONE && f->older_daemon && in->command->operation && !needs_procedure(in->args)) {
 		*f = (struct failure){0};
 		code = start(in, in->args, out_result, f);
 	}

@@ -30,7 +30,7 @@ void request_show(const struct invocation *in, const json_t *result)
 {
 	if (in->command->follows)
 		return;
-	if (in->globals->json)
+	if (in->globals->json || in->command->show == NULL)
 		json_print(result);
 	else
 		in->command->show(in, result);

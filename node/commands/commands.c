@@ -1,49 +1,10 @@
 /*
- * commands.c: the table. The daemon and the client each compile it, with their own functions.
+ * commands.c: nouns, global options, and lookups in the table of commands (table.inc).
  */
 #include "node/commands/commands.h"
 
-#ifdef ESSAIM_CLIENT
-#include "node/cli/command_functions.h"
-#define CLIENT(function) function
-#define DAEMON(function) NULL
-#else
-#include "node/control/command_functions.h"
-#define CLIENT(function) NULL
-#define DAEMON(function) function
-#endif
-
 #include <stdio.h>
 #include <string.h>
-
-/* clang-format off */
-#define HANDLER(function) .handler = DAEMON(function)
-#define PROCEDURE(function) .has_procedure = true, .procedure = DAEMON(function)
-#define API_TEXT(name, text) {.key = (name), .type = TYPE_TEXT, .help = (text)}
-#define API_NUMBER(name, text) {.key = (name), .type = TYPE_NUMBER, .help = (text)}
-#define API_FLAG(name, text) {.key = (name), .type = TYPE_FLAG, .help = (text)}
-#define API_REQUIRED(name, of_type, text) {.key = (name), .type = (of_type), .required = true, .help = (text)}
-#define NODE_NAME {.word = "NAME", .key = "name", .is_node = true}
-#define KEY {.word = "KEY", .key = "key"}
-#define PREFIX {.word = "PREFIX", .key = "prefix", .count = ARGUMENT_OPTIONAL}
-#define LOCAL {"local", NULL, "local", OPTION_FLAG, NULL, \
-	       "read this node's copy, which may be stale, without asking the master"}
-#define IF_VERSION {"if-version", "N", "if_version", OPTION_NUMBER, NULL, \
-		    "only if the key is at version N now; 0: only if it does not exist"}
-#define WITNESS(help) {"witness", NULL, "role", OPTION_WORD, "node", help}
-#define OPERATION {.word = "OP", .key = "operation", .is_number = true}
-#define JOB_NAME {.word = "NAME", .key = "name"}
-#define DETACH {"detach", NULL, "detach", OPTION_FLAG, NULL, \
-		"print the operation's number and do not wait for it to finish"}
-#define DRY_RUN {"dry-run", NULL, "dry_run", OPTION_FLAG, NULL, \
-		 "only show what would be done, or why it would be refused"}
-#define STORAGE_NAME {.word = "NAME", .key = "name"}
-#define VOLUME_NAME {.word = "STORAGE/NAME", .key = "volume"}
-#define VOLUME_NODE {"node", "NAME", "node", OPTION_TEXT, NULL, "the node; required if the name is not unique"}
-#define VM_NAME {.word = "NAME", .key = "name"}
-#define YES {"yes", NULL, NULL, OPTION_FLAG, NULL, "do not ask for confirmation"}
-
-/* clang-format on */
 
 const struct option global_options[] = {
     {"socket", "PATH", NULL, OPTION_TEXT, "/run/essaim/essaim.sock",
@@ -77,38 +38,6 @@ const struct noun nouns[] = {
     {0},
 };
 
-/* clang-format off */
-const struct command_row commands[] = {
-#include "node/commands/rows/join.inc"
-#include "node/commands/rows/wait.inc"
-#include "node/commands/rows/status.inc"
-#include "node/commands/rows/node.inc"
-#include "node/commands/rows/host.inc"
-#include "node/commands/rows/identity.inc"
-#include "node/commands/rows/cluster.inc"
-#include "node/commands/rows/operation.inc"
-#include "node/commands/rows/kv.inc"
-#include "node/commands/rows/scripting.inc"
-#include "node/commands/rows/clock_dns.inc"
-#include "node/commands/rows/storage.inc"
-#include "node/commands/rows/volume_copy.inc"
-#include "node/commands/rows/vm_define.inc"
-#include "node/commands/rows/vm_power.inc"
-#include "node/commands/rows/vm_confirm.inc"
-#include "node/commands/rows/drbd.inc"
-#include "node/commands/rows/drbd_override.inc"
-#include "node/commands/rows/drbd_stack.inc"
-#include "node/commands/rows/doctor.inc"
-	{0},
-};
-
-const struct command_row internal_commands[] = {
-#include "node/commands/rows/internal.inc"
-	{0},
-};
-
-/* clang-format on */
-
 static bool same(const char *a, const char *b)
 {
 	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
@@ -133,9 +62,12 @@ const struct command_row *command_find(const char *noun, const char *verb)
 const struct command_row *command_next(const struct command_row *previous)
 {
 	const struct command_row *next = previous == NULL ? commands : previous + 1;
-	if (next == commands + sizeof commands / sizeof commands[0] - 1)
-		return internal_commands;
-	return next->verb == NULL ? NULL : next;
+	if (next->verb != NULL)
+		return next;
+	const struct command_row *end = commands;
+	while (end->verb != NULL)
+		end++;
+	return next == end ? internal_commands : NULL;
 }
 
 static const struct command_row *find_named(const struct command_row *table, const char *name)

@@ -105,7 +105,7 @@ static int hand_to_master(struct procedure *p, const char *subject, json_t *args
 	json_object_set_new(args, "definition", json_string(text));
 	int code = text != NULL && strlen(text) <= OPERATION_BLOB_MAX
 	               ? procedure_finish(p, p->command->verb, json_incref(args))
-	               : procedure_refuse(p, ERROR_LIMIT_REACHED,
+	               : procedure_refuse(p, ERROR_TOO_LARGE,
 	                                  "the list of its operations exceeds the limit of 56 KiB: "
 	                                  "handle some of the machines one by one first",
 	                                  "essaim vm list");

@@ -63,7 +63,7 @@
 			"if the key has expired or has no TTL.",
 		.examples = {{"essaim kv refresh alive/n1 --ttl 30s", NULL}},
 		.show = CLIENT(show_done),
-		.role = ACCESS_ADMIN, .route = {"PATCH", "/v1/keys/{key}", "refreshKey"}, .result = "Written",
+		.role = ACCESS_ADMIN, .route = {"PATCH", "/v1/keys/{key}", "refreshKey"}, .result = "Done",
 		HANDLER(verb_kv_refresh),
 	},
 	{

@@ -33,7 +33,7 @@
 	{
 		.noun = "storage", .verb = "add", .writes = true, .verify = "essaim storage list",
 		.arguments = {STORAGE_NAME},
-		.options = {{"type", "dir|nfs|zfs|lvm|lvm-thin|drbd|drbd-lvm", "type", OPTION_CHOICE, NULL, "the type of the storage; required"},
+		.options = {{"type", "dir|nfs|zfs|lvm|lvm-thin|drbd|drbd-lvm", "type", OPTION_CHOICE, NULL, "its type; required"},
 			    {"path", "PATH", "path", OPTION_TEXT, NULL, "dir, nfs: the folder"},
 			    {"source", "SERVER:/EXPORT", "source", OPTION_TEXT, NULL, "nfs: the export that is mounted on the folder"},
 			    {"vg", "VG", "vg", OPTION_TEXT, NULL, "lvm, lvm-thin, drbd-lvm: the volume group"},

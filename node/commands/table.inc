@@ -1,0 +1,60 @@
+/*
+ * table.inc: the table of commands. The client and the daemon each include it in their
+ * command_table.c, which defines CLIENT() and DAEMON().
+ */
+#include "node/commands/commands.h"
+
+#define HANDLER(function) .handler = DAEMON(function)
+#define PROCEDURE(function) .has_procedure = true, .procedure = DAEMON(function)
+#define API_TEXT(name, text) {.key = (name), .type = TYPE_TEXT, .help = (text)}
+#define API_NUMBER(name, text) {.key = (name), .type = TYPE_NUMBER, .help = (text)}
+#define API_FLAG(name, text) {.key = (name), .type = TYPE_FLAG, .help = (text)}
+#define API_REQUIRED(name, of_type, text) {.key = (name), .type = (of_type), .required = true, .help = (text)}
+#define NODE_NAME {.word = "NAME", .key = "name", .is_node = true}
+#define KEY {.word = "KEY", .key = "key"}
+#define PREFIX {.word = "PREFIX", .key = "prefix", .count = ARGUMENT_OPTIONAL}
+#define LOCAL {"local", NULL, "local", OPTION_FLAG, NULL, \
+	       "read this node's copy, which may be stale, without asking the master"}
+#define IF_VERSION {"if-version", "N", "if_version", OPTION_NUMBER, NULL, \
+		    "only if the key is at version N now; 0: only if it does not exist"}
+#define WITNESS(help) {"witness", NULL, "role", OPTION_WORD, "node", help}
+#define OPERATION {.word = "OP", .key = "operation", .is_number = true}
+#define JOB_NAME {.word = "NAME", .key = "name"}
+#define DETACH {"detach", NULL, "detach", OPTION_FLAG, NULL, \
+		"print the operation's number and do not wait for it to finish"}
+#define DRY_RUN {"dry-run", NULL, "dry_run", OPTION_FLAG, NULL, \
+		 "only show what would be done, or why it would be refused"}
+#define STORAGE_NAME {.word = "NAME", .key = "name"}
+#define VOLUME_NAME {.word = "STORAGE/NAME", .key = "volume"}
+#define VOLUME_NODE {"node", "NAME", "node", OPTION_TEXT, NULL, "the node; required if the name is not unique"}
+#define VM_NAME {.word = "NAME", .key = "name"}
+#define YES {"yes", NULL, NULL, OPTION_FLAG, NULL, "do not ask for confirmation"}
+
+const struct command_row commands[] = {
+#include "node/commands/rows/join.inc"
+#include "node/commands/rows/wait.inc"
+#include "node/commands/rows/status.inc"
+#include "node/commands/rows/node.inc"
+#include "node/commands/rows/host.inc"
+#include "node/commands/rows/identity.inc"
+#include "node/commands/rows/cluster.inc"
+#include "node/commands/rows/operation.inc"
+#include "node/commands/rows/kv.inc"
+#include "node/commands/rows/scripting.inc"
+#include "node/commands/rows/clock_dns.inc"
+#include "node/commands/rows/storage.inc"
+#include "node/commands/rows/volume_copy.inc"
+#include "node/commands/rows/vm_define.inc"
+#include "node/commands/rows/vm_power.inc"
+#include "node/commands/rows/vm_confirm.inc"
+#include "node/commands/rows/drbd.inc"
+#include "node/commands/rows/drbd_override.inc"
+#include "node/commands/rows/drbd_stack.inc"
+#include "node/commands/rows/doctor.inc"
+	{0},
+};
+
+const struct command_row internal_commands[] = {
+#include "node/commands/rows/internal.inc"
+	{0},
+};
