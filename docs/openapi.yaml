@@ -848,7 +848,7 @@ paths:
       responses:
         '200':
           description: Done.
-          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Written"}}}
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Done"}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/txn:
     post:

@@ -5,7 +5,7 @@ usage: run.py ESSAIM_BINARY [--rewrite]
 
 Each case of cases.py runs the real binary against a fake daemon and compares the request that
 arrived, standard output, standard error and the exit code with expected/CASE.txt. --rewrite
-writes those files instead (and man/essaim.1, man/essaim-metrics.7): read the difference before you commit it.
+writes those files instead (and man/essaim.1, man/essaim-metrics.7, docs/openapi.yaml): read the difference before you commit it.
 """
 
 import difflib
