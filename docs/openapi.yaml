@@ -866,7 +866,7 @@ paths:
               additionalProperties: false
               properties:
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
-                "operations": {"type": "array", "items": {"type": "object"}, "description": "up to 64 checks, puts and deletes"}
+                "operations": {"type": "array", "items": {"$ref": "#/components/schemas/KeyOperation"}, "description": "up to 64 checks, puts and deletes"}
               required: ["operations"]
       responses:
         '200':
@@ -2586,7 +2586,7 @@ components:
     Member:
       type: object
       required: [name, id, address, role, tags, state, since_ms, heard_ms, voter, master, self, incarnation, wire, accusers,
-                 clone, successor, host]
+                 clone, successor, mark, host]
       properties:
         name: {type: string}
         id: {type: string}
@@ -2616,9 +2616,10 @@ components:
           nullable: true
           description: Another host that uses its key.
         successor: {type: string, nullable: true}
+        mark: {type: string, enum: ['', dead, evacuated], description: Whether it was declared dead or is evacuated.}
         host:
           anyOf: [{type: string, enum: ['', dead, evacuated]}, {$ref: '#/components/schemas/Host'}]
-          description: 'In a wide list and for one member, Host replaces the word once it is known.'
+          description: 'The same as mark. In a wide list and for one member, it is Host once that is known.'
         usage:
           type: object
           required: [unknown, unknown_since]
@@ -2892,6 +2893,16 @@ components:
         expires: {type: string, format: date-time, description: Only in a list.},
         age_ms: {type: integer, description: Only in a local read.}}
       oneOf: [{required: [value]}, {required: [value_base64]}]
+    KeyOperation:
+      type: object
+      required: [op, key]
+      properties:
+        op: {type: string, enum: [check, put, delete]}
+        key: {type: string}
+        if_version: {type: integer, minimum: 0}
+        value: {type: string}
+        value_base64: {type: string}
+        ttl_ms: {type: integer, minimum: 1000, maximum: 31536000000}
     Written: {type: object, required: [key, version], properties: {key: {type: string}, version: {type: integer}}}
     Deleted:
       anyOf: [{type: object, required: [key], properties: {key: {type: string}}}, {$ref: '#/components/schemas/Purged'}]

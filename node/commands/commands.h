@@ -91,6 +91,7 @@ struct parameter {
 	bool required;
 	const char *help;
 	const struct option *option; /* for its choices and its default; may be NULL */
+	const char *items;           /* TYPE_OBJECTS: their schema in results.yaml */
 };
 
 #define API_ONLY_MAX 6

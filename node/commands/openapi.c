@@ -68,10 +68,11 @@ static json_t *schema_of(const struct parameter *p)
 	                                    "array",  "object",  "array"};
 	json_t *schema = json_pack("{s:s}", "type", types[p->type]);
 	const struct option *o = p->option;
-	if (p->type == TYPE_TEXTS || p->type == TYPE_OBJECTS)
-		json_object_set_new(
-		    schema, "items",
-		    json_pack("{s:s}", "type", p->type == TYPE_TEXTS ? "string" : "object"));
+	if (p->type == TYPE_TEXTS)
+		json_object_set_new(schema, "items", json_pack("{s:s}", "type", "string"));
+	if (p->type == TYPE_OBJECTS)
+		json_object_set_new(schema, "items",
+		                    json_pack("{s:s+}", "$ref", "#/components/schemas/", p->items));
 	if (o != NULL && (o->kind == OPTION_CHOICE || o->kind == OPTION_WORD))
 		json_object_set_new(schema, "enum", choices_of(o));
 	json_object_set_new(schema, "default", parameter_default(p));

@@ -46,15 +46,15 @@ size_t command_parameters(const struct command_row *command, struct parameter ou
 		                                                     : TYPE_TEXT;
 		if (!is_listed(command->cli_only, a->key))
 			out[count++] = (struct parameter){
-			    a->key, type, a->count != ARGUMENT_OPTIONAL, NULL, NULL};
+			    a->key, type, a->count != ARGUMENT_OPTIONAL, NULL, NULL, NULL};
 	}
 	/* The API never waits for an operation, so it has no "detach". */
 	for (const struct option *o = command->options; o->name != NULL; o++) {
 		bool required = o->kind == OPTION_REQUIRED || o->kind == OPTION_REQUIRED_MANY;
 		if (o->key != NULL && strcmp(o->key, "detach") != 0 &&
 		    !is_listed(command->cli_only, o->key))
-			out[count++] =
-			    (struct parameter){o->key, type_of(o->kind), required, o->help, o};
+			out[count++] = (struct parameter){
+			    o->key, type_of(o->kind), required, o->help, o, NULL};
 	}
 	for (size_t i = 0; i < API_ONLY_MAX && command->api_only[i].key != NULL; i++)
 		out[count++] = command->api_only[i];

@@ -159,7 +159,7 @@ Identity:
 Member:
   type: object
   required: [name, id, address, role, tags, state, since_ms, heard_ms, voter, master, self, incarnation, wire, accusers,
-             clone, successor, host]
+             clone, successor, mark, host]
   properties:
     name: {type: string}
     id: {type: string}
@@ -189,9 +189,10 @@ Member:
       nullable: true
       description: Another host that uses its key.
     successor: {type: string, nullable: true}
+    mark: {type: string, enum: ['', dead, evacuated], description: Whether it was declared dead or is evacuated.}
     host:
       anyOf: [{type: string, enum: ['', dead, evacuated]}, {$ref: '#/components/schemas/Host'}]
-      description: 'In a wide list and for one member, Host replaces the word once it is known.'
+      description: 'The same as mark. In a wide list and for one member, it is Host once that is known.'
     usage:
       type: object
       required: [unknown, unknown_since]
@@ -471,6 +472,16 @@ Value:
     expires: {type: string, format: date-time, description: Only in a list.},
     age_ms: {type: integer, description: Only in a local read.}}
   oneOf: [{required: [value]}, {required: [value_base64]}]
+KeyOperation:
+  type: object
+  required: [op, key]
+  properties:
+    op: {type: string, enum: [check, put, delete]}
+    key: {type: string}
+    if_version: {type: integer, minimum: 0}
+    value: {type: string}
+    value_base64: {type: string}
+    ttl_ms: {type: integer, minimum: 1000, maximum: 31536000000}
 Written: {type: object, required: [key, version], properties: {key: {type: string}, version: {type: integer}}}
 Deleted:
   anyOf: [{type: object, required: [key], properties: {key: {type: string}}}, {$ref: '#/components/schemas/Purged'}]

@@ -112,6 +112,7 @@ def evacuation_cancelled(clusters):
 
     c.essaim(2, "node", "evacuate", "n1", as_json=False)
     expect((s.h[1].running(), s.h[2].running()) == (set(), NAMES), "all machines have left")
+    wait_for(lambda: "is evacuated" in c.essaim(1, "node", "show", "n1", check=False, as_json=False).stdout, "the mark")
 
 
 def expect_undone(h, folder, before, number):

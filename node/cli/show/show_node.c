@@ -75,7 +75,7 @@ void show_clone(const json_t *member)
 
 static void show_lot(const json_t *member)
 {
-	const char *name = json_text(member, "name"), *lot = json_text(member, "host");
+	const char *name = json_text(member, "name"), *lot = json_text(member, json_member(member, "mark") != NULL ? "mark" : "host");
 	if (strcmp(lot, "dead") == 0)
 		show_notice("%s was declared dead: its virtual machines may be started elsewhere, until it is back", name);
 	else if (strcmp(lot, "evacuated") == 0)

@@ -80,7 +80,8 @@
 		.prepare = CLIENT(prepare_txn), .show = CLIENT(show_transaction),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/txn", "transact"}, .result = "Transacted",
 		.cli_only = "file",
-		.api_only = {API_REQUIRED("operations", TYPE_OBJECTS, "up to 64 checks, puts and deletes")},
+		.api_only = {{.key = "operations", .type = TYPE_OBJECTS, .items = "KeyOperation", .required = true,
+			      .help = "up to 64 checks, puts and deletes"}},
 		HANDLER(verb_kv_txn),
 	},
 	{

@@ -100,7 +100,8 @@ static json_t *member_json(const struct gossip *g, const struct member_view *mem
 	json_object_set_new(out, "tags", tags_json(gossip_tags(g, member->id)));
 	json_object_set_new(out, "clone", clone_json(member));
 	json_object_set_new(out, "successor", id_or_null(member->successor));
-	json_object_set_new(out, "host", json_string(host_lot(g, member->id)));
+	json_object_set_new(out, "mark", json_string(host_lot(g, member->id)));
+	json_object_set(out, "host", json_object_get(out, "mark")); /* The host's facts may replace this. */
 	return out;
 }
 
