@@ -416,10 +416,11 @@ struct api_server *api_server_open(struct event_base *base)
 	    on_request, server, MHD_OPTION_URI_LOG_CALLBACK, on_target, server,
 	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, server, MHD_OPTION_NOTIFY_CONNECTION,
 	    on_connection, server, MHD_OPTION_STRICT_FOR_CLIENT, -1, MHD_OPTION_END);
-	if (server->library != NULL)
-		server->ready = event_new(
-		    base, MHD_get_daemon_info(server->library, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
-		    EV_READ | EV_PERSIST, on_ready, server);
+	int fd = server->library == NULL
+	             ? -1
+	             : MHD_get_daemon_info(server->library, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+	if (fd >= 0 && evutil_make_socket_nonblocking(fd) == 0) /* as libevent requires */
+		server->ready = event_new(base, fd, EV_READ | EV_PERSIST, on_ready, server);
 	server->again = event_new(base, -1, 0, on_ready, server);
 	if (server->ready != NULL && server->again != NULL && event_add(server->ready, NULL) == 0)
 		return server;

@@ -247,7 +247,7 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 		json_decref(message);
 		free(line);
 	}
-	if (got > 0 || (got < 0 && errno == EINTR))
+	if (got > 0 || (got < 0 && (errno == EINTR || errno == EAGAIN)))
 		return;
 	event_del(c->procedure->readable);
 	client_refuse(c, ERROR_OUTCOME_UNKNOWN, "essaim op list", "the outcome is unknown",
@@ -260,7 +260,8 @@ static int link_client(struct client *c)
 	int pair[2];
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
 		return -1;
-	struct procedure_link *link = c->procedure = malloc(sizeof *link);
+	struct procedure_link *link = c->procedure =
+	    evutil_make_socket_nonblocking(pair[0]) == 0 ? malloc(sizeof *link) : NULL;
 	if (link == NULL)
 		close(pair[0]);
 	else

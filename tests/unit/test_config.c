@@ -146,7 +146,7 @@ static void addresses_that_do_not_fit_together_are_named(void **state)
 	check_fails("192.0.2.1:7800, 192.0.2.2:7801", NULL,
 	            "listen: all addresses need the same port, not 7800 and 7801");
 	check_fails("0.0.0.0:7800, 192.0.2.1:7800", "192.0.2.1:7800",
-	            "listen: '0.0.0.0:7800' means every address, '192.0.2.1:7800' too");
+	            "listen: '0.0.0.0:7800' is a wildcard address that includes '192.0.2.1:7800'");
 	check_fails("192.0.2.1:7800, [::]:7800", NULL, "'[::]:7800' is a wildcard address: set --advertise");
 	check_fails("192.0.2.1:7800", "203.0.113.1:7800, 203.0.113.1:7800",
 	            "advertise: '203.0.113.1:7800' is given twice");
