@@ -225,7 +225,9 @@ static void on_exited(evutil_socket_t fd, short what, void *context)
 	stop_watching(r);
 	close_output(&r->out);
 	close_output(&r->err);
-	if (r->timed_out)
+	if (WIFEXITED(status) && WEXITSTATUS(status) == 0 && r->next == r->count)
+		end(r, COMMAND_EXITED, 0); /* A SIGKILL, if there was one, came too late. */
+	else if (r->timed_out)
 		end(r, COMMAND_TIMED_OUT, 0);
 	else if (r->killed)
 		end(r, COMMAND_KILLED, 0);

@@ -202,6 +202,22 @@ def _(clusters):
     expect(ran(c, target) == ["run slow"], "it was ended in the middle")
 
 
+@case("a hook that has ended before its node hears of a cancel is reported as done")
+def _(clusters):
+    c = hooked(clusters)
+    master = c.master()
+    target = c.other(master)
+    hook(c, target, "run", "slow", "echo $$ > pid\n" + WAITS)
+    number = start(c, master, target)
+    wait_for(lambda: ran(c, target), "it runs")
+    c[target].stop()
+    c.essaim(master, "op", "cancel", number)
+    let_go(c, target)
+    wait_for(lambda: ") Z " in open(f"/proc/{ran(c, target, 'pid')[0]}/stat").read(), "the hook has ended")
+    c[target].cont()
+    ended_everywhere(c, number, "done")
+
+
 @case("a hook before refuses with its first words, one after cannot; both read the operation as JSON")
 def _(clusters):
     c = hooked(clusters)
