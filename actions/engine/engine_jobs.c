@@ -246,6 +246,7 @@ void job_request(struct engine *e, const struct engine_request *request)
 	struct step_why why;
 	struct job *job = job_by_name(e, request->job);
 	if (request->ask == ASK_JOB_ADD && !fit(e, request, &why)) {
+		e->cause = job ? CAUSE_EXISTS : CAUSE_OTHER;
 		answer_now(e, &request->id, ENGINE_REFUSED, NULL, why.text);
 	} else if (request->ask == ASK_JOB_ADD && jobs_count(e) >= e->settings.jobs_max) {
 		answer_now(e, &request->id, ENGINE_REFUSED, NULL,

@@ -116,6 +116,16 @@ static void add_header(struct MHD_Response *response, const char *name, const ch
 		MHD_add_response_header(response, name, value);
 }
 
+/* A peer that closes with unread data resets the connection. libevent reports that as readable. */
+static void watch_for_reset(struct api_connection *api)
+{
+	struct event *e = api->hang_up;
+	event_del(e);
+	event_assign(e, event_get_base(e), event_get_fd(e), event_get_events(e) | EV_READ,
+	             event_get_callback(e), api);
+	event_add(e, NULL);
+}
+
 static enum MHD_Result respond(struct api_connection *api)
 {
 	struct evbuffer *out = api->client->out;
@@ -136,6 +146,8 @@ static enum MHD_Result respond(struct api_connection *api)
 	add_header(response, "Allow", api->request.allowed);
 	add_header(response, "Location", api->response.location);
 	add_header(response, "ETag", api->response.tag);
+	if (api->streaming)
+		watch_for_reset(api);
 	api->phase = API_RESPONDING;
 	enum MHD_Result queued =
 	    MHD_queue_response(api->library, api->streaming ? 200 : api->response.status, response);

@@ -248,9 +248,10 @@ static int take_conditions(struct arguments_in *in, struct api_request *r)
 	if (p == NULL || given > 1 ||
 	    !(r->if_match != NULL ? version_of_tag(r->if_match, &version)
 	                          : r->if_none_match != NULL && strcmp(r->if_none_match, "*") == 0))
-		return INVALID(in,
-		               "only a key takes a conditional header: either If-Match with its "
-		               "ETag, or If-None-Match: *");
+		return INVALID(in, "%s",
+		               p == NULL ? "only a key takes a conditional header"
+		                         : "give either If-Match with the key's ETag in quotes, "
+		                           "such as \"17\", or If-None-Match: *");
 	json_t *value = json_integer((json_int_t)version);
 	int status = set_parameter(in, p, value);
 	json_decref(value);

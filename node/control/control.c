@@ -73,6 +73,8 @@ static void client_free(struct client *c)
 	json_decref(c->args);
 	json_decref(c->held_back);
 	backup_free(c->backup);
+	if (restore_awaits_head(c->restore) && c->control->forming_client == id)
+		c->control->forming = false;
 	restore_free(c->restore);
 	inquiry_free(c->inquiry);
 	procedure_link_free(c->procedure);

@@ -26,6 +26,8 @@ enum error_code refusal_code(const struct answer *answer)
 	    {outcome_text(LEDGER_VERSION), ERROR_VERSION_MISMATCH},
 	    {outcome_text(LEDGER_NOT_FOUND), ERROR_KEY_NOT_FOUND},
 	    {outcome_text(LEDGER_MEMBER_UNKNOWN), ERROR_NODE_NOT_FOUND},
+	    {outcome_text(LEDGER_TOKEN_UNKNOWN), ERROR_NOT_FOUND},
+	    {outcome_text(LEDGER_NAME_TAKEN), ERROR_ALREADY_EXISTS},
 	    {outcome_text(LEDGER_FULL), ERROR_LIMIT_REACHED},
 	    {outcome_text(LEDGER_TAGS_FULL), ERROR_TOO_LARGE},
 	    {outcome_text(LEDGER_LOCK_HELD), ERROR_LOCK_HELD},

@@ -47,7 +47,7 @@ bool client_may_use(struct client *client, const struct command_row *command)
 	command_name(command, name, sizeof name);
 	snprintf(what, sizeof what, "'%s' was refused", name);
 	client_refuse(client, ERROR_PERMISSION_DENIED, "sudo essaim ...", what,
-	              "only root and members of group 'essaim' may change anything");
+	              "it needs the role %s, which only root and members of group 'essaim' have", access_role_name(command->role));
 	return false;
 }
 

@@ -59,18 +59,18 @@ bool client_may_form(struct client *client)
 	struct status_view status;
 	client_status(client, &status);
 	if (auto_join_yield(client->body->auto_join)) {
-		client_refuse(client, 1, "the same command, in a few seconds", "this node is busy",
+		client_refuse(client, ERROR_STATE_CONFLICT, "the same command, in a few seconds", "this node is busy",
 		              "it is trying the hosts of 'join' in essaim.conf; if that fails, it pauses for a minute");
 		return false;
 	}
 	if (client->control->forming || status.standing == STANDING_JOINING) {
-		client_refuse(client, 1, "essaim status", "this node is busy",
+		client_refuse(client, ERROR_STATE_CONFLICT, "essaim status", "this node is busy",
 		              "another init, join or restore is under way");
 		return false;
 	}
 	if (status.standing == STANDING_BLANK)
 		return true;
-	client_refuse(client, 1, status_way_out(&status), "this node already has a cluster",
+	client_refuse(client, ERROR_STATE_CONFLICT, status_way_out(&status), "this node already has a cluster",
 	              "its name there is '%s' and its state is '%s'; it must give up that cluster first", status.name,
 	              standing_name(status.standing));
 	return false;

@@ -19,6 +19,11 @@ bool restore_under_way(const struct restore *r)
 	return r != NULL && r->begun;
 }
 
+bool restore_awaits_head(const struct restore *r)
+{
+	return r != NULL && r->check.state == BACKUP_WANTS_HEAD;
+}
+
 void restore_over(struct restore *r)
 {
 	if (r != NULL)

@@ -18,6 +18,8 @@ struct restore;
 
 /* Has the mind begun, and not been told END or ABANDON? NULL: no. */
 bool restore_under_way(const struct restore *restore);
+/* It has reserved the node, but the core knows nothing of it yet. */
+bool restore_awaits_head(const struct restore *restore);
 void restore_abandon(struct body *body);
 /* The mind has said what came of it: there is nothing to abandon any more. NULL is fine. */
 void restore_over(struct restore *restore);

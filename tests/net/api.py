@@ -192,12 +192,25 @@ def ordinary_framing(api):
     expect("limit of 5 s" in raw(api.node, put[:-3]), "an incomplete request is refused in time")
 
 
+def abandoned_streams(api):
+    """A client that closes with unread data resets its connection."""
+    def descriptors():
+        return len(list(Path(f"/proc/{api.node.process.pid}/fd").iterdir()))
+    before = descriptors()
+    with contextlib.ExitStack() as stack:
+        for connection in [stack.enter_context(connect(api.node)) for _ in range(20)]:
+            connection.sendall(b"GET /v1/watch/keys?prefix=quiet HTTP/1.1\r\n\r\n")
+            expect(connection.recv(4) == b"HTTP", "the stream has begun")
+    wait_for(lambda: descriptors() < before + 20, "the daemon has closed them, without writing to them")
+
+
 @case("scripting: the HTTP API serves ordinary clients: chunks, conditions, kept and half-closed connections")
 def ordinary_clients(clusters):
     api = Api(new(clusters, 1).start().form()[1])
     conditional_writes(api)
     ordinary_bodies(api)
     ordinary_framing(api)
+    abandoned_streams(api)
 
 
 @case("scripting: the HTTP API answers as its OpenAPI description says, with the control socket's permissions")

@@ -223,6 +223,7 @@ def operations(clusters):
     job = {"name": "daily", "every_ms": 86400000, "noun": "hook", "verb": "run",
            "arguments": {"node": "n1", "name": "quick"}}
     call(1, "POST /v1/jobs", job)
+    call.fails(409, "already_exists", 1, "POST /v1/jobs", job)
     call.run(1, "POST /v1/jobs/daily/run")
     expect([row["name"] for row in call(1, "GET /v1/jobs")] == [call(1, "GET /v1/jobs/daily")["name"]], "one job")
     call(1, "DELETE /v1/jobs/daily")
@@ -242,7 +243,9 @@ def backups(call):
     call(1, "PUT /v1/keys/binary", {"value_base64": "AP8="})
     call(1, "GET /v1/cluster/backup")
     path.write_bytes(call.text)
-    call.fails(400, "invalid_request", 3, "POST /v1/cluster/restore", b"".join(call.text.splitlines(True)[:-1]))
+    for incomplete in (b"".join(call.text.splitlines(True)[:-1]), b""):
+        call.fails(400, "invalid_request", 3, "POST /v1/cluster/restore", incomplete)
+    call.fails(409, "state_conflict", 1, "POST /v1/cluster/restore", path.read_bytes())
     call(3, "POST /v1/cluster/restore?name=n3", path.read_bytes())
     c.essaim(4, "cluster", "restore", path, "--yes")
     for node in (3, 4):

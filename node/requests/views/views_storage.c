@@ -314,7 +314,7 @@ static void answer_pairs(struct client *client, const struct drbd_holders *h, co
 	drbd_view_managed(client->body, name, list);
 	if (name != NULL && h->count == 0 && json_array_size(list) == 0) {
 		json_decref(list);
-		client_refuse(client, 1, "essaim drbd list", "there is no such resource",
+		client_refuse(client, ERROR_NOT_FOUND, "essaim drbd list", "there is no such resource",
 		              "no node has a DRBD resource '%s'", name);
 		return;
 	}
