@@ -92,7 +92,7 @@ def on_lvm(clusters):
         expect((shown["size"], shown["node"], shown["path"]) == (20 * MIB, "n2", "/dev/vg0/shop"), f"{shown}")
         at.disks.create("vg0", "foreign", 1)
         c.refused(1, "volume", "create", "fast/foreign", "4M", says=["already exists"])
-        c.refused(1, "volume", "remove", "fast/foreign", says=["no volume that was made here is called 'fast/foreign'"])
+        c.refused(1, "volume", "remove", "fast/foreign", says=["no managed volume is called 'fast/foreign'"])
         c.refused(1, "storage", "remove", "fast", says=["it still has the volume 'fast/shop'"])
         at.disks.lvm("lvrename", "vg0", "shop", "elsewhere")
         at.disks.lvm("lvrename", "vg0", "foreign", "shop")
