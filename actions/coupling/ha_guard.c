@@ -399,7 +399,7 @@ bool ha_guards(const struct ha *ha, const struct now *now, const struct vm_uuid 
 		*out_why = "this host has no permit from the master";
 	else if (!permit.known)
 		*out_why = "this node's ledger is behind its master's, so the placement may be out "
-		           "of date";
+			   "of date";
 	else if (!g->good && g->why[0] != '\0')
 		*out_why = g->why;
 	else if (i < g->count && (g->list[i].exempt || (g->list[i].immovable && !g->list[i].armed)))

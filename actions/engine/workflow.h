@@ -11,8 +11,8 @@
  *     any_node    the argument in which other members are tried if the request is refused
  *     undo        a request that reverts it, after a cancel or a failure without a group
  *
- * The master runs the list (engine_workflow.c). Below WORKFLOW_LEVEL the daemon that was asked does.
- * Both decide with these functions.
+ * The master runs the list (engine_workflow.c). Below WORKFLOW_LEVEL the daemon that was asked
+ * does. Both decide with these functions.
  *
  * Invariants
  *   1. A child's request ID follows from its parent's number and its position, so no master starts

@@ -200,9 +200,10 @@ static void take_head(struct api_connection *api, const char *method)
 		? error_set(&error, ERROR_TOO_LARGE,
 	                    "the path and headers exceed the limit of %d bytes", API_HEAD_MAX)
 		: api_route(&api->request, &error);
+	const struct command_row *command = api->request.command;
 	if (status != 0)
 		refuse(api, status, &error);
-	else if (client_may_use(api->client, api->request.command) && api->request.command->uploads)
+	else if (command != NULL && client_may_use(api->client, command) && command->uploads)
 		run_request(api, (struct bytes){0});
 }
 

@@ -472,7 +472,7 @@ def roads(clusters):
     with Listener(c, 2, 24, ""):
         c.not_added("--timeout", "1s", where=f"root@{ip}:24", says=("connect:", "sends nothing for 1 s", "hangs"))
     with Listener(c, 2, 25, "220 mail \x1b[31m ESMTP\r\n" * 3000):
-        c.not_added("--timeout", "1s", where=f"root@{ip}:25", says=("connect:", "ssh handshake failed"))
+        c.not_added("--timeout", "1s", where=f"root@{ip}:25", says=("connect:", "not an ssh server"))
     for bad in ("nobody", "@h", "root@", "root@h:0", "root@[::1", "root@h;id", "-x@h"):
         c.not_added(where=bad, says=("is not a valid target",), code=2)
     done = c.add("--dry-run", where="root@nowhere.invalid")

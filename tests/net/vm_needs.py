@@ -205,7 +205,8 @@ def refused_moves(clusters):
 
     essaim(h, 2, "start", "m")  # without a guest system nobody hears the power button
     move = essaim(h, 2, "start", "m", "--on", "n2", "--shutdown", "--detach").strip()
-    wait_for(lambda: "wait for the guest to shut down" in h.c.essaim(1, "op", "show", move, as_json=False), "the move waits for the guest")
+    wait_for(lambda: "wait for the guest to shut down" in h.c.essaim(1, "op", "show", move, as_json=False),
+             "the move waits for the guest")
     essaim(h, 2, "stop", "m")
     expect(h[1].running() | h[2].running() == set(), "the plug can be pulled during a move")
 

@@ -38,7 +38,7 @@ static int greet(struct remote *r, struct error *error)
 		return error_set(error, -ETIMEDOUT, "port %u of '%.150s' accepts the connection but sends "
 				 "nothing for %d s: it is not an ssh server, or it hangs", r->target.port,
 				 r->target.host, r->limit_ms / 1000);
-	return error_set(error, -EPROTO, "the ssh handshake failed on port %u of '%.100s': %.150s", r->target.port,
+	return error_set(error, -EPROTO, "port %u of '%.100s' is not an ssh server, or the handshake failed: %.150s", r->target.port,
 			 r->target.host, ssh_get_error(r->session));
 }
 
