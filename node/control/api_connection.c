@@ -121,7 +121,7 @@ static void watch_for_reset(struct api_connection *api)
 {
 	struct event *e = api->hang_up;
 	event_del(e);
-	event_assign(e, event_get_base(e), event_get_fd(e), event_get_events(e) | EV_READ,
+	event_assign(e, event_get_base(e), event_get_fd(e), (short)(event_get_events(e) | EV_READ),
 	             event_get_callback(e), api);
 	event_add(e, NULL);
 }
