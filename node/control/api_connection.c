@@ -169,20 +169,13 @@ static const char *header(const struct api_connection *api, const char *name)
 
 static void run_request(struct api_connection *api, struct bytes body)
 {
-	struct client *c = api->client;
 	struct error error;
 	json_t *request = NULL;
 	int status = api_arguments(&api->request, body, &request, &error);
-	c->request = status == 0 ? json_dumps(request, JSON_COMPACT) : NULL;
-	json_decref(request);
-	if (status == 0 && c->request == NULL)
-		status = error_set(&error, ERROR_FAILED, "out of memory");
-	if (status != 0) {
+	if (status != 0)
 		refuse(api, status, &error);
-		return;
-	}
-	c->size = (uint32_t)strlen(c->request);
-	client_run_request(c);
+	else
+		client_run_json(api->client, request);
 }
 
 static void take_head(struct api_connection *api, const char *method)

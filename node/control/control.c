@@ -15,6 +15,7 @@
 #include "node/requests/backup.h"
 #include "node/body_clock.h"
 #include "node/control/api_connection.h"
+#include "node/control/control_request.h"
 #include "node/control/control_access.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
@@ -69,6 +70,7 @@ static void client_free(struct client *c)
 	end_connection(c);
 	if (c->out != NULL)
 		evbuffer_free(c->out);
+	json_decref(c->parsed);
 	json_decref(c->kept);
 	json_decref(c->args);
 	json_decref(c->held_back);
@@ -154,12 +156,12 @@ static bool take_length(struct client *c)
 
 static void start_request(struct client *c)
 {
-	char *request = c->request;
-	c->request = NULL;
+	json_t *request = c->parsed;
+	c->parsed = NULL;
 	c->state = CLIENT_RUNNING;
 	event_del(c->limit);
-	control_dispatch(c, request, c->size);
-	free(request);
+	control_dispatch(c, request);
+	json_decref(request);
 }
 
 static void take_more(struct client *c)
@@ -187,16 +189,27 @@ uint64_t control_told(const struct control *control, instant *out_at)
 	return control == NULL ? 0 : control->told;
 }
 
-void client_run_request(struct client *c)
+void client_run_json(struct client *c, json_t *request)
 {
-	if (c->state == CLIENT_UPLOADING) {
-		take_more(c);
-	} else if (is_behind(c->control) && !control_asks_master(c->request, c->size)) {
+	c->parsed = request;
+	if (is_behind(c->control) && !control_asks_master(request)) {
 		c->state = CLIENT_WAITING;
 		client_limit(c, CATCH_UP_LIMIT);
 	} else {
 		start_request(c);
 	}
+}
+
+void client_run_request(struct client *c)
+{
+	if (c->state == CLIENT_UPLOADING) {
+		take_more(c);
+		return;
+	}
+	json_t *request = control_request_json(c->request, c->size);
+	free(c->request);
+	c->request = NULL;
+	client_run_json(c, request);
 }
 
 /* The mind is at work now: they go on when it is done. */

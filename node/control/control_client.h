@@ -72,6 +72,7 @@ struct client {
 	size_t used; /* of length and request together */
 	uint32_t size;
 	char *request;
+	json_t *parsed; /* the request, until it starts; owned */
 	duration patience;
 	char verb[32];
 	/* while it runs */
@@ -134,6 +135,8 @@ struct client *control_client(struct control *control, uint64_t id);
 
 /* For api_connection.c: runs client->request, or feeds it to the upload. */
 void client_run_request(struct client *client);
+/* Takes `request`, which is NULL if it was not JSON. */
+void client_run_json(struct client *client, json_t *request);
 /* Ends the client. With `keep`, its HTTP connection gets a new one for the next request. */
 void client_end(struct client *client, bool keep);
 
@@ -200,8 +203,8 @@ json_t *control_view(struct body *body, void (*verb)(struct client *, const json
 /* Refuses the client unless it has the command's role. */
 bool client_may_use(struct client *client, const struct command_row *command);
 /* control_verbs.c: runs the verb of a whole request. */
-void control_dispatch(struct client *client, const char *json, size_t size);
+void control_dispatch(struct client *client, const json_t *root);
 /* Is it answered by the master alone? Then this node's ledger need not have followed. */
-bool control_asks_master(const char *json, size_t size);
+bool control_asks_master(const json_t *root);
 
 #endif

@@ -45,22 +45,21 @@ static int take_args(const json_t *root, struct control_request *out, struct err
 	return 0;
 }
 
-int control_request_parse(const char *json, size_t size, struct control_request *out,
-                          struct error *error)
+json_t *control_request_json(const char *text, size_t size)
+{
+	return json_loadb(text, size, JSON_REJECT_DUPLICATES, NULL);
+}
+
+int control_request_parse(const json_t *root, struct control_request *out, struct error *error)
 {
 	memset(out, 0, sizeof *out);
-	json_error_t reason;
-	json_t *root = json_loadb(json, size, JSON_REJECT_DUPLICATES, &reason);
-	if (!json_is_object(root)) {
-		json_decref(root);
+	if (!json_is_object(root))
 		return error_set(error, -EINVAL, "the request is not a JSON object");
-	}
 	int status = take_verb(root, out, error);
 	if (status == 0)
 		status = take_patience(root, out, error);
 	if (status == 0)
 		status = take_args(root, out, error);
-	json_decref(root);
 	return status;
 }
 

@@ -25,8 +25,9 @@ struct control_request {
 };
 
 /* 0, or -EINVAL with the reason and nothing to free. */
-int control_request_parse(const char *json, size_t size, struct control_request *out,
-                          struct error *error);
+int control_request_parse(const json_t *root, struct control_request *out, struct error *error);
+/* NULL if the text is not JSON. */
+json_t *control_request_json(const char *text, size_t size);
 void control_request_free(struct control_request *request);
 
 /* Each -EINVAL with a sentence if missing or of another type; *out is borrowed from args. */

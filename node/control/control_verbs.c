@@ -90,13 +90,13 @@ static void run_verb(struct client *client, const struct control_request *reques
 		run_command(client, command, request->args);
 }
 
-bool control_asks_master(const char *json, size_t size)
+bool control_asks_master(const json_t *root)
 {
 	static const char *const asks[] = {"op start", "op wait", "op cancel", "kv get", "kv put", "kv delete", "lock renew"};
 	struct control_request request;
 	struct error error;
 	bool found = false;
-	if (control_request_parse(json, size, &request, &error) < 0)
+	if (control_request_parse(root, &request, &error) < 0)
 		return false;
 	for (size_t i = 0; i < sizeof asks / sizeof asks[0]; i++)
 		found = found || strcmp(asks[i], request.verb) == 0;
@@ -104,11 +104,11 @@ bool control_asks_master(const char *json, size_t size)
 	return found;
 }
 
-void control_dispatch(struct client *client, const char *json, size_t size)
+void control_dispatch(struct client *client, const json_t *root)
 {
 	struct control_request request;
 	struct error error;
-	if (control_request_parse(json, size, &request, &error) < 0) {
+	if (control_request_parse(root, &request, &error) < 0) {
 		client_usage(client, &error);
 		return;
 	}

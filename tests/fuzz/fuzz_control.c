@@ -43,7 +43,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size < CONTROL_LENGTH_SIZE || !control_length_read(data, CONTROL_FRAME_MAX, &length) ||
 	    length > size - CONTROL_LENGTH_SIZE)
 		return 0;
-	if (control_request_parse((const char *)data + CONTROL_LENGTH_SIZE, length, &request, &error) < 0)
+	json_t *root = control_request_json((const char *)data + CONTROL_LENGTH_SIZE, length);
+	int status = control_request_parse(root, &request, &error);
+	json_decref(root);
+	if (status < 0)
 		return 0;
 	if (request.patience <= 0 || request.patience > PATIENCE_MAX ||
 	    memchr(request.verb, '\0', sizeof request.verb) == NULL)

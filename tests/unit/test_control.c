@@ -78,7 +78,10 @@ static void a_frame_cut_short_is_an_end(void **state)
 static int parse(const char *json, struct control_request *out)
 {
 	struct error error;
-	return control_request_parse(json, strlen(json), out, &error);
+	json_t *root = control_request_json(json, strlen(json));
+	int status = control_request_parse(root, out, &error);
+	json_decref(root);
+	return status;
 }
 
 static void a_request_is_taken_apart(void **state)
