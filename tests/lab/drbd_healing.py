@@ -59,6 +59,12 @@ def repair_disk(pair: Pair, host: str) -> None:
 
 # ---- links ----
 
+def await_notes_removed(pair: Pair) -> None:
+    """Until its note of a failed disk is gone, a host does not promote its copy alone."""
+    for host in "ab":
+        wait_for(lambda: ".failed" not in pair.sh(host, "ls /var/lib/drbd"), f"{host} removes its note", step=1)
+
+
 def carrier_returns(pair: Pair) -> None:
     start_guest(pair, "a")
     for host in "ab":
@@ -196,6 +202,7 @@ def both_disks_fail(pair: Pair) -> None:
     pair.healthy()
     pair.await_state("a", suspended="no")
     pair.holds("a", "newest")
+    await_notes_removed(pair)
 
 
 def both_disks_fail_and_the_primarys_returns_first(pair: Pair) -> None:
@@ -257,7 +264,7 @@ def failed_disk_boots_first(pair: Pair) -> None:
     pair.refuses("a", "promote", "the other copy may be newer")
     pair.power_on("b")
     pair.healthy()
-    wait_for(lambda: ".failed" not in pair.sh("a", "ls /var/lib/drbd"), "the note of the failure is removed", step=1)
+    await_notes_removed(pair)
     start_guest(pair, "a")
     pair.holds("a", "unmarked")
     stop_guest(pair, "a")
