@@ -209,6 +209,8 @@ def both_disks_fail_and_the_primarys_returns_first(pair: Pair) -> None:
     """The reads go to b alone. DRBD does not restart those that b refuses after the freeze has begun."""
     start_guest(pair, "a")
     name = backing(pair, "b")
+    for host in "ac":  # A master could mark a's copy as outdated between the failures. Then a would wait for b's disk.
+        stop_daemon(pair, host)
     for host in "ab":
         break_disk(pair, host)
     pair.sh("b", f"dmsetup suspend --nolockfs {name}")
@@ -217,6 +219,9 @@ def both_disks_fail_and_the_primarys_returns_first(pair: Pair) -> None:
     pair.sh("a", f"rm -f /run/written; setsid sh -c '{reads}' </dev/null >/dev/null 2>&1 &")
     wait_for(lambda: pair.sh("a", "pidof dd | wc -w") == "16", "the reads wait", step=1)
     pair.sh("b", f"dmsetup resume {name}")
+    pair.await_state("b", disk="Diskless")
+    for host in "ac":
+        pair.site.start_daemon(host)
     found(pair, "DRBD_NO_DATA", "b")
     repair_disk(pair, "a")
     pair.await_write("a")
