@@ -21,7 +21,7 @@ class Broken(Exception):
 
 
 class Machine:
-    def __init__(self, name, number, folder, kernel, initrd, disks=(), memory_mib=320,
+    def __init__(self, name, number, folder, kernel, initrd, disks=(), memory_mib=384,
                  root=None):
         self.name, self.number, self.folder = name, number, os.path.join(folder, name)
         self.kernel, self.initrd, self.disks, self.memory_mib = kernel, initrd, list(disks), memory_mib

@@ -57,7 +57,7 @@ class Site:
                 out.truncate(disk_mib << 20)
             root = self._root(name) if name in whole else None
             self.machines[name] = Machine(name, number, self.folder, kernel, initrd, [disk],
-                                          memory_mib=768 if root else 320, root=root)
+                                          memory_mib=768 if root else 384, root=root)
 
     def _root(self, name):
         path = os.path.join(self.folder, f"{name}.root")
