@@ -79,7 +79,7 @@ def paused_and_edited(clusters: list[Any]) -> None:
     number = s.begin(2)
     s.h[1].virsh("suspend", "web")
     code, said = s.outcome(number)
-    expect(code == 0 and state(s, 2) == "paused", f"it arrives paused: {said}")
+    expect(code == 0 and state(s, 2) == "paused", f"it arrives paused, not {state(s, 2)}: exit {code}, {said}")
     expect("edited" in s.h[2].virsh("desc", "web", "--config").stdout, "the target has the edit")
 
     s.c.refused(3, "volume", "extend", "vms/web", "4M", says=["essaim vm resume web"])
