@@ -94,6 +94,7 @@ virt_sources = files(
   'virt/migrate_platform.c',
   'virt/migrate_record.c',
   'virt/migrate_running.c',
+  'virt/migrate_pause.c',
   'virt/migrate_transfer.c',
   'virt/notes.c',
   'virt/qemu_process.c',

@@ -172,7 +172,7 @@ int main(int argc, char **argv)
 	if (mirrored >= 0)
 		return mirrored;
 	virSetErrorFunc(NULL, keep_silent);
-	/* A transfer runs no event loop. With one registered, libvirtd would close its connections for unanswered keepalives. */
+	/* A transfer registers the event loop later, so that libvirtd sends no keepalives on its first connections. */
 	bool transfers = argc > 1 && strcmp(argv[1], "migrate") == 0;
 	if ((!transfers && virEventRegisterDefaultImpl() < 0) || virInitialize() < 0)
 		return virt_failed();

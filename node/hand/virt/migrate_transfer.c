@@ -10,7 +10,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +26,7 @@
 #include "node/hand/copy/channel.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/migrate.h"
+#include "node/hand/virt/migrate_pause.h"
 #include "node/hand/virt/qemu_process.h"
 #include "node/hand/virt/xpath.h"
 #include "proto/text/text.h"
@@ -41,6 +41,7 @@ static const char *const channel_names[SOCKETS] = {"libvirt", "memory", "nbd"};
 
 struct sender {
 	virDomainPtr domain, copy; /* on the source and on the target */
+	virDomainPtr sent;         /* `domain` on the connection of the migration */
 	const char *tag;
 	node_id target;
 	uint64_t rate_bytes, digest, devices;
@@ -56,8 +57,6 @@ struct sender {
 	int returned_fd; /* readable once libvirt's call has returned */
 	int qemu_fd;     /* readable once the source's QEMU has ended; -1: not available */
 	bool edited, handed_over;
-	atomic_bool suspended;            /* by the user, during the transfer */
-	unsigned long long sent_at_pause; /* bytes of memory; 0: the guest was running */
 };
 
 static bool read_words(char **words, struct sender *t)
@@ -237,25 +236,6 @@ static bool notice_edit(struct sender *t)
 	return t->edited;
 }
 
-/*
- * libvirt reports `virsh suspend` as a pause by the migration. But QEMU stops the guest only after
- * the disks are in step, and then answers no query until it has sent the rest of the memory.
- * `job` must be newer than `state`.
- */
-static void notice_suspension(struct sender *t, int state, const virDomainJobInfo *job)
-{
-	if (state != VIR_DOMAIN_PAUSED) {
-		t->sent_at_pause = 0;
-		return;
-	}
-	bool copies_disks = job->memTotal == 0 && job->fileRemaining > 0;
-	bool copies_memory =
-	    t->sent_at_pause != 0 && job->memProcessed > t->sent_at_pause && job->memRemaining > 0;
-	if (copies_disks || copies_memory)
-		t->suspended = true;
-	t->sent_at_pause = job->memProcessed;
-}
-
 static void look_at_transfer(struct sender *t)
 {
 	virDomainJobInfo job;
@@ -265,7 +245,7 @@ static void look_at_transfer(struct sender *t)
 	if (virDomainGetState(t->domain, &state, NULL, 0) < 0 ||
 	    virDomainGetJobInfo(t->domain, &job) < 0 || job.dataTotal == 0)
 		return;
-	notice_suspension(t, state, &job);
+	pause_watch_sample(state, &job);
 	printf("progress %llu %llu\n", job.dataProcessed, job.dataProcessed + job.dataRemaining);
 	fflush(stdout);
 }
@@ -278,7 +258,7 @@ static void look_at_transfer(struct sender *t)
  */
 static void hand_over(struct sender *t)
 {
-	bool suspended = t->suspended;
+	bool suspended = pause_watch_was_paused();
 	t->handed_over = handover_record(t->domain, t->tag, suspended);
 	if (t->handed_over && t->resume && !suspended)
 		virDomainResume(t->copy);
@@ -299,7 +279,7 @@ static void *hand_over_early(void *context)
 static void *migrate(void *context)
 {
 	struct sender *t = context;
-	if (virDomainMigrateToURI3(t->domain, t->uris[LIBVIRT], t->parameters,
+	if (virDomainMigrateToURI3(t->sent, t->uris[LIBVIRT], t->parameters,
 	                           (unsigned)t->parameter_count, t->flags) < 0)
 		t->code = virt_failed();
 	eventfd_write(t->returned_fd, 1);
@@ -331,12 +311,32 @@ static void run_threads(struct sender *t)
 		hand_over(t);
 }
 
+/* The same machine on a new connection, which ends with the result. NULL: libvirt says why. */
+static virDomainPtr open_again(virDomainPtr domain, const char *uri)
+{
+	virConnectPtr libvirt = virConnectOpen(uri);
+	if (libvirt == NULL)
+		return NULL;
+	virDomainPtr same = virDomainLookupByName(libvirt, virDomainGetName(domain));
+	if (same != NULL)
+		virConnectClose(libvirt); /* This would reset the error. */
+	return same;
+}
+
+/*
+ * The long call has a connection of its own. Before libvirt 10, a call on a connection on which
+ * another thread waits can be left unsent until that thread's answer arrives.
+ */
 static void run(struct sender *t)
 {
-	virConnectPtr target = virConnectOpen(t->uris[LIBVIRT]);
-	t->copy =
-	    target == NULL ? NULL : virDomainLookupByName(target, virDomainGetName(t->domain));
-	if (t->copy == NULL) {
+	char *uri = virConnectGetURI(virDomainGetConnect(t->domain));
+	t->copy = uri == NULL ? NULL : open_again(t->domain, t->uris[LIBVIRT]);
+	t->sent = t->copy == NULL ? NULL : open_again(t->domain, uri);
+	virDomainPtr watched = t->sent == NULL || virEventRegisterDefaultImpl() < 0
+	                           ? NULL
+	                           : open_again(t->domain, uri);
+	free(uri);
+	if (watched == NULL || !pause_watch_begin(watched)) {
 		t->code = virt_failed();
 	} else {
 		t->returned_fd = eventfd(0, EFD_CLOEXEC);
@@ -345,10 +345,10 @@ static void run(struct sender *t)
 		close(t->qemu_fd);
 		close(t->returned_fd);
 	}
+	if (t->sent != NULL)
+		virDomainFree(t->sent);
 	if (t->copy != NULL)
 		virDomainFree(t->copy);
-	if (target != NULL)
-		virConnectClose(target);
 }
 
 int virt_transfer(virDomainPtr domain, char **words)
