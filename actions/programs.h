@@ -180,7 +180,7 @@ enum virt_exit {
 #define FILE_MARKER ".essaim-storage"
 
 #define PROGRAM_PATHS_MAX 3
-#define PROGRAM_ARGUMENTS_MAX 64     /* after the program's name */
+#define PROGRAM_ARGUMENTS_MAX 144    /* after the program's name */
 #define PROGRAM_ARGUMENTS_BYTES 16384 /* all of them, with a NUL each */
 #define PROGRAM_INPUT_MAX 32768      /* what it may read on stdin */
 #define PROGRAM_DEADLINE_MAX (24 * 3600 * SECOND)

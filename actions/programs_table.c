@@ -117,7 +117,8 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .finish = true, .input = true, .options = "",
 		.words = "attach-state detach-state drop-state "
 		         "show define accept undefine start shutdown stop reboot reset pause resume manual automatic rename halt off "
-		         "describe release media grow departs receives sent received thaw yield proceed discard vacate observe",
+		         "describe release media grow departs receives sent received thaw yield proceed discard vacate observe "
+		         "try attach detach plug unplug archive switch unmirror repoint park unpark variables",
 		.deadline = MINUTE, .output_max = KILOBYTES(64),
 	},
 	[PROGRAM_VIRT_WATCH] = {
@@ -130,7 +131,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT_LINE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
-		.words = "definition check accepts compose serial vnc describe admits users running export drives departs receives",
+		.words = "definition check accepts compose serial vnc describe admits users running export drives departs receives edit try usage",
 	},
 	[PROGRAM_VIRT_MIGRATE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .channel = true, .words = "migrate", .options = "",
@@ -141,8 +142,8 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.words = "import",
 	},
 	[PROGRAM_VIRT_IMAGE] = {
-		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .words = "image", .options = "",
-		.deadline = 10 * MINUTE, .output_max = MEGABYTES(1),
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .words = "image mirror", .options = "",
+		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
 	},
 	/* The helper checks its own words. */
 	[PROGRAM_DRBD] = {
@@ -163,7 +164,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_COPY] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .channel = true, .options = "",
-		.words = "pull send forward", .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
+		.words = "pull send forward fetch feed", .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_DISKS] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "",

@@ -2,6 +2,8 @@
 
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
+#include "actions/vm/edit/verb_vm_attach.h"
+#include "actions/vm/verb_vm_many.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/ha/vm_wanted.h"
 
@@ -21,7 +23,11 @@ static const struct verb *const list[] = {
 	&verb_vm_undefine,
 	&verb_vm_start,
 	&verb_vm_migrate,
+	&verb_many_migrate,
+	&verb_vm_migrate_local_live,
+	&verb_vm_migrate_local,
 	&verb_vm_migrate_live,
+	&verb_vm_migrate_snapshots,
 	&verb_vm_shutdown,
 	&verb_vm_stop,
 	&verb_vm_reboot,
@@ -75,6 +81,24 @@ static const struct verb *const list[] = {
 	&verb_drbd_recover,
 	&verb_drbd_abandon,
 	&verb_drbd_undo,
+	&verb_many_start,
+	&verb_many_shutdown,
+	&verb_many_stop,
+	&verb_many_reboot,
+	&verb_many_reset,
+	&verb_many_pause,
+	&verb_many_resume,
+	&verb_vm_attach,
+	&verb_vm_attach_new,
+	&verb_vm_detach,
+	&verb_vm_delete,
+	&verb_delete_workflow,
+	&verb_confirm_workflow,
+	&verb_vm_clone,
+	&verb_clone_workflow,
+	&verb_volume_upload,
+	&verb_volume_download,
+	&verb_volume_seed,
 };
 
 const struct verb_table verbs = {list, sizeof list / sizeof list[0]};

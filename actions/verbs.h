@@ -32,6 +32,15 @@ extern const struct verb verb_drbd_recover, verb_drbd_abandon; /* verb_drbd_reco
 extern const struct verb verb_volume_adopt; /* verb_volume_adopt.c */
 
 /* verb_workflows.c */
-extern const struct verb verb_evacuate_workflow, verb_restore_workflow, verb_create_workflow, verb_adopt_workflow;
+extern const struct verb verb_evacuate_workflow, verb_restore_workflow, verb_create_workflow, verb_adopt_workflow,
+    verb_clone_workflow;
+/* The `workflow` of one that removes its new volumes after a failure. */
+enum step_verdict workflow_check_removal(const struct step_context *context, const struct engine_request *child, struct step_why *why);
+
+extern const struct verb verb_vm_clone, verb_vm_delete, verb_delete_workflow; /* actions/vm/edit/ */
+extern const struct verb verb_confirm_workflow; /* verb_confirm.c */
+extern const struct verb verb_vm_migrate_snapshots; /* verb_vm_migrate.c */
+extern const struct verb verb_vm_migrate_local, verb_vm_migrate_local_live; /* migration_local.c */
+extern const struct verb verb_volume_upload, verb_volume_download, verb_volume_seed; /* verb_volume_fill.c */
 
 #endif

@@ -25,4 +25,5 @@ actions_sources += files(
   'verb_drbd_replace.c',
   'verb_drbd_undo.c',
   'verb_drbd_volume.c',
+  'verb_volume_fill.c',
 )

@@ -35,15 +35,19 @@ static void row_from(struct engine *e, const struct engine_request *request,
 	row->deadline_wall = e->now.wall + deadline;
 }
 
-static int plan_variant(struct engine *e, const struct plan_context *context, const struct verb *verb, struct step_why *why)
+int verb_plan(const struct verb_table *table, const struct verb *verb, const struct plan_context *context,
+              struct operation_plan *out, struct step_why *why)
 {
-	for (uint32_t i = 0; i < e->settings.verbs->count; i++) {
-		const struct verb *v = e->settings.verbs->list[i];
+	int r = verb_arguments_check(verb, context->view, context->arguments, why);
+	if (r != 0)
+		return r;
+	for (uint32_t i = 0; i < table->count; i++) {
+		const struct verb *v = table->list[i];
 		if (v->variant && !strcmp(v->noun, verb->noun) && !strcmp(v->verb, verb->verb) && v->applies(context) &&
-		    plan_revised(context, &e->plan) && memo_set(e->plan.memo, "variant", v->variant))
-			return v->plan(context, &e->plan, why);
+		    plan_revised(context, out) && memo_set(out->memo, "variant", v->variant))
+			return v->plan(context, out, why);
 	}
-	return verb->plan(context, &e->plan, why);
+	return verb->plan(context, out, why);
 }
 
 static int plan(struct engine *e, const struct engine_request *request, const struct verb *verb,
@@ -66,10 +70,9 @@ static int plan(struct engine *e, const struct engine_request *request, const st
 	}
 	if (verb->level)
 		memo_set(e->plan.memo, MEMO_COMMITTED, "0");
-	int r = verb_arguments_check(verb, e->settings.view, &request->arguments, why);
-	if (r == 0)
-		r = plan_variant(e, &context, verb, why);
-	if (r == 0 && !locks_legal(&e->plan.locks)) {
+	int r = verb_plan(e->settings.verbs, verb, &context, &e->plan, why);
+	if (r == 0 && (!locks_legal(&e->plan.locks) ||
+	               (view_level(e->settings.view) < 6 && e->plan.locks.size > OPERATION_LOCKS_SHORT_MAX))) {
 		verdict_why(why, STEP_FAILED,
 		            "it would need more locks than an operation can have");
 		r = -E2BIG;

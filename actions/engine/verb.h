@@ -99,8 +99,8 @@ node_id view_anybody(const struct engine_view *view, node_id from);
 
 /* ---- a command to be run, in memory of its own ---- */
 
-#define COMMAND_WORDS_MAX 48
-#define COMMAND_TEXT_MAX 6144
+#define COMMAND_WORDS_MAX 136 /* five for each disk of a live migration */
+#define COMMAND_TEXT_MAX 12288
 #define COMMAND_INPUT_MAX (32 * 1024) /* a virtual machine's definition */
 
 struct command_line {
@@ -353,6 +353,9 @@ struct verb_table {
 };
 
 const struct verb *verb_find(const struct verb_table *table, const char *noun, const char *verb);
+/* Checks the arguments, and runs the plan of that plain verb or of the variant that applies. */
+int verb_plan(const struct verb_table *table, const struct verb *verb, const struct plan_context *context,
+              struct operation_plan *out, struct step_why *why);
 /* Selects the verb's revised steps. False, and nothing is changed: not every member knows them, or the memo is full. */
 bool plan_revised(const struct plan_context *context, struct operation_plan *plan);
 bool operation_is_revised(const struct operation_row *row);

@@ -206,3 +206,55 @@ int workflow_plan(const struct plan_context *context, const char *kind, struct o
 	            "the list of its operations is malformed, or a member runs essaim 0.1.0");
 	return -EINVAL;
 }
+
+json_t *workflow_new_child(const char *title, const char *noun, const char *verb, json_t *arguments)
+{
+	return json_pack("{s:s, s:s, s:s, s:o}", "title", title, "noun", noun, "verb", verb,
+	                 "arguments", arguments);
+}
+
+int workflow_try_child(const struct verb_table *table, const struct plan_context *parent,
+                       const json_t *child, char told[OPERATION_TEXT_MAX + 1], struct step_why *why)
+{
+	static struct operation_plan plan; /* too large for the stack */
+	struct arguments arguments = {0};
+	struct plan_context context = *parent;
+	const char *name;
+	json_t *value;
+	json_object_foreach(json_object_get(child, "arguments"), name, value)
+	    arguments_add(&arguments, name, json_string_value(value));
+	context.noun = text_of(child, "noun");
+	context.verb = text_of(child, "verb");
+	context.arguments = &arguments;
+	context.blob = (struct bytes){NULL, 0};
+	memset(&plan, 0, offsetof(struct operation_plan, blob));
+	int r =
+	    verb_plan(table, verb_find(table, context.noun, context.verb), &context, &plan, why);
+	if (r == 0)
+		say_more(told, OPERATION_TEXT_MAX + 1, plan.told);
+	return r;
+}
+
+int workflow_plan_children(const struct plan_context *context, const char *kind,
+                           const char *subject, json_t *children, struct operation_plan *out,
+                           struct step_why *why)
+{
+	struct plan_context listed = *context;
+	json_t *list = json_pack("{s:s, s:O}", "subject", subject, "children", children);
+	size_t size = json_dumpb(list, (char *)out->blob, sizeof out->blob, JSON_COMPACT);
+	json_decref(list);
+	if (view_level(context->view) < WORKFLOW_LEVEL) {
+		verdict_why(
+		    why, STEP_FAILED,
+		    "not before every member runs this version of essaim: essaim node list");
+		return -EPROTO;
+	}
+	if (size > sizeof out->blob) {
+		verdict_why(why, STEP_FAILED,
+		            "the list of its operations exceeds the limit of 56 KiB");
+		return -E2BIG;
+	}
+	out->blob_size = (uint32_t)size;
+	listed.blob = (struct bytes){out->blob, size};
+	return workflow_plan(&listed, kind, out, why);
+}

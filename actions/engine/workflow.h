@@ -59,9 +59,23 @@ int workflow_plan(const struct plan_context *context, const char *kind, struct o
                   struct step_why *why);
 extern const struct verb_step workflow_steps[1];
 
-#define WORKFLOW_VARIANT                                                                           \
-	.variant = "workflow", .applies = workflow_applies, .level = WORKFLOW_LEVEL,               \
+#define WORKFLOW_OF(when)                                                                          \
+	.variant = "workflow", .applies = (when), .level = WORKFLOW_LEVEL,                         \
 	.steps = workflow_steps, .step_count = 1
+#define WORKFLOW_VARIANT WORKFLOW_OF(workflow_applies)
+
+/* ---- for a variant whose plan lists the children itself ---- */
+
+/* Takes `arguments`, an object of strings. */
+json_t *workflow_new_child(const char *title, const char *noun, const char *verb,
+                           json_t *arguments);
+/* Plans a child as if it began now, and appends what it would do to `told`. */
+int workflow_try_child(const struct verb_table *table, const struct plan_context *parent,
+                       const json_t *child, char told[OPERATION_TEXT_MAX + 1],
+                       struct step_why *why);
+int workflow_plan_children(const struct plan_context *context, const char *kind,
+                           const char *subject, json_t *children, struct operation_plan *out,
+                           struct step_why *why);
 
 /* The state of a workflow's row. Writing is false if the memo is full. */
 struct workflow_state workflow_state_of(const struct operation_row *row);

@@ -1,7 +1,9 @@
 #include "actions/storage/disk_kept.h"
 
+#include <errno.h>
 #include <string.h>
 
+#include "actions/storage/volume_rows.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
 
@@ -74,6 +76,46 @@ uint64_t kept_operation(const struct disk_list *kept)
 	const char *digits = kept->tag + strcspn(kept->tag, "0123456789");
 	uint64_t number;
 	return decimal_scan(&digits, &number) ? number : 0;
+}
+
+bool kept_volume_name(const struct disk_list *kept, uint32_t index, char out[VOLUME_TITLE_MAX + 1])
+{
+	const char *volume = kept->disks[index].from.volume;
+	say(out, VOLUME_TITLE_MAX + 1, "%.70s.deleted-%08x", volume,
+	    (unsigned)text_hash(kept->disks[index].from.tag, text_hash(volume, 0)));
+	return kept->deleted[0] != '\0' && volume[0] != '\0';
+}
+
+bool kept_volume_find(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
+                      struct volume_row *out)
+{
+	char name[VOLUME_TITLE_MAX + 1];
+	const struct disk_end *from = &kept->disks[index].from;
+	return kept_volume_name(kept, index, name) &&
+	       volume_find(view, from->storage, name, from->shared ? 0 : kept->source, out, NULL) &&
+	       strcmp(out->tag, from->tag) == 0;
+}
+
+int kept_volume_refuse(const struct engine_view *view, const struct volume_row *volume,
+                       struct step_why *why)
+{
+	static struct disk_list kept; /* too large for the stack */
+	struct volume_row found;
+	for (uint32_t cursor = 0;
+	     strstr(volume->name, ".deleted-") != NULL && kept_next(view, &cursor, &kept);) {
+		for (uint32_t i = 0; i < kept.count; i++) {
+			if (!kept_volume_find(view, &kept, i, &found) ||
+			    strcmp(found.tag, volume->tag) != 0)
+				continue;
+			verdict_why(why, STEP_FAILED,
+			            "it belongs to a deleted machine and will expire; to recover "
+			            "it: essaim "
+			            "volume rename %s/%s %s",
+			            found.storage, found.name, kept.disks[i].from.volume);
+			return -EBUSY;
+		}
+	}
+	return 0;
 }
 
 static bool answers(const struct engine_view *view, node_id node)

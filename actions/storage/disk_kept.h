@@ -1,6 +1,9 @@
 /*
  * disk_kept.h: the ledger's record of the sources that migrations have left behind. Each row of
  * table 'k' is one operation's list of disks, under that operation's tag.
+ *
+ * `vm delete` writes such a row too. The machine's volumes stay volumes, and are part of the record
+ * only while they have the name that kept_volume_name gives. Renaming one recovers it.
  */
 #ifndef ESSAIM_DISK_KEPT_H
 #define ESSAIM_DISK_KEPT_H
@@ -20,6 +23,14 @@ bool kept_exists(const struct engine_view *view, const char *tag);
 bool kept_change(struct verb_changes *changes, const struct disk_list *kept, bool deleted);
 /* The number of the migration. */
 uint64_t kept_operation(const struct disk_list *kept);
+/* False: that disk is not a deleted machine's volume. */
+bool kept_volume_name(const struct disk_list *kept, uint32_t index, char out[VOLUME_TITLE_MAX + 1]);
+/* False also if it was removed or recovered. */
+bool kept_volume_find(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
+                      struct volume_row *out);
+/* Returns -EBUSY with the reason if that volume is going to expire, and otherwise 0. */
+int kept_volume_refuse(const struct engine_view *view, const struct volume_row *volume,
+                       struct step_why *why);
 /* Is its time over? While the new disks' node is away, the old ones may be all that is left. */
 bool kept_has_expired(const struct engine_view *view, const struct disk_list *kept, duration keep,
                       instant now_wall);

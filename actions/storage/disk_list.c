@@ -19,10 +19,10 @@ static json_t *end_json(const struct disk_end *end)
 
 static json_t *disk_json(const struct disk_copy *disk)
 {
-	return json_pack("{s:o, s:o, s:b, s:b, s:I, s:I}", "from", end_json(&disk->from), "to",
-	                 end_json(&disk->to), "allocate", disk->allocate, "verbatim",
+	return json_pack("{s:o, s:o, s:b, s:b, s:I, s:I, s:o*}", "from", end_json(&disk->from),
+	                 "to", end_json(&disk->to), "allocate", disk->allocate, "verbatim",
 	                 disk->verbatim, "size", (json_int_t)disk->size_bytes, "data",
-	                 (json_int_t)disk->data_bytes);
+	                 (json_int_t)disk->data_bytes, "filled", disk->filled ? json_true() : NULL);
 }
 
 size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity)
@@ -39,6 +39,12 @@ size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity
 	              list->tag, "kept_at", (json_int_t)list->kept_at_seconds, "disks", disks);
 	if (list->reverts)
 		json_object_set_new(all, "reverts", json_true());
+	if (list->deleted[0] != '\0')
+		json_object_set_new(all, "deleted", json_string(list->deleted));
+	if (list->stream_bytes > 0)
+		json_object_update_new(all, json_pack("{s:I, s:s}", "stream",
+		                                      (json_int_t)list->stream_bytes, "sha256",
+		                                      list->sha256));
 	size_t size = all != NULL && whole ? json_dumpb(all, out, capacity, JSON_COMPACT) : 0;
 	json_decref(all);
 	return size <= capacity ? size : 0;
@@ -88,6 +94,7 @@ static bool read_end(const json_t *object, struct disk_end *out)
 static bool read_disk(const json_t *object, struct disk_copy *out)
 {
 	out->allocate = read_flag(object, "allocate");
+	out->filled = read_flag(object, "filled");
 	out->verbatim = read_flag(object, "verbatim");
 	return read_end(json_object_get(object, "from"), &out->from) &&
 	       read_end(json_object_get(object, "to"), &out->to) &&
@@ -109,6 +116,9 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 	bool legal = json_is_array(disks) && json_array_size(disks) <= DISKS_MAX &&
 	             read_text(all, "owner", out->owner, sizeof out->owner) &&
 	             read_name(all, "tag", out->tag, sizeof out->tag) &&
+	             read_text(all, "deleted", out->deleted, sizeof out->deleted) &&
+	             read_number(all, "stream", &out->stream_bytes) &&
+	             read_text(all, "sha256", out->sha256, sizeof out->sha256) &&
 	             read_number(all, "rate", &out->rate_bytes) &&
 	             read_number(all, "retry", &out->retry_seconds) &&
 	             read_number(all, "kept_at", &out->kept_at_seconds);
@@ -132,7 +142,8 @@ bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_
 	const char *unique = strchr(list->tag, '-'); /* "essaim-NUMBER-HASH" */
 	say(out, DISK_KEPT_PATH_SIZE, "%s.kept%.*s", list->disks[index].from.path,
 	    DISK_KEPT_SUFFIX_MAX - 5, unique == NULL ? list->tag : unique);
-	return list->disks[index].from.kind != DISK_DEVICE;
+	return list->disks[index].from.kind != DISK_DEVICE &&
+	       (list->deleted[0] == '\0' || list->disks[index].from.volume[0] == '\0');
 }
 
 bool disk_is_reserved(const struct disk_copy *disk)
@@ -159,4 +170,11 @@ bool disk_path_is_device(const char *path)
 {
 	return strncmp(path, "/dev/", 5) == 0 && strncmp(path, "/dev/shm/", 9) != 0 &&
 	       strstr(path, "/../") == NULL;
+}
+
+bool disk_path_is_below(const char *path, const char *folder)
+{
+	size_t size = strlen(folder);
+	return strncmp(path, folder, size) == 0 && path[size] == '/' && path[size + 1] != '\0' &&
+	       strstr(path, "/..") == NULL;
 }

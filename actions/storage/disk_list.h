@@ -10,19 +10,24 @@
 #include "proto/records/volume.h"
 
 #define DISKS_LEVEL 5
-#define DISKS_MAX 12
+#define DISKS_MAX 28 /* a machine's drives, its state and its definition */
 #define DISK_KEPT_SUFFIX_MAX 20
 #define DISK_PATH_SIZE 256
 #define DISK_KEPT_PATH_SIZE (DISK_PATH_SIZE + VOLUME_TAG_MAX + 8)
 #define DISK_OWNER_SIZE (VOLUME_KEY_MAX + 1)
 #define DISK_LIST_TEXT_MAX 16384
+#define DISK_LIST_GROWTH 1024 /* after the plan, by the tag and the sizes */
 
-#define DISK_CHANNEL "disk " /* and its index: the name of a disk's far end */
+#define DISK_CHANNEL "disk "          /* and its index: the name of a disk's far end */
+#define DISK_STREAM_CHANNEL "stream " /* and the offset */
+#define DISK_STREAM_MAX ((uint64_t)512 << 40)
+#define DISK_STREAM_INPUT_MAX 28672 /* of a URL, or of the files of a seed */
 #define DISKS_SPACE_ADVICE                                                                         \
 	"free some space or choose another storage; essaim volume kept lists old copies"
 
 enum copy_exit { COPY_DONE = 0, COPY_FAILED = 1, COPY_INTERRUPTED = 3 };
 #define COPY_ADVANCED "advanced\n" /* in the output of a `pull` that has written something */
+#define COPY_OFFSET "offset "      /* and a number: where an interrupted `fetch` can continue */
 /* For a live copy, `create` prints one letter for each disk. This one: its pool zeroes new chunks.
  */
 #define COPY_ZEROED 'z'
@@ -49,6 +54,7 @@ struct disk_end {
 struct disk_copy {
 	struct disk_end from, to;
 	bool allocate; /* the target file reserves all its space */
+	bool filled;   /* QEMU allocates all of a thin target, also the zeros */
 	/* Known after DISKS_INSPECT. Before that, the sizes are the plan's estimates or 0. */
 	bool verbatim; /* the file is copied, and not the disk that the guest sees in it */
 	uint64_t size_bytes, data_bytes;
@@ -64,6 +70,10 @@ struct disk_list {
 	uint64_t retry_seconds;      /* how long to wait for a source that is away */
 	char tag[VOLUME_TAG_MAX + 1]; /* the operation's; "" while it is planned */
 	uint64_t kept_at_seconds;     /* wall time, in a record of kept sources */
+	char deleted[VOLUME_TITLE_MAX +
+	             1];       /* the name of the deleted machine that had the sources */
+	uint64_t stream_bytes; /* not 0: the only source is a stream of this length */
+	char sha256[65];       /* of that stream, or "" */
 	uint32_t count;
 	struct disk_copy disks[DISKS_MAX];
 };
@@ -75,10 +85,12 @@ bool disk_list_decode(struct bytes text, struct disk_list *out);
 
 /* The tag that marks one target as this operation's. */
 void disk_tag(const struct disk_list *list, uint32_t index, char out[VOLUME_TAG_MAX + 1]);
-/* Where a source is kept after a move. False: it is a device, which keeps its name. */
+/* Where a source is kept after a move. False: it is a device, which keeps its name, or a deleted
+ * machine's volume, which stays a volume (disk_kept.h). */
 bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE]);
 
 bool disk_path_is_device(const char *path);
+bool disk_path_is_below(const char *path, const char *folder);
 
 /* Does the target file get all its space? So does the copy of any file that has all of it. */
 bool disk_is_reserved(const struct disk_copy *disk);

@@ -14,7 +14,6 @@
 #define RATE_MIN ((uint64_t)64 * 1024) /* one message every four seconds */
 #define RATE_MAX ((uint64_t)1 << 40)
 #define RETRY_DEFAULT (600 * SECOND) /* a server's reboot */
-#define LIST_GROWTH 1024             /* by the tag and the sizes */
 #define LVM_NAMES_MAX 124            /* of a group and a volume together */
 
 /* ---- the source ---- */
@@ -82,8 +81,8 @@ bool disk_storage_of(const struct engine_view *view, node_id node, const char *p
 	return best > 0;
 }
 
-static void describe_source(const struct engine_view *view, node_id node, const char *path,
-                            struct disk_copy *disk)
+void disks_describe_source(const struct engine_view *view, node_id node, const char *path,
+                           struct disk_copy *disk)
 {
 	struct disk_end *from = &disk->from;
 	struct storage_row storage;
@@ -122,12 +121,7 @@ static void derive_name(const struct disk_end *from, char out[VOLUME_TITLE_MAX +
 	if (dot != NULL && dot != out &&
 	    (strcmp(dot, ".raw") == 0 || strcmp(dot, ".img") == 0 || strcmp(dot, ".qcow2") == 0))
 		*dot = '\0';
-	for (char *at = out; *at != '\0'; at++) {
-		/* Fewer characters may come first. */
-		const char probe[VOLUME_TITLE_MAX + 2] = {'_', *at};
-		if (!volume_name_legal(at == out ? probe + 1 : probe))
-			*at = '_';
-	}
+	volume_name_make_legal(out);
 }
 
 static int place_on_storage(const struct engine_view *view, const struct disk_request *request,
@@ -149,6 +143,9 @@ static int place_on_storage(const struct engine_view *view, const struct disk_re
 		to->kind = DISK_FILE;
 	COPY_TEXT(to->storage, storage.name);
 	COPY_TEXT(to->pool, storage.pool);
+	if (request->name != NULL && !volume_name_legal(request->name))
+		return REFUSE(-EINVAL, "'%s' cannot be the name of a volume: choose a shorter name",
+		              request->name);
 	if (request->name != NULL)
 		COPY_TEXT(to->volume, request->name);
 	else
@@ -192,7 +189,8 @@ json_t *disks_space(const struct engine_view *view, const struct disk_list *list
 			say(key, sizeof key, "%.*s", (int)(strrchr(path, '/') - path) + 1, path);
 		else
 			continue;
-		uint64_t bytes = disk_is_thin(disk) ? disk->data_bytes : disk->size_bytes;
+		uint64_t bytes =
+		    disk_is_thin(disk) && !disk->filled ? disk->data_bytes : disk->size_bytes;
 		json_int_t before = json_integer_value(json_object_get(space, key));
 		json_object_set_new(space, key, json_integer(before + (json_int_t)bytes));
 	}
@@ -259,13 +257,31 @@ static int read_format(const char *format, const char *path, bool *out_qcow2, st
 }
 
 /* A converted file must not pass for its old format: the volume commands take NAME.raw as raw. */
-static void rename_converted(struct disk_end *to)
+static void rename_converted(const struct engine_view *view, struct disk_end *to)
 {
+	char path[DISK_PATH_SIZE];
+	struct storage_row storage;
 	char *dot = strrchr(to->path, '.');
 	if (dot == NULL || strcmp(dot, to->qcow2 ? ".raw" : ".qcow2") != 0)
 		return;
 	say(dot, sizeof to->path - (size_t)(dot - to->path), "%s", to->qcow2 ? ".qcow2" : ".raw");
-	to->volume[0] = '\0';
+	derive_name(to, to->volume);
+	if (!storage_find(view, to->storage, &storage, NULL) ||
+	    !storage_volume_path(&storage, to->volume, path, sizeof path) ||
+	    strcmp(path, to->path) != 0)
+		to->volume[0] = '\0';
+}
+
+/* Outside of the declared storages, a copy with a new name lies beside its source. */
+static int place_beside(const char *name, struct disk_end *to, struct step_why *why)
+{
+	char *file = strrchr(to->path, '/') + 1;
+	const char *suffix = to->kind != DISK_FILE ? "" : to->qcow2 ? ".qcow2" : ".raw";
+	size_t room = sizeof to->path - DISK_KEPT_SUFFIX_MAX - (size_t)(file - to->path);
+	if (strlen(name) + strlen(suffix) >= room)
+		return REFUSE(-ENAMETOOLONG, "the path of '%s' would be too long", name);
+	say(file, room, "%s%s", name, suffix);
+	return 0;
 }
 
 /* A folder may be a link on one host and not on the other. A declared storage is on both. */
@@ -295,10 +311,12 @@ static int choose_target(const struct engine_view *view, const struct disk_reque
 		              "the device '%s' cannot be created on the target: choose a storage "
 		              "with --storage",
 		              to->path);
+	else if (request->name != NULL)
+		status = place_beside(request->name, to, why);
 	else if (to->kind == DISK_FILE)
 		follow_written_folder(request, to);
 	if (request->storage == NULL && to->kind == DISK_FILE && to->qcow2 != disk->from.qcow2)
-		rename_converted(to);
+		rename_converted(view, to);
 	if (status == 0 && to->kind != DISK_FILE && to->qcow2 && request->to_format != NULL)
 		return REFUSE(-EINVAL,
 		              "'%s' is a block device, which gets a raw disk: leave out --format",
@@ -321,7 +339,7 @@ int disks_add(const struct engine_view *view, struct disk_list *list,
 	int status = read_format(request->format, request->path, &disk.from.qcow2, why);
 	if (status < 0)
 		return status;
-	describe_source(view, list->source, request->path, &disk);
+	disks_describe_source(view, list->source, request->path, &disk);
 	if (list->move && disk.from.kind == DISK_LVM &&
 	    strlen(disk.from.path) - strlen("/dev//") + DISK_KEPT_SUFFIX_MAX > LVM_NAMES_MAX)
 		return REFUSE(-ENAMETOOLONG,
@@ -330,6 +348,8 @@ int disks_add(const struct engine_view *view, struct disk_list *list,
 	status = choose_target(view, request, &disk, why);
 	if (status < 0)
 		return status;
+	if (list->source == list->target && strcmp(disk.from.path, disk.to.path) == 0)
+		return REFUSE(-EEXIST, "%s is already there: essaim storage list", disk.from.path);
 	for (uint32_t i = 0; i < list->count; i++) {
 		if (strcmp(list->disks[i].to.path, disk.to.path) == 0)
 			return REFUSE(-EEXIST,
@@ -410,7 +430,8 @@ int disks_plan(const struct plan_context *context, struct disk_list *list,
 		status = disks_check_targets(context->view, list, NULL, why);
 	if (status < 0)
 		return status;
-	size_t size = disk_list_encode(list, (char *)out->blob, DISK_LIST_TEXT_MAX - LIST_GROWTH);
+	size_t size =
+	    disk_list_encode(list, (char *)out->blob, DISK_LIST_TEXT_MAX - DISK_LIST_GROWTH);
 	if (size == 0 || !disks_lock_groups(list, true, &out->locks) ||
 	    (list->move && !disks_lock_groups(list, false, &out->locks)))
 		return REFUSE(-ENAMETOOLONG,

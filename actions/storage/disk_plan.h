@@ -31,6 +31,9 @@ struct disk_request {
 /* The declared storage that holds `path` on that node. False: there is none. */
 bool disk_storage_of(const struct engine_view *view, node_id node, const char *path,
                      struct storage_row *out);
+/* Fills the zeroed `disk` with what the ledger and the node's report say of that source. */
+void disks_describe_source(const struct engine_view *view, node_id node, const char *path,
+                           struct disk_copy *disk);
 int disks_add(const struct engine_view *view, struct disk_list *list,
               const struct disk_request *request, struct step_why *why);
 /*

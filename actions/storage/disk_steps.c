@@ -49,6 +49,21 @@ bool disks_of(const struct step_context *context, struct disk_list *out)
 	return !memo_get(context->memo, "disks", sizes, sizeof sizes) || read_sizes(sizes, out);
 }
 
+struct bytes disks_blob_rest(const struct step_context *context)
+{
+	const struct engine_view *view = context->view;
+	uint8_t name[OPERATION_NAME_SIZE];
+	struct registry_row row;
+	operation_name(&context->operation->id, name);
+	if (!view->row(view->context, REGISTRY_BLOB, (struct bytes){name, sizeof name}, &row))
+		return (struct bytes){NULL, 0};
+	const uint8_t *end =
+	    row.bytes.size == 0 ? NULL : memchr(row.bytes.data, '\0', row.bytes.size);
+	return end == NULL || row.bytes.data[0] != '{'
+	           ? row.bytes
+	           : (struct bytes){end + 1, row.bytes.size - (size_t)(end + 1 - row.bytes.data)};
+}
+
 bool disks_call(const struct disk_list *disks, const char *word, struct command_line *out)
 {
 	out->program = PROGRAM_DISKS;
@@ -56,7 +71,8 @@ bool disks_call(const struct disk_list *disks, const char *word, struct command_
 		if (disks->disks[i].from.kind == DISK_LVM || disks->disks[i].to.kind == DISK_LVM)
 			out->program = PROGRAM_DISKS_LVM;
 	}
-	if (strcmp(word, "pull") == 0 || strcmp(word, "send") == 0 || strcmp(word, "forward") == 0)
+	if (strcmp(word, "pull") == 0 || strcmp(word, "send") == 0 ||
+	    strcmp(word, "forward") == 0 || strcmp(word, "fetch") == 0 || strcmp(word, "feed") == 0)
 		out->program = PROGRAM_COPY;
 	command_word(out, "%s", word);
 	out->input_size = (uint32_t)disk_list_encode(disks, out->input, DISK_LIST_TEXT_MAX);

@@ -4,6 +4,7 @@
 #ifndef ESSAIM_VOLUME_DISKS_H
 #define ESSAIM_VOLUME_DISKS_H
 
+#include "actions/storage/disk_list.h"
 #include "actions/storage/volume_plan.h"
 
 /* The hosts where a machine with this volume runs, then those where one is defined. Returns how
@@ -20,5 +21,10 @@ int volume_may_grow(const struct engine_view *view, const struct volume_place *p
 /* -EBUSY if a machine that has the volume was running or paused at its host's last report. */
 int volume_closed(const struct engine_view *view, const struct volume_place *place,
                   struct step_why *why);
+
+struct vm_uuid;
+/* May a machine other than `owner` need that disk of `node`? It need not be a volume. */
+bool disk_used_by_another(const struct plan_context *context, const struct disk_end *disk,
+                          const struct engine_member *node, const struct vm_uuid *owner);
 
 #endif

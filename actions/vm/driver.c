@@ -166,7 +166,7 @@ static bool take_state(const json_t *value, enum vm_state *out)
 static bool take_disks(const json_t *list, struct vm_seen *out)
 {
 	char kind[16];
-	if (json_array_size(list) > VM_DISKS_MAX)
+	if (json_array_size(list) > VM_LISTED_DISKS_MAX)
 		return false;
 	for (; out->disk_count < json_array_size(list); out->disk_count++) {
 		const json_t *from = json_array_get(list, out->disk_count);

@@ -13,6 +13,7 @@
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/verb_vm_many.h"
 
 /* What leaves no trace that a probe could find. */
 #define NUDGE(title, when, how) {.name = title, .check = when, .act = {how, vm_did}, .harmless = true, .timeout = CHANGING}
@@ -102,6 +103,11 @@ static bool add_former_host(void *context, const struct engine_member *node, con
 	return l->plan->target_count == OPERATION_TARGETS_MAX;
 }
 
+void vm_add_former_hosts(const struct engine_view *view, const struct vm_row *row, struct operation_plan *plan)
+{
+	vm_walk(view, add_former_host, &(struct leftovers){view, row, plan});
+}
+
 static int plan_undefine(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {
 	struct vm_place place;
@@ -118,7 +124,7 @@ static int plan_undefine(const struct plan_context *context, struct operation_pl
 	r = plan_old(context, "undefine the virtual machine", out, why);
 	if (r < 0)
 		return r;
-	vm_walk(context->view, add_former_host, &(struct leftovers){context->view, place.row, out});
+	vm_add_former_hosts(context->view, place.row, out);
 	if (out->target_count > 1 && !plan_revised(context, out))
 		out->target_count = 1;
 	if (out->target_count > 1)
@@ -142,13 +148,10 @@ static bool rows_undefine(const struct step_context *context, enum operation_sta
 #define TAKE_OUT \
 	{.name = "undefine it in libvirt", .check = vm_defined, .act = {vm_forget, vm_did}, .probe = {vm_show, vm_is_gone}, \
 	 .undo = {vm_define_kept, vm_did}, .timeout = CHANGING}
-#define TAKE_OUT_ON(host) \
-	{.name = "remove its definition from a former host", .where = (host), .act = {vm_forget, vm_forgotten}, .timeout = CHANGING, \
-	 .repeatable = true, .harmless = true, .cancellable = true, .optional = true}
 
 static const struct verb_step undefine_steps[] = {PLACED, LOOK, MUST_BE_OFF, TAKE_OUT};
 static const struct verb_step undefine_everywhere_steps[] = {
-	PLACED, LOOK, MUST_BE_OFF, TAKE_OUT_ON(1), TAKE_OUT_ON(2), TAKE_OUT_ON(3), TAKE_OUT,
+	PLACED, LOOK, MUST_BE_OFF, VM_FORGET_ON(1), VM_FORGET_ON(2), VM_FORGET_ON(3), TAKE_OUT,
 };
 
 /* ---- the others ---- */
@@ -174,6 +177,7 @@ static const struct verb_argument define_arguments[] = {
 	{"node", ARGUMENT_NODE, false, "where; else where it is already, or where the command is given"},
 	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
 };
+static const struct verb_argument power_arguments[] = {VM_MANY_ARGUMENTS};
 static const struct verb_argument name_arguments[] = {{"name", ARGUMENT_TEXT, true, "the machine"}};
 
 #define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
@@ -191,11 +195,11 @@ static const struct verb undefine_everywhere = {
 };
 VERB(undefine, "forget a virtual machine; its disks stay", LIST(argument, name_arguments), .rows = rows_undefine, .silence = vm_silence,
      .revised = &undefine_everywhere);
-VERB(shutdown, "ask a guest to switch itself off, and wait", LIST(argument, name_arguments),
+VERB(shutdown, "ask a guest to switch itself off, and wait", LIST(argument, power_arguments),
      .rows = vm_stopped_rows, .silence = vm_stop_silence);
-VERB(stop, "switch a virtual machine off at once", LIST(argument, name_arguments),
+VERB(stop, "switch a virtual machine off at once", LIST(argument, power_arguments),
      .rows = vm_stopped_rows, .silence = vm_stop_silence);
-VERB(reboot, "ask a guest to reboot", LIST(argument, name_arguments), .silence = vm_silence);
-VERB(reset, "reset a virtual machine at once", LIST(argument, name_arguments), .silence = vm_silence);
-VERB(pause, "stop a virtual machine's processors", LIST(argument, name_arguments), .silence = vm_silence);
-VERB(resume, "let a paused virtual machine go on", LIST(argument, name_arguments), .silence = vm_silence);
+VERB(reboot, "ask a guest to reboot", LIST(argument, power_arguments), .silence = vm_silence);
+VERB(reset, "reset a virtual machine at once", LIST(argument, power_arguments), .silence = vm_silence);
+VERB(pause, "stop a virtual machine's processors", LIST(argument, power_arguments), .silence = vm_silence);
+VERB(resume, "let a paused virtual machine go on", LIST(argument, power_arguments), .silence = vm_silence);

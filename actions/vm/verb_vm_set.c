@@ -41,7 +41,7 @@ static bool is_resized(const struct arguments *arguments)
 
 static bool is_redefined(const struct arguments *arguments)
 {
-	return is_resized(arguments) || arguments_get(arguments, "iso") != NULL;
+	return is_resized(arguments) || arguments_get(arguments, "iso") != NULL || arguments_get(arguments, "hardware") != NULL;
 }
 
 /* What was given, into the row. 0, or -EINVAL. */
@@ -50,7 +50,7 @@ static int take_settings(const struct arguments *arguments, struct vm_row *row, 
 	const char *autostart = arguments_get(arguments, "autostart"), *order = arguments_get(arguments, "order");
 	const char *tags = arguments_get(arguments, "tags"), *ha = arguments_get(arguments, "ha");
 	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && !is_redefined(arguments))
-		verdict_why(why, STEP_FAILED, "no setting was given: use --memory, --cpus, --iso, --autostart, --order, --tags or --ha");
+		verdict_why(why, STEP_FAILED, "no setting was given: use --memory, --cpus, --iso, --autostart, --order, --tags, --ha or another option");
 	else if (ha != NULL && strcmp(ha, "restart") != 0 && strcmp(ha, "no") != 0)
 		verdict_why(why, STEP_FAILED, "--ha must be restart or no, not '%.40s'", ha);
 	else if (autostart != NULL && strcmp(autostart, "yes") != 0 && strcmp(autostart, "no") != 0)
@@ -82,7 +82,7 @@ static int take_definition(const struct plan_context *context, const struct vm_p
 		verdict_why(why, STEP_FAILED, "the XML is not a definition of '%s'%s%s", place->row->name, wrong != NULL ? ": " : "", wrong != NULL ? wrong : "");
 		return -EINVAL;
 	}
-	if (vm_definition_kept(read, why) < 0)
+	if (vm_definition_kept(context->view, read, why) < 0)
 		return -EINVAL;
 	if (context->blob.size <= VM_DEFINITION_MAX)
 		return 0;
@@ -98,6 +98,12 @@ static int plan_resized(const struct plan_context *context, const struct vm_plac
 		verdict_why(why, STEP_FAILED, "a request that changes memory, CPUs or CDs must include the new definition");
 		return -EINVAL;
 	}
+	const char *recorded = arguments_get(context->arguments, "recorded"), *hardware = arguments_get(context->arguments, "hardware");
+	uint64_t digest;
+	if (recorded != NULL && (!node_id_parse(recorded, &digest) || digest != vm_digest(place->row->definition))) {
+		verdict_why(why, STEP_FAILED, VM_CHANGED_MEANWHILE);
+		return -EAGAIN;
+	}
 	int r = take_definition(context, place, &read, why);
 	if (r == 0 && strcmp(read.vm.name, place->row->name) != 0) {
 		verdict_why(why, STEP_FAILED, "the XML is not a definition of '%s'; after 'virsh domrename': essaim vm adopt %s", place->row->name,
@@ -109,6 +115,10 @@ static int plan_resized(const struct plan_context *context, const struct vm_plac
 		    place->node.name, size_say(read.vm.memory, true, memory), read.vm.cpus, read.vm.cpus == 1 ? "" : "s");
 	if (r == 0 && arguments_get(context->arguments, "iso") != NULL)
 		say_more(out->told, sizeof out->told, "change the media in its CD drives");
+	char text[200];
+	say(text, sizeof text, "change its %s", hardware == NULL ? "" : hardware);
+	if (r == 0 && hardware != NULL)
+		say_more(out->told, sizeof out->told, text);
 	return r;
 }
 
@@ -183,6 +193,8 @@ static BUILD(size_back)
 		verdict_why(why, STEP_FAILED, "some CDs may have been changed: repeat the command");
 		return false;
 	}
+	if (step_argument(context, "hardware") != NULL)
+		return vm_define_kept(context, out, why);
 	if (given_size == 0 || row == NULL || vm_definition_read(row->definition, &kept) != NULL)
 		return false;
 	const char *wrong = vm_resize((struct bytes){(const uint8_t *)whole, given_size}, kept.vm.memory, kept.vm.cpus, out->input, sizeof out->input, &size);
@@ -220,7 +232,8 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 	if (row == NULL || take_settings(&context->operation->arguments, row, why) < 0 ||
 	    (is_redefined(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
 		return false;
-	if (is_resized(&context->operation->arguments) && vm_alive(context, why) == STEP_OK)
+	const char *hardware = step_argument(context, "hardware");
+	if ((is_resized(&context->operation->arguments) || (hardware != NULL && strcmp(hardware, "description") != 0)) && vm_alive(context, why) == STEP_OK)
 		verdict_why(why, STEP_OK, "the change takes effect when the machine is shut down and started again; a reboot is not enough");
 	return true;
 }
@@ -285,6 +298,8 @@ static const struct verb_argument set_arguments[] = {
 	{"memory", ARGUMENT_SIZE, false, "what it has from its next start on: 2G"},
 	{"cpus", ARGUMENT_TEXT, false, "how many processors, from then on"},
 	{"iso", ARGUMENT_TEXT, false, "what is in its CD drives, or none"},
+	{"hardware", ARGUMENT_TEXT, false, "names the other settings that the definition changes"},
+	{"recorded", ARGUMENT_TEXT, false, "the digest of the recorded definition when the new one was made"},
 	{"autostart", ARGUMENT_TEXT, false, "yes or no: start it when its node has booted"},
 	{"order", ARGUMENT_TEXT, false, "then the lower ones first: 1 to 999, or none"},
 	{"tags", ARGUMENT_TEXT, false, "words with commas between"},

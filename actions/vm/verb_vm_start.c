@@ -20,6 +20,7 @@
 #include "proto/text/shell.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/verbs.h"
+#include "actions/vm/verb_vm_many.h"
 #include "actions/vm/vm_activation.h"
 #include "actions/vm/migration/vm_choose.h"
 #include "actions/vm/migration/vm_move_steps.h"
@@ -237,7 +238,7 @@ static bool has_left(const struct operation_row *row)
 }
 
 static const struct verb_argument start_arguments[] = {
-	{"name", ARGUMENT_TEXT, true, "the machine"},
+	VM_MANY_ARGUMENTS,
 	{"on", ARGUMENT_NODE, false, "place it there first; else where it is placed"},
 	{"anywhere", ARGUMENT_FLAG, false, "place it on the node that can take it best"},
 	{"shutdown", ARGUMENT_FLAG, false, "to place it elsewhere, shut it down first if it runs"},

@@ -18,7 +18,8 @@ bool vm_sync_allowed(const struct engine_view *view, const struct vm_row *row)
 	for (uint32_t cursor = 0;
 	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &open);) {
 		if (!memo_get(open.operation->memo, "uuid", other, sizeof other) ||
-		    strcmp(uuid, other) != 0)
+		    strcmp(uuid, other) != 0 ||
+		    memo_get(open.operation->memo, VM_SYNC_MEMO, other, sizeof other))
 			continue;
 		struct leave_note note = leave_read(open.operation->memo);
 		if (note.proof != LEAVE_ASKED || note.from != row->node)
@@ -27,14 +28,14 @@ bool vm_sync_allowed(const struct engine_view *view, const struct vm_row *row)
 	return view_level(view) >= VM_SYNC_LEVEL;
 }
 
-bool vm_sync_fits(const struct vm_row *row, struct bytes definition)
+bool vm_sync_fits(const struct engine_view *view, const struct vm_row *row, struct bytes definition)
 {
 	struct vm_definition read;
 	struct step_why ignored;
 	return definition.size <= VM_DEFINITION_MAX &&
 	       vm_definition_read(definition, &read) == NULL &&
 	       vm_uuid_equal(&read.vm.uuid, &row->uuid) && strcmp(read.vm.name, row->name) == 0 &&
-	       vm_definition_kept(&read, &ignored) == 0;
+	       vm_definition_kept(view, &read, &ignored) == 0;
 }
 
 static int plan_sync(const struct plan_context *context, struct operation_plan *out,
@@ -49,7 +50,7 @@ static int plan_sync(const struct plan_context *context, struct operation_plan *
 		verdict_why(why, STEP_FAILED, "the machine was changed or moved meanwhile");
 		return -EAGAIN;
 	}
-	if (!vm_sync_fits(&planned.row, context->blob)) {
+	if (!vm_sync_fits(context->view, &planned.row, context->blob)) {
 		verdict_why(why, STEP_FAILED, "that definition cannot be recorded for '%s'", name);
 		return -EINVAL;
 	}

@@ -11,12 +11,14 @@
 #include "proto/records/vm.h"
 
 #define VM_SYNC_LEVEL 5
+#define VM_SYNC_MEMO "sync" /* in the memo of an operation that waits for it */
 
 extern const struct verb verb_vm_sync;
 
 /* False while an operation may have left an outdated or tentative definition in libvirt. */
 bool vm_sync_allowed(const struct engine_view *view, const struct vm_row *row);
 /* Is it a definition of that machine within the ledger's limits? */
-bool vm_sync_fits(const struct vm_row *row, struct bytes definition);
+bool vm_sync_fits(const struct engine_view *view, const struct vm_row *row,
+                  struct bytes definition);
 
 #endif

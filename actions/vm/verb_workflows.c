@@ -110,7 +110,7 @@ const struct verb verb_restore_workflow = {.noun = "node",
                                            .plan = plan_host,
                                            .workflow = check_restore};
 
-/* ---- vm create, vm adopt ---- */
+/* ---- vm create, vm clone, vm adopt ---- */
 
 static int plan_machine(const struct plan_context *context, struct operation_plan *out,
                         struct step_why *why)
@@ -129,8 +129,8 @@ static bool is_child(const struct step_context *context, uint64_t number)
 }
 
 /* Somebody may have replaced the volume, so only one that a child has created is removed. */
-static enum step_verdict check_machine(const struct step_context *context,
-                                       const struct engine_request *child, struct step_why *why)
+enum step_verdict workflow_check_removal(const struct step_context *context,
+                                         const struct engine_request *child, struct step_why *why)
 {
 	struct volume_place place;
 	if (child == NULL || !is(child, "volume", "remove"))
@@ -148,9 +148,14 @@ const struct verb verb_create_workflow = {.noun = "vm",
                                           .verb = "create",
                                           WORKFLOW_VARIANT,
                                           .plan = plan_machine,
-                                          .workflow = check_machine};
+                                          .workflow = workflow_check_removal};
 const struct verb verb_adopt_workflow = {.noun = "vm",
                                          .verb = "adopt",
                                          WORKFLOW_VARIANT,
                                          .plan = plan_machine,
-                                         .workflow = check_machine};
+                                         .workflow = workflow_check_removal};
+const struct verb verb_clone_workflow = {.noun = "vm",
+                                         .verb = "clone",
+                                         WORKFLOW_VARIANT,
+                                         .plan = plan_machine,
+                                         .workflow = workflow_check_removal};

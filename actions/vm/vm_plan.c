@@ -7,6 +7,7 @@
 #include "proto/text/arguments.h"
 #include "actions/vm/ha/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
+#include "actions/vm/verb_vm_many.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/view_names.h"
@@ -58,6 +59,10 @@ int vm_place_kept(const struct plan_context *context, struct vm_place *out, stru
 {
 	const char *name = arguments_get(context->arguments, "name");
 	memset(out, 0, sizeof *out);
+	if (vm_many_named(context->arguments)) { /* Below wire version 5 no variant applies. */
+		verdict_why(why, STEP_FAILED, "name one machine: several need every member to run this version of essaim");
+		return -EPROTO;
+	}
 	if (!vm_find(context->view, name, &kept, &out->version))
 		return refuse_unknown_vm(context->view, name, why);
 	out->row = &kept.row;
@@ -162,7 +167,7 @@ static int free_there(const struct plan_context *context, const struct engine_me
 	if (!vm_walk(context->view, same_name, &search))
 		return 0;
 	vm_done_lately(context->view, wanted->name, node->name, context->now_wall, last);
-	if (strcmp(last, "undefine") == 0 || strcmp(last, "rename") == 0)
+	if (strcmp(last, "undefine") == 0 || strcmp(last, "delete") == 0 || strcmp(last, "rename") == 0)
 		return 0;
 	verdict_why(why, STEP_FAILED, "'%s' has another machine called '%s'; on that node: virsh domrename %s NEW", node->name, wanted->name,
 	            SHELL_WORD(wanted->name));
@@ -201,13 +206,14 @@ static int not_ours_yet(const struct engine_view *view, const struct vm_definiti
 	return 0;
 }
 
-int vm_definition_kept(const struct vm_definition *definition, struct step_why *why)
+int vm_definition_kept(const struct engine_view *view, const struct vm_definition *definition, struct step_why *why)
 {
+	uint32_t most = view_level(view) >= VM_EDIT_LEVEL ? VM_DISKS_MAX : VM_LISTED_DISKS_MAX;
 	if (definition->too_long)
 		verdict_why(why, STEP_FAILED, "its name is longer than %d bytes (virsh domrename), or a disk's path longer than %d", VM_NAME_MAX, VM_PATH_MAX);
-	else if (definition->disk_count > VM_DISKS_MAX)
-		verdict_why(why, STEP_FAILED, "it has %u disks, but a managed machine can have at most %d; detach some with virsh detach-disk",
-		            definition->disk_count, VM_DISKS_MAX);
+	else if (definition->disk_count > most)
+		verdict_why(why, STEP_FAILED, "it has %u disks, but a managed machine can have at most %u; detach some with virsh detach-disk",
+		            definition->disk_count, most);
 	else
 		return 0;
 	return -EINVAL;
@@ -231,7 +237,7 @@ static int understand(const struct plan_context *context, struct vm_definition *
 		verdict_why(why, STEP_FAILED, "a definition must have 1 to %d bytes, but this one has %zu", VM_DEFINITION_MAX - 64, context->blob.size);
 	else if (wrong != NULL)
 		verdict_why(why, STEP_FAILED, "the XML is not a valid libvirt domain definition: %s", wrong);
-	else if (vm_definition_kept(out, why) < 0)
+	else if (vm_definition_kept(context->view, out, why) < 0)
 		return -EINVAL;
 	else
 		return name_recordable(context->view, out->vm.name, why);

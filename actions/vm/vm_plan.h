@@ -36,7 +36,7 @@ int vm_place_on(const struct plan_context *context, struct vm_place *out, struct
 /* The same machine, on that node. */
 int vm_place_at(const struct plan_context *context, const struct engine_member *node, struct vm_place *place, struct step_why *why);
 /* Negative, and why: it has more, or longer, than a row of ours tells others. */
-int vm_definition_kept(const struct vm_definition *definition, struct step_why *why);
+int vm_definition_kept(const struct engine_view *view, const struct vm_definition *definition, struct step_why *why);
 /* One to be defined, from the operation's blob: where, and whether it may be. */
 int vm_place_new(const struct plan_context *context, struct vm_definition *definition, struct vm_place *out, struct step_why *why);
 

@@ -7,6 +7,8 @@
 #include "actions/engine/verb.h"
 #include "proto/records/vm.h"
 
+#define VM_CHANGED_MEANWHILE "its definition was changed meanwhile: try again"
+
 /* A row with room for its definition, which points into it: not to be copied. */
 struct vm_kept {
 	struct vm_row row;

@@ -5,6 +5,7 @@
 #include "proto/text/arguments.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/programs.h"
+#include "actions/storage/disk_steps.h"
 #include "proto/text/shell.h"
 
 /* ---- the memo ---- */
@@ -359,15 +360,12 @@ BUILD(vm_accepted)
 
 size_t vm_given_definition(CONTEXT, struct vm_definition *read, char *out, size_t room)
 {
-	uint8_t name[OPERATION_NAME_SIZE];
-	struct registry_row row;
 	struct vm_uuid uuid;
-	operation_name(&context->operation->id, name);
-	if (!context->view->row(context->view->context, REGISTRY_BLOB, (struct bytes){name, sizeof name}, &row) ||
-	    vm_definition_read(row.bytes, read) != NULL)
+	struct bytes xml = disks_blob_rest(context);
+	if (xml.size == 0 || vm_definition_read(xml, read) != NULL)
 		return 0;
 	vm_uuid_make(context->operation, &uuid);
-	return vm_definition_whole(row.bytes, read, &uuid, out, room);
+	return vm_definition_whole(xml, read, &uuid, out, room);
 }
 
 BUILD(vm_define_given)

@@ -78,6 +78,9 @@ JUDGE(vm_is_renamed);
 #define PLACED {.name = "check that it is placed here", .check = vm_placed_here, .harmless = true}
 #define CHANGE(title, when, how, probe_is) \
 	{.name = title, .check = when, .act = {how, vm_did}, .probe = {vm_show, probe_is}, .timeout = CHANGING}
+#define VM_FORGET_ON(host) \
+	{.name = "remove its definition from a former host", .where = (host), .act = {vm_forget, vm_forgotten}, .timeout = CHANGING, \
+	 .repeatable = true, .harmless = true, .cancellable = true, .optional = true}
 #define CHANGING (2 * 60 * SECOND)
 #define OBEYING (3 * 60 * SECOND) /* a guest that shuts down */
 
@@ -94,6 +97,8 @@ CHECK(vm_went_off_not);
 CHECK(vm_obeyed_not);
 JUDGE(vm_was_asked_again);
 
+/* Adds the targets for VM_FORGET_ON(1) to (3). */
+void vm_add_former_hosts(const struct engine_view *view, const struct vm_row *row, struct operation_plan *plan);
 /* The row of one that was defined by the operation's own definition: verb_vm.c. */
 bool vm_defined_rows(const struct step_context *context, enum operation_state state, struct verb_changes *out,
                      struct step_why *why);

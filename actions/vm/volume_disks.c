@@ -45,6 +45,7 @@ struct search {
 	const struct volume_place *place;
 	char path[1024];
 	instant now_wall;
+	const struct vm_uuid *except; /* may be NULL */
 	enum disk_use use; /* the strongest so far, explained in `why` */
 	struct step_why *why;
 	node_id *hosts;
@@ -93,7 +94,7 @@ static bool seen(void *context, const struct engine_member *node, const struct v
 	struct search *s = context;
 	char last[OPERATION_WORD_MAX + 1];
 	const char *reason;
-	if (!reaches(s, node->id))
+	if (!reaches(s, node->id) || (s->except != NULL && vm_uuid_equal(s->except, &vm->uuid)))
 		return false;
 	enum disk_use use = disk_use_by(vm, s->path, &reason);
 	if (use == DISK_UNUSED && (reason = doubt(s->view, node, vm)) != NULL)
@@ -101,7 +102,7 @@ static bool seen(void *context, const struct engine_member *node, const struct v
 	if (use <= s->use)
 		return false;
 	vm_done_lately(s->view, vm->name, node->name, s->now_wall, last);
-	if (strcmp(last, "undefine") != 0) /* else that node has not told yet */
+	if (strcmp(last, "undefine") != 0 && strcmp(last, "delete") != 0) /* else that node has not told yet */
 		found(s, use, vm->name, node, reason);
 	return s->use == DISK_USED;
 }
@@ -111,7 +112,7 @@ static bool next_kept(const struct search *s, uint32_t *cursor)
 {
 	while (vm_next(s->view, cursor, &machine)) {
 		machine.row.node = view_known_as(s->view, machine.row.node);
-		if (!reaches(s, machine.row.node))
+		if (!reaches(s, machine.row.node) || (s->except != NULL && vm_uuid_equal(s->except, &machine.row.uuid)))
 			continue;
 		vm_needs_written(machine.row.definition, &written.needs);
 		return true;
@@ -191,6 +192,20 @@ int volume_unused(const struct plan_context *context, const struct volume_place 
 	vm_walk(s.view, seen, &s);
 	search_ledger(&s);
 	return s.use == DISK_UNUSED ? 0 : -EBUSY;
+}
+
+bool disk_used_by_another(const struct plan_context *context, const struct disk_end *disk, const struct engine_member *node,
+                          const struct vm_uuid *owner)
+{
+	struct step_why ignored;
+	struct volume_place place = {.node = *node};
+	struct search s = {.view = context->view, .place = &place, .now_wall = context->now_wall, .except = owner, .why = &ignored};
+	if (!storage_find(s.view, disk->storage, &place.storage, NULL))
+		place.storage = (struct storage_row){0}; /* on every node, and not shared */
+	say(s.path, sizeof s.path, "%s", disk->path);
+	vm_walk(s.view, seen, &s);
+	search_ledger(&s);
+	return s.use != DISK_UNUSED;
 }
 
 static bool holds_variables(void *context, const struct engine_member *node, const struct vm_seen *vm)

@@ -39,7 +39,7 @@ void tunnels_message(struct tunnels *tunnels, node_id from, struct bytes bytes);
  */
 typedef void tunnel_told(struct body *body, uint64_t client, struct tunnel *tunnel, struct bytes said, const char *why);
 
-#define TUNNEL_SAID_MAX (64 * 1024)
+#define TUNNEL_SAID_MAX (512 * 1024) /* the usage of VMS_MAX guests */
 
 /* `words`: what follows essaim-virt. `to` may be this node itself. False: no memory, or too many are open. */
 bool tunnel_ask(struct tunnels *tunnels, node_id to, const char *const *words, uint32_t count, tunnel_told *told,

@@ -12,7 +12,7 @@
 #include "proto/records/vm.h"
 
 #define FAR_MAX 12 /* helpers for others at once: the hand has other work */
-#define WORDS_MAX 16
+#define WORDS_MAX 48
 
 /* The helper has ended, and all it said is on its way. */
 void tunnel_settle(struct tunnel *t)

@@ -149,7 +149,7 @@ static uint32_t look(void *context)
 static bool open_one(struct tunnels *ts, node_id to, const char *const *words, uint32_t count, bool collects, tunnel_told *told,
                      uint64_t client)
 {
-	char text[4096];
+	char text[TUNNEL_PIECE_MAX];
 	size_t used = 0;
 	for (uint32_t i = 0; i < count; i++) {
 		size_t size = strlen(words[i]) + 1;

@@ -28,7 +28,7 @@
 #define GUARDED_MAX 512  /* machines of one host */
 #define GUARDED_SIZE 16  /* a uuid */
 #define GUARDED_TEXT 33  /* with its end of line */
-#define HAND_JOBS_MAX 32 /* waiting, running and stuck ones together */
+#define HAND_JOBS_MAX 64 /* waiting, running and stuck ones together */
 
 enum hand_kind { HAND_RUN = 1, HAND_CANCEL, HAND_STATE, HAND_OUTPUT, HAND_ENDED, HAND_ANEW, HAND_GUARD, HAND_GUARDED };
 

@@ -81,7 +81,7 @@ static void on_definition(struct body *body, uint64_t version, struct tunnel *no
 	struct machine *machine = machine_of(body, &kept.row);
 	if (machine == NULL || vm_digest(definition) == vm_digest(kept.row.definition))
 		return;
-	if (vm_sync_fits(&kept.row, definition))
+	if (vm_sync_fits(view_of(body), &kept.row, definition))
 		ask_master(body, version, definition);
 	else
 		machine->settled = version; /* the doctor reports it */

@@ -24,14 +24,14 @@ static bool take_word(const ProtobufCBinaryData *in, size_t max, char *out)
 static Essaim__Inventory__Vm *put_vm(struct arena *scratch, const struct vm_seen *in)
 {
 	Essaim__Inventory__Vm *w = part_new(scratch, &essaim__inventory__vm__descriptor);
-	assert(in->disk_count <= VM_DISKS_MAX && in->bridge_count <= VM_BRIDGES_MAX);
+	assert(in->disk_count <= VM_LISTED_DISKS_MAX && in->bridge_count <= VM_BRIDGES_MAX);
 	w->uuid = put_exact(in->uuid.bytes, VM_UUID_SIZE);
 	w->name = put_line(in->name, VM_NAME_MAX);
 	w->state = in->state;
 	w->memory = in->memory;
 	w->cpus = in->cpus;
 	w->flags = (in->persistent ? 1u : 0) | (in->autostart ? 2u : 0) | (in->failed ? 16u : 0) | (in->io_error ? 0x100u : 0);
-	w->disks = scratch_take(scratch, VM_DISKS_MAX * sizeof *w->disks);
+	w->disks = scratch_take(scratch, VM_LISTED_DISKS_MAX * sizeof *w->disks);
 	for (uint32_t i = 0; i < in->disk_count; i++) {
 		Essaim__Inventory__VmDisk *disk = part_new(scratch, &essaim__inventory__vm_disk__descriptor);
 		disk->target = put_line(in->disks[i].target, VM_TARGET_MAX);
@@ -51,7 +51,7 @@ static Essaim__Inventory__Vm *put_vm(struct arena *scratch, const struct vm_seen
 static bool take_vm(const Essaim__Inventory__Vm *in, struct vm_seen *out)
 {
 	memset(out, 0, sizeof *out);
-	if (in->n_disks > VM_DISKS_MAX || in->n_bridges > VM_BRIDGES_MAX || in->state >= VM_STATES ||
+	if (in->n_disks > VM_LISTED_DISKS_MAX || in->n_bridges > VM_BRIDGES_MAX || in->state >= VM_STATES ||
 	    !take_exact(&in->uuid, out->uuid.bytes, VM_UUID_SIZE) || !take_word(&in->name, VM_NAME_MAX, out->name))
 		return false;
 	out->state = (enum vm_state)in->state;

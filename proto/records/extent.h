@@ -23,8 +23,10 @@ enum extent_kind {
 	EXTENT_ZEROS = 6, /* allocated at the source */
 	EXTENT_HOLE = 7,
 	EXTENT_END = 8,   /* the stamp again */
-	EXTENT_ERROR = 9, /* 0; the payload is the reason */
+	EXTENT_ERROR = 9, /* an enum extent_retry; the payload is the reason */
 };
+
+enum extent_retry { EXTENT_FINAL = 0, EXTENT_RETRY = 1, EXTENT_RETRY_FROM_START = 2 };
 
 struct extent {
 	enum extent_kind kind;

@@ -48,7 +48,8 @@ enum registry_kind {
 
 #define OPERATION_WORD_MAX 15      /* a noun, a verb */
 #define OPERATION_ARGUMENTS_MAX 1536
-#define OPERATION_LOCKS_MAX 640
+#define OPERATION_LOCKS_MAX 3072
+#define OPERATION_LOCKS_SHORT_MAX 640 /* below wire version 6 */
 #define OPERATION_MEMO_MAX 4096    /* see MEMO_SHORT_MAX */
 #define OPERATION_TEXT_MAX 1023    /* why it ended so: may hold commands to paste */
 #define OPERATION_SUBJECT_MAX 127

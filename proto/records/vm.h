@@ -33,7 +33,9 @@
 #define VM_HOST_BRIDGES_MAX 1023
 #define VM_TAGS_MAX 200
 #define VM_ORDER_MAX 999
-#define VM_DISKS_MAX 8   /* that are told; libvirt allows more */
+#define VM_DISKS_MAX 24       /* of a managed machine */
+#define VM_LISTED_DISKS_MAX 8 /* in `disks` of a report; its `needs` have all */
+#define VM_EDIT_LEVEL 6       /* Below it, a managed machine has only the listed disks. */
 #define VM_BRIDGES_MAX 4
 #define VMS_MAX 512      /* of one node */
 #define VM_PAGES_MAX 4
@@ -79,7 +81,7 @@ struct vm_seen {
 	bool io_error;              /* it is paused because its storage is full or has failed */
 	bool failed;                /* It is off because QEMU crashed or was killed. */
 	uint32_t disk_count, bridge_count;
-	struct vm_disk disks[VM_DISKS_MAX];
+	struct vm_disk disks[VM_LISTED_DISKS_MAX];
 	char bridges[VM_BRIDGES_MAX][VM_BRIDGE_MAX + 1];
 	uint64_t digest; /* vm_digest of the definition for its next start; 0: not known */
 	struct vm_needs needs;

@@ -11,6 +11,16 @@ bool volume_name_legal(const char *name)
 	       strspn(name, legal) == size;
 }
 
+void volume_name_make_legal(char *name)
+{
+	for (char *at = name; *at != '\0'; at++) {
+		/* Fewer characters may come first. */
+		const char probe[VOLUME_TITLE_MAX + 2] = {'_', *at};
+		if (!volume_name_legal(at == name ? probe + 1 : probe))
+			*at = '_';
+	}
+}
+
 bool volume_row_legal(const struct volume_row *row)
 {
 	size_t tag = strnlen(row->tag, VOLUME_TAG_MAX + 1);

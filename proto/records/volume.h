@@ -33,6 +33,8 @@ struct volume_row {
 };
 
 bool volume_name_legal(const char *name);
+/* Replaces each character that a name cannot have there by '_'. */
+void volume_name_make_legal(char *name);
 bool volume_row_legal(const struct volume_row *row);
 
 void volume_tag(const struct operation_row *making, char out[VOLUME_TAG_MAX + 1]);

@@ -48,7 +48,7 @@ static void try_definition(struct bytes in)
 	static const struct vm_uuid uuid = {{1, 2, 3}};
 	if (vm_definition_read(in, &read) != NULL)
 		return;
-	assert(read.vm.disk_count <= VM_DISKS_MAX && read.vm.bridge_count <= VM_BRIDGES_MAX && read.inside <= in.size);
+	assert(read.vm.disk_count <= VM_LISTED_DISKS_MAX && read.vm.bridge_count <= VM_BRIDGES_MAX && read.inside <= in.size);
 	read.vm.memory &= INT64_MAX;
 	try_line(&read.vm);
 	try_rewrite(in, &read.vm.disks[0]);

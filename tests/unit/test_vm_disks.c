@@ -113,10 +113,10 @@ static void a_disk_has_one_lock_wherever_it_is_the_same(void **state)
 
 static void a_machine_s_disks_and_names_have_room_among_the_locks(void **state)
 {
-	struct vm_seen vm = {.disk_count = VM_DISKS_MAX};
+	struct vm_seen vm = {.disk_count = VM_LISTED_DISKS_MAX};
 	struct lock_list locks = {0};
 	char name[VM_NAME_MAX + 4];
-	for (int i = 0; i < VM_DISKS_MAX; i++)
+	for (int i = 0; i < VM_LISTED_DISKS_MAX; i++)
 		snprintf(vm.disks[i].source, sizeof vm.disks[i].source, "/srv/%0*d.raw", 240, i);
 	snprintf(name, sizeof name, "vm %0*d", VM_NAME_MAX, 7);
 	assert_true(locks_add(&locks, false, name) && locks_add(&locks, false, "11111111-1111-4111-8111-111111111111"));

@@ -54,9 +54,9 @@ static void on_disk(struct vm_definition *d, const char *path, const char *attri
 {
 	if (path[0] == '\0' && attribute == NULL && value == NULL) {
 		d->disk_count++;
-		d->vm.disk_count += d->disk_count <= VM_DISKS_MAX;
+		d->vm.disk_count += d->disk_count <= VM_LISTED_DISKS_MAX;
 	}
-	if (d->disk_count == 0 || d->disk_count > VM_DISKS_MAX || attribute == NULL)
+	if (d->disk_count == 0 || d->disk_count > VM_LISTED_DISKS_MAX || attribute == NULL)
 		return;
 	struct vm_disk *disk = &d->vm.disks[d->disk_count - 1];
 	if (is(path, "") && is(attribute, "device"))

@@ -13,7 +13,7 @@ struct vm_definition {
 	uint64_t current_memory; /* bytes that it starts with; 0: all of vm.memory */
 	uint32_t current_cpus;   /* likewise */
 	bool huge_pages;
-	uint32_t disk_count;     /* all of them; those beyond VM_DISKS_MAX are not in `vm` */
+	uint32_t disk_count;     /* all of them; those beyond VM_LISTED_DISKS_MAX are not in `vm` */
 	bool too_long;           /* a name or a disk's path is longer than we keep */
 	size_t inside;           /* offset behind <domain …>: an element may be put there */
 };

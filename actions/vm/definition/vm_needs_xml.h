@@ -10,6 +10,16 @@
 #define VM_NVRAM_FOLDER "/var/lib/libvirt/qemu/nvram"
 #define VM_NVRAM_PATH VM_NVRAM_FOLDER "/%s_VARS.fd"
 #define VM_TPM_FOLDER "/var/lib/libvirt/swtpm"
+/* Files of ours, by UUID: a deleted machine's definition, and snapshots during a migration. */
+#define VM_ARCHIVE_PATH "/var/lib/libvirt/qemu/essaim-definition-%s.xml"
+#define VM_PARKED_PATH "/var/lib/libvirt/qemu/essaim-snapshots-%s.json"
+
+#define VM_SEED_SERIAL "cloud-init" /* marks the disk with a machine's cloud-init data */
+#define VM_MAC_FORMAT "52:54:00:%02x:%02x:%02x"
+#define VM_DISK_BUSES ",virtio,scsi,sata,ide,"
+#define VM_CARD_MODELS ",virtio,e1000,e1000e,rtl8139,vmxnet3,"
+#define VM_DESCRIPTION_MAX 2000
+#define VM_SPARE_PORTS 8 /* of a new PCI Express machine */
 
 struct written_need {
 	struct vm_need need;

@@ -39,6 +39,7 @@ const struct operation_row *migration_find(const struct engine_view *view,
 	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);) {
 		const struct operation_row *open = row.operation;
 		if (strcmp(open->noun, "vm") == 0 && strcmp(open->verb, "migrate") == 0 &&
+		    !migration_has(open->memo, MIGRATION_LOCAL) &&
 		    (open->targets[MIGRATION_SOURCE] == node ||
 		     open->targets[MIGRATION_TARGET] == node) &&
 		    memo_get(open->memo, "uuid", found, sizeof found) && strcmp(found, wanted) == 0)

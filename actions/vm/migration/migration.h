@@ -4,6 +4,8 @@
  *     migration_plan       what moves where, and what rules it out
  *     migration_steps      the steps of every migration
  *     migration_live       the transfer of a running guest, and migration_recovery's decision
+ *     migration_local      the steps for disks that move within one host
+ *     migration_snapshots  libvirt's snapshots in an offline migration
  *     migration_placement  the master's part: rows, and hosts that do not answer
  *     verb_vm_migrate      the order of the steps
  *
@@ -31,10 +33,12 @@
 enum { MIGRATION_SOURCE, MIGRATION_TARGET };
 
 #define MIGRATION_LIVE "live"
-#define MIGRATION_ACTIVE "active"     /* the guest is to be running or paused in the end */
-#define MIGRATION_GUARDED "guarded"   /* the target stops the guest when it has no permit */
-#define MIGRATION_PREPARED "prepared" /* the live transfer may have begun */
-#define MIGRATION_RELEASED "released" /* the guest cannot run on the source any more */
+#define MIGRATION_LOCAL "local"         /* the machine stays on its host */
+#define MIGRATION_SNAPSHOTS "snapshots" /* libvirt has some, and they go along */
+#define MIGRATION_ACTIVE "active"       /* the guest is to be running or paused in the end */
+#define MIGRATION_GUARDED "guarded"     /* the target stops the guest when it has no permit */
+#define MIGRATION_PREPARED "prepared"   /* the live transfer may have begun */
+#define MIGRATION_RELEASED "released"   /* the guest cannot run on the source any more */
 
 /* The bytes of memory that the target must have left. Huge pages do not count. */
 uint64_t migration_memory(const struct vm_definition *definition);

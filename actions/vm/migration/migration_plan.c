@@ -10,6 +10,7 @@
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/definition/xml_walk.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
@@ -21,6 +22,7 @@
 struct planner {
 	const struct plan_context *context;
 	struct step_why *why;
+	bool local;
 	struct vm_place place;
 	struct vm_seen vm;
 	struct disk_list disks;
@@ -53,6 +55,31 @@ static bool is_active(const struct plan_context *context)
 bool migration_is_live(const struct plan_context *context)
 {
 	return given(context, "shutdown") == NULL && is_active(context);
+}
+
+bool migration_is_local(const struct plan_context *context)
+{
+	static struct vm_kept kept;
+	struct engine_member node;
+	const char *name = given(context, "name"), *to = given(context, "to");
+	bool stays = to == NULL ||
+	             (name != NULL && vm_find(context->view, name, &kept, NULL) &&
+	              view_member_by_name(context->view, to, &node) && node.id == kept.row.node);
+	return stays && given(context, "storage") != NULL &&
+	       view_level(context->view) >= VM_EDIT_LEVEL;
+}
+
+bool migration_takes_snapshots(const struct plan_context *context)
+{
+	static struct vm_kept kept;
+	struct vm_seen vm;
+	const char *name = given(context, "name");
+	if (view_level(context->view) < VM_EDIT_LEVEL || migration_is_live(context))
+		return false;
+	return given(context, "snapshots") != NULL ||
+	       (name != NULL && vm_find(context->view, name, &kept, NULL) &&
+	        vm_seen_at_home(context->view, &kept.row, &vm) &&
+	        vm_needs_find(&vm.needs, NEED_SNAPSHOT, NULL));
 }
 
 /* ---- the disks ---- */
@@ -147,6 +174,32 @@ static void find_format(void *context, const struct written_need *written)
 	say(search->path, sizeof search->path, "%s", written->need.source);
 }
 
+struct discard_search {
+	const char *label;
+	bool unmaps, found;
+};
+
+/* libvirt writes <driver> before <target>. */
+static void find_discard(void *context, const char *path, const char *attribute, const char *value)
+{
+	struct discard_search *search = context;
+	if (value == NULL && strcmp(path, "domain/devices/disk") == 0)
+		search->unmaps = false;
+	else if (attribute != NULL && strcmp(attribute, "discard") == 0)
+		search->unmaps = strcmp(value, "unmap") == 0;
+	else if (attribute != NULL && strcmp(path, "domain/devices/disk/target") == 0 &&
+	         strcmp(value, search->label) == 0)
+		search->found = search->unmaps;
+}
+
+/* QEMU's copy leaves holes in a raw file only if the guest's discards do. */
+static bool disk_discards(struct bytes definition, const char *label)
+{
+	struct discard_search search = {.label = label};
+	xml_walk(definition, find_discard, &search, NULL);
+	return search.found;
+}
+
 static bool uses_last_disk(void *context, const struct engine_member *node,
                            const struct vm_seen *other)
 {
@@ -183,6 +236,9 @@ static int copy_disk(struct planner *p, const struct vm_need *need, const char *
 		return REFUSE(p->why,
 		              "on a local storage it could not fail over: essaim vm set %s --ha no",
 		              SHELL_WORD(row->name));
+	struct disk_copy *disk = &p->disks.disks[p->disks.count - 1];
+	disk->filled = p->local && p->disks.live && !disk->to.qcow2 &&
+	               (disk->to.kind != DISK_FILE || !disk_discards(row->definition, need->label));
 	size_t used = strlen(p->labels);
 	say(p->labels + used, sizeof p->labels - used, "%s,", need->label);
 	return vm_walk(p->context->view, uses_last_disk, p) ? -EBUSY : 0;
@@ -228,11 +284,17 @@ static int choose_disks(struct planner *p)
 			continue;
 		bool local = has_local_image(p, need.label);
 		const char *to = mapped(p, need.label);
-		if (to == NULL &&
-		    disk_storage_of(p->context->view, p->disks.source, need.source, &storage))
+		bool stored =
+		    disk_storage_of(p->context->view, p->disks.source, need.source, &storage);
+		if (to == NULL && stored)
 			to = mapped(p, storage.name);
-		if (to == NULL && local)
+		if (to == NULL && (local || p->local))
 			to = mapped(p, "");
+		if (p->local && (to == NULL ||
+		                 (stored && strcmp(to, storage.name) == 0 &&
+		                  given(p->context, "format") == NULL) ||
+		                 strcmp(need.label, "filesystem") == 0))
+			continue;
 		if (local)
 			r = refuse_uncopied(p, &need, to);
 		if (r == 0 && (local || to != NULL))
@@ -247,6 +309,9 @@ static int choose_disks(struct planner *p)
 			    from, from[0] == '\0' ? "" : "=", p->mappings[i].to,
 			    SHELL_WORD(p->vm.name));
 	}
+	if (r == 0 && p->disks.count == 0 && p->local)
+		r = REFUSE(p->why, "its disks are already on that storage: essaim vm show %s",
+		           SHELL_WORD(p->vm.name));
 	if (r == 0 && p->disks.count == 0 && given(p->context, "format") != NULL)
 		r = REFUSE(p->why,
 		           "--format applies only to disks that are copied: add --storage FROM=TO");
@@ -258,8 +323,14 @@ static int choose_disks(struct planner *p)
 static int choose_place(struct planner *p)
 {
 	int r = vm_place_of(p->context, &p->place, p->why);
-	if (r == 0)
-		r = vm_host_named(p->context, given(p->context, "to"), &p->place.node, p->why);
+	p->place.leaves = LEAVE_ASKED;
+	if (r < 0 || p->local)
+		return r;
+	if (given(p->context, "to") == NULL)
+		return REFUSE(
+		    p->why,
+		    "give --to NODE, or --storage once every member runs this version of essaim");
+	r = vm_host_named(p->context, given(p->context, "to"), &p->place.node, p->why);
 	if (r == -EBUSY && given(p->context, "restores") != NULL &&
 	    p->place.node.id == p->place.row->home)
 		r = 0; /* `node restore` plans before it opens the node */
@@ -267,7 +338,6 @@ static int choose_place(struct planner *p)
 		return r;
 	if (p->place.node.id == p->place.row->node)
 		return REFUSE(p->why, "it is already on '%s': essaim vm list", p->place.node.name);
-	p->place.leaves = LEAVE_ASKED;
 	return 0;
 }
 
@@ -275,7 +345,12 @@ static void describe_plan(const struct planner *p, bool active, struct operation
 {
 	char copy[2 * DISK_PATH_SIZE + 16];
 	const char *name = p->vm.name, *node = p->place.node.name;
-	if (p->disks.live)
+	if (p->local)
+		say(out->told, sizeof out->told, "move disks of '%s' on %s%s", name, node,
+		    p->disks.live ? " while it runs"
+		    : active      ? " between a shutdown and a start"
+		                  : "");
+	else if (p->disks.live)
 		say(out->told, sizeof out->told, "migrate '%s' live to %s", name, node);
 	else if (active)
 		say(out->told, sizeof out->told,
@@ -293,7 +368,8 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
                    struct step_why *why)
 {
 	static struct planner p; /* too large for the stack */
-	p = (struct planner){.context = context, .why = why, .labels = ","};
+	p = (struct planner){
+	    .context = context, .why = why, .local = migration_is_local(context), .labels = ","};
 	int r = choose_place(&p);
 	if (r < 0)
 		return r;
@@ -319,10 +395,16 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 	    !memo_set_hex(out->memo, "copied", leave_out_copied(&p.vm, p.labels)) ||
 	    !memo_set(out->memo, "to", p.place.node.name) ||
 	    !memo_set(out->memo, "labels", p.labels) ||
+	    (p.local && !memo_set(out->memo, MIGRATION_LOCAL, "yes")) ||
+	    (migration_takes_snapshots(context) &&
+	     (!memo_set(out->memo, MIGRATION_SNAPSHOTS, "yes") ||
+	      !memo_set(out->memo, "carry", "yes"))) ||
 	    (p.disks.live && !memo_set(out->memo, MIGRATION_LIVE, "yes")) ||
 	    (active && !memo_set(out->memo, MIGRATION_ACTIVE, "yes")))
 		return REFUSE(why, "the combined names of its disks are too long");
 	describe_plan(&p, active, out);
+	if (p.local)
+		return 0;
 	vm_object_to_migration(context, &p.place, &p.vm, why);
 	vm_object_to_replicas(context->view, row, p.place.node.id, p.disks.live, why);
 	return why->text[0] == '\0' ? 0 : -EBUSY;
@@ -395,7 +477,9 @@ uint32_t migration_departure_words(const struct engine_view *view, const char *m
                                    const char *out[MIGRATION_DEPARTURE_WORDS])
 {
 	out[0] = labels_of(memo);
-	out[1] = migration_has(memo, MIGRATION_LIVE) ? "live" : "offline";
+	out[1] = !migration_has(memo, MIGRATION_LIVE)   ? "offline"
+	         : migration_has(memo, MIGRATION_LOCAL) ? "mirror"
+	                                                : "live";
 	out[2] = "media";
 	return view_level(view) >= MIGRATION_CHECKS_LEVEL ? 3 : 2;
 }
@@ -437,15 +521,18 @@ uint32_t migration_arrival_words(const struct engine_view *view, const char *mem
                                  const struct disk_list *disks, const json_t *promised,
                                  const char *out[MIGRATION_ARRIVAL_WORDS])
 {
-	static char platform[MIGRATION_PLATFORM_SIZE];
+	static char platform[MIGRATION_PLATFORM_SIZE], paths[DISKS_MAX][DISK_PATH_SIZE + 1];
 	out[0] = labels_of(memo);
 	out[1] = memo_get(memo, "platform", platform, sizeof platform) ? platform : ",";
 	uint32_t count = 2;
 	if (view_level(view) >= MIGRATION_CHECKS_LEVEL)
 		out[count++] = arrival_options(view, memo, disks, promised);
 	for (uint32_t i = 0; i < disks->count; i++) {
-		if (disks->disks[i].to.kind == DISK_FILE)
-			out[count++] = disks->disks[i].to.path;
+		const struct disk_end *to = &disks->disks[i].to;
+		bool makes_folders = to->storage[0] != '\0' && view_level(view) >= VM_EDIT_LEVEL;
+		say(paths[i], sizeof paths[i], "%s%s", makes_folders ? "+" : "", to->path);
+		if (to->kind == DISK_FILE)
+			out[count++] = paths[i];
 	}
 	return count;
 }
@@ -457,12 +544,14 @@ static void name_the_target(const char *memo, struct step_why *why)
 	char target[NAME_MAX_SIZE + 1];
 	if (!memo_get(memo, "to", target, sizeof target))
 		return;
+	bool local = migration_has(memo, MIGRATION_LOCAL);
 	for (size_t from = 0; strstr(why->text + from, placeholder) != NULL;) {
 		struct step_why old = *why;
 		const char *at = strstr(old.text + from, placeholder);
 		from = (size_t)(at - old.text);
-		verdict_why(why, STEP_FAILED, "%.*s --to %s --offline%s", (int)from, old.text,
-		            target, at + strlen(placeholder));
+		verdict_why(why, STEP_FAILED, "%.*s %s %s --offline%s", (int)from, old.text,
+		            local ? "--storage" : "--to", local ? "STORAGE" : target,
+		            at + strlen(placeholder));
 		from++;
 	}
 }
@@ -509,6 +598,32 @@ static bool note_details(struct bytes lines, char *memo)
 	       (guest == NULL || memo_set(memo, "guest", guest));
 }
 
+static bool can_leave(const struct engine_view *view, const struct vm_row *row,
+                      const struct vm_seen *vm, const char *memo, struct step_why *why)
+{
+	struct vm_seen rest = *vm;
+	struct vm_need need;
+	rest.needs.size = 0;
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need.kind != NEED_SNAPSHOT || !migration_has(memo, MIGRATION_SNAPSHOTS))
+			vm_needs_add(&rest.needs, &need);
+	}
+	if (migration_has(memo, MIGRATION_LIVE) && view_level(view) >= VM_EDIT_LEVEL &&
+	    vm_needs_find(&rest.needs, NEED_SNAPSHOT, NULL)) {
+		verdict_why(why, STEP_FAILED,
+		            "\nonly an offline migration takes its snapshots along\tessaim vm "
+		            "migrate %s --to NODE --offline",
+		            SHELL_WORD(row->name));
+		name_the_target(memo, why);
+		return false;
+	}
+	if (!migration_has(memo, MIGRATION_LOCAL))
+		return vm_can_leave(view, row, &rest, why);
+	why->text[0] = '\0';
+	vm_object_to_history(&rest, why);
+	return why->text[0] == '\0';
+}
+
 bool migration_can_depart(const struct engine_view *view, const struct vm_row *row,
                           struct bytes answer, char *memo, struct step_why *why)
 {
@@ -533,7 +648,7 @@ bool migration_can_depart(const struct engine_view *view, const struct vm_row *r
 		            "its disks have changed since its host last reported them: try again");
 		return false;
 	}
-	if (!vm_can_leave(view, row, &vm, why))
+	if (!can_leave(view, row, &vm, memo, why))
 		return false;
 	bool has_state =
 	    vm_needs_find(&vm.needs, NEED_NVRAM, NULL) || vm_needs_find(&vm.needs, NEED_TPM, NULL);

@@ -11,6 +11,8 @@
 #include "actions/vm/migration/migration.h"
 
 bool migration_is_live(const struct plan_context *context);
+bool migration_is_local(const struct plan_context *context);
+bool migration_takes_snapshots(const struct plan_context *context);
 int migration_plan(const struct plan_context *context, struct operation_plan *out,
                    struct step_why *why);
 

@@ -15,20 +15,41 @@ enum source_state migration_source(const char *memo)
 	return source_state_parse(word);
 }
 
-const struct disk_list *migration_disks(CONTEXT, struct disk_changes *out)
+static struct disk_list list; /* too large for the stack */
+
+bool migration_disk_changes(CONTEXT, bool old, struct disk_changes *out)
 {
-	static struct disk_list list;
 	char labels[DISK_LABELS_SIZE];
 	if (!memo_get(context->memo, "labels", labels, sizeof labels) ||
 	    !disk_labels_parse(labels, out) || !disks_of(context, &list) ||
 	    list.count != out->count)
-		return NULL;
+		return false;
 	for (uint32_t i = 0; i < list.count; i++) {
-		out->list[i].path = list.disks[i].to.path;
-		out->list[i].block = list.disks[i].to.kind != DISK_FILE;
-		out->list[i].qcow2 = list.disks[i].to.qcow2;
+		const struct disk_end *end = old ? &list.disks[i].from : &list.disks[i].to;
+		out->list[i].path = end->path;
+		out->list[i].block = end->kind != DISK_FILE;
+		out->list[i].qcow2 = end->qcow2;
 	}
-	return &list;
+	return true;
+}
+
+const struct disk_list *migration_disks(CONTEXT, struct disk_changes *out)
+{
+	return migration_disk_changes(context, false, out) ? &list : NULL;
+}
+
+bool migration_disk_words(CONTEXT, bool old, struct command_line *out)
+{
+	struct disk_changes disks;
+	if (!migration_disk_changes(context, old, &disks))
+		return false;
+	for (const struct disk_change *disk = disks.list; disk < disks.list + disks.count; disk++) {
+		command_word(out, "%s", disk->label);
+		command_word(out, disk->block ? "block" : "file");
+		command_word(out, disk->qcow2 ? "qcow2" : "raw");
+		command_word(out, "%s", disk->path);
+	}
+	return true;
 }
 
 size_t migration_definition(CONTEXT, const struct vm_row *row, char *out, size_t room)
@@ -64,8 +85,8 @@ JUDGE(migration_insist)
 	enum step_verdict verdict = vm_did(context, result, why);
 	if (verdict != STEP_UNCERTAIN && result->code != VIRT_AWAY)
 		return verdict;
-	struct step_why list = *why; /* progress shows a single line */
-	const char *first = list.text + (list.text[0] == '\n');
+	struct step_why reasons = *why; /* progress shows a single line */
+	const char *first = reasons.text + (reasons.text[0] == '\n');
 	return verdict_why(why, STEP_WAIT, "%.*s", (int)strcspn(first, "\t\n"), first);
 }
 

@@ -13,6 +13,10 @@
 enum source_state migration_source(const char *memo);
 /* The copied disks, in static memory, and their new paths. NULL: this node's ledger is behind. */
 const struct disk_list *migration_disks(CONTEXT, struct disk_changes *out);
+/* The same with their old or new paths. */
+bool migration_disk_changes(CONTEXT, bool old, struct disk_changes *out);
+/* Appends them as the DISK arguments of node/hand/virt/edit/edit.h. */
+bool migration_disk_words(CONTEXT, bool old, struct command_line *out);
 /* The row's definition with those paths. Returns its size, or 0. */
 size_t migration_definition(CONTEXT, const struct vm_row *row, char *out, size_t room);
 
@@ -31,5 +35,14 @@ CHECK(migration_may_start);
 /* For resumable steps: like vm_did, but waits for libvirt, without limit or for a minute. */
 JUDGE(migration_insist);
 JUDGE(migration_retry);
+
+/* clang-format off */
+#define MIGRATION_SHUT_DOWN \
+	{.name = "ask the guest to shut down", .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
+	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_did}, .timeout = CHANGING}, \
+	ASK_AGAIN(vm_obeyed), \
+	ASK_AGAIN(vm_obeyed), \
+	{.name = "wait until it is off", .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING}
+/* clang-format on */
 
 #endif

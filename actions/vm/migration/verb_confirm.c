@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/engine/workflow.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_steps.h"
@@ -72,7 +73,8 @@ static bool is_meant(const char *title)
 {
 	char source[DISK_OWNER_SIZE];
 	say(source, sizeof source, "%s/%s", kept.disks[0].from.storage, kept.disks[0].from.volume);
-	return strcmp(title, kept.owner) == 0 || names_operation(title) ||
+	return strcmp(title, kept.owner) == 0 ||
+	       (title[0] != '\0' && strcmp(title, kept.deleted) == 0) || names_operation(title) ||
 	       (kept.count == 1 && kept.disks[0].from.volume[0] != '\0' &&
 	        strcmp(title, source) == 0);
 }
@@ -108,6 +110,8 @@ static bool plan_observation(const struct plan_context *context, struct operatio
 {
 	char first[DISK_PATH_SIZE];
 	kept_successor_find(context->view, &kept, &successor);
+	if (kept.deleted[0] != '\0' || successor.disks.deleted[0] != '\0')
+		return true; /* Nothing replaces the disks of a deleted machine. */
 	const char *name =
 	    successor.machine[0] != '\0' ? "machine" : successor.disks.disks[0].from.path;
 	if (!successor_answers(context->view, why))
@@ -331,6 +335,73 @@ static const struct verb_step observing_steps[] = {{.name = "check the new disks
                                                    DELETE_ON(1),
                                                    DELETE_ON(2),
                                                    DELETE_ON(3)};
+
+/* ---- the volumes of a deleted machine ---- */
+
+/* The caller owns the list. */
+static json_t *volume_removals(const struct plan_context *context)
+{
+	char title[DISK_OWNER_SIZE];
+	struct volume_row volume;
+	struct engine_member node;
+	json_t *children = json_array();
+	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+		for (uint32_t i = 0;
+		     is_meant(arguments_get(context->arguments, "volume")) && i < kept.count; i++) {
+			if (!kept_volume_find(context->view, &kept, i, &volume) ||
+			    (volume.node != 0 &&
+			     !view_member_by_id(context->view, volume.node, &node)))
+				continue;
+			say(title, sizeof title, "%s/%s", volume.storage, volume.name);
+			json_array_append_new(
+			    children,
+			    workflow_new_child(title, "volume", "remove",
+			                       json_pack("{s:s, s:s*}", "volume", title, "node",
+			                                 volume.node == 0 ? NULL : node.name)));
+		}
+	}
+	return children;
+}
+
+static bool has_volumes(const struct plan_context *context)
+{
+	json_t *children = volume_removals(context);
+	bool any = json_array_size(children) > 0;
+	json_decref(children);
+	return any && arguments_get(context->arguments, "forget") == NULL;
+}
+
+static int plan_removals(const struct plan_context *context, struct operation_plan *out,
+                         struct step_why *why)
+{
+	const char *title = arguments_get(context->arguments, "volume");
+	json_t *children = volume_removals(context);
+	int r = 0;
+	for (size_t i = 0; r == 0 && i < json_array_size(children); i++)
+		r = workflow_try_child(&verbs, context, json_array_get(children, i), out->told,
+		                       why);
+	json_array_append_new(children, workflow_new_child("its files", "volume", "confirm",
+	                                                   json_pack("{s:s}", "volume", title)));
+	say_more(out->told, sizeof out->told, "delete the files of the deleted machine");
+	if (r == 0)
+		r = workflow_plan_children(context, "the kept volumes", title, children, out, why);
+	json_decref(children);
+	return r;
+}
+
+static enum step_verdict allow_child(CONTEXT, const struct engine_request *child,
+                                     struct step_why *why)
+{
+	return STEP_OK;
+}
+
+const struct verb verb_confirm_workflow = {.noun = "volume",
+                                           .verb = "confirm",
+                                           WORKFLOW_OF(has_volumes),
+                                           .plan = plan_removals,
+                                           .workflow = allow_child};
+
+/* ---- the verbs ---- */
 
 static const struct verb_argument vm_arguments[] = {
     {"name", ARGUMENT_TEXT, true, "the machine"},

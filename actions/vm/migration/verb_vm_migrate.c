@@ -8,7 +8,9 @@
 #include "actions/vm/migration/migration_live.h"
 #include "actions/vm/migration/migration_placement.h"
 #include "actions/vm/migration/migration_plan.h"
+#include "actions/vm/migration/migration_snapshots.h"
 #include "actions/vm/migration/vm_move_steps.h"
+#include "actions/vm/verb_vm_many.h"
 #include "actions/vm/vm_activation.h"
 
 #define SOURCE MIGRATION_SOURCE
@@ -55,35 +57,35 @@ static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line
 	STEP("rename the old disks", SOURCE, .check = disks_moved, .act = {disks_keep, disks_done}, .resumable = true, .optional = true)
 
 /* Until the guest has started on the target, everything can be undone. */
-static const struct verb_step offline_steps[] = {
-	ASK("read the machine's state", SOURCE, migration_ledger_follows, vm_show, vm_looked),
-	STEP("define it on the source", SOURCE, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true,
-	     .harmless = true),
-	CHECK_SOURCE(NULL),
-	CHECK_TARGET,
-	STEP("ask the guest to shut down", SOURCE, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked},
-	     .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_did}),
-	ASK_AGAIN(vm_obeyed),
-	ASK_AGAIN(vm_obeyed),
-	{.name = "wait until it is off", .where = SOURCE, .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING},
-	CHECK_SOURCE(is_active),
-	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* each host demotes what no guest uses in the end */
-	DISKS_INSPECT(SOURCE),
-	DRBD_CREATE_TARGETS(TARGET),
-	DISKS_CREATE(TARGET),
-	DISKS_COPY(TARGET),
-	COPY_STATE(vm_has_state),
-	DEFINE_ON_TARGET,
-	DEACTIVATE_VOLUMES(SOURCE),
-	STEP("undefine it on the source", SOURCE, .act = {vm_release, vm_forgotten}, .probe = {vm_show, vm_is_gone},
-	     .undo = {vm_define_kept, vm_did}),
-	STEP("place it on the target", SOURCE, .check = migration_release, .harmless = true),
-	STEP("check that it may run on the target", TARGET, .check = migration_may_start, .harmless = true, .cancellable = true),
-	ACTIVATE_VOLUMES(TARGET),
-	ATTACH_STATE(TARGET),
-	START(is_active),
-	DISKS_RELEASE(TARGET),
-	KEEP_OLD_DISKS,
+#define OFFLINE_BEGINNING \
+	ASK("read the machine's state", SOURCE, migration_ledger_follows, vm_show, vm_looked), \
+	STEP("define it on the source", SOURCE, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true, \
+	     .harmless = true), \
+	CHECK_SOURCE(NULL), \
+	CHECK_TARGET, \
+	MIGRATION_SHUT_DOWN, \
+	CHECK_SOURCE(is_active), \
+	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* each host demotes what no guest uses in the end */ \
+	DISKS_INSPECT(SOURCE)
+#define OFFLINE_MOVE \
+	DRBD_CREATE_TARGETS(TARGET), \
+	DISKS_CREATE(TARGET), \
+	DISKS_COPY(TARGET), \
+	COPY_STATE(vm_has_state), \
+	DEFINE_ON_TARGET, \
+	DEACTIVATE_VOLUMES(SOURCE), \
+	STEP("undefine it on the source", SOURCE, .act = {vm_release, vm_forgotten}, .probe = {vm_show, vm_is_gone}, \
+	     .undo = {vm_define_kept, vm_did}), \
+	STEP("place it on the target", SOURCE, .check = migration_release, .harmless = true), \
+	STEP("check that it may run on the target", TARGET, .check = migration_may_start, .harmless = true, .cancellable = true), \
+	ACTIVATE_VOLUMES(TARGET), \
+	ATTACH_STATE(TARGET), \
+	START(is_active), \
+	DISKS_RELEASE(TARGET)
+
+static const struct verb_step offline_steps[] = {OFFLINE_BEGINNING, OFFLINE_MOVE, KEEP_OLD_DISKS};
+static const struct verb_step snapshot_steps[] = {
+	OFFLINE_BEGINNING, PARK_SNAPSHOTS(SOURCE), OFFLINE_MOVE, RESTORE_SNAPSHOTS(TARGET), KEEP_OLD_DISKS, DROP_SNAPSHOTS(SOURCE),
 };
 
 /* The point of no return lies in the judges of the two steps that ask for the guest's state. */
@@ -119,14 +121,15 @@ static const struct verb_step live_steps[] = {
 };
 
 static const struct verb_argument arguments[] = {
-	{"name", ARGUMENT_TEXT, true, "the machine"},
-	{"to", ARGUMENT_NODE, true, "its new host"},
+	VM_MANY_ARGUMENTS,
+	{"to", ARGUMENT_NODE, false, "its new host; without it, only disks move"},
 	{"shutdown", ARGUMENT_FLAG, false, "if it runs, shut it down and start it on the target"},
 	{"storage", ARGUMENT_TEXT, false, "FROM=TO: copy the disks of one storage to another"},
 	{"format", ARGUMENT_TEXT, false, "of the copied disks: raw or qcow2"},
 	{"evacuates", ARGUMENT_FLAG, false, "`node restore` of the node that it leaves brings it back"},
 	{"restores", ARGUMENT_FLAG, false, "it returns to the node that it was evacuated from, which may still be closed"},
 	{"state", ARGUMENT_TEXT, false, "as its host has just reported it"},
+	{"snapshots", ARGUMENT_FLAG, false, "its host has just reported some"},
 	DISKS_ARGUMENTS,
 };
 
@@ -141,3 +144,5 @@ static const struct verb_argument arguments[] = {
 const struct verb verb_vm_migrate = {MIGRATE(offline_steps), .far_end = far_end};
 const struct verb verb_vm_migrate_live = {MIGRATE(live_steps), .variant = "live",
                                           .applies = migration_is_live};
+const struct verb verb_vm_migrate_snapshots = {MIGRATE(snapshot_steps), .variant = "snapshots",
+                                               .applies = migration_takes_snapshots};

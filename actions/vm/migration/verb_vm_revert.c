@@ -123,7 +123,7 @@ static int choose_place(const struct plan_context *context, struct vm_place *pla
 	if (r < 0)
 		return r;
 	vm_uuid_text(&place->row->uuid, uuid);
-	if (!kept_latest(context->view, uuid, &kept))
+	if (!kept_latest(context->view, uuid, &kept) || kept.deleted[0] != '\0')
 		return REFUSE(
 		    "no old disks of '%s' are kept: essaim volume kept lists all that are",
 		    place->row->name);

@@ -56,7 +56,7 @@ static void add_machine(const struct engine_view *view, const struct operation_r
 	static struct vm_kept kept; /* too large for the stack */
 	char name[VM_NAME_MAX + 1];
 	/* Reading other rows invalidates `open`. */
-	bool migrates = strcmp(open->verb, "migrate") == 0;
+	bool migrates = strcmp(open->verb, "migrate") == 0 && open->targets[0] != open->targets[1];
 	bool stops = strcmp(open->verb, "stop") == 0;
 	bool proceeds = open->state == OPERATION_RUNNING && !open->undoing;
 	node_id target = open->targets[1]; /* of a migration */

@@ -1,0 +1,302 @@
+/*
+ * verb_vm_clone.c: `vm clone`. The request brings the source's definition with a new identity
+ * (node/hand/virt/edit/clone.c). The plan stores the list of disks, a NUL, and that definition with
+ * the new disks.
+ *
+ * The memo's `name` and `uuid` are the clone's. `source` is the UUID of the source, and `variables`
+ * the path of its UEFI variables.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/drbd/drbd_disks.h"
+#include "actions/storage/disk_plan.h"
+#include "actions/verbs.h"
+#include "actions/vm/definition/disk_rewrite.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/migration/migration_steps.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "proto/text/shell.h"
+
+#define REFUSE(why, code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
+
+enum { SOURCE, TARGET }; /* Both are the source's host. */
+
+struct cloner {
+	const struct plan_context *context;
+	struct step_why *why;
+	int status;
+	struct engine_member node;
+	struct vm_seen source;
+	struct disk_list disks;
+	struct disk_changes changes;
+};
+
+static const char *given(const struct cloner *c, const char *name)
+{
+	return arguments_get(c->context->arguments, name);
+}
+
+/* ---- the plan ---- */
+
+static bool find_image(const struct vm_seen *vm, const char *label, struct vm_need *out)
+{
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, out);) {
+		if (out->kind == NEED_DISK && vm_need_at_next_start(out) &&
+		    !(out->flags & NEED_BACKING) && strcmp(out->label, label) == 0)
+			return true;
+	}
+	return false;
+}
+
+static int copy_disk(struct cloner *c, const struct written_need *written)
+{
+	char name[VM_NAME_MAX + 16];
+	struct storage_row storage;
+	struct vm_need image;
+	if (!find_image(&c->source, written->need.label, &image) ||
+	    strlen(image.label) > VM_TARGET_MAX || c->changes.count == VM_DISKS_MAX)
+		return REFUSE(c->why, -EINVAL,
+		              "%s is not a disk that can be copied: essaim vm show %s",
+		              written->need.source, SHELL_WORD(c->source.name));
+	if (c->disks.count == 0)
+		say(name, sizeof name, "%s", given(c, "new"));
+	else
+		say(name, sizeof name, "%s-disk%u", given(c, "new"), c->disks.count + 1);
+	struct disk_request request = {.path = image.source,
+	                               .format = written->format,
+	                               .storage = given(c, "storage"),
+	                               .name = name};
+	if (request.storage == NULL &&
+	    disk_storage_of(c->context->view, c->node.id, image.source, &storage))
+		request.storage = storage.name;
+	int r = disks_add(c->context->view, &c->disks, &request, c->why);
+	if (r < 0)
+		return r;
+	const struct disk_end *to = &c->disks.disks[c->disks.count - 1].to;
+	struct disk_change *change = &c->changes.list[c->changes.count++];
+	*change = (struct disk_change){
+	    .path = to->path, .block = to->kind != DISK_FILE, .qcow2 = to->qcow2};
+	say(change->label, sizeof change->label, "%s", image.label);
+	return 0;
+}
+
+/* Both machines keep what they do not write to, or are meant to share. */
+static void consider(void *context, const struct written_need *written)
+{
+	struct cloner *c = context;
+	const struct vm_need *need = &written->need;
+	const char *seed = given(c, "seed");
+	if (c->status == 0 && (vm_need_is_disk(need) || need->kind == NEED_POOL_VOLUME) &&
+	    !(need->flags & (NEED_BACKING | NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)) &&
+	    strcmp(need->label, "filesystem") != 0 &&
+	    (seed == NULL || strcmp(seed, need->source) != 0))
+		c->status = copy_disk(c, written);
+}
+
+static int find_source(struct cloner *c, struct operation_plan *out)
+{
+	char last[OPERATION_WORD_MAX + 1], uuid[VM_UUID_TEXT];
+	struct vm_place place;
+	struct vm_need variables;
+	int r = vm_place_of(c->context, &place, c->why);
+	if (r == 0)
+		r = vm_name_free(c->context, &place, given(c, "new"), c->why);
+	if (r == 0)
+		r = vm_plan(&place, place.row->name, &place.row->uuid, out, c->why);
+	if (r != 0)
+		return r;
+	c->node = place.node;
+	vm_described(c->context->view, place.row, &c->source);
+	vm_done_lately(c->context->view, place.row->name, c->node.name, c->context->now_wall, last);
+	if (vm_state_alive(c->source.state) && strcmp(last, "stop") != 0)
+		return REFUSE(c->why, -EBUSY, "it is %s: essaim vm shutdown %s",
+		              vm_state_name(c->source.state), SHELL_WORD(place.row->name));
+	vm_uuid_text(&place.row->uuid, uuid);
+	bool noted = memo_set(out->memo, "source", uuid) &&
+	             disks_lock(c->context->view, &c->source, c->node.id, &out->locks) &&
+	             (!vm_needs_find(&c->source.needs, NEED_NVRAM, &variables) ||
+	              memo_set(out->memo, "variables", variables.source));
+	return noted
+	           ? 0
+	           : REFUSE(c->why, -ENAMETOOLONG, "the combined names of its disks are too long");
+}
+
+static int check_definition(const struct cloner *c)
+{
+	static struct vm_definition read; /* too large for the stack */
+	struct arguments arguments = {0};
+	struct plan_context there = *c->context;
+	struct vm_place place;
+	there.arguments = &arguments;
+	arguments_add(&arguments, "node", c->node.name);
+	int r = vm_place_new(&there, &read, &place, c->why);
+	if (r == 0 && (read.has_uuid || strcmp(read.vm.name, given(c, "new")) != 0))
+		return REFUSE(c->why, -EINVAL, "the request lacks the definition of the clone");
+	return r;
+}
+
+static int store(const struct cloner *c, struct operation_plan *out)
+{
+	char lock[VM_NAME_MAX + 4], uuid[VM_UUID_TEXT];
+	struct drbd_row resource;
+	size_t size =
+	    disk_rewrite(c->context->blob, &c->changes, (char *)out->blob + out->blob_size,
+	                 VM_DEFINITION_MAX - 64); /* The UUID is added. */
+	out->blob_size += (uint32_t)size;
+	for (uint32_t i = 0; i < c->disks.count; i++) {
+		if (drbd_of_path(c->context->view, c->disks.disks[i].from.path, &resource, NULL))
+			drbd_lock(out, resource.name);
+	}
+	say(lock, sizeof lock, "vm %s", given(c, "new"));
+	vm_uuid_text(&(struct vm_uuid){{0}}, uuid);
+	if (size > 0 && locks_add(&out->locks, false, lock) &&
+	    memo_set(out->memo, "name", given(c, "new")) && memo_set(out->memo, "uuid", uuid))
+		return 0;
+	return REFUSE(c->why, -EFBIG, "with the new paths its definition is longer than %d bytes",
+	              VM_DEFINITION_MAX);
+}
+
+static void describe_plan(const struct cloner *c, struct operation_plan *out)
+{
+	char copy[2 * DISK_PATH_SIZE + 16];
+	say(out->subject, sizeof out->subject, "%s on %s", given(c, "new"), c->node.name);
+	say(out->told, sizeof out->told, "clone '%s' on %s as '%s'", c->source.name, c->node.name,
+	    given(c, "new"));
+	for (uint32_t i = 0; i < c->disks.count; i++) {
+		say(copy, sizeof copy, "copy %s to %s", c->disks.disks[i].from.path,
+		    c->disks.disks[i].to.path);
+		say_more(out->told, sizeof out->told, copy);
+	}
+}
+
+static int plan(const struct plan_context *context, struct operation_plan *out,
+                struct step_why *why)
+{
+	static struct cloner c; /* too large for the stack */
+	c = (struct cloner){.context = context, .why = why};
+	int r = find_source(&c, out);
+	if (r == 0)
+		r = check_definition(&c);
+	if (r != 0)
+		return r;
+	out->targets[out->target_count++] = c.disks.source = c.disks.target = c.node.id;
+	say(c.disks.owner, sizeof c.disks.owner, "%s", given(&c, "new"));
+	vm_needs_walk(context->blob, consider, &c);
+	r = c.status != 0 ? c.status : disks_plan(context, &c.disks, out, why);
+	if (r == 0)
+		r = drbd_disks_plan(context, out, why);
+	describe_plan(&c, out);
+	return r != 0 ? r : store(&c, out);
+}
+
+/* ---- the steps ---- */
+
+static BUILD(show_source)
+{
+	char text[VM_UUID_TEXT];
+	struct vm_uuid uuid;
+	if (!memo_get(context->memo, "source", text, sizeof text) || !vm_uuid_parse(text, &uuid))
+		return false;
+	driver_ask(out, "show", &uuid);
+	return true;
+}
+
+static JUDGE(source_is_off)
+{
+	if (vm_is_off(context, result, why) == STEP_THERE)
+		return STEP_OK;
+	if (vm_did(context, result, why) != STEP_OK)
+		return STEP_FAILED;
+	return verdict_why(why, STEP_FAILED, "it is running: essaim vm shutdown %s",
+	                   SHELL_WORD(step_argument(context, "name")));
+}
+
+/* Without the boot entries in them, an installed system may not start. */
+static CHECK(has_variables)
+{
+	char path[2];
+	return memo_get(context->memo, "variables", path, sizeof path) ? STEP_OK : STEP_SKIP;
+}
+
+static BUILD(copy_variables)
+{
+	static char xml[VM_DEFINITION_MAX];
+	static struct vm_definition read; /* Both are too large for the stack. */
+	char from[VM_NEED_TEXT_MAX + 1];
+	struct vm_need to;
+	size_t size = vm_given_definition(context, &read, xml, sizeof xml);
+	vm_needs_written((struct bytes){(const uint8_t *)xml, size}, &read.vm.needs);
+	verdict_why(why, STEP_FAILED, "its definition names no file for the UEFI variables");
+	if (!vm_needs_find(&read.vm.needs, NEED_NVRAM, &to) ||
+	    !memo_get(context->memo, "variables", from, sizeof from) ||
+	    !vm_ask_driver(context, "variables", out))
+		return false;
+	command_word(out, "%s", from);
+	command_word(out, "%s", to.source);
+	why->text[0] = '\0';
+	return true;
+}
+
+/* clang-format off */
+#define STEP(title, host, ...) {.name = (title), .where = (host), .timeout = CHANGING, __VA_ARGS__}
+
+static const struct verb_step steps[] = {
+	STEP("check that the source is off", SOURCE, .check = migration_ledger_follows, .act = {show_source, source_is_off},
+	     .repeatable = true, .harmless = true, .cancellable = true),
+	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* The host demotes what no guest uses in the end. */
+	DISKS_INSPECT(SOURCE),
+	DRBD_CREATE_TARGETS(TARGET),
+	DISKS_CREATE(TARGET),
+	DISKS_COPY(TARGET),
+	DRBD_CLOSE_STEP(TARGET),
+	STEP("assign a UUID", TARGET, .check = vm_gets_uuid, .harmless = true),
+	STEP("define it in libvirt", TARGET, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_did}),
+	STEP("copy its UEFI variables", TARGET, .check = has_variables, .act = {copy_variables, vm_did}, .repeatable = true,
+	     .harmless = true, .pivot = true),
+	DISKS_RELEASE(TARGET),
+};
+/* clang-format on */
+
+static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                 struct step_why *why)
+{
+	bool made = memo_is_committed(context->memo);
+	if (!drbd_build_rows(context, made ? OPERATION_DONE : state, out, why) ||
+	    (made && !disks_rows(context, out, why)))
+		return false;
+	out->more = out->more || (made && out->count == VERB_CHANGES_MAX);
+	if (!made || out->more)
+		return true;
+	verdict_why(
+	    why, STEP_OK,
+	    "the clone has the source's /etc/machine-id, so DHCP may give both one address; "
+	    "in the clone, empty that file and reboot");
+	return vm_defined_rows(context, OPERATION_DONE, out, why);
+}
+
+static const struct verb_argument arguments[] = {
+    {"name", ARGUMENT_TEXT, true, "the source"},
+    {"new", ARGUMENT_TEXT, true, "the name of the clone"},
+    {"storage", ARGUMENT_TEXT, false, "of the new disks"},
+    {"seed", ARGUMENT_TEXT, false, "the path of its cloud-init disk, which is not copied"},
+    DISKS_ARGUMENTS,
+};
+
+const struct verb verb_vm_clone = {
+    .noun = "vm",
+    .verb = "clone",
+    .help = "copy a machine and its disks",
+    .level = VM_EDIT_LEVEL,
+    .arguments = arguments,
+    .argument_count = sizeof arguments / sizeof arguments[0],
+    .steps = steps,
+    .step_count = sizeof steps / sizeof steps[0],
+    .deadline = DISKS_DEADLINE,
+    .plan = plan,
+    .leg_rows = drbd_disks_reserve,
+    .rows = rows,
+    .far_end = disks_far_end,
+};

@@ -1,0 +1,352 @@
+/*
+ * verb_vm_delete.c: `vm delete` undefines a machine, and makes a record of kept disks (disk_kept.h)
+ * of what it alone uses. The operation renames the files. If the machine has volumes, it is the
+ * first child of a workflow whose other children rename those.
+ *
+ * Invariants
+ *   1. Nothing is deleted here. `volume confirm` does that, and checks again that nothing uses it.
+ *   2. A disk stays if another machine may use it.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/engine/workflow.h"
+#include "actions/storage/disk_kept.h"
+#include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_steps.h"
+#include "actions/storage/volume_disks.h"
+#include "actions/verbs.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/migration/migration_steps.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
+#include "proto/text/shell.h"
+
+#define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
+
+static struct disk_list list; /* large, and used for the length of one call */
+
+/* ---- what goes ---- */
+
+struct deletion {
+	const struct plan_context *context;
+	struct vm_place place;
+	struct step_why goes, stays;
+};
+
+static void name_in(struct step_why *names, const char *name, const char *reason)
+{
+	size_t used = strlen(names->text);
+	say(names->text + used, sizeof names->text - used, "%s%s%s%s%s", used > 0 ? ", " : "", name,
+	    reason[0] != '\0' ? " (" : "", reason, reason[0] != '\0' ? ")" : "");
+}
+
+static const char *reason_to_keep(const struct vm_need *need)
+{
+	if (need->kind == NEED_REMOTE_DISK)
+		return "a network disk";
+	if (need->flags & NEED_BACKING)
+		return "a backing file";
+	if (need->flags & NEED_REMOVABLE)
+		return "a CD image";
+	if (need->flags & (NEED_READONLY | NEED_SHAREABLE))
+		return "read-only or shareable";
+	if (strcmp(need->label, "filesystem") == 0 || strcmp(need->label, "memory") == 0)
+		return "attached from the host";
+	if (need->kind == NEED_TPM && !disk_path_is_below(need->source, VM_TPM_FOLDER))
+		return "outside of libvirt's folder";
+	return strlen(need->source) + DISK_KEPT_SUFFIX_MAX >= DISK_PATH_SIZE
+	           ? "its path is too long"
+	           : NULL;
+}
+
+static void consider(struct deletion *d, const char *path, const char *reason, const char *title)
+{
+	char volume[DISK_OWNER_SIZE];
+	struct disk_copy disk = {0};
+	if (reason == NULL) {
+		disks_describe_source(d->context->view, list.source, path, &disk);
+		disk.to = disk.from;
+		if (disk.from.kind == DISK_DEVICE && disk.from.volume[0] == '\0')
+			reason = "a device";
+		else if (disk_used_by_another(d->context, &disk.from, &d->place.node,
+		                              &d->place.row->uuid))
+			reason = "another machine may use it";
+		else if (list.count == DISKS_MAX)
+			reason = "too many disks";
+	}
+	for (uint32_t i = 0; i < list.count; i++) {
+		if (strcmp(list.disks[i].from.path, disk.from.path) == 0)
+			return;
+	}
+	say(volume, sizeof volume, "%s/%s", disk.from.storage, disk.from.volume);
+	const char *name = title != NULL ? title : disk.from.volume[0] != '\0' ? volume : path;
+	name_in(reason == NULL ? &d->goes : &d->stays, name, reason == NULL ? "" : reason);
+	if (reason == NULL)
+		list.disks[list.count++] = disk;
+}
+
+static void consider_own_files(struct deletion *d)
+{
+	char path[DISK_PATH_SIZE];
+	const struct vm_replicas *replicas = vm_replicas_of(d->context->view, d->place.row);
+	say(path, sizeof path, STORAGE_DRBD_LINKS "/%s/%s", replicas->state.storage,
+	    replicas->state.volume);
+	if (replicas->has_state)
+		consider(d, path, NULL, NULL);
+	if (list.count == DISKS_MAX)
+		return;
+	struct disk_copy *definition = &list.disks[list.count++];
+	*definition = (struct disk_copy){0};
+	say(definition->from.path, DISK_PATH_SIZE, VM_ARCHIVE_PATH, list.owner);
+	definition->to = definition->from;
+}
+
+static int check_machine(const struct deletion *d, const struct vm_seen *vm, struct step_why *why)
+{
+	char last[OPERATION_WORD_MAX + 1];
+	const struct vm_row *row = d->place.row;
+	const char *typed = arguments_get(d->context->arguments, "confirm");
+	vm_done_lately(d->context->view, row->name, d->place.node.name, d->context->now_wall, last);
+	if (vm_state_alive(vm->state) && strcmp(last, "stop") != 0)
+		return REFUSE(-EBUSY, "it is %s: essaim vm shutdown %s", vm_state_name(vm->state),
+		              SHELL_WORD(row->name));
+	if (vm->needs.state == NEEDS_PARTIAL)
+		return REFUSE(-EBUSY, "its disks are not fully known: " VM_PARTIAL_REASON);
+	why->text[0] = '\0';
+	vm_object_to_history(vm, why);
+	if (why->text[0] != '\0')
+		return -EBUSY;
+	if (typed == NULL || strcmp(typed, row->name) != 0)
+		return REFUSE(-EINVAL,
+		              "--confirm must repeat its name: essaim vm delete %s --confirm %s",
+		              SHELL_WORD(row->name), SHELL_WORD(row->name));
+	return 0;
+}
+
+/* Fills `list`. */
+static int choose(struct deletion *d, struct step_why *why)
+{
+	struct vm_seen vm;
+	struct vm_need need;
+	int r = vm_place_of(d->context, &d->place, why);
+	if (r < 0)
+		return r;
+	const struct vm_row *row = d->place.row;
+	vm_described(d->context->view, row, &vm);
+	list = (struct disk_list){.source = row->node, .target = row->node, .move = true};
+	vm_uuid_text(&row->uuid, list.owner);
+	say(list.deleted, sizeof list.deleted, "%s", row->name);
+	for (uint32_t cursor = 0; vm_needs_next(&vm.needs, &cursor, &need);) {
+		if (vm_need_at_next_start(&need) &&
+		    (vm_need_is_disk(&need) || vm_need_is_state(&need)))
+			consider(d, need.source, reason_to_keep(&need),
+			         need.kind == NEED_NVRAM ? "its UEFI variables"
+			         : need.kind == NEED_TPM ? "its TPM state"
+			                                 : NULL);
+	}
+	consider_own_files(d);
+	return check_machine(d, &vm, why);
+}
+
+static void describe_plan(const struct deletion *d, struct operation_plan *out)
+{
+	const char *goes = d->goes.text, *stays = d->stays.text;
+	say(out->told, sizeof out->told, "delete '%s' on %s%s%s%s%s%s", d->place.row->name,
+	    d->place.node.name, goes[0] != '\0' ? " with " : "", goes,
+	    goes[0] != '\0' ? ", which can be recovered until they expire" : "",
+	    stays[0] != '\0' ? "; leave " : "", stays);
+}
+
+static int plan(const struct plan_context *context, struct operation_plan *out,
+                struct step_why *why)
+{
+	struct deletion d = {.context = context};
+	int r = choose(&d, why);
+	if (r == 0)
+		r = vm_plan(&d.place, d.place.row->name, &d.place.row->uuid, out, why);
+	if (r != 0)
+		return r;
+	vm_add_former_hosts(context->view, d.place.row, out);
+	describe_plan(&d, out);
+	size_t size =
+	    disk_list_encode(&list, (char *)out->blob, DISK_LIST_TEXT_MAX - DISK_LIST_GROWTH);
+	out->blob[size] = '\0';
+	out->blob_size = (uint32_t)size + 1;
+	bool fits = size > 0 && disks_lock_groups(&list, false, &out->locks) &&
+	            memo_set_hex(out->memo, "digest", vm_digest(d.place.row->definition));
+	for (const struct disk_copy *disk = list.disks; disk < list.disks + list.count; disk++)
+		fits = fits &&
+		       disk_lock(disk->from.path, disk->from.shared ? 0 : list.source, &out->locks);
+	return fits ? 0 : REFUSE(-ENAMETOOLONG, "the combined names of its disks are too long");
+}
+
+/* ---- the steps ---- */
+
+/* The list was made from the definition that the host had reported. */
+static JUDGE(is_as_planned)
+{
+	struct vm_seen vm;
+	if (vm_looked(context, result, why) != STEP_OK || vm_must_be_off(context, why) != STEP_OK)
+		return STEP_FAILED;
+	if (driver_read(result->out, &vm) == DRIVER_VM &&
+	    vm.digest != memo_get_hex(context->memo, "digest"))
+		return verdict_why(why, STEP_FAILED,
+		                   "its definition was changed in libvirt, and the cluster has not "
+		                   "recorded that yet: try again");
+	return STEP_OK;
+}
+
+static BUILD(describe)
+{
+	return vm_ask_driver(context, "describe", out);
+}
+
+static CHECK(folders_ready)
+{
+	enum step_verdict verdict = disks_any(context, why);
+	return verdict == STEP_OK && disks_of(context, &list)
+	           ? disks_folders_ready(context, &list, false, why)
+	           : verdict;
+}
+
+static BUILD(archive)
+{
+	return vm_ask_driver(context, "archive", out);
+}
+
+static CHECK(has_state_volume)
+{
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	return row != NULL && vm_replicas_of(context->view, row)->has_state ? STEP_OK : STEP_SKIP;
+}
+
+/* clang-format off */
+#define STEP(title, ...) {.name = (title), .timeout = CHANGING, __VA_ARGS__}
+#define LOOKS .repeatable = true, .harmless = true, .cancellable = true
+
+static const struct verb_step steps[] = {
+	STEP("check that it is off", .check = migration_ledger_follows, .act = {describe, is_as_planned}, LOOKS),
+	{.name = "check its storages", .check = folders_ready, .timeout = LOOKED_AT, LOOKS},
+	STEP("save its definition", .check = vm_defined, .act = {archive, vm_did}, LOOKS),
+	STEP("save its UEFI variables and TPM state", .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS),
+	STEP("undefine it in libvirt", .check = vm_defined, .act = {vm_forget, vm_forgotten}, .probe = {vm_show, vm_is_gone},
+	     .undo = {vm_define_kept, vm_did}),
+	DISKS_KEEP(0),
+	STEP("commit", .pivot = true, .harmless = true, .cancellable = true),
+	VM_FORGET_ON(1), VM_FORGET_ON(2), VM_FORGET_ON(3),
+};
+/* clang-format on */
+
+static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                 struct step_why *why)
+{
+	uint64_t version = 0;
+	if (!memo_is_committed(context->memo))
+		return true;
+	const struct vm_row *row = vm_row_now(context, &version, why);
+	if (row == NULL || !disks_of(context, &list))
+		return false;
+	list.kept_at_seconds = (uint64_t)(context->now_wall / SECOND);
+	verdict_why(why, STEP_OK,
+	            "its disks are kept until they expire; to free the space now: essaim volume "
+	            "confirm %llu",
+	            (unsigned long long)context->operation->number);
+	return kept_change(out, &list, false) && vm_change(out, row, true, version);
+}
+
+static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
+{
+	struct engine_member former;
+	bool gone = !view_member_by_id(context->view, node, &former) || former.state == UNREACHABLE;
+	return memo_is_committed(context->memo) && gone ? SILENCE_SKIP
+	                                                : vm_silence(context, node, why);
+}
+
+/* ---- with volumes ---- */
+
+static bool has_volumes(const struct plan_context *context)
+{
+	struct deletion d = {.context = context};
+	struct step_why ignored;
+	bool any = false;
+	if (arguments_get(context->arguments, "child") != NULL || choose(&d, &ignored) != 0)
+		return false;
+	for (uint32_t i = 0; i < list.count; i++)
+		any = any || list.disks[i].from.volume[0] != '\0';
+	return any;
+}
+
+static int plan_workflow(const struct plan_context *context, struct operation_plan *out,
+                         struct step_why *why)
+{
+	char title[DISK_OWNER_SIZE], subject[OPERATION_SUBJECT_MAX + 1], name[VOLUME_TITLE_MAX + 1];
+	char remark[2 * DISK_OWNER_SIZE];
+	struct deletion d = {.context = context};
+	int r = choose(&d, why);
+	if (r != 0)
+		return r;
+	describe_plan(&d, out);
+	say(subject, sizeof subject, "%s on %s", list.deleted, d.place.node.name);
+	json_t *children = json_pack(
+	    "[o]", workflow_new_child(list.deleted, "vm", "delete",
+	                              json_pack("{s:s, s:s, s:s}", "name", list.deleted, "confirm",
+	                                        list.deleted, "child", "yes")));
+	for (uint32_t i = 0; i < list.count; i++) {
+		if (!kept_volume_name(&list, i, name))
+			continue;
+		say(title, sizeof title, "%s/%s", list.disks[i].from.storage,
+		    list.disks[i].from.volume);
+		say(remark, sizeof remark, "the volume %s keeps its name and does not expire",
+		    title);
+		json_t *child = workflow_new_child(
+		    remark, "volume", "rename",
+		    json_pack("{s:s, s:s, s:s*}", "volume", title, "new", name, "node",
+		              list.disks[i].from.shared ? NULL : d.place.node.name));
+		json_object_set_new(child, "optional", json_true());
+		json_array_append_new(children, child);
+	}
+	r = workflow_plan_children(context, "the deletion", subject, children, out, why);
+	json_decref(children);
+	return r;
+}
+
+static enum step_verdict check_workflow(CONTEXT, const struct engine_request *child,
+                                        struct step_why *why)
+{
+	if (child == NULL && context->operation->text[0] == '\0')
+		verdict_why(why, STEP_OK,
+		            "its disks are kept until they expire; to free the space now: essaim "
+		            "volume confirm %s",
+		            SHELL_WORD(step_argument(context, "name")));
+	return STEP_OK;
+}
+
+static const struct verb_argument arguments[] = {
+    {"name", ARGUMENT_TEXT, true, "the machine"},
+    {"confirm", ARGUMENT_TEXT, false, "its name again"},
+    {"child", ARGUMENT_FLAG, false, "a workflow renames the volumes"},
+};
+
+const struct verb verb_vm_delete = {
+    .noun = "vm",
+    .verb = "delete",
+    .help = "delete a machine with its disks",
+    .level = VM_EDIT_LEVEL,
+    .arguments = arguments,
+    .argument_count = sizeof arguments / sizeof arguments[0],
+    .steps = steps,
+    .step_count = sizeof steps / sizeof steps[0],
+    .plan = plan,
+    .rows = rows,
+    .silence = silence,
+};
+
+const struct verb verb_delete_workflow = {.noun = "vm",
+                                          .verb = "delete",
+                                          WORKFLOW_OF(has_volumes),
+                                          .plan = plan_workflow,
+                                          .workflow = check_workflow};

@@ -1,0 +1,208 @@
+#include "actions/vm/verb_vm_many.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "actions/engine/workflow.h"
+#include "actions/verbs.h"
+#include "actions/vm/vm_rows.h"
+#include "proto/text/value.h"
+
+#define MACHINES_MAX 200 /* Their list must fit the operation's blob. */
+#define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
+
+static struct vm_kept kept; /* large, and used for the length of one call */
+
+bool vm_many_named(const struct arguments *arguments)
+{
+	return arguments_get(arguments, "name") == NULL ||
+	       arguments_get(arguments, "more") != NULL || arguments_get(arguments, "tag") != NULL;
+}
+
+static bool applies(const struct plan_context *context)
+{
+	return vm_many_named(context->arguments);
+}
+
+static bool has_tag(const char *tags, const char *tag)
+{
+	for (struct bytes item; list_next(&tags, &item);) {
+		if (item.size == strlen(tag) && memcmp(item.data, tag, item.size) == 0)
+			return true;
+	}
+	return false;
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+	return text == NULL ? "" : text;
+}
+
+/* Machines with a tag start in their order after a boot, and stop in the opposite one. */
+static void insert_tagged(const struct plan_context *context, json_t *machines, size_t first)
+{
+	bool stops = strcmp(context->verb, "shutdown") == 0 || strcmp(context->verb, "stop") == 0;
+	json_int_t order = kept.row.order == 0 ? VM_ORDER_MAX + 1 : kept.row.order;
+	json_int_t rank = stops ? -order : order;
+	size_t at = first;
+	for (; at < json_array_size(machines); at++) {
+		const json_t *other = json_array_get(machines, at);
+		json_int_t theirs = json_integer_value(json_object_get(other, "rank"));
+		if (theirs > rank ||
+		    (theirs == rank && strcmp(text_of(other, "name"), kept.row.name) > 0))
+			break;
+	}
+	json_array_insert_new(machines, at,
+	                      json_pack("{s:s, s:I}", "name", kept.row.name, "rank", rank));
+}
+
+static bool is_listed(const json_t *machines, const char *name)
+{
+	for (size_t i = 0; i < json_array_size(machines); i++) {
+		if (strcmp(text_of(json_array_get(machines, i), "name"), name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The other arguments go to every child. Only --storage can be repeated, and it takes a list. */
+static int read_arguments(const struct plan_context *context, json_t *machines, json_t *options,
+                          struct step_why *why)
+{
+	char key[NAME_MAX_SIZE + 1];
+	const char *value;
+	for (uint32_t cursor = 0; arguments_next(context->arguments, &cursor, key, &value);) {
+		const char *before = text_of(options, key);
+		bool names = strcmp(key, "name") == 0 || strcmp(key, "more") == 0;
+		if (names && !vm_find(context->view, value, &kept, NULL))
+			return refuse_unknown_vm(context->view, value, why);
+		if (names && !is_listed(machines, value))
+			json_array_append_new(machines, json_pack("{s:s}", "name", value));
+		else if (!names && strcmp(key, "tag") != 0)
+			json_object_set_new(
+			    options, key,
+			    json_pack("s++", before, before[0] != '\0' ? "," : "", value));
+	}
+	return 0;
+}
+
+static int find_machines(const struct plan_context *context, json_t *machines, json_t *options,
+                         struct step_why *why)
+{
+	const char *tag = arguments_get(context->arguments, "tag");
+	int r = read_arguments(context, machines, options, why);
+	size_t named = json_array_size(machines);
+	bool tagged = false;
+	for (uint32_t cursor = 0;
+	     r == 0 && tag != NULL && vm_next(context->view, &cursor, &kept);) {
+		tagged = tagged || has_tag(kept.row.tags, tag);
+		if (has_tag(kept.row.tags, tag) && !is_listed(machines, kept.row.name))
+			insert_tagged(context, machines, named);
+	}
+	if (r == 0 && tag != NULL && !tagged)
+		return REFUSE(-ENOENT, "no machine has the tag '%.100s': essaim help vm set", tag);
+	if (r == 0 && json_array_size(machines) == 0)
+		return REFUSE(-EINVAL, "'vm %s' needs 'name' or 'tag'", context->verb);
+	if (r == 0 && json_array_size(machines) > MACHINES_MAX)
+		return REFUSE(-E2BIG, "one command acts on at most %d machines, not %zu",
+		              MACHINES_MAX, json_array_size(machines));
+	return r;
+}
+
+/* A machine that is already on the target needs no migration. */
+static bool has_arrived(const struct engine_view *view, const char *name, const char *to,
+                        bool moves_disks)
+{
+	struct engine_member node;
+	return to != NULL && !moves_disks && view_member_by_name(view, to, &node) &&
+	       vm_find(view, name, &kept, NULL) && kept.row.node == node.id;
+}
+
+static void describe_child(const struct plan_context *context, const json_t *child,
+                           struct operation_plan *out)
+{
+	char text[OPERATION_TEXT_MAX + 1] = "";
+	struct step_why why = {""};
+	const json_t *arguments = json_object_get(child, "arguments");
+	const char *name = text_of(arguments, "name");
+	if (has_arrived(context->view, name, arguments_get(context->arguments, "to"),
+	                json_object_get(arguments, "storage") != NULL)) {
+		say(text, sizeof text, "'%s' is already there", name);
+	} else if (workflow_try_child(&verbs, context, child, text, &why) < 0) {
+		const char *reason = why.text + (why.text[0] == '\n');
+		say(text, sizeof text, "'%s' would be refused: %.*s", name,
+		    (int)strcspn(reason, "\t\n"), reason);
+	}
+	say_more(out->told, sizeof out->told, text);
+}
+
+static int plan_children(const struct plan_context *context, const json_t *machines,
+                         json_t *options, struct operation_plan *out, struct step_why *why)
+{
+	char title[VM_NAME_MAX + 3], subject[OPERATION_SUBJECT_MAX + 1] = "", kind[32];
+	const char *tag = arguments_get(context->arguments, "tag");
+	json_t *children = json_array();
+	if (tag != NULL)
+		say(subject, sizeof subject, "the tag %s", tag);
+	for (size_t i = 0; i < json_array_size(machines); i++) {
+		const json_t *machine = json_array_get(machines, i);
+		json_t *arguments = json_copy(options);
+		size_t used = strlen(subject);
+		json_object_set(arguments, "name", json_object_get(machine, "name"));
+		say(title, sizeof title, "'%s'", text_of(machine, "name"));
+		if (json_object_get(machine, "rank") == NULL &&
+		    used + strlen(title) + 2 < sizeof subject)
+			say(subject + used, sizeof subject - used, "%s%s", used > 0 ? ", " : "",
+			    title);
+		json_t *child = workflow_new_child(title, "vm", context->verb, arguments);
+		json_object_set_new(child, "group", json_integer((json_int_t)i + 1));
+		if (strlen(out->told) < OPERATION_TEXT_MAX)
+			describe_child(context, child, out);
+		json_array_append_new(children, child);
+	}
+	say(kind, sizeof kind, "vm %s", context->verb);
+	int r = workflow_plan_children(context, kind, subject, children, out, why);
+	json_decref(children);
+	return r;
+}
+
+static int plan(const struct plan_context *context, struct operation_plan *out,
+                struct step_why *why)
+{
+	json_t *machines = json_array(), *options = json_object();
+	int r = find_machines(context, machines, options, why);
+	if (r == 0)
+		r = plan_children(context, machines, options, out, why);
+	json_decref(machines);
+	json_decref(options);
+	return r;
+}
+
+static enum step_verdict check(const struct step_context *context,
+                               const struct engine_request *child, struct step_why *why)
+{
+	if (child == NULL) {
+		uint32_t count = workflow_state_of(context->operation).count;
+		return verdict_why(why, STEP_OK, "done for %u machine%s", count,
+		                   count == 1 ? "" : "s");
+	}
+	return has_arrived(context->view, arguments_get(&child->arguments, "name"),
+	                   arguments_get(&child->arguments, "to"),
+	                   arguments_get(&child->arguments, "storage") != NULL)
+	           ? STEP_SKIP
+	           : STEP_OK;
+}
+
+#define MANY(word)                                                                                 \
+	const struct verb verb_many_##word = {                                                     \
+	    .noun = "vm", .verb = #word, WORKFLOW_OF(applies), .plan = plan, .workflow = check}
+
+MANY(start);
+MANY(shutdown);
+MANY(stop);
+MANY(reboot);
+MANY(reset);
+MANY(pause);
+MANY(resume);
+MANY(migrate);
