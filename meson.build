@@ -36,6 +36,7 @@ libssh = dependency('libssh')
 expat = dependency('expat')
 libvirt = dependency('libvirt', required: get_option('libvirt'))
 libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itself is linked to
+libarchive = dependency('libarchive')
 libnbd = dependency('libnbd')
 xxhash = dependency('libxxhash')
 threads = dependency('threads')

@@ -59,6 +59,7 @@ essaim_drbd = executable('essaim-drbd', drbd_sources, 'lvm/tools.c', '../control
 channel_sources = files('copy/channel.c', 'copy/forward.c', 'copy/nbd_filter.c', '../net/channel_message.c')
 copy_sources = files(
   'copy/channel.c',
+  'copy/feed.c',
   'copy/forward.c',
   'copy/holders.c',
   'copy/image.c',
@@ -66,6 +67,7 @@ copy_sources = files(
   'copy/main.c',
   'copy/nbd_filter.c',
   'copy/pull.c',
+  'copy/seed.c',
   'copy/send.c',
   'copy/sources.c',
   'copy/space.c',
@@ -74,17 +76,27 @@ copy_sources = files(
   'copy/verify.c',
 )
 essaim_copy = executable('essaim-copy', copy_sources, '../net/channel_message.c',
-  c_args: strict, dependencies: [actions, proto, jansson, libnbd, xxhash, threads],
+  c_args: strict, dependencies: [actions, proto, jansson, libarchive, libnbd, xxhash, threads],
   install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.
 virt_sources = files(
+  'virt/addresses.c',
   'virt/block_resize.c',
   'virt/cd_drives.c',
   'virt/compose.c',
   'virt/describe.c',
   'virt/domain.c',
+  'virt/edit/clone.c',
+  'virt/edit/devices.c',
+  'virt/edit/edit.c',
+  'virt/edit/hardware.c',
+  'virt/edit/hotplug.c',
+  'virt/edit/mirror.c',
+  'virt/edit/nodes.c',
+  'virt/edit/settings.c',
+  'virt/edit/snapshots.c',
   'virt/inactive_volume.c',
   'virt/inspect.c',
   'virt/line.c',
@@ -105,6 +117,7 @@ virt_sources = files(
   'virt/state.c',
   'virt/state_mirror.c',
   'virt/state_slots.c',
+  'virt/usage.c',
   'virt/watch.c',
   'virt/words.c',
   'virt/write_image.c',

@@ -4,6 +4,8 @@
  *     inspect       on the source: prints "SIZE DATA VERBATIM " for each disk
  *     create        on the target: makes the targets; `remove` undoes it
  *     pull          on the target: copies and verifies, through channels to `send INDEX`
+ *     fetch OFFSET  the same for a stream, through a channel to `feed KIND OFFSET STAMP`
+ *     publish       on the target: gives the disk of a stream its final name
  *     release       on the target: drops the proof that the files are this operation's
  *     keep          on the source: renames the sources; `restore` undoes it
  *     delete        on the source: deletes the kept sources
@@ -105,11 +107,18 @@ void targets_remove(const struct disk_list *list);
 void targets_release(const struct disk_list *list);
 /* The path to write to, once it is shown to be this operation's. */
 void target_find(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE]);
-/* Gives the files their final names. */
+/* Gives the files, and the logical volume of a stream, their final names. */
 void targets_publish(const struct disk_list *list);
 
-/* ---- pull.c, send.c ---- */
+/* ---- seed.c ---- */
 
+/* Reads [[NAME, TEXT], ...] from stdin, and returns a descriptor of an image of that size. */
+int seed_make(uint64_t size_bytes);
+
+/* ---- pull.c, send.c, feed.c ---- */
+
+void copy_fetch(const struct disk_list *list, uint64_t offset);
+void copy_feed(const struct disk_list *list, const char *kind, uint64_t offset);
 void copy_pull(const struct disk_list *list);
 void copy_send(const struct disk_list *list, uint32_t index);
 

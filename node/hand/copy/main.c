@@ -19,6 +19,7 @@ static const struct {
     {"inspect", sources_inspect}, {"keep", sources_keep},     {"restore", sources_restore},
     {"delete", sources_delete},   {"create", targets_create}, {"remove", targets_remove},
     {"release", targets_release}, {"pull", copy_pull},        {"observe", sources_observe},
+    {"publish", targets_publish},
 };
 
 static bool read_list(struct disk_list *out)
@@ -62,6 +63,16 @@ int main(int argc, char **argv)
 	if (argc == 3 && strcmp(argv[1], "send") == 0 && read_list(&list) &&
 	    decimal_parse(argv[2], DISKS_MAX, &index) && index < list.count) {
 		copy_send(&list, (uint32_t)index);
+		return COPY_DONE;
+	}
+	bool feeds = argc == 5 && strcmp(argv[1], "feed") == 0;
+	if ((feeds || (argc == 3 && strcmp(argv[1], "fetch") == 0)) && read_list(&list) &&
+	    list.count == 1 && list.stream_bytes > 0 &&
+	    decimal_parse(argv[feeds ? 3 : 2], list.disks[0].size_bytes, &index)) {
+		if (feeds)
+			copy_feed(&list, argv[2], index);
+		else
+			copy_fetch(&list, index);
 		return COPY_DONE;
 	}
 	for (size_t i = 0; argc == 2 && i < sizeof words / sizeof words[0]; i++) {

@@ -3,8 +3,10 @@
  *
  * It compares the source's hashes with its own disk up to the first difference, and asks for the
  * data from there. So a copy resumes without a checkpoint, and trusts nothing from before a crash.
+ * A stream cannot be read twice. It resumes behind the part that an earlier run has verified.
  */
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -57,6 +59,8 @@ static _Noreturn void interrupted(struct pull *p, const char *what, const char *
 {
 	verify_finish(&p->verifier);
 	image_close(&p->image);
+	if (p->list->stream_bytes > 0)
+		dprintf(STDOUT_FILENO, COPY_OFFSET "%llu\n", (unsigned long long)p->zeros_from);
 	fprintf(stderr, "%s%s\n", what, detail);
 	_exit(COPY_INTERRUPTED);
 }
@@ -70,10 +74,16 @@ static struct extent receive(struct pull *p)
 		interrupted(p, "the connection to the source broke: ", strerror(-status));
 	if (!extent_decode(message, p->disk->size_bytes - p->offset, &extent))
 		fail("the source sent a malformed message");
-	if (extent.kind == EXTENT_ERROR)
-		fail("on the source: %.*s", (int)extent.payload.size,
-		     (const char *)extent.payload.data);
-	return extent;
+	if (extent.kind != EXTENT_ERROR)
+		return extent;
+	char reason[512];
+	snprintf(reason, sizeof reason, "%.*s", (int)extent.payload.size,
+	         (const char *)extent.payload.data);
+	if (extent.number == EXTENT_FINAL)
+		fail("on the source: %s", reason);
+	if (extent.number == EXTENT_RETRY_FROM_START)
+		p->zeros_from = 0;
+	interrupted(p, "", reason);
 }
 
 /* Returns the source's stamp. */
@@ -82,7 +92,11 @@ static uint64_t ask(struct pull *p, enum extent_kind wish)
 	char name[32];
 	uint8_t request[EXTENT_HEADER_SIZE];
 	struct error error;
-	snprintf(name, sizeof name, DISK_CHANNEL "%d", (int)(p->disk - p->list->disks));
+	if (p->list->stream_bytes > 0)
+		snprintf(name, sizeof name, DISK_STREAM_CHANNEL "%llu",
+		         (unsigned long long)p->offset);
+	else
+		snprintf(name, sizeof name, DISK_CHANNEL "%d", (int)(p->disk - p->list->disks));
 	int status = channel_open(p->list->source, name, &p->channel, &error);
 	if (status == -EPERM)
 		fail("on the source: %s", error.text);
@@ -156,11 +170,35 @@ static bool follow(struct pull *p)
 	return true;
 }
 
-static void pull_disk(const struct disk_list *list, uint32_t index, struct progress *progress)
+static void check_sha256(struct pull *p)
+{
+	static struct image_window window;
+	char text[sizeof p->list->sha256];
+	uint8_t sum[crypto_hash_sha256_BYTES];
+	crypto_hash_sha256_state state;
+	crypto_hash_sha256_init(&state);
+	p->progress->done_bytes = 0;
+	for (uint64_t at = 0, size; at < p->list->stream_bytes; at += size) {
+		size = smaller(p->list->stream_bytes - at, IMAGE_WINDOW);
+		crypto_hash_sha256_update(&state, image_read_back(&p->image, at, size, &window),
+		                          size);
+		show_progress(p->progress, size);
+	}
+	crypto_hash_sha256_final(&state, sum);
+	if (strcmp(sodium_bin2hex(text, sizeof text, sum, sizeof sum), p->list->sha256) != 0)
+		fail("the file has the SHA-256 checksum %s, and not %s", text, p->list->sha256);
+}
+
+static void pull_disk(const struct disk_list *list, uint32_t index, uint64_t offset,
+                      struct progress *progress)
 {
 	const struct disk_copy *disk = &list->disks[index];
-	struct pull p = {
-	    .list = list, .disk = disk, .progress = progress, .verifier.image = &p.image};
+	struct pull p = {.list = list,
+	                 .disk = disk,
+	                 .progress = progress,
+	                 .verifier.image = &p.image,
+	                 .offset = offset,
+	                 .zeros_from = offset};
 	char path[DISK_KEPT_PATH_SIZE];
 	p.space = (struct space_guard){.disks = disk, .count = disk_is_thin(disk)};
 	target_find(list, index, path);
@@ -168,7 +206,7 @@ static void pull_disk(const struct disk_list *list, uint32_t index, struct progr
 	if (p.image.size_bytes < disk->size_bytes)
 		fail("'%s' is smaller than its source", disk->to.path);
 	image_sync(&p.image);
-	p.stamp = ask(&p, EXTENT_WANT_HASHES);
+	p.stamp = ask(&p, list->stream_bytes > 0 ? EXTENT_WANT_DATA : EXTENT_WANT_HASHES);
 	if (!follow(&p)) {
 		channel_close(&p.channel);
 		ask(&p, EXTENT_WANT_DATA);
@@ -179,7 +217,18 @@ static void pull_disk(const struct disk_list *list, uint32_t index, struct progr
 	submit_zeros(&p,
 	             p.image.size_bytes); /* a larger target must not show old data at its end */
 	verify_finish(&p.verifier);
+	if (list->sha256[0] != '\0')
+		check_sha256(&p);
 	image_close(&p.image);
+}
+
+void copy_fetch(const struct disk_list *list, uint64_t offset)
+{
+	offset = offset < list->stream_bytes ? offset
+	                                     : (list->stream_bytes - 1) / IMAGE_BLOCK * IMAGE_BLOCK;
+	pull_disk(
+	    list, 0, offset,
+	    &(struct progress){.done_bytes = offset, .total_bytes = list->disks[0].size_bytes});
 }
 
 void copy_pull(const struct disk_list *list)
@@ -188,6 +237,6 @@ void copy_pull(const struct disk_list *list)
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++)
 		progress.total_bytes += holes_count(disk) ? disk->size_bytes : disk->data_bytes;
 	for (uint32_t i = 0; i < list->count; i++)
-		pull_disk(list, i, &progress);
+		pull_disk(list, i, 0, &progress);
 	targets_publish(list);
 }

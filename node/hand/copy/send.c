@@ -1,6 +1,8 @@
 /*
  * send.c: the source's side of a copy. It only reads, and keeps no state between connections.
  */
+#include "node/hand/copy/send.h"
+
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -18,13 +20,6 @@
 static struct channel channel;
 static uint8_t buffer[EXTENT_HEADER_SIZE + EXTENT_DATA_MAX];
 
-struct sender {
-	struct image image;
-	bool with_data;
-	uint64_t rate_bytes;
-	instant due; /* when the rate limit allows more */
-};
-
 /* The header overwrites the bytes before the payload at `at`, which have been sent already. */
 static bool send_extent(const struct extent *extent, size_t at)
 {
@@ -33,7 +28,7 @@ static bool send_extent(const struct extent *extent, size_t at)
 	                                                              extent->payload.size}) == 0;
 }
 
-static bool send_number(enum extent_kind kind, uint64_t number)
+bool send_number(enum extent_kind kind, uint64_t number)
 {
 	return send_extent(&(struct extent){.kind = kind, .number = number}, 0);
 }
@@ -43,10 +38,22 @@ static void refuse(const char *reason)
 	channel_answer(&channel, reason);
 }
 
-static void send_error(const char *reason)
+void send_error(const char *reason, enum extent_retry retry)
 {
-	memcpy(buffer + EXTENT_HEADER_SIZE, reason, strlen(reason) + 1);
-	send_extent(&(struct extent){.kind = EXTENT_ERROR, .payload.size = strlen(reason)}, 0);
+	memcpy(send_buffer(), reason, strlen(reason) + 1);
+	send_extent(
+	    &(struct extent){.kind = EXTENT_ERROR, .number = retry, .payload.size = strlen(reason)},
+	    0);
+}
+
+static void send_failure(const char *reason)
+{
+	send_error(reason, EXTENT_FINAL);
+}
+
+uint8_t *send_buffer(void)
+{
+	return buffer + EXTENT_HEADER_SIZE;
 }
 
 static void limit_rate(struct sender *s, size_t size)
@@ -60,11 +67,10 @@ static void limit_rate(struct sender *s, size_t size)
 		                &(struct timespec){s->due / SECOND, s->due % SECOND}, NULL);
 }
 
-static bool send_blocks(struct sender *s, uint64_t offset, size_t size)
+bool send_blocks(struct sender *s, size_t size)
 {
-	uint8_t *data = buffer + EXTENT_HEADER_SIZE;
+	const uint8_t *data = send_buffer();
 	bool zero;
-	image_read(&s->image, offset, size, data);
 	for (size_t at = 0, run; at < size; at += run) {
 		run = block_run((struct bytes){data + at, size - at}, &zero);
 		struct extent extent = {.kind = EXTENT_ZEROS, .number = run};
@@ -89,8 +95,9 @@ static void send_disk(struct sender *s, uint64_t offset)
 		uint64_t hole = smaller(image_hole(&s->image, offset), HOLE_MAX);
 		uint64_t size =
 		    hole > 0 ? hole : smaller(s->image.size_bytes - offset, EXTENT_DATA_MAX);
-		connected =
-		    hole > 0 ? send_number(EXTENT_HOLE, hole) : send_blocks(s, offset, size);
+		if (hole == 0)
+			image_read(&s->image, offset, size, send_buffer());
+		connected = hole > 0 ? send_number(EXTENT_HOLE, hole) : send_blocks(s, size);
 		offset += size;
 	}
 	if (!connected)
@@ -99,26 +106,38 @@ static void send_disk(struct sender *s, uint64_t offset)
 	send_number(EXTENT_END, write_stamp(s->image.fd));
 }
 
+void send_begin(void)
+{
+	struct error error;
+	if (channel_take(&channel, &error) < 0)
+		fail("%s", error.text);
+	fail_listener = refuse;
+}
+
+bool send_accept(uint64_t size_bytes, struct extent *out_request)
+{
+	struct bytes message;
+	fail_listener = send_failure;
+	channel.silence_seconds = REQUEST_SECONDS;
+	if (channel_answer(&channel, NULL) != 0 || channel_receive(&channel, &message) != 0)
+		return false;
+	if (!extent_decode(message, size_bytes, out_request) ||
+	    (out_request->kind != EXTENT_WANT_DATA && out_request->kind != EXTENT_WANT_HASHES))
+		fail("the target's request is malformed");
+	return true;
+}
+
 void copy_send(const struct disk_list *list, uint32_t index)
 {
 	const struct disk_copy *disk = &list->disks[index];
 	struct sender s = {.rate_bytes = list->rate_bytes};
-	struct error error;
-	struct bytes message;
 	struct extent request;
-	if (channel_take(&channel, &error) < 0)
-		fail("%s", error.text);
-	fail_listener = refuse;
+	send_begin();
 	logical_activate(&disk->from, false);
 	image_open_source(disk->from.path, disk->from.qcow2 && !disk->verbatim, &s.image);
 	if (s.image.size_bytes != disk->size_bytes)
 		fail("'%s' has changed its size during the copy", disk->from.path);
-	fail_listener = send_error;
-	channel.silence_seconds = REQUEST_SECONDS;
-	if (channel_answer(&channel, NULL) == 0 && channel_receive(&channel, &message) == 0) {
-		if (!extent_decode(message, disk->size_bytes, &request) ||
-		    (request.kind != EXTENT_WANT_DATA && request.kind != EXTENT_WANT_HASHES))
-			fail("the target's request is malformed");
+	if (send_accept(disk->size_bytes, &request)) {
 		s.with_data = request.kind == EXTENT_WANT_DATA;
 		send_disk(&s, request.number);
 	}

@@ -3,10 +3,12 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 #include "proto/text/shell.h"
@@ -140,6 +142,15 @@ static void rename_disk(enum disk_kind kind, const char *path, const char *new_p
 	sync_folder_of(path);
 }
 
+/* Only a TPM's state is a folder. */
+static bool is_state_folder(const char *path)
+{
+	struct stat file;
+	return disk_path_is_below(path, VM_TPM_FOLDER) && lstat(path, &file) == 0 &&
+	       S_ISDIR(file.st_mode);
+}
+
+/* A deleted machine has no state if it never ran, and may have lost a disk. */
 void sources_keep(const struct disk_list *list)
 {
 	char kept[DISK_KEPT_PATH_SIZE];
@@ -148,7 +159,9 @@ void sources_keep(const struct disk_list *list)
 		if (!disk_kept_path(list, i, kept))
 			continue;
 		if (!exists(from->kind, kept)) {
-			if (access(from->path, F_OK) == 0)
+			if (list->deleted[0] != '\0' && !exists(from->kind, from->path))
+				continue;
+			if (access(from->path, F_OK) == 0 && !is_state_folder(from->path))
 				require_no_writer(from->path);
 			rename_disk(from->kind, from->path, kept);
 		}
@@ -176,6 +189,11 @@ static void delete_logical(const char *path)
 		logical_remove(path);
 }
 
+static int delete_entry(const char *path, const struct stat *file, int type, struct FTW *position)
+{
+	return remove(path);
+}
+
 void sources_delete(const struct disk_list *list)
 {
 	char kept[DISK_KEPT_PATH_SIZE];
@@ -184,6 +202,10 @@ void sources_delete(const struct disk_list *list)
 			continue;
 		if (list->disks[i].from.kind == DISK_LVM) {
 			delete_logical(kept);
+		} else if (is_state_folder(kept)) {
+			if (nftw(kept, delete_entry, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0)
+				fail_errno("delete", kept);
+			sync_folder_of(kept);
 		} else if (path_exists(kept)) {
 			require_no_user(kept);
 			if (unlink(kept) < 0)

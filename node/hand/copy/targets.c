@@ -3,6 +3,7 @@
  *
  * A logical volume is this operation's if it has its tag. A file is written under a hidden name
  * that contains the tag, and gets its final name as a hard link: the shared inode is the proof.
+ * The logical volume of a stream is named after the tag until it is complete.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +19,7 @@
 struct target {
 	const struct disk_copy *disk;
 	const struct disk_end *end;
+	struct disk_end staged; /* a logical volume as it is created */
 	char tag[VOLUME_TAG_MAX + 1];
 	char folder[DISK_KEPT_PATH_SIZE], hidden[DISK_KEPT_PATH_SIZE];
 };
@@ -28,6 +30,9 @@ static struct target target_at(const struct disk_list *list, uint32_t index)
 	disk_tag(list, index, t.tag);
 	folder_of(t.end->path, t.folder);
 	say(t.hidden, sizeof t.hidden, "%s.%s.copy", t.folder, t.tag);
+	t.staged = *t.end;
+	if (list->stream_bytes > 0)
+		say(t.staged.path, sizeof t.staged.path, "%s%s", t.folder, t.tag);
 	return t;
 }
 
@@ -63,7 +68,7 @@ static bool is_in_pool(const struct disk_end *end)
 /* Without zeroing, a write exposes old data in the rest of its chunk, so a live copy writes all. */
 static uint64_t bytes_needed(const struct disk_list *list, const struct disk_copy *disk)
 {
-	bool whole = disk_is_reserved(disk) ||
+	bool whole = disk_is_reserved(disk) || disk->filled ||
 	             (list->live && is_in_pool(&disk->to) && !logical_pool(&disk->to).zeroes);
 	return whole ? disk->size_bytes : disk->data_bytes;
 }
@@ -99,6 +104,19 @@ static void reserve(const struct target *t, int fd)
 		fail_errno("reserve the space of", t->end->path);
 }
 
+/* QEMU's user must be able to pass through them. */
+static void make_folders(char *path)
+{
+	for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/') {
+		*slash = '\0';
+		if (path_exists(path))
+			continue;
+		if (mkdir(path, 0755) < 0 || chmod(path, 0755) < 0)
+			fail_errno("create the folder", path);
+		sync_folder_of(path);
+	}
+}
+
 static void create_file(const struct disk_list *list, uint32_t index)
 {
 	struct target t = target_at(list, index);
@@ -108,6 +126,8 @@ static void create_file(const struct disk_list *list, uint32_t index)
 		return;
 	if (path_exists(t.end->path))
 		fail_taken(&t);
+	if (t.end->storage[0] != '\0') /* The step has checked that the storage is mounted. */
+		make_folders(t.folder);
 	if (!path_exists(t.folder))
 		fail("the target lacks the folder: mkdir -p %s", SHELL_WORD(t.folder));
 	remove_name(t.hidden);
@@ -135,9 +155,10 @@ static void create_logical(const struct disk_list *list, uint32_t index)
 	struct logical_volume volume = logical_look(t.end->path, t.tag);
 	if (volume.exists && !volume.tagged)
 		fail_taken(&t);
-	if (!volume.exists)
-		logical_create(t.end, t.disk->size_bytes, t.tag);
-	logical_activate(t.end, false);
+	if (!volume.exists &&
+	    (list->stream_bytes == 0 || !logical_look(t.staged.path, t.tag).tagged))
+		logical_create(&t.staged, t.disk->size_bytes, t.tag);
+	logical_activate(&t.staged, false);
 	if (t.end->pool[0] != '\0') /* a pool reports its use only once it is active */
 		require_space(list, index);
 	if (list->live && logical_look(t.end->path, t.tag).size_bytes != t.disk->size_bytes)
@@ -167,16 +188,27 @@ void targets_create(const struct disk_list *list)
 void target_find(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE])
 {
 	struct target t = target_at(list, index);
-	if (t.end->kind == DISK_LVM && !logical_look(t.end->path, t.tag).tagged)
-		fail("'%s' is no longer the volume that this operation created", t.end->path);
-	logical_activate(t.end, false);
-	say(out, DISK_KEPT_PATH_SIZE, "%s", t.end->kind == DISK_FILE ? t.hidden : t.end->path);
+	if (t.end->kind == DISK_LVM && !logical_look(t.staged.path, t.tag).tagged)
+		fail("'%s' is no longer the volume that this operation created", t.staged.path);
+	logical_activate(&t.staged, false);
+	say(out, DISK_KEPT_PATH_SIZE, "%s",
+	    t.end->kind == DISK_FILE  ? t.hidden
+	    : t.end->kind == DISK_LVM ? t.staged.path
+	                              : t.end->path);
+}
+
+static bool is_staged(const struct disk_list *list, const struct target *t)
+{
+	return t->end->kind == DISK_LVM && list->stream_bytes > 0 &&
+	       logical_look(t->staged.path, t->tag).tagged;
 }
 
 void targets_publish(const struct disk_list *list)
 {
 	for (uint32_t i = 0; i < list->count; i++) {
 		struct target t = target_at(list, i);
+		if (is_staged(list, &t))
+			logical_rename(t.staged.path, t.end->path);
 		if (t.end->kind != DISK_FILE)
 			continue;
 		if (!is_published(&t) && link(t.hidden, t.end->path) < 0)
@@ -226,6 +258,8 @@ void targets_remove(const struct disk_list *list)
 	}
 	for (uint32_t i = 0; i < list->count; i++) {
 		struct target t = target_at(list, i);
+		if (is_staged(list, &t))
+			logical_remove(t.staged.path);
 		if (t.end->kind == DISK_LVM && logical_look(t.end->path, t.tag).tagged)
 			logical_remove(t.end->path);
 		if (t.end->kind != DISK_FILE)

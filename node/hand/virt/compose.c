@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "proto/text/text.h"
+#include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/setup.h"
+#include "node/hand/virt/xpath.h"
 #include "proto/text/shell.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/definition/xml_walk.h"
@@ -197,6 +199,15 @@ static int write_disks(xmlTextWriterPtr w, const char *first, const json_t *othe
 	return VIRT_DONE;
 }
 
+/* A running guest cannot get more ports. libvirt's own devices take three, and the first disk and card two. */
+static void write_ports(xmlTextWriterPtr w, const json_t *more)
+{
+	size_t count = 5 + json_array_size(json_object_get(more, "disks")) + json_array_size(json_object_get(more, "add")) + VM_SPARE_PORTS;
+	LEAF(w, "controller", "type", "pci", "model", "pcie-root", NULL);
+	while (count-- > 0)
+		LEAF(w, "controller", "type", "pci", "model", "pcie-root-port", NULL);
+}
+
 static int write_devices(xmlTextWriterPtr w, const struct host *host, char **words, const json_t *more)
 {
 	OPEN(w, "devices", NULL);
@@ -204,6 +215,8 @@ static int write_devices(xmlTextWriterPtr w, const struct host *host, char **wor
 	int code = write_disks(w, words[4], json_object_get(more, "isos"), true, 0);
 	write_interface(w, "bridge", words[5]);
 	write_interface(w, "network", text_of(json_object_get(more, "network")));
+	if (wants(more, "uefi"))
+		write_ports(w, more);
 	LEAF(w, "serial", "type", "pty", NULL); /* `vm console` */
 	LEAF(w, "graphics", "type", "vnc", "port", "-1", "autoport", "yes", "listen", "127.0.0.1", NULL);
 	OPEN(w, "channel", "type", "unix", NULL);
@@ -225,12 +238,17 @@ static int write_devices(xmlTextWriterPtr w, const struct host *host, char **wor
 }
 
 /* Left to libvirt, the path would change with `virsh domrename`, and could be the file of an earlier machine of that name. */
+void virt_new_nvram_path(const char *name, char out[PATH_MAX])
+{
+	snprintf(out, PATH_MAX, VM_NVRAM_PATH, name);
+	for (unsigned number = 2; access(out, F_OK) == 0; number++)
+		snprintf(out, PATH_MAX, VM_NVRAM_FOLDER "/%s_VARS.%u.fd", name, number);
+}
+
 static void write_nvram(xmlTextWriterPtr w, const char *name)
 {
 	char path[PATH_MAX];
-	snprintf(path, sizeof path, VM_NVRAM_PATH, name);
-	for (unsigned number = 2; access(path, F_OK) == 0; number++)
-		snprintf(path, sizeof path, VM_NVRAM_FOLDER "/%s_VARS.%u.fd", name, number);
+	virt_new_nvram_path(name, path);
 	TEXT(w, "nvram", path);
 }
 
@@ -265,6 +283,17 @@ static int write_domain(xmlTextWriterPtr w, const struct host *host, char **word
 	return code;
 }
 
+static bool print_with_devices(const char *xml, const json_t *devices)
+{
+	if (devices == NULL)
+		return fputs(xml, stdout) >= 0;
+	xmlDocPtr document = xpath_parse(xml);
+	device_add_all(document, devices);
+	bool printed = definition_print(document) == VIRT_DONE;
+	xmlFreeDoc(document);
+	return printed;
+}
+
 int virt_compose(virConnectPtr libvirt, char **words)
 {
 	return virt_compose_more(libvirt, words, NULL);
@@ -280,6 +309,8 @@ int virt_compose_more(virConnectPtr libvirt, char **words, const json_t *more)
 		code = check_installed(libvirt, &host, more);
 	if (code == VIRT_DONE)
 		code = check_network(libvirt, text_of(json_object_get(more, "network")));
+	for (size_t i = 0; code == VIRT_DONE && i < json_array_size(json_object_get(more, "add")); i++)
+		code = check_network(libvirt, edit_text(json_array_get(json_object_get(more, "add"), i), "network"));
 	if (code == VIRT_DONE)
 		code = check_image(more);
 	xmlBufferPtr out = code == VIRT_DONE ? xmlBufferCreate() : NULL;
@@ -292,7 +323,7 @@ int virt_compose_more(virConnectPtr libvirt, char **words, const json_t *more)
 	code = write_domain(w, &host, words, more);
 	bool whole = code == VIRT_DONE && xmlTextWriterEndDocument(w) >= 0;
 	xmlFreeTextWriter(w);
-	whole = whole && fputs((const char *)xmlBufferContent(out), stdout) >= 0;
+	whole = whole && print_with_devices((const char *)xmlBufferContent(out), json_object_get(more, "add"));
 	xmlBufferFree(out);
 	return whole || code != VIRT_DONE ? code : virt_fail(VIRT_FAILED, "the definition cannot be written");
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/migrate.h"
 #include "node/hand/virt/setup.h"
 #include "node/hand/virt/state.h"
@@ -117,6 +118,10 @@ static int perform(virConnectPtr libvirt, int argc, char **argv)
 	code = virt_setup(libvirt, argc, argv);
 	if (code < 0)
 		code = virt_migration(libvirt, argc, argv);
+	if (code < 0)
+		code = virt_edit(libvirt, argc, argv);
+	if (code < 0 && argc == 5 && strcmp(argv[1], "variables") == 0 && vm_uuid_parse(argv[2], &uuid))
+		code = state_copy_variables(libvirt, &uuid, argv[3], argv[4]);
 	if (code >= 0)
 		return code;
 	if (argc == 4 && strcmp(argv[1], "release") == 0 && vm_uuid_parse(argv[2], &uuid))
@@ -172,8 +177,8 @@ int main(int argc, char **argv)
 	if (mirrored >= 0)
 		return mirrored;
 	virSetErrorFunc(NULL, keep_silent);
-	/* A transfer registers the event loop later, so that libvirtd sends no keepalives on its first connections. */
-	bool transfers = argc > 1 && strcmp(argv[1], "migrate") == 0;
+	/* These words run no event loop on this connection. With one registered, libvirtd would send it keepalives. */
+	bool transfers = argc > 1 && disk_labels_have(",migrate,mirror,switch,unmirror,usage,", argv[1]);
 	if ((!transfers && virEventRegisterDefaultImpl() < 0) || virInitialize() < 0)
 		return virt_failed();
 	virConnectPtr libvirt = open_libvirt(argc > 2); /* not of `watch`, `halt`, `off` */

@@ -15,6 +15,7 @@
 #include "actions/storage/disk_list.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "node/hand/virt/describe.h"
+#include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/migrate.h"
 #include "node/hand/virt/qemu_process.h"
@@ -32,7 +33,8 @@ struct departure {
 	struct vm_seen vm;
 	const char *labels;
 	bool live;
-	char *xml; /* of the running guest if `live`, else of its next start */
+	bool stays; /* on this host, so only the copied disks matter */
+	char *xml;  /* of the running guest if `live`, else of its next start */
 	xmlDocPtr document;
 	int code;
 };
@@ -312,13 +314,16 @@ static void check_copied_disk(struct departure *d, const struct vm_need *disk)
 static void check_departure(struct departure *d)
 {
 	struct vm_need need;
-	if (d->live)
+	if (d->live && !d->stays)
 		check_live_guest(d);
+	if (!d->live && vm_needs_find(&d->vm.needs, NEED_SNAPSHOT, NULL) &&
+	    snapshots_check(d->domain, d->labels) != VIRT_DONE)
+		d->code = VIRT_REFUSED;
 	for (uint32_t cursor = 0; vm_needs_next(&d->vm.needs, &cursor, &need);) {
 		bool copied = disk_labels_have(d->labels, need.label);
 		if (!vm_need_is_disk(&need) || (need.flags & (NEED_BACKING | NEED_HISTORY)))
 			continue;
-		if (d->live)
+		if (d->live && (copied || !d->stays))
 			check_live_disk(d, &need, copied);
 		if (copied)
 			check_copied_disk(d, &need);
@@ -364,8 +369,10 @@ static void print_guest(struct departure *d, json_t *running)
 int virt_departs(virDomainPtr domain, char **words)
 {
 	char platform[MIGRATION_PLATFORM_SIZE];
-	struct departure d = {
-	    .domain = domain, .labels = words[0], .live = strcmp(words[1], "live") == 0};
+	struct departure d = {.domain = domain,
+	                      .labels = words[0],
+	                      .live = strcmp(words[1], "offline") != 0,
+	                      .stays = strcmp(words[1], "mirror") == 0};
 	if (describe_domain(domain, &d.vm))
 		d.xml = d.live ? virDomainGetXMLDesc(domain, 0) : virt_whole_xml(domain);
 	d.document = xpath_parse(d.xml);
@@ -388,11 +395,15 @@ int virt_departs(virDomainPtr domain, char **words)
 	return d.code;
 }
 
-/* Creating the file checks this again, but a dry run does not get that far. */
-static int check_new_file(const char *path)
+/*
+ * Creating the file checks this again, but a dry run does not get that far. A '+' precedes a path
+ * in a storage, where missing folders are created.
+ */
+static int check_new_file(const char *word)
 {
 	char copy[PATH_MAX];
 	struct stat file;
+	const char *path = word + (word[0] == '+');
 	if (lstat(path, &file) == 0)
 		return virt_fail(VIRT_REFUSED,
 		                 "%s exists on the target already: rename it, use --storage, or "
@@ -400,7 +411,7 @@ static int check_new_file(const char *path)
 		                 path);
 	say(copy, sizeof copy, "%s", path);
 	const char *folder = dirname(copy);
-	if (stat(folder, &file) < 0 && errno == ENOENT)
+	if (path == word && stat(folder, &file) < 0 && errno == ENOENT)
 		return virt_fail(VIRT_REFUSED,
 		                 "the target lacks the folder %s\ton the target: mkdir -p %s",
 		                 folder, SHELL_WORD(folder));

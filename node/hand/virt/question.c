@@ -24,12 +24,17 @@ int virt_definition(virConnectPtr libvirt, virDomainPtr domain)
 }
 
 /* Would it take its processors, machine type and devices? It says so when it makes QEMU's command line. */
-static int ask_libvirt(virConnectPtr libvirt, const char *xml)
+bool virt_would_start(virConnectPtr libvirt, const char *xml)
 {
 	char *line = xml == NULL ? NULL : virConnectDomainXMLToNative(libvirt, "qemu-argv", xml, 0);
 	bool fine = line != NULL || virGetLastErrorCode() == VIR_ERR_NO_SUPPORT;
 	free(line);
-	return fine ? VIRT_DONE : virt_fail(VIRT_REFUSED, "libvirt would not start it: %s\tvirsh domcapabilities", virGetLastErrorMessage());
+	return fine;
+}
+
+static int ask_libvirt(virConnectPtr libvirt, const char *xml)
+{
+	return virt_would_start(libvirt, xml) ? VIRT_DONE : virt_fail(VIRT_REFUSED, "libvirt would not start it: %s\tvirsh domcapabilities", virGetLastErrorMessage());
 }
 
 struct variables_search {

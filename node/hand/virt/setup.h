@@ -4,7 +4,7 @@
  *     compose NAME MEMORY CPUS DISK ISO BRIDGE [MORE]
  *         Prints the XML of a new machine for this host. MEMORY is in bytes; ISO and BRIDGE may be
  *         empty. MORE is a JSON object: "disks" and "isos" (further paths), "network", "uefi",
- *         "tpm", and "image" with the "size" that it must fit into.
+ *         "tpm", "image" with the "size" that it must fit into, and "add" (edit/edit.h).
  *     drives UUID [PATH...]
  *         Prints the machine's XML with these files in its CD drives and the other drives empty.
  *     media UUID
@@ -16,6 +16,7 @@
 #define ESSAIM_VIRT_SETUP_H
 
 #include <jansson.h>
+#include <libxml/tree.h>
 #include <limits.h>
 
 #include "actions/vm/definition/disk_image.h"
@@ -29,6 +30,7 @@ int virt_setup(virConnectPtr libvirt, int argc, char **argv);
 int virt_compose_more(virConnectPtr libvirt, char **words, const json_t *more);
 /* `paths` ends with NULL. */
 int virt_drives(virDomainPtr domain, char **paths);
+int cd_drives_load(xmlDocPtr document, const char *const *paths, bool running);
 int virt_change_media(virDomainPtr domain, const char *xml);
 int virt_write_image(const char *source, const char *volume);
 
@@ -37,6 +39,9 @@ int virt_find_file(const char *what, const char *path, char out[PATH_MAX]);
 /* Checks that an image can be written into a volume of `room_bytes`. */
 int virt_check_image(const char *source, uint64_t room_bytes, char out_path[PATH_MAX],
                      struct disk_image *out);
+
+/* A path for the UEFI variables of a new machine, at which this host has no file. */
+void virt_new_nvram_path(const char *name, char out[PATH_MAX]);
 
 #define VIRT_CD "the CD image"
 

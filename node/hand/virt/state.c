@@ -100,8 +100,18 @@ static int describe_fully(virConnectPtr libvirt, const char *xml, struct vm_need
 	           : virt_fail(VIRT_REFUSED, "cannot locate its state: " VM_PARTIAL_REASON);
 }
 
+static void parked_path(const char *xml, char out[PATH_MAX])
+{
+	struct vm_definition read;
+	char uuid[VM_UUID_TEXT];
+	vm_definition_read(text_bytes(xml), &read);
+	vm_uuid_text(&read.vm.uuid, uuid);
+	say(out, PATH_MAX, VM_PARKED_PATH, uuid);
+}
+
 int virt_export(virConnectPtr libvirt, virDomainPtr domain)
 {
+	char parked[PATH_MAX];
 	struct vm_needs needs;
 	struct vm_need need;
 	int code = virt_is_off(domain);
@@ -117,6 +127,10 @@ int virt_export(virConnectPtr libvirt, virDomainPtr domain)
 		    json_object_set_new(all, key_of(&need), read_state(need.source)) < 0)
 			code = VIRT_FAILED;
 	}
+	parked_path(xml, parked);
+	if (code == VIRT_DONE && access(parked, F_OK) == 0 &&
+	    json_object_set_new(all, "snapshots", read_state(parked)) < 0)
+		code = VIRT_FAILED;
 	if (code == VIRT_DONE && (putchar('+') < 0 || json_dumpf(all, stdout, JSON_COMPACT) < 0))
 		code = virt_fail(VIRT_FAILED, "cannot send its state to the other host");
 	json_decref(all);
@@ -217,6 +231,19 @@ int write_state(const char *root, json_t *files)
 	return code;
 }
 
+int state_write_text(const char *path, const char *text)
+{
+	char *encoded = malloc(BASE64_SIZE(strlen(text)));
+	if (encoded != NULL)
+		base64_encode((const uint8_t *)text, strlen(text), encoded);
+	json_t *files = json_pack("{s:s}", "", encoded);
+	unlink(path); /* It is ours, so it is not set aside. */
+	int code = write_state(path, files);
+	json_decref(files);
+	free(encoded);
+	return code;
+}
+
 static int path_is_free(virConnectPtr libvirt, const char *path, const struct vm_uuid *owner)
 {
 	struct path_user user;
@@ -255,7 +282,11 @@ static int import(virConnectPtr libvirt, const struct vm_uuid *uuid, const json_
 		if (vm_need_is_state(&need))
 			code = write_state(need.source, json_object_get(all, key_of(&need)));
 	}
-	return code;
+	char parked[PATH_MAX];
+	parked_path(xml, parked);
+	return code == VIRT_DONE && json_object_get(all, "snapshots") != NULL
+	           ? write_state(parked, json_object_get(all, "snapshots"))
+	           : code;
 }
 
 int virt_import(virConnectPtr libvirt, const struct vm_uuid *uuid)
@@ -266,14 +297,16 @@ int virt_import(virConnectPtr libvirt, const struct vm_uuid *uuid)
 	return code;
 }
 
-/* ---- renaming ---- */
+/* ---- renaming and cloning ---- */
 
-static int copy_variables(virDomainPtr domain, const char *from, const char *to)
+int state_copy_variables(virConnectPtr libvirt, const struct vm_uuid *owner, const char *from,
+                         const char *to)
 {
-	struct vm_uuid uuid;
-	if (virDomainGetUUID(domain, uuid.bytes) < 0)
-		return virt_failed();
-	int code = path_is_free(virDomainGetConnect(domain), to, &uuid);
+	if (strncmp(to, VM_NVRAM_FOLDER "/", strlen(VM_NVRAM_FOLDER "/")) != 0 ||
+	    strchr(to + strlen(VM_NVRAM_FOLDER "/"), '/') != NULL)
+		return virt_fail(VIRT_USAGE, "%s is not in libvirt's folder for UEFI variables",
+		                 to);
+	int code = path_is_free(libvirt, to, owner);
 	if (code != VIRT_DONE)
 		return code;
 	json_t *files = read_state(from);
@@ -294,6 +327,10 @@ int state_follow_rename(virDomainPtr domain, const char *name)
 	bool by_name = vm_needs_find(&needs, NEED_NVRAM, &nvram) && strstr(xml, "</nvram>") == NULL;
 	free(xml);
 	say(path, sizeof path, VM_NVRAM_PATH, name);
-	return by_name && vm_name_adoptable(name) ? copy_variables(domain, nvram.source, path)
-	                                          : VIRT_DONE;
+	if (!by_name || !vm_name_adoptable(name))
+		return VIRT_DONE;
+	struct vm_uuid uuid;
+	return virDomainGetUUID(domain, uuid.bytes) < 0
+	           ? virt_failed()
+	           : state_copy_variables(virDomainGetConnect(domain), &uuid, nvram.source, path);
 }

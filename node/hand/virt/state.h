@@ -4,6 +4,8 @@
  *     export UUID ==the cluster's encrypted stream==> import UUID
  *     {"definition": XML, "nvram": {"": BASE64}, "tpm": {"/tpm2/tpm2-00.permall": BASE64, ...}}
  *
+ * "snapshots" has the file of edit/snapshots.c, if there is one.
+ *
  * Invariants
  *   1. No state is deleted. The exporting host keeps its files, and a file that the importing host
  *      replaces stays beside the new one as NAME.essaim-TIME.
@@ -22,6 +24,10 @@
 /* One file or folder, in the format above. NULL: the error is printed. */
 json_t *read_state(const char *path);
 int write_state(const char *root, json_t *files);
+int state_write_text(const char *path, const char *text);
+/* The word `variables UUID FROM TO`. A machine that has never run has none to copy. */
+int state_copy_variables(virConnectPtr libvirt, const struct vm_uuid *owner, const char *from,
+                         const char *to);
 
 int virt_export(virConnectPtr libvirt, virDomainPtr domain);
 int virt_import(virConnectPtr libvirt, const struct vm_uuid *uuid);

@@ -62,6 +62,11 @@ int virt_can_replace(virConnectPtr libvirt, const struct vm_seen *vm);
 /* All the words but `watch`. `definition` may be empty, and is followed by a NUL. An exit code; stdout has the line. */
 int virt_perform(virConnectPtr libvirt, const char *word, const struct vm_uuid *uuid, struct bytes definition);
 
+/* As the word `define`, without its answer. */
+int virt_define(virConnectPtr libvirt, const struct vm_uuid *uuid, struct bytes xml);
+/* False: libvirt's last error says why not. */
+bool virt_would_start(virConnectPtr libvirt, const char *xml);
+
 /* Are all of these off (a uuid a line)? `stop`: they are switched off first, side by side. */
 int virt_halt(virConnectPtr libvirt, char *uuids, bool stop);
 

@@ -72,7 +72,7 @@ static int not_defined(void)
 	return answered ? virt_fail(VIRT_REFUSED, "%s", error->message) : virt_failed();
 }
 
-static int define(virConnectPtr libvirt, const struct vm_uuid *uuid, struct bytes xml)
+int virt_define(virConnectPtr libvirt, const struct vm_uuid *uuid, struct bytes xml)
 {
 	struct vm_definition read;
 	char text[VM_DEFINITION_MAX + 1];
@@ -231,6 +231,6 @@ int virt_perform(virConnectPtr libvirt, const char *word, const struct vm_uuid *
 		return tell(libvirt, uuid, describe_domain);
 	if (strcmp(word, "accept") == 0)
 		return accept_definition(libvirt, uuid, (const char *)definition.data);
-	int code = strcmp(word, "define") == 0 ? define(libvirt, uuid, definition) : change(libvirt, word, uuid);
+	int code = strcmp(word, "define") == 0 ? virt_define(libvirt, uuid, definition) : change(libvirt, word, uuid);
 	return code == VIRT_DONE ? tell(libvirt, uuid, domain_see) : code;
 }

@@ -1,0 +1,131 @@
+/*
+ * devices.c: adds disks and network cards to a definition.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "actions/storage/disk_list.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "node/hand/virt/edit/edit.h"
+#include "node/hand/virt/xpath.h"
+
+#define LETTERS 26
+
+/* A guest that has not released a disk still uses its name. */
+static void choose_target(xmlDocPtr document, xmlDocPtr live, const char *bus, char out[8])
+{
+	const char *prefix = strcmp(bus, "virtio") == 0 ? "vd"
+	                     : strcmp(bus, "ide") == 0  ? "hd"
+	                                                : "sd";
+	for (int i = 0; i < LETTERS * LETTERS; i++) {
+		if (i < LETTERS)
+			say(out, 8, "%s%c", prefix, 'a' + i);
+		else
+			say(out, 8, "%s%c%c", prefix, 'a' + i / LETTERS - 1, 'a' + i % LETTERS);
+		if (device_find(document, out) == NULL && device_find(live, out) == NULL)
+			return;
+	}
+}
+
+void device_set_bus(xmlDocPtr document, xmlDocPtr live, xmlNodePtr disk, const char *bus)
+{
+	char name[8];
+	xmlNodePtr target = node_ensure(disk, "target");
+	if (node_is(target, "bus", bus))
+		return;
+	node_set(target, "dev", NULL);
+	choose_target(document, live, bus, name);
+	node_set(target, "dev", name);
+	node_set(target, "bus", bus);
+	node_set(disk, "model", NULL);
+	node_remove_children(disk, "address");
+	/* libvirt would add an LSI controller, for which few guests have a driver. */
+	if (strcmp(bus, "scsi") != 0 || xpath(document, "//controller[@type='scsi']").found)
+		return;
+	xmlNodePtr controller = node_add(devices_of(document), "controller", NULL);
+	node_set(controller, "type", "scsi");
+	node_set(controller, "index", "0");
+	node_set(controller, "model", "virtio-scsi");
+}
+
+/* An old guest may have drivers only for the bus and the card that it already uses. */
+static const char *like_first(xmlDocPtr document, const char *given, const char *expression)
+{
+	static struct xpath_value first;
+	first = xpath(document, "%s", expression);
+	return given[0] != '\0' ? given : first.found ? first.text : "virtio";
+}
+
+static xmlNodePtr add_disk(xmlDocPtr document, xmlDocPtr live, const json_t *device)
+{
+	const char *path = edit_text(device, "disk");
+	const char *bus = like_first(document, edit_text(device, "bus"),
+	                             "//devices/disk[@device='disk'][1]/target/@bus");
+	bool block = disk_path_is_device(path);
+	xmlNodePtr disk = node_add(devices_of(document), "disk", NULL);
+	xmlNodePtr driver = node_add(disk, "driver", NULL);
+	node_set(disk, "type", block ? "block" : "file");
+	node_set(disk, "device", "disk");
+	node_set(driver, "name", "qemu");
+	node_set(driver, "type", "raw");
+	/* With direct I/O a guest can change a page between DRBD's two reads of it. */
+	node_set(driver, "cache",
+	         json_is_true(json_object_get(device, "replicated")) ? "writethrough" : "none");
+	node_set(driver, "discard", "unmap");
+	node_set(node_add(disk, "source", NULL), block ? "dev" : "file", path);
+	device_set_bus(document, live, disk, bus);
+	if (json_is_true(json_object_get(device, "seed")))
+		node_add(disk, "serial", VM_SEED_SERIAL);
+	return disk;
+}
+
+void device_set_random_mac(xmlNodePtr card)
+{
+	char text[18];
+	uint8_t bytes[3];
+	node_remove_children(card, "mac");
+	if (getrandom(bytes, sizeof bytes, 0) != sizeof bytes)
+		return; /* libvirt chooses one. */
+	say(text, sizeof text, VM_MAC_FORMAT, bytes[0], bytes[1], bytes[2]);
+	node_set(node_add(card, "mac", NULL), "address", text);
+}
+
+static xmlNodePtr add_card(xmlDocPtr document, const json_t *device)
+{
+	const char *kind = edit_text(device, "bridge")[0] != '\0' ? "bridge" : "network";
+	const char *model =
+	    like_first(document, edit_text(device, "model"), "//devices/interface[1]/model/@type");
+	xmlNodePtr card = node_add(devices_of(document), "interface", NULL);
+	node_set(card, "type", kind);
+	if (edit_text(device, "mac")[0] == '\0')
+		device_set_random_mac(card);
+	else
+		node_set(node_add(card, "mac", NULL), "address", edit_text(device, "mac"));
+	node_set(node_add(card, "source", NULL), kind, edit_text(device, kind));
+	node_set(node_add(card, "model", NULL), "type", model);
+	if (edit_text(device, "vlan")[0] != '\0')
+		node_set(node_add(node_add(card, "vlan", NULL), "tag", NULL), "id",
+		         edit_text(device, "vlan"));
+	return card;
+}
+
+xmlNodePtr device_add(xmlDocPtr document, xmlDocPtr live, const json_t *device)
+{
+	node_ensure(xmlDocGetRootElement(document), "devices");
+	return json_object_get(device, "disk") != NULL ? add_disk(document, live, device)
+	                                               : add_card(document, device);
+}
+
+void device_add_all(xmlDocPtr document, const json_t *devices)
+{
+	for (size_t i = 0; i < json_array_size(devices); i++)
+		device_add(document, NULL, json_array_get(devices, i));
+}
+
+/* A disk's target changes with its bus, and a CD drive's source with its CD. */
+xmlNodePtr device_counterpart(xmlNodePtr device, xmlDocPtr other)
+{
+	bool by_source = node_is(device, "device", "disk") && disk_source(device)[0] != '\0';
+	return device_find(other, by_source ? disk_source(device) : device_name(device));
+}

@@ -1,0 +1,135 @@
+#include "node/hand/virt/edit/nodes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "node/hand/virt/xpath.h"
+#include "proto/text/text.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+xmlDocPtr definition_read(virDomainPtr domain, bool live)
+{
+	char *xml = live ? virDomainGetXMLDesc(domain, 0) : virt_whole_xml(domain);
+	xmlDocPtr document = xpath_parse(xml);
+	free(xml);
+	return document;
+}
+
+int definition_print(xmlDocPtr document)
+{
+	char *xml = node_text(xmlDocGetRootElement(document));
+	bool printed = xml != NULL && puts(xml) >= 0;
+	free(xml);
+	return printed ? VIRT_DONE : virt_fail(VIRT_FAILED, "the definition cannot be written");
+}
+
+int definition_save(virDomainPtr domain, xmlDocPtr document)
+{
+	struct vm_uuid uuid;
+	if (virDomainGetUUID(domain, uuid.bytes) < 0)
+		return virt_failed();
+	char *xml = node_text(xmlDocGetRootElement(document));
+	int code = xml == NULL ? virt_fail(VIRT_REFUSED, "out of memory")
+	                       : virt_define(virDomainGetConnect(domain), &uuid, text_bytes(xml));
+	free(xml);
+	return code;
+}
+
+char *node_text(xmlNodePtr node)
+{
+	xmlBufferPtr buffer = node == NULL ? NULL : xmlBufferCreate();
+	bool printed = buffer != NULL && xmlNodeDump(buffer, node->doc, node, 0, 0) >= 0;
+	char *text = printed ? strdup((const char *)xmlBufferContent(buffer)) : NULL;
+	xmlBufferFree(buffer);
+	return text;
+}
+
+xmlNodePtr node_next(xmlNodePtr parent, const char *name, xmlNodePtr previous)
+{
+	xmlNodePtr node =
+	    previous == NULL ? xmlFirstElementChild(parent) : xmlNextElementSibling(previous);
+	while (node != NULL && !xmlStrEqual(node->name, X(name)))
+		node = xmlNextElementSibling(node);
+	return node;
+}
+
+xmlNodePtr node_child(xmlNodePtr parent, const char *name)
+{
+	return node_next(parent, name, NULL);
+}
+
+const char *node_get(xmlNodePtr node, const char *attribute)
+{
+	xmlAttrPtr found = xmlHasProp(node, X(attribute));
+	return found == NULL || found->children == NULL ? ""
+	                                                : (const char *)found->children->content;
+}
+
+bool node_is(xmlNodePtr node, const char *attribute, const char *value)
+{
+	return strcmp(node_get(node, attribute), value) == 0;
+}
+
+void node_set(xmlNodePtr node, const char *attribute, const char *value)
+{
+	if (value == NULL)
+		xmlUnsetProp(node, X(attribute));
+	else
+		xmlSetProp(node, X(attribute), X(value));
+}
+
+xmlNodePtr node_add(xmlNodePtr parent, const char *name, const char *text)
+{
+	return xmlNewTextChild(parent, NULL, X(name), X(text));
+}
+
+xmlNodePtr node_ensure(xmlNodePtr parent, const char *name)
+{
+	xmlNodePtr node = node_child(parent, name);
+	return node != NULL ? node : node_add(parent, name, NULL);
+}
+
+void node_remove(xmlNodePtr node)
+{
+	xmlUnlinkNode(node);
+	xmlFreeNode(node);
+}
+
+void node_remove_children(xmlNodePtr parent, const char *name)
+{
+	for (xmlNodePtr node; (node = node_child(parent, name)) != NULL;)
+		node_remove(node);
+}
+
+xmlNodePtr devices_of(xmlDocPtr document)
+{
+	return node_child(xmlDocGetRootElement(document), "devices");
+}
+
+const char *disk_source(xmlNodePtr disk)
+{
+	static const char *const attributes[] = {"file", "dev", "volume", "name"};
+	const char *value = "";
+	for (size_t i = 0; value[0] == '\0' && i < sizeof attributes / sizeof attributes[0]; i++)
+		value = node_get(node_child(disk, "source"), attributes[i]);
+	return value;
+}
+
+const char *device_name(xmlNodePtr device)
+{
+	if (device != NULL && xmlStrEqual(device->name, X("disk")))
+		return node_get(node_child(device, "target"), "dev");
+	return node_get(node_child(device, "mac"), "address");
+}
+
+xmlNodePtr device_find(xmlDocPtr document, const char *id)
+{
+	xmlNodePtr node = id[0] == '\0' ? NULL : xmlFirstElementChild(devices_of(document));
+	while (node != NULL && strcasecmp(device_name(node), id) != 0 &&
+	       !(xmlStrEqual(node->name, X("disk")) && strcmp(disk_source(node), id) == 0))
+		node = xmlNextElementSibling(node);
+	return node;
+}
