@@ -18,6 +18,7 @@
 #include "node/loop.h"
 #include "node/observe/checkup.h"
 #include "node/runner/hand_client.h"
+#include "node/requests/usage.h"
 #include "node/web/http.h"
 #include "node/observe/observe_dns.h"
 #include "node/observe/observe_links.h"
@@ -351,6 +352,7 @@ int body_run(struct body *b, struct error *error)
 
 void body_close(struct body *b)
 {
+	usage_stop(b);
 	http_close(b->http);
 	hand_close(b->hand);
 	checkup_destroy(b->checkup);

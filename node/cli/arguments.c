@@ -379,7 +379,7 @@ static int argument_set(struct invocation *out, const struct argument **slot, co
 		return usage_error(f, out->command, what,
 				   "it is not valid UTF-8; pass binary values on standard input");
 	}
-	if (a->count != ARGUMENT_MANY) {
+	if (a->count != ARGUMENT_MANY && a->count != ARGUMENT_ANY) {
 		json_object_set_new(out->args, a->key, text);
 		++*slot;
 		return 0;
@@ -393,7 +393,7 @@ static int argument_set(struct invocation *out, const struct argument **slot, co
 	return 0;
 }
 
-static int missing(struct failure *f, const struct command_row *command, const char *dashes,
+int arguments_missing(struct failure *f, const struct command_row *command, const char *dashes,
 		   const char *word)
 {
 	char usage[256], why[320], what[64];
@@ -406,13 +406,13 @@ static int missing(struct failure *f, const struct command_row *command, const c
 static int check_missing(const struct invocation *in, const struct argument *slot,
 			 struct failure *f)
 {
-	if (slot->word != NULL && slot->count != ARGUMENT_OPTIONAL &&
+	if (slot->word != NULL && slot->count != ARGUMENT_OPTIONAL && slot->count != ARGUMENT_ANY &&
 	    json_object_get(in->args, slot->key) == NULL)
-		return missing(f, in->command, "", slot->word);
+		return arguments_missing(f, in->command, "", slot->word);
 	for (const struct option *o = in->command->options; o->name != NULL; o++)
 		if ((o->kind == OPTION_REQUIRED || o->kind == OPTION_REQUIRED_MANY) &&
 		    json_object_get(in->args, o->key) == NULL)
-			return missing(f, in->command, "--", o->name);
+			return arguments_missing(f, in->command, "--", o->name);
 	return 0;
 }
 

@@ -29,4 +29,7 @@ int globals_parse(struct words *words, struct globals *out, struct failure *f);
 int arguments_parse(const struct command_row *command, const struct words *words,
 		    struct invocation *out, struct failure *f);
 
+/* The usage error for an argument, or with "--" an option, that is not given. */
+int arguments_missing(struct failure *f, const struct command_row *command, const char *dashes, const char *word);
+
 #endif

@@ -35,6 +35,7 @@ cli_sources = files(
   'terminal/spinner.c',
   'terminal/table.c',
   'vm.c',
+  'local/upload.c',
   'local/wait.c',
 )
 subdir('show')

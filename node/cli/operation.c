@@ -41,12 +41,15 @@ static void on_interrupt(int signal_number)
 	_exit(128 + signal_number);
 }
 
-static void say_farewell_at_interrupt(json_int_t number)
+static void say_farewell_at_interrupt(const struct invocation *in, json_int_t number)
 {
 	struct sigaction action = {.sa_handler = on_interrupt};
 	snprintf(farewell, sizeof farewell,
 		 "\noperation %lld continues; 'essaim op wait %lld' follows it, 'essaim op cancel %lld' stops it\n",
 		 (long long)number, (long long)number, (long long)number);
+	if (json_member(in->args, "stamp") != NULL)
+		snprintf(farewell, sizeof farewell, "\nthe upload waits: repeat the command to resume it; 'essaim op cancel %lld' stops it\n",
+			 (long long)number);
 	sigaction(SIGINT, &action, NULL);
 }
 
@@ -130,7 +133,7 @@ static int wait_for(const struct invocation *in, json_int_t number, bool begun, 
 	json_t *result = NULL;
 	int code;
 	bar_begin(&w.bar, !in->globals->json);
-	say_farewell_at_interrupt(number);
+	say_farewell_at_interrupt(in, number);
 	while (interrupted(code = ask_once(in, &w, number, &result, f), f)) {
 		if (!w.heard && !f->answered)
 			break; /* no daemon from the beginning: that is no pause */
@@ -193,6 +196,11 @@ static int call_procedure(const struct invocation *in, json_t **out_result, stru
 		code = start(in, in->args, out_result, f);
 	}
 	return code;
+}
+
+int operation_follow(const struct invocation *in, json_int_t number, struct failure *f)
+{
+	return wait_for(in, number, true, f);
 }
 
 int operation_perform(struct invocation *in, struct failure *f)

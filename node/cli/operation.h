@@ -15,6 +15,8 @@
 int operation_perform(struct invocation *in, struct failure *f);
 /* The master's answer to a dry run of the row's operation, as if it were confirmed. */
 int operation_plan(const struct invocation *in, json_t **out_plan, struct failure *f);
+/* Waits for one that is already open. */
+int operation_follow(const struct invocation *in, json_int_t number, struct failure *f);
 /* `op wait` */
 int operation_wait_perform(struct invocation *in, struct failure *f);
 /* `op cancel` */

@@ -1,4 +1,5 @@
 #include "node/cli/vm.h"
+#include "node/cli/arguments.h"
 #include "node/cli/terminal/human.h"
 #include "node/commands/json.h"
 #include "node/cli/prepare.h"
@@ -17,36 +18,47 @@
 
 /* ---- define ---- */
 
-static int fail(struct failure *f, const char *file, const char *why)
+/* "-" is standard input. NULL: *f says why. */
+static json_t *read_text_file(const char *file, struct failure *f)
 {
+	static char text[DEFINITION_MAX + 2];
 	char what[160];
+	FILE *from = strcmp(file, "-") == 0 ? stdin : fopen(file, "re");
+	size_t size = from == NULL ? 0 : fread(text, 1, DEFINITION_MAX + 1, from);
+	const char *why = from == NULL ? strerror(errno) : ferror(from) ? "it cannot be read" : size > DEFINITION_MAX ? "it is larger than 64 KiB, which is too large" : NULL;
+	if (from != NULL && from != stdin)
+		fclose(from);
+	json_t *read = why == NULL ? json_stringn(text, size) : NULL;
 	snprintf(what, sizeof what, "cannot read '%.100s'", file);
-	failure_set(f, CODE_FAILED, what, why);
-	return CODE_FAILED;
+	if (read == NULL)
+		failure_set(f, CODE_FAILED, what, why != NULL ? why : "it is not valid UTF-8");
+	return read;
 }
 
 int prepare_vm_define(struct invocation *in, struct failure *f)
 {
-	static char text[DEFINITION_MAX + 2];
-	const char *file = json_text(in->args, "file");
-	FILE *from = strcmp(file, "-") == 0 ? stdin : fopen(file, "re");
-	if (from == NULL)
-		return fail(f, file, strerror(errno));
-	size_t size = fread(text, 1, DEFINITION_MAX + 1, from);
-	bool whole = !ferror(from) && size <= DEFINITION_MAX;
-	if (from != stdin)
-		fclose(from);
-	if (!whole)
-		return fail(f, file, size > DEFINITION_MAX ? "it is larger than 64 KiB, which is too large for a definition" : "it cannot be read");
-	json_t *blob = json_stringn(text, size);
-	if (blob == NULL)
-		return fail(f, file, "it is not valid UTF-8");
-	json_object_set_new(in->args, "definition", blob);
+	if (json_object_set_new(in->args, "definition", read_text_file(json_text(in->args, "file"), f)) < 0)
+		return CODE_FAILED;
 	json_object_del(in->args, "file");
 	return CODE_DONE;
 }
 
-/* ---- create, set ---- */
+/* ---- create, clone, set ---- */
+
+/* Replaces the option that names one file or several by their text. */
+static bool read_files(json_t *args, const char *option, const char *key, struct failure *f)
+{
+	const json_t *given = json_member(args, option);
+	for (size_t i = 0; given != NULL && i < (json_is_array(given) ? json_array_size(given) : 1); i++) {
+		json_t *text = read_text_file(json_string_value(json_is_array(given) ? json_array_get(given, i) : given), f);
+		if (text == NULL)
+			return false;
+		json_object_set_new(args, key, json_pack("s++", json_text(args, key), i > 0 ? "\n" : "", json_string_value(text)));
+		json_decref(text);
+	}
+	json_object_del(args, option);
+	return true;
+}
 
 /* "a/b" means STORAGE/FILE, so only "b" and "./a/b" are relative to the working directory. */
 static void make_absolute(json_t *value)
@@ -66,7 +78,9 @@ int prepare_vm_files(struct invocation *in, struct failure *f)
 	make_absolute(isos);
 	for (size_t i = 0; i < json_array_size(isos); i++)
 		make_absolute(json_array_get(isos, i));
-	return CODE_DONE;
+	if (strcmp(in->command->verb, "create") == 0 && json_member(args, "disk") == NULL && json_member(args, "volume") == NULL)
+		return arguments_missing(f, in->command, "--", "disk");
+	return read_files(args, "cloud_init", "user_data", f) && read_files(args, "ssh_key", "ssh_keys", f) ? CODE_DONE : CODE_FAILED;
 }
 
 /* ---- start ---- */
@@ -93,10 +107,21 @@ static int let_type(struct invocation *in, struct failure *f)
 	return CODE_FAILED;
 }
 
+int prepare_vm_names(struct invocation *in, struct failure *f)
+{
+	if (json_member(in->args, "name") == NULL && json_member(in->args, "tag") == NULL)
+		return arguments_missing(f, in->command, "", "NAME");
+	if (strcmp(in->command->verb, "migrate") == 0 && json_member(in->args, "to") == NULL && json_member(in->args, "storage") == NULL)
+		return arguments_missing(f, in->command, "--", "to");
+	return CODE_DONE;
+}
+
 int prepare_vm_start(struct invocation *in, struct failure *f)
 {
-	bool alone = json_truth(in->args, "without_master") && json_member(in->args, "on") == NULL;
-	return alone ? let_type(in, f) : CODE_DONE;
+	bool alone = json_truth(in->args, "without_master") && json_member(in->args, "on") == NULL &&
+	             json_member(in->args, "more") == NULL && json_member(in->args, "tag") == NULL;
+	int code = prepare_vm_names(in, f);
+	return code == CODE_DONE && alone ? let_type(in, f) : code;
 }
 
 /* ---- why ---- */

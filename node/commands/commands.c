@@ -115,9 +115,10 @@ void command_usage(const struct command_row *command, char *out, size_t size)
 {
 	command_name(command, out, size);
 	for (const struct argument *a = command->arguments; a->word != NULL; a++) {
-		bool optional = a->count == ARGUMENT_OPTIONAL;
+		bool optional = a->count == ARGUMENT_OPTIONAL || a->count == ARGUMENT_ANY;
 		append(out, size, optional ? " [" : " ", a->word,
-		       optional                    ? "]"
+		       a->count == ARGUMENT_ANY ? "...]"
+		       : optional                    ? "]"
 		       : a->count == ARGUMENT_MANY ? "..."
 						   : "");
 	}

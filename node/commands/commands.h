@@ -33,7 +33,7 @@ struct procedure;
 /* Exit codes; the daemon answers with the same numbers. */
 enum { CODE_DONE = 0, CODE_FAILED = 1, CODE_USAGE = 2, CODE_NO_MASTER = 3, CODE_UNKNOWN = 4 };
 
-enum argument_count { ARGUMENT_ONE, ARGUMENT_OPTIONAL, ARGUMENT_MANY };
+enum argument_count { ARGUMENT_ONE, ARGUMENT_OPTIONAL, ARGUMENT_MANY, ARGUMENT_ANY /* many or none */ };
 
 struct argument {
 	const char *word; /* as people see it: "NAME"; NULL ends the list */
@@ -71,7 +71,7 @@ struct example {
 	const char *means;
 };
 
-#define COMMAND_OPTIONS_MAX 16
+#define COMMAND_OPTIONS_MAX 24
 
 /* Each role may do what the ones before it may. */
 enum access_role { ACCESS_UNSET, ACCESS_VIEWER, ACCESS_OPERATOR, ACCESS_ADMIN };

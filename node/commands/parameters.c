@@ -41,12 +41,20 @@ size_t command_parameters(const struct command_row *command, struct parameter ou
 {
 	size_t count = 0;
 	for (const struct argument *a = command->arguments; a->word != NULL; a++) {
-		enum parameter_type type = a->count == ARGUMENT_MANY ? TYPE_TEXTS
-		                           : a->is_number            ? TYPE_NUMBER
-		                                                     : TYPE_TEXT;
+		enum parameter_type type = a->count == ARGUMENT_MANY || a->count == ARGUMENT_ANY
+		                               ? TYPE_TEXTS
+		                           : a->is_number ? TYPE_NUMBER
+		                                          : TYPE_TEXT;
 		if (!is_listed(command->cli_only, a->key))
 			out[count++] = (struct parameter){
-			    a->key, type, a->count != ARGUMENT_OPTIONAL, NULL, NULL, NULL};
+			    a->key,
+			    type,
+			    (a->count != ARGUMENT_OPTIONAL && a->count != ARGUMENT_ANY) ||
+				(command->route.path != NULL &&
+			         route_has_parameter(&command->route, a->key)),
+			    NULL,
+			    NULL,
+			    NULL};
 	}
 	/* The API never waits for an operation, so it has no "detach". */
 	for (const struct option *o = command->options; o->name != NULL; o++) {

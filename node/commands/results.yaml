@@ -164,6 +164,7 @@ Member:
     name: {type: string}
     id: {type: string}
     address: {type: string, description: With its port.}
+    guests: {$ref: '#/components/schemas/Usage'}
     role: {$ref: '#/components/schemas/Role'}
     tags: {$ref: '#/components/schemas/Tags'}
     state: {$ref: '#/components/schemas/State'}
@@ -593,7 +594,7 @@ Finding:
     code: {type: string}, severity: {$ref: '#/components/schemas/Severity'}, area: {type: string},
     about: {type: string, nullable: true},
     where: {type: array, items: {type: string}, description: The nodes that report it.}, what: {type: string},
-    why: {type: string}, command: {type: string}, since: {type: string, format: date-time}}
+    detail: {type: string}, why: {type: string}, command: {type: string}, since: {type: string, format: date-time}}
 Findings:
   type: object
   required: [findings, asked, silent, standing]
@@ -917,6 +918,50 @@ Machine:
     libvirt_name: {type: string}
     edited: {type: boolean, description: libvirt's definition differs from the recorded one.}
     ha_obstacles: {type: string}
+    addresses: {type: array, items: {type: string}, description: 'Of a running guest, if its host has answered.'}
+    usage: {$ref: '#/components/schemas/Usage'}
+    hardware: {$ref: '#/components/schemas/Hardware'}
+Usage:
+  type: object
+  description: Of a running guest, or the sums of a node's. A value that is not known is missing.
+  properties:
+    running: {type: integer, description: The number of guests in a sum.}
+    interval_ms: {type: integer, description: The rates are averages over this time.}
+    cpus: {type: number, description: 1 is one processor that is fully used.}
+    cpu_seconds: {type: number}
+    memory: {type: integer, description: The bytes that it occupies on its host.}
+    read_bytes: {type: integer}
+    written_bytes: {type: integer}
+    received_bytes: {type: integer}
+    sent_bytes: {type: integer}
+    read_rate: {type: integer, description: 'In bytes per second, like the other rates.'}
+    write_rate: {type: integer}
+    receive_rate: {type: integer}
+    send_rate: {type: integer}
+Hardware:
+  type: object
+  description: What the next start uses, if the machine's host has answered.
+  required: [cards, boot, buses, cpu_model, localtime, description, pending]
+  properties:
+    cards:
+      type: array
+      items:
+        type: object
+        required: [mac, type, source, model, vlan]
+        properties: {
+          mac: {type: string}, type: {type: string}, source: {type: string}, model: {type: string}, vlan: {type: integer}}
+    boot: {type: array, items: {type: string}}
+    buses: {type: object, additionalProperties: {type: string}, description: By the target of each drive.}
+    cpu_model: {type: string}
+    localtime: {type: boolean}
+    description: {type: string}
+    pending:
+      type: array
+      description: The devices in which the running guest differs.
+      items:
+        type: object
+        required: [device, change]
+        properties: {device: {type: string}, change: {type: string, enum: [attach, detach]}}
 Machines:
   type: object
   required: [vms, nodes, more]

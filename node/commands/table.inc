@@ -28,6 +28,14 @@
 #define VOLUME_NAME {.word = "STORAGE/NAME", .key = "volume"}
 #define VOLUME_NODE {"node", "NAME", "node", OPTION_TEXT, NULL, "the node; required if the name is not unique"}
 #define VM_NAME {.word = "NAME", .key = "name"}
+#define CLOUD_INIT_OPTIONS \
+	{"cloud-init", "FILE", "cloud_init", OPTION_TEXT, NULL, "cloud-init's user data, at most 16 KiB"}, \
+	{"ssh-key", "FILE", "ssh_key", OPTION_MANY, NULL, "public keys for the guest's default user; can be repeated"}, \
+	{"ip", "CIDR", "ip", OPTION_TEXT, NULL, "a static address for the first card: 192.0.2.10/24"}, \
+	{"gateway", "ADDRESS", "gateway", OPTION_TEXT, NULL, "with --ip: the default gateway"}, \
+	{"dns", "A,B", "dns", OPTION_TEXT, NULL, "with --ip: the name servers"}
+#define CLOUD_INIT_API .cli_only = "cloud_init,ssh_key", \
+	.api_only = {API_TEXT("user_data", "cloud-init's user data, at most 16 KiB"), API_TEXT("ssh_keys", "public keys, one on each line")}
 #define YES {"yes", NULL, NULL, OPTION_FLAG, NULL, "do not ask for confirmation"}
 
 const struct command_row commands[] = {
@@ -44,7 +52,9 @@ const struct command_row commands[] = {
 #include "node/commands/rows/clock_dns.inc"
 #include "node/commands/rows/storage.inc"
 #include "node/commands/rows/volume_copy.inc"
+#include "node/commands/rows/volume_images.inc"
 #include "node/commands/rows/vm_define.inc"
+#include "node/commands/rows/vm_edit.inc"
 #include "node/commands/rows/vm_power.inc"
 #include "node/commands/rows/vm_confirm.inc"
 #include "node/commands/rows/drbd.inc"

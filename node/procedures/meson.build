@@ -1,4 +1,5 @@
 node_sources += files(
+  'cloud_init.c',
   'drbd_recover.c',
   'evacuate.c',
   'move_method.c',
@@ -6,5 +7,6 @@ node_sources += files(
   'vm_adopt.c',
   'vm_create.c',
   'vm_power.c',
+  'volume_download.c',
   'workflow_start.c',
 )

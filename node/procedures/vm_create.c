@@ -1,12 +1,14 @@
 /*
- * vm_create.c: `vm create`, `vm define` and `vm set`, which bring a definition to their operation.
+ * vm_create.c: `vm create`, `clone`, `define` and `set`, which bring a definition to their
+ * operation.
  */
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "actions/vm/verb_vm_sync.h"
-#include "node/procedures/procedure.h"
+#include "actions/vm/vm_rows.h"
+#include "node/procedures/cloud_init.h"
 #include "proto/text/shell.h"
 
 #define REPORT_MS 50 /* This node hears of a new machine within a moment. */
@@ -71,71 +73,171 @@ int procedure_vm_define(struct procedure *p)
 	return vm_keep_defined(p, procedure_finish(p, "define", json_incref(p->args)), name);
 }
 
-/* Memory, processors and CDs are changed in the definition that the machine's libvirt has. */
-int procedure_vm_set(struct procedure *p)
+/* ---- vm set ---- */
+
+/* Moves the options that essaim-virt applies to "settings", and names them in "hardware". */
+static void gather_settings(json_t *args)
 {
-	json_t *resized = NULL;
-	int code = CODE_DONE;
-	if (json_member(p->args, "memory") != NULL || json_member(p->args, "cpus") != NULL ||
-	    json_member(p->args, "iso") != NULL)
-		code = procedure_ask(p, "vm resize", json_incref(p->args), &resized, &p->failure);
-	json_object_set(p->args, "definition", json_member(resized, "definition"));
-	json_decref(resized);
-	return code == CODE_DONE ? procedure_finish(p, "set", json_incref(p->args)) : code;
+	static const char *const keys[][2] = {
+	    {"boot", "boot order"},     {"disk_bus", "disk bus"}, {"card_model", "card model"},
+	    {"cpu_model", "CPU model"}, {"localtime", "clock"},   {"description", "description"}};
+	char names[128] = "";
+	json_t *settings = json_object();
+	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+		size_t used = strlen(names);
+		if (json_object_set(settings, keys[i][0], json_member(args, keys[i][0])) == 0)
+			snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "",
+			         keys[i][1]);
+		json_object_del(args, keys[i][0]);
+	}
+	if (names[0] != '\0')
+		json_object_update_new(
+		    args, json_pack("{s:O, s:s}", "settings", settings, "hardware", names));
+	json_decref(settings);
 }
 
-/* ---- vm create ---- */
-
-static json_t *volume_child(const json_t *volume, const char *node)
+/* The changes are made in the definition that the machine's libvirt has. */
+static int set_once(struct procedure *p)
 {
-	const char *title = json_text(volume, "volume");
+	json_t *changed = NULL, *args = json_copy(p->args);
+	int code = CODE_DONE;
+	if (json_member(args, "memory") != NULL || json_member(args, "cpus") != NULL ||
+	    json_member(args, "iso") != NULL || json_member(args, "settings") != NULL)
+		code = procedure_ask(p, "vm resize", json_incref(p->args), &changed, &p->failure);
+	json_object_del(args, "settings");
+	json_object_update(args, changed);
+	if (code == CODE_DONE)
+		code = procedure_finish(p, "set", json_incref(args));
+	json_decref(changed);
+	json_decref(args);
+	return code;
+}
+
+int procedure_vm_set(struct procedure *p)
+{
+	gather_settings(p->args);
+	int code = set_once(p);
+	for (int i = 0; i < REPORT_TRIES && code == CODE_FAILED &&
+	                strcmp(p->failure.why, VM_CHANGED_MEANWHILE) == 0;
+	     i++) {
+		poll(NULL, 0, REPORT_MS);
+		code = set_once(p);
+	}
+	return code;
+}
+
+/* ---- vm create, vm clone ---- */
+
+/* Takes `args`, which name the volume. */
+static json_t *volume_child(const char *verb, json_t *args, const char *node)
+{
 	char text[300];
-	snprintf(text, sizeof text, "the volume %s", title);
-	json_t *child = workflow_child(text, "volume", "create",
-	                               json_pack("{s:s, s:s, s:s}", "volume", title, "node", node,
-	                                         "size", json_text(volume, "size")));
+	const char *title = json_text(args, "volume");
 	snprintf(text, sizeof text, "the new volume %s remains", title);
-	json_object_set_new(child, "undo",
-	                    workflow_child(text, "volume", "remove",
-	                                   json_pack("{s:s, s:s}", "volume", title, "node", node)));
+	json_t *undo = workflow_child(text, "volume", "remove",
+	                              json_pack("{s:s, s:s}", "volume", title, "node", node));
+	snprintf(text, sizeof text, "the volume %s", title);
+	json_object_set_new(args, "node", json_string(node));
+	json_t *child = workflow_child(text, "volume", verb, args);
+	json_object_set_new(child, "undo", undo);
 	return child;
 }
 
-/* The operation `vm create` makes the machine with its first disk. The other disks come before. */
-static int create_with_volumes(struct procedure *p, json_t *args, const json_t *volumes)
+/* The children that create the volumes which the host's answer names. */
+static int list_volumes(struct procedure *p, const char *name, const json_t *answer,
+                        json_t *children)
+{
+	const json_t *volumes = json_member(answer, "more_volumes");
+	const char *node = json_text(answer, "node");
+	json_t *seed = NULL;
+	for (size_t i = 0; i < json_array_size(volumes); i++)
+		json_array_append_new(
+		    children, volume_child("create", json_copy(json_array_get(volumes, i)), node));
+	if (json_member(answer, "seed") == NULL)
+		return CODE_DONE;
+	int code = cloud_init_seed(p, name, json_text(answer, "definition"), &seed);
+	if (code == CODE_DONE) {
+		json_object_set(seed, "volume", json_member(answer, "seed"));
+		json_array_append_new(children, volume_child("seed", seed, node));
+	}
+	return code;
+}
+
+/* `verb` makes the machine, and with `create` its first disk. Other volumes come before. Takes
+ * `args`. */
+static int make_machine(struct procedure *p, const char *name, const json_t *answer,
+                        const char *verb, json_t *args)
 {
 	char subject[256];
-	const char *name = json_text(p->args, "name"), *node = json_text(args, "node");
 	json_t *children = json_array(), *plans = json_array();
-	json_t *machine = workflow_child(name, "vm", "create", json_incref(args));
-	int code = workflow_plan_child(p, machine, plans, &p->failure);
-	for (size_t i = 0; code == CODE_DONE && i < json_array_size(volumes); i++) {
-		json_array_append_new(children, volume_child(json_array_get(volumes, i), node));
-		code = workflow_plan_child(p, json_array_get(children, i), plans, &p->failure);
-	}
-	json_array_append_new(children, machine);
-	snprintf(subject, sizeof subject, "%s on %s", name, node);
+	json_t *machine = workflow_child(name, "vm", verb, json_incref(args));
+	int code = list_volumes(p, name, answer, children);
+	bool alone = json_array_size(children) == 0;
 	if (code == CODE_DONE)
+		code = alone ? procedure_finish(p, verb, json_incref(args))
+		             : workflow_plan_child(p, machine, plans, &p->failure);
+	for (size_t i = 0; code == CODE_DONE && i < json_array_size(children); i++)
+		code = workflow_plan_child(p, json_array_get(children, i), plans, &p->failure);
+	json_array_append_new(children, machine);
+	snprintf(subject, sizeof subject, "%s on %s", name, json_text(answer, "node"));
+	/* The workflow takes the arguments of `create`, which name a new volume. */
+	if (strcmp(verb, "define") == 0)
+		json_object_update(args, json_member(json_array_get(children, 0), "arguments"));
+	if (code == CODE_DONE && !alone)
 		code = json_truth(p->args, "dry_run")
 		           ? workflow_describe(p, plans)
 		           : workflow_start(p, subject, json_incref(args), json_incref(children));
 	json_decref(children);
 	json_decref(plans);
+	json_decref(args);
 	return code;
+}
+
+/* The host needs to know only that there is a seed. */
+static int ask_definition(struct procedure *p, const char *request, json_t **out)
+{
+	int code = cloud_init_check(p);
+	if (code != CODE_DONE)
+		return code;
+	json_t *args = json_copy(p->args);
+	json_object_del(args, "user_data");
+	json_object_del(args, "ssh_keys");
+	if (cloud_init_wanted(p->args))
+		json_object_set_new(args, "seed", json_true());
+	return procedure_ask(p, request, args, out, &p->failure);
 }
 
 int procedure_vm_create(struct procedure *p)
 {
-	json_t *args = NULL;
-	int code = procedure_ask(p, "vm compose", json_incref(p->args), &args, &p->failure);
+	json_t *answer = NULL;
+	int code = ask_definition(p, "vm compose", &answer);
 	if (code != CODE_DONE)
 		return code;
-	json_t *volumes = json_incref(json_member(args, "more_volumes"));
+	json_t *args = json_copy(answer);
 	json_object_del(args, "more_volumes");
+	json_object_del(args, "define");
+	json_object_del(args, "seed");
+	json_object_del(args, "seed_path");
 	json_object_set(args, "autostart", json_member(p->args, "autostart"));
-	code = volumes == NULL ? procedure_finish(p, "create", json_incref(args))
-	                       : create_with_volumes(p, args, volumes);
-	json_decref(volumes);
-	json_decref(args);
+	code = make_machine(p, json_text(p->args, "name"), answer,
+	                    json_truth(answer, "define") ? "define" : "create", args);
+	json_decref(answer);
 	return vm_keep_defined(p, code, json_text(p->args, "name"));
+}
+
+int procedure_vm_clone(struct procedure *p)
+{
+	json_t *answer = NULL;
+	int code = ask_definition(p, "vm draft", &answer);
+	if (code == CODE_DONE)
+		code = make_machine(p, json_text(p->args, "new"), answer, "clone",
+		                    json_pack("{s:s, s:s, s:O*, s:O*, s:O*, s:s}", "name",
+		                              json_text(p->args, "name"), "new",
+		                              json_text(p->args, "new"), "storage",
+		                              json_member(p->args, "storage"), "limit_rate",
+		                              json_member(p->args, "limit_rate"), "seed",
+		                              json_member(answer, "seed_path"), "definition",
+		                              json_text(answer, "definition")));
+	json_decref(answer);
+	return code;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/vm/definition/disk_rewrite.h"
 #include "node/procedures/procedure.h"
 
 static void add_refusal(json_t *reasons, const struct failure *f)
@@ -71,13 +72,38 @@ static int rehearse_start(struct procedure *p)
 	return code;
 }
 
+static bool names_many(const json_t *args)
+{
+	return json_member(args, "more") != NULL || json_member(args, "tag") != NULL;
+}
+
+/* The API's other routes have one name in their path. */
+int procedure_vm_many(struct procedure *p)
+{
+	const char *action = json_text(p->args, "action");
+	if (strchr(action, ',') != NULL ||
+	    !disk_labels_have(",start,shutdown,stop,reboot,reset,pause,resume,migrate,", action))
+		return procedure_refuse(p, ERROR_INVALID_REQUEST,
+		                        "'action' must be start, shutdown, stop, reboot, reset, "
+		                        "pause, resume or migrate",
+		                        "");
+	json_t *args = json_copy(p->args);
+	json_object_set(args, "more", json_member(args, "names"));
+	json_object_del(args, "names");
+	json_object_del(args, "action");
+	return procedure_finish(p, action, args);
+}
+
 int procedure_vm_start(struct procedure *p)
 {
 	bool alone = json_truth(p->args, "without_master");
 	json_object_del(p->args, "without_master");
+	if (alone && names_many(p->args))
+		return procedure_refuse(p, ERROR_INVALID_REQUEST,
+		                        "--without-master takes one machine", NULL);
 	if (!alone) {
 		json_object_del(p->args, "confirm");
-		return json_truth(p->args, "dry_run")
+		return json_truth(p->args, "dry_run") && !names_many(p->args)
 		           ? rehearse_start(p)
 		           : procedure_finish(p, "start", json_incref(p->args));
 	}
@@ -113,7 +139,9 @@ int procedure_vm_stop(struct procedure *p)
 {
 	int code = procedure_finish(p, "stop", json_incref(p->args));
 	json_int_t number =
-	    code == CODE_FAILED && !json_truth(p->args, "dry_run") ? shutdown_of(p) : 0;
+	    code == CODE_FAILED && !json_truth(p->args, "dry_run") && !names_many(p->args)
+		? shutdown_of(p)
+		: 0;
 	if (number == 0)
 		return code;
 	procedure_progress(p, "cancelling operation %lld, which waits for the guest", number);

@@ -16,6 +16,7 @@ node_sources += files(
   'requests_identity.c',
   'requests_locks.c',
   'requests_tags.c',
+  'requests_vm_clone.c',
   'requests_vm_create.c',
   'requests_vm_orphans.c',
   'requests_vms.c',
@@ -38,5 +39,6 @@ node_sources += files(
   'views/views_topology.c',
   'views/views_vms.c',
   'views/views_volumes.c',
+  'usage.c',
   'watch.c',
 )

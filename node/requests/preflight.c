@@ -6,10 +6,12 @@
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/verbs.h"
+#include "actions/vm/edit/verb_vm_attach.h"
 #include "actions/vm/migration/migration_plan.h"
 #include "actions/vm/migration/vm_choose.h"
 #include "actions/vm/migration/vm_move_steps.h"
 #include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/verb_vm_many.h"
 #include "actions/vm/vm_ready.h"
 #include "node/body_clock.h"
 #include "node/net/tunnel.h"
@@ -359,6 +361,58 @@ static void begin_undefine(struct preflight *p, const struct plan_context *conte
 		ask_about(p, place.node.id, "describe", &place.row->uuid, take_history);
 }
 
+/* ---- vm delete ---- */
+
+/* The plan lists the disks of the host's report, so that must be current. */
+static void take_deleted(struct preflight *p, const struct plan_context *context,
+                         struct bytes answer)
+{
+	struct vm_place place;
+	struct vm_seen vm, reported;
+	struct step_why why = {"its host has not reported it yet: try again"};
+	take_history(p, context, answer);
+	if (p->why.text[0] == '\0' && driver_read(answer, &vm) == DRIVER_VM &&
+	    vm_place_kept(context, &place, &p->why) == 0 &&
+	    (!vm_seen_at_home(context->view, place.row, &reported) ||
+	     reported.digest != vm.digest || !vm_is_recorded(place.row, vm.digest, &why)))
+		start_over(p, why.text);
+}
+
+static void begin_delete(struct preflight *p, const struct plan_context *context)
+{
+	struct vm_place place;
+	struct step_why ignored;
+	if (vm_place_of(context, &place, &ignored) == 0 && can_be_asked(context->view, &place.node))
+		ask_about(p, place.node.id, "describe", &place.row->uuid, take_deleted);
+}
+
+/* ---- vm attach, detach ---- */
+
+static void take_objections(struct preflight *p, const struct plan_context *context,
+                            struct bytes answer)
+{
+	if (answer.size > 0)
+		verdict_why(&p->why, STEP_FAILED, "\n%.*s", (int)answer.size - 1,
+		            (const char *)answer.data);
+}
+
+static void begin_device(struct preflight *p, const struct plan_context *context)
+{
+	static struct operation_plan plan; /* too large for the stack */
+	char uuid[VM_UUID_TEXT], change[OPERATION_ARGUMENTS_MAX];
+	struct vm_place place;
+	struct vm_seen vm;
+	struct step_why ignored;
+	memset(&plan, 0, sizeof plan);
+	if (view_level(context->view) >= VM_EDIT_LEVEL &&
+	    vm_device_plan(context, &plan, &ignored) == 0 &&
+	    vm_place_kept(context, &place, &ignored) == 0 &&
+	    vm_seen_at_home(context->view, place.row, &vm) &&
+	    memo_get(plan.memo, "uuid", uuid, sizeof uuid) &&
+	    memo_get(plan.memo, "change", change, sizeof change))
+		ask(p, plan.targets[0], "try", uuid, change, take_objections);
+}
+
 /* ---- vm migrate ---- */
 
 static void take_target(struct preflight *p, const struct plan_context *context,
@@ -384,6 +438,8 @@ static void take_source(struct preflight *p, const struct plan_context *context,
 	if (client == NULL || vm_place_kept(context, &place, &p->why) < 0 ||
 	    !migration_can_depart(context->view, place.row, answer, p->memo, &p->why) ||
 	    !migration_has_room(context->view, &p->disks, p->memo, promised, &p->why))
+		return;
+	if (migration_has(p->memo, MIGRATION_LOCAL))
 		return;
 	json_object_set_new(client->kept, "demand",
 	                    migration_demand(context->view, place.row, &p->disks, p->memo));
@@ -424,6 +480,10 @@ static void take_state(struct preflight *p, const struct plan_context *context, 
 	if (arguments_get(context->arguments, "state") == NULL)
 		arguments_add(&p->request.arguments, "state",
 		              vm_state_name(vm_state_alive(vm.state) ? vm.state : VM_OFF));
+	if (view_level(context->view) >= VM_EDIT_LEVEL &&
+	    vm_needs_find(&vm.needs, NEED_SNAPSHOT, NULL) &&
+	    arguments_get(context->arguments, "snapshots") == NULL)
+		arguments_add(&p->request.arguments, "snapshots", "yes");
 	if (p->request.dry_run)
 		rehearse_migration(p, context);
 }
@@ -461,14 +521,22 @@ static begin_check *check_of(const struct engine_request *request)
 	const struct verb *verb = verb_find(&verbs, request->noun, request->verb);
 	if (verb == &verb_volume_remove || verb == &verb_volume_rename)
 		return begin_volume;
+	if ((verb == &verb_vm_migrate || verb == &verb_vm_start) &&
+	    vm_many_named(&request->arguments))
+		return NULL;
 	if (verb == &verb_vm_migrate)
 		return begin_migrate;
+	if ((verb == &verb_vm_attach || verb == &verb_vm_detach) &&
+	    (request->dry_run || arguments_get(&request->arguments, "disk") != NULL))
+		return begin_device;
 	if (verb == &verb_node_evacuate && request->blob.size == 0) /* and not its workflow */
 		return begin_evacuate;
 	if (request->dry_run && verb == &verb_volume_snapshot)
 		return begin_snapshot;
 	if (request->dry_run && verb == &verb_vm_start)
 		return begin_start;
+	if (verb == &verb_vm_delete)
+		return begin_delete;
 	return request->dry_run && verb == &verb_vm_undefine ? begin_undefine : NULL;
 }
 

@@ -6,6 +6,8 @@
  *     volume remove, rename          does any machine need that inode or device?
  *     node evacuate                  waits until the report agrees with what runs there
  *     vm migrate                     does it run? With --dry-run, as below
+ *     vm delete                      waits until the report has its present definition
+ *     vm attach --disk               could it take the disk? With --dry-run, any device
  *     vm start, undefine --dry-run   the questions that the real operation asks in its steps
  *
  * A host that was asked and does not answer refuses the request.

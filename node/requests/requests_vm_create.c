@@ -6,10 +6,14 @@
 #include <string.h>
 
 #include "actions/engine/verb.h"
+#include "actions/storage/disk_kept.h"
+#include "actions/storage/volume_plan.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "node/body_clock.h"
 #include "node/control/control_verbs.h"
 #include "node/requests/requests_vms.h"
 #include "node/requests/storages.h"
+#include "node/runner/engine_body.h"
 #include "proto/records/vm.h"
 
 #define HELP "essaim help vm create"
@@ -84,10 +88,54 @@ bool vm_take_isos(struct client *c, const json_t *args, json_t *out)
 	return true;
 }
 
-/* JSON arrays: of {"volume", "size"}, and of paths. */
 struct machine_files {
-	json_t *volumes, *disks, *isos, *image;
+	json_t *volumes;              /* the new ones: {"volume", "size"} */
+	json_t *disks, *isos, *image; /* paths */
+	json_t *devices;              /* those that only essaim-virt's "add" can describe */
+	json_t *result;
 };
+
+bool vm_take_name(struct client *c, const char *name, const char *help)
+{
+	if (!vm_name_legal(name))
+		client_refuse(c, 2, help, "the command is not understood",
+		              "a name has at most %d letters, digits and + _ . -, and cannot begin "
+		              "with . or -",
+		              VM_NAME_MAX);
+	return vm_name_legal(name);
+}
+
+static bool is_replicated(const struct gossip *g, const char *path)
+{
+	struct storage_row row;
+	for (uint32_t cursor = 0; storages_next(g, &cursor, &row);) {
+		if ((row.type == STORAGE_DRBD || row.type == STORAGE_DRBD_LVM) &&
+		    disk_lies_on(&row, path))
+			return true;
+	}
+	return false;
+}
+
+/* Every kernel for guests has a driver for virtio disks, and a disk moves and fails over with its
+ * machine. */
+bool vm_take_seed(struct client *c, const char *storage, const char *name, json_t *devices,
+                  json_t *result)
+{
+	char title[PATH_SIZE];
+	json_t *paths = json_array();
+	say(title, sizeof title, "%.*s/%s-seed", (int)strcspn(storage, "/"), storage, name);
+	bool taken = take_stored(c, title, false, paths);
+	const char *path = text(json_array_get(paths, 0));
+	if (taken) {
+		json_array_append_new(devices, json_pack("{s:s, s:b, s:b}", "disk", path, "seed",
+		                                         true, "replicated",
+		                                         is_replicated(c->body->gossip, path)));
+		json_object_update_new(result,
+		                       json_pack("{s:s, s:s}", "seed", title, "seed_path", path));
+	}
+	json_decref(paths);
+	return taken;
+}
 
 /* "20G@fast" becomes the volume fast/NAME, or fast/NAME-disk2 for the second disk. */
 static bool take_disk(struct client *c, const char *name, const char *disk,
@@ -105,24 +153,118 @@ static bool take_disk(struct client *c, const char *name, const char *disk,
 	return take_stored(c, volume, false, out->disks);
 }
 
-static bool take_files(struct client *c, const json_t *args, const struct machine_files *out)
+/* Without --node, the first volume that only one node has decides where the machine goes. */
+static bool take_volume(struct client *c, const char *title, const struct machine_files *out)
 {
-	const json_t *disks = json_object_get(args, "disk"),
-		     *image = json_object_get(args, "image");
-	const char *name = text(json_object_get(args, "name"));
-	if (!vm_name_legal(name))
-		return USAGE(c,
-		             "a name has at most %d letters, digits and + _ . -, and cannot begin "
-		             "with . or -",
-		             VM_NAME_MAX);
-	if (value_at(disks, 0) == NULL || json_array_size(disks) > VM_NEW_DISKS_MAX)
-		return USAGE(c, "--disk must be given 1 to %d times", VM_NEW_DISKS_MAX);
-	for (size_t i = 0; value_at(disks, i) != NULL; i++) {
-		if (!take_disk(c, name, value_at(disks, i), out))
+	struct arguments arguments = {0};
+	struct volume_place place;
+	struct step_why why = {""};
+	struct now now;
+	const char *node = text(json_object_get(out->result, "node"));
+	body_clock_read(&now);
+	struct plan_context context = {.view = engine_body_view(c->body->engine, &now),
+	                               .arguments = &arguments,
+	                               .from = node_key_id(&c->body->keys.public_key),
+	                               .now_wall = now.wall};
+	if (!arguments_add(&arguments, "volume", title) ||
+	    (node[0] != '\0' && !arguments_add(&arguments, "node", node)))
+		return USAGE(c, "the name of the volume '%.60s' is too long", title);
+	if (volume_place_of(&context, &place, &why) < 0 ||
+	    kept_volume_refuse(context.view, &place.volume, &why) < 0 ||
+	    volume_unused(&context, &place, &why) < 0) {
+		client_refuse(c, 1, "essaim volume list", "'vm create' was refused", "%.170s: %s",
+		              title, why.text);
+		return false;
+	}
+	if (!place.storage.shared)
+		json_object_set_new(out->result, "node", json_string(place.node.name));
+	return take_stored(c, title, false, out->disks);
+}
+
+static size_t value_count(const json_t *option)
+{
+	return json_is_array(option) ? json_array_size(option) : option != NULL;
+}
+
+static bool take_volumes(struct client *c, const json_t *volumes, const struct machine_files *out)
+{
+	for (size_t i = 0; value_at(volumes, i) != NULL; i++) {
+		for (size_t k = 0; k < i; k++) {
+			if (strcmp(value_at(volumes, k), value_at(volumes, i)) == 0)
+				return USAGE(c, "--volume names '%.170s' twice",
+				             value_at(volumes, i));
+		}
+		if (!take_volume(c, value_at(volumes, i), out))
 			return false;
 	}
-	return vm_take_isos(c, args, out->isos) &&
-	       (image == NULL || take_file(c, text(image), out->image));
+	return true;
+}
+
+/* The first disk is the one that boots: a new one if it gets an image, and else an existing one. */
+static bool take_disks(struct client *c, const json_t *args, const struct machine_files *out)
+{
+	const json_t *disks = json_object_get(args, "disk"),
+		     *volumes = json_object_get(args, "volume");
+	bool image = json_object_get(args, "image") != NULL;
+	size_t count = value_count(disks) + value_count(volumes);
+	if (count == 0 || count > VM_DISKS_MAX)
+		return USAGE(c, "--disk or --volume must be given 1 to %d times", VM_DISKS_MAX);
+	if (image && value_count(disks) == 0)
+		return USAGE(c, "--image needs a --disk to be copied into");
+	if (!image && value_count(volumes) > 0)
+		json_object_set(out->result, "define", json_true());
+	if (!image && !take_volumes(c, volumes, out))
+		return false;
+	for (size_t i = 0; value_at(disks, i) != NULL; i++) {
+		if (!take_disk(c, text(json_object_get(args, "name")), value_at(disks, i), out))
+			return false;
+	}
+	return !image || take_volumes(c, volumes, out);
+}
+
+/* A seed names the MAC address of the first card, and only the cards of "add" have one by then. */
+static bool has_plain_cards(const json_t *args)
+{
+	return value_count(json_object_get(args, "bridge")) <= 1 &&
+	       value_count(json_object_get(args, "network")) <= 1 &&
+	       !json_is_true(json_object_get(args, "seed"));
+}
+
+static bool take_devices(struct client *c, const json_t *args, const struct machine_files *out)
+{
+	static const char *const kinds[] = {"bridge", "network"};
+	for (size_t k = 0; k < 2 && !has_plain_cards(args); k++) {
+		const json_t *names = json_object_get(args, kinds[k]);
+		for (size_t i = 0; value_at(names, i) != NULL; i++) {
+			if (value_at(names, i)[0] != '\0')
+				json_array_append_new(
+				    out->devices, json_pack("{s:s}", kinds[k], value_at(names, i)));
+		}
+	}
+	if (json_array_size(out->devices) > VM_NEW_CARDS_MAX)
+		return USAGE(c, "--bridge and --network can be given at most %d times",
+		             VM_NEW_CARDS_MAX);
+	const char *first = json_object_get(out->result, "define") != NULL
+	                        ? value_at(json_object_get(args, "volume"), 0)
+	                        : text(json_object_get(json_array_get(out->volumes, 0), "volume"));
+	return !json_is_true(json_object_get(args, "seed")) ||
+	       vm_take_seed(c, first, text(json_object_get(args, "name")), out->devices,
+	                    out->result);
+}
+
+static bool take_files(struct client *c, const json_t *args, const struct machine_files *out)
+{
+	const json_t *image = json_object_get(args, "image");
+	return vm_take_name(c, text(json_object_get(args, "name")), HELP) &&
+	       take_disks(c, args, out) && vm_take_isos(c, args, out->isos) &&
+	       (image == NULL || take_file(c, text(image), out->image)) &&
+	       take_devices(c, args, out);
+}
+
+static const char *plain_card(const json_t *args, const char *kind)
+{
+	const char *name = has_plain_cards(args) ? value_at(json_object_get(args, kind), 0) : NULL;
+	return name != NULL ? name : "";
 }
 
 static void set_all_but_first(json_t *object, const char *key, json_t *array)
@@ -140,7 +282,10 @@ static json_t *further_options(const json_t *args, const struct machine_files *f
 	json_t *more = json_object();
 	set_all_but_first(more, "disks", files->disks);
 	set_all_but_first(more, "isos", files->isos);
-	json_object_set(more, "network", json_object_get(args, "network"));
+	if (plain_card(args, "network")[0] != '\0')
+		json_object_set_new(more, "network", json_string(plain_card(args, "network")));
+	if (json_array_size(files->devices) > 0)
+		json_object_set(more, "add", files->devices);
 	if (strcmp(text(json_object_get(args, "firmware")), "uefi") == 0)
 		json_object_set(more, "uefi", json_true());
 	if (json_is_true(json_object_get(args, "tpm")))
@@ -166,7 +311,7 @@ static node_id default_host(const struct body *body, const char *disk)
 static void ask_host(struct client *c, const json_t *args, const struct machine_files *files,
                      const char *more)
 {
-	const char *node = text(json_object_get(args, "node"));
+	const char *node = text(json_object_get(files->result, "node"));
 	char memory[24], cpus[24];
 	const char *const words[] = {"compose",
 	                             text(json_object_get(args, "name")),
@@ -174,7 +319,7 @@ static void ask_host(struct client *c, const json_t *args, const struct machine_
 	                             cpus,
 	                             text(json_array_get(files->disks, 0)),
 	                             text(json_array_get(files->isos, 0)),
-	                             text(json_object_get(args, "bridge")),
+	                             plain_card(args, "bridge"),
 	                             more};
 	uint64_t bytes = 0;
 	uint32_t count = 0;
@@ -184,23 +329,24 @@ static void ask_host(struct client *c, const json_t *args, const struct machine_
 	say(cpus, sizeof cpus, "%u", count);
 	if (node[0] == '\0')
 		node = gossip_name(c->body->gossip, default_host(c->body, words[4]));
-	c->kept = json_copy(json_array_get(files->volumes, 0));
+	c->kept = json_copy(files->result);
 	json_object_set_new(c->kept, "node", json_string(node));
 	json_object_set(c->kept, "image", json_array_get(files->image, 0));
-	set_all_but_first(c->kept, "more_volumes", files->volumes);
+	if (json_object_get(c->kept, "define") != NULL) {
+		json_object_set(c->kept, "more_volumes", files->volumes);
+	} else {
+		json_object_update(c->kept, json_array_get(files->volumes, 0));
+		set_all_but_first(c->kept, "more_volumes", files->volumes);
+	}
 	vm_ask_definition(c, node, words, more == NULL ? 7 : 8);
 }
 
 /* Disks on DRBD get another cache mode. */
 static void add_replicated(const struct gossip *g, const json_t *disks, json_t *more)
 {
-	struct storage_row row;
 	json_int_t bits = 0;
-	for (uint32_t cursor = 0; storages_next(g, &cursor, &row);) {
-		bool replicated = row.type == STORAGE_DRBD || row.type == STORAGE_DRBD_LVM;
-		for (size_t i = 0; replicated && i < json_array_size(disks); i++)
-			bits |= (json_int_t)disk_lies_on(&row, text(json_array_get(disks, i))) << i;
-	}
+	for (size_t i = 0; i < json_array_size(disks); i++)
+		bits |= (json_int_t)is_replicated(g, text(json_array_get(disks, i))) << i;
 	if (bits != 0)
 		json_object_set_new(more, "replicated", json_integer(bits));
 }
@@ -214,7 +360,8 @@ static void compose(struct client *c, const json_t *args, const struct machine_f
 		client_refuse(c, 1, "essaim status", "'vm create' failed", "out of memory");
 	else if (json_object_size(more) == 0)
 		ask_host(c, args, files, NULL);
-	else if (gossip_level(c->body->gossip) >= 5)
+	else if (gossip_level(c->body->gossip) >=
+	         (json_array_size(files->devices) > 0 ? VM_EDIT_LEVEL : 5))
 		ask_host(c, args, files, word);
 	else
 		client_refuse(c, 1, "essaim node list", "'vm create' was refused",
@@ -225,11 +372,15 @@ static void compose(struct client *c, const json_t *args, const struct machine_f
 
 void verb_vm_compose(struct client *client, const json_t *args)
 {
-	struct machine_files files = {json_array(), json_array(), json_array(), json_array()};
+	struct machine_files files = {
+	    json_array(), json_array(), json_array(),
+	    json_array(), json_array(), json_pack("{s:O*}", "node", json_object_get(args, "node"))};
 	if (take_files(client, args, &files))
 		compose(client, args, &files);
 	json_decref(files.volumes);
 	json_decref(files.disks);
 	json_decref(files.isos);
 	json_decref(files.image);
+	json_decref(files.devices);
+	json_decref(files.result);
 }

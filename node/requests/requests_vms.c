@@ -3,6 +3,7 @@
  * start there, its console. Asked from any node, by a tunnel; nothing is changed by it.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/body_clock.h"
@@ -12,6 +13,7 @@
 #include "node/requests/requests_vms.h"
 #include "node/requests/storages.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "node/net/tunnel.h"
 #include "actions/engine/verb.h"
 #include "node/requests/views/views_engine.h"
@@ -30,7 +32,7 @@ static const char *text_of(const json_t *args, const char *key)
 static const char *typed(const char *verb)
 {
 	static const char *const halves[][2] = {
-		{"vm resize", "vm set"}, {"vm compose", "vm create"}, {"vm definition", "vm adopt"}, {"vm check", "vm start"}};
+		{"vm resize", "vm set"}, {"vm draft", "vm clone"}, {"vm compose", "vm create"}, {"vm definition", "vm adopt"}, {"vm check", "vm start"}};
 	for (size_t i = 0; i < sizeof halves / sizeof halves[0]; i++) {
 		if (strcmp(halves[i][0], verb) == 0)
 			return halves[i][1];
@@ -88,7 +90,7 @@ static void ask(struct client *c, const char *node, const char *const *words, ui
 /* ---- which machine ---- */
 
 /* The one place where that machine is: where it is ours, if it is in several. NULL: refused. */
-static json_t *find(struct client *c, const json_t *args)
+json_t *vm_take_machine(struct client *c, const json_t *args)
 {
 	const char *name = text_of(args, "name"), *node = text_of(args, "node");
 	json_t *rows = vms_called(c->body, node[0] == '\0' ? NULL : node, name), *row, *found = NULL;
@@ -113,7 +115,7 @@ static json_t *find(struct client *c, const json_t *args)
 /* Asks where it is; its row is kept for the answer. */
 static void ask_about(struct client *c, const json_t *args, const char *word, tunnel_told *told, bool goes_on)
 {
-	json_t *row = find(c, args);
+	json_t *row = vm_take_machine(c, args);
 	if (row == NULL)
 		return;
 	const char *const words[] = {word, text_of(row, "uuid")};
@@ -176,7 +178,7 @@ static void on_resized(struct body *body, uint64_t client, struct tunnel *none, 
 	const char *wrong = vm_resize(said, (uint64_t)json_integer_value(json_object_get(c->kept, "new_memory")),
 	                              (uint32_t)json_integer_value(json_object_get(c->kept, "new_cpus")), changed, sizeof changed, &size);
 	if (wrong == NULL) {
-		client_done(c, json_pack("{s:s%}", "definition", changed, size));
+		client_done(c, json_pack("{s:s%, s:O*}", "definition", changed, size, "recorded", json_object_get(c->kept, "recorded")));
 		return;
 	}
 	const char *name = text_of(c->kept, "name"), *node = text_of(c->kept, "node");
@@ -185,12 +187,35 @@ static void on_resized(struct body *body, uint64_t client, struct tunnel *none, 
 	client_refuse(c, 1, command, "'vm set' was refused", "%s: edit its XML instead", wrong);
 }
 
+/* The master refuses the new definition if the recorded one has changed since. */
+static void note_recorded(struct client *c, json_t *row)
+{
+	static struct vm_kept kept; /* too large for the stack */
+	char digest[17];
+	struct now now;
+	body_clock_read(&now);
+	const struct engine_view *view = engine_body_view(c->body->engine, &now);
+	if (view_level(view) < VM_EDIT_LEVEL || !vm_find(view, text_of(row, "name"), &kept, NULL))
+		return;
+	node_id_format(vm_digest(kept.row.definition), digest);
+	json_object_set_new(row, "recorded", json_string(digest));
+}
+
+/* `settings` are those of essaim-virt's word `edit`. `isos` may be NULL. */
+static void ask_edited(struct client *c, const json_t *row, json_t *settings, json_t *isos)
+{
+	json_object_set(settings, "isos", isos);
+	char *word = json_dumps(settings, JSON_COMPACT);
+	ask(c, text_of(row, "node"), (const char *const[]){"edit", text_of(row, "uuid"), word != NULL ? word : ""}, 3, on_resized, false);
+	free(word);
+}
+
 /* Its definition, as its libvirt has it, with other memory, processors or CDs: for `vm set`. */
 void verb_vm_resize(struct client *c, const json_t *args)
 {
 	uint64_t memory;
 	uint32_t cpus;
-	json_t *row = vm_take_sizes(c, args, "essaim help vm set", &memory, &cpus) ? find(c, args) : NULL;
+	json_t *row = vm_take_sizes(c, args, "essaim help vm set", &memory, &cpus) ? vm_take_machine(c, args) : NULL;
 	if (row == NULL)
 		return;
 	json_object_set_new(row, "new_memory", json_integer((json_int_t)memory));
@@ -198,9 +223,16 @@ void verb_vm_resize(struct client *c, const json_t *args)
 	bool cds = json_object_get(args, "iso") != NULL;
 	const char *words[2 + VM_CDS_MAX] = {cds ? "drives" : "definition", text_of(row, "uuid")};
 	json_t *paths = json_array();
+	json_t *settings = json_object_get(args, "settings");
 	c->kept = row;
+	note_recorded(c, row);
 	if (cds && gossip_level(c->body->gossip) < 5) {
 		refuse_told(c, "--iso needs every member to run this version of essaim");
+	} else if (settings != NULL && gossip_level(c->body->gossip) < VM_EDIT_LEVEL) {
+		refuse_told(c, "these settings need every member to run this version of essaim");
+	} else if (settings != NULL) {
+		if (vm_take_isos(c, args, paths))
+			ask_edited(c, row, settings, cds ? paths : NULL);
 	} else if (vm_take_isos(c, args, paths)) {
 		for (size_t i = 0; i < json_array_size(paths); i++)
 			words[2 + i] = json_string_value(json_array_get(paths, i));
@@ -237,7 +269,7 @@ static void on_checked(struct body *body, uint64_t client, struct tunnel *none, 
 void verb_vm_check(struct client *c, const json_t *args)
 {
 	const char *on = text_of(args, "on");
-	json_t *row = on[0] == '\0' ? NULL : find(c, args);
+	json_t *row = on[0] == '\0' ? NULL : vm_take_machine(c, args);
 	if (on[0] == '\0')
 		ask_about(c, args, "check", on_checked, false);
 	if (row == NULL)
@@ -252,7 +284,7 @@ void verb_vm_check(struct client *c, const json_t *args)
 void verb_vm_why(struct client *c, const json_t *args)
 {
 	char lock[VM_NAME_MAX + 4];
-	json_t *row = find(c, args), *holder, *last;
+	json_t *row = vm_take_machine(c, args), *holder, *last;
 	if (row == NULL)
 		return;
 	snprintf(lock, sizeof lock, "vm %s", text_of(row, "name"));

@@ -7,11 +7,23 @@
 #include "node/control/control_client.h"
 
 #define VM_CDS_MAX 4       /* of one command; a SATA controller has six ports */
-#define VM_NEW_DISKS_MAX 8 /* of `vm create`; all paths travel in one tunnel message */
+#define VM_NEW_CARDS_MAX 8 /* of `vm create` */
 
 /* Asks a node's helper for XML, and answers with c->kept and that "definition". */
 void vm_ask_definition(struct client *c, const char *node, const char *const *words,
                        uint32_t count);
+
+/* The row of `vm show` for the argument "name". The caller owns it. NULL: the client was refused.
+ */
+json_t *vm_take_machine(struct client *c, const json_t *args);
+/* Checks the name of a new machine. False: the client was refused. */
+bool vm_take_name(struct client *c, const char *name, const char *help);
+/*
+ * Appends the machine's cloud-init disk to `devices`, and sets "seed" and "seed_path" in `result`.
+ * `storage` may be followed by "/NAME". False: the client was refused.
+ */
+bool vm_take_seed(struct client *c, const char *storage, const char *name, json_t *devices,
+                  json_t *result);
 
 /* Reads --memory and --cpus, 0 if not given. False: the client was refused. */
 bool vm_take_sizes(struct client *c, const json_t *args, const char *help, uint64_t *out_memory,

@@ -11,8 +11,10 @@
 #include "node/body_clock.h"
 #include "node/journal.h"
 #include "node/net/stream.h"
+#include "node/runner/curl.h"
 #include "node/runner/engine_body.h"
 #include "node/runner/hand_client.h"
+#include "node/runner/stream_source.h"
 
 #define JOBS_RESERVED 8 /* of the hand's, for monitors and other operations */
 
@@ -29,15 +31,17 @@ static void on_far_end_done(void *context, const struct hand_result *result)
 {
 	const char *text =
 	    result->error.size > 0 ? (const char *)result->error.data : result->sentence;
+	curl_stop((pid_t)(intptr_t)context);
 	if (text[0] != '\0')
 		journal_say(LEVEL_warning, "a transfer for another node ended: %.*s",
 		            (int)strcspn(text, "\n"), text);
 }
 
 static bool start_far_end(struct body *body, const struct command_line *command, int fd,
-                          const struct stream_keys *keys)
+                          const struct stream_keys *keys, struct step_why *why)
 {
 	struct hand_view hand;
+	pid_t curl = 0;
 	int pair[2];
 	hand_look(body->hand, &hand);
 	if (hand.standing != HAND_STANDING_JOINED ||
@@ -53,7 +57,11 @@ static bool start_far_end(struct body *body, const struct command_line *command,
 	    .line = pair[1],
 	};
 	bool started = channel_grant(pair[0], fd, keys) &&
-	               hand_run(body->hand, &request, on_far_end_done, NULL) != 0;
+	               stream_source_open(body, command, pair[0], &curl, why) &&
+	               /* NOLINTNEXTLINE(performance-no-int-to-ptr): the context is a process ID */
+	               hand_run(body->hand, &request, on_far_end_done, (void *)(intptr_t)curl) != 0;
+	if (!started)
+		curl_stop(curl);
 	close(pair[0]);
 	close(pair[1]);
 	return started;
@@ -69,11 +77,9 @@ bool channel_broker_serve(struct body *body, node_id peer, const struct channel_
 	                                request->operation, request->name, now.wall};
 	if (!far_end_command(&verbs, engine_body_view(body->engine, &now), &asked, &command, why))
 		return false;
-	if (start_far_end(body, &command, fd, keys))
-		return true;
 	verdict_why(why, STEP_FAILED, "essaim-hand on '%s' is busy or not running",
 	            gossip_name(body->gossip, asked.self));
-	return false;
+	return start_far_end(body, &command, fd, keys, why);
 }
 
 /* ---- the near end ---- */

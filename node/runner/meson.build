@@ -1,7 +1,9 @@
 node_sources += files(
   'channel_broker.c',
+  'curl.c',
   'engine_body.c',
   'engine_runner.c',
   'hand_client.c',
   'hand_message.c',
+  'stream_source.c',
 )

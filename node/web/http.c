@@ -10,6 +10,7 @@
 
 #include "node/web/http_call.h"
 #include "node/journal.h"
+#include "node/requests/usage.h"
 #include "node/web/metrics.h"
 #include "node/net/net_address.h"
 #include "proto/text/text.h"
@@ -119,19 +120,27 @@ static void answer_page(struct evhttp_request *request)
 		evbuffer_free(out);
 }
 
-static void answer_metrics(struct http *h, struct evhttp_request *request)
+static void write_metrics(struct body *body, const json_t *usage, void *context)
 {
-	struct evbuffer *out = evbuffer_new();
+	struct evhttp_request *request = context;
+	struct evbuffer *out = usage == NULL ? NULL : evbuffer_new();
 	const char *accepts =
 	    evhttp_find_header(evhttp_request_get_input_headers(request), "Accept");
 	bool open = accepts != NULL && strstr(accepts, "application/openmetrics-text") != NULL;
 	add_headers(request, open ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
 	                          : "text/plain; version=0.0.4; charset=utf-8");
 	if (out != NULL)
-		metrics_write(h->body, open, out);
-	evhttp_send_reply(request, HTTP_OK, "OK", out);
+		metrics_write(body, usage, open, out);
+	evhttp_send_reply(request, out != NULL ? HTTP_OK : HTTP_SERVUNAVAIL, out != NULL ? "OK" : "Unavailable", out);
 	if (out != NULL)
 		evbuffer_free(out);
+}
+
+static void answer_metrics(struct http *h, struct evhttp_request *request)
+{
+	json_t *own = json_pack("{s:s}", body_name(h->body), "");
+	usage_ask(h->body, own, write_metrics, request);
+	json_decref(own);
 }
 
 static const struct route *find_route(const char *path)

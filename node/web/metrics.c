@@ -339,15 +339,17 @@ static void write_metric(const struct metric *m, const struct sample *s, bool op
 		evbuffer_add_printf(out, "%s %.9g\n", name, m->read(s));
 }
 
-void metrics_write(struct body *body, bool open, struct evbuffer *out)
+void metrics_write(struct body *body, const json_t *usage, bool open, struct evbuffer *out)
 {
 	struct sample sample;
 	take_sample(body, &sample);
 	for (size_t i = 0; i < METRIC_COUNT; i++)
 		write_metric(&metrics[i], &sample, open, out);
-	json_t *views = sample.status.standing == STANDING_MEMBER ? metric_views_read(body) : NULL;
+	json_t *views = sample.status.standing == STANDING_MEMBER ? metric_views_read(body, usage) : NULL;
 	for (uint32_t i = 0; view_metric_at(i) != NULL; i++) {
-		write_head(view_metric_at(i), view_metric_at(i)->name, open, out);
+		char name[80];
+		snprintf(name, sizeof name, "%s%s", view_metric_at(i)->name, strcmp(view_metric_at(i)->type, "counter") == 0 ? "_total" : "");
+		write_head(view_metric_at(i), name, open, out);
 		view_metric_write(i, views, out);
 	}
 	json_decref(views);

@@ -7,12 +7,14 @@
 #ifndef ESSAIM_METRICS_H
 #define ESSAIM_METRICS_H
 
+#include <jansson.h>
+
 #include "node/body.h"
 
 struct evbuffer;
 
-/* All of them, as they are now; `open`: as OpenMetrics 1.0, else as Prometheus text 0.0.4. */
-void metrics_write(struct body *body, bool open, struct evbuffer *out);
+/* All of them, as they are now; `open`: as OpenMetrics 1.0, else as Prometheus text 0.0.4. `usage`: node/requests/usage.h. */
+void metrics_write(struct body *body, const json_t *usage, bool open, struct evbuffer *out);
 
 struct metric_info {
 	const char *name, *type, *unit, *help;

@@ -10,6 +10,7 @@
 #include "node/events/handlers.h"
 #include "node/events/health_checks.h"
 #include "node/observe/checkup.h"
+#include "node/requests/usage.h"
 
 struct view_metric {
 	struct metric_info info;
@@ -50,6 +51,41 @@ static const struct view_metric metrics[] = {
      "vms",
      {"name", "ha_status"},
      "protected"},
+    {{"essaim_vm_cpu_seconds", "counter", "seconds",
+      "by name: the processor time of a guest on this node since its start there"},
+     "usage",
+     {"name"},
+     "cpu_seconds"},
+    {{"essaim_vm_resident_bytes", "gauge", "bytes",
+      "by name: the memory that a guest occupies on this node"},
+     "usage",
+     {"name"},
+     "memory"},
+    {{"essaim_vm_disk_read_bytes", "counter", "bytes",
+      "by name: what a guest has read from its disks"},
+     "usage",
+     {"name"},
+     "read_bytes"},
+    {{"essaim_vm_disk_written_bytes", "counter", "bytes",
+      "by name: what a guest has written to its disks"},
+     "usage",
+     {"name"},
+     "written_bytes"},
+    {{"essaim_vm_network_received_bytes", "counter", "bytes",
+      "by name: what a guest has received on its cards"},
+     "usage",
+     {"name"},
+     "received_bytes"},
+    {{"essaim_vm_network_sent_bytes", "counter", "bytes",
+      "by name: what a guest has sent on its cards"},
+     "usage",
+     {"name"},
+     "sent_bytes"},
+    {{"essaim_vm_address", "gauge", "",
+      "1 for each known IP address of a guest on this node, by name and address"},
+     "addresses",
+     {"name", "address"},
+     NULL},
     {{"essaim_storage_state", "gauge", "",
       "1 for each storage of this node, by name, type and state"},
      "storages",
@@ -123,6 +159,27 @@ static json_t *vm_rows(struct body *body)
 		json_object_set_new(json_array_get(rows, i), "state", json_string("unknown"));
 	json_decref(answer);
 	return rows;
+}
+
+static void add_usage_views(const json_t *usage, json_t *views)
+{
+	json_t *machines = json_object_get(views, "vms"), *rows = json_array(),
+	       *addresses = json_array();
+	usage_add_to_machines(usage, machines);
+	for (size_t i = 0; i < json_array_size(machines); i++) {
+		const json_t *machine = json_array_get(machines, i),
+			     *list = json_object_get(machine, "addresses");
+		json_t *name = json_object_get(machine, "name"),
+		       *row = json_pack("{s:O}", "name", name);
+		json_object_update(row, json_object_get(machine, "usage"));
+		json_array_append_new(rows, row);
+		for (size_t k = 0; k < json_array_size(list); k++)
+			json_array_append_new(addresses,
+			                      json_pack("{s:O, s:O}", "name", name, "address",
+			                                json_array_get(list, k)));
+	}
+	json_object_set_new(views, "usage", rows);
+	json_object_set_new(views, "addresses", addresses);
 }
 
 static json_t *storage_rows(const struct body *body)
@@ -199,13 +256,15 @@ static json_t *handler_rows(const struct body *body)
 	return rows;
 }
 
-json_t *metric_views_read(struct body *body)
+json_t *metric_views_read(struct body *body, const json_t *usage)
 {
-	return json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "checks",
-	                 check_rows(body), "handlers", handler_rows(body), "members",
-	                 member_rows(body->gossip), "findings", checkup_findings(body), "vms",
-	                 vm_rows(body), "storages", storage_rows(body), "drbd", drbd_rows(body),
-	                 "operations", operation_rows(body));
+	json_t *views = json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "checks",
+	                          check_rows(body), "handlers", handler_rows(body), "members",
+	                          member_rows(body->gossip), "findings", checkup_findings(body),
+	                          "vms", vm_rows(body), "storages", storage_rows(body), "drbd",
+	                          drbd_rows(body), "operations", operation_rows(body));
+	add_usage_views(usage, views);
+	return views;
 }
 
 /* ---- writing ---- */
@@ -258,7 +317,9 @@ void view_metric_write(uint32_t position, const json_t *views, struct evbuffer *
 		add_row(m, json_array_get(rows, i), series);
 	for (void *at = json_object_iter(series); at != NULL;
 	     at = json_object_iter_next(series, at))
-		evbuffer_add_printf(out, "%s{%s} %.15g\n", m->info.name, json_object_iter_key(at),
+		evbuffer_add_printf(out, "%s%s{%s} %.15g\n", m->info.name,
+		                    strcmp(m->info.type, "counter") == 0 ? "_total" : "",
+		                    json_object_iter_key(at),
 		                    json_number_value(json_object_iter_value(at)));
 	json_decref(series);
 }

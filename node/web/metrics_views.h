@@ -13,7 +13,7 @@
 #include "node/web/metrics.h"
 
 /* {view: [row, ...]}; the caller owns it. */
-json_t *metric_views_read(struct body *body);
+json_t *metric_views_read(struct body *body, const json_t *usage);
 
 /* NULL past the last. */
 const struct metric_info *view_metric_at(uint32_t position);

@@ -14,5 +14,6 @@ cli_sources += files(
   'show_storage.c',
   'show_token.c',
   'show_topology.c',
+  'show_usage.c',
   'show_vm.c',
 )

@@ -79,6 +79,10 @@ void show_host(const json_t *node);
 void show_hosts(const json_t *nodes);
 
 /* The field "protected" of a machine with ha = restart. */
+/* show_usage.c */
+void show_vms_usage(const json_t *rows);
+void show_nodes_usage(const json_t *members);
+void show_vm_usage(const json_t *row);
 void show_protection(const json_t *row);
 
 #endif

@@ -174,8 +174,10 @@ void show_nodes(const struct invocation *in, const json_t *result)
 		self |= json_truth(member, "self");
 	}
 	table_end(table);
-	if (in->wide)
+	if (in->wide) {
 		show_hosts(result);
+		show_nodes_usage(result);
+	}
 	if (self)
 		printf("\n* this node\n");
 	json_array_foreach(result, i, member)

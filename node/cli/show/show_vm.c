@@ -91,6 +91,8 @@ void show_vms(const struct invocation *in, const json_t *result)
 						       memory, age, json_truth(row, "protected") ? "protected" : *json_text(row, "ha") ? json_text(row, "ha") : "no"});
 	}
 	table_end(table);
+	if (in->wide)
+		show_vms_usage(list);
 	json_array_foreach(list, i, row)
 		note_unprotected(row);
 	note_blind(json_member(result, "nodes"));
@@ -197,6 +199,7 @@ void show_vm(const struct invocation *in, const json_t *result)
 		show_sizes(row);
 		show_disks(row);
 		show_field("bridges", "%s", bridges);
+		show_vm_usage(row);
 		show_needs(row);
 		show_edits(row);
 		show_autostart(row);

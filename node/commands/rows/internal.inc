@@ -55,3 +55,24 @@
 	{
 		.noun = "vm", .verb = "check", .role = ACCESS_ADMIN, HANDLER(verb_vm_check),
 	},
+	/* The definition of a clone, from the source's host. */
+	{
+		.noun = "vm", .verb = "draft", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, HANDLER(verb_vm_draft),
+	},
+	/* The client of `volume upload` offers its file. */
+	{
+		.noun = "volume", .verb = "feed", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, HANDLER(verb_volume_feed),
+	},
+	/* The command line gives several names to the command itself. */
+	{
+		.noun = "vm", .verb = "many", .role = ACCESS_OPERATOR, .writes = true, PROCEDURE(procedure_vm_many),
+		.summary = "start, stop or migrate several machines, one after the other",
+		.options = {{"action", "start|shutdown|stop|reboot|reset|pause|resume|migrate", "action", OPTION_REQUIRED, NULL, "start, shutdown, stop, reboot, reset, pause, resume or migrate"},
+			    {"names", "NAME", "names", OPTION_MANY, NULL, "the machines"},
+			    {"tag", "WORD", "tag", OPTION_TEXT, NULL, "also all machines with this tag"},
+			    {"to", "NODE", "to", OPTION_TEXT, NULL, "for migrate: the new host"},
+			    {"storage", "FROM=TO", "storage", OPTION_MANY, NULL, "for migrate: where disks are copied to"},
+			    {"offline", NULL, "shutdown", OPTION_FLAG, NULL, "for migrate: shut each down and start it again"},
+			    {"dry-run", NULL, "dry_run", OPTION_FLAG, NULL, "only say what would be done"}},
+		.route = {"POST", "/v1/vms/bulk", "vmBulk"}, .result = "Outcome",
+	},

@@ -2,7 +2,8 @@
 	{
 		.noun = "vm", .verb = "list", .bare = true,
 		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "show only this node"},
-			    {"tag", "WORD", "tag", OPTION_TEXT, NULL, "show only machines with this tag (see vm set --tags)"}},
+			    {"tag", "WORD", "tag", OPTION_TEXT, NULL, "show only machines with this tag (see vm set --tags)"},
+			    {"wide", NULL, "wide", OPTION_FLAG, NULL, "ask the hosts for the addresses and resource use of running guests"}},
 		.summary = "list the virtual machines of all nodes, managed or not",
 		.help = "Each node reports the machines in its libvirt. SEEN is the age of that report.\n"
 			"If a node is unreachable or its libvirt does not answer, its last known state\n"
@@ -10,7 +11,10 @@
 			"\n"
 			"PLACED is the node on which the cluster starts the machine: 'here' for the\n"
 			"node in that line, or the name of another node. '-' means that essaim does not\n"
-			"manage the machine; see 'vm adopt'.",
+			"manage the machine; see 'vm adopt'.\n"
+			"\n"
+			"With --wide, CPU is in percent of one processor, and RESIDENT is the memory that\n"
+			"the guest occupies on its host. '-' is a value that is not known.",
 		.examples = {{"essaim vm", "the same: list is the default"}, {"essaim vm list --node b", NULL}},
 		.show = CLIENT(show_vms),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/vms", NULL}, .result = "Machines",
@@ -19,7 +23,7 @@
 	{
 		.noun = "vm", .verb = "show",
 		.arguments = {{.word = "NAME", .key = "name"}},
-		.summary = "show a virtual machine's host, state, disks and bridges",
+		.summary = "show a virtual machine's host, state, devices, addresses and usage",
 		.help = "NAME may also be a UUID. If several nodes have a machine of that name, each is\n"
 			"shown.",
 		.examples = {{"essaim vm show web", NULL}},
@@ -81,15 +85,17 @@
 	{
 		.noun = "vm", .verb = "create", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
-		.options = {{"disk", "SIZE@STORAGE", "disk", OPTION_REQUIRED_MANY, NULL, "a new disk: 20G@fast; can be repeated"},
+		.options = {{"disk", "SIZE@STORAGE", "disk", OPTION_MANY, NULL, "a new disk: 20G@fast; can be repeated"},
+			    {"volume", "STORAGE/NAME", "volume", OPTION_MANY, NULL, "an existing volume as a disk; can be repeated"},
 			    {"memory", "SIZE", "memory", OPTION_TEXT, "1G", "the memory size, such as 2G or 512M"},
 			    {"cpus", "N", "cpus", OPTION_NUMBER, "1", "the number of virtual CPUs"},
 			    {"image", "FILE", "image", OPTION_TEXT, NULL, "a qcow2 or raw image to copy into the first disk"},
 			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD drive with this file; can be repeated"},
 			    {"firmware", "bios|uefi", "firmware", OPTION_CHOICE, NULL, "bios by default; uefi uses the q35 machine type"},
 			    {"tpm", NULL, "tpm", OPTION_FLAG, NULL, "an emulated TPM 2.0"},
-			    {"network", "NAME", "network", OPTION_TEXT, NULL, "a network card on this libvirt network"},
-			    {"bridge", "NAME", "bridge", OPTION_TEXT, NULL, "a network card on this bridge of the host"},
+			    {"network", "NAME", "network", OPTION_MANY, NULL, "a network card on this libvirt network; can be repeated"},
+			    {"bridge", "NAME", "bridge", OPTION_MANY, NULL, "a network card on this bridge of the host; can be repeated"},
+			    CLOUD_INIT_OPTIONS,
 			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the node to create it on; default: this node"},
 			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start the machine when its node boots"},
 			    DETACH, DRY_RUN},
@@ -99,8 +105,12 @@
 			"'vm console') and a channel for the guest agent. It stays off until\n"
 			"'vm start'. For other hardware, use 'vm define' with libvirt's XML.\n"
 			"\n"
-			"FILE is STORAGE/FILE, STORAGE/VOLUME or a path on the machine's host. Nothing\n"
-			"is uploaded.\n"
+			"FILE is STORAGE/FILE, STORAGE/VOLUME or a path on the machine's host. See\n"
+			"'volume upload'. Existing volumes come before new disks, unless there is an\n"
+			"--image. Cards on bridges come before those on networks.\n"
+			"\n"
+			"--cloud-init, --ssh-key and --ip add a small disk, NAME-seed, from which\n"
+			"cloud-init in the guest takes them and its host name. These files are read here.\n"
 			"\n"
 			"With several disks, the command runs in the cluster as one operation with\n"
 			"child operations. It continues if the command is interrupted or the master\n"
@@ -108,11 +118,11 @@
 			"member runs essaim 0.1.0, it runs in the local daemon instead and ends if that\n"
 			"daemon stops.",
 		.examples = {{"essaim vm create web --memory 2G --cpus 2 --disk 20G@fast --bridge br0", NULL},
-			     {"essaim vm create web --disk 20G@fast --image vms/debian.qcow2", "from a cloud image"},
+			     {"essaim vm create web --disk 20G@fast --image vms/debian --ssh-key id.pub", "from a cloud image"},
 			     {"essaim vm create win --disk 80G@fast --firmware uefi --tpm --iso vms/w.iso", NULL}},
 		.prepare = CLIENT(prepare_vm_files), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms", NULL}, .result = "Outcome",
-		PROCEDURE(procedure_vm_create),
+		CLOUD_INIT_API, PROCEDURE(procedure_vm_create),
 	},
 	{
 		.noun = "vm", .verb = "undefine", .writes = true, .verify = "essaim vm list",
@@ -160,12 +170,18 @@
 		.options = {{"memory", "SIZE", "memory", OPTION_TEXT, NULL, "the memory size, such as 2G; applies at the next start"},
 			    {"cpus", "N", "cpus", OPTION_NUMBER, NULL, "the number of virtual CPUs; applies at the next start"},
 			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD, as in 'vm create'; can be repeated; 'none' ejects all"},
+			    {"boot", "A,B", "boot", OPTION_TEXT, NULL, "the boot order: disk, cdrom, network, or devices such as vdb"},
+			    {"disk-bus", "[DISK=]BUS", "disk_bus", OPTION_TEXT, NULL, "virtio, scsi, sata or ide, for all disks or for one"},
+			    {"card-model", "[MAC=]MODEL", "card_model", OPTION_TEXT, NULL, "virtio, e1000, e1000e, rtl8139 or vmxnet3, for all cards or for one"},
+			    {"cpu-model", "MODEL", "cpu_model", OPTION_TEXT, NULL, "host-model, host-passthrough, or a name of 'virsh cpu-models'"},
+			    {"localtime", "yes|no", "localtime", OPTION_CHOICE, NULL, "keep the guest's clock in local time, as Windows expects"},
+			    {"description", "TEXT", "description", OPTION_TEXT, NULL, "your notes, at most 2000 bytes; an empty value removes them"},
 			    {"autostart", "yes|no", "autostart", OPTION_CHOICE, NULL, "start the machine when its node boots"},
 			    {"order", "N", "order", OPTION_TEXT, NULL, "the autostart order, 1 to 999, lowest first; 'none' starts last"},
 			    {"tags", "A,B", "tags", OPTION_TEXT, NULL, "your own tags; an empty value removes all"},
 			    {"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "restart the machine on another node if its host fails"}, DETACH, DRY_RUN},
-		.summary = "change a virtual machine's memory, CPUs, CDs, startup and tags",
-		.help = "Only the given settings change. Memory and CPUs are changed in the definition,\n"
+		.summary = "change a virtual machine's hardware, startup and tags",
+		.help = "Only the given settings change. The hardware is changed in the definition,\n"
 			"which libvirt must accept. A running machine keeps its current values until it\n"
 			"is shut down and started again. CDs change at once: the files go into the\n"
 			"drives in order, and the other drives are emptied.\n"
@@ -179,7 +195,7 @@
 			"Its disks must be on shared storage or on DRBD.",
 		.examples = {{"essaim vm set web --memory 4G --cpus 2", NULL},
 			     {"essaim vm set db --autostart yes --order 1", "start it before all others"},
-			     {"essaim vm set web --tags prod,shop", NULL},
+			     {"essaim vm set win --disk-bus sata --card-model e1000e --localtime yes --boot cdrom,disk", NULL},
 			     {"essaim vm set web --ha restart", NULL}},
 		.prepare = CLIENT(prepare_vm_files), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"PATCH", "/v1/vms/{name}", NULL}, .result = "Outcome",

@@ -39,10 +39,10 @@
 	},
 	{
 		.noun = "volume", .verb = "kept",
-		.summary = "list the old disks that migrations have kept",
-		.help = "'vm migrate' and 'volume migrate' keep their sources under another name. These\n"
-			"are deleted by 'vm confirm' or 'volume confirm', or after the cluster setting\n"
-			"keep-sources.",
+		.summary = "list the disks that migrations and deletions have kept",
+		.help = "'vm migrate', 'volume migrate' and 'vm delete' keep disks under another name.\n"
+			"These are deleted by 'vm confirm' or 'volume confirm', or after the cluster\n"
+			"setting keep-sources.",
 		.examples = {{"essaim volume kept", NULL}},
 		.show = CLIENT(show_kept_disks),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/kept-disks", NULL}, .result = "KeptDisks",
@@ -56,7 +56,7 @@
 		.summary = "delete the old copies of a migrated volume",
 		.help = "Instead of a volume you can give the number of one migration, as 'volume kept'\n"
 			"shows it. A disk that is in use is not deleted, and none is unless the new copy\n"
-			"can be observed.",
+			"can be observed. The name of a deleted machine deletes the disks that it had.",
 		.examples = {{"essaim volume confirm fast/data", NULL}, {"essaim volume confirm 57", "only what operation 57 has kept"}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/volumes/{volume}/confirm", NULL}, .result = "Outcome",

@@ -1,5 +1,5 @@
 /*
- * views_kept.c: `volume kept`, the disks that migrations have left behind.
+ * views_kept.c: `volume kept`, the disks that migrations and deletions have left behind.
  */
 #include <string.h>
 
@@ -34,14 +34,18 @@ void verb_volume_kept(struct client *client, const json_t *args)
 		const char *holder =
 		    view_member_by_id(view, kept.source, &node) ? node.name : "a node that left";
 		for (uint32_t i = 0; i < kept.count; i++) {
-			if (!disk_kept_path(&kept, i, path))
+			struct volume_row volume;
+			if (kept_volume_find(view, &kept, i, &volume))
+				say(path, sizeof path, "%s/%s", volume.storage, volume.name);
+			else if (!disk_kept_path(&kept, i, path))
 				continue;
-			json_t *row =
-			    json_pack("{s:I, s:s, s:s, s:s, s:I, s:I}", "operation",
-			              (json_int_t)kept_operation(&kept), "owner",
-			              owner_name(view, kept.owner), "node", holder, "path", path,
-			              "size", (json_int_t)kept.disks[i].size_bytes, "expires_in_ms",
-			              left > 0 && !kept.reverts ? left * 1000 : 0);
+			json_t *row = json_pack(
+			    "{s:I, s:s, s:s, s:s, s:I, s:I}", "operation",
+			    (json_int_t)kept_operation(&kept), "owner",
+			    kept.deleted[0] != '\0' ? kept.deleted : owner_name(view, kept.owner),
+			    "node", holder, "path", path, "size",
+			    (json_int_t)kept.disks[i].size_bytes, "expires_in_ms",
+			    left > 0 && !kept.reverts ? left * 1000 : 0);
 			json_object_set_new(row, "expires", json_boolean(!kept.reverts));
 			json_array_append_new(rows, row);
 		}

@@ -5,6 +5,7 @@
 #include "proto/codec/codec_registry.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
+#include "node/requests/usage.h"
 #include "node/events/check_states.h"
 #include "node/requests/requests_tags.h"
 #include "proto/records/host.h"
@@ -187,7 +188,10 @@ void verb_node_list(struct client *client, const json_t *args)
 	json_decref(versions);
 	json_decref(hosts);
 	json_decref(checks);
-	client_done(client, views_sorted(list));
+	if (args_flag(args, "wide"))
+		usage_finish_members(client, views_sorted(list));
+	else
+		client_done(client, views_sorted(list));
 }
 
 /* ---- one node ---- */

@@ -16,6 +16,7 @@
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
 #include "node/requests/storages.h"
+#include "node/requests/usage.h"
 #include "proto/text/text.h"
 #include "node/requests/views/views_engine.h"
 #include "actions/view_names.h"
@@ -194,7 +195,7 @@ static json_t *disks_json(const struct gathering *a, node_id node, const struct 
 	json_t *out = json_array();
 	for (uint32_t i = 0; i < vm->disk_count; i++)
 		add_disk(a, node, vm->disks[i].target, source_of(vm, &vm->disks[i]), vm->disks[i].removable, out);
-	for (uint32_t cursor = 0; vm->disk_count == VM_DISKS_MAX && vm_needs_next(&vm->needs, &cursor, &need);) {
+	for (uint32_t cursor = 0; vm->disk_count == VM_LISTED_DISKS_MAX && vm_needs_next(&vm->needs, &cursor, &need);) {
 		if (is_top_image(&need) && !is_listed(vm, need.label))
 			add_disk(a, node, need.label, need.source, need.flags & NEED_REMOVABLE, out);
 	}
@@ -492,6 +493,8 @@ void verb_vm_list(struct client *client, const json_t *args)
 	json_t *all = gather(client->body, node, NULL, json_string_value(json_object_get(args, "tag")));
 	if (all == NULL)
 		refuse_memory(client);
+	else if (json_is_true(json_object_get(args, "wide")))
+		usage_finish_machines(client, all, false);
 	else
 		client_done(client, all);
 }
@@ -527,6 +530,6 @@ void verb_vm_show(struct client *client, const json_t *args)
 	else if (json_array_size(json_object_get(found, "vms")) == 0)
 		vm_refuse_unknown(client, name == NULL ? "" : name);
 	else
-		client_done(client, json_pack("{s:O}", "vms", json_object_get(found, "vms")));
+		usage_finish_machines(client, json_pack("{s:O}", "vms", json_object_get(found, "vms")), true);
 	json_decref(found);
 }

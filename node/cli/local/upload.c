@@ -1,0 +1,169 @@
+#include "node/cli/local/upload.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "node/cli/client.h"
+#include "node/cli/operation.h"
+#include "node/cli/request.h"
+#include "node/commands/json.h"
+#include "proto/text/text.h"
+
+#define STAMP_SIZE 17
+#define AGAIN_MS 500
+#define PIECE ((size_t)256 * 1024)
+
+struct upload {
+	const struct invocation *in;
+	int fd;
+	off_t size;
+	char stamp[STAMP_SIZE];
+};
+
+/* It changes with the file and with the volume that it goes to. */
+static bool make_stamp(const struct upload *u, char out[STAMP_SIZE])
+{
+	char text[512];
+	struct stat file;
+	if (fstat(u->fd, &file) < 0)
+		return false;
+	snprintf(text, sizeof text, "%llu %lld %lld.%ld %.200s %.70s %.80s",
+	         (unsigned long long)file.st_ino, (long long)file.st_size,
+	         (long long)file.st_mtim.tv_sec, file.st_mtim.tv_nsec,
+	         json_text(u->in->args, "volume"), json_text(u->in->args, "node"),
+	         json_text(u->in->args, "sha256"));
+	snprintf(out, STAMP_SIZE, "%016llx", (unsigned long long)text_hash(text, 0));
+	return true;
+}
+
+static int open_file(struct upload *u, struct failure *f)
+{
+	char what[160];
+	struct stat file;
+	const char *name = json_text(u->in->args, "file"), *reason = NULL;
+	u->fd = strcmp(name, "-") == 0 ? dup(STDIN_FILENO)
+	                               : open(name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (u->fd < 0 || fstat(u->fd, &file) < 0 || !make_stamp(u, u->stamp))
+		reason = strerror(errno);
+	else if (!S_ISREG(file.st_mode) && !S_ISBLK(file.st_mode))
+		reason = "it is not a file or a block device, so its size is unknown";
+	else if ((u->size = lseek(u->fd, 0, SEEK_END)) <= 0)
+		reason = "it is empty";
+	snprintf(what, sizeof what, "cannot upload '%.100s'", name);
+	return reason == NULL ? CODE_DONE : failure_set(f, CODE_FAILED, what, reason);
+}
+
+/* The open operation for this file, or 0. */
+static json_int_t find_operation(const struct upload *u)
+{
+	struct failure ignored = {0};
+	json_t *args = json_pack("{s:s, s:b}", "stamp", u->stamp, "find", true), *found = NULL;
+	request_exchange(u->in, &(struct exchange){.verb = "volume feed", .args = args}, &found,
+	                 &ignored);
+	json_int_t number = json_number(found, "operation");
+	json_decref(found);
+	json_decref(args);
+	return number;
+}
+
+/* ---- the child ---- */
+
+static _Noreturn void give_up(const struct upload *u, const char *reason)
+{
+	struct failure ignored = {0};
+	json_t *args = json_pack("{s:I}", "operation", find_operation(u)), *result = NULL;
+	fprintf(stderr, "\nessaim: cannot upload the file: %s\n", reason);
+	request_exchange(u->in,
+	                 &(struct exchange){.verb = "op cancel", .args = args, .writes = true},
+	                 &result, &ignored);
+	_exit(CODE_FAILED);
+}
+
+/* The last piece completes the volume, so it is held back if the file has changed. */
+static void send_from(const struct upload *u, int line, off_t offset)
+{
+	static char piece[PIECE];
+	char stamp[STAMP_SIZE];
+	while (offset < u->size) {
+		size_t rest = (size_t)(u->size - offset);
+		ssize_t got = pread(u->fd, piece, rest < PIECE ? rest : PIECE, offset);
+		if (got < 0)
+			give_up(u, strerror(errno));
+		if (got == 0 || !make_stamp(u, stamp) || strcmp(stamp, u->stamp) != 0)
+			give_up(u, "it was changed during the upload");
+		for (ssize_t at = 0, sent; at < got; at += sent) {
+			sent = write(line, piece + at, (size_t)(got - at));
+			if (sent < 0)
+				return;
+		}
+		offset += got;
+	}
+}
+
+static bool ignore_event(void *context, const json_t *event)
+{
+	return true;
+}
+
+static _Noreturn void feed(const struct upload *u, pid_t parent)
+{
+	json_t *args = json_pack("{s:s}", "stamp", u->stamp);
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	while (getppid() == parent) {
+		struct failure ignored = {0};
+		json_t *answer = NULL;
+		int line = -1;
+		struct exchange x = {.verb = "volume feed",
+		                     .args = args,
+		                     .endless = true,
+		                     .on_event = ignore_event,
+		                     .line = &line};
+		if (request_exchange(u->in, &x, &answer, &ignored) != CODE_DONE)
+			poll(NULL, 0, AGAIN_MS);
+		else if (json_member(answer, "offset") != NULL && fcntl(line, F_SETFL, 0) == 0)
+			send_from(u, line, json_number(answer, "offset"));
+		if (line >= 0)
+			close(line);
+		json_decref(answer);
+	}
+	_exit(CODE_DONE);
+}
+
+/* ---- the parent ---- */
+
+static int run(const struct upload *u, struct invocation *in, struct failure *f)
+{
+	json_int_t waiting = find_operation(u);
+	pid_t parent = getpid(), child = fork();
+	if (child == 0)
+		feed(u, parent);
+	if (child < 0)
+		return failure_set(f, CODE_FAILED, "cannot start a process", strerror(errno));
+	int code = waiting != 0 ? operation_follow(in, waiting, f) : operation_perform(in, f);
+	kill(child, SIGKILL);
+	waitpid(child, NULL, 0);
+	return code;
+}
+
+int upload_perform(struct invocation *in, struct failure *f)
+{
+	struct upload u = {.in = in};
+	int code = open_file(&u, f);
+	if (code == CODE_DONE) {
+		json_object_del(in->args, "file");
+		json_object_set_new(in->args, "size", json_sprintf("%lldB", (long long)u.size));
+		json_object_set_new(in->args, "stamp", json_string(u.stamp));
+		code = json_truth(in->args, "dry_run") ? operation_perform(in, f) : run(&u, in, f);
+	}
+	if (u.fd >= 0)
+		close(u.fd);
+	return code;
+}

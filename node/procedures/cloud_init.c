@@ -1,0 +1,177 @@
+#include "node/procedures/cloud_init.h"
+
+#include <arpa/inet.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/engine/verb.h"
+#include "actions/vm/definition/xml_walk.h"
+#include "proto/text/ip_network.h"
+#include "proto/text/text.h"
+#include "proto/text/value.h"
+
+#define SEED_SIZE "4M" /* one extent of LVM, so that a live copy keeps its size */
+#define USER_DATA_MAX 16384
+#define KEYS_MAX 8192
+#define HOSTNAME_MAX 63
+#define MAC_SIZE 18
+#define REFUSE(text) procedure_refuse(p, ERROR_INVALID_REQUEST, text, NULL)
+
+bool cloud_init_wanted(const json_t *args)
+{
+	return json_member(args, "user_data") != NULL || json_member(args, "ssh_keys") != NULL ||
+	       json_member(args, "ip") != NULL || json_member(args, "gateway") != NULL ||
+	       json_member(args, "dns") != NULL;
+}
+
+static bool is_address(const char *text, int family)
+{
+	struct in6_addr address;
+	return inet_pton(family, text, &address) == 1;
+}
+
+static int family_of(const char *address)
+{
+	return strchr(address, ':') != NULL ? AF_INET6 : AF_INET;
+}
+
+/* The lines of an authorized_keys file without its comments. */
+static json_t *keys_of(const json_t *args)
+{
+	json_t *keys = json_array();
+	for (const char *at = json_text(args, "ssh_keys"); *at != '\0'; at += strcspn(at, "\r\n")) {
+		at += strspn(at, " \t\r\n");
+		if (*at != '\0' && *at != '#')
+			json_array_append_new(keys, json_stringn(at, strcspn(at, "\r\n")));
+	}
+	return keys;
+}
+
+static json_t *name_servers(const json_t *args)
+{
+	json_t *servers = json_array();
+	const char *rest = json_text(args, "dns");
+	for (struct bytes item; list_next(&rest, &item);)
+		json_array_append_new(servers, json_stringn((const char *)item.data, item.size));
+	return servers;
+}
+
+static bool is_public_key(const char *line)
+{
+	return strstr(line, " AAAA") != NULL &&
+	       (strstr(line, "ssh-") != NULL || strstr(line, "ecdsa-") != NULL);
+}
+
+static bool is_name_server(const char *text)
+{
+	return is_address(text, family_of(text));
+}
+
+/* Takes the list. */
+static bool has_only(json_t *list, bool (*is_valid)(const char *text))
+{
+	bool valid = json_array_size(list) > 0;
+	for (size_t i = 0; i < json_array_size(list); i++)
+		valid = valid && is_valid(json_string_value(json_array_get(list, i)));
+	json_decref(list);
+	return valid;
+}
+
+static int check_network(struct procedure *p)
+{
+	struct ip_network network;
+	const char *ip = json_text(p->args, "ip");
+	bool gateway = json_member(p->args, "gateway") != NULL,
+	     dns = json_member(p->args, "dns") != NULL;
+	if (json_member(p->args, "ip") == NULL)
+		return gateway || dns ? REFUSE("--gateway and --dns need --ip") : CODE_DONE;
+	if (strchr(ip, '/') == NULL || !ip_network_parse(ip, &network))
+		return REFUSE(
+		    "--ip takes an address with its prefix length, such as 192.0.2.10/24");
+	if (gateway && !is_address(json_text(p->args, "gateway"), family_of(ip)))
+		return REFUSE(
+		    "--gateway takes an address of the same family as --ip, such as 192.0.2.1");
+	return !dns || has_only(name_servers(p->args), is_name_server)
+	           ? CODE_DONE
+	           : REFUSE("--dns takes IP addresses, with commas between them");
+}
+
+int cloud_init_check(struct procedure *p)
+{
+	const char *data = json_text(p->args, "user_data"), *keys = json_text(p->args, "ssh_keys");
+	data += strspn(data, " \t\r\n");
+	if (strlen(json_text(p->args, "user_data")) > USER_DATA_MAX || strlen(keys) > KEYS_MAX)
+		return procedure_refuse(p, ERROR_TOO_LARGE,
+		                        "--cloud-init takes at most 16 KiB, and the ssh keys 8 KiB",
+		                        NULL);
+	if (data[0] != '\0' && data[0] != '#' && strcasestr(data, "content-type:") == NULL)
+		return REFUSE(
+		    "cloud-init would ignore this file: its first line must be #cloud-config, "
+		    "or #! for a script");
+	if (strstr(keys, "PRIVATE KEY") != NULL)
+		return REFUSE("--ssh-key was given a private key: give the file that ends in .pub");
+	if (json_member(p->args, "ssh_keys") != NULL && !has_only(keys_of(p->args), is_public_key))
+		return REFUSE("--ssh-key takes a file of OpenSSH public keys, one on each line");
+	return check_network(p);
+}
+
+static void find_mac(void *context, const char *path, const char *attribute, const char *value)
+{
+	char *mac = context;
+	if (mac[0] == '\0' && attribute != NULL && strcmp(attribute, "address") == 0 &&
+	    strcmp(path, "domain/devices/interface/mac") == 0)
+		say(mac, MAC_SIZE, "%s", value);
+}
+
+static json_t *network_config(const json_t *args, const char *mac)
+{
+	const char *ip = json_text(args, "ip");
+	json_t *subnet = json_pack("{s:s, s:s, s:O*, s:o*}", "type",
+	                           family_of(ip) == AF_INET6 ? "static6" : "static", "address", ip,
+	                           "gateway", json_member(args, "gateway"), "dns_nameservers",
+	                           json_member(args, "dns") != NULL ? name_servers(args) : NULL);
+	return json_pack("{s:i, s:[{s:s, s:s, s:s, s:[o]}]}", "version", 1, "config", "type",
+	                 "physical", "name", "eth0", "mac_address", mac, "subnets", subnet);
+}
+
+/* cloud-init sets up a guest again whenever the instance ID is new to it. */
+static json_t *meta_data(const json_t *args, const char *name)
+{
+	char hostname[HOSTNAME_MAX + 1];
+	say(hostname, sizeof hostname, "%s", name);
+	for (char *at = hostname; (at = strpbrk(at, "_+")) != NULL;)
+		*at = '-';
+	return json_pack(
+	    "{s:o, s:s, s:o}", "instance-id",
+	    json_sprintf("essaim-%08x%08x", randombytes_random(), randombytes_random()),
+	    "local-hostname", hostname, "public-keys", keys_of(args));
+}
+
+/* Takes `value`. */
+static json_t *as_text(json_t *value)
+{
+	char *text = json_dumps(value, JSON_PRESERVE_ORDER);
+	json_t *string = json_string(text);
+	free(text);
+	json_decref(value);
+	return string;
+}
+
+int cloud_init_seed(struct procedure *p, const char *name, const char *definition, json_t **out)
+{
+	char mac[MAC_SIZE] = "";
+	const char *data = json_text(p->args, "user_data");
+	bool static_address = json_member(p->args, "ip") != NULL;
+	xml_walk(text_bytes(definition), find_mac, mac, NULL);
+	if (static_address && mac[0] == '\0')
+		return REFUSE("--ip needs a network card, and the machine has none");
+	json_t *files =
+	    json_pack("[[s, o], [s, s]]", "meta-data", as_text(meta_data(p->args, name)),
+	              "user-data", data[0] != '\0' ? data : "#cloud-config\n{}\n");
+	if (static_address)
+		json_array_append_new(files, json_pack("[s, o]", "network-config",
+		                                       as_text(network_config(p->args, mac))));
+	*out = json_pack("{s:s, s:o}", "size", SEED_SIZE, "definition", as_text(files));
+	return CODE_DONE;
+}

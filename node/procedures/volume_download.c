@@ -1,0 +1,87 @@
+/*
+ * volume_download.c: `volume download` learns the size of the file, for which the operation then
+ * checks the space.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "node/procedures/procedure.h"
+#include "node/runner/curl.h"
+
+/*
+ * Some servers refuse HEAD, so this begins the download and ends it after the headers. Returns the
+ * length in the last answer, or 0.
+ */
+static long long read_length(int fd, const char *url)
+{
+	char line[256];
+	long long length = 0;
+	bool ftp = strncasecmp(url, "ftp:", 4) == 0;
+	FILE *in = fdopen(fd, "r");
+	while (in != NULL && fgets(line, sizeof line, in) != NULL) {
+		if (strncmp(line, "HTTP/", 5) == 0)
+			length = 0;
+		else if (strncasecmp(line, "content-length:", 15) == 0)
+			length = strtoll(line + 15, NULL, 10);
+		else if (ftp && strncmp(line, "213 ", 4) == 0) /* the answer to SIZE */
+			length = strtoll(line + 4, NULL, 10);
+	}
+	if (in != NULL)
+		fclose(in);
+	return length;
+}
+
+static int ask_size(struct procedure *p, const char *url, long long *out_bytes)
+{
+	static const char *const options[] = {
+	    "--dump-header", "-",  "--output", "/dev/null", "--max-filesize", "1",
+	    "--max-time",    "20", NULL};
+	char message[400] = "";
+	struct curl curl;
+	int code = curl_start(url, options, &curl);
+	if (code != 0)
+		return procedure_refuse(p, ERROR_FAILED,
+		                        code == ENOENT ? "this node has no curl"
+		                                       : "curl cannot be run",
+		                        "apt install curl");
+	*out_bytes = read_length(curl.out, url);
+	ssize_t got = read(curl.errors, message, sizeof message - 1);
+	close(curl.errors);
+	curl_stop(curl.pid);
+	message[strcspn(message, "\n")] = '\0';
+	bool unsized = *out_bytes <= 0 && strstr(message, "bytes received") != NULL;
+	if (got > 0 && strstr(message, "(63)") == NULL &&
+	    !unsized) /* 63: it is larger than 1 byte. */
+		return procedure_refuse(p, ERROR_FAILED, message, NULL);
+	return *out_bytes > 0
+	           ? CODE_DONE
+	           : procedure_refuse(
+			 p, ERROR_FAILED,
+			 "the server does not state the size of the file, or it is empty: "
+			 "download it yourself, and upload it",
+			 "essaim help volume upload");
+}
+
+int procedure_volume_download(struct procedure *p)
+{
+	long long bytes = 0;
+	if (!curl_url_is_legal(json_text(p->args, "url")))
+		return procedure_refuse(
+		    p, ERROR_INVALID_REQUEST,
+		    "a URL begins with http://, https:// or ftp://, has at most 4096 "
+		    "bytes, and has %20 for a space",
+		    NULL);
+	procedure_progress(p, "asking the server for the size");
+	int code = ask_size(p, json_text(p->args, "url"), &bytes);
+	if (code != CODE_DONE)
+		return code;
+	/* Unlike an argument, the blob is not shown to viewers or kept in the audit log. */
+	json_object_set(p->args, "definition", json_member(p->args, "url"));
+	json_object_del(p->args, "url");
+	json_object_set_new(p->args, "size", json_sprintf("%lldB", bytes));
+	return procedure_finish(p, "download", json_incref(p->args));
+}

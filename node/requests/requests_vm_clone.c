@@ -1,0 +1,77 @@
+/*
+ * requests_vm_clone.c: has a machine's host make the definition of its clone. Nothing is changed.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/vm_rows.h"
+#include "node/body_clock.h"
+#include "node/commands/json.h"
+#include "node/control/control_verbs.h"
+#include "node/requests/requests_vms.h"
+#include "node/runner/engine_body.h"
+
+#define REFUSE(c, ...)                                                                             \
+	client_refuse(c, 1, "essaim help vm clone", "'vm clone' was refused", __VA_ARGS__)
+
+static bool has_seed(const struct vm_row *row)
+{
+	static const char mark[] = "<serial>" VM_SEED_SERIAL "</serial>";
+	return memmem(row->definition.data, row->definition.size, mark, sizeof mark - 1) != NULL;
+}
+
+/* The storage of its first disk, from a row of `vm show`: "STORAGE" or "STORAGE/NAME". */
+static const char *first_storage(const json_t *machine)
+{
+	const json_t *disks = json_member(machine, "disks");
+	for (size_t i = 0; i < json_array_size(disks); i++) {
+		if (!json_truth(json_array_get(disks, i), "removable"))
+			return json_text(json_array_get(disks, i), "storage");
+	}
+	return "";
+}
+
+static void ask_host(struct client *c, const json_t *args, const json_t *machine, bool seed)
+{
+	const char *storage = json_member(args, "storage") != NULL ? json_text(args, "storage")
+	                                                           : first_storage(machine);
+	json_t *devices = json_array();
+	json_t *changes = json_pack("{s:s, s:o}", "clone", json_text(args, "new"), "add", devices);
+	c->kept = json_pack("{s:s}", "node", json_text(machine, "node"));
+	if (seed && storage[0] == '\0') {
+		REFUSE(c, "its cloud-init disk needs a storage, and the source is on none: add "
+		          "--storage");
+	} else if (!seed || vm_take_seed(c, storage, json_text(args, "new"), devices, c->kept)) {
+		char *word = json_dumps(changes, JSON_COMPACT);
+		vm_ask_definition(c, json_text(machine, "node"),
+		                  (const char *const[]){"edit", json_text(machine, "uuid"),
+		                                        word != NULL ? word : ""},
+		                  3);
+		free(word);
+	}
+	json_decref(changes);
+}
+
+/* Answers {"node", "definition"}, and with a cloud-init disk also "seed" and "seed_path". */
+void verb_vm_draft(struct client *client, const json_t *args)
+{
+	static struct vm_kept kept; /* too large for the stack */
+	struct now now;
+	body_clock_read(&now);
+	json_t *machine = vm_take_name(client, json_text(args, "new"), "essaim help vm clone")
+	                      ? vm_take_machine(client, args)
+	                      : NULL;
+	if (machine == NULL)
+		return;
+	const struct engine_view *view = engine_body_view(client->body->engine, &now);
+	if (view_level(view) < VM_EDIT_LEVEL)
+		client_refuse(client, ERROR_UPGRADE_REQUIRED, "essaim node list",
+		              "'vm clone' was refused",
+		              "it needs every member to run this version of essaim");
+	else if (!vm_find(view, json_text(machine, "name"), &kept, NULL))
+		REFUSE(client, "essaim does not manage it: essaim help vm adopt");
+	else
+		ask_host(client, args, machine, json_truth(args, "seed") || has_seed(&kept.row));
+	json_decref(machine);
+}
