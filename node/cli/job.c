@@ -19,6 +19,14 @@ static int not_understood(struct failure *f, const char *why)
 	return CODE_USAGE;
 }
 
+static int cannot_be_job(struct failure *f, const char *noun, const char *verb, const char *reason)
+{
+	char why[384];
+	snprintf(why, sizeof why, "'%.60s %.60s' cannot be a job, because %.200s", noun != NULL ? noun : "",
+		 verb != NULL ? verb : "", reason);
+	return not_understood(f, why);
+}
+
 /* The row of the first two words; NULL with *f filled. */
 static const struct command_row *resolve(const json_t *words, struct failure *f)
 {
@@ -26,13 +34,30 @@ static const struct command_row *resolve(const json_t *words, struct failure *f)
 	const char *verb = json_string_value(json_array_get(words, 1));
 	const struct command_row *command =
 		noun != NULL && verb != NULL ? command_find(noun, verb) : NULL;
-	if (command != NULL && command->operation && !command->has_procedure && command->perform == NULL)
+	if (command != NULL && command->operation)
 		return command;
-	char why[256];
-	snprintf(why, sizeof why, "'%.60s %.60s' cannot be a job, because it does not start an operation",
-		 noun != NULL ? noun : "", verb != NULL ? verb : "");
-	not_understood(f, why);
+	cannot_be_job(f, noun, verb,
+		      command != NULL && command->has_procedure && command->writes
+			      ? "it needs answers from the hosts before its operation can be planned"
+			      : "it does not start an operation");
 	return NULL;
+}
+
+/* The master starts a run from the stored arguments alone, without a client or a procedure. */
+static int check_arguments(const struct invocation *in, struct failure *f)
+{
+	const struct command_row *command = in->command;
+	const char *key = command->has_procedure ? operation_procedure_key(in->args) : NULL;
+	char reason[200] = "";
+	if (json_truth(in->args, "dry_run"))
+		snprintf(reason, sizeof reason, "nobody would see the result of --dry-run");
+	else if (json_truth(in->args, "without_master"))
+		snprintf(reason, sizeof reason, "the master runs jobs, so --without-master cannot apply");
+	else if (command_has_cli_only(command, in->args))
+		snprintf(reason, sizeof reason, "it needs a file of the caller");
+	else if (key != NULL)
+		snprintf(reason, sizeof reason, "--%s needs an answer from the machine's host first", key);
+	return *reason ? cannot_be_job(f, command->noun, command->verb, reason) : CODE_DONE;
 }
 
 static int parse_inner(const struct invocation *in, const json_t *words, struct invocation *out,
@@ -46,12 +71,11 @@ static int parse_inner(const struct invocation *in, const json_t *words, struct 
 	for (size_t i = 2; list != NULL && i < count; i++)
 		list[i - 2] = (char *)json_string_value(json_array_get(words, i));
 	struct words rest = {.count = (int)count - 2, .list = list, .literal = (int)count};
-	*out = (struct invocation){.globals = in->globals};
 	int code = list == NULL ? not_understood(f, "out of memory")
 				: arguments_parse(command, &rest, out, f);
 	out->command = command;
 	free(list);
-	return code;
+	return code == CODE_DONE ? check_arguments(out, f) : code;
 }
 
 /* The time of day of `t` on `day`. -1 if the change to daylight saving time skips it. */
@@ -99,24 +123,31 @@ static int take_times(const struct invocation *in, json_t *args, struct failure 
 	return CODE_DONE;
 }
 
-int job_add_perform(struct invocation *in, struct failure *f)
+int job_schedule(const struct invocation *in, struct failure *f)
 {
-	struct invocation inner;
+	const struct invocation *job = in->job;
 	json_t *result = NULL;
-	int code = parse_inner(in, json_member(in->args, "command"), &inner, f);
-	if (code != CODE_DONE)
-		return code;
-	json_t *args = json_pack("{s:s, s:s, s:s, s:o}", "name", json_text(in->args, "name"), "noun",
-				 inner.command->noun, "verb", inner.command->verb, "arguments",
-				 operation_arguments(inner.args));
+	json_t *args = json_pack("{s:s, s:s, s:s, s:o}", "name", json_text(job->args, "name"), "noun",
+				 in->command->noun, "verb", in->command->verb, "arguments",
+				 operation_arguments(in->args));
 	struct exchange x = {.verb = "job add", .args = args, .writes = true};
-	code = take_times(in, args, f);
+	int code = take_times(job, args, f);
 	if (code == CODE_DONE)
-		code = request_exchange(in, &x, &result, f);
+		code = request_exchange(job, &x, &result, f);
 	if (code == CODE_DONE)
-		request_show(in, result);
+		request_show(job, result);
 	json_decref(result);
 	json_decref(args);
+	return code;
+}
+
+/* The command takes its usual way, so it asks for its confirmation now. operation_perform then schedules it. */
+int job_add_perform(struct invocation *in, struct failure *f)
+{
+	struct invocation inner = {.globals = in->globals, .job = in};
+	int code = parse_inner(in, json_member(in->args, "command"), &inner, f);
+	if (code == CODE_DONE)
+		code = (inner.command->perform != NULL ? inner.command->perform : operation_perform)(&inner, f);
 	json_decref(inner.args);
 	return code;
 }

@@ -173,11 +173,15 @@ static int start(const struct invocation *in, const json_t *args, json_t **out_r
 	return code;
 }
 
-/* The operation alone would ignore these. */
-static bool needs_procedure(const json_t *args)
+const char *operation_procedure_key(const json_t *args)
 {
-	return json_truth(args, "without_master") || json_member(args, "memory") != NULL ||
-	       json_member(args, "cpus") != NULL || json_array_size(json_member(args, "iso")) > 0;
+	static const char *const keys[] = {"without_master", "memory", "cpus", "iso"};
+	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+		const json_t *value = json_member(args, keys[i]);
+		if (value != NULL && !json_is_false(value) && (!json_is_array(value) || json_array_size(value) > 0))
+			return keys[i];
+	}
+	return NULL;
 }
 
 /* Each of the procedure's own requests has the time limit, so the whole has none. */
@@ -188,7 +192,7 @@ static int call_procedure(const struct invocation *in, json_t **out_result, stru
 	struct exchange x = {.verb = name, .args = in->args, .writes = in->command->writes, .procedure = true};
 	int code = request_exchange(in, &x, out_result, f);
 	/* A daemon of 0.1.0 that has not been restarted can still start and stop machines. */
-	if (code != CODE_DONE && f->older_daemon && in->command->operation && !needs_procedure(in->args)) {
+	if (code != CODE_DONE && f->older_daemon && in->command->operation && operation_procedure_key(in->args) == NULL) {
 		*f = (struct failure){0};
 		code = start(in, in->args, out_result, f);
 	}
@@ -199,6 +203,8 @@ int operation_perform(struct invocation *in, struct failure *f)
 {
 	json_t *result = NULL;
 	int code = in->command->prepare != NULL ? in->command->prepare(in, f) : CODE_DONE;
+	if (code == CODE_DONE && in->job != NULL)
+		return job_schedule(in, f);
 	if (code == CODE_DONE)
 		code = in->command->has_procedure ? call_procedure(in, &result, f) : start(in, in->args, &result, f);
 	json_int_t number = json_number(result, "operation");

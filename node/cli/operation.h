@@ -15,12 +15,16 @@
 int operation_perform(struct invocation *in, struct failure *f);
 /* The master's answer to a dry run of the row's operation, as if it were confirmed. */
 int operation_plan(const struct invocation *in, json_t **out_plan, struct failure *f);
+/* The first of these arguments that the operation would ignore without its procedure; NULL if there is none. */
+const char *operation_procedure_key(const json_t *args);
 /* `op wait` */
 int operation_wait_perform(struct invocation *in, struct failure *f);
 /* `op cancel` */
 int operation_cancel_perform(struct invocation *in, struct failure *f);
 /* `job add NAME … -- NOUN VERB …` */
 int job_add_perform(struct invocation *in, struct failure *f);
+/* Stores the command as the job that in->job describes. */
+int job_schedule(const struct invocation *in, struct failure *f);
 
 /* OP of `op show`, `op wait`, `op cancel`: a number. */
 int operation_prepare(struct invocation *in, struct failure *f);

@@ -136,7 +136,8 @@ struct command_row {
 	/* Runs without the daemon. NULL: the row is a request. */
 	int (*run)(const struct invocation *);
 	/* More than one question and its answer (files, confirmations that need a look first): does
-	 * all of it. Returns an exit code, with *failure filled unless it is 0. */
+	 * all of it. Returns an exit code, with *failure filled unless it is 0. That of an operation changes
+	 * things only through operation_perform, because `job add` calls it too. */
 	int (*perform)(struct invocation *, struct failure *);
 	/* Completes the request; may ask the user. Returns 0, or an exit code with *failure filled.
 	 */
@@ -161,6 +162,8 @@ size_t command_parameters(const struct command_row *command, struct parameter ou
 /* A new reference, or NULL if it has no default. */
 json_t *parameter_default(const struct parameter *parameter);
 bool route_has_parameter(const struct route *route, const char *key);
+/* Whether `args` has one of the row's `cli_only` keys. */
+bool command_has_cli_only(const struct command_row *command, const json_t *args);
 /* The arguments of a row as the engine takes them: {"NAME": "VALUE" | ["VALUE", ...]}. The caller owns them. */
 json_t *operation_arguments(const json_t *args);
 /* The arguments of the request `op start` for a row that is an operation. The caller owns them. */
@@ -205,6 +208,7 @@ struct invocation {
 	json_t *args; /* owned */
 	bool yes;     /* --yes: do not ask */
 	bool wide;    /* --wide: more columns */
+	const struct invocation *job; /* the `job add` that names this command; NULL: it runs now */
 };
 
 #endif

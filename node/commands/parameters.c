@@ -82,6 +82,19 @@ bool route_has_parameter(const struct route *route, const char *key)
 	       brace[1 + strlen(key)] == '}';
 }
 
+bool command_has_cli_only(const struct command_row *command, const json_t *args)
+{
+	const char *key;
+	json_t *value;
+	json_object_foreach((json_t *)args, key, value)
+	{
+		if (command->cli_only != NULL && is_listed(command->cli_only, key) &&
+		    !json_is_false(value))
+			return true;
+	}
+	return false;
+}
+
 json_t *operation_arguments(const json_t *args)
 {
 	json_t *out = json_object(), *value;

@@ -76,9 +76,14 @@
 			"starts an operation. The master decides by its own clock that a run is due,\n"
 			"and records that first, so each run happens once even if the master changes.\n"
 			"If runs were missed while there was no master, the job runs once when there is\n"
-			"one again.",
+			"one again.\n"
+			"\n"
+			"A command that needs your files or answers from a host first cannot be a job.\n"
+			"A command that wants a confirmation asks for it now. A run that does not succeed\n"
+			"is the finding JOB_FAILED until a later run succeeds or the job is removed.",
 		.examples = {{"essaim job add nightly --every 24h --at 02:30 -- hook run n1 backup",
-			      "every night on n1"}},
+			      "every night on n1"},
+			     {"essaim job add morning --every 24h --at 07:00 -- vm start web", NULL}},
 		.perform = CLIENT(job_add_perform), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/jobs", NULL}, .result = "Outcome",
 		.cli_only = "command,at",
