@@ -303,6 +303,8 @@ void workflow_progress(const struct engine *e, const struct slot *slot, struct e
 void jobs_turn(struct engine *e);
 /* The row after a run that began, or was refused for the reason in `note`. */
 void job_ran(struct job_row *row, uint64_t audit, instant now_wall, const char *note);
+/* Whether that row holds the result of a job's latest finished run, which the doctor reads. */
+bool jobs_need_audit_row(struct engine *e, uint64_t number);
 void job_request(struct engine *e, const struct engine_request *request);
 
 /* ---- engine_executor ---- */

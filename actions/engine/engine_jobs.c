@@ -23,6 +23,7 @@ void job_ran(struct job_row *row, uint64_t audit, instant now_wall, const char *
 {
 	bool due = row->due_wall && row->due_wall <= now_wall;
 	row->run++;
+	row->previous = 0;
 	row->last = audit;
 	if (row->every || due)
 		row->due_wall = next_due(row, now_wall);
@@ -103,6 +104,16 @@ static bool still_open(struct engine *e, const struct job *job)
 {
 	struct slot *slot = job->row.last ? slot_by_number(e, job->row.last) : NULL;
 	return slot != NULL;
+}
+
+bool jobs_need_audit_row(struct engine *e, uint64_t number)
+{
+	for (uint32_t i = 0; i < e->settings.jobs_max; i++) {
+		const struct job *job = &e->jobs[i];
+		if (job->used && (job->row.last == number || (job->row.previous == number && still_open(e, job))))
+			return true;
+	}
+	return false;
 }
 
 void jobs_turn(struct engine *e)

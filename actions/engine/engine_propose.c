@@ -93,7 +93,7 @@ static void prune(struct engine *e, struct registry_transaction *t)
 		const struct audited *oldest = &e->audit.list[i];
 		if (count - pruned < e->settings.audit_max)
 			return;
-		if (!oldest->ended)
+		if (!oldest->ended || jobs_need_audit_row(e, oldest->number))
 			continue;
 		audit_name(oldest->number, name);
 		change_drop(e, t, REGISTRY_AUDIT, (struct bytes){name, sizeof(name)}, REGISTRY_ANY);

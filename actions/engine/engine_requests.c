@@ -134,6 +134,8 @@ static enum engine_result propose_operation(struct engine *e, const struct engin
 	if (job) {
 		struct job_row row = job->row;
 		job_ran(&row, audit.number, e->now.wall, "");
+		if (view_level(e->settings.view) >= JOB_PREVIOUS_LEVEL)
+			row.previous = job->row.last;
 		change_job(e, &t, &row, job->version);
 		p->job = (uint32_t)(job - e->jobs);
 	}

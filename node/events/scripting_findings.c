@@ -1,12 +1,16 @@
 #include "node/events/scripting_findings.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "actions/doctor/doctor_inside.h"
 #include "gossip/ledger/locks.h"
+#include "node/control/control_verbs.h"
 #include "node/events/cluster_events.h"
 #include "node/events/handlers.h"
 #include "node/requests/requests_tags.h"
+#include "node/requests/views/views_engine.h"
+#include "proto/text/sentence.h"
 
 #define SOON (30 * SECOND) /* A lock that expires within this time needs nobody's attention. */
 #define ROOMS_NEEDED 3     /* With fewer, one room always holds the quorum. */
@@ -81,6 +85,83 @@ static void examine_rooms(struct exam *exam, const struct gossip *g)
 	json_decref(rooms);
 }
 
+static const struct finding *failed_before(const struct exam *exam, const char *job)
+{
+	const struct diagnosis *before = exam->patient->before;
+	for (uint32_t i = 0; before != NULL && i < before->count; i++) {
+		if (before->list[i].code == DOCTOR_JOB_FAILED &&
+		    strcmp(before->list[i].detail, job) == 0)
+			return &before->list[i];
+	}
+	return NULL;
+}
+
+/* An open run decides nothing yet. A run whose audit row is gone does not count as a success. */
+static void examine_job(struct exam *exam, const struct gossip *g, const struct job_row *job)
+{
+	const struct finding *before = failed_before(exam, job->name);
+	struct registry_row row;
+	uint64_t run = job->last;
+	if (views_audit_row(g, run, &row) && operation_open(row.audit->state))
+		run = job->previous == 0 && before != NULL ? (uint64_t)before->numbers[0]
+		                                           : job->previous;
+	/* A run with a lower number than the job belongs to a removed job of the same name. */
+	if (run <= job->number ||
+	    (views_audit_row(g, run, &row) && row.audit->state == OPERATION_DONE))
+		return;
+	uint32_t at = exam->out->count;
+	exam_find(exam, DOCTOR_JOB_FAILED, SEVERITY_WARNING, 0, (int64_t)run, 0, job->name);
+	if (exam->out->count > at) /* exam_find takes the time from any job's finding. */
+		exam->out->list[at].since_wall =
+		    before != NULL ? before->since_wall : exam->now_wall;
+}
+
+/* Every node reads its own ledger, so the finding does not depend on the master. */
+static void examine_jobs(struct exam *exam, const struct gossip *g)
+{
+	struct job_row job;
+	size_t count;
+	struct kv_view *rows = views_registry(g, (const char[]){REGISTRY_JOB, '\0'}, &count);
+	for (size_t i = 0; rows != NULL && i < count; i++) {
+		if (views_job_row(g, rows[i].key, &job))
+			examine_job(exam, g, &job);
+	}
+	free(rows);
+}
+
+/* Makes one line of a text, which may come from a hook and need not be UTF-8. */
+static json_t *as_line(char *text)
+{
+	json_t *valid = json_string(text);
+	for (char *c = text; *c != '\0'; c++) {
+		if ((unsigned char)*c < ' ')
+			*c = ' ';
+		else if ((unsigned char)*c > '~' && valid == NULL)
+			*c = '?';
+	}
+	json_decref(valid);
+	return json_string(text);
+}
+
+json_t *finding_with_reason(const struct gossip *g, const struct finding *finding,
+                            const char *sentence)
+{
+	char text[SENTENCE_MAX + OPERATION_TEXT_MAX + 64];
+	struct registry_row row;
+	if (finding->code != DOCTOR_JOB_FAILED)
+		return json_string(sentence);
+	if (!views_audit_row(g, (uint64_t)finding->numbers[0], &row))
+		return json_sprintf("%s, or its result is not in the audit log", sentence);
+	const char *reason = row.audit->text + strspn(row.audit->text, "\n");
+	snprintf(text, sizeof text, "%s: '%s %s' %s: %s", sentence, row.audit->noun,
+	         row.audit->verb,
+	         row.audit->state == OPERATION_UNDONE    ? "left nothing changed"
+	         : row.audit->state == OPERATION_UNKNOWN ? "has an unknown outcome"
+	                                                 : "failed",
+	         reason);
+	return as_line(text);
+}
+
 void scripting_findings(const struct body *body, const struct patient *patient, instant now_wall,
                         struct diagnosis *diagnosis)
 {
@@ -90,6 +171,7 @@ void scripting_findings(const struct body *body, const struct patient *patient, 
 	examine_locks(&exam, body->gossip);
 	examine_handlers(&exam, body);
 	examine_rooms(&exam, body->gossip);
+	examine_jobs(&exam, body->gossip);
 	for (; sorted < diagnosis->count; sorted++) {
 		for (uint32_t i = sorted; i > 0 && list[i - 1].severity < list[i].severity; i--) {
 			struct finding milder = list[i - 1];

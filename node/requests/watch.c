@@ -9,6 +9,7 @@
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "node/events/cluster_events.h"
+#include "node/events/scripting_findings.h"
 #include "node/events/kv_watch.h"
 #include "node/requests/requests_locks.h"
 #include "actions/doctor/doctor.h"
@@ -107,9 +108,9 @@ static json_t *finding_for_handlers(const struct body *body, const struct findin
 	char what[SENTENCE_MAX], command[SENTENCE_MAX];
 	finding_sentence(f, body_name(body), about, what, sizeof what);
 	finding_command(f, body_name(body), about, command, sizeof command);
-	return json_pack("{s:s, s:s, s:o, s:s, s:s}", "code", info == NULL ? "UNKNOWN" : info->name, "severity",
-	                 severity_name(f->severity), "about", name_or_null(body, f->about), "what", what, "command",
-	                 command);
+	return json_pack("{s:s, s:s, s:o, s:o, s:s}", "code", info == NULL ? "UNKNOWN" : info->name, "severity",
+	                 severity_name(f->severity), "about", name_or_null(body, f->about), "what",
+	                 finding_with_reason(body->gossip, f, what), "command", command);
 }
 
 void watch_remote_finding(struct watch *watch, instant wall, node_id where, const struct finding *finding)

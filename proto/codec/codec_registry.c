@@ -194,6 +194,7 @@ size_t job_row_encode(const struct job_row *in, uint8_t *out, size_t capacity)
 	wire.due_wall = in->due_wall;
 	wire.run = in->run;
 	wire.last = in->last;
+	wire.previous = in->previous;
 	wire.note = put_line(in->note, OPERATION_TEXT_MAX);
 	return part_pack(&wire.base, out, capacity);
 }
@@ -212,6 +213,7 @@ bool job_row_decode(struct bytes in, struct arena *arena, struct job_row *out)
 	out->due_wall = wire->due_wall;
 	out->run = wire->run;
 	out->last = wire->last;
+	out->previous = wire->previous;
 	return take_line(&wire->name, NAME_MAX_SIZE, out->name) &&
 	       take_line(&wire->noun, OPERATION_WORD_MAX, out->noun) &&
 	       take_line(&wire->verb, OPERATION_WORD_MAX, out->verb) &&

@@ -4,7 +4,7 @@
  *
  *     a row's key = kind byte + name          a row's version = the index that last wrote it
  *     'o' + request id (24)   operation_row   exactly the operations that are open
- *     'a' + number (8)        audit_row       every write, open or ended; the oldest are dropped
+ *     'a' + number (8)        audit_row       every write, open or ended; the oldest are dropped, except a job's last result
  *     'j' + name              job_row
  *     'b' + request id (24)   bytes           what an open operation brought that is too big for its row
  *     's' + name              bytes           a storage, as declared (storage.h)
@@ -58,6 +58,7 @@ enum registry_kind {
 #define OPERATIONS_MAX 1024        /* open at once */
 #define AUDIT_ROWS_MAX 4096
 #define JOBS_MAX 128
+#define JOB_PREVIOUS_LEVEL 6       /* An older master would drop `previous` from the rows that it writes. */
 
 /* NAME=VALUE, each ended by NUL, one after the other; names may repeat. proto/text/arguments.h reads and writes it. */
 struct arguments {
@@ -142,6 +143,7 @@ struct job_row {
 	instant due_wall; /* 0: no more */
 	uint64_t run;     /* how often it ran: part of a run's id */
 	uint64_t last;    /* number of the last run's audit row; 0: none */
+	uint64_t previous; /* of the run before, which counts while the last is open; 0 below JOB_PREVIOUS_LEVEL */
 	char note[OPERATION_TEXT_MAX + 1]; /* why the last run was refused; "" */
 };
 

@@ -100,6 +100,7 @@ unit_tests = {
   'engine_hooks': {'sources': ['test_engine_hooks.c'], 'deps': [master_fixture, actions]},
   'engine_index': {'sources': ['test_engine_index.c'], 'deps': [master_fixture, actions]},
   'engine_jobs': {'sources': ['test_engine_jobs.c'], 'deps': [master_fixture, actions]},
+  'engine_job_results': {'sources': ['test_engine_job_results.c'], 'deps': [master_fixture, actions]},
   'engine_orders': {'sources': ['test_engine_orders.c'], 'deps': [target_fixture, actions]},
   'engine_outcomes': {'sources': ['test_engine_outcomes.c'], 'deps': [master_fixture, actions]},
   'engine_output': {'sources': ['test_engine_output.c'], 'deps': [target_fixture, actions]},

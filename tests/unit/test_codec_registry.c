@@ -85,7 +85,7 @@ static void audit_and_jobs_come_back(void **state)
 		.state = OPERATION_UNKNOWN, .text = "nobody knows"}, audit_back;
 	struct job_row job = {.name = "nightly", .number = 8, .noun = "volume", .verb = "snapshot",
 		.who = "anna", .from = 4, .every = SECOND, .due_wall = 99, .run = 3, .last = 12,
-		.note = "was locked"}, job_back;
+		.previous = 7, .note = "was locked"}, job_back;
 	struct arena a = arena();
 	arguments_add(&audit.arguments, "a", "b");
 	arguments_add(&job.arguments, "a", "b");

@@ -11,6 +11,7 @@
 #include "node/control/control_client.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
+#include "node/events/scripting_findings.h"
 #include "proto/text/sentence.h"
 #include "proto/text/text.h"
 
@@ -113,11 +114,12 @@ static json_t *row_json(const struct body *body, const struct seen *row)
 	finding_sentence(&row->finding, row->where, about, what, sizeof what);
 	finding_command(&row->finding, row->where, about, command, sizeof command);
 	wall_format(row->finding.since_wall, since);
-	return json_pack("{s:s, s:s, s:s, s:s?, s:O, s:s, s:s, s:s, s:s}", "code",
+	return json_pack("{s:s, s:s, s:s, s:s?, s:O, s:o, s:s, s:s, s:s}", "code",
 	                 info == NULL ? "UNKNOWN" : info->name, "severity",
 	                 severity_name(row->finding.severity), "area",
 	                 info == NULL ? "?" : area_name(info->area), "about",
-	                 about[0] == '\0' ? NULL : about, "where", views_sorted(row->witnesses), "what", what, "why",
+	                 about[0] == '\0' ? NULL : about, "where", views_sorted(row->witnesses), "what",
+	                 finding_with_reason(body->gossip, &row->finding, what), "why",
 	                 info == NULL ? "" : info->why, "command", command, "since", since);
 }
 

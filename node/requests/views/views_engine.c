@@ -38,6 +38,15 @@ bool views_audit_row(const struct gossip *g, uint64_t number, struct registry_ro
 	                out);
 }
 
+bool views_job_row(const struct gossip *g, struct bytes key, struct job_row *out)
+{
+	struct registry_row row;
+	if (!read_row(g, key, &row) || row.kind != REGISTRY_JOB)
+		return false;
+	*out = *row.job;
+	return true;
+}
+
 static bool read_operation(const struct gossip *g, const struct request_id *id,
                            struct registry_row *out)
 {

@@ -21,6 +21,8 @@ void views_operation_name(const struct gossip *g, uint64_t number, char *out, si
 
 /* What is recorded of it; false: nothing. Until the next call of any of these. */
 bool views_audit_row(const struct gossip *g, uint64_t number, struct registry_row *out);
+/* `key` is one of views_registry. */
+bool views_job_row(const struct gossip *g, struct bytes key, struct job_row *out);
 
 /* The open operation that holds this lock, as `op show` has it; NULL: none does. */
 json_t *views_holder(const struct gossip *g, const char *lock);
