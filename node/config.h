@@ -53,7 +53,7 @@ struct node_config {
 	struct join_hosts join;
 	char token_file[CONFIG_PATH_SIZE];
 	uint32_t witness;         /* 1: joins as one */
-	uint32_t handler_timeout; /* s */
+	uint32_t handler_timeout, handler_interval; /* s */
 	struct check_configs checks;
 	/* These two are not keys. The caller sets them before reading. */
 	bool looks_up_names; /* addresses may be host names */

@@ -10,6 +10,7 @@
 #include "node/events/health_checks.h"
 #include "node/events/resource_events.h"
 #include "node/requests/requests_tags.h"
+#include "node/rounds.h"
 #include "proto/text/text.h"
 
 #define SETTLE_LIMIT                                                                               \
@@ -27,7 +28,7 @@ struct reported {
 
 struct cluster_events {
 	struct body *body;
-	struct handlers *handlers;
+	struct handlers *handlers, *periodic;
 	struct health_checks *health;
 	struct check_states *check_states;
 	struct resource_events *resources;
@@ -77,9 +78,11 @@ struct check_states *cluster_events_check_states(const struct cluster_events *e)
 	return e->check_states;
 }
 
-const struct handlers *cluster_events_handlers(const struct cluster_events *e)
+json_t *cluster_events_failures(const struct cluster_events *e)
 {
-	return e->handlers;
+	json_t *failures = handlers_failures(e->handlers);
+	json_object_update_new(failures, handlers_failures(e->periodic));
+	return failures;
 }
 
 static void publish_to(struct cluster_events *e, enum handler_queue queue, const char *type,
@@ -201,6 +204,12 @@ static void check_all_members(struct cluster_events *e, const struct now *now)
 
 /* ---- the master ---- */
 
+static json_t *master_fields(const struct cluster_events *e, const struct status_view *status)
+{
+	return json_pack("{s:s?, s:I}", "master", status->master_known ? status->master_name : NULL,
+	                 "epoch", (json_int_t)gossip_epoch(e->body->gossip));
+}
+
 static void check_master(struct cluster_events *e, const struct now *now)
 {
 	struct status_view status;
@@ -217,9 +226,7 @@ static void check_master(struct cluster_events *e, const struct now *now)
 	if (status.master == e->master)
 		return;
 	e->master = status.master;
-	publish(e, "master-change",
-	        json_pack("{s:s?, s:I}", "master", status.master_known ? status.master_name : NULL,
-	                  "epoch", (json_int_t)gossip_epoch(e->body->gossip)));
+	publish(e, "master-change", master_fields(e, &status));
 }
 
 /* ---- starting ---- */
@@ -257,6 +264,23 @@ static void on_timer(evutil_socket_t none, short what, void *context)
 {
 	if (start(context, false))
 		cluster_events_check(context, 0);
+}
+
+/* The event `timer` goes only to timer.d, and is skipped while the one before is being handled. */
+static uint32_t run_periodic(void *context)
+{
+	struct cluster_events *e = context;
+	struct status_view status;
+	struct now now;
+	body_clock_read(&now);
+	gossip_status(e->body->gossip, &now, &status);
+	if (e->started && status.standing == STANDING_MEMBER && !handlers_are_busy(e->periodic)) {
+		json_t *event =
+		    cluster_event_json(e->body, "timer", e->history.end, master_fields(e, &status));
+		handlers_add(e->periodic, QUEUE_CLUSTER, e->history.end, event);
+		json_decref(event);
+	}
+	return e->body->config.handler_interval * 1000;
 }
 
 /* ---- inputs ---- */
@@ -333,12 +357,14 @@ struct cluster_events *cluster_events_create(struct body *body)
 		return NULL;
 	e->body = body;
 	e->timer = evtimer_new(body->base, on_timer, e);
-	e->handlers = handlers_create(body);
+	e->handlers = handlers_create(body, false);
+	e->periodic = handlers_create(body, true);
 	e->health = health_checks_create(body);
 	e->check_states = check_states_create(body);
 	e->resources = resource_events_create(body);
 	if (e->timer != NULL && e->resources != NULL && e->handlers != NULL && e->health != NULL &&
-	    e->check_states != NULL)
+	    e->check_states != NULL && e->periodic != NULL &&
+	    rounds_join(body->rounds, body->config.handler_interval * 1000, run_periodic, e))
 		return e;
 	cluster_events_destroy(e);
 	return NULL;
@@ -349,6 +375,7 @@ void cluster_events_destroy(struct cluster_events *e)
 	if (e == NULL)
 		return;
 	handlers_destroy(e->handlers);
+	handlers_destroy(e->periodic);
 	health_checks_destroy(e->health);
 	check_states_destroy(e->check_states);
 	resource_events_destroy(e->resources);

@@ -40,7 +40,8 @@ void cluster_events_missed(struct cluster_events *events);
 const struct history *cluster_events_history(const struct cluster_events *events);
 struct health_checks *cluster_events_health(const struct cluster_events *events);
 struct check_states *cluster_events_check_states(const struct cluster_events *events);
-const struct handlers *cluster_events_handlers(const struct cluster_events *events);
+/* handlers_failures of event.d and timer.d together */
+json_t *cluster_events_failures(const struct cluster_events *events);
 /* Adds the fields that every event has. Takes `fields` over. */
 json_t *cluster_event_json(const struct body *body, const char *type, uint64_t sequence,
                            json_t *fields);

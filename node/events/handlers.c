@@ -27,6 +27,7 @@ struct handlers {
 	char folder[CONFIG_PATH_SIZE + 16];
 	struct event *wake, *exited, *timeout;
 	struct queue queues[HANDLER_QUEUES];
+	bool periodic;    /* Its events repeat, so none can be missed. */
 	bool unfinished;  /* An event has not been handled yet. */
 	json_t *failures; /* by file name: how its last run failed */
 	/* the event being delivered */
@@ -245,6 +246,11 @@ void handlers_add(struct handlers *h, enum handler_queue queue, uint64_t sequenc
 	wake(h);
 }
 
+bool handlers_are_busy(const struct handlers *h)
+{
+	return h->unfinished;
+}
+
 static void marker_path(const struct handlers *h, char out[PATH_MAX])
 {
 	snprintf(out, PATH_MAX, "%s/events-unhandled", h->body->config.data);
@@ -282,14 +288,16 @@ json_t *handlers_failures(const struct handlers *h)
 	return present;
 }
 
-struct handlers *handlers_create(struct body *body)
+struct handlers *handlers_create(struct body *body, bool periodic)
 {
 	struct handlers *h = calloc(1, sizeof *h);
 	if (h == NULL)
 		return NULL;
 	h->body = body;
 	h->failures = json_object();
-	snprintf(h->folder, sizeof h->folder, "%s/event.d", body->config.hooks);
+	h->periodic = periodic;
+	snprintf(h->folder, sizeof h->folder, "%s/%s", body->config.hooks,
+	         periodic ? "timer.d" : "event.d");
 	h->wake = evtimer_new(body->base, on_wake, h);
 	h->timeout = evtimer_new(body->base, on_timeout, h);
 	h->exited = evsignal_new(body->base, SIGCHLD, on_exited, h);
@@ -304,7 +312,7 @@ void handlers_destroy(struct handlers *h)
 {
 	if (h == NULL)
 		return;
-	if (h->unfinished && !h->body->wipe)
+	if (h->unfinished && !h->periodic && !h->body->wipe)
 		record_interruption(h);
 	json_decref(h->failures);
 	if (h->child != 0) {

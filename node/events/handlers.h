@@ -1,5 +1,6 @@
 /*
- * handlers.h: runs the executables in the hooks folder's event.d for each event.
+ * handlers.h: runs the executables in the hooks folder's event.d for each event. A second
+ * instance runs those in timer.d, so that neither kind delays the other.
  *
  * They are children of the daemon and run as its user, because essaim-hand has no network.
  *
@@ -25,11 +26,12 @@ enum handler_queue {
 	HANDLER_QUEUES
 };
 
-struct handlers *handlers_create(struct body *body);
+struct handlers *handlers_create(struct body *body, bool periodic);
 /* Kills a handler that is running. */
 void handlers_destroy(struct handlers *handlers);
 void handlers_add(struct handlers *handlers, enum handler_queue queue, uint64_t sequence,
                   const json_t *event);
+bool handlers_are_busy(const struct handlers *handlers);
 /* Whether the last process stopped before its handlers had finished. True only once. */
 bool handlers_were_interrupted(const struct handlers *handlers);
 /* {file name: outcome} of the handlers whose last run failed. The caller owns it. */

@@ -7,7 +7,6 @@
 #include "gossip/ledger/locks.h"
 #include "node/control/control_verbs.h"
 #include "node/events/cluster_events.h"
-#include "node/events/handlers.h"
 #include "node/requests/requests_tags.h"
 #include "node/requests/views/views_engine.h"
 #include "proto/text/sentence.h"
@@ -42,7 +41,7 @@ static void examine_locks(struct exam *exam, const struct gossip *g)
 
 static void examine_handlers(struct exam *exam, const struct body *body)
 {
-	json_t *failures = handlers_failures(cluster_events_handlers(body->events)), *outcome;
+	json_t *failures = cluster_events_failures(body->events), *outcome;
 	const char *name;
 	json_object_foreach(failures, name, outcome)
 	{

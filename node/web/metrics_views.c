@@ -7,7 +7,6 @@
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
 #include "node/events/cluster_events.h"
-#include "node/events/handlers.h"
 #include "node/events/health_checks.h"
 #include "node/observe/checkup.h"
 
@@ -190,8 +189,7 @@ static json_t *check_rows(const struct body *body)
 
 static json_t *handler_rows(const struct body *body)
 {
-	json_t *rows = json_array(),
-	       *failures = handlers_failures(cluster_events_handlers(body->events));
+	json_t *rows = json_array(), *failures = cluster_events_failures(body->events);
 	for (void *at = json_object_iter(failures); at != NULL;
 	     at = json_object_iter_next(failures, at))
 		json_array_append_new(rows, json_pack("{s:s}", "name", json_object_iter_key(at)));
