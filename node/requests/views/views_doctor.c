@@ -114,13 +114,14 @@ static json_t *row_json(const struct body *body, const struct seen *row)
 	finding_sentence(&row->finding, row->where, about, what, sizeof what);
 	finding_command(&row->finding, row->where, about, command, sizeof command);
 	wall_format(row->finding.since_wall, since);
-	return json_pack("{s:s, s:s, s:s, s:s?, s:O, s:o, s:s, s:s, s:s}", "code",
+	return json_pack("{s:s, s:s, s:s, s:s?, s:O, s:o, s:s, s:s, s:s, s:s}", "code",
 	                 info == NULL ? "UNKNOWN" : info->name, "severity",
 	                 severity_name(row->finding.severity), "area",
 	                 info == NULL ? "?" : area_name(info->area), "about",
 	                 about[0] == '\0' ? NULL : about, "where", views_sorted(row->witnesses), "what",
 	                 finding_with_reason(body->gossip, &row->finding, what), "why",
-	                 info == NULL ? "" : info->why, "command", command, "since", since);
+	                 info == NULL ? "" : info->why, "command", command, "since", since, "detail",
+	                 row->finding.detail);
 }
 
 /* ---- filters ---- */
