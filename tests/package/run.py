@@ -91,7 +91,7 @@ def contents(folder):
                  "usr/share/man/man1/essaim.1.gz", "usr/share/man/man8/essaimd.8.gz",
                  "usr/share/man/man1/essaim-sim.1.gz", "usr/share/bash-completion/completions/essaim",
                  "usr/share/zsh/vendor-completions/_essaim", "usr/share/fish/vendor_completions.d/essaim.fish",
-                 "usr/share/essaim/essaim.conf", "usr/lib/sysusers.d/essaim.conf"):
+                 "usr/share/essaim/essaim.conf", "usr/lib/sysusers.d/essaim.conf", "usr/libexec/essaim/notify"):
         assert os.path.exists(os.path.join(there, path)), f"{path} is not in the packages"
     with open(os.path.join(there, "usr/share/essaim/essaim.conf")) as source:
         text = source.read().replace("@NAME@", "rack1").replace("@LISTEN@", "192.0.2.1:7800")
