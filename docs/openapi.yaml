@@ -1567,7 +1567,7 @@ paths:
                 "tpm": {"type": "boolean", "description": "an emulated TPM 2.0"}
                 "network": {"type": "string", "description": "a network card on this libvirt network"}
                 "bridge": {"type": "string", "description": "a network card on this bridge of the host"}
-                "node": {"type": "string", "description": "the node to create it on; default: this node"}
+                "node": {"type": "string", "description": "the node to create it on, or 'auto'; default: this node"}
                 "autostart": {"type": "boolean", "description": "start the machine when its node boots"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["name", "disk"]
@@ -1631,6 +1631,8 @@ paths:
                 "autostart": {"type": "string", "enum": ["yes", "no"], "description": "start the machine when its node boots"}
                 "order": {"type": "string", "description": "the autostart order, 1 to 999, lowest first; 'none' starts last"}
                 "tags": {"type": "string", "description": "your own tags; an empty value removes all"}
+                "nodes": {"type": "string", "description": "the only nodes it may run on, at most 16; 'any' allows all"}
+                "apart": {"type": "string", "description": "prefer hosts without machines of this group; 'none' leaves it"}
                 "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the machine on another node if its host fails"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
@@ -2795,7 +2797,7 @@ components:
             required: [name, host, ha, armed, drbd]
             properties: {
               name: {type: string}, host: {type: string, nullable: true}, ha: {type: boolean}, armed: {type: boolean},
-              drbd: {type: string, nullable: true}}
+              drbd: {type: string, nullable: true}, nodes: {type: array, items: {type: string}}, apart: {type: string}}
     BackupLine:
       anyOf:
         - {$ref: '#/components/schemas/BackupHead'}
@@ -3312,9 +3314,12 @@ components:
           type: string
           enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
                  no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
-                 no_libvirt, host_stops, copy_in_doubt]
+                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host]
         ha_reason: {type: string}
         failover_to: {type: string}
+        nodes: {type: array, items: {type: string}, description: 'The only nodes it may run on; empty: any. A former member is an id.'}
+        apart: {type: string, description: 'Its group, or empty.'}
+        shares_host_with: {type: array, items: {type: string}, description: The other machines of its group on its host.}
         defined:
           type: object
           required: [memory, cpus]

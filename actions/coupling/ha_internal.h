@@ -67,6 +67,8 @@ struct ha_attempt {
 	uint32_t count;
 	instant first_at, last_at, again_at;
 	bool fails_over; /* The last one was made as the master. */
+	node_id target;  /* of the last fail-over */
+	uint64_t memory;
 };
 
 /* A silent host that may be fenced. */
@@ -86,10 +88,10 @@ struct ha_task {
 };
 
 struct ha_reconciler {
-	bool has_fence, hosts_known;
+	bool has_fence;
 	uint32_t attempt_count, task_count;
 	struct ha_suspect suspects[HA_SUSPECTS_MAX];
-	struct failover_hosts hosts;
+	struct placement_hosts *hosts; /* the survey of this step; NULL: none was needed yet */
 	struct ha_attempt attempts[HA_MACHINES_MAX];
 	struct ha_task tasks[HA_MACHINES_MAX]; /* in their start order */
 };
@@ -110,7 +112,6 @@ struct ha_status {
 	bool rows_changed, has_majority;
 	instant update_at, recheck_at;
 	uint32_t next_machine, answer_count, verdict_count;
-	struct failover_hosts hosts;
 	struct ha_fact plan, accepts;
 	struct ha_answer answers[HA_MACHINES_MAX];
 	struct ha_verdict verdicts[HA_MACHINES_MAX];

@@ -201,36 +201,75 @@ static int by_order(const void *a, const void *b)
 
 /* ---- steps ---- */
 
+/* A start that was just requested has no operation yet, or its host has not reported it yet. */
+static struct placement_hosts *survey(struct ha_reconciler *r, const struct engine_view *view,
+                                      instant now)
+{
+	if (r->hosts != NULL)
+		return r->hosts;
+	r->hosts = placement_survey(view, PLACEMENT_FAILOVER);
+	for (const struct ha_attempt *a = r->attempts; a < r->attempts + r->attempt_count; a++) {
+		if (a->fails_over && now < a->last_at + RETRY)
+			placement_plan(&a->uuid, a->memory, a->target);
+	}
+	return r->hosts;
+}
+
+static bool add_memory(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	uint64_t *sum = context;
+	*sum += vm_state_alive(vm->state) ? vm->memory : 0;
+	return false;
+}
+
+/*
+ * The dead host's plan does not know of other hosts that died with it. A machine leaves the plan
+ * for the sake of its group only if that cannot take the memory that the plan gave to another.
+ */
+static bool improves_plan(const struct engine_view *view, node_id dead,
+                          const struct placement_host *planned, const struct placement_host *best)
+{
+	uint64_t all = 0;
+	if (best->peers >= planned->peers)
+		return false;
+	vm_walk_node(view, &(struct engine_member){.id = dead}, add_memory, &all);
+	return best->free_bytes >= 0 && (uint64_t)best->free_bytes >= all;
+}
+
 /* Returns NULL if no host can take it. From wire version 6 on, a host without a permit is cut off.
  */
 static const char *choose_host(struct ha *ha, const struct engine_view *view,
-                               const struct ha_task *task, uint32_t tried, const struct now *now)
+                               const struct ha_task *task, struct ha_attempt *attempt,
+                               const struct now *now)
 {
-	struct ha_reconciler *r = &ha->reconciler;
+	struct placement_hosts *hosts = survey(&ha->reconciler, view, now->boot);
+	const struct placement_host *planned = NULL;
 	struct vm_answer plan = {0};
-	if (!r->hosts_known)
-		failover_hosts_find(view, &r->hosts);
-	r->hosts_known = true;
 	if (!vm_find(view, task->name, &ha->kept, NULL))
 		return NULL;
-	struct failover_options options = failover_options_of(view, &r->hosts, &ha->kept.row, true);
+	struct failover_options options = failover_options_of(view, hosts, &ha->kept.row, true);
 	vm_answer_find(vm_fact_of(view, task->host, FACT_KEY_VM_STATUS), &task->uuid, &plan);
-	uint64_t preferred = options.accepted;
-	for (uint32_t i = 0; i < r->hosts.count; i++) {
-		node_id id = r->hosts.list[i].node.id;
+	for (uint32_t i = 0; i < hosts->count && i < FAILOVER_HOSTS_MAX; i++) {
+		node_id id = hosts->list[i].node.id;
 		if (view_level(view) >= VM_WANTED_LEVEL &&
 		    !gossip_permit_renewed(ha->gossip, now, id))
 			options.able &= ~(UINT64_C(1) << i);
 		else if (plan.status == VM_STATUS_PROTECTED && plan.value == id)
-			preferred = UINT64_C(1) << i;
+			planned = &hosts->list[i];
 	}
-	uint64_t set =
-	    tried == 0 && (preferred & options.able) != 0 ? preferred & options.able : options.able;
-	struct failover_host *host = failover_best(&r->hosts, set, tried);
+	uint64_t accepted = attempt->count == 0 ? options.accepted & options.able : 0;
+	failover_offer(hosts, accepted != 0 ? accepted : options.able);
+	placement_count_peers(view, &task->uuid, options.apart);
+	const struct placement_host *host = placement_best(hosts, options.memory, attempt->count);
 	if (host == NULL)
 		return NULL;
-	if (host->free_bytes > 0)
-		host->free_bytes -= (int64_t)options.memory;
+	if (attempt->count == 0 && planned != NULL &&
+	    (options.able >> (planned - hosts->list) & 1) &&
+	    !improves_plan(view, task->host, planned, host))
+		host = planned;
+	attempt->target = host->node.id;
+	attempt->memory = options.memory;
+	placement_plan(&task->uuid, options.memory, host->node.id);
 	return host->node.name;
 }
 
@@ -243,7 +282,7 @@ static void start(struct ha *ha, const struct engine_view *view, struct ha_task 
 	request.if_wanted = !task->at_boot && view_level(view) >= VM_WANTED_LEVEL;
 	if (!task->own) {
 		request.option = "on";
-		value = choose_host(ha, view, task, attempt->count, now);
+		value = choose_host(ha, view, task, attempt, now);
 	} else if (task->decision.step == VM_STEP_START_ELSEWHERE) {
 		request.option = "anywhere";
 	} else if (task->at_boot) {
@@ -336,7 +375,7 @@ duration ha_reconcile_step(struct ha *ha, const struct engine_view *view, const 
 	bool any = ha->guard.count > 0 || ha->guard.foreign_count > 0 ||
 	           ha->boot.state == HA_BOOT_STARTING;
 	r->task_count = 0;
-	r->hosts_known = false;
+	r->hosts = NULL;
 	forget_attempts(r, now->boot);
 	for (uint32_t cursor = 0;
 	     any && r->task_count < HA_MACHINES_MAX && vm_next(view, &cursor, &ha->kept);)

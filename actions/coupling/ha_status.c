@@ -15,7 +15,7 @@
 
 /* ---- this host's machines ---- */
 
-static uint64_t mark_of(const struct failover_hosts *hosts)
+static uint64_t mark_of(const struct placement_hosts *hosts)
 {
 	uint64_t mark = 1;
 	for (uint32_t i = 0; i < hosts->count; i++)
@@ -24,9 +24,10 @@ static uint64_t mark_of(const struct failover_hosts *hosts)
 }
 
 /* The sets of hosts in a machine's options hold only while the list of hosts is the same. */
-static void refresh_options(struct ha *ha, const struct engine_view *view, uint64_t mark,
-                            instant now)
+static void refresh_options(struct ha *ha, const struct engine_view *view,
+                            const struct placement_hosts *hosts, instant now)
 {
+	uint64_t mark = mark_of(hosts);
 	struct ha_guard *g = &ha->guard;
 	uint32_t *next = &ha->status.next_machine;
 	for (uint32_t i = 0, checks = 0; i < g->count && checks < CHECKS_PER_STEP; i++) {
@@ -35,35 +36,44 @@ static void refresh_options(struct ha *ha, const struct engine_view *view, uint6
 		    !vm_find(view, m->name, &ha->kept, NULL))
 			continue;
 		checks++;
-		m->options = failover_options_of(view, &ha->status.hosts, &ha->kept.row, false);
+		m->options = failover_options_of(view, hosts, &ha->kept.row, false);
 		m->hosts_mark = mark;
 		m->options_at = now + PLAN_EVERY;
 	}
 }
 
-static struct vm_answer plan_machine(struct ha *ha, const struct ha_task *task, uint64_t mark,
+struct planner {
+	const struct engine_view *view;
+	struct placement_hosts *hosts;
+	bool ignores_groups, met_group;
+};
+
+static struct vm_answer plan_machine(struct ha *ha, struct planner *p, const struct ha_task *task,
                                      const struct now *now)
 {
 	struct vm_answer answer = {.uuid = task->uuid, .status = task->decision.status};
 	const struct ha_machine *m = ha_machine_of(ha, &task->uuid);
 	const char *ignored = NULL;
-	if (answer.status != VM_STATUS_UNKNOWN || m == NULL)
+	if (answer.status != VM_STATUS_UNKNOWN || m == NULL || p->hosts == NULL)
 		return answer;
-	struct failover_host *host = failover_best(&ha->status.hosts, m->options.accepted, 0);
+	p->met_group = p->met_group || m->options.apart[0] != '\0';
+	failover_offer(p->hosts, m->options.accepted);
+	placement_count_peers(p->view, &task->uuid, p->ignores_groups ? "" : m->options.apart);
+	const struct placement_host *host = placement_best(p->hosts, m->options.memory, 0);
 	if (!task->armed || !ha_guards(ha, now, &task->uuid, &ignored)) {
 		answer.status = task->armed && m->hosts_mark != 0 && ha->guard.good
 		                    ? VM_STATUS_UNKNOWN
 		                    : VM_STATUS_NOT_ARMED;
 	} else if (!ha->status.has_majority) {
 		answer.status = VM_STATUS_NO_MAJORITY;
-	} else if (m->hosts_mark != mark) {
+	} else if (m->hosts_mark != mark_of(p->hosts)) {
 		answer.status = VM_STATUS_UNKNOWN;
 	} else if (host == NULL) {
 		answer.status = m->options.obstacle;
 	} else if (host->free_bytes < (int64_t)m->options.memory) {
 		answer.status = VM_STATUS_NO_MEMORY;
 	} else {
-		host->free_bytes -= (int64_t)m->options.memory;
+		placement_plan(&task->uuid, m->options.memory, host->node.id);
 		answer = (struct vm_answer){task->uuid, VM_STATUS_PROTECTED, host->node.id};
 	}
 	return answer;
@@ -83,27 +93,47 @@ static void append(struct ha_fact *fact, const struct vm_answer *answer)
 	fact->size += VM_ANSWER_SIZE;
 }
 
-static void update_plan(struct ha *ha, const struct engine_view *view, const struct now *now)
+/* Returns the number of machines that lack memory. */
+static uint32_t plan_all(struct ha *ha, struct planner *p, const struct now *now)
 {
 	struct ha_reconciler *r = &ha->reconciler;
 	struct ha_status *s = &ha->status;
-	s->hosts.count = 0;
-	if (ha->guard.count > 0) {
-		failover_hosts_find(view, &s->hosts);
-		s->has_majority = failover_has_majority(view, ha->self);
-	}
-	uint64_t mark = mark_of(&s->hosts);
-	refresh_options(ha, view, mark, now->boot);
+	uint32_t lacking = 0;
 	s->plan.size = s->answer_count = 0;
 	for (const struct ha_task *task = r->tasks; task < r->tasks + r->task_count; task++) {
 		if (!task->ha)
 			continue;
-		struct vm_answer answer = plan_machine(ha, task, mark, now);
+		struct vm_answer answer = plan_machine(ha, p, task, now);
 		struct ha_answer *kept = &s->answers[s->answer_count++];
 		kept->status = answer.status;
 		memcpy(kept->name, task->name, sizeof kept->name);
 		append(&s->plan, &answer);
+		lacking += answer.status == VM_STATUS_NO_MEMORY;
 	}
+	return lacking;
+}
+
+static uint32_t plan_again(struct ha *ha, struct planner *p, bool ignores_groups,
+                           const struct now *now)
+{
+	p->hosts = placement_survey(p->view, PLACEMENT_FAILOVER);
+	p->ignores_groups = ignores_groups;
+	return plan_all(ha, p, now);
+}
+
+/* Keeping a group apart can leave gaps that are too small for a later machine. */
+static void update_plan(struct ha *ha, const struct engine_view *view, const struct now *now)
+{
+	struct ha_status *s = &ha->status;
+	struct planner p = {.view = view};
+	if (ha->guard.count > 0) {
+		p.hosts = placement_survey(view, PLACEMENT_FAILOVER);
+		s->has_majority = failover_has_majority(view, ha->self);
+		refresh_options(ha, view, p.hosts, now->boot);
+	}
+	uint32_t lacking = plan_all(ha, &p, now);
+	if (lacking > 0 && p.met_group && plan_again(ha, &p, true, now) >= lacking)
+		plan_again(ha, &p, false, now);
 	s->plan.due = differs(view, ha->self, FACT_KEY_VM_STATUS, &s->plan);
 }
 

@@ -66,7 +66,11 @@ static bool start_on_any_node(struct engine *e, const struct slot *slot, const j
 	struct step_why ignored;
 	if (json_object_get(child, "any_node") == NULL)
 		return false;
-	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
+	fill_request(e, slot, child, NULL, &request);
+	for (uint32_t i = 0;
+	     slot->verb->alternative != NULL ? slot->verb->alternative(view, &request, i, &node)
+	                                     : view->member(view->context, i, &node);
+	     i++) {
 		fill_request(e, slot, child, node.name, &request);
 		if (operation_begin(e, &request, NULL, &ignored) == ENGINE_STARTED)
 			return true;

@@ -345,6 +345,8 @@ struct verb {
 	 * With NULL, after the last child: STEP_OK once the goal is reached. It may write the outcome's text.
 	 */
 	enum step_verdict (*workflow)(const struct step_context *context, const struct engine_request *child, struct step_why *why);
+	/* The nodes to try for a refused child with "any_node", the best at position 0. False: no more. NULL: all members. */
+	bool (*alternative)(const struct engine_view *view, const struct engine_request *child, uint32_t position, struct engine_member *out);
 };
 
 struct verb_table {

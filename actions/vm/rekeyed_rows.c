@@ -6,6 +6,7 @@
 #include "actions/vm/ha/host_rows.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
+#include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/storage/volume_rows.h"
@@ -120,7 +121,7 @@ static bool carry_vm(const struct engine_view *view, uint32_t *cursor, struct ve
 	struct vm_row *row = &kept.row;
 	uint64_t version;
 	while (vm_next(view, cursor, &kept)) {
-		if (!(changed(view, row->node) || changed(view, row->home)) || !vm_find(view, row->name, &same, &version))
+		if (!(placement_carry(view, &row->placement) || changed(view, row->node) || changed(view, row->home)) || !vm_find(view, row->name, &same, &version))
 			continue;
 		row->armed = changed(view, row->armed) ? 0 : row->armed;
 		row->node = view_known_as(view, row->node);

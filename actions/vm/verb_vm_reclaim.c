@@ -11,6 +11,7 @@
 #include <errno.h>
 
 #include "actions/verbs.h"
+#include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/vm_orphan.h"
 #include "actions/vm/vm_steps.h"
 #include "proto/text/shell.h"
@@ -115,6 +116,7 @@ static bool rows_reclaim(CONTEXT, enum operation_state state, struct verb_change
 	struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL)
 		return false;
+	placement_rejoin(row, context->operation->targets[0]);
 	row->node = context->operation->targets[0];
 	row->home = row->armed = 0;
 	row->autostart = row->autostart || step_argument(context, "autostart") != NULL ||

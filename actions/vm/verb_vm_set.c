@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "actions/verbs.h"
+#include "actions/vm/ha/placement_rule.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/vm/migration/vm_portable.h"
@@ -49,8 +50,8 @@ static int take_settings(const struct arguments *arguments, struct vm_row *row, 
 {
 	const char *autostart = arguments_get(arguments, "autostart"), *order = arguments_get(arguments, "order");
 	const char *tags = arguments_get(arguments, "tags"), *ha = arguments_get(arguments, "ha");
-	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && !is_redefined(arguments))
-		verdict_why(why, STEP_FAILED, "no setting was given: use --memory, --cpus, --iso, --autostart, --order, --tags or --ha");
+	if (autostart == NULL && order == NULL && tags == NULL && ha == NULL && !is_redefined(arguments) && !placement_is_given(arguments))
+		verdict_why(why, STEP_FAILED, "no setting was given: use --memory, --cpus, --iso, --autostart, --order, --tags, --nodes, --apart or --ha");
 	else if (ha != NULL && strcmp(ha, "restart") != 0 && strcmp(ha, "no") != 0)
 		verdict_why(why, STEP_FAILED, "--ha must be restart or no, not '%.40s'", ha);
 	else if (autostart != NULL && strcmp(autostart, "yes") != 0 && strcmp(autostart, "no") != 0)
@@ -122,6 +123,8 @@ static int plan_set(const struct plan_context *context, struct operation_plan *o
 		return r;
 	wanted = *place.row;
 	r = take_settings(context->arguments, &wanted, why);
+	if (r == 0)
+		r = placement_take(context->view, context->arguments, &wanted, why);
 	if (r == 0 && wanted.restart && !place.row->restart && view_level(context->view) < VM_HA_LEVEL) {
 		verdict_why(why, STEP_FAILED, "not before every member runs a version of essaim that has --ha restart: essaim node list");
 		r = -EPROTO;
@@ -218,6 +221,7 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 		return true;
 	struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL || take_settings(&context->operation->arguments, row, why) < 0 ||
+	    placement_take(context->view, &context->operation->arguments, row, why) < 0 ||
 	    (is_redefined(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
 		return false;
 	if (is_resized(&context->operation->arguments) && vm_alive(context, why) == STEP_OK)
@@ -289,6 +293,7 @@ static const struct verb_argument set_arguments[] = {
 	{"order", ARGUMENT_TEXT, false, "then the lower ones first: 1 to 999, or none"},
 	{"tags", ARGUMENT_TEXT, false, "words with commas between"},
 	{"ha", ARGUMENT_TEXT, false, "restart or no: start it elsewhere if its host dies"},
+	PLACEMENT_ARGUMENTS,
 };
 
 #define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]

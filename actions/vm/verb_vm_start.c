@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/vm/ha/placement_rule.h"
 #include "proto/text/arguments.h"
 #include "proto/text/shell.h"
 #include "actions/engine/engine_weaken.h"
@@ -57,6 +58,7 @@ static int plan_start(const struct plan_context *context, struct operation_plan 
 		return r;
 	say(out->told, sizeof out->told, "%s '%s' on %s", place.leaves == LEAVE_NOT ? "start" : "place and start", place.row->name,
 	    place.node.name);
+	placement_warn(context->view, place.row, place.node.id, out);
 	r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r == 0 && !vm_locks_disks(context->view, &place, out)) {
 		verdict_why(why, STEP_FAILED, "the combined names of its disks are too long");

@@ -8,6 +8,7 @@
 #include "actions/engine/workflow.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/verbs.h"
+#include "actions/vm/migration/vm_choose.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 
@@ -103,7 +104,8 @@ const struct verb verb_evacuate_workflow = {.noun = "node",
                                             .verb = "evacuate",
                                             WORKFLOW_VARIANT,
                                             .plan = plan_host,
-                                            .workflow = check_evacuate};
+                                            .workflow = check_evacuate,
+                                            .alternative = vm_alternative};
 const struct verb verb_restore_workflow = {.noun = "node",
                                            .verb = "restore",
                                            WORKFLOW_VARIANT,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/vm/ha/placement_rule.h"
 #include "proto/text/arguments.h"
 #include "actions/vm/ha/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
@@ -99,12 +100,12 @@ static int leave(const struct plan_context *context, struct vm_place *place, str
 
 int vm_place_at(const struct plan_context *context, const struct engine_member *node, struct vm_place *place, struct step_why *why)
 {
-	int r = 0;
+	int r = placement_check(context->view, place->row, node, why);
 	place->leaves = LEAVE_NOT;
 	place->shuts_down = arguments_get(context->arguments, "shutdown") != NULL;
 	if (!view_member_by_id(context->view, place->row->node, &place->node))
 		place->node.id = 0;
-	if (node->id != place->row->node)
+	if (r == 0 && node->id != place->row->node)
 		r = leave(context, place, why);
 	if (r < 0)
 		return r;

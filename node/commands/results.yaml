@@ -370,7 +370,7 @@ Topology:
         required: [name, host, ha, armed, drbd]
         properties: {
           name: {type: string}, host: {type: string, nullable: true}, ha: {type: boolean}, armed: {type: boolean},
-          drbd: {type: string, nullable: true}}
+          drbd: {type: string, nullable: true}, nodes: {type: array, items: {type: string}}, apart: {type: string}}
 BackupLine:
   anyOf:
     - {$ref: '#/components/schemas/BackupHead'}
@@ -897,9 +897,12 @@ Machine:
       type: string
       enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
              no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
-             no_libvirt, host_stops, copy_in_doubt]
+             no_libvirt, host_stops, copy_in_doubt, no_allowed_host]
     ha_reason: {type: string}
     failover_to: {type: string}
+    nodes: {type: array, items: {type: string}, description: 'The only nodes it may run on; empty: any. A former member is an id.'}
+    apart: {type: string, description: 'Its group, or empty.'}
+    shares_host_with: {type: array, items: {type: string}, description: The other machines of its group on its host.}
     defined:
       type: object
       required: [memory, cpus]

@@ -73,10 +73,10 @@ static void add_move(struct evacuation *e, const char *name, const struct move_m
  * An evacuation is refused if any machine cannot move. A restore brings back the others, and the
  * workflow reports that one.
  */
-static int plan_moves(struct evacuation *e)
+static int try_plan(struct evacuation *e, struct move_plan *plan)
 {
 	struct step_why why = {""};
-	json_t *promised = json_object(), *vm;
+	json_t *vm;
 	int code = CODE_DONE;
 	size_t i;
 	json_array_foreach(e->machines, i, vm)
@@ -87,7 +87,7 @@ static int plan_moves(struct evacuation *e)
 		procedure_progress(e->p, "checking %s (%zu of %zu)", name, i + 1,
 		                   json_array_size(e->machines));
 		bool found =
-		    move_method_find(e->p, vm, e->back ? e->node : NULL, promised, &method, &f);
+		    move_method_find(e->p, vm, e->back ? e->node : NULL, plan, &method, &f);
 		const char *reason = f.why + (f.why[0] == '\n');
 		if (f.code > CODE_FAILED) {
 			e->p->failure = f;
@@ -104,9 +104,35 @@ static int plan_moves(struct evacuation *e)
 			    "\n'%s': %.*s", name, (int)strcspn(reason, "\n"), reason);
 		json_array_append_new(e->plans, json_pack("{s:s}", "text", method.text));
 	}
-	json_decref(promised);
 	if (code == CODE_DONE && why.text[0] != '\0')
 		code = procedure_refuse(e->p, ERROR_STATE_CONFLICT, why.text, "");
+	return code;
+}
+
+static void truncate_array(json_t *array, size_t size)
+{
+	while (json_array_size(array) > size)
+		json_array_remove(array, json_array_size(array) - 1);
+}
+
+/* Keeping a group apart can leave gaps that are too small for a later machine. */
+static int plan_moves(struct evacuation *e)
+{
+	struct move_plan plan = {.promised = json_object(), .targets = json_object()};
+	size_t children = json_array_size(e->children);
+	size_t plans = json_array_size(e->plans);
+	int code = try_plan(e, &plan);
+	if (code == CODE_FAILED && plan.met_group) {
+		truncate_array(e->children, children);
+		truncate_array(e->plans, plans);
+		json_object_clear(plan.promised);
+		json_object_clear(plan.targets);
+		e->p->failure = (struct failure){0};
+		plan.ignores_groups = true;
+		code = try_plan(e, &plan);
+	}
+	json_decref(plan.promised);
+	json_decref(plan.targets);
 	return code;
 }
 

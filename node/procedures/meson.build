@@ -1,4 +1,5 @@
 node_sources += files(
+  'auto_node.c',
   'drbd_recover.c',
   'evacuate.c',
   'move_method.c',

@@ -10,43 +10,23 @@ static bool is(const json_t *object, const char *key, const char *value)
 	return strcmp(json_text(object, key), value) == 0;
 }
 
-static json_int_t memory_in_use(const json_t *vms, const char *node)
-{
-	json_int_t sum = 0;
-	for (size_t i = 0; i < json_array_size(vms); i++) {
-		const json_t *vm = json_array_get(vms, i);
-		if (is(vm, "node", node) &&
-		    (is(vm, "state", "running") || is(vm, "state", "paused")))
-			sum += json_number(vm, "memory");
-	}
-	return sum;
-}
-
 struct search {
 	struct procedure *p;
 	const json_t *vm;
 	const char *home;
-	json_t *promised, *hosts;
+	struct move_plan *plan;
+	json_t *hosts; /* names, the best first */
 };
 
-/* Lists the other hosts, beginning with the one whose guests will use the least memory. */
-static int list_hosts(const struct search *s, struct failure *f)
+static int ask_targets(struct search *s, struct failure *f)
 {
 	json_t *result = NULL;
-	int code = procedure_ask(s->p, "vm list", json_object(), &result, f);
-	const json_t *nodes = json_member(result, "nodes");
-	for (size_t i = 0; i < json_array_size(nodes); i++) {
-		const char *name = json_text(json_array_get(nodes, i), "node");
-		json_int_t memory = memory_in_use(json_member(result, "vms"), name) +
-		                    json_number(json_member(s->promised, name), "memory");
-		size_t at = 0;
-		while (at < json_array_size(s->hosts) &&
-		       json_number(json_array_get(s->hosts, at), "memory") <= memory)
-			at++;
-		if (is(json_array_get(nodes, i), "libvirt", "seen") && !is(s->vm, "node", name))
-			json_array_insert_new(
-			    s->hosts, at, json_pack("{s:s, s:I}", "node", name, "memory", memory));
-	}
+	json_t *args =
+	    json_pack("{s:s, s:o, s:b}", "name", json_text(s->vm, "name"), "planned",
+	              json_copy(s->plan->targets), "ignore_apart", s->plan->ignores_groups);
+	int code = procedure_ask(s->p, "vm targets", args, &result, f);
+	json_array_extend(s->hosts, json_member(result, "hosts"));
+	s->plan->met_group = s->plan->met_group || json_truth(result, "grouped");
 	json_decref(result);
 	return code;
 }
@@ -77,16 +57,19 @@ static int try_hosts(const struct search *s, const char *verb, json_t *arguments
 	int code = CODE_FAILED;
 	for (size_t i = 0; code == CODE_FAILED && i < json_array_size(s->hosts); i++) {
 		struct failure refusal = {0};
-		const char *host = json_text(json_array_get(s->hosts, i), "node");
+		const char *host = json_string_value(json_array_get(s->hosts, i));
 		json_object_set_new(arguments, strcmp(verb, "start") == 0 ? "on" : "to",
 		                    json_string(host));
 		json_t *asked = json_copy(arguments), *plan = NULL;
-		json_object_set(asked, "promised", json_member(s->promised, host));
+		json_object_set(asked, "promised", json_member(s->plan->promised, host));
 		code = procedure_plan(s->p, "vm", verb, asked, &plan, &refusal);
-		if (code == CODE_DONE)
-			promise(s->promised, host, json_member(plan, "demand"));
-		else if (f->code == CODE_DONE || code > CODE_FAILED)
+		if (code == CODE_DONE) {
+			promise(s->plan->promised, host, json_member(plan, "demand"));
+			json_object_set_new(s->plan->targets, json_text(s->vm, "name"),
+			                    json_string(host));
+		} else if (f->code == CODE_DONE || code > CODE_FAILED) {
 			*f = refusal;
+		}
 		json_decref(plan);
 		json_decref(asked);
 	}
@@ -144,16 +127,15 @@ static int try_methods(const struct search *s, struct move_method *out, struct f
 	return code;
 }
 
-bool move_method_find(struct procedure *p, const json_t *vm, const char *home, json_t *promised,
-                      struct move_method *out, struct failure *f)
+bool move_method_find(struct procedure *p, const json_t *vm, const char *home,
+                      struct move_plan *plan, struct move_method *out, struct failure *f)
 {
 	const char *name = json_text(vm, "name");
-	struct search s = {p, vm, home, promised,
-	                   home == NULL ? json_array() : json_pack("[{s:s}]", "node", home)};
+	struct search s = {p, vm, home, plan, home == NULL ? json_array() : json_pack("[s]", home)};
 	*out = (struct move_method){.verb = "migrate",
 	                            .arguments = json_pack("{s:s, s:s*}", "name", name, "evacuates",
 	                                                   home == NULL ? "yes" : NULL)};
-	int code = home == NULL ? list_hosts(&s, f) : CODE_DONE;
+	int code = home == NULL ? ask_targets(&s, f) : CODE_DONE;
 	if (code == CODE_DONE)
 		code = try_methods(&s, out, f);
 	json_decref(s.hosts);

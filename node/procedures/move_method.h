@@ -15,12 +15,18 @@ struct move_method {
 	char text[1024];    /* the method, for the user */
 };
 
+/* What is planned for the machines before this one. */
+struct move_plan {
+	json_t *promised; /* from hosts to memory and space */
+	json_t *targets;  /* from machines to hosts */
+	bool ignores_groups, met_group;
+};
+
 /*
- * `home` is the node that it returns to, or NULL. `promised` maps hosts to the memory and space of
- * the machines that are planned for them, and this machine is added. False: no host can take it,
- * and `f` says why.
+ * `home` is the node that it returns to, or NULL. This machine is added to `plan`. False: no host
+ * can take it, and `f` says why.
  */
-bool move_method_find(struct procedure *p, const json_t *vm, const char *home, json_t *promised,
-                      struct move_method *out, struct failure *f);
+bool move_method_find(struct procedure *p, const json_t *vm, const char *home,
+                      struct move_plan *plan, struct move_method *out, struct failure *f);
 
 #endif

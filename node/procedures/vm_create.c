@@ -124,7 +124,7 @@ static int create_with_volumes(struct procedure *p, json_t *args, const json_t *
 	return code;
 }
 
-int procedure_vm_create(struct procedure *p)
+static int create(struct procedure *p)
 {
 	json_t *args = NULL;
 	int code = procedure_ask(p, "vm compose", json_incref(p->args), &args, &p->failure);
@@ -138,4 +138,9 @@ int procedure_vm_create(struct procedure *p)
 	json_decref(volumes);
 	json_decref(args);
 	return vm_keep_defined(p, code, json_text(p->args, "name"));
+}
+
+int procedure_vm_create(struct procedure *p)
+{
+	return procedure_on_chosen_node(p, create);
 }

@@ -166,6 +166,10 @@ size_t vm_row_encode(const struct vm_row *in, uint8_t *out, size_t capacity)
 	assert(in->former_host_count <= VM_FORMER_HOSTS_MAX);
 	wire.n_former_hosts = in->former_host_count;
 	wire.former_hosts = (uint64_t *)in->former_hosts;
+	assert(in->placement.node_count <= VM_NODES_MAX);
+	wire.n_nodes = in->placement.node_count;
+	wire.nodes = (uint64_t *)in->placement.nodes;
+	wire.apart = put_line(in->placement.apart, VM_GROUP_MAX);
 	return part_pack(&wire.base, out, capacity);
 }
 
@@ -173,8 +177,10 @@ bool vm_row_decode(struct bytes in, struct arena *arena, struct vm_row *out)
 {
 	const Essaim__Registry__Vm *wire = arena_unpack(arena, &essaim__registry__vm__descriptor, in.data, in.size);
 	memset(out, 0, sizeof *out);
-	if (wire == NULL || wire->wanted > VM_WANTED_RUNNING || wire->n_former_hosts > VM_FORMER_HOSTS_MAX)
+	if (wire == NULL || wire->wanted > VM_WANTED_RUNNING || wire->n_former_hosts > VM_FORMER_HOSTS_MAX || wire->n_nodes > VM_NODES_MAX)
 		return false;
+	for (; out->placement.node_count < wire->n_nodes; out->placement.node_count++)
+		out->placement.nodes[out->placement.node_count] = wire->nodes[out->placement.node_count];
 	out->wanted = (enum vm_wanted)wire->wanted;
 	for (; out->former_host_count < wire->n_former_hosts; out->former_host_count++)
 		out->former_hosts[out->former_host_count] = wire->former_hosts[out->former_host_count];
@@ -188,6 +194,7 @@ bool vm_row_decode(struct bytes in, struct arena *arena, struct vm_row *out)
 	return take_line(&wire->name, VM_NAME_MAX, out->name) &&
 	       take_exact(&wire->uuid, out->uuid.bytes, VM_UUID_SIZE) &&
 	       take_word(&wire->tags, VM_TAGS_MAX, out->tags) &&
+	       take_word(&wire->apart, VM_GROUP_MAX, out->placement.apart) &&
 	       take_bytes(&wire->definition, VM_DEFINITION_MAX, &out->definition) && vm_row_legal(out);
 }
 

@@ -5,6 +5,7 @@
 
 #include "proto/records/storage.h"
 #include "proto/text/text.h"
+#include "proto/text/value.h"
 
 #define EACH 64 /* machines a page */
 
@@ -104,9 +105,32 @@ bool vm_tags_legal(const char *tags)
 	return size > 0 && tags[size] == '\0';
 }
 
+bool vm_placement_clears(const char *word)
+{
+	uint32_t position;
+	return choice_parse("none|any|all", word, &position, NULL) == 0;
+}
+
+bool vm_group_parse(const char *text, char out[VM_GROUP_MAX + 1])
+{
+	char group[VM_GROUP_MAX + 1] = "";
+	struct bytes word = {0}, second;
+	if (list_next(&text, &word) && (word.size > VM_GROUP_MAX || list_next(&text, &second)))
+		return false;
+	for (size_t i = 0; i < word.size; i++)
+		group[i] = (char)(word.data[i] >= 'A' && word.data[i] <= 'Z' ? word.data[i] - 'A' + 'a' : word.data[i]);
+	if (strspn(group, legal) != word.size)
+		return false;
+	memcpy(out, group, sizeof group);
+	if (vm_placement_clears(group))
+		out[0] = '\0';
+	return true;
+}
+
 bool vm_row_legal(const struct vm_row *row)
 {
-	return vm_name_adoptable(row->name) && vm_tags_legal(row->tags) && row->order <= VM_ORDER_MAX && row->node != 0 && row->definition.size > 0 &&
+	return vm_name_adoptable(row->name) && vm_tags_legal(row->tags) && vm_tags_legal(row->placement.apart) &&
+	       row->order <= VM_ORDER_MAX && row->node != 0 && row->definition.size > 0 &&
 	       row->definition.size <= VM_DEFINITION_MAX;
 }
 

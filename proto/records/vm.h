@@ -41,6 +41,10 @@
 #define VM_ROW_MAX (VM_DEFINITION_MAX + 768)
 #define VM_FORMER_HOSTS_MAX 16
 #define VM_WANTED_LEVEL 6 /* An older master would drop `wanted` and `former_hosts` from the rows that it writes. */
+#define VM_PLACEMENT_LEVEL 6 /* It would also drop `placement`, and ignore the rule. */
+#define VM_NODES_MAX 16
+#define VM_GROUP_MAX 63
+#define VM_GROUP_FORM "one word of at most 63 letters, digits and + _ . -"
 
 enum vm_state {
 	VM_OFF = 0,
@@ -98,6 +102,13 @@ struct vm_page {
 	struct vm_seen list[VMS_MAX];
 };
 
+/* See actions/vm/ha/placement_rule.h. */
+struct vm_placement {
+	uint32_t node_count; /* 0: any node */
+	node_id nodes[VM_NODES_MAX];
+	char apart[VM_GROUP_MAX + 1]; /* The machines of one group avoid each other; "": none. */
+};
+
 struct vm_row {
 	char name[VM_NAME_MAX + 1];
 	struct vm_uuid uuid;
@@ -111,6 +122,7 @@ struct vm_row {
 	enum vm_wanted wanted;
 	uint32_t former_host_count;
 	node_id former_hosts[VM_FORMER_HOSTS_MAX]; /* It was proven to be off there when it left them; the oldest first. */
+	struct vm_placement placement;
 	uint64_t operation;      /* that made the row: for people */
 	struct bytes definition; /* borrowed: libvirt's XML, as it was given */
 };
@@ -134,6 +146,10 @@ bool vm_name_legal(const char *name);
 bool vm_name_adoptable(const char *name);
 /* Legal names, with a comma between; "": none. */
 bool vm_tags_legal(const char *tags);
+/* Is it one of the words that remove a rule or a group, such as "none"? */
+bool vm_placement_clears(const char *word);
+/* A group as a user types it, into lower case; "" if the text clears it. False: it is not VM_GROUP_FORM. */
+bool vm_group_parse(const char *text, char out[VM_GROUP_MAX + 1]);
 #define VM_NOTE_ARMED " permit" /* in what is noted for libvirt's hook: node/upkeep/vm_permit.h */
 
 bool vm_row_legal(const struct vm_row *row);

@@ -21,6 +21,7 @@
 	S(8, NOT_ACCEPTED, "not_accepted", "no other host's libvirt can start its definition") \
 	S(9, UNCHECKED, "unchecked", "no other host has checked its definition yet") \
 	S(10, NO_MEMORY, "no_memory", "the other hosts lack the memory for all machines of its host") \
+	S(11, NO_ALLOWED_HOST, "no_allowed_host", "its rule (vm set --nodes) allows no other reachable host that accepts virtual machines") \
 	S(32, PERMIT_WAIT, "permit_wait", "its host is silent, and its permit has not expired yet") \
 	S(33, NEEDS_PROOF, "needs_proof", "its host is silent and must be fenced or declared dead, or has left the cluster") \
 	S(34, LOCKED, "locked", "an operation on it is still open") \

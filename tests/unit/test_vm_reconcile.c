@@ -215,12 +215,14 @@ static void an_operation_is_closed_only_as_far_as_the_proof_reaches(void **state
 
 static void hosts_are_tried_by_their_free_memory(void **state)
 {
-	static struct failover_hosts hosts = {
+	static struct placement_hosts hosts = {
 	    4, {{.free_bytes = 5}, {.free_bytes = 9}, {.free_bytes = 5}, {.free_bytes = 99}}};
 	static const ptrdiff_t order[] = {1, 0, 2, 1};
+	failover_offer(&hosts, 7);
 	for (uint32_t skip = 0; skip < 4; skip++)
-		assert_int_equal(failover_best(&hosts, 7, skip) - hosts.list, order[skip]);
-	assert_null(failover_best(&hosts, 0, 0));
+		assert_int_equal(placement_best(&hosts, 0, skip) - hosts.list, order[skip]);
+	failover_offer(&hosts, 0);
+	assert_null(placement_best(&hosts, 0, 0));
 }
 
 static void a_majority_must_be_left(void **state)

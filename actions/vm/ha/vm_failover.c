@@ -1,10 +1,9 @@
 #include "actions/vm/ha/vm_failover.h"
 
-#include "actions/vm/ha/host_rows.h"
+#include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
-#include "proto/records/facts.h"
 #include "proto/text/text.h"
 
 #include <string.h>
@@ -38,63 +37,10 @@ bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row
 
 /* ---- the hosts ---- */
 
-static bool subtract_memory(void *context, const struct engine_member *node,
-                            const struct vm_seen *vm)
+void failover_offer(struct placement_hosts *hosts, uint64_t set)
 {
-	struct failover_host *host = context;
-	if (vm_state_alive(vm->state) && host->free_bytes > 0)
-		host->free_bytes -= (int64_t)(vm->memory & INT64_MAX);
-	return false;
-}
-
-/* A host that has not reported its memory counts as having none. */
-static int64_t memory_of(const struct engine_view *view, node_id node)
-{
-	_Alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
-	struct arena arena = {memory, sizeof memory, 0};
-	struct host_fact host;
-	struct bytes value = vm_fact_of(view, node, FACT_KEY_HOST);
-	bool known = value.size > 0 && host_fact_decode(value, &arena, &host);
-	return known ? (int64_t)(host.memory_mib & UINT32_MAX) << 20 : 0;
-}
-
-void failover_hosts_find(const struct engine_view *view, struct failover_hosts *out)
-{
-	struct engine_member node;
-	struct step_why ignored;
-	out->count = 0;
-	for (uint32_t i = 0;
-	     out->count < FAILOVER_HOSTS_MAX && view->member(view->context, i, &node); i++) {
-		if (node.role == ROLE_WITNESS || node.state != REACHABLE ||
-		    vm_libvirt_of(view, node.id) != INVENTORY_SEEN ||
-		    host_takes(view, &node, &ignored) < 0)
-			continue;
-		struct failover_host *host = &out->list[out->count++];
-		*host = (struct failover_host){node, memory_of(view, node.id)};
-		vm_walk_node(view, &node, subtract_memory, host);
-	}
-}
-
-static bool is_better(const struct failover_host *a, const struct failover_host *b)
-{
-	return a->free_bytes != b->free_bytes ? a->free_bytes > b->free_bytes : a < b;
-}
-
-struct failover_host *failover_best(struct failover_hosts *hosts, uint64_t set, uint32_t skip)
-{
-	uint32_t size = 0;
-	for (uint64_t rest = set; rest != 0; rest &= rest - 1)
-		size++;
-	if (size == 0)
-		return NULL;
-	for (uint32_t i = 0; i < hosts->count; i++) {
-		uint32_t better = 0;
-		for (uint32_t k = 0; k < hosts->count; k++)
-			better += (set >> k & 1) && is_better(&hosts->list[k], &hosts->list[i]);
-		if ((set >> i & 1) && better == skip % size)
-			return &hosts->list[i];
-	}
-	return NULL;
+	for (uint32_t i = 0; i < hosts->count; i++)
+		hosts->list[i].candidate = i < FAILOVER_HOSTS_MAX && (set >> i & 1);
 }
 
 bool failover_has_majority(const struct engine_view *view, node_id without)
@@ -139,15 +85,17 @@ static enum vm_status obstacle_on(const struct engine_view *view, const struct e
 }
 
 struct failover_options failover_options_of(const struct engine_view *view,
-                                            const struct failover_hosts *hosts,
+                                            const struct placement_hosts *hosts,
                                             const struct vm_row *row, bool host_is_dead)
 {
 	struct vm_seen vm;
 	vm_described(view, row, &vm);
 	struct failover_options options = {.memory = vm.memory & INT64_MAX,
 	                                   .obstacle = VM_STATUS_NO_HOST};
-	for (uint32_t i = 0; i < hosts->count; i++) {
-		if (hosts->list[i].node.id == row->node)
+	memcpy(options.apart, row->placement.apart, sizeof options.apart);
+	for (uint32_t i = 0; i < hosts->count && i < FAILOVER_HOSTS_MAX; i++) {
+		if (hosts->list[i].node.id == row->node ||
+		    !placement_allows(view, row, hosts->list[i].node.id))
 			continue;
 		enum vm_status obstacle =
 		    obstacle_on(view, &hosts->list[i].node, row, &vm, host_is_dead);
@@ -161,6 +109,8 @@ struct failover_options failover_options_of(const struct engine_view *view,
 		else if (obstacle > options.obstacle)
 			options.obstacle = obstacle;
 	}
+	if (options.obstacle == VM_STATUS_NO_HOST && row->placement.node_count > 0)
+		options.obstacle = VM_STATUS_NO_ALLOWED_HOST;
 	return options;
 }
 
@@ -201,7 +151,8 @@ struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_ro
 	if (!vm_armed(row) &&
 	    (answer.status == VM_STATUS_PROTECTED || answer.status == VM_STATUS_UNKNOWN))
 		answer.status = VM_STATUS_NOT_ARMED;
-	else if (answer.status == VM_STATUS_PROTECTED && !answers(view, answer.value))
+	else if (answer.status == VM_STATUS_PROTECTED &&
+	         (!answers(view, answer.value) || !placement_allows(view, row, answer.value)))
 		answer.status = VM_STATUS_UNKNOWN;
 	else if (answer.status == VM_STATUS_PROTECTED && has_single_copy(view, row))
 		answer.status = VM_STATUS_NO_COPY;

@@ -7,12 +7,12 @@
 #ifndef ESSAIM_VM_FAILOVER_H
 #define ESSAIM_VM_FAILOVER_H
 
-#include "actions/vm/vm_rows.h"
+#include "actions/vm/ha/placement.h"
 #include "proto/records/vm_status.h"
 
 /* The machines that a host has stopped although they should run, VM_UUID_SIZE bytes for each. */
 #define FACT_KEY_VM_STOPPED "vm.stopped"
-#define FAILOVER_HOSTS_MAX 64 /* that are considered; a set of them is one word */
+#define FAILOVER_HOSTS_MAX 64 /* the first ones of a survey; a set of them is one word */
 
 /* The value of a fact; empty if the node has none. */
 struct bytes vm_fact_of(const struct engine_view *view, node_id node, const char *key);
@@ -21,33 +21,20 @@ bool vm_reported_wanted(const struct engine_view *view, const struct vm_row *row
 /* Its host says that it is off although nobody has stopped it. Only without a wanted state. */
 bool vm_reported_interrupted(const struct engine_view *view, const struct vm_row *row);
 
-struct failover_host {
-	struct engine_member node;
-	int64_t
-	    free_bytes; /* its memory, less that of the machines that run or are planned there */
-};
-
-struct failover_hosts {
-	uint32_t count;
-	struct failover_host list[FAILOVER_HOSTS_MAX];
-};
-
-/* The reachable hosts that take machines. */
-void failover_hosts_find(const struct engine_view *view, struct failover_hosts *out);
-
 struct failover_options {
-	uint64_t able;     /* the set of hosts that have what the machine needs */
+	uint64_t able;     /* the set of hosts that its rule allows and that have what it needs */
 	uint64_t accepted; /* those of them whose libvirt has accepted its definition */
 	uint64_t memory;
+	char apart[VM_GROUP_MAX + 1];
 	enum vm_status obstacle; /* why `accepted` is empty */
 };
 
 /* `host_is_dead`: its own host cannot tell any more whether the copies are in sync. */
 struct failover_options failover_options_of(const struct engine_view *view,
-                                            const struct failover_hosts *hosts,
+                                            const struct placement_hosts *hosts,
                                             const struct vm_row *row, bool host_is_dead);
-/* The host of the set with the most free memory after `skip` others, in a cycle. NULL: none. */
-struct failover_host *failover_best(struct failover_hosts *hosts, uint64_t set, uint32_t skip);
+/* Makes the hosts of that set the candidates. */
+void failover_offer(struct placement_hosts *hosts, uint64_t set);
 /* Could a master be elected without that node? */
 bool failover_has_majority(const struct engine_view *view, node_id without);
 

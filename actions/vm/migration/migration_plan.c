@@ -10,6 +10,7 @@
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
@@ -263,6 +264,8 @@ static int choose_place(struct planner *p)
 	if (r == -EBUSY && given(p->context, "restores") != NULL &&
 	    p->place.node.id == p->place.row->home)
 		r = 0; /* `node restore` plans before it opens the node */
+	if (r == 0)
+		r = placement_check(p->context->view, p->place.row, &p->place.node, p->why);
 	if (r < 0)
 		return r;
 	if (p->place.node.id == p->place.row->node)
@@ -323,6 +326,7 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 	    (active && !memo_set(out->memo, MIGRATION_ACTIVE, "yes")))
 		return REFUSE(why, "the combined names of its disks are too long");
 	describe_plan(&p, active, out);
+	placement_warn(context->view, row, p.place.node.id, out);
 	vm_object_to_migration(context, &p.place, &p.vm, why);
 	vm_object_to_replicas(context->view, row, p.place.node.id, p.disks.live, why);
 	return why->text[0] == '\0' ? 0 : -EBUSY;

@@ -1,5 +1,5 @@
 /*
- * vm_choose.h: which other node can take a machine? The one without any objection whose machines have the least memory.
+ * vm_choose.h: which other node can take a machine? The best one (actions/vm/ha/placement.h) without any objection.
  */
 #ifndef ESSAIM_VM_CHOOSE_H
 #define ESSAIM_VM_CHOOSE_H
@@ -10,5 +10,7 @@
 int vm_place_best(const struct plan_context *context, struct vm_place *out, struct step_why *why);
 /* The same of place->row. */
 int vm_choose(const struct plan_context *context, struct vm_place *place, struct step_why *why);
+/* For `alternative` of struct verb. */
+bool vm_alternative(const struct engine_view *view, const struct engine_request *child, uint32_t position, struct engine_member *out);
 
 #endif

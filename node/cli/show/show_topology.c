@@ -42,7 +42,9 @@ static void print_section(const char *kind, const char *name)
 
 static bool same(const json_t *a, const json_t *b, const char *key)
 {
-	return json_equal(json_object_get(a, key), json_object_get(b, key));
+	const json_t *one = json_object_get(a, key);
+	const json_t *other = json_object_get(b, key);
+	return one == other || json_equal(one, other); /* An older daemon omits some keys. */
 }
 
 /* Lists the nodes whose `flag` has that value. `room` NULL: of all rooms. */
@@ -117,7 +119,7 @@ static bool has_earlier_twin(const json_t *machines, size_t position)
 	for (size_t i = 0; i < position; i++) {
 		const json_t *other = json_array_get(machines, i);
 		if (same(machine, other, "host") && same(machine, other, "drbd") &&
-		    same(machine, other, "armed"))
+		    same(machine, other, "armed") && same(machine, other, "nodes"))
 			return true;
 	}
 	return false;
@@ -125,6 +127,7 @@ static bool has_earlier_twin(const json_t *machines, size_t position)
 
 static void print_machines(const json_t *machines)
 {
+	char names[1100]; /* 16 names */
 	bool abridged = json_array_size(machines) > MACHINES_MAX;
 	if (abridged)
 		printf("\n# Of %zu machines, one is listed for each host and storage.\n",
@@ -142,6 +145,11 @@ static void print_machines(const json_t *machines)
 		           : "");
 		if (*json_text(machine, "drbd") != '\0')
 			printf("drbd = %s\n", json_text(machine, "drbd"));
+		show_names(json_member(machine, "nodes"), "", names, sizeof names);
+		if (names[0] != '\0')
+			printf("nodes = %s\n", names);
+		if (*json_text(machine, "apart") != '\0')
+			printf("apart = %s\n", json_text(machine, "apart"));
 	}
 }
 

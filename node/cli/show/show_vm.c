@@ -173,6 +173,17 @@ static void show_sizes(const json_t *row)
 	show_field("defined", "with %lld cpu%s, %s, as recorded in the cluster", (long long)json_number(defined, "cpus"), plural(json_number(defined, "cpus")), memory);
 }
 
+static void show_placement(const json_t *row)
+{
+	char names[1100]; /* 16 node names */
+	show_names(json_member(row, "nodes"), "", names, sizeof names);
+	if (names[0] != '\0')
+		show_field("nodes", "only %s", names);
+	show_names(json_member(row, "shares_host_with"), "", names, sizeof names);
+	if (*json_text(row, "apart"))
+		show_field("apart", "%s%s%s", json_text(row, "apart"), names[0] != '\0' ? ", but it shares its host with " : "", names);
+}
+
 void show_vm(const struct invocation *in, const json_t *result)
 {
 	size_t i;
@@ -208,6 +219,7 @@ void show_vm(const struct invocation *in, const json_t *result)
 						       ? "restart: it is started elsewhere if its host dies"
 						       : "restart, but its host does not guard it: see essaim vm why");
 		show_protection(row);
+		show_placement(row);
 		if (*json_text(row, "tags"))
 			show_field("tags", "%s", json_text(row, "tags"));
 	}

@@ -51,6 +51,13 @@
 	{
 		.noun = "vm", .verb = "compose", .role = ACCESS_ADMIN, HANDLER(verb_vm_compose),
 	},
+	/* The best host for a new machine, and the hosts for an evacuated one in their order. */
+	{
+		.noun = "vm", .verb = "choose", .role = ACCESS_ADMIN, HANDLER(verb_vm_choose),
+	},
+	{
+		.noun = "vm", .verb = "targets", .role = ACCESS_VIEWER, HANDLER(verb_vm_targets),
+	},
 	/* The host's reasons against a start. */
 	{
 		.noun = "vm", .verb = "check", .role = ACCESS_ADMIN, HANDLER(verb_vm_check),

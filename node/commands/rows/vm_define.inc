@@ -90,7 +90,7 @@
 			    {"tpm", NULL, "tpm", OPTION_FLAG, NULL, "an emulated TPM 2.0"},
 			    {"network", "NAME", "network", OPTION_TEXT, NULL, "a network card on this libvirt network"},
 			    {"bridge", "NAME", "bridge", OPTION_TEXT, NULL, "a network card on this bridge of the host"},
-			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the node to create it on; default: this node"},
+			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the node to create it on, or 'auto'; default: this node"},
 			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start the machine when its node boots"},
 			    DETACH, DRY_RUN},
 		.summary = "create a virtual machine and its disks",
@@ -163,6 +163,8 @@
 			    {"autostart", "yes|no", "autostart", OPTION_CHOICE, NULL, "start the machine when its node boots"},
 			    {"order", "N", "order", OPTION_TEXT, NULL, "the autostart order, 1 to 999, lowest first; 'none' starts last"},
 			    {"tags", "A,B", "tags", OPTION_TEXT, NULL, "your own tags; an empty value removes all"},
+			    {"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "the only nodes it may run on, at most 16; 'any' allows all"},
+			    {"apart", "GROUP", "apart", OPTION_TEXT, NULL, "prefer hosts without machines of this group; 'none' leaves it"},
 			    {"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "restart the machine on another node if its host fails"}, DETACH, DRY_RUN},
 		.summary = "change a virtual machine's memory, CPUs, CDs, startup and tags",
 		.help = "Only the given settings change. Memory and CPUs are changed in the definition,\n"

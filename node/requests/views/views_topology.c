@@ -5,6 +5,7 @@
 
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/vm_rows.h"
 #include "gossip/tags.h"
@@ -99,12 +100,14 @@ static json_t *machines_json(const struct engine_view *view)
 	for (uint32_t cursor = 0; vm_next(view, &cursor, &kept);) {
 		json_t *pair = pair_of(view, &kept.row);
 		bool placed = view_member_by_id(view, view_known_as(view, kept.row.node), &host);
-		if (pair != NULL || kept.row.restart)
+		if (pair != NULL || kept.row.restart || kept.row.placement.apart[0] != '\0')
 			json_array_append_new(
 			    machines,
-			    json_pack("{s:s, s:s?, s:b, s:b, s:o?}", "name", kept.row.name, "host",
-			              placed ? host.name : NULL, "ha", kept.row.restart, "armed",
-			              vm_armed(&kept.row), "drbd", pair));
+			    json_pack("{s:s, s:s?, s:b, s:b, s:o?, s:o, s:s}", "name",
+			              kept.row.name, "host", placed ? host.name : NULL, "ha",
+			              kept.row.restart, "armed", vm_armed(&kept.row), "drbd", pair,
+			              "nodes", placement_nodes_json(view, &kept.row, false),
+			              "apart", kept.row.placement.apart));
 	}
 	return machines;
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/vm/ha/placement_rule.h"
 #include "node/body_clock.h"
 #include "proto/codec/codec_registry.h"
 #include "node/control/control_client.h"
@@ -225,6 +226,7 @@ static void add_details(struct gathering *a, const struct vm_seen *vm, const str
 	json_object_set_new(line, "io_error", json_boolean(vm->io_error));
 	if (ours == NULL || !vm_find(view, ours->row.name, &kept, NULL))
 		return;
+	json_object_update_new(line, placement_json(view, &kept.row));
 	json_object_set_new(line, "libvirt_name", json_string(vm->name));
 	json_object_set_new(line, "edited", json_boolean(vm->digest != 0 && !vm_is_recorded(&kept.row, vm->digest, &why)));
 	if (kept.row.restart && !vm_can_fail_over(view, &kept.row, &why))

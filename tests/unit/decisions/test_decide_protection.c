@@ -285,12 +285,13 @@ static void a_published_answer_counts_only_while_it_can_hold(void **state)
 
 static void the_best_host_has_the_most_free_memory(void **state)
 {
-	static struct failover_hosts all = {
+	static struct placement_hosts all = {
 	    4, {{.free_bytes = 1}, {.free_bytes = 9}, {.free_bytes = 5}, {.free_bytes = 5}}};
 	static const int order[] = {2, 3, 0, 2};
-	assert_null(failover_best(&all, 0, 0));
+	assert_null(placement_best(&all, 0, 0));
+	failover_offer(&all, 0xd);
 	for (uint32_t skip = 0; skip < 4; skip++)
-		assert_ptr_equal(failover_best(&all, 0xd, skip), &all.list[order[skip]]);
+		assert_ptr_equal(placement_best(&all, 0, skip), &all.list[order[skip]]);
 }
 
 int main(void)

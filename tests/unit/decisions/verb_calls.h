@@ -31,8 +31,11 @@ static inline struct step_context *context(void)
 /* The operation gets the plan's memo and targets. */
 static inline int plan_of(const struct verb *verb)
 {
-	const struct plan_context request = {
-	    .view = view, .arguments = &op->arguments, .from = op->from, .now_wall = w.now.wall};
+	const struct plan_context request = {.view = view,
+	                                     .arguments = &op->arguments,
+	                                     .who = op->who,
+	                                     .from = op->from,
+	                                     .now_wall = w.now.wall};
 	memset(&plan, 0, offsetof(struct operation_plan, blob));
 	why.text[0] = '\0';
 	int result = verb->plan(&request, &plan, &why);
