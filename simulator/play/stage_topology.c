@@ -109,21 +109,51 @@ int step_replication(struct stage *s)
 	return 0;
 }
 
+static int read_allowed(struct stage *s, const char *list, uint32_t host, uint64_t *out)
+{
+	char name[2 * NAME_MAX_SIZE]; /* A name that is cut must not match a node. */
+	uint32_t node = 0;
+	for (struct bytes item; list_next(&list, &item); *out |= cast_bit(node)) {
+		say(name, sizeof name, "%.*s", (int)item.size, (const char *)item.data);
+		if (stage_node(s, name, &node) != 0)
+			return -1;
+	}
+	if (*out & cast_bit(host) && !(*out & s->cast.witnesses) &&
+	    __builtin_popcountll(*out) <= VM_NODES_MAX)
+		return 0;
+	return play_fail(s->text, s->line, s->error,
+	                 "expected at most %d hosts after 'nodes', with '%s' among them",
+	                 VM_NODES_MAX, s->cast.names[host]);
+}
+
+static int read_machine_option(struct stage *s, uint32_t word, uint32_t guest, uint32_t host)
+{
+	const char *key = s->line->words[word];
+	const char *value = play_word(s->line, word + 1);
+	if (strcmp(key, "nodes") == 0)
+		return read_allowed(s, value, host, &s->guests.allowed[guest]);
+	if (strcmp(key, "apart") == 0 && value[0] != '\0' &&
+	    vm_group_parse(value, s->guests.apart[guest]))
+		return 0;
+	if (strcmp(key, "drbd") != 0)
+		return play_fail(
+		    s->text, s->line, s->error,
+		    "expected machine NAME HOST [drbd PAIR] [no-ha] [nodes A,B] [apart GROUP]");
+	struct mirror *pair = find_pair(&s->mirrors, value);
+	if (pair == NULL || (pair->hosts[0] != host && pair->hosts[1] != host))
+		return play_fail(s->text, s->line, s->error, "'%s' has no DRBD pair '%s'",
+		                 s->cast.names[host], value);
+	pair->guests |= 1U << guest;
+	return 0;
+}
+
 static int read_machine_options(struct stage *s, uint32_t guest, uint32_t host)
 {
 	for (uint32_t word = 3; word < s->line->count; word++) {
-		if (strcmp(s->line->words[word], "no-ha") == 0) {
+		if (strcmp(s->line->words[word], "no-ha") == 0)
 			s->guests.pinned |= 1U << guest;
-			continue;
-		}
-		if (strcmp(s->line->words[word++], "drbd") != 0)
-			return play_fail(s->text, s->line, s->error,
-			                 "expected machine NAME HOST [drbd PAIR] [no-ha]");
-		struct mirror *pair = find_pair(&s->mirrors, play_word(s->line, word));
-		if (pair == NULL || (pair->hosts[0] != host && pair->hosts[1] != host))
-			return play_fail(s->text, s->line, s->error, "'%s' has no DRBD pair '%s'",
-			                 s->cast.names[host], play_word(s->line, word));
-		pair->guests |= 1U << guest;
+		else if (read_machine_option(s, word++, guest, host) != 0)
+			return -1;
 	}
 	return 0;
 }

@@ -51,8 +51,10 @@ static void spread_pairs(struct topology *t, json_t *sentences)
 			continue;
 		pair->hosts = kept | (far & -far);
 		for (uint32_t k = 0; k < t->machine_count; k++) {
-			if (t->machines[k].pair == i)
-				t->machines[k].host = kept;
+			if (t->machines[k].pair != i)
+				continue;
+			t->machines[k].host = kept;
+			t->machines[k].nodes |= t->machines[k].nodes != 0 ? kept : 0;
 		}
 		json_array_append_new(
 		    sentences,
@@ -71,6 +73,18 @@ static void manage_pairs(struct topology *t, json_t *sentences)
 			                 "which has one primary: essaim help storage add",
 			                 pair->name));
 		pair->classic = false;
+	}
+}
+
+static void lift_rules(struct topology *t, json_t *sentences)
+{
+	for (struct topology_machine *m = t->machines; m < t->machines + t->machine_count; m++) {
+		if (m->nodes != 0 && m->ha)
+			json_array_append_new(
+			    sentences,
+			    json_sprintf("Allow %s on more hosts: essaim vm set %s --nodes any",
+			                 m->name, m->name));
+		m->nodes = 0;
 	}
 }
 
@@ -116,8 +130,9 @@ static void use_long_lease(struct topology *t, json_t *sentences)
 }
 
 /* The most expensive first. */
-static remedy *const remedies[] = {add_host,     add_fence,    add_witness,      spread_pairs,
-                                   manage_pairs, repair_links, use_three_voters, use_long_lease};
+static remedy *const remedies[] = {add_host,     add_fence,        add_witness,
+                                   spread_pairs, manage_pairs,     repair_links,
+                                   lift_rules,   use_three_voters, use_long_lease};
 #define REMEDIES (sizeof remedies / sizeof remedies[0])
 
 struct attempt {

@@ -59,6 +59,8 @@ struct topology_machine {
 	uint64_t host;
 	int pair; /* -1: shared storage */
 	bool ha;
+	uint64_t nodes; /* its rule; 0: any */
+	char apart[VM_GROUP_MAX + 1];
 };
 
 struct topology {

@@ -28,7 +28,7 @@ static const struct {
     [IN_ROOM] = {"[room NAME]", "nodes and witness", 1, PASS_NODES},
     [IN_LINK] = {"[link ROOM ROOM]", "delay and loss", 2, PASS_REST},
     [IN_DRBD] = {"[drbd NAME]", "nodes and type", 1, PASS_PAIRS},
-    [IN_MACHINE] = {"[machine NAME]", "host, ha and drbd", 1, PASS_REST},
+    [IN_MACHINE] = {"[machine NAME]", "host, ha, drbd, nodes and apart", 1, PASS_REST},
     [IN_SETTINGS] = {"[settings]", "", 0, PASS_REST},
     [IN_EXPECT] = {"[expect]", "survives", 0, PASS_REST},
 };
@@ -160,6 +160,29 @@ static int read_ha(struct reader *r, const char *value)
 	return error_set(&r->why, -1, "expected restart or no");
 }
 
+static int read_allowed(struct reader *r, const char *value)
+{
+	uint64_t *nodes = &r->t->machines[r->item].nodes;
+	char word[ITEM_SIZE] = "";
+	const char *rest = value;
+	next_item(&rest, word);
+	if (*nodes == 0 && *rest == '\0' && cast_node(&r->t->cast, word) < 0 &&
+	    vm_placement_clears(word))
+		return 0;
+	if (find_nodes(r, value, nodes) != 0)
+		return -1;
+	if (__builtin_popcountll(*nodes) > VM_NODES_MAX)
+		return error_set(&r->why, -1, "a rule can name at most %d nodes", VM_NODES_MAX);
+	return find_hosts(r, "", __builtin_popcountll(*nodes), nodes);
+}
+
+static int read_apart(struct reader *r, const char *value)
+{
+	if (vm_group_parse(value, r->t->machines[r->item].apart))
+		return 0;
+	return error_set(&r->why, -1, "expected " VM_GROUP_FORM);
+}
+
 static int find_pair(const struct topology *t, const char *name)
 {
 	for (uint32_t i = 0; i < t->pair_count; i++) {
@@ -252,6 +275,8 @@ static const struct key {
     {IN_MACHINE, "host|node", PASS_REST, false, read_host},
     {IN_MACHINE, "ha", PASS_REST, false, read_ha},
     {IN_MACHINE, "drbd", PASS_REST, false, read_disk},
+    {IN_MACHINE, "nodes", PASS_REST, true, read_allowed},
+    {IN_MACHINE, "apart", PASS_REST, false, read_apart},
     {IN_EXPECT, "survives", PASS_REST, true, read_survives},
 };
 
@@ -337,6 +362,8 @@ static const char *machine_problem(const struct topology *t, const struct topolo
 {
 	if (machine->host == 0)
 		return "the machine needs 'host = NODE'";
+	if (machine->nodes != 0 && !(machine->nodes & machine->host))
+		return "the machine's host is not among its 'nodes'";
 	if (machine->pair < 0)
 		return NULL;
 	if (!(t->pairs[machine->pair].hosts & machine->host))

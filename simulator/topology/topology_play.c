@@ -27,6 +27,11 @@ static void write_declarations(const struct topology *t, FILE *out)
 		fprintf(out, "machine %s %s", machine->name, topology_first(t, machine->host));
 		if (machine->pair >= 0)
 			fprintf(out, " drbd %s", t->pairs[machine->pair].name);
+		for (uint64_t left = machine->nodes; left != 0; left &= left - 1)
+			fprintf(out, "%s%s", left == machine->nodes ? " nodes " : ",",
+			        topology_first(t, left));
+		if (machine->apart[0] != '\0')
+			fprintf(out, " apart %s", machine->apart);
 		fputs(machine->ha ? "\n" : " no-ha\n", out);
 	}
 }

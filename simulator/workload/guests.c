@@ -140,6 +140,20 @@ bool guest_add(struct world *w, uint32_t host)
 	return true;
 }
 
+/* False until all nodes of its rule have joined, and while `vm set` would refuse the settings. */
+static bool find_placement(const struct world *w, const struct machine *m, uint32_t guest, struct vm_placement *out)
+{
+	const struct guests *all = &w->operations.guests;
+	memcpy(out->apart, all->apart[guest], sizeof(out->apart));
+	for (uint64_t left = all->allowed[guest]; left != 0; left &= left - 1) {
+		node_id id = w->machines[__builtin_ctzll(left)].id;
+		if (!gossip_key(m->core, id))
+			return false;
+		out->nodes[out->node_count++] = id;
+	}
+	return gossip_level(m->core) >= VM_PLACEMENT_LEVEL || (out->node_count == 0 && out->apart[0] == '\0');
+}
+
 /* On the master itself if its first host is no member, or a witness. */
 static void place(struct world *w, struct machine *m, uint32_t guest, uint64_t epoch)
 {
@@ -155,7 +169,7 @@ static void place(struct world *w, struct machine *m, uint32_t guest, uint64_t e
 		return; /* `vm set` refuses it */
 	if (w->operations.guests.named && !gossip_key(m->core, on->id))
 		return; /* until its host has joined */
-	if (!mirrors_add_disk(w, m, guest, &command, disk, sizeof(disk)))
+	if (!find_placement(w, m, guest, &row.placement) || !mirrors_add_disk(w, m, guest, &command, disk, sizeof(disk)))
 		return;
 	w->operations.guests.wanted &= ~(1U << guest); /* after `vm undefine` */
 	vm_uuid_text(&row.uuid, uuid);

@@ -49,6 +49,8 @@ struct guests {
 	char labels[GUESTS_MAX][VM_NAME_MAX + 1]; /* the user's names */
 	uint64_t digests[GUESTS_MAX];   /* of their definitions */
 	uint32_t pinned;                /* have `ha = no` */
+	uint64_t allowed[GUESTS_MAX];   /* the hosts of `vm set --nodes`; 0: any */
+	char apart[GUESTS_MAX][VM_GROUP_MAX + 1];
 	bool fence;                     /* every node has one */
 	bool describes;                 /* Hosts resolve what a guest needs, so guests can migrate. */
 	uint64_t epoch, generation;     /* of the master at the last check */
