@@ -202,9 +202,9 @@ json_t *placement_nodes_json(const struct engine_view *view, const struct vm_row
 		node_id node = view_known_as(view, row->placement.nodes[i]);
 		node_id_format(node, id);
 		if (view_member_by_id(view, node, &member))
-			json_array_append_new(names, json_string(member.name));
+			json_array_append_new(names, json_pack("s", member.name));
 		else if (removed)
-			json_array_append_new(names, json_string(id));
+			json_array_append_new(names, json_pack("s", id));
 	}
 	return names;
 }
@@ -214,7 +214,7 @@ json_t *placement_json(const struct engine_view *view, const struct vm_row *row)
 	json_t *peers = json_array();
 	uint32_t cursor = 0;
 	for (const char *name; (name = next_peer(view, row, row->node, &cursor)) != NULL;)
-		json_array_append_new(peers, json_string(name));
+		json_array_append_new(peers, json_pack("s", name));
 	return json_pack("{s:o, s:s, s:o}", "nodes", placement_nodes_json(view, row, true), "apart",
 	                 row->placement.apart, "shares_host_with", peers);
 }
