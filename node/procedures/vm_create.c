@@ -207,7 +207,7 @@ static int ask_definition(struct procedure *p, const char *request, json_t **out
 	return procedure_ask(p, request, args, out, &p->failure);
 }
 
-int procedure_vm_create(struct procedure *p)
+static int create(struct procedure *p)
 {
 	json_t *answer = NULL;
 	int code = ask_definition(p, "vm compose", &answer);
@@ -223,6 +223,11 @@ int procedure_vm_create(struct procedure *p)
 	                    json_truth(answer, "define") ? "define" : "create", args);
 	json_decref(answer);
 	return vm_keep_defined(p, code, json_text(p->args, "name"));
+}
+
+int procedure_vm_create(struct procedure *p)
+{
+	return procedure_on_chosen_node(p, create);
 }
 
 int procedure_vm_clone(struct procedure *p)
