@@ -8,6 +8,7 @@ import threading
 import time
 
 import image
+from kernel import pack
 from machine import Broken, Machine
 
 NAMES = ("a", "b", "c")
@@ -39,15 +40,16 @@ def expect(truth, what):
 class Site:
     """Machines a, b (and c), each with one empty disk, on two networks."""
 
-    def __init__(self, build, count=2, disk_mib=DISK_MIB, whole=(), shared_disk=False):
+    def __init__(self, build, count=2, disk_mib=DISK_MIB, whole=(), shared_disk=False, programs=()):
         """whole: who is a Debian with systemd, without our programs: packages bring those (packages.py).
-        shared_disk: all machines get the same disk."""
+        shared_disk: all machines get the same disk.
+        programs: paths on this host, which the small machines get with their libraries."""
         self.folder = tempfile.mkdtemp(prefix="essaim-lab-")
         kernel, base = image.base(lambda text: print(f"     {text}", flush=True))
         mine, initrd = os.path.join(self.folder, "ours.cpio"), os.path.join(self.folder, "initrd")
         image.ours(build, mine)
         with open(initrd, "wb") as out:
-            for part in (base, mine):
+            for part in (base, self._archive(programs), mine):
                 with open(part, "rb") as archive:
                     shutil.copyfileobj(archive, out)
         self.machines = {}
@@ -58,6 +60,14 @@ class Site:
             root = self._root(name) if name in whole else None
             self.machines[name] = Machine(name, number, self.folder, kernel, initrd, [disk],
                                           memory_mib=768 if root else 384, root=root)
+
+    def _archive(self, programs):
+        path = os.path.join(self.folder, "programs.cpio")
+        with tempfile.TemporaryDirectory() as tree:
+            for program in programs:
+                image.copy_into(tree, "", program)
+            pack(tree, path)
+        return path
 
     def _root(self, name):
         path = os.path.join(self.folder, f"{name}.root")

@@ -33,6 +33,7 @@ OWNERS = (
 )
 NO_DRBD = "needs the kernel's DRBD, which only the lab has"
 # Routes that cannot succeed in network namespaces: the reason, and a body that reaches the command.
+# Each must succeed in tests/lab/api_real.py.
 ONLY_REFUSED = {
     "POST /v1/volumes/{volume}/shrink": ("needs an active logical volume, and so the device mapper",
                                          {"size": "1M", "confirm": "vms/data"}),
