@@ -7,6 +7,8 @@
  *   2. A copy is never taken from a member.
  *   3. If neither copy belongs to a member, the marks may come from an old backup. Both copies are
  *      then marked, until DRBD has compared their generations or `drbd use-copy` has chosen one.
+ *   4. A resource that was extended after the backup gets its real size, which a new copy needs.
+ *      If the memo has no room for it, `drbd replace` refuses until the extension is repeated.
  */
 #include <errno.h>
 #include <string.h>
@@ -16,6 +18,8 @@
 #include "proto/text/text.h"
 
 #define MEMO_FORMER "former" /* the host's earlier ID */
+#define MEMO_RESERVE 160     /* bytes: one more size, the ID, and the name of the last resource */
+#define SIZE_KEY_SIZE 16
 
 /* ---- the plan ---- */
 
@@ -109,6 +113,24 @@ static BUILD(identify)
 	return drbd_call(context, PROGRAM_DRBD_LVM, "identify", NULL, out, why);
 }
 
+static const char *size_key(const struct drbd_row *row, char out[SIZE_KEY_SIZE])
+{
+	say(out, SIZE_KEY_SIZE, "s%u", row->minor);
+	return out;
+}
+
+static void note_larger_size(CONTEXT, const char *answer)
+{
+	char key[SIZE_KEY_SIZE], text[24];
+	const char *at = text;
+	struct drbd_row row;
+	uint64_t size;
+	if (drbd_turn(context, "identify", &row) && memo_get(answer, "size", text, sizeof text) &&
+	    decimal_scan(&at, &size) && row.size != 0 && size > row.size && size <= DRBD_SIZE_MAX &&
+	    strlen(context->memo) + MEMO_RESERVE <= MEMO_SHORT_MAX)
+		memo_set(context->memo, size_key(&row, key), text);
+}
+
 /* A volume that was removed after the backup has no owner, and goes with the others. */
 static JUDGE(identified)
 {
@@ -125,6 +147,7 @@ static JUDGE(identified)
 			    "host's old identity: essaim node remove %s",
 			    member.name, member.name);
 		memo_set(context->memo, MEMO_FORMER, text);
+		note_larger_size(context, (const char *)result->out.data);
 	}
 	return drbd_each_done(context, result, why);
 }
@@ -145,6 +168,10 @@ static CHECK(found_copies)
 
 static void take_over_copy(CONTEXT, struct drbd_row *row, int side, uint64_t version)
 {
+	char key[SIZE_KEY_SIZE];
+	uint64_t size = volume_memo_number(context, size_key(row, key));
+	if (size > row->size)
+		row->size = size;
 	if (drbd_orphans(context->view, row) == 2) {
 		for (int i = 0; i < 2; i++) {
 			uint64_t *mark = &row->copies[i].outdated;

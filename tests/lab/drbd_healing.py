@@ -424,6 +424,28 @@ def copies_are_taken_back(pair: Pair) -> None:
     stop_guest(pair, "b")
 
 
+@case("drbd heals: a lost host is replaced after restoring a backup from before an extension", lasts=100)
+def replaced_after_restore(new_site: Callable[..., Any]) -> None:
+    pair = per_disk(Pair(new_site))
+    pair.run("a", "may-serve")
+    pair.sh("a", f"cp /run/essaim-drbd/{pair.name}.row /run/small.row")
+    restore(pair)
+    status, said = pair.site["a"].try_("/usr/sbin/essaim-drbd may-serve </run/small.row")
+    expect(status != 0 and "more than the cluster has recorded" in said, f"a size that is too small is refused: {said}")
+    pair.site["b"].power_off()
+    pair.site["a"].link(1, True)
+    wait_for(lambda: all(pair.site.status(host)["members"]["reachable"] == 2 for host in "ac"), "b is missed", step=1)
+    pair.essaim("drbd reclaim mirror --node a")
+    pair.essaim("drbd use-copy mirror/web --node a --confirm mirror/web")
+    pair.essaim("drbd replace mirror --node b --with c")
+    pair.healthy()
+    pair.essaim("volume extend mirror/web 2M")
+    expect(pair.essaim("volume show mirror/web")["size"] == 2 << 20, "the repeated extension corrects the record")
+    start_guest(pair, "c")
+    pair.holds("c", "newer")
+    expect(pair.sh("c", f"blockdev --getsize64 {pair.device}") == str(2 << 20), "the new copy has the real size")
+
+
 # ---- DRBD 9's parser, and a host without the module ----
 
 NINE = r"""set -e

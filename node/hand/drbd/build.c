@@ -142,6 +142,11 @@ static int destroy(const struct resource *resource, char **arguments)
 static int may_serve(const struct resource *resource, char **arguments)
 {
 	const char *name = resource->row.name;
+	uint64_t size = backing_recorded_size(resource);
+	if (size > resource->row.size)
+		refuse("the copy that would stay has %llu bytes, more than the cluster has "
+		       "recorded: repeat its 'essaim volume extend' first",
+		       (unsigned long long)size);
 	resource_up(resource);
 	struct resource_state state = resource_state(name);
 	if (resource->own->outdated != 0 ||
@@ -224,7 +229,8 @@ static int identify(const struct resource *resource, char **arguments)
 	candidate.own = &copies[first ? 0 : 1];
 	node_id_format(candidate.own->node, id);
 	if (backing_exists(&candidate))
-		printf("owner=%s\n", id);
+		printf("owner=%s\nsize=%llu\n", id,
+		       (unsigned long long)backing_recorded_size(&candidate));
 	return DRBD_EXIT_DONE;
 }
 
@@ -249,6 +255,7 @@ const struct helper_word build_words[] = {
     {.name = "fill", .run = fill},
     {.name = "drop-new", .run = drop_new},
     {.name = "drop-old", .run = drop_old},
-    {.name = "identify", .run = identify}, /* answers owner=, the node of this host's copy */
+    /* Answers owner= and size=, the node and the bytes of this host's copy. */
+    {.name = "identify", .run = identify},
     {0},
 };
