@@ -48,12 +48,14 @@ static int check_arguments(const struct invocation *in, struct failure *f)
 {
 	const struct command_row *command = in->command;
 	const char *key = command->has_procedure ? operation_procedure_key(in->args) : NULL;
+	/* These have a route of their own in the API, but the operation takes them. */
+	bool selects_several = json_member(in->args, "more") != NULL || json_member(in->args, "tag") != NULL;
 	char reason[200] = "";
 	if (json_truth(in->args, "dry_run"))
 		snprintf(reason, sizeof reason, "nobody would see the result of --dry-run");
 	else if (json_truth(in->args, "without_master"))
 		snprintf(reason, sizeof reason, "the master runs jobs, so --without-master cannot apply");
-	else if (command_has_cli_only(command, in->args))
+	else if (command_has_cli_only(command, in->args) && !selects_several)
 		snprintf(reason, sizeof reason, "it needs a file of the caller");
 	else if (key != NULL)
 		snprintf(reason, sizeof reason, "--%s needs an answer from the machine's host first", key);

@@ -75,8 +75,15 @@ int procedure_volume_download(struct procedure *p)
 		    "a URL begins with http://, https:// or ftp://, has at most 4096 "
 		    "bytes, and has %20 for a space",
 		    NULL);
+	/* It is refused if this node cannot be the source of a transfer. */
+	json_t *unused = NULL;
+	int code =
+	    procedure_ask(p, "volume feed", json_pack("{s:b}", "find", true), &unused, &p->failure);
+	json_decref(unused);
+	if (code != CODE_DONE)
+		return code;
 	procedure_progress(p, "asking the server for the size");
-	int code = ask_size(p, json_text(p->args, "url"), &bytes);
+	code = ask_size(p, json_text(p->args, "url"), &bytes);
 	if (code != CODE_DONE)
 		return code;
 	/* Unlike an argument, the blob is not shown to viewers or kept in the audit log. */

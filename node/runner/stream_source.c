@@ -12,6 +12,7 @@
 #include "node/net/channel_message.h"
 #include "node/runner/curl.h"
 #include "node/runner/engine_body.h"
+#include "node/runner/hand_client.h"
 
 #define FEED_PATIENCE (60 * SECOND) /* Then the client asks again. */
 
@@ -43,6 +44,14 @@ static void dismiss(struct client *client)
 void verb_volume_feed(struct client *client, const json_t *args)
 {
 	const char *stamp = json_text(args, "stamp");
+	struct hand_view hand;
+	hand_look(client->body->hand, &hand);
+	if (hand.standing != HAND_STANDING_JOINED) {
+		client_refuse(client, CODE_FAILED, "systemctl status essaim-hand",
+		              "this node cannot send a file",
+		              "essaim-hand is not running here: start it, or use another node");
+		return;
+	}
 	if (json_truth(args, "find")) {
 		client_done(client,
 		            json_pack("{s:I}", "operation", upload_with(client->body, stamp)));

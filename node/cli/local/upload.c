@@ -61,17 +61,16 @@ static int open_file(struct upload *u, struct failure *f)
 	return reason == NULL ? CODE_DONE : failure_set(f, CODE_FAILED, what, reason);
 }
 
-/* The open operation for this file, or 0. */
-static json_int_t find_operation(const struct upload *u)
+/* *out_number is the open operation for this file, or 0. */
+static int find_operation(const struct upload *u, json_int_t *out_number, struct failure *f)
 {
-	struct failure ignored = {0};
 	json_t *args = json_pack("{s:s, s:b}", "stamp", u->stamp, "find", true), *found = NULL;
-	request_exchange(u->in, &(struct exchange){.verb = "volume feed", .args = args}, &found,
-	                 &ignored);
-	json_int_t number = json_number(found, "operation");
+	int code = request_exchange(u->in, &(struct exchange){.verb = "volume feed", .args = args},
+	                            &found, f);
+	*out_number = json_number(found, "operation");
 	json_decref(found);
 	json_decref(args);
-	return number;
+	return code;
 }
 
 /* ---- the child ---- */
@@ -79,7 +78,9 @@ static json_int_t find_operation(const struct upload *u)
 static _Noreturn void give_up(const struct upload *u, const char *reason)
 {
 	struct failure ignored = {0};
-	json_t *args = json_pack("{s:I}", "operation", find_operation(u)), *result = NULL;
+	json_int_t number;
+	find_operation(u, &number, &ignored);
+	json_t *args = json_pack("{s:I}", "operation", number), *result = NULL;
 	fprintf(stderr, "\nessaim: cannot upload the file: %s\n", reason);
 	request_exchange(u->in,
 	                 &(struct exchange){.verb = "op cancel", .args = args, .writes = true},
@@ -141,13 +142,16 @@ static _Noreturn void feed(const struct upload *u, pid_t parent)
 
 static int run(const struct upload *u, struct invocation *in, struct failure *f)
 {
-	json_int_t waiting = find_operation(u);
+	json_int_t waiting;
+	int code = find_operation(u, &waiting, f);
+	if (code != CODE_DONE || json_truth(in->args, "dry_run"))
+		return code == CODE_DONE ? operation_perform(in, f) : code;
 	pid_t parent = getpid(), child = fork();
 	if (child == 0)
 		feed(u, parent);
 	if (child < 0)
 		return failure_set(f, CODE_FAILED, "cannot start a process", strerror(errno));
-	int code = waiting != 0 ? operation_follow(in, waiting, f) : operation_perform(in, f);
+	code = waiting != 0 ? operation_follow(in, waiting, f) : operation_perform(in, f);
 	kill(child, SIGKILL);
 	waitpid(child, NULL, 0);
 	return code;
@@ -161,7 +165,7 @@ int upload_perform(struct invocation *in, struct failure *f)
 		json_object_del(in->args, "file");
 		json_object_set_new(in->args, "size", json_sprintf("%lldB", (long long)u.size));
 		json_object_set_new(in->args, "stamp", json_string(u.stamp));
-		code = json_truth(in->args, "dry_run") ? operation_perform(in, f) : run(&u, in, f);
+		code = run(&u, in, f);
 	}
 	if (u.fd >= 0)
 		close(u.fd);
