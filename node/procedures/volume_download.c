@@ -14,21 +14,23 @@
 
 /*
  * Some servers refuse HEAD, so this begins the download and ends it after the headers. Returns the
- * length in the last answer, or 0.
+ * length in the last answer, or 0, and sets its HTTP status.
  */
-static long long read_length(int fd, const char *url)
+static long long read_length(int fd, const char *url, long *out_status)
 {
 	char line[256];
 	long long length = 0;
 	bool ftp = strncasecmp(url, "ftp:", 4) == 0;
 	FILE *in = fdopen(fd, "r");
 	while (in != NULL && fgets(line, sizeof line, in) != NULL) {
-		if (strncmp(line, "HTTP/", 5) == 0)
+		if (strncmp(line, "HTTP/", 5) == 0) {
+			*out_status = strtol(line + strcspn(line, " "), NULL, 10);
 			length = 0;
-		else if (strncasecmp(line, "content-length:", 15) == 0)
+		} else if (strncasecmp(line, "content-length:", 15) == 0) {
 			length = strtoll(line + 15, NULL, 10);
-		else if (ftp && strncmp(line, "213 ", 4) == 0) /* the answer to SIZE */
+		} else if (ftp && strncmp(line, "213 ", 4) == 0) { /* the answer to SIZE */
 			length = strtoll(line + 4, NULL, 10);
+		}
 	}
 	if (in != NULL)
 		fclose(in);
@@ -48,11 +50,16 @@ static int ask_size(struct procedure *p, const char *url, long long *out_bytes)
 		                        code == ENOENT ? "this node has no curl"
 		                                       : "curl cannot be run",
 		                        "apt install curl");
-	*out_bytes = read_length(curl.out, url);
+	long status = 0;
+	*out_bytes = read_length(curl.out, url, &status);
 	ssize_t got = read(curl.errors, message, sizeof message - 1);
 	close(curl.errors);
 	curl_stop(curl.pid);
 	message[strcspn(message, "\n")] = '\0';
+	if (status >= 400) {
+		snprintf(message, sizeof message, "the server answers with HTTP status %ld", status);
+		return procedure_refuse(p, ERROR_FAILED, message, NULL);
+	}
 	bool unsized = *out_bytes <= 0 && strstr(message, "bytes received") != NULL;
 	if (got > 0 && strstr(message, "(63)") == NULL &&
 	    !unsized) /* 63: it is larger than 1 byte. */

@@ -45,7 +45,6 @@ def clone(clusters: list[Any]) -> None:
     contents = os.urandom(2 * MIB)
     s.file(1, f"{FOLDER}/base.raw").write_bytes(contents)
     run(s, "vm", "start", "base")
-    s.h.become(3, "base", {"n1": "running"})
     refused(s, "vm", "clone", "base", "copy", says="essaim vm shutdown base")
     run(s, "vm", "stop", "base")
 
@@ -76,7 +75,7 @@ def clone(clusters: list[Any]) -> None:
     s.run(1, "qemu-img", "create", "-f", "qcow2", "-b", image, "-F", "qcow2", f"{LOCAL}/old.qcow2")
     define(s.h, "old", disk(f"{LOCAL}/old.qcow2", image="qcow2") + disk(s.h.disk("iso"), "vdb", more="<readonly/>") +
            f"<serial type='file'><source path='{LOCAL}/console.log'/></serial>")
-    run(s, "vm", "clone", "old", "twin")
+    run(s, "vm", "clone", "old", "twin", node=1)
     expect(disks(s, "twin") == [f"{LOCAL}/twin.qcow2", f"{s.h.shared}/iso.raw"], "outside of the storages too")
     expect("backing file" not in s.run(1, "qemu-img", "info", f"{LOCAL}/twin.qcow2"), "the copy is full")
     expect(values(xml(s, "twin"), "devices/serial/source", "path") == [f"{LOCAL}/twin-console.log"], "its own log")

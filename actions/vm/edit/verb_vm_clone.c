@@ -98,7 +98,7 @@ static void consider(void *context, const struct written_need *written)
 
 static int find_source(struct cloner *c, struct operation_plan *out)
 {
-	char last[OPERATION_WORD_MAX + 1], uuid[VM_UUID_TEXT];
+	char uuid[VM_UUID_TEXT];
 	struct vm_place place;
 	struct vm_need variables;
 	int r = vm_place_of(c->context, &place, c->why);
@@ -110,10 +110,11 @@ static int find_source(struct cloner *c, struct operation_plan *out)
 		return r;
 	c->node = place.node;
 	vm_described(c->context->view, place.row, &c->source);
-	vm_done_lately(c->context->view, place.row->name, c->node.name, c->context->now_wall, last);
-	if (vm_state_alive(c->source.state) && strcmp(last, "stop") != 0)
+	enum vm_state state =
+	    vm_state_lately(c->context->view, &c->source, c->node.name, c->context->now_wall);
+	if (vm_state_alive(state))
 		return REFUSE(c->why, -EBUSY, "it is %s: essaim vm shutdown %s",
-		              vm_state_name(c->source.state), SHELL_WORD(place.row->name));
+		              vm_state_name(state), SHELL_WORD(place.row->name));
 	vm_uuid_text(&place.row->uuid, uuid);
 	bool noted = memo_set(out->memo, "source", uuid) &&
 	             disks_lock(c->context->view, &c->source, c->node.id, &out->locks) &&

@@ -107,12 +107,12 @@ static void consider_own_files(struct deletion *d)
 
 static int check_machine(const struct deletion *d, const struct vm_seen *vm, struct step_why *why)
 {
-	char last[OPERATION_WORD_MAX + 1];
 	const struct vm_row *row = d->place.row;
 	const char *typed = arguments_get(d->context->arguments, "confirm");
-	vm_done_lately(d->context->view, row->name, d->place.node.name, d->context->now_wall, last);
-	if (vm_state_alive(vm->state) && strcmp(last, "stop") != 0)
-		return REFUSE(-EBUSY, "it is %s: essaim vm shutdown %s", vm_state_name(vm->state),
+	enum vm_state state =
+	    vm_state_lately(d->context->view, vm, d->place.node.name, d->context->now_wall);
+	if (vm_state_alive(state))
+		return REFUSE(-EBUSY, "it is %s: essaim vm shutdown %s", vm_state_name(state),
 		              SHELL_WORD(row->name));
 	if (vm->needs.state == NEEDS_PARTIAL)
 		return REFUSE(-EBUSY, "its disks are not fully known: " VM_PARTIAL_REASON);

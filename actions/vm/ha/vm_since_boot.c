@@ -57,3 +57,12 @@ void vm_done_lately(const struct engine_view *view, const char *name, const char
 		say(out, OPERATION_WORD_MAX + 1, "%s", row.audit->ended_wall + LATELY > now_wall ? row.audit->verb : "");
 	}
 }
+
+enum vm_state vm_state_lately(const struct engine_view *view, const struct vm_seen *vm, const char *node, instant now_wall)
+{
+	char last[OPERATION_WORD_MAX + 1];
+	vm_done_lately(view, vm->name, node, now_wall, last);
+	if (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0)
+		return VM_OFF;
+	return strcmp(last, "start") == 0 ? VM_RUNNING : vm->state;
+}

@@ -9,6 +9,7 @@
 #define ESSAIM_VM_SINCE_BOOT_H
 
 #include "actions/engine/verb.h"
+#include "proto/records/vm.h"
 
 /* Who asks: "autostart after boot 3f2a91c0". `boot`: what tells it from other boots. */
 void vm_boot_asks(const char *boot, char out[OPERATION_WHO_MAX + 1]);
@@ -27,5 +28,8 @@ bool vm_started_since_boot(const struct engine_view *view, const char *who, cons
  * have come yet. "": nothing. Walks the whole audit.
  */
 void vm_done_lately(const struct engine_view *view, const char *name, const char *node, instant now_wall, char out[OPERATION_WORD_MAX + 1]);
+
+/* The state that the node reported, corrected by a start or stop that it may not have reported yet. */
+enum vm_state vm_state_lately(const struct engine_view *view, const struct vm_seen *vm, const char *node, instant now_wall);
 
 #endif

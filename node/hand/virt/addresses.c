@@ -1,6 +1,7 @@
 #include "node/hand/virt/addresses.h"
 
 #include <arpa/inet.h>
+#include <net/if_arp.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -18,13 +19,13 @@
 #define AGENT_PATIENCE_MS 700
 #define MESSAGE_MAX 2048
 
-static bool is_reachable(const virDomainIPAddress *address)
+static bool is_reachable(const char *address)
 {
 	struct in6_addr six;
 	struct in_addr four;
-	if (inet_pton(AF_INET, address->addr, &four) == 1)
+	if (inet_pton(AF_INET, address, &four) == 1)
 		return ntohl(four.s_addr) >> 24 != 127 && ntohl(four.s_addr) >> 16 != 0xa9fe;
-	return inet_pton(AF_INET6, address->addr, &six) == 1 && !IN6_IS_ADDR_LOOPBACK(&six) &&
+	return inet_pton(AF_INET6, address, &six) == 1 && !IN6_IS_ADDR_LOOPBACK(&six) &&
 	       !IN6_IS_ADDR_LINKLOCAL(&six);
 }
 
@@ -38,7 +39,7 @@ static json_t *ask(virDomainPtr domain, const char *xml, unsigned source)
 		const char *mac = cards[i]->hwaddr;
 		bool own = mac != NULL && strlen(mac) == 17 && strcasestr(xml, mac) != NULL;
 		for (unsigned k = 0; k < cards[i]->naddrs; k++) {
-			if (is_reachable(&cards[i]->addrs[k]))
+			if (is_reachable(cards[i]->addrs[k].addr))
 				json_array_append_new(lists[!own],
 				                      json_string(cards[i]->addrs[k].addr));
 		}
@@ -122,21 +123,48 @@ static void add_from_agents(virConnectPtr libvirt, const json_t *guests, json_t 
 	}
 }
 
-static json_t *ask_host(virDomainPtr domain, const char *xml)
+/*
+ * The host's ARP table as pairs of a MAC, written as in a definition, and an address. libvirt would
+ * read it again for each guest, and version 9 fails to read that of newer kernels.
+ */
+static json_t *read_neighbours(void)
+{
+	char line[256], address[INET_ADDRSTRLEN], flags[8], mac[18];
+	json_t *pairs = json_array();
+	FILE *table = fopen("/proc/self/net/arp", "re");
+	while (table != NULL && fgets(line, sizeof line, table) != NULL) {
+		if (sscanf(line, "%15s %*s %7s %17s", address, flags, mac) == 3 &&
+		    (strtoul(flags, NULL, 16) & ATF_COM) != 0)
+			json_array_append_new(pairs, json_pack("[s+, s]", "<mac address='", mac,
+			                                       address));
+	}
+	if (table != NULL)
+		fclose(table);
+	return pairs;
+}
+
+static json_t *ask_host(virDomainPtr domain, const char *xml, const json_t *neighbours)
 {
 	json_t *found = strstr(xml, "<source network=") != NULL
 	                    ? ask(domain, xml, VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE)
 	                    : json_array();
-	if (json_array_size(found) > 0 || strstr(xml, "<interface ") == NULL)
+	if (json_array_size(found) > 0)
 		return found;
-	json_decref(found);
-	return ask(domain, xml, VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_ARP);
+	for (size_t i = 0; i < json_array_size(neighbours); i++) {
+		const json_t *pair = json_array_get(neighbours, i);
+		json_t *address = json_array_get(pair, 1);
+		if (strstr(xml, json_string_value(json_array_get(pair, 0))) != NULL &&
+		    is_reachable(json_string_value(address)) &&
+		    json_array_size(found) < GUEST_ADDRESSES_MAX)
+			json_array_append(found, address);
+	}
+	return found;
 }
 
 void addresses_add(virDomainPtr *running, json_t *answer)
 {
 	char uuid[VM_UUID_TEXT];
-	json_t *with_agent = json_array();
+	json_t *with_agent = json_array(), *neighbours = read_neighbours();
 	for (virDomainPtr *domain = running; *domain != NULL; domain++) {
 		char *xml = virDomainGetUUIDString(*domain, uuid) == 0
 		                ? virDomainGetXMLDesc(*domain, 0)
@@ -144,7 +172,7 @@ void addresses_add(virDomainPtr *running, json_t *answer)
 		if (xml == NULL)
 			continue;
 		json_object_set_new(json_object_get(answer, uuid), "addresses",
-		                    ask_host(*domain, xml));
+		                    ask_host(*domain, xml, neighbours));
 		if (strstr(xml, "name='org.qemu.guest_agent.0' state='connected'") != NULL)
 			json_array_append_new(with_agent, json_pack("[s, s]", uuid, xml));
 		free(xml);
@@ -152,4 +180,5 @@ void addresses_add(virDomainPtr *running, json_t *answer)
 	if (json_array_size(with_agent) > 0)
 		add_from_agents(virDomainGetConnect(running[0]), with_agent, answer);
 	json_decref(with_agent);
+	json_decref(neighbours);
 }
