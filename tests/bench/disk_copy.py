@@ -111,6 +111,34 @@ def measure_qcow2(site):
     report("memory of both helpers and qemu-nbd, 1 TiB qcow2 chain, MB", [observed(lambda: site.migrate(2))[1]], 64)
 
 
+def measure_everyday(site):
+    """The three commands take turns, with 1 GiB of random data. The clone stays on its host; the upload leaves it."""
+    def seconds(*words):
+        return observed(lambda: site.c.essaim(1, *words, as_json=False))[0]
+
+    def remove(name, node):
+        site.c.essaim(1, "volume", "remove", f"local/{name}", "--node", node, as_json=False)
+
+    seconds_of_clone, seconds_of_upload = [], []
+    site.c.essaim(1, "vm", "create", "web", "--disk", "1G@local", as_json=False)
+    source = site.file(1, f"{FOLDER}/web.raw")
+    with open(source, "r+b") as out:
+        for _ in range(1024):
+            out.write(os.urandom(MIB))
+    for _ in range(5):
+        for node, pairs, words in (("n1", seconds_of_clone, ("vm", "clone", "web", "twin")),
+                                   ("n2", seconds_of_upload, ("volume", "upload", source, "local/twin", "--node", "n2"))):
+            copy = seconds("volume", "copy", "local/web", "copy", "--to", node)
+            remove("copy", node)
+            pairs.append((copy, seconds(*words)))
+            if node == "n1":
+                site.c.essaim(1, "vm", "undefine", "twin", as_json=False)
+            remove("twin", node)
+    for name, pairs in (("vm clone", seconds_of_clone), ("volume upload", seconds_of_upload)):
+        report(f"{name} of 1 GiB, s", [ours for _, ours in pairs])
+        report(f"speed of {name} relative to volume copy", [copy / ours for copy, ours in pairs], ">= 1")
+
+
 @contextlib.contextmanager
 def closing_clusters():
     clusters = []
@@ -127,3 +155,8 @@ def disk_copy():
         measure(CopySite(new(clusters, 2)).start())
     with closing_clusters() as clusters:
         measure_qcow2(Site(clusters))
+
+
+def clone():
+    with closing_clusters() as clusters:
+        measure_everyday(Site(clusters))

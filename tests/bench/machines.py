@@ -103,6 +103,23 @@ def consoles():
             cluster.forget()
 
 
+def wide_list(h):
+    """The whole command, with all guests running. It is repeated every two seconds."""
+    def listed():
+        vms = h.c.essaim(1, "vm", "list", "--wide")["vms"]
+        return sum("usage" in vm for vm in vms) == NODES * EACH
+    for host in h.hosts.values():
+        host.virsh("; ".join(f"start {host.node.name}-vm{i}" for i in range(EACH)))
+    wait_for(listed, "all machines have their usage", 120)
+    times = []
+    for _ in range(11):
+        time.sleep(2)
+        start = time.monotonic()
+        whole = listed()
+        times.append((time.monotonic() - start) * 1000 if whole else None)
+    figure("vms", NODES, "default", f"vm list --wide of {NODES * EACH} running, ms", times, 300, 1)
+
+
 def vms():
     consoles()
     clusters = []
@@ -114,6 +131,7 @@ def vms():
         figure("vms", NODES, "default", f"vm list of {NODES * EACH}, ms", [timed(lambda: h.c[1].ask("vm list")) for _ in range(31)],
                100, 1)
         figure("vms", NODES, "default", "vm start from another node, more than virsh start, ms", starts(h), 20, 1)
+        wide_list(h)
     finally:
         for cluster in clusters:
             cluster.close()

@@ -14,7 +14,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from handover import handover  # noqa: E402  (first: tests/net has a module of this name too)
-from disk_copy import disk_copy  # noqa: E402
+from disk_copy import clone, disk_copy  # noqa: E402
 from drbd_bench import drbd  # noqa: E402
 from idle_traffic import idle_traffic  # noqa: E402
 from predictions import check  # noqa: E402
@@ -264,6 +264,7 @@ ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, check, sw
 ALWAYS += (migration,)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
 BENCHES["disk_copy"] = disk_copy
+BENCHES["clone"] = clone
 WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
 WORD_ONLY |= {"handlers": handlers, "locks": locks, "checks": checks, "prefix": prefix}  # They need serf and etcd.
 WORD_ONLY["migration_drbd"] = migration_drbd

@@ -18,6 +18,7 @@ import traceback
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import cluster
+import cloud_image
 import guest
 import lab
 import release
@@ -162,6 +163,8 @@ def main():
         print("\n".join(c.sentence for c in chosen))
         return 0
     guest.fetch()  # cases cannot reach the package archive from their namespaces
+    if any(hasattr(sys.modules[c.function.__module__], "cloud_image") for c in chosen):
+        cloud_image.fetch()
     more = ["--keep"] * asked.keep + ["--long"] * asked.long
     until = time.monotonic() + LIMIT_S
     if any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):

@@ -1,0 +1,131 @@
+"""The everyday commands on LVM, a thin pool and DRBD.
+
+b is a whole Debian with libvirt, AppArmor and the packages' sandboxes. a is small, and has the other DRBD copy.
+"""
+import io
+import tarfile
+from typing import Any
+
+import counter
+import image
+from case import case
+from machines_real import prepare
+from migration_real import reading
+from site_of import expect, wait_for
+from stack_site import StackSite
+
+NEEDS_WHOLE_IMAGE = True
+PATHS = {"fast": "/dev/vg0/{}", "thin": "/dev/vg0/{}", "mirror": "/dev/essaim/mirror/{}", "vms": "/srv/vms/{}.raw"}
+KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\n"
+
+
+class EverydaySite(StackSite):
+    """The volume groups are full of old data, and the pool does not zero its chunks."""
+
+    def __init__(self, new_site: Any) -> None:
+        self.site = new_site(count=2, whole="b", disk_mib=256)
+        self.b = self.site["b"]
+        self.b.words += " apparmor=1"
+        self.site.boot()
+        prepare(self.b)
+        self.sh("a", "modprobe drbd; yes old | head -c 128M >/dev/vda; vgcreate -q vg0 /dev/vda")
+        self.sh("b", "systemctl set-property --runtime machine.slice CPUWeight=10; mkdir /srv/vms; modprobe drbd;"
+                     "yes old | head -c 128M >/dev/vdb; vgcreate -q vg0 /dev/vdb;"
+                     "lvcreate -q -y -L 24M -c 512K -Zn -T vg0/pool")
+        self.site.form()
+        for options in ("fast --type lvm --vg vg0", "thin --type lvm-thin --vg vg0 --pool pool --nodes b",
+                        "vms --type dir --path /srv/vms --nodes b"):
+            self.essaim(f"storage add {options}")
+        wait_for(lambda: "seen" in [node["libvirt"] for node in self.essaim("vm list")["nodes"]], "libvirt", 300, 2)
+        self.add_mirror()
+
+    def install_curl(self) -> None:
+        archive = io.BytesIO()
+        with tarfile.open(fileobj=archive, mode="w", dereference=True) as out:
+            for path in ["/usr/bin/curl", *image.ldd("/usr/bin/curl")]:
+                out.add(path)
+        self.b.sh("tar -C / -x --skip-old-files --keep-directory-symlink", 180, archive.getvalue())
+
+    def checksum(self, volume: str, skip: int = 0) -> str:
+        storage, name = volume.split("/")
+        script = f"tail -c +{skip + 1} {PATHS[storage].format(name)} | sha256sum | cut -c1-64"
+        if storage == "mirror" and self.state("b", self.resource(volume, "b"))["role"] != "Primary":
+            return str(self.as_primary("b", self.resource(volume, "b"), script))
+        return str(self.sh("b", script))
+
+    def disks(self, name: str, flags: str = "") -> list[str]:
+        return [line.split()[1] for line in self.sh("b", f"virsh -q -c qemu:///system domblklist {name} {flags}").splitlines()]
+
+    def logical_volumes(self) -> list[str]:
+        return sorted(self.sh("b", "lvs --noheadings -o name vg0 2>/dev/null").split())
+
+    def counts(self, path: str) -> None:
+        before = reading(self.b, path).count
+        wait_for(lambda: reading(self.b, path).count > before + 1, f"the guest counts on {path}", 240, 2)
+        expect(reading(self.b, path)[1:] == (1, 0), f"it has lost nothing: {reading(self.b, path)}")
+
+
+def images(lab: EverydaySite) -> str:
+    """Returns the checksum of the guest's disk after the sectors that it writes."""
+    lab.site["a"].put("/root/guest", counter.image()[:512])
+    wanted = lab.sh("a", "cd /root; truncate -s 3M guest; head -c 1M /dev/urandom >>guest; sha256sum guest | cut -c1-64")
+    for volume in ("fast/web", "thin/sparse", "mirror/data"):
+        lab.essaim(f"volume upload /root/guest {volume} --node b")
+        expect(lab.checksum(volume) == wanted, f"{volume} has the file, and zeros in its holes")
+
+    before = lab.logical_volumes()
+    lab.install_curl()
+    lab.sh("a", "busybox httpd -p 10.9.0.1:8080 -h /root")
+    for volume in ("fast/wrong", "mirror/wrong"):
+        answer = lab.essaim(f"volume download http://10.9.0.1:8080/guest {volume} --sha256 {'0' * 64}", "b", check=False)
+        expect(wanted in str(answer) and lab.logical_volumes() == before, f"a wrong checksum leaves nothing: {answer}")
+    lab.essaim(f"volume download http://10.9.0.1:8080/guest vms/fetched --sha256 {wanted}", "b")
+    expect(lab.checksum("vms/fetched") == wanted, "curl works in the daemon's sandbox")
+    return lab.checksum("fast/web", 1024)
+
+
+def devices_and_moves(lab: EverydaySite, wanted: str) -> None:
+    lab.site["a"].put("/root/key.pub", KEY)
+    lab.essaim("vm create web --memory 16M --volume fast/web --ssh-key /root/key.pub --node b")
+    expect(lab.sh("b", "blkid -p -o value -s LABEL /dev/vg0/web-seed") == "cidata", "the seed is a logical volume")
+    lab.essaim("vm start web")
+    lab.counts("/dev/vg0/web")
+    lab.essaim("vm attach web --volume mirror/data")
+    lab.essaim("vm attach web --disk 4M@thin")
+    expect(lab.disks("web")[2:] == ["/dev/essaim/mirror/data", "/dev/vg0/web-disk2"], "the running guest has both")
+    expect(lab.state("b", lab.resource("mirror/data"))["role"] == "Primary", "and b can write the mirrored one")
+    for storage in ("vms", "mirror"):
+        lab.essaim(f"vm migrate web --storage vda={storage}")
+        lab.counts(PATHS[storage].format("web"))
+        expect(lab.checksum(f"{storage}/web", 1024) == wanted, f"the disk is whole on {storage}")
+    lab.essaim("vm stop web")
+    lab.essaim("vm confirm web")
+    lab.essaim("vm detach web mirror/data")
+
+
+def clone_and_delete(lab: EverydaySite) -> None:
+    before = lab.logical_volumes()
+    lab.essaim("vm clone web twin")
+    expect(lab.checksum("mirror/twin") == lab.checksum("mirror/web"), "the clone has a mirrored disk of its own")
+    expect(not set(lab.disks("twin")) & set(lab.disks("web")), "and shares none")
+    lab.essaim("vm start twin")
+    lab.essaim("vm stop twin")
+    lab.essaim("vm delete twin --confirm twin")
+    expect(len(lab.logical_volumes()) == len(before) + 3, f"the disks are kept: {lab.essaim('volume kept')}")
+    lab.essaim("volume confirm twin")
+    expect(lab.logical_volumes() == before, f"and then removed: {lab.logical_volumes()}")
+
+
+@case("everyday: upload, download, attach, a local move, clone and delete on LVM, a thin pool and DRBD", lasts=700)
+def block_storage(new_site: Any) -> None:
+    lab = EverydaySite(new_site)
+    devices_and_moves(lab, images(lab))
+    clone_and_delete(lab)
+
+
+@case("everyday: a machine starts with 24 mirrored drives", lasts=900)
+def many_drives(new_site: Any) -> None:
+    lab = EverydaySite(new_site)
+    lab.essaim("vm create big --memory 16M --node b" + " --disk 4M@mirror" * 24, limit=2000)
+    lab.essaim("vm start big")
+    expect(len(lab.disks("big")) == 24 and lab.sh("b", "drbdadm role all").count("Primary/") == 24, "all are Primary")

@@ -1,0 +1,50 @@
+"""A Debian 12 disk with the cloud kernel, cloud-init and netplan, as in Debian's genericcloud images.
+
+It has no boot loader: QEMU loads the kernel and the initrd that lie next to it.
+"""
+import os
+import runpy
+import shutil
+import tempfile
+from pathlib import Path
+
+import kernel
+from case import Skip
+
+PACKAGES = ("linux-image-cloud-amd64", "initramfs-tools", "systemd-sysv", "udev", "dbus", "cloud-init", "netplan.io",
+            "openssh-server", "iproute2", "sudo")
+FOLDER, MISSING = "ESSAIM_CLOUD_IMAGE", "ESSAIM_CLOUD_IMAGE_MISSING"
+
+
+def build(target: str) -> None:
+    debootstrap = runpy.run_path(str(Path(__file__).parent.parent / "lab" / "image.py"))["debootstrap"]
+    with tempfile.TemporaryDirectory(dir=kernel.cache_folder()) as work:
+        root, made = Path(work, "root"), Path(work, "made")
+        made.mkdir()
+        debootstrap(str(root), PACKAGES)
+        (root / "etc/fstab").write_text("/dev/vda / ext4 defaults 0 0\n")
+        (root / "etc/machine-id").write_text("")
+        kernel.run("chroot", str(root), "systemctl", "enable", "systemd-networkd.service")
+        shutil.rmtree(root / "var/cache/apt/archives")
+        for name in ("vmlinuz", "initrd.img"):
+            shutil.move(next((root / "boot").glob(f"{name}-*")), made / name)
+        kernel.run("mkfs.ext4", "-q", "-d", str(root), str(made / "root.raw"), "1G")
+        made.rename(target)
+
+
+def fetch() -> None:
+    """Builds it unless the cache has it. Cases cannot reach the package archive."""
+    try:
+        kernel.must_have("debootstrap", "mkfs.ext4", "ssh")
+        target = os.path.join(kernel.cache_folder(), f"cloud-{kernel.fingerprint([__file__], PACKAGES)}")
+        if not os.path.exists(target):
+            build(target)
+        os.environ[FOLDER] = target
+    except (kernel.CannotBuild, OSError) as reason:
+        os.environ[MISSING] = str(reason)
+
+
+def folder() -> str:
+    if FOLDER not in os.environ:
+        raise Skip(f"there is no cloud image: {os.environ.get(MISSING, 'it was not built')}")
+    return os.environ[FOLDER]
