@@ -55,6 +55,8 @@ class Pair:
         """Both are asked, as either may stand alone; who is connecting already says so, and that is fine."""
         for name in "ab":
             self.site[name].try_("drbdadm connect r0")
+        # The verdict can still be "fine" from before a short disconnection, so the kernels are asked first.
+        wait_for(lambda: all("cs:Connected" in text for text in self.site.both("cat /proc/drbd").values()), "they connect")
         self.judged("fine")
 
     def write(self, name, text):
