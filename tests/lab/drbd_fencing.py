@@ -18,11 +18,15 @@ class Pair(MirrorSite):
         super().power_on(name, **options)
         self.sh(name, ACCEPT_PARTITIONS)  # lvm.conf does not survive a boot.
 
-    def helper(self, host, word):
-        """The noted row has no marks, like the row of a host whose ledger is behind."""
+    def noted_row(self, host):
+        """Waits for the file in which the host notes the resource's row, and returns its path."""
         row = f"/run/essaim-drbd/{self.name}.row"
         wait_for(lambda: self.site[host].try_(f"test -s {row}")[0] == 0, f"{host} brings the resource up", step=1)
-        return self.site[host].try_(f"/usr/sbin/essaim-drbd {word} <{row} 2>&1", limit=120)
+        return row
+
+    def helper(self, host, word):
+        """The noted row has no marks, like the row of a host whose ledger is behind."""
+        return self.site[host].try_(f"/usr/sbin/essaim-drbd {word} <{self.noted_row(host)} 2>&1", limit=120)
 
     def run(self, host, word):
         status, said = self.helper(host, word)

@@ -428,7 +428,7 @@ def copies_are_taken_back(pair: Pair) -> None:
 def replaced_after_restore(new_site: Callable[..., Any]) -> None:
     pair = per_disk(Pair(new_site))
     pair.run("a", "may-serve")
-    pair.sh("a", f"cp /run/essaim-drbd/{pair.name}.row /run/small.row")
+    pair.sh("a", f"cp {pair.noted_row('a')} /run/small.row")
     restore(pair)
     status, said = pair.site["a"].try_("/usr/sbin/essaim-drbd may-serve </run/small.row")
     expect(status != 0 and "more than the cluster has recorded" in said, f"a size that is too small is refused: {said}")
@@ -468,7 +468,7 @@ cat /run/lines"""
 
 def drbd_nine_accepts_the_file(pair: Pair) -> None:
     """The real parser of DRBD 9 prints what it would do. Scripts stand for the kernel."""
-    pair.site["b"].put("/run/nine.sh", f"name={pair.name}; row=/run/essaim-drbd/{pair.name}.row\n{NINE}")
+    pair.site["b"].put("/run/nine.sh", f"name={pair.name}; row={pair.noted_row('b')}\n{NINE}")
     lines = pair.sh("b", "unshare -m sh /run/nine.sh")
     expect("REJECTED" not in lines, lines)
     for wanted in (f"new-resource {pair.name} 1 .*suspend-io", "new-peer .*--fencing=resource-and-stonith",
