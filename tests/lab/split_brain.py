@@ -114,7 +114,8 @@ def disturbed_merge(lab):
     lab.on_both("drbdsetup disk-options 0 --resync-rate=40K")
     number = lab.essaim("drbd recover data2 --merge --pick both=a --detach")["operation"]
     for name in "ba":
-        wait_for(lambda: "undo" in lab.sh(name, "ls /dev/mapper"), f"{name} saves its volumes", limit=300)
+        # `ls` would fail if the recovery removed a device while it lists them.
+        wait_for(lambda: "undo" in lab.sh(name, "echo /dev/mapper/*"), f"{name} saves its volumes", limit=300)
         lab.kill_daemon(name)
     wait_for(lambda: lab.state("a", "data2")["replication"] == "SyncTarget", "the resync begins", limit=300, step=1)
     lab.cut("data2")
