@@ -1492,7 +1492,7 @@ paths:
   /v1/kept-disks:
     get:
       operationId: volumeKept
-      summary: "list the old disks that migrations have kept"
+      summary: "list the disks that migrations and deletions have kept"
       x-command: volume kept
       x-role: viewer
       parameters:
@@ -1528,6 +1528,37 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/volumes/download:
+    post:
+      operationId: volumeDownload
+      summary: "create a volume from a URL"
+      x-command: volume download
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "url": {"type": "string"}
+                "volume": {"type": "string"}
+                "sha256": {"type": "string", "description": "the checksum that the file must have"}
+                "node": {"type": "string", "description": "the node to create it on, as for 'volume create'"}
+                "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
+                "retry_for": {"type": "string", "description": "how long an interrupted transfer waits; default 10m"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+              required: ["url", "volume", "sha256"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/vms:
     get:
       operationId: vmList
@@ -1538,6 +1569,7 @@ paths:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "show only this node"}}
         - {"name": "tag", "in": "query", "required": false, "schema": {"type": "string", "description": "show only machines with this tag (see vm set --tags)"}}
+        - {"name": "wide", "in": "query", "required": false, "schema": {"type": "boolean", "description": "ask the hosts for the addresses and resource use of running guests"}}
       responses:
         '200':
           description: Done.
@@ -1559,18 +1591,24 @@ paths:
               properties:
                 "name": {"type": "string"}
                 "disk": {"type": "array", "items": {"type": "string"}, "description": "a new disk: 20G@fast; can be repeated"}
+                "volume": {"type": "array", "items": {"type": "string"}, "description": "an existing volume as a disk; can be repeated"}
                 "memory": {"type": "string", "default": "1G", "description": "the memory size, such as 2G or 512M"}
                 "cpus": {"type": "integer", "default": 1, "description": "the number of virtual CPUs"}
                 "image": {"type": "string", "description": "a qcow2 or raw image to copy into the first disk"}
                 "iso": {"type": "array", "items": {"type": "string"}, "description": "a CD drive with this file; can be repeated"}
                 "firmware": {"type": "string", "enum": ["bios", "uefi"], "description": "bios by default; uefi uses the q35 machine type"}
                 "tpm": {"type": "boolean", "description": "an emulated TPM 2.0"}
-                "network": {"type": "string", "description": "a network card on this libvirt network"}
-                "bridge": {"type": "string", "description": "a network card on this bridge of the host"}
+                "network": {"type": "array", "items": {"type": "string"}, "description": "a network card on this libvirt network; can be repeated"}
+                "bridge": {"type": "array", "items": {"type": "string"}, "description": "a network card on this bridge of the host; can be repeated"}
+                "ip": {"type": "string", "description": "a static address for the first card: 192.0.2.10/24"}
+                "gateway": {"type": "string", "description": "with --ip: the default gateway"}
+                "dns": {"type": "string", "description": "with --ip: the name servers"}
                 "node": {"type": "string", "description": "the node to create it on, or 'auto'; default: this node"}
                 "autostart": {"type": "boolean", "description": "start the machine when its node boots"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
-              required: ["name", "disk"]
+                "user_data": {"type": "string", "description": "cloud-init's user data, at most 16 KiB"}
+                "ssh_keys": {"type": "string", "description": "public keys, one on each line"}
+              required: ["name"]
       responses:
         '200':
           description: Done.
@@ -1582,7 +1620,7 @@ paths:
   /v1/vms/{name}:
     get:
       operationId: vmShow
-      summary: "show a virtual machine's host, state, disks and bridges"
+      summary: "show a virtual machine's host, state, devices, addresses and usage"
       x-command: vm show
       x-role: viewer
       parameters:
@@ -1612,7 +1650,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     patch:
       operationId: vmSet
-      summary: "change a virtual machine's memory, CPUs, CDs, startup and tags"
+      summary: "change a virtual machine's hardware, startup and tags"
       x-command: vm set
       x-role: admin
       parameters:
@@ -1628,6 +1666,12 @@ paths:
                 "memory": {"type": "string", "description": "the memory size, such as 2G; applies at the next start"}
                 "cpus": {"type": "integer", "description": "the number of virtual CPUs; applies at the next start"}
                 "iso": {"type": "array", "items": {"type": "string"}, "description": "a CD, as in 'vm create'; can be repeated; 'none' ejects all"}
+                "boot": {"type": "string", "description": "the boot order: disk, cdrom, network, or devices such as vdb"}
+                "disk_bus": {"type": "string", "description": "virtio, scsi, sata or ide, for all disks or for one"}
+                "card_model": {"type": "string", "description": "as --model of 'vm attach', for all cards or for one"}
+                "cpu_model": {"type": "string", "description": "host-model, host-passthrough, or a name of 'virsh cpu-models'"}
+                "localtime": {"type": "string", "enum": ["yes", "no"], "description": "keep the guest's clock in local time, as Windows expects"}
+                "description": {"type": "string", "description": "your notes, at most 2000 bytes; an empty value removes them"}
                 "autostart": {"type": "string", "enum": ["yes", "no"], "description": "start the machine when its node boots"}
                 "order": {"type": "string", "description": "the autostart order, 1 to 999, lowest first; 'none' starts last"}
                 "tags": {"type": "string", "description": "your own tags; an empty value removes all"}
@@ -1731,6 +1775,125 @@ paths:
                 "new": {"type": "string"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["new"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/vms/{name}/attach:
+    post:
+      operationId: vmAttach
+      summary: "add a disk or a network card to a virtual machine"
+      x-command: vm attach
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "disk": {"type": "string", "description": "a new disk: 20G@fast"}
+                "volume": {"type": "string", "description": "an existing volume"}
+                "bus": {"type": "string", "enum": ["virtio", "scsi", "sata", "ide"], "description": "the disk's bus; default: that of the first disk"}
+                "bridge": {"type": "string", "description": "a network card on this bridge of the host"}
+                "vlan": {"type": "integer", "description": "with --bridge: the card's VLAN; needs libvirt 11"}
+                "network": {"type": "string", "description": "a network card on this libvirt network"}
+                "model": {"type": "string", "enum": ["virtio", "e1000", "e1000e", "rtl8139", "vmxnet3"], "description": "default: as its first card"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/vms/{name}/detach:
+    post:
+      operationId: vmDetach
+      summary: "remove a disk or a network card from a virtual machine"
+      x-command: vm detach
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "device": {"type": "string"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+              required: ["device"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/vms/{name}/clone:
+    post:
+      operationId: vmClone
+      summary: "make a full copy of a virtual machine"
+      x-command: vm clone
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "new": {"type": "string"}
+                "storage": {"type": "string", "description": "the storage of the new disks; default: that of each source"}
+                "ip": {"type": "string", "description": "a static address for the first card: 192.0.2.10/24"}
+                "gateway": {"type": "string", "description": "with --ip: the default gateway"}
+                "dns": {"type": "string", "description": "with --ip: the name servers"}
+                "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "user_data": {"type": "string", "description": "cloud-init's user data, at most 16 KiB"}
+                "ssh_keys": {"type": "string", "description": "public keys, one on each line"}
+              required: ["new"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/vms/{name}/delete:
+    post:
+      operationId: vmDelete
+      summary: "delete a virtual machine with its disks"
+      x-command: vm delete
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "confirm": {"type": "string", "description": "for scripts: the machine's name again"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
           description: Done.
@@ -1922,7 +2085,7 @@ paths:
   /v1/vms/{name}/migrate:
     post:
       operationId: vmMigrate
-      summary: "move a virtual machine to another node, live if it runs"
+      summary: "move a virtual machine to another node or storage, live if it runs"
       x-command: vm migrate
       x-role: operator
       parameters:
@@ -1935,14 +2098,13 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "to": {"type": "string", "description": "its new host"}
+                "to": {"type": "string", "description": "its new host; without it, --storage moves disks within its host"}
                 "shutdown": {"type": "boolean", "description": "if it runs, shut it down and start it on the target"}
                 "storage": {"type": "array", "items": {"type": "string"}, "description": "copy the disks on FROM (or the disk, such as vda) to the storage TO; TO alone: all local disks"}
                 "format": {"type": "string", "enum": ["raw", "qcow2"], "description": "convert the copied disks"}
                 "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
                 "retry_for": {"type": "string", "description": "how long an offline copy waits for its source; default 10m"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
-              required: ["to"]
       responses:
         '200':
           description: Done.
@@ -2423,6 +2585,37 @@ paths:
           description: Done.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/SplitBrain"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/vms/bulk:
+    post:
+      operationId: vmBulk
+      summary: "start, stop or migrate several machines, one after the other"
+      x-command: vm many
+      x-role: operator
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "action": {"type": "string", "description": "start, shutdown, stop, reboot, reset, pause, resume or migrate"}
+                "names": {"type": "array", "items": {"type": "string"}, "description": "the machines"}
+                "tag": {"type": "string", "description": "also all machines with this tag"}
+                "to": {"type": "string", "description": "for migrate: the new host"}
+                "storage": {"type": "array", "items": {"type": "string"}, "description": "for migrate: where disks are copied to"}
+                "shutdown": {"type": "boolean", "description": "for migrate: shut each down and start it again"}
+                "dry_run": {"type": "boolean", "description": "only say what would be done"}
+              required: ["action"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
 components:
   parameters:
     Timeout:
@@ -2593,6 +2786,7 @@ components:
         name: {type: string}
         id: {type: string}
         address: {type: string, description: With its port.}
+        guests: {$ref: '#/components/schemas/Usage'}
         role: {$ref: '#/components/schemas/Role'}
         tags: {$ref: '#/components/schemas/Tags'}
         state: {$ref: '#/components/schemas/State'}
@@ -3014,7 +3208,7 @@ components:
         code: {type: string}, severity: {$ref: '#/components/schemas/Severity'}, area: {type: string},
         about: {type: string, nullable: true},
         where: {type: array, items: {type: string}, description: The nodes that report it.}, what: {type: string},
-        why: {type: string}, command: {type: string}, since: {type: string, format: date-time}}
+        detail: {type: string}, why: {type: string}, command: {type: string}, since: {type: string, format: date-time}}
     Findings:
       type: object
       required: [findings, asked, silent, standing]
@@ -3337,6 +3531,50 @@ components:
         libvirt_name: {type: string}
         edited: {type: boolean, description: libvirt's definition differs from the recorded one.}
         ha_obstacles: {type: string}
+        addresses: {type: array, items: {type: string}, description: 'Of a running guest, if its host has answered.'}
+        usage: {$ref: '#/components/schemas/Usage'}
+        hardware: {$ref: '#/components/schemas/Hardware'}
+    Usage:
+      type: object
+      description: Of a running guest, or the sums of a node's. A value that is not known is missing.
+      properties:
+        running: {type: integer, description: The number of guests in a sum.}
+        interval_ms: {type: integer, description: The rates are averages over this time.}
+        cpus: {type: number, description: 1 is one processor that is fully used.}
+        cpu_seconds: {type: number}
+        memory: {type: integer, description: The bytes that it occupies on its host.}
+        read_bytes: {type: integer}
+        written_bytes: {type: integer}
+        received_bytes: {type: integer}
+        sent_bytes: {type: integer}
+        read_rate: {type: integer, description: 'In bytes per second, like the other rates.'}
+        write_rate: {type: integer}
+        receive_rate: {type: integer}
+        send_rate: {type: integer}
+    Hardware:
+      type: object
+      description: What the next start uses, if the machine's host has answered.
+      required: [cards, boot, buses, cpu_model, localtime, description, pending]
+      properties:
+        cards:
+          type: array
+          items:
+            type: object
+            required: [mac, type, source, model, vlan]
+            properties: {
+              mac: {type: string}, type: {type: string}, source: {type: string}, model: {type: string}, vlan: {type: integer}}
+        boot: {type: array, items: {type: string}}
+        buses: {type: object, additionalProperties: {type: string}, description: By the target of each drive.}
+        cpu_model: {type: string}
+        localtime: {type: boolean}
+        description: {type: string}
+        pending:
+          type: array
+          description: The devices in which the running guest differs.
+          items:
+            type: object
+            required: [device, change]
+            properties: {device: {type: string}, change: {type: string, enum: [attach, detach]}}
     Machines:
       type: object
       required: [vms, nodes, more]

@@ -2,12 +2,9 @@
 
 b is a whole Debian with libvirt, AppArmor and the packages' sandboxes. a is small, and has the other DRBD copy.
 """
-import io
-import tarfile
 from typing import Any
 
 import counter
-import image
 from case import case
 from machines_real import prepare
 from migration_real import reading
@@ -39,13 +36,6 @@ class EverydaySite(StackSite):
         wait_for(lambda: "seen" in [node["libvirt"] for node in self.essaim("vm list")["nodes"]], "libvirt", 300, 2)
         self.add_mirror()
 
-    def install_curl(self) -> None:
-        archive = io.BytesIO()
-        with tarfile.open(fileobj=archive, mode="w", dereference=True) as out:
-            for path in ["/usr/bin/curl", *image.ldd("/usr/bin/curl")]:
-                out.add(path)
-        self.b.sh("tar -C / -x --skip-old-files --keep-directory-symlink", 180, archive.getvalue())
-
     def checksum(self, volume: str, skip: int = 0) -> str:
         storage, name = volume.split("/")
         script = f"tail -c +{skip + 1} {PATHS[storage].format(name)} | sha256sum | cut -c1-64"
@@ -74,7 +64,6 @@ def images(lab: EverydaySite) -> str:
         expect(lab.checksum(volume) == wanted, f"{volume} has the file, and zeros in its holes")
 
     before = lab.logical_volumes()
-    lab.install_curl()
     lab.sh("a", "busybox httpd -p 10.9.0.1:8080 -h /root")
     for volume in ("fast/wrong", "mirror/wrong"):
         answer = lab.essaim(f"volume download http://10.9.0.1:8080/guest {volume} --sha256 {'0' * 64}", "b", check=False)

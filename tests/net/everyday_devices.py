@@ -7,7 +7,9 @@ from cluster import expect, wait_for
 from daemon import Refused
 from everyday_site import disks, refused, run, shown, site, values, volumes, xml
 from migration_site import FOLDER
+from monitoring import promtool
 from vm_needs import TPM, define, disk, xml_file
+from web import fetch
 
 
 @case("everyday: a running guest gets and releases disks and cards, and a failure leaves it as it was", lasts=30)
@@ -173,6 +175,12 @@ def usage(clusters: list[Any]) -> None:
     expect("usage" not in s.c.essaim(3, "vm", "list")["vms"][0], "the plain list asks no host")
     wait_for(lambda: {m["name"]: m.get("guests", {}).get("running") for m in s.c.essaim(3, "node", "list", "--wide")} ==
              {"n1": 1, "n2": 0, "n3": None}, "node list counts the guests")
+
+    metrics = wait_for(lambda: (text := fetch(s.c, 1, "/metrics")[1]).count('{name="web"') > 5 and text, "the metrics")
+    expect(re.search(r'^essaim_vm_disk_written_bytes_total\{name="web"\} [1-9]', metrics, re.M) and
+           'essaim_vm_address{name="web",address="192.0.2.7"} 1' in metrics, f"have its values: {metrics}")
+    promtool("check", "metrics", text=metrics)
+    expect('name="web"' not in fetch(s.c, 2, "/metrics")[1], "only its host exports them")
 
     s.c[1].stop()
     expect("usage" not in listed() and "usage" not in s.c.essaim(3, "vm", "show", "web")["vms"][0], "it is unknown")

@@ -8,7 +8,7 @@
 			    {"bridge", "NAME", "bridge", OPTION_TEXT, NULL, "a network card on this bridge of the host"},
 			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with --bridge: the card's VLAN; needs libvirt 11"},
 			    {"network", "NAME", "network", OPTION_TEXT, NULL, "a network card on this libvirt network"},
-			    {"model", "virtio|e1000|e1000e|rtl8139|vmxnet3", "model", OPTION_CHOICE, NULL, "the card's model; default: that of the first card"},
+			    {"model", "virtio|e1000|e1000e|rtl8139|vmxnet3", "model", OPTION_CHOICE, NULL, "default: as its first card"},
 			    DETACH, DRY_RUN},
 		.summary = "add a disk or a network card to a virtual machine",
 		.help = "Give one of --disk, --volume, --bridge and --network. A running guest gets the\n"
@@ -55,7 +55,7 @@
 			"The cloud-init options are those of 'vm create'. If the source has a cloud-init\n"
 			"disk, the clone always gets a new one, which has only what you give now.",
 		.examples = {{"essaim vm clone debian web", NULL},
-			     {"essaim vm clone debian db --ssh-key id.pub --ip 192.0.2.10/24 --gateway 192.0.2.1", NULL}},
+			     {"essaim vm clone debian db --ssh-key id.pub --ip 192.0.2.10/24", NULL}},
 		.prepare = CLIENT(prepare_vm_files), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms/{name}/clone", NULL}, .result = "Outcome",
 		CLOUD_INIT_API, PROCEDURE(procedure_vm_clone),

@@ -30,7 +30,7 @@
 			"\n"
 			"An interrupted download resumes by itself, or begins again if the server cannot\n"
 			"resume. The bytes are stored as they are: nothing is unpacked.",
-		.examples = {{"essaim volume download https://example.org/debian.qcow2 vms/debian --sha256 SUM", NULL}},
+		.examples = {{"essaim volume download https://example.org/a.qcow2 vms/debian --sha256 SUM", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/volumes/download", NULL}, .result = "Outcome",
 		PROCEDURE(procedure_volume_download),

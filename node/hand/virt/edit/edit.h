@@ -20,13 +20,18 @@
  *
  * So can these. A DISK is the four words LABEL file|block raw|qcow2 PATH.
  *
- *     mirror UUID RATE DISK...       starts copies to existing disks, and waits until they are in
- * step switch UUID resume|hold DISK...  pauses the guest and moves it to the copies. Prints
- * "partial" if that worked for only some unmirror UUID resume|hold DISK...  stops the copies.
- * Refused once the guest uses one repoint UUID DISK...           changes the definition to these
- * disks park UUID TAG DISK...          moves libvirt's records of the snapshots to VM_PARKED_PATH
- *     unpark UUID TAG old|new|drop   restores them, with the old or the new disks, or deletes the
- * file
+ *     mirror UUID RATE DISK...
+ *         starts copies to existing disks, and waits until they are in step
+ *     switch UUID resume|hold DISK...
+ *         pauses the guest and moves it to the copies. Prints "partial" if only some have moved
+ *     unmirror UUID resume|hold DISK...
+ *         stops the copies. Refused once the guest uses one
+ *     repoint UUID DISK...
+ *         changes the definition to these disks
+ *     park UUID TAG DISK...
+ *         moves libvirt's records of the snapshots to VM_PARKED_PATH
+ *     unpark UUID TAG old|new|drop
+ *         restores them, with the old or the new disks, or deletes the file
  */
 #ifndef ESSAIM_VIRT_EDIT_H
 #define ESSAIM_VIRT_EDIT_H

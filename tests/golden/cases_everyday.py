@@ -1,0 +1,23 @@
+"""Devices, clones, deletion, images, usage, and commands for several machines."""
+from cases import STARTED, case, done, ended
+
+OPERATION = {"op start": done(STARTED), "op wait": ended("done")}
+GOES = "delete 'web' on n1; it takes: local/web; it leaves: vms/debian.iso (a CD image)"
+USAGE = {"cpus": 0.25, "memory": 1 << 30, "read_rate": 0, "write_rate": 2 << 20, "receive_rate": 1500}
+MACHINE = {"node": "n1", "state": "running", "managed": True, "placed": "n1", "age_ms": 0, "cpus": 2, "memory": 2 << 30}
+LISTED = {"vms": [{**MACHINE, "name": "web", "usage": USAGE, "addresses": ["192.0.2.7"]}, {**MACHINE, "name": "silent"}]}
+
+CASES = [
+    case("vm-attach", "a disk is added", "vm attach web --disk 20G@fast", OPERATION),
+    case("vm-detach", "a device is named", "vm detach web vdb", OPERATION),
+    case("vm-delete", "what goes is listed before the name is typed", "vm delete web",
+         {"op start": done({**STARTED, "text": GOES})}),
+    case("vm-delete-confirmed", "a script repeats the name", "vm delete web --confirm web", OPERATION),
+    case("vm-clone", "the host drafts the definition of a clone", "vm clone web twin --storage slow",
+         {"vm draft": done({"definition": "<domain/>", "node": "n1"}), **OPERATION}),
+    case("vm-stop-several", "several names are one operation", "vm stop web db --tag shop", OPERATION),
+    case("vm-list-wide", "an unknown value is not shown as zero", "vm list --wide", {"vm list": done(LISTED)}),
+    case("volume-upload-empty", "an empty file is refused", "volume upload FOLDER/b vms/cd", file=b""),
+    case("volume-download-scheme", "a URL cannot name a file of the node",
+         f"volume download file:///etc/shadow vms/x --sha256 {'0' * 64}"),
+]
