@@ -84,8 +84,8 @@ static const struct command_row *find_named(const struct command_row *table, con
 
 const struct command_row *command_of_request(const char *name, bool procedure)
 {
-	const struct command_row *found = procedure ? NULL : find_named(internal_commands, name);
-	return found != NULL ? found : find_named(commands, name);
+	const struct command_row *found = find_named(internal_commands, name);
+	return found != NULL && found->has_procedure == procedure ? found : find_named(commands, name);
 }
 
 const struct command_row *command_bare(const char *noun)
