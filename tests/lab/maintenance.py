@@ -138,7 +138,7 @@ def shutdown_waits_for_guests(host):
     host.wait_up()
     wait_for(lambda: guests(host) and running(host) == ["web"], "web is started after the boot", 400, 3)
     expect(hand_log(host, -1).count(HALTED) == halts, f"the hand stopped no guest: {hand_log(host, -1)}")
-    log = host.sh("journalctl -q --no-pager -b -1 | sed -n '/essaimd.*shuts down:/,$p'")
+    log = host.sh("journalctl -q --no-pager -b -1 | sed -n '/essaimd.*the host is shutting down:/,$p'")
     expect("Timeout expired" in log, f"essaimd knew of the shutdown, and the guests had all their time: {log}")
     expect("watchdog did not stop" not in log, f"the hand stopped the watchdog: {log}")
 
