@@ -24,6 +24,7 @@ fuzz_targets = {
   'nbd_filter': {'deps': [proto, declare_dependency(sources: files('../../node/hand/copy/nbd_filter.c'))]},
   'api': {'deps': [node]},
   'tags': {'deps': [proto]},
+  'cloud_init': {'deps': [node]},
   'kv_txn': {'deps': [proto]},
   'drbd_row': {'deps': [actions]},
   'split': {'deps': [actions, declare_dependency(sources: files('../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'))]},
