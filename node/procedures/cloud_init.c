@@ -1,12 +1,12 @@
 #include "node/procedures/cloud_init.h"
 
 #include <arpa/inet.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "actions/engine/verb.h"
 #include "actions/vm/definition/xml_walk.h"
+#include "node/random_bytes.h"
 #include "proto/text/ip_network.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
@@ -142,10 +142,9 @@ static json_t *meta_data(const json_t *args, const char *name)
 	say(hostname, sizeof hostname, "%s", name);
 	for (char *at = hostname; (at = strpbrk(at, "_+")) != NULL;)
 		*at = '-';
-	return json_pack(
-	    "{s:o, s:s, s:o}", "instance-id",
-	    json_sprintf("essaim-%08x%08x", randombytes_random(), randombytes_random()),
-	    "local-hostname", hostname, "public-keys", keys_of(args));
+	return json_pack("{s:o, s:s, s:o}", "instance-id",
+	                 json_sprintf("essaim-%016llx", (unsigned long long)random_number()),
+	                 "local-hostname", hostname, "public-keys", keys_of(args));
 }
 
 /* Takes `value`. */

@@ -57,7 +57,8 @@ static int ask_size(struct procedure *p, const char *url, long long *out_bytes)
 	curl_stop(curl.pid);
 	message[strcspn(message, "\n")] = '\0';
 	if (status >= 400) {
-		snprintf(message, sizeof message, "the server answers with HTTP status %ld", status);
+		snprintf(message, sizeof message, "the server answers with HTTP status %ld",
+		         status);
 		return procedure_refuse(p, ERROR_FAILED, message, NULL);
 	}
 	bool unsized = *out_bytes <= 0 && strstr(message, "bytes received") != NULL;

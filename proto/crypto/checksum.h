@@ -12,4 +12,8 @@
 
 void sha256_text(const void *data, size_t size, char out[SHA256_TEXT_SIZE]);
 
+/* The same for data that comes in pieces. `next` sets one, and returns its size, or 0 at the end. */
+typedef size_t sha256_piece(void *context, const void **out_data);
+void sha256_text_of_pieces(sha256_piece *next, void *context, char out[SHA256_TEXT_SIZE]);
+
 #endif

@@ -125,9 +125,10 @@ def measure_everyday(site):
     with open(source, "r+b") as out:
         for _ in range(1024):
             out.write(os.urandom(MIB))
+    upload = ("volume", "upload", source, "local/twin", "--node", "n2")
     for _ in range(5):
         for node, pairs, words in (("n1", seconds_of_clone, ("vm", "clone", "web", "twin")),
-                                   ("n2", seconds_of_upload, ("volume", "upload", source, "local/twin", "--node", "n2"))):
+                                   ("n2", seconds_of_upload, upload)):
             copy = seconds("volume", "copy", "local/web", "copy", "--to", node)
             remove("copy", node)
             pairs.append((copy, seconds(*words)))

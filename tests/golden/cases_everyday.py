@@ -5,7 +5,8 @@ OPERATION = {"op start": done(STARTED), "op wait": ended("done")}
 GOES = "delete 'web' on n1; it takes: local/web; it leaves: vms/debian.iso (a CD image)"
 USAGE = {"cpus": 0.25, "memory": 1 << 30, "read_rate": 0, "write_rate": 2 << 20, "receive_rate": 1500}
 MACHINE = {"node": "n1", "state": "running", "managed": True, "placed": "n1", "age_ms": 0, "cpus": 2, "memory": 2 << 30}
-LISTED = {"vms": [{**MACHINE, "name": "web", "usage": USAGE, "addresses": ["192.0.2.7"]}, {**MACHINE, "name": "silent"}]}
+LISTED = {"vms": [{**MACHINE, "name": "web", "usage": USAGE, "addresses": ["192.0.2.7"]},
+                  {**MACHINE, "name": "silent"}]}
 
 CASES = [
     case("vm-attach", "a disk is added", "vm attach web --disk 20G@fast", OPERATION),

@@ -25,7 +25,7 @@ class EverydaySite(StackSite):
         self.b.words += " apparmor=1"
         self.site.boot()
         prepare(self.b)
-        self.sh("a", "modprobe drbd; yes old | head -c 128M >/dev/vda; vgcreate -q vg0 /dev/vda")
+        self.sh("a", "modprobe drbd; yes old | head -c 134217728 >/dev/vda; vgcreate -q vg0 /dev/vda")
         self.sh("b", "systemctl set-property --runtime machine.slice CPUWeight=10; mkdir /srv/vms; modprobe drbd;"
                      "yes old | head -c 128M >/dev/vdb; vgcreate -q vg0 /dev/vdb;"
                      "lvcreate -q -y -L 24M -c 512K -Zn -T vg0/pool")
@@ -43,8 +43,9 @@ class EverydaySite(StackSite):
             return str(self.as_primary("b", self.resource(volume, "b"), script))
         return str(self.sh("b", script))
 
-    def disks(self, name: str, flags: str = "") -> list[str]:
-        return [line.split()[1] for line in self.sh("b", f"virsh -q -c qemu:///system domblklist {name} {flags}").splitlines()]
+    def disks(self, name: str) -> list[str]:
+        listed = self.sh("b", f"virsh -q -c qemu:///system domblklist {name}")
+        return [line.split()[1] for line in listed.splitlines()]
 
     def logical_volumes(self) -> list[str]:
         return sorted(self.sh("b", "lvs --noheadings -o name vg0 2>/dev/null").split())
@@ -58,7 +59,8 @@ class EverydaySite(StackSite):
 def images(lab: EverydaySite) -> str:
     """Returns the checksum of the guest's disk after the sectors that it writes."""
     lab.site["a"].put("/root/guest", counter.image()[:512])
-    wanted = lab.sh("a", "cd /root; truncate -s 3M guest; head -c 1M /dev/urandom >>guest; sha256sum guest | cut -c1-64")
+    wanted = lab.sh("a", "cd /root; truncate -s 3M guest; head -c 1048576 /dev/urandom >>guest;"
+                         "sha256sum guest | cut -c1-64")
     for volume in ("fast/web", "thin/sparse", "mirror/data"):
         lab.essaim(f"volume upload /root/guest {volume} --node b")
         expect(lab.checksum(volume) == wanted, f"{volume} has the file, and zeros in its holes")
@@ -66,7 +68,8 @@ def images(lab: EverydaySite) -> str:
     before = lab.logical_volumes()
     lab.sh("a", "busybox httpd -p 10.9.0.1:8080 -h /root")
     for volume in ("fast/wrong", "mirror/wrong"):
-        answer = lab.essaim(f"volume download http://10.9.0.1:8080/guest {volume} --sha256 {'0' * 64}", "b", check=False)
+        answer = lab.essaim(f"volume download http://10.9.0.1:8080/guest {volume} --sha256 {'0' * 64}", "b",
+                            check=False)
         expect(wanted in str(answer) and lab.logical_volumes() == before, f"a wrong checksum leaves nothing: {answer}")
     lab.essaim(f"volume download http://10.9.0.1:8080/guest vms/fetched --sha256 {wanted}", "b")
     expect(lab.checksum("vms/fetched") == wanted, "curl works in the daemon's sandbox")

@@ -12,7 +12,7 @@ import kernel
 from case import Skip
 
 PACKAGES = ("linux-image-cloud-amd64", "initramfs-tools", "systemd-sysv", "udev", "dbus", "cloud-init", "netplan.io",
-            "openssh-server", "iproute2", "sudo", "python3-cffi-backend")  # debootstrap does not resolve virtual packages.
+            "openssh-server", "iproute2", "sudo", "python3-cffi-backend")  # debootstrap misses the last.
 FOLDER, MISSING = "ESSAIM_CLOUD_IMAGE", "ESSAIM_CLOUD_IMAGE_MISSING"
 
 

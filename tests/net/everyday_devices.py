@@ -185,3 +185,14 @@ def usage(clusters: list[Any]) -> None:
     s.c[1].stop()
     expect("usage" not in listed() and "usage" not in s.c.essaim(3, "vm", "show", "web")["vms"][0], "it is unknown")
     s.c[1].cont()
+
+
+@case("everyday: a target that a pending change of bus has renamed is not detached", lasts=15)
+def renamed_target(clusters: list[Any]) -> None:
+    s = site(clusters)
+    s.create(s.h.shared)
+    run(s, "vm", "attach", "web", "--disk", "1M@vms")
+    run(s, "vm", "set", "web", "--disk-bus", "vdb=scsi")
+    refused(s, "vm", "detach", "web", "vdb", says="name the disk by its path")
+    run(s, "vm", "detach", "web", f"{s.h.shared}/web-disk2.raw")
+    expect(disks(s, "web") == [s.path], "by its path it leaves the definition")

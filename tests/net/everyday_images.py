@@ -40,7 +40,8 @@ def upload(clusters: list[Any]) -> None:
     s = site(clusters)
     data = os.urandom(MIB) + bytes(MIB) + os.urandom(1001)
     path = local_file(s, "odd size.iso", data)
-    run(s, "volume", "upload", path, "local/cd.iso", "--node", "n1", "--sha256", hashlib.sha256(data).hexdigest().upper())
+    run(s, "volume", "upload", path, "local/cd.iso", "--node", "n1",
+        "--sha256", hashlib.sha256(data).hexdigest().upper())
     expect(s.file(1, f"{FOLDER}/cd.iso.raw").read_bytes() == data + bytes(23), "it is padded to a whole sector")
     run(s, "volume", "upload", qcow2(f"{s.c.folder}/a.qcow2"), "vms/image", node=1)
     run(s, "vm", "create", "web", "--node", "n1", "--disk", "2M@local", "--image", "vms/image", "--iso", "local/cd.iso")

@@ -8,7 +8,7 @@ from typing import Any
 
 from case import case
 from cluster import expect, wait_for
-from everyday_site import MIB, disks, local_file, refused, run, site, values, volumes, xml
+from everyday_site import MIB, disks, local_file, refused, result_of, run, site, values, volumes, xml
 from hosts import Hosts
 from migration_site import FOLDER, Site
 from vm_needs import LOCAL, TPM, define, disk, machine, qcow2
@@ -32,7 +32,8 @@ def clone(clusters: list[Any]) -> None:
     s = site(clusters)
     s.add_bridge(1, "br0")
     key, data = local_file(s, "id.pub", f"# mine\n{KEY}\n".encode()), b"#cloud-config\nruncmd: [x]\n"
-    run(s, "vm", "create", "base", "--node", "n1", "--disk", "2M@local", "--bridge", "br0", "--firmware", "uefi", "--tpm",
+    run(s, "vm", "create", "base", "--node", "n1", "--disk", "2M@local", "--bridge", "br0", "--tpm",
+        "--firmware", "uefi",
         "--memory", "64M", "--ssh-key", key, "--cloud-init", local_file(s, "user", data), "--ip", "192.0.2.10/24",
         "--gateway", "192.0.2.1", "--dns", "192.0.2.2")
     base, first = xml(s, "base"), seed_of(s, f"{FOLDER}/base-seed.raw")
@@ -93,7 +94,8 @@ def delete(clusters: list[Any]) -> None:
     s.run(1, "ln", "-s", f"{FOLDER}/common.raw", f"{LOCAL}/link")
     define(s.h, "web", disk(f"{FOLDER}/own.raw") + disk(f"{FOLDER}/spare.raw", "vdb") + TPM +
            disk(f"{FOLDER}/common.raw", "vdc") + disk(f"{LOCAL}/top.qcow2", "vdd", "qcow2") +
-           f"<disk type='file' device='cdrom'><source file='{cd}'/><target dev='sda'/></disk>", firmware=" firmware='efi'")
+           f"<disk type='file' device='cdrom'><source file='{cd}'/><target dev='sda'/></disk>",
+           firmware=" firmware='efi'")
     s.h[1].virsh("define", machine(s.h, "stranger", disk(f"{LOCAL}/link")))
     s.h.become(3, "stranger", {"n1": "off"})
     run(s, "vm", "start", "web")
@@ -152,3 +154,19 @@ def several(clusters: list[Any]) -> None:
     c.essaim(3, "job", "add", "night", "--every", "10s", "--", "vm", "stop", "--tag", "shops", as_json=False)
     wait_for(lambda: c.essaim(3, "vm", "set", "c", "--tags", "shops", check=False) and not h[1].running(),
              "a job finds the machines that have the tag when it runs", step=0.5)
+
+
+@case("everyday: a deletion waits for a silent host, and a name that is also a number is refused", lasts=20)
+def careful_deletion(clusters: list[Any]) -> None:
+    s = site(clusters)
+    run(s, "vm", "create", "web", "--disk", "1M@vms", "--node", "n1")
+    number = result_of(s, "vm", "migrate", "web", "--storage", "local")["operation"]
+    name = str(number)
+    run(s, "vm", "create", name, "--disk", "1M@vms", "--node", "n1")
+    s.h[2].stop_libvirt()
+    wait_for(lambda: all(s.h.libvirt(node)["n2"] != "seen" for node in (1, 2, 3)), "n2 no longer reports", 60)
+    refused(s, "vm", "delete", name, "--confirm", name, says="'n2' does not report its machines")
+    s.h[2].start_libvirt()
+    wait_for(lambda: all(s.h.libvirt(node)["n2"] == "seen" for node in (1, 2, 3)), "n2 reports again", 60)
+    run(s, "vm", "delete", name, "--confirm", name)
+    refused(s, "volume", "confirm", name, says="both an operation and a deleted machine")

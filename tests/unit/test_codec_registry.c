@@ -72,7 +72,7 @@ static void the_longest_operation_fits_its_row(void **state)
 		;
 	while (locks_add(&in.locks, false, "storage/volume"))
 		;
-	size_t size = operation_row_encode(&in, out, 8192);
+	size_t size = operation_row_encode(&in, out, 8192 + OPERATION_LOCKS_MAX - OPERATION_LOCKS_SHORT_MAX);
 	assert_true(size > 3000);
 	assert_true(operation_row_decode((struct bytes){out, size}, &a, &back));
 	assert_memory_equal(&in, &back, sizeof in);

@@ -82,7 +82,12 @@ static void only_the_named_disk_changes(void **state)
 static void malformed_labels_are_refused(void **state)
 {
 	static const char *const malformed[] = {
-	    "", "vda", ",vda", ",,", ",a,b,c,d,e,f,g,h,i,", ",sixteen-letters!,"};
+	    "",
+	    "vda",
+	    ",vda",
+	    ",,",
+	    ",a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,",
+	    ",sixteen-letters!,"};
 	struct disk_changes changes;
 	for (size_t i = 0; i < sizeof malformed / sizeof malformed[0]; i++)
 		assert_false(disk_labels_parse(malformed[i], &changes));

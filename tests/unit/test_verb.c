@@ -194,9 +194,10 @@ static void a_sentence_names_what_it_is_about(void **state)
 static void what_is_stored_and_sent_stays_small(void **state)
 {
 	const size_t long_memo = 4096 - MEMO_SHORT_MAX; /* only its used part is stored and sent */
-	assert_true(sizeof(struct operation_row) <= 5 * 1024 + long_memo);
-	assert_true(sizeof(struct journal_record) <= 8 * 1024 + 2 * long_memo);
-	assert_true(sizeof(struct engine_message) <= 8 * 1024 + long_memo);
+	const size_t long_locks = 3072 - OPERATION_LOCKS_SHORT_MAX; /* likewise; for 24 drives */
+	assert_true(sizeof(struct operation_row) <= 5 * 1024 + long_memo + long_locks);
+	assert_true(sizeof(struct journal_record) <= 8 * 1024 + 2 * long_memo + long_locks);
+	assert_true(sizeof(struct engine_message) <= 8 * 1024 + long_memo + long_locks);
 	assert_true(sizeof(struct engine_request) <= 4 * 1024);
 	assert_true((int)ENGINE_WEAK_COUNT <= 32);
 }

@@ -21,6 +21,7 @@
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/migration_steps.h"
+#include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "proto/text/shell.h"
@@ -127,6 +128,30 @@ static int check_machine(const struct deletion *d, const struct vm_seen *vm, str
 	return 0;
 }
 
+/* A host whose libvirt does not report may have a machine that uses a shared disk. */
+static int check_other_hosts(const struct engine_view *view, struct step_why *why)
+{
+	struct engine_member node;
+	struct storage_row storage;
+	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
+		enum inventory_state libvirt = vm_libvirt_of(view, node.id);
+		if ((libvirt != INVENTORY_UNKNOWN && libvirt != INVENTORY_STUCK) ||
+		    leave_surely_off(view, node.id))
+			continue;
+		for (uint32_t k = 0; k < list.count; k++) {
+			const struct disk_end *disk = &list.disks[k].from;
+			if (disk->shared && storage_find(view, disk->storage, &storage, NULL) &&
+			    storage_on(&storage, node.id))
+				return REFUSE(
+				    -EHOSTUNREACH,
+				    "'%s' does not report its machines, and one may use %s: "
+				    "essaim doctor",
+				    node.name, disk->path);
+		}
+	}
+	return 0;
+}
+
 /* Fills `list`. */
 static int choose(struct deletion *d, struct step_why *why)
 {
@@ -149,7 +174,8 @@ static int choose(struct deletion *d, struct step_why *why)
 			                                 : NULL);
 	}
 	consider_own_files(d);
-	return check_machine(d, &vm, why);
+	r = check_other_hosts(d->context->view, why);
+	return r != 0 ? r : check_machine(d, &vm, why);
 }
 
 static void describe_plan(const struct deletion *d, struct operation_plan *out)

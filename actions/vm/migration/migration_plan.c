@@ -184,8 +184,8 @@ struct discard_search {
 static void find_discard(void *context, const char *path, const char *attribute, const char *value)
 {
 	struct discard_search *search = context;
-	if (value == NULL && strcmp(path, "domain/devices/disk") == 0)
-		search->unmaps = false;
+	if (value == NULL)
+		search->unmaps = search->unmaps && strcmp(path, "domain/devices/disk") != 0;
 	else if (attribute != NULL && strcmp(attribute, "discard") == 0)
 		search->unmaps = strcmp(value, "unmap") == 0;
 	else if (attribute != NULL && strcmp(path, "domain/devices/disk/target") == 0 &&

@@ -197,11 +197,31 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	return 0;
 }
 
+/* The name of a deleted machine can be a number, like that of an operation. */
+static bool is_ambiguous(const struct engine_view *view, const char *title, struct step_why *why)
+{
+	char of_machine[VOLUME_TAG_MAX + 1] = "", of_operation[VOLUME_TAG_MAX + 1] = "";
+	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+		if (strcmp(title, kept.deleted) == 0)
+			say(of_machine, sizeof of_machine, "%s", kept.tag);
+		else if (names_operation(title))
+			say(of_operation, sizeof of_operation, "%s", kept.tag);
+	}
+	if (of_machine[0] == '\0' || of_operation[0] == '\0')
+		return false;
+	verdict_why(why, STEP_FAILED,
+	            "%s is both an operation and a deleted machine: confirm %s for the operation, "
+	            "or %s for the machine",
+	            title, of_operation, of_machine);
+	return true;
+}
+
 static int plan_volume(const struct plan_context *context, struct operation_plan *out,
                        struct step_why *why)
 {
 	const char *title = arguments_get(context->arguments, "volume");
-	return plan_for(context, title, title, out, why);
+	return is_ambiguous(context->view, title, why) ? -EINVAL
+	                                               : plan_for(context, title, title, out, why);
 }
 
 static int plan_vm(const struct plan_context *context, struct operation_plan *out,
@@ -375,6 +395,8 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
                          struct step_why *why)
 {
 	const char *title = arguments_get(context->arguments, "volume");
+	if (is_ambiguous(context->view, title, why))
+		return -EINVAL;
 	json_t *children = volume_removals(context);
 	int r = 0;
 	for (size_t i = 0; r == 0 && i < json_array_size(children); i++)

@@ -6,7 +6,6 @@
  * A stream cannot be read twice. It resumes behind the part that an earlier run has verified.
  */
 #include <errno.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +13,7 @@
 #include "node/hand/copy/channel.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/verify.h"
+#include "proto/crypto/checksum.h"
 
 #define SILENCE_SECONDS 120 /* the source's disk may hang while its kernel answers */
 #define THIN_CHUNK_MAX ((uint64_t)1 << 30)
@@ -170,22 +170,24 @@ static bool follow(struct pull *p)
 	return true;
 }
 
-static void check_sha256(struct pull *p)
+static size_t read_piece(void *context, const void **out_data)
 {
 	static struct image_window window;
-	char text[sizeof p->list->sha256];
-	uint8_t sum[crypto_hash_sha256_BYTES];
-	crypto_hash_sha256_state state;
-	crypto_hash_sha256_init(&state);
-	p->progress->done_bytes = 0;
-	for (uint64_t at = 0, size; at < p->list->stream_bytes; at += size) {
-		size = smaller(p->list->stream_bytes - at, IMAGE_WINDOW);
-		crypto_hash_sha256_update(&state, image_read_back(&p->image, at, size, &window),
-		                          size);
-		show_progress(p->progress, size);
-	}
-	crypto_hash_sha256_final(&state, sum);
-	if (strcmp(sodium_bin2hex(text, sizeof text, sum, sizeof sum), p->list->sha256) != 0)
+	struct pull *p = context;
+	size_t size = smaller(p->list->stream_bytes - p->offset, IMAGE_WINDOW);
+	if (size > 0)
+		*out_data = image_read_back(&p->image, p->offset, size, &window);
+	p->offset += size;
+	show_progress(p->progress, size);
+	return size;
+}
+
+static void check_sha256(struct pull *p)
+{
+	char text[SHA256_TEXT_SIZE];
+	p->progress->done_bytes = p->offset = 0;
+	sha256_text_of_pieces(read_piece, p, text);
+	if (strcmp(text, p->list->sha256) != 0)
 		fail("the file has the SHA-256 checksum %s, and not %s", text, p->list->sha256);
 }
 

@@ -135,8 +135,8 @@ static json_t *read_neighbours(void)
 	while (table != NULL && fgets(line, sizeof line, table) != NULL) {
 		if (sscanf(line, "%15s %*s %7s %17s", address, flags, mac) == 3 &&
 		    (strtoul(flags, NULL, 16) & ATF_COM) != 0)
-			json_array_append_new(pairs, json_pack("[s+, s]", "<mac address='", mac,
-			                                       address));
+			json_array_append_new(pairs,
+			                      json_pack("[s+, s]", "<mac address='", mac, address));
 	}
 	if (table != NULL)
 		fclose(table);

@@ -127,6 +127,15 @@ static int try_remove(const struct machine *m, const char *id)
 		return virt_fail(VIRT_REFUSED,
 		                 "it has no disk or network card '%s'\tessaim vm show %s", id,
 		                 SHELL_WORD(virDomainGetName(m->domain)));
+	/* A pending change of bus renames a disk, so a target can mean two of them. */
+	xmlNodePtr live = device_find(m->live, id), defined = device_find(m->next, id);
+	xmlNodePtr same = live != NULL ? device_counterpart(live, m->next) : defined;
+	if (same != defined)
+		return virt_fail(
+		    VIRT_REFUSED,
+		    "a pending change gives '%s' another meaning at the next start: name "
+		    "the disk by its path, %s\tessaim vm show %s",
+		    id, disk_source(live), SHELL_WORD(virDomainGetName(m->domain)));
 	if (count > 1)
 		return virt_fail(VIRT_REFUSED,
 		                 "%d of its cards have the address %s\ton its host: virsh edit %s",

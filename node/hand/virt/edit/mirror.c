@@ -95,11 +95,9 @@ int edit_mirror(virDomainPtr domain, char **words)
 	int code = edit_read_disks(words + 1, &disks);
 	xmlDocPtr live = code == VIRT_DONE ? definition_read(domain, true) : NULL;
 	for (uint32_t i = 0; code == VIRT_DONE && i < disks.count; i++) {
-		if (live == NULL)
-			code = virt_failed();
-		else if (copy_of(live, &disks.list[i]) == NULL &&
-		         !start_copy(domain, &disks.list[i],
-		                     strtoull(words[0], NULL, 10) / disks.count))
+		if (live == NULL || (copy_of(live, &disks.list[i]) == NULL &&
+		                     !start_copy(domain, &disks.list[i],
+		                                 strtoull(words[0], NULL, 10) / disks.count)))
 			code = virt_failed();
 	}
 	xmlFreeDoc(live);
