@@ -133,8 +133,8 @@ def refused_starts(clusters):
     text = c.refused(2, "vm", "start", "web", says=["there is no bridge 'br7'", "web.raw cannot be used: No such file"])
     expect("was rolled back" in text and h[1].running() == set(), text)
     c.refused(1, "vm", "define", c[1].log, says=["not a valid libvirt domain definition"])
-    disks = "".join(f"<disk type='file' device='disk'><source file='{h.shared}/{i}.raw'/><target dev='vd{i}'/></disk>" for i in "bcdefghi")
-    c.refused(1, "vm", "define", h.definition("many", more=disks), says=["it has 9 disks"])
+    disks = "".join(f"<disk type='file' device='disk'><source file='{h.shared}/{i}.raw'/><target dev='vd{i}'/></disk>" for i in "bcdefghijklmnopqrstuvwxy")
+    c.refused(1, "vm", "define", h.definition("many", more=disks), says=["it has 25 disks"])
     c.essaim(1, "storage", "add", "vms", "--type", "dir", "--path", h.shared, "--shared", as_json=False)
     one, other = h.definition("one"), h.definition("other")
     with open(other) as source:
