@@ -195,7 +195,8 @@ def refused_moves(clusters):
     refused_both_ways(h, "vm", "undefine", "m", says=advice)
     essaim(h, 2, "start", "m")
     run = h[1].virsh("domid", "m").stdout
-    refused_both_ways(h, "node", "evacuate", "n1", says=advice)
+    plan = h.c.essaim(2, "node", "evacuate", "n1", "--dry-run")["text"]
+    expect("only an offline migration takes its snapshots along" in plan, f"an evacuation would shut it down: {plan}")
     refused_both_ways(h, "vm", "start", "m", "--on", "n2", "--shutdown", says=advice)
     expect(h[1].virsh("domid", "m").stdout == run, "the guest was not disturbed")
     h[1].virsh("snapshot-delete", "m", "before", "--metadata")
