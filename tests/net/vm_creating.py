@@ -62,7 +62,7 @@ def images(clusters):
         h.c.refused(1, *create, "--image", "vms/" + image, says=[reason])
     h.c.refused(1, *create, "--disk", "1M@vms", says=["web-disk3"])
     h.c.refused(1, *create, "--network", "lan", says=["no network 'lan'"])
-    h.c.refused(1, *create, *["--disk", "1M@vms"] * 7, code=2, says=["1 to 8 times"])
+    h.c.refused(1, *create, *["--disk", "1M@vms"] * 23, code=2, says=["1 to 24 times"])
     plan = h.c.essaim(1, *create, "--image", "vms/cloud.qcow2", "--dry-run")["text"]
     expect("cloud.qcow2" in plan and "vms/web-disk2" in plan, plan)
     expect(sorted(os.listdir(folder)) == before and volumes(h) == [], f"{os.listdir(folder)} {volumes(h)}")
