@@ -5,3 +5,4 @@ node_sources += files(
   'metrics_page.c',
   'metrics_views.c',
 )
+subdir('ui')

@@ -4,10 +4,12 @@
 usage: run.py BUILD [FILE...]
 
 C gets clang-format and clang-tidy, Python flake8 (and mypy outside tests/), shell scripts shellcheck.
+The web interface gets tsc and ESLint, which check all of its files together.
 BUILD is a build folder with the generated protobuf headers. Without FILE the linters must also reject planted faults.
 """
 import functools
 import hashlib
+import json
 import os
 import re
 import subprocess
@@ -17,6 +19,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "essaim-lint")
+PAGES = ROOT / "node/web/ui"
 BATCHED = {"clang-format", "flake8"}  # these take longer to start than to check a file
 PLANTED = {  # linter: a file that it must reject
     "clang-format": ("layout.c", "int  x ;\n"),
@@ -130,6 +133,51 @@ def check_planted(build: Path) -> list[bool]:
     return results
 
 
+def run_node_tool(name: str, *words: str, text: str = "") -> str:
+    """What the tool says if it fails, otherwise nothing."""
+    run = subprocess.run([PAGES / "node_modules/.bin" / name, *words], cwd=PAGES, input=text, text=True,
+                         capture_output=True)
+    return f"{run.stdout}{run.stderr}exit code {run.returncode}" if run.returncode else ""
+
+
+def misses_planted_type(build: Path) -> str:
+    with tempfile.TemporaryDirectory(dir=build) as folder:
+        Path(folder, "null.ts").write_text("export const text: string = null;\n")
+        Path(folder, "tsconfig.json").write_text(json.dumps({"extends": f"{PAGES}/tsconfig.json", "include": ["*"]}))
+        said = run_node_tool("tsc", "-p", folder)
+    return "" if "TS2322" in said else said or "accepted"
+
+
+def misses_planted_markup() -> str:
+    said = run_node_tool("eslint", "--stdin", "--stdin-filename=main.tsx", text="document.body.innerHTML = name;\n")
+    return "" if "must stay text" in said else said or "accepted"
+
+
+def check_pages(build: Path, sources: list[Path]) -> list[bool]:
+    """A check that has passed on the same files is not repeated. The lock file pins the tools' versions."""
+    if not (PAGES / "node_modules/.bin/eslint").exists():
+        return [report("the linters of the web interface are installed", "run tools/install-deps")]
+    inputs = Path(__file__).read_bytes() + b"".join(bytes(path.relative_to(ROOT)) + path.read_bytes()
+                                                    for path in sources)
+    results = []
+    for name, check in {"tsc accepts node/web/ui": lambda: run_node_tool("tsc", "-p", "."),
+                        "ESLint accepts node/web/ui": lambda: run_node_tool("eslint", "--max-warnings=0", "."),
+                        "tsc rejects null.ts": lambda: misses_planted_type(build),
+                        "ESLint rejects markup": misses_planted_markup}.items():
+        record = CACHE / hashlib.sha256(name.encode() + inputs).hexdigest()
+        results.append(report(name, "" if record.exists() else check()))
+        if results[-1]:
+            CACHE.mkdir(parents=True, exist_ok=True)
+            record.touch()
+    return results
+
+
+def listed_files(*folders: Path) -> list[Path]:
+    listed = output("git", "-c", f"safe.directory={ROOT}", "-C", str(ROOT), "ls-files", "-zco", "--exclude-standard",
+                    *map(str, folders))
+    return [ROOT / name for name in listed.split("\0") if (ROOT / name).is_file()]
+
+
 def main(build: Path, named: list[str]) -> int:
     lines = Path(__file__).with_name("exempt.txt").read_text().splitlines()
     exempt = {ROOT / line for line in lines if not line.startswith("#")}
@@ -142,11 +190,11 @@ def main(build: Path, named: list[str]) -> int:
         if path in exempt:
             print(f"{name} is not checked: tests/lint/exempt.txt lists it")
     if not files:
-        listed = output("git", "-c", f"safe.directory={ROOT}", "-C", str(ROOT), "ls-files", "-zco",
-                        "--exclude-standard")
-        files = [ROOT / name for name in listed.split("\0") if (ROOT / name).is_file()]
+        files = listed_files()
         gone = " ".join(sorted(str(path) for path in exempt - set(files)))
         results = [report("exempt.txt lists only files that exist", gone), *check_planted(build)]
+    if any(PAGES in path.parents for path in files):
+        results += check_pages(build, sorted(listed_files(PAGES)))
     files = [path for path in files if path not in exempt and commands(path, build)]
     passed = passed_together(files, build)
     for path in files:

@@ -10,6 +10,13 @@ modprobe -a button evdev virtio_pci virtio_blk
 printf '#!/bin/sh\npoweroff -f\n' >/etc/acpi/PWRF/00000080
 chmod +x /etc/acpi/PWRF/00000080
 grep -q deaf /proc/cmdline || acpid
+if grep -q shells /proc/cmdline; then # for tools/demo --web: a shell on the screen and on the serial console, and no counting
+	modprobe -a i8042 atkbd 2>/dev/null
+	hostname demo
+	printf 'tty1::respawn:-/bin/sh\nttyS0::respawn:-/bin/sh\n::ctrlaltdel:/bin/reboot\n' >/etc/inittab
+	echo 'echo "This is $(uname -sr) with BusyBox. Try top, and migrate the guest while it runs."' >/etc/profile
+	exec /bin/busybox init
+fi
 boot=$(head -c 4 /proc/sys/kernel/random/boot_id)
 read -r _ memory _ </proc/meminfo
 count=0

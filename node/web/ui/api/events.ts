@@ -1,0 +1,48 @@
+import { Store } from "../shared/store";
+import { dropSocket, openSocket } from "./request";
+import { patchResource, refreshResources } from "./resources";
+import type { ClusterEvent, Machines } from "./types";
+
+const RETRY_MS = 2000;
+
+export const lastEvent = new Store<ClusterEvent | null>(null);
+
+/** A long list takes time to fetch, so a machine's new state is shown from the event itself. */
+function patchMachines({ vm, change }: ClusterEvent): void {
+  if (!vm || change !== "changed") return;
+  patchResource<Machines>("/v1/vms", (list) => ({
+    ...list,
+    vms: list.vms.map((row) => row.uuid === vm.uuid && row.node === vm.node ? { ...row, ...vm } : row),
+  }));
+}
+
+function receive(message: MessageEvent<string>): void {
+  const { event } = JSON.parse(message.data) as { event?: ClusterEvent };
+  if (!event) return;
+  patchMachines(event);
+  refreshResources(event.type === "start" || event.type === "missed" ? undefined : event.type);
+  lastEvent.set(event);
+}
+
+/** Keeps the cache current until the returned function is called. */
+export function watchEvents(): () => void {
+  let socket: WebSocket, timer = 0;
+  const retry = () => {
+    refreshResources("master-change"); // This finds out whether the session or the node is gone.
+    timer = setTimeout(connect, RETRY_MS);
+  };
+  const connect = () => {
+    socket = openSocket("/v1/watch/events", {
+      ready() {
+        socket.onmessage = receive;
+        socket.onclose = retry;
+      },
+      refused: retry,
+    });
+  };
+  connect();
+  return () => {
+    clearTimeout(timer);
+    dropSocket(socket);
+  };
+}

@@ -1,0 +1,95 @@
+// A cache of GET answers. An answer that a component shows is fetched again after the events that can change it,
+// and at an interval, because not every change has an event.
+import { useLayoutEffect } from "preact/hooks";
+import { Store, useStore } from "../shared/store";
+import { refusalOf, request } from "./request";
+import type { Refusal } from "./types";
+
+const REST_MS = 100; // The least pause between two fetches of one path, so that a burst of events costs few requests.
+const UNUSED_MAX = 50; // Answers of other pages are kept, so that going back shows a list at once.
+
+/** `data` together with `error` is stale: it was fetched at `fetched`, and the latest attempt failed. */
+export interface Loaded<T> { data?: T; error?: Refusal; fetched?: number }
+/** `on` matches the types of events. */
+export interface Freshness { on?: RegExp; everyMs?: number }
+
+class Resource<T> extends Store<Loaded<T>> {
+  users = 0;
+  private busy = false;
+  private again = false;
+  private timer = 0;
+  private patches: ((data: T) => T)[] = [];
+
+  constructor(private path: string, public freshness: Freshness) {
+    super({});
+  }
+
+  refresh(): void {
+    if (this.users === 0 || !this.path) return;
+    if (this.busy) this.again = true;
+    else void this.fetch();
+  }
+
+  /** The change is also applied to an answer that is on its way, which may be older than it. */
+  patch(change: (data: T) => T): void {
+    if (this.busy) this.patches.push(change);
+    if (this.value.data) this.set({ ...this.value, data: change(this.value.data) });
+  }
+
+  private async fetch(): Promise<void> {
+    this.busy = true;
+    this.again = false;
+    this.patches = [];
+    clearTimeout(this.timer);
+    try {
+      const data = await request<T>("GET", this.path);
+      this.set({ data: this.patches.reduce<T>((patched, change) => change(patched), data), fetched: Date.now() });
+    } catch (error) {
+      this.set({ ...this.value, error: refusalOf(error) });
+    }
+    this.timer = setTimeout(() => document.hidden || this.refresh(), this.freshness.everyMs ?? 5000);
+    setTimeout(() => {
+      this.busy = false;
+      if (this.again) this.refresh();
+    }, REST_MS);
+  }
+}
+
+const cache = new Map<string, Resource<unknown>>();
+
+function resourceAt(path: string, freshness: Freshness): Resource<unknown> {
+  let resource = cache.get(path);
+  if (!resource) {
+    const unused = [...cache].filter(([, other]) => other.users === 0);
+    if (unused.length > UNUSED_MAX) cache.delete(unused[0]?.[0] ?? "");
+    cache.set(path, resource = new Resource(path, freshness));
+  }
+  return resource;
+}
+
+/** With an empty path, nothing is fetched. */
+export function useResource<T>(path: string, freshness: Freshness = {}): Loaded<T> {
+  const resource = resourceAt(path, freshness);
+  useLayoutEffect(() => {
+    if (resource.users++ === 0) resource.refresh();
+    return () => resource.users--;
+  }, [resource]);
+  return useStore(resource) as Loaded<T>;
+}
+
+export function patchResource<T>(path: string, change: (data: T) => T): void {
+  (cache.get(path) as Resource<T> | undefined)?.patch(change);
+}
+
+/** Without an event's type, everything that is shown is fetched again. */
+export function refreshResources(eventType?: string): void {
+  for (const resource of cache.values()) {
+    if (!eventType || resource.freshness.on?.test(eventType)) resource.refresh();
+  }
+}
+
+export function forgetResources(): void {
+  cache.clear();
+}
+
+document.addEventListener("visibilitychange", () => document.hidden || refreshResources());

@@ -1,0 +1,123 @@
+// The dialog around every command: its verdict, its confirmation, its command line and its answer.
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { refusalOf, session } from "../api/request";
+import type { Args, Command, Refusal } from "../api/types";
+import { Copyable } from "../shared/Copyable";
+import { CancelButton, closeDialog, Dialog } from "../shared/Dialog";
+import { capital } from "../shared/format";
+import { type Children, Note } from "../shared/parts";
+import { Problem, ResultText } from "../shared/Problem";
+import { useStore } from "../shared/store";
+import { toast } from "../shared/toasts";
+import { Answer } from "./Answer";
+import { commandLine } from "./commandLine";
+import { nameToType } from "./danger";
+import { Field, Fields, parametersExcept, parametersNamed, TextInput } from "./fields";
+import { hasParameter, run, useDryRun, useWhyNot, type Verdict } from "./run";
+import { argsOf, isComplete, type Values } from "./values";
+
+export interface DialogOptions {
+  title: string;
+  /** The label of the button. */
+  verb?: string;
+  /** Colours the button. Commands in danger.ts also need a name typed. */
+  danger?: boolean;
+  /** Called when the command has succeeded. */
+  then?: () => void;
+  /** Shows an answer that the user needs, such as a new token. */
+  showAnswer?: (answer: unknown, args: Args) => ComponentChildren;
+}
+
+export function VerdictNote({ verdict }: { verdict: Verdict | undefined }) {
+  if (!verdict) return <Note tone="idle">Checking…</Note>;
+  if (verdict.refusal) return <Problem refusal={verdict.refusal} />;
+  return <Note tone="good"><strong>The dry run passed</strong><ResultText text={verdict.plan} /></Note>;
+}
+
+function Help({ command }: { command: Command }) {
+  return command.help ? <details class="help">
+    <summary>About this command</summary>
+    {command.help.split("\n\n").map((paragraph) => <p key={paragraph}>{paragraph}</p>)}
+  </details> : null;
+}
+
+export function CommandDialog({ command, args, ready, check, line, wide, children, ...options }:
+  Children & DialogOptions & {
+    command: Command; args: Args; ready: boolean; wide?: boolean;
+    /** False if the caller shows verdicts itself. */
+    check?: boolean;
+    line?: string;
+  }) {
+  const [typed, setTyped] = useState(""), [busy, setBusy] = useState(false);
+  const [failure, setFailure] = useState<{ asked: string; refusal: Refusal }>();
+  const [answer, setAnswer] = useState<ComponentChildren>();
+  const name = nameToType(command, args, useStore(session)?.node ?? "");
+  const denied = useWhyNot(command.role, command.writes, []);
+  const confirmed = name !== null && hasParameter(command, "confirm") ? { ...args, confirm: name } : args;
+  const checks = ready && check !== false && !denied && hasParameter(command, "dry_run");
+  const verdict = useDryRun(command, checks ? confirmed : null);
+  const shownLine = line ?? commandLine(command, args), asked = JSON.stringify(args);
+  const allowed = ready && !busy && !denied && (name === null || typed === name);
+
+  const finish = (result: unknown) => {
+    if (options.showAnswer) return setAnswer(options.showAnswer(result, args));
+    if (command.method === "GET") return setAnswer(<Answer value={result} name={command.name} />);
+    if (!command.operation) toast("good", `${options.title}: done`, <Copyable text={shownLine} />);
+    closeDialog();
+  };
+  const submit = () => {
+    if (!allowed) return;
+    setBusy(true);
+    setFailure(undefined);
+    run(command, confirmed, options.title, options.then)
+      .then(finish, (error) => setFailure({ asked, refusal: refusalOf(error) })).finally(() => setBusy(false));
+  };
+
+  if (answer && command.method !== "GET") {
+    return <Dialog title={options.title} wide={wide} footer={<CancelButton label="Done" />}>{answer}</Dialog>;
+  }
+  return <Dialog title={options.title} wide={wide || Boolean(answer)} onSubmit={submit} footer={<>
+    {failure?.asked === asked && <Problem refusal={failure.refusal} />}
+    <Copyable text={shownLine} />
+    <CancelButton label={answer ? "Close" : undefined} />
+    <button type="submit" class={options.danger || name !== null ? "danger" : "primary"} disabled={!allowed}>
+      {busy ? "Working…" : options.verb ?? capital(command.verb.replaceAll("-", " "))}
+    </button>
+  </>}>
+    {children}
+    {denied && <Note tone="warn">{denied}</Note>}
+    {checks && failure?.asked !== asked && <VerdictNote verdict={verdict} />}
+    {name !== null && ready && <Field label="Confirm" help={<>Type <strong>{name}</strong> to continue.</>}>
+      <TextInput name="confirm" value={typed} set={setTyped} />
+    </Field>}
+    {answer ?? <Help command={command} />}
+  </Dialog>;
+}
+
+export interface FormOptions extends DialogOptions {
+  /** Arguments that the user does not edit. */
+  args?: Args;
+  /** The keys of the fields to show. The default is all. */
+  fields?: string[];
+  /** The first contents of fields. */
+  initial?: Values;
+  /** The present settings, for a form that changes them. */
+  current?: Values;
+}
+
+/** A form generated from the command's row. */
+export function CommandForm({ command, args = {}, fields, initial, current, ...options }:
+  FormOptions & { command: Command }) {
+  const [values, setValues] = useState<Values>({ ...current, ...initial });
+  const parameters = fields ? parametersNamed(command, fields) : parametersExcept(command, Object.keys(args));
+  const given = argsOf(parameters, values, current);
+  const edits = current !== undefined || command.method === "PATCH";
+  const ready = isComplete(parameters, values) && (!edits || !parameters.length || Object.keys(given).length > 0);
+  // A dry run must not contact a URL, or judge a password, that is half typed.
+  const check = !parameters.some(({ key, secret }) => secret || key === "url");
+  return <CommandDialog {...options} command={command} args={{ ...args, ...given }} ready={ready} check={check}>
+    {!fields?.length && <p class="muted">{capital(command.summary)}.</p>}
+    <Fields command={command} parameters={parameters} values={values} setValues={setValues} />
+  </CommandDialog>;
+}

@@ -1,0 +1,53 @@
+import { useCommands } from "../api/cluster";
+import type { Command } from "../api/types";
+import { openDialog } from "../shared/Dialog";
+import { capital, groupBy, matches } from "../shared/format";
+import { Card, Empty, Page } from "../shared/parts";
+import { Await } from "../shared/Problem";
+import { useFilter } from "../shared/Table";
+import { Action } from "./Action";
+import { Answer } from "./Answer";
+import { CommandForm } from "./CommandDialog";
+import { routeOf } from "./run";
+
+/** These stream, block, take a file as their body, or belong to the log-in. */
+const NO_FORM = /^\/v1\/(watch\/|log$|cluster\/(backup|restore)|session|master\/seize|operations\/.*\/result)/;
+
+export function hasForm(command: Command): boolean {
+  return !command.internal && !NO_FORM.test(command.path);
+}
+
+export function openForm(command: Command): void {
+  const shows = !command.operation && command.method !== "GET";
+  openDialog(<CommandForm command={command} title={command.name} verb="Run" showAnswer={!shows ? undefined
+    : (answer) => Object.keys(answer ?? {}).length ? <Answer value={answer} name={command.name} /> : "Done."} />);
+}
+
+/** Buttons for the commands about one resource that no page has placed, such as those of a later release. */
+export function OtherActions({ path, subject, except }: { path: string; subject: string; except: string[] }) {
+  const key = /\{(\w+)\}/.exec(path)?.[1] ?? "";
+  const others = useCommands().data?.filter((command) =>
+    hasForm(command) && command.path.startsWith(path) && command.writes && !except.includes(command.name));
+  return <>{others?.map((command) => {
+    const label = capital(command.name.replace(/^(vm|node|drbd) /, "").replaceAll("-", " "));
+    return <Action key={command.name} command={routeOf(command)} label={`${label}…`} title={`${label}: ${subject}`}
+      args={{ [key]: subject }} />;
+  })}</>;
+}
+
+export function CommandsPage() {
+  const [query, filter] = useFilter("commands");
+  return <Page title="Commands" actions={filter}>
+    <Await loaded={useCommands()}>{(all) => {
+      const shown = all.filter((command) => hasForm(command) && matches(`${command.name} ${command.summary}`, query));
+      if (shown.length === 0) return <Empty>Nothing matches the filter.</Empty>;
+      return <div class="masonry">{[...groupBy(shown, ({ noun }) => noun || "essaim")].map(([noun, commands]) =>
+        <Card key={noun} title={noun}>{commands.map((command) =>
+          <button key={routeOf(command)} class="list-item" onClick={() => openForm(command)}>
+            <code>{command.name}</code><span class="muted">{command.summary}</span>
+          </button>)}
+        </Card>)}
+      </div>;
+    }}</Await>
+  </Page>;
+}

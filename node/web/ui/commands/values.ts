@@ -1,0 +1,56 @@
+// A form holds every parameter as text. These functions turn that into the arguments of a request.
+import type { Args, Parameter } from "../api/types";
+import { capital, commaList, parseDuration } from "../shared/format";
+
+export type Values = Record<string, string>;
+
+const LABELS: Record<string, string> = {
+  cpus: "Processors", ha: "High availability", iso: "CD images", ip: "IP address", dns: "Name servers", tpm: "TPM",
+  cpu_model: "CPU model", localtime: "Clock in local time", boot: "Boot order", new: "New name", vlan: "VLAN",
+  url: "URL", sha256: "SHA-256", vg: "Volume group", ssh_keys: "SSH keys", description: "Notes", ttl_ms: "Lifetime",
+  autostart: "Start at boot", order: "Start order", apart: "Keep apart", limit_rate: "Rate limit",
+};
+
+export function labelOf({ key, option }: Parameter): string {
+  return LABELS[key] ?? capital((option ?? key).replace(/[-_]/g, " "));
+}
+
+/** Undefined if the text is not valid. */
+function convert(parameter: Parameter, text: string): unknown {
+  if (parameter.kind === "duration") return parseDuration(text.trim()) ?? undefined;
+  switch (parameter.type) {
+  case "flag": return text !== "";
+  case "number": return /^\d+$/.test(text.trim()) ? Number(text) : undefined;
+  case "texts": return parameter.kind === "list" ? commaList(text) : text.split("\n").filter(Boolean);
+  case "text": return text;
+  default:
+    try {
+      return JSON.parse(text);
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+export function errorOf(parameter: Parameter, text: string): string | undefined {
+  if (text === "" || convert(parameter, text) !== undefined) return undefined;
+  if (parameter.kind === "duration") return "Enter a duration, such as 90s, 1h30m or 7d.";
+  return parameter.type === "number" ? "Enter a whole number." : "Enter valid JSON.";
+}
+
+/** Only values that differ from `current` are sent, so an edit does not undo what somebody else has changed. */
+export function argsOf(parameters: Parameter[], values: Values, current: Values = {}): Args {
+  const args: Args = {};
+  for (const parameter of parameters) {
+    const text = values[parameter.key] ?? "", value = convert(parameter, text);
+    if (text !== (current[parameter.key] ?? "") && value !== undefined) args[parameter.key] = value;
+  }
+  return args;
+}
+
+export function isComplete(parameters: Parameter[], values: Values): boolean {
+  return parameters.every((parameter) => {
+    const text = values[parameter.key] ?? "";
+    return text === "" ? !parameter.required : !errorOf(parameter, text);
+  });
+}

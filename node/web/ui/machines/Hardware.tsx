@@ -1,0 +1,116 @@
+// The tabs Hardware and Options.
+import type { ComponentChildren } from "preact";
+import { useVolumes } from "../api/cluster";
+import type { Machine } from "../api/types";
+import { Action } from "../commands/Action";
+import type { Values } from "../commands/values";
+import { commaList, size, sizeWord } from "../shared/format";
+import { Menu } from "../shared/Menu";
+import { Badge, Badges, Card, Fact, Facts, Note } from "../shared/parts";
+import { diskVolume, volumeTitle } from "../storage/storages";
+
+const yesNo = (truth: boolean) => truth ? "yes" : "no";
+
+function Edit({ machine, title, current, label = "Edit" }: {
+  machine: Machine; title: string; current: Values; label?: string;
+}) {
+  return <Action command="vm set" label={label} look="plain" title={`${title} of ${machine.name}`} verb="Save"
+    args={{ name: machine.name }} fields={Object.keys(current)} current={current}
+    unless={!machine.managed && "Adopt the machine first."} />;
+}
+
+function Detach({ machine, device }: { machine: Machine; device: string }) {
+  return <Action command="vm detach" label="Detach" look="plain" danger title={`Detach ${device} from ${machine.name}`}
+    args={{ name: machine.name, device }} />;
+}
+
+function Pending({ machine, device }: { machine: Machine; device: string }) {
+  const pending = machine.hardware?.pending.find((change) => change.device === device);
+  return pending ? <> <Badge tone="warn">{pending.change} pending</Badge></> : null;
+}
+
+function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][number] }) {
+  const { name, hardware } = machine, { target, removable } = disk;
+  const volume = diskVolume(useVolumes().data?.recorded, machine, disk);
+  const isos = machine.disks.filter((other) => other.removable && other.source).map(({ source }) => source);
+  const actions = removable ? <>
+    <Edit machine={machine} title="CD images" label="Change" current={{ iso: isos.join("\n") }} />
+    <Action command="vm set" label="Eject all" look="plain" title={`Eject the CDs of ${name}`} verb="Eject"
+      args={{ name, iso: ["none"] }} fields={[]} unless={isos.length === 0 && "The drives are empty."} />
+  </> : <>
+    {volume && <Action command="volume extend" label="Resize" look="plain" title={`Extend ${volumeTitle(volume)}`}
+      args={{ volume: volumeTitle(volume), node: volume.node || undefined }} fields={["size"]}
+      current={{ size: sizeWord(volume.size) }} />}
+    <Action command="vm migrate" label="Move" look="plain" title={`Move disks of ${name} to another storage`}
+      verb="Move" args={{ name }} fields={["storage", "format", "limit_rate"]} initial={{ storage: `${target}=` }}
+      machines={[machine]} />
+    <Detach machine={machine} device={target} />
+  </>;
+  return <Fact name={`${removable ? "CD drive" : "Disk"} ${target}`} actions={actions}>
+    {volume ? volumeTitle(volume) : disk.source || "empty"}
+    <span class="muted">{[volume && size(volume.size), hardware?.buses[target]].map((t) => t && `, ${t}`)}</span>
+    <Pending machine={machine} device={target} />
+  </Fact>;
+}
+
+export function Hardware({ machine }: { machine: Machine }) {
+  const { name, hardware } = machine, next = machine.defined ?? machine, args = { name };
+  const later = (text: string) => <> <Badge tone="warn">{text} from the next start</Badge></>;
+  return <>
+    {!hardware && <Note tone="warn">{machine.node} has not answered, so some devices are not shown.</Note>}
+    <Card title="Hardware" actions={<Menu label="Add" icon="plus" text>
+      <Action command="vm attach" label="New disk…" title={`Add a disk to ${name}`} args={args} verb="Add"
+        fields={["disk", "bus"]} current={{}} />
+      <Action command="vm attach" label="Existing volume…" title={`Add a volume to ${name}`} args={args} verb="Add"
+        fields={["volume", "bus"]} current={{}} />
+      <Action command="vm attach" label="Network card…" title={`Add a network card to ${name}`} args={args} verb="Add"
+        fields={["bridge", "vlan", "network", "model"]} current={{}} />
+      {!machine.disks.some((disk) => disk.removable) &&
+        <Edit machine={machine} title="CD images" label="CD drive…" current={{ iso: "" }} />}
+    </Menu>}>
+      <Facts>
+        <Fact name="Memory"
+          actions={<Edit machine={machine} title="Memory" current={{ memory: sizeWord(next.memory) }} />}>
+          {size(machine.memory)}{next.memory !== machine.memory && later(size(next.memory))}
+        </Fact>
+        <Fact name="Processors" actions={<Edit machine={machine} title="Processors"
+          current={{ cpus: String(next.cpus), cpu_model: hardware?.cpu_model ?? "" }} />}>
+          {machine.cpus}{hardware?.cpu_model && <span class="muted">, {hardware.cpu_model}</span>}
+          {next.cpus !== machine.cpus && later(String(next.cpus))}
+        </Fact>
+        {machine.disks.map((disk) => <Drive key={disk.target} machine={machine} disk={disk} />)}
+        {hardware?.cards.map((card) =>
+          <Fact key={card.mac} name="Network card" actions={<Detach machine={machine} device={card.mac} />}>
+            {card.type} {card.source}{card.vlan > 0 && `, VLAN ${card.vlan}`}
+            <span class="muted">, {card.model}, {card.mac}</span><Pending machine={machine} device={card.mac} />
+          </Fact>)}
+        <Fact name="Buses and models"
+          actions={<Edit machine={machine} title="Buses and models" current={{ disk_bus: "", card_model: "" }} />}>
+          {[...new Set([...Object.values(hardware?.buses ?? {}), ...hardware?.cards.map(({ model }) => model) ?? []])]
+            .join(", ")}
+        </Fact>
+      </Facts>
+    </Card>
+  </>;
+}
+
+export function Options({ machine }: { machine: Machine }) {
+  const { hardware } = machine, nodes = machine.nodes?.join(",") || "any", boot = hardware?.boot.join(",") ?? "";
+  const setting = (title: string, current: Values, text: ComponentChildren) =>
+    <Fact name={title} actions={<Edit machine={machine} title={title} current={current} />}>{text}</Fact>;
+  return <Card title="Options">
+    <Facts>
+      {setting("High availability", { ha: machine.ha === "no" ? "no" : "restart" },
+        machine.ha === "no" ? "off" : "restart on another node if its host fails")}
+      {setting("Start at boot", { autostart: yesNo(machine.autostart), order: String(machine.order || "none") },
+        yesNo(machine.autostart) + (machine.order ? `, order ${machine.order}` : ""))}
+      {setting("Allowed nodes", { nodes }, nodes)}
+      {setting("Keep apart", { apart: machine.apart || "none" }, machine.apart)}
+      {setting("Boot order", { boot }, hardware && (boot || "libvirt's default"))}
+      {setting("Clock", { localtime: hardware ? yesNo(hardware.localtime) : "" },
+        hardware && (hardware.localtime ? "local time" : "UTC"))}
+      {setting("Tags", { tags: machine.tags }, machine.tags && <Badges texts={commaList(machine.tags)} />)}
+      <Fact name="UUID"><code>{machine.uuid}</code></Fact>
+    </Facts>
+  </Card>;
+}

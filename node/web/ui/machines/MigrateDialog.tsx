@@ -1,0 +1,34 @@
+import { useState } from "preact/hooks";
+import { useHosts } from "../api/cluster";
+import type { Command, Machine } from "../api/types";
+import { CommandDialog } from "../commands/CommandDialog";
+import { Fields, parametersExcept } from "../commands/fields";
+import { argsOf, isComplete, type Values } from "../commands/values";
+import { count } from "../shared/format";
+import { isAlive } from "./guests";
+import { firstPossible, hostNames, HostVerdicts, useHostVerdicts } from "./HostVerdicts";
+
+/** `command` is "vm migrate" for one machine, or "vm many". */
+export function MigrateDialog({ command, machines }: { command: Command; machines: Machine[] }) {
+  const [values, setValues] = useState<Values>({}), [picked, pick] = useState<string>();
+  const names = [...new Set(machines.map(({ name }) => name))], bulk = command.name === "vm many";
+  const hosts = hostNames(useHosts()).filter((host) => machines.some(({ node }) => node !== host));
+  const options = parametersExcept(command, ["name", "to", "action", "names", "tag"]);
+  const args = { ...bulk ? { action: "migrate", names } : { name: names[0] }, ...argsOf(options, values) };
+  const verdicts = useHostVerdicts(command, args, "to", hosts), to = picked ?? firstPossible(hosts, verdicts);
+  const live = machines.some(isAlive) && !values.shutdown;
+  return <CommandDialog command={command} args={{ ...args, to }} check={false} verb="Migrate"
+    ready={to !== undefined && isComplete(options, values)}
+    title={`Migrate ${bulk ? count(names.length, "machine") : names[0]}`}>
+    <p class="muted">
+      {bulk ? "The machines move one after the other." : `It is ${machines[0]?.state} on ${machines[0]?.node}.`}
+      {live && " A running guest keeps running while it moves."}
+      {hosts.length === 0 && " The cluster has no other host."}
+    </p>
+    <HostVerdicts legend="Target node" hosts={hosts} verdicts={verdicts} chosen={to} choose={pick} />
+    <details>
+      <summary>Storage, rate limit and offline migration</summary>
+      <Fields command={command} parameters={options} values={values} setValues={setValues} />
+    </details>
+  </CommandDialog>;
+}

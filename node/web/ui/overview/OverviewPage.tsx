@@ -1,0 +1,126 @@
+import { isCurrentMember, useMembers, useStatus, useStorages } from "../api/cluster";
+import { type Loaded, useResource } from "../api/resources";
+import type { Finding, Findings, Member, Status, Storage } from "../api/types";
+import { type Guest, isAlive, isAtRisk, useGuests } from "../machines/guests";
+import { Copyable } from "../shared/Copyable";
+import { capital, count, size, time } from "../shared/format";
+import { Icon } from "../shared/Icon";
+import { Badge, Card, Empty, Page, type Tone } from "../shared/parts";
+import { Await } from "../shared/Problem";
+import { link } from "../shared/route";
+import { ClockCard, DnsCard } from "./ClocksAndDns";
+import { ClusterMap, cutLinks } from "./ClusterMap";
+
+const SEVERITIES = { error: "bad", warning: "warn", info: "idle" } as const;
+const RANKS = Object.keys(SEVERITIES);
+
+interface Facts { status: Status; members: Member[]; guests: Guest[]; findings: Findings }
+
+function troublesOf({ status, members, guests, findings }: Facts): [Tone, string][] {
+  const of = (severity: string) => findings.findings.filter((finding) => finding.severity === severity).length;
+  const counts: [Tone, number, string, string][] = [
+    ["bad", members.filter(({ state }) => state !== "reachable").length, "node", " not reachable"],
+    ["bad", of("error"), "error", ""],
+    ["warn", guests.filter(isAtRisk).length, "HA machine", " not protected"],
+    ["warn", guests.filter(({ stale }) => stale).length, "machine", " in an unknown state"],
+    ["warn", guests.filter(({ state }) => state === "crashed" || state === "missing").length, "machine",
+      " crashed or missing"],
+    ["warn", cutLinks(status).length, "cut link", ""],
+    ["warn", of("warning"), "warning", ""],
+  ];
+  const troubles = counts.filter(([, number]) => number > 0)
+    .map(([tone, number, noun, rest]): [Tone, string] => [tone, count(number, noun) + rest]);
+  return status.master ? troubles : [["bad", "no master"], ...troubles];
+}
+
+function protectionText(guests: Guest[]): string {
+  const ha = guests.filter((guest) => guest.protected).length;
+  return ha === 0 ? "No running machine uses high availability." : "Every running HA machine is protected.";
+}
+
+/** All is well only if every answer is current. */
+function Verdict({ facts, current }: { facts: Facts | undefined; current: boolean }) {
+  const troubles = facts ? troublesOf(facts) : [], tone = !facts || !current ? "idle" : troubles[0]?.[0] ?? "good";
+  return <div class={`verdict ${tone}`} role="status">
+    <Icon name={tone === "good" ? "check" : tone === "idle" ? "info" : "warning"} />
+    <div>
+      <h2>{!current ? "The cluster's state is not known" : !facts ? "Checking…" : tone === "good" ? "All is well"
+        : "The cluster needs attention"}</h2>
+      <p>{!facts || !current ? "Waiting for current answers." : troubles.length > 0
+        ? `${capital(troubles.map(([, text]) => text).join(", "))}.` : protectionText(facts.guests)}</p>
+    </div>
+  </div>;
+}
+
+/** A shared storage counts once. */
+function freeSpace(storages: Storage[]): number {
+  return storages.reduce((sum, { shared, type, seen }) => {
+    const free = seen.filter(({ state, old }) => state === "fine" && !old).map((view) => view.free);
+    if (type === "drbd") return sum; // Its space is that of the storage below it.
+    return sum + (shared || type === "drbd-lvm" ? Math.max(0, ...free) : free.reduce((a, b) => a + b, 0));
+  }, 0);
+}
+
+function Figures({ status, members, guests }: Omit<Facts, "findings">) {
+  const storages = useStorages().data?.declared, { voters } = status;
+  const ha = guests.filter((guest) => guest.protected || isAtRisk(guest));
+  const figure = (page: string, title: string, value: string | number, rest: string) =>
+    <a class="card figure" href={link(page)}><span>{title}</span><strong>{value}</strong><small>{rest}</small></a>;
+  return <div class="figures">
+    {figure("nodes", "Master", status.master?.name ?? "none",
+      `${voters.reachable} of ${count(voters.total, "voter")}, ${voters.needed} needed`)}
+    {figure("nodes", "Nodes reachable", members.filter(({ state }) => state === "reachable").length,
+      `of ${members.length}`)}
+    {figure("machines", "Machines running", guests.filter((guest) => isAlive(guest) && !guest.stale).length,
+      `of ${guests.length}`)}
+    {figure("machines", "HA protected", ha.filter((guest) => guest.protected).length, `of ${ha.length}`)}
+    {figure("storage", "Storage free", storages ? size(freeSpace(storages)) : "…",
+      storages ? `on ${count(storages.length, "storage")}` : "")}
+  </div>;
+}
+
+function FindingItem({ finding }: { finding: Finding }) {
+  return <div class="finding">
+    <div class="badges">
+      <Badge tone={SEVERITIES[finding.severity]}>{finding.severity}</Badge><strong>{finding.what}</strong>
+      <small class="muted">{finding.code}, since {time(finding.since)}</small>
+    </div>
+    <p class="muted">{finding.detail} {finding.why}</p>
+    {finding.command && <Copyable text={finding.command} />}
+  </div>;
+}
+
+function FindingList({ loaded, guests }: { loaded: Loaded<Findings>; guests: Guest[] }) {
+  const atRisk = guests.filter(isAtRisk);
+  return <Card title="Findings"><Await loaded={loaded}>{({ findings, silent }) => <div class="findings">
+    {[...findings].sort((a, b) => RANKS.indexOf(a.severity) - RANKS.indexOf(b.severity))
+      .map((finding, i) => <FindingItem key={i} finding={finding} />)}
+    {atRisk.map(({ name, node, ha_reason }) => <div key={`${name} ${node}`} class="finding">
+      <div class="badges">
+        <Badge tone="warn">HA</Badge><strong><a href={link("machines", name)}>{name}</a> is not protected</strong>
+      </div>
+      <p class="muted">{ha_reason}</p>
+    </div>)}
+    {silent.length > 0 && <p class="finding muted">No answer from {silent.join(", ")}.</p>}
+    {findings.length + atRisk.length + silent.length === 0 && <Empty>The doctor has found nothing.</Empty>}
+  </div>}</Await></Card>;
+}
+
+export function OverviewPage() {
+  const loaded = { status: useStatus(), members: useMembers(), guests: useGuests(),
+    findings: useResource<Findings>("/v1/findings", { on: /^(finding-|member-|master-)/, everyMs: 10_000 }) };
+  const status = loaded.status.data, members = loaded.members.data?.filter(isCurrentMember);
+  const guests = loaded.guests.data, findings = loaded.findings.data;
+  const basics = status && members && guests && { status, members, guests };
+  return <Page title="Overview"
+    beside={status && <span class="muted">cluster {status.cluster?.slice(0, 8)}, essaim {status.version}</span>}>
+    <Verdict facts={basics && findings && { ...basics, findings }}
+      current={Object.values(loaded).every(({ error }) => !error)} />
+    {basics && <div class={loaded.status.error ? "stack stale" : "stack"}>
+      <Figures {...basics} />
+      <Card title="Members"><ClusterMap {...basics} /></Card>
+      <FindingList loaded={loaded.findings} guests={basics.guests} />
+      <div class="columns"><ClockCard self={basics.status.node} /><DnsCard members={basics.members} /></div>
+    </div>}
+  </Page>;
+}

@@ -1,0 +1,34 @@
+import { isCurrentMember, useMembers, useStatus } from "../api/cluster";
+import type { Member, Session } from "../api/types";
+import { time } from "../shared/format";
+import { Note } from "../shared/parts";
+
+const LINKS_MAX = 5;
+
+/** The same page on another node, which is assumed to use the same port. */
+function pageOn(member: Member): string {
+  return `https://${member.address.replace(/:\d+$/, "")}:${location.port || 443}/${location.hash}`;
+}
+
+function OtherNodes() {
+  const others = (useMembers().data ?? []).filter((member) => !member.self && isCurrentMember(member));
+  if (others.length === 0) return null;
+  return <> Try {others.slice(0, LINKS_MAX).map((member, i) =>
+    <span key={member.id}>{i > 0 && ", "}<a href={pageOn(member)}>{member.name}</a></span>)}.</>;
+}
+
+/** Says when the whole page is stale or read-only. */
+export function Banner({ user }: { user: Session }) {
+  const { error, fetched } = useStatus();
+  if (error) {
+    return <div class="banner"><Note tone="bad">
+      <strong>No connection to {user.node}. </strong>
+      {fetched && `The page shows the state of ${time(new Date(fetched).toISOString())}, and keeps trying.`}
+      <OtherNodes />
+    </Note></div>;
+  }
+  if (!user.read_only) return null;
+  return <div class="banner"><Note tone="warn">
+    <strong>Read-only: </strong>{user.why?.replace(/\.?$/, ".")}<OtherNodes />
+  </Note></div>;
+}

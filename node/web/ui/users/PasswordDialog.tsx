@@ -1,0 +1,29 @@
+import { useState } from "preact/hooks";
+import { refusalOf, request } from "../api/request";
+import type { Refusal } from "../api/types";
+import { Field, TextInput } from "../commands/fields";
+import { CancelButton, closeDialog, Dialog } from "../shared/Dialog";
+import { Problem } from "../shared/Problem";
+import { toast } from "../shared/toasts";
+
+export function PasswordDialog() {
+  const [old, setOld] = useState(""), [password, setPassword] = useState(""), [again, setAgain] = useState("");
+  const [failure, setFailure] = useState<Refusal>();
+  const submit = () => void request("POST", "/v1/session/password", { old_password: old, password }).then(() => {
+    closeDialog();
+    toast("good", "Your password was changed");
+  }, (error) => setFailure(refusalOf(error)));
+  const secret = { type: "password", autocomplete: "new-password", required: true } as const;
+  return <Dialog title="Change password" onSubmit={submit} footer={<>
+    <CancelButton /><button type="submit" class="primary" disabled={!password || password !== again}>Change</button>
+  </>}>
+    <Field label="Old password">
+      <TextInput {...secret} name="old_password" autocomplete="current-password" value={old} set={setOld} />
+    </Field>
+    <Field label="New password"><TextInput {...secret} name="password" value={password} set={setPassword} /></Field>
+    <Field label="Repeat it" error={password.startsWith(again) ? undefined : "The passwords differ."}>
+      <TextInput {...secret} name="again" value={again} set={setAgain} />
+    </Field>
+    <Problem refusal={failure} />
+  </Dialog>;
+}
