@@ -31,6 +31,7 @@ from machines import vms  # noqa: E402
 from machine_failover import machine_failover  # noqa: E402
 from migration_drbd import migration_drbd  # noqa: E402
 from migration_pause import migration  # noqa: E402
+from web_interface import web_interface  # noqa: E402
 import daemon  # noqa: E402  (of tests/net)
 from facts import facts as facts_of  # noqa: E402
 from abuse import abuse as abuse_of  # noqa: E402
@@ -261,7 +262,7 @@ def abuse():
 
 
 ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, check, swarm, bootstrap, watch, storm, scale200, inventory, volumes, vms, machine_failover, facts, abuse)
-ALWAYS += (migration,)
+ALWAYS += (migration, web_interface)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
 BENCHES["disk_copy"] = disk_copy
 BENCHES["clone"] = clone

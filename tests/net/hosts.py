@@ -229,7 +229,7 @@ class Hosts:
     """A cluster of which the first `count` nodes have a machine that runs virtual machines: emulated ones with a guest, or
     those of libvirt's test driver. `apart`: their hands outlive their daemons. `daemons`: {node: essaimd of another release}."""
 
-    def __init__(self, clusters, nodes, count, emulated=False, apart=False, daemons=None):
+    def __init__(self, clusters, nodes, count, emulated=False, apart=False, daemons=None, settings=""):
         possible()
         self.c, self.emulated = new(clusters, nodes), emulated
         self.shared = os.path.join(self.c.folder, "shared")
@@ -239,6 +239,8 @@ class Hosts:
             host.set_hand_apart()
         for node, essaimd in (daemons or {}).items():
             self.c[node].essaimd = essaimd
+        for node in self.c:
+            node.settings = settings
         self.c.start().form()
         wait_for(lambda: all(n.status().get("level", 0) >= 3 for n in self.c), "the level is 3")
         for node in self.c:

@@ -51,7 +51,7 @@ def run_cluster() -> None:
     lab.enter(LIMIT_S)
     clusters: list[Any] = []
     try:
-        furnish(Hosts(clusters, 3, 3, emulated=True))
+        furnish(Hosts(clusters, 3, 3, emulated=True, settings="[dns]\nobserve = no"))  # No name server is in reach.
         print(clusters[0].folder, flush=True)
         sys.stdin.read()
     except (Skip, Failure) as reason:

@@ -5,6 +5,7 @@ export type Args = Record<string, unknown>;
 
 export interface Session {
   user: string; role: Role; tag: string | null; node: string; read_only: boolean; why: string | null;
+  has_password: boolean;
 }
 export interface Reason { why: string; command: string }
 export interface Refusal { code: string; what: string; why: string; hint?: string; reasons?: Reason[] }

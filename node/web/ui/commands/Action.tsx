@@ -34,7 +34,7 @@ export function Action({ command: name, label, icon, look, unless, machines, atO
   const fail = (error: unknown) =>
     toast("bad", `${title}: ${refusalOf(error).what}`, <Why refusal={refusalOf(error)} />);
   const act = () => {
-    if (atOnce) run(command, args, title).catch(fail);
+    if (atOnce) run(command, args, { title }).catch(fail);
     else openDialog(dialog?.(command) ?? <CommandForm {...form} command={command} title={title} />);
   };
   return <button type="button" class={look} disabled={Boolean(why)} onClick={act}

@@ -10,7 +10,6 @@ import { type Children, Note } from "../shared/parts";
 import { Problem, ResultText } from "../shared/Problem";
 import { useStore } from "../shared/store";
 import { toast } from "../shared/toasts";
-import { Answer } from "./Answer";
 import { commandLine } from "./commandLine";
 import { nameToType } from "./danger";
 import { Field, Fields, parametersExcept, parametersNamed, TextInput } from "./fields";
@@ -62,7 +61,6 @@ export function CommandDialog({ command, args, ready, check, line, wide, childre
 
   const finish = (result: unknown) => {
     if (options.showAnswer) return setAnswer(options.showAnswer(result, args));
-    if (command.method === "GET") return setAnswer(<Answer value={result} name={command.name} />);
     if (!command.operation) toast("good", `${options.title}: done`, <Copyable text={shownLine} />);
     closeDialog();
   };
@@ -70,7 +68,7 @@ export function CommandDialog({ command, args, ready, check, line, wide, childre
     if (!allowed) return;
     setBusy(true);
     setFailure(undefined);
-    run(command, confirmed, options.title, options.then)
+    run(command, confirmed, { ...options, line: shownLine })
       .then(finish, (error) => setFailure({ asked, refusal: refusalOf(error) })).finally(() => setBusy(false));
   };
 

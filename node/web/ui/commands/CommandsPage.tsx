@@ -7,7 +7,7 @@ import { Await } from "../shared/Problem";
 import { useFilter } from "../shared/Table";
 import { Action } from "./Action";
 import { Answer } from "./Answer";
-import { CommandForm } from "./CommandDialog";
+import { CommandForm, type FormOptions } from "./CommandDialog";
 import { routeOf } from "./run";
 
 /** These stream, block, take a file as their body, or belong to the log-in. */
@@ -17,10 +17,21 @@ export function hasForm(command: Command): boolean {
   return !command.internal && !NO_FORM.test(command.path);
 }
 
+/** Labels for commands whose verb alone says too little. */
+const LABELS: Record<string, string> = {
+  "vm undefine": "Remove, but keep the disks", "vm confirm": "Delete the old disks", "vm revert": "Revert to old disks",
+  "node replace": "Replace with a new host", "drbd use-copy": "Use an outdated copy", "drbd undo": "Undo a repair",
+};
+
+/** The answer of an unknown command may matter, so the dialog stays open to show it. */
+function answerOf(command: Command): FormOptions["showAnswer"] {
+  if (command.operation) return undefined;
+  return (answer) => Object.keys(answer ?? {}).length || command.method === "GET"
+    ? <Answer value={answer} name={command.name} /> : "Done.";
+}
+
 export function openForm(command: Command): void {
-  const shows = !command.operation && command.method !== "GET";
-  openDialog(<CommandForm command={command} title={command.name} verb="Run" showAnswer={!shows ? undefined
-    : (answer) => Object.keys(answer ?? {}).length ? <Answer value={answer} name={command.name} /> : "Done."} />);
+  openDialog(<CommandForm command={command} title={command.name} verb="Run" showAnswer={answerOf(command)} />);
 }
 
 /** Buttons for the commands about one resource that no page has placed, such as those of a later release. */
@@ -29,9 +40,9 @@ export function OtherActions({ path, subject, except }: { path: string; subject:
   const others = useCommands().data?.filter((command) =>
     hasForm(command) && command.path.startsWith(path) && command.writes && !except.includes(command.name));
   return <>{others?.map((command) => {
-    const label = capital(command.name.replace(/^(vm|node|drbd) /, "").replaceAll("-", " "));
+    const label = LABELS[command.name] ?? capital(command.name.replace(/^(vm|node|drbd) /, "").replaceAll("-", " "));
     return <Action key={command.name} command={routeOf(command)} label={`${label}…`} title={`${label}: ${subject}`}
-      args={{ [key]: subject }} />;
+      args={{ [key]: subject }} showAnswer={answerOf(command)} />;
   })}</>;
 }
 

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
 import { useMachines, useMembers, useStorages, useVolumes } from "../api/cluster";
 import type { Command, Parameter } from "../api/types";
-import { capital, durationWord } from "../shared/format";
+import { capital, durationWord, NONE } from "../shared/format";
 import type { Children } from "../shared/parts";
 import { errorOf, labelOf, type Values } from "./values";
 
@@ -86,8 +86,8 @@ function ParameterInput({ command, parameter, ...input }: Input & { command: Com
   if (parameter.kind === "word") return <Checkbox {...input} on={parameter.option ?? ""} />;
   if (parameter.secret) return <TextInput {...input} type="password" autocomplete="new-password" />;
   if (parameter.choices?.length) {
-    return <Choice {...input} options={parameter.choices}
-      blank={parameter.default ? `default (${placeholder})` : ""} />;
+    const blank = parameter.default ? `${placeholder} (default)` : NONE;
+    return <Choice {...input} options={parameter.choices} blank={blank} />;
   }
   if (parameter.type.startsWith("object")) return <TextArea {...input} rows={4} placeholder="JSON" />;
   if (LONG_TEXTS.includes(parameter.key)) return <TextArea {...input} rows={4} />;
@@ -95,13 +95,19 @@ function ParameterInput({ command, parameter, ...input }: Input & { command: Com
   return <Text {...input} placeholder={placeholder} suggestions={suggestions} />;
 }
 
+/** A help text that begins with a value keeps that value's case. */
+function helpOf({ help, choices }: Parameter): string | null {
+  const first = help?.split(" ")[0] ?? "";
+  return !help || /[,:]$/.test(first) || choices?.includes(first) ? help : capital(help);
+}
+
 /** The generated part of a form. */
 export function Fields({ command, parameters, values, setValues }: {
   command: Command; parameters: Parameter[]; values: Values; setValues: (values: Values) => void;
 }) {
   return <>{parameters.map((parameter) => {
-    const { key, help, required } = parameter, value = values[key] ?? "";
-    return <Field key={key} label={labelOf(parameter)} help={help && capital(help)} error={errorOf(parameter, value)}>
+    const { key, required } = parameter, value = values[key] ?? "";
+    return <Field key={key} label={labelOf(parameter)} help={helpOf(parameter)} error={errorOf(parameter, value)}>
       <ParameterInput command={command} parameter={parameter} name={key} value={value} required={required}
         set={(text) => setValues({ ...values, [key]: text })} />
     </Field>;

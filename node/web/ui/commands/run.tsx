@@ -67,10 +67,12 @@ async function announce(title: string, line: string, outcome: Outcome, then?: ()
 }
 
 /** Resolves when the daemon has accepted the request. `then` is called once it has succeeded. */
-export async function run(command: Command, args: Args, title: string, then?: () => void): Promise<unknown> {
+export async function run(command: Command, args: Args, { title, then, line = commandLine(command, args) }: {
+  title: string; then?: () => void; line?: string;
+}): Promise<unknown> {
   const answer = await send<Outcome>(command, args);
   if (command.method !== "GET") refreshResources();
-  if (command.operation) void announce(title, commandLine(command, args), answer, then);
+  if (command.operation) void announce(title, line, answer, then);
   else then?.();
   return answer;
 }

@@ -19,8 +19,9 @@ import { type ConsoleKind, isLeaveKey, translateKeys } from "./viewer";
 
 const CTRL_ALT_DEL: Key[] = [CONTROL, ALT, [0xffff, "Delete"]];
 const CHORDS: [string, Key[]][] = [
-  ...[1, 2, 7].map((n): [string, Key[]] => [`Ctrl-Alt-F${n}`, [CONTROL, ALT, [0xffbd + n, `F${n}`]]]),
-  ["Alt-Tab", [ALT, [0xff09, "Tab"]]], ["Windows key", [[0xffeb, "MetaLeft"]]], ["Escape", [[0xff1b, "Escape"]]],
+  ...[1, 2, 3, 4, 7].map((n): [string, Key[]] => [`Ctrl-Alt-F${n}`, [CONTROL, ALT, [0xffbd + n, `F${n}`]]]),
+  ["Alt-Tab", [ALT, [0xff09, "Tab"]]], ["Alt-F4", [ALT, [0xffc1, "F4"]]],
+  ["Windows key", [[0xffeb, "MetaLeft"]]], ["Escape", [[0xff1b, "Escape"]]],
 ];
 
 /** A container has no screen. */

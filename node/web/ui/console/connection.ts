@@ -49,7 +49,7 @@ export class Connection extends Store<ConsoleState> {
     this.stopped = true;
     clearTimeout(this.timer);
     this.viewer.dispose();
-    dropSocket(this.socket);
+    this.socket?.close(); // Its handlers stay, because noVNC waits for the close.
   }
 
   private closed(problem?: string): void {

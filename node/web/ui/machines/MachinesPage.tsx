@@ -67,7 +67,7 @@ function BulkActions({ guests }: { guests: Guest[] }) {
     return <Action {...shared} label={label} icon={icon} danger={danger} verb={label} title={`${label} ${what}`}
       args={{ action, names }} fields={[]} />;
   };
-  return <div class="actions">
+  return <div class={names.length ? "actions" : "actions wide"}>
     {power("start")}{power("shutdown")}
     <Action {...shared} label="Migrate" icon="migrate"
       dialog={(command) => <MigrateDialog command={command} machines={guests} />} />
@@ -77,7 +77,7 @@ function BulkActions({ guests }: { guests: Guest[] }) {
 
 /** Bulk actions apply only to selected machines that the filter shows. */
 export function MachineList({ name, guests }: { name: string; guests: Guest[] }) {
-  const [query, filter] = useFilter(name, "Filter by name, node, state, tag or address");
+  const [query, filter] = useFilter(name, "Name, node, state, tag or address");
   const [keys, set] = useState(new Set<string>());
   const wide = new Map(useMachineUsage().data?.vms.map((vm) => [rowKey(vm), vm]));
   const details = (guest: Guest) => isAlive(guest) && !guest.stale ? wide.get(rowKey(guest)) : undefined;

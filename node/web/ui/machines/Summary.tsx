@@ -18,14 +18,14 @@ function Graphs({ machine, history }: { machine: Machine; history: History }) {
   const [chosen, choose] = useState<string>(), oldest = history.samples[0]?.age_ms;
   if (oldest === undefined) return <Card><Empty>Graphs appear once the machine has run for a moment.</Empty></Card>;
   const span = chosen ?? SPANS.find(([ms]) => Number(ms) >= oldest)?.[0] ?? "3600000";
-  const shared = { history, spanMs: Number(span) };
+  const shared = { history, spanMs: Number(span) }, cpus = Math.max(machine.cpus, 1);
   return <>
     <div class="section-head">
       <h2>Usage</h2><Choice name="span" aria-label="Time span" value={span} set={choose} options={SPANS} />
     </div>
     <div class="columns">
-      <Graph {...shared} title="CPU" series={[["cpu_percent", "of one processor"]]} floor={25}
-        format={(percent) => `${percent.toFixed(percent < 10 ? 1 : 0)} %`} />
+      <Graph {...shared} title="CPU" series={[["cpu_percent", "used"]]} floor={12.5 * cpus}
+        format={(percent) => `${Number((percent / cpus).toFixed(1))} %`} />
       <Graph {...shared} title="Memory" series={[["memory_bytes", "on the host"]]} floor={machine.memory || 1 << 20}
         format={size} />
       <Graph {...shared} title="Disk" series={[["disk_read_bps", "read"], ["disk_write_bps", "write"]]}

@@ -6,7 +6,7 @@ import { OtherActions } from "../commands/CommandsPage";
 import { duration } from "../shared/format";
 import { Badge, State, type Tone } from "../shared/parts";
 
-const PLACED = ["node evacuate", "node restore", "node set", "node replace"];
+const PLACED = ["node evacuate", "node restore", "node set"];
 
 export function memberTone({ state, mark }: Member): Tone {
   if (state === "reachable") return mark ? "warn" : "good";

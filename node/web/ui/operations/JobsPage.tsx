@@ -9,7 +9,7 @@ import { hasForm } from "../commands/CommandsPage";
 import { nameToType } from "../commands/danger";
 import { Choice, Field, Fields, parametersExcept, parametersNamed, TextInput } from "../commands/fields";
 import { argsOf, isComplete, type Values } from "../commands/values";
-import { durationWord, NONE, time } from "../shared/format";
+import { capital, durationWord, NONE, time } from "../shared/format";
 import { Card, Note, Page, State } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
@@ -41,7 +41,7 @@ function JobDialog({ command }: { command: Command }) {
     <Field label="First run" help="In your browser's time zone.">
       <TextInput name="first" type="datetime-local" value={first} set={setFirst} />
     </Field>
-    <Field label="Command" help={inner?.summary}>
+    <Field label="Command" help={inner && capital(inner.summary)}>
       <Choice name="command" value={chosen} blank="" options={candidates.map(({ name }) => name)} required
         set={(name) => (choose(name), setValues({}))} />
     </Field>

@@ -10,11 +10,14 @@ import { type Column, Table } from "../shared/Table";
 
 const TONES: Record<string, Tone> = { done: "good", failed: "bad", undone: "warn", refused: "warn", unknown: "bad" };
 
+/** A host's recording of a definition is routine, so only the audit log lists it. */
+const isRoutine = ({ verb, noun, state }: Operation) => noun === "vm" && verb === "sync" && state === "done";
+
 /** The open operations with their progress, and then the ended ones, newest first. */
 export function useRecentOperations(lines: number): Loaded<Operation[]> {
   const audit = useAudit(lines), open = useOpenOperations().data ?? [];
   const numbers = new Set(open.map(({ operation }) => operation));
-  const others = audit.data?.filter(({ operation }) => operation !== null && !numbers.has(operation));
+  const others = audit.data?.filter((one) => one.operation !== null && !numbers.has(one.operation) && !isRoutine(one));
   return { ...audit, data: others && [...others, ...open].reverse() };
 }
 

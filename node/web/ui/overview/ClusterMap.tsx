@@ -1,13 +1,12 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Member, Status } from "../api/types";
-import type { Guest } from "../machines/guests";
-import { machineTone, stateText } from "../machines/guests";
+import { type Guest, machineTone, stateText } from "../machines/guests";
 import { MemberRoles, MemberState, memberTone, useHostFacts } from "../nodes/members";
 import { compareText, groupBy } from "../shared/format";
 import { Meter, Note, State } from "../shared/parts";
 import { link } from "../shared/route";
 
-const DETAILED_MAX = 12; // More members are drawn as small tiles.
+export const DETAILED_MAX = 12; // More members are drawn as small tiles.
 const DOTS_MAX = 48;
 
 export function cutLinks(status: Status): { from: string; to: string }[] {
@@ -54,7 +53,8 @@ function SmallTile({ member }: { member: Member }) {
 export function ClusterMap({ status, members, guests }: { status: Status; members: Member[]; guests: Guest[] }) {
   const map = useRef<HTMLDivElement>(null), [arcs, setArcs] = useState("");
   const byNode = groupBy(guests, ({ node }) => node);
-  const rooms = [...groupBy([...members].sort((a, b) => compareText(a.name, b.name)), ({ tags }) => tags.room ?? "")];
+  const rooms = [...groupBy([...members].sort((a, b) => compareText(a.name, b.name)), ({ tags }) => tags.room ?? "")]
+    .sort(([a], [b]) => compareText(a, b));
   const cuts = cutLinks(status);
   useLayoutEffect(() => {
     const observer = new ResizeObserver(() => map.current && setArcs(arcsIn(map.current, cutLinks(status))));

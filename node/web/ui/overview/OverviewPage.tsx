@@ -9,7 +9,7 @@ import { Badge, Card, Empty, Page, type Tone } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
 import { ClockCard, DnsCard } from "./ClocksAndDns";
-import { ClusterMap, cutLinks } from "./ClusterMap";
+import { ClusterMap, cutLinks, DETAILED_MAX } from "./ClusterMap";
 
 const SEVERITIES = { error: "bad", warning: "warn", info: "idle" } as const;
 const RANKS = Object.keys(SEVERITIES);
@@ -85,7 +85,8 @@ function FindingItem({ finding }: { finding: Finding }) {
       <Badge tone={SEVERITIES[finding.severity]}>{finding.severity}</Badge><strong>{finding.what}</strong>
       <small class="muted">{finding.code}, since {time(finding.since)}</small>
     </div>
-    <p class="muted">{finding.detail} {finding.why}</p>
+    {finding.detail && !finding.what.includes(finding.detail) && <p class="lines">{finding.detail}</p>}
+    <p class="muted">{finding.why}</p>
     {finding.command && <Copyable text={finding.command} />}
   </div>;
 }
@@ -112,14 +113,17 @@ export function OverviewPage() {
   const status = loaded.status.data, members = loaded.members.data?.filter(isCurrentMember);
   const guests = loaded.guests.data, findings = loaded.findings.data;
   const basics = status && members && guests && { status, members, guests };
+  const findingList = <FindingList loaded={loaded.findings} guests={guests ?? []} />;
+  const large = (members?.length ?? 0) > DETAILED_MAX; // A large map would push the findings out of sight.
   return <Page title="Overview"
     beside={status && <span class="muted">cluster {status.cluster?.slice(0, 8)}, essaim {status.version}</span>}>
     <Verdict facts={basics && findings && { ...basics, findings }}
       current={Object.values(loaded).every(({ error }) => !error)} />
     {basics && <div class={loaded.status.error ? "stack stale" : "stack"}>
       <Figures {...basics} />
+      {large && findingList}
       <Card title="Members"><ClusterMap {...basics} /></Card>
-      <FindingList loaded={loaded.findings} guests={basics.guests} />
+      {!large && findingList}
       <div class="columns"><ClockCard self={basics.status.node} /><DnsCard members={basics.members} /></div>
     </div>}
   </Page>;

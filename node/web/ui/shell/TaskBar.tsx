@@ -1,5 +1,5 @@
-import { OperationTable, operationTitle, useRecentOperations } from "../operations/OperationTable";
 import { hasEnded } from "../api/operations";
+import { OperationTable, operationTitle, useRecentOperations } from "../operations/OperationTable";
 import { Icon } from "../shared/Icon";
 import { Progress } from "../shared/parts";
 import { preference, useStore } from "../shared/store";

@@ -39,7 +39,7 @@ function UserMenu({ user }: { user: Session }) {
     {Object.entries(THEMES).map(([key, title]) =>
       <button key={key} aria-pressed={key === current} onClick={() => theme.set(key)}>{title}</button>)}
     <hr />
-    <button onClick={() => openDialog(<PasswordDialog />)}>Change password…</button>
+    {user.has_password && <button onClick={() => openDialog(<PasswordDialog />)}>Change password…</button>}
     <a href="licences.txt" target="_blank">Licences</a>
     <button onClick={logOut}>Log out</button>
   </Menu>;

@@ -1,22 +1,20 @@
 import { useState } from "preact/hooks";
-import { refusalOf, request } from "../api/request";
+import { refusalOf, request, session } from "../api/request";
 import type { Refusal } from "../api/types";
 import { Field, TextInput } from "../commands/fields";
-import { CancelButton, closeDialog, Dialog } from "../shared/Dialog";
+import { CancelButton, Dialog } from "../shared/Dialog";
 import { Problem } from "../shared/Problem";
-import { toast } from "../shared/toasts";
 
 export function PasswordDialog() {
   const [old, setOld] = useState(""), [password, setPassword] = useState(""), [again, setAgain] = useState("");
   const [failure, setFailure] = useState<Refusal>();
-  const submit = () => void request("POST", "/v1/session/password", { old_password: old, password }).then(() => {
-    closeDialog();
-    toast("good", "Your password was changed");
-  }, (error) => setFailure(refusalOf(error)));
+  const submit = () => void request("POST", "/v1/session/password", { old_password: old, password })
+    .then(() => session.set(null), (error) => setFailure(refusalOf(error)));
   const secret = { type: "password", autocomplete: "new-password", required: true } as const;
   return <Dialog title="Change password" onSubmit={submit} footer={<>
     <CancelButton /><button type="submit" class="primary" disabled={!password || password !== again}>Change</button>
   </>}>
+    <p class="muted">The change ends all your sessions. Log in again with the new password.</p>
     <Field label="Old password">
       <TextInput {...secret} name="old_password" autocomplete="current-password" value={old} set={setOld} />
     </Field>
