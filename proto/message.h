@@ -449,6 +449,10 @@ enum command_kind {
 	COMMAND_LOCK_CONFIRM,     /* gives a granted ticket its ttl; kept */
 	COMMAND_LOCK_IDLE,        /* from the master; ttl: the time left, 0: renewed again */
 	COMMAND_LOCK_BREAK,       /* as COMMAND_LOCK_RELEASE, by an administrator */
+	/* Users and API tokens. key: of the registry row; value: proto/records/account.h. */
+	COMMAND_ACCOUNT_ADD,
+	COMMAND_ACCOUNT_SET, /* if_version */
+	COMMAND_ACCOUNT_REMOVE,
 	COMMAND_KINDS
 };
 

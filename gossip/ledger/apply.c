@@ -3,6 +3,7 @@
  */
 #include "gossip/core.h"
 
+#include "gossip/ledger/accounts.h"
 #include "gossip/ledger/admit.h"
 #include "gossip/ledger/keys.h"
 #include "gossip/ledger/locks.h"
@@ -517,6 +518,10 @@ static enum outcome apply_kind(struct gossip *g, uint64_t index, const struct co
 	case COMMAND_LOCK_IDLE:
 	case COMMAND_LOCK_BREAK:
 		return locks_apply(g, index, c);
+	case COMMAND_ACCOUNT_ADD:
+	case COMMAND_ACCOUNT_SET:
+	case COMMAND_ACCOUNT_REMOVE:
+		return accounts_apply(g, index, c);
 	case COMMAND_LEVEL:
 		level_apply(g, c);
 		return LEDGER_DONE;

@@ -247,7 +247,7 @@ static struct demand demand_of(const struct gossip *g, const struct command *c)
 		return (struct demand){WRITE_OPERATION, LOCK_ROW_MAX + ROW_OVERHEAD};
 	if (c->kind == COMMAND_REGISTRY)
 		return transaction_demand(g, c);
-	if (c->kind == COMMAND_TOKEN_CREATE || adds_member(g, c))
+	if (c->kind == COMMAND_TOKEN_CREATE || c->kind == COMMAND_ACCOUNT_ADD || adds_member(g, c))
 		return (struct demand){WRITE_ESSENTIAL,
 		                       SYSTEM_ROW}; /* Their numbers are limited, too. */
 	return (struct demand){WRITE_ALWAYS, 0};

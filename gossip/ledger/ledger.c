@@ -42,6 +42,10 @@ const char *outcome_text(enum outcome outcome)
 		"the cluster has reached the limit of 1024 lock holders and waiters",
 		"the lock is in use with a different number of holders",
 		"the key has no TTL; give it one with 'essaim kv put --ttl'",
+		"an account of that name exists",
+		"there is no account of that name",
+		"the account was changed at the same time; repeat the command",
+		"the cluster has reached the limit of 256 users and API tokens",
 	};
 	assert(outcome >= 0 && outcome < LEDGER_OUTCOMES);
 	return texts[outcome];

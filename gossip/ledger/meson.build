@@ -1,4 +1,5 @@
 gossip_sources += files(
+  'accounts.c',
   'admit.c',
   'apply.c',
   'capacity.c',

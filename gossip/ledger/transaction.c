@@ -44,7 +44,7 @@ static void tell_row(struct gossip *g, const struct row_change *change, uint64_t
 	effect->row.removed = change->removed;
 }
 
-static void make_change(struct gossip *g, uint64_t index, const struct command *c,
+void transaction_change(struct gossip *g, uint64_t index, const struct command *c,
                         const struct row_change *change)
 {
 	uint8_t room[KEY_MAX_SIZE + 1];
@@ -73,7 +73,7 @@ enum outcome transaction_apply(struct gossip *g, uint64_t index, const struct co
 		return outcome;
 	}
 	for (uint32_t i = 0; i < c->change_count; i++)
-		make_change(g, index, c, &c->changes[i]);
+		transaction_change(g, index, c, &c->changes[i]);
 	core_trace(g, RULE_REGISTRY, 0, 0, (int64_t)index, c->change_count, 0);
 	return LEDGER_DONE;
 }

@@ -30,6 +30,8 @@ struct transaction {
 
 /* apply.c's function of COMMAND_REGISTRY. */
 enum outcome transaction_apply(struct gossip *g, uint64_t index, const struct command *c);
+/* Writes or deletes one registry row for that command, and tells the daemon. */
+void transaction_change(struct gossip *g, uint64_t index, const struct command *c, const struct row_change *change);
 /* After it was applied: its proposer is told. */
 void transaction_applied(struct gossip *g, const struct command *c, const struct result *result);
 

@@ -1,6 +1,7 @@
 #include "gossip/ledger/writes.h"
 
 #include "gossip/core.h"
+#include "gossip/ledger/accounts.h"
 
 #define LEVEL_OF_WRITES 4
 #define COUNT_SIZE 8
@@ -85,7 +86,8 @@ static bool is_user_data(const struct command *c)
 
 static bool names_a_key(const struct command *c)
 {
-	return is_user_data(c) || c->kind == COMMAND_SETTING_PUT || c->kind == COMMAND_LOCK_BREAK;
+	return is_user_data(c) || c->kind == COMMAND_SETTING_PUT || c->kind == COMMAND_LOCK_BREAK ||
+	       is_account_command(c->kind);
 }
 
 static node_id subject_of(const struct command *c)

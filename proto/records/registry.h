@@ -13,6 +13,7 @@
  *     'n' + host_name         bytes           a node declared dead, or evacuated (host.h)
  *     'h' + node id (8)       bytes           that host stops its machines without a permit: which of them came last
  *     'd' + name              bytes           a managed DRBD resource (drbd_row.h)
+ *     'u' + name, 't' + name  bytes           a user, an API token (account.h); gossip/ledger/accounts.h writes them
  *
  * Invariants
  *   1. An operation's row is made with its audit row, and deleted with the change that ends its
@@ -41,6 +42,8 @@ enum registry_kind {
 	REGISTRY_PERMIT = 'h',
 	REGISTRY_KEPT = 'k', /* actions/storage/disk_kept.h */
 	REGISTRY_DRBD = 'd',
+	REGISTRY_USER = 'u',
+	REGISTRY_API_TOKEN = 't',
 };
 
 #define REGISTRY_NAME_MAX 200

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/ledger/accounts.h"
 #include "node/body_clock.h"
 #include "proto/codec/codec.h"
 #include "node/control/control_request.h"
@@ -36,7 +37,14 @@ struct words {
 /* As the command is typed. */
 static struct words words_of(const struct write_row *w, bool from_backup)
 {
+	bool user = w->key.size > 0 && w->key.data[0] == REGISTRY_USER;
 	switch (w->kind) {
+	case COMMAND_ACCOUNT_ADD:
+		return user ? (struct words){"user", "add"} : (struct words){"api-token", "create"};
+	case COMMAND_ACCOUNT_SET:
+		return (struct words){user ? "user" : "api-token", "set"};
+	case COMMAND_ACCOUNT_REMOVE:
+		return user ? (struct words){"user", "remove"} : (struct words){"api-token", "revoke"};
 	case COMMAND_MEMBER_TAGS:
 		return (struct words){"node", "set"};
 	case COMMAND_EVENT:
@@ -108,6 +116,8 @@ static json_t *subject_json(const struct gossip *g, const struct write_row *w, u
 		node_id_format(w->token, text);
 	else if (w->subject != 0)
 		return views_name(g, w->subject);
+	else if (w->key.size > 0 && is_account_command(w->kind))
+		return json_stringn((const char *)w->key.data + 1, w->key.size - 1);
 	else if (w->key.size > 0)
 		return json_stringn((const char *)w->key.data, w->key.size);
 	return json_string(text);
