@@ -6,9 +6,12 @@ info:
   description: |
     Served on the control socket: `curl --unix-socket /run/essaim/essaim.sock http://localhost/v1/members`.
     x-role is the least role that may use a route. Any local account is a viewer. root, the daemon's user
-    and the group `essaim` are admins. See api.md.
+    and the group `essaim` are admins. essaim-web serves the same routes over HTTPS, where
+    an API token gives the role. See api.md.
 servers:
   - url: http://localhost
+  - url: https://localhost:7843
+security: [{}, {token: []}]
 paths:
   /v1/node/init:
     post:
@@ -590,6 +593,216 @@ paths:
           description: Done.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Done"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/web:
+    get:
+      operationId: webShow
+      summary: "show the address of this node's web interface and its certificate"
+      x-command: web show
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Web"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/web/login:
+    post:
+      operationId: webLogin
+      summary: "print a link that logs in to this node's web interface once"
+      x-command: web login
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "role": {"type": "string", "enum": ["viewer", "operator", "admin"], "default": "admin", "description": "the role of the session"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Web"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/web/logout:
+    post:
+      operationId: webLogout
+      summary: "end all sessions and unused links of this node"
+      x-command: web logout
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Sessions"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/users:
+    get:
+      operationId: userList
+      summary: "list the users and their roles"
+      x-command: user list
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"type": "array", "items": {"$ref": "#/components/schemas/Account"}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: userAdd
+      summary: "add a user who can log in to the web interface"
+      x-command: user add
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "name": {"type": "string"}
+                "role": {"type": "string", "enum": ["viewer", "operator", "admin"], "description": "what it may do; required"}
+                "tag": {"type": "string", "description": "for an operator: act only on machines with this tag"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "password": {"type": "string", "description": "8 to 256 bytes"}
+              required: ["name"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Account"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/users/{name}:
+    patch:
+      operationId: userSet
+      summary: "change a user's role, tag or password"
+      x-command: user set
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "role": {"type": "string", "enum": ["viewer", "operator", "admin"], "description": "the new role"}
+                "tag": {"type": "string", "description": "for an operator: the new tag; an empty value allows all machines"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "password": {"type": "string", "description": "the new password"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Account"}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: userRemove
+      summary: "remove a user"
+      x-command: user remove
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Account"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/api-tokens:
+    get:
+      operationId: apiTokenList
+      summary: "list the API tokens with their roles and expiry"
+      x-command: api-token list
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"type": "array", "items": {"$ref": "#/components/schemas/Account"}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: apiTokenCreate
+      summary: "create a token for the API"
+      x-command: api-token create
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "name": {"type": "string"}
+                "role": {"type": "string", "enum": ["viewer", "operator", "admin"], "description": "what it may do; required"}
+                "tag": {"type": "string", "description": "for an operator: act only on machines with this tag"}
+                "expires_ms": {"type": "integer", "description": "how long it is valid, such as 90d; default: for ever"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+              required: ["name"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Account"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/api-tokens/{name}:
+    patch:
+      operationId: apiTokenSet
+      summary: "change an API token's role, tag or expiry"
+      x-command: api-token set
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "role": {"type": "string", "enum": ["viewer", "operator", "admin"], "description": "the new role"}
+                "tag": {"type": "string", "description": "for an operator: the new tag; an empty value allows all machines"}
+                "expires_ms": {"type": "integer", "description": "how long it is valid from now on"}
+                "never_expires": {"type": "boolean", "description": "remove its expiry"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Account"}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: apiTokenRevoke
+      summary: "revoke an API token"
+      x-command: api-token revoke
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Account"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/operations:
     get:
       operationId: opList
@@ -636,7 +849,7 @@ paths:
       operationId: opCancel
       summary: "stop an operation and roll it back, where possible"
       x-command: op cancel
-      x-role: admin
+      x-role: operator
       parameters:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "operation", "in": "path", "required": true, "schema": {"type": "integer"}}
@@ -2616,7 +2829,139 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/session:
+    post:
+      operationId: sessionCreate
+      summary: "log in, and get a session cookie"
+      x-command: session create
+      x-role: anyone
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "user": {"type": "string", "description": "the user's name"}
+                "password": {"type": "string", "description": "the user's password"}
+                "link": {"type": "string", "description": "instead of both: the secret of a link from 'web login'"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Session"}}}
+        default: {$ref: '#/components/responses/Error'}
+    get:
+      operationId: sessionShow
+      summary: "show the caller's name and role"
+      x-command: session show
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Session"}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: sessionDelete
+      summary: "log out"
+      x-command: session delete
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Done"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/session/password:
+    post:
+      operationId: sessionPassword
+      summary: "change one's own password, which ends one's sessions"
+      x-command: session password
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "old_password": {"type": "string", "description": "the present password"}
+                "password": {"type": "string", "description": "the new password"}
+              required: ["old_password", "password"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Account"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/commands:
+    get:
+      operationId: commandList
+      summary: "list the commands that have a route, with their parameters"
+      x-command: command list
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"type": "array", "items": {"$ref": "#/components/schemas/Command"}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/vms/{name}/history:
+    get:
+      operationId: vmHistory
+      summary: "show a machine's resource use during the last hour"
+      x-command: vm history
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+        - {"name": "host", "in": "query", "required": false, "schema": {"type": "string", "description": "ask this former host instead of the present one"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/History"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/volumes/upload:
+    post:
+      operationId: volumeUpload
+      summary: "begin an upload, whose bytes follow on the WebSocket /v1/uploads/STAMP"
+      x-command: volume upload
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "volume": {"type": "string"}
+                "sha256": {"type": "string", "description": "fail unless the volume has this checksum"}
+                "node": {"type": "string", "description": "the node to create it on, as for 'volume create'"}
+                "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
+                "retry_for": {"type": "string", "description": "how long an interrupted transfer waits; default 10m"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "size": {"type": "string", "description": "the size of the file, such as 4096B"}
+                "stamp": {"type": "string", "description": "16 hexadecimal digits that stand for this file and this volume"}
+              required: ["volume", "size", "stamp"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
 components:
+  securitySchemes:
+    token: {type: http, scheme: bearer}
   parameters:
     Timeout:
       name: timeout_ms
@@ -2644,7 +2989,7 @@ components:
                      node_not_found, key_not_found, version_mismatch, history_lost, too_slow, lock_held, lock_lost,
                      check_failed, vm_not_found, storage_not_found, volume_not_found, operation_not_found, job_not_found,
                      not_found, already_exists, operation_conflict, state_conflict, no_space, node_unreachable,
-                     precondition_failed]
+                     precondition_failed, unauthenticated, console_in_use, length_required]
             what: {type: string}
             why: {type: string}
             hint: {type: string}
@@ -3606,3 +3951,93 @@ components:
           description: The operation that holds it.
         last: {type: object, allOf: [{$ref: '#/components/schemas/Operation'}], nullable: true}
         reasons: {type: array, items: {$ref: '#/components/schemas/Reason'}, description: What would prevent a start.}
+    AccessRole: {type: string, enum: [viewer, operator, admin]}
+    Account:
+      type: object
+      description: A user or an API token.
+      required: [name, role, tag, created]
+      properties:
+        name: {type: string}
+        role: {$ref: '#/components/schemas/AccessRole'}
+        tag: {type: string, nullable: true, description: An operator acts only on machines with this tag.}
+        created: {type: string, format: date-time}
+        expires: {type: string, format: date-time, nullable: true, description: Of a token.}
+        expired: {type: boolean}
+        token: {type: string, description: Only when the token is created.}
+        dry_run: {type: boolean}
+    Session:
+      type: object
+      required: [user, role, tag, node, read_only, why, has_password]
+      properties:
+        user: {type: string}
+        role: {$ref: '#/components/schemas/AccessRole'}
+        tag: {type: string, nullable: true}
+        node: {type: string}
+        read_only: {type: boolean, description: The node has no master.}
+        why: {type: string, nullable: true}
+        has_password: {type: boolean}
+    Sessions:
+      type: object
+      required: [sessions, dry_run]
+      properties: {sessions: {type: array, items: {type: string}}, dry_run: {type: boolean}}
+    Web:
+      type: object
+      required: [running, url, fingerprint]
+      properties:
+        running: {type: boolean}
+        url: {type: string}
+        fingerprint: {type: string, nullable: true, description: SHA-256 of the certificate.}
+    Command:
+      type: object
+      required: [name, noun, verb, summary, help, role, method, path, writes, operation, internal, parameters]
+      properties:
+        name: {type: string}
+        noun: {type: string, nullable: true}
+        verb: {type: string}
+        summary: {type: string}
+        help: {type: string, nullable: true}
+        role: {$ref: '#/components/schemas/AccessRole'}
+        method: {type: string}
+        path: {type: string}
+        writes: {type: boolean}
+        operation: {type: boolean, description: It answers with an Outcome.}
+        internal: {type: boolean, description: The command line has no such command.}
+        parameters:
+          type: array
+          items:
+            type: object
+            required: [key, type, required, help, word, option, positional, kind, choices, default, is_node, secret]
+            properties:
+              key: {type: string}
+              type: {type: string, enum: [text, number, flag, texts, object, objects]}
+              required: {type: boolean}
+              help: {type: string, nullable: true}
+              word: {type: string, nullable: true, description: 'Its placeholder, such as SIZE.'}
+              option: {type: string, nullable: true, description: Its name on the command line.}
+              positional: {type: boolean}
+              kind: {type: string, enum: [text, choice, duration, list, word, many, flag, number]}
+              choices: {type: array, items: {type: string}, nullable: true}
+              default: {nullable: true}
+              is_node: {type: boolean}
+              secret: {type: boolean}
+    History:
+      type: object
+      required: [name, node, period_ms, samples]
+      properties:
+        name: {type: string}
+        node: {type: string}
+        period_ms: {type: integer}
+        samples:
+          type: array
+          description: The oldest comes first. There are none for times when the machine did not run on that node.
+          items:
+            type: object
+            required: [age_ms]
+            properties:
+              age_ms: {type: integer}
+              cpu_percent: {type: number, nullable: true, description: 100 is one processor that is fully used.}
+              memory_bytes: {type: number, nullable: true}
+              disk_read_bps: {type: number, nullable: true, description: 'In bytes per second, like the other rates.'}
+              disk_write_bps: {type: number, nullable: true}
+              network_in_bps: {type: number, nullable: true}
+              network_out_bps: {type: number, nullable: true}

@@ -18,6 +18,7 @@
 #include "node/loop.h"
 #include "node/observe/checkup.h"
 #include "node/runner/hand_client.h"
+#include "node/observe/usage_history.h"
 #include "node/requests/usage.h"
 #include "node/web/http.h"
 #include "node/observe/observe_dns.h"
@@ -225,12 +226,13 @@ static int open_parts(struct body *b, struct error *error)
 	if (!kept_expiry_start(b))
 		return error_set(error, -ENOMEM, "out of memory");
 	b->tunnels = tunnels_create(b);
+	b->usage_history = usage_history_create(b);
 	b->vm_notes = vm_notes_create(b);
 	b->vm_guard = vm_guard_create(b);
 	b->rekeyed = rekeyed_create(b);
 	if (b->hand == NULL || b->watch == NULL || b->observer == NULL || b->dns == NULL || b->links == NULL || b->storage == NULL ||
 	    b->checkup == NULL || b->vm_boot == NULL || b->host_back == NULL || b->tunnels == NULL || b->vm_notes == NULL ||
-	    b->vm_guard == NULL || b->rekeyed == NULL || !drbd_upkeep_start(b))
+	    b->usage_history == NULL || b->vm_guard == NULL || b->rekeyed == NULL || !drbd_upkeep_start(b))
 		return error_set(error, -ENOMEM, "out of memory");
 	b->http = http_open(b);
 	return 0;
@@ -353,6 +355,7 @@ int body_run(struct body *b, struct error *error)
 void body_close(struct body *b)
 {
 	usage_stop(b);
+	usage_history_destroy(b->usage_history);
 	http_close(b->http);
 	hand_close(b->hand);
 	checkup_destroy(b->checkup);

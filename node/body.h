@@ -72,6 +72,7 @@ struct body {
 	struct vm_boot *vm_boot;
 	struct host_back *host_back;
 	struct tunnels *tunnels;
+	struct usage_history *usage_history;
 	struct vm_notes *vm_notes;
 	struct vm_guard *vm_guard;
 	struct rekeyed *rekeyed;

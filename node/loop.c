@@ -8,6 +8,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "node/access/access.h"
 #include "node/body_clock.h"
 #include "node/companion.h"
 #include "node/control/control.h"
@@ -95,6 +96,7 @@ static void carry(struct body *b, const struct now *now, const struct effect *e)
 		vm_notes_changed(b->vm_notes, e);
 		vm_guard_effect(b->vm_guard, e);
 		control_rows(b->control);
+		access_rows(b->control, e);
 		cluster_events_rows(b->events, e);
 		if (e->kind == EFFECT_ROWS)
 			watch_missed(b->watch);

@@ -27,6 +27,7 @@ cli_sources = files(
   'terminal/nearest.c',
   'operation.c',
   'local/output_file.c',
+  'local/password.c',
   'prepare.c',
   'terminal/reasons.c',
   'recover.c',

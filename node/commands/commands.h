@@ -118,6 +118,9 @@ struct command_row {
 	bool follows; /* what it prints arrives as events; the final answer is empty */
 
 	enum access_role role; /* the least one that may use it */
+	const char *admin_only; /* the keys of flags that override a safety check: "without_master" */
+	bool anonymous;         /* It needs no credential, and decides by itself. */
+	bool websocket;         /* essaim-web may forward it as a frame. */
 	enum command_need needs;
 	struct route route;
 	const char *result;   /* the name of a schema in results.yaml; "Name[]" for an array of it */
@@ -161,9 +164,13 @@ const struct command_row *command_of_request(const char *name, bool procedure);
 size_t command_parameters(const struct command_row *command, struct parameter out[PARAMETERS_MAX]);
 /* A new reference, or NULL if it has no default. */
 json_t *parameter_default(const struct parameter *parameter);
+/* A new array, or NULL if it takes any value. */
+json_t *parameter_choices(const struct parameter *parameter);
 bool route_has_parameter(const struct route *route, const char *key);
 /* Whether `args` has one of the row's `cli_only` keys. */
 bool command_has_cli_only(const struct command_row *command, const json_t *args);
+/* The name of an option in `args` that is in `admin_only`, or NULL. */
+const char *command_admin_option(const struct command_row *command, const json_t *args);
 /* The arguments of a row as the engine takes them: {"NAME": "VALUE" | ["VALUE", ...]}. The caller owns them. */
 json_t *operation_arguments(const json_t *args);
 /* The arguments of the request `op start` for a row that is an operation. The caller owns them. */

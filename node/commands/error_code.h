@@ -44,6 +44,9 @@ enum error_code {
 	ERROR_NO_SPACE,
 	ERROR_NODE_UNREACHABLE,
 	ERROR_PRECONDITION_FAILED,
+	ERROR_UNAUTHENTICATED,
+	ERROR_CONSOLE_IN_USE,
+	ERROR_LENGTH_REQUIRED,
 	ERROR_CODES
 };
 
@@ -88,6 +91,9 @@ static inline struct error_code_info error_code_info(enum error_code code)
 	    [ERROR_NO_SPACE] = {"no_space", 1, 507},
 	    [ERROR_NODE_UNREACHABLE] = {"node_unreachable", 1, 503},
 	    [ERROR_PRECONDITION_FAILED] = {"precondition_failed", 1, 412},
+	    [ERROR_UNAUTHENTICATED] = {"unauthenticated", 1, 401},
+	    [ERROR_CONSOLE_IN_USE] = {"console_in_use", 1, 409},
+	    [ERROR_LENGTH_REQUIRED] = {"length_required", 2, 411},
 	};
 	return table[code >= ERROR_FAILED && code < ERROR_CODES ? code : ERROR_FAILED];
 }

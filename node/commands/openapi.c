@@ -22,13 +22,18 @@ static const char head[] =
     "http://localhost/v1/members`.\n"
     "    x-role is the least role that may use a route. Any local account is a viewer. root, the "
     "daemon's user\n"
-    "    and the group `essaim` are admins. See api.md.\n"
+    "    and the group `essaim` are admins. essaim-web serves the same routes over HTTPS, where\n"
+    "    an API token gives the role. See api.md.\n"
     "servers:\n"
     "  - url: http://localhost\n"
+    "  - url: https://localhost:7843\n"
+    "security: [{}, {token: []}]\n"
     "paths:\n";
 
 static const char components[] =
     "components:\n"
+    "  securitySchemes:\n"
+    "    token: {type: http, scheme: bearer}\n"
     "  parameters:\n"
     "    Timeout:\n"
     "      name: timeout_ms\n"
@@ -50,31 +55,17 @@ static void print_line(int indent, const char *before, json_t *value)
 	json_decref(value);
 }
 
-static json_t *choices_of(const struct option *o)
-{
-	json_t *choices = json_array();
-	if (o->kind == OPTION_WORD)
-		return json_decref(choices), json_pack("[s, s]", o->fallback, o->name);
-	for (const char *at = o->value; *at != '\0'; at += *at == '|') {
-		json_array_append_new(choices, json_stringn(at, strcspn(at, "|")));
-		at += strcspn(at, "|");
-	}
-	return choices;
-}
-
 static json_t *schema_of(const struct parameter *p)
 {
 	static const char *const types[] = {"string", "integer", "boolean",
 	                                    "array",  "object",  "array"};
 	json_t *schema = json_pack("{s:s}", "type", types[p->type]);
-	const struct option *o = p->option;
 	if (p->type == TYPE_TEXTS)
 		json_object_set_new(schema, "items", json_pack("{s:s}", "type", "string"));
 	if (p->type == TYPE_OBJECTS)
 		json_object_set_new(schema, "items",
 		                    json_pack("{s:s+}", "$ref", "#/components/schemas/", p->items));
-	if (o != NULL && (o->kind == OPTION_CHOICE || o->kind == OPTION_WORD))
-		json_object_set_new(schema, "enum", choices_of(o));
+	json_object_set_new(schema, "enum", parameter_choices(p));
 	json_object_set_new(schema, "default", parameter_default(p));
 	if (p->help != NULL)
 		json_object_set_new(schema, "description", json_string(p->help));
@@ -162,7 +153,8 @@ static void print_route(const struct command_row *c)
 	print_id(c);
 	command_name(c, name, sizeof name);
 	print_line(6, "summary:", json_string(c->summary));
-	printf("      x-command: %s\n      x-role: %s\n", name, access_role_name(c->role));
+	printf("      x-command: %s\n      x-role: %s\n", name,
+	       c->anonymous ? "anyone" : access_role_name(c->role));
 	print_parameters(c);
 	puts("      responses:");
 	print_response(c, 200, "Done.");

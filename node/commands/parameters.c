@@ -83,6 +83,21 @@ json_t *parameter_default(const struct parameter *parameter)
 	return json_string(o->fallback);
 }
 
+json_t *parameter_choices(const struct parameter *parameter)
+{
+	const struct option *o = parameter->option;
+	if (o != NULL && o->kind == OPTION_WORD)
+		return json_pack("[s, s]", o->fallback, o->name);
+	if (o == NULL || o->kind != OPTION_CHOICE)
+		return NULL;
+	json_t *choices = json_array();
+	for (const char *at = o->value; *at != '\0'; at += *at == '|') {
+		json_array_append_new(choices, json_stringn(at, strcspn(at, "|")));
+		at += strcspn(at, "|");
+	}
+	return choices;
+}
+
 bool route_has_parameter(const struct route *route, const char *key)
 {
 	const char *brace = strchr(route->path, '{');
@@ -101,6 +116,17 @@ bool command_has_cli_only(const struct command_row *command, const json_t *args)
 			return true;
 	}
 	return false;
+}
+
+const char *command_admin_option(const struct command_row *command, const json_t *args)
+{
+	for (const struct option *o = command->options; o->name != NULL; o++) {
+		const json_t *value = o->key == NULL ? NULL : json_object_get(args, o->key);
+		if (value != NULL && !json_is_false(value) &&
+		    is_listed(command->admin_only, o->key))
+			return o->name;
+	}
+	return NULL;
 }
 
 json_t *operation_arguments(const json_t *args)

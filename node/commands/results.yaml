@@ -18,7 +18,7 @@ Error:
                  node_not_found, key_not_found, version_mismatch, history_lost, too_slow, lock_held, lock_lost,
                  check_failed, vm_not_found, storage_not_found, volume_not_found, operation_not_found, job_not_found,
                  not_found, already_exists, operation_conflict, state_conflict, no_space, node_unreachable,
-                 precondition_failed]
+                 precondition_failed, unauthenticated, console_in_use, length_required]
         what: {type: string}
         why: {type: string}
         hint: {type: string}
@@ -996,3 +996,95 @@ MachineDiagnosis:
       description: The operation that holds it.
     last: {type: object, allOf: [{$ref: '#/components/schemas/Operation'}], nullable: true}
     reasons: {type: array, items: {$ref: '#/components/schemas/Reason'}, description: What would prevent a start.}
+
+# ---- the web interface ----
+AccessRole: {type: string, enum: [viewer, operator, admin]}
+Account:
+  type: object
+  description: A user or an API token.
+  required: [name, role, tag, created]
+  properties:
+    name: {type: string}
+    role: {$ref: '#/components/schemas/AccessRole'}
+    tag: {type: string, nullable: true, description: An operator acts only on machines with this tag.}
+    created: {type: string, format: date-time}
+    expires: {type: string, format: date-time, nullable: true, description: Of a token.}
+    expired: {type: boolean}
+    token: {type: string, description: Only when the token is created.}
+    dry_run: {type: boolean}
+Session:
+  type: object
+  required: [user, role, tag, node, read_only, why, has_password]
+  properties:
+    user: {type: string}
+    role: {$ref: '#/components/schemas/AccessRole'}
+    tag: {type: string, nullable: true}
+    node: {type: string}
+    read_only: {type: boolean, description: The node has no master.}
+    why: {type: string, nullable: true}
+    has_password: {type: boolean}
+Sessions:
+  type: object
+  required: [sessions, dry_run]
+  properties: {sessions: {type: array, items: {type: string}}, dry_run: {type: boolean}}
+Web:
+  type: object
+  required: [running, url, fingerprint]
+  properties:
+    running: {type: boolean}
+    url: {type: string}
+    fingerprint: {type: string, nullable: true, description: SHA-256 of the certificate.}
+Command:
+  type: object
+  required: [name, noun, verb, summary, help, role, method, path, writes, operation, internal, parameters]
+  properties:
+    name: {type: string}
+    noun: {type: string, nullable: true}
+    verb: {type: string}
+    summary: {type: string}
+    help: {type: string, nullable: true}
+    role: {$ref: '#/components/schemas/AccessRole'}
+    method: {type: string}
+    path: {type: string}
+    writes: {type: boolean}
+    operation: {type: boolean, description: It answers with an Outcome.}
+    internal: {type: boolean, description: The command line has no such command.}
+    parameters:
+      type: array
+      items:
+        type: object
+        required: [key, type, required, help, word, option, positional, kind, choices, default, is_node, secret]
+        properties:
+          key: {type: string}
+          type: {type: string, enum: [text, number, flag, texts, object, objects]}
+          required: {type: boolean}
+          help: {type: string, nullable: true}
+          word: {type: string, nullable: true, description: 'Its placeholder, such as SIZE.'}
+          option: {type: string, nullable: true, description: Its name on the command line.}
+          positional: {type: boolean}
+          kind: {type: string, enum: [text, choice, duration, list, word, many, flag, number]}
+          choices: {type: array, items: {type: string}, nullable: true}
+          default: {nullable: true}
+          is_node: {type: boolean}
+          secret: {type: boolean}
+History:
+  type: object
+  required: [name, node, period_ms, samples]
+  properties:
+    name: {type: string}
+    node: {type: string}
+    period_ms: {type: integer}
+    samples:
+      type: array
+      description: The oldest comes first. There are none for times when the machine did not run on that node.
+      items:
+        type: object
+        required: [age_ms]
+        properties:
+          age_ms: {type: integer}
+          cpu_percent: {type: number, nullable: true, description: 100 is one processor that is fully used.}
+          memory_bytes: {type: number, nullable: true}
+          disk_read_bps: {type: number, nullable: true, description: 'In bytes per second, like the other rates.'}
+          disk_write_bps: {type: number, nullable: true}
+          network_in_bps: {type: number, nullable: true}
+          network_out_bps: {type: number, nullable: true}

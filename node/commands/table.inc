@@ -46,6 +46,7 @@ const struct command_row commands[] = {
 #include "node/commands/rows/host.inc"
 #include "node/commands/rows/identity.inc"
 #include "node/commands/rows/cluster.inc"
+#include "node/commands/rows/access.inc"
 #include "node/commands/rows/operation.inc"
 #include "node/commands/rows/kv.inc"
 #include "node/commands/rows/scripting.inc"
@@ -66,5 +67,6 @@ const struct command_row commands[] = {
 
 const struct command_row internal_commands[] = {
 #include "node/commands/rows/internal.inc"
+#include "node/commands/rows/internal_web.inc"
 	{0},
 };

@@ -6,9 +6,11 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "node/access/access.h"
 #include "node/body_clock.h"
 #include "node/control/api_request.h"
 #include "node/control/api_response.h"
@@ -146,6 +148,8 @@ static enum MHD_Result respond(struct api_connection *api)
 	add_header(response, "Allow", api->request.allowed);
 	add_header(response, "Location", api->response.location);
 	add_header(response, "ETag", api->response.tag);
+	add_header(response, SESSION_HEADER, api->response.session);
+	add_header(response, "WWW-Authenticate", api->response.status == 401 ? "Bearer" : "");
 	if (api->streaming)
 		watch_for_reset(api);
 	api->phase = API_RESPONDING;
@@ -178,11 +182,24 @@ static void run_request(struct api_connection *api, struct bytes body)
 		client_run_json(api->client, request);
 }
 
+/* Returns the target without the mark of a forwarded request. */
+static const char *take_credential(struct api_connection *api)
+{
+	static const char scheme[] = "Bearer ";
+	const char *given = header(api, "Authorization");
+	bool forwarded = strncmp(api->target, FORWARDED_PREFIX, strlen(FORWARDED_PREFIX)) == 0;
+	bool bearer = given != NULL && strncasecmp(given, scheme, strlen(scheme)) == 0;
+	if (forwarded || bearer)
+		access_present(api->client, bearer ? given + strlen(scheme) : NULL,
+		               header(api, FORWARDED_ADDRESS_HEADER));
+	return api->target + (forwarded ? strlen(FORWARDED_PREFIX) : 0);
+}
+
 static void take_head(struct api_connection *api, const char *method)
 {
 	struct error error;
 	api->request = (struct api_request){.method = method,
-	                                    .target = api->target,
+	                                    .target = take_credential(api),
 	                                    .if_match = header(api, "If-Match"),
 	                                    .if_none_match = header(api, "If-None-Match"),
 	                                    .if_unmodified = header(api, "If-Unmodified-Since")};
@@ -194,9 +211,15 @@ static void take_head(struct api_connection *api, const char *method)
 	                    "the path and headers exceed the limit of %d bytes", API_HEAD_MAX)
 		: api_route(&api->request, &error);
 	const struct command_row *command = api->request.command;
+	if (!access_may_use(api->client, command))
+		return;
 	if (status != 0)
 		refuse(api, status, &error);
-	else if (command != NULL && client_may_use(api->client, command) && command->uploads)
+	else if (command != NULL && command->uploads && api->client->remote)
+		client_refuse(api->client, ERROR_PERMISSION_DENIED,
+		              "sudo essaim cluster restore FILE", "the request was refused",
+		              "a backup is restored only on the node itself");
+	else if (command != NULL && command->uploads)
 		run_request(api, (struct bytes){0});
 }
 

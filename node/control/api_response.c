@@ -9,6 +9,7 @@
 #include "node/commands/fail.h"
 #include "node/commands/json.h"
 #include "node/control/control_frame.h"
+#include "node/control/forwarding.h"
 #include "node/requests/backup_lines.h"
 
 /* Frees `text`. */
@@ -58,7 +59,15 @@ bool api_response_whole(const struct api_request *request, const json_t *frame,
 	    json_number(result, "version") > 0)
 		snprintf(response->tag, sizeof response->tag, "\"%lld\"",
 		         json_number(result, "version"));
-	return add_line(json_dumps(result, JSON_COMPACT), out);
+	if (json_member(result, SESSION_FIELD) == NULL)
+		return add_line(json_dumps(result, JSON_COMPACT), out);
+	/* The page's scripts must not see the secret. */
+	json_t *rest = json_deep_copy(result);
+	snprintf(response->session, sizeof response->session, "%s", json_text(rest, SESSION_FIELD));
+	json_object_del(rest, SESSION_FIELD);
+	bool added = add_line(json_dumps(rest, JSON_COMPACT), out);
+	json_decref(rest);
+	return added;
 }
 
 bool api_response_line(const struct command_row *command, const json_t *frame, struct evbuffer *out)

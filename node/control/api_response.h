@@ -11,6 +11,7 @@ struct evbuffer;
 struct api_response {
 	unsigned status;
 	char location[48], tag[24]; /* headers; "": none */
+	char session[72];           /* "": no header */
 };
 
 /* For a final frame. Appends the body to `out`. False if it is too long. */

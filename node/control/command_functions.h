@@ -4,6 +4,7 @@
 #ifndef ESSAIM_CONTROL_COMMAND_FUNCTIONS_H
 #define ESSAIM_CONTROL_COMMAND_FUNCTIONS_H
 
+#include "node/access/requests.h"
 #include "node/control/control_verbs.h"
 #include "node/observe/checkup.h"
 #include "node/procedures/procedure.h"

@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "node/access/access.h"
 #include "node/requests/backup.h"
 #include "node/body_clock.h"
 #include "node/control/api_connection.h"
@@ -315,7 +316,7 @@ static void client_create(struct control *control, int fd, bool may_write, struc
 	c->id = ++control->last_id;
 	c->fd = fd;
 	c->may_write = may_write;
-	c->role = may_write ? ACCESS_ADMIN : ACCESS_VIEWER;
+	c->role = may_write ? ACCESS_ADMIN : access_is_account(fd, control->web_account) ? ACCESS_UNSET : ACCESS_VIEWER;
 	c->api = api;
 	if (api != NULL)
 		api_connection_renew(api, c);
@@ -522,6 +523,7 @@ int control_open(struct body *body, struct control **out, struct error *error)
 	control->body = body;
 	control->fd = -1;
 	control->group = access_group();
+	control->web_account = access_account(WEB_ACCOUNT);
 	TAILQ_INIT(&control->clients);
 	int status = bind_socket(control, body->config.socket, error);
 	if (status == 0) {
@@ -530,8 +532,9 @@ int control_open(struct body *body, struct control **out, struct error *error)
 		control->accept_again = event_new(body->base, -1, 0, on_accept_again, control);
 		control->ticker = event_new(body->base, -1, 0, on_ticker, control);
 		control->api = api_server_open(body->base);
+		control->access = access_create(body);
 		if (control->acceptable == NULL || control->accept_again == NULL ||
-		    control->ticker == NULL || control->api == NULL ||
+		    control->ticker == NULL || control->api == NULL || control->access == NULL ||
 		    event_add(control->acceptable, NULL) < 0)
 			status = error_set(error, -ENOMEM, "out of memory");
 	}
@@ -586,6 +589,7 @@ void control_close(struct control *control)
 		client_free(c);
 	}
 	api_server_close(control->api);
+	access_destroy(control->access);
 	event_free(control->acceptable);
 	event_free(control->accept_again);
 	event_free(control->ticker);

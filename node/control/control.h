@@ -13,7 +13,7 @@
  *      REQUEST_LIMIT; what waits to be read by a client is bounded.
  *   2. Everybody may read, but kv values only if `readers` in [kv] allows it.
  *      Only uid 0, our own uid and members of group `essaim` may write; the
- *      kernel says who they are (SO_PEERCRED, SO_PEERGROUPS).
+ *      kernel says who they are (SO_PEERCRED, SO_PEERGROUPS). For requests with a credential, see node/access/access.h.
  *   3. A client that goes away is reported to the mind (INPUT_ABANDON).
  *   4. Who was told that an operation is over finds it so with the next command: unless that is the master's,
  *      it waits for this node's ledger, which is some milliseconds behind the master's.

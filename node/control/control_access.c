@@ -1,6 +1,7 @@
 #include "node/control/control_access.h"
 
 #include <grp.h>
+#include <pwd.h>
 #include <sys/socket.h>
 #include <sys/types.h>
 #include <unistd.h>
@@ -46,4 +47,17 @@ bool access_is_own_process(int fd)
 	struct ucred peer;
 	socklen_t size = sizeof peer;
 	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid == getpid();
+}
+
+int64_t access_account(const char *name)
+{
+	const struct passwd *account = getpwnam(name);
+	return account != NULL ? (int64_t)account->pw_uid : -1;
+}
+
+bool access_is_account(int fd, int64_t uid)
+{
+	struct ucred peer;
+	socklen_t size = sizeof peer;
+	return uid >= 0 && (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0 || peer.uid == uid);
 }

@@ -7,9 +7,11 @@
 #include <jansson.h>
 #include <sys/queue.h>
 
+#include "node/access/caller.h"
 #include "node/commands/commands.h"
 #include "node/control/control.h"
 #include "node/control/control_frame.h"
+#include "node/control/forwarding.h"
 #include "node/commands/error_code.h"
 
 #define CLIENTS_MAX 128
@@ -23,6 +25,8 @@
 #define ANSWER_GRACE SECOND               /* the mind answers by its own deadline first */
 #define FOLLOW_QUEUE_MAX (1024 * 1024)
 #define PROGRESS_PERIOD (250 * MILLISECOND)
+#define READ_ONLY_REASON \
+	"this node has no master, so it cannot know whether your access was revoked, and is read-only; use another node"
 
 enum client_state {
 	CLIENT_READING,
@@ -34,6 +38,7 @@ enum client_state {
 };
 enum follow_kind { FOLLOW_NOTHING, FOLLOW_EVENTS, FOLLOW_KV, FOLLOW_CLUSTER };
 
+struct access;
 struct api_connection;
 struct api_server;
 struct lock_wait;
@@ -63,6 +68,12 @@ struct client {
 	bool may_write; /* its account does; that decides which limit it counts against */
 	enum access_role role;
 	char who[WHO_MAX_SIZE + 1]; /* "": see client_who */
+	/* node/access/access.h */
+	bool remote, awaits_revocations;
+	struct caller caller;
+	char address[FORWARDED_ADDRESS_SIZE];
+	const struct command_row *command;
+	void (*granted)(struct client *, const struct command_row *, const json_t *args);
 	int fd;
 	struct event *readable, *writable, *limit;
 	struct api_connection *api; /* NULL unless it speaks HTTP */
@@ -114,6 +125,7 @@ struct control {
 	struct body *body;
 	int fd;
 	struct api_server *api;
+	struct access *access;
 	struct event *acceptable;
 	struct event *accept_again; /* after the process ran out of descriptors */
 	struct client_list clients;
@@ -127,6 +139,7 @@ struct control {
 	bool forming;            /* an init or join is under way */
 	uint64_t forming_client; /* who asked for it */
 	int group;               /* gid of `essaim`, or -1 */
+	int64_t web_account;     /* uid of WEB_ACCOUNT, or -1 */
 	struct event *ticker;    /* tells those with `progress`, as long as there are some */
 };
 
@@ -200,8 +213,6 @@ void client_read_fresh(struct client *client, const json_t *args, client_step *s
 /* Runs a reading verb that answers at once, without a connection. Takes `args` over. NULL if it is refused. */
 json_t *control_view(struct body *body, void (*verb)(struct client *, const json_t *), json_t *args);
 
-/* Refuses the client unless it has the command's role. */
-bool client_may_use(struct client *client, const struct command_row *command);
 /* control_verbs.c: runs the verb of a whole request. */
 void control_dispatch(struct client *client, const json_t *root);
 /* Is it answered by the master alone? Then this node's ledger need not have followed. */

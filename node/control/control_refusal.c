@@ -34,6 +34,10 @@ enum error_code refusal_code(const struct answer *answer)
 	    {outcome_text(LEDGER_LOCK_LOST), ERROR_LOCK_LOST},
 	    {outcome_text(LEDGER_WAITERS_FULL), ERROR_LIMIT_REACHED},
 	    {outcome_text(LEDGER_LOCKS_FULL), ERROR_LIMIT_REACHED},
+	    {outcome_text(LEDGER_ACCOUNT_EXISTS), ERROR_ALREADY_EXISTS},
+	    {outcome_text(LEDGER_ACCOUNT_UNKNOWN), ERROR_NOT_FOUND},
+	    {outcome_text(LEDGER_ACCOUNT_CHANGED), ERROR_STATE_CONFLICT},
+	    {outcome_text(LEDGER_ACCOUNTS_FULL), ERROR_LIMIT_REACHED},
 	    {"this node has too many requests", ERROR_LIMIT_REACHED},
 	    {"this node is not a member", ERROR_NOT_MEMBER},
 	    {NO_SUCH_NODE, ERROR_NODE_NOT_FOUND},
@@ -57,8 +61,10 @@ static void refuse_without_master(struct client *c, int length, const char *text
 	struct now now;
 	body_clock_read(&now);
 	gossip_status(c->body->gossip, &now, &status);
+	if (c->awaits_revocations)
+		client_refuse(c, 3, "essaim status", "there is no master", "%s", READ_ONLY_REASON);
 	/* With too few voters, the text has the count already. */
-	if (status.voters_total == 0 || status.voters_reachable < status.voters_needed)
+	else if (status.voters_total == 0 || status.voters_reachable < status.voters_needed)
 		client_refuse(c, 3, "essaim status", "there is no master", "%.*s", length, text);
 	else
 		client_refuse(c, 3, "essaim status", "there is no master",

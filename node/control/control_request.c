@@ -7,6 +7,7 @@
 
 #include "node/commands/commands.h"
 #include "node/commands/json.h"
+#include "node/control/forwarding.h"
 #include "proto/text/base64.h"
 #include "proto/text/text.h"
 #include "proto/records/view.h"
@@ -16,6 +17,8 @@ static int take_verb(const json_t *root, struct control_request *out, struct err
 	const char *verb = json_string_value(json_object_get(root, "verb"));
 	if (verb == NULL || strlen(verb) >= sizeof out->verb)
 		return error_set(error, -EINVAL, "the request has no verb");
+	out->forwarded = strncmp(verb, FORWARDED_VERB_PREFIX, strlen(FORWARDED_VERB_PREFIX)) == 0;
+	verb += out->forwarded ? strlen(FORWARDED_VERB_PREFIX) : 0;
 	/* A client appends an option to make a daemon refuse that would ignore it. */
 	const char *option = strstr(verb, " --");
 	snprintf(out->verb, sizeof out->verb, "%.*s",

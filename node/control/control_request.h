@@ -19,6 +19,7 @@ struct control_request {
 	json_t *args; /* an object; owned */
 	duration patience;
 	bool procedure; /* the verb ended with PROCEDURE_SUFFIX */
+	bool forwarded; /* it began with FORWARDED_VERB_PREFIX */
 	/* For whom a procedure asks. Only the daemon's own process is believed. */
 	char who[32];
 	int role;

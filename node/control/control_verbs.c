@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/access/access.h"
 #include "node/body_clock.h"
+#include "node/commands/json.h"
 #include "node/control/control_access.h"
 #include "node/control/control_request.h"
 #include "node/procedures/procedure.h"
@@ -39,18 +41,6 @@ static bool reads_values(const struct command_row *command, const json_t *args)
 	       (command->handler == verb_keys_list && args_flag(args, "values"));
 }
 
-bool client_may_use(struct client *client, const struct command_row *command)
-{
-	char name[48], what[64];
-	if (client->role >= command->role)
-		return true;
-	command_name(command, name, sizeof name);
-	snprintf(what, sizeof what, "'%s' was refused", name);
-	client_refuse(client, ERROR_PERMISSION_DENIED, "sudo essaim ...", what,
-	              "it needs the role %s, which only root and members of group 'essaim' have", access_role_name(command->role));
-	return false;
-}
-
 static void run_command(struct client *client, const struct command_row *command, const json_t *args)
 {
 	if (command->has_procedure) {
@@ -64,30 +54,37 @@ static void run_command(struct client *client, const struct command_row *command
 	}
 }
 
-static void run_verb(struct client *client, const struct control_request *request)
+static void run_checked(struct client *client, const struct command_row *command, const json_t *args)
 {
-	const struct command_row *command = command_of_request(request->verb, request->procedure);
-	if (command == NULL || (command->handler == NULL && !command->operation && !command->has_procedure)) {
-		client_refuse(client, 2, "essaim help", "unknown command",
-		              "this daemon does not know '%s'", request->verb);
-		return;
-	}
 	char what[64];
 	struct status_view status;
 	const char *hint;
-	snprintf(what, sizeof what, "'%s' was refused", request->verb);
+	snprintf(what, sizeof what, "'%s' was refused", client->verb);
 	client_status(client, &status);
 	const char *lacking = lacks(status.standing, command->needs, &hint);
-	if (!client_may_use(client, command))
+	if (!access_may_ask(client, command, args))
 		return;
-	if (reads_values(command, request->args) && client->role < ACCESS_ADMIN &&
+	if (reads_values(command, args) && client->role < ACCESS_ADMIN &&
 	         client->body->config.kv_readers == KV_READERS_GROUP)
 		client_refuse(client, ERROR_PERMISSION_DENIED, "sudo essaim ...", what,
 		              "only root and members of group 'essaim' may read values ('readers' in [kv] of essaim.conf)");
 	else if (lacking != NULL)
 		client_refuse(client, ERROR_NOT_MEMBER, hint, what, "%s", lacking);
 	else
-		run_command(client, command, request->args);
+		run_command(client, command, args);
+}
+
+static void run_verb(struct client *client, const struct control_request *request)
+{
+	const struct command_row *command = command_of_request(request->verb, request->procedure);
+	if (command == NULL || (command->handler == NULL && !command->operation && !command->has_procedure) ||
+	    (request->forwarded && !command->websocket)) {
+		client_refuse(client, 2, "essaim help", "unknown command",
+		              "this daemon does not know '%s'", request->verb);
+		return;
+	}
+	if (access_may_use(client, command))
+		access_confirm(client, command, request->args, run_checked);
 }
 
 bool control_asks_master(const json_t *root)
@@ -118,6 +115,8 @@ void control_dispatch(struct client *client, const json_t *root)
 		snprintf(client->who, sizeof client->who, "%s", request.who);
 		client->role = (enum access_role)request.role;
 	}
+	if (request.forwarded)
+		access_present(client, json_text(root, "credential"), NULL);
 	run_verb(client, &request);
 	control_request_free(&request);
 }

@@ -2,6 +2,7 @@ node_sources += files(
   'api_connection.c',
   'api_response.c',
   'api_routes.c',
+  'command_list.c',
   'command_table.c',
   'control.c',
   'control_access.c',

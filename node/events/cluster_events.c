@@ -58,7 +58,7 @@ json_t *cluster_event_json(const struct body *body, const char *type, uint64_t s
 json_t *cluster_event_for(const struct client *client, json_t *event)
 {
 	json_t *copy = json_copy(event);
-	if (!client->may_write && client->body->config.kv_readers == KV_READERS_GROUP)
+	if (client->role < ACCESS_ADMIN && client->body->config.kv_readers == KV_READERS_GROUP)
 		json_object_del(copy, "payload");
 	return copy;
 }

@@ -51,4 +51,14 @@ bool tunnel_open(struct tunnels *tunnels, node_id to, const char *const *words, 
 void tunnel_attach(struct tunnel *tunnel, int fd, bool text);
 void tunnel_drop(struct tunnel *tunnel);
 
+/* The beginning of the refusal of a console that another client has. */
+#define CONSOLE_IN_USE "the console is in use"
+/* As the third word for a console: its present client is disconnected. */
+#define CONSOLE_TAKE_OVER "take-over"
+
+/* `holder` describes whose permission keeps it open. The tunnel frees it. */
+void tunnel_set_holder(struct tunnel *tunnel, void *holder);
+/* Ends each tunnel with a holder for which `why_ends` gives a reason. Returns how many stay open. */
+size_t tunnels_review(struct tunnels *tunnels, const char *(*why_ends)(struct body *, const void *holder));
+
 #endif

@@ -3,15 +3,18 @@
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "node/observe/usage_history.h"
 #include "node/runner/hand_client.h"
 #include "actions/programs.h"
 #include "proto/records/vm.h"
 
-#define FAR_MAX 12 /* helpers for others at once: the hand has other work */
+#define FAR_MAX 32 /* helpers for others at once: the hand has other work */
+#define CONSOLES_MAX 20 /* of those, so that queries are still answered */
 #define WORDS_MAX 48
 
 /* The helper has ended, and all it said is on its way. */
@@ -69,21 +72,40 @@ static bool give_definition(struct tunnel *t, const char *uuid)
 }
 
 /* Of a serial console libvirt keeps others away, of a screen nobody does. NULL, or who has it. */
-static const char *taken(struct tunnel *t, const char *word, const char *uuid)
+static const char *taken(struct tunnel *t, const char *word, const char *uuid, bool take_over)
 {
 	static char why[NAME_MAX_SIZE + 80];
-	const struct tunnel *other;
+	struct tunnel *other;
+	uint32_t consoles = 0;
 	if (strcmp(word, "serial") != 0 && strcmp(word, "vnc") != 0)
 		return NULL;
 	snprintf(t->console, sizeof t->console, "%s %s", word, uuid);
 	TAILQ_FOREACH(other, &t->all->list, link) {
+		consoles += other != t && !other->over && other->console[0] != '\0';
 		if (other == t || other->opener || other->over || strcmp(other->console, t->console) != 0)
 			continue;
-		snprintf(why, sizeof why, "the console is in use from '%s', and allows only one client at a time",
+		if (take_over) {
+			tunnel_end(other, "another client has taken the console over");
+			return NULL;
+		}
+		snprintf(why, sizeof why, CONSOLE_IN_USE " from '%s', and allows only one client at a time",
 		         gossip_name(t->all->body->gossip, other->peer));
 		return why;
 	}
-	return NULL;
+	return consoles < CONSOLES_MAX ? NULL : "the node has too many open consoles: close one";
+}
+
+/* The daemon answers this in place of a helper. The samples of an hour fit the socket's buffer. */
+static const char *give_history(struct tunnel *t, int line, const char *uuid)
+{
+	json_t *samples = usage_history_json(t->all->body->usage_history, uuid);
+	char *text = json_dumps(samples, JSON_COMPACT | JSON_REAL_PRECISION(6));
+	bool sent = text != NULL && send(line, text, strlen(text), MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)strlen(text);
+	free(text);
+	json_decref(samples);
+	close(line);
+	t->job_ended = true;
+	return sent ? NULL : "out of memory";
 }
 
 /* NULL, or why not. */
@@ -96,7 +118,10 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 		return "the request is malformed";
 	for (size_t at = 0; at < words.size && request.count < WORDS_MAX; at += strlen((const char *)words.data + at) + 1)
 		list[request.count++] = (const char *)words.data + at;
-	const char *why = request.count == 2 ? taken(t, list[0], list[1]) : NULL;
+	bool take_over = request.count == 3 && strcmp(list[2], CONSOLE_TAKE_OVER) == 0 &&
+	                 (strcmp(list[0], "serial") == 0 || strcmp(list[0], "vnc") == 0);
+	request.count -= take_over;
+	const char *why = request.count == 2 ? taken(t, list[0], list[1], take_over) : NULL;
 	if (why != NULL)
 		return why;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
@@ -110,6 +135,8 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 		close(pair[1]);
 		return "its host does not know that machine yet: try again";
 	}
+	if (request.count == 2 && strcmp(list[0], "history") == 0)
+		return give_history(t, pair[1], list[1]);
 	if (strcmp(list[0], "inspect") == 0)
 		request.program = PROGRAM_DRBD_LINE;
 	request.line = pair[1];

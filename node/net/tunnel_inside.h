@@ -35,6 +35,7 @@ struct tunnel {
 	/* its opener's */
 	tunnel_told *told; /* NULL: it was */
 	uint64_t client;
+	void *holder; /* owned; may be NULL */
 	bool collects, text;
 	struct evbuffer *said; /* before there is a near end */
 	/* the helper's */

@@ -54,6 +54,7 @@ void tunnel_free(struct tunnel *t)
 		bufferevent_free(t->near);
 	if (t->said != NULL)
 		evbuffer_free(t->said);
+	free(t->holder);
 	free(t);
 }
 
@@ -142,6 +143,26 @@ static uint32_t look(void *context)
 			tunnel_say(t, TUNNEL_TAKEN, (struct bytes){NULL, 0});
 	}
 	return LOOKS_EVERY;
+}
+
+void tunnel_set_holder(struct tunnel *t, void *holder)
+{
+	t->holder = holder;
+}
+
+size_t tunnels_review(struct tunnels *ts, const char *(*why_ends)(struct body *, const void *holder))
+{
+	size_t open = 0;
+	for (struct tunnel *t = ts == NULL ? NULL : TAILQ_FIRST(&ts->list), *next; t != NULL; t = next) {
+		next = TAILQ_NEXT(t, link);
+		if (t->holder == NULL || t->over)
+			continue;
+		const char *why = why_ends(ts->body, t->holder);
+		open += why == NULL;
+		if (why != NULL)
+			tunnel_end(t, why);
+	}
+	return open;
 }
 
 /* ---- opening ---- */

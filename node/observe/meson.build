@@ -20,4 +20,5 @@ node_sources += files(
   'observer.c',
   'split_events.c',
   'vms_own.c',
+  'usage_history.c',
 )

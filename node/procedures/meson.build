@@ -9,5 +9,6 @@ node_sources += files(
   'vm_create.c',
   'vm_power.c',
   'volume_download.c',
+  'volume_upload.c',
   'workflow_start.c',
 )

@@ -301,7 +301,6 @@ void procedure_start(struct client *client, const struct command_row *command, c
 		                        .args = json_deep_copy(args),
 		                        .level = gossip_level(client->body->gossip),
 		                        .role = command->writes ? ACCESS_ADMIN : client->role,
-		                        .client_role = client->role,
 		                        .timeout_ms = (int)(client->patience / MILLISECOND),
 		                        .to_client = fd};
 		client_who(client, p->who);

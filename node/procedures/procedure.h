@@ -30,7 +30,6 @@ struct procedure {
 	struct failure failure; /* and this by any other */
 	uint32_t level;         /* of the cluster, when it began */
 	enum access_role role;  /* of its requests */
-	enum access_role client_role;
 	bool has_changed;
 	char who[64], socket[108];
 	int timeout_ms;
@@ -92,6 +91,7 @@ int procedure_vm_create(struct procedure *p);
 int procedure_vm_clone(struct procedure *p);
 int procedure_vm_many(struct procedure *p);
 int procedure_volume_download(struct procedure *p);
+int procedure_volume_upload(struct procedure *p);
 int procedure_vm_define(struct procedure *p);
 int procedure_vm_set(struct procedure *p);
 int procedure_vm_start(struct procedure *p);

@@ -111,7 +111,6 @@ int procedure_vm_start(struct procedure *p)
 		return procedure_refuse(
 		    p, ERROR_INVALID_REQUEST,
 		    "--on needs a master, so it cannot go with --without-master", NULL);
-	p->role = p->client_role; /* This override is for admins. */
 	int code = procedure_change(p, "vm start", json_incref(p->args), NULL, &p->failure);
 	if (code == CODE_DONE)
 		p->result = json_pack("{s:i, s:s, s:s}", "operation", 0, "result", "done", "text",

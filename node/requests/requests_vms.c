@@ -6,7 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/access/access.h"
 #include "node/body_clock.h"
+#include "node/commands/json.h"
+#include "node/observe/usage_history.h"
+#include "node/requests/usage.h"
 #include "node/control/control_client.h"
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
@@ -44,7 +48,10 @@ static void refuse_told(struct client *c, const char *why)
 {
 	char what[80];
 	snprintf(what, sizeof what, "'%s' failed", typed(c->verb));
-	client_refuse(c, 1, "essaim vm list", what, "%s", why);
+	if (strncmp(why, CONSOLE_IN_USE, strlen(CONSOLE_IN_USE)) == 0)
+		client_refuse(c, ERROR_CONSOLE_IN_USE, "repeat the command with --take-over", what, "%s", why);
+	else
+		client_refuse(c, 1, "essaim vm list", what, "%s", why);
 }
 
 /* NULL: refused. */
@@ -293,11 +300,60 @@ void verb_vm_why(struct client *c, const json_t *args)
 	client_done(c, json_pack("{s:o, s:o?, s:o?}", "vm", row, "locked", holder, "last", last));
 }
 
+/* ---- usage history ---- */
+
+static void on_history(struct body *body, uint64_t client, struct tunnel *none, struct bytes said, const char *why)
+{
+	struct client *c = still_there(body, client, why);
+	json_t *samples = c == NULL ? NULL : json_loadb((const char *)said.data, said.size, 0, NULL);
+	if (json_is_array(samples))
+		client_done(c, json_pack("{s:s, s:s, s:i, s:O}", "name", text_of(c->kept, "name"), "node", text_of(c->kept, "node"),
+		                         "period_ms", USAGE_PERIOD_MS, "samples", samples));
+	else if (c != NULL)
+		refuse_told(c, "its host's answer is not understood");
+	json_decref(samples);
+}
+
+static bool has_level(struct client *c, uint32_t level)
+{
+	if (gossip_level(c->body->gossip) < level)
+		client_refuse(c, ERROR_UPGRADE_REQUIRED, "essaim node list --wide", "the request was refused",
+		              "it needs every member to run this version of essaim");
+	return gossip_level(c->body->gossip) >= level;
+}
+
+void verb_vm_history(struct client *c, const json_t *args)
+{
+	c->kept = has_level(c, USAGE_LEVEL) ? vm_take_machine(c, args) : NULL;
+	if (c->kept == NULL)
+		return;
+	json_object_set(c->kept, "node", json_member(args, "host"));
+	ask(c, text_of(c->kept, "node"), (const char *const[]){"history", text_of(c->kept, "uuid")}, 2, on_history, false);
+}
+
 /* ---- consoles ---- */
+
+#define TAKE_OVER_LEVEL 6
+/* libvirt refuses a serial console until the helper of its former client has ended. */
+#define TAKE_OVER_TRIES 10
+#define TAKE_OVER_PAUSE (200 * MILLISECOND)
+
+static void open_console(struct client *c);
 
 static void on_open(struct body *body, uint64_t client, struct tunnel *tunnel, struct bytes said, const char *why)
 {
-	struct client *c = still_there(body, client, why);
+	struct client *c = control_client(body->control, client);
+	json_int_t tries = c == NULL ? 0 : json_number(c->args, "tries");
+	if (tunnel == NULL && tries > 1) {
+		json_object_set_new(c->args, "tries", json_integer(tries - 1));
+		client_later(c, TAKE_OVER_PAUSE, open_console);
+		return;
+	}
+	c = still_there(body, client, why);
+	if (c != NULL && tunnel != NULL && !access_hold_console(c, tunnel, text_of(c->kept, "uuid"))) {
+		refuse_told(c, "out of memory");
+		c = NULL;
+	}
 	if (c == NULL && tunnel != NULL)
 		tunnel_drop(tunnel);
 	if (c == NULL || tunnel == NULL)
@@ -306,9 +362,22 @@ static void on_open(struct body *body, uint64_t client, struct tunnel *tunnel, s
 	client_done(c, json_incref(c->kept));
 }
 
+static void open_console(struct client *c)
+{
+	const char *const words[] = {c->tunnel_text ? "serial" : "vnc", text_of(c->kept, "uuid"), CONSOLE_TAKE_OVER};
+	ask(c, text_of(c->kept, "node"), words, c->args != NULL ? 3 : 2, on_open, true);
+}
+
 /* The answer is followed by the console itself, on the same connection. */
 void verb_vm_console(struct client *c, const json_t *args)
 {
 	c->tunnel_text = strcmp(text_of(args, "kind"), "vnc") != 0;
-	ask_about(c, args, c->tunnel_text ? "serial" : "vnc", on_open, true);
+	if (json_truth(args, "take_over")) {
+		if (!has_level(c, TAKE_OVER_LEVEL))
+			return;
+		c->args = json_pack("{s:i}", "tries", TAKE_OVER_TRIES);
+	}
+	c->kept = vm_take_machine(c, args);
+	if (c->kept != NULL)
+		open_console(c);
 }

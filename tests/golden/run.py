@@ -286,7 +286,7 @@ def commands(binary):
     """Every "NOUN VERB" that the overview names."""
     noun, found = "", []
     for line in output(binary, "help").split("\nOptions")[0].splitlines():
-        heading = re.match(r"(?!usage)(\w+): ", line)
+        heading = re.match(r"(?!usage)([\w-]+): ", line)
         row = re.match(r"  (\w+)  ", line)
         if heading:
             noun = "" if heading.group(1) == "essaim" else heading.group(1) + " "

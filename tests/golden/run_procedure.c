@@ -19,7 +19,6 @@ int main(int argc, char **argv)
 	                      .args = json_loads(argv[4], 0, NULL),
 	                      .level = (uint32_t)strtoul(argv[2], NULL, 10),
 	                      .role = ACCESS_ADMIN,
-	                      .client_role = ACCESS_ADMIN,
 	                      .who = "root",
 	                      .timeout_ms = 10000,
 	                      .to_client = STDOUT_FILENO};

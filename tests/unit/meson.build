@@ -119,6 +119,8 @@ unit_tests = {
   'lease_voter': {'sources': ['test_lease_voter.c'], 'deps': [core_fixture, gossip]},
   'lease_voter_changes': {'sources': ['test_lease_voter_changes.c'], 'deps': [core_fixture, gossip]},
   'lease_voter_choice': {'sources': ['test_lease_voter_choice.c'], 'deps': [gossip]},
+  'sessions': {'sources': ['test_sessions.c'], 'deps': [node]},
+  'ledger_accounts': {'sources': ['test_ledger_accounts.c'], 'deps': [core_fixture, gossip]},
   'ledger_audit': {'sources': ['test_ledger_audit.c'], 'deps': [core_fixture, gossip]},
   'ledger_checkpoints': {'sources': ['test_ledger_checkpoints.c'], 'deps': [core_fixture, gossip]},
   'ledger_join': {'sources': ['test_ledger_join.c'], 'deps': [core_fixture, gossip]},

@@ -126,6 +126,8 @@ int vm_console_perform(struct invocation *in, struct failure *f)
 	bool vnc = json_truth(in->args, "vnc");
 	json_t *args = json_pack("{s:O, s:s}", "name", json_object_get(in->args, "name"), "kind", vnc ? "vnc" : "serial"), *vm = NULL;
 	int line = -1;
+	if (json_truth(in->args, "take_over"))
+		json_object_set_new(args, "take_over", json_true());
 	struct exchange x = {.verb = "vm console", .args = args, .line = &line};
 	int code = request_exchange(in, &x, &vm, f);
 	if (code == CODE_DONE)

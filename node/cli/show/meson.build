@@ -1,4 +1,5 @@
 cli_sources += files(
+  'show_access.c',
   'show_cluster.c',
   'show_facts.c',
   'show_host.c',

@@ -68,7 +68,7 @@
 	},
 	/* The client of `volume upload` offers its file. */
 	{
-		.noun = "volume", .verb = "feed", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, HANDLER(verb_volume_feed),
+		.noun = "volume", .verb = "feed", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, .websocket = true, HANDLER(verb_volume_feed),
 	},
 	/* The command line gives several names to the command itself. */
 	{

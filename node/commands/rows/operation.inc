@@ -28,7 +28,7 @@
 			"waits for their return. Ctrl-C stops the waiting, not the operation.",
 		.examples = {{"essaim op wait 12", NULL}},
 		.perform = CLIENT(operation_wait_perform),
-		.role = ACCESS_OPERATOR, .route = {"GET", "/v1/operations/{operation}/result", NULL}, .result = "Outcome",
+		.role = ACCESS_OPERATOR, .websocket = true, .route = {"GET", "/v1/operations/{operation}/result", NULL}, .result = "Outcome",
 		HANDLER(verb_op_wait),
 	},
 	{
@@ -44,7 +44,8 @@
 			"node stays unknown, and nothing is undone there.",
 		.examples = {{"essaim op cancel 12", NULL}},
 		.perform = CLIENT(operation_cancel_perform), .show = CLIENT(show_cancelled),
-		.role = ACCESS_ADMIN, .route = {"POST", "/v1/operations/{operation}/cancel", NULL}, .result = "Outcome",
+		.admin_only = "abandon",
+		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/operations/{operation}/cancel", NULL}, .result = "Outcome",
 		HANDLER(verb_op_cancel),
 	},
 	{

@@ -110,7 +110,7 @@
 			"read too slowly.",
 		.examples = {{"essaim event watch --json", NULL}},
 		.show = CLIENT(show_cluster_event),
-		.role = ACCESS_VIEWER, .route = {"GET", "/v1/watch/events", "watchEvents"}, .result = "Event",
+		.role = ACCESS_VIEWER, .websocket = true, .route = {"GET", "/v1/watch/events", "watchEvents"}, .result = "Event",
 		.needs = NEEDS_NOTHING, HANDLER(verb_event_watch),
 	},
 	{

@@ -151,7 +151,8 @@
 		.noun = "vm", .verb = "console",
 		.arguments = {VM_NAME},
 		.options = {{"serial", NULL, "serial", OPTION_FLAG, NULL, "attach to the serial console; this is the default"},
-			    {"vnc", NULL, "vnc", OPTION_FLAG, NULL, "offer the screen to one client, and print vnc://127.0.0.1:PORT"}},
+			    {"vnc", NULL, "vnc", OPTION_FLAG, NULL, "offer the screen to one client, and print vnc://127.0.0.1:PORT"},
+			    {"take-over", NULL, "take_over", OPTION_FLAG, NULL, "disconnect the client that has the console now"}},
 		.summary = "open a virtual machine's console, from any node",
 		.help = "The serial console uses the terminal until you type Ctrl-]. With --vnc, the\n"
 			"screen is offered on a local port to the first client that connects within a\n"
@@ -162,7 +163,8 @@
 		.examples = {{"essaim vm console web", "the serial console; Ctrl-] exits"},
 			     {"essaim vm console web --vnc", "for a VNC client on this host"}},
 		.perform = CLIENT(vm_console_perform), .show = CLIENT(show_vm),
-		.role = ACCESS_ADMIN, .local = "it takes over the caller's terminal", .needs = NEEDS_LEDGER, HANDLER(verb_vm_console),
+		.role = ACCESS_OPERATOR, .local = "it takes over the caller's terminal", .websocket = true,
+		.needs = NEEDS_LEDGER, HANDLER(verb_vm_console),
 	},
 	{
 		.noun = "vm", .verb = "set", .writes = true, .verify = "essaim vm show",

@@ -30,6 +30,7 @@
 			     {"essaim vm start web --on b", "move it to b and start it"},
 			     {"essaim vm start web --dry-run", "only show what would be done, or why it would be refused"}},
 		.prepare = CLIENT(prepare_vm_start), .show = CLIENT(show_done),
+		.admin_only = "without_master,without_state",
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/start", NULL}, .result = "Outcome",
 		.operation = true, PROCEDURE(procedure_vm_start),
 	},

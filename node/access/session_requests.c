@@ -1,0 +1,180 @@
+/*
+ * session_requests.c: logging in and out, and changing one's own password.
+ */
+#include <string.h>
+
+#include "node/access/access.h"
+#include "node/access/requests.h"
+#include "node/commands/json.h"
+#include "node/journal.h"
+#include "proto/crypto/seal.h"
+
+static json_t *session_json(const struct client *client, const struct caller *caller)
+{
+	struct status_view status;
+	client_status(client, &status);
+	bool read_only = !status.master_known;
+	return json_pack("{s:s, s:s, s:s?, s:s, s:b, s:s?, s:b}", "user",
+	                 caller->account.key[0] != '\0' ? caller->account.key + 1 : caller->who,
+	                 "role", access_role_name(caller->role), "tag",
+	                 caller->tag[0] != '\0' ? caller->tag : NULL, "node",
+	                 body_name(client->body), "read_only", read_only, "why",
+	                 read_only ? READ_ONLY_REASON : NULL, "has_password",
+	                 caller->account.key[0] == REGISTRY_USER);
+}
+
+void verb_session_show(struct client *client, const json_t *args)
+{
+	struct caller local = {.role = client->role};
+	client_who(client, local.who);
+	client_done(client, session_json(client, client->remote ? &client->caller : &local));
+}
+
+void verb_session_delete(struct client *client, const json_t *args)
+{
+	sessions_close(&client->control->access->sessions, client->caller.session);
+	access_review(client->control->access);
+	client_done(client, json_pack("{s:s}", SESSION_FIELD, SESSION_ENDED));
+}
+
+static const char *address_of(const struct client *client)
+{
+	return client->address[0] != '\0' ? client->address : "this host";
+}
+
+static void log_in(struct client *client, const struct caller *caller)
+{
+	char secret[SECRET_TEXT_SIZE];
+	const struct caller *opened = sessions_open(&client->control->access->sessions,
+	                                            SESSION_LOGIN, caller, access_now(), secret);
+	json_t *result = session_json(client, opened);
+	json_object_set_new(result, SESSION_FIELD, json_string(secret));
+	bytes_wipe(secret, sizeof secret);
+	journal_say(LEVEL_info, "%s logged in from %s", opened->who, address_of(client));
+	client_done(client, result);
+}
+
+/* A link cannot be guessed, so it also works while passwords are blocked. */
+static void log_in_by_link(struct client *client, const char *secret)
+{
+	struct access *access = client->control->access;
+	const struct caller *link =
+	    sessions_find(&access->sessions, SESSION_LINK, secret, access_now());
+	if (link == NULL || !access_is_valid(access, link)) {
+		client_refuse(
+		    client, ERROR_UNAUTHENTICATED, "essaim web login", "the link is not valid",
+		    "a link works once, for 10 minutes, and only on the node that made it; "
+		    "this node is '%s'",
+		    body_name(client->body));
+		return;
+	}
+	struct caller caller = *link;
+	sessions_close(&access->sessions, caller.session);
+	log_in(client, &caller);
+}
+
+/* ---- passwords: client->kept names the user ---- */
+
+/* An attempt counts from its beginning, so that parallel ones are limited too. */
+static bool may_try(struct client *client, const char *user)
+{
+	struct access *access = client->control->access;
+	duration wait =
+	    rate_limit_take(&access->failures_by_address, client->address, access_now());
+	if (wait == 0 &&
+	    (wait = rate_limit_take(&access->failures_by_user, user, access_now())) > 0)
+		rate_limit_refund(&access->failures_by_address, client->address);
+	if (wait > 0)
+		client_refuse(client, ERROR_LIMIT_REACHED, "essaim web login",
+		              "there were too many wrong passwords", "try again in %lld s",
+		              (long long)((wait + SECOND - 1) / SECOND));
+	return wait == 0;
+}
+
+/* Sets only an empty key if no user can have that name. */
+static bool find_user(const struct client *client, const char *name, struct account_id *out_id,
+                      struct account *out)
+{
+	if (account_name(REGISTRY_USER, name, out_id, NULL) < 0)
+		*out_id = (struct account_id){0};
+	return account_find(client->body->gossip, out_id, out);
+}
+
+static bool is_right(struct client *client, const struct password_hash *given,
+                     struct caller *out_caller)
+{
+	struct access *access = client->control->access;
+	struct account_id id;
+	struct account user;
+	bool exists = find_user(client, json_text(client->kept, "user"), &id, &user);
+	json_decref(client->kept);
+	client->kept = NULL;
+	if (!exists || !secret_matches(&given->hash, &user.password.hash)) {
+		/* An unknown name is not logged: it may be a password in the wrong field. */
+		journal_say(LEVEL_warning, "wrong password for %s from %s",
+		            exists ? id.key + 1 : "an unknown user", address_of(client));
+		return false;
+	}
+	rate_limit_refund(&access->failures_by_address, client->address);
+	rate_limit_refund(&access->failures_by_user, id.key);
+	*out_caller = access_caller_of(&id, &user);
+	return true;
+}
+
+/* An unknown user costs the same time and gets the same answer as a wrong password. */
+static void check_password(struct client *client, const char *name, const char *password,
+                           password_hashed *done)
+{
+	struct account_id id;
+	struct account user;
+	bool usable = find_user(client, name, &id, &user) && strlen(password) <= PASSWORD_MAX;
+	if (!may_try(client, id.key))
+		return;
+	client->kept = json_pack("{s:s}", "user", name);
+	password_worker_hash(client->control->access->passwords, client, password,
+	                     usable ? &user.password : NULL, done);
+}
+
+static void on_login_hashed(struct client *client, const struct password_hash *given)
+{
+	struct caller caller;
+	if (is_right(client, given, &caller))
+		log_in(client, &caller);
+	else
+		client_refuse(client, ERROR_UNAUTHENTICATED, NULL, "the log-in failed",
+		              "the user name or the password is wrong");
+}
+
+void verb_session_create(struct client *client, const json_t *args)
+{
+	if (json_member(args, "link") != NULL)
+		log_in_by_link(client, json_text(args, "link"));
+	else if (json_member(args, "user") != NULL && json_member(args, "password") != NULL)
+		check_password(client, json_text(args, "user"), json_text(args, "password"),
+		               on_login_hashed);
+	else
+		client_refuse(client, ERROR_INVALID_REQUEST, NULL, "the log-in failed",
+		              "give 'user' and 'password', or 'link'");
+}
+
+static void on_old_hashed(struct client *client, const struct password_hash *given)
+{
+	struct caller caller;
+	if (is_right(client, given, &caller))
+		account_change_own_password(client);
+	else
+		client_refuse(client, ERROR_PERMISSION_DENIED, NULL, "the password was not changed",
+		              "the old password is wrong");
+}
+
+void verb_session_password(struct client *client, const json_t *args)
+{
+	if (client->caller.account.key[0] != REGISTRY_USER) {
+		client_refuse(client, ERROR_STATE_CONFLICT, "essaim user set NAME --password",
+		              "the password was not changed", "you are not logged in as a user");
+		return;
+	}
+	client->args = json_deep_copy(args);
+	check_password(client, client->caller.account.key + 1, json_text(args, "old_password"),
+	               on_old_hashed);
+}

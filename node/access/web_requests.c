@@ -1,0 +1,105 @@
+/*
+ * web_requests.c: `web`. essaim-web keeps one request open, which states its address and its
+ * certificate's fingerprint.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "node/access/access.h"
+#include "node/access/requests.h"
+#include "node/body_clock.h"
+#include "node/commands/json.h"
+#include "proto/crypto/seal.h"
+#include "proto/text/text.h"
+#include "proto/text/value.h"
+
+void verb_web_announce(struct client *client, const json_t *args)
+{
+	if (client->role == ACCESS_ADMIN || (!client->remote && client->role == ACCESS_UNSET))
+		client->kept = json_pack("{s:O}", "web", args);
+	else
+		client_refuse(
+		    client, ERROR_PERMISSION_DENIED, NULL, "the announcement was refused",
+		    "only the account essaim-web and administrators may serve the web interface");
+}
+
+static const json_t *announcement(const struct control *control)
+{
+	const struct client *other;
+	TAILQ_FOREACH(other, &control->clients, link)
+	{
+		if (other->state == CLIENT_RUNNING && json_member(other->kept, "web") != NULL)
+			return json_member(other->kept, "web");
+	}
+	return NULL;
+}
+
+/* A server that listens on all addresses is named by the node's own, which needs no DNS. */
+static json_t *base_url(const struct client *client, const json_t *web)
+{
+	char address[ADDRESS_TEXT_SIZE] = "localhost:";
+	struct member_view self;
+	struct now now;
+	body_clock_read(&now);
+	if (json_text(web, "host")[0] != '\0')
+		return json_sprintf("https://%s:%lld/", json_text(web, "host"),
+		                    json_number(web, "port"));
+	if (gossip_member(client->body->gossip, &now, node_key_id(&client->body->keys.public_key),
+	                  &self))
+		address_format(&self.address, address);
+	return json_sprintf("https://%.*s:%lld/", (int)(strrchr(address, ':') - address), address,
+	                    web != NULL ? json_number(web, "port") : WEB_PORT);
+}
+
+static json_t *web_json(const struct client *client)
+{
+	const json_t *web = announcement(client->control);
+	return json_pack("{s:b, s:o, s:O?}", "running", web != NULL, "url", base_url(client, web),
+	                 "fingerprint", json_member(web, "fingerprint"));
+}
+
+void verb_web_show(struct client *client, const json_t *args)
+{
+	client_done(client, web_json(client));
+}
+
+/* A remote caller's link stays tied to its account, so it does not outlast a revocation. */
+void verb_web_login(struct client *client, const json_t *args)
+{
+	char secret[SECRET_TEXT_SIZE], who[WHO_MAX_SIZE + 1];
+	struct error error;
+	uint32_t position = 0;
+	struct caller caller = client->caller;
+	if (choice_parse("viewer|operator|admin", json_text(args, "role"), &position, &error) < 0) {
+		client_usage(client, &error);
+		return;
+	}
+	caller.role = (enum access_role)(ACCESS_VIEWER + position);
+	client_who(client, who);
+	if (!client->remote)
+		snprintf(caller.who, sizeof caller.who, "link of %.23s", who);
+	sessions_open(&client->control->access->sessions, SESSION_LINK, &caller, access_now(),
+	              secret);
+	json_t *result = web_json(client);
+	json_object_set_new(result, "url",
+	                    json_sprintf("%s#login=%s", json_text(result, "url"), secret));
+	bytes_wipe(secret, sizeof secret);
+	client_done(client, result);
+}
+
+void verb_web_logout(struct client *client, const json_t *args)
+{
+	struct access *access = client->control->access;
+	bool dry_run = json_truth(args, "dry_run");
+	json_t *ended = json_array();
+	for (size_t i = 0; i < SESSIONS_MAX; i++) {
+		const struct session *s = &access->sessions.slots[i];
+		if (!access_is_valid(access, &s->caller))
+			continue;
+		json_array_append_new(ended, json_string(s->caller.who));
+		if (!dry_run)
+			sessions_close(&access->sessions, s->caller.session);
+	}
+	access_review(access);
+	client_done(client, json_pack("{s:o, s:b}", "sessions", ended, "dry_run", dry_run));
+}

@@ -1,0 +1,76 @@
+#include "node/cli/local/password.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/commands/fail.h"
+#include "node/commands/json.h"
+#include "proto/crypto/password.h"
+#include "proto/crypto/seal.h"
+
+#define LINE_SIZE (PASSWORD_MAX + 8) /* The daemon refuses a password that fills it. */
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
+/* Each of these returns NULL, or why there is no password. */
+
+static const char *ask_twice(char out[LINE_SIZE])
+{
+	const char *typed = getpass("Password: ");
+	snprintf(out, LINE_SIZE, "%s", typed != NULL ? typed : "");
+	typed = getpass("Password again: ");
+	return typed != NULL && strncmp(typed, out, LINE_SIZE - 1) == 0
+	           ? NULL
+	           : "the two passwords differ";
+}
+
+static const char *read_line(const char *name, char out[LINE_SIZE])
+{
+	FILE *file = strcmp(name, "-") == 0 ? stdin : fopen(name, "re");
+	if (file == NULL)
+		return strerror(errno);
+	bool found = fgets(out, LINE_SIZE, file) != NULL;
+	if (file != stdin)
+		fclose(file);
+	if (!found)
+		return "the input is empty: use a terminal, a pipe or --password-file";
+	out[strcspn(out, "\r\n")] = '\0';
+	if (strncmp(out, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+		memmove(out, out + strlen(BYTE_ORDER_MARK), LINE_SIZE - strlen(BYTE_ORDER_MARK));
+	return NULL;
+}
+
+static int take_password(struct invocation *in, struct failure *f)
+{
+	char line[LINE_SIZE] = "";
+	const char *file = json_string_value(json_member(in->args, "password_file"));
+	const char *why = file == NULL && isatty(STDIN_FILENO)
+	                      ? ask_twice(line)
+	                      : read_line(file != NULL ? file : "-", line);
+	if (why == NULL && json_object_set_new(in->args, "password", json_string(line)) < 0)
+		why = "it is not UTF-8 text";
+	bytes_wipe(line, sizeof line);
+	json_object_del(in->args, "password_file");
+	if (why == NULL)
+		return CODE_DONE;
+	failure_set(f, CODE_USAGE, "cannot read the password", why);
+	failure_hint(f, "essaim help user %s", in->command->verb);
+	return CODE_USAGE;
+}
+
+/* Without a role the daemon refuses, so nobody should type a password first. */
+int prepare_new_password(struct invocation *in, struct failure *f)
+{
+	bool needed = json_member(in->args, "role") != NULL && !json_truth(in->args, "dry_run");
+	return needed || json_member(in->args, "password_file") != NULL ? take_password(in, f)
+	                                                                : CODE_DONE;
+}
+
+int prepare_changed_password(struct invocation *in, struct failure *f)
+{
+	bool wanted =
+	    json_truth(in->args, "ask_password") || json_member(in->args, "password_file") != NULL;
+	json_object_del(in->args, "ask_password");
+	return wanted ? take_password(in, f) : CODE_DONE;
+}

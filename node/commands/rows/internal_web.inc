@@ -1,0 +1,51 @@
+/* Requests of essaim-web and its pages: rows of the table in node/commands/commands.c. */
+	{
+		.noun = "web", .verb = "announce", .role = ACCESS_VIEWER, .anonymous = true, .needs = NEEDS_NOTHING,
+		HANDLER(verb_web_announce),
+	},
+	{
+		.noun = "session", .verb = "create", .role = ACCESS_VIEWER, .anonymous = true, .needs = NEEDS_NOTHING,
+		HANDLER(verb_session_create),
+		.summary = "log in, and get a session cookie",
+		.api_only = {API_TEXT("user", "the user's name"), API_TEXT("password", "the user's password"),
+			     API_TEXT("link", "instead of both: the secret of a link from 'web login'")},
+		.route = {"POST", "/v1/session", NULL}, .result = "Session",
+	},
+	{
+		.noun = "session", .verb = "show", .role = ACCESS_VIEWER, .needs = NEEDS_NOTHING, HANDLER(verb_session_show),
+		.summary = "show the caller's name and role",
+		.route = {"GET", "/v1/session", NULL}, .result = "Session",
+	},
+	{
+		.noun = "session", .verb = "delete", .role = ACCESS_VIEWER, .needs = NEEDS_NOTHING, HANDLER(verb_session_delete),
+		.summary = "log out",
+		.route = {"DELETE", "/v1/session", NULL}, .result = "Done",
+	},
+	{
+		.noun = "session", .verb = "password", .role = ACCESS_VIEWER, .writes = true, HANDLER(verb_session_password),
+		.summary = "change one's own password, which ends one's sessions",
+		.api_only = {API_REQUIRED("old_password", TYPE_TEXT, "the present password"),
+			     API_REQUIRED("password", TYPE_TEXT, "the new password")},
+		.route = {"POST", "/v1/session/password", NULL}, .result = "Account",
+	},
+	{
+		.noun = "command", .verb = "list", .role = ACCESS_VIEWER, .needs = NEEDS_NOTHING, HANDLER(verb_command_list),
+		.summary = "list the commands that have a route, with their parameters",
+		.route = {"GET", "/v1/commands", NULL}, .result = "Command[]",
+	},
+	{
+		.noun = "vm", .verb = "history", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_vm_history),
+		.summary = "show a machine's resource use during the last hour",
+		.arguments = {VM_NAME},
+		.api_only = {API_TEXT("host", "ask this former host instead of the present one")},
+		.route = {"GET", "/v1/vms/{name}/history", NULL}, .result = "History",
+	},
+	{
+		.noun = "volume", .verb = "upload", .role = ACCESS_ADMIN, .writes = true, PROCEDURE(procedure_volume_upload),
+		.summary = "begin an upload, whose bytes follow on the WebSocket /v1/uploads/STAMP",
+		.arguments = {VOLUME_NAME},
+		.options = {{"sha256", "SUM", "sha256", OPTION_TEXT, NULL, "fail unless the volume has this checksum"}, IMAGE_OPTIONS, DRY_RUN},
+		.api_only = {API_REQUIRED("size", TYPE_TEXT, "the size of the file, such as 4096B"),
+			     API_REQUIRED("stamp", TYPE_TEXT, "16 hexadecimal digits that stand for this file and this volume")},
+		.route = {"POST", "/v1/volumes/upload", NULL}, .result = "Outcome",
+	},

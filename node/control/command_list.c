@@ -1,0 +1,90 @@
+/*
+ * command_list.c: the table of commands as JSON, from which the web interface makes its forms.
+ */
+#include <string.h>
+
+#include "node/control/control_verbs.h"
+
+static const char *kind_name(const struct option *o)
+{
+	switch (o->kind) {
+	case OPTION_FLAG:
+		return "flag";
+	case OPTION_CHOICE:
+		return "choice";
+	case OPTION_NUMBER:
+		return "number";
+	case OPTION_DURATION:
+		return "duration";
+	case OPTION_LIST:
+		return "list";
+	case OPTION_WORD:
+		return "word";
+	case OPTION_MANY:
+	case OPTION_REQUIRED_MANY:
+		return "many";
+	case OPTION_REQUIRED:
+	case OPTION_TEXT:
+		break;
+	}
+	return "text";
+}
+
+static const struct argument *argument_of(const struct command_row *c, const char *key)
+{
+	for (const struct argument *a = c->arguments; a->word != NULL; a++) {
+		if (strcmp(a->key, key) == 0)
+			return a;
+	}
+	return NULL;
+}
+
+static json_t *parameter_json(const struct command_row *c, const struct parameter *p)
+{
+	static const char *const types[] = {"text", "number", "flag", "texts", "object", "objects"};
+	static const char *const kinds[] = {"text", "number", "flag", "many", "text", "text"};
+	const struct option *o = p->option;
+	const struct argument *a = argument_of(c, p->key);
+	const char *word = a != NULL ? a->word : NULL;
+	bool is_node = a != NULL && a->is_node;
+	if (o != NULL) {
+		word = o->value;
+		is_node =
+		    strcmp(p->key, "node") == 0 || (word != NULL && strcmp(word, "NODE") == 0);
+	}
+	return json_pack("{s:s, s:s, s:b, s:s?, s:s?, s:s?, s:b, s:s, s:o?, s:o?, s:b, s:b}", "key",
+	                 p->key, "type", types[p->type], "required", p->required, "help", p->help,
+	                 "word", word, "option", o != NULL ? o->name : NULL, "positional",
+	                 a != NULL, "kind", o != NULL ? kind_name(o) : kinds[p->type], "choices",
+	                 parameter_choices(p), "default", parameter_default(p), "is_node", is_node,
+	                 "secret",
+	                 strstr(p->key, "password") != NULL || strcmp(p->key, "token") == 0 ||
+	                     strcmp(p->key, "link") == 0);
+}
+
+static json_t *command_json(const struct command_row *c)
+{
+	struct parameter list[PARAMETERS_MAX];
+	char name[64];
+	json_t *parameters = json_array();
+	size_t count = command_parameters(c, list);
+	for (size_t i = 0; i < count; i++)
+		json_array_append_new(parameters, parameter_json(c, &list[i]));
+	command_name(c, name, sizeof name);
+	return json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:s, s:s, s:s, s:b, s:b, s:b, s:o}", "name",
+	                 name, "noun", c->noun, "verb", c->verb, "summary", c->summary, "help",
+	                 c->help, "role", access_role_name(c->role), "method", c->route.method,
+	                 "path", c->route.path, "writes", c->writes, "operation",
+	                 strcmp(c->result, "Outcome") == 0, "internal",
+	                 command_find(c->noun, c->verb) != c, "parameters", parameters);
+}
+
+void verb_command_list(struct client *client, const json_t *args)
+{
+	json_t *list = json_array();
+	for (const struct command_row *c = command_next(NULL); c != NULL; c = command_next(c)) {
+		if (c->route.path != NULL)
+			json_array_append_new(list, command_json(c));
+	}
+	client_done(client, list);
+}
