@@ -39,6 +39,8 @@ libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itse
 libarchive = dependency('libarchive')
 libnbd = dependency('libnbd')
 xxhash = dependency('libxxhash')
+websockets = dependency('libwebsockets', version: '>=4.1', required: get_option('web'))
+openssl = dependency('openssl', version: '>=3', required: websockets.found())
 threads = dependency('threads')
 cmocka = dependency('cmocka', required: get_option('tests'))
 
@@ -49,7 +51,7 @@ subdir('actions')
 subdir('node')
 subdir('simulator')
 alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log,
-  essaim_drbd, pveca, essaim_copy,
+  essaim_drbd, pveca, essaim_copy, web_programs,
   libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
 if cmocka.found()
   subdir('tests')

@@ -23,6 +23,7 @@ fuzz_targets = {
   'disk_list': {'deps': [node]},
   'nbd_filter': {'deps': [proto, declare_dependency(sources: files('../../node/hand/copy/nbd_filter.c'))]},
   'api': {'deps': [node]},
+  'web': {'deps': [proto, declare_dependency(sources: files('../../node/web/server/header_values.c'))]},
   'tags': {'deps': [proto]},
   'cloud_init': {'deps': [node]},
   'kv_txn': {'deps': [proto]},

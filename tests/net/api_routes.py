@@ -2,6 +2,7 @@
 
 Each route belongs to one case, by the first pattern of OWNERS that it matches, and must succeed there.
 """
+import functools
 import http.client
 import json
 import re
@@ -23,6 +24,8 @@ from vms import die
 from watching import connect
 
 OWNERS = (
+    ("access", r"/v1/(web|users|api-tokens|session|commands)"),  # web_access.py
+    ("web guests", r"/v1/(vms/{name}/history|volumes/upload)"),  # web_guests.py
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
     ("migration", r"/v1/(kept-disks|vms/{name}/(migrate|confirm|revert)|volumes/{volume}/(copy|migrate|confirm))"),
     ("machines", r"/v1/(vms|storages|volumes|drbd|members/{name}/(evacuate|restore))"),
@@ -55,6 +58,7 @@ ONLY_REFUSED = {
 }
 
 
+@functools.cache
 def routes():
     """{"GET /v1/status": "viewer", ...}"""
     done = run_schema("routes")
@@ -155,7 +159,7 @@ def keys_and_locks(call):
 
 def refusals_of_nobody(node):
     """One curl for all routes. The role is checked before the parameters."""
-    guarded = [route.split() for route, role in routes().items() if role != "viewer"]
+    guarded = [route.split() for route, role in routes().items() if role not in ("viewer", "anyone")]
     words = [word for method, path in guarded for word in (
         "--next", "-sS", "-m", "60", "--noproxy", "*", "--unix-socket", node.socket, "-X", method,
         "-w", "%{http_code}\n", "http://localhost" + re.sub("{.*}", "1", path))]
