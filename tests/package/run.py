@@ -44,6 +44,9 @@ def copy_source(to):
             continue  # deleted and not committed yet
         os.makedirs(os.path.dirname(target), exist_ok=True)
         shutil.copy2(source, target, follow_symlinks=False)
+    for library in ("preact", "@novnc", "@xterm"):  # of the pages; tools/install-deps has fetched them
+        folder = os.path.join("node/web/ui/node_modules", library)
+        shutil.copytree(os.path.join(ROOT, folder), os.path.join(to, folder))
 
 
 @case("the packages build from the sources, without a network")
@@ -58,7 +61,8 @@ def build(folder, copy=copy_source):
                     "DEB_BUILD_OPTIONS": "nocheck " * (not checks) + "parallel=2 noautodbgsym"})
     assert not checks or re.search(r"^Ok: +[1-9]", said, re.M), f"no unit test has run:\n{said[-3000:]}"
     debs = sorted(name.split("_")[0] for name in os.listdir(folder) if name.endswith(".deb"))
-    assert debs == ["essaim", "essaim-sim", "essaim-virt"], debs
+    with open(os.path.join(source, "debian/control")) as control:
+        assert debs == sorted(re.findall(r"^Package: (.*)", control.read(), re.M)), debs
 
 
 @case("lintian has nothing to say of them")
@@ -91,7 +95,9 @@ def contents(folder):
                  "usr/share/man/man1/essaim.1.gz", "usr/share/man/man8/essaimd.8.gz",
                  "usr/share/man/man1/essaim-sim.1.gz", "usr/share/bash-completion/completions/essaim",
                  "usr/share/zsh/vendor-completions/_essaim", "usr/share/fish/vendor_completions.d/essaim.fish",
-                 "usr/share/essaim/essaim.conf", "usr/lib/sysusers.d/essaim.conf", "usr/libexec/essaim/notify"):
+                 "usr/share/essaim/essaim.conf", "usr/lib/sysusers.d/essaim.conf", "usr/libexec/essaim/notify",
+                 "usr/sbin/essaim-web", "usr/share/essaim/web/index.html.gz", "usr/share/essaim/web/licences.txt",
+                 "usr/share/man/man8/essaim-web.8.gz", "etc/default/essaim-web"):
         assert os.path.exists(os.path.join(there, path)), f"{path} is not in the packages"
     with open(os.path.join(there, "usr/share/essaim/essaim.conf")) as source:
         text = source.read().replace("@NAME@", "rack1").replace("@LISTEN@", "192.0.2.1:7800")
@@ -146,7 +152,7 @@ def settings_of(unit):
 
 @case("each unit is exposed by at most 3.0 of 10")
 def exposure(folder):
-    for name in ("essaimd", "essaim-hand"):
+    for name in ("essaimd", "essaim-hand", "essaim-web"):
         unit = os.path.join(folder, f"unpacked/lib/systemd/system/{name}.service")
         said = run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MOST}", unit)
         print("    ", said.strip().splitlines()[-1].strip())
@@ -171,7 +177,7 @@ def privileges(folder):
 
 @case("systemd starts each of them again for as long as it takes, unless its configuration is wrong")
 def never_given_up(folder):
-    for name in ("essaimd", "essaim-hand"):
+    for name in ("essaimd", "essaim-hand", "essaim-web"):
         unit = settings_of(os.path.join(folder, f"unpacked/lib/systemd/system/{name}.service"))
         assert (unit["Restart"], unit["StartLimitIntervalSec"], unit["RestartPreventExitStatus"]) == (["on-failure"], ["0"], ["2"]), unit
 
