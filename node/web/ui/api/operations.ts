@@ -2,8 +2,8 @@ import { lastEvent } from "./events";
 import { refusalOf, request, session, url } from "./request";
 import type { Operation } from "./types";
 
-const POLL_MS = 1000;
-const NOT_FOUND_MAX = 30; // This node's copy of the ledger can be behind the master's.
+const POLL_MS = 3000; // in case an event is missed
+const NOT_FOUND_MAX = 10; // This node's copy of the ledger can be behind the master's.
 
 export function hasEnded(operation: { state: string }): boolean {
   return !["open", "queued", "running", "cancelling"].includes(operation.state);

@@ -6,12 +6,13 @@ import { refusalOf, request } from "./request";
 import type { Refusal } from "./types";
 
 const REST_MS = 100; // The least pause between two fetches of one path, so that a burst of events costs few requests.
+const RETRY_MS = 4000;
 const UNUSED_MAX = 50; // Answers of other pages are kept, so that going back shows a list at once.
 
 /** `data` together with `error` is stale: it was fetched at `fetched`, and the latest attempt failed. */
 export interface Loaded<T> { data?: T; error?: Refusal; fetched?: number }
-/** `on` matches the types of events. */
-export interface Freshness { on?: RegExp; everyMs?: number }
+/** `on` matches the types of events. While `moving` is true of the answer, it is fetched every second. */
+export interface Freshness<T> { on?: RegExp; everyMs?: number; moving?: (data: T) => boolean }
 
 class Resource<T> extends Store<Loaded<T>> {
   users = 0;
@@ -20,7 +21,7 @@ class Resource<T> extends Store<Loaded<T>> {
   private timer = 0;
   private patches: ((data: T) => T)[] = [];
 
-  constructor(private path: string, public freshness: Freshness) {
+  constructor(private path: string, public freshness: Freshness<T>) {
     super({});
   }
 
@@ -47,7 +48,9 @@ class Resource<T> extends Store<Loaded<T>> {
     } catch (error) {
       this.set({ ...this.value, error: refusalOf(error) });
     }
-    this.timer = setTimeout(() => document.hidden || this.refresh(), this.freshness.everyMs ?? 5000);
+    const { data, error } = this.value, { everyMs = 10_000, moving } = this.freshness;
+    const pause = error ? Math.min(everyMs, RETRY_MS) : data && moving?.(data) ? 1000 : everyMs;
+    this.timer = setTimeout(() => document.hidden || this.refresh(), pause);
     setTimeout(() => {
       this.busy = false;
       if (this.again) this.refresh();
@@ -57,7 +60,7 @@ class Resource<T> extends Store<Loaded<T>> {
 
 const cache = new Map<string, Resource<unknown>>();
 
-function resourceAt(path: string, freshness: Freshness): Resource<unknown> {
+function resourceAt(path: string, freshness: Freshness<unknown>): Resource<unknown> {
   let resource = cache.get(path);
   if (!resource) {
     const unused = [...cache].filter(([, other]) => other.users === 0);
@@ -68,8 +71,8 @@ function resourceAt(path: string, freshness: Freshness): Resource<unknown> {
 }
 
 /** With an empty path, nothing is fetched. */
-export function useResource<T>(path: string, freshness: Freshness = {}): Loaded<T> {
-  const resource = resourceAt(path, freshness);
+export function useResource<T>(path: string, freshness: Freshness<T> = {}): Loaded<T> {
+  const resource = resourceAt(path, freshness as Freshness<unknown>);
   useLayoutEffect(() => {
     if (resource.users++ === 0) resource.refresh();
     return () => resource.users--;

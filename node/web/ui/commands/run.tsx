@@ -31,8 +31,7 @@ export function whyNot(user: Session, role: Role, writes: boolean, machines?: Ma
   if (ROLES.indexOf(user.role) < ROLES.indexOf(role)) return `This needs the role ${role}.`;
   if (writes && user.read_only) return `This node is read-only: ${user.why}`;
   const { tag } = user;
-  if (tag && role === "operator" && user.role === "operator" &&
-      !machines?.every((machine) => commaList(machine.tags).includes(tag))) {
+  if (tag && role === "operator" && !machines?.every((machine) => commaList(machine.tags).includes(tag))) {
     return `You may act only on machines with the tag ${tag}.`;
   }
   return null;

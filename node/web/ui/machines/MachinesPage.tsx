@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { useMachines, useMachineUsage, useOpenOperations } from "../api/cluster";
+import { useProgress } from "../api/progress";
 import type { Machine, Operation } from "../api/types";
 import { Action } from "../commands/Action";
 import { commaList, count, matches, NONE, size } from "../shared/format";
@@ -20,9 +21,10 @@ function operationOn(operations: Operation[] | undefined, machine: Machine): Ope
 
 export function Busy({ machine }: { machine: Machine }) {
   const operation = operationOn(useOpenOperations().data, machine);
+  const { total_bytes, progress = 0 } = useProgress(operation);
   if (!operation) return null;
   return <a href={link("operations", operation.operation ?? 0)}><Badge tone="busy">
-    {operation.verb}{operation.total_bytes ? ` ${Math.floor((operation.progress ?? 0) * 100)} %` : "…"}
+    {operation.verb}{total_bytes ? ` ${Math.floor(progress * 100)} %` : "…"}
   </Badge></a>;
 }
 

@@ -10,6 +10,7 @@ import { Badges, Card, Empty, Fact, Facts, Meter, NodeLink, Note } from "../shar
 import { Await, Reasons } from "../shared/Problem";
 import { Graph } from "./Graph";
 import { type Guest, isAlive, isAtRisk, MachineState, Protection } from "./guests";
+import { useHistory } from "./history";
 
 const SPANS: [string, string][] = [["300000", "5 minutes"], ["900000", "15 minutes"], ["3600000", "1 hour"]];
 const rate = (bytes: number) => `${size(bytes)}/s`;
@@ -45,7 +46,7 @@ function Obstacles({ name }: { name: string }) {
 
 export function Summary({ guest, details }: { guest: Guest; details: Machine | undefined }) {
   const { name } = guest, usage = isAlive(guest) ? details?.usage : undefined, notes = details?.hardware?.description;
-  const history = useResource<History>(url`/v1/vms/${name}/history`);
+  const history = useHistory(guest);
   return <>
     {guest.managed && !isAlive(guest) && <Obstacles name={name} />}
     {details?.io_error && <Note tone="bad">An I/O error has paused the machine: its storage is full or failed.</Note>}

@@ -1,5 +1,7 @@
 import { useAudit, useOpenOperations } from "../api/cluster";
 import { hasEnded } from "../api/operations";
+import { useProgress } from "../api/progress";
+import { session } from "../api/request";
 import type { Loaded } from "../api/resources";
 import type { Operation } from "../api/types";
 import { Action } from "../commands/Action";
@@ -32,7 +34,7 @@ export function OperationState({ operation }: { operation: Operation }) {
 }
 
 export function OperationProgress({ operation }: { operation: Operation }) {
-  const { progress, phase, waits, done_bytes = 0, total_bytes } = operation;
+  const { progress, phase, waits, done_bytes = 0, total_bytes } = useProgress(operation);
   return <span class="meter">
     <Progress done={progress} />
     <span class="muted">
@@ -42,7 +44,10 @@ export function OperationProgress({ operation }: { operation: Operation }) {
 }
 
 export function CancelOperation({ operation, look }: { operation: Operation; look?: "plain" }) {
-  return hasEnded(operation) ? null : <Action command="op cancel" label="Cancel" look={look} danger
+  const user = session.value, admin = user?.role === "admin";
+  const unless = !admin && operation.who !== `user ${user?.user}` && "Only an admin may cancel another's operation.";
+  return hasEnded(operation) ? null : <Action command="op cancel" label="Cancel" look={look} danger unless={unless}
+    fields={admin ? undefined : []} machines={[]}
     title={`Cancel ${operationTitle(operation)}`} verb="Cancel the operation"
     args={{ operation: operation.operation }} />;
 }

@@ -37,7 +37,8 @@ export function AuditPage() {
 }
 
 export function OperationPage({ number }: { number: string }) {
-  const loaded = useResource<Operation>(url`/v1/operations/${number}`, { on: /^operation-/, everyMs: 1000 });
+  const loaded = useResource<Operation>(url`/v1/operations/${number}`,
+    { on: /^operation-/, everyMs: 60_000, moving: (operation) => !hasEnded(operation) });
   return <Await loaded={loaded}>{(operation) => <Page title={operationTitle(operation)}
     beside={<OperationState operation={operation} />} actions={<CancelOperation operation={operation} />}>
     <Card title={`Operation ${number}`}><Facts>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { MEMBER_EVENTS, useCommands } from "../api/cluster";
+import { useCommands } from "../api/cluster";
 import { watchEvents } from "../api/events";
 import { refusalOf, session } from "../api/request";
 import { forgetResources, useResource } from "../api/resources";
@@ -66,7 +66,7 @@ function Content({ parts }: { parts: string[] }) {
 
 /** Keeps the session's role and read-only state current, and forgets its data when it ends. */
 function useLiveSession(): void {
-  const { data } = useResource<Session>("/v1/session", { on: MEMBER_EVENTS, everyMs: 3000 });
+  const { data } = useResource<Session>("/v1/session", { on: /^master-/, everyMs: 15_000 });
   useCommands();
   useEffect(() => {
     if (data && session.value && JSON.stringify(data) !== JSON.stringify(session.value)) session.set(data);
