@@ -186,6 +186,7 @@ def consoles(clusters: list[Any]) -> None:
     b.sees("Another viewer has this console.")
     b.shot("take-over")
 
+    b.open("about:blank")
     b.switch(second)
     b.click("Open in a window")
     b.switch(b.until(lambda: next(iter(set(b.driver.window_handles) - {first, second}), None), "a window opens"))
@@ -230,7 +231,8 @@ def consoles(clusters: list[Any]) -> None:
     b.sees("The machine is off.")
     definition = xml(s, "web")
     next(definition.iter("graphics")).set("keymap", "fr")  # QEMU then goes by keysyms, and ignores scan codes.
-    run(s, "vm", "define", local_file(s, "web.xml", ElementTree.tostring(definition)))
+    run(s, "vm", "undefine", "web")
+    run(s, "vm", "define", local_file(s, "web.xml", ElementTree.tostring(definition)), "--node", "n1")
     b.click("Start")
     wait_for(lambda: web_pages_guest.logs(disk)[1] == b"", "the guest has booted again", 120)
     focus_screen(b)

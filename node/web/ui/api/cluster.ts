@@ -2,7 +2,7 @@
 import { useResource } from "./resources";
 import type { Command, DrbdResource, Machines, Member, Operation, Status, Storages, Volumes } from "./types";
 
-export const MEMBER_EVENTS = /^(member-|master-|check-|operation-end)/;
+export const MEMBER_EVENTS = /^(member-|master-|check-|operation-end node)/;
 export const MACHINE_EVENTS = /^(vm-|member-|master-|operation-end)/;
 const STORAGE_EVENTS = /^(volume-|member-|operation-end)/;
 const OPERATION_EVENTS = /^(operation-|master-)/;

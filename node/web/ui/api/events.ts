@@ -20,7 +20,8 @@ function receive(message: MessageEvent<string>): void {
   const { event } = JSON.parse(message.data) as { event?: ClusterEvent };
   if (!event) return;
   patchMachines(event);
-  refreshResources(event.type === "start" || event.type === "missed" ? undefined : event.type);
+  const { type, operation } = event;
+  refreshResources(type === "start" || type === "missed" ? undefined : `${type} ${operation?.noun ?? ""}`);
   lastEvent.set(event);
 }
 

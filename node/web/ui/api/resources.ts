@@ -11,7 +11,10 @@ const UNUSED_MAX = 50; // Answers of other pages are kept, so that going back sh
 
 /** `data` together with `error` is stale: it was fetched at `fetched`, and the latest attempt failed. */
 export interface Loaded<T> { data?: T; error?: Refusal; fetched?: number }
-/** `on` matches the types of events. While `moving` is true of the answer, it is fetched every second. */
+/**
+ * `on` matches an event's type, followed by the noun of its operation: "operation-end vm".
+ * While `moving` is true of the answer, it is fetched every second.
+ */
 export interface Freshness<T> { on?: RegExp; everyMs?: number; moving?: (data: T) => boolean }
 
 class Resource<T> extends Store<Loaded<T>> {

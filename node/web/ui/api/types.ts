@@ -134,5 +134,5 @@ export interface ClusterEvent {
   type: string;
   change?: "added" | "changed" | "removed";
   vm?: Pick<Machine, "name" | "uuid" | "node" | "state" | "managed">;
-  operation?: { operation: number; state: string; text: string };
+  operation?: { operation: number; noun: string };
 }

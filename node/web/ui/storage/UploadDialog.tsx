@@ -89,7 +89,7 @@ export function UploadButton({ storage }: { storage?: string }) {
 }
 
 function progressText({ sent, size: total, live }: Upload): string {
-  if (sent >= total) return "checking what was written…";
+  if (sent >= total) return "waiting for the node to write and check it…";
   return `${size(sent)} of ${size(total)}${live ? "" : ", connecting…"}`;
 }
 

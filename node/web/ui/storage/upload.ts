@@ -29,15 +29,16 @@ function report(stamp: string, change: Partial<Upload>): void {
   uploads.set(uploads.value.map((upload) => upload.stamp === stamp ? { ...upload, ...change } : upload));
 }
 
-/** Feeds one connection until it closes or `ended` says so. Fails only if the file cannot be read. */
-async function feed(file: File, stamp: string, ended: () => boolean): Promise<void> {
+/** Feeds one connection until it closes or the operation has ended. Fails only if the file cannot be read. */
+async function feed(file: File, stamp: string, ended: AbortSignal): Promise<void> {
   let socket!: WebSocket;
   let position = await new Promise<number | undefined>((resolve) => {
+    ended.onabort = () => resolve(undefined); // The server answers only when the operation wants bytes.
     socket = openSocket<{ offset?: number }>(url`/v1/uploads/${stamp}`,
       { ready: ({ offset }) => resolve(offset), refused: () => resolve(undefined) });
   });
   try {
-    while (position !== undefined && socket.readyState === WebSocket.OPEN && !ended()) {
+    while (position !== undefined && socket.readyState === WebSocket.OPEN && !ended.aborted) {
       report(stamp, { sent: Math.max(0, position - socket.bufferedAmount), live: true });
       if (position >= file.size || socket.bufferedAmount > BUFFER_BYTES / 2) {
         await sleep(50);
@@ -56,12 +57,12 @@ async function feed(file: File, stamp: string, ended: () => boolean): Promise<vo
 }
 
 async function transfer(file: File, upload: Upload): Promise<{ state: string; text: string }> {
-  let ended = false;
-  const end = operationEnd(upload.operation).finally(() => ended = true);
+  const ending = new AbortController();
+  const end = operationEnd(upload.operation).finally(() => ending.abort());
   uploads.set([...uploads.value, upload]);
   try {
-    while (!ended) {
-      await feed(file, upload.stamp, () => ended);
+    while (!ending.signal.aborted) {
+      await feed(file, upload.stamp, ending.signal);
       await Promise.race([end, sleep(RETRY_MS)]);
     }
     return await end;
