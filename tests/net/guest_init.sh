@@ -14,7 +14,7 @@ if grep -q shells /proc/cmdline; then # for tools/demo --web: a shell on the scr
 	modprobe -a i8042 atkbd 2>/dev/null
 	hostname demo
 	printf 'tty1::respawn:-/bin/sh\nttyS0::respawn:-/bin/sh\n::ctrlaltdel:/bin/reboot\n' >/etc/inittab
-	echo 'echo "This is $(uname -sr) with BusyBox. Try top, and migrate the guest while it runs."' >/etc/profile
+	echo 'echo "This is $(uname -sr) with BusyBox. Run top, and migrate it."' >/etc/profile
 	exec /bin/busybox init
 fi
 boot=$(head -c 4 /proc/sys/kernel/random/boot_id)

@@ -79,6 +79,13 @@ def type_serial(b: Browser, disk: Path, text: str) -> None:
     wait_for(lambda: web_pages_guest.logs(disk)[0].endswith(text), f"the guest has read {text!r} from its serial port")
 
 
+def hold_arrivals(s: Site) -> tuple[Path, Path]:
+    """A migration to n2 creates the first file, and waits for the second."""
+    held, released = Path(s.c.folder, "held"), Path(s.c.folder, "released")
+    s.hook(2, "prepare", f"touch {held}; until [ -e {released} ]; do sleep 0.1; done")
+    return held, released
+
+
 @case("in the web interface one uploads, creates, types into both consoles and migrates while the master dies",
       lasts=70)
 def whole_story(clusters: list[Any]) -> None:
@@ -112,8 +119,7 @@ def whole_story(clusters: list[Any]) -> None:
     type_serial(b, disk, "before")
 
     b.switch(actor)
-    held, released = Path(s.c.folder, "held"), Path(s.c.folder, "released")
-    s.hook(2, "prepare", f"touch {held}; until [ -e {released} ]; do sleep 0.1; done")
+    held, released = hold_arrivals(s)
     b.click("Migrate", ".page-head")
     b.sees("n2 possible", "n3 refused", "essaim vm migrate web --to n2")
     b.shot("migrate")
@@ -135,6 +141,8 @@ def whole_story(clusters: list[Any]) -> None:
     type_serial(b, disk, "after")
     b.sees("before", within=".serial")
     b.shot("serial")
+    b.go("storage")
+    b.sees("vms/web shared 2 MiB web", within="[aria-label=Volumes]")
     b.go("")
     b.sees("The cluster needs attention", "1 node not reachable")
     b.go("operations")
@@ -238,6 +246,34 @@ def consoles(clusters: list[Any]) -> None:
     focus_screen(b)
     paste(b, FRENCH, "fr")
     guest_reads(disk, FRENCH, "fr")
+
+
+@case("in the web interface a bulk migration shows its progress on an uninvolved node, and graphs follow the guest",
+      lasts=90, long=True)
+def progress(clusters: list[Any]) -> None:
+    s, _ = running_typist(clusters)
+    s.lead(1)
+    b = Browser(clusters, s.c.folder).log_in(Web(clusters, s.c, 3).link())
+    b.go("machines/web")
+    b.has(".graph .line")
+    held, released = hold_arrivals(s)
+    b.go("machines")
+    b.click("Select web")
+    b.click("Migrate")
+    b.sees("n2 possible", "essaim vm migrate web --to n2")
+    b.submit("Migrate")
+    wait_for(held.exists, "the migration has begun", 120)
+    b.go("operations")
+    b.until(lambda: s.c[1].ask("op list")[-1]["phase"] in b.text("[aria-label=Running]"), "the master's phase is shown")
+    b.shot("progress")
+    released.touch()
+    b.succeeds("Migrate 1 machine")
+    b.go("machines")
+    b.sees("1 machine", "web running n2")
+    b.go("machines/web")
+    b.until(lambda: b.run("return performance.getEntriesByName(location.origin + '/v1/vms/web/history?host=n1')[0]"),
+            "the former host is asked for its samples")
+    b.has(".graph .line")
 
 
 @case("in the web interface an upload survives a restart of the server, resumes after a reload and can be cancelled",

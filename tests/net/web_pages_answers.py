@@ -1,4 +1,4 @@
-"""Answers of the API for states that a test cluster cannot have: DRBD resources, and a thousand machines."""
+"""Answers of the API for states that a test cluster cannot have: DRBD resources, an hour's samples, 1,000 machines."""
 from typing import Any
 
 GIB = 1 << 30
@@ -39,6 +39,10 @@ DRBD = {
         "sides": [split_side("n1", "shop", 2 * GIB), split_side("n2", "mail", 80 << 20)]},
     "POST /v1/drbd/r0/recover": {"operation": 0, "result": "done", "text": "keep n1"},
 }
+HISTORY = {"GET /v1/vms/vm999/history": {"name": "vm999", "node": "n100", "period_ms": 30000, "samples": [
+    {"age_ms": 30000 * i, "cpu_percent": None if i == 20 else 50 + i % 7, "memory_bytes": 1 << 23,
+     "disk_read_bps": 1000 * i, "disk_write_bps": 0, "network_in_bps": None, "network_out_bps": None}
+    for i in reversed(range(120)) if not 50 < i < 60]}}
 
 
 def large_cluster(member: Any, machine: Any, nodes: int = 100, each: int = 10) -> dict[str, Any]:

@@ -66,9 +66,9 @@ class Browser:
                     exceptions.ElementNotInteractableException):
                 return None
         try:
-            return wait_for(attempt, what, int(os.environ.get('WUI_LIMIT', 90)), 0.1)
+            return wait_for(attempt, what, 90, 0.1)
         except Failure as failure:
-            self.shot(f"failure-{os.getpid()}-{id(self)}")
+            self.shot("failure")
             raise Failure(f"{failure}\nThe page says:\n{self.text('body')[:3000]}") from None
 
     # ---- windows ----

@@ -277,12 +277,18 @@ def forms(clusters: list[Any]) -> None:
     b.sees("This needs the role operator.")
 
 
-@case("in the web interface cut links, silent hosts, a lost majority and a lost server are marked", lasts=60, long=True)
+@case("in the web interface lost protection, cut links, silent hosts and a lost master or server show", lasts=60, long=True)
 def failures(clusters: list[Any]) -> None:
     h = small_cluster(clusters)
     for node, room in ((1, "east"), (2, "west"), (3, "west")):
         essaim(h, "node", "set", f"n{node}", "--tag", f"room={room}")
     b, web = enter(clusters, h)
+    essaim(h, "vm", "set", "web", "--ha", "restart")
+    b.sees("Every running HA machine is protected.", "HA protected 1 of 1")
+    essaim(h, "vm", "set", "web", "--nodes", "n1")
+    b.sees("1 HA machine not protected", "web is not protected")
+    b.shot("unprotected")
+    essaim(h, "vm", "set", "web", "--ha", "no")
     h.c.network.cut(3, 1)
     b.sees("Room east", "The link between n3 and n1 is cut.", "The cluster needs attention")
     b.has(".map > svg path[d^=M]")
@@ -313,7 +319,7 @@ def failures(clusters: list[Any]) -> None:
 def prepared_answers(clusters: list[Any]) -> None:
     """DRBD needs the lab, and a hundred hosts need a large machine. The page gets prepared answers instead."""
     h = small_cluster(clusters)
-    answers = web_pages_answers.DRBD | web_pages_answers.large_cluster(
+    answers = web_pages_answers.DRBD | web_pages_answers.HISTORY | web_pages_answers.large_cluster(
         h.c.essaim(3, "node", "list")[0], h.c.essaim(3, "vm", "list")["vms"][0])
     b = Browser(clusters, h.c.folder)
     check_schemas([(*request.split(), None, 200, "application/json", answer) for request, answer in answers.items()])
@@ -352,3 +358,7 @@ def prepared_answers(clusters: list[Any]) -> None:
     b.click("vm999", "tbody tr")
     b.driver.refresh()
     b.sees("vm999 running on n100", within=".page-head")
+    b.sees("used 50 %", within=".graph")
+    expect(b.run("return document.querySelector('.graph').querySelectorAll('.line').length") == 3,
+           "a graph has no line across missing samples or unknown values")
+    b.shot("graphs")

@@ -6,7 +6,7 @@ import { refusalOf, request } from "./request";
 import type { Refusal } from "./types";
 
 const REST_MS = 100; // The least pause between two fetches of one path, so that a burst of events costs few requests.
-const RETRY_MS = 4000;
+const SOON_MS = 2000; // after a failure, and after an event, because the hosts' reports can lag behind it
 const UNUSED_MAX = 50; // Answers of other pages are kept, so that going back shows a list at once.
 
 /** `data` together with `error` is stale: it was fetched at `fetched`, and the latest attempt failed. */
@@ -21,6 +21,7 @@ class Resource<T> extends Store<Loaded<T>> {
   users = 0;
   private busy = false;
   private again = false;
+  private settling = false;
   private timer = 0;
   private patches: ((data: T) => T)[] = [];
 
@@ -28,8 +29,9 @@ class Resource<T> extends Store<Loaded<T>> {
     super({});
   }
 
-  refresh(): void {
+  refresh(afterEvent = false): void {
     if (this.users === 0 || !this.path) return;
+    this.settling ||= afterEvent;
     if (this.busy) this.again = true;
     else void this.fetch();
   }
@@ -52,7 +54,8 @@ class Resource<T> extends Store<Loaded<T>> {
       this.set({ ...this.value, error: refusalOf(error) });
     }
     const { data, error } = this.value, { everyMs = 10_000, moving } = this.freshness;
-    const pause = error ? Math.min(everyMs, RETRY_MS) : data && moving?.(data) ? 1000 : everyMs;
+    const pause = data && !error && moving?.(data) ? 1000 : error || this.settling ? SOON_MS : everyMs;
+    this.settling &&= this.again;
     this.timer = setTimeout(() => document.hidden || this.refresh(), pause);
     setTimeout(() => {
       this.busy = false;
@@ -90,7 +93,7 @@ export function patchResource<T>(path: string, change: (data: T) => T): void {
 /** Without an event's type, everything that is shown is fetched again. */
 export function refreshResources(eventType?: string): void {
   for (const resource of cache.values()) {
-    if (!eventType || resource.freshness.on?.test(eventType)) resource.refresh();
+    if (!eventType || resource.freshness.on?.test(eventType)) resource.refresh(Boolean(eventType));
   }
 }
 

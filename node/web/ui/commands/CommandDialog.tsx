@@ -30,7 +30,8 @@ export interface DialogOptions {
 
 export function VerdictNote({ verdict }: { verdict: Verdict | undefined }) {
   if (!verdict) return <Note tone="idle">Checking…</Note>;
-  if (verdict.refusal) return <Problem refusal={verdict.refusal} />;
+  const { refusal } = verdict;
+  if (refusal) return <Problem refusal={{ ...refusal, what: `Dry run: ${refusal.what}` }} />;
   return <Note tone="good"><strong>The dry run passed</strong><ResultText text={verdict.plan} /></Note>;
 }
 

@@ -6,7 +6,7 @@ import { isLeaveKey, type Viewer } from "./viewer";
 export function createViewer(element: HTMLElement): Viewer {
   const terminal = new Terminal({
     fontFamily: getComputedStyle(element).getPropertyValue("--mono"), fontSize: 14, scrollback: 5000,
-    cursorBlink: true, theme: { background: "#0b0d10" },
+    lineHeight: 1.15, cursorBlink: true, theme: { background: "#0b0d10" },
   });
   const fit = new FitAddon(), observer = new ResizeObserver(() => fit.fit());
   let current: WebSocket | undefined;

@@ -55,6 +55,8 @@ function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][num
 
 export function Hardware({ machine }: { machine: Machine }) {
   const { name, hardware } = machine, next = machine.defined ?? machine, args = { name };
+  const unreported = Object.entries(hardware?.buses ?? {})
+    .filter(([target]) => !machine.disks.some((disk) => disk.target === target));
   const later = (text: string) => <> <Badge tone="warn">{text} from the next start</Badge></>;
   return <>
     {!hardware && <Note tone="warn">{machine.node} has not answered, so some devices are not shown.</Note>}
@@ -79,6 +81,9 @@ export function Hardware({ machine }: { machine: Machine }) {
           {next.cpus !== machine.cpus && later(String(next.cpus))}
         </Fact>
         {machine.disks.map((disk) => <Drive key={disk.target} machine={machine} disk={disk} />)}
+        {unreported.map(([target, bus]) => <Fact key={target} name={`Drive ${target}`}>
+          <span class="muted">{bus}, not yet in its host's report</span><Pending machine={machine} device={target} />
+        </Fact>)}
         {hardware?.cards.map((card) =>
           <Fact key={card.mac} name="Network card" actions={<Detach machine={machine} device={card.mac} />}>
             {card.type} {card.source}{card.vlan > 0 && `, VLAN ${card.vlan}`}

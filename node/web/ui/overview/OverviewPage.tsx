@@ -34,8 +34,9 @@ function troublesOf({ status, members, guests, findings }: Facts): [Tone, string
 }
 
 function protectionText(guests: Guest[]): string {
-  const ha = guests.filter((guest) => guest.protected).length;
-  return ha === 0 ? "No running machine uses high availability." : "Every running HA machine is protected.";
+  if (guests.some(isAtRisk)) return "";
+  return guests.some((guest) => guest.protected) ? "Every running HA machine is protected."
+    : "No running machine uses high availability.";
 }
 
 /** All is well only if every answer is current. */
@@ -46,8 +47,10 @@ function Verdict({ facts, current }: { facts: Facts | undefined; current: boolea
     <div>
       <h2>{!current ? "The cluster's state is not known" : !facts ? "Checking…" : tone === "good" ? "All is well"
         : "The cluster needs attention"}</h2>
-      <p>{!facts || !current ? "Waiting for current answers." : troubles.length > 0
-        ? `${capital(troubles.map(([, text]) => text).join(", "))}.` : protectionText(facts.guests)}</p>
+      <p>{!facts || !current ? "Waiting for current answers." : <>
+        {troubles.length > 0 && `${capital(troubles.map(([, text]) => text).join(", "))}. `}
+        {protectionText(facts.guests)}
+      </>}</p>
     </div>
   </div>;
 }

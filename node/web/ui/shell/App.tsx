@@ -93,7 +93,9 @@ function Workspace({ user }: { user: Session }) {
         <button class="skip" onClick={() => document.querySelector("main")?.focus()}>Skip to the page</button>
         <TopBar user={user} toggleDrawer={() => setDrawer(!drawer)} />
         <Sidebar user={user} parts={parts} />
-        <div class="workspace"><Banner user={user} /><Content parts={parts} /><TaskBar /></div>
+        <div class="workspace" onPointerDown={() => setDrawer(false)}>
+          <Banner user={user} /><Content parts={parts} /><TaskBar />
+        </div>
       </div>}
     <DialogHost />
     <Toasts />

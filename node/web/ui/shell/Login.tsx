@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { refusalOf, request, session } from "../api/request";
 import type { Args, Refusal, Session } from "../api/types";
 import { Field, TextInput } from "../commands/fields";
@@ -44,6 +44,10 @@ export function Login() {
     setBusy(true);
     void logIn({ user, password }).then(() => setBusy(false));
   };
+  useLayoutEffect(() => {
+    document.title = "Log in · essaim";
+    document.querySelector("input")?.focus();
+  }, []);
   return <main class="login">
     <form class="card" onSubmit={submit}>
       <h1 class="brand"><img src="icon.svg" alt="" />essaim</h1>

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { useStorages } from "../api/cluster";
-import { refusalOf, request } from "../api/request";
+import { refusalOf, request, session } from "../api/request";
 import type { Outcome, Refusal } from "../api/types";
 import { Action } from "../commands/Action";
 import { VerdictNote } from "../commands/CommandDialog";
@@ -39,7 +39,8 @@ function useUploadVerdict(file: File | undefined, { volume, node, sha256 }: Dest
 
 function UploadDialog({ initial }: { initial?: string }) {
   const all = useStorages().data, [file, setFile] = useState<File>(), [name, setName] = useState("");
-  const [chosen, setChosen] = useState(initial), [chosenNode, setNode] = useState(""), [sum, setSum] = useState("");
+  const [chosen, setChosen] = useState(initial), [sum, setSum] = useState("");
+  const [chosenNode, setNode] = useState(session.value?.node ?? "");
   const [failure, setFailure] = useState<Refusal>(), [busy, setBusy] = useState(false);
   const storage = all?.declared.find((one) => chosen ? one.name === chosen : ["dir", "nfs"].includes(one.type)) ??
     all?.declared[0];
@@ -71,7 +72,7 @@ function UploadDialog({ initial }: { initial?: string }) {
     <Field label="Storage">
       <Choice name="storage" value={storage?.name ?? ""} set={setChosen} options={storageChoices(all)} />
     </Field>
-    <Field label="Node" help={storage?.shared ? "This node writes it for all." : "Only this node will have it."}>
+    <Field label="Node" help={storage?.shared ? "The chosen node writes it for all." : "Only that node will have it."}>
       <Choice name="node" value={node ?? ""} set={setNode} options={nodes} />
     </Field>
     <Field label="Name"><TextInput name="name" value={name} set={setName} required /></Field>

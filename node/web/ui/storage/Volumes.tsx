@@ -2,7 +2,7 @@ import { useMachines, useVolumes } from "../api/cluster";
 import { useResource } from "../api/resources";
 import type { KeptDisk, Machine, Volume, Volumes } from "../api/types";
 import { Action } from "../commands/Action";
-import { count, duration, groupBy, matches, size, sizeWord } from "../shared/format";
+import { compareText, count, duration, groupBy, matches, size, sizeWord } from "../shared/format";
 import { Menu } from "../shared/Menu";
 import { Card, NodeLink, Note, State } from "../shared/parts";
 import { Await } from "../shared/Problem";
@@ -13,10 +13,10 @@ import { diskVolume, volumeTitle } from "./storages";
 const PRESENCE: Record<string, string> = { "yes": "present", "not seen": "not found", "unseen": "unknown" };
 
 function usersOf(volumes: Volume[], machines: Machine[]): Map<Volume, Set<string>> {
-  const users = new Map<Volume, Set<string>>(), byStorage = groupBy(volumes, ({ storage }) => storage);
+  const users = new Map<Volume, Set<string>>(), byTitle = groupBy(volumes, volumeTitle);
   for (const machine of machines) {
     for (const disk of machine.disks) {
-      const volume = diskVolume(byStorage.get(disk.storage), machine, disk);
+      const volume = diskVolume(byTitle.get(disk.storage), machine, disk);
       if (volume) users.set(volume, (users.get(volume) ?? new Set<string>()).add(machine.name));
     }
   }
@@ -54,7 +54,8 @@ export function VolumeList({ storage, group }: { storage?: string; group?: strin
   return <Await loaded={useVolumes()}>{(all) => {
     const users = usersOf(all.recorded, machines), usedBy = (volume: Volume) => [...users.get(volume) ?? []];
     const rows = all.recorded.filter((volume) => (!storage || volume.storage === storage) &&
-      matches(`${volumeTitle(volume)} ${volume.node} ${usedBy(volume).join(" ")}`, query));
+      matches(`${volumeTitle(volume)} ${volume.node} ${usedBy(volume).join(" ")}`, query))
+      .sort((a, b) => compareText(volumeTitle(a), volumeTitle(b)));
     return <>
       <Card title="Volumes" actions={filter}>
         <Table name={name} rows={rows} keyOf={(row) => `${row.node} ${volumeTitle(row)}`}

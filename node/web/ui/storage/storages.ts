@@ -8,7 +8,7 @@ export function volumeTitle({ storage, name }: { storage: string; name: string }
 /** The volume behind a machine's disk, if the cluster has recorded one. */
 export function diskVolume(volumes: Volume[] | undefined, machine: Machine, disk: Machine["disks"][number]) {
   return volumes?.find((volume) => (volume.node === "" || volume.node === machine.node) && disk.source !== "" &&
-    (volume.path === disk.source || (volume.storage === disk.storage && disk.source.endsWith(`/${volume.name}`))));
+    (volume.path === disk.source || volumeTitle(volume) === disk.storage));
 }
 
 export function placeOf(storage: Storage): string {
