@@ -19,7 +19,7 @@
  *      sum := BLAKE2b(sum | BLAKE2b(line)), from 32 zeros.
  *   2. Tables stand in the order above and keys ascend in each: no row is there twice.
  *   3. No line is longer than BACKUP_LINE_MAX, which fits one frame of the control socket.
- *   4. Nothing secret is in it: no key of a node, no token.
+ *   4. It has no key of a node and no join token. Of users and API tokens it has the hashes.
  */
 #ifndef ESSAIM_BACKUP_LINES_H
 #define ESSAIM_BACKUP_LINES_H

@@ -19,7 +19,7 @@ STAMP = "0123456789abcdef"
 
 def open_console(client: Client, target: str) -> WebSocket:
     """Its former client may not have been noticed as gone yet."""
-    console: WebSocket = wait_for(lambda: (w := client.websocket(target)).code is None and w, f"{target} opens", step=0.3)
+    console = wait_for(lambda: (w := client.websocket(target)).code is None and w, f"{target} opens", step=0.3)
     if "vnc" in target:
         greeting = console.receive() or b""
         console.send(greeting)

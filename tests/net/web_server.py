@@ -85,7 +85,7 @@ def passing_on(web: Web, token: str) -> None:
     expect([row["key"] for row in api("GET /v1/keys?prefix=a/b%2B")] == ["a/b+é?%"], "escapes survive")
     for key in ("odd//a/./b", "odd/c;d&e=f"):
         api(f"PUT /v1/keys/{key}", {"value": "x"})
-    expect([row["key"] for row in api("GET /v1/keys?prefix=odd")] == ["odd//a/./b", "odd/c;d&e=f"], "paths stay as sent")
+    expect([row["key"] for row in api("GET /v1/keys?prefix=odd")] == ["odd//a/./b", "odd/c;d&e=f"], "paths are kept")
     api("PATCH /v1/members/n1", {"tag": ["role=a b&c=d"]})
     expect(len(api("GET /v1/members?tag=role%3Da+b%26c=d&state=left&state=reachable")) == 1, "and so do queries")
     api("PUT /v1/keys/a/b+%C3%A9%3F%25", {"value": "y"}, 412, If_Match=f'"{version + 1}"')
@@ -95,7 +95,8 @@ def passing_on(web: Web, token: str) -> None:
     for number in range(24):
         api(f"PUT /v1/keys/big/{number}", {"value": f"{number:02}" * 30000})
     expect([row["value"] for row in api("GET /v1/keys?prefix=big/2&values")["keys"]][1] == "20" * 30000, "a long list")
-    expect(json.loads(api.begin("GET /v1/cluster/backup").getresponse().read().splitlines()[-1])["rows"] > 24, "a stream to its end")
+    backup = api.begin("GET /v1/cluster/backup").getresponse().read()
+    expect(json.loads(backup.splitlines()[-1])["rows"] > 24, "a stream is passed on to its end")
     curl = ["curl", "-sS", "-m", "60", "--noproxy", "*", "--cacert", web.options[-3], "-H",
             f"Authorization: Bearer {token}"]
     said = subprocess.check_output([*curl, "-X", "POST", f"{web.origin}/v1/events?name=deploy"], text=True)

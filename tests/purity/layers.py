@@ -22,7 +22,7 @@ SUBFOLDERS = {  # The subfolders of these folders may include each other, except
     "proto": (("text", ("codec", "crypto")), ("crypto", ("records",)), ("codec", ("crypto",))),
     "node/cli": (("terminal", ("add", "local", "show")), ("show", ("add", "local")), ("local", ("add", "show"))),
 }
-PROGRAMS = ("node/cli/", "node/hand/")  # programs of their own, which the rest of node/ must not include
+PROGRAMS = ("node/cli/", "node/hand/", "node/web/server/")  # The rest of node/ must not include these programs.
 BACK_EDGES = 18  # the length of back_edges.txt; it may only be lowered
 
 

@@ -67,7 +67,7 @@ static void send_asset(struct connection *c, const char *type, const struct stat
 void assets_serve(struct connection *c, const struct request *request)
 {
 	char encodings[128];
-	struct stat file;
+	struct stat file = {0};
 	bool is_index = request->path[1] == '\0';
 	const char *name = is_index ? "index.html" : request->path + 1, *type = media_type(name);
 	request_header(c->client, WSI_TOKEN_HTTP_ACCEPT_ENCODING, encodings, sizeof encodings);

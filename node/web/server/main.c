@@ -16,6 +16,10 @@
 #include "proto/text/text.h"
 #include "proto/text/value.h"
 
+#ifndef ESSAIM_WEB_ASSETS
+#define ESSAIM_WEB_ASSETS "/usr/share/essaim/web"
+#endif
+
 #define EXIT_USAGE 2
 #define REQUESTS_A_SECOND 100
 #define REQUEST_BURST 300
@@ -147,16 +151,17 @@ static bool open_server(const struct options *o)
 	static const lws_retry_bo_t pings = {.secs_since_valid_ping = SILENCE_LIMIT_S,
 	                                     .secs_since_valid_hangup = 3 * SILENCE_LIMIT_S};
 	bool v4 = o->address[0] != '\0' ? strchr(o->address, ':') == NULL : !has_ipv6();
+	uint64_t options =
+	    LWS_SERVER_OPTION_EXPLICIT_VHOSTS | LWS_SERVER_OPTION_DISABLE_OS_CA_CERTS |
+	    LWS_SERVER_OPTION_FAIL_UPON_UNABLE_TO_BIND | (v4 ? LWS_SERVER_OPTION_DISABLE_IPV6 : 0);
+	/* Together, these two answer plain HTTP only with a redirection. */
+	options |= LWS_SERVER_OPTION_ALLOW_NON_SSL_ON_SSL_PORT;
+	options |= LWS_SERVER_OPTION_REDIRECT_HTTP_TO_HTTPS;
 	struct lws_context_creation_info info = {
 	    .port = server.port,
 	    .iface = server.host[0] != '\0' ? o->address : NULL,
 	    .protocols = protocols,
-	    .options = LWS_SERVER_OPTION_EXPLICIT_VHOSTS | LWS_SERVER_OPTION_DO_SSL_GLOBAL_INIT |
-	               LWS_SERVER_OPTION_DISABLE_OS_CA_CERTS |
-	               LWS_SERVER_OPTION_FAIL_UPON_UNABLE_TO_BIND |
-	               LWS_SERVER_OPTION_REDIRECT_HTTP_TO_HTTPS |
-	               LWS_SERVER_OPTION_ALLOW_NON_SSL_ON_SSL_PORT |
-	               (v4 ? LWS_SERVER_OPTION_DISABLE_IPV6 : 0),
+	    .options = options,
 	    .ssl_cert_filepath = o->certificate,
 	    .ssl_private_key_filepath = o->key,
 	    .ssl_options_set = SSL_OP_NO_TLSv1 | SSL_OP_NO_TLSv1_1 | SSL_OP_NO_RENEGOTIATION,
@@ -198,8 +203,9 @@ int main(int count, char **words)
 		    server.host, server.port);
 		return EXIT_FAILURE;
 	}
-	signal(SIGTERM, on_signal);
-	signal(SIGINT, on_signal);
+	const struct sigaction stop = {.sa_handler = on_signal};
+	sigaction(SIGTERM, &stop, NULL);
+	sigaction(SIGINT, &stop, NULL);
 	fprintf(stderr, "essaim-web: listening on https://%s:%d; certificate SHA-256 %s\n",
 	        server.host[0] != '\0' ? server.host : "*", server.port, server.fingerprint);
 	announce_start();
