@@ -16,8 +16,8 @@ def build(folder):
     suite.build(folder)
 
 
-def of_a_host():
-    """{name: its bytes} of both that a host has."""
+def built(name):
+    """The bytes of that package."""
     folder = os.environ[SHARED]
     with open(os.path.join(folder, "lock"), "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -27,11 +27,13 @@ def of_a_host():
                 os.mkdir(os.path.join(folder, "built"))
                 for path in glob.glob(os.path.join(work, "*.deb")) + glob.glob(os.path.join(work, "*.changes")):
                     os.rename(path, os.path.join(folder, "built", os.path.basename(path)))
-    found = {}
-    for name in ("essaim", "essaim-virt"):
-        with open(glob.glob(os.path.join(folder, "built", f"{name}_*.deb"))[0], "rb") as deb:
-            found[name] = deb.read()
-    return found
+    with open(glob.glob(os.path.join(folder, "built", f"{name}_*.deb"))[0], "rb") as deb:
+        return deb.read()
+
+
+def of_a_host():
+    """{name: its bytes} of both that a host has."""
+    return {name: built(name) for name in ("essaim", "essaim-virt")}
 
 
 def install(machine):
