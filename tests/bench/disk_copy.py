@@ -126,7 +126,7 @@ def measure_everyday(site):
         for _ in range(1024):
             out.write(os.urandom(MIB))
     upload = ("volume", "upload", source, "local/twin", "--node", "n2")
-    for _ in range(5):
+    for _ in range(9):
         for node, pairs, words in (("n1", seconds_of_clone, ("vm", "clone", "web", "twin")),
                                    ("n2", seconds_of_upload, upload)):
             copy = seconds("volume", "copy", "local/web", "copy", "--to", node)

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/sendfile.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,6 +22,8 @@
 #define STAMP_SIZE 17
 #define AGAIN_MS 500
 #define PIECE ((size_t)256 * 1024)
+#define BUFFER_BYTES (1 << 20) /* Linux doubles it. */
+#define COPIED_BYTES ((size_t)4 * BUFFER_BYTES) /* more than the buffer holds */
 
 struct upload {
 	const struct invocation *in;
@@ -88,23 +92,44 @@ static _Noreturn void give_up(const struct upload *u, const char *reason)
 	_exit(CODE_FAILED);
 }
 
-/* The last piece completes the volume, so it is held back if the file has changed. */
+/* The default buffer is smaller than a piece, so reading and encrypting would take turns. */
+static void enlarge_buffer(int line)
+{
+	int size = BUFFER_BYTES;
+	if (setsockopt(line, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size) < 0)
+		setsockopt(line, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
+}
+
+/* False: the connection has ended. */
+static bool write_all(int line, const char *data, ssize_t size)
+{
+	for (ssize_t at = 0, sent; at < size; at += sent) {
+		sent = write(line, data + at, (size_t)(size - at));
+		if (sent < 0)
+			return false;
+	}
+	return true;
+}
+
+/*
+ * The last piece completes the volume, so it is held back if the file has changed. sendfile only
+ * refers to the file's pages. They have all been read by then, because the end is copied.
+ */
 static void send_from(const struct upload *u, int line, off_t offset)
 {
 	static char piece[PIECE];
 	char stamp[STAMP_SIZE];
+	enlarge_buffer(line);
 	while (offset < u->size) {
 		size_t rest = (size_t)(u->size - offset);
-		ssize_t got = pread(u->fd, piece, rest < PIECE ? rest : PIECE, offset);
+		bool sent = rest > COPIED_BYTES && sendfile(line, u->fd, &offset, PIECE) > 0;
+		ssize_t got = sent ? 0 : pread(u->fd, piece, rest < PIECE ? rest : PIECE, offset);
 		if (got < 0)
 			give_up(u, strerror(errno));
-		if (got == 0 || !make_stamp(u, stamp) || strcmp(stamp, u->stamp) != 0)
+		if ((got == 0 && !sent) || !make_stamp(u, stamp) || strcmp(stamp, u->stamp) != 0)
 			give_up(u, "it was changed during the upload");
-		for (ssize_t at = 0, sent; at < got; at += sent) {
-			sent = write(line, piece + at, (size_t)(got - at));
-			if (sent < 0)
-				return;
-		}
+		if (!write_all(line, piece, got))
+			return;
 		offset += got;
 	}
 }
