@@ -11,6 +11,7 @@ actions_sources += files(
   'ha/placement_rule.c',
   'migration/kept_successor.c',
   'migration/migration.c',
+  'migration/migration_checks.c',
   'migration/migration_live.c',
   'migration/migration_local.c',
   'migration/migration_placement.c',

@@ -7,6 +7,7 @@
 #include "actions/storage/volume_plan.h"
 #include "actions/verbs.h"
 #include "actions/vm/edit/verb_vm_attach.h"
+#include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/migration_plan.h"
 #include "actions/vm/migration/vm_choose.h"
 #include "actions/vm/migration/vm_move_steps.h"

@@ -2,6 +2,7 @@
  * migration.h: an open `vm migrate` as its steps, libvirt's hook and the HA guard see it.
  *
  *     migration_plan       what moves where, and what rules it out
+ *     migration_checks     what the two hosts are asked, and how their answers are judged
  *     migration_steps      the steps of every migration
  *     migration_live       the transfer of a running guest, and migration_recovery's decision
  *     migration_local      the steps for disks that move within one host

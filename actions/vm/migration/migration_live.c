@@ -4,7 +4,7 @@
 
 #include "actions/programs.h"
 #include "actions/storage/disk_steps.h"
-#include "actions/vm/migration/migration_plan.h"
+#include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/vm_move_steps.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "proto/text/shell.h"

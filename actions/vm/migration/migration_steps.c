@@ -4,7 +4,7 @@
 
 #include "actions/programs.h"
 #include "actions/storage/disk_steps.h"
-#include "actions/vm/migration/migration_plan.h"
+#include "actions/vm/migration/migration_checks.h"
 
 #define RETRY_FOR (60 * SECOND)
 
