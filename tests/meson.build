@@ -81,7 +81,7 @@ test('real storage in emulated machines', python, suite: 'lab', env: in_build,
   args: files('lab/run.py'), depends: [essaimd, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, lab_agent], is_parallel: false, timeout: 2700)
 
 put_client = executable('put_client', 'bench/put_client.c')
-alias_target('test-programs', essaimd_clock, virt_for_tests, hand_held, hand_for_tests, lab_agent, put_client)
+alias_target('test-programs', essaimd_clock, virt_for_tests, hand_held, hand_for_tests, lab_agent, put_client, run_procedure)
 foreach name : ['failover', 'handover', 'death', 'puts', 'footprint', 'idle', 'simulator', 'swarm', 'bootstrap', 'watch',
   'check', 'storm', 'loss', 'scale200', 'facts', 'inventory', 'volumes', 'vms', 'abuse']
   benchmark(name, python, env: in_build, args: [files('bench/run.py'), name],

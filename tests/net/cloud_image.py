@@ -2,18 +2,16 @@
 
 It has no boot loader: QEMU loads the kernel and the initrd that lie next to it.
 """
-import os
 import runpy
 import shutil
 import tempfile
 from pathlib import Path
 
 import kernel
-from case import Skip
+from cached_image import CachedImage
 
 PACKAGES = ("linux-image-cloud-amd64", "initramfs-tools", "systemd-sysv", "udev", "dbus", "cloud-init", "netplan.io",
             "openssh-server", "iproute2", "sudo", "python3-cffi-backend")  # debootstrap misses the last.
-FOLDER, MISSING = "ESSAIM_CLOUD_IMAGE", "ESSAIM_CLOUD_IMAGE_MISSING"
 
 
 def build(target: str) -> None:
@@ -32,19 +30,5 @@ def build(target: str) -> None:
         made.rename(target)
 
 
-def fetch() -> None:
-    """Builds it unless the cache has it. Cases cannot reach the package archive."""
-    try:
-        kernel.must_have("debootstrap", "mkfs.ext4", "ssh")
-        target = os.path.join(kernel.cache_folder(), f"cloud-{kernel.fingerprint([__file__], PACKAGES)}")
-        if not os.path.exists(target):
-            build(target)
-        os.environ[FOLDER] = target
-    except (kernel.CannotBuild, OSError) as reason:
-        os.environ[MISSING] = str(reason)
-
-
-def folder() -> str:
-    if FOLDER not in os.environ:
-        raise Skip(f"there is no cloud image: {os.environ.get(MISSING, 'it was not built')}")
-    return os.environ[FOLDER]
+IMAGE = CachedImage("cloud", build, ("debootstrap", "mkfs.ext4", "ssh"), (__file__,), PACKAGES)
+fetch, folder = IMAGE.fetch, IMAGE.folder

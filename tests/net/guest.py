@@ -7,7 +7,7 @@ import shutil
 import tempfile
 
 import kernel
-from case import Skip
+from cached_image import CachedImage
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 INIT = os.path.join(HERE, "guest_init.sh")
@@ -15,7 +15,6 @@ MODULES = ("button", "evdev", "virtio_pci", "virtio_blk")
 # Emulation makes each boot cost seconds of CPU time. These options skip set-up that the guest never uses.
 FAST_BOOT = ("cryptomgr.notests mitigations=off norandmaps nokaslr noreplace-smp rodata=off init_on_alloc=0 audit=0 "
              "ipv6.disable=1 initcall_blacklist=slab_sysfs_init,init_kprobe_trace,trace_eval_init,tracer_init_tracefs")
-FOLDER, MISSING = "ESSAIM_GUEST", "ESSAIM_GUEST_MISSING"  # how the cases' own processes hear of it
 
 
 def build(folder):
@@ -34,23 +33,8 @@ def build(folder):
         os.rename(made, folder)
 
 
-def fetch():
-    """Makes it, unless the cache has it."""
-    try:
-        kernel.must_have("busybox", "cpio", "modprobe", "apt-get")
-        name = kernel.fingerprint([os.path.abspath(__file__), INIT], [kernel.KERNEL])
-        folder = os.path.join(kernel.cache_folder(), f"guest-{name}")
-        if not os.path.exists(folder):
-            build(folder)
-        os.environ[FOLDER] = folder
-    except (kernel.CannotBuild, OSError) as reason:
-        os.environ[MISSING] = str(reason)
-
-
-def folder():
-    if FOLDER not in os.environ:
-        raise Skip(f"there is no kernel for a guest: {os.environ.get(MISSING, 'nobody has fetched it')}")
-    return os.environ[FOLDER]
+IMAGE = CachedImage("guest", build, ("busybox", "cpio", "modprobe", "apt-get"), (__file__, INIT), (kernel.KERNEL,))
+fetch, folder = IMAGE.fetch, IMAGE.folder
 
 
 def boots(obeys):
