@@ -9,13 +9,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "actions/storage/disk_list.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/qemu_process.h"
 #include "proto/text/text.h"
 
 #define POLL_MICROSECONDS 250000
+#define BUFFER_MAX ((uint64_t)16 << 20) /* QEMU's default */
 #define COPY_FLAGS (VIR_DOMAIN_BLOCK_COPY_REUSE_EXT | VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB)
 
 struct counts {
@@ -59,17 +62,24 @@ static int refuse_ended(void)
 
 /* ---- mirror ---- */
 
+/*
+ * QEMU obeys a rate by sleeping after each buffer, and notices no error meanwhile. So the buffer
+ * holds at most a second's data.
+ */
 static bool start_copy(virDomainPtr domain, const struct disk_change *disk, uint64_t rate_bytes)
 {
-	virTypedParameter limit = {
-	    VIR_DOMAIN_BLOCK_COPY_BANDWIDTH, VIR_TYPED_PARAM_ULLONG, {.ul = rate_bytes}};
+	virTypedParameter limits[] = {
+	    {VIR_DOMAIN_BLOCK_COPY_BANDWIDTH, VIR_TYPED_PARAM_ULLONG, {.ul = rate_bytes}},
+	    {VIR_DOMAIN_BLOCK_COPY_BUF_SIZE,
+	     VIR_TYPED_PARAM_ULLONG,
+	     {.ul = rate_bytes < BUFFER_MAX ? rate_bytes : BUFFER_MAX}}};
 	xmlNodePtr target = xmlNewNode(NULL, (const xmlChar *)"disk");
 	node_set(target, "type", disk->block ? "block" : "file");
 	node_set(node_add(target, "driver", NULL), "type", disk->qcow2 ? "qcow2" : "raw");
 	node_set(node_add(target, "source", NULL), disk->block ? "dev" : "file", disk->path);
 	char *xml = node_text(target);
-	bool started =
-	    virDomainBlockCopy(domain, disk->label, xml, &limit, rate_bytes != 0, COPY_FLAGS) == 0;
+	bool started = virDomainBlockCopy(domain, disk->label, xml, limits, rate_bytes != 0 ? 2 : 0,
+	                                  COPY_FLAGS) == 0;
 	free(xml);
 	xmlFreeNode(target);
 	return started;
@@ -86,6 +96,23 @@ static void print_progress(virDomainPtr domain, const struct disk_changes *disks
 	}
 	printf("progress %llu %llu\n", done, total);
 	fflush(stdout);
+}
+
+/* A copy that took the last space of a folder would pause the other guests there. */
+static int check_space(const struct disk_changes *disks)
+{
+	struct statvfs system;
+	for (const struct disk_change *disk = disks->list; disk < disks->list + disks->count;
+	     disk++) {
+		if (!disk->block && statvfs(disk->path, &system) == 0 &&
+		    (uint64_t)system.f_bavail * system.f_frsize <
+		        disks_headroom((uint64_t)system.f_blocks * system.f_frsize))
+			return virt_fail(VIRT_REFUSED,
+			                 "the copy was stopped because the storage of %s is nearly "
+			                 "full\tessaim storage list",
+			                 disk->path);
+	}
+	return VIRT_DONE;
 }
 
 int edit_mirror(virDomainPtr domain, char **words)
@@ -109,6 +136,7 @@ int edit_mirror(virDomainPtr domain, char **words)
 		if (counts.ready == disks.count)
 			break;
 		print_progress(domain, &disks);
+		code = check_space(&disks);
 	}
 	return code;
 }
