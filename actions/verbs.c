@@ -99,6 +99,7 @@ static const struct verb *const list[] = {
 	&verb_volume_upload,
 	&verb_volume_download,
 	&verb_volume_seed,
+	&verb_vm_signal,
 };
 
 const struct verb_table verbs = {list, sizeof list / sizeof list[0]};

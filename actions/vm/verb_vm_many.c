@@ -4,8 +4,12 @@
 #include <string.h>
 
 #include "actions/engine/workflow.h"
+#include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/vm_rows.h"
+#include "actions/vm/vm_steps.h"
 #include "proto/text/value.h"
 
 #define MACHINES_MAX 200 /* Their list must fit the operation's blob. */
@@ -137,6 +141,27 @@ static void describe_child(const struct plan_context *context, const json_t *chi
 	say_more(out->told, sizeof out->told, text);
 }
 
+static json_int_t rank_of(const json_t *machines, size_t index)
+{
+	return json_integer_value(json_object_get(json_array_get(machines, index), "rank"));
+}
+
+/* If `first` begins a rank, lists a signal for each of its other machines. */
+static void add_signals(const json_t *machines, size_t first, json_t *children)
+{
+	if (first > 0 && rank_of(machines, first - 1) == rank_of(machines, first))
+		return;
+	for (size_t i = first + 1;
+	     i < json_array_size(machines) && rank_of(machines, i) == rank_of(machines, first);
+	     i++) {
+		const char *name = text_of(json_array_get(machines, i), "name");
+		json_t *child =
+		    workflow_new_child(name, "vm", "signal", json_pack("{s:s}", "name", name));
+		json_object_set_new(child, "optional", json_true());
+		json_array_append_new(children, child);
+	}
+}
+
 static int plan_children(const struct plan_context *context, const json_t *machines,
                          json_t *options, struct operation_plan *out, struct step_why *why)
 {
@@ -159,8 +184,11 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 		json_object_set_new(child, "group", json_integer((json_int_t)i + 1));
 		if (strlen(out->told) < OPERATION_TEXT_MAX)
 			describe_child(context, child, out);
+		if (strcmp(context->verb, "shutdown") == 0)
+			add_signals(machines, i, children);
 		json_array_append_new(children, child);
 	}
+	memo_set_hex(out->memo, "machines", json_array_size(machines));
 	say(kind, sizeof kind, "vm %s", context->verb);
 	int r = workflow_plan_children(context, kind, subject, children, out, why);
 	json_decref(children);
@@ -179,14 +207,29 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 	return r;
 }
 
+/* Whatever speaks against it, the machine's own shutdown reports. */
+static bool needs_signal(const struct step_context *context, const struct engine_request *child)
+{
+	struct plan_context planned = {.view = context->view, .arguments = &child->arguments};
+	struct vm_place place;
+	struct vm_seen vm;
+	struct step_why ignored;
+	return vm_place_of(&planned, &place, &ignored) == 0 &&
+	       vm_seen_at_home(context->view, place.row, &vm) &&
+	       vm_state_lately(context->view, &vm, place.node.name, context->now_wall) ==
+	           VM_RUNNING;
+}
+
 static enum step_verdict check(const struct step_context *context,
                                const struct engine_request *child, struct step_why *why)
 {
 	if (child == NULL) {
-		uint32_t count = workflow_state_of(context->operation).count;
+		uint32_t count = (uint32_t)memo_get_hex(context->operation->memo, "machines");
 		return verdict_why(why, STEP_OK, "done for %u machine%s", count,
 		                   count == 1 ? "" : "s");
 	}
+	if (strcmp(child->verb, "signal") == 0)
+		return needs_signal(context, child) ? STEP_OK : STEP_SKIP;
 	return has_arrived(context->view, arguments_get(&child->arguments, "name"),
 	                   arguments_get(&child->arguments, "to"),
 	                   arguments_get(&child->arguments, "storage") != NULL)
@@ -206,3 +249,49 @@ MANY(reset);
 MANY(pause);
 MANY(resume);
 MANY(migrate);
+
+/* ---- vm signal ---- */
+
+static int plan_signal(const struct plan_context *context, struct operation_plan *out,
+                       struct step_why *why)
+{
+	struct vm_place place;
+	int r = vm_place_of(context, &place, why);
+	if (r < 0)
+		return r;
+	say(out->told, sizeof out->told, "press the power button of '%s'", place.row->name);
+	return vm_plan(&place, place.row->name, &place.row->uuid, out, why);
+}
+
+/* A hook that runs before a shutdown may forbid it. */
+static CHECK(may_signal)
+{
+	const struct engine_view *view = context->view;
+	bool hooked = view->hooked != NULL && view->hooked(view->context, "vm", "shutdown", false);
+	return !hooked && volume_memo_is(context, "state", "running") ? STEP_OK : STEP_SKIP;
+}
+
+static const struct verb_step signal_steps[] = {
+    PLACED,
+    LOOK,
+    {.name = "ask the guest to shut down",
+     .check = may_signal,
+     .act = {vm_shutdown, vm_was_asked_again},
+     .repeatable = true,
+     .harmless = true},
+};
+static const struct verb_argument signal_arguments[] = {
+    {"name", ARGUMENT_TEXT, true, "the machine"}};
+
+const struct verb verb_vm_signal = {
+    .noun = "vm",
+    .verb = "signal",
+    .help = "ask a guest to shut down, and do not wait",
+    .level = VM_EDIT_LEVEL,
+    .arguments = signal_arguments,
+    .argument_count = 1,
+    .steps = signal_steps,
+    .step_count = sizeof signal_steps / sizeof signal_steps[0],
+    .plan = plan_signal,
+    .silence = vm_silence,
+};

@@ -2,6 +2,9 @@
  * verb_vm_many.h: the power verbs and `vm migrate` for several machines. The master lists them when
  * it plans the request, so a job with a tag finds the machines that have it at that time. They are
  * the children of a workflow, which goes on after a failure.
+ *
+ * Before a shutdown waits for one guest, `vm signal` presses the power button of the others that
+ * have the same order.
  */
 #ifndef ESSAIM_VERB_VM_MANY_H
 #define ESSAIM_VERB_VM_MANY_H
@@ -19,6 +22,7 @@
 /* The table of verbs lists these variants before any other of their verb. */
 extern const struct verb verb_many_start, verb_many_shutdown, verb_many_stop, verb_many_reboot,
     verb_many_reset, verb_many_pause, verb_many_resume, verb_many_migrate;
+extern const struct verb verb_vm_signal;
 
 /* False if the arguments name exactly one machine. */
 bool vm_many_named(const struct arguments *arguments);

@@ -97,12 +97,23 @@ int virt_define(virConnectPtr libvirt, const struct vm_uuid *uuid, struct bytes 
 	{                                                        \
 		return (call) < 0 ? virt_failed() : VIRT_DONE;   \
 	}
-ONE_CALL(ask_shutdown, virDomainShutdown(domain))
 ONE_CALL(stop, virDomainDestroy(domain))
 ONE_CALL(ask_reboot, virDomainReboot(domain, 0))
 ONE_CALL(reset, virDomainReset(domain, 0))
 ONE_CALL(make_manual, virDomainSetAutostart(domain, 0))
 ONE_CALL(make_automatic, virDomainSetAutostart(domain, 1))
+
+/* A guest that was asked before may have gone off just now. */
+static int ask_shutdown(virDomainPtr domain)
+{
+	char reason[512];
+	if (virDomainShutdown(domain) == 0)
+		return VIRT_DONE;
+	if (virGetLastErrorCode() != VIR_ERR_OPERATION_INVALID)
+		return virt_failed();
+	say(reason, sizeof reason, "%s", virGetLastErrorMessage());
+	return virDomainIsActive(domain) == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", reason);
+}
 
 static int pause_it(virDomainPtr domain)
 {
