@@ -238,6 +238,9 @@ static int check_target(const struct engine_view *view, const struct disk_list *
 	if (status < 0 || !storage_to_check(view, to, &place.storage))
 		return status;
 	struct storage_seen seen = storage_reported(view, list->target, storage);
+	/* A busy LVM delays its report. Creating the volume checks a local group anyway. */
+	if (seen.state == STORAGE_UNSEEN && storage_has_group(storage->type) && !storage->shared)
+		return 0;
 	if (seen.state != STORAGE_FINE || seen.why[0] != '\0')
 		return REFUSE(-ENOENT,
 		              "'%s' cannot be used on '%s' (%s): essaim storage list --node %s",

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "proto/text/arguments.h"
+#include "actions/storage/disk_plan.h"
 #include "actions/storage/lvm.h"
 #include "actions/programs.h"
 #include "actions/verbs.h"
@@ -966,11 +967,23 @@ static void a_row_reads_back_and_the_longest_fits(void **state)
 	assert_false(volume_row_decode((struct bytes){value, size}, &arena, &out));
 }
 
+static void a_copy_does_not_wait_for_the_report_of_a_local_group(void **state)
+{
+	static struct disk_list list = {.target = 1, .count = 1};
+	declare("fast", STORAGE_LVM, 0);
+	declare("vms", STORAGE_DIR, 0);
+	list.disks[0].to = (struct disk_end){.kind = DISK_LVM, .path = "/dev/vg0/web", .storage = "fast"};
+	assert_int_equal(disks_check_targets(&view, &list, NULL, &why), 0);
+	list.disks[0].to = (struct disk_end){.kind = DISK_FILE, .path = "/srv/vms/web.raw", .storage = "vms"};
+	assert_int_equal(disks_check_targets(&view, &list, NULL, &why), -ENOENT);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, begin)
 	const struct CMUnitTest tests[] = {
 	    TEST(bad_words_are_refused_with_the_reason),
+	    TEST(a_copy_does_not_wait_for_the_report_of_a_local_group),
 	    TEST(sizes_have_a_unit_and_are_whole_sectors),
 	    TEST(nothing_is_shrunk),
 	    TEST(it_is_made_where_it_was_asked_or_said_and_found_where_it_is),
