@@ -131,7 +131,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT_LINE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
-		.words = "definition check accepts compose serial vnc describe admits users running export drives departs receives edit try usage",
+		.words = "definition check accepts compose serial vnc describe admits users other-users running export drives departs receives edit try usage",
 	},
 	[PROGRAM_VIRT_MIGRATE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .channel = true, .words = "migrate", .options = "",

@@ -146,6 +146,8 @@ static JUDGE(fetched)
 		say(text, sizeof text, "%llu", (unsigned long long)offset);
 		memo_set(context->memo, "offset", text);
 	}
+	if (result->out.size > 0 && strstr((const char *)result->out.data, COPY_QCOW2) != NULL)
+		memo_set(context->memo, "qcow2", "yes");
 	if (restarts > RESTARTS_MAX)
 		return verdict_why(
 		    why, STEP_FAILED,
@@ -175,6 +177,8 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
 	bool filled = memo_is_committed(context->memo);
+	if (filled && volume_memo_is(context, "qcow2", "yes"))
+		verdict_why(why, STEP_OK, DISKS_QCOW2_ADVICE);
 	return drbd_build_rows(context, filled ? OPERATION_DONE : state, out, why) &&
 	       (!filled || disks_rows(context, out, why));
 }

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
@@ -76,6 +77,40 @@ uint64_t kept_operation(const struct disk_list *kept)
 	const char *digits = kept->tag + strcspn(kept->tag, "0123456789");
 	uint64_t number;
 	return decimal_scan(&digits, &number) ? number : 0;
+}
+
+const char *kept_deleted_name(const struct disk_list *kept)
+{
+	return kept->deleted[0] != '\0' ? kept->deleted : kept->deleted_since;
+}
+
+bool kept_is_of_operation(const struct disk_list *kept, const char *title)
+{
+	uint64_t number;
+	return strcmp(title, kept->tag) == 0 ||
+	       (decimal_parse(title, UINT64_MAX, &number) && number == kept_operation(kept));
+}
+
+bool kept_is_meant(const struct disk_list *kept, const char *title)
+{
+	char source[DISK_OWNER_SIZE];
+	const struct disk_end *first = &kept->disks[0].from;
+	say(source, sizeof source, "%s/%s", first->storage, first->volume);
+	return strcmp(title, kept->owner) == 0 ||
+	       (title[0] != '\0' && strcmp(title, kept_deleted_name(kept)) == 0) ||
+	       kept_is_of_operation(kept, title) ||
+	       (kept->count == 1 && first->volume[0] != '\0' && strcmp(title, source) == 0);
+}
+
+bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
+                       char out[DISK_KEPT_PATH_SIZE])
+{
+	struct volume_row volume;
+	struct storage_row storage;
+	return disk_kept_path(kept, index, out) ||
+	       (kept_volume_find(view, kept, index, &volume) &&
+	        storage_find(view, volume.storage, &storage, NULL) &&
+	        storage_volume_path(&storage, volume.name, out, DISK_KEPT_PATH_SIZE));
 }
 
 bool kept_volume_name(const struct disk_list *kept, uint32_t index, char out[VOLUME_TITLE_MAX + 1])

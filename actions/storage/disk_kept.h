@@ -23,6 +23,15 @@ bool kept_exists(const struct engine_view *view, const char *tag);
 bool kept_change(struct verb_changes *changes, const struct disk_list *kept, bool deleted);
 /* The number of the migration. */
 uint64_t kept_operation(const struct disk_list *kept);
+/* The name of its machine if that is deleted, and otherwise "". */
+const char *kept_deleted_name(const struct disk_list *kept);
+/* Is `title` its operation's number or tag? */
+bool kept_is_of_operation(const struct disk_list *kept, const char *title);
+/* Does `volume confirm TITLE` mean this record? */
+bool kept_is_meant(const struct disk_list *kept, const char *title);
+/* Where that disk is now. False: it is no longer part of the record. */
+bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
+                       char out[DISK_KEPT_PATH_SIZE]);
 /* False: that disk is not a deleted machine's volume. */
 bool kept_volume_name(const struct disk_list *kept, uint32_t index, char out[VOLUME_TITLE_MAX + 1]);
 /* False also if it was removed or recovered. */

@@ -41,6 +41,8 @@ size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity
 		json_object_set_new(all, "reverts", json_true());
 	if (list->deleted[0] != '\0')
 		json_object_set_new(all, "deleted", json_string(list->deleted));
+	if (list->deleted_since[0] != '\0')
+		json_object_set_new(all, "deleted_since", json_string(list->deleted_since));
 	if (list->stream_bytes > 0)
 		json_object_update_new(all, json_pack("{s:I, s:s}", "stream",
 		                                      (json_int_t)list->stream_bytes, "sha256",
@@ -113,15 +115,17 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 	out->move = read_flag(all, "move");
 	out->live = read_flag(all, "live");
 	out->reverts = read_flag(all, "reverts");
-	bool legal = json_is_array(disks) && json_array_size(disks) <= DISKS_MAX &&
-	             read_text(all, "owner", out->owner, sizeof out->owner) &&
-	             read_name(all, "tag", out->tag, sizeof out->tag) &&
-	             read_text(all, "deleted", out->deleted, sizeof out->deleted) &&
-	             read_number(all, "stream", &out->stream_bytes) &&
-	             read_text(all, "sha256", out->sha256, sizeof out->sha256) &&
-	             read_number(all, "rate", &out->rate_bytes) &&
-	             read_number(all, "retry", &out->retry_seconds) &&
-	             read_number(all, "kept_at", &out->kept_at_seconds);
+	bool legal =
+	    json_is_array(disks) && json_array_size(disks) <= DISKS_MAX &&
+	    read_text(all, "owner", out->owner, sizeof out->owner) &&
+	    read_name(all, "tag", out->tag, sizeof out->tag) &&
+	    read_text(all, "deleted", out->deleted, sizeof out->deleted) &&
+	    read_text(all, "deleted_since", out->deleted_since, sizeof out->deleted_since) &&
+	    read_number(all, "stream", &out->stream_bytes) &&
+	    read_text(all, "sha256", out->sha256, sizeof out->sha256) &&
+	    read_number(all, "rate", &out->rate_bytes) &&
+	    read_number(all, "retry", &out->retry_seconds) &&
+	    read_number(all, "kept_at", &out->kept_at_seconds);
 	for (; legal && out->count < json_array_size(disks); out->count++)
 		legal = read_disk(json_array_get(disks, out->count), &out->disks[out->count]);
 	json_decref(all);

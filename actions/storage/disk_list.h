@@ -24,10 +24,14 @@
 #define DISK_STREAM_INPUT_MAX 28672 /* of a URL, or of the files of a seed */
 #define DISKS_SPACE_ADVICE                                                                         \
 	"free some space or choose another storage; essaim volume kept lists old copies"
+#define DISKS_QCOW2_ADVICE                                                                         \
+	"it holds a qcow2 image, and a guest sees a volume as a raw disk: essaim vm create "       \
+	"--image converts it"
 
 enum copy_exit { COPY_DONE = 0, COPY_FAILED = 1, COPY_INTERRUPTED = 3 };
 #define COPY_ADVANCED "advanced\n" /* in the output of a `pull` that has written something */
 #define COPY_OFFSET "offset "      /* and a number: where an interrupted `fetch` can continue */
+#define COPY_QCOW2 "qcow2\n"       /* in the output of a `fetch` that has received such an image */
 /* For a live copy, `create` prints one letter for each disk. This one: its pool zeroes new chunks.
  */
 #define COPY_ZEROED 'z'
@@ -71,7 +75,9 @@ struct disk_list {
 	char tag[VOLUME_TAG_MAX + 1]; /* the operation's; "" while it is planned */
 	uint64_t kept_at_seconds;     /* wall time, in a record of kept sources */
 	char deleted[VOLUME_TITLE_MAX +
-	             1];       /* the name of the deleted machine that had the sources */
+	             1]; /* the name of the deleted machine that had the sources */
+	/* In a migration's record: the name of its machine, once that is deleted. */
+	char deleted_since[VOLUME_TITLE_MAX + 1];
 	uint64_t stream_bytes; /* not 0: the only source is a stream of this length */
 	char sha256[65];       /* of that stream, or "" */
 	uint32_t count;

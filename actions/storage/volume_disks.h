@@ -23,8 +23,13 @@ int volume_closed(const struct engine_view *view, const struct volume_place *pla
                   struct step_why *why);
 
 struct vm_uuid;
-/* May a machine other than `owner` need that disk of `node`? It need not be a volume. */
+/* May a machine other than `owner` need that disk of `node`? It need not be a volume. `out` says
+ * which. */
 bool disk_used_by_another(const struct plan_context *context, const struct disk_end *disk,
-                          const struct engine_member *node, const struct vm_uuid *owner);
+                          const struct engine_member *node, const struct vm_uuid *owner,
+                          struct step_why *out);
+/* False, with the reason: a host that shares one of the sources does not report its machines. */
+bool disks_hosts_report(const struct engine_view *view, const struct disk_list *list,
+                        struct step_why *why);
 
 #endif

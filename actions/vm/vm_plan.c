@@ -37,7 +37,7 @@ static int node_serves(const struct plan_context *context, const struct engine_m
 		break;
 	case INVENTORY_UNKNOWN:
 	case INVENTORY_STUCK:
-		verdict_why(why, STEP_FAILED, "libvirt does not answer on '%s': there, systemctl status libvirtd", node->name);
+		verdict_why(why, STEP_FAILED, "libvirt does not answer on '%s', or essaim-hand has stopped: there, systemctl status libvirtd essaim-hand", node->name);
 		break;
 	case INVENTORY_BLIND:
 	case INVENTORY_STATES:

@@ -48,6 +48,7 @@ struct search {
 	const struct vm_uuid *except; /* may be NULL */
 	enum disk_use use; /* the strongest so far, explained in `why` */
 	struct step_why *why;
+	char user[VM_NAME_MAX + 1]; /* the machine with that use */
 	node_id *hosts;
 	uint32_t host_count, hosts_max;
 };
@@ -74,6 +75,7 @@ static void found(struct search *s, enum disk_use use, const char *name,
 	if (use <= s->use || (use == DISK_USE_UNKNOWN && !storage_on(&s->place->storage, node->id)))
 		return;
 	s->use = use;
+	say(s->user, sizeof s->user, "%s", name);
 	disk_use_say(use, name, node->name, reason, s->why);
 }
 
@@ -195,7 +197,7 @@ int volume_unused(const struct plan_context *context, const struct volume_place 
 }
 
 bool disk_used_by_another(const struct plan_context *context, const struct disk_end *disk, const struct engine_member *node,
-                          const struct vm_uuid *owner)
+                          const struct vm_uuid *owner, struct step_why *out)
 {
 	struct step_why ignored;
 	struct volume_place place = {.node = *node};
@@ -205,7 +207,32 @@ bool disk_used_by_another(const struct plan_context *context, const struct disk_
 	say(s.path, sizeof s.path, "%s", disk->path);
 	vm_walk(s.view, seen, &s);
 	search_ledger(&s);
+	verdict_why(out, STEP_FAILED, "'%s' %s it", s.user, s.use == DISK_USED ? "uses" : "may use");
 	return s.use != DISK_UNUSED;
+}
+
+static bool is_silent(const struct engine_view *view, const struct engine_member *node)
+{
+	enum inventory_state libvirt = vm_libvirt_of(view, node->id);
+	bool away = libvirt == INVENTORY_SEEN && node->state == UNREACHABLE;
+	return (away || libvirt == INVENTORY_UNKNOWN || libvirt == INVENTORY_STUCK) && !leave_surely_off(view, node->id);
+}
+
+bool disks_hosts_report(const struct engine_view *view, const struct disk_list *list, struct step_why *why)
+{
+	struct engine_member node;
+	struct storage_row storage;
+	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
+		uint32_t count = is_silent(view, &node) ? list->count : 0;
+		for (const struct disk_copy *disk = list->disks; disk < list->disks + count; disk++) {
+			if (!disk->from.shared || !storage_find(view, disk->from.storage, &storage, NULL) || !storage_on(&storage, node.id))
+				continue;
+			verdict_why(why, STEP_FAILED, "'%s' does not report its machines, and one may use %s: essaim doctor", node.name,
+			            disk->from.path);
+			return false;
+		}
+	}
+	return true;
 }
 
 static bool holds_variables(void *context, const struct engine_member *node, const struct vm_seen *vm)

@@ -112,7 +112,7 @@ int prepare_vm_names(struct invocation *in, struct failure *f)
 	if (json_member(in->args, "name") == NULL && json_member(in->args, "tag") == NULL)
 		return arguments_missing(f, in->command, "", "NAME");
 	if (strcmp(in->command->verb, "migrate") == 0 && json_member(in->args, "to") == NULL && json_member(in->args, "storage") == NULL)
-		return arguments_missing(f, in->command, "--", "to");
+		return arguments_missing(f, in->command, "--", "to or --storage");
 	return CODE_DONE;
 }
 

@@ -113,17 +113,23 @@ static int set_once(struct procedure *p)
 	return code;
 }
 
-int procedure_vm_set(struct procedure *p)
+/* The master's copy of a report can be a moment older than this node's. */
+static int until_unchanged(struct procedure *p, int (*attempt)(struct procedure *))
 {
-	gather_settings(p->args);
-	int code = set_once(p);
+	int code = attempt(p);
 	for (int i = 0; i < REPORT_TRIES && code == CODE_FAILED &&
 	                strcmp(p->failure.why, VM_CHANGED_MEANWHILE) == 0;
 	     i++) {
 		poll(NULL, 0, REPORT_MS);
-		code = set_once(p);
+		code = attempt(p);
 	}
 	return code;
+}
+
+int procedure_vm_set(struct procedure *p)
+{
+	gather_settings(p->args);
+	return until_unchanged(p, set_once);
 }
 
 /* ---- vm create, vm clone ---- */
@@ -163,6 +169,19 @@ static int list_volumes(struct procedure *p, const char *name, const json_t *ans
 	return code;
 }
 
+/* Users do not know the command `volume seed`. */
+static int plan_volume(struct procedure *p, const json_t *child, json_t *plans)
+{
+	struct failure *f = &p->failure;
+	int code = workflow_plan_child(p, child, plans, f);
+	if (code == CODE_FAILED && strcmp(json_text(child, "verb"), "seed") == 0) {
+		snprintf(f->what, sizeof f->what, "'vm %s' cannot create the cloud-init disk",
+		         p->command->verb);
+		failure_hint(f, "essaim help vm %s", p->command->verb);
+	}
+	return code;
+}
+
 /* `verb` makes the machine, and with `create` its first disk. Other volumes come before. Takes
  * `args`. */
 static int make_machine(struct procedure *p, const char *name, const json_t *answer,
@@ -177,7 +196,7 @@ static int make_machine(struct procedure *p, const char *name, const json_t *ans
 		code = alone ? procedure_finish(p, verb, json_incref(args))
 		             : workflow_plan_child(p, machine, plans, &p->failure);
 	for (size_t i = 0; code == CODE_DONE && i < json_array_size(children); i++)
-		code = workflow_plan_child(p, json_array_get(children, i), plans, &p->failure);
+		code = plan_volume(p, json_array_get(children, i), plans);
 	json_array_append_new(children, machine);
 	snprintf(subject, sizeof subject, "%s on %s", name, json_text(answer, "node"));
 	/* The workflow takes the arguments of `create`, which name a new volume. */
@@ -230,7 +249,7 @@ int procedure_vm_create(struct procedure *p)
 	return procedure_on_chosen_node(p, create);
 }
 
-int procedure_vm_clone(struct procedure *p)
+static int clone_once(struct procedure *p)
 {
 	json_t *answer = NULL;
 	int code = ask_definition(p, "vm draft", &answer);
@@ -245,4 +264,9 @@ int procedure_vm_clone(struct procedure *p)
 		                              json_text(answer, "definition")));
 	json_decref(answer);
 	return code;
+}
+
+int procedure_vm_clone(struct procedure *p)
+{
+	return until_unchanged(p, clone_once);
 }

@@ -1,12 +1,16 @@
 #include "node/requests/preflight.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/storage/disk_kept.h"
+#include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/verbs.h"
 #include "actions/vm/edit/verb_vm_attach.h"
+#include "actions/vm/edit/verb_vm_delete.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/migration_plan.h"
 #include "actions/vm/migration/vm_choose.h"
@@ -52,6 +56,7 @@ struct preflight {
 	uint64_t digest, fingerprint;
 	char memo[OPERATION_MEMO_MAX + 1]; /* of a migration's plan, or a start's CD images */
 	struct disk_list disks;
+	uint8_t blob[OPERATION_BLOB_MAX]; /* the request's */
 };
 
 static LIST_HEAD(, preflight) preflights = LIST_HEAD_INITIALIZER(preflights);
@@ -191,7 +196,9 @@ static bool can_be_asked(const struct engine_view *view, const struct engine_mem
 
 static void take_user(struct preflight *p, const struct plan_context *context, struct bytes answer)
 {
-	verdict_why(&p->why, STEP_FAILED, "%.*s", (int)answer.size, (const char *)answer.data);
+	if (answer.size > 0)
+		verdict_why(&p->why, STEP_FAILED, "%.*s", (int)answer.size,
+		            (const char *)answer.data);
 }
 
 static void begin_volume(struct preflight *p, const struct plan_context *context)
@@ -275,7 +282,7 @@ static void begin_evacuate(struct preflight *p, const struct plan_context *conte
 	ask(p, node.id, "running", "all", NULL, take_running);
 }
 
-/* ---- vm start, undefine ---- */
+/* ---- vm start ---- */
 
 /* The answer is a description, or a list of what this host lacks. */
 static void take_arrival(struct preflight *p, const struct plan_context *context,
@@ -341,50 +348,149 @@ static void begin_start(struct preflight *p, const struct plan_context *context)
 	ask_about(p, p->host, "admits", &place.row->uuid, take_arrival);
 }
 
+/* ---- vm undefine, delete, clone, and volume confirm ---- */
+
+static bool is_off(struct preflight *p, const struct vm_seen *vm)
+{
+	if (vm_state_alive(vm->state))
+		verdict_why(&p->why, STEP_FAILED, "it is %s: essaim vm shutdown %s",
+		            vm_state_name(vm->state), SHELL_WORD(vm->name));
+	return !vm_state_alive(vm->state);
+}
+
 static void take_history(struct preflight *p, const struct plan_context *context,
                          struct bytes answer)
 {
 	struct vm_seen vm;
-	if (driver_read(answer, &vm) != DRIVER_VM)
-		return;
-	if (vm_state_alive(vm.state))
-		verdict_why(&p->why, STEP_FAILED, "it is %s: essaim vm shutdown %s",
-		            vm_state_name(vm.state), SHELL_WORD(vm.name));
-	else
+	if (driver_read(answer, &vm) == DRIVER_VM && is_off(p, &vm))
 		vm_object_to_history(&vm, &p->why);
+}
+
+/* A plan takes the disks from the host's report. False: that is old, and the preflight waits. */
+static bool report_is_current(struct preflight *p, const struct plan_context *context,
+                              const struct vm_seen *vm)
+{
+	struct vm_place place;
+	struct vm_seen reported;
+	struct step_why why = {"its host has not reported it yet: try again"};
+	if (vm_place_kept(context, &place, &p->why) < 0)
+		return false;
+	if (vm_seen_at_home(context->view, place.row, &reported) && reported.digest == vm->digest &&
+	    vm_is_recorded(place.row, vm->digest, &why))
+		return true;
+	start_over(p, why.text);
+	return false;
+}
+
+static void ask_description(struct preflight *p, const struct plan_context *context,
+                            take_answer *take)
+{
+	struct vm_place place;
+	struct step_why ignored;
+	if (vm_place_of(context, &place, &ignored) == 0 && can_be_asked(context->view, &place.node))
+		ask_about(p, place.node.id, "describe", &place.row->uuid, take);
 }
 
 static void begin_undefine(struct preflight *p, const struct plan_context *context)
 {
-	struct vm_place place;
-	struct step_why ignored;
-	if (vm_place_of(context, &place, &ignored) == 0 && can_be_asked(context->view, &place.node))
-		ask_about(p, place.node.id, "describe", &place.row->uuid, take_history);
+	ask_description(p, context, take_history);
 }
 
-/* ---- vm delete ---- */
+/* Asks that host about the disks of p->disks that it can reach. A slot must be free. */
+static void ask_other_users(struct preflight *p, const struct engine_view *view,
+                            const struct engine_member *node, bool kept)
+{
+	static char paths[DISKS_MAX][DISK_KEPT_PATH_SIZE]; /* too large for the stack */
+	const char *words[3 + DISKS_MAX] = {"other-users", node->name,
+	                                    kept ? "none" : p->disks.owner};
+	struct storage_row storage;
+	uint32_t count = 3;
+	for (uint32_t i = 0; i < p->disks.count; i++) {
+		const struct disk_end *disk = &p->disks.disks[i].from;
+		bool shares = disk->shared && storage_find(view, disk->storage, &storage, NULL) &&
+		              storage_on(&storage, node->id);
+		if ((shares || node->id == p->disks.source) &&
+		    (!kept || kept_present_path(view, &p->disks, i, paths[i])))
+			words[count++] = kept ? paths[i] : disk->path;
+	}
+	if (count > 3 && can_be_asked(view, node))
+		ask_words(p, node->id, words, count, take_user);
+}
 
-/* The plan lists the disks of the host's report, so that must be current. */
+/*
+ * `position` counts the hosts of this call of `begin`, so that the next call goes on where the
+ * slots ran out.
+ */
+static void ask_hosts_of_disks(struct preflight *p, const struct engine_view *view, bool kept,
+                               uint32_t *position)
+{
+	struct engine_member node;
+	for (uint32_t i = 0; !p->due && view->member(view->context, i, &node); i++) {
+		if ((*position)++ < p->next_member)
+			continue;
+		p->due = question_of(p, 0) == NULL;
+		if (!p->due) {
+			p->next_member++;
+			ask_other_users(p, view, &node, kept);
+		}
+	}
+}
+
+static void begin_deleted_disks(struct preflight *p, const struct plan_context *context)
+{
+	uint32_t position = 0;
+	if (vm_delete_takes(context, &p->disks))
+		ask_hosts_of_disks(p, context->view, false, &position);
+}
+
 static void take_deleted(struct preflight *p, const struct plan_context *context,
                          struct bytes answer)
 {
-	struct vm_place place;
-	struct vm_seen vm, reported;
-	struct step_why why = {"its host has not reported it yet: try again"};
+	struct vm_seen vm;
 	take_history(p, context, answer);
-	if (p->why.text[0] == '\0' && driver_read(answer, &vm) == DRIVER_VM &&
-	    vm_place_kept(context, &place, &p->why) == 0 &&
-	    (!vm_seen_at_home(context->view, place.row, &reported) ||
-	     reported.digest != vm.digest || !vm_is_recorded(place.row, vm.digest, &why)))
-		start_over(p, why.text);
+	if (p->why.text[0] != '\0' ||
+	    (driver_read(answer, &vm) == DRIVER_VM && !report_is_current(p, context, &vm)))
+		return;
+	p->waits_for.text[0] = '\0';
+	p->begin = begin_deleted_disks;
+	p->begin(p, context);
 }
 
 static void begin_delete(struct preflight *p, const struct plan_context *context)
 {
-	struct vm_place place;
-	struct step_why ignored;
-	if (vm_place_of(context, &place, &ignored) == 0 && can_be_asked(context->view, &place.node))
-		ask_about(p, place.node.id, "describe", &place.row->uuid, take_deleted);
+	if (view_level(context->view) >= VM_EDIT_LEVEL)
+		ask_description(p, context, take_deleted);
+}
+
+static void begin_confirm(struct preflight *p, const struct plan_context *context)
+{
+	const char *title = arguments_get(context->arguments, "volume");
+	uint32_t position = 0;
+	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &p->disks);) {
+		if (p->disks.deleted[0] != '\0' && kept_is_meant(&p->disks, title))
+			ask_hosts_of_disks(p, context->view, true, &position);
+	}
+}
+
+static void take_cloned(struct preflight *p, const struct plan_context *context,
+                        struct bytes answer)
+{
+	struct vm_seen vm;
+	if (driver_read(answer, &vm) != DRIVER_VM || !is_off(p, &vm))
+		return;
+	if (vm_needs_find(&vm.needs, NEED_SAVED_MEMORY, NULL))
+		verdict_why(
+		    &p->why, STEP_FAILED,
+		    "its memory is saved, so its disks may lack some writes: start it, and then "
+		    "essaim vm shutdown %s",
+		    SHELL_WORD(vm.name));
+	else
+		report_is_current(p, context, &vm);
+}
+
+static void begin_clone(struct preflight *p, const struct plan_context *context)
+{
+	ask_description(p, context, take_cloned);
 }
 
 /* ---- vm attach, detach ---- */
@@ -468,16 +574,9 @@ static void rehearse_migration(struct preflight *p, const struct plan_context *c
 
 static void take_state(struct preflight *p, const struct plan_context *context, struct bytes answer)
 {
-	struct vm_place place;
-	struct vm_seen vm, reported;
-	struct step_why why = {"its host has not reported it yet: try again"};
-	if (driver_read(answer, &vm) != DRIVER_VM || vm_place_kept(context, &place, &p->why) < 0)
+	struct vm_seen vm;
+	if (driver_read(answer, &vm) != DRIVER_VM || !report_is_current(p, context, &vm))
 		return;
-	if (!vm_seen_at_home(context->view, place.row, &reported) || reported.digest != vm.digest ||
-	    !vm_is_recorded(place.row, vm.digest, &why)) {
-		start_over(p, why.text);
-		return;
-	}
 	if (arguments_get(context->arguments, "state") == NULL)
 		arguments_add(&p->request.arguments, "state",
 		              vm_state_name(vm_state_alive(vm.state) ? vm.state : VM_OFF));
@@ -491,11 +590,8 @@ static void take_state(struct preflight *p, const struct plan_context *context, 
 
 static void begin_migrate(struct preflight *p, const struct plan_context *context)
 {
-	struct vm_place place;
-	struct step_why ignored;
-	if (view_level(context->view) >= MIGRATION_LEVEL &&
-	    vm_place_of(context, &place, &ignored) == 0 && can_be_asked(context->view, &place.node))
-		ask_about(p, place.node.id, "describe", &place.row->uuid, take_state);
+	if (view_level(context->view) >= MIGRATION_LEVEL)
+		ask_description(p, context, take_state);
 }
 
 /* ---- all ---- */
@@ -538,6 +634,10 @@ static begin_check *check_of(const struct engine_request *request)
 		return begin_start;
 	if (verb == &verb_vm_delete)
 		return begin_delete;
+	if (verb == &verb_vm_clone)
+		return begin_clone;
+	if (verb == &verb_volume_confirm && arguments_get(&request->arguments, "forget") == NULL)
+		return begin_confirm;
 	return request->dry_run && verb == &verb_vm_undefine ? begin_undefine : NULL;
 }
 
@@ -549,6 +649,7 @@ void preflight(struct client *client, const struct engine_request *request,
 		passed(client, request);
 		return;
 	}
+	assert(request->blob.size <= OPERATION_BLOB_MAX);
 	struct preflight *p = malloc(sizeof *p);
 	struct event *timer =
 	    p == NULL ? NULL : event_new(client->body->base, -1, EV_PERSIST, on_timer, p);
@@ -568,7 +669,8 @@ void preflight(struct client *client, const struct engine_request *request,
 	                        .began = now,
 	                        .until = now + client->patience,
 	                        .due = true};
-	p->request.blob = (struct bytes){NULL, 0}; /* it was borrowed, and these verbs take none */
+	if (request->blob.size > 0)
+		p->request.blob.data = memcpy(p->blob, request->blob.data, request->blob.size);
 	LIST_INSERT_HEAD(&preflights, p, link);
 	client_limit(client, client->patience + ANSWER_GRACE);
 	control_rows(client->control);

@@ -6,7 +6,8 @@
  *     volume remove, rename          does any machine need that inode or device?
  *     node evacuate                  waits until the report agrees with what runs there
  *     vm migrate                     does it run? With --dry-run, as below
- *     vm delete                      waits until the report has its present definition
+ *     vm clone, delete               is it off? Waits until the report has its present definition
+ *     vm delete, volume confirm      does another machine need one of the disks?
  *     vm attach --disk               could it take the disk? With --dry-run, any device
  *     vm start, undefine --dry-run   the questions that the real operation asks in its steps
  *

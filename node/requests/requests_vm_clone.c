@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/storage/disk_plan.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
@@ -21,8 +22,26 @@ static bool has_seed(const struct vm_row *row)
 	return memmem(row->definition.data, row->definition.size, mark, sizeof mark - 1) != NULL;
 }
 
-/* The storage of its first disk, from a row of `vm show`: "STORAGE" or "STORAGE/NAME". */
-static const char *first_storage(const json_t *machine)
+struct first_disk {
+	const struct engine_view *view;
+	node_id node;
+	bool found;
+	struct storage_row storage; /* without a name if the disk is on none */
+};
+
+static void note_first_disk(void *context, const struct written_need *written)
+{
+	struct first_disk *first = context;
+	const struct vm_need *need = &written->need;
+	if (first->found || !vm_need_is_disk(need) || (need->flags & NEED_REMOVABLE))
+		return;
+	first->found = true;
+	if (!disk_storage_of(first->view, first->node, need->source, &first->storage))
+		first->storage.name[0] = '\0';
+}
+
+/* From a row of `vm show`: "STORAGE" or "STORAGE/NAME". */
+static const char *reported_storage(const json_t *machine)
 {
 	const json_t *disks = json_member(machine, "disks");
 	for (size_t i = 0; i < json_array_size(disks); i++) {
@@ -32,10 +51,21 @@ static const char *first_storage(const json_t *machine)
 	return "";
 }
 
-static void ask_host(struct client *c, const json_t *args, const json_t *machine, bool seed)
+/* The ledger is current just after a migration, but only the report resolves links and pools. */
+static const char *first_storage(const struct engine_view *view, const struct vm_row *row,
+                                 const json_t *machine)
 {
-	const char *storage = json_member(args, "storage") != NULL ? json_text(args, "storage")
-	                                                           : first_storage(machine);
+	static struct first_disk first;
+	first = (struct first_disk){.view = view, .node = row->node};
+	vm_needs_walk(row->definition, note_first_disk, &first);
+	return first.storage.name[0] != '\0' ? first.storage.name : reported_storage(machine);
+}
+
+static void ask_host(struct client *c, const json_t *args, const json_t *machine, const char *first,
+                     bool seed)
+{
+	const char *storage =
+	    json_member(args, "storage") != NULL ? json_text(args, "storage") : first;
 	json_t *devices = json_array();
 	json_t *changes = json_pack("{s:s, s:o}", "clone", json_text(args, "new"), "add", devices);
 	c->kept = json_pack("{s:s}", "node", json_text(machine, "node"));
@@ -72,6 +102,7 @@ void verb_vm_draft(struct client *client, const json_t *args)
 	else if (!vm_find(view, json_text(machine, "name"), &kept, NULL))
 		REFUSE(client, "essaim does not manage it: essaim help vm adopt");
 	else
-		ask_host(client, args, machine, json_truth(args, "seed") || has_seed(&kept.row));
+		ask_host(client, args, machine, first_storage(view, &kept.row, machine),
+		         json_truth(args, "seed") || has_seed(&kept.row));
 	json_decref(machine);
 }

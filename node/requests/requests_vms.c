@@ -67,7 +67,7 @@ static bool is_silent(struct body *body, const struct member_view *node, char *w
 	if (state == INVENTORY_NONE)
 		snprintf(why, size, "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system", node->name);
 	else
-		snprintf(why, size, "libvirt does not answer on '%s': there, systemctl status libvirtd", node->name);
+		snprintf(why, size, "libvirt does not answer on '%s', or essaim-hand has stopped: there, systemctl status libvirtd essaim-hand", node->name);
 	return state == INVENTORY_NONE || state == INVENTORY_UNKNOWN || state == INVENTORY_STUCK;
 }
 

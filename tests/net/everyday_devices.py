@@ -6,10 +6,16 @@ from case import case
 from cluster import expect, wait_for
 from daemon import Refused
 from everyday_site import disks, refused, run, shown, site, values, volumes, xml
-from migration_site import FOLDER
+from migration_site import FOLDER, Site
 from monitoring import promtool
 from vm_needs import TPM, define, disk, xml_file
 from web import fetch
+
+
+def keeps_addresses(s: Site, name: str) -> None:
+    defined, running = ([address.attrib for address in xml(s, name, live=live).findall("devices/interface/address")]
+                        for live in (False, True))
+    expect(defined == running, f"the cards keep their PCI addresses at the next start: {defined}, {running}")
 
 
 @case("everyday: a running guest gets and releases disks and cards, and a failure leaves it as it was", lasts=30)
@@ -31,8 +37,7 @@ def hot_plug(clusters: list[Any]) -> None:
     for live in (False, True):
         expect(disks(s, "web", live=live)[1:] == [f"{FOLDER}/web-disk2.raw", f"{s.h.shared}/data.raw"], "it has both")
         expect(values(xml(s, "web", live=live), "devices/interface/mac", "address") == [mac], "and the card")
-    addresses = [xml(s, "web", live=live).findall("devices/interface/address")[0].attrib for live in (False, True)]
-    expect(addresses[0] == addresses[1], f"the card keeps its PCI address at the next start: {addresses}")
+    keeps_addresses(s, "web")
     expect(mac in s.c[3].ask("vm definition", {"name": "web"})["definition"] and not shown(s, "web")["edited"],
            "the ledger has the definition")
 
@@ -62,12 +67,15 @@ def hot_plug(clusters: list[Any]) -> None:
 @case("everyday: a detach that the guest ignores is pending, and keeps the volume in use", lasts=20)
 def pending(clusters: list[Any]) -> None:
     s = site(clusters)
+    s.add_bridge(1, "br0")
     s.create(s.h.shared)
     run(s, "vm", "attach", "web", "--disk", "1M@vms")
     expect("pending" in run(s, "vm", "detach", "web", "vdb"), "the command says so")
     expect(shown(s, "web", "hardware")["hardware"]["pending"] == [{"device": "vdb", "change": "detach"}], "vm show too")
     wait_for(lambda: "running guest still has it" in run(s, "vm", "show", "web"), "also for people")
     refused(s, "volume", "remove", "vms/web-disk2", says="in use")
+    run(s, "vm", "attach", "web", "--bridge", "br0")
+    keeps_addresses(s, "web")
     expect("as vdc" in run(s, "vm", "attach", "web", "--disk", "1M@vms"), "a new disk avoids the pending name")
     run(s, "vm", "stop", "web")
     wait_for(lambda: s.c.essaim(3, "volume", "remove", "vms/web-disk2", check=False).returncode == 0, "it is free")
@@ -86,8 +94,10 @@ def ports(clusters: list[Any]) -> None:
     refused(s, "vm", "create", "twin", "--volume", "local/system", says="has it as a disk")
     run(s, "vm", "start", "new")
     run(s, "vm", "pause", "new")
-    for _ in range(3):
-        run(s, "vm", "attach", "new", "--bridge", "br0")
+    s.h[1].virsh("detach-disk", "new", "vdb", "--config")  # This leaves what a pending detach does, without the wait.
+    for model in ("virtio", "e1000e", "e1000"):
+        run(s, "vm", "attach", "new", "--bridge", "br0", "--model", model)
+    keeps_addresses(s, "new")
     define(s.h, "old", disk(s.h.disk("old")))
     run(s, "vm", "start", "old")
     run(s, "vm", "attach", "old", "--bridge", "br0")
@@ -187,12 +197,13 @@ def usage(clusters: list[Any]) -> None:
     s.c[1].cont()
 
 
-@case("everyday: a target that a pending change of bus has renamed is not detached", lasts=15)
+@case("everyday: a target that a pending change of bus has renamed is neither detached nor moved", lasts=15)
 def renamed_target(clusters: list[Any]) -> None:
     s = site(clusters)
     s.create(s.h.shared)
     run(s, "vm", "attach", "web", "--disk", "1M@vms")
     run(s, "vm", "set", "web", "--disk-bus", "vdb=scsi")
     refused(s, "vm", "detach", "web", "vdb", says="name the disk by its path")
+    refused(s, "vm", "migrate", "web", "--storage", "local", says="has a change of bus that applies at the next start")
     run(s, "vm", "detach", "web", f"{s.h.shared}/web-disk2.raw")
     expect(disks(s, "web") == [s.path], "by its path it leaves the definition")

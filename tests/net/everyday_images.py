@@ -43,8 +43,12 @@ def upload(clusters: list[Any]) -> None:
     run(s, "volume", "upload", path, "local/cd.iso", "--node", "n1",
         "--sha256", hashlib.sha256(data).hexdigest().upper())
     expect(s.file(1, f"{FOLDER}/cd.iso.raw").read_bytes() == data + bytes(23), "it is padded to a whole sector")
-    run(s, "volume", "upload", qcow2(f"{s.c.folder}/a.qcow2"), "vms/image", node=1)
+    said = run(s, "volume", "upload", qcow2(f"{s.c.folder}/a.qcow2"), "vms/image", node=1)
+    expect("holds a qcow2 image" in said, f"it says how to use an image: {said}")
     run(s, "vm", "create", "web", "--node", "n1", "--disk", "2M@local", "--image", "vms/image", "--iso", "local/cd.iso")
+    expect("as a raw disk" in run(s, "vm", "attach", "web", "--volume", "vms/image"), "so does an attachment")
+    refused(s, "vm", "create", "far", "--node", "n2", "--disk", "4M@local", "--image", "local/cd.iso",
+            says="if it is on another node")
 
     small_storage(s, (2, 2))
     refused(s, "volume", "upload", path, "small/cd", "--node", "n1", says="are needed")
@@ -81,6 +85,8 @@ def interrupted_upload(clusters: list[Any]) -> None:
     s.c.wait_caught_up(2)
     if s.c.essaim(3, "op", "list"):  # On a stalled machine, the buffers may have held all the rest.
         expect("disk.raw" not in s.files(1), "the partial file does not have the final name")
+        refused(s, "volume", "upload", local_file(s, "newer.raw", data), "local/disk", "--node", "n1",
+                says=f"essaim op cancel {number}")
         run(s, "volume", "upload", path, "local/disk", "--node", "n1", "--sha256", hashlib.sha256(data).hexdigest())
     expect(s.outcome(number)[0] == 0 and s.file(1, f"{FOLDER}/disk.raw").read_bytes() == data, "the same one ends well")
 

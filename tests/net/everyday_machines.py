@@ -48,6 +48,7 @@ def clone(clusters: list[Any]) -> None:
     run(s, "vm", "start", "base")
     refused(s, "vm", "clone", "base", "copy", says="essaim vm shutdown base")
     run(s, "vm", "stop", "base")
+    refused(s, "vm", "clone", "base", "x" * 100, says="essaim help vm clone")
 
     private = local_file(s, "id", b"-----BEGIN OPENSSH PRIVATE KEY-----\n")
     for words, says in ((("--ssh-key", private), "a private key"), (("--ip", "192.0.2.9"), "prefix length"),
@@ -75,13 +76,25 @@ def clone(clusters: list[Any]) -> None:
     image = qcow2(f"{s.h.shared}/golden.qcow2")
     s.run(1, "qemu-img", "create", "-f", "qcow2", "-b", image, "-F", "qcow2", f"{LOCAL}/old.qcow2")
     define(s.h, "old", disk(f"{LOCAL}/old.qcow2", image="qcow2") + disk(s.h.disk("iso"), "vdb", more="<readonly/>") +
-           f"<serial type='file'><source path='{LOCAL}/console.log'/></serial>")
+           f"<serial type='file'><source path='{LOCAL}/console.log'/></serial>"
+           "<serial type='tcp'><source mode='bind' host='127.0.0.1' service='4555'/></serial>")
     run(s, "vm", "clone", "old", "twin", node=1)
     expect(disks(s, "twin") == [f"{LOCAL}/twin.qcow2", f"{s.h.shared}/iso.raw"], "outside of the storages too")
     expect("backing file" not in s.run(1, "qemu-img", "info", f"{LOCAL}/twin.qcow2"), "the copy is full")
     expect(values(xml(s, "twin"), "devices/serial/source", "path") == [f"{LOCAL}/twin-console.log"], "its own log")
+    expect(values(xml(s, "twin"), "devices/serial", "type") == ["file", "pty"], "and not the source's TCP port")
     run(s, "vm", "clone", "old", "shared", "--storage", "vms")
     run(s, "vm", "start", "shared")
+    s.h[1].virsh("managedsave", "shared")
+    refused(s, "vm", "clone", "shared", "saved", says="its memory is saved")
+
+    run(s, "vm", "stop", "copy")
+    for name, change in (("moved", ("migrate", "copy", "--storage", "vms")),
+                         ("sata", ("set", "copy", "--disk-bus", "sata"))):
+        run(s, "vm", *change)
+        run(s, "vm", "clone", "copy", name)
+        expect(sorted(disks(s, name)) == [f"{s.h.shared}/{name}{end}.raw" for end in ("-seed", "")],
+               f"a clone just after {change} has the present disks")
 
 
 @case("everyday: vm delete takes only what the machine alone uses, and keeps it until it expires", lasts=20)
@@ -107,7 +120,8 @@ def delete(clusters: list[Any]) -> None:
     refused(s, "vm", "delete", "web", says="local/own, local/spare", dry_run=False)
     goes, stays = run(s, "vm", "delete", "web", "--dry-run").split("; leave ")
     expect(all(name in goes for name in ("top.qcow2", "UEFI variables", "TPM state")) and
-           all(name in stays for name in ("local/common", base, cd)), f"it lists both: {goes}; {stays}")
+           all(name in stays for name in ("local/common ('stranger' uses it)", base, cd)),
+           f"it lists both: {goes}; {stays}")
 
     s.file(1, f"{FOLDER}/spare.raw").write_bytes(b"precious".ljust(MIB))
     run(s, "vm", "delete", "web", "--confirm", "web")
@@ -127,9 +141,17 @@ def delete(clusters: list[Any]) -> None:
     expect(not any(s.file(1, path).exists() for path in kept[2:]), "the kept files are deleted")
 
     run(s, "cluster", "set", "keep-sources", "1d")
+    moved = result_of(s, "vm", "migrate", "web", "--storage", "vms")["operation"]
+    run(s, "vm", "migrate", "web", "--storage", "local")
     run(s, "vm", "delete", "web", "--confirm", "web")
+    owners = {row["owner"] for row in s.c.essaim(3, "volume", "kept")["kept"]}
+    expect(owners == {"web"}, f"the old disks of its migrations keep its name: {owners}")
+    run(s, "volume", "confirm", moved)
     run(s, "volume", "confirm", "web")
-    expect(s.files(1) == ["common.raw", "spare.raw"], "volume confirm frees the space at once")
+    expect(s.files(1) == ["common.raw", "spare.raw"] and not s.c.essaim(3, "volume", "kept")["kept"],
+           "volume confirm frees all the space at once")
+    define(s.h, "empty", "")
+    expect("no disk was taken" in run(s, "vm", "delete", "empty", "--confirm", "empty"), "a machine without disks")
 
 
 @case("everyday: power commands take several names or a tag, go on after a failure, and work as a job", lasts=15)
@@ -150,22 +172,39 @@ def several(clusters: list[Any]) -> None:
     c.refused(3, "vm", "stop", "--tag", "none", says=["no machine has the tag"])
     c.refused(3, "vm", "stop", code=2, says=["missing NAME"])
     expect(h[1].running() == {"a", "b", "c"}, "a misspelled name stops nothing")
+    said = c.essaim(3, "vm", "shutdown", "b", "d", "c", as_json=False)
+    expect("done for 3 machines" in said and h[1].running() == {"a"}, f"one that is off counts as done: {said}")
+    c.essaim(3, "vm", "start", "c", as_json=False)
     c.essaim(3, "vm", "stop", "a", "b", "a", as_json=False)
     c.essaim(3, "job", "add", "night", "--every", "10s", "--", "vm", "stop", "--tag", "shops", as_json=False)
     wait_for(lambda: c.essaim(3, "vm", "set", "c", "--tags", "shops", check=False) and not h[1].running(),
              "a job finds the machines that have the tag when it runs", step=0.5)
 
 
-@case("everyday: a deletion waits for a silent host, and a name that is also a number is refused", lasts=20)
+@case("everyday: a deletion asks the other hosts and waits for a silent one, and a name that is a number is refused",
+      lasts=20)
 def careful_deletion(clusters: list[Any]) -> None:
     s = site(clusters)
     run(s, "vm", "create", "web", "--disk", "1M@vms", "--node", "n1")
     number = result_of(s, "vm", "migrate", "web", "--storage", "local")["operation"]
     name = str(number)
     run(s, "vm", "create", name, "--disk", "1M@vms", "--node", "n1")
+    os.link(f"{s.h.shared}/{name}.raw", f"{s.h.shared}/link")  # No report shows that these are one file.
+    s.h[2].virsh("define", machine(s.h, "stranger", disk(f"{s.h.shared}/link")))
+    refused(s, "vm", "delete", name, "--confirm", name, says="'stranger' on 'n2' has it as a disk")
+    s.h[2].virsh("undefine", "stranger")
+    run(s, "vm", "create", "gone", "--disk", "1M@vms", "--node", "n1")
+    run(s, "vm", "delete", "gone", "--confirm", "gone")
+    os.link(next(Path(s.h.shared).glob("gone.deleted-*")), f"{s.h.shared}/recovered")
+    s.h[2].virsh("define", machine(s.h, "stranger", disk(f"{s.h.shared}/recovered")))
+    refused(s, "volume", "confirm", "gone", says="'stranger' on 'n2' has it as a disk")
+    s.h[2].virsh("undefine", "stranger")
+    s.h.become(3, "stranger", {})
+
     s.h[2].stop_libvirt()
     wait_for(lambda: all(s.h.libvirt(node)["n2"] != "seen" for node in (1, 2, 3)), "n2 no longer reports", 60)
     refused(s, "vm", "delete", name, "--confirm", name, says="'n2' does not report its machines")
+    refused(s, "volume", "confirm", "gone", says="'n2'")
     s.h[2].start_libvirt()
     wait_for(lambda: all(s.h.libvirt(node)["n2"] == "seen" for node in (1, 2, 3)), "n2 reports again", 60)
     run(s, "vm", "delete", name, "--confirm", name)

@@ -7,6 +7,7 @@
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_plan.h"
+#include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_wanted.h"
@@ -299,6 +300,13 @@ static JUDGE(edited)
 	return STEP_OK;
 }
 
+static JUDGE(plugged)
+{
+	if (result->out.size > 0 && strstr((const char *)result->out.data, "qcow2") != NULL)
+		memo_set(context->memo, "qcow2", "yes");
+	return migration_insist(context, result, why);
+}
+
 static JUDGE(unplugged)
 {
 	char reason[256];
@@ -350,7 +358,7 @@ static const struct verb_step attach_steps[] = {
 	AWAIT_RECORD,
 	STEP("promote its DRBD disks", .check = must_promote, .act = {vm_promote, drbd_call_done}, .repeatable = true, .harmless = true),
 	STEP("activate its shared volumes", .check = must_activate, .act = {vm_activate_volumes, NULL}, .repeatable = true, .harmless = true),
-	STEP("plug it into the guest", .act = {plug, migration_insist}, .resumable = true, .harmless = true, .pivot = true),
+	STEP("plug it into the guest", .act = {plug, plugged}, .resumable = true, .harmless = true, .pivot = true),
 };
 
 static const struct verb_step detach_steps[] = {
@@ -372,6 +380,8 @@ static bool describe_attached(CONTEXT, enum operation_state state, struct verb_c
 	else if (state == OPERATION_DONE &&
 	         memo_get(context->memo, "target", target, sizeof target))
 		verdict_why(why, STEP_OK, "%s is attached as %s", volume, target);
+	if (state == OPERATION_DONE && volume_memo_is(context, "qcow2", "yes"))
+		say_more(why->text, sizeof why->text, DISKS_QCOW2_ADVICE);
 	return true;
 }
 

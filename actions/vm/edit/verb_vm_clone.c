@@ -15,7 +15,6 @@
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
-#include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "proto/text/shell.h"
@@ -110,11 +109,8 @@ static int find_source(struct cloner *c, struct operation_plan *out)
 		return r;
 	c->node = place.node;
 	vm_described(c->context->view, place.row, &c->source);
-	enum vm_state state =
-	    vm_state_lately(c->context->view, &c->source, c->node.name, c->context->now_wall);
-	if (vm_state_alive(state))
-		return REFUSE(c->why, -EBUSY, "it is %s: essaim vm shutdown %s",
-		              vm_state_name(state), SHELL_WORD(place.row->name));
+	if (c->source.digest != vm_digest(place.row->definition))
+		return REFUSE(c->why, -EAGAIN, VM_CHANGED_MEANWHILE);
 	vm_uuid_text(&place.row->uuid, uuid);
 	bool noted = memo_set(out->memo, "source", uuid) &&
 	             disks_lock(c->context->view, &c->source, c->node.id, &out->locks) &&

@@ -1,12 +1,5 @@
-/*
- * verb_vm_delete.c: `vm delete` undefines a machine, and makes a record of kept disks (disk_kept.h)
- * of what it alone uses. The operation renames the files. If the machine has volumes, it is the
- * first child of a workflow whose other children rename those.
- *
- * Invariants
- *   1. Nothing is deleted here. `volume confirm` does that, and checks again that nothing uses it.
- *   2. A disk stays if another machine may use it.
- */
+#include "actions/vm/edit/verb_vm_delete.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -68,14 +61,15 @@ static void consider(struct deletion *d, const char *path, const char *reason, c
 {
 	char volume[DISK_OWNER_SIZE];
 	struct disk_copy disk = {0};
+	struct step_why user;
 	if (reason == NULL) {
 		disks_describe_source(d->context->view, list.source, path, &disk);
 		disk.to = disk.from;
 		if (disk.from.kind == DISK_DEVICE && disk.from.volume[0] == '\0')
 			reason = "a device";
 		else if (disk_used_by_another(d->context, &disk.from, &d->place.node,
-		                              &d->place.row->uuid))
-			reason = "another machine may use it";
+		                              &d->place.row->uuid, &user))
+			reason = user.text;
 		else if (list.count == DISKS_MAX)
 			reason = "too many disks";
 	}
@@ -90,7 +84,7 @@ static void consider(struct deletion *d, const char *path, const char *reason, c
 		list.disks[list.count++] = disk;
 }
 
-static void consider_own_files(struct deletion *d)
+static void consider_state_volume(struct deletion *d)
 {
 	char path[DISK_PATH_SIZE];
 	const struct vm_replicas *replicas = vm_replicas_of(d->context->view, d->place.row);
@@ -98,6 +92,10 @@ static void consider_own_files(struct deletion *d)
 	    replicas->state.volume);
 	if (replicas->has_state)
 		consider(d, path, NULL, NULL);
+}
+
+static void add_definition(void)
+{
 	if (list.count == DISKS_MAX)
 		return;
 	struct disk_copy *definition = &list.disks[list.count++];
@@ -128,30 +126,6 @@ static int check_machine(const struct deletion *d, const struct vm_seen *vm, str
 	return 0;
 }
 
-/* A host whose libvirt does not report may have a machine that uses a shared disk. */
-static int check_other_hosts(const struct engine_view *view, struct step_why *why)
-{
-	struct engine_member node;
-	struct storage_row storage;
-	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
-		enum inventory_state libvirt = vm_libvirt_of(view, node.id);
-		if ((libvirt != INVENTORY_UNKNOWN && libvirt != INVENTORY_STUCK) ||
-		    leave_surely_off(view, node.id))
-			continue;
-		for (uint32_t k = 0; k < list.count; k++) {
-			const struct disk_end *disk = &list.disks[k].from;
-			if (disk->shared && storage_find(view, disk->storage, &storage, NULL) &&
-			    storage_on(&storage, node.id))
-				return REFUSE(
-				    -EHOSTUNREACH,
-				    "'%s' does not report its machines, and one may use %s: "
-				    "essaim doctor",
-				    node.name, disk->path);
-		}
-	}
-	return 0;
-}
-
 /* Fills `list`. */
 static int choose(struct deletion *d, struct step_why *why)
 {
@@ -173,9 +147,18 @@ static int choose(struct deletion *d, struct step_why *why)
 			         : need.kind == NEED_TPM ? "its TPM state"
 			                                 : NULL);
 	}
-	consider_own_files(d);
-	r = check_other_hosts(d->context->view, why);
-	return r != 0 ? r : check_machine(d, &vm, why);
+	consider_state_volume(d);
+	return disks_hosts_report(d->context->view, &list, why) ? check_machine(d, &vm, why)
+	                                                        : -EHOSTUNREACH;
+}
+
+bool vm_delete_takes(const struct plan_context *context, struct disk_list *out)
+{
+	struct deletion d = {.context = context};
+	struct step_why ignored;
+	bool allowed = choose(&d, &ignored) == 0;
+	*out = list;
+	return allowed;
 }
 
 static void describe_plan(const struct deletion *d, struct operation_plan *out)
@@ -196,6 +179,7 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 		r = vm_plan(&d.place, d.place.row->name, &d.place.row->uuid, out, why);
 	if (r != 0)
 		return r;
+	add_definition();
 	vm_add_former_hosts(context->view, d.place.row, out);
 	describe_plan(&d, out);
 	size_t size =
@@ -267,20 +251,42 @@ static const struct verb_step steps[] = {
 };
 /* clang-format on */
 
+/* The disks that its migrations have kept no longer have a successor that could be checked. */
+static bool find_unmarked(const struct engine_view *view, struct disk_list *out)
+{
+	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
+		if (strcmp(out->owner, list.owner) == 0 && kept_deleted_name(out)[0] == '\0')
+			return true;
+	}
+	return false;
+}
+
 static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
+	static struct disk_list earlier; /* too large for the stack */
 	uint64_t version = 0;
 	if (!memo_is_committed(context->memo))
 		return true;
 	const struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL || !disks_of(context, &list))
 		return false;
+	if (find_unmarked(context->view, &earlier)) {
+		memcpy(earlier.deleted_since, list.deleted, sizeof earlier.deleted_since);
+		out->more = true;
+		return kept_change(out, &earlier, false);
+	}
 	list.kept_at_seconds = (uint64_t)(context->now_wall / SECOND);
-	verdict_why(why, STEP_OK,
-	            "its disks are kept until they expire; to free the space now: essaim volume "
-	            "confirm %llu",
-	            (unsigned long long)context->operation->number);
+	if (list.count == 1)
+		verdict_why(why, STEP_OK,
+		            "no disk was taken; a copy of its definition is kept until it expires: "
+		            "essaim volume kept");
+	else
+		verdict_why(
+		    why, STEP_OK,
+		    "its disks are kept until they expire; to free the space now: essaim volume "
+		    "confirm %llu",
+		    (unsigned long long)context->operation->number);
 	return kept_change(out, &list, false) && vm_change(out, row, true, version);
 }
 

@@ -10,13 +10,13 @@
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_steps.h"
+#include "actions/storage/volume_disks.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/migration/kept_successor.h"
 #include "actions/vm/migration/migration.h"
 #include "actions/vm/vm_steps.h"
 #include "proto/text/shell.h"
-#include "proto/text/value.h"
 
 #define RECORDS_MAX 12 /* of one operation */
 
@@ -62,23 +62,6 @@ static bool needs_kept_disk(void *why, const struct engine_member *node, const s
 
 /* ---- the plan ---- */
 
-static bool names_operation(const char *title)
-{
-	uint64_t number;
-	return strcmp(title, kept.tag) == 0 ||
-	       (decimal_parse(title, UINT64_MAX, &number) && number == kept_operation(&kept));
-}
-
-static bool is_meant(const char *title)
-{
-	char source[DISK_OWNER_SIZE];
-	say(source, sizeof source, "%s/%s", kept.disks[0].from.storage, kept.disks[0].from.volume);
-	return strcmp(title, kept.owner) == 0 ||
-	       (title[0] != '\0' && strcmp(title, kept.deleted) == 0) || names_operation(title) ||
-	       (kept.count == 1 && kept.disks[0].from.volume[0] != '\0' &&
-	        strcmp(title, source) == 0);
-}
-
 static bool add_target(struct operation_plan *plan, node_id node)
 {
 	for (uint32_t i = 0; i < plan->target_count; i++) {
@@ -110,7 +93,8 @@ static bool plan_observation(const struct plan_context *context, struct operatio
 {
 	char first[DISK_PATH_SIZE];
 	kept_successor_find(context->view, &kept, &successor);
-	if (kept.deleted[0] != '\0' || successor.disks.deleted[0] != '\0')
+	if (kept.deleted[0] != '\0' ||
+	    (kept.deleted_since[0] != '\0' && successor.machine[0] == '\0'))
 		return true; /* Nothing replaces the disks of a deleted machine. */
 	const char *name =
 	    successor.machine[0] != '\0' ? "machine" : successor.disks.disks[0].from.path;
@@ -135,7 +119,8 @@ static bool may_delete(const struct plan_context *context, const struct engine_m
 		            node->name, node->name);
 		return false;
 	}
-	return !vm_walk(context->view, needs_kept_disk, why) &&
+	return (kept.deleted[0] == '\0' || disks_hosts_report(context->view, &kept, why)) &&
+	       !vm_walk(context->view, needs_kept_disk, why) &&
 	       plan_observation(context, plan, why) && add_target(plan, node->id) &&
 	       disks_lock_groups(&kept, false, &plan->locks);
 }
@@ -170,9 +155,9 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	            subject);
 	say(out->subject, sizeof out->subject, "%s", subject);
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
-		if (!is_meant(title))
+		if (!kept_is_meant(&kept, title))
 			continue;
-		if (kept.reverts && !names_operation(title)) {
+		if (kept.reverts && !kept_is_of_operation(&kept, title)) {
 			newer = kept_operation(&kept);
 			continue;
 		}
@@ -200,11 +185,11 @@ static int plan_for(const struct plan_context *context, const char *title, const
 /* The name of a deleted machine can be a number, like that of an operation. */
 static bool is_ambiguous(const struct engine_view *view, const char *title, struct step_why *why)
 {
-	char of_machine[VOLUME_TAG_MAX + 1] = "", of_operation[VOLUME_TAG_MAX + 1] = "";
+	char of_machine[DISK_OWNER_SIZE] = "", of_operation[VOLUME_TAG_MAX + 1] = "";
 	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
-		if (strcmp(title, kept.deleted) == 0)
-			say(of_machine, sizeof of_machine, "%s", kept.tag);
-		else if (names_operation(title))
+		if (strcmp(title, kept_deleted_name(&kept)) == 0)
+			say(of_machine, sizeof of_machine, "%s", kept.owner);
+		else if (kept_is_of_operation(&kept, title))
 			say(of_operation, sizeof of_operation, "%s", kept.tag);
 	}
 	if (of_machine[0] == '\0' || of_operation[0] == '\0')
@@ -367,7 +352,9 @@ static json_t *volume_removals(const struct plan_context *context)
 	json_t *children = json_array();
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
 		for (uint32_t i = 0;
-		     is_meant(arguments_get(context->arguments, "volume")) && i < kept.count; i++) {
+		     kept_is_meant(&kept, arguments_get(context->arguments, "volume")) &&
+		     i < kept.count;
+		     i++) {
 			if (!kept_volume_find(context->view, &kept, i, &volume) ||
 			    (volume.node != 0 &&
 			     !view_member_by_id(context->view, volume.node, &node)))
@@ -397,6 +384,11 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
 	const char *title = arguments_get(context->arguments, "volume");
 	if (is_ambiguous(context->view, title, why))
 		return -EINVAL;
+	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+		if (kept.deleted[0] != '\0' && kept_is_meant(&kept, title) &&
+		    !disks_hosts_report(context->view, &kept, why))
+			return -EHOSTUNREACH;
+	}
 	json_t *children = volume_removals(context);
 	int r = 0;
 	for (size_t i = 0; r == 0 && i < json_array_size(children); i++)

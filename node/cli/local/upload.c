@@ -18,11 +18,12 @@
 #include "node/cli/request.h"
 #include "node/commands/json.h"
 #include "proto/text/text.h"
+#include "proto/text/value.h"
 
 #define STAMP_SIZE 17
 #define AGAIN_MS 500
 #define PIECE ((size_t)256 * 1024)
-#define BUFFER_BYTES (1 << 20) /* Linux doubles it. */
+#define BUFFER_BYTES (1 << 20)                  /* Linux doubles it. */
 #define COPIED_BYTES ((size_t)4 * BUFFER_BYTES) /* more than the buffer holds */
 
 struct upload {
@@ -165,6 +166,20 @@ static _Noreturn void feed(const struct upload *u, pid_t parent)
 
 /* ---- the parent ---- */
 
+/* An interrupted upload keeps the volume's name, and only its own file can resume it. */
+static void advise_cancel(struct failure *f)
+{
+	static const char locked[] = "is locked by operation ";
+	const char *at = strstr(f->why, locked), *digits = at == NULL ? "" : at + strlen(locked);
+	uint64_t number;
+	if (!decimal_scan(&digits, &number) || strstr(digits, " (volume upload)") != digits)
+		return;
+	size_t used = strlen(f->why);
+	snprintf(f->why + used, sizeof f->why - used,
+	         ". If the file has changed since, cancel that upload");
+	failure_hint(f, "essaim op cancel %llu", (unsigned long long)number);
+}
+
 static int run(const struct upload *u, struct invocation *in, struct failure *f)
 {
 	json_int_t waiting;
@@ -191,6 +206,8 @@ int upload_perform(struct invocation *in, struct failure *f)
 		json_object_set_new(in->args, "size", json_sprintf("%lldB", (long long)u.size));
 		json_object_set_new(in->args, "stamp", json_string(u.stamp));
 		code = run(&u, in, f);
+		if (code == CODE_FAILED)
+			advise_cancel(f);
 	}
 	if (u.fd >= 0)
 		close(u.fd);

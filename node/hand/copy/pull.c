@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "actions/vm/definition/qcow2_header.h"
 #include "node/hand/copy/channel.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/verify.h"
@@ -191,6 +192,16 @@ static void check_sha256(struct pull *p)
 		fail("the file has the SHA-256 checksum %s, and not %s", text, p->list->sha256);
 }
 
+static void report_format(const struct pull *p)
+{
+	static struct image_window window;
+	struct qcow2_header header;
+	size_t size = smaller(p->list->stream_bytes, IMAGE_WINDOW);
+	struct bytes start = {image_read_back(&p->image, 0, size, &window), size};
+	if (qcow2_header_read(start, &header) == QCOW2_READ)
+		dprintf(STDOUT_FILENO, COPY_QCOW2);
+}
+
 static void pull_disk(const struct disk_list *list, uint32_t index, uint64_t offset,
                       struct progress *progress)
 {
@@ -221,6 +232,8 @@ static void pull_disk(const struct disk_list *list, uint32_t index, uint64_t off
 	verify_finish(&p.verifier);
 	if (list->sha256[0] != '\0')
 		check_sha256(&p);
+	if (list->stream_bytes > 0)
+		report_format(&p);
 	image_close(&p.image);
 }
 

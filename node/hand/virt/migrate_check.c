@@ -193,11 +193,24 @@ static void check_unchanged_size(struct departure *d, const struct vm_need *disk
 	              disk->source, SHELL_WORD(d->vm.name), disk->label, (long long)file.st_size);
 }
 
+/* A change of bus renames disks, so a label can mean another disk in the running guest. */
+static bool is_renamed(const struct departure *d, const char *label)
+{
+	xmlDocPtr next = definition_read(d->domain, false);
+	xmlNodePtr defined = device_find(next, label);
+	xmlNodePtr running = defined == NULL ? NULL : device_counterpart(defined, d->document);
+	bool renamed = running != NULL && strcmp(device_name(running), label) != 0;
+	xmlFreeDoc(next);
+	return renamed;
+}
+
 static void check_live_disk(struct departure *d, const struct vm_need *disk, bool copied)
 {
 	virDomainBlockJobInfo job;
 	if ((disk->flags & NEED_LIVE) && !(disk->flags & NEED_REMOVABLE))
 		refuse_live(d, disk->source, "is attached only until the guest stops");
+	else if (copied && is_renamed(d, disk->label))
+		refuse_live(d, disk->source, "has a change of bus that applies at the next start");
 	else if (copied && !xpath(d->document, DISK, disk->label).found)
 		refuse_live(d, disk->source, "is attached only from the next start on");
 	else if (copied && (disk->flags & (NEED_READONLY | NEED_SHAREABLE)))

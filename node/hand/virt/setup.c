@@ -16,7 +16,10 @@ int virt_find_file(const char *what, const char *path, char out[PATH_MAX])
 	if (stat(out, &found) != 0)
 		return virt_fail(VIRT_REFUSED, "%s, %s, cannot be used on its host: %s%s", what,
 		                 path, strerror(errno),
-		                 temporary ? " (the service does not see /tmp and /var/tmp)" : "");
+		                 temporary ? " (the service does not see /tmp and /var/tmp)"
+		                 : missing ? " (if it is on another node, create the machine there "
+		                             "with --node, or use essaim volume copy)"
+		                           : "");
 	if (!S_ISREG(found.st_mode) && !S_ISBLK(found.st_mode))
 		return virt_fail(VIRT_REFUSED, "%s, %s, is not a file or a block device", what,
 		                 path);

@@ -5,13 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/storage/disk_list.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/inspect.h"
 
 struct search {
-	struct inspection wanted;
+	const struct inspection *wanted;
+	int count;
 	const struct vm_uuid *except;
 	struct path_user *user;
+	int used; /* the index of the path that `user` is about */
 };
 
 /* Hard links, bind mounts and second device nodes do not show in a path. */
@@ -37,26 +40,40 @@ static enum disk_use use_by(const struct vm_seen *vm, const struct inspection *w
 static void consider(void *context, const char *name, const struct vm_seen *vm)
 {
 	struct search *search = context;
-	const char *reason = "libvirt does not show its definition";
 	if (vm != NULL && search->except != NULL && vm_uuid_equal(&vm->uuid, search->except))
 		return;
-	enum disk_use use = vm == NULL ? DISK_USE_UNKNOWN : use_by(vm, &search->wanted, &reason);
-	if (use <= search->user->use)
-		return;
-	search->user->use = use;
-	say(search->user->name, sizeof search->user->name, "%s", name);
-	say(search->user->reason, sizeof search->user->reason, "%s",
-	    use == DISK_USED ? "" : reason);
+	for (int i = 0; i < search->count; i++) {
+		const char *reason = "libvirt does not show its definition";
+		enum disk_use use =
+		    vm == NULL ? DISK_USE_UNKNOWN : use_by(vm, &search->wanted[i], &reason);
+		if (use <= search->user->use)
+			continue;
+		search->used = i;
+		search->user->use = use;
+		say(search->user->name, sizeof search->user->name, "%s", name);
+		say(search->user->reason, sizeof search->user->reason, "%s",
+		    use == DISK_USED ? "" : reason);
+	}
+}
+
+static int survey_paths(virConnectPtr libvirt, const char *const *paths, struct search *search)
+{
+	static struct inspection wanted[DISKS_MAX]; /* too large for the stack */
+	search->wanted = wanted;
+	search->user->use = DISK_UNUSED;
+	for (int i = 0; i < search->count; i++) {
+		if (!inspect_path(paths[i], false, &wanted[i]))
+			return virt_fail(VIRT_FAILED, "the file system of %s does not answer",
+			                 paths[i]);
+	}
+	return describe_all(libvirt, consider, search);
 }
 
 int survey_path(virConnectPtr libvirt, const char *path, const struct vm_uuid *except,
                 struct path_user *out)
 {
-	struct search search = {.except = except, .user = out};
-	out->use = DISK_UNUSED;
-	if (!inspect_path(path, false, &search.wanted))
-		return virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
-	return describe_all(libvirt, consider, &search);
+	return survey_paths(libvirt, &path,
+	                    &(struct search){.count = 1, .except = except, .user = out});
 }
 
 static int print_user(virConnectPtr libvirt, const char *path, const char *node)
@@ -67,6 +84,22 @@ static int print_user(virConnectPtr libvirt, const char *path, const char *node)
 	if (code == VIRT_DONE && user.use != DISK_UNUSED) {
 		disk_use_say(user.use, user.name, node, user.reason, &why);
 		fputs(why.text, stdout);
+	}
+	return code;
+}
+
+/* `words` are NODE UUID PATH... */
+static int print_other_user(virConnectPtr libvirt, char **words, int count)
+{
+	struct vm_uuid owner;
+	struct path_user user;
+	struct step_why why;
+	struct search search = {.count = count - 2, .user = &user};
+	search.except = vm_uuid_parse(words[1], &owner) ? &owner : NULL;
+	int code = survey_paths(libvirt, (const char *const *)words + 2, &search);
+	if (code == VIRT_DONE && user.use != DISK_UNUSED) {
+		disk_use_say(user.use, user.name, words[0], user.reason, &why);
+		printf("%s: %s", words[2 + search.used], why.text);
 	}
 	return code;
 }
@@ -101,7 +134,10 @@ static bool matches_nothing(const char *pattern)
 int virt_survey(virConnectPtr libvirt, int argc, char **argv)
 {
 	bool users = argc == 4 && strcmp(argv[1], "users") == 0;
-	if (!users && (argc != 3 || strcmp(argv[1], "running") != 0))
+	bool others = argc >= 5 && argc <= 4 + DISKS_MAX && strcmp(argv[1], "other-users") == 0;
+	if (others && libvirt != NULL)
+		return print_other_user(libvirt, argv + 2, argc - 2);
+	if (!users && !others && (argc != 3 || strcmp(argv[1], "running") != 0))
 		return -1;
 	if (libvirt != NULL)
 		return users ? print_user(libvirt, argv[2], argv[3]) : print_running(libvirt);

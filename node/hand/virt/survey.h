@@ -16,7 +16,10 @@ struct path_user {
 int survey_path(virConnectPtr libvirt, const char *path, const struct vm_uuid *except,
                 struct path_user *out);
 
-/* The words `users` and `running`; -1 for any other. `libvirt` is NULL if it does not answer. */
+/*
+ * The words `users PATH NODE`, `other-users NODE UUID|none PATH...` and `running all`; -1 for any
+ * other. `libvirt` is NULL if it does not answer.
+ */
 int virt_survey(virConnectPtr libvirt, int argc, char **argv);
 
 #endif

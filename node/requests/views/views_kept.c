@@ -10,13 +10,14 @@
 #include "node/runner/engine_body.h"
 #include "node/upkeep/kept_expiry.h"
 
-static const char *owner_name(const struct engine_view *view, const char *owner)
+static const char *owner_name(const struct engine_view *view, const struct disk_list *kept)
 {
 	static struct vm_kept machine;
 	struct vm_uuid uuid;
-	if (vm_uuid_parse(owner, &uuid) && vm_find_by_uuid(view, &uuid, &machine))
+	if (kept->deleted[0] == '\0' && vm_uuid_parse(kept->owner, &uuid) &&
+	    vm_find_by_uuid(view, &uuid, &machine))
 		return machine.row.name;
-	return owner;
+	return kept_deleted_name(kept)[0] != '\0' ? kept_deleted_name(kept) : kept->owner;
 }
 
 void verb_volume_kept(struct client *client, const json_t *args)
@@ -39,13 +40,12 @@ void verb_volume_kept(struct client *client, const json_t *args)
 				say(path, sizeof path, "%s/%s", volume.storage, volume.name);
 			else if (!disk_kept_path(&kept, i, path))
 				continue;
-			json_t *row = json_pack(
-			    "{s:I, s:s, s:s, s:s, s:I, s:I}", "operation",
-			    (json_int_t)kept_operation(&kept), "owner",
-			    kept.deleted[0] != '\0' ? kept.deleted : owner_name(view, kept.owner),
-			    "node", holder, "path", path, "size",
-			    (json_int_t)kept.disks[i].size_bytes, "expires_in_ms",
-			    left > 0 && !kept.reverts ? left * 1000 : 0);
+			json_t *row =
+			    json_pack("{s:I, s:s, s:s, s:s, s:I, s:I}", "operation",
+			              (json_int_t)kept_operation(&kept), "owner",
+			              owner_name(view, &kept), "node", holder, "path", path, "size",
+			              (json_int_t)kept.disks[i].size_bytes, "expires_in_ms",
+			              left > 0 && !kept.reverts ? left * 1000 : 0);
 			json_object_set_new(row, "expires", json_boolean(!kept.reverts));
 			json_array_append_new(rows, row);
 		}

@@ -20,6 +20,9 @@ static const char removed[] =
 static const char own_paths[] =
     "//devices/*/log/@file | //devices/*[self::serial or self::console or self::parallel or "
     "self::channel][@type='file' or (@type='unix' and source/@mode='bind')]/source/@path";
+static const char listeners[] =
+    "//devices/*[self::serial or self::console or self::parallel or self::channel]"
+    "[@type='tcp' or @type='udp'][source/@mode='bind']";
 
 static void for_each(xmlDocPtr document, const char *expression, const char *name,
                      void (*change)(xmlNodePtr node, const char *name))
@@ -50,6 +53,14 @@ static void choose_port(xmlNodePtr screen, const char *name)
 {
 	node_set(screen, "port", "-1");
 	node_set(screen, "autoport", "yes");
+}
+
+/* libvirt cannot choose a free port for these. */
+static void use_terminal(xmlNodePtr device, const char *name)
+{
+	node_set(device, "type", "pty");
+	node_remove_children(device, "source");
+	node_remove_children(device, "protocol");
 }
 
 /* FOLDER/FILE becomes FOLDER/NAME-FILE. */
@@ -83,6 +94,7 @@ void edit_identity(xmlDocPtr document, const char *name)
 	node_add(root, "name", name);
 	for_each(document, removed, name, remove_node);
 	for_each(document, own_paths, name, rename_path);
+	for_each(document, listeners, name, use_terminal);
 	for_each(document, "//devices/interface", name, renew_mac);
 	for_each(document, "//devices/graphics[@autoport='no']", name, choose_port);
 	renew_variables(document, name);

@@ -14,7 +14,8 @@
  *
  *     attach UUID DEVICE   adds it to the definition, and prints the machine as `describe` does
  *     detach UUID ID       removes it from the definition, and prints the same
- *     plug UUID ID         gives the running guest that device of the definition
+ *     plug UUID ID         gives the running guest that device of the definition. Prints "qcow2"
+ *                          if the disk begins like such an image
  *     unplug UUID ID       asks the guest to release it. Prints the reason if it still has it
  *     archive UUID         writes the definition to the file VM_ARCHIVE_PATH
  *

@@ -8,11 +8,14 @@
 #include <unistd.h>
 
 #include "node/hand/virt/edit/edit.h"
+#include "node/hand/virt/inspect.h"
 #include "node/hand/virt/survey.h"
 #include "node/hand/virt/xpath.h"
 #include "proto/text/shell.h"
 
 #define BRIDGE_VLAN_LIBVIRT 11000000
+#define FIRST_SLOT 3 /* libvirt keeps the lower ones for the chipset and the screen. */
+#define SLOTS 32
 
 struct machine {
 	virDomainPtr domain;
@@ -47,6 +50,61 @@ static bool is_pluggable(xmlNodePtr device)
 	       !node_is(target, "bus", "fdc");
 }
 
+/* ---- PCI addresses ---- */
+
+static bool is_free_port(xmlDocPtr document, unsigned long index)
+{
+	return xpath(document,
+	             "//controller[@model='pcie-root-port'][@index='%lu'][not(target/"
+	             "@hotplug='off')]",
+	             index)
+	           .found &&
+	       !xpath(document, "//devices/*/address[@type='pci'][@bus='0x%02lx']", index).found;
+}
+
+/* The index of a PCI Express port that is free in both definitions, or 0. */
+static unsigned long free_port(xmlDocPtr live, xmlDocPtr next)
+{
+	xmlNodePtr port = NULL;
+	while ((port = node_next(devices_of(live), "controller", port)) != NULL) {
+		unsigned long index = strtoul(node_get(port, "index"), NULL, 10);
+		if (node_is(port, "model", "pcie-root-port") && is_free_port(live, index) &&
+		    is_free_port(next, index))
+			return index;
+	}
+	return 0;
+}
+
+/* A slot of a conventional PCI bus that is free in both definitions, or 0. */
+static unsigned long free_slot(xmlDocPtr live, xmlDocPtr next)
+{
+#define IN_SLOT "//devices/*/address[@type='pci'][@bus='0x00'][@slot='0x%02lx']"
+	for (unsigned long slot = FIRST_SLOT; slot < SLOTS; slot++) {
+		if (!xpath(live, IN_SLOT, slot).found && !xpath(next, IN_SLOT, slot).found)
+			return slot;
+	}
+	return 0;
+}
+
+/* libvirt would reuse the address of a device that the running guest has not released. */
+static void choose_address(const struct machine *m, xmlNodePtr device)
+{
+	char number[24];
+	bool express = xpath(m->live, "//controller[@model='pcie-root']").found;
+	bool on_pci = node_child(device, "mac") != NULL ||
+	              node_is(node_child(device, "target"), "bus", "virtio");
+	if (!on_pci || (!express && !xpath(m->live, "//controller[@model='pci-root']").found))
+		return;
+	unsigned long place = (express ? free_port : free_slot)(m->live, m->next);
+	if (place == 0)
+		return;
+	xmlNodePtr address = node_add(device, "address", NULL);
+	say(number, sizeof number, "%lu", place);
+	node_set(address, "type", "pci");
+	node_set(address, "bus", express ? number : "0");
+	node_set(address, "slot", express ? "0" : number);
+}
+
 /* ---- try ---- */
 
 /* On PCI Express, each device needs a port of its own, and ports cannot be plugged in. */
@@ -54,18 +112,8 @@ static bool lacks_port(xmlDocPtr live, xmlNodePtr device)
 {
 	bool on_scsi = node_is(node_child(device, "target"), "bus", "scsi") &&
 	               xpath(live, "//controller[@type='scsi']").found;
-	if (on_scsi || node_is(node_child(device, "target"), "bus", "usb") ||
-	    !xpath(live, "//controller[@model='pcie-root']").found)
-		return false;
-	xmlNodePtr port = NULL;
-	while ((port = node_next(devices_of(live), "controller", port)) != NULL) {
-		if (node_is(port, "model", "pcie-root-port") &&
-		    !xpath(live, "//devices/*/address[@type='pci'][@bus='0x%02lx']",
-		           strtoul(node_get(port, "index"), NULL, 10))
-		         .found)
-			return false;
-	}
-	return true;
+	return !on_scsi && !node_is(node_child(device, "target"), "bus", "usb") &&
+	       xpath(live, "//controller[@model='pcie-root']").found && free_port(live, live) == 0;
 }
 
 static int check_vlan(virConnectPtr libvirt, const json_t *device)
@@ -175,7 +223,7 @@ static int attach(struct machine *m)
 		return virt_fail(VIRT_USAGE, "the device is malformed");
 	bool missing = device_find(m->next, id_of(m->json)) == NULL;
 	if (missing)
-		device_add(m->next, m->live, m->json);
+		choose_address(m, device_add(m->next, m->live, m->json));
 	return save_and_describe(m, missing);
 }
 
@@ -219,8 +267,8 @@ static bool plug_element(virDomainPtr domain, xmlNodePtr device)
 }
 
 /*
- * A guest names a card after its PCI address, so it gets that of the definition. Only if a pending
- * change occupies the address does it get another one until its next start.
+ * A guest names a card after its PCI address, so it gets that of the definition. Only if no address
+ * was free in both does it get another one until its next start.
  */
 static bool plug_at_its_address(virDomainPtr domain, xmlNodePtr device)
 {
@@ -230,6 +278,13 @@ static bool plug_at_its_address(virDomainPtr domain, xmlNodePtr device)
 	return plug_element(domain, device);
 }
 
+static bool is_qcow2(const char *path)
+{
+	struct inspection image;
+	return path[0] == '/' && inspect_path(path, true, &image) && image.error == 0 &&
+	       image.format == QCOW2_READ;
+}
+
 static int plug(struct machine *m)
 {
 	char reason[512];
@@ -237,6 +292,8 @@ static int plug(struct machine *m)
 	if (device == NULL)
 		return virt_fail(VIRT_REFUSED,
 		                 "the device was removed from its definition meanwhile");
+	if (is_qcow2(disk_source(device)))
+		puts("qcow2");
 	if (m->live == NULL || device_counterpart(device, m->live) != NULL)
 		return VIRT_DONE;
 	if (node_is(node_child(device, "target"), "bus", "scsi") &&
