@@ -1,13 +1,14 @@
 """The everyday commands on LVM, a thin pool and DRBD.
 
-b is a whole Debian with libvirt, AppArmor and the packages' sandboxes. a is small, and has the other DRBD copy.
+b is a whole Debian with libvirt, AppArmor and the packages' sandboxes. a has the other DRBD copy, and is small unless a
+guest migrates to it.
 """
 from typing import Any
 
 import counter
 from case import case
 from machines_real import prepare
-from migration_real import reading
+from migration_real import is_ready, prepare_host, reading, runs_on
 from site_of import expect, wait_for
 from stack_site import StackSite
 
@@ -95,6 +96,12 @@ def devices_and_moves(lab: EverydaySite, wanted: str) -> None:
     lab.essaim("vm detach web mirror/data")
 
 
+def chosen_host(lab: EverydaySite) -> None:
+    """a has both storages too, but no libvirt."""
+    lab.essaim("vm create chosen --memory 16M --disk 4M@fast --disk 4M@mirror --node auto")
+    expect(lab.disks("chosen") == ["/dev/vg0/chosen", "/dev/essaim/mirror/chosen-disk2"], "b has it with its disks")
+
+
 def clone_and_delete(lab: EverydaySite) -> None:
     before = lab.logical_volumes()
     lab.essaim("vm clone web twin")
@@ -113,11 +120,33 @@ def block_storage(new_site: Any) -> None:
     lab = EverydaySite(new_site)
     devices_and_moves(lab, images(lab))
     clone_and_delete(lab)
+    chosen_host(lab)
 
 
-@case("everyday: a machine starts with 24 mirrored drives", lasts=900)
+class TwoHostSite(StackSite):
+    def __init__(self, new_site: Any) -> None:
+        self.site = new_site(count=2, whole="ab", disk_mib=256)
+        for host in self.site:
+            host.words += " apparmor=1"
+        self.site.boot().at_once(prepare_host)
+        self.on_both("modprobe drbd; vgcreate -q vg0 /dev/vdb")
+        self.site.form()
+        self.essaim("storage add fast --type lvm --vg vg0")
+        wait_for(lambda: is_ready(self.site), "both hosts report their storage and libvirt", 300, 3)
+        self.add_mirror()
+
+    def primaries(self) -> list[int]:
+        return [self.sh(name, "drbdadm role all").count("Primary/") for name in "ab"]
+
+
+@case("everyday: a machine with 24 mirrored drives starts and migrates live", lasts=1800)
 def many_drives(new_site: Any) -> None:
-    lab = EverydaySite(new_site)
-    lab.essaim("vm create big --memory 16M --node b" + " --disk 4M@mirror" * 24, limit=2000)
+    lab = TwoHostSite(new_site)
+    lab.site["b"].put("/root/guest", counter.image()[:1024])
+    lab.essaim("vm create big --memory 16M --node b --image /root/guest" + " --disk 1M@mirror" * 24, limit=2000)
     lab.essaim("vm start big")
-    expect(len(lab.disks("big")) == 24 and lab.sh("b", "drbdadm role all").count("Primary/") == 24, "all are Primary")
+    runs_on(lab.site, "b", PATHS["mirror"].format("big"))
+    expect(lab.primaries() == [0, 24], "all are Primary on its host")
+    lab.essaim("vm migrate big --to a")
+    runs_on(lab.site, "a", PATHS["mirror"].format("big"))
+    expect(lab.primaries() == [24, 0], "and then on the new one alone")

@@ -74,6 +74,7 @@ def evacuation(clusters):
         for viewer in (1, 2, 3):
             h.become(viewer, name, {node: "running"})
     h.c.refused(1, "node", "evacuate", "n1", says=["'web': it may run only on n1"])
+    h.c.refused(1, "vm", "set", "web", "--nodes", "n2", says=["--nodes n2,n1"])
     essaim(h, 1, "set", "web", "--nodes", "n1,n3")
     shown(h, "web", "nodes", ["n1", "n3"])
     h.c.wait_whole()
@@ -81,3 +82,5 @@ def evacuation(clusters):
     wait_for(lambda: "n1" not in placed(h, machines), "the ledger has all moves")
     expect(sorted(placed(h, ["db1", "db2"])) == ["n2", "n3"], "by memory alone, both would go to n2")
     expect(placed(h, ["web"]) == ["n3"], "the rule allows only n3")
+    plan = essaim(h, 1, "migrate", "db1", "--to", placed(h, ["db2"])[0], "--offline", "--dry-run")
+    expect("warning: 'db2' of its group" in plan, f"a migration to the other's host is allowed: {plan}")
