@@ -139,7 +139,7 @@ class TwoHostSite(StackSite):
         return [self.sh(name, "drbdadm role all").count("Primary/") for name in "ab"]
 
 
-@case("everyday: a machine with 24 mirrored drives starts and migrates live", lasts=1800)
+@case("everyday: a machine with 24 mirrored drives starts and migrates live", lasts=1100)
 def many_drives(new_site: Any) -> None:
     lab = TwoHostSite(new_site)
     lab.site["b"].put("/root/guest", counter.image()[:1024])
