@@ -153,7 +153,9 @@ def guessing(web: Web) -> None:
     else:
         expect(False, "guessing is not limited")
     guesser.follow_link()
-    Client(web, source="127.0.0.10").log_in("ops", "another one")
+    right = {"user": "ops", "password": "another one"}  # One address in a thousand shares the guesser's allowance.
+    expect(any(Client(web, source=f"127.0.0.{n}").send("POST /v1/session", right).status == 200 for n in (10, 11)),
+           "the user can log in from elsewhere")
     expect("wrong password for ops from 127.0.0.9" in Path(web.c[web.node].log).read_text(), "it is logged")
 
 

@@ -35,10 +35,11 @@ class Answer(NamedTuple):
 class Web:
     """The runner ends it with the case's clusters, and judges its exit and its log."""
 
-    def __init__(self, clusters: list[Any], c: Any, node: int, *options: str) -> None:
+    def __init__(self, clusters: list[Any], c: Any, node: int, *options: str, announces: bool = True) -> None:
         self.c, self.node, self.options, self.port = c, node, options, 7850 + node
         self.origin = f"https://127.0.0.1:{self.port}"
         self.data, self.log = Path(c.folder, f"web{node}"), Path(c.folder, f"web{node}.log")
+        self.announces = announces  # A daemon of an older release does not take the announcement.
         self.start()
         clusters.append(self)
 
@@ -48,9 +49,14 @@ class Web:
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             env=daemon.SANITIZED)
-        wait_for(lambda: self.process.poll() is not None or self.c[self.node].ask("web show")["running"],
-                 "essaim-web has announced itself")
+        wait_for(lambda: self.process.poll() is not None or self.is_ready(), "essaim-web is ready")
         expect(self.process.poll() is None, self.log.read_text())
+        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        given = dict(zip(words, words[1:])).get("--certificate")
+        self.context.load_verify_locations(given or self.data / "certificate.pem")
+
+    def is_ready(self) -> bool:
+        return self.c[self.node].ask("web show")["running"] if self.announces else "listening" in self.log.read_text()
 
     def stop(self) -> int:
         self.process.terminate()
@@ -62,13 +68,9 @@ class Web:
 
     def connect(self, source: str = "127.0.0.1") -> ssl.SSLSocket:
         """It checks the certificate, and that it names the address."""
-        trusted = self.options[self.options.index("--certificate") + 1] if "--certificate" in self.options else \
-            self.data / "certificate.pem"
         plain = socket.create_connection(("127.0.0.1", self.port), 90, (source, 0))
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.load_verify_locations(trusted)
-        return context.wrap_socket(plain, server_hostname="127.0.0.1")
+        return self.context.wrap_socket(plain, server_hostname="127.0.0.1")
 
     # ---- what the runner asks of a cluster ----
 
