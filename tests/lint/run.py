@@ -149,7 +149,9 @@ def misses_planted_type(build: Path) -> str:
 
 
 def misses_planted_markup() -> str:
-    said = run_node_tool("eslint", "--stdin", "--stdin-filename=main.tsx", text="document.body.innerHTML = name;\n")
+    """Without the parser's option, ESLint would check main.tsx as it is on the disk."""
+    said = run_node_tool("eslint", "--parser-options=disallowAutomaticSingleRunInference:true", "--stdin",
+                         "--stdin-filename=main.tsx", text="document.body.innerHTML = name;\n")
     return "" if "must stay text" in said else said or "accepted"
 
 

@@ -5,7 +5,6 @@ The script runs itself again inside the namespaces. essaim-web stays outside, on
 each daemon through its control socket.
 """
 import contextlib
-import json
 import os
 import shutil
 import signal
@@ -71,7 +70,7 @@ def serve(folder: str, node: int, cleanup: contextlib.ExitStack) -> str:
     wait_for(lambda: web.poll() is not None or daemon.ask(socket, "web show")["running"], "essaim-web has started")
     if web.poll() is not None:
         sys.exit(f"essaim-web did not start: {log.read_text()}")
-    return str(json.loads(subprocess.check_output([daemon.ESSAIM, "--socket", socket, "--json", "web", "login"]))["url"])
+    return str(daemon.ask(socket, "web login", {"role": "admin"})["url"])
 
 
 def main() -> None:

@@ -29,8 +29,10 @@ DRBD = {
     "GET /v1/drbd": {"resources": [
         drbd_resource("r0", "split-brain", "both sides have written since they were last connected",
                       drbd_side("n1", "Primary", "StandAlone"), drbd_side("n2", "Primary", "StandAlone")),
-        drbd_resource("r1", "resyncing", "one copy is being brought up to date", drbd_side("n1", "Primary", "Connected"),
-                      drbd_side("n2", "Secondary", "Connected", "Inconsistent"), done_percent=42.5, out_of_sync=3 * GIB),
+        drbd_resource("r1", "resyncing", "one copy is being brought up to date",
+                      drbd_side("n1", "Primary", "Connected"),
+                      drbd_side("n2", "Secondary", "Connected", "Inconsistent"),
+                      done_percent=42.5, out_of_sync=3 * GIB),
         drbd_resource("r2", "unknown", "one side does not report", drbd_side("n1", "Primary", "Connecting"),
                       drbd_side("n2", "Secondary", "Connected", known=False))]},
     "GET /v1/drbd/r0/split-brain": {

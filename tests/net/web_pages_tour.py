@@ -277,7 +277,8 @@ def forms(clusters: list[Any]) -> None:
     b.sees("This needs the role operator.")
 
 
-@case("in the web interface lost protection, cut links, silent hosts and a lost master or server show", lasts=60, long=True)
+@case("in the web interface lost protection, cut links, silent hosts and a lost master or server show",
+      lasts=60, long=True)
 def failures(clusters: list[Any]) -> None:
     h = small_cluster(clusters)
     for node, room in ((1, "east"), (2, "west"), (3, "west")):
