@@ -12,6 +12,7 @@ if websockets.found()
     'server/announce.c',
     'server/assets.c',
     'server/certificate.c',
+    'server/compression.c',
     'server/daemon_link.c',
     'server/header_values.c',
     'server/main.c',
@@ -23,7 +24,7 @@ if websockets.found()
     'server/websocket.c',
     '../commands/json.c', '../control/control_frame.c', '../random_bytes.c',
     c_args: [strict, '-DESSAIM_WEB_ASSETS="@0@"'.format(get_option('prefix') / get_option('datadir') / 'essaim/web')],
-    dependencies: [websockets, openssl, libevent, jansson, proto],
+    dependencies: [websockets, openssl, dependency('zlib'), libevent, jansson, proto],
     install: true, install_dir: get_option('sbindir'))
 endif
 subdir('ui')

@@ -12,7 +12,7 @@ CURL = "curl -sS -m 60 --cacert /var/lib/essaim-web/certificate.pem"
 URL = "https://10.9.0.1:7843"
 
 
-@case("web package: it serves the page from its sandbox, its account has no rights, and it survives restarts", lasts=200)
+@case("web package: it serves from its sandbox, its account has no rights, and it survives restarts", lasts=200)
 def installed(new_site: Any) -> None:
     a = new_site(count=1, whole=("a",)).boot()["a"]
     cluster_of_one(a)

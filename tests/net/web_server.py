@@ -95,6 +95,8 @@ def passing_on(web: Web, token: str) -> None:
     for number in range(24):
         api(f"PUT /v1/keys/big/{number}", {"value": f"{number:02}" * 30000})
     expect([row["value"] for row in api("GET /v1/keys?prefix=big/2&values")["keys"]][1] == "20" * 30000, "a long list")
+    packed = api.begin("GET /v1/keys?prefix=big/&values", Accept_Encoding="gzip").getresponse().read()
+    expect(len(packed) < 50000 and len(json.loads(gzip.decompress(packed))["keys"]) == 24, "it can be compressed")
     backup = api.begin("GET /v1/cluster/backup").getresponse().read()
     expect(json.loads(backup.splitlines()[-1])["rows"] > 24, "a stream is passed on to its end")
     curl = ["curl", "-sS", "-m", "60", "--noproxy", "*", "--cacert", web.options[-3], "-H",

@@ -66,12 +66,10 @@ static void send_asset(struct connection *c, const char *type, const struct stat
 
 void assets_serve(struct connection *c, const struct request *request)
 {
-	char encodings[128];
 	struct stat file = {0};
 	bool is_index = request->path[1] == '\0';
 	const char *name = is_index ? "index.html" : request->path + 1, *type = media_type(name);
-	request_header(c->client, WSI_TOKEN_HTTP_ACCEPT_ENCODING, encodings, sizeof encodings);
-	if (type != NULL && strstr(encodings, "gzip") != NULL)
+	if (type != NULL && accepts_gzip(c->client))
 		c->file = open_asset(name, ".gz", &file);
 	bool compressed = c->file >= 0;
 	if (type != NULL && !compressed)

@@ -12,6 +12,8 @@
 #include "node/web/server/header_values.h"
 #include "node/web/server/server.h"
 
+#define COMPRESS_FROM 4096 /* bytes */
+
 /* ---- the request ---- */
 
 /* A condition that cannot be passed on becomes one that the daemon refuses. */
@@ -60,6 +62,7 @@ void proxy_begin(struct connection *c, const struct request *request)
 	c->body_size = c->body_missing = request->body_size;
 	c->changes = strcmp(request->method, "GET") != 0 && !c->head_only;
 	c->watches = strncmp(request->path, "/v1/watch/", strlen("/v1/watch/")) == 0;
+	c->may_compress = strcmp(request->method, "GET") == 0 && accepts_gzip(c->client);
 	c->stage = STAGE_BODY;
 	if (c->body_missing == 0)
 		forward(c);
@@ -99,8 +102,12 @@ static void add_cookie(struct connection *c, const char *secret)
 static void pass_header(struct connection *c, const char *line)
 {
 	const char *session = value_of(line, SESSION_HEADER);
+	const char *length = value_of(line, "Content-Length");
+	size_t size = length != NULL ? strtoul(length, NULL, 10) : 0;
 	if (session != NULL)
 		add_cookie(c, session);
+	else if (c->may_compress && size >= COMPRESS_FROM && compression_begin(c, size))
+		evbuffer_add_printf(c->to_client, "Content-Encoding: gzip\r\n");
 	else if (value_of(line, "Connection") == NULL)
 		evbuffer_add_printf(c->to_client, "%s\r\n", line);
 }
@@ -128,6 +135,8 @@ void proxy_pass_response(struct connection *c)
 	if (c->stage == STAGE_WAITING && c->source_ended)
 		response_refuse(c, c->changes ? ERROR_OUTCOME_UNKNOWN : ERROR_DAEMON_UNAVAILABLE,
 		                "essaimd ended before it answered");
-	if (c->stage == STAGE_RESPONDING)
+	if (c->gzip != NULL)
+		compression_pass(c);
+	else if (c->stage == STAGE_RESPONDING)
 		evbuffer_add_buffer(c->to_client, c->from_daemon);
 }

@@ -124,6 +124,7 @@ static void empty(struct evbuffer *buffer)
 void connection_reset(struct connection *c)
 {
 	link_close(c);
+	compression_end(c);
 	if (c->file >= 0)
 		close(c->file);
 	c->file = -1;

@@ -60,8 +60,11 @@ struct connection {
 	bool source_ended; /* Nothing follows what is queued for the client. */
 	bool head_only, changes, watches;
 	size_t body_size, body_missing;
-	int file;      /* the asset that is being sent, or -1 */
-	bool answered; /* WebSocket: its first message was sent */
+	bool may_compress;
+	struct z_stream_s *gzip; /* NULL: the answer is passed on as it is */
+	size_t gzip_missing;     /* bytes that the daemon has yet to send */
+	int file;                /* the asset that is being sent, or -1 */
+	bool answered;           /* WebSocket: its first message was sent */
 };
 
 struct server {
@@ -148,6 +151,15 @@ void proxy_begin(struct connection *c, const struct request *request);
 void proxy_take_body(struct connection *c, const void *data, size_t size);
 /* Moves c->from_daemon to the client's queue. */
 void proxy_pass_response(struct connection *c);
+
+/* ---- compression.c ---- */
+
+bool accepts_gzip(struct lws *wsi);
+/* For a body of that size. False: out of memory. */
+bool compression_begin(struct connection *c, size_t size);
+/* Compresses c->from_daemon into the client's queue. */
+void compression_pass(struct connection *c);
+void compression_end(struct connection *c);
 
 /* ---- websocket.c ---- */
 
