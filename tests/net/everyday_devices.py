@@ -79,6 +79,11 @@ def pending(clusters: list[Any]) -> None:
     expect("as vdc" in run(s, "vm", "attach", "web", "--disk", "1M@vms"), "a new disk avoids the pending name")
     run(s, "vm", "stop", "web")
     wait_for(lambda: s.c.essaim(3, "volume", "remove", "vms/web-disk2", check=False).returncode == 0, "it is free")
+    run(s, "vm", "start", "web")
+    for target in ("vdx", "vdy"):  # Without libvirt's event, the second would wait 30 s for the host's next poll.
+        path = s.h.disk(target)
+        s.h[1].virsh("attach-disk", "web", path, target, "--live")
+        wait_for(lambda: path in str(shown(s, "web")["disks"]), "a disk that virsh plugs in is reported", 25)
 
 
 @case("everyday: a new q35 machine has spare ports, and another one is told that it has none")

@@ -84,6 +84,16 @@ static int on_event(virConnectPtr libvirt, virDomainPtr domain, int event, int d
 	return 0;
 }
 
+static void on_device(virConnectPtr libvirt, virDomainPtr domain, const char *alias, void *context)
+{
+	look_soon(context);
+}
+
+static bool watch_devices(struct watch *w, int event)
+{
+	return virConnectDomainEventRegisterAny(w->libvirt, NULL, event, VIR_DOMAIN_EVENT_CALLBACK(on_device), w, NULL) >= 0;
+}
+
 static void on_file_changed(int handle, int fd, int events, void *context)
 {
 	char ignored[4096];
@@ -116,7 +126,8 @@ int virt_watch(virConnectPtr libvirt)
 	if (w.timer < 0 || virConnectRegisterCloseCallback(libvirt, on_close, &w, NULL) < 0 ||
 	    virConnectSetKeepAlive(libvirt, KEEPALIVE_S, 3) < 0 ||
 	    virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
-	                                     VIR_DOMAIN_EVENT_CALLBACK(on_event), &w, NULL) < 0)
+	                                     VIR_DOMAIN_EVENT_CALLBACK(on_event), &w, NULL) < 0 ||
+	    !watch_devices(&w, VIR_DOMAIN_EVENT_ID_DEVICE_ADDED) || !watch_devices(&w, VIR_DOMAIN_EVENT_ID_DEVICE_REMOVED))
 		return virt_failed();
 	watch_files(&w);
 	while (!w.over) {
