@@ -52,7 +52,7 @@ subdir('node')
 subdir('simulator')
 alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log,
   essaim_drbd, pveca, essaim_copy, web_programs, web_pages,
-  libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
+  libvirt.found() ? [essaim_virt, essaim_virt_hook, essaim_backup] : [])
 if cmocka.found()
   subdir('tests')
 endif

@@ -60,6 +60,8 @@ enum program {
 	PROGRAM_DISKS_LVM,      /* the same, if logical volumes are among them */
 	PROGRAM_VIRT_MIGRATE,   /* helper: sends a running guest to another node (node/hand/virt/migrate.h) */
 	PROGRAM_DRBD_LINE,      /* helper: essaim-drbd inspect, asked by a tunnel; changes nothing */
+	PROGRAM_BACKUP,         /* helper: works on restic repositories (node/hand/backup/backup.h) */
+	PROGRAM_BACKUP_SAVE,    /* its word `save`, which releases the guest by itself if the daemon dies */
 	PROGRAM_COUNT
 };
 

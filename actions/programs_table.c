@@ -166,6 +166,15 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .channel = true, .options = "",
 		.words = "pull send forward fetch feed", .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
 	},
+	[PROGRAM_BACKUP] = {
+		.name = "backup", .paths = {"essaim-virt-backup"}, .helper = true, .input = true, .channel = true, .options = "",
+		.words = "open list describe clean expire remove check fill state",
+		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
+	},
+	[PROGRAM_BACKUP_SAVE] = {
+		.name = "backup", .paths = {"essaim-virt-backup"}, .helper = true, .input = true, .channel = true, .options = "",
+		.words = "save", .finish = true, .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
+	},
 	[PROGRAM_DISKS] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "",
 		.words = "inspect create publish remove release keep restore delete observe", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),

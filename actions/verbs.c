@@ -1,5 +1,6 @@
 #include "actions/verbs.h"
 
+#include "actions/backup/verb_backup.h"
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
 #include "actions/vm/edit/verb_vm_attach.h"
@@ -9,6 +10,13 @@
 
 static const struct verb *const list[] = {
 	&verb_hook_run,
+	&verb_repository_add,
+	&verb_repository_remove,
+	&verb_backup_run,
+	&verb_many_backup,
+	&verb_backup_check,
+	&verb_backup_remove,
+	&verb_backup_restore,
 	&verb_storage_add,
 	&verb_storage_set,
 	&verb_storage_remove,

@@ -15,6 +15,7 @@
 #include "actions/doctor/doctor_codes_guests.h"
 #include "actions/doctor/doctor_codes_members.h"
 #include "actions/doctor/doctor_codes_scripting.h"
+#include "actions/doctor/doctor_codes_backup.h"
 
 #define DOCTOR_CODES(CODE) \
 	CODE(1, CLOCK_OFFSET, CLOCK, ERROR, "the clock of {about} is off by {1ms} (measured to +- {2ms})", \
@@ -167,7 +168,8 @@
 	DOCTOR_CODES_DRBD(CODE) \
 	DOCTOR_CODES_GUESTS(CODE) \
 	DOCTOR_CODES_MEMBERS(CODE) \
-	DOCTOR_CODES_SCRIPTING(CODE)
+	DOCTOR_CODES_SCRIPTING(CODE) \
+	DOCTOR_CODES_BACKUP(CODE)
 
 enum doctor_code {
 #define CODE(number, name, ...) DOCTOR_##name = number,

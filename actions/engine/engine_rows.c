@@ -180,6 +180,8 @@ void rows_input(struct engine *e, const struct engine_input *input)
 	case REGISTRY_VOLUME:
 	case REGISTRY_DRBD:
 	case REGISTRY_KEPT:
+	case REGISTRY_REPOSITORY:
+	case REGISTRY_LAST_BACKUP:
 	case REGISTRY_USER:
 	case REGISTRY_API_TOKEN:
 	case REGISTRY_MACHINE:

@@ -107,7 +107,8 @@ static int find_machines(const struct plan_context *context, json_t *machines, j
 	if (r == 0 && tag != NULL && !tagged)
 		return REFUSE(-ENOENT, "no machine has the tag '%.100s': essaim help vm set", tag);
 	if (r == 0 && json_array_size(machines) == 0)
-		return REFUSE(-EINVAL, "'vm %s' needs 'name' or 'tag'", context->verb);
+		return REFUSE(-EINVAL, "'%s %s' needs 'name' or 'tag'", context->noun,
+		              context->verb);
 	if (r == 0 && json_array_size(machines) > MACHINES_MAX)
 		return REFUSE(-E2BIG, "one command acts on at most %d machines, not %zu",
 		              MACHINES_MAX, json_array_size(machines));
@@ -180,7 +181,7 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 		    used + strlen(title) + 2 < sizeof subject)
 			say(subject + used, sizeof subject - used, "%s%s", used > 0 ? ", " : "",
 			    title);
-		json_t *child = workflow_new_child(title, "vm", context->verb, arguments);
+		json_t *child = workflow_new_child(title, context->noun, context->verb, arguments);
 		json_object_set_new(child, "group", json_integer((json_int_t)i + 1));
 		if (strlen(out->told) < OPERATION_TEXT_MAX)
 			describe_child(context, child, out);
@@ -189,7 +190,7 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 		json_array_append_new(children, child);
 	}
 	memo_set_hex(out->memo, "machines", json_array_size(machines));
-	say(kind, sizeof kind, "vm %s", context->verb);
+	say(kind, sizeof kind, "%s %s", context->noun, context->verb);
 	int r = workflow_plan_children(context, kind, subject, children, out, why);
 	json_decref(children);
 	return r;
@@ -249,6 +250,9 @@ MANY(reset);
 MANY(pause);
 MANY(resume);
 MANY(migrate);
+
+const struct verb verb_many_backup = {
+    .noun = "backup", .verb = "run", WORKFLOW_OF(applies), .plan = plan, .workflow = check};
 
 /* ---- vm signal ---- */
 

@@ -22,7 +22,7 @@
 /* The table of verbs lists these variants before any other of their verb. */
 extern const struct verb verb_many_start, verb_many_shutdown, verb_many_stop, verb_many_reboot,
     verb_many_reset, verb_many_pause, verb_many_resume, verb_many_migrate;
-extern const struct verb verb_vm_signal;
+extern const struct verb verb_many_backup, verb_vm_signal;
 
 /* False if the arguments name exactly one machine. */
 bool vm_many_named(const struct arguments *arguments);

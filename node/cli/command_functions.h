@@ -6,6 +6,7 @@
 
 #include "node/cli/add/add.h"
 #include "node/cli/auth.h"
+#include "node/cli/backup_restore.h"
 #include "node/cli/drbd_override.h"
 #include "node/cli/examine.h"
 #include "node/cli/host.h"
@@ -18,6 +19,7 @@
 #include "node/cli/scripting.h"
 #include "node/cli/seize.h"
 #include "node/cli/show/show.h"
+#include "node/cli/show/show_backups.h"
 #include "node/cli/terminal/confirm.h"
 #include "node/cli/terminal/help.h"
 #include "node/cli/vm.h"

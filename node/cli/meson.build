@@ -3,6 +3,7 @@ cli_sources = files(
   'auth.c',
   'local/backup.c',
   'terminal/bar.c',
+  'backup_restore.c',
   'client.c',
   'command_table.c',
   'terminal/complete.c',

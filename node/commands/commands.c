@@ -29,6 +29,8 @@ const struct noun nouns[] = {
     {"storage", "the folders, volume groups and pools that hold volumes"},
     {"volume", "the volumes of all nodes"},
     {"vm", "the virtual machines of all nodes"},
+    {"repository", "the places that hold backups"},
+    {"backup", "backups of virtual machines"},
     {"drbd", "disks that are replicated between two nodes"},
     {"doctor", "problems in the cluster, and the commands that fix them"},
     {"op", "running and finished operations"},

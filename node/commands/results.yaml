@@ -407,6 +407,7 @@ Outcome:
     result: {type: string, enum: [done, started, refused, locked, failed, undone, unknown, not found, unavailable]}
     text: {type: string}
     id: {type: string}
+    backup: {type: string, description: 'In the dry run of a restore, the ID of the chosen backup.'}
     what: {type: string}
     state: {type: string, enum: ['', queued, running, cancelling, done, failed, undone, unknown]}
     demand:
@@ -747,6 +748,49 @@ LogicalVolume:
     active: {type: boolean, nullable: true}, open: {type: boolean, nullable: true}, sick: {type: boolean},
     data_percent: {type: number, nullable: true}, metadata_percent: {type: number, nullable: true},
     origin: {type: string}, pool: {type: string}, tags: {type: string}}
+Repositories:
+  type: object
+  required: [repositories]
+  properties:
+    repositories:
+      type: array
+      items: {type: object, required: [name, location], properties: {name: {type: string}, location: {type: string}}}
+RepositoryAdded:
+  type: object
+  required: [name, location, created]
+  properties:
+    name: {type: string}
+    location: {type: string}
+    created: {type: boolean}
+    password: {type: string, description: 'Only if the request gave none. It is never shown again.'}
+Backups:
+  type: object
+  required: [backups, unreadable]
+  properties:
+    backups:
+      type: array
+      items:
+        type: object
+        required: [id, repository, name, uuid, time_ms, label, size, data]
+        properties: {
+          id: {type: string}, repository: {type: string}, name: {type: string}, uuid: {type: string},
+          time_ms: {type: integer}, label: {type: string}, size: {type: integer},
+          data: {type: string, description: 'The snapshot of restic that holds the tar.'}}
+    unreadable:
+      type: array
+      items: {type: object, required: [repository, why], properties: {repository: {type: string}, why: {type: string}}}
+BackupStatus:
+  type: object
+  required: [machines]
+  properties:
+    machines:
+      type: array
+      items:
+        type: object
+        required: [name, failed, overdue]
+        properties: {
+          name: {type: string}, failed: {type: boolean}, overdue: {type: boolean}, operation: {type: integer},
+          repository: {type: string}, age_seconds: {type: integer}}
 KeptDisks:
   type: object
   required: [kept]
@@ -880,6 +924,7 @@ Machine:
     cpus: {type: integer}
     persistent: {type: boolean}
     autostart: {type: boolean}
+    backup_age_seconds: {type: integer, description: 'Of its last complete backup, if it has had one.'}
     order: {type: integer}
     ha: {type: string, enum: ['no', restart, not armed]}
     tags: {type: string}

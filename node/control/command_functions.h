@@ -9,6 +9,7 @@
 #include "node/observe/checkup.h"
 #include "node/procedures/procedure.h"
 #include "node/requests/inquiry.h"
+#include "node/requests/requests_backups.h"
 #include "node/requests/requests_identity.h"
 #include "node/requests/watch.h"
 

@@ -3,12 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/backup/last_backup.h"
+#include "actions/backup/repository.h"
 #include "actions/doctor/doctor_inside.h"
+#include "actions/vm/vm_rows.h"
 #include "gossip/ledger/locks.h"
+#include "node/body_clock.h"
 #include "node/control/control_verbs.h"
 #include "node/events/cluster_events.h"
 #include "node/requests/requests_tags.h"
 #include "node/requests/views/views_engine.h"
+#include "node/runner/engine_body.h"
 #include "proto/text/sentence.h"
 
 #define SOON (30 * SECOND) /* A lock that expires within this time needs nobody's attention. */
@@ -128,6 +133,27 @@ static void examine_jobs(struct exam *exam, const struct gossip *g)
 	free(rows);
 }
 
+/* One finding of each kind is enough to send the administrator to `backup status`. */
+static void examine_backups(struct exam *exam, const struct body *body)
+{
+	static struct vm_kept machine; /* too large for the stack */
+	struct now now;
+	bool failed = false, overdue = false;
+	body_clock_read(&now);
+	const struct engine_view *view = engine_body_view(body->engine, &now);
+	if (!repository_next(view, &(uint32_t){0}, &(struct repository){0}))
+		return;
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &machine);) {
+		uint64_t run = last_backup_of(view, &machine.row.uuid).failed;
+		if (!failed && (failed = run != 0))
+			exam_find(exam, DOCTOR_BACKUP_FAILED, SEVERITY_WARNING, 0, (int64_t)run, 0,
+			          machine.row.name);
+		if (!overdue && (overdue = last_backup_is_overdue(view, &machine.row, now.wall)))
+			exam_find(exam, DOCTOR_BACKUP_OVERDUE, SEVERITY_WARNING, 0, 0, 0,
+			          machine.row.name);
+	}
+}
+
 /* Makes one line of a text, which may come from a hook and need not be UTF-8. */
 static json_t *as_line(char *text)
 {
@@ -171,6 +197,7 @@ void scripting_findings(const struct body *body, const struct patient *patient, 
 	examine_handlers(&exam, body);
 	examine_rooms(&exam, body->gossip);
 	examine_jobs(&exam, body->gossip);
+	examine_backups(&exam, body);
 	for (; sorted < diagnosis->count; sorted++) {
 		for (uint32_t i = sorted; i > 0 && list[i - 1].severity < list[i].severity; i--) {
 			struct finding milder = list[i - 1];

@@ -127,6 +127,23 @@ virt_sources += channel_sources
 # The files that use VIRT_URI or VIRT_NOTES. The tests compile them again with other values.
 virt_uri_sources = files('virt/halt.c', 'virt/survey.c')
 virt_main = files('virt/main.c')
+backup_sources = files(
+  'backup/catalog.c',
+  'backup/disk_map.c',
+  'backup/guest.c',
+  'backup/main.c',
+  'backup/restic.c',
+  'backup/restore.c',
+  'backup/save.c',
+  'copy/holders.c',
+  'copy/image.c',
+  'copy/logical.c',
+  'copy/space.c',
+  'copy/system.c',
+  'copy/targets.c',
+  'copy/verify.c',
+  '../runner/restic_agent.c',
+)
 essaim_virt = []
 if libvirt.found()
   virt_dependencies = [actions, proto, libvirt, libxml, xxhash, threads]
@@ -135,6 +152,10 @@ if libvirt.found()
       c_args: [strict, '-DESSAIM_COMMON_OBJECT'], dependencies: virt_dependencies))
   essaim_virt = executable('essaim-virt', virt_uri_sources, virt_main,
     c_args: strict, dependencies: virt,
+    install: true, install_dir: libexec)
+  essaim_backup = executable('essaim-virt-backup', backup_sources, virt_uri_sources,
+    implicit_include_directories: false, # Our spawn.h would hide the system's.
+    c_args: strict, dependencies: [virt, jansson, libarchive, libnbd],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
   essaim_virt_hook = executable('essaim-virt-hook', 'virt/hook.c', '../control/control_frame.c',

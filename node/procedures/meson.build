@@ -1,5 +1,6 @@
 node_sources += files(
   'auto_node.c',
+  'backups.c',
   'cloud_init.c',
   'drbd_recover.c',
   'evacuate.c',

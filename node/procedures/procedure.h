@@ -83,6 +83,9 @@ int procedure_on_chosen_node(struct procedure *p, int (*create)(struct procedure
 /* Below VM_SYNC_LEVEL: waits for the result's operation, and records what libvirt has added. */
 int vm_keep_defined(struct procedure *p, int code, const char *name);
 
+int procedure_repository_add(struct procedure *p);
+int procedure_backup_list(struct procedure *p);
+int procedure_backup_restore(struct procedure *p);
 int procedure_node_evacuate(struct procedure *p);
 int procedure_node_restore(struct procedure *p);
 int procedure_vm_adopt(struct procedure *p);

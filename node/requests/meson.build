@@ -10,6 +10,7 @@ node_sources += files(
   'preflight.c',
   'rekey.c',
   'requests.c',
+  'requests_backups.c',
   'requests_cluster.c',
   'requests_engine.c',
   'requests_events.c',

@@ -37,6 +37,8 @@
 #include "node/body_clock.h"
 #include "node/runner/channel_broker.h"
 #include "node/runner/hand_client.h"
+#include "node/runner/ledger_export.h"
+#include "node/runner/restic_agent.h"
 #include "node/journal.h"
 #include "node/net/tunnel.h"
 #include "actions/programs.h"
@@ -59,6 +61,7 @@ struct run {
 	struct body *body;
 	uint64_t id, operation;
 	struct channel_broker *broker;
+	bool follows;      /* Its output is collected here, without the lines of progress. */
 	size_t line_start; /* in `out`, of a command that reports progress */
 	struct command_line command;
 	char folder[CONFIG_PATH_SIZE + 16];
@@ -382,7 +385,7 @@ static void on_hand(void *context, const struct hand_result *h)
 	bool started = h->outcome != HAND_REFUSED && h->outcome != HAND_LVM_STUCK;
 	struct command_result result = {end_of(r, h->outcome), h->code, h->out_cut || h->error_cut, h->out, h->error};
 	r->job = 0;
-	if (r->broker != NULL)
+	if (r->follows)
 		result.out = (struct bytes){(const uint8_t *)r->out.text, r->out.used};
 	if (h->outcome == HAND_STUCK) {
 		hold(r, h->code);
@@ -454,7 +457,7 @@ static void give_next(struct run *r)
 		.input = {(const uint8_t *)r->command.input, r->command.input_size},
 		.deadline = left, .output_max = r->command.output_limit, .line = r->line,
 	};
-	r->job = hand_follow(r->body->hand, &request, r->broker != NULL || tells_progress(&r->command) ? on_progress : NULL, on_hand, r);
+	r->job = hand_follow(r->body->hand, &request, r->follows || tells_progress(&r->command) ? on_progress : NULL, on_hand, r);
 	if (r->job == 0)
 		abort(); /* no memory: its operation would wait for ever */
 }
@@ -500,8 +503,11 @@ static void begin_import(struct run *r)
 
 static void begin_with_channels(struct run *r)
 {
-	r->broker = channel_broker_open(r->body, r->operation, &r->line);
-	if (r->broker == NULL) {
+	if (r->command.program == PROGRAM_BACKUP || r->command.program == PROGRAM_BACKUP_SAVE)
+		r->follows = (r->line = restic_agent_start(ledger_export, r->body->config.socket)) >= 0;
+	else
+		r->follows = (r->broker = channel_broker_open(r->body, r->operation, &r->line)) != NULL;
+	if (!r->follows) {
 		not_started(r, "too many open files");
 		return;
 	}

@@ -5,5 +5,7 @@ node_sources += files(
   'engine_runner.c',
   'hand_client.c',
   'hand_message.c',
+  'ledger_export.c',
+  'restic_agent.c',
   'stream_source.c',
 )

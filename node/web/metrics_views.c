@@ -9,6 +9,7 @@
 #include "node/events/cluster_events.h"
 #include "node/events/health_checks.h"
 #include "node/observe/checkup.h"
+#include "node/requests/requests_backups.h"
 #include "node/requests/usage.h"
 
 struct view_metric {
@@ -85,6 +86,20 @@ static const struct view_metric metrics[] = {
      "addresses",
      {"name", "address"},
      NULL},
+    {{"essaim_backup_age_seconds", "gauge", "seconds",
+      "by name: the age of a machine's last complete backup, for all machines of the cluster"},
+     "backups",
+     {"name"},
+     "age_seconds"},
+    {{"essaim_backup_failed", "gauge", "", "by name: 1 if a machine's last backup run has failed"},
+     "backups",
+     {"name"},
+     "failed"},
+    {{"essaim_backup_overdue", "gauge", "",
+      "by name: 1 if a job should have made two backups of a machine since its last one"},
+     "backups",
+     {"name"},
+     "overdue"},
     {{"essaim_storage_state", "gauge", "",
       "1 for each storage of this node, by name, type and state"},
      "storages",
@@ -261,6 +276,9 @@ json_t *metric_views_read(struct body *body, const json_t *usage)
 	                          member_rows(body->gossip), "findings", checkup_findings(body),
 	                          "vms", vm_rows(body), "storages", storage_rows(body), "drbd",
 	                          drbd_rows(body), "operations", operation_rows(body));
+	json_t *status = control_view(body, verb_backup_status, json_object());
+	json_object_set(views, "backups", json_object_get(status, "machines"));
+	json_decref(status);
 	add_usage_views(usage, views);
 	return views;
 }

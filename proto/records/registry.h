@@ -42,6 +42,8 @@ enum registry_kind {
 	REGISTRY_PERMIT = 'h',
 	REGISTRY_KEPT = 'k', /* actions/storage/disk_kept.h */
 	REGISTRY_DRBD = 'd',
+	REGISTRY_REPOSITORY = 'r',  /* actions/backup/repository.h */
+	REGISTRY_LAST_BACKUP = 'p', /* actions/backup/last_backup.h */
 	REGISTRY_USER = 'u',
 	REGISTRY_API_TOKEN = 't',
 };

@@ -14,6 +14,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from handover import handover  # noqa: E402  (first: tests/net has a module of this name too)
+from backup_speed import backup  # noqa: E402
 from disk_copy import clone, disk_copy  # noqa: E402
 from web_upload import web_upload  # noqa: E402
 from drbd_bench import drbd  # noqa: E402
@@ -271,6 +272,7 @@ WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale100
 WORD_ONLY |= {"handlers": handlers, "locks": locks, "checks": checks, "prefix": prefix}  # They need serf and etcd.
 WORD_ONLY["migration_drbd"] = migration_drbd
 WORD_ONLY["web_upload"] = web_upload  # It writes 5 GiB.
+WORD_ONLY["backup"] = backup  # It writes 13 GiB.
 WORD_ONLY["idle_traffic"] = idle_traffic
 
 

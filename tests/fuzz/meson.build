@@ -10,6 +10,7 @@ fuzz_targets = {
   'config': {'deps': [node]},
   'inventory': {'deps': [proto]},
   'registry': {'deps': [proto]},
+  'repository': {'deps': [actions]},
   'dirs': {'deps': [actions]},
   # what real tools printed is where these begin
   'lvm': {'deps': [actions], 'corpus': ['tests/captures/lvm']},

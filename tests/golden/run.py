@@ -313,7 +313,7 @@ def check_every_verb_teaches(binary, rewrite):
 def check_every_verb_has_a_case(binary, rewrite):
     asked = {request for case in cases.CASES for request in case.get("answers", {})}
     asked |= {" ".join(case["argv"][:2]) for case in cases.CASES if "op start" in case.get("answers", {})}
-    own = {name for name in ("help", "wait", "lock run", "doctor explain", "node add", "node sync", "volume download", "volume upload")  # no requests of their name
+    own = {name for name in ("help", "wait", "lock run", "doctor explain", "node add", "node sync", "volume download", "volume upload", "backup list")  # no requests of their name
            if any(" ".join(case["argv"]).startswith(name) for case in cases.CASES)}
     missing = [name for name in commands(binary) if name not in asked and name not in own]
     return ["no case asks for: " + name for name in missing]

@@ -11,7 +11,7 @@ from cached_image import CachedImage
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 INIT = os.path.join(HERE, "guest_init.sh")
-MODULES = ("button", "evdev", "virtio_pci", "virtio_blk")
+MODULES = ("button", "evdev", "virtio_pci", "virtio_blk", "virtio_console")
 # Emulation makes each boot cost seconds of CPU time. These options skip set-up that the guest never uses.
 FAST_BOOT = ("cryptomgr.notests mitigations=off norandmaps nokaslr noreplace-smp rodata=off init_on_alloc=0 audit=0 "
              "ipv6.disable=1 initcall_blacklist=slab_sysfs_init,init_kprobe_trace,trace_eval_init,tracer_init_tracefs")

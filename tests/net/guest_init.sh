@@ -17,6 +17,31 @@ if grep -q shells /proc/cmdline; then # for tools/demo --web: a shell on the scr
 	echo 'echo "This is $(uname -sr) with BusyBox. Run top, and migrate it."' >/etc/profile
 	exec /bin/busybox init
 fi
+# A guest agent that writes its last command into the third sector. If the fourth says "slow", its freeze is late.
+agent() {
+	until port=$(find /dev -name 'vport*p1' | grep .); do sleep 0.1; done
+	exec 3<>"$port"
+	while :; do
+		read -r request <&3 || { sleep 0.1; continue; }
+		case $request in
+		*guest-sync*) answer=${request##*:}; answer=${answer%%\}*} ;;
+		*guest-get-time*) answer=1000000000 ;;
+		*fsfreeze-freeze*)
+			dd if=/dev/vda bs=512 skip=3 count=1 iflag=direct 2>/dev/null | grep -q slow && sleep 5
+			printf frozen | dd of=/dev/vda bs=512 seek=2 conv=sync,notrunc oflag=direct 2>/dev/null
+			answer=1 ;;
+		*fsfreeze-thaw*)
+			printf thawed | dd of=/dev/vda bs=512 seek=2 conv=sync,notrunc oflag=direct 2>/dev/null
+			answer=1 ;;
+		*) echo '{"error": {"class": "CommandNotFound", "desc": ""}}' >&3; continue ;;
+		esac
+		echo "{\"return\": $answer}" >&3
+	done
+}
+if grep -q agent /proc/cmdline; then
+	modprobe virtio_console
+	agent
+fi
 boot=$(head -c 4 /proc/sys/kernel/random/boot_id)
 read -r _ memory _ </proc/meminfo
 count=0

@@ -92,7 +92,7 @@ def hand_beside(folder, virt):
     there = os.path.join(folder, "hand")
     if not os.path.isdir(there):
         os.mkdir(there)
-        for name in ("essaim-files", "essaim-copy", "essaim-lvm", "essaim-kernel-log"):
+        for name in ("essaim-files", "essaim-copy", "essaim-virt-backup", "essaim-lvm", "essaim-kernel-log"):
             shutil.copy(os.path.join(os.path.dirname(daemon.HAND), name), there)
         shutil.copy(daemon.HAND_HELD, os.path.join(there, "essaim-hand"))
         shutil.copy(virt, os.path.join(there, "essaim-virt"))

@@ -21,6 +21,7 @@ PAGES = {  # address: what only that page shows
     "machines/web/options": "Boot order", "machines/web/history": "vm define", "nodes": "Root disk",
     "nodes/n1": "Uptime", "storage": "Storages on each node", "storage/vms": "Remarks", "drbd": "No node has a DRBD",
     "operations": "Finished", "operations/1": "Requested", "jobs": "There are no jobs", "audit": "storage add",
+    "backups": "There is no repository",
     "users": "API tokens", "settings": "keep-sources", "commands": "kv put", "nothing": "No such page"}
 
 

@@ -6,6 +6,7 @@ from pathlib import Path
 ORDERS = (
     ("gossip", "gossip/membership", "gossip/lease", "gossip/ledger", "gossip/cluster", "gossip/gossip.c"),
     ("actions", "actions/engine", "actions/storage", "actions/drbd", "actions/vm", "actions/verbs.c", "actions/doctor"),
+    ("actions", "actions/engine", "actions/storage", "actions/drbd", "actions/vm", "actions/backup", "actions/verbs.c"),
     ("actions", "actions/engine", "actions/vm", "actions/coupling"),
 )
 PLACED = {  # files that do not belong to the layer of their folder

@@ -74,3 +74,28 @@ int prepare_changed_password(struct invocation *in, struct failure *f)
 	json_object_del(in->args, "ask_password");
 	return wanted ? take_password(in, f) : CODE_DONE;
 }
+
+static const char *take_file(json_t *args, const char *file_key, const char *key)
+{
+	char line[LINE_SIZE] = "";
+	if (json_member(args, file_key) == NULL)
+		return NULL;
+	const char *why = read_line(json_text(args, file_key), line);
+	if (why == NULL && json_object_set_new(args, key, json_string(line)) < 0)
+		why = "it is not UTF-8 text";
+	bytes_wipe(line, sizeof line);
+	json_object_del(args, file_key);
+	return why;
+}
+
+int prepare_repository_passwords(struct invocation *in, struct failure *f)
+{
+	const char *why = take_file(in->args, "password_file", "password");
+	if (why == NULL)
+		why = take_file(in->args, "s3_password_file", "s3_password");
+	if (why == NULL)
+		return CODE_DONE;
+	failure_set(f, CODE_USAGE, "cannot read the password", why);
+	failure_hint(f, "essaim help repository add");
+	return CODE_USAGE;
+}

@@ -10,4 +10,7 @@ int prepare_new_password(struct invocation *in, struct failure *f);
 /* Only if an option asks for it. */
 int prepare_changed_password(struct invocation *in, struct failure *f);
 
+/* Reads the files that `repository add` names. */
+int prepare_repository_passwords(struct invocation *in, struct failure *f);
+
 #endif

@@ -1,5 +1,6 @@
 cli_sources += files(
   'show_access.c',
+  'show_backups.c',
   'show_cluster.c',
   'show_facts.c',
   'show_host.c',

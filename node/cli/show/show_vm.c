@@ -65,9 +65,9 @@ void show_protection(const json_t *row)
 
 void show_vms(const struct invocation *in, const json_t *result)
 {
-	static const struct column columns[] = {
+	struct column columns[] = {
 	    {"VM", COLUMN_TEXT}, {"NODE", COLUMN_WORD}, {"PLACED", COLUMN_WORD}, {"STATE", COLUMN_WORD}, {"CPUS", COLUMN_NUMBER},
-	    {"MEMORY", COLUMN_NUMBER}, {"SEEN", COLUMN_WORD}, {"HA", COLUMN_WORD}, {0},
+	    {"MEMORY", COLUMN_NUMBER}, {"SEEN", COLUMN_WORD}, {"HA", COLUMN_WORD}, {0}, {0},
 	};
 	const json_t *list = json_member(result, "vms");
 	size_t i;
@@ -79,16 +79,24 @@ void show_vms(const struct invocation *in, const json_t *result)
 		note_blind(json_member(result, "nodes"));
 		return;
 	}
+	json_array_foreach(list, i, row)
+	{
+		if (in->wide && json_member(row, "backup_age_seconds") != NULL)
+			columns[sizeof columns / sizeof columns[0] - 2] = (struct column){"BACKUP", COLUMN_WORD};
+	}
 	struct libscols_table *table = table_begin(columns);
 	json_array_foreach(list, i, row)
 	{
-		char memory[HUMAN_SIZE], age[HUMAN_SIZE], cpus[24];
+		char memory[HUMAN_SIZE], age[HUMAN_SIZE], cpus[24], backup[HUMAN_SIZE] = "none";
+		if (json_member(row, "backup_age_seconds") != NULL)
+			human_duration(json_number(row, "backup_age_seconds") * 1000, backup);
 		human_size(json_number(row, "memory"), memory);
 		snprintf(cpus, sizeof cpus, "%lld", (long long)json_number(row, "cpus"));
 		age_text(row, age);
 		table_row(table, (const char *const[]){json_text(row, "name"), json_text(row, "node"),
 						       placed_text(row), state_text(row), cpus,
-						       memory, age, json_truth(row, "protected") ? "protected" : *json_text(row, "ha") ? json_text(row, "ha") : "no"});
+						       memory, age, json_truth(row, "protected") ? "protected" : *json_text(row, "ha") ? json_text(row, "ha") : "no",
+						       backup});
 	}
 	table_end(table);
 	if (in->wide)

@@ -12,6 +12,13 @@
 			     API_TEXT("check", "renew it only while this health check passes")},
 		.route = {"PUT", "/v1/locks/{name}", "renewLock"}, .result = "Renewed",
 	},
+	/* essaim-virt-backup on this node: the list of backups, and the words that involve secrets. */
+	{
+		.noun = "backup", .verb = "catalog", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_backup_catalog),
+	},
+	{
+		.noun = "backup", .verb = "helper", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, HANDLER(verb_backup_helper),
+	},
 	/* The preview. */
 	{
 		.noun = "drbd", .verb = "recover", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_split_preview),

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/backup/last_backup.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "node/body_clock.h"
 #include "proto/codec/codec_registry.h"
@@ -350,6 +351,9 @@ static void add_line(struct gathering *a, node_id id, const char *node, duration
 	if (ours != NULL && ours->row.restart)
 		add_protection(a, &ours->row, line);
 	json_object_set_new(line, "tags", json_string(ours != NULL ? ours->row.tags : ""));
+	int64_t saved = ours == NULL ? 0 : last_backup_of(engine_body_view(a->body->engine, &a->now), &ours->row.uuid).saved_seconds;
+	if (saved != 0)
+		json_object_set_new(line, "backup_age_seconds", json_integer(a->now.wall / SECOND - saved));
 	json_object_set_new(line, "disks", disks_json(a, id, vm));
 	json_object_set_new(line, "bridges", bridges_json(vm));
 	const struct vm_seen *kept = a->name != NULL && ours != NULL ? defined(a, ours) : NULL;

@@ -12,7 +12,7 @@
 
 static const char removed[] =
     "/domain/uuid | /domain/hwuuid | /domain/genid/text() | //sysinfo/system/entry[@name='uuid']"
-    " | //devices/disk[serial='" VM_SEED_SERIAL "'] | //devices/interface/target"
+    " | //devices/interface/target"
     " | //devices/interface/virtualport/parameters/@interfaceid | //devices/tpm/backend/source"
     " | //devices/channel[@type='unix']/source | //devices/vsock/cid"
     " | //graphics/@tlsPort | //graphics/@websocket | //graphics/@socket | "
@@ -87,12 +87,15 @@ static void renew_variables(xmlDocPtr document, const char *name)
 	xmlNodeAddContent(nvram, (const xmlChar *)path);
 }
 
-void edit_identity(xmlDocPtr document, const char *name)
+void edit_identity(xmlDocPtr document, const char *name, bool keeps_seed)
 {
 	xmlNodePtr root = xmlDocGetRootElement(document);
 	node_remove_children(root, "name");
 	node_add(root, "name", name);
 	for_each(document, removed, name, remove_node);
+	if (!keeps_seed)
+		for_each(document, "//devices/disk[serial='" VM_SEED_SERIAL "']", name,
+		         remove_node);
 	for_each(document, own_paths, name, rename_path);
 	for_each(document, listeners, name, use_terminal);
 	for_each(document, "//devices/interface", name, renew_mac);

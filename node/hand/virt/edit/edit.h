@@ -61,7 +61,7 @@ int edit_settings(virDomainPtr domain, char **words);
 
 /* ---- clone.c ---- */
 
-void edit_identity(xmlDocPtr document, const char *name);
+void edit_identity(xmlDocPtr document, const char *name, bool keeps_seed);
 
 /* ---- devices.c ---- */
 

@@ -219,7 +219,7 @@ static int set_description(xmlDocPtr document, const char *text)
 
 static int set_identity(xmlDocPtr document, const char *name)
 {
-	edit_identity(document, name);
+	edit_identity(document, name, false);
 	return VIRT_DONE;
 }
 

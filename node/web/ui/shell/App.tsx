@@ -22,6 +22,7 @@ import { Problem } from "../shared/Problem";
 import { route } from "../shared/route";
 import { useStore } from "../shared/store";
 import { dismissToasts, Toasts } from "../shared/toasts";
+import { BackupsPage } from "../storage/BackupsPage";
 import { StoragePage, StoragesPage } from "../storage/StoragePage";
 import { UsersPage } from "../users/UsersPage";
 import { Banner } from "./Banner";
@@ -36,6 +37,7 @@ function pageAt([section = "", name, tab]: string[]): ComponentChildren {
   case "machines": return name ? <MachinePage name={name} tab={tab} /> : <MachinesPage />;
   case "nodes": return name ? <NodePage name={name} /> : <NodesPage />;
   case "storage": return name ? <StoragePage name={name} /> : <StoragesPage />;
+  case "backups": return <BackupsPage />;
   case "drbd": return <DrbdPage />;
   case "operations": return name ? <OperationPage number={name} /> : <OperationsPage />;
   case "jobs": return <JobsPage />;

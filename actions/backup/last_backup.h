@@ -1,0 +1,25 @@
+/*
+ * last_backup.h: how each machine's latest backups went, a JSON object in table 'p' under its UUID.
+ * It serves findings and metrics. Only the repository says which backups exist.
+ */
+#ifndef ESSAIM_LAST_BACKUP_H
+#define ESSAIM_LAST_BACKUP_H
+
+#include "actions/engine/verb.h"
+#include "proto/records/vm.h"
+
+struct last_backup {
+	int64_t saved_seconds; /* wall time of the last complete backup; 0: there was none */
+	uint64_t failed;       /* the number of the last run, if it has failed; otherwise 0 */
+	char repository[NAME_MAX_SIZE + 1]; /* of the last complete backup */
+};
+
+/* All zero if the machine has no row. */
+struct last_backup last_backup_of(const struct engine_view *view, const struct vm_uuid *uuid);
+bool last_backup_change(struct verb_changes *out, const struct vm_uuid *uuid,
+                        const struct last_backup *last);
+/* Has a job that includes the machine come due twice since its last complete backup? */
+bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row *machine,
+                            instant now_wall);
+
+#endif

@@ -1,0 +1,8 @@
+actions_sources += files(
+  'last_backup.c',
+  'repository.c',
+  'retention.c',
+  'verb_backup.c',
+  'verb_repository.c',
+  'verb_restore.c',
+)

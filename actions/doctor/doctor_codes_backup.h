@@ -1,0 +1,15 @@
+/* Findings about backups, in the format of doctor_codes.h. New ones take the numbers up to 169. */
+#ifndef ESSAIM_DOCTOR_CODES_BACKUP_H
+#define ESSAIM_DOCTOR_CODES_BACKUP_H
+
+/* clang-format off */
+#define DOCTOR_CODES_BACKUP(CODE) \
+	CODE(163, BACKUP_FAILED, HOST, WARNING, "the last backup run of {detail} has failed", \
+	     "Its older backups are intact. 'backup status' shows whether other machines are affected.", \
+	     "essaim op show {1}   # then: essaim backup run {quoted}") \
+	CODE(164, BACKUP_OVERDUE, HOST, WARNING, "the backup of {detail} is overdue", \
+	     "A job should have made two backups since its last complete one.", \
+	     "essaim backup status   # then: essaim job list")
+/* clang-format on */
+
+#endif

@@ -1,0 +1,108 @@
+#include "node/cli/show/show_backups.h"
+
+#include <time.h>
+
+#include "node/cli/terminal/human.h"
+#include "node/cli/terminal/table.h"
+#include "node/commands/json.h"
+
+void show_repository_added(const struct invocation *in, const json_t *result)
+{
+	printf("The repository '%s' was %s.\n", json_text(result, "name"),
+	       json_truth(result, "created") ? "created" : "opened");
+	if (json_member(result, "password") != NULL)
+		printf(
+		    "Its password is shown only this once:\n\n    %s\n\n"
+		    "Keep it outside the cluster. Without it, no backup can be restored after the\n"
+		    "cluster is lost.\n",
+		    json_text(result, "password"));
+}
+
+void show_repositories(const struct invocation *in, const json_t *result)
+{
+	static const struct column columns[] = {
+	    {"NAME", COLUMN_WORD}, {"LOCATION", COLUMN_WORD}, {0}};
+	const json_t *rows = json_member(result, "repositories");
+	if (json_array_size(rows) == 0) {
+		printf("There is no repository: essaim help repository add\n");
+		return;
+	}
+	struct libscols_table *table = table_begin(columns);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		table_row(table, (const char *const[]){json_text(row, "name"),
+		                                       json_text(row, "location")});
+	}
+	table_end(table);
+}
+
+static void warn_of_unreadable(const json_t *rows)
+{
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		fprintf(stderr,
+		        "essaim: backups of '%s' may be missing: ", json_text(row, "repository"));
+		human_print(stderr, json_text(row, "why"));
+		fputc('\n', stderr);
+	}
+}
+
+void show_backups(const struct invocation *in, const json_t *result)
+{
+	static const struct column columns[] = {
+	    {"ID", COLUMN_WORD},
+	    {"MACHINE", COLUMN_WORD},
+	    {"TIME", COLUMN_WORD},
+	    {"DATA", COLUMN_NUMBER},
+	    {"REPOSITORY", COLUMN_WORD},
+	    {"LABEL", COLUMN_WORD},
+	    {0},
+	};
+	const json_t *rows = json_member(result, "backups");
+	warn_of_unreadable(json_member(result, "unreadable"));
+	if (json_array_size(rows) == 0) {
+		printf("No backups were found.\n");
+		return;
+	}
+	struct libscols_table *table = table_begin(columns);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		char when[32] = "?", size[HUMAN_SIZE];
+		time_t seconds = json_number(row, "time_ms") / 1000;
+		struct tm date;
+		if (localtime_r(&seconds, &date) != NULL)
+			strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &date);
+		human_size(json_number(row, "size"), size);
+		table_row(table, (const char *const[]){json_text(row, "id"), json_text(row, "name"),
+		                                       when, size, json_text(row, "repository"),
+		                                       json_text(row, "label")});
+	}
+	table_end(table);
+}
+
+void show_backup_status(const struct invocation *in, const json_t *result)
+{
+	static const struct column columns[] = {
+	    {"MACHINE", COLUMN_WORD},
+	    {"AGE", COLUMN_WORD},
+	    {"REPOSITORY", COLUMN_WORD},
+	    {"PROBLEM", COLUMN_WORD},
+	    {0},
+	};
+	const json_t *rows = json_member(result, "machines");
+	struct libscols_table *table = table_begin(columns);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		char age[HUMAN_SIZE] = "no backup", problem[64] = "";
+		if (json_member(row, "age_seconds") != NULL)
+			human_duration(json_number(row, "age_seconds") * 1000, age);
+		if (json_truth(row, "failed"))
+			snprintf(problem, sizeof problem, "failed: essaim op show %lld",
+			         (long long)json_number(row, "operation"));
+		else if (json_truth(row, "overdue"))
+			snprintf(problem, sizeof problem, "overdue");
+		table_row(table, (const char *const[]){json_text(row, "name"), age,
+		                                       json_text(row, "repository"), problem});
+	}
+	table_end(table);
+}

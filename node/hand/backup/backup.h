@@ -1,0 +1,123 @@
+/*
+ * backup.h: essaim-virt-backup, a helper of the hand. Its input is one line of JSON, the request,
+ * and for `save` and `fill` a list of disks (disk_list.h).
+ *
+ *     open        creates or opens a repository
+ *     list        prints the complete backups of several repositories as JSON
+ *     describe    prints a backup's manifest, with the definition that a restore needs
+ *     save        backs up a machine
+ *     clean       thaws a guest, ends its backup job and resumes it
+ *     expire      deletes what --keep does not keep; `remove` deletes one backup
+ *     check       reads all data of a repository
+ *     fill        writes and verifies the disks of a restore; `state` writes UEFI and TPM state
+ *
+ * A backup is two snapshots of restic, both with the machine's UUID as their host: a sparse tar
+ * with the tag DATA_TAG, and a manifest with the tag MANIFEST_TAG, which names the first.
+ *
+ * Invariants
+ *   1. restic also saves a stream that was cut off. So the manifest is written only after both
+ * sides have succeeded and agree on the length, and only a pair of snapshots counts as a backup.
+ *   2. A restore succeeds only if the whole tar has the manifest's checksum.
+ *   3. Only stale locks are ever removed from a repository.
+ *
+ * Functions here do not return on failure: see fail() in node/hand/copy/copy.h.
+ */
+#ifndef ESSAIM_HAND_BACKUP_H
+#define ESSAIM_HAND_BACKUP_H
+
+#include <libvirt/libvirt.h>
+#include <xxhash.h>
+
+#include "actions/backup/verb_backup.h"
+#include "node/hand/copy/copy.h"
+#include "node/hand/copy/image.h"
+
+#define DATA_TAG "essaim-data"
+#define DATA_FILE "/machine.tar"
+#define MANIFEST_TAG "essaim-backup"
+#define MANIFEST_FILE "/manifest.json"
+#define CHECKSUM_SIZE 33
+#define STREAM_BUFFER ((size_t)1 << 20)
+
+/* ---- main.c ---- */
+
+/* Reports progress. From the first call on, the helper fails if the next one is long in coming. */
+void progress(uint64_t done_bytes, uint64_t total_bytes);
+void progress_pause(void);
+int64_t monotonic_ms(void);
+/* Prints JSON on stdout, and takes it. */
+void print_json(json_t *value);
+
+/* ---- restic.c ---- */
+
+void restic_use(const json_t *repository);
+const char *restic_repository(void);
+/* `input` and `output` may be -1. They stay the caller's. */
+void restic_start(const char *const *words, int input, int output);
+bool restic_wait(void);
+/* Fails with restic's reason: "cannot ACTION 'REPOSITORY': ...". */
+_Noreturn void restic_fail(const char *action);
+/* What the last command has printed on stderr, as one line. */
+const char *restic_errors(void);
+void restic_run(const char *const *words, const char *action);
+/* The output of a command, or NULL if it has failed. */
+json_t *restic_json(const char *const *words);
+/* Ends a running command. Any thread may call it before the helper exits. */
+void restic_interrupt(void);
+
+/* Starts `backup --stdin`, and returns the pipe to write to. */
+int snapshot_begin(const char *file, const char *host, const char *tags);
+void snapshot_write(int pipe, const void *data, size_t size);
+void snapshot_end(int pipe, uint64_t size_bytes, char out_id[BACKUP_ID_SIZE]);
+/* Returns a file with the ledger's backup, or -1. It would interrupt a running restic. */
+int ledger_fetch(void);
+int memory_file(void);
+void checksum_text(const XXH3_state_t *state, char out[CHECKSUM_SIZE]);
+
+/* ---- catalog.c ---- */
+
+void catalog_open(const json_t *request);
+void catalog_list(const json_t *request);
+void catalog_expire(const json_t *request);
+void catalog_remove(const json_t *request);
+void catalog_check(const json_t *request);
+/* Makes the backup count. */
+void catalog_commit(const json_t *manifest, char out_id[BACKUP_ID_SIZE]);
+json_t *catalog_manifest(const char *id);
+
+/* ---- disk_map.c ---- */
+
+struct data_range {
+	uint64_t offset, size;
+};
+
+struct disk_map {
+	struct data_range *ranges;
+	size_t count;
+	uint64_t data_bytes;
+};
+
+/* The parts that may hold data, in order. There is at least one. The caller frees `ranges`. */
+struct disk_map disk_map_of(const struct image *image);
+
+/* ---- guest.c ---- */
+
+virDomainPtr guest_find(const char *uuid);
+void guest_close(virDomainPtr domain);
+_Noreturn void guest_fail(const char *action);
+/* Starts libvirt's job for these disks. True: the guest's file systems were frozen for it. */
+bool guest_begin(virDomainPtr domain, const json_t *disks);
+void guest_open_disk(const char *target, struct image *out);
+/* Fails before the guest would be paused for lack of scratch space. Any thread may call it. */
+void guest_watch_scratch(void);
+/* Returns NULL, or what could not be undone. */
+const char *guest_release(const char *uuid);
+
+/* ---- save.c, restore.c ---- */
+
+void backup_save(const json_t *request, const struct disk_list *list);
+void restore_describe(const json_t *request);
+void restore_fill(const json_t *request, const struct disk_list *list);
+void restore_state(const json_t *request);
+
+#endif

@@ -1,0 +1,171 @@
+/*
+ * main.c: the input of essaim-virt-backup (backup.h), and the thread that ends it in good order.
+ */
+#include <errno.h>
+#include <libvirt/virterror.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "actions/programs.h"
+#include "node/hand/backup/backup.h"
+#include "node/net/channel_message.h"
+#include "proto/text/text.h"
+
+#define WATCH_MS 100
+#define STALL_MINUTES 10
+#define RELEASE_PATIENCE_S 30
+
+static _Atomic int64_t progress_ms;   /* 0: none is expected */
+static char guest_uuid[VM_UUID_TEXT]; /* of the guest that a failure must release */
+
+int64_t monotonic_ms(void)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+void progress(uint64_t done_bytes, uint64_t total_bytes)
+{
+	int64_t now = monotonic_ms();
+	if (atomic_exchange(&progress_ms, now) / 1000 != now / 1000 && total_bytes > 0)
+		dprintf(STDOUT_FILENO, "progress %llu %llu\n", (unsigned long long)done_bytes,
+		        (unsigned long long)total_bytes);
+}
+
+void progress_pause(void)
+{
+	progress_ms = 0;
+}
+
+void print_json(json_t *value)
+{
+	if (json_dumpf(value, stdout, JSON_COMPACT) < 0)
+		fail("cannot write the answer");
+	json_decref(value);
+}
+
+static void on_alarm(int number)
+{
+	static const char why[] = "libvirt does not answer: systemctl status libvirtd\n";
+	ssize_t written = write(STDERR_FILENO, why, sizeof why - 1);
+	(void)written;
+	_exit(COPY_FAILED);
+}
+
+/* The first thread that fails cleans up, and its reason is the last line. */
+static void on_failure(const char *reason)
+{
+	static pthread_mutex_t first = PTHREAD_MUTEX_INITIALIZER;
+	pthread_mutex_lock(&first);
+	alarm(RELEASE_PATIENCE_S);
+	if (guest_uuid[0] != '\0')
+		guest_release(guest_uuid); /* The operation tries again. */
+	restic_interrupt();
+	fprintf(stderr, "%s\n", reason);
+}
+
+static void *watch(void *signals)
+{
+	struct pollfd ends[] = {{.fd = signalfd(-1, signals, SFD_CLOEXEC), .events = POLLIN},
+	                        {.fd = CHANNEL_DAEMON_FD},
+	                        {.fd = STDOUT_FILENO}};
+	while (poll(ends, sizeof ends / sizeof ends[0], WATCH_MS) <= 0) {
+		int64_t last = progress_ms;
+		if (last != 0 && monotonic_ms() - last > (int64_t)STALL_MINUTES * 60 * 1000)
+			fail("nothing was transferred for %d minutes: check the repository '%s', "
+			     "the "
+			     "disks and libvirt",
+			     STALL_MINUTES, restic_repository());
+		guest_watch_scratch();
+	}
+	fail("it was interrupted");
+}
+
+static void start_watching(void)
+{
+	static sigset_t signals;
+	pthread_t thread;
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGALRM, on_alarm);
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGTERM);
+	sigprocmask(SIG_BLOCK, &signals, NULL);
+	fail_listener = on_failure;
+	if (pthread_create(&thread, NULL, watch, &signals) != 0)
+		fail("cannot start a thread");
+}
+
+static void clean(const json_t *request)
+{
+	alarm(RELEASE_PATIENCE_S);
+	const char *left = guest_release(backup_text(request, "uuid"));
+	if (left != NULL)
+		fail("%s", left);
+}
+
+static void keep_silent(void *context, virErrorPtr error)
+{
+}
+
+static const struct disk_list *read_list(void)
+{
+	static char line[DISK_LIST_TEXT_MAX + 2];
+	static struct disk_list list;
+	if (fgets(line, sizeof line, stdin) == NULL || !disk_list_decode(text_bytes(line), &list))
+		fail("the list of disks is malformed");
+	return &list;
+}
+
+static void save(const json_t *request)
+{
+	say(guest_uuid, sizeof guest_uuid, "%s", backup_text(request, "uuid"));
+	backup_save(request, read_list());
+}
+
+static void fill(const json_t *request)
+{
+	restore_fill(request, read_list());
+}
+
+static const struct {
+	const char *word;
+	void (*run)(const json_t *request);
+} words[] = {
+    {"open", catalog_open},
+    {"list", catalog_list},
+    {"describe", restore_describe},
+    {"save", save},
+    {"clean", clean},
+    {"expire", catalog_expire},
+    {"remove", catalog_remove},
+    {"check", catalog_check},
+    {"fill", fill},
+    {"state", restore_state},
+};
+
+int main(int argc, char **argv)
+{
+	static char line[PROGRAM_INPUT_MAX + 1];
+	for (size_t i = 0; argc == 2 && i < sizeof words / sizeof words[0]; i++) {
+		if (strcmp(argv[1], words[i].word) != 0 || fgets(line, sizeof line, stdin) == NULL)
+			continue;
+		json_t *request = json_loads(line, 0, NULL);
+		virSetErrorFunc(NULL, keep_silent);
+		start_watching();
+		if (json_object_get(request, "repository") != NULL)
+			restic_use(json_object_get(request, "repository"));
+		words[i].run(request);
+		json_decref(request);
+		/* Other threads are still running, so the libraries must not be shut down. */
+		_exit(fflush(stdout) == 0 ? COPY_DONE : COPY_FAILED);
+	}
+	fail("usage: essaim-virt-backup WORD: a helper of essaim-hand, see essaim-hand(8)");
+}

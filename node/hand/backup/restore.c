@@ -1,0 +1,230 @@
+/*
+ * restore.c: reads a backup. The disks go through the verifier of essaim-copy, which reads them
+ * back and clears old data from the holes of a block device.
+ */
+#include <archive.h>
+#include <archive_entry.h>
+#include <fcntl.h>
+#include <libxml/parser.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/hand/backup/backup.h"
+#include "node/hand/copy/verify.h"
+#include "node/hand/virt/describe.h"
+#include "node/hand/virt/edit/edit.h"
+#include "node/hand/virt/state.h"
+#include "proto/text/text.h"
+
+#define DAMAGED "the backup is damaged, so choose another one (essaim backup list): "
+
+/* ---- the definition and the state ---- */
+
+static json_t *with_new_identity(const char *xml, const char *name)
+{
+	xmlDocPtr document =
+	    xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, XML_PARSE_NONET | XML_PARSE_NOBLANKS);
+	if (document == NULL)
+		fail(DAMAGED "its definition is not XML");
+	edit_identity(document, name, true);
+	char *text = node_text(xmlDocGetRootElement(document));
+	json_t *changed = json_string(text);
+	free(text);
+	xmlFreeDoc(document);
+	return changed;
+}
+
+void restore_describe(const json_t *request)
+{
+	static char renamed[VM_DEFINITION_MAX];
+	json_t *manifest = catalog_manifest(backup_text(request, "backup"));
+	const char *xml = backup_text(manifest, "definition"), *as = backup_text(request, "as"),
+		   *name = backup_text(request, "name");
+	if (as[0] != '\0')
+		json_object_set_new(manifest, "definition", with_new_identity(xml, as));
+	else if (strcmp(name, backup_text(manifest, "name")) != 0)
+		json_object_set_new(
+		    manifest, "definition",
+		    json_stringn(renamed, vm_definition_renamed(text_bytes(xml), name, renamed,
+		                                                sizeof renamed)));
+	json_object_del(manifest, "state");
+	print_json(manifest);
+}
+
+void restore_state(const json_t *request)
+{
+	static struct vm_seen vm; /* too large for the stack */
+	struct vm_need need;
+	virDomainPtr domain = guest_find(backup_text(request, "uuid"));
+	if (!describe_domain(domain, &vm) || vm.needs.state != NEEDS_RESOLVED)
+		fail("cannot locate the machine's state");
+	if (!vm_needs_find(&vm.needs, NEED_NVRAM, NULL) &&
+	    !vm_needs_find(&vm.needs, NEED_TPM, NULL))
+		return;
+	const json_t *state =
+	    json_object_get(catalog_manifest(backup_text(request, "backup")), "state");
+	int code = state_place_is_free(virDomainGetConnect(domain), &vm);
+	for (uint32_t cursor = 0; code == VIRT_DONE && vm_needs_next(&vm.needs, &cursor, &need);) {
+		json_t *files = json_object_get(state, need.kind == NEED_TPM ? "tpm" : "nvram");
+		if (vm_need_is_state(&need) && files != NULL)
+			code = write_state(need.source, files);
+	}
+	if (code != VIRT_DONE)
+		_exit(COPY_FAILED); /* The reason is printed. */
+}
+
+/* ---- the disks ---- */
+
+struct filler {
+	const struct disk_list *list;
+	struct archive *tar;
+	int pipe;
+	XXH3_state_t *checksum;
+	struct space_guard guard;
+	uint64_t done_bytes, total_bytes;
+	struct image image;
+	struct verifier verifier;
+	uint64_t verified_bytes; /* of the image; the zeros behind them are not noted yet */
+};
+
+/* Fails at the end of the stream unless restic has succeeded. */
+static la_ssize_t take(struct archive *tar, void *context, const void **out)
+{
+	static uint8_t buffer[STREAM_BUFFER];
+	struct filler *f = context;
+	size_t size = 0;
+	progress(f->done_bytes, f->total_bytes);
+	while (f->pipe >= 0 && size < sizeof buffer) {
+		ssize_t got = read(f->pipe, buffer + size, sizeof buffer - size);
+		if (got > 0) {
+			size += (size_t)got;
+			continue;
+		}
+		close(f->pipe);
+		f->pipe = -1;
+		if (!restic_wait())
+			restic_fail("read the backup from");
+	}
+	XXH3_128bits_update(f->checksum, buffer, size);
+	progress_pause(); /* Clearing the holes of a large device takes long. */
+	*out = buffer;
+	return (la_ssize_t)size;
+}
+
+static void note_zeros(struct filler *f, uint64_t end)
+{
+	if (end < f->verified_bytes || end > f->image.size_bytes)
+		fail(DAMAGED "the map of a disk is wrong");
+	if (end > f->verified_bytes)
+		verify_zeros(&f->verifier, f->verified_bytes, end - f->verified_bytes);
+	f->verified_bytes = end;
+}
+
+static void write_block(struct filler *f, uint64_t offset, struct bytes data)
+{
+	if (offset > f->image.size_bytes || data.size > f->image.size_bytes - offset)
+		fail(DAMAGED "a disk is longer than it should be");
+	for (size_t at = 0, run; at < data.size; at += run) {
+		bool zero;
+		size_t ragged = (offset + at) % IMAGE_BLOCK;
+		size_t most = ragged != 0 ? IMAGE_BLOCK - ragged : EXTENT_DATA_MAX;
+		run =
+		    block_run((struct bytes){data.data + at, smaller(data.size - at, most)}, &zero);
+		if (zero)
+			continue;
+		struct extent extent = {.number = run, .payload = {data.data + at, run}};
+		note_zeros(f, offset + at);
+		space_take(&f->guard, run);
+		image_write(&f->image, offset + at, extent.payload);
+		hash_data(extent.payload, extent.hash);
+		verify_data(&f->verifier, offset + at, &extent);
+		f->verified_bytes += run;
+		f->done_bytes += run;
+	}
+}
+
+static void find_member(const struct filler *f, const char *target, uint64_t size_bytes)
+{
+	char name[VM_TARGET_MAX + 8];
+	struct archive_entry *entry;
+	say(name, sizeof name, "%s.raw", target);
+	do {
+		if (archive_read_next_header(f->tar, &entry) != ARCHIVE_OK ||
+		    archive_entry_pathname(entry) == NULL)
+			fail(DAMAGED "it lacks %s", name);
+	} while (strcmp(archive_entry_pathname(entry), name) != 0);
+	if ((uint64_t)archive_entry_size(entry) != size_bytes)
+		fail(DAMAGED "%s has the wrong size", name);
+}
+
+static void fill_disk(struct filler *f, uint32_t index)
+{
+	char path[DISK_KEPT_PATH_SIZE];
+	const struct disk_copy *disk = &f->list->disks[index];
+	const void *data;
+	size_t size;
+	la_int64_t offset;
+	int status;
+	target_find(f->list, index, path);
+	image_open_target(path, disk->to.path, false, &f->image);
+	if (f->image.size_bytes < disk->size_bytes)
+		fail("'%s' is smaller than the disk in the backup", disk->to.path);
+	memset(&f->verifier, 0, sizeof f->verifier);
+	f->verifier.image = &f->image;
+	f->verified_bytes = 0;
+	while ((status = archive_read_data_block(f->tar, &data, &size, &offset)) == ARCHIVE_OK)
+		write_block(f, (uint64_t)offset, (struct bytes){data, size});
+	if (status != ARCHIVE_EOF)
+		fail(DAMAGED "%s", archive_error_string(f->tar));
+	note_zeros(f, f->image.size_bytes);
+	verify_finish(&f->verifier);
+	image_close(&f->image);
+}
+
+static void begin_reading(struct filler *f, const char *id)
+{
+	int ends[2];
+	f->tar = archive_read_new();
+	f->checksum = XXH3_createState();
+	if (f->tar == NULL || XXH3_128bits_reset(f->checksum) != XXH_OK ||
+	    pipe2(ends, O_CLOEXEC) < 0)
+		fail("out of memory or descriptors");
+	fcntl(ends[0], F_SETPIPE_SZ, (int)STREAM_BUFFER);
+	/* Without a lock, a repository that is read-only, full or being checked can still be read.
+	 */
+	restic_start(WORDS("--no-lock", "dump", id, DATA_FILE), -1, ends[1]);
+	close(ends[1]);
+	f->pipe = ends[0];
+	if (archive_read_support_format_tar(f->tar) != ARCHIVE_OK ||
+	    archive_read_open(f->tar, f, NULL, take, NULL) != ARCHIVE_OK)
+		fail(DAMAGED "%s", archive_error_string(f->tar));
+}
+
+void restore_fill(const json_t *request, const struct disk_list *list)
+{
+	static struct filler f; /* too large for the stack */
+	char checksum[CHECKSUM_SIZE];
+	const void *rest;
+	json_t *manifest = catalog_manifest(backup_text(request, "backup"));
+	const json_t *disks = json_object_get(manifest, "disks");
+	if (json_array_size(disks) != list->count)
+		fail("the operation was planned for another backup");
+	f.list = list;
+	f.guard = (struct space_guard){.disks = list->disks, .count = list->count};
+	f.total_bytes = (uint64_t)json_integer_value(json_object_get(manifest, "size"));
+	begin_reading(&f, backup_text(manifest, "data"));
+	for (uint32_t i = 0; i < list->count; i++) {
+		find_member(&f, backup_text(json_array_get(disks, i), "target"),
+		            list->disks[i].size_bytes);
+		fill_disk(&f, i);
+	}
+	while (f.pipe >= 0)
+		take(f.tar, &f, &rest);
+	checksum_text(f.checksum, checksum);
+	if (strcmp(checksum, backup_text(manifest, "xxh128")) != 0)
+		fail(DAMAGED "its checksum is wrong");
+	targets_publish(list);
+	json_decref(manifest);
+}

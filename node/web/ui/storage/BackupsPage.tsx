@@ -1,0 +1,93 @@
+import { useResource } from "../api/resources";
+import { Action } from "../commands/Action";
+import { Copyable } from "../shared/Copyable";
+import { duration, NONE, size, time } from "../shared/format";
+import { Menu } from "../shared/Menu";
+import { Card, Note, Page, State } from "../shared/parts";
+import { Await } from "../shared/Problem";
+import { link } from "../shared/route";
+import { Table } from "../shared/Table";
+
+interface Repository { name: string; location: string }
+interface Backup { id: string; repository: string; name: string; time_ms: number; label: string; size: number }
+interface Catalog { backups: Backup[]; unreadable: { repository: string; why: string }[] }
+interface LastBackup { name: string; failed: boolean; overdue: boolean; operation?: number; age_seconds?: number }
+
+const CHANGES = /^operation-end (backup|repository)/;
+const CATALOG_MS = 300_000; // Each fetch runs restic on the node.
+
+function Added({ password }: { password?: string }) {
+  return password ? <>
+    <Copyable text={password} />
+    <Note tone="warn">
+      The password is shown only now. Keep it outside the cluster: no backup can be restored without it.
+    </Note>
+  </> : <>The repository was added.</>;
+}
+
+function Repositories({ rows }: { rows: Repository[] }) {
+  return <Card title="Repositories" actions={<Action command="repository add" label="Add repository" icon="plus"
+    showAnswer={(answer) => <Added {...answer as { password?: string }} />} />}>
+    <Table name="repositories" rows={rows} keyOf={({ name }) => name}
+      empty="There is no repository. It can be a folder, an SFTP server or an S3 bucket." columns={[
+        { title: "Name", value: ({ name }) => name },
+        { title: "Location", value: ({ location }) => location, style: "wrap" },
+        { title: "", style: "end", cell: ({ name }) => <Menu label={`Actions for ${name}`}>
+          <Action command="backup check" label="Check…" title={`Check ${name}`} args={{ repository: name }} />
+          <Action command="repository remove" label="Remove…" title={`Remove ${name}`} args={{ name }} />
+        </Menu> },
+      ]} />
+  </Card>;
+}
+
+function problemOf({ failed, overdue, operation }: LastBackup) {
+  if (failed) return <State tone="bad"><a href={link("operations", operation ?? "")}>failed</a></State>;
+  return overdue ? <State tone="warn">overdue</State> : NONE;
+}
+
+function LastBackups() {
+  const loaded = useResource<{ machines: LastBackup[] }>("/v1/backups/status", { on: CHANGES });
+  return <Card title="Machines"><Await loaded={loaded}>{({ machines }) =>
+    <Table name="last backups" rows={machines} keyOf={({ name }) => name} empty="There are no machines." columns={[
+      { title: "Name", value: ({ name }) => name },
+      { title: "Last backup", value: ({ age_seconds }) => age_seconds ?? Infinity,
+        cell: ({ age_seconds }) => age_seconds === undefined ? "never" : `${duration(age_seconds * 1000)} ago` },
+      { title: "Problem", cell: problemOf },
+      { title: "", style: "end", cell: ({ name }) => <Action command="backup run" label="Back up…" look="plain"
+        title={`Back up ${name}`} args={{ name }} fields={["repository", "label", "exclude"]} /> },
+    ]} />}
+  </Await></Card>;
+}
+
+function BackupActions({ backup: { id, name, repository } }: { backup: Backup }) {
+  return <Menu label={`Actions for the backup ${id}`}>
+    <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={{ name, id, repository }}
+      fields={["as", "node", "storage"]} />
+    <Action command="backup remove" label="Delete…" title={`Delete the backup ${id}`} args={{ backup: id, repository }}
+      fields={[]} />
+  </Menu>;
+}
+
+function Backups() {
+  const loaded = useResource<Catalog>("/v1/backups", { on: CHANGES, everyMs: CATALOG_MS });
+  return <Card title="Backups"><Await loaded={loaded}>{({ backups, unreadable }) => <>
+    {unreadable.map(({ repository, why }) =>
+      <Note key={repository} tone="warn">Backups of {repository} may be missing: {why}</Note>)}
+    <Table name="backups" rows={backups} keyOf={({ id }) => id} empty="No backups were found." columns={[
+      { title: "Machine", value: ({ name }) => name },
+      { title: "Time", value: ({ time_ms }) => time_ms, cell: ({ time_ms }) => time(new Date(time_ms).toISOString()) },
+      { title: "Label", value: ({ label }) => label },
+      { title: "Data", value: (backup) => backup.size, cell: (backup) => size(backup.size), style: "number wide" },
+      { title: "Repository", value: ({ repository }) => repository, style: "wide" },
+      { title: "", style: "end", cell: (backup) => <BackupActions backup={backup} /> },
+    ]} />
+  </>}</Await></Card>;
+}
+
+export function BackupsPage() {
+  const loaded = useResource<{ repositories: Repository[] }>("/v1/repositories", { on: CHANGES });
+  return <Page title="Backups"><Await loaded={loaded}>{({ repositories }) => <>
+    <Repositories rows={repositories} />
+    {repositories.length > 0 && <><LastBackups /><Backups /></>}
+  </>}</Await></Page>;
+}

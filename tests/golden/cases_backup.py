@@ -1,0 +1,31 @@
+"""Repositories, backups and restores."""
+from cases import STARTED, case, done, ended
+
+OPERATION = {"op start": done(STARTED), "op wait": ended("done")}
+BACKUP = {"id": "4f9c21ab", "repository": "vault", "name": "web", "uuid": "u", "time_ms": 1799236800000, "label": "",
+          "size": 3 << 30, "data": "77d01c2e"}
+OLDER = {**BACKUP, "id": "0a1b2c3d", "time_ms": 1799150400000, "label": "before-upgrade"}
+CATALOG = {"backup catalog": done({"backups": [BACKUP, OLDER], "unreadable": []}), "backup helper": done({"format": 1})}
+PARTIAL = {"backup catalog": done({"backups": [BACKUP], "unreadable": [{"repository": "far", "why": "no route"}]})}
+REPLACES = {**STARTED, "text": "replace 'web' on n1 by the backup 4f9c21ab"}
+
+CASES = [
+    case("repository-list", "it has no secrets", "repository list",
+         {"repository list": done({"repositories": [{"name": "vault", "location": "/mnt/backup"}]})}),
+    case("repository-add", "an existing one is opened", "repository add vault /mnt/backup/ --password-file FOLDER/b",
+         {**OPERATION, "backup helper": done({"created": False}), "op start": done(STARTED) * 2}, file=b"saved\n"),
+    case("repository-add-relative", "a relative path is refused", "repository add vault backup", OPERATION),
+    case("repository-remove", "a script repeats the name", "repository remove vault --confirm vault", OPERATION),
+    case("backup-list", "an unreadable repository is not taken for an empty one", "backup list", PARTIAL),
+    case("backup-status", "failures are named", "backup status", {"backup status": done({"machines": [
+        {"name": "db", "failed": True, "overdue": True, "operation": 7},
+        {"name": "web", "failed": False, "overdue": False, "repository": "vault", "age_seconds": 7200}]})}),
+    case("backup-run", "a tag and rules", "backup run --tag prod --to vault --keep 7d,4w --exclude vdb", OPERATION),
+    case("backup-restore", "a replacement is confirmed first", "backup restore web",
+         {**CATALOG, "op start": done(REPLACES)}),
+    case("backup-restore-as", "a date chooses the backup", "backup restore web --at 2027-01-05 --as old",
+         {**CATALOG, **OPERATION}),
+    case("backup-restore-unsure", "a newer backup may be out of reach", "backup restore web --as old", PARTIAL),
+    case("backup-check", "it is an operation", "backup check vault", OPERATION),
+    case("backup-remove", "a script repeats the ID", "backup remove 4f9c21ab --confirm 4f9c21ab", OPERATION),
+]
