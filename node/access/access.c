@@ -46,7 +46,8 @@ static bool has_master(struct access *access)
 struct caller access_caller_of(const struct account_id *id, const struct account *account)
 {
 	struct caller caller = {.role = (enum access_role)account->role, .account = *id};
-	memcpy(caller.tag, account->tag, sizeof caller.tag);
+	if (account->role == ACCOUNT_OPERATOR)
+		memcpy(caller.tag, account->tag, sizeof caller.tag);
 	snprintf(caller.who, sizeof caller.who, "%s %s",
 	         id->key[0] == REGISTRY_USER ? "user" : "token", id->key + 1);
 	return caller;

@@ -36,10 +36,10 @@ static json_t *wall_json(instant wall)
 
 static json_t *account_json(const struct account_id *id, const struct account *a)
 {
-	json_t *out =
-	    json_pack("{s:s, s:s, s:s?, s:o}", "name", id->key + 1, "role",
-	              access_role_name((enum access_role)a->role), "tag",
-	              a->tag[0] != '\0' ? a->tag : NULL, "created", wall_json(a->created_wall));
+	json_t *out = json_pack("{s:s, s:s, s:s?, s:o}", "name", id->key + 1, "role",
+	                        access_role_name((enum access_role)a->role), "tag",
+	                        a->role == ACCOUNT_OPERATOR && a->tag[0] != '\0' ? a->tag : NULL,
+	                        "created", wall_json(a->created_wall));
 	if (id->key[0] == REGISTRY_API_TOKEN) {
 		json_object_set_new(out, "expires", wall_json(a->expires_wall));
 		json_object_set_new(out, "expired", json_boolean(account_has_expired(a)));
@@ -81,8 +81,6 @@ static int take_role(const json_t *args, struct account *account, struct error *
 	if (choice_parse("viewer|operator|admin", json_text(args, "role"), &position, &reason) < 0)
 		return error_set(error, -EINVAL, "--role: %s", reason.text);
 	account->role = (enum account_role)(ACCOUNT_VIEWER + position);
-	if (account->role != ACCOUNT_OPERATOR)
-		account->tag[0] = '\0';
 	return 0;
 }
 

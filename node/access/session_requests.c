@@ -1,6 +1,7 @@
 /*
  * session_requests.c: logging in and out, and changing one's own password.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "node/access/access.h"
@@ -95,7 +96,13 @@ static bool may_try(struct client *client, const char *user)
 static bool find_user(const struct client *client, const char *name, struct account_id *out_id,
                       struct account *out)
 {
-	if (account_name(REGISTRY_USER, name, out_id, NULL) < 0)
+	char word[ACCOUNT_NAME_MAX + 2]; /* A phone's keyboard adds a blank after a word. */
+	name += strspn(name, " ");
+	size_t size = strlen(name);
+	while (size > 0 && name[size - 1] == ' ')
+		size--;
+	snprintf(word, sizeof word, "%.*s", (int)size, name);
+	if (account_name(REGISTRY_USER, word, out_id, NULL) < 0)
 		*out_id = (struct account_id){0};
 	return account_find(client->body->gossip, out_id, out);
 }

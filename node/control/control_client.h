@@ -26,7 +26,7 @@
 #define FOLLOW_QUEUE_MAX (1024 * 1024)
 #define PROGRESS_PERIOD (250 * MILLISECOND)
 #define READ_ONLY_REASON \
-	"this node has no master, so it cannot know whether your access was revoked, and is read-only; use another node"
+	"this node has no master, so it cannot know whether your access was revoked, and allows only reading"
 
 enum client_state {
 	CLIENT_READING,

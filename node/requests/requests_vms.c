@@ -9,6 +9,7 @@
 #include "node/access/access.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
+#include "node/journal.h"
 #include "node/observe/usage_history.h"
 #include "node/requests/usage.h"
 #include "node/control/control_client.h"
@@ -322,13 +323,26 @@ static bool has_level(struct client *c, uint32_t level)
 	return gossip_level(c->body->gossip) >= level;
 }
 
+/* Otherwise the client would wait for its whole timeout, and hear that a change may have been made. */
+static bool host_answers(struct client *c)
+{
+	struct member_view host;
+	if (!client_find_member(c, text_of(c->kept, "node"), &host))
+		return false;
+	if (host.state == UNREACHABLE)
+		client_refuse(c, ERROR_NODE_UNREACHABLE, "essaim node list", "the machine cannot be reached",
+		              "its host '%s' does not answer", host.name);
+	return host.state != UNREACHABLE;
+}
+
 void verb_vm_history(struct client *c, const json_t *args)
 {
 	c->kept = has_level(c, USAGE_LEVEL) ? vm_take_machine(c, args) : NULL;
 	if (c->kept == NULL)
 		return;
 	json_object_set(c->kept, "node", json_member(args, "host"));
-	ask(c, text_of(c->kept, "node"), (const char *const[]){"history", text_of(c->kept, "uuid")}, 2, on_history, false);
+	if (host_answers(c))
+		ask(c, text_of(c->kept, "node"), (const char *const[]){"history", text_of(c->kept, "uuid")}, 2, on_history, false);
 }
 
 /* ---- consoles ---- */
@@ -358,6 +372,9 @@ static void on_open(struct body *body, uint64_t client, struct tunnel *tunnel, s
 		tunnel_drop(tunnel);
 	if (c == NULL || tunnel == NULL)
 		return;
+	char who[WHO_MAX_SIZE + 1];
+	client_who(c, who);
+	journal_say(LEVEL_info, "%s opened a console of '%s'", who, text_of(c->kept, "name"));
 	c->tunnel = tunnel;
 	client_done(c, json_incref(c->kept));
 }
@@ -378,6 +395,6 @@ void verb_vm_console(struct client *c, const json_t *args)
 		c->args = json_pack("{s:i}", "tries", TAKE_OVER_TRIES);
 	}
 	c->kept = vm_take_machine(c, args);
-	if (c->kept != NULL)
+	if (c->kept != NULL && host_answers(c))
 		open_console(c);
 }

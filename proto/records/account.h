@@ -17,7 +17,8 @@ enum account_role { ACCOUNT_VIEWER = 1, ACCOUNT_OPERATOR = 2, ACCOUNT_ADMIN = 3 
 
 struct account {
 	enum account_role role;
-	char tag[ACCOUNT_TAG_MAX + 1]; /* An operator acts only on guests with it. "": on all. */
+	/* An operator acts only on guests with it; "": on all. Other roles keep it for a return. */
+	char tag[ACCOUNT_TAG_MAX + 1];
 	instant created_wall;
 	instant expires_wall;          /* 0: never */
 	struct password_hash password; /* of a user */

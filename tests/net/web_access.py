@@ -90,6 +90,7 @@ def manage_accounts(c: Any, admin: Client) -> None:
         admin("POST /v1/users", given, status)
     admin("POST /v1/users", {"name": "new", "role": "viewer", "dry_run": True})
     expect(admin("PATCH /v1/users/ops", {"role": "viewer"})["tag"] is None, "only an operator has a tag")
+    expect(admin("PATCH /v1/users/ops", {"role": "operator"})["tag"] == "shop", "its limit returns with the role")
     admin("PATCH /v1/users/nobody", {"role": "viewer"}, 404)
     expect([user["name"] for user in admin("GET /v1/users")] == ["ops"], "refusals and dry runs made no user")
     token = admin("POST /v1/api-tokens", {"name": "ci.one", "role": "admin", "expires_ms": 90 * 86400000})["token"]
@@ -131,7 +132,7 @@ def sessions(c: Any, one: Web, two: Web) -> list[Client]:
     Client(one, secret)("GET /v1/status", status=401)
     expect(b"unauthenticated" in watch.rest(), "logging out ends the session's watch")
 
-    here, there = Client(one).log_in("OPS", PASSWORD), Client(two).log_in("ops", PASSWORD)
+    here, there = Client(one).log_in("OPS ", PASSWORD), Client(two).log_in("ops", PASSWORD)
     expect(there("GET /v1/session")["user"] == "ops", "the session names its user")
     stream = Client(two).log_in("ops", PASSWORD).begin("GET /v1/watch/events").getresponse()
     expect(json.loads(stream.readline())["type"] == "start", "a watch over HTTPS begins")

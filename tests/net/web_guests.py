@@ -9,6 +9,7 @@ from case import case
 from cluster import expect, wait_for
 from everyday_site import MIB, run, site
 from migration_site import FOLDER
+from vms import die
 from web_access import PASSWORD, add_token, add_user
 from web_site import Client, Web, WebSocket
 
@@ -110,4 +111,7 @@ def guests(clusters: list[Any]) -> None:
     samples = wait_for(lambda: admin("GET /v1/vms/web/history")["samples"], "the host has a sample", 120, 0.5)
     expect(samples[-1]["memory_bytes"] > MIB and samples[-1]["cpu_percent"] >= 0, samples)
     expect(admin("GET /v1/vms/web/history?host=n2")["samples"] == [], "another host has none")
+    die(s.h, 1, "web")
+    wait_for(lambda: s.c.state_of(2, 1) == "unreachable", "the guest's host is missed")
+    expect(admin.websocket(VNC).code == "node_unreachable", "a console names the cause")
     check_schemas(admin.exchanges + shop.exchanges, [route for route in routes() if owner_of(route) == "web guests"])
