@@ -86,9 +86,10 @@ def tour(clusters: list[Any]) -> None:
     b.sees(MARKUP)
     b.go("machines")
     b.sees("<b id=planted>", "unmanaged")
-    b.go("machines/web/hardware")
-    b.click("Edit", ".facts")
-    b.fill(memory="<b id=planted>")
+    b.go("machines/mail/hardware")
+    b.click("Add", ".card")
+    b.click("CD drive…")
+    b.fill(iso="/<b id=planted>")  # The host's essaim-virt repeats the path in its error.
     b.sees("<b id=planted>", within="dialog [role=alert]")
     b.type(ESCAPE)
     visit_every_page(b)
