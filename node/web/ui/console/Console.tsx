@@ -126,7 +126,7 @@ export function Console({ guest, kind, children }: Children & { guest: Guest; ki
         {document.fullscreenEnabled &&
           <button aria-label="Full screen" title="Full screen"
             onClick={toggleFullScreen}><Icon name="expand" /></button>}
-        {!children && <button aria-label="Open in a window" title="Open in a window"
+        {!children && <button class="wide" aria-label="Open in a window" title="Open in a window"
           onClick={() => openConsoleWindow(guest.name, kind)}><Icon name="window" /></button>}
       </div>
     </div>

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { useHosts, useMachines, useStorages, useVolumes } from "../api/cluster";
+import { useMachines, useStorages, useVolumes } from "../api/cluster";
 import type { Args, Command } from "../api/types";
 import { CommandDialog } from "../commands/CommandDialog";
 import { textsOf } from "../commands/commandLine";
@@ -7,7 +7,7 @@ import { Choice, Field, Fields, parametersExcept, parametersNamed, TextInput } f
 import { argsOf, isComplete, type Values } from "../commands/values";
 import { go } from "../shared/route";
 import { storageChoices } from "../storage/storages";
-import { firstPossible, hostNames, HostVerdicts, useHostVerdicts } from "./HostVerdicts";
+import { firstPossible, HostVerdicts, useHostsByLoad, useHostVerdicts } from "./HostVerdicts";
 
 const CLOUD_INIT = ["image", "ssh_keys", "user_data", "ip", "gateway", "dns"];
 const PLACED = ["name", "node", "cpus", "memory", "firmware", "autostart", ...CLOUD_INIT];
@@ -22,7 +22,7 @@ function prepend(args: Args, key: string, first: string): Args {
 
 export function CreateDialog({ command }: { command: Command }) {
   const [values, setValues] = useState<Values>({ cpus: "1", memory: "1G", first_size: "20G" });
-  const [picked, pick] = useState<string>(), hosts = hostNames(useHosts());
+  const [picked, pick] = useState<string>(), hosts = useHostsByLoad();
   const [startedAt] = useState(location.hash); // The new machine is shown unless the user has moved on.
   const storages = storageChoices(useStorages().data), volumes = useVolumes().data?.recorded ?? [];
   const bridges = [...new Set(useMachines().data?.vms.flatMap((vm) => vm.bridges))];

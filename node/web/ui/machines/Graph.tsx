@@ -27,6 +27,7 @@ export function Graph({ title, history, spanMs, series, floor, format }: {
   const [pointedAge, point] = useState<number>();
   const samples = history.samples.filter((sample) => sample.age_ms <= spanMs);
   const peak = Math.max(...samples.flatMap((sample) => series.map(([figure]) => sample[figure] ?? 0)), floor);
+  const known = samples.some((sample) => series.some(([figure]) => sample[figure] !== null));
   const top = floor * 2 ** Math.ceil(Math.log2(peak / floor));
   const x = (sample: Sample) => (WIDTH * (1 - sample.age_ms / spanMs)).toFixed(1);
   const shown = samples.filter((sample) => Math.abs(sample.age_ms - (pointedAge ?? 0)) <= 2.5 * history.period_ms)
@@ -42,7 +43,7 @@ export function Graph({ title, history, spanMs, series, floor, format }: {
         {label} <strong>{shown?.[figure] == null ? NONE : format(shown[figure])}</strong>
       </span>)}
     </figcaption>
-    <small>{format(top)}</small>
+    <small>{known ? format(top) : "No figures in this time."}</small>
     <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={title}
       onPointerMove={follow} onPointerLeave={() => point(undefined)}>
       <path class="grid" d={[0, HEIGHT / 2, HEIGHT].map((y) => `M0 ${y}H${WIDTH}`).join("")} />

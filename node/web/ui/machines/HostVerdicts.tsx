@@ -1,10 +1,12 @@
 // A choice of hosts, each with the verdict of a dry run.
 import { useEffect, useState } from "preact/hooks";
+import { useHosts, useMachines } from "../api/cluster";
 import type { Args, Command } from "../api/types";
 import { dryRun, TYPING_PAUSE_MS, type Verdict } from "../commands/run";
-import { compareText } from "../shared/format";
+import { compareText, groupBy } from "../shared/format";
 import { State } from "../shared/parts";
 import { ResultText, Why } from "../shared/Problem";
+import { isAlive } from "./guests";
 
 const AT_ONCE = 4; // The daemon prepares 32 commands at once, for all users.
 
@@ -40,8 +42,11 @@ export function firstPossible(hosts: string[], verdicts: Verdicts): string | und
   return first !== undefined && verdicts[first] ? first : undefined;
 }
 
-export function hostNames(hosts: { name: string }[]): string[] {
-  return hosts.map(({ name }) => name).sort(compareText);
+/** The hosts, beginning with the one whose guests had the least memory when the dialog opened. */
+export function useHostsByLoad(): string[] {
+  const [running] = useState(groupBy(useMachines().data?.vms.filter(isAlive) ?? [], ({ node }) => node));
+  const load = (host: string) => (running.get(host) ?? []).reduce((sum, { memory }) => sum + memory, 0);
+  return useHosts().map(({ name }) => name).sort((a, b) => load(a) - load(b) || compareText(a, b));
 }
 
 function Details({ verdict }: { verdict: Verdict }) {
@@ -56,7 +61,7 @@ export function HostVerdicts({ legend, hosts, verdicts, chosen, choose, waiting 
 }) {
   return <fieldset class="choices">
     <legend>{legend}</legend>
-    {hosts.map((host) => {
+    {[...hosts].sort(compareText).map((host) => {
       const verdict = verdicts[host];
       return <label key={host}>
         <input type="radio" name="host" value={host} checked={host === chosen} onChange={() => choose(host)} />

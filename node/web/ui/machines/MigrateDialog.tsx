@@ -1,18 +1,17 @@
 import { useState } from "preact/hooks";
-import { useHosts } from "../api/cluster";
 import type { Command, Machine } from "../api/types";
 import { CommandDialog } from "../commands/CommandDialog";
 import { Fields, parametersExcept } from "../commands/fields";
 import { argsOf, isComplete, type Values } from "../commands/values";
 import { count } from "../shared/format";
 import { isAlive } from "./guests";
-import { firstPossible, hostNames, HostVerdicts, useHostVerdicts } from "./HostVerdicts";
+import { firstPossible, HostVerdicts, useHostsByLoad, useHostVerdicts } from "./HostVerdicts";
 
 /** `command` is "vm migrate" for one machine, or "vm many". */
 export function MigrateDialog({ command, machines }: { command: Command; machines: Machine[] }) {
   const [values, setValues] = useState<Values>({}), [picked, pick] = useState<string>();
   const names = [...new Set(machines.map(({ name }) => name))], bulk = command.name === "vm many";
-  const hosts = hostNames(useHosts()).filter((host) => machines.some(({ node }) => node !== host));
+  const hosts = useHostsByLoad().filter((host) => machines.some(({ node }) => node !== host));
   const options = parametersExcept(command, ["name", "to", "action", "names", "tag"]);
   const args = { ...bulk ? { action: "migrate", names } : { name: names[0] }, ...argsOf(options, values) };
   const verdicts = useHostVerdicts(command, args, "to", hosts), to = picked ?? firstPossible(hosts, verdicts);

@@ -2,7 +2,7 @@ import { useRef, useState } from "preact/hooks";
 import { useCommands, useMachines, useMembers, useStorages } from "../api/cluster";
 import { hasForm, openForm } from "../commands/CommandsPage";
 import { closeDialog, Dialog } from "../shared/Dialog";
-import { matches } from "../shared/format";
+import { commaList, matches } from "../shared/format";
 import { Icon, type IconName } from "../shared/Icon";
 import { moveFocus } from "../shared/Menu";
 import { Empty } from "../shared/parts";
@@ -25,7 +25,8 @@ function useHits(): Hit[] {
   const machines = useMachines().data?.vms ?? [], members = useMembers().data ?? [];
   const storages = useStorages().data?.declared ?? [], commands = useCommands().data ?? [];
   return [
-    ...machines.map((vm) => page("machine", vm.name, `${vm.state} on ${vm.node} ${vm.tags}`, "machines", vm.name)),
+    ...machines.map((vm) =>
+      page("machine", vm.name, [`on ${vm.node}`, ...commaList(vm.tags)].join(", "), "machines", vm.name)),
     ...members.map(({ name, address }) => page("node", name, `node, ${address}`, "nodes", name)),
     ...storages.map(({ name, type }) => page("storage", name, `${type} storage`, "storage", name)),
     ...SECTIONS.map(([key, title, icon]) => page(icon, title, "page", key)),
