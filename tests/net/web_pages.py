@@ -120,6 +120,7 @@ def whole_story(clusters: list[Any]) -> None:
 
     b.switch(actor)
     held, released = hold_arrivals(s)
+    b.run("document.querySelector('.vnc canvas').id = 'first-connection'")
     b.click("Migrate", ".page-head")
     b.sees("n2 possible", "n3 refused", "essaim vm migrate web --to n2")
     b.shot("migrate")
@@ -130,6 +131,7 @@ def whole_story(clusters: list[Any]) -> None:
     released.touch()
     b.succeeds("Migrate web")
     b.sees("running on n2", within=".page-head")
+    b.lacks("#first-connection")
     focus_screen(b)
     b.type("again")
     b.click("Ctrl-Alt-Del")
@@ -270,6 +272,7 @@ def progress(clusters: list[Any]) -> None:
     b.succeeds("Migrate 1 machine")
     b.go("machines")
     b.sees("1 machine", "web running n2")
+    b.run("performance.clearResourceTimings()")
     b.go("machines/web")
     b.until(lambda: b.run("return performance.getEntriesByName(location.origin + '/v1/vms/web/history?host=n1')[0]"),
             "the former host is asked for its samples")

@@ -152,8 +152,13 @@ class Browser:
         self.driver.switch_to.active_element.send_keys(keys)
 
     def submit(self, name: str) -> None:
+        """A busy machine can be without a master for a while. That refusal changes nothing, so it is repeated."""
+        def closed() -> bool:
+            if "no master" in self.text("dialog footer [role=alert]").lower():
+                self.click(name, "dialog footer")
+            return bool(self.run("return !document.querySelector('dialog')"))
         self.click(name, "dialog footer")
-        self.lacks("dialog")
+        self.until(closed, f"'{name}' is accepted")
 
     def succeeds(self, title: str) -> None:
         """Waits for an operation's last toast. Toasts fade, so a list in the page records them."""

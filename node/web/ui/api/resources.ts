@@ -6,7 +6,7 @@ import { refusalOf, request } from "./request";
 import type { Refusal } from "./types";
 
 const REST_MS = 100; // The least pause between two fetches of one path, so that a burst of events costs few requests.
-const SOON_MS = 2000; // after a failure, and after an event, because the hosts' reports can lag behind it
+const SOON_MS = 2000; // after a failure, and after a change, because the hosts' reports can lag behind it
 const UNUSED_MAX = 50; // Answers of other pages are kept, so that going back shows a list at once.
 
 /** `data` together with `error` is stale: it was fetched at `fetched`, and the latest attempt failed. */
@@ -29,9 +29,9 @@ class Resource<T> extends Store<Loaded<T>> {
     super({});
   }
 
-  refresh(afterEvent = false): void {
+  refresh(afterChange = false): void {
     if (this.users === 0 || !this.path) return;
-    this.settling ||= afterEvent;
+    this.settling ||= afterChange;
     if (this.busy) this.again = true;
     else void this.fetch();
   }
@@ -93,7 +93,7 @@ export function patchResource<T>(path: string, change: (data: T) => T): void {
 /** Without an event's type, everything that is shown is fetched again. */
 export function refreshResources(eventType?: string): void {
   for (const resource of cache.values()) {
-    if (!eventType || resource.freshness.on?.test(eventType)) resource.refresh(Boolean(eventType));
+    if (!eventType || resource.freshness.on?.test(eventType)) resource.refresh(true);
   }
 }
 

@@ -12,8 +12,9 @@ import { useStore } from "../shared/store";
 import { toast } from "../shared/toasts";
 import { commandLine } from "./commandLine";
 import { nameToType } from "./danger";
+import { useDryRun, type Verdict } from "./dryRun";
 import { Field, Fields, parametersExcept, parametersNamed, TextInput } from "./fields";
-import { hasParameter, run, useDryRun, useWhyNot, type Verdict } from "./run";
+import { hasParameter, run, useWhyNot } from "./run";
 import { argsOf, isComplete, type Values } from "./values";
 
 export interface DialogOptions {

@@ -1,10 +1,9 @@
 // Finding a command, deciding whether the user may run it, and running it.
-import { useEffect, useState } from "preact/hooks";
 import { useCommands } from "../api/cluster";
 import { operationEnd } from "../api/operations";
-import { refusalOf, request, session } from "../api/request";
+import { request, session } from "../api/request";
 import { refreshResources } from "../api/resources";
-import type { Args, Command, Machine, Outcome, Refusal, Role, Session } from "../api/types";
+import type { Args, Command, Machine, Outcome, Role, Session } from "../api/types";
 import { Copyable } from "../shared/Copyable";
 import { commaList } from "../shared/format";
 import { ResultText } from "../shared/Problem";
@@ -14,7 +13,6 @@ import { toast } from "../shared/toasts";
 import { commandLine, splitRoute } from "./commandLine";
 
 const ROLES: Role[] = ["viewer", "operator", "admin"];
-export const TYPING_PAUSE_MS = 350;
 
 /** `name` is a command such as "vm start", or a route such as "POST /v1/users". */
 export function useCommand(name: string): Command | undefined {
@@ -74,32 +72,4 @@ export async function run(command: Command, args: Args, { title, then, line = co
   if (command.operation) void announce(title, line, answer, then);
   else then?.();
   return answer;
-}
-
-export type Verdict = { plan: string; refusal?: undefined } | { plan?: undefined; refusal: Refusal };
-
-export async function dryRun(command: Command, args: Args): Promise<Verdict> {
-  try {
-    return { plan: (await send<Partial<Outcome>>(command, { ...args, dry_run: true })).text ?? "" };
-  } catch (error) {
-    return { refusal: refusalOf(error) };
-  }
-}
-
-/** The verdict on exactly these arguments, once the user pauses. Null arguments ask nothing. */
-export function useDryRun(command: Command, args: Args | null): Verdict | undefined {
-  const [known, setKnown] = useState<{ asked: string; verdict: Verdict }>();
-  const asked = JSON.stringify(args);
-  useEffect(() => {
-    const given = JSON.parse(asked) as Args | null;
-    if (!given) return undefined;
-    let wanted = true;
-    const ask = () => void dryRun(command, given).then((verdict) => wanted && setKnown({ asked, verdict }));
-    const timer = setTimeout(ask, TYPING_PAUSE_MS);
-    return () => {
-      wanted = false;
-      clearTimeout(timer);
-    };
-  }, [command, asked]);
-  return known?.asked === asked ? known.verdict : undefined;
 }

@@ -1,39 +1,16 @@
 // A choice of hosts, each with the verdict of a dry run.
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { useHosts, useMachines } from "../api/cluster";
 import type { Args, Command } from "../api/types";
-import { dryRun, TYPING_PAUSE_MS, type Verdict } from "../commands/run";
+import { useDryRuns, type Verdict, type Verdicts } from "../commands/dryRun";
 import { compareText, groupBy } from "../shared/format";
 import { State } from "../shared/parts";
 import { ResultText, Why } from "../shared/Problem";
 import { isAlive } from "./guests";
 
-const AT_ONCE = 4; // The daemon prepares 32 commands at once, for all users.
-
-export type Verdicts = Record<string, Verdict | undefined>;
-
 /** The verdict on `args` with each host as the parameter `key`. Null arguments ask nothing. */
 export function useHostVerdicts(command: Command, args: Args | null, key: string, hosts: string[]): Verdicts {
-  const [known, setKnown] = useState<{ asked: string; verdicts: Verdicts }>();
-  const asked = JSON.stringify([args, hosts]);
-  useEffect(() => {
-    const [given, queue] = JSON.parse(asked) as [Args | null, string[]];
-    if (!given) return undefined;
-    let wanted = true, verdicts: Verdicts = {};
-    const work = async () => {
-      for (let host; wanted && (host = queue.shift()) !== undefined;) {
-        const verdict = await dryRun(command, { ...given, [key]: host || undefined });
-        verdicts = { ...verdicts, [host]: verdict };
-        if (wanted) setKnown({ asked, verdicts });
-      }
-    };
-    const timer = setTimeout(() => Array.from({ length: AT_ONCE }, work), TYPING_PAUSE_MS);
-    return () => {
-      wanted = false;
-      clearTimeout(timer);
-    };
-  }, [command, key, asked]);
-  return known?.asked === asked ? known.verdicts : {};
+  return useDryRuns(command, args ? hosts.map((host) => [host, { ...args, [key]: host }]) : []);
 }
 
 /** The first host that passes, once all before it are known to fail. */

@@ -66,7 +66,8 @@ function Content({ parts }: { parts: string[] }) {
 
 /** Keeps the session's role and read-only state current, and forgets its data when it ends. */
 function useLiveSession(): void {
-  const { data } = useResource<Session>("/v1/session", { on: /^master-/, everyMs: 15_000 });
+  const { data } = useResource<Session>("/v1/session",
+    { on: /^master-/, everyMs: 15_000, moving: (user) => user.read_only });
   useCommands();
   useEffect(() => {
     if (data && session.value && JSON.stringify(data) !== JSON.stringify(session.value)) session.set(data);

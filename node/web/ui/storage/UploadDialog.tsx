@@ -1,14 +1,14 @@
 import { useEffect, useState } from "preact/hooks";
 import { useStorages } from "../api/cluster";
-import { refusalOf, request, session } from "../api/request";
-import type { Outcome, Refusal } from "../api/types";
+import { refusalOf, session } from "../api/request";
+import type { Args, Command, Refusal } from "../api/types";
 import { Action } from "../commands/Action";
 import { VerdictNote } from "../commands/CommandDialog";
 import { essaim } from "../commands/commandLine";
+import { useDryRun } from "../commands/dryRun";
 import { Choice, Field, TextInput } from "../commands/fields";
-import { TYPING_PAUSE_MS, useWhyNot, type Verdict } from "../commands/run";
 import { Copyable } from "../shared/Copyable";
-import { CancelButton, closeDialog, Dialog, openDialog } from "../shared/Dialog";
+import { CancelButton, closeDialog, Dialog } from "../shared/Dialog";
 import { size } from "../shared/format";
 import { Icon } from "../shared/Icon";
 import { Progress } from "../shared/parts";
@@ -18,26 +18,15 @@ import { toast } from "../shared/toasts";
 import { storageChoices } from "./storages";
 import { type Destination, startUpload, type Upload, uploadArgs, uploads } from "./upload";
 
-function useUploadVerdict(file: File | undefined, { volume, node, sha256 }: Destination): Verdict | undefined {
-  const [verdict, setVerdict] = useState<Verdict>();
+function useUploadVerdict(command: Command, file: File | undefined, { volume, node, sha256 }: Destination) {
+  const [args, setArgs] = useState<Args | null>(null);
   useEffect(() => {
-    setVerdict(undefined);
-    if (!file) return undefined;
-    let wanted = true;
-    const ask = () => void uploadArgs(file, { volume, node, sha256 })
-      .then((args) => request<Outcome>("POST", "/v1/volumes/upload", { ...args, dry_run: true }))
-      .then(({ text }): Verdict => ({ plan: text }), (error): Verdict => ({ refusal: refusalOf(error) }))
-      .then((answer) => wanted && setVerdict(answer));
-    const timer = setTimeout(ask, TYPING_PAUSE_MS);
-    return () => {
-      wanted = false;
-      clearTimeout(timer);
-    };
+    if (file) void uploadArgs(file, { volume, node, sha256 }).then(setArgs);
   }, [file, volume, node, sha256]);
-  return verdict;
+  return useDryRun(command, file ? args : null);
 }
 
-function UploadDialog({ initial }: { initial?: string }) {
+function UploadDialog({ command, initial }: { command: Command; initial?: string }) {
   const all = useStorages().data, [file, setFile] = useState<File>(), [name, setName] = useState("");
   const [chosen, setChosen] = useState(initial), [sum, setSum] = useState("");
   const [chosenNode, setNode] = useState(session.value?.node ?? "");
@@ -48,7 +37,7 @@ function UploadDialog({ initial }: { initial?: string }) {
   const node = nodes.includes(chosenNode) ? chosenNode : nodes[0];
   const volume = `${storage?.name ?? "STORAGE"}/${name || "NAME"}`;
   const destination = { volume, node, sha256: sum.trim() || undefined };
-  const verdict = useUploadVerdict(name ? file : undefined, destination);
+  const verdict = useUploadVerdict(command, name ? file : undefined, destination);
   const choose = (picked: File | undefined) => {
     setFile(picked);
     setName(picked?.name.replace(/[^\w.+-]+/g, "_") ?? "");
@@ -84,9 +73,8 @@ function UploadDialog({ initial }: { initial?: string }) {
 }
 
 export function UploadButton({ storage }: { storage?: string }) {
-  const why = useWhyNot("admin", true);
-  return <button disabled={why !== null} title={why ?? undefined}
-    onClick={() => openDialog(<UploadDialog initial={storage} />)}><Icon name="upload" />Upload</button>;
+  return <Action command="POST /v1/volumes/upload" label="Upload" icon="upload"
+    dialog={(command) => <UploadDialog command={command} initial={storage} />} />;
 }
 
 function progressText({ sent, size: total, live }: Upload): string {
