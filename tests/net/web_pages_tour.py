@@ -304,7 +304,7 @@ def failures(clusters: list[Any]) -> None:
     b.sees("Read-only:", within=".banner")
     b.disabled("Create machine", "read-only")
     b.go("")
-    b.sees("No master")
+    b.sees("No master", "of 3, 3 unknown", "0 of 1 storage usable")
     b.shot("read-only")
     web.stop()
     b.sees("No connection to n3", "The cluster's state is not known")

@@ -3,7 +3,7 @@ import { type Loaded, useResource } from "../api/resources";
 import type { Finding, Findings, Member, Status, Storage } from "../api/types";
 import { type Guest, isAlive, isAtRisk, useGuests } from "../machines/guests";
 import { Copyable } from "../shared/Copyable";
-import { capital, count, size, time } from "../shared/format";
+import { capital, count, NONE, size, time } from "../shared/format";
 import { Icon } from "../shared/Icon";
 import { Badge, Card, Empty, Page, type Tone } from "../shared/parts";
 import { Await } from "../shared/Problem";
@@ -34,7 +34,7 @@ function troublesOf({ status, members, guests, findings }: Facts): [Tone, string
 }
 
 function protectionText(guests: Guest[]): string {
-  if (guests.some(isAtRisk)) return "";
+  if (guests.some((guest) => isAtRisk(guest) || guest.stale)) return "";
   return guests.some((guest) => guest.protected) ? "Every running HA machine is protected."
     : "No running machine uses high availability.";
 }
@@ -67,6 +67,8 @@ function freeSpace(storages: Storage[]): number {
 function Figures({ status, members, guests }: Omit<Facts, "findings">) {
   const storages = useStorages().data?.declared, { voters } = status;
   const ha = guests.filter((guest) => guest.protected || isAtRisk(guest));
+  const unknown = guests.filter(({ stale }) => stale).length;
+  const usable = storages?.filter(({ seen }) => seen.some(({ state, old }) => state === "fine" && !old)) ?? [];
   const figure = (page: string, title: string, value: string | number, rest: string) =>
     <a class="card figure" href={link(page)}><span>{title}</span><strong>{value}</strong><small>{rest}</small></a>;
   return <div class="figures">
@@ -75,10 +77,10 @@ function Figures({ status, members, guests }: Omit<Facts, "findings">) {
     {figure("nodes", "Nodes reachable", members.filter(({ state }) => state === "reachable").length,
       `of ${members.length}`)}
     {figure("machines", "Machines running", guests.filter((guest) => isAlive(guest) && !guest.stale).length,
-      `of ${guests.length}`)}
+      `of ${guests.length}${unknown ? `, ${unknown} unknown` : ""}`)}
     {figure("machines", "HA protected", ha.filter((guest) => guest.protected).length, `of ${ha.length}`)}
-    {figure("storage", "Storage free", storages ? size(freeSpace(storages)) : "…",
-      storages ? `on ${count(storages.length, "storage")}` : "")}
+    {figure("storage", "Storage free", usable.length ? size(freeSpace(usable)) : NONE,
+      storages ? `${usable.length} of ${count(storages.length, "storage")} usable` : "")}
   </div>;
 }
 

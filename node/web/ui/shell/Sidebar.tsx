@@ -47,9 +47,10 @@ function Branch({ member, guests, parts: [section, name, tab], unfolded }: {
 export function Sidebar({ user, parts }: { user: Session; parts: string[] }) {
   const guests = useGuests().data ?? [], byNode = groupBy(guests, (guest) => guest.node);
   const members = (useMembers().data ?? []).filter(isCurrentMember).sort((a, b) => compareText(a.name, b.name));
+  const [section = "", name] = parts, inTree = name && (section === "machines" || section === "nodes");
   return <nav class="sidebar" aria-label="Cluster" onKeyDown={(event) => moveFocus(event, event.currentTarget)}>
     {SECTIONS.filter(([key]) => key !== "users" || user.role === "admin").map(([key, title, icon]) =>
-      <a key={key} href={link(key)} aria-current={here((parts[0] ?? "") === key && !parts[1])}>
+      <a key={key} href={link(key)} aria-current={here(section === key && !inTree)}>
         <Icon name={icon} />{title}
       </a>)}
     <hr />
