@@ -71,6 +71,6 @@ def backup() -> None:
     for metric, values, target in (
             ("seconds of restic alone", [alone[0] for alone, _, _ in trials], None),
             ("time relative to restic alone", [ours[0] / alone[0] for alone, ours, _ in trials], 1.3),
-            ("time of a sparse 1 TiB disk relative to a dense one", [big[0] / ours[0] for _, ours, big in trials], None),
+            ("time of a sparse 1 TiB relative to a dense disk", [big[0] / ours[0] for _, ours, big in trials], None),
             ("peak memory of restic and the helper, MB", [max(ours[1], big[1]) for _, ours, big in trials], 200)):
         figure("backup", 2, "default", metric, values, target, 2, data_mib=DATA_MIB)

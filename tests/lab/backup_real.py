@@ -37,5 +37,5 @@ def block_storage(new_site: Any) -> None:
     on_host("backup restore web --label running --as old --storage thin")
     expect([lab.checksum(f"thin/old-disk{number}") for number in (2, 3)] == wanted, "no old data shows in the holes")
     on_host("backup restore web --confirm web")
-    expect([lab.checksum(volume) for volume in ("mirror/web-restored", "thin/web-disk2-restored", "fast/web-disk3-restored")]
-           == [stopped, *wanted], "each disk is back on its own storage")
+    restored = ("mirror/web-restored", "thin/web-disk2-restored", "fast/web-disk3-restored")
+    expect([lab.checksum(volume) for volume in restored] == [stopped, *wanted], "each disk is back on its own storage")

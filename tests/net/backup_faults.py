@@ -64,7 +64,8 @@ def crashes(clusters: list[Any]) -> None:
     with v.held("--keep", "1") as number:  # libvirtd is away when the job has to end
         s.h[1].stop_libvirt()
         os.kill(v.helpers()[0], signal.SIGKILL)
-    wait_for(lambda: "libvirt does not answer" in v.run("op", "show", number), "the operation waits for libvirt", step=0.3)
+    wait_for(lambda: "libvirt does not answer" in v.run("op", "show", number),
+             "the operation waits for libvirt", step=0.3)
     s.h[1].start_libvirt()
     ends_badly(v, number)
     v.is_released()
@@ -87,7 +88,8 @@ def crashes(clusters: list[Any]) -> None:
     s.c[1].start()
     expect(s.outcome(number)[0] == 0, "the run begins again")
     v.is_released(2)
-    expect(len(v.snapshots()) == 2 and v.listed() != good, "it has expired the old backup, and all that the failures left")
+    expect(len(v.snapshots()) == 2 and v.listed() != good,
+           "it has expired the old backup, and all that the failures left")
     s.c.over(3, "BACKUP_FAILED")
 
 
@@ -187,7 +189,8 @@ def freezing(clusters: list[Any]) -> None:
     live = Path(s.h.shared, "web.raw")
     wait_for(lambda: unfrozen not in v.run("backup", "run", "web"), "a freeze is in time, which load can prevent", 300)
     saved = v.unpack(v.listed()[0]) / "vda.raw"
-    expect([path.read_bytes()[1024:1030] for path in (saved, live)] == [b"frozen", b"thawed"], "only the backup is frozen")
+    expect([path.read_bytes()[1024:1030] for path in (saved, live)] == [b"frozen", b"thawed"],
+           "only the backup is frozen")
 
     with open(live, "r+b") as disk:
         disk.seek(1536)

@@ -59,7 +59,7 @@ def routes(clusters: list[Any]) -> None:
     call.check("backups")
 
 
-@case("backup: a stopped machine comes back whole, also from only the repository and with plain restic", lasts=90, long=True)
+@case("backup: a stopped machine comes back whole, also from the repository alone or by tar", lasts=90, long=True)
 def stopped(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s = v.s
@@ -79,7 +79,8 @@ def stopped(clusters: list[Any]) -> None:
 
     backup, = v.listed("db")
     plain = v.unpack(backup)
-    expect((plain / "vda.raw").read_bytes() == data and (plain / "vdb.raw").read_bytes() == bytes(MIB), "tar has the disks")
+    expect((plain / "vda.raw").read_bytes() == data and (plain / "vdb.raw").read_bytes() == bytes(MIB),
+           "tar has the disks")
     expect([(plain / name).read_bytes() for name in ("nvram", "tpm/tpm2/tpm2-00.permall")] == saved, "and the state")
 
     for path in (*state, s.file(1, f"{FOLDER}/db.raw")):
@@ -96,23 +97,27 @@ def stopped(clusters: list[Any]) -> None:
     v.run("backup", "restore", "db", "--as", "twin")
     twin = xml(s, "twin")
     macs = [values(root, "devices/interface/mac", "address") for root in (before, twin)]
-    expect(macs[0] != macs[1] and twin.findtext("os/nvram") != before.findtext("os/nvram"), "the copy has its own identity")
-    expect([s.file(1, path).read_bytes() for path in (str(twin.findtext("os/nvram")), tpm.format(twin.findtext("uuid")))]
-           == saved, "and the same state")
+    expect(macs[0] != macs[1] and twin.findtext("os/nvram") != before.findtext("os/nvram"),
+           "the copy has its own identity")
+    copied = str(twin.findtext("os/nvram")), tpm.format(twin.findtext("uuid"))
+    expect([s.file(1, path).read_bytes() for path in copied] == saved, "and the same state")
     v.run("vm", "start", "db", "twin")
 
     v.run("repository", "remove", "vault", "--confirm", "vault")
     v.run("vm", "stop", "db")
     v.run("vm", "delete", "db", "--confirm", "db")
     v.fails("repository", "add", "found", v.folder, says="--password-file")
-    v.fails("repository", "add", "found", v.folder, "--password-file", local_file(s, "wrong", b"x"), says="does not open")
+    v.fails("repository", "add", "found", v.folder, "--password-file", local_file(s, "wrong", b"x"),
+            says="does not open")
     v.run("repository", "add", "found", v.folder, "--password-file", local_file(s, "saved", v.password.encode()))
     v.sync()
     v.run("backup", "restore", "db", "--node", "n2", "--storage", "vms")
     after = xml(s, "db", 2)
-    expect((after.findtext("uuid"), values(after, "devices/interface/mac", "address")) == (before.findtext("uuid"), macs[0]),
+    expect(after.findtext("uuid") == before.findtext("uuid") and
+           values(after, "devices/interface/mac", "address") == macs[0],
            "a machine that the cluster does not know gets its old identity")
-    expect(Path(s.h.shared, "db.raw").read_bytes() == data and s.file(2, str(after.findtext("os/nvram"))).read_bytes() == saved[0],
+    expect(Path(s.h.shared, "db.raw").read_bytes() == data and
+           s.file(2, str(after.findtext("os/nvram"))).read_bytes() == saved[0],
            "and its data")
     wait_for(lambda: "prod" in row_of(s.h, 3, "db")["tags"], "and its tags")
 
@@ -151,12 +156,14 @@ def formats(clusters: list[Any]) -> None:
         found = s.file(1, first).stat()
         expect(found.st_size == 1 << 40 and found.st_blocks * 512 < 2 * MIB, f"the copy is sparse: {found}")
 
-    v.run("job", "add", "nightly", "--every", "1d", "--at", "2037-01-01", "--", "backup", "run", "--tag", "prod", "--keep", "1")
+    v.run("job", "add", "nightly", "--every", "1d", "--at", "2037-01-01", "--",
+          "backup", "run", "--tag", "prod", "--keep", "1")
     for runs in (1, 2):
         v.run("job", "run", "nightly")
         wait_for(lambda: s.c.essaim(1, "job", "list")[0]["runs"] == runs, "the job runs", step=0.3)
         v.run("op", "wait", s.c.essaim(1, "job", "list")[0]["last"])
     labels = [backup["label"] for backup in v.listed()]
-    expect(labels == ["", "warm", "cold"] and len(v.snapshots()) == 6, f"one is kept, besides those with a label: {labels}")
+    expect(labels == ["", "warm", "cold"] and len(v.snapshots()) == 6,
+           f"one is kept, besides those with a label: {labels}")
     expect(v.restic("check", stdout=subprocess.DEVNULL).wait() == 0, "the repository is in order")
     expect(not v.guest_files(), "no scratch file is left")
