@@ -7,7 +7,6 @@ from typing import Any
 
 import counter
 from case import case
-from machines_real import prepare
 from migration_real import is_ready, prepare_host, reading, runs_on
 from site_of import expect, wait_for
 from stack_site import StackSite
@@ -25,10 +24,9 @@ class EverydaySite(StackSite):
         self.b = self.site["b"]
         self.b.words += " apparmor=1"
         self.site.boot()
-        prepare(self.b)
+        prepare_host(self.b)
         self.sh("a", "modprobe drbd; yes old | head -c 134217728 >/dev/vda; vgcreate -q vg0 /dev/vda")
-        self.sh("b", "systemctl set-property --runtime machine.slice CPUWeight=10; mkdir /srv/vms; modprobe drbd;"
-                     "yes old | head -c 128M >/dev/vdb; vgcreate -q vg0 /dev/vdb;"
+        self.sh("b", "modprobe drbd; yes old | head -c 128M >/dev/vdb; vgcreate -q vg0 /dev/vdb;"
                      "lvcreate -q -y -L 24M -c 512K -Zn -T vg0/pool")
         self.site.form()
         for options in ("fast --type lvm --vg vg0", "thin --type lvm-thin --vg vg0 --pool pool --nodes b",
