@@ -14,6 +14,7 @@
 
 #define SETTLE_MS 15 /* a start is several events; but somebody is told now that it is done, and asks for the list */
 #define REST 4       /* ... or so many times as long as the last look took: where there are many machines */
+#define REST_MAX_MS 10000 /* One look that libvirt held up must not delay the next beyond what operations wait. */
 #define ANYWAY_MS 30000
 #define KEEPALIVE_S 5 /* libvirt that hangs is noticed after three of them ... */
 #define PATIENCE_S 15 /* ... but while it is asked nobody looks at them: then this ends us */
@@ -73,7 +74,8 @@ static void on_timer(int timer, void *context)
 
 static void look_soon(struct watch *w)
 {
-	virEventUpdateTimeout(w->timer, w->took_ms * REST > SETTLE_MS ? w->took_ms * REST : SETTLE_MS);
+	int rest_ms = w->took_ms * REST < REST_MAX_MS ? w->took_ms * REST : REST_MAX_MS;
+	virEventUpdateTimeout(w->timer, rest_ms > SETTLE_MS ? rest_ms : SETTLE_MS);
 }
 
 static int on_event(virConnectPtr libvirt, virDomainPtr domain, int event, int detail, void *context)
