@@ -311,6 +311,7 @@ def uploads(clusters: list[Any]) -> None:
         b.open("about:blank")
         restart()
         b.log_in(web.origin)
+        b.sees("Interrupted. Choose the same file again", within=".upload")
         if ending == "done":
             upload(b, path, name=name)
             b.succeeds(f"Upload vms/{name}")

@@ -123,7 +123,7 @@ def tour(clusters: list[Any]) -> None:
     expect(any(entry["verb"] == "stop" and "shopkeeper" in entry["who"] for entry in h.c.essaim(3, "audit")),
            "the audit log names the user")
     essaim(h, "user", "remove", "shopkeeper")
-    b.has(".login")
+    b.sees("Your session has ended", within=".login")
 
 
 def foreign_machine(h: Hosts) -> str:
@@ -211,6 +211,18 @@ def forms(clusters: list[Any]) -> None:
     b.succeeds("Delete db2")
     h.become(3, "db2", {})
 
+    b.click("Create machine")
+    b.fill(memory="2048", first_size="32")
+    b.sees("Taken as 2048 MiB", "--disk 32G@vms --memory 2048M")
+    b.click("Cancel")
+    b.go("machines/db")
+    b.until(lambda: b.has(".page-head button").is_enabled(), "db can be started")
+    b.run("arguments[0].click(); arguments[0].click()", b.has(".page-head button"))
+    b.succeeds("Start db")
+    starts = [entry for entry in h.c.essaim(3, "audit") if entry["verb"] == "start" and "link" in entry["who"]]
+    expect(len(starts) == 1 and b.run("return !document.querySelector('.toast .bad')"), "a double click starts once")
+    essaim(h, "vm", "stop", "db")
+
     b.go("storage")
     b.sees("Disks kept after")
     b.click("Create volume")
@@ -296,12 +308,19 @@ def failures(clusters: list[Any]) -> None:
     b.has(".map > svg path[d^=M]")
     b.shot("cut")
     h.c.network.heal()
+    b.go("machines/mail")
+    b.click("Migrate", ".page-head")
+    b.sees("n1 possible")
     die(h, 1)
+    b.sees("n1 refused")
+    b.driver.back()
+    b.lacks("dialog")
     b.go("machines")
     b.sees("web unknown, was running n1", "mail off n2")
     b.shot("stale")
     die(h, 2)
-    b.sees("Read-only:", within=".banner")
+    b.sees("read-only", within=".banner")
+    b.lacks(".banner a")
     b.disabled("Create machine", "read-only")
     b.go("")
     b.sees("No master", "of 3, 3 unknown", "0 of 1 storage usable")

@@ -3,9 +3,13 @@ import type { Args, Refusal, Session } from "./types";
 
 const IN_FLIGHT_MAX = 16; // The server's limit for one page.
 const READ_TIMEOUT_MS = 20_000; // Twice the time that the daemon waits for a master.
+const SESSION_ENDS = "It has expired, your account was changed or removed, or this node's daemon has restarted.";
 
 /** Undefined until the server has said whether there is a session. */
 export const session = new Store<Session | null | undefined>(undefined);
+
+/** Why the log-in form is shown, if there is more to say than that there is no session. */
+export const loginFailure = new Store<Refusal | undefined>(undefined);
 
 export class ApiError extends Error {
   constructor(public refusal: Refusal) {
@@ -53,7 +57,10 @@ async function exchange(method: string, path: string, body?: Args): Promise<unkn
     const answer = await response.json() as { error: Refusal };
     if (response.ok) return answer;
     // A wrong password is also a 401, and does not end the session.
-    if (response.status === 401 && (reads || !path.startsWith("/v1/session"))) session.set(null);
+    if (response.status === 401 && session.value && (reads || !path.startsWith("/v1/session"))) {
+      loginFailure.set({ code: "unauthenticated", what: "your session has ended", why: SESSION_ENDS });
+      session.set(null);
+    }
     throw new ApiError(answer.error);
   } catch (error) {
     throw error instanceof ApiError ? error : noAnswer(!reads && !body?.dry_run);

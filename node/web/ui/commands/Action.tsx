@@ -1,4 +1,5 @@
 import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
 import { refusalOf } from "../api/request";
 import type { Command, Machine } from "../api/types";
 import { openDialog } from "../shared/Dialog";
@@ -27,15 +28,17 @@ interface ActionProps extends Partial<FormOptions> {
 
 /** A button for a command. It is missing if the daemon lacks the command, and says why if it is disabled. */
 export function Action({ command: name, label, icon, look, unless, machines, atOnce, dialog, ...form }: ActionProps) {
-  const command = useCommand(name);
+  const command = useCommand(name), sending = useRef(false);
   const why = useWhyNot(command?.role ?? "admin", command?.method !== "GET", machines) ?? unless;
   if (!command) return null;
   const title = form.title ?? label, args = form.args ?? {};
   const fail = (error: unknown) =>
     toast("bad", `${title}: ${refusalOf(error).what}`, <Why refusal={refusalOf(error)} />);
-  const act = () => {
-    if (atOnce) run(command, args, { title }).catch(fail);
-    else openDialog(dialog?.(command) ?? <CommandForm {...form} command={command} title={title} />);
+  const act = (click: MouseEvent) => {
+    if (!atOnce) return openDialog(dialog?.(command) ?? <CommandForm {...form} command={command} title={title} />);
+    if (sending.current || click.detail > 1) return; // The second click of a double click is not a second request.
+    sending.current = true;
+    run(command, args, { title }).catch(fail).finally(() => sending.current = false);
   };
   return <button type="button" class={look} disabled={Boolean(why)} onClick={act}
     title={why || (dialog ? undefined : commandLine(command, args))}>

@@ -1,4 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
+import { useMembers } from "../api/cluster";
 import { refusalOf } from "../api/request";
 import type { Args, Command, Outcome, Refusal } from "../api/types";
 import { sleep } from "../shared/store";
@@ -22,7 +23,9 @@ async function dryRun(command: Command, args: Args): Promise<Verdict> {
 /** The verdict on each named set of arguments, once the user pauses. A verdict on older arguments is never shown. */
 export function useDryRuns(command: Command, variants: [string, Args][]): Verdicts {
   const [known, setKnown] = useState<{ asked: string; verdicts: Verdicts }>();
-  const asked = JSON.stringify(variants);
+  // All verdicts are outdated when a member fails, returns or is evacuated.
+  const unwell = useMembers().data?.filter(({ state, mark }) => state !== "reachable" || mark).map(({ name }) => name);
+  const asked = JSON.stringify({ variants, unwell });
   useEffect(() => {
     let wanted = true, verdicts: Verdicts = {};
     const work = async (queue: [string, Args][]) => {
@@ -40,7 +43,7 @@ export function useDryRuns(command: Command, variants: [string, Args][]): Verdic
         open = open.filter(([name]) => verdicts[name]?.refusal);
       }
     };
-    void rounds(JSON.parse(asked) as [string, Args][]);
+    void rounds((JSON.parse(asked) as { variants: [string, Args][] }).variants);
     return () => wanted = false;
   }, [command, asked]);
   return known?.asked === asked ? known.verdicts : {};

@@ -5,15 +5,21 @@ import { CommandDialog } from "../commands/CommandDialog";
 import { textsOf } from "../commands/commandLine";
 import { Choice, Field, Fields, parametersExcept, parametersNamed, TextInput } from "../commands/fields";
 import { argsOf, isComplete, type Values } from "../commands/values";
-import { go } from "../shared/route";
+import { goUnlessBusy } from "../shared/Dialog";
 import { storageChoices } from "../storage/storages";
 import { firstPossible, HostVerdicts, useHostsByLoad, useHostVerdicts } from "./HostVerdicts";
 
 const CLOUD_INIT = ["image", "ssh_keys", "user_data", "ip", "gateway", "dns"];
 const PLACED = ["name", "node", "cpus", "memory", "firmware", "autostart", ...CLOUD_INIT];
 
-/** A number without a unit is taken as GiB. The command line in the dialog shows that. */
-const inGib = (text: string) => /^\d+$/.test(text) ? `${text}G` : text;
+const MIB_FROM = 64; // Proxmox takes memory in MiB, and few machines have less than this.
+
+/** A number without a unit gets one, which the field's help then states. */
+function withUnit(text = "", mibFrom = Infinity): { word: string; help?: string } {
+  if (!/^\d+$/.test(text)) return { word: text };
+  const unit = Number(text) >= mibFrom ? "M" : "G";
+  return { word: text + unit, help: `Taken as ${text} ${unit}iB. Add M or G to choose the unit.` };
+}
 
 /** Puts the first disk, CD or card before those from the further options. */
 function prepend(args: Args, key: string, first: string): Args {
@@ -32,16 +38,17 @@ export function CreateDialog({ command }: { command: Command }) {
   const storage = input("first_storage", storages[0]?.[0]), form = { command, values, setValues };
 
   const parameters = parametersExcept(command, ["node"]);
-  const given = argsOf(parameters, { ...values, memory: inGib(values.memory ?? "") });
-  const disk = values.first_size && storage.value && `${inGib(values.first_size)}@${storage.value}`;
-  const args = { ...given, ...prepend(given, "disk", disk ?? ""), ...prepend(given, "iso", values.first_iso ?? ""),
+  const memory = withUnit(values.memory, MIB_FROM), diskSize = withUnit(values.first_size);
+  const given = argsOf(parameters, { ...values, memory: memory.word });
+  const disk = diskSize.word && storage.value && `${diskSize.word}@${storage.value}`;
+  const args = { ...given, ...prepend(given, "disk", disk), ...prepend(given, "iso", values.first_iso ?? ""),
     ...prepend(given, "bridge", values.first_bridge ?? "") };
   const complete = isComplete(parameters, values), name = values.name ?? "";
   const verdicts = useHostVerdicts(command, complete ? args : null, "node", hosts);
   const node = picked ?? firstPossible(hosts, verdicts);
 
   return <CommandDialog command={command} args={{ ...args, node }} ready={complete && node !== undefined} check={false}
-    title="Create machine" wide then={() => location.hash === startedAt && go("machines", name)}>
+    title="Create machine" wide then={() => location.hash === startedAt && goUnlessBusy("machines", name)}>
     <div class="columns">
       <div class="stack">
         <Field label="Name"><TextInput {...input("name")} required /></Field>
@@ -49,8 +56,10 @@ export function CreateDialog({ command }: { command: Command }) {
           <TextInput {...input("first_iso")} suggestions={isos} placeholder="STORAGE/FILE.iso" />
         </Field>
         <Field label="Processors"><TextInput {...input("cpus")} /></Field>
-        <Field label="Memory"><TextInput {...input("memory")} suggestions={["512M", "2G", "4G", "8G", "16G"]} /></Field>
-        <Field label="Disk" help={storages.length === 0 && "Add a storage first, on the page Storage."}>
+        <Field label="Memory" help={memory.help}>
+          <TextInput {...input("memory")} suggestions={["512M", "2G", "4G", "8G", "16G"]} />
+        </Field>
+        <Field label="Disk" help={storages.length === 0 ? "Add a storage first, on the page Storage." : diskSize.help}>
           <div class="pair">
             <TextInput {...input("first_size")} placeholder="no new disk" />
             <Choice {...storage} options={storages} aria-label="Storage" />

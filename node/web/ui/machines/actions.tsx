@@ -3,9 +3,10 @@ import { Action } from "../commands/Action";
 import { OtherActions } from "../commands/CommandsPage";
 import { useWhyNot } from "../commands/run";
 import { defaultConsole, openConsoleWindow } from "../console/Console";
+import { goUnlessBusy } from "../shared/Dialog";
 import { Icon, type IconName } from "../shared/Icon";
 import { Menu } from "../shared/Menu";
-import { go, route } from "../shared/route";
+import { route } from "../shared/route";
 import { CloneDialog } from "./CloneDialog";
 import { type Guest, isAlive } from "./guests";
 import { MigrateDialog } from "./MigrateDialog";
@@ -51,7 +52,7 @@ function OpenConsole({ guest, inMenu }: { guest: Guest; inMenu?: boolean }) {
 function RareActions({ guest }: { guest: Guest }) {
   const { name } = guest, args = { name };
   const notOff = unmanaged(guest) || (isAlive(guest) && "Shut the machine down first.");
-  const leave = () => route.value[0] === "machines" && route.value[1] === name && go("machines");
+  const leave = () => route.value[0] === "machines" && route.value[1] === name && goUnlessBusy("machines");
   return <>
     {!guest.managed && <Action command="vm adopt" label="Adopt…" title={`Adopt ${name}`}
       args={{ name, node: guest.node }} />}

@@ -46,6 +46,11 @@ export function OperationProgress({ operation }: { operation: Operation }) {
 export function CancelOperation({ operation, look }: { operation: Operation; look?: "plain" }) {
   const user = session.value, admin = user?.role === "admin";
   const unless = !admin && operation.who !== `user ${user?.user}` && "Only an admin may cancel another's operation.";
+  if (operation.state === "cancelling") {
+    return <Action command="op cancel" label="Abandon…" look={look} title={`Abandon ${operationTitle(operation)}`}
+      verb="Abandon" args={{ operation: operation.operation, abandon: true }} machines={[]}
+      unless={!admin && "Only an admin may give up an operation whose node is lost."} />;
+  }
   return hasEnded(operation) ? null : <Action command="op cancel" label="Cancel" look={look} danger unless={unless}
     fields={admin ? undefined : []} machines={[]}
     title={`Cancel ${operationTitle(operation)}`} verb="Cancel the operation"

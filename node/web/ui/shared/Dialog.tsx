@@ -2,6 +2,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { Icon } from "./Icon";
 import type { Children } from "./parts";
+import { go, route } from "./route";
 import { Store, useStore } from "./store";
 
 const current = new Store<VNode | null>(null);
@@ -14,6 +15,13 @@ export function openDialog(dialog: VNode): void {
 
 export function closeDialog(): void {
   current.set(null);
+}
+
+route.watch(closeDialog);
+
+/** For leaving a page when an operation ends. That must not close a dialog which the user has opened since. */
+export function goUnlessBusy(...parts: string[]): void {
+  if (!current.value) go(...parts);
 }
 
 export function DialogHost() {

@@ -25,11 +25,12 @@ export function useStore<T>(store: Store<T>): T {
 }
 
 /** A choice that the browser keeps. If it refuses storage, the choice lasts until the page closes. */
-export function preference(name: string, initial: string): Store<string> {
+export function preference(name: string, initial: string, scope: "browser" | "tab" = "browser"): Store<string> {
   const store = new Store(initial);
   try {
-    store.set(localStorage.getItem(name) ?? initial);
-    store.watch(() => localStorage.setItem(name, store.value));
+    const storage = scope === "tab" ? sessionStorage : localStorage;
+    store.set(storage.getItem(name) ?? initial);
+    store.watch(() => storage.setItem(name, store.value));
   } catch (error) {
     console.warn(error);
   }

@@ -1,6 +1,6 @@
-import { isCurrentMember, useMembers, useStatus } from "../api/cluster";
+import { useMembers, useStatus } from "../api/cluster";
 import type { Member, Session } from "../api/types";
-import { time } from "../shared/format";
+import { capital, time } from "../shared/format";
 import { Note } from "../shared/parts";
 
 const LINKS_MAX = 5;
@@ -10,11 +10,14 @@ function pageOn(member: Member): string {
   return `https://${member.address.replace(/:\d+$/, "")}:${location.port || 443}/${location.hash}`;
 }
 
+const sentence = (text: string) => capital(text).replace(/\.?$/, ". ");
+
 function OtherNodes() {
-  const others = (useMembers().data ?? []).filter((member) => !member.self && isCurrentMember(member));
+  const others = (useMembers().data ?? []).filter((member) => !member.self && member.state === "reachable");
   if (others.length === 0) return null;
   return <> Try {others.slice(0, LINKS_MAX).map((member, i) =>
-    <span key={member.id}>{i > 0 && ", "}<a href={pageOn(member)}>{member.name}</a></span>)}.</>;
+    <span key={member.id}>{i > 0 && ", "}<a href={pageOn(member)}>{member.name}</a></span>)},
+    if they serve the page at their cluster addresses.</>;
 }
 
 /** Says when the whole page is stale or read-only. */
@@ -23,12 +26,13 @@ export function Banner({ user }: { user: Session }) {
   if (error) {
     return <div class="banner"><Note tone="bad">
       <strong>No connection to {user.node}. </strong>
+      {error.why && sentence(error.why)}
       {fetched && `The page shows the state of ${time(new Date(fetched).toISOString())}, and keeps trying.`}
       <OtherNodes />
     </Note></div>;
   }
   if (!user.read_only) return null;
   return <div class="banner"><Note tone="warn">
-    <strong>Read-only: </strong>{user.why?.replace(/\.?$/, ".")}<OtherNodes />
+    {sentence(user.why ?? "this node is read-only")}<OtherNodes />
   </Note></div>;
 }

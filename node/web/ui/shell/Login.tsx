@@ -1,22 +1,20 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import { refusalOf, request, session } from "../api/request";
-import type { Args, Refusal, Session } from "../api/types";
+import { loginFailure, refusalOf, request, session } from "../api/request";
+import type { Args, Session } from "../api/types";
 import { Field, TextInput } from "../commands/fields";
 import { Problem } from "../shared/Problem";
 import { route } from "../shared/route";
-import { Store, useStore } from "../shared/store";
+import { useStore } from "../shared/store";
 import { toast } from "../shared/toasts";
-
-const failure = new Store<Refusal | undefined>(undefined);
 
 async function logIn(credential: Args): Promise<boolean> {
   try {
     session.set(await request<Session>("POST", "/v1/session", credential));
-    failure.set(undefined);
+    loginFailure.set(undefined);
   } catch (error) {
-    failure.set(refusalOf(error));
+    loginFailure.set(refusalOf(error));
   }
-  return !failure.value;
+  return !loginFailure.value;
 }
 
 /** Uses the link of `essaim web login` if the address has one, and otherwise the session that may exist. */
@@ -29,10 +27,10 @@ export async function logInFromAddress(): Promise<void> {
   }
   try {
     session.set(await request<Session>("GET", "/v1/session"));
-    if (failure.value) toast("warn", "The link did not work, so your earlier session continues");
-    failure.set(undefined);
+    if (loginFailure.value) toast("warn", "The link did not work, so your earlier session continues");
+    loginFailure.set(undefined);
   } catch (error) {
-    if (refusalOf(error).code !== "unauthenticated") failure.set(refusalOf(error));
+    if (refusalOf(error).code !== "unauthenticated") loginFailure.set(refusalOf(error));
     session.set(null);
   }
 }
@@ -56,7 +54,7 @@ export function Login() {
         <TextInput name="password" type="password" value={password} set={setPassword} autocomplete="current-password"
           required />
       </Field>
-      <Problem refusal={useStore(failure)} />
+      <Problem refusal={useStore(loginFailure)} />
       <button type="submit" class="primary" disabled={busy}>Log in</button>
       <p class="muted">No account yet? Run <code>essaim web login</code> on this node, and open the link.</p>
     </form>

@@ -5,11 +5,12 @@ import { Action } from "../commands/Action";
 import { CommandDialog } from "../commands/CommandDialog";
 import { Fields, parametersExcept, parametersNamed } from "../commands/fields";
 import { argsOf, isComplete, type Values } from "../commands/values";
+import { goUnlessBusy } from "../shared/Dialog";
 import { compareText, NONE, size } from "../shared/format";
 import { Menu } from "../shared/Menu";
 import { Badge, Card, Empty, Meter, NodeLink, Page, State } from "../shared/parts";
 import { Await } from "../shared/Problem";
-import { go, link } from "../shared/route";
+import { link } from "../shared/route";
 import { type Column, Table } from "../shared/Table";
 import { placeOf } from "./storages";
 import { UploadButton } from "./UploadDialog";
@@ -104,7 +105,7 @@ export function StoragePage({ name }: { name: string }) {
           current={{ nodes: storage.all_nodes ? "all" : storage.nodes.join(","),
             shared: storage.shared ? "yes" : "no" }} />
         <Action command="storage remove" label="Remove…" title={`Remove ${name}`} args={{ name }}
-          then={() => go("storage")} />
+          then={() => goUnlessBusy("storage")} />
       </Menu>
     </>} beside={<span class="muted">{storage.shared && "shared "}{storage.type} {placeOf(storage)}</span>}>
       <Card title="Nodes">

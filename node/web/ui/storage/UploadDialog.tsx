@@ -1,12 +1,14 @@
 import { useEffect, useState } from "preact/hooks";
-import { useStorages } from "../api/cluster";
+import { useMembers, useOpenOperations, useStorages } from "../api/cluster";
+import { useProgress } from "../api/progress";
 import { refusalOf, session } from "../api/request";
-import type { Args, Command, Refusal } from "../api/types";
+import type { Args, Command, Operation, Refusal } from "../api/types";
 import { Action } from "../commands/Action";
 import { VerdictNote } from "../commands/CommandDialog";
 import { essaim } from "../commands/commandLine";
 import { useDryRun } from "../commands/dryRun";
 import { Choice, Field, TextInput } from "../commands/fields";
+import { CancelOperation } from "../operations/OperationTable";
 import { Copyable } from "../shared/Copyable";
 import { CancelButton, closeDialog, Dialog } from "../shared/Dialog";
 import { size } from "../shared/format";
@@ -16,7 +18,7 @@ import { Problem, ResultText } from "../shared/Problem";
 import { useStore } from "../shared/store";
 import { toast } from "../shared/toasts";
 import { storageChoices } from "./storages";
-import { type Destination, startUpload, type Upload, uploadArgs, uploads } from "./upload";
+import { begun, type Destination, HOW_TO_RESUME, startUpload, type Upload, uploadArgs, uploads } from "./upload";
 
 function useUploadVerdict(command: Command, file: File | undefined, { volume, node, sha256 }: Destination) {
   const [args, setArgs] = useState<Args | null>(null);
@@ -77,16 +79,27 @@ export function UploadButton({ storage }: { storage?: string }) {
     dialog={(command) => <UploadDialog command={command} initial={storage} />} />;
 }
 
-function progressText({ sent, size: total, live }: Upload): string {
-  if (sent >= total) return "waiting for the node to write and check it…";
-  return `${size(sent)} of ${size(total)}${live ? "" : ", connecting…"}`;
+function progressText({ sent, size: total, live }: Upload, waits: string | undefined): string {
+  if (sent >= total) return waits || "waiting for the node to write and check it…";
+  return `${size(sent)} of ${size(total)}${live ? "" : `, ${waits || "connecting…"}`}`;
+}
+
+function UploadRow({ operation, upload }: { operation: Operation; upload: Upload | undefined }) {
+  const { waits } = useProgress(operation), members = useMembers().data;
+  const lost = members?.find(({ name, state }) => state !== "reachable" && operation.targets?.includes(name));
+  const text = operation.state === "cancelling" ? "cancelling…" : !upload ? `Interrupted. ${HOW_TO_RESUME}`
+    : progressText(upload, lost ? `waiting for ${lost.name}, which is ${lost.state}` : waits);
+  return <div class="upload">
+    <Icon name="upload" /><strong>{operation.subject}</strong>
+    {upload && <Progress done={upload.sent / upload.size} />}
+    <span class="muted" title={text}>{text}</span>
+    <CancelOperation operation={operation} look="plain" />
+  </div>;
 }
 
 export function Uploads() {
-  return <>{useStore(uploads).map((upload) => <div key={upload.stamp} class="upload">
-    <Icon name="upload" /><strong>{upload.volume}</strong><Progress done={upload.sent / upload.size} />
-    <span class="muted">{progressText(upload)}</span>
-    <Action command="op cancel" label="Cancel" look="plain" title={`Cancel the upload of ${upload.volume}`}
-      verb="Cancel the upload" args={{ operation: upload.operation }} fields={[]} danger />
-  </div>)}</>;
+  const active = useStore(uploads), own = useStore(begun).split(" ");
+  return <>{useOpenOperations().data?.filter(({ operation, verb }) => verb === "upload" && own.includes(`${operation}`))
+    .map((one) => <UploadRow key={one.operation} operation={one}
+      upload={active.find(({ operation }) => operation === one.operation)} />)}</>;
 }

@@ -1,17 +1,21 @@
 // Uploads belong to the whole page, so they continue while the user looks at something else.
 import { operationEnd } from "../api/operations";
-import { dropSocket, openSocket, request, url } from "../api/request";
+import { dropSocket, openSocket, request, session, url } from "../api/request";
 import type { Args, Outcome } from "../api/types";
-import { sleep, Store } from "../shared/store";
+import { preference, sleep, Store } from "../shared/store";
 
 const PIECE_BYTES = 256 << 10;
 const BUFFER_BYTES = 16 << 20; // A hidden tab wakes only once a second, so this is also its rate.
 const RETRY_MS = 1000;
 
-export interface Upload { stamp: string; volume: string; operation: number; size: number; sent: number; live: boolean }
+export interface Upload { stamp: string; operation: number; size: number; sent: number; live: boolean }
 export interface Destination { volume: string; node?: string; sha256?: string }
 
 export const uploads = new Store<Upload[]>([]);
+
+/** The numbers of this tab's uploads. One that is open but not in `uploads` was interrupted by a reload or log-out. */
+export const begun = preference("uploads", "", "tab");
+export const HOW_TO_RESUME = "Choose the same file again within 10 minutes to resume.";
 
 addEventListener("beforeunload", (event) => {
   if (uploads.value.some(({ sent, size }) => sent < size)) event.preventDefault();
@@ -65,9 +69,9 @@ async function transfer(file: File, upload: Upload): Promise<{ state: string; te
       await feed(file, upload.stamp, ending.signal);
       await Promise.race([end, sleep(RETRY_MS)]);
     }
-    return await end;
+    return session.value ? await end : { state: "interrupted", text: `Your session has ended. ${HOW_TO_RESUME}` };
   } catch {
-    return { state: "failed", text: `${file.name} cannot be read. Choose it again to resume.` };
+    return { state: "failed", text: `${file.name} cannot be read. ${HOW_TO_RESUME}` };
   } finally {
     uploads.set(uploads.value.filter(({ stamp }) => stamp !== upload.stamp));
   }
@@ -79,6 +83,7 @@ export async function startUpload(file: File, destination: Destination,
   const args = await uploadArgs(file, destination), { stamp } = args;
   const { operation } = await request<Outcome>("POST", "/v1/volumes/upload", args);
   if (uploads.value.some((upload) => upload.stamp === stamp)) return;
-  const upload = { stamp, volume: destination.volume, operation, size: file.size, sent: 0, live: false };
+  begun.set([...begun.value.split(" ").slice(-20), operation].join(" "));
+  const upload = { stamp, operation, size: file.size, sent: 0, live: false };
   void transfer(file, upload).then(done);
 }

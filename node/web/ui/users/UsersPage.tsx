@@ -8,6 +8,8 @@ import { Badge, Card, Fact, Facts, Note, Page } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { type Column, Table } from "../shared/Table";
 
+const FRESHNESS = { everyMs: 4000 }; // Accounts have no events.
+
 const COLUMNS: Column<User>[] = [
   { title: "Name", value: ({ name }) => name, cell: ({ name }) => <span class="name">{name}</span> },
   { title: "Role", value: ({ role }) => role },
@@ -23,7 +25,7 @@ function EditRole({ path, account: { name, role, tag } }: { path: string; accoun
 function Users() {
   return <Card title="Users"
     actions={<Action command="POST /v1/users" label="Add user" icon="plus" initial={{ role: "viewer" }} />}>
-    <Await loaded={useResource<User[]>("/v1/users")}>{(users) =>
+    <Await loaded={useResource<User[]>("/v1/users", FRESHNESS)}>{(users) =>
       <Table name="users" rows={users} keyOf={({ name }) => name} columns={[...COLUMNS,
         { title: "", style: "end", cell: (user) => <Menu label={`Actions for ${user.name}`}>
           <EditRole path="/v1/users" account={user} />
@@ -47,7 +49,7 @@ function NewToken({ token }: ApiToken & { token: string }) {
 function Tokens() {
   return <Card title="API tokens" actions={<Action command="POST /v1/api-tokens" label="Create token" icon="plus"
     initial={{ role: "viewer" }} showAnswer={(answer) => <NewToken {...answer as ApiToken & { token: string }} />} />}>
-    <Await loaded={useResource<ApiToken[]>("/v1/api-tokens")}>{(tokens) =>
+    <Await loaded={useResource<ApiToken[]>("/v1/api-tokens", FRESHNESS)}>{(tokens) =>
       <Table<ApiToken> name="API tokens" rows={tokens} keyOf={({ name }) => name} columns={[...COLUMNS,
         { title: "Expires", value: ({ expires }) => expires ?? "never", cell: ({ expires, expired }) =>
           expired ? <Badge tone="warn">expired</Badge> : expires ? time(expires) : "never" },
