@@ -37,6 +37,8 @@ expat = dependency('expat')
 libvirt = dependency('libvirt', required: get_option('libvirt'))
 libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itself is linked to
 libarchive = dependency('libarchive')
+libacl = dependency('libacl')
+zstd = dependency('libzstd')
 libnbd = dependency('libnbd')
 xxhash = dependency('libxxhash')
 threads = dependency('threads')
@@ -49,7 +51,7 @@ subdir('actions')
 subdir('node')
 subdir('simulator')
 alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log,
-  essaim_drbd, pveca, essaim_copy,
+  essaim_drbd, pveca, essaim_copy, essaim_lxc,
   libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
 if cmocka.found()
   subdir('tests')

@@ -165,6 +165,8 @@ enum file_exit {
  *     running all          the uuids of the machines that are not off, one a line
  *     export UUID          '+', then its definition, UEFI variables and TPM state
  *
+ * For a container's uuid the hand runs essaim-lxc instead, which has the same words and some more: node/hand/lxc/lxc.h.
+ *
  * PROGRAM_VIRT_IMPORT has one word, `import UUID NODE`. The daemon connects its stdin to `export UUID` on that node.
  */
 enum virt_exit {

@@ -131,7 +131,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT_LINE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
-		.words = "definition check accepts compose serial vnc describe admits users running export drives departs receives edit try usage",
+		.words = "definition check accepts compose serial vnc describe admits users running export drives departs receives edit try usage exec",
 	},
 	[PROGRAM_VIRT_MIGRATE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .channel = true, .words = "migrate", .options = "",
@@ -142,7 +142,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.words = "import",
 	},
 	[PROGRAM_VIRT_IMAGE] = {
-		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .words = "image mirror", .options = "",
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .input = true, .words = "image mirror unpack", .options = "",
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
 	},
 	/* The helper checks its own words. */
@@ -164,7 +164,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_COPY] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .channel = true, .options = "",
-		.words = "pull send forward fetch feed", .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
+		.words = "pull update send forward fetch feed", .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_DISKS] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "",

@@ -27,6 +27,7 @@ static const struct verb *const list[] = {
 	&verb_vm_migrate_local_live,
 	&verb_vm_migrate_local,
 	&verb_vm_migrate_live,
+	&verb_vm_migrate_container,
 	&verb_vm_migrate_snapshots,
 	&verb_vm_shutdown,
 	&verb_vm_stop,

@@ -20,7 +20,7 @@ extern const struct verb verb_vm_confirm, verb_volume_confirm; /* verb_confirm.c
 extern const struct verb verb_node_carry; /* rekeyed_rows.c */
 extern const struct verb verb_node_evacuate, verb_node_restore; /* verb_evacuate.c */
 extern const struct verb verb_vm_start; /* verb_vm_start.c */
-extern const struct verb verb_vm_migrate, verb_vm_migrate_live; /* verb_vm_migrate.c */
+extern const struct verb verb_vm_migrate, verb_vm_migrate_live, verb_vm_migrate_container; /* verb_vm_migrate.c */
 extern const struct verb verb_vm_revert; /* verb_vm_revert.c */
 extern const struct verb verb_vm_may_start; /* verb_vm_permit.c */
 extern const struct verb verb_vm_create; /* verb_vm_create.c */

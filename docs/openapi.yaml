@@ -2164,6 +2164,43 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/containers:
+    post:
+      operationId: ctCreate
+      summary: "create a system container from a template"
+      x-command: ct create
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "name": {"type": "string"}
+                "template": {"type": "string", "description": "a tar archive of the root file system"}
+                "disk": {"type": "string", "description": "the new root volume: 8G@fast"}
+                "memory": {"type": "string", "default": "1G", "description": "the memory limit, such as 2G or 512M"}
+                "cpus": {"type": "integer", "default": 1, "description": "the limit of processor time, in CPUs"}
+                "bridge": {"type": "array", "items": {"type": "string"}, "description": "a network card on this bridge of the host; at most 4"}
+                "ip": {"type": "string", "description": "a static address for eth0: 192.0.2.10/24; default: DHCP"}
+                "gateway": {"type": "string", "description": "with --ip: the default gateway"}
+                "dns": {"type": "string", "description": "with --ip: the name servers"}
+                "node": {"type": "string", "description": "the node to create it on, or 'auto'; default: this node"}
+                "autostart": {"type": "boolean", "description": "start the container when its node boots"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "ssh_keys": {"type": "string", "description": "public keys, one on each line"}
+              required: ["name", "template", "disk"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/drbd:
     get:
       operationId: drbdList
@@ -3481,6 +3518,7 @@ components:
         name: {type: string}
         node: {type: string}
         state: {$ref: '#/components/schemas/MachineState'}
+        kind: {type: string, enum: [vm, container]}
         uuid: {type: string}
         managed: {type: boolean}
         placed: {type: string, description: Where the cluster has placed it; empty unless it is managed.}

@@ -67,7 +67,7 @@ essaimd_clock = executable('essaimd-clock', '../node/main.c', 'net/essaimd_clock
 
 # Real daemons in network namespaces; needs root for those.
 test('daemons on a private network', python, suite: 'net', env: in_build,
-  args: files('net/run.py'), depends: [essaimd, essaimd_clock, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, essaim_virt, virt_for_tests, hand_held, hand_for_tests],
+  args: files('net/run.py'), depends: [essaimd, essaimd_clock, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, essaim_virt, virt_for_tests, lxc_for_tests, hand_held, hand_for_tests],
   is_parallel: false, timeout: 3000)
 
 # Builds the sources again, as a package of Debian's.
@@ -81,7 +81,7 @@ test('real storage in emulated machines', python, suite: 'lab', env: in_build,
   args: files('lab/run.py'), depends: [essaimd, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, lab_agent], is_parallel: false, timeout: 2700)
 
 put_client = executable('put_client', 'bench/put_client.c')
-alias_target('test-programs', essaimd_clock, virt_for_tests, hand_held, hand_for_tests, lab_agent, put_client)
+alias_target('test-programs', essaimd_clock, virt_for_tests, lxc_for_tests, hand_held, hand_for_tests, lab_agent, put_client)
 foreach name : ['failover', 'handover', 'death', 'puts', 'footprint', 'idle', 'simulator', 'swarm', 'bootstrap', 'watch',
   'check', 'storm', 'loss', 'scale200', 'facts', 'inventory', 'volumes', 'vms', 'abuse']
   benchmark(name, python, env: in_build, args: [files('bench/run.py'), name],

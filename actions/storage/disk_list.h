@@ -19,6 +19,7 @@
 #define DISK_LIST_GROWTH 1024 /* after the plan, by the tag and the sizes */
 
 #define DISK_CHANNEL "disk "          /* and its index: the name of a disk's far end */
+#define DISK_EARLY_CHANNEL "early "   /* the same for a disk that is still written to */
 #define DISK_STREAM_CHANNEL "stream " /* and the offset */
 #define DISK_STREAM_MAX ((uint64_t)512 << 40)
 #define DISK_STREAM_INPUT_MAX 28672 /* of a URL, or of the files of a seed */

@@ -71,7 +71,7 @@ bool disks_call(const struct disk_list *disks, const char *word, struct command_
 		if (disks->disks[i].from.kind == DISK_LVM || disks->disks[i].to.kind == DISK_LVM)
 			out->program = PROGRAM_DISKS_LVM;
 	}
-	if (strcmp(word, "pull") == 0 || strcmp(word, "send") == 0 ||
+	if (strcmp(word, "pull") == 0 || strcmp(word, "update") == 0 || strcmp(word, "send") == 0 ||
 	    strcmp(word, "forward") == 0 || strcmp(word, "fetch") == 0 || strcmp(word, "feed") == 0)
 		out->program = PROGRAM_COPY;
 	command_word(out, "%s", word);
@@ -79,29 +79,52 @@ bool disks_call(const struct disk_list *disks, const char *word, struct command_
 	return out->input_size > 0;
 }
 
-static bool call(CONTEXT, const char *word, struct command_line *out, struct step_why *why)
+/* For essaim-copy, `live` means that the sources are in use. */
+static bool call_with(CONTEXT, const char *word, bool early, struct command_line *out,
+                      struct step_why *why)
 {
-	if (disks_of(context, &list) && disks_call(&list, word, out))
+	bool listed = disks_of(context, &list);
+	list.live = list.live || early;
+	if (listed && disks_call(&list, word, out))
 		return true;
 	verdict_why(why, STEP_FAILED, NO_LIST);
 	return false;
 }
 
+static bool call(CONTEXT, const char *word, struct command_line *out, struct step_why *why)
+{
+	return call_with(context, word, false, out, why);
+}
+
+static bool serve_disk(CONTEXT, node_id peer, const char *name, bool early,
+                       struct command_line *out, struct step_why *why)
+{
+	const char *prefix = early ? DISK_EARLY_CHANNEL : DISK_CHANNEL;
+	char inspected[2];
+	uint64_t index;
+	if (strncmp(name, prefix, strlen(prefix)) != 0 ||
+	    !decimal_parse(name + strlen(prefix), DISKS_MAX, &index) ||
+	    context->operation->undoing ||
+	    !memo_get(context->memo, "disks", inspected, sizeof inspected) ||
+	    !call_with(context, "send", early, out, why))
+		return false;
+	command_word(out, "%llu", (unsigned long long)index);
+	return index < list.count && list.live == early &&
+	       view_known_as(context->view, list.source) == context->self &&
+	       view_known_as(context->view, list.target) == peer;
+}
+
 bool disks_far_end(const struct step_context *context, node_id peer, const char *name,
                    struct command_line *out, struct step_why *why)
 {
-	char inspected[2];
-	uint64_t index;
-	if (strncmp(name, DISK_CHANNEL, strlen(DISK_CHANNEL)) != 0 ||
-	    !decimal_parse(name + strlen(DISK_CHANNEL), DISKS_MAX, &index) ||
-	    context->operation->undoing ||
-	    !memo_get(context->memo, "disks", inspected, sizeof inspected) ||
-	    !call(context, "send", out, why))
-		return false;
-	command_word(out, "%llu", (unsigned long long)index);
-	return index < list.count && !list.live &&
-	       view_known_as(context->view, list.source) == context->self &&
-	       view_known_as(context->view, list.target) == peer;
+	return serve_disk(context, peer, name, false, out, why);
+}
+
+bool disks_far_end_early(const struct step_context *context, node_id peer, const char *name,
+                         struct command_line *out, struct step_why *why)
+{
+	bool early = strncmp(name, DISK_EARLY_CHANNEL, strlen(DISK_EARLY_CHANNEL)) == 0;
+	return serve_disk(context, peer, name, early, out, why);
 }
 
 /* ---- checks ---- */
@@ -169,6 +192,21 @@ BUILD(disks_remove)
 BUILD(disks_pull)
 {
 	return call(context, "pull", out, why);
+}
+
+BUILD(disks_inspect_early)
+{
+	return call_with(context, "inspect", true, out, why);
+}
+
+BUILD(disks_pull_early)
+{
+	return call_with(context, "pull", true, out, why);
+}
+
+BUILD(disks_pull_changes)
+{
+	return call(context, "update", out, why);
 }
 
 BUILD(disks_keep)

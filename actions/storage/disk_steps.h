@@ -31,6 +31,9 @@ enum step_verdict disks_folders_ready(CONTEXT, const struct disk_list *disks, bo
 /* A verb's `far_end` for the names that begin with "disk ". */
 bool disks_far_end(const struct step_context *context, node_id peer, const char *name,
                    struct command_line *out, struct step_why *why);
+/* The same for a verb that also uses disks_pull_early. */
+bool disks_far_end_early(const struct step_context *context, node_id peer, const char *name,
+                         struct command_line *out, struct step_why *why);
 /* Records the new volumes, and after a move the kept sources. It may set out->more. */
 bool disks_rows(const struct step_context *context, struct verb_changes *out, struct step_why *why);
 
@@ -42,6 +45,11 @@ BUILD(disks_inspect);
 BUILD(disks_create);
 BUILD(disks_remove);
 BUILD(disks_pull);
+/* A copy of sources that are in use proves nothing. disks_pull_changes completes it once they are
+ * not. */
+BUILD(disks_inspect_early);
+BUILD(disks_pull_early);
+BUILD(disks_pull_changes);
 BUILD(disks_keep);
 BUILD(disks_restore);
 BUILD(disks_release);

@@ -3,7 +3,7 @@
  *
  *     verbs, observers --driver_ask--> {PROGRAM_VIRT, word, uuid} --> a driver --one line of JSON--> driver_read
  *
- *     drivers: libvirt's, essaim-virt, a process of its own (node/hand/virt/); the simulator's model
+ *     drivers: libvirt's, essaim-virt (node/hand/virt/); LXC's, essaim-lxc (node/hand/lxc/); the simulator's model
  *
  * The words stand in programs.h. A line is a machine as its driver sees it; all its values are texts, as
  * {"uuid": "…", "name": "web", "state": "running", "memory": "1073741824", "cpus": "2", "persistent": "yes",
@@ -18,6 +18,10 @@
 #include "proto/records/vm.h"
 
 void driver_ask(struct command_line *out, const char *word, const struct vm_uuid *uuid);
+
+/* `watch` of essaim-lxc prints one of these lines before "end". */
+#define DRIVER_HAS_LXC "drivers lxc virt"
+#define DRIVER_ONLY_LXC "drivers lxc"
 
 #define DRIVER_LINE_MAX 8000 /* of one machine: what is longer is not told */
 

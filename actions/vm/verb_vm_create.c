@@ -4,6 +4,9 @@
  *     definition (made by libvirt's own host: requests_vms.c), volume STORAGE/NAME, size
  *       --> the steps of `volume create` --> an image is written, if one is given --> the machine is defined --> both rows, in one transaction
  *
+ * For a container the image is a template, and the request's blob has a line of JSON after the definition: the settings of
+ * `unpack` (node/hand/lxc/lxc.h). They are stored as the part of the blob that disks_blob_rest leaves out.
+ *
  * The disk has the machine's name, so the memo's name= is both's.
  */
 #include <errno.h>
@@ -30,8 +33,29 @@ static int fits(const struct vm_definition *definition, const struct volume_plac
 	return -EINVAL;
 }
 
-static int plan_create(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
+/* Stores the blob of a container, and returns its definition; that is empty if the blob is malformed. */
+static struct bytes split_settings(struct bytes blob, struct operation_plan *out)
 {
+	size_t xml = blob.size < sizeof out->blob ? blob.size : 0;
+	while (xml > 0 && blob.data[xml - 1] != '\n')
+		xml--;
+	if (xml == 0 || xml == blob.size || blob.data[xml] != '{')
+		return (struct bytes){NULL, 0};
+	size_t settings = blob.size - xml;
+	memcpy(out->blob, blob.data + xml, settings);
+	out->blob[settings] = '\0';
+	memcpy(out->blob + settings + 1, blob.data, xml);
+	out->blob_size = (uint32_t)blob.size + 1;
+	return (struct bytes){blob.data, xml};
+}
+
+static int plan_create(const struct plan_context *asked, struct operation_plan *out, struct step_why *why)
+{
+	const char *template = arguments_get(asked->arguments, "template");
+	struct plan_context split = *asked;
+	const struct plan_context *context = &split;
+	if (template != NULL)
+		split.blob = split_settings(asked->blob, out);
 	static struct vm_definition definition; /* large, and used for the length of one call */
 	struct volume_place disk;
 	struct vm_place place;
@@ -48,7 +72,11 @@ static int plan_create(const struct plan_context *context, struct operation_plan
 		r = volume_plan(&disk, NULL, size, out, why);
 	if (r < 0)
 		return r;
-	const char *image = arguments_get(context->arguments, "image");
+	if (vm_is_container(&definition.vm.uuid) != (template != NULL)) {
+		verdict_why(why, STEP_FAILED, "a container needs a template, and a virtual machine takes none");
+		return -EINVAL;
+	}
+	const char *image = template != NULL ? template : arguments_get(context->arguments, "image");
 	if (image != NULL && !plan_revised(context, out)) {
 		verdict_why(why, STEP_FAILED, "--image needs every member to run this version of essaim");
 		return -EOPNOTSUPP;
@@ -56,7 +84,8 @@ static int plan_create(const struct plan_context *context, struct operation_plan
 	say(lock, sizeof lock, "vm %s", definition.vm.name);
 	vm_uuid_text(&definition.vm.uuid, uuid);
 	say(out->subject, sizeof out->subject, "%s on %s", definition.vm.name, place.node.name);
-	say(out->told, sizeof out->told, "create the virtual machine '%s' on %s, with a disk '%s/%s' of %llu bytes%s%s", definition.vm.name,
+	say(out->told, sizeof out->told, "create the %s '%s' on %s, with a disk '%s/%s' of %llu bytes%s%s",
+	    template != NULL ? "container" : "virtual machine", definition.vm.name,
 	    place.node.name, disk.storage.name, disk.volume.name, (unsigned long long)size, image != NULL ? ", from " : "",
 	    image != NULL ? image : "");
 	if (disk.node.id == place.node.id && locks_add(&out->locks, false, lock) && memo_set(out->memo, "uuid", uuid))
@@ -71,12 +100,41 @@ static bool rows_create(CONTEXT, enum operation_state state, struct verb_changes
 	return volume_created_rows(context, state, out, why) && vm_defined_rows(context, state, out, why);
 }
 
+static bool ask_unpack(CONTEXT, struct command_line *out)
+{
+	uint8_t name[OPERATION_NAME_SIZE];
+	struct registry_row row;
+	operation_name(&context->operation->id, name);
+	if (!vm_ask_driver(context, "unpack", out) ||
+	    !context->view->row(context->view->context, REGISTRY_BLOB, (struct bytes){name, sizeof name}, &row))
+		return false;
+	size_t size = strnlen((const char *)row.bytes.data, row.bytes.size);
+	if (size > sizeof out->input)
+		return false;
+	memcpy(out->input, row.bytes.data, size);
+	out->input_size = (uint32_t)size;
+	command_word(out, "%s", step_argument(context, "template"));
+	return true;
+}
+
+static CHECK(has_image)
+{
+	if (step_argument(context, "template") != NULL) /* Its settings are in the ledger. */
+		return vm_ledger_follows(context) ? STEP_OK : verdict_why(why, STEP_WAIT, "this node's ledger is behind");
+	return step_argument(context, "image") != NULL ? STEP_OK : STEP_SKIP;
+}
+
 static BUILD(write_image)
 {
 	char place[DEVICE_PATH_MAX + 1] = "", name[VOLUME_TITLE_MAX + 1];
+	if (step_argument(context, "template") == NULL) {
+		command_word(out, "image");
+		command_word(out, "%s", step_argument(context, "image"));
+	} else if (!ask_unpack(context, out)) {
+		verdict_why(why, STEP_FAILED, "the settings sent with the request are no longer available");
+		return false;
+	}
 	out->program = PROGRAM_VIRT_IMAGE;
-	command_word(out, "image");
-	command_word(out, "%s", step_argument(context, "image"));
 	if (!memo_get(context->memo, "name", name, sizeof name))
 		return false;
 	if (volume_memo_is(context, "kind", "drbd") && memo_get(context->memo, "storage", place, sizeof place))
@@ -103,7 +161,7 @@ static const struct verb_step create_steps[] = {VOLUME_CREATE_STEPS, DEFINE_STEP
 
 static const struct verb_step image_steps[] = {
 	VOLUME_CREATE_STEPS,
-	{.name = "write the image", .act = {write_image, image_written}, .repeatable = true, .harmless = true, .cancellable = true,
+	{.name = "write the image", .check = has_image, .act = {write_image, image_written}, .repeatable = true, .harmless = true, .cancellable = true,
 	 .timeout = WRITING},
 	DEFINE_STEPS,
 };
@@ -114,6 +172,7 @@ static const struct verb_argument create_arguments[] = {
 	{"node", ARGUMENT_NODE, true, "where"},
 	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
 	{"image", ARGUMENT_TEXT, false, "the path of a qcow2 or raw image to write into the disk"},
+	{"template", ARGUMENT_TEXT, false, "for a container: the path of a tar archive to unpack into the disk"},
 };
 
 #define CREATE(list) \
@@ -135,11 +194,6 @@ static int plan_replicated(const struct plan_context *context, struct operation_
 static bool rows_replicated(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
 {
 	return drbd_build_rows(context, state, out, why) && vm_defined_rows(context, state, out, why);
-}
-
-static CHECK(has_image)
-{
-	return step_argument(context, "image") != NULL ? STEP_OK : STEP_SKIP;
 }
 
 static const struct verb_step replicated_steps[] = {

@@ -238,6 +238,8 @@ static int understand(const struct plan_context *context, struct vm_definition *
 		verdict_why(why, STEP_FAILED, "a definition must have 1 to %d bytes, but this one has %zu", VM_DEFINITION_MAX - 64, context->blob.size);
 	else if (wrong != NULL)
 		verdict_why(why, STEP_FAILED, "the XML is not a valid libvirt domain definition: %s", wrong);
+	else if (vm_is_container(&out->vm.uuid) && view_level(context->view) < VM_CONTAINER_LEVEL)
+		verdict_why(why, STEP_FAILED, "containers need every member to run this version of essaim: essaim node list");
 	else if (vm_definition_kept(context->view, out, why) < 0)
 		return -EINVAL;
 	else
@@ -255,6 +257,8 @@ int vm_place_new(const struct plan_context *context, struct vm_definition *defin
 	bool there = r == 0 && definition->has_uuid && vm_walk(context->view, same_uuid, &search);
 	if (r == 0)
 		r = take_node(context, &search, there, &out->node, why);
+	if (r == 0)
+		r = vm_driver_check(context->view, &out->node, &definition->vm.uuid, why);
 	if (r == 0)
 		r = node_serves(context, &out->node, why);
 	if (r == 0)

@@ -104,6 +104,19 @@ enum inventory_state vm_libvirt_of(const struct engine_view *view, node_id node)
 	return vm_head_of(view, node, &head) ? head.state : INVENTORY_BLIND;
 }
 
+int vm_driver_check(const struct engine_view *view, const struct engine_member *node, const struct vm_uuid *uuid, struct step_why *why)
+{
+	struct vm_head head;
+	bool container = vm_is_container(uuid), told = vm_head_of(view, node->id, &head);
+	/* The callers have their own words for a host that does not report. */
+	if (!told || (head.state != INVENTORY_SEEN && head.state != INVENTORY_NONE) || (container ? head.has_lxc : !head.lacks_virt))
+		return 0;
+	if (why != NULL)
+		verdict_why(why, STEP_FAILED, container ? "'%s' runs no containers: there, apt install essaim-lxc"
+		                                        : "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system", node->name);
+	return -EHOSTUNREACH;
+}
+
 bool vm_bridge_on(const struct engine_view *view, node_id node, const char *bridge)
 {
 	struct vm_head head;

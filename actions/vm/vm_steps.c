@@ -95,10 +95,12 @@ CHECK(vm_leaves)
 	return vm_ledger_follows(context) ? STEP_OK : behind(why);
 }
 
-/* A start elsewhere that shuts it down first. */
+/* A start elsewhere that shuts it down first. A container's migration always does. */
 CHECK(vm_is_asked)
 {
-	return step_argument(context, "shutdown") == NULL ? STEP_SKIP : vm_leaves(context, why);
+	struct vm_uuid uuid;
+	bool restarts = strcmp(context->operation->verb, "migrate") == 0 && vm_memo_uuid(context, &uuid) && vm_is_container(&uuid);
+	return step_argument(context, "shutdown") == NULL && !restarts ? STEP_SKIP : vm_leaves(context, why);
 }
 
 CHECK(vm_was_alive)

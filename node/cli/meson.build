@@ -10,6 +10,8 @@ cli_sources = files(
   'terminal/confirm.c',
   'local/console.c',
   'local/descendants.c',
+  'local/exec.c',
+  '../net/exec_stream.c',
   'drbd_override.c',
   'examine.c',
   'terminal/help.c',

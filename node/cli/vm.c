@@ -75,6 +75,7 @@ int prepare_vm_files(struct invocation *in, struct failure *f)
 	json_t *args = in->args;
 	json_t *isos = json_object_get(args, "iso");
 	make_absolute(json_object_get(args, "image"));
+	make_absolute(json_object_get(args, "template"));
 	make_absolute(isos);
 	for (size_t i = 0; i < json_array_size(isos); i++)
 		make_absolute(json_array_get(isos, i));

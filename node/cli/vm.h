@@ -17,5 +17,7 @@ int prepare_vm_start(struct invocation *in, struct failure *f);
 void show_vm_why(const struct invocation *in, const json_t *result);
 /* local/console.c */
 int vm_console_perform(struct invocation *in, struct failure *f);
+/* local/exec.c */
+int ct_exec_perform(struct invocation *in, struct failure *f);
 
 #endif

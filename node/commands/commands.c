@@ -26,6 +26,7 @@ const struct noun nouns[] = {
     {"storage", "the folders, volume groups and pools that hold volumes"},
     {"volume", "the volumes of all nodes"},
     {"vm", "the virtual machines of all nodes"},
+    {"ct", "system containers; the verbs of 'vm' work here too"},
     {"drbd", "disks that are replicated between two nodes"},
     {"doctor", "problems in the cluster, and the commands that fix them"},
     {"op", "running and finished operations"},
@@ -56,7 +57,7 @@ const struct command_row *command_find(const char *noun, const char *verb)
 	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		if (same(c->noun, noun) && same(c->verb, verb))
 			return c;
-	return NULL;
+	return same(noun, "ct") ? command_find("vm", verb) : NULL;
 }
 
 const struct command_row *command_next(const struct command_row *previous)
@@ -93,7 +94,7 @@ const struct command_row *command_bare(const char *noun)
 	for (const struct command_row *c = commands; c->verb != NULL; c++)
 		if (c->bare && same(c->noun, noun))
 			return c;
-	return NULL;
+	return same(noun, "ct") ? command_bare("vm") : NULL;
 }
 
 void command_name(const struct command_row *command, char *out, size_t size)

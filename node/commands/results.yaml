@@ -871,6 +871,7 @@ Machine:
     name: {type: string}
     node: {type: string}
     state: {$ref: '#/components/schemas/MachineState'}
+    kind: {type: string, enum: [vm, container]}
     uuid: {type: string}
     managed: {type: boolean}
     placed: {type: string, description: Where the cluster has placed it; empty unless it is managed.}

@@ -22,7 +22,7 @@ json_t *vms_called(struct body *body, const char *node, const char *name);
 void vm_refuse_unknown(struct client *client, const char *name);
 /* requests_vms.c: what only the libvirt of a machine's own node can answer */
 verb_run verb_vm_choose, verb_vm_targets;
-verb_run verb_vm_definition, verb_vm_resize, verb_vm_compose, verb_vm_check, verb_vm_console, verb_vm_why;
+verb_run verb_vm_definition, verb_vm_resize, verb_vm_compose, verb_vm_check, verb_vm_console, verb_ct_exec, verb_vm_why;
 verb_run verb_vm_draft; /* requests_vm_clone.c */
 verb_run verb_volume_feed; /* node/runner/stream_source.c */
 verb_run verb_vm_permit; /* vm_permit.c */

@@ -80,6 +80,34 @@ essaim_copy = executable('essaim-copy', copy_sources, '../net/channel_message.c'
   install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
+# Both drivers of guests have these.
+driver_sources = files('virt/host.c', 'virt/inactive_volume.c', 'virt/inspect.c')
+permit_sources = files('virt/permit.c', '../control/control_frame.c')
+lxc_sources = files(
+  'lxc/all_guests.c',
+  'lxc/config.c',
+  'lxc/container.c',
+  'lxc/definition.c',
+  'lxc/guest_setup.c',
+  'lxc/main.c',
+  'lxc/run_state.c',
+  'lxc/service.c',
+  'lxc/session.c',
+  'lxc/supervisor.c',
+  'lxc/system.c',
+  'lxc/template.c',
+  'lxc/usage.c',
+  'lxc/volume.c',
+  'lxc/watch.c',
+  'lxc/words.c',
+  '../net/exec_stream.c',
+)
+lxc_dependencies = [actions, proto, jansson, libacl, libarchive, zstd, threads]
+lxc = declare_dependency(dependencies: lxc_dependencies,
+  link_whole: static_library('essaim-lxc', lxc_sources, driver_sources, permit_sources,
+    c_args: strict, dependencies: lxc_dependencies))
+essaim_lxc = executable('essaim-lxc', 'lxc/limits.c',
+  c_args: strict, dependencies: lxc, install: true, install_dir: libexec)
 # Only where libvirt's headers are: without it `vm` verbs say that it is not installed.
 virt_sources = files(
   'virt/addresses.c',
@@ -97,8 +125,6 @@ virt_sources = files(
   'virt/edit/nodes.c',
   'virt/edit/settings.c',
   'virt/edit/snapshots.c',
-  'virt/inactive_volume.c',
-  'virt/inspect.c',
   'virt/line.c',
   'virt/migrate.c',
   'virt/migrate_check.c',
@@ -123,7 +149,7 @@ virt_sources = files(
   'virt/write_image.c',
   'virt/xpath.c',
 )
-virt_sources += channel_sources
+virt_sources += channel_sources + driver_sources
 # The files that use VIRT_URI or VIRT_NOTES. The tests compile them again with other values.
 virt_uri_sources = files('virt/halt.c', 'virt/survey.c')
 virt_main = files('virt/main.c')
@@ -137,7 +163,7 @@ if libvirt.found()
     c_args: strict, dependencies: virt,
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
-  essaim_virt_hook = executable('essaim-virt-hook', 'virt/hook.c', '../control/control_frame.c',
+  essaim_virt_hook = executable('essaim-virt-hook', 'virt/hook.c', permit_sources,
     c_args: strict, dependencies: [actions, proto, jansson],
     install: true, install_dir: libexec)
   install_data('../../etc/libvirt-hook', rename: 'essaim', install_mode: 'rwxr-xr-x',

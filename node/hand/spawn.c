@@ -15,6 +15,7 @@
 
 #include "node/hand/group.h"
 #include "node/net/channel_message.h"
+#include "proto/records/vm.h"
 
 /* ---- which file ---- */
 
@@ -49,11 +50,30 @@ static bool find_hook(const struct job_places *places, struct spawn_order *order
 	                 order->path) != 0;
 }
 
+/* essaim-lxc answers these for both kinds of guest: it runs essaim-virt itself. */
+static bool is_about_all_guests(const struct hand_run *run)
+{
+	static const char *const words[] = {"watch", "halt", "off", "users", "running", "grow"};
+	for (size_t i = 0; run->count > 0 && i < sizeof words / sizeof words[0]; i++) {
+		if (strcmp(run->arguments[0], words[i]) == 0)
+			return true;
+	}
+	return run->count == 1 && strcmp(run->arguments[0], "usage") == 0;
+}
+
 bool spawn_find(const struct job_places *places, struct spawn_order *order, struct error *error)
 {
 	const struct program_row *row = order->row;
 	if (row->paths[0] == NULL)
 		return find_hook(places, order, error);
+	if (strcmp(row->paths[0], "essaim-virt") == 0) {
+		bool container = order->run->count > 1 && vm_names_container(order->run->arguments[1]);
+		snprintf(order->path, sizeof order->path, "%s/essaim-lxc", places->helpers);
+		if ((container || is_about_all_guests(order->run)) && access(order->path, X_OK) == 0)
+			return true;
+		if (container)
+			return error_set(error, 0, "this host runs no containers: apt install essaim-lxc") != 0;
+	}
 	for (int i = 0; i < PROGRAM_PATHS_MAX && row->paths[i] != NULL; i++) {
 		snprintf(order->path, sizeof order->path, "%s%s%s", row->helper ? places->helpers : "",
 		         row->helper ? "/" : "", row->paths[i]);

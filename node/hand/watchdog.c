@@ -88,7 +88,7 @@ static void pet(struct watchdog *w)
 
 static bool arm(struct watchdog *w, const struct job_places *places, struct error *error)
 {
-	struct spawn_order helper = {.row = program_row(PROGRAM_VIRT)};
+	struct spawn_order helper = {.row = program_row(PROGRAM_VIRT), .run = &(struct hand_run){.count = 1, .arguments = {"halt"}}};
 	char device[WATCHDOG_PATH_SIZE];
 	if (w->guard.armed)
 		return reopen(w) || error_set(error, 0, "cannot open '%s': %s", w->state.device, strerror(errno)) != 0;

@@ -11,7 +11,7 @@
  *
  * Invariants
  *   1. Only members get here, and only the words of PROGRAM_VIRT_LINE: none of them changes anything but by a
- *      console's keys.
+ *      console's keys, or by a command in a container.
  *   2. At most WINDOW bytes of each direction are under way: a tunnel neither fills the memory nor keeps a stream from
  *      the cluster's own talk for long.
  *   3. A piece that was lost, a node that is silent and a tunnel that nobody has used for a while end it, with a sentence.

@@ -29,6 +29,7 @@ struct vms_watch {
 	instant wall;
 	ino_t listens; /* libvirt's socket when it last ended */
 	uint32_t fresh_count, more;
+	bool has_lxc, lacks_virt; /* by this stream */
 	struct vm_seen *fresh; /* VMS_MAX: what is being told */
 	struct vm_page page;
 	uint8_t value[FACT_VALUE_MAX];
@@ -80,7 +81,7 @@ static void tell_all(struct vms_watch *w)
 	uint32_t before = w->head.page_count;
 	qsort(w->fresh, w->fresh_count, sizeof w->fresh[0], by_uuid);
 	w->head = (struct vm_head){.state = INVENTORY_SEEN, .page_count = vm_pages_for(w->fresh_count, w->head.page_count),
-	                           .vm_count = w->fresh_count, .more = w->more};
+	                           .vm_count = w->fresh_count, .more = w->more, .has_lxc = w->has_lxc, .lacks_virt = w->lacks_virt};
 	for (uint32_t i = 0; i < w->head.page_count || i < before; i++)
 		tell_page(w, i);
 	tell_head(w);
@@ -111,6 +112,9 @@ static void on_line(void *context, const char *line)
 	if (strcmp(line, "end") == 0) {
 		tell_all(w);
 		w->fresh_count = w->more = 0;
+	} else if (strcmp(line, DRIVER_HAS_LXC) == 0 || strcmp(line, DRIVER_ONLY_LXC) == 0) {
+		w->has_lxc = true;
+		w->lacks_virt = strcmp(line, DRIVER_ONLY_LXC) == 0;
 	} else if (driver_read(text_bytes(line), &vm) == DRIVER_VM && w->fresh_count < VMS_MAX) {
 		w->fresh[w->fresh_count++] = vm;
 	} else {
@@ -149,6 +153,7 @@ static void follow(struct vms_watch *w)
 	w->restart_every = anew ? 1 : w->restart_every;
 	command_word(&command, "watch");
 	w->waited = w->fresh_count = w->more = 0;
+	w->has_lxc = w->lacks_virt = false;
 	if (tool_follow(&w->stream, &command, on_line, on_end, w) < 0)
 		tell_state(w, INVENTORY_UNKNOWN, w->wall);
 }

@@ -135,16 +135,21 @@ static json_t *network_config(const json_t *args, const char *mac)
 	                 "physical", "name", "eth0", "mac_address", mac, "subnets", subnet);
 }
 
-/* cloud-init sets up a guest again whenever the instance ID is new to it. */
-static json_t *meta_data(const json_t *args, const char *name)
+static json_t *host_name(const char *name)
 {
 	char hostname[HOSTNAME_MAX + 1];
 	say(hostname, sizeof hostname, "%s", name);
 	for (char *at = hostname; (at = strpbrk(at, "_+")) != NULL;)
 		*at = '-';
-	return json_pack("{s:o, s:s, s:o}", "instance-id",
+	return json_string(hostname);
+}
+
+/* cloud-init sets up a guest again whenever the instance ID is new to it. */
+static json_t *meta_data(const json_t *args, const char *name)
+{
+	return json_pack("{s:o, s:o, s:o}", "instance-id",
 	                 json_sprintf("essaim-%016llx", (unsigned long long)random_number()),
-	                 "local-hostname", hostname, "public-keys", keys_of(args));
+	                 "local-hostname", host_name(name), "public-keys", keys_of(args));
 }
 
 /* Takes `value`. */
@@ -173,4 +178,13 @@ int cloud_init_seed(struct procedure *p, const char *name, const char *definitio
 		                                       as_text(network_config(p->args, mac))));
 	*out = json_pack("{s:s, s:o}", "size", SEED_SIZE, "definition", as_text(files));
 	return CODE_DONE;
+}
+
+json_t *container_settings(const json_t *args)
+{
+	return as_text(json_pack("{s:o, s:o, s:b, s:O*, s:O*, s:o}", "hostname",
+	                         host_name(json_text(args, "name")), "keys", keys_of(args),
+	                         "network", json_member(args, "bridge") != NULL, "ip",
+	                         json_member(args, "ip"), "gateway", json_member(args, "gateway"),
+	                         "dns", name_servers(args)));
 }

@@ -117,7 +117,7 @@ static int try_restart(const struct search *s, struct move_method *out, struct f
 
 static int try_methods(const struct search *s, struct move_method *out, struct failure *f)
 {
-	bool offline = json_truth(s->p->args, "offline");
+	bool offline = json_truth(s->p->args, "offline") || is(s->vm, "kind", "container");
 	int code = offline ? CODE_FAILED : try_migration(s, true, out, f);
 	if (code == CODE_FAILED && (offline || !is(s->vm, "state", "paused")))
 		code = try_migration(s, false, out, f);

@@ -152,7 +152,8 @@ int procedure_plan(struct procedure *p, const char *noun, const char *verb, cons
 int procedure_finish(struct procedure *p, const char *verb, json_t *args)
 {
 	bool dry_run = json_truth(p->args, "dry_run");
-	json_t *request = operation_request(p->command->noun, verb, args);
+	const char *noun = strcmp(p->command->noun, "ct") == 0 ? "vm" : p->command->noun;
+	json_t *request = operation_request(noun, verb, args);
 	json_object_set_new(request, "dry_run", json_boolean(dry_run));
 	json_decref(args);
 	p->failure = (struct failure){0};

@@ -1,6 +1,6 @@
 /*
- * vm_create.c: `vm create`, `clone`, `define` and `set`, which bring a definition to their
- * operation.
+ * vm_create.c: `vm create`, `clone`, `define`, `set` and `ct create`, which bring a definition to
+ * their operation.
  */
 #include <poll.h>
 #include <stdio.h>
@@ -245,4 +245,29 @@ int procedure_vm_clone(struct procedure *p)
 		                              json_text(answer, "definition")));
 	json_decref(answer);
 	return code;
+}
+
+/* ---- ct create ---- */
+
+static int create_container(struct procedure *p)
+{
+	json_t *args = NULL;
+	if (json_member(p->args, "ip") != NULL && json_member(p->args, "bridge") == NULL)
+		return procedure_refuse(p, ERROR_INVALID_REQUEST,
+		                        "--ip needs a network card: add --bridge", NULL);
+	int code = ask_definition(p, "ct compose", &args);
+	if (code != CODE_DONE)
+		return code;
+	json_t *settings = container_settings(p->args);
+	json_object_set_new(
+	    args, "definition",
+	    json_sprintf("%s%s", json_text(args, "definition"), json_string_value(settings)));
+	json_object_set(args, "autostart", json_member(p->args, "autostart"));
+	json_decref(settings);
+	return procedure_finish(p, "create", args);
+}
+
+int procedure_ct_create(struct procedure *p)
+{
+	return procedure_on_chosen_node(p, create_container);
 }

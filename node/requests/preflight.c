@@ -484,8 +484,14 @@ static void take_state(struct preflight *p, const struct plan_context *context, 
 	    vm_needs_find(&vm.needs, NEED_SNAPSHOT, NULL) &&
 	    arguments_get(context->arguments, "snapshots") == NULL)
 		arguments_add(&p->request.arguments, "snapshots", "yes");
+	struct client *client = control_client(p->body->control, p->client);
 	if (p->request.dry_run)
 		rehearse_migration(p, context);
+	else if (client != NULL && vm_is_container(&vm.uuid) && vm.state == VM_RUNNING &&
+	         arguments_get(context->arguments, "shutdown") == NULL)
+		client_notice(
+		    client,
+		    "a container cannot migrate live: it will be shut down and started again");
 }
 
 static void begin_migrate(struct preflight *p, const struct plan_context *context)

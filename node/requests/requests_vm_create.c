@@ -1,6 +1,7 @@
 /*
  * requests_vm_create.c: turns the options of `vm create` into paths, and has the machine's host
- * compose the definition (node/hand/virt/setup.h). Nothing is changed.
+ * compose the definition (node/hand/virt/setup.h). It does the same for `ct create`. Nothing is
+ * changed.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,14 +12,16 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
+#include "node/random_bytes.h"
 #include "node/requests/requests_vms.h"
 #include "node/requests/storages.h"
 #include "node/runner/engine_body.h"
 #include "proto/records/vm.h"
 
-#define HELP "essaim help vm create"
+#define HELP_OF(c)                                                                                 \
+	(strcmp((c)->verb, "ct compose") == 0 ? "essaim help ct create" : "essaim help vm create")
 #define USAGE(c, ...)                                                                              \
-	(client_refuse(c, 2, HELP, "the command is not understood", __VA_ARGS__), false)
+	(client_refuse(c, 2, HELP_OF(c), "the command is not understood", __VA_ARGS__), false)
 #define PATH_SIZE 512
 
 static const char *text(const json_t *value)
@@ -255,7 +258,7 @@ static bool take_devices(struct client *c, const json_t *args, const struct mach
 static bool take_files(struct client *c, const json_t *args, const struct machine_files *out)
 {
 	const json_t *image = json_object_get(args, "image");
-	return vm_take_name(c, text(json_object_get(args, "name")), HELP) &&
+	return vm_take_name(c, text(json_object_get(args, "name")), HELP_OF(c)) &&
 	       take_disks(c, args, out) && vm_take_isos(c, args, out->isos) &&
 	       (image == NULL || take_file(c, text(image), out->image)) &&
 	       take_devices(c, args, out);
@@ -323,7 +326,7 @@ static void ask_host(struct client *c, const json_t *args, const struct machine_
 	                             more};
 	uint64_t bytes = 0;
 	uint32_t count = 0;
-	if (!vm_take_sizes(c, args, HELP, &bytes, &count))
+	if (!vm_take_sizes(c, args, HELP_OF(c), &bytes, &count))
 		return;
 	say(memory, sizeof memory, "%llu", (unsigned long long)bytes);
 	say(cpus, sizeof cpus, "%u", count);
@@ -370,12 +373,69 @@ static void compose(struct client *c, const json_t *args, const struct machine_f
 	json_decref(more);
 }
 
+/* Returns the last argument of essaim-lxc's `compose`, or NULL if the client was refused. */
+static char *container_options(struct client *c, const json_t *args,
+                               const struct machine_files *files)
+{
+	const json_t *option = json_object_get(args, "bridge");
+	uint64_t memory = 0;
+	uint32_t cpus = 0;
+	if (!vm_take_sizes(c, args, HELP_OF(c), &memory, &cpus))
+		return NULL;
+	json_t *bridges = json_array();
+	for (size_t i = 0; value_at(option, i) != NULL; i++)
+		json_array_append_new(bridges, json_string(value_at(option, i)));
+	json_t *options = json_pack(
+	    "{s:O, s:I, s:I, s:O, s:O, s:o}", "name", json_object_get(args, "name"), "memory",
+	    (json_int_t)memory, "cpus", (json_int_t)cpus, "disk", json_array_get(files->disks, 0),
+	    "template", json_array_get(files->image, 0), "bridges", bridges);
+	char *word = json_dumps(options, JSON_COMPACT);
+	json_decref(options);
+	if (word == NULL)
+		client_refuse(c, 1, "essaim status", "'ct create' failed", "out of memory");
+	return word;
+}
+
+static void compose_container(struct client *c, const json_t *args,
+                              const struct machine_files *files)
+{
+	const char *node = text(json_object_get(args, "node"));
+	struct vm_uuid uuid;
+	char uuid_text[VM_UUID_TEXT];
+	if (gossip_level(c->body->gossip) < VM_CONTAINER_LEVEL) {
+		client_refuse(c, 1, "essaim node list", "'ct create' was refused",
+		              "containers need every member to run this version of essaim");
+		return;
+	}
+	if (!vm_take_name(c, text(json_object_get(args, "name")), HELP_OF(c)) ||
+	    !take_disk(c, text(json_object_get(args, "name")), text(json_object_get(args, "disk")),
+	               files) ||
+	    !take_file(c, text(json_object_get(args, "template")), files->image))
+		return;
+	char *options = container_options(c, args, files);
+	if (options == NULL)
+		return;
+	random_bytes(uuid.bytes, sizeof uuid.bytes);
+	vm_uuid_mark_container(&uuid);
+	vm_uuid_text(&uuid, uuid_text);
+	if (node[0] == '\0')
+		node = gossip_name(c->body->gossip,
+		                   default_host(c->body, text(json_array_get(files->disks, 0))));
+	c->kept =
+	    json_pack("{s:s, s:O}", "node", node, "template", json_array_get(files->image, 0));
+	json_object_update(c->kept, json_array_get(files->volumes, 0));
+	vm_ask_definition(c, node, (const char *const[]){"compose", uuid_text, options}, 3);
+	free(options);
+}
+
 void verb_vm_compose(struct client *client, const json_t *args)
 {
 	struct machine_files files = {
 	    json_array(), json_array(), json_array(),
 	    json_array(), json_array(), json_pack("{s:O*}", "node", json_object_get(args, "node"))};
-	if (take_files(client, args, &files))
+	if (strcmp(client->verb, "ct compose") == 0)
+		compose_container(client, args, &files);
+	else if (take_files(client, args, &files))
 		compose(client, args, &files);
 	json_decref(files.volumes);
 	json_decref(files.disks);

@@ -32,7 +32,8 @@ static const char *text_of(const json_t *args, const char *key)
 static const char *typed(const char *verb)
 {
 	static const char *const halves[][2] = {
-		{"vm resize", "vm set"}, {"vm draft", "vm clone"}, {"vm compose", "vm create"}, {"vm definition", "vm adopt"}, {"vm check", "vm start"}};
+		{"vm resize", "vm set"}, {"vm draft", "vm clone"}, {"vm compose", "vm create"}, {"ct compose", "ct create"},
+		{"vm definition", "vm adopt"}, {"vm check", "vm start"}};
 	for (size_t i = 0; i < sizeof halves / sizeof halves[0]; i++) {
 		if (strcmp(halves[i][0], verb) == 0)
 			return halves[i][1];
@@ -59,12 +60,14 @@ static struct client *still_there(struct body *body, uint64_t client, const char
 }
 
 /* Would that node's libvirt not answer, by its own word, which costs nobody a wait? Then why not. */
-static bool is_silent(struct body *body, const struct member_view *node, char *why, size_t size)
+static bool is_silent(struct body *body, const struct member_view *node, bool container, char *why, size_t size)
 {
 	struct now now;
 	body_clock_read(&now);
 	enum inventory_state state = vm_libvirt_of(engine_body_view(body->engine, &now), node->id);
-	if (state == INVENTORY_NONE)
+	if (state == INVENTORY_NONE && container)
+		snprintf(why, size, "'%s' runs no containers: there, apt install essaim-lxc", node->name);
+	else if (state == INVENTORY_NONE)
 		snprintf(why, size, "'%s' runs no virtual machines: there, apt install essaim-virt libvirt-daemon-system", node->name);
 	else
 		snprintf(why, size, "libvirt does not answer on '%s': there, systemctl status libvirtd", node->name);
@@ -77,7 +80,7 @@ static void ask(struct client *c, const char *node, const char *const *words, ui
 	char why[256];
 	if (!client_find_member(c, node, &member))
 		return;
-	if (is_silent(c->body, &member, why, sizeof why)) {
+	if (is_silent(c->body, &member, count > 1 && vm_names_container(words[1]), why, sizeof why)) {
 		refuse_told(c, why);
 		return;
 	}
@@ -311,4 +314,27 @@ void verb_vm_console(struct client *c, const json_t *args)
 {
 	c->tunnel_text = strcmp(text_of(args, "kind"), "vnc") != 0;
 	ask_about(c, args, c->tunnel_text ? "serial" : "vnc", on_open, true);
+}
+
+#define EXEC_REQUEST_MAX 15000 /* It must fit the first message of a tunnel. */
+
+/* The answer is followed by the frames of node/net/exec_stream.h, on the same connection. */
+void verb_ct_exec(struct client *c, const json_t *args)
+{
+	json_t *row = vm_take_machine(c, args);
+	if (row == NULL)
+		return;
+	c->kept = row;
+	json_t *request = json_pack("{s:O*, s:O*}", "command", json_object_get(args, "command"), "terminal", json_object_get(args, "terminal"));
+	char *word = json_dumps(request, JSON_COMPACT), hint[SHELL_WORD_SIZE + 32];
+	snprintf(hint, sizeof hint, "essaim vm console %s", SHELL_WORD(text_of(row, "name")));
+	if (!vm_names_container(text_of(row, "uuid")))
+		client_refuse(c, 1, hint, "'ct exec' was refused", "'%s' is a virtual machine, not a container", text_of(row, "name"));
+	else if (word == NULL || strlen(word) > EXEC_REQUEST_MAX)
+		client_refuse(c, ERROR_TOO_LARGE, "essaim help ct exec", "'ct exec' was refused",
+		              "the command is longer than %d bytes: pass a script on standard input", EXEC_REQUEST_MAX);
+	else
+		ask(c, text_of(row, "node"), (const char *const[]){"exec", text_of(row, "uuid"), word}, 3, on_open, true);
+	free(word);
+	json_decref(request);
 }

@@ -86,6 +86,8 @@ size_t vm_head_encode(const struct vm_head *in, uint8_t *out, size_t room)
 	w.vms = in->vm_count;
 	w.more = in->more;
 	w.describes = in->describes;
+	w.has_lxc = in->has_lxc;
+	w.lacks_virt = in->lacks_virt;
 	w.bridges = put_line(in->bridges, VM_HOST_BRIDGES_MAX);
 	return part_pack(&w.base, out, room);
 }
@@ -101,6 +103,8 @@ bool vm_head_decode(struct bytes in, struct arena *arena, struct vm_head *out)
 		.page_count = w->pages,
 		.vm_count = w->vms,
 		.describes = w->describes != 0,
+		.has_lxc = w->has_lxc != 0,
+		.lacks_virt = w->lacks_virt != 0,
 		.more = w->more};
 	return take_word(&w->bridges, VM_HOST_BRIDGES_MAX, out->bridges);
 }

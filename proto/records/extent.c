@@ -29,6 +29,7 @@ bool extent_decode(struct bytes message, uint64_t rest, struct extent *out)
 		return out->number <= rest && out->number <= EXTENT_DATA_MAX;
 	case EXTENT_WANT_HASHES:
 	case EXTENT_WANT_DATA:
+	case EXTENT_WANT_BLOCKS:
 	case EXTENT_ZEROS:
 	case EXTENT_HOLE:
 		return out->number <= rest;

@@ -3,6 +3,7 @@
  * (16) and a payload. The source describes the disk in order, so no extent names its offset.
  *
  *     target: WANT_HASHES or WANT_DATA     source: START, then DATA, HASH, ZEROS or HOLE..., END
+ *     target: WANT_BLOCKS and HASH         source: DATA of that size; this may be repeated
  */
 #ifndef ESSAIM_EXTENT_H
 #define ESSAIM_EXTENT_H
@@ -22,8 +23,9 @@ enum extent_kind {
 	EXTENT_HASH = 5,
 	EXTENT_ZEROS = 6, /* allocated at the source */
 	EXTENT_HOLE = 7,
-	EXTENT_END = 8,   /* the stamp again */
-	EXTENT_ERROR = 9, /* an enum extent_retry; the payload is the reason */
+	EXTENT_END = 8,          /* the stamp again */
+	EXTENT_ERROR = 9,        /* an enum extent_retry; the payload is the reason */
+	EXTENT_WANT_BLOCKS = 10, /* their offset; wire version 6 */
 };
 
 enum extent_retry { EXTENT_FINAL = 0, EXTENT_RETRY = 1, EXTENT_RETRY_FROM_START = 2 };

@@ -75,6 +75,28 @@ void vm_uuid_make(const struct operation_row *making, struct vm_uuid *out)
 	out->bytes[8] = (uint8_t)((out->bytes[8] & 0x3f) | 0x80);
 }
 
+static const uint8_t container_mark[4] = {'l', 'x', 'c', '1'};
+
+void vm_uuid_mark_container(struct vm_uuid *uuid)
+{
+	uuid->bytes[6] = (uint8_t)((uuid->bytes[6] & 0x0f) | 0x80);
+	uuid->bytes[8] = (uint8_t)((uuid->bytes[8] & 0x3f) | 0x80);
+	memcpy(uuid->bytes + VM_UUID_SIZE - sizeof container_mark, container_mark, sizeof container_mark);
+}
+
+bool vm_is_container(const struct vm_uuid *uuid)
+{
+	struct vm_uuid marked = *uuid;
+	vm_uuid_mark_container(&marked);
+	return vm_uuid_equal(&marked, uuid);
+}
+
+bool vm_names_container(const char *uuid_text)
+{
+	struct vm_uuid uuid;
+	return vm_uuid_parse(uuid_text, &uuid) && vm_is_container(&uuid);
+}
+
 /* ---- what is legal ---- */
 
 static const char legal[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+_.-";

@@ -13,6 +13,7 @@
  *      (gossip/ledger/permit.h).
  *   4. Encoded, a page is at most FACT_VALUE_MAX bytes, a row VM_ROW_MAX; what does not fit a page is counted in
  *      `more`. decode refuses what is outside these limits; decode(encode(x)) == x.
+ *   5. A container is a machine whose uuid says so: vm_is_container. No record stores the kind.
  */
 #ifndef ESSAIM_VM_H
 #define ESSAIM_VM_H
@@ -44,6 +45,7 @@
 #define VM_FORMER_HOSTS_MAX 16
 #define VM_WANTED_LEVEL 6 /* An older master would drop `wanted` and `former_hosts` from the rows that it writes. */
 #define VM_PLACEMENT_LEVEL 6 /* It would also drop `placement`, and ignore the rule. */
+#define VM_CONTAINER_LEVEL 6 /* An older hand would pass a container to libvirt. */
 #define VM_NODES_MAX 16
 #define VM_GROUP_MAX 63
 #define VM_GROUP_FORM "one word of at most 63 letters, digits and + _ . -"
@@ -96,6 +98,7 @@ struct vm_head {
 	instant since_wall; /* unknown, stuck: since when */
 	uint32_t page_count, vm_count, more;
 	bool describes; /* this host resolves what its machines need */
+	bool has_lxc, lacks_virt; /* It has essaim-lxc; it has no essaim-virt beside that. */
 	char bridges[VM_HOST_BRIDGES_MAX + 1]; /* its host's, each with a blank on both sides: " br0 br1 "; "": it does not say */
 };
 
@@ -141,6 +144,11 @@ void vm_uuid_text(const struct vm_uuid *uuid, char out[VM_UUID_TEXT]);
 bool vm_uuid_equal(const struct vm_uuid *a, const struct vm_uuid *b);
 /* Of one that has none yet: a hash of the operation that makes it, so the same however often that is tried. */
 void vm_uuid_make(const struct operation_row *making, struct vm_uuid *out);
+/* A container's uuid has the custom version 8 of RFC 9562, and ends in the bytes "lxc1". */
+bool vm_is_container(const struct vm_uuid *uuid);
+bool vm_names_container(const char *uuid_text);
+/* Turns 16 random bytes into a container's uuid. */
+void vm_uuid_mark_container(struct vm_uuid *uuid);
 
 /* Letters, digits and + _ . - : what a shell, a path and libvirt take for nothing else. */
 bool vm_name_legal(const char *name);

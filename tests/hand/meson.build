@@ -13,6 +13,8 @@ hand_held = executable('essaim-hand-held', 'test_signal.c', 'test_watchdog.c',
 test('what the kernel says of DRBD',
   executable('test_kernel_log', 'test_kernel_log.c', '../../node/hand/kernel_log.c', c_args: strict,
     dependencies: cmocka), suite: 'unit')
+# As the one that is installed, but it also starts containers where cgroup v2 has no controllers.
+lxc_for_tests = executable('essaim-lxc-test', 'test_lxc_limits.c', c_args: strict, dependencies: lxc)
 virt_for_tests = []
 if libvirt.found()
   # As the one that is installed, but it asks libvirtd's test driver: machines without QEMU.

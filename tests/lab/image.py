@@ -27,12 +27,12 @@ PROGRAMS = ("/sbin/lvm", "/sbin/dmsetup", "/sbin/kpartx", "/sbin/thin_check", "/
             "/sbin/fsfreeze", "/sbin/tc")
 MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "virtio_console", "dm-mod", "dm-snapshot", "dm-thin-pool",
            "dm-mirror", "loop", "drbd", "nf_tables", "ext4", "xfs", "nfsd", "nfsv4", "softdog",
-           "crc32c_generic", "sch_tbf")
+           "crc32c_generic", "sch_tbf", "bridge", "veth", "fuse")
 # A whole Debian, for what only systemd and dpkg can show: what it has beside the packages above.
 WHOLE = ("systemd", "systemd-sysv", "dbus", "libevent-core-2.1-7", "libevent-extra-2.1-7", "libsodium23",
          "libprotobuf-c1", "libsqlite3-0", "libjansson4", "libsmartcols1", "libinih1", "libssh-4",
          "libexpat1", "libmicrohttpd12", "libvirt0", "libxml2", "libpam-systemd", "libvirt-daemon-system", "qemu-system-x86",
-         "apparmor", "ovmf", "swtpm", "swtpm-tools", "libarchive13", "curl")
+         "apparmor", "ovmf", "swtpm", "swtpm-tools", "libarchive13", "curl", "lxc", "lxcfs", "openssh-client")
 WHOLE_MIB = 2000
 AGENT_UNIT = """[Unit]
 DefaultDependencies=no
@@ -46,7 +46,8 @@ WantedBy=sysinit.target
 UNWANTED = ("apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer", "e2scrub_all.timer", "fstrim.timer",
             "e2scrub_reap.service", "systemd-networkd-wait-online.service", "getty@tty1.service", "systemd-timesyncd.service")
 ASLEEP = ("libvirtd.service", "libvirtd.socket", "libvirtd-ro.socket", "libvirtd-admin.socket", "libvirt-guests.service",
-          "virtlogd.socket", "virtlockd.socket")  # until a scenario enables them
+          "virtlogd.socket", "virtlockd.socket", "lxc.service", "lxc-net.service", "lxc-monitord.service",
+          "lxcfs.service")  # until a scenario enables them
 LVM_TOOLS = ("pvs", "vgs", "lvs", "pvcreate", "vgcreate", "lvcreate", "vgchange", "lvchange", "lvremove",
              "lvextend", "lvrename", "vgremove", "pvremove", "vgs", "pvscan", "vgscan")
 LVM_CONF = """devices { obtain_device_list_from_udev=0 external_device_info_source="none" use_devicesfile=0

@@ -16,7 +16,7 @@ def build(folder):
     suite.build(folder)
 
 
-def of_a_host():
+def of_a_host(driver="essaim-virt"):
     """{name: its bytes} of both that a host has."""
     folder = os.environ[SHARED]
     with open(os.path.join(folder, "lock"), "w") as lock:
@@ -28,15 +28,15 @@ def of_a_host():
                 for path in glob.glob(os.path.join(work, "*.deb")) + glob.glob(os.path.join(work, "*.changes")):
                     os.rename(path, os.path.join(folder, "built", os.path.basename(path)))
     found = {}
-    for name in ("essaim", "essaim-virt"):
+    for name in ("essaim", driver):
         with open(glob.glob(os.path.join(folder, "built", f"{name}_*.deb"))[0], "rb") as deb:
             found[name] = deb.read()
     return found
 
 
-def install(machine):
+def install(machine, driver="essaim-virt"):
     """And configures it as what it is called."""
-    for name, deb in of_a_host().items():
+    for name, deb in of_a_host(driver).items():
         machine.put(f"/root/{name}.deb", deb)
         machine.sh(f"DEBIAN_FRONTEND=noninteractive dpkg -i /root/{name}.deb", limit=300)
     machine.sh(f"sed -e s/@NAME@/{machine.name}/ -e s/@LISTEN@/10.9.0.{machine.number}:7800/ "

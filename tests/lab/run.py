@@ -15,6 +15,7 @@ import traceback
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "net")]
+import container_template
 import image
 import packages
 import lab  # namespaces of our own: the machines' networks are multicast groups inside them
@@ -107,6 +108,8 @@ def main():
         image.base()  # these need the outer network, so before the namespaces
         if any(hasattr(sys.modules[c.function.__module__], "NEEDS_WHOLE_IMAGE") for c in chosen):
             image.whole()
+        if any(hasattr(sys.modules[c.function.__module__], "container_template") for c in chosen):
+            container_template.fetch()
     except image.CannotBuild as reason:
         print(f"the lab cannot run here: {reason}\n0 passed, 0 failed, 1 skipped")
         return 77

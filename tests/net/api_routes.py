@@ -23,6 +23,7 @@ from vms import die
 from watching import connect
 
 OWNERS = (
+    ("containers", r"/v1/containers"),  # containers.py
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
     ("migration", r"/v1/(kept-disks|vms/{name}/(migrate|confirm|revert)|volumes/{volume}/(copy|migrate|confirm))"),
     ("machines", r"/v1/(vms|storages|volumes|drbd|members/{name}/(evacuate|restore))"),

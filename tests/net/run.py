@@ -19,6 +19,7 @@ import traceback
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import cluster
 import cloud_image
+import container_template
 import guest
 import lab
 import release
@@ -165,6 +166,8 @@ def main():
     guest.fetch()  # cases cannot reach the package archive from their namespaces
     if any(hasattr(sys.modules[c.function.__module__], "cloud_image") for c in chosen):
         cloud_image.fetch()
+    if any(hasattr(sys.modules[c.function.__module__], "container_template") for c in chosen):
+        container_template.fetch()
     more = ["--keep"] * asked.keep + ["--long"] * asked.long
     until = time.monotonic() + LIMIT_S
     if any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):

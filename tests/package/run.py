@@ -58,7 +58,7 @@ def build(folder, copy=copy_source):
                     "DEB_BUILD_OPTIONS": "nocheck " * (not checks) + "parallel=2 noautodbgsym"})
     assert not checks or re.search(r"^Ok: +[1-9]", said, re.M), f"no unit test has run:\n{said[-3000:]}"
     debs = sorted(name.split("_")[0] for name in os.listdir(folder) if name.endswith(".deb"))
-    assert debs == ["essaim", "essaim-sim", "essaim-virt"], debs
+    assert debs == ["essaim", "essaim-lxc", "essaim-sim", "essaim-virt"], debs
 
 
 @case("lintian has nothing to say of them")
@@ -86,6 +86,8 @@ def contents(folder):
     there = unpacked(folder)
     for path in ("usr/bin/essaim", "usr/sbin/essaimd", "usr/bin/essaim-sim",
                  "usr/libexec/essaim/essaim-hand", "usr/libexec/essaim/essaim-files", "usr/libexec/essaim/essaim-virt", "usr/libexec/essaim/essaim-virt-hook",
+                 "usr/libexec/essaim/essaim-lxc", "lib/systemd/system/essaim-lxc.socket",
+                 "lib/systemd/system/essaim-lxc@.service",
                  "etc/libvirt/hooks/qemu.d/essaim", "lib/systemd/system/essaim-hand.service",
                  "lib/systemd/system/essaim-hand.socket", "usr/share/man/man8/essaim-hand.8.gz", "lib/systemd/system/essaimd.service",
                  "usr/share/man/man1/essaim.1.gz", "usr/share/man/man8/essaimd.8.gz",
@@ -109,9 +111,9 @@ def manual(folder):
         assert filecmp.cmp(os.path.join(ROOT, name), os.path.join(folder, "unpacked/usr/share/doc/essaim", name), False), name
 
 
-@case("only essaim-maintain restarts and stops the units, and both packages ask it before they are removed")
+@case("only essaim-maintain restarts and stops the units, and the packages of a host ask it before they are removed")
 def maintainer_scripts(folder):
-    for package in ("essaim", "essaim-virt"):
+    for package in ("essaim", "essaim-virt", "essaim-lxc"):
         deb = glob.glob(os.path.join(folder, f"{package}_*.deb"))[0]
         prerm, postinst = (run("dpkg-deb", "-I", deb, name) for name in ("prerm", "postinst"))
         assert "essaim-maintain check-removal" in prerm, prerm

@@ -12,6 +12,8 @@
 #define VM_TPM_FOLDER "/var/lib/libvirt/swtpm"
 /* Files of ours, by UUID: a deleted machine's definition, and snapshots during a migration. */
 #define VM_ARCHIVE_PATH "/var/lib/libvirt/qemu/essaim-definition-%s.xml"
+#define CONTAINER_FOLDER "/var/lib/essaim-lxc"
+#define CONTAINER_ARCHIVE_PATH CONTAINER_FOLDER "/essaim-definition-%s.xml"
 #define VM_PARKED_PATH "/var/lib/libvirt/qemu/essaim-snapshots-%s.json"
 
 #define VM_SEED_SERIAL "cloud-init" /* marks the disk with a machine's cloud-init data */

@@ -102,7 +102,8 @@ static void consider_own_files(struct deletion *d)
 		return;
 	struct disk_copy *definition = &list.disks[list.count++];
 	*definition = (struct disk_copy){0};
-	say(definition->from.path, DISK_PATH_SIZE, VM_ARCHIVE_PATH, list.owner);
+	say(definition->from.path, DISK_PATH_SIZE,
+	    vm_names_container(list.owner) ? CONTAINER_ARCHIVE_PATH : VM_ARCHIVE_PATH, list.owner);
 	definition->to = definition->from;
 }
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/storage/disk_steps.h"
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/vm/ha/host_rows.h"
 #include "actions/vm/ha/placement_rule.h"
@@ -149,15 +150,12 @@ static bool is_creation(const struct operation_row *open)
 
 static void count_creation(const struct engine_view *view, const struct operation_row *open)
 {
-	uint8_t name[OPERATION_NAME_SIZE];
-	struct registry_row blob;
 	if (!is_creation(open) || open->target_count == 0)
 		return;
 	struct placement_host *host = placement_host_of(&survey, open->targets[0]);
-	operation_name(&open->id, name);
-	if (host != NULL &&
-	    view->row(view->context, REGISTRY_BLOB, (struct bytes){name, sizeof name}, &blob))
-		host->off_bytes += bounded(defined_memory(blob.bytes));
+	if (host != NULL)
+		host->off_bytes += bounded(defined_memory(
+		    disks_blob_rest(&(struct step_context){.view = view, .operation = open})));
 }
 
 /* By the ledger, because a host reports a new machine late, and keeps those that failed over. */

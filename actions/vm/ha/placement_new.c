@@ -46,7 +46,7 @@ static const char *name_on(const char *title, const char *storage)
 
 static bool names_a_file_on(const json_t *options, const char *storage)
 {
-	static const char *const keys[] = {"volume", "iso", "image"};
+	static const char *const keys[] = {"volume", "iso", "image", "template"};
 	const char *title = NULL;
 	for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
 		for (size_t i = 0; (title = value_at(options, keys[k], i)) != NULL; i++) {

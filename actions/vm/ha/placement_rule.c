@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "actions/view_names.h"
+#include "actions/vm/vm_rows.h"
 #include "proto/text/arguments.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
@@ -23,8 +24,9 @@ static bool lists(const struct engine_view *view, const struct vm_placement *rul
 
 bool placement_allows(const struct engine_view *view, const struct vm_row *row, node_id node)
 {
-	return row->placement.node_count == 0 || lists(view, &row->placement, node) ||
-	       node == view_known_as(view, row->node);
+	return node == view_known_as(view, row->node) ||
+	       ((row->placement.node_count == 0 || lists(view, &row->placement, node)) &&
+	        vm_driver_check(view, &(struct engine_member){.id = node}, &row->uuid, NULL) == 0);
 }
 
 /* ---- refusals and warnings ---- */
@@ -49,6 +51,8 @@ int placement_check(const struct engine_view *view, const struct vm_row *row,
 	char names[NAMES_SIZE];
 	if (placement_allows(view, row, node->id))
 		return 0;
+	if (vm_driver_check(view, node, &row->uuid, why) < 0)
+		return -EHOSTUNREACH;
 	say_members(view, &row->placement, names);
 	if (names[0] == '\0' || row->placement.node_count == VM_NODES_MAX)
 		return REFUSE(-EPERM, "its rule does not allow '%s': essaim vm set %s --nodes any",

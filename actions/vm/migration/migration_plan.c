@@ -53,9 +53,18 @@ static bool is_active(const struct plan_context *context)
 	       vm_seen_at_home(context->view, &kept.row, &vm) && vm_state_alive(vm.state);
 }
 
+bool migration_is_of_container(const struct plan_context *context)
+{
+	static struct vm_kept kept;
+	const char *name = given(context, "name");
+	return name != NULL && vm_find(context->view, name, &kept, NULL) &&
+	       vm_is_container(&kept.row.uuid);
+}
+
 bool migration_is_live(const struct plan_context *context)
 {
-	return given(context, "shutdown") == NULL && is_active(context);
+	return given(context, "shutdown") == NULL && is_active(context) &&
+	       !migration_is_of_container(context);
 }
 
 bool migration_is_local(const struct plan_context *context)
@@ -238,6 +247,8 @@ static int copy_disk(struct planner *p, const struct vm_need *need, const char *
 		              "on a local storage it could not fail over: essaim vm set %s --ha no",
 		              SHELL_WORD(row->name));
 	struct disk_copy *disk = &p->disks.disks[p->disks.count - 1];
+	if (vm_is_container(&row->uuid) && disk->to.qcow2)
+		return REFUSE(p->why, "a container's volume must be raw: omit --format");
 	disk->filled = p->local && p->disks.live && !disk->to.qcow2 &&
 	               (disk->to.kind != DISK_FILE || !disk_discards(row->definition, need->label));
 	size_t used = strlen(p->labels);

@@ -10,6 +10,7 @@
 #include "actions/storage/disk_list.h"
 #include "actions/vm/migration/migration.h"
 
+bool migration_is_of_container(const struct plan_context *context);
 bool migration_is_live(const struct plan_context *context);
 bool migration_is_local(const struct plan_context *context);
 bool migration_takes_snapshots(const struct plan_context *context);

@@ -22,10 +22,30 @@ static CHECK(is_active)
 	return migration_has(context->memo, MIGRATION_ACTIVE) ? STEP_OK : STEP_SKIP;
 }
 
+static CHECK(copies_early)
+{
+	return is_active(context, why) == STEP_OK ? disks_offline(context, why) : STEP_SKIP;
+}
+
+static BUILD(inspect_disks)
+{
+	return (is_active(context, why) == STEP_OK ? disks_inspect_early : disks_inspect)(context,
+	                                                                                  out, why);
+}
+
+static BUILD(copy_rest)
+{
+	return (is_active(context, why) == STEP_OK ? disks_pull_changes : disks_pull)(context, out,
+	                                                                              why);
+}
+
 static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line *out,
                     struct step_why *why)
 {
+	struct vm_uuid uuid;
 	bool live = migration_has(context->memo, MIGRATION_LIVE);
+	if (vm_memo_uuid(context, &uuid) && vm_is_container(&uuid))
+		return disks_far_end_early(context, peer, name, out, why);
 	return (live ? live_far_end : disks_far_end)(context, peer, name, out, why);
 }
 
@@ -57,12 +77,14 @@ static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line
 	STEP("rename the old disks", SOURCE, .check = disks_moved, .act = {disks_keep, disks_done}, .resumable = true, .optional = true)
 
 /* Until the guest has started on the target, everything can be undone. */
-#define OFFLINE_BEGINNING \
+#define OFFLINE_CHECKS \
 	ASK("read the machine's state", SOURCE, migration_ledger_follows, vm_show, vm_looked), \
 	STEP("define it on the source", SOURCE, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true, \
 	     .harmless = true), \
 	CHECK_SOURCE(NULL), \
-	CHECK_TARGET, \
+	CHECK_TARGET
+#define OFFLINE_BEGINNING \
+	OFFLINE_CHECKS, \
 	MIGRATION_SHUT_DOWN, \
 	CHECK_SOURCE(is_active), \
 	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* each host demotes what no guest uses in the end */ \
@@ -73,6 +95,8 @@ static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line
 	DISKS_COPY(TARGET), \
 	COPY_STATE(vm_has_state), \
 	DEFINE_ON_TARGET, \
+	SWITCH_HOSTS
+#define SWITCH_HOSTS \
 	DEACTIVATE_VOLUMES(SOURCE), \
 	STEP("undefine it on the source", SOURCE, .act = {vm_release, vm_forgotten}, .probe = {vm_show, vm_is_gone}, \
 	     .undo = {vm_define_kept, vm_did}), \
@@ -86,6 +110,26 @@ static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line
 static const struct verb_step offline_steps[] = {OFFLINE_BEGINNING, OFFLINE_MOVE, KEEP_OLD_DISKS};
 static const struct verb_step snapshot_steps[] = {
 	OFFLINE_BEGINNING, PARK_SNAPSHOTS(SOURCE), OFFLINE_MOVE, RESTORE_SNAPSHOTS(TARGET), KEEP_OLD_DISKS, DROP_SNAPSHOTS(SOURCE),
+};
+
+/* All that can be done while it runs comes before its shutdown. */
+static const struct verb_step container_steps[] = {
+	OFFLINE_CHECKS,
+	DRBD_OPEN_SOURCES(SOURCE, .harmless = true),
+	DISKS_STEP("inspect the disks", SOURCE, .check = disks_any, .act = {inspect_disks, disks_inspected}, .harmless = true,
+	           .cancellable = true, .timeout = LVM_TIMEOUT),
+	DRBD_CREATE_TARGETS(TARGET),
+	DISKS_CREATE(TARGET),
+	DISKS_STEP("copy while it runs", TARGET, .check = copies_early, .act = {disks_pull_early, disks_pulled}, .harmless = true,
+	           .cancellable = true, .timeout = DISKS_COPY_TIMEOUT),
+	DEFINE_ON_TARGET,
+	MIGRATION_SHUT_DOWN,
+	CHECK_SOURCE(is_active),
+	DRBD_OPEN_SOURCES(SOURCE, .harmless = true),
+	DISKS_STEP("copy and verify", TARGET, .check = disks_offline, .act = {copy_rest, disks_pulled}, .harmless = true,
+	           .cancellable = true, .timeout = DISKS_COPY_TIMEOUT),
+	SWITCH_HOSTS,
+	KEEP_OLD_DISKS,
 };
 
 /* The point of no return lies in the judges of the two steps that ask for the guest's state. */
@@ -146,3 +190,5 @@ const struct verb verb_vm_migrate_live = {MIGRATE(live_steps), .variant = "live"
                                           .applies = migration_is_live};
 const struct verb verb_vm_migrate_snapshots = {MIGRATE(snapshot_steps), .variant = "snapshots",
                                                .applies = migration_takes_snapshots};
+const struct verb verb_vm_migrate_container = {MIGRATE(container_steps), .variant = "container",
+                                               .applies = migration_is_of_container};

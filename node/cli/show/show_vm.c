@@ -63,11 +63,16 @@ void show_protection(const json_t *row)
 		show_field("protected", "no: %s", json_text(row, "ha_reason"));
 }
 
+static bool is_container(const json_t *row)
+{
+	return strcmp(json_text(row, "kind"), "container") == 0;
+}
+
 void show_vms(const struct invocation *in, const json_t *result)
 {
-	static const struct column columns[] = {
+	struct column columns[] = {
 	    {"VM", COLUMN_TEXT}, {"NODE", COLUMN_WORD}, {"PLACED", COLUMN_WORD}, {"STATE", COLUMN_WORD}, {"CPUS", COLUMN_NUMBER},
-	    {"MEMORY", COLUMN_NUMBER}, {"SEEN", COLUMN_WORD}, {"HA", COLUMN_WORD}, {0},
+	    {"MEMORY", COLUMN_NUMBER}, {"SEEN", COLUMN_WORD}, {"HA", COLUMN_WORD}, {NULL, COLUMN_WORD}, {0},
 	};
 	const json_t *list = json_member(result, "vms");
 	size_t i;
@@ -79,6 +84,11 @@ void show_vms(const struct invocation *in, const json_t *result)
 		note_blind(json_member(result, "nodes"));
 		return;
 	}
+	json_array_foreach(list, i, row) /* The last column appears only beside a container. */
+	{
+		if (is_container(row))
+			columns[sizeof columns / sizeof columns[0] - 2].title = "KIND";
+	}
 	struct libscols_table *table = table_begin(columns);
 	json_array_foreach(list, i, row)
 	{
@@ -88,7 +98,8 @@ void show_vms(const struct invocation *in, const json_t *result)
 		age_text(row, age);
 		table_row(table, (const char *const[]){json_text(row, "name"), json_text(row, "node"),
 						       placed_text(row), state_text(row), cpus,
-						       memory, age, json_truth(row, "protected") ? "protected" : *json_text(row, "ha") ? json_text(row, "ha") : "no"});
+						       memory, age, json_truth(row, "protected") ? "protected" : *json_text(row, "ha") ? json_text(row, "ha") : "no",
+						       is_container(row) ? "container" : "vm"});
 	}
 	table_end(table);
 	if (in->wide)
@@ -198,6 +209,8 @@ void show_vm(const struct invocation *in, const json_t *result)
 		if (i > 0)
 			printf("\n");
 		show_field("vm", "%s", json_text(row, "name"));
+		if (is_container(row))
+			show_field("kind", "container");
 		show_field("uuid", "%s", json_text(row, "uuid"));
 		show_field("node", "%s", json_text(row, "node"));
 		if (json_truth(row, "managed"))

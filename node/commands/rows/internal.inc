@@ -51,6 +51,9 @@
 	{
 		.noun = "vm", .verb = "compose", .role = ACCESS_ADMIN, HANDLER(verb_vm_compose),
 	},
+	{
+		.noun = "ct", .verb = "compose", .role = ACCESS_ADMIN, HANDLER(verb_vm_compose),
+	},
 	/* The best host for a new machine, and the hosts for an evacuated one in their order. */
 	{
 		.noun = "vm", .verb = "choose", .role = ACCESS_ADMIN, HANDLER(verb_vm_choose),

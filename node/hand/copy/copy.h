@@ -4,6 +4,8 @@
  *     inspect       on the source: prints "SIZE DATA VERBATIM " for each disk
  *     create        on the target: makes the targets; `remove` undoes it
  *     pull          on the target: copies and verifies, through channels to `send INDEX`
+ *                   If the list is live, the sources may change, and the copy stays unfinished
+ *     update        like `pull` after such a copy: it fetches only the blocks that differ
  *     fetch OFFSET  the same for a stream, through a channel to `feed KIND OFFSET STAMP`
  *     publish       on the target: gives the disk of a stream its final name
  *     release       on the target: drops the proof that the files are this operation's
@@ -120,6 +122,7 @@ int seed_make(uint64_t size_bytes);
 void copy_fetch(const struct disk_list *list, uint64_t offset);
 void copy_feed(const struct disk_list *list, const char *kind, uint64_t offset);
 void copy_pull(const struct disk_list *list);
+void copy_update(const struct disk_list *list);
 void copy_send(const struct disk_list *list, uint32_t index);
 
 #endif

@@ -86,6 +86,11 @@ void image_open_source(const char *path, bool qcow2, struct image *out)
 		start_nbd(out, path, "--read-only");
 }
 
+void image_open_changing(const char *path, struct image *out)
+{
+	open_plain(path, path, O_RDONLY, out);
+}
+
 void image_open_target(const char *path, const char *title, bool qcow2, struct image *out)
 {
 	require_no_writer(path);

@@ -25,6 +25,8 @@ struct image_window {
 };
 
 void image_open_source(const char *path, bool qcow2, struct image *out);
+/* A raw source that another process writes to. */
+void image_open_changing(const char *path, struct image *out);
 void image_open_target(const char *path, const char *title, bool qcow2, struct image *out);
 void image_close(struct image *image);
 /* For --image-opts. By default QEMU caches up to 32 MiB of tables for each image of the chain. */

@@ -19,7 +19,7 @@ static const struct {
     {"inspect", sources_inspect}, {"keep", sources_keep},     {"restore", sources_restore},
     {"delete", sources_delete},   {"create", targets_create}, {"remove", targets_remove},
     {"release", targets_release}, {"pull", copy_pull},        {"observe", sources_observe},
-    {"publish", targets_publish},
+    {"publish", targets_publish}, {"update", copy_update},
 };
 
 static bool read_list(struct disk_list *out)

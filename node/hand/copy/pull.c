@@ -3,6 +3,7 @@
  *
  * It compares the source's hashes with its own disk up to the first difference, and asks for the
  * data from there. So a copy resumes without a checkpoint, and trusts nothing from before a crash.
+ * An update goes on comparing, and gets each extent that differs over a second channel.
  * A stream cannot be read twice. It resumes behind the part that an earlier run has verified.
  */
 #include <errno.h>
@@ -30,6 +31,8 @@ struct pull {
 	const struct disk_copy *disk;
 	struct progress *progress;
 	struct channel channel;
+	bool updates, patching; /* patching: `patches` is open */
+	struct channel patches;
 	struct image image;
 	struct verifier verifier;
 	struct space_guard space;
@@ -65,11 +68,11 @@ static _Noreturn void interrupted(struct pull *p, const char *what, const char *
 	_exit(COPY_INTERRUPTED);
 }
 
-static struct extent receive(struct pull *p)
+static struct extent receive(struct pull *p, struct channel *channel)
 {
 	struct bytes message;
 	struct extent extent;
-	int status = channel_receive(&p->channel, &message);
+	int status = channel_receive(channel, &message);
 	if (status < 0)
 		interrupted(p, "the connection to the source broke: ", strerror(-status));
 	if (!extent_decode(message, p->disk->size_bytes - p->offset, &extent))
@@ -86,27 +89,39 @@ static struct extent receive(struct pull *p)
 	interrupted(p, "", reason);
 }
 
-/* Returns the source's stamp. */
-static uint64_t ask(struct pull *p, enum extent_kind wish)
+static void open_channel(struct pull *p, struct channel *out)
 {
 	char name[32];
-	uint8_t request[EXTENT_HEADER_SIZE];
 	struct error error;
 	if (p->list->stream_bytes > 0)
 		snprintf(name, sizeof name, DISK_STREAM_CHANNEL "%llu",
 		         (unsigned long long)p->offset);
 	else
-		snprintf(name, sizeof name, DISK_CHANNEL "%d", (int)(p->disk - p->list->disks));
-	int status = channel_open(p->list->source, name, &p->channel, &error);
+		snprintf(name, sizeof name, "%s%d",
+		         p->list->live ? DISK_EARLY_CHANNEL : DISK_CHANNEL,
+		         (int)(p->disk - p->list->disks));
+	int status = channel_open(p->list->source, name, out, &error);
 	if (status == -EPERM)
 		fail("on the source: %s", error.text);
 	if (status < 0)
 		interrupted(p, "", error.text);
-	p->channel.silence_seconds = SILENCE_SECONDS;
-	extent_write_header(&(struct extent){.kind = wish, .number = p->offset}, request);
-	channel_send(&p->channel,
-	             (struct bytes){request, sizeof request}); /* receive notices a failure */
-	struct extent start = receive(p);
+	out->silence_seconds = SILENCE_SECONDS;
+}
+
+/* receive notices a failure. */
+static void request(struct channel *channel, const struct extent *extent)
+{
+	uint8_t header[EXTENT_HEADER_SIZE];
+	extent_write_header(extent, header);
+	channel_send(channel, (struct bytes){header, sizeof header});
+}
+
+/* Returns the source's stamp. */
+static uint64_t ask(struct pull *p, enum extent_kind wish)
+{
+	open_channel(p, &p->channel);
+	request(&p->channel, &(struct extent){.kind = wish, .number = p->offset});
+	struct extent start = receive(p, &p->channel);
 	if (start.kind != EXTENT_START)
 		fail("the source sent an unexpected message");
 	return start.number;
@@ -143,15 +158,40 @@ static bool has_data(struct pull *p, const struct extent *extent)
 	    extent->hash);
 }
 
+static _Noreturn void fail_written(const struct pull *p)
+{
+	fail("'%s' was written to during the copy: stop what uses it and try again",
+	     p->disk->from.path);
+}
+
+/* False: this is not an update. */
+static bool patch(struct pull *p, const struct extent *wanted)
+{
+	if (!p->updates)
+		return false;
+	if (!p->patching)
+		open_channel(p, &p->patches);
+	p->patching = true;
+	request(&p->patches, &(struct extent){.kind = EXTENT_WANT_BLOCKS, .number = p->offset});
+	request(&p->patches, wanted);
+	struct extent got = receive(p, &p->patches);
+	if (got.kind != EXTENT_DATA || got.number != wanted->number ||
+	    memcmp(got.hash, wanted->hash, sizeof got.hash) != 0)
+		fail_written(p);
+	write_data(p, &got);
+	return true;
+}
+
 /* False: the target differs at p->offset. */
 static bool follow(struct pull *p)
 {
 	struct extent extent;
-	while ((extent = receive(p)).kind != EXTENT_END) {
+	while ((extent = receive(p, &p->channel)).kind != EXTENT_END) {
 		bool zeros = extent.kind == EXTENT_ZEROS || extent.kind == EXTENT_HOLE;
 		if (extent.kind == EXTENT_DATA)
 			write_data(p, &extent);
-		else if (!zeros && (extent.kind != EXTENT_HASH || !has_data(p, &extent)))
+		else if (!zeros && (extent.kind != EXTENT_HASH ||
+		                    (!has_data(p, &extent) && !patch(p, &extent))))
 			return false;
 		if (!zeros) {
 			submit_zeros(p, p->offset);
@@ -164,9 +204,8 @@ static bool follow(struct pull *p)
 		                               ? extent.number
 		                               : 0);
 	}
-	if (extent.number != p->stamp)
-		fail("'%s' was written to during the copy: stop what uses it and try again",
-		     p->disk->from.path);
+	if (extent.number != p->stamp && !p->list->live)
+		fail_written(p);
 	return true;
 }
 
@@ -191,13 +230,14 @@ static void check_sha256(struct pull *p)
 		fail("the file has the SHA-256 checksum %s, and not %s", text, p->list->sha256);
 }
 
-static void pull_disk(const struct disk_list *list, uint32_t index, uint64_t offset,
+static void pull_disk(const struct disk_list *list, uint32_t index, uint64_t offset, bool updates,
                       struct progress *progress)
 {
 	const struct disk_copy *disk = &list->disks[index];
 	struct pull p = {.list = list,
 	                 .disk = disk,
 	                 .progress = progress,
+	                 .updates = updates,
 	                 .verifier.image = &p.image,
 	                 .offset = offset,
 	                 .zeros_from = offset};
@@ -216,6 +256,8 @@ static void pull_disk(const struct disk_list *list, uint32_t index, uint64_t off
 			fail("the source sent an unexpected message");
 	}
 	channel_close(&p.channel);
+	if (p.patching)
+		channel_close(&p.patches);
 	submit_zeros(&p,
 	             p.image.size_bytes); /* a larger target must not show old data at its end */
 	verify_finish(&p.verifier);
@@ -229,16 +271,27 @@ void copy_fetch(const struct disk_list *list, uint64_t offset)
 	offset = offset < list->stream_bytes ? offset
 	                                     : (list->stream_bytes - 1) / IMAGE_BLOCK * IMAGE_BLOCK;
 	pull_disk(
-	    list, 0, offset,
+	    list, 0, offset, false,
 	    &(struct progress){.done_bytes = offset, .total_bytes = list->disks[0].size_bytes});
 }
 
-void copy_pull(const struct disk_list *list)
+static void pull_all(const struct disk_list *list, bool updates)
 {
 	struct progress progress = {0};
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++)
 		progress.total_bytes += holes_count(disk) ? disk->size_bytes : disk->data_bytes;
 	for (uint32_t i = 0; i < list->count; i++)
-		pull_disk(list, i, 0, &progress);
-	targets_publish(list);
+		pull_disk(list, i, 0, updates, &progress);
+	if (!list->live)
+		targets_publish(list);
+}
+
+void copy_pull(const struct disk_list *list)
+{
+	pull_all(list, false);
+}
+
+void copy_update(const struct disk_list *list)
+{
+	pull_all(list, true);
 }

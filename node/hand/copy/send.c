@@ -88,7 +88,7 @@ bool send_blocks(struct sender *s, size_t size)
 }
 
 /* A broken connection is the target's to report. */
-static void send_disk(struct sender *s, uint64_t offset)
+static void send_disk(struct sender *s, uint64_t offset, bool live)
 {
 	bool connected = send_number(EXTENT_START, write_stamp(s->image.fd));
 	while (connected && offset < s->image.size_bytes) {
@@ -102,8 +102,34 @@ static void send_disk(struct sender *s, uint64_t offset)
 	}
 	if (!connected)
 		return;
-	require_no_writer(s->image.title);
+	if (!live)
+		require_no_writer(s->image.title);
 	send_number(EXTENT_END, write_stamp(s->image.fd));
+}
+
+static bool receive_request(uint64_t rest, struct extent *out)
+{
+	struct bytes message;
+	if (channel_receive(&channel, &message) != 0)
+		return false;
+	if (!extent_decode(message, rest, out))
+		fail("the target's request is malformed");
+	return true;
+}
+
+/* The target compares the disks over another channel, and may ask nothing here for a long time. */
+static void send_on_demand(struct sender *s, struct extent place)
+{
+	struct extent wanted;
+	s->with_data = true;
+	channel.silence_seconds = 0;
+	while (receive_request(s->image.size_bytes - place.number, &wanted)) {
+		if (place.kind != EXTENT_WANT_BLOCKS || wanted.kind != EXTENT_HASH)
+			fail("the target's request is malformed");
+		image_read(&s->image, place.number, wanted.number, send_buffer());
+		if (!send_blocks(s, wanted.number) || !receive_request(s->image.size_bytes, &place))
+			return;
+	}
 }
 
 void send_begin(void)
@@ -116,13 +142,12 @@ void send_begin(void)
 
 bool send_accept(uint64_t size_bytes, struct extent *out_request)
 {
-	struct bytes message;
 	fail_listener = send_failure;
 	channel.silence_seconds = REQUEST_SECONDS;
-	if (channel_answer(&channel, NULL) != 0 || channel_receive(&channel, &message) != 0)
+	if (channel_answer(&channel, NULL) != 0 || !receive_request(size_bytes, out_request))
 		return false;
-	if (!extent_decode(message, size_bytes, out_request) ||
-	    (out_request->kind != EXTENT_WANT_DATA && out_request->kind != EXTENT_WANT_HASHES))
+	if (out_request->kind != EXTENT_WANT_DATA && out_request->kind != EXTENT_WANT_HASHES &&
+	    out_request->kind != EXTENT_WANT_BLOCKS)
 		fail("the target's request is malformed");
 	return true;
 }
@@ -134,12 +159,18 @@ void copy_send(const struct disk_list *list, uint32_t index)
 	struct extent request;
 	send_begin();
 	logical_activate(&disk->from, false);
-	image_open_source(disk->from.path, disk->from.qcow2 && !disk->verbatim, &s.image);
+	if (list->live)
+		image_open_changing(disk->from.path, &s.image);
+	else
+		image_open_source(disk->from.path, disk->from.qcow2 && !disk->verbatim, &s.image);
 	if (s.image.size_bytes != disk->size_bytes)
 		fail("'%s' has changed its size during the copy", disk->from.path);
 	if (send_accept(disk->size_bytes, &request)) {
 		s.with_data = request.kind == EXTENT_WANT_DATA;
-		send_disk(&s, request.number);
+		if (request.kind == EXTENT_WANT_BLOCKS)
+			send_on_demand(&s, request);
+		else
+			send_disk(&s, request.number, list->live);
 	}
 	image_close(&s.image);
 	channel_close(&channel);

@@ -1,27 +1,12 @@
 /*
  * One machine, as libvirt says it is; and libvirt's errors.
  */
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "node/hand/virt/virt.h"
 #include "actions/vm/definition/vm_definition.h"
-
-/* One line, whatever QEMU had to say: a line is a reason. */
-int virt_fail(int code, const char *format, ...)
-{
-	char text[2048];
-	va_list list;
-	va_start(list, format);
-	vsnprintf(text, sizeof text, format, list);
-	va_end(list);
-	for (char *at = text; (at = strchr(at, '\n')) != NULL;)
-		*at = ' ';
-	fprintf(stderr, "%s\n", text);
-	return code;
-}
 
 int virt_failed(void)
 {

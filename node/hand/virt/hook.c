@@ -11,22 +11,14 @@
  *
  * Invariants
  *   1. It never calls libvirt, which waits for it.
- *   2. It does not wait longer than PATIENCE_MS for the daemon.
+ *   2. It does not wait longer than five seconds for the daemon.
  */
-#include <errno.h>
-#include <jansson.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <sys/un.h>
 #include <unistd.h>
 
-#include "node/control/control_frame.h"
 #include "actions/vm/definition/vm_definition.h"
-
-#define PATIENCE_MS 5000
+#include "node/hand/virt/permit.h"
 
 struct asked {
 	const char *socket, *notes, *allowed, *name;
@@ -45,47 +37,6 @@ static bool read_uuid(char out[VM_UUID_TEXT])
 		return false;
 	vm_uuid_text(&read.vm.uuid, out);
 	return true;
-}
-
-/* ---- the daemon ---- */
-
-static int dial(const char *path)
-{
-	struct sockaddr_un at = {.sun_family = AF_UNIX};
-	const struct timeval limit = {PATIENCE_MS / 1000, 0};
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd < 0 || strlen(path) >= sizeof at.sun_path)
-		return -1;
-	memcpy(at.sun_path, path, strlen(path) + 1);
-	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-	if (connect(fd, (struct sockaddr *)&at, sizeof at) == 0)
-		return fd;
-	close(fd);
-	return -1;
-}
-
-/* The final frame; NULL: nobody has answered. */
-static json_t *ask(const struct asked *a)
-{
-	char request[256], *text = NULL;
-	size_t size = 0;
-	int fd = dial(a->socket);
-	if (fd < 0)
-		return NULL;
-	snprintf(request, sizeof request, "{\"verb\": \"vm permit\", \"args\": {\"uuid\": \"%s\"%s}, \"timeout_ms\": %d}", a->uuid,
-	         a->incoming ? ", \"incoming\": true" : "", PATIENCE_MS - 1000); /* that there is no master is an answer, too */
-	json_t *answer = NULL;
-	if (control_frame_write(fd, request, strlen(request)) == 0 && control_frame_read(fd, &text, &size, PATIENCE_MS) == 0)
-		answer = json_loadb(text, size, 0, NULL);
-	free(text);
-	close(fd);
-	return answer;
-}
-
-static const char *text_of(const json_t *error, const char *key)
-{
-	const char *text = json_string_value(json_object_get(error, key));
-	return text == NULL ? "?" : text;
 }
 
 /* ---- without it ---- */
@@ -124,21 +75,9 @@ static int judge_alone(const struct asked *a)
 
 /* ---- all of it ---- */
 
-/* The exit code by its answer; -1: that is none. */
-static int judge_answer(const json_t *answer)
-{
-	const json_t *error = json_object_get(answer, "error");
-	if (!json_is_integer(json_object_get(answer, "code")))
-		return -1;
-	if (error == NULL)
-		return 0;
-	fprintf(stderr, "essaim: %s: %s: %s\n", text_of(error, "what"), text_of(error, "why"), text_of(error, "hint"));
-	return 1;
-}
-
 int main(int argc, char **argv)
 {
-	struct asked a = {.socket = "/run/essaim/essaim.sock", .notes = "/var/lib/essaim/vm.notes", .allowed = "/run/essaim.start."};
+	struct asked a = {.socket = PERMIT_SOCKET, .notes = "/var/lib/essaim/vm.notes", .allowed = "/run/essaim.start."};
 	int i = 1;
 	for (; i + 1 < argc && argv[i][0] == '-' && argv[i][1] == '-'; i += 2) {
 		if (strcmp(argv[i], "--socket") == 0)
@@ -154,8 +93,6 @@ int main(int argc, char **argv)
 	a.name = argv[i];
 	if (strchr(a.name, '/') != NULL || !read_uuid(a.uuid))
 		return 0; /* it cannot be one of ours */
-	json_t *answer = ask(&a);
-	int code = a.incoming ? 0 : judge_answer(answer);
-	json_decref(answer);
+	int code = permit_ask(a.socket, a.uuid, a.incoming);
 	return code < 0 ? judge_alone(&a) : code;
 }

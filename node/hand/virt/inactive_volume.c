@@ -9,24 +9,14 @@
 #include <unistd.h>
 
 #include "actions/storage/lvm.h"
-#include "node/hand/virt/volumes.h"
-
-static bool find_lvm_helper(char out[PATH_MAX])
-{
-	static const char name[] = "essaim-lvm";
-	ssize_t size = readlink("/proc/self/exe", out, PATH_MAX - sizeof name);
-	char *slash = size > 0 ? memrchr(out, '/', (size_t)size) : NULL;
-	if (slash != NULL)
-		memcpy(slash + 1, name, sizeof name);
-	return slash != NULL;
-}
+#include "node/hand/virt/host.h"
 
 bool virt_volume_is_inactive(const char *path)
 {
 	struct lvm_name name;
 	char helper[PATH_MAX], volume[sizeof name];
 	int status;
-	if (!lvm_name_from_path(path, &name) || !find_lvm_helper(helper))
+	if (!lvm_name_from_path(path, &name) || !virt_find_helper("essaim-lvm", helper))
 		return false;
 	snprintf(volume, sizeof volume, "%s/%s", name.group, name.volume);
 	pid_t child = fork();

@@ -143,6 +143,26 @@ bool inspect_path(const char *path, bool with_header, struct inspection *out)
 	return !work.hangs;
 }
 
+/* Hard links, bind mounts and second device nodes do not show in a path. */
+enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspection *wanted,
+                                const char **out_reason)
+{
+	struct inspection found;
+	struct vm_need need;
+	enum disk_use use = disk_use_by(vm, wanted->path, out_reason);
+	for (uint32_t cursor = 0; use != DISK_USED && vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (!vm_need_has_path(&need))
+			continue;
+		if (!inspect_path(need.source, false, &found)) {
+			*out_reason = VM_PARTIAL_REASON;
+			return DISK_USE_UNKNOWN;
+		}
+		if (inspections_match(&found, wanted))
+			use = DISK_USED;
+	}
+	return use;
+}
+
 bool inspections_match(const struct inspection *a, const struct inspection *b)
 {
 	if (a->error != 0 || b->error != 0)

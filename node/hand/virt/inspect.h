@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "actions/vm/definition/qcow2_header.h"
+#include "actions/vm/definition/vm_disks.h"
 
 struct inspection {
 	/* Without links, also if it does not exist. A mapped device is /dev/mapper/NAME. */
@@ -26,6 +27,10 @@ bool inspect_path(const char *path, bool with_header, struct inspection *out);
 
 /* The same inode, or the same block device. */
 bool inspections_match(const struct inspection *a, const struct inspection *b);
+
+/* As disk_use_by, but by the identity of the file or device. */
+enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspection *wanted,
+                                const char **out_reason);
 
 /* `name` as seen from the folder that contains `path`. False: too long. */
 bool path_beside(const char *path, const char *name, char out[PATH_MAX]);

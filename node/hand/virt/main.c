@@ -22,21 +22,6 @@ static void keep_silent(void *context, virErrorPtr error)
 	/* it is said once, by whoever asked */
 }
 
-/* To its end, or to a NUL: a line to somebody has no end. */
-static bool read_definition(char *out, size_t room, size_t *size)
-{
-	ssize_t got;
-	*size = 0;
-	while (*size < room && (got = read(STDIN_FILENO, out + *size, room - *size)) > 0) {
-		const char *end = memchr(out + *size, '\0', (size_t)got);
-		*size = end == NULL ? *size + (size_t)got : (size_t)(end - out);
-		if (end != NULL)
-			return true;
-	}
-	out[*size < room ? *size : room - 1] = '\0';
-	return *size < room;
-}
-
 static const struct {
 	const char *word;
 	int (*answer)(virConnectPtr libvirt, virDomainPtr domain);
@@ -66,7 +51,7 @@ static int halt(virConnectPtr libvirt, int argc, char **argv)
 	bool stop = argc == 2 && strcmp(argv[1], "halt") == 0;
 	if (!stop && (argc != 2 || strcmp(argv[1], "off") != 0))
 		return -1;
-	if (!read_definition(uuids, sizeof uuids, &size))
+	if (!virt_read_input(uuids, sizeof uuids, &size))
 		return virt_fail(VIRT_USAGE, "too many machines");
 	uuids[size] = '\0';
 	memcpy(again, uuids, size + 1); /* virt_halt takes its list apart */
@@ -84,7 +69,7 @@ static int with_definition(virConnectPtr libvirt, const char *word, const struct
 	bool admits = strcmp(word, "admits") == 0, afar = admits || strcmp(word, "accepts") == 0;
 	if (!afar && strcmp(word, "accept") != 0 && strcmp(word, "define") != 0)
 		return -1;
-	if (!read_definition(definition, sizeof definition, &size))
+	if (!virt_read_input(definition, sizeof definition, &size))
 		return virt_fail(VIRT_USAGE, "the definition is longer than %d bytes", VM_DEFINITION_MAX);
 	if (afar)
 		dup2(STDOUT_FILENO, STDERR_FILENO); /* the reasons are the answer */

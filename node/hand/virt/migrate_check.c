@@ -2,14 +2,12 @@
  * migrate_check.c: finds what would make a migration fail or lose something, before it begins.
  */
 #include <errno.h>
-#include <libgen.h>
 #include <limits.h>
 #include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "actions/storage/disk_list.h"
@@ -395,29 +393,6 @@ int virt_departs(virDomainPtr domain, char **words)
 	return d.code;
 }
 
-/*
- * Creating the file checks this again, but a dry run does not get that far. A '+' precedes a path
- * in a storage, where missing folders are created.
- */
-static int check_new_file(const char *word)
-{
-	char copy[PATH_MAX];
-	struct stat file;
-	const char *path = word + (word[0] == '+');
-	if (lstat(path, &file) == 0)
-		return virt_fail(VIRT_REFUSED,
-		                 "%s exists on the target already: rename it, use --storage, or "
-		                 "declare the folder if both hosts share it\tessaim storage list",
-		                 path);
-	say(copy, sizeof copy, "%s", path);
-	const char *folder = dirname(copy);
-	if (path == word && stat(folder, &file) < 0 && errno == ENOENT)
-		return virt_fail(VIRT_REFUSED,
-		                 "the target lacks the folder %s\ton the target: mkdir -p %s",
-		                 folder, SHELL_WORD(folder));
-	return VIRT_DONE;
-}
-
 /* The running guest may have more than its definition gives it at the next start. */
 static int check_memory(const char *xml, const json_t *running, const json_t *promised)
 {
@@ -431,31 +406,6 @@ static int check_memory(const char *xml, const json_t *running, const json_t *pr
 	                  : virt_has_memory(bytes, (uint64_t)json_integer_value(promised));
 }
 
-/* A missing folder is reported with its files. */
-static int check_folders(json_t *folders)
-{
-	char texts[3][SIZE_SAID];
-	struct statvfs system;
-	const char *folder;
-	json_t *bytes;
-	json_object_foreach(folders, folder, bytes)
-	{
-		if (statvfs(folder, &system) < 0)
-			continue;
-		uint64_t needed = (uint64_t)json_integer_value(bytes),
-			 left = (uint64_t)system.f_bavail * system.f_frsize,
-			 headroom = disks_headroom((uint64_t)system.f_blocks * system.f_frsize);
-		if (needed + headroom > left)
-			return virt_fail(
-			    VIRT_REFUSED,
-			    "%s on the target has %s free, and %s are needed, besides %s "
-			    "that must stay free: " DISKS_SPACE_ADVICE,
-			    folder, size_say(left, false, texts[0]),
-			    size_say(needed, true, texts[1]), size_say(headroom, true, texts[2]));
-	}
-	return VIRT_DONE;
-}
-
 static int check_options(virConnectPtr libvirt, const char *xml, xmlDocPtr document,
                          const char *word)
 {
@@ -467,7 +417,7 @@ static int check_options(virConnectPtr libvirt, const char *xml, xmlDocPtr docum
 	struct xpath_value name = xpath(document, "/domain/name");
 	int code = media_check(json_object_get(guest, "media"), name.text);
 	if (check_memory(xml, running, json_object_get(options, "promised")) != VIRT_DONE ||
-	    check_folders(json_object_get(options, "folders")) != VIRT_DONE)
+	    virt_check_folders(json_object_get(options, "folders")) != VIRT_DONE)
 		code = VIRT_REFUSED;
 	/* --offline helps the running guest only if the definition passes. */
 	if (screens_check_definition(xml, name.text, true) != VIRT_DONE ||
@@ -496,7 +446,7 @@ int virt_receives(virConnectPtr libvirt, const struct vm_uuid *uuid, char **word
 	int code = platform_check(libvirt, document, words[1]);
 	for (char **word = words + 2; *word != NULL; word++) {
 		if ((**word == '{' ? check_options(libvirt, xml, document, *word)
-		                   : check_new_file(*word)) != VIRT_DONE)
+		                   : virt_check_new_file(*word)) != VIRT_DONE)
 			code = VIRT_REFUSED;
 	}
 	xmlFreeDoc(document);

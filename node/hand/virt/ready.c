@@ -2,8 +2,6 @@
  * Has this host what a machine needs? Looked at just before it is started, and all that is missing is said at once.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,41 +14,12 @@
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
-/* A device that is mounted, or below another one, is refused to whoever wants it alone. */
-static int look_at_disk(const struct vm_need *disk, bool starting)
-{
-	struct stat file;
-	if (!starting && access(disk->source, F_OK) < 0 && virt_volume_is_inactive(disk->source))
-		return VIRT_DONE;
-	if (stat(disk->source, &file) < 0)
-		return virt_fail(VIRT_REFUSED, "its %s %s cannot be used: %s\tessaim volume list", vm_need_kind_name(disk->kind), disk->source,
-		                 strerror(errno));
-	if (!S_ISBLK(file.st_mode) || (disk->flags & (NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)))
-		return VIRT_DONE;
-	int fd = open(disk->source, O_RDONLY | O_EXCL | O_CLOEXEC);
-	if (fd < 0 && errno == EMEDIUMTYPE && !starting) /* a DRBD Secondary, which a start promotes */
-		return VIRT_DONE;
-	if (fd < 0)
-		return virt_fail(VIRT_REFUSED, "its disk %s cannot be used: %s%s", disk->source, strerror(errno),
-		                 errno == EBUSY ? "\tlsblk" : "");
-	close(fd);
-	return VIRT_DONE;
-}
-
 static int look_at_medium(const struct vm_need *medium, const char *machine, bool starting)
 {
 	if (access(medium->source, F_OK) == 0 || errno != ENOENT || virt_volume_is_inactive(medium->source))
-		return look_at_disk(medium, starting);
+		return virt_has_file(medium, starting);
 	return virt_fail(VIRT_REFUSED, "its CD image %s is missing: copy the file, or eject it\tessaim vm set %s --iso none", medium->source,
 	                 SHELL_WORD(machine));
-}
-
-static int look_at_link(const struct vm_need *link)
-{
-	if (if_nametoindex(link->source) != 0)
-		return VIRT_DONE;
-	return virt_fail(VIRT_REFUSED, "there is no %s '%s'\tip link show%s", vm_need_kind_name(link->kind), link->source,
-	                 link->kind == NEED_BRIDGE ? " type bridge" : "");
 }
 
 static int look_at_folder(const struct vm_need *file)
@@ -106,44 +75,17 @@ static int look_at_secret(virConnectPtr libvirt, const char *name)
 	return found ? VIRT_DONE : virt_fail(VIRT_REFUSED, "libvirt has no secret '%s'\tvirsh secret-list", name);
 }
 
-/* What the kernel could give without killing somebody, in bytes; 0: it does not say. */
-static uint64_t memory_left(void)
-{
-	char line[128];
-	unsigned long long kib, all = 0;
-	FILE *in = fopen("/proc/meminfo", "re");
-	while (in != NULL && fgets(line, sizeof line, in) != NULL) {
-		if (sscanf(line, "MemAvailable: %llu", &kib) == 1 || sscanf(line, "SwapFree: %llu", &kib) == 1)
-			all += kib * 1024;
-	}
-	if (in != NULL)
-		fclose(in);
-	return all;
-}
-
-int virt_has_memory(uint64_t wanted, uint64_t promised)
-{
-	uint64_t left = memory_left();
-	if (left == 0 || wanted + promised <= left)
-		return VIRT_DONE;
-	if (promised > 0)
-		return virt_fail(VIRT_REFUSED, "it needs %llu MiB of memory, the machines before it need %llu, and %llu are available\tfree -m",
-		                 (unsigned long long)(wanted >> 20), (unsigned long long)(promised >> 20), (unsigned long long)(left >> 20));
-	return virt_fail(VIRT_REFUSED, "it needs %llu MiB of memory, and %llu are available\tfree -m", (unsigned long long)(wanted >> 20),
-	                 (unsigned long long)(left >> 20));
-}
-
 static int look_at(virConnectPtr libvirt, const struct vm_need *need, bool starting)
 {
 	switch (need->kind) {
 	case NEED_DISK:
 	case NEED_FILE:
-		return look_at_disk(need, starting);
+		return virt_has_file(need, starting);
 	case NEED_POOL_VOLUME:
 		return look_at_pool(libvirt, need->source);
 	case NEED_BRIDGE:
 	case NEED_INTERFACE:
-		return look_at_link(need);
+		return virt_has_link(need);
 	case NEED_NETWORK:
 		return look_at_network(libvirt, need->source);
 	case NEED_SECRET:

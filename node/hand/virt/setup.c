@@ -1,27 +1,7 @@
 #include "node/hand/virt/setup.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-
-int virt_find_file(const char *what, const char *path, char out[PATH_MAX])
-{
-	struct stat found;
-	if (path[0] != '/')
-		return virt_fail(VIRT_USAGE, "%s, %s, is not an absolute path", what, path);
-	bool missing = stat(path, &found) != 0 && errno == ENOENT;
-	bool temporary = strncmp(path, "/tmp/", 5) == 0 || strncmp(path, "/var/tmp/", 9) == 0;
-	snprintf(out, PATH_MAX, "%s%s", path, missing ? FILE_VOLUME_SUFFIX : "");
-	if (stat(out, &found) != 0)
-		return virt_fail(VIRT_REFUSED, "%s, %s, cannot be used on its host: %s%s", what,
-		                 path, strerror(errno),
-		                 temporary ? " (the service does not see /tmp and /var/tmp)" : "");
-	if (!S_ISREG(found.st_mode) && !S_ISBLK(found.st_mode))
-		return virt_fail(VIRT_REFUSED, "%s, %s, is not a file or a block device", what,
-		                 path);
-	return VIRT_DONE;
-}
 
 static int compose_more(virConnectPtr libvirt, char **words)
 {

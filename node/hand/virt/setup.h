@@ -34,8 +34,6 @@ int cd_drives_load(xmlDocPtr document, const char *const *paths, bool running);
 int virt_change_media(virDomainPtr domain, const char *xml);
 int virt_write_image(const char *source, const char *volume);
 
-/* Finds the file or device `path`, or else the volume `path`.raw. `what` names it in the error. */
-int virt_find_file(const char *what, const char *path, char out[PATH_MAX]);
 /* Checks that an image can be written into a volume of `room_bytes`. */
 int virt_check_image(const char *source, uint64_t room_bytes, char out_path[PATH_MAX],
                      struct disk_image *out);

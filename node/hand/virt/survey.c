@@ -14,33 +14,14 @@ struct search {
 	struct path_user *user;
 };
 
-/* Hard links, bind mounts and second device nodes do not show in a path. */
-static enum disk_use use_by(const struct vm_seen *vm, const struct inspection *wanted,
-                            const char **out_reason)
-{
-	struct inspection found;
-	struct vm_need need;
-	enum disk_use use = disk_use_by(vm, wanted->path, out_reason);
-	for (uint32_t cursor = 0; use != DISK_USED && vm_needs_next(&vm->needs, &cursor, &need);) {
-		if (!vm_need_has_path(&need))
-			continue;
-		if (!inspect_path(need.source, false, &found)) {
-			*out_reason = VM_PARTIAL_REASON;
-			return DISK_USE_UNKNOWN;
-		}
-		if (inspections_match(&found, wanted))
-			use = DISK_USED;
-	}
-	return use;
-}
-
 static void consider(void *context, const char *name, const struct vm_seen *vm)
 {
 	struct search *search = context;
 	const char *reason = "libvirt does not show its definition";
 	if (vm != NULL && search->except != NULL && vm_uuid_equal(&vm->uuid, search->except))
 		return;
-	enum disk_use use = vm == NULL ? DISK_USE_UNKNOWN : use_by(vm, &search->wanted, &reason);
+	enum disk_use use =
+	    vm == NULL ? DISK_USE_UNKNOWN : inspection_use_by(vm, &search->wanted, &reason);
 	if (use <= search->user->use)
 		return;
 	search->user->use = use;

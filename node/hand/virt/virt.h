@@ -21,6 +21,7 @@
 #include "actions/vm/driver.h"
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/programs.h"
+#include "node/hand/virt/host.h"
 
 #ifdef ESSAIM_COMMON_OBJECT
 /* The tests link this same object file, so it cannot use the two values: see virt_uri_sources in meson.build. */
@@ -36,8 +37,6 @@
 /* The definition for its next start, with its passwords, in a form that every supported libvirt accepts. The caller frees it. */
 char *virt_whole_xml(virDomainPtr domain);
 
-/* A sentence on stderr (printf form); returns `code`. */
-int virt_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* libvirt's own last error; what it means follows from it. */
 int virt_failed(void);
 
@@ -45,15 +44,12 @@ int virt_failed(void);
 bool domain_see(virDomainPtr domain, struct vm_seen *out);
 bool domain_see_xml(virDomainPtr domain, const char *xml, struct vm_seen *out); /* with its present XML at hand */
 int virt_is_off(virDomainPtr domain); /* else VIRT_REFUSED */
-int virt_print(const struct vm_seen *vm); /* the driver's line; NULL: there is no such machine */
 
 /* Has this host what it needs? Else VIRT_REFUSED, and "REASON\tCOMMAND" on stderr for each thing that is missing. */
 /* `starting`: else a logical volume may still be inactive. *out is the resolved definition. */
 int virt_ready(virConnectPtr libvirt, const char *xml, bool starting, struct vm_definition *out);
 /* The same for one thing. */
 int virt_has_need(virConnectPtr libvirt, const struct vm_need *need);
-/* Are `wanted` bytes of memory left, besides those `promised` to other machines? Else VIRT_REFUSED. */
-int virt_has_memory(uint64_t wanted, uint64_t promised);
 /* Does every disk of that definition exist on this host? Else VIRT_REFUSED. */
 int virt_has_disks(virConnectPtr libvirt, const char *xml);
 /* Would its arrival leave alone what this host has: other machines, and an earlier copy of it? Else VIRT_REFUSED. */

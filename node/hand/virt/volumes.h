@@ -9,7 +9,4 @@
 /* `grow PATH BYTES` (actions/programs.h). No disk is ever shrunk. Returns an exit code. */
 int virt_grow(virConnectPtr libvirt, const char *path, const char *bytes);
 
-/* For a path that does not exist: does it name a logical volume that this host's LVM can see? */
-bool virt_volume_is_inactive(const char *path);
-
 #endif

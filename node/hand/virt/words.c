@@ -144,15 +144,6 @@ static const struct {
 	{"automatic", make_automatic}, {"observe", disks_are_present},
 };
 
-int virt_print(const struct vm_seen *vm)
-{
-	char line[DRIVER_LINE_MAX] = "{}";
-	if (vm != NULL && driver_write(vm, line, sizeof line) == 0)
-		return virt_fail(VIRT_FAILED, "the machine's description is too long");
-	puts(line);
-	return VIRT_DONE;
-}
-
 /* The machine as it is now. */
 static int tell(virConnectPtr libvirt, const struct vm_uuid *uuid, bool (*see)(virDomainPtr domain, struct vm_seen *out))
 {

@@ -339,6 +339,7 @@ static void add_line(struct gathering *a, node_id id, const char *node, duration
 	                         state, "uuid", text, "managed", ours != NULL,
 	                         "placed", ours == NULL ? "" : node_name(a, ours->row.node, &placed), "age_ms",
 	                         age_json(age));
+	json_object_set_new(line, "kind", json_string(vm_is_container(uuid) ? "container" : "vm"));
 	json_object_set_new(line, "home", json_string(ours != NULL && ours->row.home != 0 ? node_name(a, ours->row.home, &placed) : ""));
 	vm = vm == NULL ? &none : vm;
 	json_object_set_new(line, "memory", json_integer((json_int_t)vm->memory));

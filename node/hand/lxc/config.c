@@ -1,0 +1,53 @@
+/*
+ * config.c: writes LXC's configuration anew at each start. It lies outside /var/lib/lxc, so LXC's
+ * own services never start the container.
+ */
+#include <string.h>
+
+#include "node/hand/lxc/lxc.h"
+
+/*
+ * Without CAP_SYS_RAWIO systemd skips the mounts that would fail here. Many services need nesting
+ * for their own namespaces. lxcfs adds a post-stop hook that only sleeps.
+ */
+static const char fixed[] = "lxc.include = /usr/share/lxc/config/common.conf\n"
+			    "lxc.include = /usr/share/lxc/config/userns.conf\n"
+			    "lxc.hook.post-stop =\n"
+			    "lxc.hook.version = 1\n"
+			    "lxc.cap.drop = mac_admin mac_override sys_time sys_module sys_rawio\n"
+			    "lxc.apparmor.profile = generated\n"
+			    "lxc.apparmor.allow_nesting = 1\n"
+			    "lxc.cgroup.relative = 1\n"
+			    "lxc.rootfs.options = idmap=container\n";
+
+#define HOSTNAME_MAX 63
+
+int config_write(const struct container *container, const char *cgroup, uint32_t first_id)
+{
+	const struct container_definition *d = &container->definition;
+	FILE *out = fopen(run_path(container->uuid, "/config"), "we");
+	if (out == NULL)
+		return fail_errno(VIRT_REFUSED, "write", run_path(container->uuid, "/config"));
+	fputs(fixed, out);
+	/* LXC 5.0 would reboot without the ID mapping of the root. The failing hook leaves it to
+	 * the supervisor. */
+	fprintf(out, "lxc.hook.post-stop = /bin/sh -c '[ $LXC_TARGET != reboot ] || ! touch %s'\n",
+	        run_path(container->uuid, RUN_RESET));
+	fprintf(out, "lxc.uts.name = %.*s\n", HOSTNAME_MAX, d->name);
+	fprintf(out, "lxc.rootfs.path = dir:%s\n", run_path(container->uuid, "/root"));
+	fprintf(out, "lxc.idmap = u 0 %u 65536\nlxc.idmap = g 0 %u 65536\n", first_id, first_id);
+	if (d->card_count == 0)
+		fputs("lxc.net.0.type = empty\n", out);
+	/* LXC names the host's ends, so one that is left over cannot prevent a start. */
+	for (uint32_t i = 0; i < d->card_count; i++) {
+		fprintf(out,
+		        "lxc.net.%u.type = veth\nlxc.net.%u.flags = up\nlxc.net.%u.name = eth%u\n",
+		        i, i, i, i);
+		fprintf(out, "lxc.net.%u.link = %s\nlxc.net.%u.hwaddr = %s\n", i,
+		        d->cards[i].bridge, i, d->cards[i].mac);
+	}
+	int code = limits_write(d, cgroup, out);
+	if (fclose(out) != 0 && code == VIRT_DONE)
+		return fail_errno(VIRT_REFUSED, "write", run_path(container->uuid, "/config"));
+	return code;
+}

@@ -1,0 +1,251 @@
+/*
+ * guest_setup.c: gives a new guest its identity, keys and address. essaim edits its files only this
+ * once. Apart from guest_make_host_keys, all paths here are the guest's own.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/hand/lxc/lxc.h"
+#include "proto/text/text.h"
+
+#define HOST_KEY "/etc/ssh/ssh_host_%s_key%s"
+#define NETWORKD_UNIT "/lib/systemd/system/systemd-networkd.service"
+#define WANTED "/etc/systemd/system/multi-user.target.wants"
+
+/* RSA is left out because its key takes seconds to make. */
+static const char *const key_types[] = {"ed25519", "ecdsa"};
+static const char *const key_parts[] = {"", ".pub"};
+
+int guest_make_host_keys(const char *folder, json_t *settings)
+{
+	char path[PATH_MAX], text[2048];
+	json_t *keys = json_object();
+	json_object_set_new(settings, "host_keys", keys);
+	for (size_t i = 0; i < sizeof key_types / sizeof key_types[0]; i++) {
+		say(path, sizeof path, "%s/%s", folder, key_types[i]);
+		if (tool_run(WORDS("ssh-keygen", "-q", "-t", key_types[i], "-N", "", "-C", "", "-f",
+		                   path),
+		             text, sizeof text) != 0)
+			return virt_fail(
+			    VIRT_REFUSED,
+			    "cannot make ssh host keys: %s\tapt install openssh-client", text);
+		for (size_t k = 0; k < sizeof key_parts / sizeof key_parts[0]; k++) {
+			say(path, sizeof path, "%s/%s%s", folder, key_types[i], key_parts[k]);
+			if (!file_read(path, text, sizeof text))
+				return fail_errno(VIRT_REFUSED, "read", path);
+			say(path, sizeof path, HOST_KEY, key_types[i], key_parts[k]);
+			json_object_set_new(keys, path, json_string(text));
+		}
+	}
+	return VIRT_DONE;
+}
+
+/* ---- files ---- */
+
+static bool exists(const char *path)
+{
+	return access(path, F_OK) == 0;
+}
+
+static bool has_match(const char *pattern)
+{
+	glob_t found = {0};
+	bool any = glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found) == 0;
+	globfree(&found);
+	return any;
+}
+
+/* Unless it appends, it replaces a link instead of following it. */
+static FILE *open_file(const char *path, bool append, mode_t mode)
+{
+	if (!append)
+		unlink(path);
+	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK | O_CLOEXEC, mode);
+	return fd < 0 ? NULL : fdopen(fd, "a");
+}
+
+static int close_file(FILE *file, const char *path)
+{
+	if (file != NULL && fclose(file) == 0)
+		return VIRT_DONE;
+	return virt_fail(VIRT_REFUSED, "cannot write the guest's %s: %s", path, strerror(errno));
+}
+
+static void print_each(FILE *out, const char *before, const json_t *texts)
+{
+	for (size_t i = 0; out != NULL && i < json_array_size(texts); i++)
+		fprintf(out, "%s%s\n", before,
+		        json_is_string(json_array_get(texts, i))
+		            ? json_string_value(json_array_get(texts, i))
+		            : "");
+}
+
+static int put_file(const char *path, bool append, mode_t mode, const char *text)
+{
+	FILE *out = open_file(path, append, mode);
+	if (out != NULL)
+		fputs(text, out);
+	return close_file(out, path);
+}
+
+/* ---- checks ---- */
+
+/* systemd 231 is the first that knows cgroup v2, and the first with libsystemd-shared. */
+static int check_init(void)
+{
+	char init[PATH_MAX];
+	if (realpath("/sbin/init", init) == NULL)
+		return virt_fail(VIRT_REFUSED, "the template has no /sbin/init: it must be an "
+		                               "archive of a whole system's root folder");
+	if (strcmp(strrchr(init, '/'), "/systemd") == 0 &&
+	    !has_match("{,/usr}/lib{,64,/*}/systemd/libsystemd-shared*.so"))
+		return virt_fail(VIRT_REFUSED,
+		                 "the template's systemd is older than version 231, and would hang "
+		                 "with cgroup v2: "
+		                 "take a newer template, or run this system in a virtual machine");
+	return VIRT_DONE;
+}
+
+/* ---- identity ---- */
+
+static int set_identity(const char *uuid, const char *hostname)
+{
+	char text[2 * VM_NAME_MAX];
+	struct vm_uuid id;
+	struct stat dbus;
+	say(text, sizeof text, "%s\n", hostname);
+	int code = put_file("/etc/hostname", false, 0644, text);
+	say(text, sizeof text, "%s\n127.0.1.1\t%s\n",
+	    exists("/etc/hosts") ? "" : "127.0.0.1\tlocalhost", hostname);
+	if (code == VIRT_DONE)
+		code = put_file("/etc/hosts", true, 0644, text);
+	vm_uuid_parse(uuid, &id);
+	hex_format(id.bytes, sizeof id.bytes, text);
+	memcpy(text + 2 * sizeof id.bytes, "\n", 2);
+	if (code == VIRT_DONE && lstat("/var/lib/dbus/machine-id", &dbus) == 0 &&
+	    S_ISREG(dbus.st_mode))
+		code = put_file("/var/lib/dbus/machine-id", false, 0444, text);
+	unlink("/var/lib/systemd/random-seed");
+	return code == VIRT_DONE ? put_file("/etc/machine-id", false, 0444, text) : code;
+}
+
+/* Keys in a template are known to everybody who has it. */
+static int set_host_keys(json_t *keys)
+{
+	glob_t old = {0};
+	const char *path = NULL;
+	json_t *key = NULL;
+	int code = VIRT_DONE;
+	if (!exists("/etc/ssh"))
+		return VIRT_DONE;
+	glob("/etc/ssh/ssh_host_*key*", 0, NULL, &old);
+	for (size_t i = 0; i < old.gl_pathc; i++)
+		unlink(old.gl_pathv[i]);
+	globfree(&old);
+	json_object_foreach(keys, path, key)
+	{
+		if (code == VIRT_DONE)
+			code = put_file(path, false, strstr(path, ".pub") != NULL ? 0644 : 0600,
+			                json_string_value(key));
+	}
+	return code;
+}
+
+static int add_user_keys(const json_t *keys)
+{
+	static const char path[] = "/root/.ssh/authorized_keys";
+	if (json_array_size(keys) == 0)
+		return VIRT_DONE;
+	mkdir("/root", 0700);
+	mkdir("/root/.ssh", 0700);
+	bool had_keys = exists(path);
+	FILE *out = open_file(path, true, 0600);
+	if (out != NULL && had_keys)
+		fputc('\n', out);
+	print_each(out, "", keys);
+	return close_file(out, path);
+}
+
+/* ---- the network ---- */
+
+static int set_ifupdown(const json_t *settings)
+{
+	static const char path[] = "/etc/network/interfaces";
+	const char *ip = text_at(settings, "ip"), *gateway = text_at(settings, "gateway");
+	FILE *out = open_file(path, false, 0644);
+	if (out == NULL)
+		return close_file(out, path);
+	fprintf(out, "auto lo\niface lo inet loopback\n\nauto eth0\niface eth0 %s %s\n",
+	        strchr(ip, ':') != NULL ? "inet6" : "inet", ip[0] != '\0' ? "static" : "dhcp");
+	if (ip[0] != '\0')
+		fprintf(out, "\taddress %s\n", ip);
+	if (gateway[0] != '\0')
+		fprintf(out, "\tgateway %s\n", gateway);
+	return close_file(out, path);
+}
+
+/* The first file that matches counts, and this name sorts before those of templates and netplan. */
+static int set_networkd(const json_t *settings)
+{
+	static const char path[] = "/etc/systemd/network/05-eth0.network";
+	const char *ip = text_at(settings, "ip"), *gateway = text_at(settings, "gateway");
+	mkdir("/etc/systemd/network", 0755);
+	mkdir(WANTED, 0755);
+	if (symlink(NETWORKD_UNIT, WANTED "/systemd-networkd.service") < 0 && errno != EEXIST)
+		return fail_errno(VIRT_REFUSED, "enable", "the guest's systemd-networkd");
+	FILE *out = open_file(path, false, 0644);
+	if (out == NULL)
+		return close_file(out, path);
+	fprintf(out, "[Match]\nName=eth0\n\n[Network]\n%s%s\n",
+	        ip[0] != '\0' ? "Address=" : "DHCP=yes", ip);
+	if (gateway[0] != '\0')
+		fprintf(out, "Gateway=%s\n", gateway);
+	print_each(out, "DNS=", json_object_get(settings, "dns"));
+	return close_file(out, path);
+}
+
+/* A link means that a resolver service manages the file. */
+static int set_name_servers(const json_t *servers, bool has_networkd)
+{
+	static const char path[] = "/etc/resolv.conf";
+	struct stat file;
+	if (json_array_size(servers) == 0 ||
+	    (has_networkd && lstat(path, &file) == 0 && S_ISLNK(file.st_mode)))
+		return VIRT_DONE;
+	FILE *out = open_file(path, false, 0644);
+	print_each(out, "nameserver ", servers);
+	return close_file(out, path);
+}
+
+static int set_network(const json_t *settings)
+{
+	bool ifupdown = exists("/etc/network") && has_match("{,/usr}/sbin/ifup"),
+	     networkd = !ifupdown && exists(NETWORKD_UNIT);
+	if (!json_is_true(json_object_get(settings, "network")) ||
+	    (!ifupdown && !networkd && text_at(settings, "ip")[0] == '\0'))
+		return VIRT_DONE;
+	if (!ifupdown && !networkd)
+		return virt_fail(VIRT_REFUSED,
+		                 "--ip needs a template with ifupdown or systemd-networkd: omit "
+		                 "it, and set the address in the guest");
+	int code = ifupdown ? set_ifupdown(settings) : set_networkd(settings);
+	return code == VIRT_DONE ? set_name_servers(json_object_get(settings, "dns"), networkd)
+	                         : code;
+}
+
+int guest_setup(const char *uuid, const json_t *settings)
+{
+	int code = check_init();
+	if (code == VIRT_DONE)
+		code = set_identity(uuid, text_at(settings, "hostname"));
+	if (code == VIRT_DONE)
+		code = set_host_keys(json_object_get(settings, "host_keys"));
+	if (code == VIRT_DONE)
+		code = add_user_keys(json_object_get(settings, "keys"));
+	return code == VIRT_DONE ? set_network(settings) : code;
+}

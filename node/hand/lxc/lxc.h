@@ -1,0 +1,204 @@
+/*
+ * lxc.h: essaim-lxc, the driver of system containers. It has the words of essaim-virt
+ * (actions/programs.h), and the hand runs it for a container's UUID. It also answers the words
+ * about all guests, and runs essaim-virt for the virtual machines among them.
+ *
+ *     essaim-hand --> essaim-lxc WORD --socket--> essaim-lxc serve --> lxc-start, lxc-attach, mkfs
+ *
+ * The hand's sandbox forbids mounts and namespaces. systemd therefore starts a service for each
+ * connection to the socket, and that of `start` lives as long as its container.
+ *
+ * These words differ from essaim-virt's:
+ *
+ *     compose UUID JSON             prints a new definition. JSON has "name", "memory", "cpus",
+ *                                   "disk", "bridges", and a "template", which is checked
+ *     unpack UUID TEMPLATE VOLUME   makes the root file system. Its input is a JSON object with
+ *                                   "hostname", "keys", "network", "ip", "gateway" and "dns"
+ *     exec UUID JSON                '+', then the frames of node/net/exec_stream.h. JSON has
+ *                                   "command", and perhaps "terminal": {"type", "rows", "columns"}
+ *
+ * Invariants
+ *   1. A container is off only when it has no supervisor, its cgroup is empty and its device is
+ *      closed.
+ *   2. Reading the state and stopping need neither the service, nor LXC, nor libvirt.
+ *   3. Each mount is in a namespace of its own, which ends with its processes.
+ *   4. Files keep the guest's own IDs. A container gets a free range of host IDs at each start.
+ *
+ * A function that returns an int returns an enum virt_exit, and explains a failure on stderr.
+ */
+#ifndef ESSAIM_LXC_H
+#define ESSAIM_LXC_H
+
+#include <signal.h>
+#include <stdio.h>
+
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "node/hand/lxc/definition.h"
+#include "node/hand/virt/host.h"
+#include "node/hand/virt/inspect.h"
+
+#define RUN_FOLDER "/run/essaim-lxc"
+#define SERVICE_SOCKET RUN_FOLDER "/service.sock"
+#define CGROUP_ROOT "/sys/fs/cgroup"
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* ---- system.c ---- */
+
+/* "cannot ACTION OBJECT: " and errno's text. */
+int fail_errno(int code, const char *action, const char *object);
+/* "" if it is not a string. */
+const char *text_at(const json_t *object, const char *key);
+/* Reads at most `room` - 1 bytes. False, with errno and an empty text: it cannot be read. */
+bool file_read(const char *path, char *out, size_t room);
+/* Creates or overwrites it in place. */
+bool file_write(const char *path, const char *text);
+/* Replaces it atomically, and durably if `sync`. */
+bool file_replace(const char *path, const char *text, bool sync);
+int64_t clock_ms(void);
+
+/* The standard descriptors of a tool. -1 is /dev/null. */
+struct tool_files {
+	int in, out, error;
+};
+
+/* Prepares this process for a tool, and runs it. The search path is used. */
+_Noreturn void tool_exec(const char *const *words, struct tool_files files);
+/* The tool is killed when the caller ends. Returns its process ID, or -1. */
+pid_t tool_start(const char *const *words, struct tool_files files);
+/* Its exit code, or 128 plus the signal. */
+int tool_wait(pid_t tool);
+/* Like tool_wait. `out` gets the beginning of what it has printed, on both outputs. */
+int tool_run(const char *const *words, char *out, size_t room);
+
+/* ---- container.c: the definitions of this host ---- */
+
+struct container {
+	char uuid[VM_UUID_TEXT];
+	char xml[VM_DEFINITION_MAX + 1];
+	struct container_definition definition;
+};
+
+/* VIRT_MISSING, without a message, if this host does not have it. */
+int container_load(const char *uuid, struct container *out);
+/* Checks `xml`, which must have that UUID. */
+int container_parse(const char *uuid, const char *xml, struct container *out);
+int container_save(const struct container *container);
+int container_remove(const struct container *container);
+/* Its definition and needs. An empty `disk` is left out, here and in container_ready. Without
+ * `resolve` no file is looked at. */
+void container_describe(const struct container *container, bool resolve, struct vm_seen *out);
+/* The same with its present state. */
+void container_see(const struct container *container, bool resolve, struct vm_seen *out);
+/* Has this host its volume, bridges and memory? */
+int container_ready(const struct container *container, bool starting);
+
+/* `container` is NULL for a definition that cannot be read. The last failure is returned. */
+typedef int container_visit(void *context, const char *uuid, const struct container *container);
+int container_each(container_visit *visit, void *context);
+
+/* ---- run_state.c: the files RUN_FOLDER/UUID.* ---- */
+
+#define RUN_LOCK ".lock"     /* locked by the supervisor */
+#define RUN_RECORD ".run"    /* a struct run_record */
+#define RUN_FAILED ".failed" /* the last run has not ended cleanly ... */
+#define RUN_STOP ".stop"     /* ... unless it was stopped */
+#define RUN_RESET ".reset"   /* the supervisor is to boot it again */
+#define RUN_LOG ".log"       /* the output of lxc-start */
+
+/* What a run holds. It is written before the container can use any of it. */
+struct run_record {
+	char cgroup[PATH_MAX];
+	char volume[VM_PATH_MAX + 1], device[VM_PATH_MAX + 1];
+	char loop_sequence[24]; /* tells this use of a loop device from later ones */
+	uint64_t memory_bytes;
+	uint32_t cpus;
+};
+
+/* Valid until the next call. */
+const char *run_path(const char *uuid, const char *suffix);
+bool run_has(const char *uuid, const char *suffix);
+bool run_record_write(const char *uuid, const struct run_record *record);
+bool run_record_read(const char *uuid, struct run_record *out);
+bool run_cgroup_is_empty(const struct run_record *record);
+bool run_device_is_closed(const struct run_record *record);
+void run_cgroup_kill(const struct run_record *record);
+void run_cgroup_remove(const struct run_record *record);
+/* Deletes the files of a container that is off. */
+void run_forget(const char *uuid);
+
+/* The supervisor itself must not call these, because closing the file would release its lock. */
+
+/* 0: it has none. -1: that is not known. */
+pid_t run_supervisor(const char *uuid);
+enum vm_state run_state(const char *uuid);
+/* Kills its processes, and keeps a start that is under way from going on. It does not wait. */
+void run_kill(const char *uuid);
+int run_freeze(const char *uuid, bool frozen);
+
+/* ---- words.c, all_guests.c, watch.c ---- */
+
+/* `words` follow the UUID, and end with NULL. */
+int container_perform(const char *word, const char *uuid, char **words);
+/* Kills them again and again until all are off, or time runs out. `uuids` is an array. */
+int containers_stop(const json_t *uuids);
+/* -1: `argv` is not a command about all guests. */
+int all_guests_perform(int argc, char **argv);
+int all_guests_watch(void);
+
+/* ---- service.c ---- */
+
+/* Has the service run a command with our standard descriptors. */
+int service_call(const char *const *words);
+/* Serves the connection on stdin. */
+int service_serve(void);
+bool service_caller_is_gone(void);
+/* Ends the caller's wait, and lets go of its descriptors. */
+void service_answer(int code);
+
+/* ---- in the service ---- */
+
+#define SIGNAL_SHUT_DOWN SIGTERM
+#define SIGNAL_REBOOT SIGUSR1
+
+/* supervisor.c: returns when the container is off again, or has not started. */
+int supervise(const struct container *container);
+
+/* config.c: LXC's configuration. The root must be mounted at run_path(uuid, "/root"). */
+int config_write(const struct container *container, const char *cgroup, uint32_t first_id);
+/* limits.c: appends the limits to it. The tests have their own. */
+int limits_write(const struct container_definition *definition, const char *cgroup, FILE *config);
+
+/* volume.c */
+
+/* Makes this process's later mounts private. */
+int mounts_make_private(void);
+/* Takes the volume, and fills `volume`, `device` and `loop_sequence`. Closing *out_fd frees it. */
+int volume_attach(const char *path, struct run_record *record, int *out_fd);
+int volume_mount(const struct run_record *record, const char *place, unsigned long flags);
+/* Grows the mounted file system if its device has room. */
+int volume_fill(const struct run_record *record);
+/* The same from outside, for a running container. */
+int volume_grow(const char *uuid);
+
+/* template.c */
+
+/* Is it a tar archive? It does not need the service. */
+int template_check(const char *path);
+int template_unpack(const char *uuid, const char *template, const char *volume);
+
+/* guest_setup.c */
+
+/* Adds "host_keys" to the settings. `folder` is an empty one in memory. */
+int guest_make_host_keys(const char *folder, json_t *settings);
+/* Checks and edits the guest, whose files are this process's root. */
+int guest_setup(const char *uuid, const json_t *settings);
+
+/* session.c */
+
+int session_exec(const char *uuid, const char *request);
+int session_console(const char *uuid);
+
+/* usage.c: prints as essaim-virt's `usage` does. `uuid` may be NULL. */
+int usage_print(const char *uuid);
+
+#endif

@@ -1,0 +1,469 @@
+/*
+ * words.c: the commands about one container.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "actions/vm/definition/disk_rewrite.h"
+#include "actions/vm/definition/vm_definition.h"
+#include "node/hand/lxc/lxc.h"
+#include "node/hand/virt/permit.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
+
+#define SECTOR_BYTES 512
+
+struct task {
+	const char *uuid;
+	char **words;
+	bool defined;
+	struct container container; /* if `defined`, or once a command has parsed its input */
+	char xml[VM_DEFINITION_MAX + 1];
+};
+
+static int show(struct task *t)
+{
+	return VIRT_DONE;
+}
+
+static int require_state(const struct task *t, enum vm_state wanted)
+{
+	enum vm_state state = run_state(t->uuid);
+	if (state == wanted)
+		return VIRT_DONE;
+	return virt_fail(VIRT_REFUSED, "it is %s\tessaim vm %s %s", vm_state_name(state),
+	                 state == VM_OFF      ? "start"
+	                 : state == VM_PAUSED ? "resume"
+	                                      : "show",
+	                 SHELL_WORD(t->container.definition.name));
+}
+
+/* ---- definitions ---- */
+
+static int read_definition(struct task *t)
+{
+	size_t size = 0;
+	if (!virt_read_input(t->xml, sizeof t->xml, &size))
+		return virt_fail(VIRT_USAGE, "the definition is longer than %d bytes",
+		                 VM_DEFINITION_MAX);
+	return container_parse(t->uuid, t->xml, &t->container);
+}
+
+static int save_xml(struct task *t)
+{
+	int code = container_parse(t->uuid, t->xml, &t->container);
+	return code == VIRT_DONE ? container_save(&t->container) : code;
+}
+
+static int define(struct task *t)
+{
+	int code = read_definition(t);
+	return code == VIRT_DONE ? container_save(&t->container) : code;
+}
+
+static int undefine(struct task *t)
+{
+	int code = t->defined ? require_state(t, VM_OFF) : VIRT_DONE;
+	return t->defined && code == VIRT_DONE ? container_remove(&t->container) : code;
+}
+
+static int release(struct task *t)
+{
+	uint64_t digest = 0;
+	if (!node_id_parse(t->words[0], &digest))
+		return virt_fail(VIRT_USAGE, "a digest has 16 hexadecimal digits");
+	if (t->defined && vm_digest(text_bytes(t->container.xml)) != digest)
+		return virt_fail(VIRT_REFUSED, "it was edited just now: try again");
+	return undefine(t);
+}
+
+static int change_name(struct task *t)
+{
+	int code = require_state(t, VM_OFF);
+	if (code != VIRT_DONE)
+		return code;
+	size_t size = vm_name_legal(t->words[0])
+	                  ? vm_definition_renamed(text_bytes(t->container.xml), t->words[0], t->xml,
+	                                          VM_DEFINITION_MAX)
+	                  : 0;
+	t->xml[size] = '\0';
+	return size > 0 ? save_xml(t)
+	                : virt_fail(VIRT_REFUSED, "a container cannot have that name");
+}
+
+/* The words are LABEL file|block raw|qcow2 PATH. */
+static int repoint(struct task *t)
+{
+	struct disk_changes changes = {
+	    1,
+	    {{CONTAINER_DISK, t->words[3], strcmp(t->words[1], "block") == 0,
+	      strcmp(t->words[2], "raw") != 0}}};
+	int code = require_state(t, VM_OFF);
+	if (code == VIRT_DONE &&
+	    disk_rewrite(text_bytes(t->container.xml), &changes, t->xml, sizeof t->xml) == 0)
+		return virt_fail(VIRT_REFUSED, "its definition cannot take the new disk");
+	return code == VIRT_DONE ? save_xml(t) : code;
+}
+
+static int archive(struct task *t)
+{
+	char path[PATH_MAX];
+	say(path, sizeof path, CONTAINER_ARCHIVE_PATH, t->uuid);
+	return file_replace(path, t->container.xml, true) ? VIRT_DONE
+	                                                  : fail_errno(VIRT_FAILED, "write", path);
+}
+
+static int print_definition(struct task *t)
+{
+	fputs(t->container.xml, stdout);
+	return VIRT_DONE;
+}
+
+static int add_cards(const json_t *bridges, struct container_definition *d)
+{
+	if (json_array_size(bridges) > VM_BRIDGES_MAX)
+		return virt_fail(VIRT_USAGE, "--bridge can be given at most %d times",
+		                 VM_BRIDGES_MAX);
+	for (; d->card_count < json_array_size(bridges); d->card_count++) {
+		struct container_card *card = &d->cards[d->card_count];
+		const char *bridge = json_string_value(json_array_get(bridges, d->card_count));
+		uint8_t random[3];
+		if (bridge == NULL || strlen(bridge) > VM_BRIDGE_MAX)
+			return virt_fail(VIRT_USAGE,
+			                 "the name of a bridge has at most %d characters",
+			                 VM_BRIDGE_MAX);
+		randombytes_buf(random, sizeof random);
+		say(card->bridge, sizeof card->bridge, "%s", bridge);
+		say(card->mac, sizeof card->mac, VM_MAC_FORMAT, random[0], random[1], random[2]);
+	}
+	return VIRT_DONE;
+}
+
+static int compose_from(struct task *t, const json_t *options)
+{
+	json_int_t cpus = json_integer_value(json_object_get(options, "cpus"));
+	struct container_definition d = {
+	    .memory_bytes = (uint64_t)json_integer_value(json_object_get(options, "memory")),
+	    .cpus = cpus > CONTAINER_CPUS_MAX ? 0 : (uint32_t)cpus};
+	vm_uuid_parse(t->uuid, &d.uuid);
+	say(d.name, sizeof d.name, "%s", text_at(options, "name"));
+	if (snprintf(d.disk, sizeof d.disk, "%s", text_at(options, "disk")) > VM_PATH_MAX)
+		return virt_fail(VIRT_REFUSED, "the path of its volume is longer than %d bytes",
+		                 VM_PATH_MAX);
+	int code = add_cards(json_object_get(options, "bridges"), &d);
+	char *xml = container_definition_write(&d);
+	if (code == VIRT_DONE)
+		code = container_parse(t->uuid, xml != NULL ? xml : "", &t->container);
+	free(xml);
+	if (code == VIRT_DONE)
+		code = template_check(text_at(options, "template"));
+	return code == VIRT_DONE ? print_definition(t) : code;
+}
+
+static int compose(struct task *t)
+{
+	json_t *options = json_loads(t->words[0], 0, NULL);
+	int code = compose_from(t, options);
+	json_decref(options);
+	return code;
+}
+
+static int unpack(struct task *t)
+{
+	return service_call(WORDS("unpack", t->uuid, t->words[0], t->words[1]));
+}
+
+/* ---- power ---- */
+
+static int start(struct task *t)
+{
+	if (run_state(t->uuid) == VM_RUNNING)
+		return VIRT_DONE;
+	int code = require_state(t, VM_OFF);
+	if (code == VIRT_DONE)
+		code = container_ready(&t->container, true);
+	if (code != VIRT_DONE)
+		return code;
+	int refused = permit_ask(PERMIT_SOCKET, t->uuid, false);
+	if (refused < 0)
+		return virt_fail(VIRT_REFUSED, "essaimd does not answer at " PERMIT_SOCKET
+		                               "\tsystemctl status essaimd");
+	return refused > 0 ? VIRT_REFUSED : service_call(WORDS("start", t->uuid));
+}
+
+static int stop(struct task *t)
+{
+	json_t *uuids = json_pack("[s]", t->uuid);
+	int code = containers_stop(uuids);
+	json_decref(uuids);
+	return code;
+}
+
+static int signal_supervisor(const struct task *t, int number)
+{
+	int code = require_state(t, VM_RUNNING);
+	pid_t supervisor = run_supervisor(t->uuid);
+	if (code == VIRT_DONE && (supervisor <= 0 || kill(supervisor, number) < 0))
+		return virt_fail(VIRT_FAILED, "its supervisor cannot be reached");
+	return code;
+}
+
+static int shut_down(struct task *t)
+{
+	return signal_supervisor(t, SIGNAL_SHUT_DOWN);
+}
+
+static int ask_reboot(struct task *t)
+{
+	return signal_supervisor(t, SIGNAL_REBOOT);
+}
+
+static int reset(struct task *t)
+{
+	struct run_record record;
+	int code = require_state(t, VM_RUNNING);
+	if (code != VIRT_DONE)
+		return code;
+	if (!run_record_read(t->uuid, &record) || !file_write(run_path(t->uuid, RUN_RESET), ""))
+		return virt_fail(VIRT_FAILED, "it is just starting or stopping");
+	run_cgroup_kill(&record);
+	return VIRT_DONE;
+}
+
+static int freeze(struct task *t)
+{
+	return run_freeze(t->uuid, true);
+}
+
+static int thaw(struct task *t)
+{
+	return run_freeze(t->uuid, false);
+}
+
+/* ---- moves ---- */
+
+static int describe(struct task *t)
+{
+	struct vm_seen vm;
+	if (t->defined)
+		container_see(&t->container, true, &vm);
+	return virt_print(t->defined ? &vm : NULL);
+}
+
+static int observe(struct task *t)
+{
+	const char *disk = t->container.definition.disk;
+	return access(disk, F_OK) == 0 || virt_volume_is_inactive(disk)
+	           ? VIRT_DONE
+	           : virt_fail(VIRT_REFUSED, "%s is missing", disk);
+}
+
+static int check(struct task *t)
+{
+	return run_state(t->uuid) == VM_OFF ? container_ready(&t->container, false) : VIRT_DONE;
+}
+
+static int accepts(struct task *t)
+{
+	int code = read_definition(t);
+	return code == VIRT_DONE ? container_ready(&t->container, false) : code;
+}
+
+static int print_arrival(const struct task *t, const struct container *container)
+{
+	struct vm_seen vm;
+	if (run_state(t->uuid) != VM_OFF)
+		return virt_fail(VIRT_REFUSED, "an earlier copy of it is running on the new host");
+	container_describe(container, true, &vm);
+	return virt_print(&vm);
+}
+
+static int admits(struct task *t)
+{
+	int code = accepts(t);
+	return code == VIRT_DONE ? print_arrival(t, &t->container) : code;
+}
+
+/* See node/hand/virt/migrate.h. A container has no platform and no CDs. */
+static int departs(struct task *t)
+{
+	struct stat file = {0};
+	if (strcmp(t->words[1], "offline") != 0)
+		return virt_fail(VIRT_REFUSED, "a container cannot migrate live");
+	int code = describe(t);
+	if (code != VIRT_DONE || !t->defined)
+		return code;
+	printf(",");
+	if (disk_labels_have(t->words[0], CONTAINER_DISK)) {
+		int fd = open(t->container.definition.disk, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+		off_t size = fd < 0 || fstat(fd, &file) < 0 ? 0 : lseek(fd, 0, SEEK_END);
+		printf(" %lld %lld", size > 0 ? (long long)size : 0,
+		       (long long)file.st_blocks * SECTOR_BYTES);
+		if (fd >= 0)
+			close(fd);
+	}
+	printf("\n{}\n");
+	return VIRT_DONE;
+}
+
+static int check_options(const struct container_definition *d, const char *word)
+{
+	json_t *options = json_loads(word, 0, NULL);
+	json_int_t promised = json_integer_value(json_object_get(options, "promised"));
+	int code = options == NULL
+	               ? virt_fail(VIRT_USAGE, "the options of 'receives' are malformed")
+	               : virt_check_folders(json_object_get(options, "folders"));
+	json_decref(options);
+	return code == VIRT_DONE ? virt_has_memory(d->memory_bytes, (uint64_t)promised) : code;
+}
+
+static int receives(struct task *t)
+{
+	int code = read_definition(t);
+	if (code != VIRT_DONE)
+		return code;
+	for (char **word = t->words + 2; *word != NULL; word++) {
+		if ((**word == '{' ? check_options(&t->container.definition, *word)
+		                   : virt_check_new_file(*word)) != VIRT_DONE)
+			code = VIRT_REFUSED;
+	}
+	if (disk_labels_have(t->words[0], CONTAINER_DISK))
+		t->container.definition.disk[0] = '\0'; /* The copy does not exist yet. */
+	if (code == VIRT_DONE)
+		code = container_ready(&t->container, false);
+	return code == VIRT_DONE ? print_arrival(t, &t->container) : code;
+}
+
+static int discard(struct task *t)
+{
+	int code = t->defined && strcmp(t->words[0], "any") == 0 ? stop(t) : VIRT_DONE;
+	return code == VIRT_DONE ? undefine(t) : code;
+}
+
+/* ---- sessions ---- */
+
+static int console(struct task *t)
+{
+	int code = require_state(t, VM_RUNNING);
+	return code == VIRT_DONE ? service_call(WORDS("serial", t->uuid)) : code;
+}
+
+static int execute(struct task *t)
+{
+	int code = require_state(t, VM_RUNNING);
+	return code == VIRT_DONE ? service_call(WORDS("exec", t->uuid, t->words[0])) : code;
+}
+
+static int usage(struct task *t)
+{
+	return run_state(t->uuid) == VM_OFF ? (puts("{}"), VIRT_DONE)
+	                                    : service_call(WORDS("usage", t->uuid));
+}
+
+static int refuse_screen(struct task *t)
+{
+	return virt_fail(VIRT_REFUSED, "a container has no screen: omit --vnc");
+}
+
+static int refuse_edit(struct task *t)
+{
+	return virt_fail(VIRT_REFUSED, "a container cannot be cloned, and of its hardware only "
+	                               "--memory and --cpus can be changed");
+}
+
+/* ---- the table ---- */
+
+enum {
+	EXISTING = 1,  /* this host must have the container */
+	SHOWN = 2,     /* the command ends as `show` does */
+	OBJECTIONS = 4 /* its reasons are the answer, and it succeeds with them */
+};
+
+static const struct word {
+	const char *word;
+	int arguments; /* at least, after the UUID */
+	unsigned flags;
+	int (*perform)(struct task *t);
+} table[] = {
+    {"show", 0, SHOWN, show},
+    {"describe", 0, 0, describe},
+    {"define", 0, SHOWN, define},
+    {"undefine", 0, SHOWN, undefine},
+    {"release", 1, SHOWN, release},
+    {"rename", 1, EXISTING | SHOWN, change_name},
+    {"repoint", 4, EXISTING | SHOWN, repoint},
+    {"archive", 0, EXISTING, archive},
+    {"definition", 0, EXISTING, print_definition},
+    {"compose", 1, 0, compose},
+    {"unpack", 2, 0, unpack},
+    {"start", 0, EXISTING | SHOWN, start},
+    {"stop", 0, EXISTING | SHOWN, stop},
+    {"shutdown", 0, EXISTING | SHOWN, shut_down},
+    {"reboot", 0, EXISTING | SHOWN, ask_reboot},
+    {"reset", 0, EXISTING | SHOWN, reset},
+    {"pause", 0, EXISTING | SHOWN, freeze},
+    {"resume", 0, EXISTING | SHOWN, thaw},
+    {"observe", 0, EXISTING | SHOWN, observe},
+    {"check", 0, EXISTING | OBJECTIONS, check},
+    {"accept", 0, 0, admits},
+    {"accepts", 0, OBJECTIONS, accepts},
+    {"admits", 0, OBJECTIONS, admits},
+    {"departs", 2, OBJECTIONS, departs},
+    {"receives", 2, OBJECTIONS, receives},
+    {"discard", 1, SHOWN, discard},
+    {"serial", 0, EXISTING, console},
+    {"exec", 1, EXISTING, execute},
+    {"usage", 0, EXISTING, usage},
+    {"vnc", 0, 0, refuse_screen},
+    {"try", 0, OBJECTIONS, refuse_edit},
+    {"attach", 0, 0, refuse_edit},
+    {"detach", 0, 0, refuse_edit},
+    {"edit", 0, 0, refuse_edit},
+    {"drives", 0, 0, refuse_edit},
+};
+
+static int print_state(struct task *t)
+{
+	struct vm_seen vm;
+	int code = container_load(t->uuid, &t->container);
+	if (code != VIRT_DONE)
+		return code == VIRT_MISSING ? virt_print(NULL) : code;
+	container_see(&t->container, false, &vm);
+	return virt_print(&vm);
+}
+
+static int perform(const struct word *word, struct task *t)
+{
+	int code = container_load(t->uuid, &t->container);
+	t->defined = code == VIRT_DONE;
+	if (code == VIRT_MISSING && (word->flags & EXISTING))
+		return virt_fail(VIRT_MISSING, "its host does not have the container");
+	if (code != VIRT_DONE && code != VIRT_MISSING && word->perform != define)
+		return code;
+	if (word->flags & OBJECTIONS)
+		dup2(STDOUT_FILENO, STDERR_FILENO);
+	code = word->perform(t);
+	if (word->flags & OBJECTIONS)
+		return VIRT_DONE;
+	return code == VIRT_DONE && (word->flags & SHOWN) ? print_state(t) : code;
+}
+
+int container_perform(const char *word, const char *uuid, char **words)
+{
+	static struct task task; /* too large for the stack */
+	int count = 0;
+	while (words[count] != NULL)
+		count++;
+	task.uuid = uuid;
+	task.words = words;
+	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+		if (strcmp(table[i].word, word) == 0 && count >= table[i].arguments)
+			return perform(&table[i], &task);
+	}
+	return virt_fail(VIRT_REFUSED, "'%s' is not available for containers", word);
+}

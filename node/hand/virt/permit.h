@@ -1,0 +1,17 @@
+/*
+ * permit.h: asks the daemon whether a guest may start on this host (node/upkeep/vm_permit.h).
+ */
+#ifndef ESSAIM_VIRT_PERMIT_H
+#define ESSAIM_VIRT_PERMIT_H
+
+#include <stdbool.h>
+
+#define PERMIT_SOCKET "/run/essaim/essaim.sock"
+
+/*
+ * Returns 0 if it may, 1 with the reason on stderr if not, and -1 if the daemon at `path` does not
+ * answer. `incoming` only announces a live migration, and gives 0.
+ */
+int permit_ask(const char *path, const char *uuid, bool incoming);
+
+#endif

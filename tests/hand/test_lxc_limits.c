@@ -1,0 +1,10 @@
+/*
+ * Replaces node/hand/lxc/limits.c in the net cases, whose machine may have its controllers in
+ * cgroup v1. The lab checks the limits.
+ */
+#include "node/hand/lxc/lxc.h"
+
+int limits_write(const struct container_definition *definition, const char *cgroup, FILE *config)
+{
+	return VIRT_DONE;
+}
