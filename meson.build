@@ -41,6 +41,8 @@ libacl = dependency('libacl')
 zstd = dependency('libzstd')
 libnbd = dependency('libnbd')
 xxhash = dependency('libxxhash')
+websockets = dependency('libwebsockets', version: '>=4.1', required: get_option('web'))
+openssl = dependency('openssl', version: '>=3', required: websockets.found())
 threads = dependency('threads')
 cmocka = dependency('cmocka', required: get_option('tests'))
 
@@ -51,7 +53,7 @@ subdir('actions')
 subdir('node')
 subdir('simulator')
 alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log,
-  essaim_drbd, pveca, essaim_copy, essaim_lxc,
+  essaim_drbd, pveca, essaim_copy, essaim_lxc, web_programs,
   libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
 if cmocka.found()
   subdir('tests')
