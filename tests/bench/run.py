@@ -28,6 +28,7 @@ from scale import bootstrap, loss, scale200, scale300, scale600, scale1000, stor
 from swarm import Swarm, lab  # noqa: E402
 from volumes import inventory, volumes  # noqa: E402
 from machines import vms  # noqa: E402
+from container_times import container_template, containers  # noqa: E402
 from machine_failover import machine_failover  # noqa: E402
 from migration_drbd import migration_drbd  # noqa: E402
 from migration_pause import migration  # noqa: E402
@@ -265,6 +266,7 @@ ALWAYS += (migration,)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
 BENCHES["disk_copy"] = disk_copy
 BENCHES["clone"] = clone
+BENCHES["containers"] = containers
 WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
 WORD_ONLY |= {"handlers": handlers, "locks": locks, "checks": checks, "prefix": prefix}  # They need serf and etcd.
 WORD_ONLY["migration_drbd"] = migration_drbd
@@ -282,6 +284,8 @@ def main():
     unknown = [w for w in words if w not in benches]
     if unknown:
         sys.exit(f"unknown bench: {' '.join(unknown)}; there are: {' '.join(benches)}")
+    if "containers" in (words or BENCHES) and "ESSAIM_LAB" not in os.environ:
+        container_template.fetch()  # It needs the outer network.
     lab.enter(LIMIT_S)
     failed = []
     for name in words or BENCHES:

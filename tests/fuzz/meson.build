@@ -26,6 +26,7 @@ fuzz_targets = {
   'web': {'deps': [proto, declare_dependency(sources: files('../../node/web/server/header_values.c'))]},
   'tags': {'deps': [proto]},
   'cloud_init': {'deps': [node]},
+  'container': {'deps': [actions, declare_dependency(sources: files('../../node/hand/lxc/definition.c', '../../node/net/exec_stream.c'))]},
   'kv_txn': {'deps': [proto]},
   'drbd_row': {'deps': [actions]},
   'split': {'deps': [actions, declare_dependency(sources: files('../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'))]},

@@ -101,7 +101,7 @@ class ContainerHost:
         self.holder = holder or self.make_namespace()
         self.run("mount", "--bind", cgroup_mount(), str(self.folder / "cgroup"))
         self.run("sh", "-c", EQUIP, "sh", str(self.folder), node.socket, str(self.folder / "cgroup"))
-        inside = f"/sys/fs/cgroup/{self.group.relative_to(cgroup_mount())}"
+        self.cgroup_inside = inside = f"/sys/fs/cgroup/{self.group.relative_to(cgroup_mount())}"
         with open(node.log, "a") as log:  # The case fails if a sanitizer reports there.
             self.listener = subprocess.Popen([*self.within(), sys.executable, "-S", "-c", LISTENER, DRIVER, inside],
                                              stdin=subprocess.DEVNULL, stdout=log, stderr=log)

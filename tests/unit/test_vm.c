@@ -62,6 +62,18 @@ static void a_definition_says_who_it_is_and_what_it_takes(void **state)
 	assert_string_equal(read.vm.bridges[0], "br0");
 }
 
+static void only_the_whole_mark_makes_a_uuid_a_containers(void **state)
+{
+	struct vm_uuid uuid = {{1, 2, 3}};
+	assert_false(vm_is_container(&uuid));
+	vm_uuid_mark_container(&uuid);
+	assert_true(vm_is_container(&uuid));
+	assert_true(vm_names_container("4292f9ec-b9e0-8079-84db-d8d36c786331")); /* Ledgers store this form. */
+	assert_false(vm_names_container("4292f9ec-b9e0-4079-84db-d8d36c786331"));
+	assert_false(vm_names_container("4292f9ec-b9e0-8079-84db-d8d36c786332"));
+	assert_false(vm_names_container("lxc1"));
+}
+
 static void one_without_a_uuid_gets_one_where_libvirt_reads_it(void **state)
 {
 	static const char bare[] = "<domain type='qemu'><name>a</name><memory>1024</memory></domain>";
@@ -279,6 +291,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_definition_says_who_it_is_and_what_it_takes),
+		cmocka_unit_test(only_the_whole_mark_makes_a_uuid_a_containers),
 		cmocka_unit_test(one_without_a_uuid_gets_one_where_libvirt_reads_it),
 		cmocka_unit_test(a_definition_gets_another_name_and_nothing_else_of_it_changes),
 		cmocka_unit_test(memory_and_processors_are_changed_and_nothing_else),

@@ -1,0 +1,53 @@
+/*
+ * The input is read as a container's definition, and as the frames of `ct exec`. A definition that
+ * is accepted survives being written, and has no value that could add a line to LXC's
+ * configuration.
+ */
+#include "tests/fuzz/fuzz.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "node/hand/lxc/definition.h"
+#include "node/net/exec_stream.h"
+#include "proto/text/text.h"
+
+static void check_definition(struct bytes xml)
+{
+	struct container_definition read, again;
+	if (container_definition_read(xml, &read) != NULL)
+		return;
+	assert(vm_is_container(&read.uuid) && vm_name_legal(read.name));
+	char *written = container_definition_write(&read);
+	assert(container_definition_read(text_bytes(written), &again) == NULL);
+	assert(strcmp(read.disk, again.disk) == 0 && read.card_count == again.card_count &&
+	       read.cpus == again.cpus);
+	for (uint32_t i = 0; i < read.card_count; i++)
+		assert(vm_name_legal(read.cards[i].bridge) &&
+		       strspn(read.cards[i].mac, "0123456789abcdefABCDEF:") ==
+		           strlen(again.cards[i].mac));
+	free(written);
+}
+
+static void check_frames(struct bytes stream)
+{
+	static struct exec_buffer in, out;
+	in.size = stream.size < sizeof in.data ? stream.size : sizeof in.data;
+	if (in.size > 0)
+		memcpy(in.data, stream.data, in.size);
+	for (struct exec_frame frame; exec_peek(&in, &frame);
+	     exec_drop(&in, EXEC_HEADER_SIZE + frame.payload.size)) {
+		out.size = 0;
+		if (frame.payload.size <= EXEC_PAYLOAD_MAX)
+			exec_put(&out, frame);
+		assert(memcmp(in.data, out.data, out.size) == 0);
+	}
+	assert(in.size < sizeof in.data); /* A full buffer always has a frame. */
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	check_definition((struct bytes){data, size});
+	check_frames((struct bytes){data, size});
+	return 0;
+}
