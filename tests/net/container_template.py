@@ -1,6 +1,5 @@
 """Templates for containers: Debian 12 with systemd, which is built once and cached, and a tiny one with BusyBox."""
 import io
-import os
 import runpy
 import shutil
 import tarfile
@@ -8,10 +7,10 @@ import tempfile
 from pathlib import Path
 
 import kernel
-from case import Skip
+from cached_image import CachedImage
 
 PACKAGES = ("systemd-sysv", "dbus", "ifupdown", "iproute2", "acl", "attr", "libcap2-bin", "openssh-server")
-FILE, MISSING = "ESSAIM_CONTAINER_TEMPLATE", "ESSAIM_CONTAINER_TEMPLATE_MISSING"
+ARCHIVE = "debian-12.tar.zst"
 # The guest's user and group have other numbers than any of that name on the host.
 CUSTOMIZE = """set -e
 groupadd -g 4242 games2; useradd -u 4241 -g games2 nobody2; groupmod -g 4243 games
@@ -32,32 +31,22 @@ def build(target: str) -> None:
     debootstrap = runpy.run_path(str(Path(__file__).parent.parent / "lab" / "image.py"))["debootstrap"]
     with tempfile.TemporaryDirectory(dir=kernel.cache_folder()) as work:
         root, made = Path(work, "root"), Path(work, "made")
+        made.mkdir()
         debootstrap(str(root), PACKAGES)
         kernel.run("chroot", str(root), "sh", "-c", CUSTOMIZE)
         for unused in ("var/cache/apt", "var/lib/apt/lists", "usr/share/doc", "usr/share/locale", "usr/share/man"):
             shutil.rmtree(root / unused, ignore_errors=True)
         kernel.run("tar", "-C", str(root), "--numeric-owner", "--xattrs", "--xattrs-include=user.*",
-                   "--xattrs-include=security.capability", "--acls", "--zstd", "-cf", str(made), ".")
+                   "--xattrs-include=security.capability", "--acls", "--zstd", "-cf", str(made / ARCHIVE), ".")
         made.rename(target)
 
 
-def fetch() -> None:
-    """Builds it unless the cache has it. Cases cannot reach the package archive."""
-    try:
-        kernel.must_have("debootstrap", "zstd")
-        name = f"container-{kernel.fingerprint([__file__], PACKAGES)}.tar.zst"
-        target = os.path.join(kernel.cache_folder(), name)
-        if not os.path.exists(target):
-            build(target)
-        os.environ[FILE] = target
-    except (kernel.CannotBuild, OSError) as reason:
-        os.environ[MISSING] = str(reason)
+IMAGE = CachedImage("container", build, ("debootstrap", "zstd"), (__file__,), PACKAGES)
+fetch = IMAGE.fetch
 
 
 def debian() -> str:
-    if FILE not in os.environ:
-        raise Skip(f"there is no Debian template: {os.environ.get(MISSING, 'it was not built')}")
-    return os.environ[FILE]
+    return f"{IMAGE.folder()}/{ARCHIVE}"
 
 
 def archive(*members: tuple[str, bytes | str]) -> bytes:

@@ -103,7 +103,7 @@ static int halt(const char *word)
 	return code;
 }
 
-/* ---- running, users, grow ---- */
+/* ---- running, users, other-users, grow ---- */
 
 static int print_if_alive(void *context, const char *uuid, const struct container *container)
 {
@@ -115,6 +115,7 @@ static int print_if_alive(void *context, const char *uuid, const struct containe
 struct search {
 	struct inspection wanted;
 	const char *node;
+	const char *except; /* the UUID of a guest that does not count, or "none" */
 	enum disk_use use;
 	struct step_why why;
 };
@@ -125,6 +126,8 @@ static int consider_user(void *context, const char *uuid, const struct container
 	struct vm_seen vm;
 	const char *reason = "its definition cannot be read";
 	enum disk_use use = DISK_USE_UNKNOWN;
+	if (strcmp(uuid, s->except) == 0)
+		return VIRT_DONE;
 	if (container != NULL) {
 		container_see(container, true, &vm);
 		use = inspection_use_by(&vm, &s->wanted, &reason);
@@ -150,15 +153,38 @@ static int grow_if_user(void *context, const char *uuid, const struct container 
 	return VIRT_DONE;
 }
 
-static int search_path(char **argv, container_visit *visit)
+static int search_path(struct search *s, const char *path, container_visit *visit)
 {
-	static struct search s; /* too large for the stack */
+	if (!inspect_path(path, false, &s->wanted))
+		return virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
+	return container_each(visit, s);
+}
+
+/* `users PATH NODE` and `grow PATH NODE` */
+static int search_one(char **argv, container_visit *visit)
+{
+	static struct search s = {.except = "none"}; /* too large for the stack */
 	s.node = argv[3];
-	if (!inspect_path(argv[2], false, &s.wanted))
-		return virt_fail(VIRT_FAILED, "the file system of %s does not answer", argv[2]);
-	int code = container_each(visit, &s);
+	int code = search_path(&s, argv[2], visit);
 	fputs(s.why.text, stdout);
 	return s.use == DISK_UNUSED ? continue_with_machines(code, argv) : code;
+}
+
+/* `other-users NODE UUID|none PATH...` */
+static int search_others(char **argv)
+{
+	static struct search s; /* too large for the stack */
+	int code = VIRT_DONE;
+	s.node = argv[2];
+	s.except = argv[3];
+	for (char **path = argv + 4; *path != NULL && code == VIRT_DONE; path++) {
+		code = search_path(&s, *path, consider_user);
+		if (s.use != DISK_UNUSED) {
+			printf("%s: %s", *path, s.why.text);
+			return code;
+		}
+	}
+	return continue_with_machines(code, argv);
 }
 
 /* ---- usage ---- */
@@ -209,6 +235,8 @@ int all_guests_perform(int argc, char **argv)
 	if (argc == 3 && strcmp(word, "running") == 0)
 		return continue_with_machines(container_each(print_if_alive, NULL), argv);
 	if (argc == 4 && strcmp(word, "users") == 0)
-		return search_path(argv, consider_user);
-	return argc == 4 && strcmp(word, "grow") == 0 ? search_path(argv, grow_if_user) : -1;
+		return search_one(argv, consider_user);
+	if (argc >= 5 && strcmp(word, "other-users") == 0)
+		return search_others(argv);
+	return argc == 4 && strcmp(word, "grow") == 0 ? search_one(argv, grow_if_user) : -1;
 }
