@@ -101,6 +101,7 @@ lxc_sources = files(
   'lxc/watch.c',
   'lxc/words.c',
   '../net/exec_stream.c',
+  '../random_bytes.c',
 )
 lxc_dependencies = [actions, proto, jansson, libacl, libarchive, zstd, threads]
 lxc = declare_dependency(dependencies: lxc_dependencies,

@@ -59,6 +59,14 @@ static bool is_mac(const char *text)
 	return text[17] == '\0';
 }
 
+static void read_card(struct container_card *card, const char *attribute, const char *value)
+{
+	if (is(attribute, "address") && is_mac(value))
+		say(card->mac, sizeof card->mac, "%s", value);
+	else if (is(attribute, "bridge") && vm_name_legal(value) && strlen(value) <= VM_BRIDGE_MAX)
+		say(card->bridge, sizeof card->bridge, "%s", value);
+}
+
 static void on_seen(void *context, const char *path, const char *attribute, const char *value)
 {
 	struct reading *r = context;
@@ -76,11 +84,8 @@ static void on_seen(void *context, const char *path, const char *attribute, cons
 		    VM_BRIDGES_MAX);
 	else if (is(path, CARD) && value == NULL)
 		d->card_count++;
-	else if (is(attribute, "address") && d->card_count > 0 && is_mac(value))
-		say(d->cards[d->card_count - 1].mac, sizeof d->cards[0].mac, "%s", value);
-	else if (is(attribute, "bridge") && d->card_count > 0 && vm_name_legal(value) &&
-	         strlen(value) <= VM_BRIDGE_MAX)
-		say(d->cards[d->card_count - 1].bridge, sizeof d->cards[0].bridge, "%s", value);
+	else if (value != NULL && d->card_count > 0)
+		read_card(&d->cards[d->card_count - 1], attribute, value);
 }
 
 static const char *check(const struct vm_definition *read, const struct container_definition *d)

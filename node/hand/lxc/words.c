@@ -3,7 +3,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,6 +12,7 @@
 #include "actions/vm/definition/vm_definition.h"
 #include "node/hand/lxc/lxc.h"
 #include "node/hand/virt/permit.h"
+#include "node/random_bytes.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -137,7 +137,7 @@ static int add_cards(const json_t *bridges, struct container_definition *d)
 			return virt_fail(VIRT_USAGE,
 			                 "the name of a bridge has at most %d characters",
 			                 VM_BRIDGE_MAX);
-		randombytes_buf(random, sizeof random);
+		random_bytes(random, sizeof random);
 		say(card->bridge, sizeof card->bridge, "%s", bridge);
 		say(card->mac, sizeof card->mac, VM_MAC_FORMAT, random[0], random[1], random[2]);
 	}
