@@ -18,6 +18,8 @@ from case import Skip
 from cluster import expect, new, wait_for
 
 DRIVER = os.path.join(daemon.BUILD, "tests", "hand", "essaim-lxc-test")
+# The capabilities of etc/essaim-hand.service.
+AS_IN_ITS_UNIT = ("setpriv", "--no-new-privs", "--bounding-set=-all,+sys_admin,+net_admin,+dac_override,+syslog,+lease")
 LOCAL = "/var/cache/lxc"  # Each host has its own.
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 EQUIP = f"""set -e
@@ -162,7 +164,8 @@ class Site:
         self.hosts = {i: ContainerHost(self.c[i], self.c.folder, group) for i in (1, 2)}
         for host in self.hosts.values():
             host.node.observes = True
-            host.node.before = [*host.within(), "env", f"ESSAIM_HAND_WATCHDOG={host.watchdog}", hand, "--"]
+            host.node.before = [*host.within(), *AS_IN_ITS_UNIT, "env", f"ESSAIM_HAND_WATCHDOG={host.watchdog}",
+                                hand, "--"]
         self.c.start().form()
         wait_for(lambda: all(node.status().get("level", 0) >= 6 for node in self.c), "the level is 6")
         self.run("storage", "add", "vms", "--type", "dir", "--path", self.shared, "--shared", "--nodes", "n1,n2")
