@@ -17,26 +17,6 @@ struct search {
 	int used; /* the index of the path that `user` is about */
 };
 
-/* Hard links, bind mounts and second device nodes do not show in a path. */
-static enum disk_use use_by(const struct vm_seen *vm, const struct inspection *wanted,
-                            const char **out_reason)
-{
-	struct inspection found;
-	struct vm_need need;
-	enum disk_use use = disk_use_by(vm, wanted->path, out_reason);
-	for (uint32_t cursor = 0; use != DISK_USED && vm_needs_next(&vm->needs, &cursor, &need);) {
-		if (!vm_need_has_path(&need))
-			continue;
-		if (!inspect_path(need.source, false, &found)) {
-			*out_reason = VM_PARTIAL_REASON;
-			return DISK_USE_UNKNOWN;
-		}
-		if (inspections_match(&found, wanted))
-			use = DISK_USED;
-	}
-	return use;
-}
-
 static void consider(void *context, const char *name, const struct vm_seen *vm)
 {
 	struct search *search = context;
@@ -44,8 +24,8 @@ static void consider(void *context, const char *name, const struct vm_seen *vm)
 		return;
 	for (int i = 0; i < search->count; i++) {
 		const char *reason = "libvirt does not show its definition";
-		enum disk_use use =
-		    vm == NULL ? DISK_USE_UNKNOWN : use_by(vm, &search->wanted[i], &reason);
+		enum disk_use use = vm == NULL ? DISK_USE_UNKNOWN
+		                               : inspection_use_by(vm, &search->wanted[i], &reason);
 		if (use <= search->user->use)
 			continue;
 		search->used = i;
