@@ -31,14 +31,14 @@ def built(name):
         return deb.read()
 
 
-def of_a_host():
+def of_a_host(driver="essaim-virt"):
     """{name: its bytes} of both that a host has."""
-    return {name: built(name) for name in ("essaim", "essaim-virt")}
+    return {name: built(name) for name in ("essaim", driver)}
 
 
-def install(machine):
+def install(machine, driver="essaim-virt"):
     """And configures it as what it is called."""
-    for name, deb in of_a_host().items():
+    for name, deb in of_a_host(driver).items():
         machine.put(f"/root/{name}.deb", deb)
         machine.sh(f"DEBIAN_FRONTEND=noninteractive dpkg -i /root/{name}.deb", limit=300)
     machine.sh(f"sed -e s/@NAME@/{machine.name}/ -e s/@LISTEN@/10.9.0.{machine.number}:7800/ "
