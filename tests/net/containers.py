@@ -123,6 +123,7 @@ def life(clusters: list[Any]) -> None:
         s.refused("vm", "migrate", "web", "--to", "n3", says="n3")
         power_verbs_work(s)
         s.refused("vm", "clone", "shop", "twin", says="cannot be cloned")
+        s.refused("backup", "run", "shop", says="is a container")
         s.run("ct", "delete", "shop", "--confirm", "shop")
         s.becomes("shop", {})
         s.run("volume", "confirm", "shop")
