@@ -2414,6 +2414,215 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/repositories:
+    get:
+      operationId: repositoryList
+      summary: "list the repositories for backups"
+      x-command: repository list
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Repositories"}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: repositoryAdd
+      summary: "create or open a restic repository for backups"
+      x-command: repository add
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "name": {"type": "string"}
+                "location": {"type": "string"}
+                "s3_key": {"type": "string", "description": "the ID of an S3 access key"}
+                "password": {"type": "string", "description": "its password; default: a new one"}
+                "s3_password": {"type": "string", "description": "the secret of the S3 key"}
+              required: ["name", "location"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/RepositoryAdded"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/repositories/{name}/remove:
+    post:
+      operationId: repositoryRemove
+      summary: "forget a repository and its password"
+      x-command: repository remove
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "confirm": {"type": "string", "description": "for scripts: its name again"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/backups:
+    get:
+      operationId: backupList
+      summary: "list the complete backups, the newest first"
+      x-command: backup list
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "query", "required": false, "schema": {"type": "string"}}
+        - {"name": "repository", "in": "query", "required": false, "schema": {"type": "string", "description": "only this repository"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Backups"}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: backupRun
+      summary: "back up a virtual machine, running or not"
+      x-command: backup run
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "name": {"type": "string"}
+                "tag": {"type": "string", "description": "all machines with this tag, one after the other"}
+                "repository": {"type": "string", "description": "required if there are several"}
+                "label": {"type": "string", "description": "a name for this backup, which then never expires"}
+                "keep": {"type": "string", "description": "afterwards, keep only these backups of the machine: 3,7d,4w,6m,1y"}
+                "exclude": {"type": "string", "description": "disks to leave out, such as vdb"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/backups/status:
+    get:
+      operationId: backupStatus
+      summary: "show when each machine was last backed up"
+      x-command: backup status
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/BackupStatus"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/backups/restore:
+    post:
+      operationId: backupRestore
+      summary: "restore a virtual machine from its newest or another backup"
+      x-command: backup restore
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "name": {"type": "string"}
+                "at": {"type": "string", "description": "the newest backup up to then: 2027-03-01, or with 14:30"}
+                "label": {"type": "string", "description": "the newest backup with this label"}
+                "id": {"type": "string", "description": "the backup with this ID"}
+                "repository": {"type": "string", "description": "look only in this repository"}
+                "as": {"type": "string", "description": "make a new machine of this name"}
+                "node": {"type": "string", "description": "the host of a new machine; default: this node"}
+                "storage": {"type": "string", "description": "the storage of the disks; default: the one they had"}
+                "confirm": {"type": "string", "description": "for scripts: the name again, to replace the machine"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+              required: ["name"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/backups/check:
+    post:
+      operationId: backupCheck
+      summary: "read back and verify all data of a repository"
+      x-command: backup check
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "repository": {"type": "string"}
+                "node": {"type": "string", "description": "the host that does the work; default: this node"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/backups/{backup}/remove:
+    post:
+      operationId: backupRemove
+      summary: "delete one backup for good"
+      x-command: backup remove
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "backup", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "repository": {"type": "string", "description": "required if there are several"}
+                "node": {"type": "string", "description": "the host that does the work; default: this node"}
+                "confirm": {"type": "string", "description": "for scripts: the ID again"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/drbd:
     get:
       operationId: drbdList
