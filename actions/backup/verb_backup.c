@@ -148,7 +148,9 @@ static int plan_machine(const struct plan_context *context, const struct vm_plac
 	char lock[VM_UUID_TEXT + 16];
 	const struct vm_row *row = place->row;
 	if (vm_is_container(&row->uuid))
-		return REFUSE(-EOPNOTSUPP, "'%s' is a container, and only virtual machines can be backed up", row->name);
+		return REFUSE(-EOPNOTSUPP,
+		              "'%s' is a container, and only virtual machines can be backed up",
+		              row->name);
 	vm_described(context->view, row, &vm);
 	if (vm.digest != vm_digest(row->definition)) /* The report may be older than a change. */
 		vm_needs_written(row->definition, &vm.needs);

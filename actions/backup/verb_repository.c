@@ -89,8 +89,8 @@ static bool rows_remove(CONTEXT, enum operation_state state, struct verb_changes
 	       backup_row_change(out, REGISTRY_REPOSITORY, step_argument(context, "name"), NULL);
 }
 
-/* Only an operation with a step has its blob in the ledger. */
-static const struct verb_step add_steps[] = {{.name = "record the repository", .harmless = true}};
+/* Only an operation with a step runs hooks, and has its blob in the ledger. */
+static const struct verb_step steps[] = {{.name = "change the record", .harmless = true}};
 
 static const struct verb_argument arguments[] = {
     {"name", ARGUMENT_NAME, true, "the repository"},
@@ -104,7 +104,7 @@ const struct verb verb_repository_add = {
     .level = BACKUP_LEVEL,
     .arguments = arguments,
     .argument_count = 1,
-    .steps = add_steps,
+    .steps = steps,
     .step_count = 1,
     .plan = plan_add,
     .rows = rows_add,
@@ -117,6 +117,8 @@ const struct verb verb_repository_remove = {
     .level = BACKUP_LEVEL,
     .arguments = arguments,
     .argument_count = 2,
+    .steps = steps,
+    .step_count = 1,
     .plan = plan_remove,
     .rows = rows_remove,
 };

@@ -55,7 +55,7 @@ def routes(clusters: list[Any]) -> None:
     expect(not list((v.folder / "snapshots").iterdir()), "both of its snapshots are gone")
     shown = json.dumps([call(3, "GET /v1/repositories"), call(3, "GET /v1/audit")])
     expect(v.password not in shown + "".join(Path(node.log).read_text() for node in s.c), "the password is not shown")
-    call(3, "POST /v1/repositories/vault/remove", {"confirm": "vault"})
+    call.run(3, "POST /v1/repositories/vault/remove", {"confirm": "vault"})
     call.check("backups")
 
 
