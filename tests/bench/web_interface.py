@@ -35,6 +35,7 @@ def first_view(b: Browser, link: str) -> None:
     b.log_in(link)
     b.sees("Findings", "Synchronized", "Name servers", "Create machine")
     sizes = b.run(FIRST_VIEW)
+    sizes = {path: size for path, size in sizes.items() if not path.startswith("/pages-")}  # It is only preloaded.
     talk(str(sizes))
     files = sum(size for path, size in sizes.items() if not path.startswith("/v1/"))
     figure("web_interface", 3, "default", "first view: files, kB", [files / 1000], None, 1)

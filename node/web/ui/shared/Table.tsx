@@ -5,7 +5,7 @@ import { Icon } from "./Icon";
 import { Empty } from "./parts";
 import { Store, useStore } from "./store";
 
-const BATCH = 60; // More rows than a screen holds. Further rows are drawn when the end scrolls into view.
+const BATCH = 30; // About one screen. Further rows are drawn when the end scrolls into view.
 
 export interface Column<T> {
   title: string;
@@ -52,7 +52,7 @@ function MoreRows({ store, left }: { store: Store<View>; left: number }) {
     return () => observer.disconnect();
   }, [left]);
   return <button ref={button} class="plain more-rows"
-    onClick={() => store.set({ ...store.value, limit: store.value.limit + 2 * BATCH })}>
+    onClick={() => store.set({ ...store.value, limit: store.value.limit + 4 * BATCH })}>
     Show more ({left} left)
   </button>;
 }
