@@ -24,6 +24,7 @@ from vms import die
 from watching import connect
 
 OWNERS = (
+    ("containers", r"/v1/containers"),  # containers.py
     ("access", r"/v1/(web|users|api-tokens|session|commands)"),  # web_access.py
     ("web guests", r"/v1/(vms/{name}/history|volumes/upload)"),  # web_guests.py
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
