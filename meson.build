@@ -39,6 +39,7 @@ libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itse
 libarchive = dependency('libarchive')
 libacl = dependency('libacl')
 zstd = dependency('libzstd')
+nettle = dependency('nettle') # what libarchive itself is linked to
 libnbd = dependency('libnbd')
 xxhash = dependency('libxxhash')
 websockets = dependency('libwebsockets', version: '>=4.1', required: get_option('web'))

@@ -12,6 +12,7 @@ subdir('engine')
 subdir('drbd')
 subdir('storage')
 subdir('vm')
+subdir('import')
 subdir('doctor')
 
 actions_dependencies = [proto, jansson, expat]

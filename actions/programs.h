@@ -60,6 +60,7 @@ enum program {
 	PROGRAM_DISKS_LVM,      /* the same, if logical volumes are among them */
 	PROGRAM_VIRT_MIGRATE,   /* helper: sends a running guest to another node (node/hand/virt/migrate.h) */
 	PROGRAM_DRBD_LINE,      /* helper: essaim-drbd inspect, asked by a tunnel; changes nothing */
+	PROGRAM_IMPORT_LINE,    /* helper: essaim-copy examine, asked by a tunnel; changes nothing (node/hand/import/import.h) */
 	PROGRAM_COUNT
 };
 

@@ -164,15 +164,19 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_COPY] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .channel = true, .options = "",
-		.words = "pull update send forward fetch feed", .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
+		.words = "pull update send forward fetch feed unpack", .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
+	},
+	[PROGRAM_IMPORT_LINE] = {
+		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .stream = true, .line = true, .options = "",
+		.words = "examine",
 	},
 	[PROGRAM_DISKS] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "",
-		.words = "inspect create publish remove release keep restore delete observe", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
+		.words = "inspect create publish remove release keep restore delete observe install unstage", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
 	},
 	[PROGRAM_DISKS_LVM] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "", .lvm_lock = true, .finish = true,
-		.words = "inspect create publish remove release keep restore delete observe", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
+		.words = "inspect create publish remove release keep restore delete observe install unstage", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
 	},
 	[PROGRAM_LVM_READ] = {
 		.name = "lvm", .paths = {"essaim-lvm"}, .helper = true, .lvm_lock = true,

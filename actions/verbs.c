@@ -2,6 +2,7 @@
 
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
+#include "actions/import/verb_vm_import.h"
 #include "actions/vm/edit/verb_vm_attach.h"
 #include "actions/vm/verb_vm_many.h"
 #include "actions/vm/verb_vm_sync.h"
@@ -97,6 +98,7 @@ static const struct verb *const list[] = {
 	&verb_confirm_workflow,
 	&verb_vm_clone,
 	&verb_clone_workflow,
+	&verb_vm_import,
 	&verb_volume_upload,
 	&verb_volume_download,
 	&verb_volume_seed,

@@ -2115,6 +2115,40 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/vms/import:
+    post:
+      operationId: vmImport
+      summary: "import a virtual machine from Proxmox or VMware"
+      x-command: vm import
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "file": {"type": "string"}
+                "node": {"type": "string", "description": "the node that has the files and gets the machine; default: this node"}
+                "storage": {"type": "array", "items": {"type": "string"}, "description": "where the disks of an old storage, or one disk, go; can be repeated"}
+                "bridge": {"type": "array", "items": {"type": "string"}, "description": "the bridge for an old network, or for one card; can be repeated"}
+                "name": {"type": "string", "description": "the machine's new name"}
+                "storage_cfg": {"type": "string", "description": "Proxmox's storage.cfg, if it is not in its usual place"}
+                "in_place": {"type": "boolean", "description": "use the disks where they are, and do not copy them"}
+                "confirm": {"type": "string", "description": "with --in-place: Proxmox can no longer start this machine"}
+                "inspect": {"type": "boolean", "description": "only show what the file describes"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+              required: ["file"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/vms/{name}/start:
     post:
       operationId: vmStart
@@ -3416,6 +3450,24 @@ components:
           description: 'What a planned migration needs on its target, in bytes.'
         orphans: {type: array, items: {type: string}}
         unseen: {type: array, items: {type: string}, description: Machines of former members that no host has.}
+        guest: {$ref: '#/components/schemas/ImportedGuest'}
+    ImportedGuest:
+      type: object
+      required: [kind, format, name, memory_mib, vcpus, firmware, disks, network_cards, changes, unused]
+      additionalProperties: true
+      description: 'What `vm import` has read. The fields that are not listed here may change.'
+      properties:
+        kind: {type: string, enum: [machine, container, storage]}
+        format: {type: string, enum: [proxmox, lxc, openvz, vmx, ovf, image]}
+        name: {type: string, nullable: true}
+        memory_mib: {type: integer}
+        vcpus: {type: integer, description: '0: a container without a limit.'}
+        firmware: {type: string, nullable: true, description: 'bios or uefi; null for a container.'}
+        disks: {type: array, items: {type: object, additionalProperties: true}, description: 'Without CD drives and firmware state.'}
+        network_cards: {type: array, items: {type: object, additionalProperties: true}}
+        changes: {type: array, items: {type: string}, description: What the guest will see differently and why.}
+        unused: {type: array, items: {type: string}, description: The keys and sections that were not used.}
+        report: {type: string, description: The same for people.}
     Arguments: {type: object, additionalProperties: {anyOf: [{type: string}, {type: array, items: {type: string}}]}}
     Operation:
       type: object

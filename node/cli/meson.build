@@ -17,6 +17,8 @@ cli_sources = files(
   'terminal/help.c',
   'host.c',
   'terminal/human.c',
+  'local/import.c',
+  'local/import_pipe.c',
   'local/input_file.c',
   'job.c',
   'local/knock.c',

@@ -416,6 +416,24 @@ Outcome:
       description: 'What a planned migration needs on its target, in bytes.'
     orphans: {type: array, items: {type: string}}
     unseen: {type: array, items: {type: string}, description: Machines of former members that no host has.}
+    guest: {$ref: '#/components/schemas/ImportedGuest'}
+ImportedGuest:
+  type: object
+  required: [kind, format, name, memory_mib, vcpus, firmware, disks, network_cards, changes, unused]
+  additionalProperties: true
+  description: 'What `vm import` has read. The fields that are not listed here may change.'
+  properties:
+    kind: {type: string, enum: [machine, container, storage]}
+    format: {type: string, enum: [proxmox, lxc, openvz, vmx, ovf, image]}
+    name: {type: string, nullable: true}
+    memory_mib: {type: integer}
+    vcpus: {type: integer, description: '0: a container without a limit.'}
+    firmware: {type: string, nullable: true, description: 'bios or uefi; null for a container.'}
+    disks: {type: array, items: {type: object, additionalProperties: true}, description: 'Without CD drives and firmware state.'}
+    network_cards: {type: array, items: {type: object, additionalProperties: true}}
+    changes: {type: array, items: {type: string}, description: What the guest will see differently and why.}
+    unused: {type: array, items: {type: string}, description: The keys and sections that were not used.}
+    report: {type: string, description: The same for people.}
 Arguments: {type: object, additionalProperties: {anyOf: [{type: string}, {type: array, items: {type: string}}]}}
 Operation:
   type: object

@@ -56,6 +56,7 @@ const struct command_row commands[] = {
 #include "node/commands/rows/volume_images.inc"
 #include "node/commands/rows/vm_define.inc"
 #include "node/commands/rows/vm_edit.inc"
+#include "node/commands/rows/vm_import.inc"
 #include "node/commands/rows/vm_power.inc"
 #include "node/commands/rows/vm_confirm.inc"
 #include "node/commands/rows/ct.inc"

@@ -25,6 +25,7 @@ verb_run verb_vm_choose, verb_vm_targets;
 verb_run verb_command_list, verb_vm_history;
 verb_run verb_vm_definition, verb_vm_resize, verb_vm_compose, verb_vm_check, verb_vm_console, verb_ct_exec, verb_vm_why;
 verb_run verb_vm_draft; /* requests_vm_clone.c */
+verb_run verb_vm_examine; /* node/requests/requests_vm_import.c */
 verb_run verb_volume_feed; /* node/runner/stream_source.c */
 verb_run verb_vm_permit; /* vm_permit.c */
 verb_run verb_drbd_resume, verb_doctor_explain, verb_node_sync;

@@ -75,8 +75,9 @@ copy_sources = files(
   'copy/targets.c',
   'copy/verify.c',
 )
-essaim_copy = executable('essaim-copy', copy_sources, '../net/channel_message.c',
-  c_args: strict, dependencies: [actions, proto, jansson, libarchive, libnbd, xxhash, threads],
+subdir('import')
+essaim_copy = executable('essaim-copy', copy_sources, import_sources, '../net/channel_message.c',
+  c_args: strict, dependencies: [import_readers, actions, proto, jansson, libarchive, libnbd, xxhash, threads],
   install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)

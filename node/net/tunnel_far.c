@@ -139,6 +139,8 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 		return give_history(t, pair[1], list[1]);
 	if (strcmp(list[0], "inspect") == 0)
 		request.program = PROGRAM_DRBD_LINE;
+	if (strcmp(list[0], "examine") == 0)
+		request.program = PROGRAM_IMPORT_LINE;
 	request.line = pair[1];
 	t->job = hand_run(t->all->body->hand, &request, on_helper_ended, t);
 	close(pair[1]);

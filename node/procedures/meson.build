@@ -7,6 +7,7 @@ node_sources += files(
   'procedure.c',
   'vm_adopt.c',
   'vm_create.c',
+  'vm_import.c',
   'vm_power.c',
   'volume_download.c',
   'volume_upload.c',

@@ -90,6 +90,7 @@ int procedure_vm_undefine(struct procedure *p);
 int procedure_vm_create(struct procedure *p);
 int procedure_ct_create(struct procedure *p);
 int procedure_vm_clone(struct procedure *p);
+int procedure_vm_import(struct procedure *p);
 int procedure_vm_many(struct procedure *p);
 int procedure_volume_download(struct procedure *p);
 int procedure_volume_upload(struct procedure *p);

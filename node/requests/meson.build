@@ -19,6 +19,7 @@ node_sources += files(
   'requests_tags.c',
   'requests_vm_clone.c',
   'requests_vm_create.c',
+  'requests_vm_import.c',
   'requests_vm_orphans.c',
   'requests_vms.c',
   'restore.c',

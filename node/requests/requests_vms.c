@@ -38,7 +38,7 @@ static const char *typed(const char *verb)
 {
 	static const char *const halves[][2] = {
 		{"vm resize", "vm set"}, {"vm draft", "vm clone"}, {"vm compose", "vm create"}, {"ct compose", "ct create"},
-		{"vm definition", "vm adopt"}, {"vm check", "vm start"}};
+		{"vm examine", "vm import"}, {"vm definition", "vm adopt"}, {"vm check", "vm start"}};
 	for (size_t i = 0; i < sizeof halves / sizeof halves[0]; i++) {
 		if (strcmp(halves[i][0], verb) == 0)
 			return halves[i][1];

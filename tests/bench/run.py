@@ -15,6 +15,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from handover import handover  # noqa: E402  (first: tests/net has a module of this name too)
 from disk_copy import clone, disk_copy  # noqa: E402
+from import_speed import import_speed  # noqa: E402
 from web_upload import web_upload  # noqa: E402
 from drbd_bench import drbd  # noqa: E402
 from idle_traffic import idle_traffic  # noqa: E402
@@ -272,6 +273,7 @@ BENCHES["containers"] = containers
 WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
 WORD_ONLY |= {"handlers": handlers, "locks": locks, "checks": checks, "prefix": prefix}  # They need serf and etcd.
 WORD_ONLY["migration_drbd"] = migration_drbd
+WORD_ONLY["import"] = import_speed  # It writes several GiB.
 WORD_ONLY["web_upload"] = web_upload  # It writes 5 GiB.
 WORD_ONLY["idle_traffic"] = idle_traffic
 

@@ -20,6 +20,8 @@ fuzz_targets = {
   'watchdog_state': {'deps': [proto]},
   'host_certificate': {'deps': [proto, declare_dependency(sources: files('../../node/cli/add/host_certificate.c'))]},
   'disk_image': {'deps': [actions]},
+  'import_text': {'deps': [import_readers]},
+  'import_binary': {'deps': [import_readers]},
   'disk_list': {'deps': [node]},
   'nbd_filter': {'deps': [proto, declare_dependency(sources: files('../../node/hand/copy/nbd_filter.c'))]},
   'api': {'deps': [node]},

@@ -28,6 +28,7 @@ OWNERS = (
     ("access", r"/v1/(web|users|api-tokens|session|commands)"),  # web_access.py
     ("web guests", r"/v1/(vms/{name}/history|volumes/upload)"),  # web_guests.py
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
+    ("import", r"/v1/vms/import"),  # importing.py
     ("migration", r"/v1/(kept-disks|vms/{name}/(migrate|confirm|revert)|volumes/{volume}/(copy|migrate|confirm))"),
     ("machines", r"/v1/(vms|storages|volumes|drbd|members/{name}/(evacuate|restore))"),
     ("operations", r"/v1/(operations|jobs|hooks|audit)"),

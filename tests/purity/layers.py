@@ -5,7 +5,8 @@ from pathlib import Path
 # Lowest first: a layer may include the layers before it. A layer is a folder without its subfolders, or a file.
 ORDERS = (
     ("gossip", "gossip/membership", "gossip/lease", "gossip/ledger", "gossip/cluster", "gossip/gossip.c"),
-    ("actions", "actions/engine", "actions/storage", "actions/drbd", "actions/vm", "actions/verbs.c", "actions/doctor"),
+    ("actions", "actions/engine", "actions/storage", "actions/drbd", "actions/vm", "actions/import",
+     "actions/verbs.c", "actions/doctor"),
     ("actions", "actions/engine", "actions/vm", "actions/coupling"),
 )
 PLACED = {  # files that do not belong to the layer of their folder

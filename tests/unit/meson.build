@@ -16,6 +16,8 @@ unit_tests = {
     'args': [meson.project_source_root() / 'tests/captures']},
   'coupling': {'sources': ['test_coupling.c'], 'deps': [fixture['alone'], coupling, gossip, actions]},
   'disk': {'sources': ['test_disk.c'], 'deps': [simulator]},
+  'import': {'sources': ['test_import.c'], 'deps': [import_readers],
+    'args': [meson.project_source_root() / 'tests/fuzz/corpus/import_text']},
   'config': {'sources': ['test_config.c'], 'deps': [node]},
   'control': {'sources': ['test_control.c'], 'deps': [node]},
   'sentence': {'sources': ['test_sentence.c'], 'deps': [gossip]},

@@ -69,6 +69,10 @@
 	{
 		.noun = "vm", .verb = "draft", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, HANDLER(verb_vm_draft),
 	},
+	/* What a host makes of the files of `vm import`. */
+	{
+		.noun = "vm", .verb = "examine", .role = ACCESS_ADMIN, HANDLER(verb_vm_examine),
+	},
 	/* The client of `volume upload` offers its file. */
 	{
 		.noun = "volume", .verb = "feed", .role = ACCESS_ADMIN, .needs = NEEDS_LEDGER, .websocket = true, HANDLER(verb_volume_feed),

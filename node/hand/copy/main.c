@@ -7,6 +7,7 @@
 
 #include "node/hand/copy/channel.h"
 #include "node/hand/copy/copy.h"
+#include "node/hand/import/import.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
 
@@ -54,6 +55,8 @@ int main(int argc, char **argv)
 	static struct disk_list list;
 	uint64_t index;
 	signal(SIGPIPE, SIG_IGN);
+	if (import_main(argc, argv, read_list))
+		return COPY_DONE;
 	if (argc >= 3 && strcmp(argv[1], "forward") == 0) {
 		if (argc > 3 && read_list(&list))
 			guard = (struct space_guard){.disks = list.disks, .count = list.count};

@@ -53,7 +53,7 @@ export interface Clocks {
 }
 export interface Dns { servers: { node: string; server: string; verdict: string }[]; unknown: string[] }
 
-export interface Outcome { operation: number; result: string; text: string }
+export interface Outcome { operation: number; result: string; text: string; guest?: { report: string } }
 /** An operation, or an entry of the audit log. */
 export interface Operation {
   operation: number | null; noun: string; verb: string; subject: string; who: string; from: string; state: string;

@@ -5,7 +5,7 @@ import { hasParameter } from "./run";
 /** Commands that are dangerous only with this flag. */
 const WITH_FLAG: Record<string, string> = {
   "vm start": "without_master", "lock release": "force", "drbd undo": "discard", "drbd verify": "repair",
-  "op cancel": "abandon", "kv delete": "prefix",
+  "op cancel": "abandon", "kv delete": "prefix", "vm import": "in_place",
 };
 const ALWAYS = ["leave", "node reset", "node rekey", "drbd replace", "vm confirm", "volume confirm"];
 /** Matching by verb also covers the commands of later releases. */

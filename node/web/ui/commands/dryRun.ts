@@ -14,7 +14,8 @@ export type Verdicts = Record<string, Verdict | undefined>;
 
 async function dryRun(command: Command, args: Args): Promise<Verdict> {
   try {
-    return { plan: (await send<Partial<Outcome>>(command, { ...args, dry_run: true })).text ?? "" };
+    const { text = "", guest } = await send<Partial<Outcome>>(command, { ...args, dry_run: true });
+    return { plan: guest ? `${text}\n${guest.report}` : text };
   } catch (error) {
     return { refusal: refusalOf(error) };
   }

@@ -1,0 +1,1 @@
+actions_sources += files('verb_vm_import.c')

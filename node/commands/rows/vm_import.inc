@@ -1,0 +1,35 @@
+/* Machines from Proxmox and VMware: a row of the table in node/commands/commands.c. */
+	{
+		.noun = "vm", .verb = "import", .writes = true, .verify = "essaim vm list",
+		.arguments = {{.word = "FILE", .key = "file"}, {.word = "FILE", .key = "more", .count = ARGUMENT_ANY}},
+		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "the node that has the files and gets the machine; default: this node"},
+			    {"storage", "FROM=TO", "storage", OPTION_MANY, NULL, "where the disks of an old storage, or one disk, go; can be repeated"},
+			    {"bridge", "FROM=TO", "bridge", OPTION_MANY, NULL, "the bridge for an old network, or for one card; can be repeated"},
+			    {"name", "NAME", "name", OPTION_TEXT, NULL, "the machine's new name"},
+			    {"storage-cfg", "FILE", "storage_cfg", OPTION_TEXT, NULL, "Proxmox's storage.cfg, if it is not in its usual place"},
+			    {"in-place", NULL, "in_place", OPTION_FLAG, NULL, "use the disks where they are, and do not copy them"},
+			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "with --in-place: Proxmox can no longer start this machine"},
+			    {"inspect", NULL, "inspect", OPTION_FLAG, NULL, "only show what the file describes"},
+			    DETACH, DRY_RUN},
+		.summary = "import a virtual machine from Proxmox or VMware",
+		.help = "FILE is the configuration of a Proxmox machine, a vzdump archive, a VMX, OVF or\n"
+			"OVA file, or a disk image. '-' is an archive on standard input. A folder stands\n"
+			"for the guests in it. Each guest is one operation, and arrives off, without HA\n"
+			"or autostart. The sources are never changed, and a failure leaves nothing.\n"
+			"\n"
+			"The command prints what it understood, what it changed, and each key that it\n"
+			"did not use. --inspect needs neither a daemon nor the disks, and also reads the\n"
+			"configurations of containers, which cannot be imported.\n"
+			"\n"
+			"FROM is an old storage or bridge, or a device such as scsi1 or net0. A card\n"
+			"with a VLAN tag is on BRIDGE.TAG. TO alone applies to all others, and the TO\n"
+			"'none' leaves a device out. By default the names stay.",
+		.examples = {{"essaim vm import /etc/pve/qemu-server/104.conf --inspect", NULL},
+			     {"essaim vm import /etc/pve/qemu-server --storage local-lvm=fast", "all guests of this host"},
+			     {"ssh old vzdump 104 --stdout | essaim vm import - --bridge vmbr0=br0", NULL},
+			     {"essaim vm import /srv/crm.ova --storage fast --bridge br0", NULL}},
+		.perform = CLIENT(import_perform), .show = CLIENT(show_done),
+		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms/import", NULL}, .result = "Outcome",
+		.cli_only = "more",
+		PROCEDURE(procedure_vm_import),
+	},

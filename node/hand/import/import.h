@@ -1,0 +1,126 @@
+/*
+ * import.h: the words of essaim-copy that import a guest. REQUEST is a JSON object with the options
+ * of `vm import`.
+ *
+ *     describe REQUEST   prints the guest (guest.h); it opens no disk, and needs no privileges
+ *     examine REQUEST    also finds the disks and checks this host, and adds the definition
+ *     unpack REQUEST DIGEST VARIABLES UUID
+ *                        fills the targets on stdin (disk_list.h), and stages the firmware's state
+ *     install VARIABLES UUID    gives the disks and that state their names
+ *     unstage VARIABLES UUID    removes the staged state
+ *
+ * With "piped", "file" has the first bytes of a stream, and the FIFO "FILE.rest" has the others.
+ *
+ * Invariants
+ *   1. Sources are only opened for reading.
+ *   2. A name in an archive is never used as a path.
+ *   3. A configuration reaches only regular files in its own folder, volumes of the storages in
+ *      storage.cfg, and paths that the request names. Links to files are not followed.
+ *   4. qemu-img is told each format, and never gets an image that names another file.
+ *
+ * Functions here do not return on failure.
+ */
+#ifndef ESSAIM_IMPORT_H
+#define ESSAIM_IMPORT_H
+
+#include <archive.h>
+#include <limits.h>
+
+#include "node/hand/copy/copy.h"
+#include "node/hand/import/binary_formats.h"
+#include "node/hand/import/guest.h"
+
+/* Runs the word in argv[1]. False: it is not one of these. `read_list` reads stdin. */
+bool import_main(int argc, char **argv, bool (*read_list)(struct disk_list *out));
+
+/* ---- stream.c: the bytes of a file or a pipe, decompressed ---- */
+
+struct stream {
+	int fd, errors;
+	pid_t feeder, decompressor; /* 0: there is none */
+	const char *program;
+	bool seekable, partial; /* partial: only the first bytes of a pipe are read */
+	uint64_t offset;
+	struct archive *tar;
+};
+
+/* A descriptor of a regular file or a block device. */
+int open_source(const char *path, uint64_t *out_size);
+/* The caller frees it. It has a NUL at its end, and is cut after `limit` bytes. */
+char *read_start(int fd, uint64_t offset, size_t limit, size_t *out_size);
+void stream_open(const json_t *request, bool whole, struct stream *out);
+/* Fewer bytes only at the end. */
+size_t stream_read(struct stream *s, void *out, size_t size);
+void stream_require(struct stream *s, void *out, size_t size);
+/* Names the decompressor's complaint instead, if it has one. */
+_Noreturn void stream_fail(struct stream *s, const char *reason);
+/* With `verify` it reads the rest, so that the decompressor compares its checksum. */
+void stream_close(struct stream *s, bool verify);
+/* Returns the header's bytes, which the caller frees. */
+uint8_t *stream_vma_header(struct stream *s, struct vma_header *out);
+/*
+ * The name of the next member of a tar archive: "" unless it is a regular file, and NULL at the
+ * end. s->offset is then where its data lies, or 0 if it is sparse.
+ */
+const char *stream_next_member(struct stream *s, uint64_t *out_size);
+_Noreturn void stream_fail_tar(struct stream *s);
+
+/* ---- source.c ---- */
+
+enum source_kind { SOURCE_CONFIGURATION, SOURCE_IMAGE, SOURCE_VMA, SOURCE_TAR };
+
+struct source {
+	const json_t *request;
+	enum source_kind kind;
+	json_t *guest;
+	json_t *members; /* of an archive: {"size_bytes", and in a plain tar file "offset"} */
+};
+
+void source_read(const json_t *request, struct source *out);
+/* The start of a member of a tar archive. The caller frees it. */
+char *source_member_start(const struct source *source, const char *member, size_t *out_size);
+
+/* ---- locate.c ---- */
+
+/* Gives each disk and state a "path" or a "member", its "format" and its "size_bytes". */
+void locate_disks(struct source *source);
+/* The TO of the option FROM=TO, or NULL. With `from` NULL, the value without a FROM. */
+const char *mapped(const json_t *option, const char *from);
+/* Fails while another process writes to that disk, or with `readers` has it open. */
+void require_idle(const json_t *disk, bool readers);
+
+/* ---- images.c ---- */
+
+struct target {
+	const json_t *disk; /* in the guest */
+	int fd;
+	uint64_t size_bytes;
+	bool zeroed, filled;
+	uint64_t zeros_from, zeros_to; /* not written yet */
+	struct space_guard space;
+};
+
+const char *format_by_name(const char *name);
+/* Sets "format", "size_bytes" and "data_bytes" of a disk that has a "path". */
+void image_examine(json_t *disk);
+/* `disk` has a "path". `done` gets the percentage. */
+void image_convert(const json_t *disk, const struct target *target,
+                   void (*done)(const struct target *, unsigned));
+
+/* ---- examine.c, unpack.c, firmware_state.c ---- */
+
+/* Reads a machine, finds its disks, and checks that they are idle. */
+void import_prepare(const json_t *request, struct source *out);
+/* It changes if a configuration gets other disks. */
+void import_digest(const json_t *guest, char out[17]);
+void import_unpack(const json_t *request, const char *digest, const struct disk_list *list,
+                   char **state_words);
+
+/* Sets "uefi" and "tpm" from what this host has installed. */
+void firmware_choose(json_t *guest);
+/* `words` are VARIABLES and UUID. */
+void firmware_stage(const struct target *state, const char *tag, char **words);
+void firmware_install(const char *tag, char **words);
+void firmware_unstage(const char *tag, char **words);
+
+#endif

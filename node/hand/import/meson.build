@@ -1,0 +1,28 @@
+# The readers do no I/O, and are also linked into their tests.
+reader_sources = files(
+  'configuration.c',
+  'containers.c',
+  'definition.c',
+  'guest.c',
+  'image_header.c',
+  'ovf.c',
+  'proxmox.c',
+  'proxmox_devices.c',
+  'report.c',
+  'vma.c',
+  'vmware.c',
+  'vmx.c',
+  '../../commands/json.c',
+)
+reader_dependencies = [actions, proto, jansson, expat, nettle]
+import_readers = declare_dependency(dependencies: reader_dependencies,
+  link_with: static_library('essaim-import', reader_sources, c_args: strict, dependencies: reader_dependencies))
+import_sources = files(
+  'examine.c',
+  'firmware_state.c',
+  'images.c',
+  'locate.c',
+  'source.c',
+  'stream.c',
+  'unpack.c',
+)

@@ -1,0 +1,131 @@
+/*
+ * vm_import.c: `vm import` has the host examine the source, reports on it, and starts the
+ * operation.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/import/verb_vm_import.h"
+#include "node/procedures/procedure.h"
+#include "proto/text/shell.h"
+
+/* `source` may be NULL. */
+static int ask_host(struct procedure *p, const char *source, json_t **out)
+{
+	int code = procedure_ask(
+	    p, "vm examine",
+	    json_pack("{s:O*, s:s*}", "node", json_member(p->args, "node"), "source", source), out,
+	    &p->failure);
+	if (code == CODE_FAILED && source != NULL) {
+		snprintf(p->failure.what, sizeof p->failure.what, "cannot import '%.200s'",
+		         json_truth(p->args, "piped") ? "-" : json_text(p->args, "file"));
+		failure_hint(&p->failure, "essaim help vm import");
+	}
+	return code;
+}
+
+static int find_hypervisor(struct procedure *p, json_t *source)
+{
+	json_t *answer = NULL;
+	int code = ask_host(p, NULL, &answer);
+	const char *blank = json_text(answer, "definition");
+	if (code == CODE_DONE && strstr(blank, "x86_64") == NULL)
+		code =
+		    procedure_refuse(p, ERROR_INVALID_REQUEST,
+		                     "only an x86_64 host can import machines", "essaim node list");
+	json_object_set_new(source, "domain_type",
+	                    json_string(strstr(blank, "type=\"kvm\"") != NULL ? "kvm" : "qemu"));
+	json_object_set(p->args, "node", json_member(answer, "node"));
+	json_decref(answer);
+	return code;
+}
+
+/* The options that the host needs, as text. The caller frees it. */
+static int describe_source(struct procedure *p, char **out)
+{
+	static const char *const keys[] = {"file",    "piped",  "storage_cfg", "name",
+	                                   "storage", "bridge", "in_place",    "inspect"};
+	json_t *source = json_object();
+	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+		if (!json_is_false(json_member(p->args, keys[i])))
+			json_object_set(source, keys[i], json_member(p->args, keys[i]));
+	}
+	int code = find_hypervisor(p, source);
+	*out = json_dumps(source, JSON_COMPACT);
+	json_decref(source);
+	if (code == CODE_DONE && (*out == NULL || strlen(*out) > IMPORT_SOURCE_MAX))
+		return procedure_refuse(
+		    p, ERROR_TOO_LARGE,
+		    "the paths and mappings are longer than 1300 bytes together", NULL);
+	return code;
+}
+
+/* The web page asks for a command's first argument, which is the file. */
+static int require_confirmation(struct procedure *p, const char *name)
+{
+	char why[512];
+	const char *typed = json_text(p->args, "confirm");
+	if (!json_truth(p->args, "in_place") || json_truth(p->args, "dry_run") ||
+	    strcmp(typed, name) == 0 || strcmp(typed, json_text(p->args, "file")) == 0)
+		return CODE_DONE;
+	snprintf(why, sizeof why,
+	         "two machines on one disk destroy its data. Make sure that Proxmox can no longer "
+	         "start this guest on any node, then add --confirm %s",
+	         SHELL_WORD(name));
+	failure_set(&p->failure, CODE_FAILED,
+	            "'vm import --in-place' was not confirmed; nothing was changed", why);
+	failure_hint(&p->failure, "essaim help vm import");
+	return CODE_FAILED;
+}
+
+static int start(struct procedure *p, const char *source, const json_t *examined)
+{
+	const json_t *guest = json_member(examined, "guest");
+	for (const char *line = json_text(guest, "report"); *line != '\0'; line += *line == '\n') {
+		int size = (int)strcspn(line, "\n");
+		procedure_notice(p, "%.*s", size, line);
+		line += size;
+	}
+	int code = require_confirmation(p, json_text(guest, "name"));
+	if (code != CODE_DONE)
+		return code;
+	json_t *parts = json_pack("{s:O, s:O}", "definition", json_member(examined, "definition"),
+	                          "copies", json_member(examined, "copies"));
+	char *blob = json_dumps(parts, JSON_COMPACT);
+	code = procedure_finish(p, "import",
+	                        json_pack("{s:s, s:s, s:s, s:s*}", "node",
+	                                  json_text(p->args, "node"), "source", source, "digest",
+	                                  json_text(examined, "digest"), "definition", blob));
+	if (code == CODE_DONE)
+		json_object_set(p->result, "guest", json_member(examined, "guest"));
+	free(blob);
+	json_decref(parts);
+	return code;
+}
+
+int procedure_vm_import(struct procedure *p)
+{
+	char *source = NULL;
+	json_t *answer = NULL;
+	if (p->level < IMPORT_LEVEL)
+		return procedure_refuse(p, ERROR_INVALID_REQUEST,
+		                        "it needs every member to run this version of essaim",
+		                        "essaim node list");
+	int code = describe_source(p, &source);
+	if (code == CODE_DONE)
+		code = ask_host(p, source, &answer);
+	json_t *examined = json_loads(json_text(answer, "definition"), 0, NULL);
+	if (code == CODE_DONE && examined == NULL)
+		code = failure_set(&p->failure, CODE_FAILED, "'vm import' failed",
+		                   "the answer of its host is incomplete");
+	if (code == CODE_DONE && json_truth(p->args, "inspect"))
+		p->result = json_pack("{s:i, s:s, s:s, s:O}", "operation", 0, "result", "done",
+		                      "text", json_text(examined, "report"), "guest", examined);
+	else if (code == CODE_DONE)
+		code = start(p, source, examined);
+	json_decref(examined);
+	json_decref(answer);
+	free(source);
+	return code;
+}
