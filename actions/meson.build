@@ -13,6 +13,7 @@ subdir('drbd')
 subdir('storage')
 subdir('vm')
 subdir('import')
+subdir('backup')
 subdir('doctor')
 
 actions_dependencies = [proto, jansson, expat]

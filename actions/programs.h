@@ -61,6 +61,8 @@ enum program {
 	PROGRAM_VIRT_MIGRATE,   /* helper: sends a running guest to another node (node/hand/virt/migrate.h) */
 	PROGRAM_DRBD_LINE,      /* helper: essaim-drbd inspect, asked by a tunnel; changes nothing */
 	PROGRAM_IMPORT_LINE,    /* helper: essaim-copy examine, asked by a tunnel; changes nothing (node/hand/import/import.h) */
+	PROGRAM_BACKUP,         /* helper: works on restic repositories (node/hand/backup/backup.h) */
+	PROGRAM_BACKUP_SAVE,    /* its word `save`, which releases the guest by itself if the daemon dies */
 	PROGRAM_COUNT
 };
 

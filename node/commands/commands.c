@@ -30,6 +30,8 @@ const struct noun nouns[] = {
     {"volume", "the volumes of all nodes"},
     {"vm", "the virtual machines of all nodes"},
     {"ct", "system containers; the verbs of 'vm' work here too"},
+    {"repository", "the places that hold backups"},
+    {"backup", "backups of virtual machines"},
     {"drbd", "disks that are replicated between two nodes"},
     {"doctor", "problems in the cluster, and the commands that fix them"},
     {"op", "running and finished operations"},

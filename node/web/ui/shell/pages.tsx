@@ -10,6 +10,7 @@ import { SettingsPage } from "../nodes/SettingsPage";
 import { JobsPage } from "../operations/JobsPage";
 import { AuditPage, OperationPage, OperationsPage } from "../operations/OperationsPage";
 import { Empty, Page } from "../shared/parts";
+import { BackupsPage } from "../storage/BackupsPage";
 import { StoragePage, StoragesPage } from "../storage/StoragePage";
 import { UsersPage } from "../users/UsersPage";
 
@@ -19,6 +20,7 @@ export function OtherPage({ parts: [section, name, tab] }: { parts: string[] }) 
   case "machines": return name ? <MachinePage name={name} tab={tab} /> : <MachinesPage />;
   case "nodes": return name ? <NodePage name={name} /> : <NodesPage />;
   case "storage": return name ? <StoragePage name={name} /> : <StoragesPage />;
+  case "backups": return <BackupsPage />;
   case "drbd": return <DrbdPage />;
   case "operations": return name ? <OperationPage number={name} /> : <OperationsPage />;
   case "jobs": return <JobsPage />;
