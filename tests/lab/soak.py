@@ -24,6 +24,7 @@ from machine import Broken  # noqa: E402
 from run import BUILD  # noqa: E402
 from site_of import Failure, expect  # noqa: E402
 from soak_checks import check_copies, is_healthy, watch_reports  # noqa: E402
+from soak_container import ContainerSite  # noqa: E402
 from soak_faults import KINDS, Step, draw_schedule, format_schedule, parse_schedule  # noqa: E402
 from soak_guest import Acknowledgements  # noqa: E402
 from soak_site import WITNESS, SoakSite  # noqa: E402
@@ -141,6 +142,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--minutes", type=int, default=0, help="begin further seeds for this long")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="the first one; default: random")
     parser.add_argument("--schedule", metavar="FILE", help="replay these steps instead (see soak_faults.py)")
+    parser.add_argument("--container", action="store_true", help="the guest is a container")
     asked = parser.parse_args()
     try:
         asked.rounds = asked.schedule and parse_schedule(Path(asked.schedule).read_text())
@@ -161,7 +163,7 @@ def main() -> int:
     check_that_power_cuts_lose_writes()
     with tempfile.TemporaryDirectory(prefix="essaim-lab-packages-") as folder:
         os.environ.setdefault(packages.SHARED, folder)
-        site = SoakSite(BUILD)
+        site = (ContainerSite if asked.container else SoakSite)(BUILD)
         try:
             results = soak(asked, site)
         finally:

@@ -3,9 +3,10 @@ import base64
 import gzip
 import itertools
 import time
+from pathlib import Path
 
 from site_of import expect
-from soak_guest import RECORD_SPACING, Acknowledgements, missing_in_copy, missing_on_disk
+from soak_guest import RECORD_SPACING, Acknowledgements, missing_anywhere, missing_in_copy
 from soak_site import HOSTS, WITNESS, SoakSite
 
 COPY_REPORT_S = 10  # A machine with one usable copy must be reported within this time.
@@ -16,7 +17,7 @@ OPEN_STATES = ("queued", "running", "cancelling")
 def check_report(site: SoakSite, guest: Acknowledgements, viewer: str, claim: str, asked: float) -> None:
     """Both disks must hold the writes from before the report, flushed."""
     for host in HOSTS:
-        missing = missing_on_disk(guest.before(asked - COPY_REPORT_S), site.data_disk(host).path)
+        missing = missing_anywhere(guest.before(asked - COPY_REPORT_S), Path(site.data_disk(host).path).read_bytes())
         if missing:
             guest.violations.append(f"{viewer} reported '{claim}' while the disk of {host} lacked {len(missing)} "
                                     f"writes, from number {missing[0]} on")
@@ -52,11 +53,12 @@ def is_healthy(site: SoakSite, guest: Acknowledgements) -> bool:
 def check_copies(site: SoakSite, guest: Acknowledgements) -> None:
     """Reads the acknowledged part of each copy beneath DRBD, and lets DRBD compare the whole."""
     writes = list(guest.writes)
-    script = (f"dd if=$(ls /dev/vg0/essaim-*) iflag=direct,count_bytes bs=1M status=none "
-              f"count={(writes[-1].number + 1) * RECORD_SPACING} | gzip -1 | base64")
+    count = "" if site.records_are_in_a_file else f"count={(writes[-1].number + 1) * RECORD_SPACING}"
+    script = f"dd if=$(ls /dev/vg0/essaim-*) iflag=direct,count_bytes bs=1M status=none {count} | gzip -1 | base64"
     copies = site.at_once(lambda host: gzip.decompress(base64.b64decode(host.sh(script, limit=120))), HOSTS)
     for host, copy in copies.items():
-        missing = missing_in_copy(writes, copy)
+        missing = (missing_anywhere if site.records_are_in_a_file else missing_in_copy)(writes, copy)
         expect(not missing, f"the copy on {host} lacks the acknowledged writes {missing}")
-    expect(copies["a"] == copies["b"], "the copies differ in records that were not acknowledged")
+    if not site.records_are_in_a_file:  # A file system changes between the two reads.
+        expect(copies["a"] == copies["b"], "the copies differ in records that were not acknowledged")
     site.order("drbd verify mirror/web")

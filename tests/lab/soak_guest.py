@@ -68,9 +68,8 @@ def missing_in_copy(writes: list[Write], copy: bytes) -> list[int]:
             if not copy.startswith(write.sector(), write.number * RECORD_SPACING)]
 
 
-def missing_on_disk(writes: list[Write], path: str) -> list[int]:
-    """The same for the image of a host's disk, on which a thin pool can put a record anywhere."""
-    image = Path(path).read_bytes()
+def missing_anywhere(writes: list[Write], image: bytes) -> list[int]:
+    """The same for a host's disk or a container's volume: a thin pool or a file system can put a record anywhere."""
     sectors = {image[at:at + 512] for at in range(0, len(image), RECORD_SPACING) if image.startswith(MAGIC, at)}
     return [write.number for write in writes if write.sector() not in sectors]
 

@@ -48,6 +48,8 @@ lvcreate -qy -n filler -V 48M --thinpool pool vg0
 
 
 class SoakSite(Site):
+    records_are_in_a_file = False
+
     def __init__(self, build: str) -> None:
         super().__init__(build, count=3, disk_mib=DATA_MIB, whole=HOSTS)
         self.lock = threading.Lock()  # for the switches below, and for power
@@ -89,7 +91,7 @@ class SoakSite(Site):
 
     def install(self) -> None:
         self.boot()
-        self.at_once(self._install_host, HOSTS)
+        self.at_once(self.install_host, HOSTS)
         self[WITNESS].sh(f"mkfs.ext4 -q /dev/vdb; {MOUNT}")
         self.start_daemon(WITNESS)
         self.essaim("a", "init a --profile default")
@@ -105,7 +107,7 @@ class SoakSite(Site):
         for machine in self:
             threading.Thread(target=self._keep_on, args=(machine,), daemon=True).start()
 
-    def _install_host(self, host: Machine) -> None:
+    def install_host(self, host: Machine) -> None:
         host.put("/etc/systemd/network/12-soak.network", soak_guest.NETWORK_FILE.format(number=host.number))
         host.sh(HOST_SETUP, limit=300)
         prepare(host)
