@@ -12,6 +12,7 @@ subdir('engine')
 subdir('drbd')
 subdir('storage')
 subdir('vm')
+subdir('import')
 subdir('backup')
 subdir('doctor')
 
