@@ -195,7 +195,7 @@ def usage(clusters: list[Any]) -> None:
     expect(re.search(r'^essaim_vm_disk_written_bytes_total\{name="web"\} [1-9]', metrics, re.M) and
            'essaim_vm_address{name="web",address="192.0.2.7"} 1' in metrics, f"have its values: {metrics}")
     promtool("check", "metrics", text=metrics)
-    expect('name="web"' not in fetch(s.c, 2, "/metrics")[1], "only its host exports them")
+    expect(not re.search(r'^essaim_vm_.*name="web"', fetch(s.c, 2, "/metrics")[1], re.M), "only its host exports them")
 
     s.c[1].stop()
     expect("usage" not in listed() and "usage" not in s.c.essaim(3, "vm", "show", "web")["vms"][0], "it is unknown")
