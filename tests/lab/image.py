@@ -176,7 +176,8 @@ def ours(build, target):
     with tempfile.TemporaryDirectory() as tree:
         helpers = glob.glob(os.path.join(build, "node", "**", "essaim-*"), recursive=True)
         for path in [os.path.join(build, "node", name) for name in ("essaimd", "essaim")] + helpers:
-            if not os.path.isfile(path) or "virt" in os.path.basename(path):  # the small image has no libvirt
+            # The small image has neither libvirt nor LXC.
+            if not os.path.isfile(path) or re.search("virt|lxc", os.path.basename(path)):
                 continue
             for one in ldd(path):
                 copy_into_host(tree, one)
