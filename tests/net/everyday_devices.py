@@ -1,8 +1,10 @@
 """`vm attach`, `vm detach`, the settings of `vm set`, and the usage of guests, with libvirt's QEMU driver."""
+import json
 import re
+import subprocess
 from typing import Any
 
-from case import case
+from case import Skip, case
 from cluster import expect, wait_for
 from daemon import Refused
 from everyday_site import disks, refused, run, shown, site, values, volumes, xml
@@ -62,6 +64,35 @@ def hot_plug(clusters: list[Any]) -> None:
     expect(len(disks(s, "web", live=True)) == len(disks(s, "web")) == 1, "they are gone")
     expect(s.file(1, f"{FOLDER}/web-disk2.raw").exists(), "the data stays")
     s.h.counts("web")
+
+
+@case("everyday: a card with a VLAN tag is an untagged port of that VLAN alone", lasts=20)
+def vlan(clusters: list[Any]) -> None:
+    if subprocess.run("unshare -n ip link add br0 type bridge vlan_filtering 1".split(), capture_output=True).returncode:
+        raise Skip("the kernel's bridges cannot filter VLANs")
+    s = site(clusters)
+    if int(s.h[1].virsh("--version").stdout.split(".")[0]) < 11:
+        raise Skip("--vlan needs libvirt 11: tools/test --fresh=trixie")
+
+    def on_host(*words: str) -> str:
+        return subprocess.check_output(["nsenter", "-t", str(s.h[1].holder.pid), "-m", "-n", *words], text=True)
+
+    def is_in_vlan() -> None:
+        tap = values(xml(s, "web", live=True), "devices/interface/target", "dev")[0]
+        found = json.loads(on_host("bridge", "-j", "vlan", "show", "dev", tap))[0]["vlans"]
+        expect(found == [{"vlan": 20, "flags": ["PVID", "Egress Untagged"]}], f"the port is in VLAN 20: {found}")
+    s.add_bridge(1, "br0")
+    on_host("mount", "-t", "sysfs", "sysfs", "/sys")
+    run(s, "vm", "create", "web", "--memory", "32M", "--disk", "1M@local", "--node", "n1")
+    run(s, "vm", "start", "web")
+    refused(s, "vm", "attach", "web", "--bridge", "br0", "--vlan", "20", says="br0 type bridge vlan_filtering 1")
+    on_host(*"ip link set br0 type bridge vlan_filtering 1".split())
+    run(s, "vm", "attach", "web", "--bridge", "br0", "--vlan", "20")
+    is_in_vlan()
+    expect([card["vlan"] for card in shown(s, "web", "hardware")["hardware"]["cards"]] == [20], "it is shown")
+    run(s, "vm", "stop", "web")
+    run(s, "vm", "start", "web")
+    is_in_vlan()
 
 
 @case("everyday: a detach that the guest ignores is pending, and keeps the volume in use", lasts=20)

@@ -116,15 +116,36 @@ static bool lacks_port(xmlDocPtr live, xmlNodePtr device)
 	       xpath(live, "//controller[@model='pcie-root']").found && free_port(live, live) == 0;
 }
 
+/* A bridge that does not filter ignores the tag, and would put the guest on the untagged network.
+ */
+static bool filters_vlans(const char *bridge)
+{
+	char path[PATH_MAX];
+	say(path, sizeof path, "/sys/class/net/%s/bridge/vlan_filtering", bridge);
+	FILE *in = fopen(path, "re");
+	bool filters = in != NULL && fgetc(in) == '1';
+	if (in != NULL)
+		fclose(in);
+	return filters;
+}
+
 static int check_vlan(virConnectPtr libvirt, const json_t *device)
 {
 	unsigned long version = 0;
-	if (edit_text(device, "vlan")[0] == '\0' ||
-	    (virConnectGetLibVersion(libvirt, &version) == 0 && version >= BRIDGE_VLAN_LIBVIRT))
+	const char *bridge = edit_text(device, "bridge");
+	if (edit_text(device, "vlan")[0] == '\0')
+		return VIRT_DONE;
+	if (virConnectGetLibVersion(libvirt, &version) < 0 || version < BRIDGE_VLAN_LIBVIRT)
+		return virt_fail(
+		    VIRT_REFUSED,
+		    "libvirt before version 11 (Debian 13) cannot tag a port of a bridge: "
+		    "create a bridge on the VLAN's interface, and attach that without --vlan");
+	if (bridge[0] == '\0' || filters_vlans(bridge))
 		return VIRT_DONE;
 	return virt_fail(VIRT_REFUSED,
-	                 "libvirt before version 11 (Debian 13) cannot tag a port of a bridge: "
-	                 "create a bridge on the VLAN's interface, and attach that without --vlan");
+	                 "the bridge '%s' does not filter VLANs, and would ignore the tag\tip link "
+	                 "set %s type bridge vlan_filtering 1",
+	                 bridge, SHELL_WORD(bridge));
 }
 
 static int check_source(virConnectPtr libvirt, const json_t *device)
@@ -148,7 +169,7 @@ static int try_add(struct machine *m, const json_t *device)
 {
 	virConnectPtr libvirt = virDomainGetConnect(m->domain);
 	const char *name = virDomainGetName(m->domain);
-	if (check_vlan(libvirt, device) != VIRT_DONE || check_source(libvirt, device) != VIRT_DONE)
+	if (check_source(libvirt, device) != VIRT_DONE || check_vlan(libvirt, device) != VIRT_DONE)
 		return VIRT_REFUSED;
 	xmlNodePtr added = device_add(m->next, m->live, device);
 	if (m->live != NULL && !is_pluggable(added))
