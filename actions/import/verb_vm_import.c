@@ -89,7 +89,8 @@ static int add_disk(const struct engine_view *view, const json_t *copy, struct s
 static void describe_plan(const json_t *copies, const char *node, struct operation_plan *out)
 {
 	char copy[DISK_PATH_SIZE];
-	say(out->told, sizeof out->told, "import the virtual machine '%s' on %s",
+	say(out->told, sizeof out->told, "import the %s '%s' on %s",
+	    vm_is_container(&definition.vm.uuid) ? "container" : "virtual machine",
 	    definition.vm.name, node);
 	for (uint32_t i = 0; i < list.count; i++) {
 		say(copy, sizeof copy, "copy %s to %s/%s",
@@ -199,7 +200,7 @@ static const struct verb_step steps[] = {
 	STEP("check that its UUID is free", SOURCE, .check = uuid_is_free, .harmless = true),
 	DRBD_CREATE_TARGETS(TARGET),
 	DISKS_CREATE(TARGET),
-	STEP("define it in libvirt", TARGET, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_did}),
+	STEP("define it on its host", TARGET, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_did}),
 	DISKS_STEP("copy the disks", TARGET, .act = {unpack, disks_done}, .undo = {unstage, disks_done}, .cancellable = true,
 	           .timeout = DISKS_COPY_TIMEOUT),
 	DRBD_CLOSE_STEP(TARGET),

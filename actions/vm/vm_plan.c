@@ -168,7 +168,8 @@ static int free_there(const struct plan_context *context, const struct engine_me
 	if (!vm_walk(context->view, same_name, &search))
 		return 0;
 	vm_done_lately(context->view, wanted->name, node->name, context->now_wall, last);
-	if (strcmp(last, "undefine") == 0 || strcmp(last, "delete") == 0 || strcmp(last, "rename") == 0)
+	if (strcmp(last, "undefine") == 0 || strcmp(last, "delete") == 0 || strcmp(last, "rename") == 0 ||
+	    vm_undone_lately(context->view, wanted->name, node->name, context->now_wall))
 		return 0;
 	verdict_why(why, STEP_FAILED, "'%s' has another machine called '%s'; on that node: virsh domrename %s NEW", node->name, wanted->name,
 	            SHELL_WORD(wanted->name));

@@ -91,6 +91,7 @@ lxc_sources = files(
   'lxc/definition.c',
   'lxc/guest_setup.c',
   'lxc/main.c',
+  'lxc/old_root.c',
   'lxc/run_state.c',
   'lxc/service.c',
   'lxc/session.c',

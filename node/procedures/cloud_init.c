@@ -180,11 +180,18 @@ int cloud_init_seed(struct procedure *p, const char *name, const char *definitio
 	return CODE_DONE;
 }
 
+json_t *container_address(const json_t *args)
+{
+	return json_pack("{s:b, s:O*, s:O*, s:o}", "network", true, "ip", json_member(args, "ip"),
+	                 "gateway", json_member(args, "gateway"), "dns", name_servers(args));
+}
+
 json_t *container_settings(const json_t *args)
 {
-	return as_text(json_pack("{s:o, s:o, s:b, s:O*, s:O*, s:o}", "hostname",
-	                         host_name(json_text(args, "name")), "keys", keys_of(args),
-	                         "network", json_member(args, "bridge") != NULL, "ip",
-	                         json_member(args, "ip"), "gateway", json_member(args, "gateway"),
-	                         "dns", name_servers(args)));
+	json_t *settings = container_address(args);
+	json_object_update_new(settings,
+	                       json_pack("{s:o, s:o, s:b}", "hostname",
+	                                 host_name(json_text(args, "name")), "keys", keys_of(args),
+	                                 "network", json_member(args, "bridge") != NULL));
+	return as_text(settings);
 }

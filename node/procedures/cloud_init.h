@@ -18,5 +18,7 @@ int cloud_init_check(struct procedure *p);
 int cloud_init_seed(struct procedure *p, const char *name, const char *definition, json_t **out);
 /* The same options as one line of JSON for essaim-lxc's `unpack`. A new reference to a string. */
 json_t *container_settings(const json_t *args);
+/* Only the address of these, as a new object. */
+json_t *container_address(const json_t *args);
 
 #endif

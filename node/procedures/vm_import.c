@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "actions/import/verb_vm_import.h"
-#include "node/procedures/procedure.h"
+#include "node/procedures/cloud_init.h"
 #include "proto/text/shell.h"
+
+#define SEARCH_MS (30 * 60 * 1000) /* A compressed tar archive may have to be read to its end. */
 
 /* `source` may be NULL. */
 static int ask_host(struct procedure *p, const char *source, json_t **out)
@@ -25,6 +27,7 @@ static int ask_host(struct procedure *p, const char *source, json_t **out)
 	return code;
 }
 
+/* Containers need none, so a failure counts only later. */
 static int find_hypervisor(struct procedure *p, json_t *source)
 {
 	json_t *answer = NULL;
@@ -36,29 +39,54 @@ static int find_hypervisor(struct procedure *p, json_t *source)
 		                     "only an x86_64 host can import machines", "essaim node list");
 	json_object_set_new(source, "domain_type",
 	                    json_string(strstr(blank, "type=\"kvm\"") != NULL ? "kvm" : "qemu"));
-	json_object_set(p->args, "node", json_member(answer, "node"));
 	json_decref(answer);
 	return code;
 }
 
-/* The options that the host needs, as text. The caller frees it. */
-static int describe_source(struct procedure *p, char **out)
+/* Adds the options that the host needs. The caller frees the text. */
+static int describe_source(struct procedure *p, json_t *source, char **out)
 {
-	static const char *const keys[] = {"file",    "piped",  "storage_cfg", "name",
-	                                   "storage", "bridge", "in_place",    "inspect"};
-	json_t *source = json_object();
+	static const char *const keys[] = {"file",   "piped",    "storage_cfg", "name", "storage",
+	                                   "bridge", "in_place", "inspect",     "root", "disk"};
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
 		if (!json_is_false(json_member(p->args, keys[i])))
 			json_object_set(source, keys[i], json_member(p->args, keys[i]));
 	}
-	int code = find_hypervisor(p, source);
+	if (json_member(p->args, "ip") != NULL)
+		json_object_set_new(source, "address", container_address(p->args));
 	*out = json_dumps(source, JSON_COMPACT);
-	json_decref(source);
-	if (code == CODE_DONE && (*out == NULL || strlen(*out) > IMPORT_SOURCE_MAX))
+	if (*out == NULL || strlen(*out) > IMPORT_SOURCE_MAX)
 		return procedure_refuse(
 		    p, ERROR_TOO_LARGE,
 		    "the paths and mappings are longer than 1300 bytes together", NULL);
-	return code;
+	return CODE_DONE;
+}
+
+/* The caller owns both results. */
+static int examine(struct procedure *p, char **out_source, json_t **out)
+{
+	json_t *source = json_object(), *answer = NULL;
+	int for_machines = find_hypervisor(p, source);
+	struct failure no_hypervisor = p->failure;
+	p->failure = (struct failure){0};
+	int code = describe_source(p, source, out_source);
+	int timeout_ms = p->timeout_ms;
+	p->timeout_ms = timeout_ms > SEARCH_MS ? timeout_ms : SEARCH_MS;
+	if (code == CODE_DONE)
+		code = ask_host(p, *out_source, &answer);
+	p->timeout_ms = timeout_ms;
+	json_object_set(p->args, "node", json_member(answer, "node"));
+	*out = json_loads(json_text(answer, "definition"), 0, NULL);
+	json_decref(answer);
+	json_decref(source);
+	if (code == CODE_DONE && *out == NULL)
+		return failure_set(&p->failure, CODE_FAILED, "'vm import' failed",
+		                   "the answer of its host is incomplete");
+	if (code != CODE_DONE ||
+	    strcmp(json_text(json_member(*out, "guest"), "kind"), "machine") != 0)
+		return code;
+	p->failure = no_hypervisor;
+	return for_machines;
 }
 
 /* The web page asks for a command's first argument, which is the file. */
@@ -107,25 +135,20 @@ static int start(struct procedure *p, const char *source, const json_t *examined
 int procedure_vm_import(struct procedure *p)
 {
 	char *source = NULL;
-	json_t *answer = NULL;
+	json_t *examined = NULL;
 	if (p->level < IMPORT_LEVEL)
 		return procedure_refuse(p, ERROR_INVALID_REQUEST,
 		                        "it needs every member to run this version of essaim",
 		                        "essaim node list");
-	int code = describe_source(p, &source);
+	int code = cloud_init_check(p);
 	if (code == CODE_DONE)
-		code = ask_host(p, source, &answer);
-	json_t *examined = json_loads(json_text(answer, "definition"), 0, NULL);
-	if (code == CODE_DONE && examined == NULL)
-		code = failure_set(&p->failure, CODE_FAILED, "'vm import' failed",
-		                   "the answer of its host is incomplete");
+		code = examine(p, &source, &examined);
 	if (code == CODE_DONE && json_truth(p->args, "inspect"))
 		p->result = json_pack("{s:i, s:s, s:s, s:O}", "operation", 0, "result", "done",
 		                      "text", json_text(examined, "report"), "guest", examined);
 	else if (code == CODE_DONE)
 		code = start(p, source, examined);
 	json_decref(examined);
-	json_decref(answer);
 	free(source);
 	return code;
 }

@@ -21,6 +21,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct reader r;
 	reader_begin(&r);
+	json_decref(read_manifest_sums(&r, (struct bytes){data, size}));
+	json_decref(reader_end(&r));
+	reader_begin(&r);
 	read_configuration(&r, (struct bytes){data, size}, "/etc/pve/qemu-server/100.conf");
 	json_t *guest = reader_end(&r);
 	assert((guest == NULL) == (r.problem[0] != '\0'));

@@ -1,4 +1,5 @@
 """`vm import`: machines from the files of Proxmox and VMware."""
+import hashlib
 import subprocess
 import time
 from pathlib import Path
@@ -142,6 +143,20 @@ def vmware(clusters: list[Any]) -> None:
         expect(data_of(s, name) == [first, second, bytes(MIB)], f"{name} has its disks in their order")
     refused(s, "vm", "import", write(old / "cut.ova", tar(ovf | members)[:3 * MIB]), *options, says="truncated")
 
+    sums = {name: hashlib.new(kind, members[name]).hexdigest() for name, kind in zip(members, ("sha1", "sha256"))}
+    manifest = f"SHA1(second.vmdk)= {sums['second.vmdk']}\r\nSHA2-256 (first.vmdk) = {sums['first.vmdk'].upper()}\r\n"
+    for number, text in enumerate((manifest, manifest.replace(sums["second.vmdk"], "0" * 40))):
+        listed = {"crm.mf": text.encode()}
+        write(old / "crm.mf", text)
+        for file in (old / "crm.ovf", write(old / "plain.ova", tar(ovf | listed | members)),
+                     write(old / "first.ova", compressed("gzip", tar(ovf | listed | members))),
+                     write(old / "last.ova", compressed("gzip", tar(ovf | members | listed)))):
+            words = ("vm", "import", file, *options, "--name", f"sum-{file.stem}")
+            if number == 0:
+                run(s, *words)
+            else:
+                refused(s, *words[:-1], "wrong", says="'second.vmdk' is damaged", dry_run=False)
+
     for kind in ("raw", "qcow2", "vmdk", "vdi", "vhdx", "vpc"):
         run(s, "vm", "import", image(old / f"bare-{kind}.img", second, kind), *HERE)
         expect(data_of(s, f"bare-{kind}")[0].rstrip(b"\0") == second.rstrip(b"\0"), f"an image in {kind}")
@@ -162,7 +177,6 @@ def refusals(clusters: list[Any]) -> None:
                          ("local:7/out.vmdk", "outside of its folder"), ("local:7/linked.vmdk", "is a link"),
                          ("tank:vm-7-disk-0", "does not give a path"), ("local:7/gone.raw", "does not exist")):
         refused(s, "vm", "import", write(folder / "7.conf", f"ide0: {volume}\n"), *HERE, says=says)
-    refused(s, "vm", "import", CORPUS / "500.conf", *HERE, says="container")
 
     data = contents(9 * MIB)
     variables = Path("/usr/share/OVMF/OVMF_VARS_4M.fd").read_bytes()
@@ -173,15 +187,14 @@ def refusals(clusters: list[Any]) -> None:
     def flipped(archive: bytes, at: int) -> bytes:
         return archive[:at] + bytes([archive[at] ^ 1]) + archive[at + 1:]
     qcow2 = image(old / "whole.qcow2", data, "qcow2").read_bytes()
-    for number, (name, archive, says) in enumerate((
+    for name, archive, says in (
             ("a.vma", whole, "TPM state is damaged"), ("a.vma", whole[:-100], "truncated"),
             ("a.vma", flipped(whole, 5000), "checksum"), ("a.vma", flipped(whole, 0), "start of the archive"),
             ("a.vma", flipped(whole, len(parts[0]) + 50), "damaged at byte"),
             ("a.vma", b"".join([*parts, parts[1]]), "data of"), ("a.qcow2", qcow2[:4 * MIB], "truncated or damaged"),
             *((f"a.{program}", flipped(compressed(program, whole), 5 * MIB), f"says {program}")
-              for program in ("gzip", "zstd", "lzop")))):
-        # The host's report lists a machine for a moment after its rollback, so each gets another name.
-        refused(s, "vm", "import", write(old / name, archive), *HERE, "--name", f"m{number}", says=says, dry_run=False)
+              for program in ("gzip", "zstd", "lzop"))):
+        refused(s, "vm", "import", write(old / name, archive), *HERE, says=says, dry_run=False)
     write(folder / "7.conf", f"ide0: {secret}\nide1: local:7/gone.raw,ro=1\n")
     write(folder / "gone.raw", bytes(MIB))
     refused(s, "vm", "import", folder / "7.conf", *HERE, "--storage", f"{secret}=local", says="readonly", dry_run=False)
@@ -246,9 +259,9 @@ def interrupted(clusters: list[Any]) -> None:
         expect(code == 1 and "rolled back" in said, f"{fault}: {said}")
         client.wait(60)
         leaves_nothing(s)
-        wait_for(lambda: s.c.essaim(1, "vm", "list", as_json=False).count("half") == 0, "the host reports it as gone")
-    code, said = wait_for(lambda: (result := piped(s, whole, "--name", "half"))[0] == 0 and result, "a new attempt")
-    expect(data_of(s, "half") == [data], said)
+        wait_for(lambda: all(s.observed(node, "local") for node in (1, 2, 3)), "the storages are checked")
+    code, said = piped(s, whole, "--name", "half")
+    expect(code == 0 and data_of(s, "half") == [data], said)
 
 
 @case("import: that of a file is completed after its host has died twice during the copy", lasts=40, long=True)

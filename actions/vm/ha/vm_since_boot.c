@@ -58,6 +58,18 @@ void vm_done_lately(const struct engine_view *view, const char *name, const char
 	}
 }
 
+bool vm_undone_lately(const struct engine_view *view, const char *name, const char *node, instant now_wall)
+{
+	char subject[OPERATION_SUBJECT_MAX + 1];
+	struct registry_row row;
+	say(subject, sizeof subject, "%s on %s", name, node);
+	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_AUDIT, &cursor, &row);) {
+		if (row.audit->state == OPERATION_UNDONE && is_about(row.audit, subject) && row.audit->ended_wall + LATELY > now_wall)
+			return true;
+	}
+	return false;
+}
+
 enum vm_state vm_state_lately(const struct engine_view *view, const struct vm_seen *vm, const char *node, instant now_wall)
 {
 	char last[OPERATION_WORD_MAX + 1];

@@ -107,14 +107,17 @@ static int list_files(json_t *args, json_t *files, struct failure *f)
 			              "it has no configuration or archive of a guest in it, or "
 			              "cannot be read");
 	}
+	if (json_member(args, "root") != NULL)
+		json_object_set_new(args, "root", absolute(json_text(args, "root")));
 	if (json_member(args, "storage_cfg") != NULL)
 		json_object_set_new(args, "storage_cfg", absolute(json_text(args, "storage_cfg")));
-	if (json_array_size(files) == 0 ||
-	    (json_array_size(files) > 1 && json_member(args, "name") != NULL))
+	if (json_array_size(files) == 0)
+		return refuse(f, CODE_USAGE, json_text(args, "file"), "no guest is named");
+	if (json_array_size(files) > 1 &&
+	    (json_member(args, "name") != NULL || json_member(args, "root") != NULL ||
+	     json_member(args, "ip") != NULL))
 		return refuse(f, CODE_USAGE, json_text(args, "file"),
-		              json_array_size(files) == 0
-		                  ? "no guest is named"
-		                  : "--name is for one guest, and there are several");
+		              "--name, --root and --ip are for one guest, and there are several");
 	return CODE_DONE;
 }
 

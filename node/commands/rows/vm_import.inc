@@ -2,24 +2,27 @@
 	{
 		.noun = "vm", .verb = "import", .writes = true, .verify = "essaim vm list",
 		.arguments = {{.word = "FILE", .key = "file"}, {.word = "FILE", .key = "more", .count = ARGUMENT_ANY}},
-		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "the node that has the files and gets the machine; default: this node"},
+		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "the node that has the files and gets the guest; default: this node"},
 			    {"storage", "FROM=TO", "storage", OPTION_MANY, NULL, "where the disks of an old storage, or one disk, go; can be repeated"},
 			    {"bridge", "FROM=TO", "bridge", OPTION_MANY, NULL, "the bridge for an old network, or for one card; can be repeated"},
-			    {"name", "NAME", "name", OPTION_TEXT, NULL, "the machine's new name"},
+			    {"name", "NAME", "name", OPTION_TEXT, NULL, "the guest's new name"},
 			    {"storage-cfg", "FILE", "storage_cfg", OPTION_TEXT, NULL, "Proxmox's storage.cfg, if it is not in its usual place"},
 			    {"in-place", NULL, "in_place", OPTION_FLAG, NULL, "use the disks where they are, and do not copy them"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "with --in-place: Proxmox can no longer start this machine"},
+			    {"root", "PATH", "root", OPTION_TEXT, NULL, "a container's root folder or volume, if it is not in its usual place"},
+			    {"disk", "SIZE", "disk", OPTION_TEXT, NULL, "the size of a container's new volume; default: its old limits together"},
+			    {"ip", "CIDR", "ip", OPTION_TEXT, NULL, "a new static address for a container's eth0: 192.0.2.10/24"},
+			    {"gateway", "ADDRESS", "gateway", OPTION_TEXT, NULL, "with --ip: the default gateway"},
 			    {"inspect", NULL, "inspect", OPTION_FLAG, NULL, "only show what the file describes"},
 			    DETACH, DRY_RUN},
-		.summary = "import a virtual machine from Proxmox or VMware",
-		.help = "FILE is the configuration of a Proxmox machine, a vzdump archive, a VMX, OVF or\n"
+		.summary = "import a machine or container from Proxmox or VMware",
+		.help = "FILE is the configuration of a Proxmox guest, a vzdump archive, a VMX, OVF or\n"
 			"OVA file, or a disk image. '-' is an archive on standard input. A folder stands\n"
 			"for the guests in it. Each guest is one operation, and arrives off, without HA\n"
 			"or autostart. The sources are never changed, and a failure leaves nothing.\n"
 			"\n"
 			"The command prints what it understood, what it changed, and each key that it\n"
-			"did not use. --inspect needs neither a daemon nor the disks, and also reads the\n"
-			"configurations of containers, which cannot be imported.\n"
+			"did not use. --inspect needs neither a daemon nor the disks.\n"
 			"\n"
 			"FROM is an old storage or bridge, or a device such as scsi1 or net0. A card\n"
 			"with a VLAN tag is on BRIDGE.TAG. TO alone applies to all others, and the TO\n"

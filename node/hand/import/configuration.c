@@ -143,10 +143,35 @@ void read_configuration(struct reader *r, struct bytes contents, const char *fil
 	else if (separator == '=' && !is_openvz(text))
 		read_vmx(r, text, file);
 	else if (separator == '=')
-		read_openvz(r, text);
+		read_openvz(r, text, file);
 	else
 		reader_refuse(r, "it is not a configuration of Proxmox, OpenVZ or VMware, an "
 		                 "archive or a disk image");
+}
+
+/* A line is "SHA256(NAME)= HEX", perhaps with other blanks. The length tells the algorithm. */
+json_t *read_manifest_sums(struct reader *r, struct bytes contents)
+{
+	json_t *sums = json_object();
+	char *text = looks_like_text(contents) ? decode(r, contents) : NULL;
+	if (text == NULL)
+		reader_refuse(r, "its manifest is damaged");
+	for (char *line; (line = next_line(&text)) != NULL;) {
+		char *name = strchr(line, '('), *end = strrchr(line, ')');
+		const char *sum = end == NULL ? "" : end + 1 + strspn(end + 1, " \t=");
+		size_t size = strspn(sum, "0123456789abcdefABCDEF");
+		if (name != NULL && name < end && sum[size] == '\0' &&
+		    (size == 40 || size == 64 || size == 128)) {
+			*end = '\0';
+			put_text(sums, base_name(name + 1), sum);
+		} else if (line[0] != '\0') {
+			reader_refuse(r,
+			              "its manifest has a line without a SHA-1, SHA-256 or SHA-512 "
+			              "checksum: '%.60s'",
+			              line);
+		}
+	}
+	return sums;
 }
 
 void read_bare_image(struct reader *r, const char *file)

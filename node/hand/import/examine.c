@@ -10,6 +10,7 @@
 
 #include "actions/engine/verb.h"
 #include "node/hand/import/import.h"
+#include "node/hand/lxc/definition.h"
 #include "proto/records/vm.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
@@ -122,15 +123,24 @@ static void leave_in_place(const struct source *source)
 	}
 }
 
+/* --disk is allowed, because a folder can have both kinds of guests. */
+static void check_options(const json_t *guest, const json_t *request)
+{
+	if (!is_container(guest) &&
+	    (json_member(request, "root") != NULL || json_member(request, "address") != NULL))
+		fail("it is a machine, and --root and --ip are for containers");
+}
+
 void import_prepare(const json_t *request, struct source *out)
 {
 	source_read(request, out);
 	json_t *guest = out->guest, *disks = json_member(guest, "disks");
-	if (same_word(json_text(guest, "kind"), "container"))
-		fail("it is a container, and only machines can be imported; --inspect shows its "
-		     "settings");
-	if (!same_word(json_text(guest, "kind"), "machine"))
-		fail("it describes storages: give it together with the configuration of a machine");
+	if (same_word(json_text(guest, "kind"), "storage"))
+		fail("it describes storages: give it together with the configuration of a guest");
+	check_options(guest, request);
+	if (is_container(guest) &&
+	    !same_word(json_text(json_array_get(disks, 0), "device"), "rootfs"))
+		container_add_root(guest);
 	if (json_array_size(disks) + json_array_size(json_member(guest, "cd_drives")) >
 	    4 * VM_DISKS_MAX)
 		fail("it has far more drives than the %d that a machine can have", VM_DISKS_MAX);
@@ -141,7 +151,9 @@ void import_prepare(const json_t *request, struct source *out)
 		fail("it has more than the %d drives that a machine can have: leave some out with "
 		     "--storage DEVICE=none",
 		     VM_DISKS_MAX);
-	if (json_truth(request, "in_place"))
+	if (is_container(guest))
+		container_complete(guest, request);
+	else if (json_truth(request, "in_place"))
 		leave_in_place(out);
 	firmware_choose(guest);
 	for (size_t i = 0; i < json_array_size(disks); i++)
@@ -167,18 +179,21 @@ void import_digest(const json_t *guest, char out[17])
 static json_t *list_copies(const struct source *source)
 {
 	json_t *copies = json_array(), *disks = json_member(source->guest, "disks");
-	for (size_t i = 0; i < json_array_size(disks); i++) {
+	bool container = is_container(source->guest);
+	for (size_t i = 0; i < (container ? 1 : json_array_size(disks)); i++) {
 		json_t *disk = json_array_get(disks, i);
-		json_int_t size = json_number(disk, "size_bytes"),
-			   data = json_number(disk, "data_bytes");
+		json_int_t size = container ? json_number(source->guest, "root_bytes")
+		                            : json_number(disk, "size_bytes"),
+			   data = json_number(container ? source->guest : disk, "data_bytes");
 		if (!json_truth(disk, "in_place"))
-			json_array_append_new(copies,
-			                      json_pack("{s:s, s:s, s:s, s:s, s:I, s:I}", "device",
-			                                json_text(disk, "device"), "target",
-			                                json_text(disk, "target"), "from",
-			                                json_text(disk, "storage"), "to",
-			                                json_text(disk, "to"), "size", size, "data",
-			                                data < size ? data : size));
+			json_array_append_new(
+			    copies,
+			    json_pack("{s:s, s:s, s:s, s:s, s:I, s:I}", "device",
+			              json_text(disk, "device"), "target",
+			              container ? CONTAINER_DISK : json_text(disk, "target"),
+			              "from", json_text(disk, "storage"), "to",
+			              json_text(disk, "to"), "size", size, "data",
+			              data < size ? data : size));
 		json_object_del(disk, "extents");
 	}
 	return copies;
@@ -204,7 +219,11 @@ static json_t *examine(const json_t *request)
 		else
 			json_array_remove(cards, i);
 	}
-	char *definition = guest_definition(guest, json_text(request, "domain_type"));
+	if (json_member(request, "address") != NULL && json_array_size(cards) == 0)
+		fail("--ip needs a network card, and it has none");
+	char *definition = is_container(guest)
+	                       ? container_definition(guest)
+	                       : guest_definition(guest, json_text(request, "domain_type"));
 	import_digest(guest, digest);
 	add_report(guest);
 	json_t *answer = json_pack("{s:o, s:s, s:s, s:o}", "copies", list_copies(&source),

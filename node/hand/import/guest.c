@@ -176,6 +176,11 @@ json_t *guest_add(json_t *guest, const char *list, const char *device)
 	return item;
 }
 
+bool is_container(const json_t *guest)
+{
+	return same_word(json_text(guest, "kind"), "container");
+}
+
 /* Writes the hexadecimal digits of `text` into the places of x in `pattern`. */
 static bool fill_digits(char *pattern, const char *text)
 {
@@ -198,6 +203,17 @@ void guest_put_uuid(struct reader *r, const char *field, const char *text)
 		put_text(r->guest, field, uuid);
 	else
 		reader_refuse(r, "'%.60s' is not a UUID", text);
+}
+
+void guest_put_number(struct reader *r, const char *file)
+{
+	const char *digits = base_name(file);
+	uint64_t number;
+	if (begins_with(digits, "vzdump-"))
+		digits += strcspn(digits, "0123456789");
+	if (decimal_scan(&digits, &number) && number <= INT32_MAX &&
+	    (*digits == '.' || *digits == '-'))
+		put_number(r->guest, "id", number);
 }
 
 void card_put_mac(struct reader *r, json_t *card, const char *text)

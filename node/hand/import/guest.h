@@ -58,7 +58,10 @@ void guest_change(json_t *guest, const char *format, ...) PRINTF(2);
 void guest_unused(json_t *guest, const char *format, ...) PRINTF(2);
 /* Appends an object to that list, and returns it. */
 json_t *guest_add(json_t *guest, const char *list, const char *device);
+bool is_container(const json_t *guest);
 void guest_put_uuid(struct reader *r, const char *field, const char *text);
+/* Sets "id": "104.conf" and "vzdump-qemu-104-DATE.vma" belong to guest 104. */
+void guest_put_number(struct reader *r, const char *file);
 void card_put_mac(struct reader *r, json_t *card, const char *text);
 
 /* These ignore the letter case. */
@@ -77,13 +80,17 @@ char *next_line(char **text);
 bool looks_like_text(struct bytes head);
 /* Recognizes the encoding and the format. `file` gives a Proxmox guest its number. */
 void read_configuration(struct reader *r, struct bytes contents, const char *file);
+/* The checksums in the manifest of an OVF package, by file name. The caller owns the object. */
+json_t *read_manifest_sums(struct reader *r, struct bytes contents);
 
 /* ---- one file for each format; `text` is UTF-8, and is taken apart ---- */
 
 void read_proxmox(struct reader *r, char *text, const char *file);
 void read_proxmox_devices(struct reader *r);
 void read_lxc(struct reader *r);
-void read_openvz(struct reader *r, char *text);
+void read_openvz(struct reader *r, char *text, const char *file);
+/* Makes "rootfs" the first disk, and returns it. */
+json_t *container_add_root(json_t *guest);
 void read_storages(struct reader *r, char *text);
 void read_vmx(struct reader *r, char *text, const char *file);
 void read_ovf(struct reader *r, const char *text);

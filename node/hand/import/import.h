@@ -63,6 +63,8 @@ uint8_t *stream_vma_header(struct stream *s, struct vma_header *out);
  * end. s->offset is then where its data lies, or 0 if it is sparse.
  */
 const char *stream_next_member(struct stream *s, uint64_t *out_size);
+/* The start of that member. The caller frees it. */
+char *stream_member_start(struct stream *s, size_t limit, size_t *out_size);
 _Noreturn void stream_fail_tar(struct stream *s);
 
 /* ---- source.c ---- */
@@ -82,12 +84,47 @@ char *source_member_start(const struct source *source, const char *member, size_
 
 /* ---- locate.c ---- */
 
+struct locator {
+	const struct source *source;
+	json_t *guest, *storages;
+	const char *file;
+	char folder[PATH_MAX]; /* of the file */
+};
+
+bool is_plain_name(const char *name);
+/* Of a volume in a storage of Proxmox. False: that storage is not known, or has no paths. */
+bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, bool cd,
+                    char out[PATH_MAX]);
 /* Gives each disk and state a "path" or a "member", its "format" and its "size_bytes". */
 void locate_disks(struct source *source);
 /* The TO of the option FROM=TO, or NULL. With `from` NULL, the value without a FROM. */
 const char *mapped(const json_t *option, const char *from);
 /* Fails while another process writes to that disk, or with `readers` has it open. */
 void require_idle(const json_t *disk, bool readers);
+
+/* ---- container_source.c, container_target.c: all file systems go into one root volume ---- */
+
+/* Gives it a "path", unless it is in the archive. `allowed`: the request names its source. False:
+ * it is left out. */
+bool container_locate(const struct locator *l, json_t *disk, bool allowed);
+/* Fills in what a container needs and the configuration lacks. */
+void container_complete(json_t *guest, const json_t *request);
+/* The caller frees it. */
+char *container_definition(json_t *guest);
+/* Has essaim-lxc fill the only disk of the list. */
+void container_unpack(const struct source *source, const struct disk_list *list, const char *uuid);
+
+/* ---- manifest.c: the checksums of an OVF package ---- */
+
+/* Fails if a file that has a path differs from the manifest beside it, or in its archive. */
+void manifest_check_files(const struct source *source);
+/* For a stream: each member is hashed or read while it passes, and all are compared at the end. */
+bool is_manifest(const char *name);
+void manifest_read(struct bytes text);
+void manifest_hash_begin(const char *member);
+void manifest_hash(const void *data, size_t size, uint64_t offset);
+void manifest_hash_end(uint64_t size_bytes);
+void manifest_compare(void);
 
 /* ---- images.c ---- */
 

@@ -14,13 +14,6 @@
 
 #define VOLUME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.+"
 
-struct locator {
-	const struct source *source;
-	json_t *guest, *storages;
-	const char *file;
-	char folder[PATH_MAX]; /* of the file */
-};
-
 const char *mapped(const json_t *option, const char *from)
 {
 	const char *found = NULL;
@@ -45,6 +38,12 @@ static bool is_file(const char *path)
 
 /* ---- Proxmox's storages ---- */
 
+static bool has_storages(const json_t *guest)
+{
+	return same_word(json_text(guest, "format"), "proxmox") ||
+	       same_word(json_text(guest, "format"), "lxc");
+}
+
 /* A guest's file is /etc/pve/qemu-server/N.conf, or the same below /etc/pve/nodes/NAME. */
 static json_t *read_storage_cfg(const struct locator *l)
 {
@@ -68,7 +67,7 @@ static json_t *read_storage_cfg(const struct locator *l)
 	return storages.guest;
 }
 
-static bool is_plain_name(const char *name)
+bool is_plain_name(const char *name)
 {
 	return name[0] != '\0' && name[0] != '.' && name[strspn(name, VOLUME_LETTERS)] == '\0';
 }
@@ -89,9 +88,8 @@ static bool path_in_folder(const struct locator *l, const char *folder, const ch
 	return cd || name == volume || (digits > 0 && name == volume + digits + 1);
 }
 
-/* False: its storage is not known, or has no paths. */
-static bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, bool cd,
-                           char out[PATH_MAX])
+bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, bool cd,
+                    char out[PATH_MAX])
 {
 	char folder[PATH_MAX];
 	const char *storage = json_text(drive, "storage"), *name = base_name(volume);
@@ -100,6 +98,12 @@ static bool path_of_volume(const struct locator *l, json_t *drive, const char *v
 	if (json_member(place, "vgname") != NULL) {
 		say(out, PATH_MAX, "/dev/%s/%s", json_text(place, "vgname"), name);
 		put_flag(drive, "logical", true);
+	} else if (same_word(type, "zfspool") && begins_with(name, "subvol-")) {
+		say(folder, sizeof folder, "/%s", json_text(place, "pool"));
+		say(out, PATH_MAX, "%s/%s",
+		    json_text(place, "mountpoint")[0] == '/' ? json_text(place, "mountpoint")
+		                                             : folder,
+		    name);
 	} else if (same_word(type, "zfspool") || same_word(type, "rbd")) {
 		say(out, PATH_MAX, "/dev/%s/%s/%s", same_word(type, "rbd") ? "rbd" : "zvol",
 		    json_member(place, "pool") != NULL ? json_text(place, "pool") : "rbd", name);
@@ -243,7 +247,7 @@ static bool locate_in_backup(const struct locator *l, json_t *disk)
 static void note_storage(const struct locator *l, json_t *drive)
 {
 	const char *source = json_text(drive, "source"), *colon = strchr(source, ':');
-	if (same_word(json_text(l->guest, "format"), "proxmox") && source[0] != '/')
+	if (has_storages(l->guest) && source[0] != '/')
 		json_object_set_new(drive, "storage",
 		                    colon != NULL ? json_stringn(source, (size_t)(colon - source))
 		                                  : json_string("local"));
@@ -261,6 +265,8 @@ static bool locate_disk(const struct locator *l, json_t *disk)
 	     : by_path != NULL ? by_path
 	                       : mapped(option, json_text(disk, "storage"));
 	put_text(disk, "to", to != NULL ? to : mapped(option, NULL));
+	if (is_container(l->guest))
+		return container_locate(l, disk, by_path != NULL);
 	if (same_word(json_text(disk, "to"), "none")) {
 		guest_change(l->guest, "%s is left out, as --storage asks", device);
 		return false;
@@ -333,7 +339,7 @@ void locate_disks(struct source *source)
 	if (!archive && json_truth(source->request, "piped"))
 		fail("only an archive can be imported from a pipe");
 	say(l.folder, sizeof l.folder, "%.*s", (int)(strrchr(l.file, '/') + 1 - l.file), l.file);
-	if (!archive && same_word(json_text(l.guest, "format"), "proxmox"))
+	if (!archive && has_storages(l.guest))
 		l.storages = read_storage_cfg(&l);
 	locate_list(&l, json_member(l.guest, "disks"), seen);
 	locate_list(&l, json_member(l.guest, "firmware_state"), seen);
@@ -347,7 +353,7 @@ void locate_disks(struct source *source)
 void require_idle(const json_t *disk, bool readers)
 {
 	const char *path = json_text(disk, "path");
-	if (path[0] == '\0')
+	if (path[0] == '\0' || json_truth(disk, "folder"))
 		return;
 	if (json_truth(disk, "logical") && logical_look(path, "").open)
 		fail("'%s' is in use: shut its guest down first", path);

@@ -18,11 +18,16 @@ reader_dependencies = [actions, proto, jansson, expat, nettle]
 import_readers = declare_dependency(dependencies: reader_dependencies,
   link_with: static_library('essaim-import', reader_sources, c_args: strict, dependencies: reader_dependencies))
 import_sources = files(
+  'container_source.c',
+  'container_target.c',
   'examine.c',
   'firmware_state.c',
   'images.c',
   'locate.c',
+  'manifest.c',
   'source.c',
   'stream.c',
   'unpack.c',
+  '../lxc/definition.c',
+  '../../random_bytes.c',
 )

@@ -102,18 +102,6 @@ static void read_lines(struct reader *r, char *text)
 		    "snapshots and pending changes are not imported, only the present state");
 }
 
-/* "104.conf" and "vzdump-qemu-104-DATE.vma" belong to guest 104. */
-static void read_number(struct reader *r, const char *file)
-{
-	const char *digits = base_name(file);
-	uint64_t number;
-	if (begins_with(digits, "vzdump-"))
-		digits += strcspn(digits, "0123456789");
-	if (decimal_scan(&digits, &number) && number <= INT32_MAX &&
-	    (*digits == '.' || *digits == '-'))
-		put_number(r->guest, "id", number);
-}
-
 /* ---- a machine ---- */
 
 static void read_sizes(struct reader *r)
@@ -257,6 +245,8 @@ static void note_left_out(struct reader *r)
 	    "is left out: devices of the host are not passed through",
 	    "hostusb",
 	    "is left out: devices of the host are not passed through",
+	    "dev",
+	    "is left out: devices of the host are not passed through",
 	    "virtiofs",
 	    "is left out: folders of the host are not shared",
 	    "lock",
@@ -287,7 +277,6 @@ static void read_machine(struct reader *r)
 	read_smbios(r);
 	read_platform(r);
 	read_proxmox_devices(r);
-	note_left_out(r);
 	bool understood = !json_equal(given, r->settings);
 	json_decref(given);
 	if (!understood)
@@ -297,7 +286,7 @@ static void read_machine(struct reader *r)
 void read_proxmox(struct reader *r, char *text, const char *file)
 {
 	read_lines(r, text);
-	read_number(r, file);
+	guest_put_number(r, file);
 	if (json_member(r->settings, "onboot") != NULL)
 		put_flag(r->guest, "autostart", setting_flag(r, "onboot", false));
 	if (json_member(r->settings, "rootfs") != NULL ||
@@ -305,6 +294,7 @@ void read_proxmox(struct reader *r, char *text, const char *file)
 		read_lxc(r);
 	else
 		read_machine(r);
+	note_left_out(r);
 }
 
 /* ---- storage.cfg ---- */
@@ -330,7 +320,7 @@ void read_storages(struct reader *r, char *text)
 			            ? json_member(places, value)
 			            : NULL;
 		} else if (same_word(line, "path") || same_word(line, "vgname") ||
-		           same_word(line, "pool")) {
+		           same_word(line, "pool") || same_word(line, "mountpoint")) {
 			put_text(place, line, value);
 		}
 	}

@@ -26,6 +26,8 @@ static void write_devices(FILE *out, const char *title, const json_t *devices)
 		const json_t *device = json_array_get(devices, i);
 		const char *path = json_text(device, "path");
 		fprintf(out, "  %-8s %s", title, json_text(device, "device"));
+		write_plain(out, ", ", json_text(device, "name"));
+		write_plain(out, ", at ", json_text(device, "mount_point"));
 		write_plain(out, ", ", json_text(device, "model"));
 		write_plain(out, ", ", json_text(device, "mac"));
 		write_plain(out, ", on ", json_text(device, "bridge"));

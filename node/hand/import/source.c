@@ -8,17 +8,8 @@
 #include "node/hand/import/import.h"
 
 #define TAR_MEMBERS_MAX 10000
+#define ROOT_MEMBERS_MAX 10000000
 #define TAR_MAGIC 257
-
-static char *member_start(struct stream *s, size_t limit, size_t *out_size)
-{
-	char *data = calloc(1, limit + 1);
-	la_ssize_t got = data == NULL ? -1 : archive_read_data(s->tar, data, limit);
-	if (got < 0)
-		stream_fail_tar(s);
-	*out_size = (size_t)got;
-	return data;
-}
 
 char *source_member_start(const struct source *source, const char *member, size_t *out_size)
 {
@@ -30,44 +21,56 @@ char *source_member_start(const struct source *source, const char *member, size_
 		if (name == NULL)
 			stream_fail(&s, "the archive is truncated: it lacks a disk");
 	}
-	char *data = member_start(&s, IMAGE_HEAD, out_size);
+	char *data = stream_member_start(&s, IMAGE_HEAD, out_size);
 	stream_close(&s, false);
 	return data;
 }
 
+/* A container can have an OVF file among its own files. macOS adds files that begin with "._". */
 static bool is_configuration(const char *name)
 {
 	return same_word(name, "qemu-server.conf") || same_word(name, "etc/vzdump/pct.conf") ||
 	       same_word(name, "etc/vzdump/vps.conf") ||
-	       (ends_with(name, ".ovf") &&
-	        !begins_with(base_name(name), "._")); /* macOS adds such files. */
+	       (ends_with(name, ".ovf") && strchr(name, '/') == NULL && !begins_with(name, "._"));
 }
 
-/* Only a plain file can be searched to its end in a moment. */
+static void note_member(struct source *source, const struct stream *s, const char *name,
+                        uint64_t size, uint64_t file_bytes)
+{
+	if (!s->seekable || s->offset == 0 || name[0] == '\0')
+		return;
+	if (size > file_bytes - s->offset)
+		fail("the archive is truncated: it ends within '%s'", name);
+	if (json_object_size(source->members) < TAR_MEMBERS_MAX)
+		json_object_set_new(source->members, name,
+		                    json_pack("{s:I, s:I}", "size_bytes", (json_int_t)size,
+		                              "offset", (json_int_t)s->offset));
+}
+
+/*
+ * Only a plain file can be searched to its end in a moment. The backup of an OpenVZ container
+ * begins with a folder, and has its configuration anywhere among the guest's files.
+ */
 static void read_tar(struct source *source, struct stream *s, uint64_t file_bytes, struct reader *r)
 {
 	bool found = false;
 	uint64_t size;
-	size_t count = 0, got;
-	for (const char *name;
-	     (!found || (s->seekable && !same_word(json_text(r->guest, "kind"), "container"))) &&
-	     (name = stream_next_member(s, &size)) != NULL;) {
-		if (++count > TAR_MEMBERS_MAX)
-			fail("the tar archive exceeds the limit of %d members that are searched "
+	size_t count = 0, limit = TAR_MEMBERS_MAX, got;
+	for (const char *name; (!found || (s->seekable && !is_container(r->guest))) &&
+	                       (name = stream_next_member(s, &size)) != NULL;) {
+		if (count == 0 && name[0] == '\0')
+			limit = ROOT_MEMBERS_MAX;
+		if (++count > limit)
+			fail("the tar archive exceeds the limit of %zu members that are searched "
 			     "for a configuration",
-			     TAR_MEMBERS_MAX);
-		if (s->seekable && s->offset > 0 && name[0] != '\0' &&
-		    size > file_bytes - s->offset)
-			fail("the archive is truncated: it ends within '%s'", name);
-		if (s->seekable && s->offset > 0 && name[0] != '\0')
-			json_object_set_new(source->members, name,
-			                    json_pack("{s:I, s:I}", "size_bytes", (json_int_t)size,
-			                              "offset", (json_int_t)s->offset));
-		if (ends_with(name, ".mf") || ends_with(name, ".cert") || ends_with(name, ".fw"))
+			     limit);
+		note_member(source, s, name, size, file_bytes);
+		if (strchr(name, '/') == NULL &&
+		    (ends_with(name, ".cert") || ends_with(name, ".fw")))
 			guest_unused(r->guest, "%s", name);
 		if (found || !is_configuration(name))
 			continue;
-		char *text = member_start(s, CONFIGURATION_MAX + 1, &got);
+		char *text = stream_member_start(s, CONFIGURATION_MAX + 1, &got);
 		read_configuration(r, (struct bytes){(uint8_t *)text, got},
 		                   json_text(source->request, "file"));
 		free(text);

@@ -253,3 +253,13 @@ const char *stream_next_member(struct stream *s, uint64_t *out_size)
 	    archive_entry_sparse_count(entry) > 0 ? 0 : (uint64_t)archive_filter_bytes(s->tar, 0);
 	return name + (begins_with(name, "./") ? 2 : 0);
 }
+
+char *stream_member_start(struct stream *s, size_t limit, size_t *out_size)
+{
+	char *data = calloc(1, limit + 1);
+	la_ssize_t got = data == NULL ? -1 : archive_read_data(s->tar, data, limit);
+	if (got < 0)
+		stream_fail_tar(s);
+	*out_size = (size_t)got;
+	return data;
+}

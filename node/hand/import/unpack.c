@@ -20,6 +20,7 @@
 static struct target targets[DISKS_MAX + 2]; /* The disks come first, then the firmware's state. */
 static size_t target_count;
 static uint64_t done_bytes, total_bytes;
+static bool has_checksums; /* The archive may have a manifest. */
 
 static void show_progress(uint64_t more_bytes)
 {
@@ -160,12 +161,14 @@ static void copy_member(struct stream *s, struct target *t, bool counts)
 	while ((result = archive_read_data_block(s->tar, &data, &size, &offset)) == ARCHIVE_OK) {
 		put_zeros(t, end, (uint64_t)offset);
 		put_data(t, data, size, (uint64_t)offset);
+		manifest_hash(data, size, (uint64_t)offset);
 		end = (uint64_t)offset + size;
 		show_progress(counts ? end : 0);
 	}
 	if (result != ARCHIVE_EOF)
 		stream_fail_tar(s);
 	put_zeros(t, end, t->size_bytes);
+	manifest_hash_end(size_of(t));
 }
 
 /* qemu-img must seek, so an image that is not raw passes through a scratch file. */
@@ -186,11 +189,21 @@ static void convert_member(struct stream *s, struct target *t, uint64_t size)
 	json_decref(image);
 }
 
+static void read_manifest(struct stream *s)
+{
+	size_t size;
+	char *text = stream_member_start(s, CONFIGURATION_MAX, &size);
+	manifest_read((struct bytes){(uint8_t *)text, size});
+	free(text);
+}
+
 static void unpack_tar(struct stream *s)
 {
 	uint64_t size;
 	for (const char *name; (name = stream_next_member(s, &size)) != NULL;) {
 		struct target *t = target_of(name);
+		if (has_checksums && is_manifest(name))
+			read_manifest(s);
 		if (t == NULL)
 			continue;
 		bool raw = same_word(json_text(t->disk, "format"), "raw");
@@ -198,6 +211,8 @@ static void unpack_tar(struct stream *s)
 			fail("the archive is damaged: '%s' appears twice, or has another size than "
 			     "its configuration says",
 			     name);
+		if (has_checksums)
+			manifest_hash_begin(name);
 		if (!raw) {
 			convert_member(s, t, size);
 			continue;
@@ -361,21 +376,18 @@ static bool copy_images(void)
 	return left;
 }
 
-void import_unpack(const json_t *request, const char *digest, const struct disk_list *list,
-                   char **state_words)
+static void unpack_machine(const struct source *source, const struct disk_list *list,
+                           char **state_words)
 {
-	char present[17];
-	struct source source;
 	struct stream s;
-	import_prepare(request, &source);
-	import_digest(source.guest, present);
-	if (strcmp(present, digest) != 0)
-		fail("the guest's disks were changed after the command began: repeat it");
-	open_targets(source.guest, list);
+	open_targets(source->guest, list);
+	manifest_check_files(source);
+	has_checksums = same_word(json_text(source->guest, "format"), "ovf");
 	if (copy_images()) {
-		stream_open(request, true, &s);
-		(source.kind == SOURCE_VMA ? unpack_vma : unpack_tar)(&s);
+		stream_open(source->request, true, &s);
+		(source->kind == SOURCE_VMA ? unpack_vma : unpack_tar)(&s);
 		stream_close(&s, true);
+		manifest_compare();
 	}
 	for (struct target *t = targets; t < targets + target_count; t++) {
 		if (!t->filled)
@@ -387,6 +399,21 @@ void import_unpack(const json_t *request, const char *digest, const struct disk_
 	}
 	for (size_t i = list->count; i < target_count; i++)
 		firmware_stage(&targets[i], list->tag, state_words);
+}
+
+void import_unpack(const json_t *request, const char *digest, const struct disk_list *list,
+                   char **state_words)
+{
+	char present[17];
+	struct source source;
+	import_prepare(request, &source);
+	import_digest(source.guest, present);
+	if (strcmp(present, digest) != 0)
+		fail("the guest's disks were changed after the command began: repeat it");
+	if (is_container(source.guest))
+		container_unpack(&source, list, state_words[1]);
+	else
+		unpack_machine(&source, list, state_words);
 	json_decref(source.guest);
 	json_decref(source.members);
 }

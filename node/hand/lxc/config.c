@@ -41,8 +41,8 @@ int config_write(const struct container *container, const char *cgroup, uint32_t
 	/* LXC names the host's ends, so one that is left over cannot prevent a start. */
 	for (uint32_t i = 0; i < d->card_count; i++) {
 		fprintf(out,
-		        "lxc.net.%u.type = veth\nlxc.net.%u.flags = up\nlxc.net.%u.name = eth%u\n",
-		        i, i, i, i);
+		        "lxc.net.%u.type = veth\nlxc.net.%u.flags = up\nlxc.net.%u.name = %s\n", i,
+		        i, i, d->cards[i].name);
 		fprintf(out, "lxc.net.%u.link = %s\nlxc.net.%u.hwaddr = %s\n", i,
 		        d->cards[i].bridge, i, d->cards[i].mac);
 	}

@@ -23,7 +23,7 @@ static const struct {
     {DISK "/driver", "name", NULL},   {DISK "/source", "file", NULL},
     {DISK "/source", "dev", NULL},    {DISK "/target", "dev", CONTAINER_DISK},
     {CARD, "type", "bridge"},         {CARD "/mac", "address", NULL},
-    {CARD "/source", "bridge", NULL},
+    {CARD "/source", "bridge", NULL}, {CARD "/guest", "dev", NULL},
 };
 
 struct reading {
@@ -65,6 +65,31 @@ static void read_card(struct container_card *card, const char *attribute, const 
 		say(card->mac, sizeof card->mac, "%s", value);
 	else if (is(attribute, "bridge") && vm_name_legal(value) && strlen(value) <= VM_BRIDGE_MAX)
 		say(card->bridge, sizeof card->bridge, "%s", value);
+	else if (is(attribute, "dev") && vm_name_legal(value) && strlen(value) <= VM_BRIDGE_MAX)
+		say(card->name, sizeof card->name, "%s", value);
+}
+
+static bool has_card(const struct container_definition *d, const char *name, uint32_t count)
+{
+	while (count > 0 && !is(d->cards[count - 1].name, name))
+		count--;
+	return count > 0;
+}
+
+/* A card without a name gets the first ethN that is free. False: two have the same name. */
+static bool name_cards(struct container_definition *d)
+{
+	char name[sizeof d->cards[0].name];
+	for (uint32_t i = 0; i < d->card_count; i++) {
+		for (unsigned n = 0; d->cards[i].name[0] == '\0'; n++) {
+			say(name, sizeof name, "eth%u", n);
+			if (!has_card(d, name, d->card_count))
+				memcpy(d->cards[i].name, name, sizeof name);
+		}
+		if (has_card(d, d->cards[i].name, i))
+			return false;
+	}
+	return true;
 }
 
 static void on_seen(void *context, const char *path, const char *attribute, const char *value)
@@ -84,7 +109,7 @@ static void on_seen(void *context, const char *path, const char *attribute, cons
 		    VM_BRIDGES_MAX);
 	else if (is(path, CARD) && value == NULL)
 		d->card_count++;
-	else if (value != NULL && d->card_count > 0)
+	else if (value != NULL && d->card_count > 0 && strncmp(path, CARD, strlen(CARD)) == 0)
 		read_card(&d->cards[d->card_count - 1], attribute, value);
 }
 
@@ -126,6 +151,8 @@ const char *container_definition_read(struct bytes xml, struct container_definit
 	xml_walk(xml, on_seen, &r, NULL);
 	if (reason[0] != '\0')
 		return reason;
+	if (!name_cards(out))
+		return "two of its network cards have the same name";
 	return r.is_lxc ? check(&read, out) : "its <domain> is not of type 'lxc'";
 }
 
@@ -163,8 +190,11 @@ char *container_definition_write(const struct container_definition *definition)
 	for (uint32_t i = 0; i < definition->card_count; i++) {
 		write_escaped(out, "    <interface type='bridge'>\n      <mac address='",
 		              definition->cards[i].mac, "'/>\n");
-		write_escaped(out, "      <source bridge='", definition->cards[i].bridge,
-		              "'/>\n    </interface>\n");
+		write_escaped(out, "      <source bridge='", definition->cards[i].bridge, "'/>\n");
+		if (definition->cards[i].name[0] != '\0')
+			write_escaped(out, "      <guest dev='", definition->cards[i].name,
+			              "'/>\n");
+		fputs("    </interface>\n", out);
 	}
 	fputs("  </devices>\n</domain>\n", out);
 	fclose(out);

@@ -13,6 +13,7 @@
 
 struct container_card {
 	char bridge[VM_BRIDGE_MAX + 1], mac[18];
+	char name[VM_BRIDGE_MAX + 1]; /* in the guest */
 };
 
 struct container_definition {

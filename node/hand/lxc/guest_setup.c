@@ -96,19 +96,40 @@ static int put_file(const char *path, bool append, mode_t mode, const char *text
 /* ---- checks ---- */
 
 /* systemd 231 is the first that knows cgroup v2, and the first with libsystemd-shared. */
-static int check_init(void)
+static int check_init(const char *noun)
 {
 	char init[PATH_MAX];
 	if (realpath("/sbin/init", init) == NULL)
-		return virt_fail(VIRT_REFUSED, "the template has no /sbin/init: it must be an "
-		                               "archive of a whole system's root folder");
+		return virt_fail(VIRT_REFUSED,
+		                 "the %s has no /sbin/init: it must be an archive of a whole "
+		                 "system's root folder",
+		                 noun);
 	if (strcmp(strrchr(init, '/'), "/systemd") == 0 &&
 	    !has_match("{,/usr}/lib{,64,/*}/systemd/libsystemd-shared*.so"))
-		return virt_fail(VIRT_REFUSED,
-		                 "the template's systemd is older than version 231, and would hang "
-		                 "with cgroup v2: "
-		                 "take a newer template, or run this system in a virtual machine");
+		return virt_fail(
+		    VIRT_REFUSED,
+		    "the %s's systemd is older than version 231, and would hang with cgroup v2: "
+		    "take a newer system, or run this one in a virtual machine",
+		    noun);
 	return VIRT_DONE;
+}
+
+/* LXC asks for a shutdown with SIGPWR, and its console is not one of the usual terminals. */
+static int adapt_sysv_init(void)
+{
+	static char table[1 << 16];
+	static const char path[] = "/etc/inittab";
+	struct stat file;
+	if (stat(path, &file) < 0 || !S_ISREG(file.st_mode) ||
+	    !file_read(path, table, sizeof table) || strstr(table, ":initdefault:") == NULL)
+		return VIRT_DONE;
+	FILE *out = open_file(path, true, 0644);
+	if (out != NULL && strstr(table, ":powerfail:/sbin/init 0") == NULL)
+		fputs("\nlxp::powerfail:/sbin/init 0\n", out);
+	if (out != NULL && strstr(table, " console") == NULL && has_match("/sbin/{,a}getty"))
+		fprintf(out, "\nlxc:2345:respawn:/sbin/%sgetty 38400 console\n",
+		        exists("/sbin/getty") ? "" : "a");
+	return close_file(out, path);
 }
 
 /* ---- identity ---- */
@@ -231,7 +252,7 @@ static int set_network(const json_t *settings)
 		return VIRT_DONE;
 	if (!ifupdown && !networkd)
 		return virt_fail(VIRT_REFUSED,
-		                 "--ip needs a template with ifupdown or systemd-networkd: omit "
+		                 "--ip needs a guest with ifupdown or systemd-networkd: omit "
 		                 "it, and set the address in the guest");
 	int code = ifupdown ? set_ifupdown(settings) : set_networkd(settings);
 	return code == VIRT_DONE ? set_name_servers(json_object_get(settings, "dns"), networkd)
@@ -240,12 +261,22 @@ static int set_network(const json_t *settings)
 
 int guest_setup(const char *uuid, const json_t *settings)
 {
-	int code = check_init();
+	int code = check_init("template");
+	if (code == VIRT_DONE)
+		code = adapt_sysv_init();
 	if (code == VIRT_DONE)
 		code = set_identity(uuid, text_at(settings, "hostname"));
 	if (code == VIRT_DONE)
 		code = set_host_keys(json_object_get(settings, "host_keys"));
 	if (code == VIRT_DONE)
 		code = add_user_keys(json_object_get(settings, "keys"));
+	return code == VIRT_DONE ? set_network(settings) : code;
+}
+
+int guest_adapt(const json_t *settings)
+{
+	int code = check_init("container");
+	if (code == VIRT_DONE && !json_is_true(json_object_get(settings, "from_lxc")))
+		code = adapt_sysv_init();
 	return code == VIRT_DONE ? set_network(settings) : code;
 }

@@ -14,6 +14,9 @@
  *                                   "disk", "bridges", and a "template", which is checked
  *     unpack UUID TEMPLATE VOLUME   makes the root file system. Its input is a JSON object with
  *                                   "hostname", "keys", "network", "ip", "gateway" and "dns"
+ *     import UUID VOLUME JSON       the same from "parts": [{"path", "at"}], which are folders and
+ *                                   volumes, or without any from a tar archive on its input. JSON
+ *                                   also has "shifted", "from_lxc", "total_bytes" and the address
  *     exec UUID JSON                '+', then the frames of node/net/exec_stream.h. JSON has
  *                                   "command", and perhaps "terminal": {"type", "rows", "columns"}
  *
@@ -185,6 +188,10 @@ int volume_grow(const char *uuid);
 /* Is it a tar archive? It does not need the service. */
 int template_check(const char *path);
 int template_unpack(const char *uuid, const char *template, const char *volume);
+int template_import(const char *uuid, const char *volume, const char *settings);
+
+/* old_root.c: makes stdin a tar archive of the "parts" of `import`. */
+int old_root_read(const json_t *parts);
 
 /* guest_setup.c */
 
@@ -192,6 +199,8 @@ int template_unpack(const char *uuid, const char *template, const char *volume);
 int guest_make_host_keys(const char *folder, json_t *settings);
 /* Checks and edits the guest, whose files are this process's root. */
 int guest_setup(const char *uuid, const json_t *settings);
+/* The same for an imported guest, which keeps its identity. */
+int guest_adapt(const json_t *settings);
 
 /* session.c */
 

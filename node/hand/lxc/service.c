@@ -151,6 +151,8 @@ static int work(const char *const *words, int count)
 {
 	if (count == 4 && strcmp(words[0], "unpack") == 0)
 		return template_unpack(words[1], words[2], words[3]);
+	if (count == 4 && strcmp(words[0], "import") == 0)
+		return template_import(words[1], words[2], words[3]);
 	if (count == 3 && strcmp(words[0], "exec") == 0)
 		return session_exec(words[1], words[2]);
 	if (count == 2 && strcmp(words[0], "serial") == 0)

@@ -31,12 +31,16 @@
 #define WORK_FOLDER RUN_FOLDER "/unpack"
 #define PROGRESS_MS 250
 #define NEARLY_FULL ((uint64_t)4 << 20) /* ext4 keeps some blocks for itself */
-#define TOO_SMALL "the template does not fit into the volume: give a larger --disk"
+#define PIECE ((size_t)1 << 16)
+/* Proxmox stores the files of an unprivileged container with these IDs. */
+#define SHIFTED_FIRST 100000
+#define SHIFTED_COUNT 65536
 
 struct template
 {
 	char path[PATH_MAX];
 	struct archive *archive;
+	bool imported, shifted;
 	size_t size_bytes;
 	json_t *acls; /* [PATH, TYPE, TEXT]; their names are known only when /etc is unpacked */
 };
@@ -59,8 +63,11 @@ static size_t without_padding(const uint8_t *data, size_t size)
 static int bad_template(const struct template *t)
 {
 	const char *reason = archive_error_string(t->archive);
+	reason = reason != NULL ? reason : "it is empty, or its end is missing";
+	if (t->imported)
+		return virt_fail(VIRT_REFUSED, "the archive is truncated or damaged: %s", reason);
 	return virt_fail(VIRT_REFUSED, "the template %s is not a complete tar archive: %s", t->path,
-	                 reason != NULL ? reason : "it is empty");
+	                 reason);
 }
 
 /* `whole`: it will be read to its end. */
@@ -87,8 +94,7 @@ static int template_open(const char *path, bool whole, struct template *out)
 	archive_read_support_filter_xz(out->archive);
 	archive_read_support_filter_zstd(out->archive);
 	archive_read_support_format_tar(out->archive);
-	return archive_read_open_memory2(out->archive, data, out->size_bytes, (size_t)1 << 16) ==
-	               ARCHIVE_OK
+	return archive_read_open_memory2(out->archive, data, out->size_bytes, PIECE) == ARCHIVE_OK
 	           ? VIRT_DONE
 	           : bad_template(out);
 }
@@ -105,7 +111,14 @@ int template_check(const char *path)
 	return code;
 }
 
-/* ---- ACLs ---- */
+/* ---- owners and ACLs ---- */
+
+static int64_t guest_id(const struct template *t, int64_t id)
+{
+	return t->shifted && id >= SHIFTED_FIRST && id < SHIFTED_FIRST + SHIFTED_COUNT
+	           ? id - SHIFTED_FIRST
+	           : id;
+}
 
 static void keep_acls(struct template *t, struct archive_entry *entry)
 {
@@ -142,7 +155,7 @@ static long id_of(const char *name, bool user)
 }
 
 /* Copies lines TAG:NAME:PERMISSIONS with numbers for the names. */
-static int write_numeric(const char *path, char *lines, FILE *out)
+static int write_numeric(const struct template *t, const char *path, char *lines, FILE *out)
 {
 	for (char *line; (line = strsep(&lines, "\n")) != NULL;) {
 		const char *tag = strsep(&line, ":"), *name = strsep(&line, ":");
@@ -156,18 +169,18 @@ static int write_numeric(const char *path, char *lines, FILE *out)
 		if (name[0] == '\0')
 			fprintf(out, "%s::%s\n", tag, line);
 		else
-			fprintf(out, "%s:%ld:%s\n", tag, id, line);
+			fprintf(out, "%s:%ld:%s\n", tag, (long)guest_id(t, id), line);
 	}
 	return VIRT_DONE;
 }
 
-static int set_acl(const json_t *kept)
+static int set_acl(const struct template *t, const json_t *kept)
 {
 	const char *path = json_string_value(json_array_get(kept, 0));
 	char *lines = strdup(json_string_value(json_array_get(kept, 2))), *text = NULL;
 	size_t size = 0;
 	FILE *out = open_memstream(&text, &size);
-	int code = out == NULL ? VIRT_FAILED : write_numeric(path, lines, out);
+	int code = out == NULL ? VIRT_FAILED : write_numeric(t, path, lines, out);
 	acl_t acl = out != NULL && fclose(out) == 0 ? acl_from_text(text) : NULL;
 	if (code == VIRT_DONE &&
 	    (acl == NULL ||
@@ -199,6 +212,20 @@ static bool is_device(struct archive_entry *entry)
 	       (link != NULL && strncmp(link + strspn(link, "./"), "dev/", strlen("dev/")) == 0);
 }
 
+/* Version 3 adds the host's ID of the root that has set it, which will be another. */
+static void keep_capability(struct archive_entry *entry, const char *name, const void *value,
+                            size_t size)
+{
+	uint8_t plain[XATTR_CAPS_SZ_2];
+	if (size != XATTR_CAPS_SZ_3) {
+		archive_entry_xattr_add_entry(entry, name, value, size);
+		return;
+	}
+	memcpy(plain, value, sizeof plain);
+	plain[3] = VFS_CAP_REVISION_2 >> VFS_CAP_REVISION_SHIFT;
+	archive_entry_xattr_add_entry(entry, name, plain, sizeof plain);
+}
+
 /* Others, such as SELinux labels and trusted.*, belong to the host that made the archive. */
 static void keep_guest_attributes(struct archive_entry *entry)
 {
@@ -212,9 +239,10 @@ static void keep_guest_attributes(struct archive_entry *entry)
 	archive_entry_xattr_clear(entry);
 	archive_entry_xattr_reset(all);
 	while (archive_entry_xattr_next(all, &name, &value, &size) == ARCHIVE_OK) {
-		if (strncmp(name, "user.", strlen("user.")) == 0 ||
-		    strcmp(name, "security.capability") == 0)
+		if (strncmp(name, "user.", strlen("user.")) == 0)
 			archive_entry_xattr_add_entry(entry, name, value, size);
+		else if (strcmp(name, "security.capability") == 0)
+			keep_capability(entry, name, value, size);
 	}
 	archive_entry_free(all);
 }
@@ -225,22 +253,31 @@ static void show_progress(const struct template *t)
 	if (clock_ms() - shown_ms < PROGRESS_MS)
 		return;
 	shown_ms = clock_ms();
-	dprintf(STDOUT_FILENO, "progress %lld %zu\n",
-	        (long long)archive_filter_bytes(t->archive, -1), t->size_bytes);
+	size_t done = (size_t)archive_filter_bytes(t->archive, -1);
+	dprintf(STDOUT_FILENO, "progress %zu %zu\n", done < t->size_bytes ? done : t->size_bytes,
+	        t->size_bytes);
 }
 
 static int extract_entry(struct template *t, struct archive_entry *entry, struct archive *disk)
 {
-	if (is_device(entry))
+	const char *name = archive_entry_pathname(entry),
+		   *noun = t->imported ? "container" : "template";
+	if (name == NULL)
+		return bad_template(t);
+	if (is_device(entry) ||
+	    strncmp(name + strspn(name, "./"), "etc/vzdump/", strlen("etc/vzdump/")) == 0)
 		return VIRT_DONE;
+	archive_entry_set_uid(entry, guest_id(t, archive_entry_uid(entry)));
+	archive_entry_set_gid(entry, guest_id(t, archive_entry_gid(entry)));
 	keep_acls(t, entry);
 	keep_guest_attributes(entry);
 	if (archive_read_extract2(t->archive, entry, disk) == ARCHIVE_OK)
 		return VIRT_DONE;
 	if (archive_errno(t->archive) == ENOSPC && is_full())
-		return virt_fail(VIRT_REFUSED, TOO_SMALL);
-	return virt_fail(VIRT_REFUSED, "cannot unpack %s from the template: %s",
-	                 archive_entry_pathname(entry), archive_error_string(t->archive));
+		return virt_fail(VIRT_REFUSED,
+		                 "the %s does not fit into the volume: give a larger --disk", noun);
+	return virt_fail(VIRT_REFUSED, "cannot unpack %s from the %s: %s",
+	                 archive_entry_pathname(entry), noun, archive_error_string(t->archive));
 }
 
 /* Without a lookup function, libarchive takes the owners' numbers. */
@@ -260,13 +297,16 @@ static int extract(struct template *t)
 		code = extract_entry(t, entry, disk);
 		show_progress(t);
 	}
-	if (code == VIRT_DONE && result != ARCHIVE_EOF)
+	/* libarchive also accepts an archive that is cut off between two members. */
+	if (code == VIRT_DONE &&
+	    (result != ARCHIVE_EOF ||
+	     archive_filter_bytes(t->archive, 0) <= archive_read_header_position(t->archive)))
 		code = bad_template(t);
 	if (code == VIRT_DONE && archive_write_close(disk) != ARCHIVE_OK)
 		code = virt_fail(VIRT_REFUSED, "cannot finish the folders: %s",
 		                 archive_error_string(disk));
 	for (size_t i = 0; code == VIRT_DONE && i < json_array_size(t->acls); i++)
-		code = set_acl(json_array_get(t->acls, i));
+		code = set_acl(t, json_array_get(t->acls, i));
 	return code;
 }
 
@@ -296,7 +336,9 @@ static int fill_root(const char *uuid, struct template *t, const json_t *setting
 		int code = confine();
 		if (code == VIRT_DONE)
 			code = extract(t);
-		_exit(code == VIRT_DONE ? guest_setup(uuid, settings) : code);
+		if (code == VIRT_DONE)
+			code = t->imported ? guest_adapt(settings) : guest_setup(uuid, settings);
+		_exit(code);
 	}
 	int code = tool_wait(child);
 	if (code > VIRT_AWAY)
@@ -353,6 +395,31 @@ int template_unpack(const char *uuid, const char *template, const char *volume)
 		code = json_is_object(settings)
 		           ? guest_make_host_keys(WORK_FOLDER, settings)
 		           : virt_fail(VIRT_USAGE, "the settings are malformed");
+	if (code == VIRT_DONE)
+		code = make_root(uuid, &t, volume, settings);
+	json_decref(settings);
+	return code;
+}
+
+int template_import(const char *uuid, const char *volume, const char *settings_text)
+{
+	json_t *settings = json_loads(settings_text, 0, NULL),
+	       *parts = json_object_get(settings, "parts");
+	struct template t = {
+	    .imported = true,
+	    .shifted = json_is_true(json_object_get(settings, "shifted")),
+	    .size_bytes = (size_t)json_integer_value(json_object_get(settings, "total_bytes"))};
+	if (volume[0] != '/' || !json_is_array(parts))
+		return virt_fail(VIRT_USAGE, "the settings are malformed");
+	int code = json_array_size(parts) > 0 ? old_root_read(parts) : VIRT_DONE;
+	setlocale(LC_CTYPE, "C.UTF-8");
+	t.archive = archive_read_new();
+	archive_read_support_format_tar(t.archive);
+	if (code == VIRT_DONE && archive_read_open_fd(t.archive, STDIN_FILENO, PIECE) != ARCHIVE_OK)
+		code = bad_template(&t);
+	if (code == VIRT_DONE)
+		code = mounts_make_private();
+	mkdir(WORK_FOLDER, 0700);
 	if (code == VIRT_DONE)
 		code = make_root(uuid, &t, volume, settings);
 	json_decref(settings);

@@ -178,6 +178,11 @@ static int unpack(struct task *t)
 	return service_call(WORDS("unpack", t->uuid, t->words[0], t->words[1]));
 }
 
+static int import(struct task *t)
+{
+	return service_call(WORDS("import", t->uuid, t->words[0], t->words[1]));
+}
+
 /* ---- power ---- */
 
 static int start(struct task *t)
@@ -401,6 +406,7 @@ static const struct word {
     {"definition", 0, EXISTING, print_definition},
     {"compose", 1, 0, compose},
     {"unpack", 2, 0, unpack},
+    {"import", 2, 0, import},
     {"start", 0, EXISTING | SHOWN, start},
     {"stop", 0, EXISTING | SHOWN, stop},
     {"shutdown", 0, EXISTING | SHOWN, shut_down},
