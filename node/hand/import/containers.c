@@ -22,7 +22,9 @@ static void begin_container(struct reader *r, const char *format)
 	if (json_member(r->guest, "id") != NULL)
 		json_object_set_new(r->guest, "name",
 		                    json_sprintf("ct%d", (int)json_number(r->guest, "id")));
-	put_text(r->guest, "name", setting_take(r, "hostname"));
+	const char *name = setting_take(r, "hostname");
+	if (name != NULL && name[0] != '\0')
+		put_text(r->guest, "name", name);
 }
 
 static void read_mount(struct reader *r, const char *device)

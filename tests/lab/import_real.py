@@ -1,0 +1,78 @@
+"""`vm import` from and to LVM, a thin pool and DRBD, with the packages and their sandboxes."""
+import hashlib
+from typing import Any
+
+import counter
+import packages
+from case import case
+from container_template import busybox
+from everyday_real import PATHS, EverydaySite
+from import_files import MIB, compressed, contents, vma_parts
+from site_of import expect, wait_for
+
+NEEDS_WHOLE_IMAGE = True
+MACHINE = "name: shop\nmemory: 16\nnet0: virtio=02:00:00:00:01:04,bridge=vmbr0\nide0: local-lvm:vm-104-disk-0\n"
+CONTAINER = "hostname: wiki\nmemory: 32\nrootfs: local-lvm:vm-500-disk-0,size=12M\n"
+
+
+def on_host(lab: EverydaySite, script: str) -> str:
+    return str(lab.b.sh(f"essaim() {{ command essaim --timeout 2m \"$@\"; }}; cd /srv/old; {script}", limit=900)).strip()
+
+
+def from_a_pipe(lab: EverydaySite) -> None:
+    """The steps of docs/from-proxmox.md. The volume groups hold old data, which must not show in the holes."""
+    disks = {"drive-ide0": counter.image()[:512].ljust(4 * MIB, b"\0"), "drive-virtio1": contents(4 * MIB),
+             "drive-virtio2": contents(4 * MIB)}
+    text = MACHINE + "virtio1: local-lvm:vm-104-disk-1\nvirtio2: local-lvm:vm-104-disk-2\n"
+    lab.b.put("/srv/old/104.vma.gz", compressed("gzip", b"".join(vma_parts(text, disks))))
+    said = on_host(lab, "setpriv --reuid nobody essaim vm import 104.vma.gz --inspect")
+    expect("machine shop" in said, f"the packaged helper inspects it for any user: {said}")
+    command, before = "essaim vm import - --storage fast --storage virtio1=thin --storage virtio2=mirror", lab.logical_volumes()
+    said = on_host(lab, f"head -c 5M 104.vma.gz | {command} 2>&1 || true")
+    expect("truncated" in said and lab.logical_volumes() == before, f"a cut pipe leaves no volume: {said}")
+    on_host(lab, f"cat 104.vma.gz | {command}")
+    found = [lab.checksum(volume) for volume in ("fast/shop", "thin/shop-disk2", "mirror/shop-disk3")]
+    expect(found == [hashlib.sha256(data).hexdigest() for data in disks.values()], "each storage has its disk")
+    on_host(lab, "essaim vm start shop; essaim vm set shop --autostart yes")
+    lab.counts(PATHS["fast"].format("shop"))
+    on_host(lab, "essaim vm migrate shop --to b --storage fast=mirror")
+    lab.counts(PATHS["mirror"].format("shop"))
+    on_host(lab, "essaim vm stop shop")
+
+
+def from_a_logical_volume(lab: EverydaySite) -> None:
+    lab.b.put("/srv/old/104.conf", MACHINE)
+    lab.b.put("/srv/old/boot", counter.image()[:1024])
+    wanted = on_host(lab, "lvcreate -q -y -L 4M -n vm-104-disk-0 vg0 >&2; dd if=boot of=/dev/vg0/vm-104-disk-0 conv=fsync;"
+                          "sha256sum </dev/vg0/vm-104-disk-0 | cut -c1-64")
+    said = on_host(lab, "essaim vm import 104.conf --name busy --storage fast 3</dev/vg0/vm-104-disk-0 2>&1 || true")
+    expect("is in use" in said, f"an open volume is refused: {said}")
+    on_host(lab, "essaim vm import 104.conf --name copy --storage mirror")
+    expect(lab.checksum("mirror/copy") == wanted, "qemu-img works in the sandbox")
+    on_host(lab, "essaim vm import 104.conf --name stays --in-place --confirm stays; essaim vm start stays")
+    lab.counts("/dev/vg0/vm-104-disk-0")
+    on_host(lab, "essaim vm stop stays")
+
+
+def containers(lab: EverydaySite) -> None:
+    lab.b.put("/srv/old/500.conf", CONTAINER)
+    lab.b.put("/srv/old/dump.tgz", busybox(("etc/vzdump/pct.conf", CONTAINER.encode()), ("note", b"kept")))
+    before = on_host(lab, "mkdir root; tar -C root -xf dump.tgz; lvcreate -q -y -L 12M -n vm-500-disk-0 vg0 >&2;"
+                          "mkfs.ext4 -q -F -d root /dev/vg0/vm-500-disk-0 >&2; sha256sum /dev/vg0/vm-500-disk-0")
+    on_host(lab, "essaim vm import 500.conf --storage fast; essaim vm import - --name piped --storage mirror <dump.tgz")
+    expect(on_host(lab, "sha256sum /dev/vg0/vm-500-disk-0; losetup -a") == before, "the source is as it was, and free")
+    for name in ("wiki", "piped"):
+        on_host(lab, f"essaim vm start {name}")
+        wait_for(lambda: on_host(lab, f"essaim ct exec {name} -- /bin/busybox cat /note || true") == "kept", name, 200, 2)
+
+
+@case("import: machines and containers from a pipe and from LVM, onto LVM, a thin pool and DRBD", lasts=900)
+def block_storage(new_site: Any) -> None:
+    lab = EverydaySite(new_site)
+    lab.sh("b", "modprobe loop; ip link add vmbr0 up type bridge; mkdir /srv/old")
+    lab.b.put("/srv/old/storage.cfg", "lvm: local-lvm\n\tvgname vg0\n")
+    from_a_pipe(lab)
+    from_a_logical_volume(lab)
+    lab.b.put("/root/lxc.deb", packages.of_a_host("essaim-lxc")["essaim-lxc"])
+    lab.b.sh("dpkg -i /root/lxc.deb", limit=300)
+    containers(lab)
