@@ -2118,7 +2118,7 @@ paths:
   /v1/vms/import:
     post:
       operationId: vmImport
-      summary: "import a virtual machine from Proxmox or VMware"
+      summary: "import a machine or container from Proxmox or VMware"
       x-command: vm import
       x-role: admin
       parameters:
@@ -2131,13 +2131,17 @@ paths:
               additionalProperties: false
               properties:
                 "file": {"type": "string"}
-                "node": {"type": "string", "description": "the node that has the files and gets the machine; default: this node"}
+                "node": {"type": "string", "description": "the node that has the files and gets the guest; default: this node"}
                 "storage": {"type": "array", "items": {"type": "string"}, "description": "where the disks of an old storage, or one disk, go; can be repeated"}
                 "bridge": {"type": "array", "items": {"type": "string"}, "description": "the bridge for an old network, or for one card; can be repeated"}
-                "name": {"type": "string", "description": "the machine's new name"}
+                "name": {"type": "string", "description": "the guest's new name"}
                 "storage_cfg": {"type": "string", "description": "Proxmox's storage.cfg, if it is not in its usual place"}
                 "in_place": {"type": "boolean", "description": "use the disks where they are, and do not copy them"}
                 "confirm": {"type": "string", "description": "with --in-place: Proxmox can no longer start this machine"}
+                "root": {"type": "string", "description": "a container's root folder or volume, if it is not in its usual place"}
+                "disk": {"type": "string", "description": "the size of a container's new volume; default: its old limits together"}
+                "ip": {"type": "string", "description": "a new static address for a container's eth0: 192.0.2.10/24"}
+                "gateway": {"type": "string", "description": "with --ip: the default gateway"}
                 "inspect": {"type": "boolean", "description": "only show what the file describes"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["file"]

@@ -13,9 +13,11 @@ import daemon
 from case import case
 from cluster import expect, wait_for
 from container_site import Site, site
-from container_template import EXPECTED, LOOK, MARK, busybox
+from container_template import EXPECTED, INITTAB, LOOK, MARK, busybox
 from import_files import MIB, compressed, snapshot, write
 from vms import die
+from web_pages_browser import Browser
+from web_site import Web
 
 HERE = ("--node", "n1", "--storage", "vms", "--bridge", "br0")
 SHIFT = 100000
@@ -154,10 +156,14 @@ def openvz(clusters: list[Any]) -> None:
         expect("address 192.0.2.7/24" in s.sh("old.example.com", "cat /etc/network/interfaces"), "it has the address")
 
         write(root / "etc/vzdump/vps.conf", OPENVZ)
+        write(root / "sbin/getty", "")
+        write(root / "etc/inittab", f"{INITTAB}# On a virtual console\nid:2:initdefault:\n")
         backup = write(old / "vzdump-openvz-101-2011.tgz", compressed("gzip", dump(root, "--sort=name")))
         s.run("vm", "import", backup, *HERE, "--name", "dumped", "--disk", "256M")
         s.start("dumped")
         expect(s.sh("dumped", SHOW_IDENTITY) == KEPT, "the configuration was found behind 10,000 members")
+        expect(s.sh("dumped", "grep -c 'powerfail:/sbin/init 0\\|getty 38400 console' /etc/inittab") == "2",
+               "SysV init gets a shutdown and a console")
 
 
 @case("import: a container that is in use, damaged or outside of its storages is refused", lasts=40, long=True)
@@ -244,3 +250,22 @@ def debian(clusters: list[Any]) -> None:
         s.run("ct", "shutdown", "old")
         s.run(*words)
         expect(boot("ct7") == key and s.sh("ct7", LOOK) == before and all(line in before for line in EXPECTED), before)
+
+
+@case("import: the browser imports a backup, and shows what has changed", lasts=30, long=True)
+def in_the_browser(clusters: list[Any]) -> None:
+    with site(clusters) as s:
+        old = Path(s.c.folder, "old")
+        file = write(old / "vzdump-lxc-500.tar", lxc_dump(root_folder(old / "root"), LXC))
+        b = Browser(clusters, s.c.folder).log_in(Web(clusters, s.c, 3).link())
+        b.go("machines")
+        b.click("Import…")
+        b.fill(file=str(file), node="n1", storage="vms")
+        b.sees("needs the bridge 'vmbr0'", within="dialog")
+        b.fill(bridge="vmbr0=br0")
+        b.sees("mp1 is left out", "net1.ip", within="dialog")
+        b.shot("import")
+        b.submit("Import")
+        b.succeeds("Import a guest from Proxmox or VMware")
+        b.sees("wiki")
+        s.start("wiki")

@@ -15,6 +15,7 @@
 
 #define HOST_KEY "/etc/ssh/ssh_host_%s_key%s"
 #define NETWORKD_UNIT "/lib/systemd/system/systemd-networkd.service"
+#define INITTAB "/etc/inittab"
 #define WANTED "/etc/systemd/system/multi-user.target.wants"
 
 /* RSA is left out because its key takes seconds to make. */
@@ -114,22 +115,34 @@ static int check_init(const char *noun)
 	return VIRT_DONE;
 }
 
+/* Has a line that is not a comment this text? */
+static bool inittab_has(const char *text)
+{
+	char line[1024];
+	bool found = false;
+	struct stat file;
+	FILE *in = stat(INITTAB, &file) == 0 && S_ISREG(file.st_mode) ? fopen(INITTAB, "re") : NULL;
+	while (in != NULL && !found && fgets(line, sizeof line, in) != NULL)
+		found = line[strspn(line, " \t")] != '#' && strstr(line, text) != NULL;
+	if (in != NULL)
+		fclose(in);
+	return found;
+}
+
 /* LXC asks for a shutdown with SIGPWR, and its console is not one of the usual terminals. */
 static int adapt_sysv_init(void)
 {
-	static char table[1 << 16];
-	static const char path[] = "/etc/inittab";
-	struct stat file;
-	if (stat(path, &file) < 0 || !S_ISREG(file.st_mode) ||
-	    !file_read(path, table, sizeof table) || strstr(table, ":initdefault:") == NULL)
-		return VIRT_DONE;
-	FILE *out = open_file(path, true, 0644);
-	if (out != NULL && strstr(table, ":powerfail:/sbin/init 0") == NULL)
-		fputs("\nlxp::powerfail:/sbin/init 0\n", out);
-	if (out != NULL && strstr(table, " console") == NULL && has_match("/sbin/{,a}getty"))
-		fprintf(out, "\nlxc:2345:respawn:/sbin/%sgetty 38400 console\n",
-		        exists("/sbin/getty") ? "" : "a");
-	return close_file(out, path);
+	int code = VIRT_DONE;
+	if (!inittab_has(":initdefault:"))
+		return code;
+	if (!inittab_has(":powerfail:/sbin/init 0"))
+		code = put_file(INITTAB, true, 0644, "\nlxp::powerfail:/sbin/init 0\n");
+	if (code == VIRT_DONE && !inittab_has(" console") && has_match("/sbin/{,a}getty"))
+		code = put_file(INITTAB, true, 0644,
+		                exists("/sbin/getty")
+		                    ? "\nlxc:2345:respawn:/sbin/getty 38400 console\n"
+		                    : "\nlxc:2345:respawn:/sbin/agetty 38400 console\n");
+	return code;
 }
 
 /* ---- identity ---- */

@@ -105,8 +105,8 @@ export function MachinesPage() {
   const blind = list?.nodes.filter(({ libvirt }) => libvirt !== "seen" && libvirt !== "none").map(({ node }) => node);
   return <Page title="Machines" actions={<>
     <Action command="vm adopt" label="Adopt…" title="Adopt a machine from libvirt" />
-    <Action command="vm import" label="Import…" title="Import a machine from Proxmox or VMware"
-      fields={["file", "node", "name", "storage", "bridge", "storage_cfg", "in_place"]} />
+    <Action command="vm import" label="Import…" title="Import a guest from Proxmox or VMware"
+      fields={["file", "node", "name", "storage", "bridge", "disk", "in_place"]} />
     <Action command="vm define" label="Define from XML…" title="Define a machine from libvirt's XML" />
   </>}>
     {Boolean(blind?.length) &&
