@@ -15,6 +15,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -199,9 +200,10 @@ def main(build: Path, named: list[str]) -> int:
         results += check_pages(build, sorted(listed_files(PAGES)))
     files = [path for path in files if path not in exempt and commands(path, build)]
     passed = passed_together(files, build)
-    for path in files:
-        problem = "".join(f"{linter}: {text}" for linter, text in complaints(path, build, passed).items())
-        results.append(report(os.path.relpath(path, ROOT), problem))
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for path, found in zip(files, pool.map(lambda path: complaints(path, build, passed), files)):
+            problem = "".join(f"{linter}: {text}" for linter, text in found.items())
+            results.append(report(os.path.relpath(path, ROOT), problem))
     print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
     return 0 if all(results) else 1
 
