@@ -185,39 +185,9 @@ static void on_daemon_data(struct connection *c, bool hung_up)
 	connection_wake(c);
 }
 
-int server_callback(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in,
-                    size_t size)
+static int on_connection_event(struct lws *wsi, enum lws_callback_reasons reason, void *in,
+                               size_t size)
 {
-	int result = 0;
-	if (wsi == NULL || announce_callback(wsi, reason, &result))
-		return result;
-	switch (reason) {
-	case LWS_CALLBACK_SERVER_NEW_CLIENT_INSTANTIATED:
-		if (connection_open(wsi))
-			return 0;
-		shutdown(lws_get_socket_fd(wsi),
-		         SHUT_RDWR); /* The library would await the handshake. */
-		return -1;
-	case LWS_CALLBACK_WSI_DESTROY: {
-		struct connection *c = lws_get_opaque_user_data(wsi);
-		if (c != NULL && c->client == wsi)
-			connection_free(c);
-		return 0;
-	}
-	case LWS_CALLBACK_HTTP:
-	case LWS_CALLBACK_HTTP_BODY:
-	case LWS_CALLBACK_HTTP_WRITEABLE:
-	case LWS_CALLBACK_HTTP_CONFIRM_UPGRADE:
-	case LWS_CALLBACK_ESTABLISHED:
-	case LWS_CALLBACK_RECEIVE:
-	case LWS_CALLBACK_SERVER_WRITEABLE:
-	case LWS_CALLBACK_RAW_RX_FILE:
-	case LWS_CALLBACK_RAW_WRITEABLE_FILE:
-	case LWS_CALLBACK_RAW_CLOSE_FILE:
-		break;
-	default:
-		return 0;
-	}
 	struct connection *c = lws_get_opaque_user_data(wsi);
 	if (c == NULL)
 		return -1;
@@ -256,6 +226,41 @@ int server_callback(struct lws *wsi, enum lws_callback_reasons reason, void *use
 		c->daemon = NULL;
 		on_daemon_data(c, true);
 		return 0;
+	default:
+		return 0;
+	}
+}
+
+int server_callback(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in,
+                    size_t size)
+{
+	int result = 0;
+	if (wsi == NULL || announce_callback(wsi, reason, &result))
+		return result;
+	switch (reason) {
+	case LWS_CALLBACK_SERVER_NEW_CLIENT_INSTANTIATED:
+		if (connection_open(wsi))
+			return 0;
+		shutdown(lws_get_socket_fd(wsi),
+		         SHUT_RDWR); /* The library would await the handshake. */
+		return -1;
+	case LWS_CALLBACK_WSI_DESTROY: {
+		struct connection *c = lws_get_opaque_user_data(wsi);
+		if (c != NULL && c->client == wsi)
+			connection_free(c);
+		return 0;
+	}
+	case LWS_CALLBACK_HTTP:
+	case LWS_CALLBACK_HTTP_BODY:
+	case LWS_CALLBACK_HTTP_WRITEABLE:
+	case LWS_CALLBACK_HTTP_CONFIRM_UPGRADE:
+	case LWS_CALLBACK_ESTABLISHED:
+	case LWS_CALLBACK_RECEIVE:
+	case LWS_CALLBACK_SERVER_WRITEABLE:
+	case LWS_CALLBACK_RAW_RX_FILE:
+	case LWS_CALLBACK_RAW_WRITEABLE_FILE:
+	case LWS_CALLBACK_RAW_CLOSE_FILE:
+		return on_connection_event(wsi, reason, in, size);
 	default:
 		return 0;
 	}
