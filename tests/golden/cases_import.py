@@ -7,7 +7,8 @@ CONFIGURATION = b"name: web\r\nMemory: 2048\r\nargs: -s\r\nscsi0: tank:vm-9-disk
 EXAMINED = {"definition": "<domain/>", "copies": [], "digest": "0" * 16,
             "guest": {"name": "web", "report": "machine web (proxmox)\n  unused   args\n"}}
 BLANK = '<domain type="kvm"><type arch="x86_64"/></domain>'
-HOST = {"vm examine": done({"node": "n1", "definition": BLANK}) + done({"definition": json.dumps(EXAMINED)})}
+HOST = {"vm examine": done({"node": "n1", "definition": BLANK})
+        + done({"node": "n1", "definition": json.dumps(EXAMINED)})}
 
 CASES = [
     case("vm-import-inspect", "no daemon is asked", "vm import FOLDER/b --inspect", file=CONFIGURATION),

@@ -16,7 +16,8 @@ CONTAINER = "hostname: wiki\nmemory: 32\nrootfs: local-lvm:vm-500-disk-0,size=12
 
 
 def on_host(lab: EverydaySite, script: str) -> str:
-    return str(lab.b.sh(f"essaim() {{ command essaim --timeout 2m \"$@\"; }}; cd /srv/old; {script}", limit=900)).strip()
+    patient = 'essaim() { command essaim --timeout 2m "$@"; }'
+    return str(lab.b.sh(f"{patient}; cd /srv/old; {script}", limit=900)).strip()
 
 
 def from_a_pipe(lab: EverydaySite) -> None:
@@ -27,7 +28,8 @@ def from_a_pipe(lab: EverydaySite) -> None:
     lab.b.put("/srv/old/104.vma.gz", compressed("gzip", b"".join(vma_parts(text, disks))))
     said = on_host(lab, "setpriv --reuid nobody essaim vm import 104.vma.gz --inspect")
     expect("machine shop" in said, f"the packaged helper inspects it for any user: {said}")
-    command, before = "essaim vm import - --storage fast --storage virtio1=thin --storage virtio2=mirror", lab.logical_volumes()
+    command = "essaim vm import - --storage fast --storage virtio1=thin --storage virtio2=mirror"
+    before = lab.logical_volumes()
     said = on_host(lab, f"head -c 5M 104.vma.gz | {command} 2>&1 || true")
     expect("truncated" in said and lab.logical_volumes() == before, f"a cut pipe leaves no volume: {said}")
     on_host(lab, f"cat 104.vma.gz | {command}")
@@ -43,8 +45,8 @@ def from_a_pipe(lab: EverydaySite) -> None:
 def from_a_logical_volume(lab: EverydaySite) -> None:
     lab.b.put("/srv/old/104.conf", MACHINE)
     lab.b.put("/srv/old/boot", counter.image()[:1024])
-    wanted = on_host(lab, "lvcreate -q -y -L 4M -n vm-104-disk-0 vg0 >&2; dd if=boot of=/dev/vg0/vm-104-disk-0 conv=fsync;"
-                          "sha256sum </dev/vg0/vm-104-disk-0 | cut -c1-64")
+    wanted = on_host(lab, "lvcreate -q -y -L 4M -n vm-104-disk-0 vg0 >&2; dd if=boot of=/dev/vg0/vm-104-disk-0;"
+                          "sync; sha256sum </dev/vg0/vm-104-disk-0 | cut -c1-64")
     said = on_host(lab, "essaim vm import 104.conf --name busy --storage fast 3</dev/vg0/vm-104-disk-0 2>&1 || true")
     expect("is in use" in said, f"an open volume is refused: {said}")
     on_host(lab, "essaim vm import 104.conf --name copy --storage mirror")
@@ -63,7 +65,7 @@ def containers(lab: EverydaySite) -> None:
     expect(on_host(lab, "sha256sum /dev/vg0/vm-500-disk-0; losetup -a") == before, "the source is as it was, and free")
     for name in ("wiki", "piped"):
         on_host(lab, f"essaim vm start {name}")
-        wait_for(lambda: on_host(lab, f"essaim ct exec {name} -- /bin/busybox cat /note || true") == "kept", name, 200, 2)
+        wait_for(lambda: on_host(lab, f"essaim ct exec {name} busybox cat /note || true") == "kept", name, 200, 2)
 
 
 @case("import: machines and containers from a pipe and from LVM, onto LVM, a thin pool and DRBD", lasts=900)

@@ -68,7 +68,7 @@ def hot_plug(clusters: list[Any]) -> None:
 
 @case("everyday: a card with a VLAN tag is an untagged port of that VLAN alone", lasts=20)
 def vlan(clusters: list[Any]) -> None:
-    if subprocess.run("unshare -n ip link add br0 type bridge vlan_filtering 1".split(), capture_output=True).returncode:
+    if subprocess.call("unshare -n ip link add br0 type bridge vlan_filtering 1".split(), stderr=subprocess.DEVNULL):
         raise Skip("the kernel's bridges cannot filter VLANs")
     s = site(clusters)
     if int(s.h[1].virsh("--version").stdout.split(".")[0]) < 11:

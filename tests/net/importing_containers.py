@@ -124,8 +124,9 @@ def arrive(clusters: list[Any]) -> None:
         said = report_of(s, file)
         expect("mp0 becomes a folder" in said and "mp1 is left out" in said and "net1.ip" in said, said)
         expect((old / "images/500/vm-500-disk-0.raw").read_bytes() == before, "the source is unchanged")
-        raw = subprocess.run(["debugfs", "-f", "-", s.shared / "wiki.raw"], text=True, capture_output=True, input=(
-            "ea_get -x /srv/pages/page security.capability\nea_get -x /srv/pages/page system.posix_acl_access\n")).stdout
+        asked = "cd /srv/pages\nea_get -x page security.capability\nea_get -x page system.posix_acl_access\n"
+        raw = subprocess.run(["debugfs", "-f", "-", s.shared / "wiki.raw"], text=True, capture_output=True,
+                             input=asked).stdout
         expect("(20) = 01 00 00 02 00 20" in raw, f"the capability names no root of another host: {raw}")
         expect("02 00 04 00 23 00 00 00" in raw, f"the ACL names the user 35: {raw}")
         for name in ("piped", "wiki"):
@@ -239,8 +240,8 @@ def debian(clusters: list[Any]) -> None:
 
         def boot(name: str) -> str:
             s.run("ct", "start", name)
-            return str(wait_for(lambda: subprocess.run([*s.hosts[1].within(), "ssh-keyscan", "-t", "ed25519", "192.0.2.9"],
-                                                       capture_output=True).stdout, "its sshd answers", 120, 1))
+            scan = [*s.hosts[1].within(), "ssh-keyscan", "-t", "ed25519", "192.0.2.9"]
+            return str(wait_for(lambda: subprocess.run(scan, capture_output=True).stdout, "its sshd answers", 120, 1))
         key = boot("old")
         s.sh("old", MARK)
         mac, before = s.sh("old", "cat /sys/class/net/eth0/address"), s.sh("old", LOOK)

@@ -94,7 +94,7 @@ static void put_data(struct target *t, const void *data, size_t size, uint64_t o
 	write_at(t, data, size, offset);
 	unsynced += size;
 	if (unsynced >= WRITE_BEHIND) {
-		/* This starts writing, and frees what is written, so the host keeps its own cache. */
+		/* It starts writing and frees what is written, so the host keeps its cache. */
 		posix_fadvise(t->fd, 0, 0, POSIX_FADV_DONTNEED);
 		unsynced = 0;
 	}
