@@ -2135,6 +2135,7 @@ paths:
                 "storage": {"type": "array", "items": {"type": "string"}, "description": "where the disks of an old storage, or one disk, go; can be repeated"}
                 "bridge": {"type": "array", "items": {"type": "string"}, "description": "the bridge for an old network, or for one card; can be repeated"}
                 "name": {"type": "string", "description": "the guest's new name"}
+                "copy": {"type": "boolean", "description": "give it a new UUID and new MAC addresses, to run beside the original"}
                 "storage_cfg": {"type": "string", "description": "Proxmox's storage.cfg, if it is not in its usual place"}
                 "in_place": {"type": "boolean", "description": "use the disks where they are, and do not copy them"}
                 "confirm": {"type": "string", "description": "with --in-place: Proxmox can no longer start this machine"}
@@ -2142,6 +2143,7 @@ paths:
                 "disk": {"type": "string", "description": "the size of a container's new volume; default: its old limits together"}
                 "ip": {"type": "string", "description": "a new static address for a container's eth0: 192.0.2.10/24"}
                 "gateway": {"type": "string", "description": "with --ip: the default gateway"}
+                "dns": {"type": "string", "description": "with --ip: the name servers"}
                 "inspect": {"type": "boolean", "description": "only show what the file describes"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["file"]

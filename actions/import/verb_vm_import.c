@@ -14,11 +14,14 @@
 #include "actions/storage/disk_plan.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/definition/xml_walk.h"
 #include "actions/vm/vm_steps.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
+
+#define COPY_ADVICE "import it as a second guest with --name NAME --copy"
 
 enum { SOURCE, TARGET }; /* Both are the machine's host. */
 
@@ -100,11 +103,46 @@ static void describe_plan(const json_t *copies, const char *node, struct operati
 	}
 }
 
+struct mac_search {
+	const struct engine_view *view;
+	struct step_why *why;
+	bool taken;
+};
+
+static void check_mac(void *context, const char *path, const char *attribute, const char *value)
+{
+	static struct vm_kept other; /* too large for the stack */
+	struct mac_search *s = context;
+	if (value == NULL || attribute == NULL || strcmp(path, "domain/devices/interface/mac") != 0)
+		return;
+	for (uint32_t cursor = 0; !s->taken && vm_next(s->view, &cursor, &other);) {
+		s->taken = memmem(other.row.definition.data, other.row.definition.size, value,
+		                  strlen(value)) != NULL;
+		if (s->taken)
+			verdict_why(s->why, STEP_FAILED, "'%s' has the MAC address %s already: %s",
+			            other.row.name, value, COPY_ADVICE);
+	}
+}
+
+static int check_is_new(const struct plan_context *context, struct vm_place *out,
+                        struct step_why *why)
+{
+	struct mac_search search = {context->view, why, false};
+	struct step_why first;
+	int r = vm_place_new(context, &definition, out, why);
+	first = *why;
+	if (r == -EEXIST)
+		return REFUSE(r, "%s. Or %s", first.text, COPY_ADVICE);
+	if (r == 0)
+		xml_walk(context->blob, check_mac, &search, NULL);
+	return search.taken ? -EEXIST : r;
+}
+
 static int plan_examined(const struct plan_context *context, const json_t *copies,
                          struct operation_plan *out, struct step_why *why)
 {
 	struct vm_place place;
-	int r = vm_place_new(context, &definition, &place, why);
+	int r = check_is_new(context, &place, why);
 	if (r == 0)
 		r = vm_plan(&place, definition.vm.name, &definition.vm.uuid, out, why);
 	if (r != 0)

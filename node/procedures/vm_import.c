@@ -46,8 +46,9 @@ static int find_hypervisor(struct procedure *p, json_t *source)
 /* Adds the options that the host needs. The caller frees the text. */
 static int describe_source(struct procedure *p, json_t *source, char **out)
 {
-	static const char *const keys[] = {"file",   "piped",    "storage_cfg", "name", "storage",
-	                                   "bridge", "in_place", "inspect",     "root", "disk"};
+	static const char *const keys[] = {"file",    "piped",  "storage_cfg", "name",
+	                                   "storage", "bridge", "in_place",    "inspect",
+	                                   "root",    "disk",   "copy",        "several"};
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
 		if (!json_is_false(json_member(p->args, keys[i])))
 			json_object_set(source, keys[i], json_member(p->args, keys[i]));
@@ -86,6 +87,10 @@ static int examine(struct procedure *p, char **out_source, json_t **out)
 	    strcmp(json_text(json_member(*out, "guest"), "kind"), "machine") != 0)
 		return code;
 	p->failure = no_hypervisor;
+	if (for_machines == CODE_FAILED)
+		failure_hint(
+		    &p->failure,
+		    "a machine needs essaim-virt and libvirt on its host; --node chooses another");
 	return for_machines;
 }
 

@@ -11,8 +11,8 @@ from import_files import MIB, compressed, contents, vma_parts
 from site_of import expect, wait_for
 
 NEEDS_WHOLE_IMAGE = True
-MACHINE = "name: shop\nmemory: 16\nnet0: virtio=02:00:00:00:01:04,bridge=vmbr0\nide0: local-lvm:vm-104-disk-0\n"
-CONTAINER = "hostname: wiki\nmemory: 32\nrootfs: local-lvm:vm-500-disk-0,size=12M\n"
+MACHINE = "name: shop\nmemory: 16\nvga: none\nvirtio0: local-lvm:vm-104-disk-0\n"
+CONTAINER = "hostname: wiki\nmemory: 32\nrootfs: local-lvm:vm-500-disk-0,size=12M\nnet0: name=eth0,bridge=vmbr0\n"
 
 
 def on_host(lab: EverydaySite, script: str) -> str:
@@ -22,7 +22,7 @@ def on_host(lab: EverydaySite, script: str) -> str:
 
 def from_a_pipe(lab: EverydaySite) -> None:
     """The steps of docs/from-proxmox.md. The volume groups hold old data, which must not show in the holes."""
-    disks = {"drive-ide0": counter.image()[:512].ljust(4 * MIB, b"\0"), "drive-virtio1": contents(4 * MIB),
+    disks = {"drive-virtio0": counter.image()[:512].ljust(4 * MIB, b"\0"), "drive-virtio1": contents(4 * MIB),
              "drive-virtio2": contents(4 * MIB)}
     text = MACHINE + "virtio1: local-lvm:vm-104-disk-1\nvirtio2: local-lvm:vm-104-disk-2\n"
     lab.b.put("/srv/old/104.vma.gz", compressed("gzip", b"".join(vma_parts(text, disks))))
@@ -49,9 +49,10 @@ def from_a_logical_volume(lab: EverydaySite) -> None:
                           "sync; sha256sum </dev/vg0/vm-104-disk-0 | cut -c1-64")
     said = on_host(lab, "essaim vm import 104.conf --name busy --storage fast 3</dev/vg0/vm-104-disk-0 2>&1 || true")
     expect("is in use" in said, f"an open volume is refused: {said}")
-    on_host(lab, "essaim vm import 104.conf --name copy --storage mirror")
+    on_host(lab, "essaim vm import 104.conf --name copy --copy --storage mirror")
     expect(lab.checksum("mirror/copy") == wanted, "qemu-img works in the sandbox")
-    on_host(lab, "essaim vm import 104.conf --name stays --in-place --confirm stays; essaim vm start stays")
+    on_host(lab, "essaim vm import 104.conf --name stays --copy --in-place --confirm stays")
+    on_host(lab, "essaim vm start stays")
     lab.counts("/dev/vg0/vm-104-disk-0")
     on_host(lab, "essaim vm stop stays")
 

@@ -136,8 +136,8 @@ def vmware(clusters: list[Any]) -> None:
                for name, data in (("second", second), ("first", first))}
     ovf = {"crm.ovf": (CORPUS / "crm.ovf").read_bytes()}
     run(s, "vm", "import", write(old / "crm.ovf", ovf["crm.ovf"]), *options)
-    run(s, "vm", "import", write(old / "crm.ova", tar(members | ovf)), *options, "--name", "last")
-    code, said = piped(s, compressed("gzip", tar(ovf | members)), "--bridge", "Office=br0", "--name", "piped")
+    run(s, "vm", "import", write(old / "crm.ova", tar(members | ovf)), *options, "--name", "last", "--copy")
+    code, said = piped(s, compressed("gzip", tar(ovf | members)), "--bridge", "Office=br0", "--name", "piped", "--copy")
     expect(code == 0, said)
     for name in ("crm", "last", "piped"):
         expect(data_of(s, name) == [first, second, bytes(MIB)], f"{name} has its disks in their order")
@@ -151,7 +151,7 @@ def vmware(clusters: list[Any]) -> None:
         for file in (old / "crm.ovf", write(old / "plain.ova", tar(ovf | listed | members)),
                      write(old / "first.ova", compressed("gzip", tar(ovf | listed | members))),
                      write(old / "last.ova", compressed("gzip", tar(ovf | members | listed)))):
-            words = ("vm", "import", file, *options, "--name", f"sum-{file.stem}")
+            words = ("vm", "import", file, *options, "--copy", "--name", f"sum-{file.stem}")
             if number == 0:
                 run(s, *words)
             else:
@@ -160,6 +160,14 @@ def vmware(clusters: list[Any]) -> None:
     for kind in ("raw", "qcow2", "vmdk", "vdi", "vhdx", "vpc"):
         run(s, "vm", "import", image(old / f"bare-{kind}.img", second, kind), *HERE)
         expect(data_of(s, f"bare-{kind}")[0].rstrip(b"\0") == second.rstrip(b"\0"), f"an image in {kind}")
+    fixed = image(old / "fixed.vhd", second, "vpc", "-o", "subformat=fixed,force_size=on")
+    run(s, "vm", "import", fixed, *HERE)
+    expect(data_of(s, "fixed") == [second], "a fixed VHD loses its footer")
+    bare = (old / f"bare-{kind}.img" for kind in ("qcow2", "vmdk", "vdi", "vpc"))
+    for file in (fixed, *bare, old / "till_1-s001.vmdk"):
+        write(file, file.read_bytes()[:-30208])  # It is cut within its last cluster.
+        named = old / "till.vmx" if "till" in file.name else file
+        refused(s, "vm", "import", named, *options, "--name", "cut", "--copy", says="truncated", dry_run=False)
     run(s, "vm", "start", "Caf-till", "crm")
 
 
@@ -177,6 +185,13 @@ def refusals(clusters: list[Any]) -> None:
                          ("local:7/out.vmdk", "outside of its folder"), ("local:7/linked.vmdk", "is a link"),
                          ("tank:vm-7-disk-0", "does not give a path"), ("local:7/gone.raw", "does not exist")):
         refused(s, "vm", "import", write(folder / "7.conf", f"ide0: {volume}\n"), *HERE, says=says)
+
+    file = write(folder / "7.conf", "ide0: local:7/vm-7-disk-0.raw\nnet0: virtio=02:00:00:00:00:07,bridge=br0\n")
+    write(folder / "vm-7-disk-0.raw", bytes(MIB))
+    for option, value, says in (("--bridge", "bro=br0", "has net0 on br0"), ("--bridge", "lo", "needs the bridge 'lo'"),
+                                ("--bridge", "a:br0", "write FROM=TO"), ("--storage", "ide1=none", "has ide0 on local"),
+                                ("--storage", "vms", "at most one"), ("--disk", "1G", "for containers")):
+        refused(s, "vm", "import", file, *HERE, option, value, says=says)
 
     data = contents(9 * MIB)
     variables = Path("/usr/share/OVMF/OVMF_VARS_4M.fd").read_bytes()
@@ -213,8 +228,17 @@ def in_place(clusters: list[Any]) -> None:
     cards = "net0: e1000=02:00:00:00:00:01,bridge=br0\nnet9: rtl8139=02:00:00:00:00:02,bridge=br0,tag=5\nnet2: virtio\n"
     write(old / "qemu-server/9.conf", SMALL)
     for number, more in ((12, "vga: cirrus\nrng0: source=/dev/urandom\n"), (13, "machine: q35\nscsihw: megasas\n")):
-        write(old / f"qemu-server/{number}.conf", f"memory: 32\ncpu: host\n{drives}{cards}{more}")
-    refused(s, "vm", "import", old, *HERE, "--bridge", "br0.5=br0", says="1 of 3 guests have failed")
+        own = cards.replace("02:00:00", f"02:00:{number}")
+        write(old / f"qemu-server/{number}.conf", f"memory: 32\ncpu: host\n{drives}{own}{more}")
+    backups = {month: contents(MIB) for month in ("01", "12", "06")}
+    for month, data in backups.items():
+        write(old / f"vzdump-qemu-50-2024_{month}_01.vma", b"".join(vma_parts(SMALL, {"drive-ide0": data})))
+    write(old / "vzdump-qemu-50-2025_01_01.log", "The backup has failed.")
+    refused(s, "vm", "import", old, *HERE, "--bridge", "br0.5=br0", says="1 of 4 guests have failed")
+    expect(data_of(s, "vm50") == [backups["12"]], "the newest backup is taken")
+    again = ("vm", "import", old / "qemu-server/12.conf", *HERE, "--bridge", "br0.5=br0", "--name", "twin")
+    refused(s, *again, says="'vm12' has the MAC address")
+    run(s, *again, "--copy")
     run(s, "vm", "start", "vm12", "vm13")
     wait_for(lambda: "Bus  6, device  18" in s.h[1].virsh("qemu-monitor-command", "vm13", "--hmp", "info pci").stdout,
              "the firmware gives net0 of a q35 machine Proxmox's address, which Linux calls enp6s18", 120, 1)
@@ -235,7 +259,7 @@ def in_place(clusters: list[Any]) -> None:
 
 @case("import: a cancel, a dead client and a dead daemon in the middle of a pipe leave nothing", lasts=60, long=True)
 def interrupted(clusters: list[Any]) -> None:
-    s, _ = import_site(clusters)
+    s, old = import_site(clusters)
     data = contents(24 * MIB)
     whole = b"".join(vma_parts(SMALL, {"drive-ide0": data}))
     for fault in ("cancel", "client", "daemon", "both"):
@@ -246,6 +270,10 @@ def interrupted(clusters: list[Any]) -> None:
         number = wait_for(lambda: next((op["operation"] for op in s.c.essaim(3, "op", "list")
                                         if op["verb"] == "import" and op["state"] == "running"), 0), "it is listed")
         if fault == "cancel":
+            beside = ("vm", "import", write(old / "bare.raw", bytes(MIB)), "--storage", "local", "--node", "n2")
+            run(s, *beside)  # Neither has a UUID, and they do not lock each other.
+            run(s, "vm", "delete", "bare", "--confirm", "bare")
+            run(s, "volume", "confirm", "bare")
             run(s, "op", "cancel", number)
         if fault in ("daemon", "both"):
             die(s.h, 1)

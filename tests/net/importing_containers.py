@@ -115,7 +115,7 @@ def arrive(clusters: list[Any]) -> None:
         code, said = piped(s, backup[:members[-1].offset], "--name", "cut")
         expect(code == 1 and "its end is missing" in said, f"it is cut between two members: {said}")
         leaves_nothing(s)
-        code, said = piped(s, compressed("lzop", backup), "--name", "piped")
+        code, said = piped(s, compressed("lzop", backup), "--name", "piped", "--copy")
         expect(code == 0 and "mp1 is left out" in said and "--ha restart" in said, said)
 
         shifted_sources(old)
@@ -133,7 +133,8 @@ def arrive(clusters: list[Any]) -> None:
             s.becomes(name, {"n1": "off"})
             s.start(name)
             expect(s.sh(name, SHOW_IDENTITY) == KEPT, "it has its identity")
-            expect(s.sh(name, "cat /sys/class/net/eth1/address") == "02:00:00:00:05:01", "and its card")
+            mac = s.sh(name, "cat /sys/class/net/eth1/address")
+            expect((mac == "02:00:00:00:05:01") == (name == "wiki"), f"and its card, unless it is a copy: {mac}")
         expect(s.sh("piped", "cat /srv/pages/page; [ ! -e /etc/vzdump/pct.conf ]") == "saved", "mp0 is there")
         expect(s.sh("wiki", "cd /srv/pages; stat -c '%u:%g %a %h' page /bin/busybox;"
                             "[ -p fifo -a ! -e /out/file -a ! -e /host/passwd ]").split()[:4] ==
@@ -160,7 +161,7 @@ def openvz(clusters: list[Any]) -> None:
         write(root / "sbin/getty", "")
         write(root / "etc/inittab", f"{INITTAB}# On a virtual console\nid:2:initdefault:\n")
         backup = write(old / "vzdump-openvz-101-2011.tgz", compressed("gzip", dump(root, "--sort=name")))
-        s.run("vm", "import", backup, *HERE, "--name", "dumped", "--disk", "256M")
+        s.run("vm", "import", backup, *HERE, "--name", "dumped", "--disk", "256M@vms")
         s.start("dumped")
         expect(s.sh("dumped", SHOW_IDENTITY) == KEPT, "the configuration was found behind 10,000 members")
         expect(s.sh("dumped", "grep -c 'powerfail:/sbin/init 0\\|getty 38400 console' /etc/inittab") == "2",
@@ -249,6 +250,7 @@ def debian(clusters: list[Any]) -> None:
         words = ("vm", "import", file, *HERE, "--root", s.shared / "old.raw")
         s.refused(*words, says="shut its container down")
         s.run("ct", "shutdown", "old")
+        s.run("vm", "undefine", "old")
         s.run(*words)
         expect(boot("ct7") == key and s.sh("ct7", LOOK) == before and all(line in before for line in EXPECTED), before)
 

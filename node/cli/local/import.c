@@ -16,6 +16,7 @@
 #include "node/cli/local/import_pipe.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
+#include "node/cli/show/show.h"
 #include "node/cli/terminal/human.h"
 #include "node/cli/terminal/reasons.h"
 #include "node/commands/json.h"
@@ -52,21 +53,43 @@ static bool is_pipe(const char *path)
 	return strcmp(path, "-") == 0 || (stat(path, &file) == 0 && S_ISFIFO(file.st_mode));
 }
 
-/* The subfolders are those of /etc/pve. */
-static void add_folder(const char *folder, bool top, json_t *files)
+static bool is_guest(const char *name)
 {
 	static const char *const guests[] = {"[0-9]*.conf", "*.vmx",   "*.ovf",       "*.ova",
 	                                     "*.vma",       "*.vma.*", "vzdump-*.t*", NULL};
 	static const char *const others[] = {"*.log", "*.notes", "*.protected", "*.tmp", NULL};
+	return matches(name, guests) && !matches(name, others);
+}
+
+/* The names of one guest's backups differ only in their date: vzdump-qemu-104-DATE.vma */
+static bool has_newer_backup(const char *name, struct dirent *const *later, int count)
+{
+	int size = 0;
+	if (sscanf(name, "vzdump-%*[a-z]-%*[0-9]-%n", &size) < 0)
+		return false;
+	for (int i = 0; size > 0 && i < count; i++) {
+		if (strncmp(later[i]->d_name, name, (size_t)size) == 0 &&
+		    is_guest(later[i]->d_name))
+			return true;
+	}
+	return false;
+}
+
+/* The subfolders are those of /etc/pve. */
+static void add_folder(const char *folder, bool top, json_t *files)
+{
 	static const char *const subfolders[] = {"qemu-server", "lxc", "openvz", NULL};
 	struct dirent **entries = NULL;
 	int count = scandir(folder, &entries, NULL, versionsort);
 	for (int i = 0; i < count; i++) {
 		const char *name = entries[i]->d_name;
-		json_t *path = json_sprintf("%s/%s", folder, name);
+		json_t *path = json_sprintf("%s%s%s", folder,
+		                            strrchr(folder, '/')[1] == '\0' ? "" : "/", name);
 		if (path != NULL && top && matches(name, subfolders))
 			add_folder(json_string_value(path), false, files);
-		else if (matches(name, guests) && !matches(name, others))
+		else if (is_guest(name) && has_newer_backup(name, entries + i + 1, count - i - 1))
+			show_notice("%s is skipped, because that guest has a newer backup", name);
+		else if (is_guest(name))
 			json_array_append(files, path);
 		json_decref(path);
 		free(entries[i]);
@@ -104,8 +127,10 @@ static int list_files(json_t *args, json_t *files, struct failure *f)
 		json_decref(path);
 		if (json_array_size(files) == before)
 			return refuse(f, CODE_FAILED, given,
-			              "it has no configuration or archive of a guest in it, or "
-			              "cannot be read");
+			              access(given, R_OK) < 0
+			                  ? strerror(errno)
+			                  : "it has no NUMBER.conf, VMX, OVF or archive in it; "
+			                    "name other files themselves");
 	}
 	if (json_member(args, "root") != NULL)
 		json_object_set_new(args, "root", absolute(json_text(args, "root")));
@@ -253,8 +278,13 @@ static int import_several(const struct invocation *in, const json_t *files, json
 	int worst = CODE_DONE;
 	for (size_t i = 0; i < json_array_size(files); i++) {
 		struct failure one = {0};
+		if (json_array_size(files) > 1)
+			show_notice("%s:", json_string_value(json_array_get(files, i)));
 		int code = import_one(in, json_array_get(files, i), guests, &one);
 		fflush(stdout);
+		if (code == CODE_FAILED)
+			snprintf(one.what, sizeof one.what, "cannot import '%.200s'",
+			         json_string_value(json_array_get(files, i)));
 		if (code != CODE_DONE)
 			failure_print(&one, in->globals->json);
 		failed += code != CODE_DONE;
@@ -270,6 +300,8 @@ int import_perform(struct invocation *in, struct failure *f)
 	json_t *files = json_array(), *guests = json_array();
 	int code = list_files(in->args, files, f);
 	bool several = json_array_size(files) > 1 || is_folder(json_text(in->args, "file"));
+	if (json_array_size(files) > 1)
+		json_object_set_new(in->args, "several", json_true());
 	if (code == CODE_DONE)
 		code = several ? import_several(in, files, guests, f)
 		               : import_one(in, json_array_get(files, 0), guests, f);

@@ -125,7 +125,7 @@ static const char *reason_to_omit(const struct locator *l, const json_t *disk, b
 	const char *device = json_text(disk, "device");
 	bool archive = l->source->kind == SOURCE_TAR, bound = json_text(disk, "source")[0] == '/',
 	     root = same_word(device, "rootfs"), none = same_word(json_text(disk, "to"), "none");
-	if (archive && !root && (bound || !json_truth(disk, "in_backup")))
+	if (archive && !root && (bound || !json_truth(disk, "in_backups")))
 		return "because the backup does not contain it";
 	if (none && (root || archive))
 		fail("%s cannot be left out%s", device, root ? "" : " of a backup");

@@ -27,10 +27,24 @@
 
 /* ---- the definition ---- */
 
+/* As in `ct create`, the storage may follow. */
+static uint64_t given_size(json_t *root, const char *text)
+{
+	char size[KEY_SIZE];
+	struct error error;
+	uint64_t bytes = 0;
+	const char *at = strchrnul(text, '@');
+	say(size, sizeof size, "%.*s", (int)(at - text), text);
+	if (size_parse(size, &bytes, &error) < 0)
+		fail("--disk: %s", error.text);
+	if (*at == '@')
+		put_text(root, "to", at + 1);
+	return bytes;
+}
+
 static void choose_size(json_t *guest, const json_t *request)
 {
 	const json_t *disks = json_member(guest, "disks");
-	struct error error;
 	uint64_t total = 0, data = 0;
 	for (size_t i = 0; i < json_array_size(disks); i++) {
 		const json_t *disk = json_array_get(disks, i);
@@ -42,9 +56,8 @@ static void choose_size(json_t *guest, const json_t *request)
 		total += size;
 		data += (uint64_t)json_number(disk, "data_bytes");
 	}
-	if (json_member(request, "disk") != NULL &&
-	    size_parse(json_text(request, "disk"), &total, &error) < 0)
-		fail("--disk: %s", error.text);
+	if (json_member(request, "disk") != NULL)
+		total = given_size(json_array_get(disks, 0), json_text(request, "disk"));
 	if (total < data || total < ROOT_BYTES_MIN || total > IMPORT_DISK_MAX)
 		fail("its volume must hold its files, and have 8 MiB to 64 TiB: give another size "
 		     "with --disk SIZE");
@@ -57,6 +70,9 @@ void container_complete(json_t *guest, const json_t *request)
 	if (json_truth(request, "in_place"))
 		fail("the files of a container must be copied into a volume: leave out --in-place");
 	choose_size(guest, request);
+	if (json_member(request, "address") != NULL)
+		guest_change(guest, "its network configuration is replaced, and eth0 gets %s",
+		             json_text(json_member(request, "address"), "ip"));
 	if (json_number(guest, "memory_mib") == 0) {
 		put_number(guest, "memory_mib", DEFAULT_MEMORY_MIB);
 		guest_change(guest, "its memory becomes 1 GiB, because a container needs a limit: "
@@ -95,7 +111,7 @@ char *container_definition(json_t *guest)
 	const json_t *cards = json_member(guest, "network_cards");
 	d.memory_bytes = (uint64_t)json_number(guest, "memory_mib") << 20;
 	d.cpus = (uint32_t)json_number(guest, "vcpus");
-	random_bytes(d.uuid.bytes, sizeof d.uuid.bytes);
+	random_uuid(&d.uuid);
 	vm_uuid_mark_container(&d.uuid);
 	say(d.name, sizeof d.name, "%s", json_text(guest, "name"));
 	say(d.disk, sizeof d.disk, "/imported");

@@ -46,7 +46,7 @@ static void read_mount(struct reader *r, const char *device)
 	    (decimal_parse(size, INT64_MAX, &bytes) || size_parse(size, &bytes, &ignored) == 0))
 		put_number(disk, "size_bytes", bytes);
 	snprintf(key, sizeof key, "%s.backup", device);
-	put_flag(disk, "in_backup", root || setting_flag(r, key, false));
+	put_flag(disk, "in_backups", root || setting_flag(r, key, false));
 }
 
 static void read_card(struct reader *r, const char *device, const char *name_option,
@@ -62,6 +62,12 @@ static void read_card(struct reader *r, const char *device, const char *name_opt
 	snprintf(key, sizeof key, "%s.tag", device);
 	if (json_member(r->settings, key) != NULL)
 		put_number(card, "vlan", setting_number(r, key, 0, VLAN_MAX));
+	snprintf(key, sizeof key, "%s.firewall", device);
+	if (setting_flag(r, key, false))
+		guest_change(
+		    r->guest,
+		    "%s is not filtered, because Proxmox's firewall rules are not imported",
+		    device);
 	snprintf(key, sizeof key, "%s.type", device);
 	if (same_word(json_text(r->settings, key), "veth"))
 		setting_take(r, "%s", key);
@@ -127,11 +133,10 @@ static void read_venet(struct reader *r)
 		return;
 	json_t *card = guest_add(r->guest, "network_cards", "venet0");
 	put_text(card, "bridge", "vmbr0");
-	guest_change(
-	    r->guest,
-	    "venet0 becomes a card on a bridge, because only OpenVZ has venet. Its address "
-	    "%.60s must be set again: with --ip and --gateway, or in the guest",
-	    addresses);
+	guest_change(r->guest,
+	             "venet0 becomes a card on a bridge, because only OpenVZ has venet. Its "
+	             "address %.60s is not carried over without --ip and --gateway",
+	             addresses);
 }
 
 static void read_openvz_cards(struct reader *r)
@@ -188,8 +193,8 @@ void read_openvz(struct reader *r, char *text, const char *file)
 
 json_t *container_add_root(json_t *guest)
 {
-	json_t *root =
-	    json_pack("{s:s, s:s, s:b}", "device", "rootfs", "mount_point", "/", "in_backup", true);
+	json_t *root = json_pack("{s:s, s:s, s:b}", "device", "rootfs", "mount_point", "/",
+	                         "in_backups", true);
 	json_array_insert_new(json_member(guest, "disks"), 0, root);
 	return root;
 }

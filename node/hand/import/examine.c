@@ -3,14 +3,19 @@
  */
 #include <ctype.h>
 #include <dirent.h>
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 #include "actions/engine/verb.h"
 #include "node/hand/import/import.h"
 #include "node/hand/lxc/definition.h"
+#include "node/random_bytes.h"
 #include "proto/records/vm.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
@@ -70,6 +75,18 @@ static void choose_cpu(json_t *guest)
 		closedir(folder);
 }
 
+static bool is_bridge(const char *name)
+{
+	struct ethtool_drvinfo driver = {.cmd = ETHTOOL_GDRVINFO};
+	struct ifreq link = {.ifr_data = (char *)&driver};
+	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	say(link.ifr_name, sizeof link.ifr_name, "%s", name);
+	bool found = strlen(name) <= VM_BRIDGE_MAX && ioctl(fd, SIOCETHTOOL, &link) == 0 &&
+	             same_word(driver.driver, "bridge");
+	close(fd);
+	return found;
+}
+
 /* A card with a VLAN tag needs a bridge for that VLAN, which Proxmox calls vmbr0v20. False: it is
  * left out. */
 static bool choose_bridge(json_t *guest, json_t *card, const json_t *option)
@@ -91,7 +108,7 @@ static bool choose_bridge(json_t *guest, json_t *card, const json_t *option)
 		return false;
 	}
 	to = to != NULL ? to : usual;
-	if (to[0] != '\0' && (strlen(to) > VM_BRIDGE_MAX || if_nametoindex(to) == 0))
+	if (to[0] != '\0' && !is_bridge(to))
 		fail("%s needs the bridge '%s'%s, which its host does not have: create it, or "
 		     "choose one with --bridge %s=BRIDGE",
 		     device, to, vlan != 0 ? " for its VLAN" : "",
@@ -123,24 +140,16 @@ static void leave_in_place(const struct source *source)
 	}
 }
 
-/* --disk is allowed, because a folder can have both kinds of guests. */
-static void check_options(const json_t *guest, const json_t *request)
-{
-	if (!is_container(guest) &&
-	    (json_member(request, "root") != NULL || json_member(request, "address") != NULL))
-		fail("it is a machine, and --root and --ip are for containers");
-}
-
 void import_prepare(const json_t *request, struct source *out)
 {
 	source_read(request, out);
 	json_t *guest = out->guest, *disks = json_member(guest, "disks");
 	if (same_word(json_text(guest, "kind"), "storage"))
 		fail("it describes storages: give it together with the configuration of a guest");
-	check_options(guest, request);
 	if (is_container(guest) &&
 	    !same_word(json_text(json_array_get(disks, 0), "device"), "rootfs"))
 		container_add_root(guest);
+	check_options(guest, request);
 	if (json_array_size(disks) + json_array_size(json_member(guest, "cd_drives")) >
 	    4 * VM_DISKS_MAX)
 		fail("it has far more drives than the %d that a machine can have", VM_DISKS_MAX);
@@ -206,12 +215,40 @@ static void add_report(json_t *guest)
 	free(report);
 }
 
+void random_uuid(struct vm_uuid *out)
+{
+	random_bytes(out->bytes, sizeof out->bytes);
+	out->bytes[6] = (uint8_t)((out->bytes[6] & 0x0f) | 0x40); /* version 4 of RFC 9562 */
+	out->bytes[8] = (uint8_t)((out->bytes[8] & 0x3f) | 0x80);
+}
+
+/* The operation locks the UUID, so a machine needs one already. */
+static void choose_identity(json_t *guest, bool copy)
+{
+	char text[VM_UUID_TEXT];
+	struct vm_uuid uuid;
+	const json_t *cards = json_member(guest, "network_cards");
+	for (size_t i = 0; copy && i < json_array_size(cards); i++)
+		json_object_del(json_array_get(cards, i), "mac");
+	if (copy)
+		guest_change(guest, "it gets a new UUID and new MAC addresses, as --copy asks");
+	if (is_container(guest) || (!copy && json_member(guest, "uuid") != NULL))
+		return;
+	random_uuid(&uuid);
+	vm_uuid_text(&uuid, text);
+	put_text(guest, "uuid", text);
+	if (copy)
+		json_object_del(guest, "generation_id");
+}
+
 static json_t *examine(const json_t *request)
 {
 	char digest[17];
 	struct source source;
 	import_prepare(request, &source);
 	json_t *guest = source.guest, *cards = json_member(guest, "network_cards");
+	import_digest(guest, digest);
+	choose_identity(guest, json_truth(request, "copy"));
 	choose_cpu(guest);
 	for (size_t i = 0; i < json_array_size(cards);) {
 		if (choose_bridge(guest, json_array_get(cards, i), json_member(request, "bridge")))
@@ -224,7 +261,6 @@ static json_t *examine(const json_t *request)
 	char *definition = is_container(guest)
 	                       ? container_definition(guest)
 	                       : guest_definition(guest, json_text(request, "domain_type"));
-	import_digest(guest, digest);
 	add_report(guest);
 	json_t *answer = json_pack("{s:o, s:s, s:s, s:o}", "copies", list_copies(&source),
 	                           "definition", definition, "digest", digest, "guest", guest);

@@ -86,7 +86,10 @@ static void examine_descriptor(json_t *disk, int fd)
 /* QEMU gets a descriptor of our own, so that it cannot read the original in another way. */
 static int write_descriptor(const json_t *extents)
 {
-	int fd = memfd_create("descriptor", 0);
+	static int fd = -1; /* Only the latest one is in use. */
+	if (fd >= 0)
+		close(fd);
+	fd = memfd_create("descriptor", 0);
 	dprintf(fd, "# Disk "
 	            "DescriptorFile\nversion=1\nCID=fffffffe\nparentCID=ffffffff\ncreateType="
 	            "\"twoGbMaxExtentFlat\"\n");
@@ -145,6 +148,22 @@ static uint64_t ask_size(const json_t *disk)
 	return size;
 }
 
+/* A fixed VHD is a raw disk with a footer. Returns the size of that disk. */
+static uint64_t without_footer(json_t *disk, int fd, uint64_t bytes)
+{
+	size_t size = 0;
+	if (!ends_with(json_text(disk, "source"), ".vhd") || json_member(disk, "length") != NULL ||
+	    bytes < SECTOR)
+		return bytes;
+	char *last = read_start(fd, bytes - SECTOR, SECTOR, &size);
+	if (!has_magic((struct bytes){(uint8_t *)last, size}, 0, "conectix"))
+		refuse(disk, "it is truncated, or is not a VHD image");
+	free(last);
+	put_number(disk, "offset", 0);
+	put_number(disk, "length", bytes - SECTOR);
+	return bytes - SECTOR;
+}
+
 void image_examine(json_t *disk)
 {
 	struct image_header header = {"raw", 0, false};
@@ -175,7 +194,7 @@ void image_examine(json_t *disk)
 		examine_descriptor(disk, fd);
 	else
 		put_number(disk, "size_bytes",
-		           same_word(header.format, "raw") ? bytes
+		           same_word(header.format, "raw") ? without_footer(disk, fd, bytes)
 		           : header.size_bytes != 0        ? header.size_bytes
 		                                           : ask_size(disk));
 	free(start);
@@ -189,9 +208,11 @@ const char *format_by_name(const char *name)
 
 /* ---- converting ---- */
 
-/* Returns its exit code, and the start of its complaint. It prints "    (12.50/100%)\r". */
-static int run_qemu_img(const char *const *words, const struct target *target,
-                        void (*done)(const struct target *, unsigned), char said[400])
+typedef void take_line(const void *context, const char *line);
+
+/* Returns its exit code, and the first line of its complaint. Its lines end with `delimiter`. */
+static int run_qemu_img(const char *const *words, char delimiter, take_line *take,
+                        const void *context, char said[400])
 {
 	union {
 		const char *const *given;
@@ -206,9 +227,9 @@ static int run_qemu_img(const char *const *words, const struct target *target,
 	FILE *in = child > 0 && close(ends[1]) == 0 ? fdopen(ends[0], "r") : NULL;
 	if (in == NULL)
 		fail_errno("run", words[0]);
-	while (getdelim(&line, &room, '\r', in) > 0) {
-		if (done != NULL && strchr(line, '(') != NULL)
-			done(target, (unsigned)strtoul(strchr(line, '(') + 1, NULL, 10));
+	while (getdelim(&line, &room, delimiter, in) > 0) {
+		if (take != NULL)
+			take(context, line);
 	}
 	free(line);
 	fclose(in);
@@ -216,26 +237,87 @@ static int run_qemu_img(const char *const *words, const struct target *target,
 		fail("qemu-img was killed");
 	ssize_t got = pread(errors, said, 399, 0);
 	said[got > 0 ? got : 0] = '\0';
+	said[strcspn(said, "\n")] = '\0';
 	close(errors);
 	return WEXITSTATUS(status);
+}
+
+/* A line is {"length": N, "offset": N, ...}. Only data that is not compressed has an offset. */
+static void check_extent(const void *disk, const char *line)
+{
+	json_t *extent = json_loads(line + strspn(line, "[,"), JSON_DISABLE_EOF_CHECK, NULL);
+	if (json_truth(extent, "data") && json_member(extent, "offset") != NULL &&
+	    json_number(extent, "offset") + json_number(extent, "length") >
+	        json_number(disk, "end"))
+		refuse(disk, "it is truncated. Copy it again");
+	json_decref(extent);
+}
+
+/* QEMU reads zeros where a truncated image has lost its data. */
+static void require_whole(const json_t *image)
+{
+	char said[400];
+	uint64_t end;
+	json_t *disk = json_copy((json_t *)image);
+	close(open_source(json_text(disk, "path"), &end));
+	if (json_member(disk, "length") != NULL)
+		end = (uint64_t)(json_number(disk, "offset") + json_number(disk, "length"));
+	put_number(disk, "end", end);
+	char *name = qemu_name(disk);
+	if (run_qemu_img(WORDS(QEMU_IMG, "map", "--output=json", name), '\n', check_extent, disk,
+	                 said) != 0)
+		fail("%s is truncated or damaged: %s", json_text(disk, "device"), said);
+	free(name);
+	json_decref(disk);
+}
+
+static void require_sound(const json_t *disk)
+{
+	char said[400], *name = qemu_name(disk);
+	const char *format = json_text(disk, "format");
+	const json_t *extents = json_member(disk, "extents"), *extent;
+	int code = same_word(format, "qcow2") || same_word(format, "vmdk")
+	               ? run_qemu_img(WORDS(QEMU_IMG, "check", "-q", name), '\n', NULL, NULL, said)
+	               : 0;
+	free(name);
+	if (code != 0 && code != CHECK_FOUND_LEAKS)
+		fail("%s is truncated or damaged: %s", json_text(disk, "device"), said);
+	if (extents == NULL && !same_word(format, "raw"))
+		require_whole(disk);
+	for (size_t i = 0; (extent = json_array_get(extents, i)) != NULL; i++) {
+		json_t *part = json_pack("{s:s, s:s, s:s, s:[O]}", "device",
+		                         json_text(disk, "device"), "format", "vmdk", "path",
+		                         json_text(extent, "file"), "extents", extent);
+		if (json_truth(extent, "sparse"))
+			require_whole(part);
+		json_decref(part);
+	}
+}
+
+struct progress {
+	const struct target *target;
+	void (*done)(const struct target *, unsigned);
+};
+
+/* A line is "    (12.50/100%)". */
+static void take_progress(const void *context, const char *line)
+{
+	const struct progress *p = context;
+	if (strchr(line, '(') != NULL)
+		p->done(p->target, (unsigned)strtoul(strchr(line, '(') + 1, NULL, 10));
 }
 
 void image_convert(const json_t *disk, const struct target *target,
                    void (*done)(const struct target *, unsigned))
 {
-	char said[400], to[32], *name = qemu_name(disk);
-	const char *format = json_text(disk, "format");
-	/* QEMU reads zeros where a truncated image has lost its data. */
-	int code = same_word(format, "qcow2") || same_word(format, "vmdk")
-	               ? run_qemu_img(WORDS(QEMU_IMG, "check", "-q", name), target, NULL, said)
-	               : 0;
-	if (code != 0 && code != CHECK_FOUND_LEAKS)
-		fail("%s is truncated or damaged: %s", json_text(disk, "device"), said);
+	char said[400], to[32];
+	require_sound(disk);
+	char *name = qemu_name(disk);
 	int inherited = dup(target->fd);
 	say(to, sizeof to, "/proc/self/fd/%d", inherited);
 	if (run_qemu_img(WORDS(QEMU_IMG, "convert", "-n", "-p", "-O", "raw", name, to,
 	                       target->zeroed ? "--target-is-zero" : NULL),
-	                 target, done, said) != 0)
+	                 '\r', take_progress, &(struct progress){target, done}, said) != 0)
 		fail("cannot copy %s: %s", json_text(disk, "device"), said);
 	close(inherited);
 	free(name);

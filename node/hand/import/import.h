@@ -29,6 +29,7 @@
 #include "node/hand/copy/copy.h"
 #include "node/hand/import/binary_formats.h"
 #include "node/hand/import/guest.h"
+#include "proto/records/vm.h"
 
 /* Runs the word in argv[1]. False: it is not one of these. `read_list` reads stdin. */
 bool import_main(int argc, char **argv, bool (*read_list)(struct disk_list *out));
@@ -82,6 +83,13 @@ void source_read(const json_t *request, struct source *out);
 /* The start of a member of a tar archive. The caller frees it. */
 char *source_member_start(const struct source *source, const char *member, size_t *out_size);
 
+/* ---- options.c ---- */
+
+/* The TO of the option FROM=TO, or NULL. With `from` NULL, the value without a FROM. */
+const char *mapped(const json_t *option, const char *from);
+/* With "several" in the request, an option may be meant for another guest. */
+void check_options(const json_t *guest, const json_t *request);
+
 /* ---- locate.c ---- */
 
 struct locator {
@@ -97,8 +105,6 @@ bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, 
                     char out[PATH_MAX]);
 /* Gives each disk and state a "path" or a "member", its "format" and its "size_bytes". */
 void locate_disks(struct source *source);
-/* The TO of the option FROM=TO, or NULL. With `from` NULL, the value without a FROM. */
-const char *mapped(const json_t *option, const char *from);
 /* Fails while another process writes to that disk, or with `readers` has it open. */
 void require_idle(const json_t *disk, bool readers);
 
@@ -148,6 +154,7 @@ void image_convert(const json_t *disk, const struct target *target,
 
 /* Reads a machine, finds its disks, and checks that they are idle. */
 void import_prepare(const json_t *request, struct source *out);
+void random_uuid(struct vm_uuid *out);
 /* It changes if a configuration gets other disks. */
 void import_digest(const json_t *guest, char out[17]);
 void import_unpack(const json_t *request, const char *digest, const struct disk_list *list,

@@ -14,22 +14,6 @@
 
 #define VOLUME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.+"
 
-const char *mapped(const json_t *option, const char *from)
-{
-	const char *found = NULL;
-	for (size_t i = 0; i < (json_is_array(option) ? json_array_size(option) : 1); i++) {
-		const char *text =
-		    json_string_value(json_is_array(option) ? json_array_get(option, i) : option);
-		const char *equals = text == NULL ? NULL : strrchr(text, '=');
-		if (from == NULL && text != NULL && equals == NULL)
-			found = text;
-		else if (from != NULL && equals != NULL &&
-		         (size_t)(equals - text) == strlen(from) && begins_with(text, from))
-			found = equals + 1;
-	}
-	return found;
-}
-
 static bool is_file(const char *path)
 {
 	struct stat file;
@@ -155,10 +139,11 @@ static bool find_file(const struct locator *l, json_t *drive, bool cd, char out[
 	bool known = path_of_volume(l, drive, volume, cd, out);
 	if (!known && !cd)
 		fail("%s is on the storage '%s', which %s: name the file with --storage-cfg, put "
-		     "the disk beside the configuration, or import a backup",
+		     "the disk beside the configuration as '%s', or import a backup",
 		     json_text(drive, "device"), json_text(drive, "storage"),
 		     l->storages == NULL ? "needs Proxmox's storage.cfg"
-		                         : "storage.cfg does not give a path");
+		                         : "storage.cfg does not give a path",
+		     base_name(volume));
 	if (known && !begins_with(out, "/dev/"))
 		require_no_link(drive, out);
 	return known && is_file(out);

@@ -25,6 +25,7 @@ import_sources = files(
   'images.c',
   'locate.c',
   'manifest.c',
+  'options.c',
   'source.c',
   'stream.c',
   'unpack.c',

@@ -38,7 +38,10 @@ static void write_devices(FILE *out, const char *title, const json_t *devices)
 			        size_say((uint64_t)json_number(device, "size_bytes"), true, size));
 		write_plain(out, json_truth(device, "in_place") ? ", stays in " : ", from ",
 		            path[0] != '\0' ? path : json_text(device, "source"));
-		fputc('\n', out);
+		fputs(json_is_false(json_member(device, "in_backups"))
+		          ? ", not in Proxmox's backups\n"
+		          : "\n",
+		      out);
 	}
 }
 

@@ -152,6 +152,8 @@ void source_read(const json_t *request, struct source *out)
 	uint64_t file_bytes;
 	size_t size;
 	int fd = open_source(file, &file_bytes);
+	if (file_bytes == 0 && json_truth(request, "piped"))
+		fail("the pipe has delivered nothing: the command before it may have failed");
 	*out = (struct source){request, recognize(request, file_bytes), NULL, json_object()};
 	reader_begin(&r);
 	if (out->kind == SOURCE_IMAGE) {
