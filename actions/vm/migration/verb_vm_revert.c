@@ -34,28 +34,39 @@ static struct disk_list kept, reverse; /* large, and used for the length of one 
 
 /* ---- the older definition ---- */
 
+struct label_search {
+	struct disk_changes changes;
+	bool begun;
+};
+
 static void find_labels(void *context, const struct written_need *written)
 {
-	struct disk_changes *changes = context;
-	for (uint32_t i = 0; i < changes->count; i++) {
-		if (written->need.kind == NEED_DISK && !(written->need.flags & NEED_BACKING) &&
-		    strcmp(written->need.source, kept.disks[i].to.path) == 0)
-			say(changes->list[i].label, sizeof changes->list[i].label, "%s",
-			    written->need.label);
+	struct label_search *s = context;
+	const struct vm_need *need = &written->need;
+	for (uint32_t i = 0; i < s->changes.count; i++) {
+		if (need->kind == NEED_DISK && !(need->flags & NEED_BACKING) &&
+		    (strcmp(need->source, kept.disks[i].to.path) == 0 ||
+		     (s->begun && strcmp(need->source, kept.disks[i].from.path) == 0)))
+			say(s->changes.list[i].label, sizeof s->changes.list[i].label, "%s",
+			    need->label);
 	}
 }
 
-/* The present definition with the kept disks. 0: it no longer has the disks that replaced them. */
-static size_t older_definition(const struct vm_row *row, char *out, size_t room)
+/*
+ * The present definition with the kept disks. 0: it no longer has the disks that replaced them.
+ * Once a revert within one host has `begun`, that host may have recorded the kept disks itself.
+ */
+static size_t older_definition(const struct vm_row *row, bool begun, char *out, size_t room)
 {
-	struct disk_changes changes = {0};
-	for (; changes.count < kept.count && changes.count < VM_DISKS_MAX; changes.count++) {
-		const struct disk_end *older = &kept.disks[changes.count].from;
-		changes.list[changes.count] = (struct disk_change){
+	struct label_search s = {.begun = begun};
+	struct disk_changes *changes = &s.changes;
+	for (; changes->count < kept.count && changes->count < VM_DISKS_MAX; changes->count++) {
+		const struct disk_end *older = &kept.disks[changes->count].from;
+		changes->list[changes->count] = (struct disk_change){
 		    .path = older->path, .block = older->kind != DISK_FILE, .qcow2 = older->qcow2};
 	}
-	vm_needs_walk(row->definition, find_labels, &changes);
-	return disk_rewrite(row->definition, &changes, out, room);
+	vm_needs_walk(row->definition, find_labels, &s);
+	return disk_rewrite(row->definition, changes, out, room);
 }
 
 /* ---- the plan ---- */
@@ -106,7 +117,7 @@ static int check_disks(const struct engine_view *view, const struct vm_row *row,
 			    "another volume has taken the name '%s/%s': essaim help volume rename",
 			    older->storage, older->volume);
 	}
-	if (older_definition(row, definition, sizeof definition) == 0)
+	if (older_definition(row, false, definition, sizeof definition) == 0)
 		return REFUSE(
 		    "its disks have changed since operation %llu kept the old ones: essaim vm "
 		    "show %s",
@@ -294,7 +305,7 @@ static BUILD(define_older)
 	const struct vm_row *row = vm_row_now(context, NULL, why);
 	if (row == NULL || !find_kept(context, why) || !vm_ask_driver(context, "define", out))
 		return false;
-	out->input_size = (uint32_t)older_definition(row, out->input, sizeof out->input);
+	out->input_size = (uint32_t)older_definition(row, true, out->input, sizeof out->input);
 	verdict_why(why, STEP_FAILED, "its disks were changed meanwhile");
 	return out->input_size > 0;
 }
@@ -367,7 +378,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL || !find_kept(context, why) || !disks_of(context, &reverse))
 		return false;
-	size_t size = older_definition(row, definition, sizeof definition);
+	size_t size = older_definition(row, true, definition, sizeof definition);
 	row->definition = (struct bytes){(const uint8_t *)definition, size};
 	row->node = kept.source;
 	row->home = 0;
