@@ -128,11 +128,33 @@ static void globals_default(struct globals *g)
 	}
 }
 
+/* The position of COMMAND in `ct exec NAME COMMAND`, whose options are not ours; else the count. */
+static int find_guest_command(const struct words *words)
+{
+	static const char *const before[] = {"ct", "exec", NULL};
+	size_t seen = 0;
+	for (int i = 0; i < words->count; i++) {
+		const char *word = words->list[i];
+		if (word_is_option(words, i)) {
+			const struct option *o = option_find(global_options, word);
+			i += o != NULL && o->kind != OPTION_FLAG && strchr(word, '=') == NULL;
+		} else if (seen == sizeof before / sizeof before[0]) {
+			return i;
+		} else if (before[seen] != NULL && strcmp(word, before[seen]) != 0) {
+			break;
+		} else {
+			seen++;
+		}
+	}
+	return words->count;
+}
+
 /* "--" itself goes; what stood behind it is literal. */
 static void find_literal(struct words *words)
 {
 	words->literal = words->count;
-	for (int i = 0; i < words->count; i++) {
+	words->literal = find_guest_command(words);
+	for (int i = 0; i < words->literal; i++) {
 		if (strcmp(words->list[i], "--") != 0)
 			continue;
 		memmove(&words->list[i], &words->list[i + 1],
