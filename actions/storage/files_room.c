@@ -75,6 +75,7 @@ void files_say_room(CONTEXT, const struct command_result *result, struct step_wh
 		return; /* the disk ran full while it was written to: nobody knows by how much */
 	say_source(context, files_folder(context, storage), missing, why);
 	say_volume(context, storage, missing, why);
-	if (strcmp(context->operation->verb, "create") == 0 && !volume_memo_is(context, "sparse", "yes"))
+	if (strcmp(context->operation->verb, "create") == 0 && strcmp(context->operation->noun, "vm") != 0 &&
+	    !volume_memo_is(context, "sparse", "yes"))
 		say_more(why->text, sizeof why->text, "or use --sparse, which allocates space only as data is written");
 }
