@@ -142,7 +142,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.words = "import",
 	},
 	[PROGRAM_VIRT_IMAGE] = {
-		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .input = true, .words = "image mirror unpack", .options = "",
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .input = true, .words = "image mirror unpack personalize", .options = "",
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
 	},
 	/* The helper checks its own words. */

@@ -34,6 +34,7 @@ static const struct verb *const list[] = {
 	&verb_vm_migrate,
 	&verb_many_migrate,
 	&verb_vm_migrate_local_live,
+	&verb_vm_migrate_local_container,
 	&verb_vm_migrate_local,
 	&verb_vm_migrate_live,
 	&verb_vm_migrate_container,

@@ -4251,7 +4251,8 @@ components:
             type: object
             required: [mac, type, source, model, vlan]
             properties: {
-              mac: {type: string}, type: {type: string}, source: {type: string}, model: {type: string}, vlan: {type: integer}}
+              mac: {type: string}, type: {type: string}, source: {type: string}, model: {type: string}, vlan: {type: integer},
+              name: {type: string, description: Only for a container. The guest's name of the card.}}
         boot: {type: array, items: {type: string}}
         buses: {type: object, additionalProperties: {type: string}, description: By the target of each drive.}
         cpu_model: {type: string}

@@ -102,9 +102,16 @@ bool ha_listed(const struct vm_uuid *list, uint32_t count, const struct vm_uuid 
 	return false;
 }
 
+bool ha_sees(const struct ha *ha, const struct vm_uuid *uuid)
+{
+	return vm_is_container(uuid) ? ha->containers_seen : ha->libvirt_answers;
+}
+
 static bool note_alive(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct ha *ha = context;
+	if (!ha_sees(ha, &vm->uuid))
+		return false;
 	if (vm_state_alive(vm->state))
 		ha->alive[ha->alive_count++] = vm->uuid;
 	else if (vm->failed)
@@ -116,10 +123,10 @@ bool ha_read_alive(struct ha *ha, const struct engine_view *view)
 {
 	ha->alive_count = ha->failed_count = 0;
 	ha->libvirt_answers = vm_libvirt_of(view, ha->self) == INVENTORY_SEEN;
-	if (!ha->libvirt_answers)
-		return false;
-	vm_walk_node(view, &(struct engine_member){.id = ha->self}, note_alive, ha);
-	return true;
+	ha->containers_seen = vm_driver_of(view, ha->self, true) == INVENTORY_SEEN;
+	if (ha->containers_seen)
+		vm_walk_node(view, &(struct engine_member){.id = ha->self}, note_alive, ha);
+	return ha->libvirt_answers;
 }
 
 bool ha_is_self(const struct ha *ha, node_id id)

@@ -235,7 +235,7 @@ static void track(struct ha *ha, struct ha_machine *m, bool stopping, instant no
 {
 	const struct ha_operation *open = ha_operation_on(ha, &m->uuid);
 	bool runs = ha_listed(ha->alive, ha->alive_count, &m->uuid);
-	bool off = ha->libvirt_answers && !runs;
+	bool off = ha_sees(ha, &m->uuid) && !runs;
 	bool starts = open != NULL && open->starts;
 	if (m->first_seen_at == 0)
 		m->first_seen_at = now;

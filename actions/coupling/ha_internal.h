@@ -139,7 +139,7 @@ struct ha {
 	node_id self;
 	bool permits_due, fact_due; /* inputs for ha_next_input() */
 	node_id knock_due;
-	bool libvirt_answers, operations_changed;
+	bool libvirt_answers, containers_seen, operations_changed;
 	uint32_t operation_count, failed_count;
 	struct ha_operation operations[OPERATIONS_MAX];
 	struct vm_uuid failed[VMS_MAX];
@@ -158,6 +158,8 @@ struct ha {
 void ha_request(struct ha *ha, struct ha_request request, const char *name, const char *value);
 /* Fills `alive` and `failed` from this node's own facts. False if its libvirt does not answer. */
 bool ha_read_alive(struct ha *ha, const struct engine_view *view);
+/* Does that reading tell this guest's state? */
+bool ha_sees(const struct ha *ha, const struct vm_uuid *uuid);
 void ha_read_operations(struct ha *ha, const struct engine_view *view);
 /* An open operation on that machine, or NULL. */
 const struct ha_operation *ha_operation_on(const struct ha *ha, const struct vm_uuid *uuid);

@@ -121,7 +121,7 @@ static void see_own(struct ha *ha, const struct vm_row *row, const struct now *n
 	                              : permit.live && permit.known;
 	s->presumed = m != NULL && m->interrupted;
 	s->observed_is_current = m == NULL || m->report_is_current;
-	if (!ha->libvirt_answers)
+	if (!ha_sees(ha, &row->uuid))
 		s->observed = VM_OBSERVED_NOTHING;
 	else if (ha_listed(ha->alive, ha->alive_count, &row->uuid))
 		s->observed = VM_OBSERVED_RUNNING;

@@ -22,6 +22,8 @@ void driver_ask(struct command_line *out, const char *word, const struct vm_uuid
 /* `watch` of essaim-lxc prints one of these lines before "end". */
 #define DRIVER_HAS_LXC "drivers lxc virt"
 #define DRIVER_ONLY_LXC "drivers lxc"
+/* And this one while libvirt does not answer: only the containers are current. */
+#define DRIVER_VIRT_AWAY "libvirt away"
 
 #define DRIVER_LINE_MAX 8000 /* of one machine: what is longer is not told */
 

@@ -53,7 +53,7 @@ bool vm_defined_rows(const struct step_context *context, enum operation_state st
 static const struct verb_step define_steps[] = {
 	{.name = "assign a UUID", .check = vm_gets_uuid, .harmless = true},
 	LOOK,
-	{.name = "define it in libvirt", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
+	{.name = "define it on its host", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
 	 .undo = {vm_forget, vm_did}, .timeout = CHANGING},
 	{.name = "replace its definition", .check = vm_defined, .act = {vm_define_given, vm_did}, .repeatable = true, .timeout = CHANGING},
 	{.name = "turn off libvirt's own autostart", .check = vm_starts_itself, .act = {vm_make_manual, vm_did},
@@ -146,7 +146,7 @@ static bool rows_undefine(const struct step_context *context, enum operation_sta
 
 #define MUST_BE_OFF {.name = "check that it is off", .check = vm_must_be_off, .harmless = true}
 #define TAKE_OUT \
-	{.name = "undefine it in libvirt", .check = vm_defined, .act = {vm_forget, vm_did}, .probe = {vm_show, vm_is_gone}, \
+	{.name = "undefine it on its host", .check = vm_defined, .act = {vm_forget, vm_did}, .probe = {vm_show, vm_is_gone}, \
 	 .undo = {vm_define_kept, vm_did}, .timeout = CHANGING}
 
 static const struct verb_step undefine_steps[] = {PLACED, LOOK, MUST_BE_OFF, TAKE_OUT};

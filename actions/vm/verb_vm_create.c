@@ -36,17 +36,15 @@ static int fits(const struct vm_definition *definition, const struct volume_plac
 /* Stores the blob of a container, and returns its definition; that is empty if the blob is malformed. */
 static struct bytes split_settings(struct bytes blob, struct operation_plan *out)
 {
-	size_t xml = blob.size < sizeof out->blob ? blob.size : 0;
-	while (xml > 0 && blob.data[xml - 1] != '\n')
-		xml--;
-	if (xml == 0 || xml == blob.size || blob.data[xml] != '{')
+	bool fits = blob.size < sizeof out->blob;
+	struct bytes settings = vm_definition_take_settings(&blob);
+	if (!fits || settings.size == 0)
 		return (struct bytes){NULL, 0};
-	size_t settings = blob.size - xml;
-	memcpy(out->blob, blob.data + xml, settings);
-	out->blob[settings] = '\0';
-	memcpy(out->blob + settings + 1, blob.data, xml);
-	out->blob_size = (uint32_t)blob.size + 1;
-	return (struct bytes){blob.data, xml};
+	memcpy(out->blob, settings.data, settings.size);
+	out->blob[settings.size] = '\0';
+	memcpy(out->blob + settings.size + 1, blob.data, blob.size);
+	out->blob_size = (uint32_t)(settings.size + 1 + blob.size);
+	return blob;
 }
 
 static int plan_create(const struct plan_context *asked, struct operation_plan *out, struct step_why *why)
@@ -154,7 +152,7 @@ static JUDGE(image_written)
 
 #define DEFINE_STEPS \
 	{.name = "assign a UUID", .check = vm_gets_uuid, .harmless = true}, LOOK, \
-	{.name = "define it in libvirt", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, \
+	{.name = "define it on its host", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, \
 	 .undo = {vm_forget, vm_did}, .timeout = CHANGING}
 
 static const struct verb_step create_steps[] = {VOLUME_CREATE_STEPS, DEFINE_STEPS};

@@ -68,8 +68,8 @@ static int plan_reclaim(const struct plan_context *context, struct operation_pla
 	struct vm_place place;
 	int r = find_orphan(context, &place, why);
 	if (r == 0)
-		r = vm_host_named(context, arguments_get(context->arguments, "node"), &place.node,
-		                  why);
+		r = vm_host_named(context, arguments_get(context->arguments, "node"),
+		                  &place.row->uuid, &place.node, why);
 	if (r == 0)
 		r = may_reclaim(context->view, &place, out, why);
 	if (r < 0)
@@ -157,7 +157,7 @@ static bool rows_forget(CONTEXT, enum operation_state state, struct verb_changes
 static const struct verb_step reclaim_steps[] = {
     {.name = "read its record", .check = still_recorded, .harmless = true, .cancellable = true},
     LOOK,
-    {.name = "define it in libvirt",
+    {.name = "define it on its host",
      .check = must_be_defined,
      .act = {vm_define_kept, vm_did},
      .probe = {vm_show, vm_is_made},

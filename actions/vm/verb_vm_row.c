@@ -66,7 +66,7 @@ static const struct verb_step rename_steps[] = {
 	PLACED,
 	LOOK,
 	{.name = "check that it is off", .check = vm_must_be_off, .harmless = true},
-	{.name = "rename it in libvirt", .check = vm_defined, .act = {vm_rename, vm_did}, .probe = {vm_show, vm_is_renamed},
+	{.name = "rename it on its host", .check = vm_defined, .act = {vm_rename, vm_did}, .probe = {vm_show, vm_is_renamed},
 	 .undo = {vm_rename_back, vm_did}, .timeout = CHANGING},
 };
 

@@ -212,7 +212,7 @@ static BUILD(size_back)
 
 static const struct verb_step set_steps[] = {
 	STILL_OURS,
-	{.name = "update its definition in libvirt", .check = gets_resized, .act = {redefine, was_resized}, .undo = {size_back, vm_did},
+	{.name = "update its definition on its host", .check = gets_resized, .act = {redefine, was_resized}, .undo = {size_back, vm_did},
 	 .repeatable = true, .timeout = CHANGING},
 };
 

@@ -177,7 +177,7 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 	{.name = "check that it may run here", .where = NEW, .check = vm_may_start, .harmless = true, .cancellable = true, .timeout = LOOKED_AT}
 /* It stays defined: it belongs there. */
 #define DEFINE_IF_MISSING(host) \
-	{.name = "define it in libvirt", .where = host, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, \
+	{.name = "define it on its host", .where = host, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, \
 	 .probe = {vm_show, vm_is_made}, .harmless = true, .timeout = CHANGING}
 /* A start is one command, as virsh's is. Only if libvirt turns out not to have the machine there are two more. */
 #define START_OR_DEFINE \

@@ -21,14 +21,15 @@ static struct vm_kept kept; /* large, and used for the length of one plan */
 /* ---- the node ---- */
 
 /* Can anything be done to a machine there? */
-static int node_serves(const struct plan_context *context, const struct engine_member *node, struct step_why *why)
+static int node_serves(const struct plan_context *context, const struct engine_member *node, const struct vm_uuid *guest,
+                       struct step_why *why)
 {
 	if (node->state == UNREACHABLE) {
 		verdict_why(why, STEP_FAILED, "'%s' does not answer, and the command has to run there: essaim node show %s", node->name,
 		            node->name);
 		return -EHOSTUNREACH;
 	}
-	switch (vm_libvirt_of(context->view, node->id)) {
+	switch (vm_driver_of(context->view, node->id, vm_is_container(guest))) {
 	case INVENTORY_SEEN:
 		return 0;
 	case INVENTORY_NONE:
@@ -48,11 +49,12 @@ static int node_serves(const struct plan_context *context, const struct engine_m
 	return -EHOSTUNREACH;
 }
 
-int vm_host_named(const struct plan_context *context, const char *name, struct engine_member *out, struct step_why *why)
+int vm_host_named(const struct plan_context *context, const char *name, const struct vm_uuid *guest, struct engine_member *out,
+                  struct step_why *why)
 {
 	if (!view_member_by_name(context->view, name, out))
 		return refuse_unknown_node(context->view, name, why);
-	int r = node_serves(context, out, why);
+	int r = node_serves(context, out, guest, why);
 	return r < 0 ? r : host_takes(context->view, out, why);
 }
 
@@ -78,7 +80,7 @@ int vm_place_of(const struct plan_context *context, struct vm_place *out, struct
 	if (r < 0)
 		return r;
 	if (out->node.id != 0)
-		return node_serves(context, &out->node, why);
+		return node_serves(context, &out->node, &out->row->uuid, why);
 	verdict_why(why, STEP_FAILED, "its node is no longer a member. If that host has joined again: essaim vm adopt %s --node NODE; otherwise: "
 	            "essaim vm start %s --on NODE", SHELL_WORD(out->row->name), SHELL_WORD(out->row->name));
 	return -EHOSTUNREACH;
@@ -91,7 +93,7 @@ static int leave(const struct plan_context *context, struct vm_place *place, str
 	node_id_format(place->row->node, id);
 	place->leaves = leave_proof_of_vm(context->view, place->row);
 	if (place->leaves == LEAVE_ASKED)
-		return node_serves(context, &place->node, why);
+		return node_serves(context, &place->node, &place->row->uuid, why);
 	if (place->leaves != LEAVE_NOT)
 		return 0;
 	if (place->node.id != 0)
@@ -115,7 +117,7 @@ int vm_place_at(const struct plan_context *context, const struct engine_member *
 	if (r < 0)
 		return r;
 	place->node = *node;
-	r = node_serves(context, node, why);
+	r = node_serves(context, node, &place->row->uuid, why);
 	return r < 0 ? r : host_takes(context->view, node, why);
 }
 
@@ -260,7 +262,7 @@ int vm_place_new(const struct plan_context *context, struct vm_definition *defin
 	if (r == 0)
 		r = vm_driver_check(context->view, &out->node, &definition->vm.uuid, why);
 	if (r == 0)
-		r = node_serves(context, &out->node, why);
+		r = node_serves(context, &out->node, &definition->vm.uuid, why);
 	if (r == 0)
 		r = host_takes(context->view, &out->node, why);
 	return r < 0 ? r : free_there(context, &out->node, &definition->vm, why);

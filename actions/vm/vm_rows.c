@@ -100,8 +100,15 @@ bool vm_head_of(const struct engine_view *view, node_id node, struct vm_head *ou
 
 enum inventory_state vm_libvirt_of(const struct engine_view *view, node_id node)
 {
+	return vm_driver_of(view, node, false);
+}
+
+enum inventory_state vm_driver_of(const struct engine_view *view, node_id node, bool container)
+{
 	struct vm_head head;
-	return vm_head_of(view, node, &head) ? head.state : INVENTORY_BLIND;
+	if (!vm_head_of(view, node, &head))
+		return INVENTORY_BLIND;
+	return container && head.containers_seen ? INVENTORY_SEEN : head.state;
 }
 
 int vm_driver_check(const struct engine_view *view, const struct engine_member *node, const struct vm_uuid *uuid, struct step_why *why)

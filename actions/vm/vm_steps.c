@@ -364,6 +364,7 @@ size_t vm_given_definition(CONTEXT, struct vm_definition *read, char *out, size_
 {
 	struct vm_uuid uuid;
 	struct bytes xml = disks_blob_rest(context);
+	vm_definition_take_settings(&xml);
 	if (xml.size == 0 || vm_definition_read(xml, read) != NULL)
 		return 0;
 	vm_uuid_make(context->operation, &uuid);

@@ -11,6 +11,7 @@
 #include "actions/vm/driver.h"
 #include "node/observe/observe_storage.h"
 #include "node/observe/observe_tool.h"
+#include "node/runner/engine_body.h"
 #include "node/upkeep/definition_sync.h"
 #include "node/upkeep/vm_guard.h"
 #include "actions/programs.h"
@@ -30,6 +31,7 @@ struct vms_watch {
 	ino_t listens; /* libvirt's socket when it last ended */
 	uint32_t fresh_count, more;
 	bool has_lxc, lacks_virt; /* by this stream */
+	bool virt_away;           /* by what is being told */
 	struct vm_seen *fresh; /* VMS_MAX: what is being told */
 	struct vm_page page;
 	uint8_t value[FACT_VALUE_MAX];
@@ -50,9 +52,11 @@ static void tell_head(struct vms_watch *w)
 /* What was seen last stays, with the word that it is old. */
 static void tell_state(struct vms_watch *w, enum inventory_state state, instant since)
 {
-	if (w->told && w->head.state == state)
+	if (w->told && w->head.state == state && !w->head.containers_seen)
 		return;
+	since = w->head.containers_seen ? w->head.since_wall : since;
 	w->head.state = state;
+	w->head.containers_seen = false;
 	w->head.since_wall = state == INVENTORY_UNKNOWN || state == INVENTORY_STUCK ? since : 0;
 	tell_head(w);
 }
@@ -79,9 +83,15 @@ static int by_uuid(const void *a, const void *b)
 static void tell_all(struct vms_watch *w)
 {
 	uint32_t before = w->head.page_count;
+	instant away_since = w->head.since_wall != 0 ? w->head.since_wall : w->wall;
 	qsort(w->fresh, w->fresh_count, sizeof w->fresh[0], by_uuid);
 	w->head = (struct vm_head){.state = INVENTORY_SEEN, .page_count = vm_pages_for(w->fresh_count, w->head.page_count),
 	                           .vm_count = w->fresh_count, .more = w->more, .has_lxc = w->has_lxc, .lacks_virt = w->lacks_virt};
+	if (w->virt_away) {
+		w->head.state = INVENTORY_UNKNOWN;
+		w->head.since_wall = away_since;
+		w->head.containers_seen = true;
+	}
 	for (uint32_t i = 0; i < w->head.page_count || i < before; i++)
 		tell_page(w, i);
 	tell_head(w);
@@ -89,6 +99,9 @@ static void tell_all(struct vms_watch *w)
 	w->restart_every = 1;
 	definition_sync_report(w->body, w->fresh, w->fresh_count);
 	vm_guard_look(w->body->vm_guard);
+	/* A container that migrates is down while a step waits for this report, and steps look only once a second. */
+	if (w->has_lxc)
+		engine_body_recheck(w->body->engine);
 }
 
 /* Nobody says when there is another one. */
@@ -112,6 +125,9 @@ static void on_line(void *context, const char *line)
 	if (strcmp(line, "end") == 0) {
 		tell_all(w);
 		w->fresh_count = w->more = 0;
+		w->virt_away = false;
+	} else if (strcmp(line, DRIVER_VIRT_AWAY) == 0) {
+		w->virt_away = true;
 	} else if (strcmp(line, DRIVER_HAS_LXC) == 0 || strcmp(line, DRIVER_ONLY_LXC) == 0) {
 		w->has_lxc = true;
 		w->lacks_virt = strcmp(line, DRIVER_ONLY_LXC) == 0;
@@ -153,7 +169,7 @@ static void follow(struct vms_watch *w)
 	w->restart_every = anew ? 1 : w->restart_every;
 	command_word(&command, "watch");
 	w->waited = w->fresh_count = w->more = 0;
-	w->has_lxc = w->lacks_virt = false;
+	w->has_lxc = w->lacks_virt = w->virt_away = false;
 	if (tool_follow(&w->stream, &command, on_line, on_end, w) < 0)
 		tell_state(w, INVENTORY_UNKNOWN, w->wall);
 }

@@ -180,11 +180,10 @@ int cloud_init_seed(struct procedure *p, const char *name, const char *definitio
 	return CODE_DONE;
 }
 
-json_t *container_settings(const json_t *args)
+json_t *container_settings(const json_t *args, const char *name, bool network)
 {
-	return as_text(json_pack("{s:o, s:o, s:b, s:O*, s:O*, s:o}", "hostname",
-	                         host_name(json_text(args, "name")), "keys", keys_of(args),
-	                         "network", json_member(args, "bridge") != NULL, "ip",
+	return as_text(json_pack("{s:o, s:o, s:b, s:O*, s:O*, s:o}", "hostname", host_name(name),
+	                         "keys", keys_of(args), "network", network, "ip",
 	                         json_member(args, "ip"), "gateway", json_member(args, "gateway"),
 	                         "dns", name_servers(args)));
 }

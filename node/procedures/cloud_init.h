@@ -17,6 +17,6 @@ int cloud_init_check(struct procedure *p);
  */
 int cloud_init_seed(struct procedure *p, const char *name, const char *definition, json_t **out);
 /* The same options as one line of JSON for essaim-lxc's `unpack`. A new reference to a string. */
-json_t *container_settings(const json_t *args);
+json_t *container_settings(const json_t *args, const char *name, bool network);
 
 #endif

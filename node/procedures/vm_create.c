@@ -249,19 +249,53 @@ int procedure_vm_create(struct procedure *p)
 	return procedure_on_chosen_node(p, create);
 }
 
+/* Appends the guest's settings to the definition in `args`. */
+static void add_settings(json_t *args, const json_t *given, const char *name, bool network)
+{
+	json_t *settings = container_settings(given, name, network);
+	json_object_set_new(
+	    args, "definition",
+	    json_sprintf("%s%s", json_text(args, "definition"), json_string_value(settings)));
+	json_decref(settings);
+}
+
+/* Without --ip, the guest's own configuration stays. */
+static int prepare_container_clone(struct procedure *p, json_t *args)
+{
+	bool has_ip = json_member(p->args, "ip") != NULL;
+	bool has_card = strstr(json_text(args, "definition"), "<interface ") != NULL;
+	if (json_member(p->args, "user_data") != NULL)
+		return procedure_refuse(p, ERROR_INVALID_REQUEST,
+		                        "--cloud-init is for virtual machines: a container's clone "
+		                        "takes --ssh-key and --ip",
+		                        NULL);
+	if (has_ip && !has_card)
+		return procedure_refuse(p, ERROR_INVALID_REQUEST,
+		                        "--ip needs a network card, and the container has none",
+		                        NULL);
+	if (has_card && !has_ip)
+		json_object_set_new(args, "same_network", json_true());
+	add_settings(args, p->args, json_text(p->args, "new"), has_ip);
+	return CODE_DONE;
+}
+
 static int clone_once(struct procedure *p)
 {
 	json_t *answer = NULL;
 	int code = ask_definition(p, "vm draft", &answer);
+	if (code != CODE_DONE)
+		return code;
+	json_t *args = json_pack(
+	    "{s:s, s:s, s:O*, s:O*, s:O*, s:s}", "name", json_text(p->args, "name"), "new",
+	    json_text(p->args, "new"), "storage", json_member(p->args, "storage"), "limit_rate",
+	    json_member(p->args, "limit_rate"), "seed", json_member(answer, "seed_path"),
+	    "definition", json_text(answer, "definition"));
+	if (strcmp(json_text(answer, "kind"), "container") == 0)
+		code = prepare_container_clone(p, args);
 	if (code == CODE_DONE)
-		code = make_machine(p, json_text(p->args, "new"), answer, "clone",
-		                    json_pack("{s:s, s:s, s:O*, s:O*, s:O*, s:s}", "name",
-		                              json_text(p->args, "name"), "new",
-		                              json_text(p->args, "new"), "storage",
-		                              json_member(p->args, "storage"), "limit_rate",
-		                              json_member(p->args, "limit_rate"), "seed",
-		                              json_member(answer, "seed_path"), "definition",
-		                              json_text(answer, "definition")));
+		code =
+		    make_machine(p, json_text(p->args, "new"), answer, "clone", json_incref(args));
+	json_decref(args);
 	json_decref(answer);
 	return code;
 }
@@ -282,12 +316,9 @@ static int create_container(struct procedure *p)
 	int code = ask_definition(p, "ct compose", &args);
 	if (code != CODE_DONE)
 		return code;
-	json_t *settings = container_settings(p->args);
-	json_object_set_new(
-	    args, "definition",
-	    json_sprintf("%s%s", json_text(args, "definition"), json_string_value(settings)));
+	add_settings(args, p->args, json_text(p->args, "name"),
+	             json_member(p->args, "bridge") != NULL);
 	json_object_set(args, "autostart", json_member(p->args, "autostart"));
-	json_decref(settings);
 	return procedure_finish(p, "create", args);
 }
 

@@ -68,7 +68,8 @@ static void ask_host(struct client *c, const json_t *args, const json_t *machine
 	    json_member(args, "storage") != NULL ? json_text(args, "storage") : first;
 	json_t *devices = json_array();
 	json_t *changes = json_pack("{s:s, s:o}", "clone", json_text(args, "new"), "add", devices);
-	c->kept = json_pack("{s:s}", "node", json_text(machine, "node"));
+	c->kept = json_pack("{s:s, s:s}", "node", json_text(machine, "node"), "kind",
+	                    json_text(machine, "kind"));
 	if (seed && storage[0] == '\0') {
 		REFUSE(c, "its cloud-init disk needs a storage, and the source is on none: add "
 		          "--storage");
@@ -83,7 +84,8 @@ static void ask_host(struct client *c, const json_t *args, const json_t *machine
 	json_decref(changes);
 }
 
-/* Answers {"node", "definition"}, and with a cloud-init disk also "seed" and "seed_path". */
+/* Answers {"node", "kind", "definition"}, and with a cloud-init disk also "seed" and "seed_path".
+ */
 void verb_vm_draft(struct client *client, const json_t *args)
 {
 	static struct vm_kept kept; /* too large for the stack */
@@ -103,6 +105,7 @@ void verb_vm_draft(struct client *client, const json_t *args)
 		REFUSE(client, "essaim does not manage it: essaim help vm adopt");
 	else
 		ask_host(client, args, machine, first_storage(view, &kept.row, machine),
-		         json_truth(args, "seed") || has_seed(&kept.row));
+		         !vm_is_container(&kept.row.uuid) &&
+		             (json_truth(args, "seed") || has_seed(&kept.row)));
 	json_decref(machine);
 }

@@ -49,11 +49,14 @@ static const char *typed(const char *verb)
 static void refuse_told(struct client *c, const char *why)
 {
 	char what[80];
+	size_t reason = strcspn(why, "\t");
 	snprintf(what, sizeof what, "'%s' failed", typed(c->verb));
 	if (strncmp(why, CONSOLE_IN_USE, strlen(CONSOLE_IN_USE)) == 0)
 		client_refuse(c, ERROR_CONSOLE_IN_USE, "repeat the command with --take-over", what, "%s", why);
+	else if (why[reason] == '\t' && strchr(why, '\n') == NULL) /* "REASON\tCOMMAND" */
+		client_refuse(c, 1, why + reason + 1, what, "%.*s", (int)reason, why);
 	else
-		client_refuse(c, 1, "essaim vm list", what, "%s", why);
+		client_refuse(c, 1, strcmp(c->verb, "ct compose") == 0 ? "essaim help ct create" : "essaim vm list", what, "%s", why);
 }
 
 /* NULL: refused. */
@@ -72,7 +75,7 @@ static bool is_silent(struct body *body, const struct member_view *node, bool co
 {
 	struct now now;
 	body_clock_read(&now);
-	enum inventory_state state = vm_libvirt_of(engine_body_view(body->engine, &now), node->id);
+	enum inventory_state state = vm_driver_of(engine_body_view(body->engine, &now), node->id, container);
 	if (state == INVENTORY_NONE && container)
 		snprintf(why, size, "'%s' runs no containers: there, apt install essaim-lxc", node->name);
 	else if (state == INVENTORY_NONE)
@@ -377,7 +380,7 @@ static void on_open(struct body *body, uint64_t client, struct tunnel *tunnel, s
 		return;
 	char who[WHO_MAX_SIZE + 1];
 	client_who(c, who);
-	journal_say(LEVEL_info, "%s opened a console of '%s'", who, text_of(c->kept, "name"));
+	journal_say(LEVEL_info, "%s %s '%s'", who, strcmp(c->verb, "ct exec") == 0 ? "ran a command in" : "opened a console of", text_of(c->kept, "name"));
 	c->tunnel = tunnel;
 	client_done(c, json_incref(c->kept));
 }

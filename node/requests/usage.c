@@ -90,7 +90,8 @@ static bool ask_host(struct body *body, const char *name, const char *uuid)
 	body_clock_read(&now);
 	const struct engine_view *view = engine_body_view(body->engine, &now);
 	if (view_level(view) < USAGE_LEVEL || !view_member_by_name(view, name, &node) ||
-	    node.state == UNREACHABLE || vm_libvirt_of(view, node.id) != INVENTORY_SEEN)
+	    node.state == UNREACHABLE ||
+	    vm_driver_of(view, node.id, vm_names_container(uuid)) != INVENTORY_SEEN)
 		return false;
 	q = calloc(1, sizeof *q);
 	if (q == NULL || !tunnel_ask(body->tunnels, node.id, (const char *const[]){"usage", uuid},

@@ -88,6 +88,7 @@ size_t vm_head_encode(const struct vm_head *in, uint8_t *out, size_t room)
 	w.describes = in->describes;
 	w.has_lxc = in->has_lxc;
 	w.lacks_virt = in->lacks_virt;
+	w.containers_seen = in->containers_seen;
 	w.bridges = put_line(in->bridges, VM_HOST_BRIDGES_MAX);
 	return part_pack(&w.base, out, room);
 }
@@ -105,6 +106,7 @@ bool vm_head_decode(struct bytes in, struct arena *arena, struct vm_head *out)
 		.describes = w->describes != 0,
 		.has_lxc = w->has_lxc != 0,
 		.lacks_virt = w->lacks_virt != 0,
+		.containers_seen = w->containers_seen != 0,
 		.more = w->more};
 	return take_word(&w->bridges, VM_HOST_BRIDGES_MAX, out->bridges);
 }

@@ -99,6 +99,7 @@ struct vm_head {
 	uint32_t page_count, vm_count, more;
 	bool describes; /* this host resolves what its machines need */
 	bool has_lxc, lacks_virt; /* It has essaim-lxc; it has no essaim-virt beside that. */
+	bool containers_seen;     /* `state` is only libvirt's: what it tells of its containers is current. */
 	char bridges[VM_HOST_BRIDGES_MAX + 1]; /* its host's, each with a blank on both sides: " br0 br1 "; "": it does not say */
 };
 

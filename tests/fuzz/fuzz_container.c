@@ -24,7 +24,8 @@ static void check_definition(struct bytes xml)
 	assert(strcmp(read.disk, again.disk) == 0 && read.card_count == again.card_count &&
 	       read.cpus == again.cpus);
 	for (uint32_t i = 0; i < read.card_count; i++)
-		assert(vm_name_legal(read.cards[i].bridge) &&
+		assert(vm_name_legal(read.cards[i].bridge) && vm_name_legal(read.cards[i].name) &&
+		       strcmp(read.cards[i].name, again.cards[i].name) == 0 &&
 		       strspn(read.cards[i].mac, "0123456789abcdefABCDEF:") ==
 		           strlen(again.cards[i].mac));
 	free(written);

@@ -13,6 +13,11 @@ CASES = [
     case("ct-create-no-template", "a container needs a template", "ct create mail --disk 8G@fast"),
     case("ct-exec-off", "a command that cannot run says why", "ct exec mail -- ls --all",
          {"ct exec": refused(1, "'ct exec' failed", "it is off", "essaim vm list")}),
+    case("ct-exec-options", "the words from the command on are its own", "ct exec --timeout 9s mail df -h -- --json",
+         {"ct exec": refused(1, "'ct exec' failed", "it is off", "essaim vm start mail")}),
+    case("ct-clone", "a container's clone gets settings, and no cloud-init disk", "ct clone mail test",
+         {"vm draft": done({"node": "n1", "kind": "container", "definition": "<domain><interface /></domain>\n"}),
+          **OPERATION}),
     case("ct-reboot", "the verbs of vm also follow ct", "ct reboot mail", OPERATION),
     case("ct-list", "a list with a container shows the kinds", "ct", {"vm list": done(
         {"vms": [{**GUEST, "name": "mail", "kind": "container"}, {**GUEST, "name": "web", "kind": "vm"}]})}),

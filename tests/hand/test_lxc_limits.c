@@ -6,5 +6,6 @@
 
 int limits_write(const struct container_definition *definition, const char *cgroup, FILE *config)
 {
+	fputs("lxc.apparmor.profile = generated\n", config); /* Ours is not installed. */
 	return VIRT_DONE;
 }

@@ -53,6 +53,11 @@ def commands_run(s: Site) -> None:
         expect(s.execute("web", "echo", "-n", "a b", "'$x'", stdin=endless).stdout == b"a b '$x'", "input is unread")
     expect(s.sh("web", "sleep 1000 & echo started") == "started", "a background process does not hold the session")
     expect(s.execute("web", "sh", "-c", "kill -9 $$").returncode == 137, "a signal is reported as a shell does")
+    done = s.execute("web", "sh", "-c", "cat /dev/stdin >/dev/stdout; echo err >/dev/stderr", input=b"in")
+    expect((done.stdout, done.stderr) == (b"in", b"err\n"), f"it can open its pipes by name: {done}")
+    words = ["A", "--json", "-h", "--", "--timeout", "5s", "--version"]
+    done = subprocess.run([*s.command("web")[:-1], "echo", *words], capture_output=True, stdin=subprocess.DEVNULL)
+    expect(done.stdout.decode().split() == words, f"without '--' too, its options are its own: {done}")
     expect(s.execute("web", "no-such-command").returncode == 127, "and so is a missing command")
     client = subprocess.Popen(s.command("web", "sleep", "777"), stdin=subprocess.DEVNULL)
     wait_for(lambda: "sleep 777" in s.hosts[1].processes().values(), "the command runs")
@@ -67,6 +72,7 @@ def terminals_work(s: Site) -> None:
     termios.tcsetwinsize(terminal, (40, 90))
     client.send_signal(signal.SIGWINCH)
     read_until(terminal, b"40 90", b"stty size\n")
+    read_until(terminal, b"opened 0", b": </dev/stdin >/dev/stdout; echo opened $?\n")
     os.write(terminal, b"exit 7\n")
     expect(client.wait(60) == 7, "a shell's exit code arrives")
     for _ in range(2):
@@ -81,7 +87,7 @@ def terminals_work(s: Site) -> None:
 def power_verbs_work(s: Site) -> None:
     s.run("ct", "pause", "web")
     s.becomes("web", {"n1": "paused"})
-    s.refused("ct", "exec", "web", "true", says="it is paused")
+    s.refused("ct", "exec", "web", "true", says="it is paused try: essaim vm resume web")
     s.run("ct", "resume", "web")
     for boots, verb in enumerate(("reboot", "reset"), 2):
         s.run("ct", verb, "web")
@@ -117,13 +123,10 @@ def life(clusters: list[Any]) -> None:
         commands_run(s)
         terminals_work(s)
         s.refused("volume", "remove", "vms/web", says="web")
-        s.refused("vm", "attach", "web", "--disk", "1M@vms", says="only --memory and --cpus")
         s.refused("vm", "console", "web", "--vnc", says="no screen")
         s.refused("vm", "create", "vm", "--disk", "1M@vms", "--node", "n1", says="not installed")
         s.refused("vm", "migrate", "web", "--to", "n3", says="n3")
         power_verbs_work(s)
-        s.refused("vm", "clone", "shop", "twin", says="cannot be cloned")
-        s.refused("backup", "run", "shop", says="is a container")
         s.run("ct", "delete", "shop", "--confirm", "shop")
         s.becomes("shop", {})
         s.run("volume", "confirm", "shop")
@@ -153,6 +156,7 @@ def bad_templates(clusters: list[Any]) -> None:
         creation_fails(s, busybox((f"../../..{outside}/file", b"guest")), says="'..'")
         creation_fails(s, busybox(("link", f"={outside}/file")), says="cannot unpack link")
         creation_fails(s, busybox(), "--bridge", "br0", "--ip", "192.0.2.9/24", says="ifupdown or systemd-networkd")
+        creation_fails(s, busybox(), "--bridge", "br9", says="there is no bridge 'br9'")
         links = (f"{outside}/file", b"guest"), ("door", str(outside)), ("door/new", b""), ("etc/hosts", "/door/file")
         s.create("web", s.template("links.tar", busybox(*links)))
         s.start("web")
@@ -193,8 +197,11 @@ def migration(clusters: list[Any]) -> None:
         expected = hashlib.sha256(b"last\n" + ballast[5:]).hexdigest()
         expect(s.sh("web", "sha256sum /ballast").split()[0] == expected, "the last change has arrived")
         s.run("ct", "confirm", "web")
+        s.sh("web", "echo 'echo next | dd of=/ballast conv=notrunc' >/etc/last")
         s.run("ct", "migrate", "web", "--storage", "vms")
         s.has_booted("web", 2, 4)
+        expected = hashlib.sha256(b"next\n" + ballast[5:]).hexdigest()
+        expect(s.sh("web", "sha256sum /ballast").split()[0] == expected, "so it has on another storage of the host")
         s.run("ct", "confirm", "web")
         s.run("node", "evacuate", "n2")
         s.has_booted("web", 1, 5)
@@ -226,7 +233,38 @@ def high_availability(clusters: list[Any]) -> None:
         s.is_clean()
 
 
-@case("containers: they share a host with virtual machines, and are stopped while libvirt hangs", lasts=70, long=True)
+def works_without_libvirt(h: Any, host: ContainerHost) -> None:
+    def libvirt_is(state: str) -> None:
+        for node in h.c:
+            wait_for(lambda: {"node": "n1", "libvirt": state}.items() <= next(
+                one for one in node.ask("vm list")["nodes"] if one["node"] == "n1").items(), f"libvirt is {state}")
+
+    def has_booted(times: int) -> None:
+        wait_for(lambda: h.c.essaim(3, "ct", "exec", "web", "cat", "/boots", as_json=False, check=False).stdout ==
+                 "boot\n" * times, f"boot {times}")
+    has_booted(1)
+    h[1].stop_libvirt()
+    libvirt_is("unknown")
+    shows(h, 3, "vm", state="running")
+    h.c.refused(3, "vm", "shutdown", "vm", says=["libvirt does not answer"])
+    h.c.essaim(3, "ct", "shutdown", "web", as_json=False)
+    shows(h, 3, "web", state="off")
+    h.c.essaim(3, "ct", "start", "web", as_json=False)
+    has_booted(2)
+    shows(h, 3, "web", state="running", protected=True)
+    os.kill(host.supervisor(), signal.SIGKILL)
+    has_booted(3)
+    shows(h, 3, "vm", state="running", wanted="running")
+    h[1].start_libvirt()
+    libvirt_is("seen")
+    shows(h, 3, "vm", state="missing", wanted="off")  # libvirt's test driver has forgotten it.
+    h.c.essaim(3, "vm", "start", "vm", as_json=False)
+    for name in ("vm", "web"):
+        shows(h, 3, name, protected=True, state="running", node="n1")
+
+
+@case("containers: they share a host with virtual machines, work without libvirt, and are stopped while it hangs",
+      lasts=90, long=True)
 def beside_machines(clusters: list[Any]) -> None:
     with cgroup() as group:
         h = sharing_hosts(clusters, 3, 2)
@@ -245,6 +283,7 @@ def beside_machines(clusters: list[Any]) -> None:
             shows(h, 3, name, protected=True, state="running", kind=kind)
         wait_for(lambda: all("usage" in vm for vm in h.c.essaim(3, "vm", "list", "--wide")["vms"]), "both have usage")
         h.c.refused(3, "ct", "exec", "vm", "true", says=["not a container"])
+        works_without_libvirt(h, hosts[0])
         libvirtd = int(Path(h[1].folder, "run/lab.pid").read_text())
         os.kill(libvirtd, signal.SIGSTOP)
         h.c.network.isolate(1)

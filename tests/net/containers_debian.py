@@ -1,11 +1,12 @@
 """A container with Debian 12 and systemd."""
 import subprocess
+import tarfile
 from pathlib import Path
 from typing import Any
 
 import container_template
 from case import case
-from cluster import expect, wait_for
+from cluster import Failure, expect, wait_for
 from container_site import KEY, Site, site
 from container_template import EXPECTED, LOOK, MARK
 from containers import on_terminal, read_until
@@ -13,12 +14,13 @@ from containers import on_terminal, read_until
 CAP_SYS_RESOURCE = 24
 
 
-def boots(s: Site, node: int) -> None:
-    s.becomes("mail", {f"n{node}": "running"})
-    state = wait_for(lambda: s.execute("mail", "systemctl", "is-system-running", "--wait").stdout.strip(), "a state")
+def boots(s: Site, node: int, name: str = "mail") -> None:
+    s.becomes(name, {f"n{node}": "running"})
+    state = wait_for(lambda: s.execute(name, "systemctl", "is-system-running", "--wait").stdout.strip(), "a state")
     if state == b"offline":  # init has not begun yet
-        return boots(s, node)
-    expect(state == b"running", f"systemd is {state}: {s.sh('mail', 'systemctl --failed')}")
+        return boots(s, node, name)
+    if state != b"running":
+        raise Failure(f"systemd is {state}: {s.sh(name, 'systemctl --failed; journalctl -n 30')}")
 
 
 def is_set_up(s: Site) -> None:
@@ -70,3 +72,46 @@ def debian(clusters: list[Any]) -> None:
             s.run("ct", verb, "mail")
         s.run("ct", "stop", "first")
         s.is_clean()
+
+
+def dhcp_template(s: Site) -> Path:
+    """Debian's ifupdown takes BusyBox's DHCP client if it finds no other."""
+    path, script = s.shared / "debian.tar", Path(s.c.folder, "script")
+    subprocess.run(["zstd", "-qd", container_template.debian(), "-o", path], check=True)
+    script.write_text('#!/bin/sh\n[ "$1" != bound ] || ip address add "$ip/24" dev "$interface"\n')
+    script.chmod(0o755)
+    with tarfile.open(path, "a") as tar:
+        tar.add("/bin/busybox", "usr/sbin/udhcpc")
+        tar.add(script, "etc/udhcpc/default.script")
+    return path
+
+
+def address_of(s: Site, name: str, node: int = 1) -> str:
+    s.run("ct", "start", name)
+    boots(s, node, name)
+    return str(wait_for(lambda: s.c.essaim(3, "ct", "show", name)["vms"][0].get("addresses"), "it has an address")[0])
+
+
+@case("containers: Debian and its clone get addresses by DHCP, with ifupdown or networkd", lasts=60, long=True)
+def dhcp(clusters: list[Any]) -> None:
+    with site(clusters) as s:
+        host, config = s.hosts[1], Path(s.c.folder, "udhcpd.conf")
+        config.write_text(f"interface br0\nstart 192.0.2.100\nend 192.0.2.199\noption subnet 255.255.255.0\n"
+                          f"lease_file {s.c.folder}/leases\npidfile {s.c.folder}/udhcpd.pid\n")
+        server = subprocess.Popen([*host.within(), "busybox", "udhcpd", "-f", "-a", "100", config],
+                                  stderr=subprocess.DEVNULL)
+        template = dhcp_template(s)
+        s.create("old", str(template), "--bridge", "br0", disk="400M@vms")
+        subprocess.run(["tar", "--delete", "-f", template, "--wildcards", "./usr/sbin/ifup", "*/networking.service"],
+                       check=True)
+        s.create("new", str(template), "--bridge", "br0", disk="400M@vms")
+        addresses = {address_of(s, name) for name in ("old", "new")}
+        expect(s.sh("new", "systemctl is-active systemd-networkd") == "active", "it has systemd-networkd")
+        s.run("ct", "shutdown", "new")
+        s.run("ct", "clone", "new", "twin")
+        addresses.add(address_of(s, "twin"))
+        expect(len(addresses) == 3 and all(one.startswith("192.0.2.1") for one in addresses), f"{addresses}")
+        s.run("ct", "clone", "new", "fixed", "--ip", "192.0.2.9/24")
+        expect(address_of(s, "fixed") == "192.0.2.9", "a clone takes a static address")
+        server.terminate()
+        server.wait()

@@ -129,6 +129,16 @@ def failed_moves(clusters: list[Any]) -> None:
         s.run("op", "wait", number)
         s.has_booted("web", 2, 2)
         expect(s.sh("web", "sha256sum /ballast") == written, "nothing is lost")
+        s.run("ct", "confirm", "web")
+        files = set(s.shared.iterdir())
+        number = begin(s, "ct", "migrate", "web", "--storage", "vms", "--limit-rate", "100K")
+        wait_for(lambda: any(path.read_bytes().strip(b"\0") for path in set(s.shared.iterdir()) - files),
+                 "it is copied within its host")
+        s.has_booted("web", 2, 2)
+        s.c.essaim(3, "op", "cancel", number, check=False)
+        fails(s, number)
+        s.has_booted("web", 2, 2)
+        expect(set(s.shared.iterdir()) == files, "the other storage has no copy")
 
 
 @contextlib.contextmanager
@@ -169,3 +179,69 @@ def frozen(clusters: list[Any]) -> None:
         host.run("fsfreeze", "--unfreeze", folder)
         wait_for(lambda: host.watchdog.read_text().endswith("V"), "it is stopped once the device is closed")
         expect(not [name for name in s.loops() if "web" in name], "the loop device is gone")
+
+
+def guest_misbehaves(s: Site) -> None:
+    s.sh("web", "cat /dev/zero >/full || true; mount -o remount,bind,ro /")
+    s.run("ct", "reset", "web")
+    wait_for(lambda: s.execute("web", "sh", "-c", "rm /full; grep -c boot /boots").stdout == b"2\n", "it boots")
+    s.sh("web", "cd /sys/fs/cgroup; mkdir -p a/b; sleep 777 & echo $! >a/b/cgroup.procs; echo 1 >a/cgroup.freeze")
+    s.run("ct", "shutdown", "web")
+    s.is_clean()
+    s.start("web", boots=3)
+
+
+def bridge_vanishes(s: Site) -> None:
+    s.hosts[1].run("ip", "link", "set", "br0", "down", "name", "gone")
+    s.run("ct", "reboot", "web")
+    s.becomes("web", {"n1": "off"})
+    s.is_clean()
+    s.refused("ct", "start", "web", says="there is no bridge 'br0'")
+    s.hosts[1].run("ip", "link", "set", "gone", "name", "br0", "up")
+    s.start("web", boots=4)
+
+
+def both_hosts_fail(s: Site) -> None:
+    for host in s.hosts.values():
+        host.run("mount", "--bind", "/bin/false", "/usr/bin/lxc-start")
+    s.refused("ct", "migrate", "web", "--to", "n2", says="LXC could not start it")
+    s.becomes("web", {"n1": "off"})
+    s.is_clean()
+    for host in s.hosts.values():
+        host.run("umount", "/usr/bin/lxc-start")
+    s.start("web", boots=5)
+
+
+def both_hosts_crash(s: Site) -> None:
+    """The target has mounted the volume, and loses its service and its daemon. Then the source's daemon dies."""
+    with stalled(s.hosts[2], "/usr/bin/lxc-start") as waits:
+        number = begin(s, "ct", "migrate", "web", "--to", "n2")
+        wait_for(waits.exists, "the target has mounted the volume")
+        crash(s.hosts[2])
+        kill_all(s.hosts[2], " serve")
+        crash(s.hosts[1])
+    for node in (1, 2):
+        s.c[node].start()
+    s.c.wait_out_quarantine()
+    wait_for(lambda: s.c.essaim(3, "op", "show", number)["state"] in ("done", "failed"), "the migration ends", 120)
+    wait_for(lambda: list(s.seen("web").values()) == ["running"], "it runs on one host")
+    s.has_booted("web", int(next(iter(s.seen("web")))[1:]), 6)
+
+
+def volume_is_damaged(s: Site) -> None:
+    s.run("ct", "shutdown", "web")
+    with open(s.shared / "web.raw", "r+b") as volume:
+        volume.write(bytes(4096))
+    s.refused("ct", "start", "web", says="e2fsck")
+    s.refused("ct", "clone", "web", "twin", says="cannot mount")
+    expect([path.name for path in s.shared.glob("*.raw")] == ["web.raw"], "the clone has left no volume")
+    s.is_clean()
+
+
+@case("containers: one outlasts its own full disk, a lost bridge, and two faults in a migration", lasts=60, long=True)
+def several_faults(clusters: list[Any]) -> None:
+    with site(clusters) as s:
+        s.create("web", s.template("tiny", busybox()), "--bridge", "br0")
+        s.start("web")
+        for part in (guest_misbehaves, bridge_vanishes, both_hosts_fail, both_hosts_crash, volume_is_damaged):
+            part(s)

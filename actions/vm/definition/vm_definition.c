@@ -143,3 +143,15 @@ size_t vm_definition_renamed(struct bytes xml, const char *name, char *out, size
 	            vm_definition_read((struct bytes){(const uint8_t *)out, size}, &renamed) == NULL && strcmp(renamed.vm.name, name) == 0;
 	return good ? size : 0; /* it may have two */
 }
+
+struct bytes vm_definition_take_settings(struct bytes *xml)
+{
+	size_t size = xml->size;
+	while (size > 0 && xml->data[size - 1] != '\n')
+		size--;
+	if (size == 0 || size == xml->size || xml->data[size] != '{')
+		return (struct bytes){NULL, 0};
+	struct bytes settings = {xml->data + size, xml->size - size};
+	xml->size = size;
+	return settings;
+}

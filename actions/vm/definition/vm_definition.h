@@ -25,6 +25,9 @@ const char *vm_definition_read(struct bytes xml, struct vm_definition *out);
 size_t vm_definition_whole(struct bytes xml, const struct vm_definition *read, const struct vm_uuid *uuid, char *out,
                            size_t room);
 
+/* Cuts off the line of JSON that follows a new container's definition, and returns it. Empty: it has none. */
+struct bytes vm_definition_take_settings(struct bytes *xml);
+
 /* The same with another name, a legal one. 0: it has not just one, or it does not fit. */
 size_t vm_definition_renamed(struct bytes xml, const char *name, char *out, size_t room);
 

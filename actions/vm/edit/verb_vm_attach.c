@@ -346,7 +346,7 @@ static CHECK(must_activate)
 #define STEP(title, ...) {.name = (title), .timeout = CHANGING, __VA_ARGS__}
 #define PREPARE \
 	STEP("check that it is placed here", .check = migration_ledger_follows, .harmless = true, .cancellable = true), LOOK, \
-	STEP("define it in libvirt", .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true, .harmless = true), \
+	STEP("define it on its host", .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true, .harmless = true), \
 	STEP("check the device", .act = {try_change, tried}, .repeatable = true, .harmless = true, .cancellable = true)
 #define AWAIT_RECORD \
 	{.name = "wait until its definition is recorded", .check = is_recorded, .harmless = true, .cancellable = true, .timeout = RECORDED}

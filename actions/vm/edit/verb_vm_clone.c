@@ -1,7 +1,8 @@
 /*
  * verb_vm_clone.c: `vm clone`. The request brings the source's definition with a new identity
  * (node/hand/virt/edit/clone.c). The plan stores the list of disks, a NUL, and that definition with
- * the new disks.
+ * the new disks. A container's definition is followed by the settings of `personalize`
+ * (node/hand/lxc/lxc.h).
  *
  * The memo's `name` and `uuid` are the clone's. `source` is the UUID of the source, and `variables`
  * the path of its UEFI variables.
@@ -10,6 +11,7 @@
 #include <string.h>
 
 #include "actions/drbd/drbd_disks.h"
+#include "actions/programs.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/disk_rewrite.h"
@@ -31,6 +33,8 @@ struct cloner {
 	struct vm_seen source;
 	struct disk_list disks;
 	struct disk_changes changes;
+	struct vm_uuid uuid;   /* of a container's clone; else zero */
+	struct bytes settings; /* likewise */
 };
 
 static const char *given(const struct cloner *c, const char *name)
@@ -121,7 +125,7 @@ static int find_source(struct cloner *c, struct operation_plan *out)
 	           : REFUSE(c->why, -ENAMETOOLONG, "the combined names of its disks are too long");
 }
 
-static int check_definition(const struct cloner *c)
+static int check_definition(struct cloner *c)
 {
 	static struct vm_definition read; /* too large for the stack */
 	struct arguments arguments = {0};
@@ -130,7 +134,13 @@ static int check_definition(const struct cloner *c)
 	there.arguments = &arguments;
 	arguments_add(&arguments, "node", c->node.name);
 	int r = vm_place_new(&there, &read, &place, c->why);
-	if (r == 0 && (read.has_uuid || strcmp(read.vm.name, given(c, "new")) != 0))
+	bool container = vm_is_container(&c->source.uuid);
+	bool fits = container ? vm_is_container(&read.vm.uuid) && c->settings.size > 0 &&
+	                            c->settings.size < VM_DEFINITION_MAX / 2
+	                      : !read.has_uuid && c->settings.size == 0;
+	if (container)
+		c->uuid = read.vm.uuid;
+	if (r == 0 && (!fits || strcmp(read.vm.name, given(c, "new")) != 0))
 		return REFUSE(c->why, -EINVAL, "the request lacks the definition of the clone");
 	return r;
 }
@@ -141,14 +151,17 @@ static int store(const struct cloner *c, struct operation_plan *out)
 	struct drbd_row resource;
 	size_t size =
 	    disk_rewrite(c->context->blob, &c->changes, (char *)out->blob + out->blob_size,
-	                 VM_DEFINITION_MAX - 64); /* The UUID is added. */
+	                 VM_DEFINITION_MAX - 64 - c->settings.size); /* The UUID is added. */
 	out->blob_size += (uint32_t)size;
+	if (c->settings.size > 0)
+		memcpy(out->blob + out->blob_size, c->settings.data, c->settings.size);
+	out->blob_size += (uint32_t)c->settings.size;
 	for (uint32_t i = 0; i < c->disks.count; i++) {
 		if (drbd_of_path(c->context->view, c->disks.disks[i].from.path, &resource, NULL))
 			drbd_lock(out, resource.name);
 	}
 	say(lock, sizeof lock, "vm %s", given(c, "new"));
-	vm_uuid_text(&(struct vm_uuid){{0}}, uuid);
+	vm_uuid_text(&c->uuid, uuid);
 	if (size > 0 && locks_add(&out->locks, false, lock) &&
 	    memo_set(out->memo, "name", given(c, "new")) && memo_set(out->memo, "uuid", uuid))
 		return 0;
@@ -169,11 +182,14 @@ static void describe_plan(const struct cloner *c, struct operation_plan *out)
 	}
 }
 
-static int plan(const struct plan_context *context, struct operation_plan *out,
-                struct step_why *why)
+static int plan(const struct plan_context *asked, struct operation_plan *out, struct step_why *why)
 {
 	static struct cloner c; /* too large for the stack */
-	c = (struct cloner){.context = context, .why = why};
+	static struct plan_context split;
+	const struct plan_context *context = &split;
+	split = *asked;
+	c = (struct cloner){
+	    .context = context, .why = why, .settings = vm_definition_take_settings(&split.blob)};
 	int r = find_source(&c, out);
 	if (r == 0)
 		r = check_definition(&c);
@@ -237,6 +253,28 @@ static BUILD(copy_variables)
 	return true;
 }
 
+static CHECK(is_container)
+{
+	struct vm_uuid uuid;
+	return vm_memo_uuid(context, &uuid) && vm_is_container(&uuid) ? disks_any(context, why)
+	                                                              : STEP_SKIP;
+}
+
+static BUILD(personalize)
+{
+	static struct disk_list disks; /* too large for the stack */
+	if (!disks_of(context, &disks) || !vm_ask_driver(context, "personalize", out))
+		return false;
+	struct bytes xml = disks_blob_rest(context), settings = vm_definition_take_settings(&xml);
+	if (settings.size == 0 || settings.size > sizeof out->input)
+		return false;
+	out->program = PROGRAM_VIRT_IMAGE;
+	command_word(out, "%s", disks.disks[0].to.path);
+	memcpy(out->input, settings.data, settings.size);
+	out->input_size = (uint32_t)settings.size;
+	return true;
+}
+
 /* clang-format off */
 #define STEP(title, host, ...) {.name = (title), .where = (host), .timeout = CHANGING, __VA_ARGS__}
 
@@ -248,9 +286,11 @@ static const struct verb_step steps[] = {
 	DRBD_CREATE_TARGETS(TARGET),
 	DISKS_CREATE(TARGET),
 	DISKS_COPY(TARGET),
+	STEP("give it its own identity", TARGET, .check = is_container, .act = {personalize, vm_did}, .repeatable = true,
+	     .harmless = true, .cancellable = true),
 	DRBD_CLOSE_STEP(TARGET),
 	STEP("assign a UUID", TARGET, .check = vm_gets_uuid, .harmless = true),
-	STEP("define it in libvirt", TARGET, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_did}),
+	STEP("define it on its host", TARGET, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_did}),
 	STEP("copy its UEFI variables", TARGET, .check = has_variables, .act = {copy_variables, vm_did}, .repeatable = true,
 	     .harmless = true, .pivot = true),
 	DISKS_RELEASE(TARGET),
@@ -267,10 +307,16 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	out->more = out->more || (made && out->count == VERB_CHANGES_MAX);
 	if (!made || out->more)
 		return true;
-	verdict_why(
-	    why, STEP_OK,
-	    "the clone has the source's /etc/machine-id, so DHCP may give both one address; "
-	    "in the clone, empty that file and reboot");
+	struct vm_uuid uuid;
+	if (!vm_memo_uuid(context, &uuid) || !vm_is_container(&uuid))
+		verdict_why(why, STEP_OK,
+		            "the clone has the source's /etc/machine-id, so DHCP may give both one "
+		            "address; in the clone, empty that file and reboot");
+	else if (step_argument(context, "same_network") != NULL)
+		verdict_why(
+		    why, STEP_OK,
+		    "the clone has the source's network configuration; if that has a static "
+		    "address, change it before both run");
 	return vm_defined_rows(context, OPERATION_DONE, out, why);
 }
 
@@ -279,6 +325,7 @@ static const struct verb_argument arguments[] = {
     {"new", ARGUMENT_TEXT, true, "the name of the clone"},
     {"storage", ARGUMENT_TEXT, false, "of the new disks"},
     {"seed", ARGUMENT_TEXT, false, "the path of its cloud-init disk, which is not copied"},
+    {"same_network", ARGUMENT_FLAG, false, "a container's clone gets no address of its own"},
     DISKS_ARGUMENTS,
 };
 

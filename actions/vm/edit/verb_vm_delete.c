@@ -244,7 +244,7 @@ static const struct verb_step steps[] = {
 	{.name = "check its storages", .check = folders_ready, .timeout = LOOKED_AT, LOOKS},
 	STEP("save its definition", .check = vm_defined, .act = {archive, vm_did}, LOOKS),
 	STEP("save its UEFI variables and TPM state", .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS),
-	STEP("undefine it in libvirt", .check = vm_defined, .act = {vm_forget, vm_forgotten}, .probe = {vm_show, vm_is_gone},
+	STEP("undefine it on its host", .check = vm_defined, .act = {vm_forget, vm_forgotten}, .probe = {vm_show, vm_is_gone},
 	     .undo = {vm_define_kept, vm_did}),
 	DISKS_KEEP(0),
 	STEP("commit", .pivot = true, .harmless = true, .cancellable = true),

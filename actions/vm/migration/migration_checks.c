@@ -259,10 +259,11 @@ bool migration_can_depart(const struct engine_view *view, const struct vm_row *r
 		return false;
 	}
 	if (vm.state == VM_PAUSED && !migration_has(memo, MIGRATION_LIVE)) {
-		verdict_why(why, STEP_FAILED,
-		            "\nit is paused and cannot shut down: migrate it live, or resume it "
-		            "first\tessaim vm resume %s",
-		            SHELL_WORD(row->name));
+		verdict_why(
+		    why, STEP_FAILED,
+		    "\nit is paused and cannot shut down: %sresume it first\tessaim vm resume %s",
+		    vm_is_container(&row->uuid) ? "" : "migrate it live, or ",
+		    SHELL_WORD(row->name));
 		return false;
 	}
 	if (migration_leave_out(&vm, labels_of(memo)) != memo_get_hex(memo, "copied")) {

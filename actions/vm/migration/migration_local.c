@@ -162,10 +162,19 @@ static const struct verb_step live_steps[] = {
 	STEP("check the result", SOURCE, .check = is_complete, .harmless = true),
 };
 
+#define OFFLINE_CHECKS \
+	ASK("read the machine's state", SOURCE, migration_ledger_follows, vm_show, vm_looked), \
+	STEP("define it on its host", SOURCE, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true, .harmless = true), \
+	CHECK_DISKS(NULL)
+#define SWITCH_AND_START \
+	STEP("change its definition", TARGET, .act = {point_at_new, repointed}, .undo = {point_at_old, unmirrored}, .resumable = true), \
+	STEP("check that it may run", SOURCE, .check = migration_ledger_follows, .harmless = true, .cancellable = true), \
+	ACTIVATE_VOLUMES(SOURCE), \
+	STEP("start it", SOURCE, .check = is_active, .act = {vm_start, vm_did}, .probe = {vm_show, vm_has_started}, .pivot = true), \
+	STEP("resume the guest", SOURCE, .check = vm_was_held, .act = {vm_resume, migration_retry}, .resumable = true)
+
 static const struct verb_step offline_steps[] = {
-	ASK("read the machine's state", SOURCE, migration_ledger_follows, vm_show, vm_looked),
-	STEP("define it in libvirt", SOURCE, .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true, .harmless = true),
-	CHECK_DISKS(NULL),
+	OFFLINE_CHECKS,
 	MIGRATION_SHUT_DOWN,
 	CHECK_DISKS(is_active),
 	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* The host demotes what no guest uses in the end. */
@@ -174,13 +183,13 @@ static const struct verb_step offline_steps[] = {
 	DRBD_CREATE_TARGETS(TARGET),
 	DISKS_CREATE(TARGET),
 	DISKS_COPY(TARGET),
-	STEP("change its definition", TARGET, .act = {point_at_new, repointed}, .undo = {point_at_old, unmirrored}, .resumable = true),
-	STEP("check that it may run", SOURCE, .check = migration_ledger_follows, .harmless = true, .cancellable = true),
-	ACTIVATE_VOLUMES(SOURCE),
-	STEP("start it", SOURCE, .check = is_active, .act = {vm_start, vm_did}, .probe = {vm_show, vm_has_started}, .pivot = true),
-	STEP("resume the guest", SOURCE, .check = vm_was_held, .act = {vm_resume, migration_retry}, .resumable = true),
+	SWITCH_AND_START,
 	RESTORE_SNAPSHOTS(SOURCE),
 	FINISH,
+};
+
+static const struct verb_step container_steps[] = {
+	OFFLINE_CHECKS, MIGRATION_COPY_EARLY, MIGRATION_SHUT_DOWN, CHECK_DISKS(is_active), MIGRATION_COPY_REST, SWITCH_AND_START, FINISH,
 };
 /* clang-format on */
 
@@ -237,6 +246,11 @@ static bool applies_live(const struct plan_context *context)
 	return migration_is_local(context) && migration_is_live(context);
 }
 
+static bool applies_container(const struct plan_context *context)
+{
+	return migration_is_local(context) && migration_is_of_container(context);
+}
+
 #define LOCAL(name, when, table)                                                                   \
 	{                                                                                          \
 		.noun = "vm", .verb = "migrate", .variant = (name), .applies = (when),             \
@@ -246,4 +260,6 @@ static bool applies_live(const struct plan_context *context)
 	}
 
 const struct verb verb_vm_migrate_local_live = LOCAL("local-live", applies_live, live_steps);
+const struct verb verb_vm_migrate_local_container =
+    LOCAL("local-container", applies_container, container_steps);
 const struct verb verb_vm_migrate_local = LOCAL("local", migration_is_local, offline_steps);

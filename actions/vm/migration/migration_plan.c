@@ -318,7 +318,8 @@ static int choose_place(struct planner *p)
 		return REFUSE(
 		    p->why,
 		    "give --to NODE, or --storage once every member runs this version of essaim");
-	r = vm_host_named(p->context, given(p->context, "to"), &p->place.node, p->why);
+	r = vm_host_named(p->context, given(p->context, "to"), &p->place.row->uuid, &p->place.node,
+	                  p->why);
 	if (r == -EBUSY && given(p->context, "restores") != NULL &&
 	    p->place.node.id == p->place.row->home)
 		r = 0; /* `node restore` plans before it opens the node */

@@ -161,6 +161,26 @@ CHECK(migration_target_guards)
 	return STEP_OK;
 }
 
+/* ---- a container's copy while it runs ---- */
+
+CHECK(migration_copies_early)
+{
+	return migration_has(context->memo, MIGRATION_ACTIVE) ? disks_offline(context, why)
+	                                                      : STEP_SKIP;
+}
+
+BUILD(migration_inspect_early)
+{
+	bool runs = migration_has(context->memo, MIGRATION_ACTIVE);
+	return (runs ? disks_inspect_early : disks_inspect)(context, out, why);
+}
+
+BUILD(migration_copy_rest)
+{
+	bool ran = migration_has(context->memo, MIGRATION_ACTIVE);
+	return (ran ? disks_pull_changes : disks_pull)(context, out, why);
+}
+
 /* ---- the target's copy ---- */
 
 BUILD(migration_define)

@@ -26,6 +26,9 @@ JUDGE(migration_judge_source);
 BUILD(migration_ask_target);
 JUDGE(migration_judge_target);
 CHECK(migration_target_guards);
+CHECK(migration_copies_early);
+BUILD(migration_inspect_early);
+BUILD(migration_copy_rest);
 BUILD(migration_define);
 BUILD(migration_discard);
 JUDGE(migration_discarded);
@@ -43,6 +46,19 @@ JUDGE(migration_retry);
 	ASK_AGAIN(vm_obeyed), \
 	ASK_AGAIN(vm_obeyed), \
 	{.name = "wait until it is off", .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING}
+/* A container's volume is copied while it runs, and completed after its shutdown. */
+#define MIGRATION_COPY_EARLY \
+	DRBD_OPEN_SOURCES(MIGRATION_SOURCE, .harmless = true), \
+	DISKS_STEP("inspect the disks", MIGRATION_SOURCE, .check = disks_any, .act = {migration_inspect_early, disks_inspected}, \
+	           .harmless = true, .cancellable = true, .timeout = LVM_TIMEOUT), \
+	DRBD_CREATE_TARGETS(MIGRATION_TARGET), \
+	DISKS_CREATE(MIGRATION_TARGET), \
+	DISKS_STEP("copy while it runs", MIGRATION_TARGET, .check = migration_copies_early, .act = {disks_pull_early, disks_pulled}, \
+	           .harmless = true, .cancellable = true, .timeout = DISKS_COPY_TIMEOUT)
+#define MIGRATION_COPY_REST \
+	DRBD_OPEN_SOURCES(MIGRATION_SOURCE, .harmless = true), \
+	DISKS_STEP("copy and verify", MIGRATION_TARGET, .check = disks_offline, .act = {migration_copy_rest, disks_pulled}, \
+	           .harmless = true, .cancellable = true, .timeout = DISKS_COPY_TIMEOUT)
 /* clang-format on */
 
 #endif

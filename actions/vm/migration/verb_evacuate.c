@@ -74,7 +74,7 @@ static bool can_migrate(const struct plan_context *context, const struct vm_row 
 	for (uint32_t i = 0; context->view->member(context->view->context, i, &node); i++) {
 		struct step_why reason = {""};
 		if (node.id == row->node || !placement_allows(context->view, row, node.id) ||
-		    vm_host_named(context, node.name, &(struct engine_member){0}, &reason) < 0)
+		    vm_host_named(context, node.name, &row->uuid, &(struct engine_member){0}, &reason) < 0)
 			continue;
 		if (plan_migration(context, row->name, node.name, false, &reason) == 0 ||
 		    plan_migration(context, row->name, node.name, true, &reason) == 0)

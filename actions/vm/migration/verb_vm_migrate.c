@@ -22,23 +22,6 @@ static CHECK(is_active)
 	return migration_has(context->memo, MIGRATION_ACTIVE) ? STEP_OK : STEP_SKIP;
 }
 
-static CHECK(copies_early)
-{
-	return is_active(context, why) == STEP_OK ? disks_offline(context, why) : STEP_SKIP;
-}
-
-static BUILD(inspect_disks)
-{
-	return (is_active(context, why) == STEP_OK ? disks_inspect_early : disks_inspect)(context,
-	                                                                                  out, why);
-}
-
-static BUILD(copy_rest)
-{
-	return (is_active(context, why) == STEP_OK ? disks_pull_changes : disks_pull)(context, out,
-	                                                                              why);
-}
-
 static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line *out,
                     struct step_why *why)
 {
@@ -115,19 +98,11 @@ static const struct verb_step snapshot_steps[] = {
 /* All that can be done while it runs comes before its shutdown. */
 static const struct verb_step container_steps[] = {
 	OFFLINE_CHECKS,
-	DRBD_OPEN_SOURCES(SOURCE, .harmless = true),
-	DISKS_STEP("inspect the disks", SOURCE, .check = disks_any, .act = {inspect_disks, disks_inspected}, .harmless = true,
-	           .cancellable = true, .timeout = LVM_TIMEOUT),
-	DRBD_CREATE_TARGETS(TARGET),
-	DISKS_CREATE(TARGET),
-	DISKS_STEP("copy while it runs", TARGET, .check = copies_early, .act = {disks_pull_early, disks_pulled}, .harmless = true,
-	           .cancellable = true, .timeout = DISKS_COPY_TIMEOUT),
+	MIGRATION_COPY_EARLY,
 	DEFINE_ON_TARGET,
 	MIGRATION_SHUT_DOWN,
 	CHECK_SOURCE(is_active),
-	DRBD_OPEN_SOURCES(SOURCE, .harmless = true),
-	DISKS_STEP("copy and verify", TARGET, .check = disks_offline, .act = {copy_rest, disks_pulled}, .harmless = true,
-	           .cancellable = true, .timeout = DISKS_COPY_TIMEOUT),
+	MIGRATION_COPY_REST,
 	SWITCH_HOSTS,
 	KEEP_OLD_DISKS,
 };

@@ -99,8 +99,9 @@ static void show_cards(const json_t *cards)
 		if (json_number(card, "vlan") > 0)
 			snprintf(vlan, sizeof vlan, ", VLAN %lld",
 			         (long long)json_number(card, "vlan"));
+		const char *name = json_member(card, "name") != NULL ? "name" : "model";
 		show_field(i == 0 ? "cards" : "", "%s %s, %s %s%s", json_text(card, "mac"),
-		           json_text(card, "model"), json_text(card, "type"),
+		           json_text(card, name), json_text(card, "type"),
 		           json_text(card, "source"), vlan);
 	}
 }
@@ -120,9 +121,18 @@ static void show_buses(json_t *buses)
 		show_field("buses", "%s", text);
 }
 
-static void show_hardware(const json_t *hardware)
+static void show_firmware(const json_t *hardware)
 {
 	char boot[256];
+	show_names(json_member(hardware, "boot"), "libvirt's default", boot, sizeof boot);
+	show_field("boot", "%s", boot);
+	if (json_text(hardware, "cpu_model")[0] != '\0')
+		show_field("cpu model", "%s", json_text(hardware, "cpu_model"));
+	show_field("clock", "%s", json_truth(hardware, "localtime") ? "local time" : "UTC");
+}
+
+static void show_hardware(const json_t *hardware, bool container)
+{
 	const json_t *pending = json_member(hardware, "pending");
 	show_buses(json_member(hardware, "buses"));
 	show_cards(json_member(hardware, "cards"));
@@ -133,11 +143,8 @@ static void show_hardware(const json_t *hardware)
 		               ? "is detached, but the running guest still has it"
 		               : "is attached from the next start on");
 	}
-	show_names(json_member(hardware, "boot"), "libvirt's default", boot, sizeof boot);
-	show_field("boot", "%s", boot);
-	if (json_text(hardware, "cpu_model")[0] != '\0')
-		show_field("cpu model", "%s", json_text(hardware, "cpu_model"));
-	show_field("clock", "%s", json_truth(hardware, "localtime") ? "local time" : "UTC");
+	if (!container)
+		show_firmware(hardware);
 	const char *label = "notes";
 	for (const char *at = json_text(hardware, "description"); *at != '\0'; label = "") {
 		show_field(label, "%.*s", (int)strcspn(at, "\n"), at);
@@ -151,7 +158,8 @@ void show_vm_usage(const json_t *row)
 	char addresses[512];
 	struct usage_texts t = usage_texts(json_member(row, "usage"));
 	if (json_member(row, "hardware") != NULL)
-		show_hardware(json_member(row, "hardware"));
+		show_hardware(json_member(row, "hardware"),
+		              strcmp(json_text(row, "kind"), "container") == 0);
 	show_names(json_member(row, "addresses"), "none known", addresses, sizeof addresses);
 	if (json_member(row, "addresses") != NULL)
 		show_field("addresses", "%s", addresses);

@@ -23,8 +23,7 @@
 			"The template is STORAGE/FILE, STORAGE/VOLUME or a path on the container's host.\n"
 			"See 'volume upload'. It may be compressed with gzip, bzip2, xz or zstd.\n"
 			"\n"
-			"The verbs of 'vm' also take containers, and can be typed after 'ct' as well.\n"
-			"The exceptions are 'attach', 'detach' and 'clone'.",
+			"The verbs of 'vm' also take containers, and can be typed after 'ct' as well.",
 		.examples = {{"essaim ct create mail --template vms/debian.tar.zst --disk 8G@fast", NULL},
 			     {"essaim ct start mail", "the same as 'essaim vm start mail'"}},
 		.prepare = CLIENT(prepare_vm_files), .show = CLIENT(show_done),
@@ -36,12 +35,12 @@
 		.noun = "ct", .verb = "exec", .verify = "essaim vm list",
 		.arguments = {VM_NAME, {.word = "COMMAND", .key = "command", .count = ARGUMENT_MANY}},
 		.summary = "run a command in a container, from any node",
-		.help = "The command runs as the container's root, without a shell. Put '--' before it\n"
-			"if it has options. Its input, output and exit code are those of essaim. If\n"
+		.help = "The command runs as the container's root, without a shell. All words from\n"
+			"COMMAND on are its own. Its input, output and exit code are those of essaim. If\n"
 			"standard input and output are a terminal, the command gets one too.\n"
 			"\n"
 			"If the connection breaks, the command gets SIGHUP, and essaim exits with 4.",
 		.examples = {{"essaim ct exec mail -- systemctl status", NULL}, {"essaim ct exec mail bash", "a shell"}},
 		.perform = CLIENT(ct_exec_perform), .show = CLIENT(show_vm),
-		.role = ACCESS_ADMIN, .local = "it takes over the caller's input and output", .needs = NEEDS_LEDGER, HANDLER(verb_ct_exec),
+		.websocket = true, .role = ACCESS_ADMIN, .local = "it takes over the caller's input and output", .needs = NEEDS_LEDGER, HANDLER(verb_ct_exec),
 	},

@@ -16,7 +16,7 @@
 			"removed.\n"
 			"\n"
 			"A new disk is the volume NAME-disk2, or the next number that is free. A machine\n"
-			"can have 24 drives, counting CD drives.",
+			"can have 24 drives, counting CD drives. A container takes only --bridge.",
 		.examples = {{"essaim vm attach web --disk 20G@fast", NULL}, {"essaim vm attach web --volume fast/data", NULL},
 			     {"essaim vm attach web --bridge br0 --vlan 20", NULL}},
 		.show = CLIENT(show_done),
@@ -53,7 +53,10 @@
 			"shareable disks. Tags, autostart, HA and placement rules are not copied.\n"
 			"\n"
 			"The cloud-init options are those of 'vm create'. If the source has a cloud-init\n"
-			"disk, the clone always gets a new one, which has only what you give now.",
+			"disk, the clone always gets a new one, which has only what you give now.\n"
+			"\n"
+			"A container's clone gets its own host name, machine ID and ssh host keys. It\n"
+			"takes --ssh-key and --ip; without --ip its network configuration stays.",
 		.examples = {{"essaim vm clone debian web", NULL},
 			     {"essaim vm clone debian db --ssh-key id.pub --ip 192.0.2.10/24", NULL}},
 		.prepare = CLIENT(prepare_vm_files), .show = CLIENT(show_done),

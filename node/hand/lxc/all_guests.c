@@ -142,11 +142,12 @@ static int consider_user(void *context, const char *uuid, const struct container
 
 static int grow_if_user(void *context, const char *uuid, const struct container *container)
 {
-	const struct search *s = context;
+	struct search *s = context;
 	struct inspection disk;
 	if (container == NULL || !inspect_path(container->definition.disk, false, &disk) ||
 	    !inspections_match(&disk, &s->wanted))
 		return VIRT_DONE;
+	s->use = DISK_USED; /* No virtual machine has a container's root. */
 	if (run_state(uuid) != VM_OFF)
 		return service_call(WORDS("grow", uuid));
 	printf("the file system of '%s' grows at its next start\n", container->definition.name);

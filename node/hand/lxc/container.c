@@ -3,6 +3,7 @@
  */
 #include <errno.h>
 #include <glob.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -24,6 +25,15 @@ int container_parse(const char *uuid, const char *xml, struct container *out)
 		return virt_fail(VIRT_USAGE, "the definition is too long, or has another UUID");
 	memmove(out->xml, xml, strlen(xml) + 1);
 	return VIRT_DONE;
+}
+
+int container_rewrite(struct container *container)
+{
+	char uuid[VM_UUID_TEXT], *xml = container_definition_write(&container->definition);
+	vm_uuid_text(&container->definition.uuid, uuid);
+	int code = container_parse(uuid, xml != NULL ? xml : "", container);
+	free(xml);
+	return code;
 }
 
 int container_load(const char *uuid, struct container *out)

@@ -1,6 +1,7 @@
 #include "node/hand/lxc/definition.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,15 +16,26 @@
 static const struct {
 	const char *path, *attribute, *value; /* value NULL: any */
 } allowed[] = {
-    {"domain", "type", "lxc"},        {"domain/name", NULL, NULL},
-    {"domain/uuid", NULL, NULL},      {"domain/memory", "unit", NULL},
-    {"domain/vcpu", NULL, NULL},      {"domain/devices", NULL, NULL},
-    {DISK, "type", "file"},           {DISK, "type", "block"},
-    {DISK, "device", "disk"},         {DISK "/driver", "type", "raw"},
-    {DISK "/driver", "name", NULL},   {DISK "/source", "file", NULL},
-    {DISK "/source", "dev", NULL},    {DISK "/target", "dev", CONTAINER_DISK},
-    {CARD, "type", "bridge"},         {CARD "/mac", "address", NULL},
+    {"domain", "type", "lxc"},
+    {"domain/name", NULL, NULL},
+    {"domain/uuid", NULL, NULL},
+    {"domain/memory", "unit", NULL},
+    {"domain/vcpu", NULL, NULL},
+    {"domain/devices", NULL, NULL},
+    {DISK, "type", "file"},
+    {DISK, "type", "block"},
+    {DISK, "device", "disk"},
+    {DISK "/driver", "type", "raw"},
+    {DISK "/driver", "name", NULL},
+    {DISK "/source", "file", NULL},
+    {DISK "/source", "dev", NULL},
+    {DISK "/target", "dev", CONTAINER_DISK},
+    {CARD, "type", "bridge"},
+    {CARD "/mac", "address", NULL},
     {CARD "/source", "bridge", NULL},
+    {CARD "/guest", "dev", NULL},
+    {"domain/description", NULL, NULL},
+    {DISK "/driver", "cache", "writethrough"},
 };
 
 struct reading {
@@ -65,6 +77,32 @@ static void read_card(struct container_card *card, const char *attribute, const 
 		say(card->mac, sizeof card->mac, "%s", value);
 	else if (is(attribute, "bridge") && vm_name_legal(value) && strlen(value) <= VM_BRIDGE_MAX)
 		say(card->bridge, sizeof card->bridge, "%s", value);
+	else if (is(attribute, "dev"))
+		say(card->name, sizeof card->name, "%s",
+		    fnmatch("eth[0-9]", value, 0) == 0 ? value : "");
+}
+
+static void add_card(struct container_definition *d)
+{
+	say(d->cards[d->card_count].name, sizeof d->cards[0].name, "eth%u", d->card_count);
+	d->card_count++;
+}
+
+static void read_description(struct reading *r, const char *text)
+{
+	if (strlen(text) > CONTAINER_DESCRIPTION_MAX)
+		say(r->wrong, r->wrong_size, "a container's description can have at most %d bytes",
+		    CONTAINER_DESCRIPTION_MAX);
+	say(r->out->description, sizeof r->out->description, "%s", text);
+}
+
+static bool has_own_name(const struct container_definition *d, uint32_t card)
+{
+	for (uint32_t i = 0; i < card; i++) {
+		if (is(d->cards[i].name, d->cards[card].name))
+			return false;
+	}
+	return d->cards[card].name[0] != '\0';
 }
 
 static void on_seen(void *context, const char *path, const char *attribute, const char *value)
@@ -83,8 +121,10 @@ static void on_seen(void *context, const char *path, const char *attribute, cons
 		say(r->wrong, r->wrong_size, "a container has at most %d network cards",
 		    VM_BRIDGES_MAX);
 	else if (is(path, CARD) && value == NULL)
-		d->card_count++;
-	else if (value != NULL && d->card_count > 0)
+		add_card(d);
+	else if (is(path, "domain/description") && value != NULL)
+		read_description(r, value);
+	else if (value != NULL && strncmp(path, CARD "/", sizeof CARD) == 0)
 		read_card(&d->cards[d->card_count - 1], attribute, value);
 }
 
@@ -106,6 +146,8 @@ static const char *check(const struct vm_definition *read, const struct containe
 		if (d->cards[i].mac[0] == '\0' || d->cards[i].bridge[0] == '\0')
 			return "each network card needs a MAC address, and a bridge with a name of "
 			       "at most 15 letters, digits and + _ . -";
+		if (!has_own_name(d, i))
+			return "each network card needs a name of its own, from eth0 to eth9";
 	}
 	return NULL;
 }
@@ -154,6 +196,8 @@ char *container_definition_write(const struct container_definition *definition)
 	fprintf(out, "  <uuid>%s</uuid>\n  <memory unit='KiB'>%llu</memory>\n  <vcpu>%u</vcpu>\n",
 	        uuid, (unsigned long long)(definition->memory_bytes + 1023) / 1024,
 	        definition->cpus);
+	if (definition->description[0] != '\0')
+		write_escaped(out, "  <description>", definition->description, "</description>\n");
 	fprintf(out,
 	        "  <devices>\n    <disk type='%s' device='disk'>\n      <driver type='raw'/>\n",
 	        block ? "block" : "file");
@@ -163,6 +207,9 @@ char *container_definition_write(const struct container_definition *definition)
 	for (uint32_t i = 0; i < definition->card_count; i++) {
 		write_escaped(out, "    <interface type='bridge'>\n      <mac address='",
 		              definition->cards[i].mac, "'/>\n");
+		if (definition->cards[i].name[0] != '\0')
+			write_escaped(out, "      <guest dev='", definition->cards[i].name,
+			              "'/>\n");
 		write_escaped(out, "      <source bridge='", definition->cards[i].bridge,
 		              "'/>\n    </interface>\n");
 	}

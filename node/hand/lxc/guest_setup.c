@@ -2,6 +2,7 @@
  * guest_setup.c: gives a new guest its identity, keys and address. essaim edits its files only this
  * once. Apart from guest_make_host_keys, all paths here are the guest's own.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -60,6 +61,15 @@ static bool has_match(const char *pattern)
 	return any;
 }
 
+static void remove_matches(const char *pattern)
+{
+	glob_t found = {0};
+	glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		unlink(found.gl_pathv[i]);
+	globfree(&found);
+}
+
 /* Unless it appends, it replaces a link instead of following it. */
 static FILE *open_file(const char *path, bool append, mode_t mode)
 {
@@ -113,6 +123,26 @@ static int check_init(void)
 
 /* ---- identity ---- */
 
+/* Drops the line of an earlier host name. A file that is too large to edit is left as it is. */
+static int remove_own_address(void)
+{
+	static const char path[] = "/etc/hosts", address[] = "\n127.0.1.1";
+	static char text[1 << 16] = "\n";
+	bool found = false;
+	if (!file_read(path, text + 1, sizeof text - 1) || strlen(text) == sizeof text - 1)
+		return VIRT_DONE;
+	for (char *line = text; (line = strstr(line, address)) != NULL;) {
+		char *rest = line + strlen(address), *end = strchrnul(rest, '\n');
+		if (isblank((unsigned char)*rest)) {
+			memmove(line, end, strlen(end) + 1);
+			found = true;
+		} else {
+			line = end;
+		}
+	}
+	return found ? put_file(path, false, 0644, text + (text[0] != '\0')) : VIRT_DONE;
+}
+
 static int set_identity(const char *uuid, const char *hostname)
 {
 	char text[2 * VM_NAME_MAX];
@@ -123,6 +153,8 @@ static int set_identity(const char *uuid, const char *hostname)
 	say(text, sizeof text, "%s\n127.0.1.1\t%s\n",
 	    exists("/etc/hosts") ? "" : "127.0.0.1\tlocalhost", hostname);
 	if (code == VIRT_DONE)
+		code = remove_own_address();
+	if (code == VIRT_DONE)
 		code = put_file("/etc/hosts", true, 0644, text);
 	vm_uuid_parse(uuid, &id);
 	hex_format(id.bytes, sizeof id.bytes, text);
@@ -131,22 +163,20 @@ static int set_identity(const char *uuid, const char *hostname)
 	    S_ISREG(dbus.st_mode))
 		code = put_file("/var/lib/dbus/machine-id", false, 0444, text);
 	unlink("/var/lib/systemd/random-seed");
+	/* With another guest's lease and client ID, it would ask for that guest's address. */
+	remove_matches("/var/lib/{dhcp,dhclient,dhcpcd,NetworkManager}/{*.lease*,duid}");
 	return code == VIRT_DONE ? put_file("/etc/machine-id", false, 0444, text) : code;
 }
 
 /* Keys in a template are known to everybody who has it. */
 static int set_host_keys(json_t *keys)
 {
-	glob_t old = {0};
 	const char *path = NULL;
 	json_t *key = NULL;
 	int code = VIRT_DONE;
 	if (!exists("/etc/ssh"))
 		return VIRT_DONE;
-	glob("/etc/ssh/ssh_host_*key*", 0, NULL, &old);
-	for (size_t i = 0; i < old.gl_pathc; i++)
-		unlink(old.gl_pathv[i]);
-	globfree(&old);
+	remove_matches("/etc/ssh/ssh_host_*key*");
 	json_object_foreach(keys, path, key)
 	{
 		if (code == VIRT_DONE)

@@ -1,5 +1,6 @@
 /*
- * limits.c: a container's limits of memory and processor time. It does not start without them.
+ * limits.c: a container's limits of memory and processor time, and its AppArmor profile. It does
+ * not start without them, unless the host's kernel has no AppArmor.
  */
 #include <unistd.h>
 
@@ -20,6 +21,7 @@ int limits_write(const struct container_definition *definition, const char *cgro
 		return virt_fail(VIRT_REFUSED,
 		                 "its host lacks the cgroup controller for memory or CPU "
 		                 "limits\tcat " CGROUP_ROOT "/cgroup.controllers");
+	fputs("lxc.apparmor.profile = lxc-essaim\n", config);
 	fprintf(config, "lxc.cgroup2.memory.max = %llu\n",
 	        (unsigned long long)definition->memory_bytes);
 	if (has_control(cgroup, "memory.swap.max"))

@@ -14,6 +14,7 @@
  *                                   "disk", "bridges", and a "template", which is checked
  *     unpack UUID TEMPLATE VOLUME   makes the root file system. Its input is a JSON object with
  *                                   "hostname", "keys", "network", "ip", "gateway" and "dns"
+ *     personalize UUID VOLUME       gives a copy of a root its own identity, with the same input
  *     exec UUID JSON                '+', then the frames of node/net/exec_stream.h. JSON has
  *                                   "command", and perhaps "terminal": {"type", "rows", "columns"}
  *
@@ -29,6 +30,7 @@
 #ifndef ESSAIM_LXC_H
 #define ESSAIM_LXC_H
 
+#include <net/if.h>
 #include <signal.h>
 #include <stdio.h>
 
@@ -40,6 +42,7 @@
 #define RUN_FOLDER "/run/essaim-lxc"
 #define SERVICE_SOCKET RUN_FOLDER "/service.sock"
 #define CGROUP_ROOT "/sys/fs/cgroup"
+#define GUEST_IDS 65536U /* of users, and of groups; a range begins at a multiple of it */
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* ---- system.c ---- */
@@ -89,6 +92,8 @@ int container_remove(const struct container *container);
 void container_describe(const struct container *container, bool resolve, struct vm_seen *out);
 /* The same with its present state. */
 void container_see(const struct container *container, bool resolve, struct vm_seen *out);
+/* Writes `definition` anew into `xml`, and checks it. */
+int container_rewrite(struct container *container);
 /* Has this host its volume, bridges and memory? */
 int container_ready(const struct container *container, bool starting);
 
@@ -134,6 +139,8 @@ enum vm_state run_state(const char *uuid);
 /* Kills its processes, and keeps a start that is under way from going on. It does not wait. */
 void run_kill(const char *uuid);
 int run_freeze(const char *uuid, bool frozen);
+/* In the service: the process ID of its init, or 0. LXC does not answer for a paused one. */
+pid_t run_init(const char *uuid);
 
 /* ---- words.c, all_guests.c, watch.c ---- */
 
@@ -145,6 +152,30 @@ int containers_stop(const json_t *uuids);
 int all_guests_perform(int argc, char **argv);
 int all_guests_watch(void);
 
+/* ---- edit.c: the words of node/hand/virt/edit/edit.h. They change `container`, not its file ----
+ */
+
+/* `mac` NULL: a random one. */
+int card_add(struct container_definition *definition, const char *bridge, const char *mac);
+/* NULL if it has none with that address. */
+const struct container_card *card_find(const struct container_definition *definition,
+                                       const char *mac);
+int container_edit(struct container *container, const json_t *changes);
+int container_try(struct container *container, const json_t *change);
+int container_attach(struct container *container, const json_t *device);
+int container_detach(struct container *container, const char *mac);
+/* A new reference: what `vm show` prints as its hardware. */
+json_t *container_hardware(const struct container *container);
+
+/* ---- hotplug.c: the cards of a running container ---- */
+
+/* The host's end of a card. The name is new at each boot, so a leftover cannot prevent a start. */
+void card_link_name(const char *cgroup, const struct container_card *card, char out[IF_NAMESIZE]);
+bool card_is_plugged(const char *uuid, const struct container_card *card);
+/* In the service. Both can be repeated. */
+int card_plug(const char *uuid, const char *mac);
+int card_unplug(const char *uuid, const char *mac);
+
 /* ---- service.c ---- */
 
 /* Has the service run a command with our standard descriptors. */
@@ -152,6 +183,8 @@ int service_call(const char *const *words);
 /* Serves the connection on stdin. */
 int service_serve(void);
 bool service_caller_is_gone(void);
+/* Writes a line to the journal. A caller that succeeds does not show what is on its stderr. */
+void service_warn(const char *uuid, const char *text);
 /* Ends the caller's wait, and lets go of its descriptors. */
 void service_answer(int code);
 
@@ -165,7 +198,7 @@ int supervise(const struct container *container);
 
 /* config.c: LXC's configuration. The root must be mounted at run_path(uuid, "/root"). */
 int config_write(const struct container *container, const char *cgroup, uint32_t first_id);
-/* limits.c: appends the limits to it. The tests have their own. */
+/* limits.c: appends the limits and the AppArmor profile. The tests have their own. */
 int limits_write(const struct container_definition *definition, const char *cgroup, FILE *config);
 
 /* volume.c */
@@ -184,6 +217,7 @@ int volume_grow(const char *uuid);
 
 /* Is it a tar archive? It does not need the service. */
 int template_check(const char *path);
+/* With `template` NULL, it keeps the file system and only sets the guest up. */
 int template_unpack(const char *uuid, const char *template, const char *volume);
 
 /* guest_setup.c */

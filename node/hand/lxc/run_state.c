@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -149,6 +150,15 @@ enum vm_state run_state(const char *uuid)
 	bool released = recorded ? run_cgroup_is_empty(&record) && run_device_is_closed(&record)
 	                         : !run_has(uuid, RUN_RECORD);
 	return released ? VM_OFF : VM_STOPPING;
+}
+
+pid_t run_init(const char *uuid)
+{
+	char pid[32] = "";
+	if (run_state(uuid) == VM_RUNNING)
+		tool_run(WORDS("lxc-info", "-P", RUN_FOLDER, "-n", uuid, "--pid", "-H"), pid,
+		         sizeof pid);
+	return (pid_t)strtol(pid, NULL, 10);
 }
 
 void run_kill(const char *uuid)

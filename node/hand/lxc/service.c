@@ -110,6 +110,11 @@ bool service_caller_is_gone(void)
 	return poll(&fd, 1, 0) != 0;
 }
 
+void service_warn(const char *uuid, const char *text)
+{
+	dprintf(journal, "container %s: %s\n", uuid, text);
+}
+
 void service_answer(int code)
 {
 	uint8_t answer = (uint8_t)code;
@@ -151,6 +156,12 @@ static int work(const char *const *words, int count)
 {
 	if (count == 4 && strcmp(words[0], "unpack") == 0)
 		return template_unpack(words[1], words[2], words[3]);
+	if (count == 3 && strcmp(words[0], "personalize") == 0)
+		return template_unpack(words[1], NULL, words[2]);
+	if (count == 3 && strcmp(words[0], "plug") == 0)
+		return card_plug(words[1], words[2]);
+	if (count == 3 && strcmp(words[0], "unplug") == 0)
+		return card_unplug(words[1], words[2]);
 	if (count == 3 && strcmp(words[0], "exec") == 0)
 		return session_exec(words[1], words[2]);
 	if (count == 2 && strcmp(words[0], "serial") == 0)

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/pidfd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/hand/lxc/lxc.h"
@@ -20,6 +21,8 @@
 #define KEEP_ALIVE_MS 5000 /* half of the shortest console_idle */
 #define LAST_READS_MAX 80  /* A pipe holds at most 1 MiB. */
 #define TERMINAL_TYPE_MAX 64
+#define TERMINAL_MS 5000 /* for lxc-attach to make its terminal */
+#define ATTACH_FILES_MAX 32
 
 struct session {
 	bool framed, terminal;
@@ -58,6 +61,10 @@ static int start_on_pipes(struct session *s, const char *const *words)
 	int in[2], out[2], errors[2];
 	if (pipe2(in, O_CLOEXEC) < 0 || pipe2(out, O_CLOEXEC) < 0 || pipe2(errors, O_CLOEXEC) < 0)
 		return fail_errno(VIRT_FAILED, "create", "a pipe");
+	/* A command may open them again as /dev/stdout, and to the guest their owner is nobody. */
+	fchmod(in[0], 0666);
+	fchmod(out[0], 0666);
+	fchmod(errors[0], 0666);
 	s->child = tool_start(words, (struct tool_files){in[0], out[1], errors[1]});
 	if (s->child < 0)
 		return fail_errno(VIRT_FAILED, "start", words[0]);
@@ -68,6 +75,38 @@ static int start_on_pipes(struct session *s, const char *const *words)
 	s->outputs[0] = out[0];
 	s->outputs[1] = errors[0];
 	return VIRT_DONE;
+}
+
+/* Gives the terminal whose master is that descriptor of `process` to the guest's root. */
+static bool give_away(int process, int number)
+{
+	struct stat ours, theirs;
+	int master = pidfd_getfd(process, number, 0);
+	int slave = master < 0 ? -1 : ioctl(master, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC);
+	bool found = slave >= 0 && fstat(slave, &theirs) == 0 && stat("/dev/pts", &ours) == 0 &&
+	             theirs.st_dev != ours.st_dev;
+	/* Its group is one of the guest's, and so lies in the same range of IDs. */
+	if (found && fchown(slave, theirs.st_gid - theirs.st_gid % GUEST_IDS, (gid_t)-1) < 0)
+		found = false;
+	if (slave >= 0)
+		close(slave);
+	if (master >= 0)
+		close(master);
+	return found;
+}
+
+/* lxc-attach leaves the terminal that it makes to the host's root, so the guest cannot open it. */
+static void give_terminal_to_guest(const struct session *s)
+{
+	struct pollfd attach = {.fd = pidfd_open(s->child, 0), .events = POLLIN};
+	bool given = false;
+	for (int64_t end = clock_ms() + TERMINAL_MS; !given && clock_ms() < end;) {
+		for (int fd = STDERR_FILENO + 1; !given && fd < ATTACH_FILES_MAX; fd++)
+			given = give_away(attach.fd, fd);
+		given =
+		    given || ppoll(&attach, 1, &(struct timespec){.tv_nsec = 200000}, NULL) != 0;
+	}
+	close(attach.fd);
 }
 
 /* ---- relaying ---- */
@@ -224,6 +263,8 @@ static int start_command(struct session *s, const char *uuid, const json_t *requ
 	           : terminal != NULL   ? start_on_terminal(s, words, size)
 	                                : start_on_pipes(s, words);
 	free(words);
+	if (code == VIRT_DONE && terminal != NULL)
+		give_terminal_to_guest(s);
 	return code;
 }
 

@@ -26,8 +26,9 @@
 #define YOUNG_MS 10000
 
 struct run {
-	const struct container *container;
+	struct container container;
 	const char *uuid;
+	uint32_t first_id;
 	struct run_record record;
 	int device_fd;
 	bool mounted;
@@ -69,7 +70,7 @@ static int take_ids(uint32_t *out_first)
 {
 	int fd = open(RUN_FOLDER "/id-ranges", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	for (uint32_t i = 0; fd >= 0 && i < ID_RANGES; i++) {
-		*out_first = FIRST_ID + (i << 16);
+		*out_first = FIRST_ID + i * GUEST_IDS;
 		if (lock_byte(fd, i))
 			return VIRT_DONE;
 	}
@@ -106,7 +107,7 @@ static int mount_root(struct run *r)
 {
 	int code = mounts_make_private();
 	if (code == VIRT_DONE)
-		code = volume_attach(r->container->definition.disk, &r->record, &r->device_fd);
+		code = volume_attach(r->container.definition.disk, &r->record, &r->device_fd);
 	if (code != VIRT_DONE)
 		return code;
 	if (!run_record_write(r->uuid, &r->record))
@@ -116,8 +117,9 @@ static int mount_root(struct run *r)
 	mkdir(run_path(r->uuid, "/root"), 0700);
 	code = volume_mount(&r->record, run_path(r->uuid, "/root"), MS_NODEV);
 	r->mounted = code == VIRT_DONE;
-	if (r->mounted)
-		volume_fill(&r->record); /* It can also run with the size that it has. */
+	if (r->mounted && volume_fill(&r->record) != VIRT_DONE)
+		service_warn(r->uuid,
+		             "its file system could not be grown, and it starts with the old size");
 	return code;
 }
 
@@ -150,12 +152,17 @@ static bool lxc_has_ended(const struct run *r)
 	       info.si_pid != 0;
 }
 
-/* Its first line has the cause, after the place in LXC's source. */
+/*
+ * The first line has the cause, after the place in LXC's source. But at each start LXC first
+ * complains that it cannot pass controllers on, which it does once it has left the cgroup.
+ */
 static int explain_failure(const struct run *r)
 {
-	char log[LOG_SIZE];
-	file_read(run_path(r->uuid, RUN_LOG), log, sizeof log);
-	log[strcspn(log, "\n")] = '\0';
+	char text[LOG_SIZE], *rest = text;
+	file_read(run_path(r->uuid, RUN_LOG), text, sizeof text);
+	const char *log = strsep(&rest, "\n");
+	while (rest != NULL && strstr(log, "delegate_controllers") != NULL)
+		log = strsep(&rest, "\n");
 	const char *place = strstr(log, ".c:"), *dash = place != NULL ? strstr(place, " - ") : NULL;
 	const char *cause = dash != NULL ? dash + strlen(" - ") : log;
 	return virt_fail(VIRT_REFUSED, "LXC could not start it: %s\ton its host: cat %s", cause,
@@ -177,6 +184,9 @@ static bool wait_for_init(const struct run *r)
 static int boot(struct run *r)
 {
 	unlink(run_path(r->uuid, RUN_RESET));
+	int code = config_write(&r->container, r->record.cgroup, r->first_id);
+	if (code != VIRT_DONE)
+		return code;
 	r->booted_ms = clock_ms();
 	r->lxc = fork();
 	if (r->lxc == 0)
@@ -229,6 +239,17 @@ static int wait_for_end(const struct run *r, const sigset_t *signals)
 	return tool_wait(r->lxc);
 }
 
+/* A reboot keeps the cards that were attached or detached meanwhile. */
+static void reload_cards(struct run *r)
+{
+	static struct container now; /* too large for the stack */
+	struct container_definition *d = &r->container.definition;
+	if (container_load(r->uuid, &now) != VIRT_DONE)
+		return;
+	d->card_count = now.definition.card_count;
+	memcpy(d->cards, now.definition.cards, sizeof d->cards);
+}
+
 static int run_until_off(struct run *r, const sigset_t *signals)
 {
 	for (int code = boot(r);; code = boot(r)) {
@@ -244,6 +265,7 @@ static int run_until_off(struct run *r, const sigset_t *signals)
 		run_cgroup_remove(&r->record);
 		mkdir(r->record.cgroup, 0755);
 		chmod(r->record.cgroup, 0755);
+		reload_cards(r);
 	}
 }
 
@@ -267,8 +289,7 @@ int supervise(const struct container *container)
 {
 	static struct run r; /* too large for the stack */
 	sigset_t signals;
-	uint32_t first_id = 0;
-	r = (struct run){.container = container,
+	r = (struct run){.container = *container,
 	                 .uuid = container->uuid,
 	                 .device_fd = -1,
 	                 .record = {.memory_bytes = container->definition.memory_bytes,
@@ -282,13 +303,11 @@ int supervise(const struct container *container)
 	int code = take_lock(&r);
 	if (code != VIRT_DONE)
 		return code;
-	code = take_ids(&first_id);
+	code = take_ids(&r.first_id);
 	if (code == VIRT_DONE)
 		code = make_cgroup(&r);
 	if (code == VIRT_DONE)
 		code = mount_root(&r);
-	if (code == VIRT_DONE)
-		code = config_write(container, r.record.cgroup, first_id);
 	if (code == VIRT_DONE)
 		code = run_until_off(&r, &signals);
 	release(&r);

@@ -60,7 +60,7 @@ static int bad_template(const struct template *t)
 {
 	const char *reason = archive_error_string(t->archive);
 	return virt_fail(VIRT_REFUSED, "the template %s is not a complete tar archive: %s", t->path,
-	                 reason != NULL ? reason : "it is empty");
+	                 reason != NULL ? reason : "it has no files");
 }
 
 /* `whole`: it will be read to its end. */
@@ -130,7 +130,9 @@ static long id_of(const char *name, bool user)
 	long id = -1;
 	if (name[strspn(name, "0123456789")] == '\0')
 		return strtol(name, NULL, 10);
-	FILE *in = fopen(user ? "/etc/passwd" : "/etc/group", "re");
+	/* A FIFO in their place must not block us. */
+	int fd = open(user ? "/etc/passwd" : "/etc/group", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	FILE *in = fd < 0 ? NULL : fdopen(fd, "r");
 	if (in == NULL)
 		return -1;
 	for (const struct passwd *line; user && id < 0 && (line = fgetpwent(in)) != NULL;)
@@ -294,7 +296,7 @@ static int fill_root(const char *uuid, struct template *t, const json_t *setting
 		return fail_errno(VIRT_REFUSED, "start", "the process that unpacks");
 	if (child == 0) {
 		int code = confine();
-		if (code == VIRT_DONE)
+		if (code == VIRT_DONE && t->archive != NULL)
 			code = extract(t);
 		_exit(code == VIRT_DONE ? guest_setup(uuid, settings) : code);
 	}
@@ -320,9 +322,9 @@ static int make_root(const char *uuid, struct template *t, const char *volume,
 	int device = -1, code = volume_attach(volume, &record, &device);
 	if (code != VIRT_DONE)
 		return code;
-	if (tool_run(WORDS("mkfs.ext4", "-q", "-F", "-b", "4096", "-m", "0", "-E", "nodiscard",
-	                   record.device),
-	             said, sizeof said) != 0)
+	if (t->archive != NULL && tool_run(WORDS("mkfs.ext4", "-q", "-F", "-b", "4096", "-m", "0",
+	                                         "-E", "nodiscard", record.device),
+	                                   said, sizeof said) != 0)
 		return virt_fail(VIRT_REFUSED, "cannot make a file system on %s: %s", volume, said);
 	code = volume_mount(&record, WORK_FOLDER, MS_NODEV | MS_NOEXEC | MS_NOSUID);
 	if (code == VIRT_DONE)
@@ -342,7 +344,7 @@ int template_unpack(const char *uuid, const char *template, const char *volume)
 	if (volume[0] != '/' ||
 	    (!device && (suffix == NULL || strcmp(suffix, FILE_VOLUME_SUFFIX) != 0)))
 		return virt_fail(VIRT_USAGE, "%s is not a volume", volume);
-	int code = template_open(template, true, &t);
+	int code = template != NULL ? template_open(template, true, &t) : VIRT_DONE;
 	if (code == VIRT_DONE)
 		code = mounts_make_private();
 	mkdir(WORK_FOLDER, 0700);

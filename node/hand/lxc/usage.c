@@ -123,37 +123,41 @@ static void add_rates(json_t *usage, const json_t *earlier, int64_t interval_ms)
 	}
 }
 
-/* Adds {UUID: the process ID of its init}. LXC does not answer for a paused one, which gets 0. */
+/* Adds {UUID: the process ID of its init}. */
 static int add_running(void *context, const char *uuid, const struct container *container)
 {
-	char pid[32] = "";
-	enum vm_state state = run_state(uuid);
-	if (state == VM_RUNNING)
-		tool_run(WORDS("lxc-info", "-P", RUN_FOLDER, "-n", uuid, "--pid", "-H"), pid,
-		         sizeof pid);
-	if (state != VM_OFF)
-		json_object_set_new(context, uuid, json_integer(strtol(pid, NULL, 10)));
+	if (run_state(uuid) != VM_OFF)
+		json_object_set_new(context, uuid, json_integer(run_init(uuid)));
 	return VIRT_DONE;
+}
+
+static json_t *with_hardware(const char *uuid)
+{
+	static struct container container; /* too large for the stack */
+	return uuid != NULL && container_load(uuid, &container) == VIRT_DONE
+	           ? json_pack("{s:{s:o}}", uuid, "hardware", container_hardware(&container))
+	           : json_object();
 }
 
 int usage_print(const char *uuid)
 {
-	json_t *inits = json_object(), *first = json_object(), *answer = json_object(),
+	json_t *inits = json_object(), *first = json_object(), *answer = with_hardware(uuid),
 	       *init = NULL;
 	int code =
 	    uuid != NULL ? add_running(inits, uuid, NULL) : container_each(add_running, inits);
 	int64_t began_ms = clock_ms();
 	json_object_foreach(inits, uuid, init)
 	    json_object_set_new(first, uuid, sample(uuid, json_integer_value(init)));
-	usleep(INTERVAL_US);
+	usleep(json_object_size(inits) > 0 ? INTERVAL_US : 0);
 	int64_t interval_ms = clock_ms() - began_ms;
 	json_object_foreach(inits, uuid, init)
 	{
 		json_t *usage = sample(uuid, json_integer_value(init));
 		add_rates(usage, json_object_get(first, uuid), interval_ms);
-		json_object_set_new(answer, uuid,
-		                    json_pack("{s:o, s:o*}", "usage", usage, "addresses",
-		                              addresses_of(json_integer_value(init))));
+		json_t *guest = json_pack("{s:{s:o, s:o*}}", uuid, "usage", usage, "addresses",
+		                          addresses_of(json_integer_value(init)));
+		json_object_update_recursive(answer, guest);
+		json_decref(guest);
 	}
 	json_dumpf(answer, stdout, JSON_COMPACT | JSON_REAL_PRECISION(12));
 	json_decref(answer);

@@ -12,7 +12,6 @@
 #include "actions/vm/definition/vm_definition.h"
 #include "node/hand/lxc/lxc.h"
 #include "node/hand/virt/permit.h"
-#include "node/random_bytes.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -124,26 +123,6 @@ static int print_definition(struct task *t)
 	return VIRT_DONE;
 }
 
-static int add_cards(const json_t *bridges, struct container_definition *d)
-{
-	if (json_array_size(bridges) > VM_BRIDGES_MAX)
-		return virt_fail(VIRT_USAGE, "--bridge can be given at most %d times",
-		                 VM_BRIDGES_MAX);
-	for (; d->card_count < json_array_size(bridges); d->card_count++) {
-		struct container_card *card = &d->cards[d->card_count];
-		const char *bridge = json_string_value(json_array_get(bridges, d->card_count));
-		uint8_t random[3];
-		if (bridge == NULL || strlen(bridge) > VM_BRIDGE_MAX)
-			return virt_fail(VIRT_USAGE,
-			                 "the name of a bridge has at most %d characters",
-			                 VM_BRIDGE_MAX);
-		random_bytes(random, sizeof random);
-		say(card->bridge, sizeof card->bridge, "%s", bridge);
-		say(card->mac, sizeof card->mac, VM_MAC_FORMAT, random[0], random[1], random[2]);
-	}
-	return VIRT_DONE;
-}
-
 static int compose_from(struct task *t, const json_t *options)
 {
 	json_int_t cpus = json_integer_value(json_object_get(options, "cpus"));
@@ -155,11 +134,15 @@ static int compose_from(struct task *t, const json_t *options)
 	if (snprintf(d.disk, sizeof d.disk, "%s", text_at(options, "disk")) > VM_PATH_MAX)
 		return virt_fail(VIRT_REFUSED, "the path of its volume is longer than %d bytes",
 		                 VM_PATH_MAX);
-	int code = add_cards(json_object_get(options, "bridges"), &d);
-	char *xml = container_definition_write(&d);
+	const json_t *bridges = json_object_get(options, "bridges");
+	int code = VIRT_DONE;
+	for (size_t i = 0; code == VIRT_DONE && i < json_array_size(bridges); i++)
+		code = card_add(&d, json_string_value(json_array_get(bridges, i)), NULL);
+	t->container.definition = d;
 	if (code == VIRT_DONE)
-		code = container_parse(t->uuid, xml != NULL ? xml : "", &t->container);
-	free(xml);
+		code = container_rewrite(&t->container);
+	for (uint32_t i = 0; code == VIRT_DONE && i < d.card_count; i++)
+		code = virt_has_link(&(struct vm_need){NEED_BRIDGE, 0, "", d.cards[i].bridge});
 	if (code == VIRT_DONE)
 		code = template_check(text_at(options, "template"));
 	return code == VIRT_DONE ? print_definition(t) : code;
@@ -176,6 +159,11 @@ static int compose(struct task *t)
 static int unpack(struct task *t)
 {
 	return service_call(WORDS("unpack", t->uuid, t->words[0], t->words[1]));
+}
+
+static int personalize(struct task *t)
+{
+	return service_call(WORDS("personalize", t->uuid, t->words[0]));
 }
 
 /* ---- power ---- */
@@ -345,6 +333,65 @@ static int discard(struct task *t)
 	return code == VIRT_DONE ? undefine(t) : code;
 }
 
+/* ---- devices and settings ---- */
+
+static int with_json(struct task *t, int (*change)(struct container *, const json_t *))
+{
+	json_t *value = json_loads(t->words[0], 0, NULL);
+	int code = change(&t->container, value);
+	json_decref(value);
+	return code;
+}
+
+static int edit(struct task *t)
+{
+	int code = with_json(t, container_edit);
+	return code == VIRT_DONE ? print_definition(t) : code;
+}
+
+static int refuse_drives(struct task *t)
+{
+	return container_edit(&t->container, NULL);
+}
+
+static int try_change(struct task *t)
+{
+	return with_json(t, container_try);
+}
+
+static int save_and_describe(struct task *t, int code)
+{
+	if (code == VIRT_DONE)
+		code = container_save(&t->container);
+	return code == VIRT_DONE ? describe(t) : code;
+}
+
+static int attach(struct task *t)
+{
+	return save_and_describe(t, with_json(t, container_attach));
+}
+
+static int detach(struct task *t)
+{
+	return save_and_describe(t, container_detach(&t->container, t->words[0]));
+}
+
+static int change_if_alive(const struct task *t, const char *word)
+{
+	return run_state(t->uuid) == VM_OFF ? VIRT_DONE
+	                                    : service_call(WORDS(word, t->uuid, t->words[0]));
+}
+
+static int plug(struct task *t)
+{
+	return change_if_alive(t, "plug");
+}
+
+static int unplug(struct task *t)
+{
+	return change_if_alive(t, "unplug");
+}
+
 /* ---- sessions ---- */
 
 static int console(struct task *t)
@@ -361,19 +408,13 @@ static int execute(struct task *t)
 
 static int usage(struct task *t)
 {
-	return run_state(t->uuid) == VM_OFF ? (puts("{}"), VIRT_DONE)
+	return run_state(t->uuid) == VM_OFF ? usage_print(t->uuid)
 	                                    : service_call(WORDS("usage", t->uuid));
 }
 
 static int refuse_screen(struct task *t)
 {
 	return virt_fail(VIRT_REFUSED, "a container has no screen: omit --vnc");
-}
-
-static int refuse_edit(struct task *t)
-{
-	return virt_fail(VIRT_REFUSED, "a container cannot be cloned, and of its hardware only "
-	                               "--memory and --cpus can be changed");
 }
 
 /* ---- the table ---- */
@@ -401,6 +442,7 @@ static const struct word {
     {"definition", 0, EXISTING, print_definition},
     {"compose", 1, 0, compose},
     {"unpack", 2, 0, unpack},
+    {"personalize", 1, 0, personalize},
     {"start", 0, EXISTING | SHOWN, start},
     {"stop", 0, EXISTING | SHOWN, stop},
     {"shutdown", 0, EXISTING | SHOWN, shut_down},
@@ -420,11 +462,13 @@ static const struct word {
     {"exec", 1, EXISTING, execute},
     {"usage", 0, EXISTING, usage},
     {"vnc", 0, 0, refuse_screen},
-    {"try", 0, OBJECTIONS, refuse_edit},
-    {"attach", 0, 0, refuse_edit},
-    {"detach", 0, 0, refuse_edit},
-    {"edit", 0, 0, refuse_edit},
-    {"drives", 0, 0, refuse_edit},
+    {"try", 1, EXISTING | OBJECTIONS, try_change},
+    {"attach", 1, EXISTING, attach},
+    {"detach", 1, EXISTING, detach},
+    {"plug", 1, EXISTING, plug},
+    {"unplug", 1, EXISTING, unplug},
+    {"edit", 1, EXISTING, edit},
+    {"drives", 0, 0, refuse_drives},
 };
 
 static int print_state(struct task *t)

@@ -44,7 +44,7 @@ struct ours {
 struct teller {
 	node_id id;
 	char name[NAME_MAX_SIZE + 1];
-	duration age;
+	duration age, containers_age;
 	uint32_t page_count;
 };
 
@@ -386,7 +386,8 @@ static void add_page(struct gathering *a, const struct teller *teller, struct by
 		struct member_view placed;
 		if (ours != NULL && (ours->row.node == teller->id || !gossip_member(a->g, &a->now, ours->row.node, &placed)))
 			ours->seen = true;
-		add_line(a, teller->id, teller->name, teller->age, &a->page->list[i], ours);
+		add_line(a, teller->id, teller->name, vm_is_container(&a->page->list[i].uuid) ? teller->containers_age : teller->age,
+		         &a->page->list[i], ours);
 	}
 }
 
@@ -402,6 +403,7 @@ static bool add_head(struct gathering *a, const struct fact_view *fact)
 	a->tellers = more;
 	struct teller *t = &a->tellers[a->teller_count++];
 	*t = (struct teller){.id = owner.id, .age = age_of(a, &owner, &head), .page_count = head.page_count};
+	t->containers_age = head.containers_seen ? age_of(a, &owner, &(struct vm_head){0}) : t->age;
 	memcpy(t->name, owner.name, sizeof t->name);
 	json_array_append_new(a->nodes, json_pack("{s:s, s:s, s:I, s:i}", "node", t->name, "libvirt",
 	                                          inventory_state_name(head.state), "age_ms", age_json(t->age), "vms",
