@@ -1,9 +1,9 @@
 /*
- * websocket.c: events, progress, consoles and uploads. Each is one request in the control socket's
- * frames.
+ * websocket.c: events, progress, consoles, commands in containers and uploads. Each is one request
+ * in the control socket's frames.
  *
  * The first message is the result or the error, as text. Events follow as text, and the bytes of a
- * console or an upload as binary messages.
+ * console, a command or an upload as binary messages.
  */
 #include <jansson.h>
 #include <stdlib.h>
@@ -40,15 +40,35 @@ static json_t *query_value(const char *key, const char *text)
 	return NULL;
 }
 
-static bool take_query(struct lws *wsi, json_t *args)
+static bool take_console_parameter(json_t *args, const char *key, const char *text)
+{
+	return json_object_set_new(args, key, query_value(key, text)) == 0;
+}
+
+/* `command` is repeated for each word. Any of the others asks for a terminal. */
+static bool take_exec_parameter(json_t *args, const char *key, const char *text)
+{
+	uint64_t number = 0;
+	if (strcmp(key, "command") == 0)
+		return json_array_append_new(json_object_get(args, key), json_string(text)) == 0;
+	if (json_object_get(args, "terminal") == NULL)
+		json_object_set_new(args, "terminal", json_object());
+	json_t *terminal = json_object_get(args, "terminal");
+	if (strcmp(key, "term") == 0)
+		return json_object_set_new(terminal, "type", json_string(text)) == 0;
+	return (strcmp(key, "rows") == 0 || strcmp(key, "columns") == 0) &&
+	       decimal_parse(text, UINT16_MAX, &number) &&
+	       json_object_set_new(terminal, key, json_integer((json_int_t)number)) == 0;
+}
+
+static bool take_query(struct lws *wsi, bool exec, json_t *args)
 {
 	char part[HEAD_MAX];
 	for (int i = 0;
 	     lws_hdr_copy_fragment(wsi, part, sizeof part, WSI_TOKEN_HTTP_URI_ARGS, i) >= 0; i++) {
 		char *value = part, *key = strsep(&value, "=");
-		if (key[0] != '\0' &&
-		    json_object_set_new(args, key, query_value(key, value != NULL ? value : "")) <
-		        0)
+		if (key[0] != '\0' && !(exec ? take_exec_parameter : take_console_parameter)(
+					  args, key, value != NULL ? value : ""))
 			return false;
 	}
 	return true;
@@ -59,6 +79,8 @@ static const char *take_path(const char *path, json_t *args)
 {
 	if (json_object_set_new(args, "name", between(path, "/v1/vms/", "/console")) == 0)
 		return "vm console";
+	if (json_object_set_new(args, "name", between(path, "/v1/containers/", "/exec")) == 0)
+		return json_object_set_new(args, "command", json_array()) == 0 ? "ct exec" : NULL;
 	if (json_object_set_new(args, "stamp", between(path, "/v1/uploads/", "")) == 0)
 		return "volume feed";
 	json_t *operation = between(path, "/v1/operations/", "/result");
@@ -76,11 +98,13 @@ bool websocket_accept(struct connection *c, const struct request *request)
 {
 	json_t *args = json_object();
 	const char *verb = take_path(request->path, args);
+	bool exec = verb != NULL && strcmp(verb, "ct exec") == 0;
 	if (verb == NULL) {
 		response_refuse(c, ERROR_ROUTE_NOT_FOUND, "no WebSocket has this path");
-	} else if (!take_query(c->client, args)) {
+	} else if (!take_query(c->client, exec, args)) {
 		response_refuse(c, ERROR_INVALID_REQUEST,
-		                "the parameters are kind=vnc|serial and take_over");
+		                exec ? "the parameters are command, term, rows and columns"
+		                     : "the parameters are kind=vnc|serial and take_over");
 	} else {
 		json_t *frame =
 		    json_pack("{s:s+, s:O, s:s, s:i}", "verb", FORWARDED_VERB_PREFIX, verb, "args",

@@ -77,7 +77,7 @@ export interface Machine {
   addresses?: string[]; usage?: Usage; hardware?: Hardware;
 }
 export interface Hardware {
-  cards: { mac: string; type: string; source: string; model: string; vlan: number }[];
+  cards: { mac: string; name?: string; type: string; source: string; model: string; vlan: number }[];
   boot: string[]; buses: Record<string, string>; cpu_model: string; localtime: boolean; description: string;
   pending: { device: string; change: "attach" | "detach" }[];
 }

@@ -22,6 +22,7 @@ export function Field({ label, help, error, children }: Children & {
 
 export function TextInput({ set, suggestions, ...rest }: Input & {
   placeholder?: string; suggestions?: string[]; type?: "password" | "datetime-local"; autocomplete?: string;
+  "aria-label"?: string;
 }) {
   const id = useId();
   return <>

@@ -3,7 +3,7 @@ import { refusalOf } from "../api/request";
 import type { Machine } from "../api/types";
 import { useWhyNot } from "../commands/run";
 import { Power } from "../machines/actions";
-import { type Guest, isAlive, MachineState, mainRow, useGuests } from "../machines/guests";
+import { type Guest, isAlive, isContainer, MachineState, mainRow, useGuests } from "../machines/guests";
 import { openDialog } from "../shared/Dialog";
 import { capital } from "../shared/format";
 import { Icon } from "../shared/Icon";
@@ -25,8 +25,8 @@ const CHORDS: [string, Key[]][] = [
 ];
 
 /** A container has no screen. */
-export function defaultConsole({ kind }: Machine): ConsoleKind {
-  return /container|lxc/.test(kind ?? "") ? "serial" : "vnc";
+export function defaultConsole(machine: Machine): ConsoleKind {
+  return isContainer(machine) ? "serial" : "vnc";
 }
 
 export function openConsoleWindow(name: string, kind: ConsoleKind): void {

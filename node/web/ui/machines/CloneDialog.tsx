@@ -3,20 +3,21 @@ import type { Command, Machine } from "../api/types";
 import { CommandDialog } from "../commands/CommandDialog";
 import { Fields, parametersExcept, parametersNamed } from "../commands/fields";
 import { argsOf, isComplete, type Values } from "../commands/values";
+import { isContainer } from "./guests";
 
 const MAIN = ["new", "storage"];
 
 /** A clone is always made on its source's host, so there is one verdict. */
 export function CloneDialog({ command, machine }: { command: Command; machine: Machine }) {
   const [values, setValues] = useState<Values>({}), all = parametersExcept(command, ["name"]);
-  const form = { command, values, setValues };
+  const form = { command, values, setValues }, container = isContainer(machine);
   return <CommandDialog command={command} title={`Clone ${machine.name}`} ready={isComplete(all, values)}
     args={{ name: machine.name, ...argsOf(all, values) }}>
     <p class="muted">The clone is a full copy on {machine.node}. You can migrate it afterwards.</p>
     <Fields {...form} parameters={parametersNamed(command, MAIN)} />
     <details>
-      <summary>Cloud-init and rate limit</summary>
-      <Fields {...form} parameters={parametersExcept(command, ["name", ...MAIN])} />
+      <summary>{container ? "Keys, address" : "Cloud-init"} and rate limit</summary>
+      <Fields {...form} parameters={parametersExcept(command, ["name", ...MAIN, container ? "user_data" : ""])} />
     </details>
   </CommandDialog>;
 }

@@ -8,6 +8,7 @@ import { commaList, size, sizeWord } from "../shared/format";
 import { Menu } from "../shared/Menu";
 import { Badge, Badges, Card, Fact, Facts, Note } from "../shared/parts";
 import { diskVolume, volumeTitle } from "../storage/storages";
+import { isContainer } from "./guests";
 
 const yesNo = (truth: boolean) => truth ? "yes" : "no";
 
@@ -42,9 +43,9 @@ function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][num
       args={{ volume: volumeTitle(volume), node: volume.node || undefined }} fields={["size"]}
       current={{ size: sizeWord(volume.size) }} />}
     <Action command="vm migrate" label="Move" look="plain" title={`Move disks of ${name} to another storage`}
-      verb="Move" args={{ name }} fields={["storage", "format", "limit_rate"]} initial={{ storage: `${target}=` }}
-      machines={[machine]} />
-    <Detach machine={machine} device={target} />
+      verb="Move" args={{ name }} fields={["storage", isContainer(machine) ? "" : "format", "limit_rate"]}
+      initial={{ storage: `${target}=` }} machines={[machine]} />
+    {!isContainer(machine) && <Detach machine={machine} device={target} />}
   </>;
   return <Fact name={`${removable ? "CD drive" : "Disk"} ${target}`} actions={actions}>
     {volume ? volumeTitle(volume) : disk.source || "empty"}
@@ -55,19 +56,22 @@ function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][num
 
 export function Hardware({ machine }: { machine: Machine }) {
   const { name, hardware } = machine, next = machine.defined ?? machine, args = { name };
+  const container = isContainer(machine);
   const unreported = Object.entries(hardware?.buses ?? {})
     .filter(([target]) => !machine.disks.some((disk) => disk.target === target));
   const later = (text: string) => <> <Badge tone="warn">{text} from the next start</Badge></>;
   return <>
     {!hardware && <Note tone="warn">{machine.node} has not answered, so some devices are not shown.</Note>}
     <Card title="Hardware" actions={<Menu label="Add" icon="plus" text>
-      <Action command="vm attach" label="New disk…" title={`Add a disk to ${name}`} args={args} verb="Add"
-        fields={["disk", "bus"]} current={{}} />
-      <Action command="vm attach" label="Existing volume…" title={`Add a volume to ${name}`} args={args} verb="Add"
-        fields={["volume", "bus"]} current={{}} />
+      {!container && <>
+        <Action command="vm attach" label="New disk…" title={`Add a disk to ${name}`} args={args} verb="Add"
+          fields={["disk", "bus"]} current={{}} />
+        <Action command="vm attach" label="Existing volume…" title={`Add a volume to ${name}`} args={args} verb="Add"
+          fields={["volume", "bus"]} current={{}} />
+      </>}
       <Action command="vm attach" label="Network card…" title={`Add a network card to ${name}`} args={args} verb="Add"
-        fields={["bridge", "vlan", "network", "model"]} current={{}} />
-      {!machine.disks.some((disk) => disk.removable) &&
+        fields={container ? ["bridge"] : ["bridge", "vlan", "network", "model"]} current={{}} />
+      {!container && !machine.disks.some((disk) => disk.removable) &&
         <Edit machine={machine} title="CD images" label="CD drive…" current={{ iso: "" }} />}
     </Menu>}>
       <Facts>
@@ -76,7 +80,7 @@ export function Hardware({ machine }: { machine: Machine }) {
           {size(machine.memory)}{next.memory !== machine.memory && later(size(next.memory))}
         </Fact>
         <Fact name="Processors" actions={<Edit machine={machine} title="Processors"
-          current={{ cpus: String(next.cpus), cpu_model: hardware?.cpu_model ?? "" }} />}>
+          current={{ cpus: String(next.cpus), ...!container && { cpu_model: hardware?.cpu_model ?? "" } }} />}>
           {machine.cpus}{hardware?.cpu_model && <span class="muted">, {hardware.cpu_model}</span>}
           {next.cpus !== machine.cpus && later(String(next.cpus))}
         </Fact>
@@ -87,13 +91,14 @@ export function Hardware({ machine }: { machine: Machine }) {
         {hardware?.cards.map((card) =>
           <Fact key={card.mac} name="Network card" actions={<Detach machine={machine} device={card.mac} />}>
             {card.type} {card.source}{card.vlan > 0 && `, VLAN ${card.vlan}`}
-            <span class="muted">, {card.model}, {card.mac}</span><Pending machine={machine} device={card.mac} />
+            <span class="muted">, {card.name ?? card.model}, {card.mac}</span>
+            <Pending machine={machine} device={card.mac} />
           </Fact>)}
-        <Fact name="Buses and models"
+        {!container && <Fact name="Buses and models"
           actions={<Edit machine={machine} title="Buses and models" current={{ disk_bus: "", card_model: "" }} />}>
           {[...new Set([...Object.values(hardware?.buses ?? {}), ...hardware?.cards.map(({ model }) => model) ?? []])]
             .join(", ")}
-        </Fact>
+        </Fact>}
       </Facts>
     </Card>
   </>;
@@ -111,9 +116,11 @@ export function Options({ machine }: { machine: Machine }) {
         yesNo(machine.autostart) + (machine.order ? `, order ${machine.order}` : ""))}
       {setting("Allowed nodes", { nodes }, nodes)}
       {setting("Keep apart", { apart: machine.apart || "none" }, machine.apart)}
-      {setting("Boot order", { boot }, hardware && (boot || "libvirt's default"))}
-      {setting("Clock", { localtime: hardware ? yesNo(hardware.localtime) : "" },
-        hardware && (hardware.localtime ? "local time" : "UTC"))}
+      {!isContainer(machine) && <>
+        {setting("Boot order", { boot }, hardware && (boot || "libvirt's default"))}
+        {setting("Clock", { localtime: hardware ? yesNo(hardware.localtime) : "" },
+          hardware && (hardware.localtime ? "local time" : "UTC"))}
+      </>}
       {setting("Tags", { tags: machine.tags }, machine.tags && <Badges texts={commaList(machine.tags)} />)}
       <Fact name="UUID"><code>{machine.uuid}</code></Fact>
     </Facts>

@@ -3,6 +3,7 @@ import { url } from "../api/request";
 import { useResource } from "../api/resources";
 import type { Machine, Operation } from "../api/types";
 import { Console, defaultConsole } from "../console/Console";
+import { Shell } from "../console/Shell";
 import { OperationTable, useRecentOperations } from "../operations/OperationTable";
 import { Badge, Card, Empty, NodeLink, Note, Page, Tabs } from "../shared/parts";
 import { Await } from "../shared/Problem";
@@ -13,8 +14,8 @@ import { Busy } from "./MachinesPage";
 import { Summary } from "./Summary";
 
 const TABS = {
-  summary: "Summary", console: "Console", serial: "Serial console", hardware: "Hardware", options: "Options",
-  history: "Task history",
+  summary: "Summary", console: "Console", serial: "Serial console", shell: "Shell", hardware: "Hardware",
+  options: "Options", history: "Task history",
 };
 
 function MachineHistory({ name }: { name: string }) {
@@ -34,7 +35,7 @@ function Details({ guest, tab }: { guest: Guest; tab: string }) {
 
 function Shown({ guest, tab }: { guest: Guest; tab: string }) {
   const screen = defaultConsole(guest) === "vnc";
-  const tabs = Object.fromEntries(Object.entries(TABS).filter(([key]) => screen || key !== "console"));
+  const tabs = Object.fromEntries(Object.entries(TABS).filter(([key]) => key !== (screen ? "shell" : "console")));
   const kind = tab === "serial" || !screen ? "serial" : "vnc";
   return <Page title={guest.name} actions={<MachineButtons guest={guest} />} beside={<span class="badges">
     {!screen && <Badge>{guest.kind}</Badge>}
@@ -44,7 +45,8 @@ function Shown({ guest, tab }: { guest: Guest; tab: string }) {
     {guest.stale && <Note tone="warn">{guest.node} does not report. This is the machine's last known state.</Note>}
     {!guest.managed && <Note tone="idle">essaim does not manage this machine. Choose More, then Adopt.</Note>}
     {tab === "console" || tab === "serial" ? <Console key={kind} guest={guest} kind={kind} />
-      : tab === "history" ? <MachineHistory name={guest.name} /> : <Details guest={guest} tab={tab} />}
+      : tab === "shell" && !screen ? <Shell key={guest.name} guest={guest} />
+        : tab === "history" ? <MachineHistory name={guest.name} /> : <Details guest={guest} tab={tab} />}
   </Page>;
 }
 

@@ -4,7 +4,7 @@ import { CommandDialog } from "../commands/CommandDialog";
 import { Fields, parametersExcept } from "../commands/fields";
 import { argsOf, isComplete, type Values } from "../commands/values";
 import { count } from "../shared/format";
-import { isAlive } from "./guests";
+import { isAlive, isContainer } from "./guests";
 import { firstPossible, HostVerdicts, useHostsByLoad, useHostVerdicts } from "./HostVerdicts";
 
 /** `command` is "vm migrate" for one machine, or "vm many". */
@@ -15,13 +15,14 @@ export function MigrateDialog({ command, machines }: { command: Command; machine
   const options = parametersExcept(command, ["name", "to", "action", "names", "tag"]);
   const args = { ...bulk ? { action: "migrate", names } : { name: names[0] }, ...argsOf(options, values) };
   const verdicts = useHostVerdicts(command, args, "to", hosts), to = picked ?? firstPossible(hosts, verdicts);
-  const live = machines.some(isAlive) && !values.shutdown;
+  const running = machines.filter(isAlive), live = !running.every(isContainer) && !values.shutdown;
   return <CommandDialog command={command} args={{ ...args, to }} check={false} verb="Migrate"
     ready={to !== undefined && isComplete(options, values)}
     title={`Migrate ${bulk ? count(names.length, "machine") : names[0]}`}>
     <p class="muted">
       {bulk ? "The machines move one after the other." : `It is ${machines[0]?.state} on ${machines[0]?.node}.`}
-      {live && " A running guest keeps running while it moves."}
+      {live && " A running virtual machine keeps running while it moves."}
+      {running.some(isContainer) && " A running container is shut down, and started again on the target."}
       {hosts.length === 0 && " The cluster has no other host."}
     </p>
     <HostVerdicts legend="Target node" hosts={hosts} verdicts={verdicts} chosen={to} choose={pick} />

@@ -27,6 +27,8 @@ export function useGuests(): Loaded<Guest[]> {
   return { ...loaded, data: last.guests };
 }
 
+export const isContainer = ({ kind }: Machine) => kind === "container";
+
 export function isAlive({ state }: Machine): boolean {
   return ["running", "paused", "stopping", "asleep"].includes(state);
 }
