@@ -10,6 +10,7 @@ from machine import Machine
 from soak_site import SoakSite
 
 NETWORK_FILES = {"11-soak.netdev": "[NetDev]\nName=br0\nKind=bridge\n",
+                 "11-soak-bridge.network": "[Match]\nName=br0\n[Network]\nLinkLocalAddressing=no\n",  # brings it up
                  "11-soak.network": "[Match]\nName=eth2\n[Network]\nBridge=br0\n"}
 
 
