@@ -186,12 +186,12 @@ json_t *container_address(const json_t *args)
 	                 "gateway", json_member(args, "gateway"), "dns", name_servers(args));
 }
 
-json_t *container_settings(const json_t *args)
+json_t *container_settings(const json_t *args, const char *name, bool network)
 {
 	json_t *settings = container_address(args);
 	json_object_update_new(settings,
 	                       json_pack("{s:o, s:o, s:b}", "hostname",
-	                                 host_name(json_text(args, "name")), "keys", keys_of(args),
-	                                 "network", json_member(args, "bridge") != NULL));
+	                                 host_name(name), "keys", keys_of(args),
+	                                 "network", network));
 	return as_text(settings);
 }
