@@ -9,6 +9,7 @@
 /* Debian 12 has /sbin as a link to /usr/sbin, unless it was upgraded from long ago. */
 #define SBIN(name) {"/usr/sbin/" name, "/sbin/" name}
 #define BIN(name) {"/usr/bin/" name, "/bin/" name}
+#define BACKUP_HELPERS {"essaim-virt-backup", "essaim-backup"}
 
 const struct program_row program_table[PROGRAM_COUNT] = {
 	[PROGRAM_LVM_REPORT] = {
@@ -171,13 +172,17 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.words = "examine",
 	},
 	[PROGRAM_BACKUP] = {
-		.name = "backup", .paths = {"essaim-virt-backup"}, .helper = true, .input = true, .channel = true, .options = "",
-		.words = "open list describe clean expire remove check fill state",
+		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "",
+		.words = "open reach list describe clean expire remove check fill state",
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_BACKUP_SAVE] = {
-		.name = "backup", .paths = {"essaim-virt-backup"}, .helper = true, .input = true, .channel = true, .options = "",
+		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "",
 		.words = "save", .finish = true, .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
+	},
+	[PROGRAM_BACKUP_LVM] = {
+		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .options = "", .lvm_lock = true, .finish = true,
+		.words = "snapshot drop sweep", .deadline = 5 * MINUTE, .output_max = KILOBYTES(16),
 	},
 	[PROGRAM_DISKS] = {
 		.name = "copy", .paths = {"essaim-copy"}, .helper = true, .input = true, .options = "",

@@ -15,6 +15,8 @@ static const struct verb *const list[] = {
 	&verb_repository_remove,
 	&verb_backup_run,
 	&verb_many_backup,
+	&verb_backup_in_turn,
+	&verb_backup_container,
 	&verb_backup_check,
 	&verb_backup_remove,
 	&verb_backup_restore,

@@ -157,12 +157,16 @@ virt_uri_sources = files('virt/halt.c', 'virt/survey.c')
 virt_main = files('virt/main.c')
 backup_sources = files(
   'backup/catalog.c',
+  'backup/child.c',
+  'backup/container.c',
   'backup/disk_map.c',
-  'backup/guest.c',
   'backup/main.c',
+  'backup/marks.c',
   'backup/restic.c',
   'backup/restore.c',
   'backup/save.c',
+  'backup/thin.c',
+  'backup/thin_dump.c',
   'copy/holders.c',
   'copy/image.c',
   'copy/logical.c',
@@ -170,8 +174,17 @@ backup_sources = files(
   'copy/system.c',
   'copy/targets.c',
   'copy/verify.c',
+  'lxc/definition.c',
+  '../random_bytes.c',
   '../runner/restic_agent.c',
 )
+backup_dependencies = [actions, proto, jansson, libarchive, libnbd, xxhash, threads]
+backup = declare_dependency(dependencies: backup_dependencies,
+  link_whole: static_library('essaim-backup', backup_sources,
+    implicit_include_directories: false, # Our spawn.h would hide the system's.
+    c_args: strict, dependencies: backup_dependencies))
+essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sources,
+  c_args: strict, dependencies: backup, install: true, install_dir: libexec)]
 essaim_virt = []
 if libvirt.found()
   virt_dependencies = [actions, proto, libvirt, libxml, xxhash, threads]
@@ -181,9 +194,8 @@ if libvirt.found()
   essaim_virt = executable('essaim-virt', virt_uri_sources, virt_main,
     c_args: strict, dependencies: virt,
     install: true, install_dir: libexec)
-  essaim_backup = executable('essaim-virt-backup', backup_sources, virt_uri_sources,
-    implicit_include_directories: false, # Our spawn.h would hide the system's.
-    c_args: strict, dependencies: [virt, jansson, libarchive, libnbd],
+  essaim_backup += executable('essaim-virt-backup', 'backup/guest.c', 'backup/machine.c', virt_uri_sources,
+    c_args: strict, dependencies: [virt, backup],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
   essaim_virt_hook = executable('essaim-virt-hook', 'virt/hook.c', permit_sources,
