@@ -54,8 +54,8 @@ subdir('actions')
 subdir('node')
 subdir('simulator')
 alias_target('programs', essaimd, essaim, essaim_sim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log,
-  essaim_drbd, pveca, essaim_copy, essaim_lxc, web_programs, web_pages,
-  libvirt.found() ? [essaim_virt, essaim_virt_hook, essaim_backup] : [])
+  essaim_drbd, pveca, essaim_copy, essaim_backup, essaim_lxc, web_programs, web_pages,
+  libvirt.found() ? [essaim_virt, essaim_virt_hook] : [])
 if cmocka.found()
   subdir('tests')
 endif

@@ -63,6 +63,7 @@ enum program {
 	PROGRAM_IMPORT_LINE,    /* helper: essaim-copy examine, asked by a tunnel; changes nothing (node/hand/import/import.h) */
 	PROGRAM_BACKUP,         /* helper: works on restic repositories (node/hand/backup/backup.h) */
 	PROGRAM_BACKUP_SAVE,    /* its word `save`, which releases the guest by itself if the daemon dies */
+	PROGRAM_BACKUP_LVM,     /* its words that run LVM */
 	PROGRAM_COUNT
 };
 

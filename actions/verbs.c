@@ -5,6 +5,7 @@
 #include "actions/drbd/verb_drbd.h"
 #include "actions/import/verb_vm_import.h"
 #include "actions/vm/edit/verb_vm_attach.h"
+#include "actions/vm/migration/kept_successor.h"
 #include "actions/vm/verb_vm_many.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/ha/vm_wanted.h"
@@ -106,6 +107,7 @@ static const struct verb *const list[] = {
 	&verb_vm_delete,
 	&verb_delete_workflow,
 	&verb_confirm_workflow,
+	&verb_vm_confirm_workflow,
 	&verb_vm_clone,
 	&verb_clone_workflow,
 	&verb_vm_import,

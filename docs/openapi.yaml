@@ -2477,6 +2477,7 @@ paths:
               properties:
                 "name": {"type": "string"}
                 "location": {"type": "string"}
+                "create": {"type": "boolean", "description": "create it with that password if it does not exist"}
                 "s3_key": {"type": "string", "description": "the ID of an S3 access key"}
                 "password": {"type": "string", "description": "its password; default: a new one"}
                 "s3_password": {"type": "string", "description": "the secret of the S3 key"}
@@ -2529,7 +2530,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: backupRun
-      summary: "back up a virtual machine, running or not"
+      summary: "back up a virtual machine or a container, running or not"
       x-command: backup run
       x-role: admin
       parameters:
@@ -2547,6 +2548,7 @@ paths:
                 "label": {"type": "string", "description": "a name for this backup, which then never expires"}
                 "keep": {"type": "string", "description": "afterwards, keep only these backups of the machine: 3,7d,4w,6m,1y"}
                 "exclude": {"type": "string", "description": "disks to leave out, such as vdb"}
+                "stop": {"type": "boolean", "description": "shut down a running container if its storage has no snapshots"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
@@ -2572,7 +2574,7 @@ paths:
   /v1/backups/restore:
     post:
       operationId: backupRestore
-      summary: "restore a virtual machine from its newest or another backup"
+      summary: "restore a guest from its newest or another backup"
       x-command: backup restore
       x-role: admin
       parameters:
@@ -2585,12 +2587,12 @@ paths:
               additionalProperties: false
               properties:
                 "name": {"type": "string"}
-                "at": {"type": "string", "description": "the newest backup up to then: 2027-03-01, or with 14:30"}
+                "at": {"type": "string", "description": "the newest backup up to then: 2027-03-01 or '2027-03-01 14:30'"}
                 "label": {"type": "string", "description": "the newest backup with this label"}
                 "id": {"type": "string", "description": "the backup with this ID"}
                 "repository": {"type": "string", "description": "look only in this repository"}
                 "as": {"type": "string", "description": "make a new machine of this name"}
-                "node": {"type": "string", "description": "the host of a new machine; default: this node"}
+                "node": {"type": "string", "description": "the host of a new machine, or in place of a dead one"}
                 "storage": {"type": "string", "description": "the storage of the disks; default: the one they had"}
                 "confirm": {"type": "string", "description": "for scripts: the name again, to replace the machine"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
@@ -4009,7 +4011,10 @@ components:
       properties:
         repositories:
           type: array
-          items: {type: object, required: [name, location], properties: {name: {type: string}, location: {type: string}}}
+          items:
+            type: object
+            required: [name, location]
+            properties: {name: {type: string}, location: {type: string}, damaged: {type: boolean}}
     RepositoryAdded:
       type: object
       required: [name, location, created]
@@ -4030,6 +4035,7 @@ components:
             properties: {
               id: {type: string}, repository: {type: string}, name: {type: string}, uuid: {type: string},
               time_ms: {type: integer}, label: {type: string}, size: {type: integer},
+              excluded: {type: array, items: {type: string}},
               data: {type: string, description: 'The snapshot of restic that holds the tar.'}}
         unreadable:
           type: array

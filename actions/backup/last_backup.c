@@ -3,34 +3,96 @@
 #include <string.h>
 
 #include "actions/backup/verb_backup.h"
+#include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 
-struct last_backup last_backup_of(const struct engine_view *view, const struct vm_uuid *uuid)
+/* A new object, without the repositories that were removed. */
+static json_t *runs_of(const struct engine_view *view, const struct vm_uuid *uuid)
 {
 	char name[VM_UUID_TEXT];
+	const char *repository;
 	struct registry_row row;
-	struct last_backup last = {0};
+	json_t *stored = NULL, *runs = json_object(), *run;
 	vm_uuid_text(uuid, name);
-	if (!view->row(view->context, REGISTRY_LAST_BACKUP, text_bytes(name), &row))
-		return last;
-	json_t *object = json_loadb((const char *)row.bytes.data, row.bytes.size, 0, NULL);
-	json_int_t saved = json_integer_value(json_object_get(object, "saved"));
-	last.saved_seconds = saved > 0 && saved < INT64_MAX / SECOND ? saved : 0;
-	last.failed = (uint64_t)json_integer_value(json_object_get(object, "failed"));
-	say(last.repository, sizeof last.repository, "%s", backup_text(object, "repository"));
-	json_decref(object);
+	if (view->row(view->context, REGISTRY_LAST_BACKUP, text_bytes(name), &row))
+		stored = json_loadb((const char *)row.bytes.data, row.bytes.size, 0, NULL);
+	json_object_foreach(stored, repository, run)
+	{
+		if (view->row(view->context, REGISTRY_REPOSITORY, text_bytes(repository), &row))
+			json_object_set(runs, repository, run);
+	}
+	json_decref(stored);
+	return runs;
+}
+
+static int64_t saved_of(const json_t *run)
+{
+	json_int_t saved = json_integer_value(json_object_get(run, "saved"));
+	return saved > 0 && saved < INT64_MAX / SECOND ? saved : 0;
+}
+
+/* `only` may be NULL. */
+static struct last_backup last_in(const struct engine_view *view, const struct vm_uuid *uuid,
+                                  const char *only)
+{
+	struct last_backup last = {0};
+	const char *repository;
+	json_t *runs = runs_of(view, uuid), *run;
+	json_object_foreach(runs, repository, run)
+	{
+		uint64_t failed = (uint64_t)json_integer_value(json_object_get(run, "failed"));
+		if (only != NULL && strcmp(only, repository) != 0)
+			continue;
+		last.failed = failed > last.failed ? failed : last.failed;
+		if (saved_of(run) <= last.saved_seconds)
+			continue;
+		last.saved_seconds = saved_of(run);
+		say(last.repository, sizeof last.repository, "%s", repository);
+	}
+	json_decref(runs);
 	return last;
 }
 
-bool last_backup_change(struct verb_changes *out, const struct vm_uuid *uuid,
-                        const struct last_backup *last)
+struct last_backup last_backup_of(const struct engine_view *view, const struct vm_uuid *uuid)
+{
+	return last_in(view, uuid, NULL);
+}
+
+bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uuid,
+                        const struct last_backup *last, struct verb_changes *out)
 {
 	char name[VM_UUID_TEXT];
+	json_t *runs = runs_of(view, uuid);
+	json_int_t saved = last->saved_seconds != 0
+	                       ? last->saved_seconds
+	                       : saved_of(json_object_get(runs, last->repository));
 	vm_uuid_text(uuid, name);
-	return backup_row_change(
-	    out, REGISTRY_LAST_BACKUP, name,
-	    json_pack("{s:I, s:I, s:s}", "saved", (json_int_t)last->saved_seconds, "failed",
-	              (json_int_t)last->failed, "repository", last->repository));
+	json_object_set_new(
+	    runs, last->repository,
+	    json_pack("{s:I, s:I}", "saved", saved, "failed", (json_int_t)last->failed));
+	return backup_row_change(out, REGISTRY_LAST_BACKUP, name, runs);
+}
+
+bool last_backup_drop_orphans(const struct engine_view *view, struct verb_changes *out)
+{
+	static struct vm_kept kept; /* too large for the stack */
+	char name[VM_UUID_TEXT];
+	struct registry_row row;
+	json_t *present = json_object();
+	bool good = present != NULL;
+	for (uint32_t cursor = 0; good && vm_next(view, &cursor, &kept);) {
+		vm_uuid_text(&kept.row.uuid, name);
+		good = json_object_set(present, name, json_true()) == 0;
+	}
+	for (uint32_t cursor = 0;
+	     good && out->count < VERB_CHANGES_MAX &&
+	     view->next_row(view->context, REGISTRY_LAST_BACKUP, &cursor, &row);) {
+		say(name, sizeof name, "%.*s", (int)row.name.size, (const char *)row.name.data);
+		if (json_object_get(present, name) == NULL)
+			good = backup_row_change(out, REGISTRY_LAST_BACKUP, name, NULL);
+	}
+	json_decref(present);
+	return good;
 }
 
 static bool includes(const struct job_row *job, const struct vm_row *machine)
@@ -45,13 +107,20 @@ static bool includes(const struct job_row *job, const struct vm_row *machine)
 bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row *machine,
                             instant now_wall)
 {
+	char repository[NAME_MAX_SIZE + 1];
 	struct registry_row row;
-	duration age = now_wall - last_backup_of(view, &machine->uuid).saved_seconds * SECOND;
 	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_JOB, &cursor, &row);) {
 		const struct job_row *job = row.job;
 		/* A new job gets time for its first run, unless that hangs. */
 		bool established = job->run >= 2 || (job->run == 1 && now_wall - job->due_wall > 0);
-		if (job->every > 0 && established && age / 2 > job->every && includes(job, machine))
+		if (job->every <= 0 || !established || !includes(job, machine))
+			continue;
+		const char *named = arguments_get(&job->arguments, "repository");
+		duration every = job->every; /* The next call of the view invalidates the row. */
+		say(repository, sizeof repository, "%s", named != NULL ? named : "");
+		int64_t saved =
+		    last_in(view, &machine->uuid, named != NULL ? repository : NULL).saved_seconds;
+		if ((now_wall - saved * SECOND) / 2 > every)
 			return true;
 	}
 	return false;

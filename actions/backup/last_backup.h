@@ -1,6 +1,7 @@
 /*
  * last_backup.h: how each machine's latest backups went, a JSON object in table 'p' under its UUID.
- * It serves findings and metrics. Only the repository says which backups exist.
+ * It has a member for each repository, and serves findings and metrics. Only the repository says
+ * which backups exist.
  */
 #ifndef ESSAIM_LAST_BACKUP_H
 #define ESSAIM_LAST_BACKUP_H
@@ -14,10 +15,13 @@ struct last_backup {
 	char repository[NAME_MAX_SIZE + 1]; /* of the last complete backup */
 };
 
-/* All zero if the machine has no row. */
+/* The newest backup and failure among the present repositories. All zero if there is none. */
 struct last_backup last_backup_of(const struct engine_view *view, const struct vm_uuid *uuid);
-bool last_backup_change(struct verb_changes *out, const struct vm_uuid *uuid,
-                        const struct last_backup *last);
+/* Records a run to `last->repository`. A `saved_seconds` of 0 leaves the earlier one. */
+bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uuid,
+                        const struct last_backup *last, struct verb_changes *out);
+/* Deletes the rows of machines that are gone, as many as fit into `out`. */
+bool last_backup_drop_orphans(const struct engine_view *view, struct verb_changes *out);
 /* Has a job that includes the machine come due twice since its last complete backup? */
 bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row *machine,
                             instant now_wall);

@@ -1,4 +1,5 @@
 actions_sources += files(
+  'container_steps.c',
   'last_backup.c',
   'repository.c',
   'retention.c',

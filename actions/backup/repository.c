@@ -67,6 +67,7 @@ const char *repository_read(const json_t *object, struct repository *out)
 	    !read_line(object, "s3_password", out->s3_password, sizeof out->s3_password) ||
 	    out->password[0] == '\0')
 		return "a password or key is one line of 1 to 256 bytes";
+	out->damaged = (uint64_t)json_integer_value(json_object_get(object, "damaged"));
 	return check_location(out);
 }
 
@@ -81,9 +82,10 @@ const char *repository_decode(struct bytes text, struct repository *out)
 
 json_t *repository_json(const struct repository *repository)
 {
-	return json_pack("{s:s, s:s, s:s, s:s, s:s}", "name", repository->name, "location",
+	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "name", repository->name, "location",
 	                 repository->location, "password", repository->password, "s3_key",
-	                 repository->s3_key, "s3_password", repository->s3_password);
+	                 repository->s3_key, "s3_password", repository->s3_password, "damaged",
+	                 (json_int_t)repository->damaged);
 }
 
 bool repository_is_folder(const struct repository *repository)
@@ -121,7 +123,8 @@ int repository_find(const struct engine_view *view, const char *name, struct rep
 		verdict_why(why, STEP_FAILED, "there is no repository: essaim help repository add");
 	else
 		verdict_why(why, STEP_FAILED,
-		            "there are several repositories, so name one: essaim repository list");
+		            "there are several repositories, so name one; backup run takes --to, "
+		            "and backup remove --from: essaim repository list");
 	return -ENOENT;
 }
 

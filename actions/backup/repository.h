@@ -21,6 +21,7 @@ struct repository {
 	char location[REPOSITORY_LOCATION_MAX + 1]; /* "/path", "sftp:..." or "s3:..." */
 	char password[REPOSITORY_SECRET_MAX + 1];
 	char s3_key[REPOSITORY_SECRET_MAX + 1], s3_password[REPOSITORY_SECRET_MAX + 1];
+	uint64_t damaged; /* the number of the check that found it so, until one passes; or 0 */
 };
 
 /* "" if there is no such text. */

@@ -1,5 +1,5 @@
 /*
- * verb_backup.h: the operations on repositories and backups. Their steps run essaim-virt-backup
+ * verb_backup.h: the operations on repositories and backups. Their steps run essaim-backup
  * (node/hand/backup/backup.h), which states when a backup counts as complete.
  */
 #ifndef ESSAIM_VERB_BACKUP_H
@@ -12,21 +12,34 @@
 #define BACKUP_FORMAT 1       /* of a manifest */
 #define BACKUP_ID_SIZE 9      /* restic's short ID of a snapshot, and a NUL */
 #define BACKUP_SAVED "saved " /* begins the output of `save`; the ID and remarks follow */
+/* The output of a `check` that has found errors. */
+#define BACKUP_DAMAGED "damaged\n"
+
+/* The helper has a file there for each change to the host that it has yet to undo. */
+#define BACKUP_MARKS "/var/lib/essaim-backup"
 
 extern const struct verb verb_repository_add, verb_repository_remove;
 extern const struct verb verb_backup_run, verb_backup_check, verb_backup_remove;
 extern const struct verb verb_backup_restore;
+/* Variants of `backup run`, in the order in which the table of verbs must list them. */
+extern const struct verb verb_backup_in_turn, verb_backup_container;
 
 /* Does a backup hold this disk, unless it is excluded? */
 bool backup_takes_disk(const struct vm_need *need);
+bool backup_is_id(const char *text);
 /* Is `item` in a list such as "a,b"? The list may be NULL. */
 bool backup_list_has(const char *list, const char *item);
 
 /*
- * Builds `essaim-virt-backup WORD` for the repository in the memo. Takes `request`, and adds the
+ * Builds `essaim-backup WORD` for the repository in the memo. Takes `request`, and adds the
  * repository to it. `disks` may be NULL.
  */
 bool backup_call(CONTEXT, const char *word, json_t *request, const struct disk_list *disks,
                  struct command_line *out, struct step_why *why);
+/* The same for a word that needs no repository. */
+bool backup_call_plain(uint32_t program, const char *word, json_t *request,
+                       const struct disk_list *disks, struct command_line *out);
+/* A new request that names the guest of a `backup run`. */
+json_t *backup_guest_request(CONTEXT);
 
 #endif

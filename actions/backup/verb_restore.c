@@ -5,6 +5,11 @@
  *
  * If a machine has that name, it is replaced in place: the list is then a move from its present
  * disks, which become kept sources. Otherwise the memo has `settings`.
+ *
+ * Invariants
+ *   1. Nothing is deleted, and the present disks are not written to.
+ *   2. A disk counts as lost only if its storage is in order. If that cannot be examined, or the
+ *      host is dead, all present disks stay as they are, with their records.
  */
 #include <errno.h>
 #include <string.h>
@@ -16,11 +21,12 @@
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
-#include "actions/vm/replicas/vm_replicas.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -28,7 +34,8 @@
 #define OTHER_NAME "restore it under another name with --as"
 #define STATE_TIMEOUT (1800 * SECOND) /* restic first loads the whole index. */
 #define NAME_ATTEMPTS 100
-#define SETTINGS_TEXT_MAX (VM_TAGS_MAX + 100)
+#define SETTINGS_TEXT_MAX (VM_TAGS_MAX + VM_GROUP_MAX + VM_NODES_MAX * (NAME_MAX_SIZE + 3) + 128)
+#define NO_SOURCE "/dev/null" /* A device is neither renamed nor kept. */
 
 enum { SOURCE, TARGET }; /* Both are the machine's host. */
 
@@ -39,6 +46,7 @@ struct restorer {
 	struct bytes xml;
 	struct vm_definition definition;
 	struct vm_place place; /* with a row if it is replaced in place */
+	bool leaves_dead_host;
 	struct vm_seen present;
 	struct disk_list disks;
 	struct disk_changes changes;
@@ -51,55 +59,79 @@ static const char *given(const struct restorer *r, const char *name)
 
 /* ---- where it goes ---- */
 
-static int check_present(struct restorer *r)
+static int check_off(struct restorer *r)
 {
-	const struct engine_view *view = r->context->view;
 	const struct vm_row *row = r->place.row;
-	const char *node = given(r, "node"), *typed = given(r, "confirm");
-	if (!vm_uuid_equal(&row->uuid, &r->definition.vm.uuid))
-		return REFUSE(-EEXIST, "the backup is of another machine than '%s': " OTHER_NAME,
-		              row->name);
-	if (node != NULL && strcmp(node, r->place.node.name) != 0)
-		return REFUSE(-EINVAL,
-		              "it is restored in place on %s: leave out --node, or " OTHER_NAME,
-		              r->place.node.name);
-	if (vm_state_alive(
-		vm_state_lately(view, &r->present, r->place.node.name, r->context->now_wall)))
+	if (vm_state_alive(vm_state_lately(r->context->view, &r->present, r->place.node.name,
+	                                   r->context->now_wall)))
 		return REFUSE(-EBUSY, "it is running: essaim vm shutdown %s",
 		              SHELL_WORD(row->name));
-	if (r->present.digest != vm_digest(row->definition))
+	if (r->present.digest != 0 && r->present.digest != vm_digest(row->definition))
 		return REFUSE(-EAGAIN, VM_CHANGED_MEANWHILE);
-	if (vm_replicas_of(view, row)->has_state)
-		return REFUSE(
-		    -EOPNOTSUPP,
-		    "its UEFI or TPM state is replicated, and cannot be replaced in place. "
-		    "Delete the machine first, which keeps its disks: essaim vm delete %s",
-		    SHELL_WORD(row->name));
 	r->why->text[0] = '\0';
 	vm_object_to_history(&r->present, r->why);
-	if (r->why->text[0] != '\0')
-		return -EBUSY;
-	if (typed == NULL || strcmp(typed, row->name) != 0)
+	return r->why->text[0] != '\0' ? -EBUSY : 0;
+}
+
+/* The place of a machine that exists: its own host, or another one if that is dead. */
+static int place_present(struct restorer *r)
+{
+	const struct engine_view *view = r->context->view;
+	const char *name = given(r, "node");
+	struct engine_member node;
+	int status = vm_place_kept(r->context, &r->place, r->why);
+	if (status != 0)
+		return status;
+	const struct engine_member home = r->place.node;
+	bool away = home.id == 0 || home.state == UNREACHABLE;
+	if (!away && name != NULL && strcmp(name, home.name) != 0)
 		return REFUSE(-EINVAL,
-		              "this replaces the machine, so --confirm must repeat its name");
-	return 0;
+		              "it is restored in place on %s: leave out --node, or " OTHER_NAME,
+		              home.name);
+	if (!away)
+		return vm_place_of(r->context, &r->place, r->why);
+	if (name == NULL || !leave_surely_off(view, r->place.row->node)) {
+		char id[17];
+		node_id_format(r->place.row->node, id);
+		return REFUSE(
+		    -EHOSTUNREACH,
+		    "its host does not answer. If it is dead, run essaim node declare-dead "
+		    "%s, and choose another host with --node; or " OTHER_NAME,
+		    home.id != 0 ? home.name : id);
+	}
+	status = vm_host_named(r->context, name, &node, r->why);
+	if (status == 0)
+		status = vm_driver_check(view, &node, &r->place.row->uuid, r->why);
+	if (status == 0)
+		status = placement_check(view, r->place.row, &node, r->why);
+	r->place.node = node;
+	r->leaves_dead_host = true;
+	return status;
 }
 
 static int place_machine(struct restorer *r)
 {
 	static struct vm_kept existing; /* too large for the stack */
 	struct plan_context with_definition = *r->context;
+	const char *typed = given(r, "confirm");
 	with_definition.blob = r->xml;
 	if (given(r, "as") != NULL || !vm_find(r->context->view, given(r, "name"), &existing, NULL))
 		return vm_place_new(&with_definition, &r->definition, &r->place, r->why);
 	if (vm_definition_read(r->xml, &r->definition) != NULL ||
 	    strcmp(r->definition.vm.name, given(r, "name")) != 0)
 		return REFUSE(-EINVAL, "the backup has no valid definition");
-	int status = vm_place_of(r->context, &r->place, r->why);
+	if (!vm_uuid_equal(&existing.row.uuid, &r->definition.vm.uuid))
+		return REFUSE(-EEXIST, "the backup is of another machine than '%s': " OTHER_NAME,
+		              existing.row.name);
+	int status = place_present(r);
 	if (status != 0)
 		return status;
 	vm_described(r->context->view, r->place.row, &r->present);
-	return check_present(r);
+	status = r->leaves_dead_host ? 0 : check_off(r);
+	if (status == 0 && (typed == NULL || strcmp(typed, r->place.row->name) != 0))
+		return REFUSE(-EINVAL,
+		              "this replaces the machine, so --confirm must repeat its name");
+	return status;
 }
 
 /* ---- the disks ---- */
@@ -160,24 +192,19 @@ static int choose_source(struct restorer *r, const json_t *saved, struct storage
                          struct disk_request *request)
 {
 	const char *label = backup_text(saved, "target");
+	const char *path = r->disks.move ? present_path(r, label) : NULL;
 	bool known;
-	if (r->place.row != NULL) {
-		request->path = present_path(r, label);
-		if (request->path == NULL)
-			return REFUSE(
-			    -ENOENT,
-			    "the backup has a disk %.16s, and the machine no longer does: "
-			    "" OTHER_NAME,
-			    label);
+	if (path != NULL) {
+		request->path = path;
 		request->format = is_qcow2(r, label) ? "qcow2" : "raw";
-		known = disk_storage_of(r->context->view, r->place.node.id, request->path, storage);
+		known = disk_storage_of(r->context->view, r->place.node.id, path, storage);
 	} else {
 		known =
 		    storage_find(r->context->view, backup_text(saved, "storage"), storage, NULL);
 	}
 	if (request->storage == NULL && known)
 		request->storage = storage->name;
-	if (request->storage == NULL && r->place.row == NULL)
+	if (request->storage == NULL && path == NULL)
 		return REFUSE(
 		    -EINVAL,
 		    "the storage of its disk %.16s is not declared in this cluster: choose "
@@ -191,7 +218,7 @@ static int add_disk(struct restorer *r, const json_t *saved)
 	char name[VOLUME_TITLE_MAX + 1];
 	struct storage_row storage;
 	struct step_why user;
-	struct disk_request request = {.path = "/backup/-",
+	struct disk_request request = {.path = NO_SOURCE,
 	                               .format = "raw",
 	                               .to_format = "raw",
 	                               .storage = given(r, "storage"),
@@ -209,8 +236,15 @@ static int add_disk(struct restorer *r, const json_t *saved)
 	if (status != 0)
 		return status;
 	struct disk_copy *disk = &r->disks.disks[r->disks.count - 1];
-	if (r->place.row != NULL && disk_used_by_another(r->context, &disk->from, &r->place.node,
-	                                                 &r->place.row->uuid, &user))
+	bool replaces = strcmp(disk->from.path, NO_SOURCE) != 0;
+	if (r->place.row != NULL && r->place.row->restart && !disk->to.shared &&
+	    disk->to.kind != DISK_DEVICE)
+		return REFUSE(-EINVAL,
+		              "on a local storage it could not fail over: choose another one with "
+		              "--storage, or run essaim vm set %s --ha no",
+		              SHELL_WORD(r->place.row->name));
+	if (replaces && disk_used_by_another(r->context, &disk->from, &r->place.node,
+	                                     &r->definition.vm.uuid, &user))
 		return REFUSE(-EBUSY, "%s cannot be replaced (%s): " OTHER_NAME, disk->from.path,
 		              user.text);
 	disk->size_bytes = (uint64_t)size;
@@ -227,6 +261,11 @@ static void add_excluded(struct restorer *r, const char *label)
 	if (label == NULL || r->changes.count == VM_DISKS_MAX)
 		return;
 	const char *path = r->place.row != NULL ? present_path(r, label) : NULL;
+	struct storage_row storage;
+	if (path != NULL && r->leaves_dead_host &&
+	    !(disk_storage_of(r->context->view, r->place.node.id, path, &storage) &&
+	      storage.shared))
+		path = NULL;
 	struct disk_change *change = &r->changes.list[r->changes.count++];
 	*change = (struct disk_change){.path = path,
 	                               .block = path != NULL && disk_path_is_device(path),
@@ -240,7 +279,8 @@ static int list_disks(struct restorer *r)
 		     *excluded = json_object_get(r->manifest, "excluded");
 	int status = 0;
 	r->disks.source = r->disks.target = r->place.node.id;
-	r->disks.move = r->place.row != NULL;
+	r->disks.move = r->place.row != NULL && !r->leaves_dead_host;
+	r->disks.keeps_volumes = true;
 	vm_uuid_text(&r->definition.vm.uuid, r->disks.owner);
 	for (size_t i = 0; status == 0 && i < json_array_size(disks); i++)
 		status = add_disk(r, json_array_get(disks, i));
@@ -251,30 +291,77 @@ static int list_disks(struct restorer *r)
 
 /* ---- the plan ---- */
 
-static void describe_plan(const struct restorer *r, struct operation_plan *out)
+/* What the machine is going to lack. */
+static void describe_omissions(const struct restorer *r, struct step_why *out)
 {
-	char text[DISK_PATH_SIZE + 64];
-	say(out->told, sizeof out->told, "%s '%s' on %s %s the backup %.*s of %.32s",
+	char text[DISK_PATH_SIZE + 96];
+	struct vm_need need;
+	for (uint32_t i = r->disks.count; i < r->changes.count; i++) {
+		say(text, sizeof text, "%s was excluded from the backup, and %s",
+		    r->changes.list[i].label,
+		    r->changes.list[i].path != NULL ? "stays as it is" : "is missing");
+		say_more(out->text, sizeof out->text, text);
+	}
+	for (uint32_t cursor = 0; vm_needs_next(&r->present.needs, &cursor, &need);) {
+		bool known = !backup_takes_disk(&need);
+		for (uint32_t i = 0; i < r->changes.count; i++)
+			known = known || strcmp(r->changes.list[i].label, need.label) == 0;
+		say(text, sizeof text, "%s is not in the backup, and is detached but not deleted",
+		    need.source);
+		if (!known)
+			say_more(out->text, sizeof out->text, text);
+	}
+}
+
+/* The memo gets the beginning of the outcome. False: it is full. */
+static bool describe_plan(const struct restorer *r, struct operation_plan *out)
+{
+	char text[DISK_PATH_SIZE + 64], backup[64];
+	struct step_why omissions = {""}, outcome;
+	say(backup, sizeof backup, "the backup %.*s of %.32s", BACKUP_ID_SIZE - 1,
+	    given(r, "backup"), backup_text(r->manifest, "time"));
+	say(out->told, sizeof out->told, "%s '%s' on %s %s %s",
 	    r->place.row != NULL ? "replace" : "create", r->definition.vm.name, r->place.node.name,
-	    r->place.row != NULL ? "by" : "from", BACKUP_ID_SIZE - 1, given(r, "backup"),
-	    backup_text(r->manifest, "time"));
-	for (const struct disk_change *c = r->changes.list; c < r->changes.list + r->changes.count;
-	     c++) {
-		if (c < r->changes.list + r->disks.count)
-			say(text, sizeof text, "write %s to %s", c->label, c->path);
-		else
-			say(text, sizeof text, "%s the excluded disk %s",
-			    c->path != NULL ? "keep" : "leave out", c->label);
+	    r->place.row != NULL ? "by" : "from", backup);
+	for (uint32_t i = 0; i < r->disks.count; i++) {
+		say(text, sizeof text, "write %s to %s", r->changes.list[i].label,
+		    r->changes.list[i].path);
 		say_more(out->told, sizeof out->told, text);
 	}
+	describe_omissions(r, &omissions);
+	say_more(out->told, sizeof out->told, omissions.text);
+	if (r->disks.move)
+		say_more(out->told, sizeof out->told, "keep the replaced disks until they expire");
+	verdict_why(&outcome, STEP_OK, "'%s' is restored from %s, and is off",
+	            r->definition.vm.name, backup);
+	say_more(outcome.text, sizeof outcome.text, omissions.text);
+	for (char *at = outcome.text; (at = strchr(at, '\n')) != NULL;)
+		*at = ' ';
+	return memo_set(out->memo, "outcome", outcome.text);
+}
+
+/* Otherwise the next start or fail-over would load the present state from its DRBD volume. */
+static bool note_state_volume(const struct restorer *r, struct operation_plan *out)
+{
+	static struct vm_needs needs; /* too large for the stack */
+	const struct vm_replicas *replicas = vm_replicas_of(r->context->view, r->place.row);
+	vm_needs_written(r->xml, &needs);
+	if (!replicas->has_state ||
+	    drbd_side_of(r->context->view, &replicas->state, r->place.node.id) < 0 ||
+	    (!vm_needs_find(&needs, NEED_NVRAM, NULL) && !vm_needs_find(&needs, NEED_TPM, NULL)))
+		return true;
+	return memo_set(out->memo, "state_volume", "yes") && drbd_lock(out, replicas->state.name);
 }
 
 static bool note_settings(const struct restorer *r, struct operation_plan *out)
 {
 	char text[SETTINGS_TEXT_MAX] = "{}";
+	if (r->leaves_dead_host)
+		return memo_set(out->memo, "dead_host", "yes") && note_state_volume(r, out);
 	if (r->place.row != NULL)
-		return memo_set_hex(out->memo, "digest", r->present.digest) &&
-		       disks_lock(r->context->view, &r->present, r->place.node.id, &out->locks);
+		return memo_set_hex(out->memo, "digest", vm_digest(r->place.row->definition)) &&
+		       disks_lock(r->context->view, &r->present, r->place.node.id, &out->locks) &&
+		       note_state_volume(r, out);
 	return (given(r, "as") != NULL ||
 	        json_dumpb(json_object_get(r->manifest, "settings"), text, sizeof text - 1,
 	                   JSON_COMPACT) < sizeof text) &&
@@ -290,9 +377,8 @@ static int store(struct restorer *r, struct operation_plan *out)
 	size_t size = disk_rewrite(r->xml, &r->changes, (char *)out->blob + out->blob_size,
 	                           VM_DEFINITION_MAX - 64); /* A UUID may be added. */
 	out->blob_size += (uint32_t)size;
-	describe_plan(r, out);
-	return size > 0 && memo_set(out->memo, "repository", repository.name) &&
-	               note_settings(r, out)
+	return size > 0 && describe_plan(r, out) &&
+	               memo_set(out->memo, "repository", repository.name) && note_settings(r, out)
 	           ? 0
 	           : REFUSE(-EFBIG,
 	                    "its definition does not fit the backup's disks, or is too long");
@@ -333,20 +419,33 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 
 /* ---- the steps ---- */
 
+static struct disk_list list; /* large, and used for the length of one call */
+
 static bool is_in_place(CONTEXT)
 {
 	char text[SETTINGS_TEXT_MAX];
 	return !memo_get(context->memo, "settings", text, sizeof text);
 }
 
-static CHECK(in_place)
+static bool leaves_dead_host(CONTEXT)
 {
-	return is_in_place(context) ? STEP_OK : STEP_SKIP;
+	return volume_memo_is(context, "dead_host", "yes");
 }
 
-static CHECK(is_new)
+static CHECK(replaces_definition)
 {
-	return is_in_place(context) ? STEP_SKIP : STEP_OK;
+	return volume_memo_is(context, "state", "none") ? STEP_SKIP : STEP_OK;
+}
+
+/* Its host must not have started it meanwhile. */
+static CHECK(is_still_placed)
+{
+	const struct vm_row *row =
+	    leaves_dead_host(context) ? vm_row_now(context, NULL, why) : NULL;
+	if (!leaves_dead_host(context) ||
+	    (row != NULL && leave_surely_off(context->view, row->node)))
+		return STEP_OK;
+	return verdict_why(why, STEP_FAILED, "its host is back: try again");
 }
 
 static BUILD(describe)
@@ -359,7 +458,8 @@ static JUDGE(has_room)
 	struct vm_seen vm;
 	if (vm_looked(context, result, why) != STEP_OK)
 		return STEP_FAILED;
-	if (is_in_place(context) && driver_read(result->out, &vm) == DRIVER_VM &&
+	if (is_in_place(context) && !leaves_dead_host(context) &&
+	    driver_read(result->out, &vm) == DRIVER_VM &&
 	    vm.digest != memo_get_hex(context->memo, "digest"))
 		return verdict_why(why, STEP_FAILED, VM_CHANGED_MEANWHILE);
 	if (is_in_place(context))
@@ -367,12 +467,11 @@ static JUDGE(has_room)
 	return volume_memo_is(context, "state", "none")
 	           ? STEP_OK
 	           : verdict_why(why, STEP_FAILED,
-	                         "libvirt still has this machine: adopt it, or " OTHER_NAME);
+	                         "the host still has this machine: adopt it, or " OTHER_NAME);
 }
 
 static bool call(CONTEXT, const char *word, struct command_line *out, struct step_why *why)
 {
-	static struct disk_list list; /* too large for the stack */
 	char uuid[VM_UUID_TEXT] = "";
 	memo_get(context->memo, "uuid", uuid, sizeof uuid);
 	return disks_of(context, &list) &&
@@ -382,21 +481,58 @@ static bool call(CONTEXT, const char *word, struct command_line *out, struct ste
 	                   &list, out, why);
 }
 
-static BUILD(observe)
+/* The present disks are looked for one by one. The memo has their number, and `lost` as bits. */
+static CHECK(can_observe)
 {
-	static struct disk_list list; /* too large for the stack */
-	return disks_of(context, &list) && disks_call(&list, "observe", out);
+	enum step_verdict verdict = disks_moved(context, why);
+	if (verdict != STEP_OK || !disks_of(context, &list) ||
+	    disks_folders_ready(context, &list, false, why) == STEP_OK)
+		return verdict;
+	return memo_set(context->memo, DISKS_SOURCES_STAY, "yes") ? STEP_SKIP : STEP_FAILED;
 }
 
+static BUILD(observe)
+{
+	uint64_t next = memo_get_hex(context->memo, "observed");
+	if (!disks_of(context, &list) || next >= list.count)
+		return false;
+	list.disks[0] = list.disks[next];
+	list.count = 1;
+	return disks_call(&list, "observe", out);
+}
+
+/* A lost disk is a reason to restore, so it does not stop it. */
 static JUDGE(observed)
 {
-	if (disks_done(context, result, why) == STEP_OK)
+	uint64_t index = memo_get_hex(context->memo, "observed"),
+		 lost = memo_get_hex(context->memo, "lost_disks");
+	bool found = disks_done(context, result, why) == STEP_OK;
+	if (!found && strstr(why->text, " is missing") == NULL)
+		return memo_set(context->memo, DISKS_SOURCES_STAY, "yes") ? STEP_OK : STEP_FAILED;
+	why->text[0] = '\0';
+	if (!disks_of(context, &list) ||
+	    !memo_set_hex(context->memo, "lost_disks", lost | (uint64_t)!found << index))
+		return STEP_FAILED;
+	if (index + 1 == list.count)
 		return STEP_OK;
-	say_more(
-	    why->text, sizeof why->text,
-	    "if a disk is lost, delete the machine first, which keeps the others: essaim help vm "
-	    "delete");
-	return STEP_FAILED;
+	return memo_set_hex(context->memo, "observed", index + 1) ? STEP_AGAIN : STEP_FAILED;
+}
+
+static bool is_lost(CONTEXT, uint32_t index)
+{
+	return (memo_get_hex(context->memo, "lost_disks") >> index & 1) != 0;
+}
+
+static BUILD(keep)
+{
+	if (!disks_of(context, &list))
+		return false;
+	for (uint32_t i = 0; i < list.count; i++) {
+		if (is_lost(context, i))
+			list.disks[i].from =
+			    (struct disk_end){.kind = DISK_DEVICE, .path = NO_SOURCE};
+	}
+	return disks_call(&list, "keep", out);
 }
 
 static BUILD(fill)
@@ -409,6 +545,43 @@ static BUILD(write_state)
 	return call(context, "state", out, why);
 }
 
+static CHECK(may_have_state)
+{
+	struct vm_uuid uuid;
+	enum step_verdict verdict = is_still_placed(context, why);
+	return verdict == STEP_OK && vm_memo_uuid(context, &uuid) && vm_is_container(&uuid)
+	           ? STEP_SKIP
+	           : verdict;
+}
+
+static CHECK(has_state_volume)
+{
+	return volume_memo_is(context, "state_volume", "yes") ? STEP_OK : STEP_SKIP;
+}
+
+static BUILD(promote_state)
+{
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	if (row == NULL)
+		return false;
+	return drbd_call(context, PROGRAM_DRBD, leaves_dead_host(context) ? "take-over" : "promote",
+	                 &vm_replicas_of(context->view, row)->state, out, why);
+}
+
+/* In the mode "running" the files replace what the volume has. */
+static BUILD(replicate_state)
+{
+	static struct vm_definition read;
+	static char xml[VM_DEFINITION_MAX]; /* Both are too large for the stack. */
+	size_t size = vm_given_definition(context, &read, xml, sizeof xml);
+	const struct vm_row *row = vm_row_now(context, NULL, why);
+	if (row == NULL || size == 0)
+		return false;
+	struct vm_row restored = {.uuid = row->uuid, .definition = {(const uint8_t *)xml, size}};
+	vm_call_attach_state(&restored, &vm_replicas_of(context->view, row)->state, "running", out);
+	return true;
+}
+
 /* clang-format off */
 #define STEP(title, ...) {.name = (title), .where = TARGET, .timeout = CHANGING, __VA_ARGS__}
 #define LOOKS .repeatable = true, .harmless = true, .cancellable = true
@@ -416,25 +589,68 @@ static BUILD(write_state)
 static const struct verb_step steps[] = {
 	STEP("assign a UUID", .check = vm_gets_uuid, .harmless = true),
 	STEP("check the machine", .act = {describe, has_room}, LOOKS),
-	STEP("check its present disks", .check = disks_moved, .act = {observe, observed}, LOOKS),
+	STEP("check its present disks", .check = can_observe, .act = {observe, observed}, .resumable = true, LOOKS),
 	DRBD_CREATE_TARGETS(TARGET),
 	DISKS_CREATE(TARGET),
 	{.name = "write and verify the disks", .where = TARGET, .check = disks_storages_ready, .act = {fill, disks_done},
 	 .timeout = DISKS_COPY_TIMEOUT, LOOKS},
 	DRBD_CLOSE_STEP(TARGET),
 	STEP("check the machine again", .act = {describe, has_room}, LOOKS),
-	STEP("define it in libvirt", .check = is_new, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
+	STEP("promote its state volume", .check = has_state_volume, .act = {promote_state, drbd_call_done}, LOOKS),
+	STEP("define it", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
 	     .undo = {vm_forget, vm_did}),
-	STEP("replace its definition", .check = in_place, .act = {vm_define_given, vm_did}, .undo = {vm_define_kept, vm_did},
-	     .repeatable = true),
-	DISKS_KEEP(TARGET),
-	{.name = "write its UEFI variables and TPM state", .where = TARGET, .act = {write_state, disks_done}, .repeatable = true,
-	 .harmless = true, .pivot = true, .timeout = STATE_TIMEOUT},
+	STEP("replace its definition", .check = replaces_definition, .act = {vm_define_given, vm_did},
+	     .undo = {vm_define_kept, vm_did}, .repeatable = true),
+	DISKS_STEP("rename the old disks", TARGET, .check = disks_moved, .act = {keep, disks_done},
+	           .undo = {disks_restore, disks_done}, .timeout = LVM_TIMEOUT),
+	{.name = "write its UEFI variables and TPM state", .where = TARGET, .check = may_have_state, .act = {write_state, disks_done},
+	 .repeatable = true, .harmless = true, .pivot = true, .timeout = STATE_TIMEOUT},
 	DISKS_RELEASE(TARGET),
+	STEP("replicate its state", .check = has_state_volume, .act = {replicate_state, migration_retry}, .resumable = true),
+	STEP("close its state volume", .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS),
 };
 /* clang-format on */
 
-/* HA is never restored, because it depends on the cluster. */
+/* ---- the rows ---- */
+
+/* A rule must name members, and include the machine's host. */
+static void apply_placement(const struct engine_view *view, const json_t *settings,
+                            struct vm_row *row, struct step_why *why)
+{
+	char names[SETTINGS_TEXT_MAX] = "", text[SETTINGS_TEXT_MAX + 128];
+	const json_t *nodes = json_object_get(settings, "nodes");
+	struct arguments arguments = {0};
+	struct step_why ignored;
+	if (!vm_group_parse(backup_text(settings, "apart"), row->placement.apart))
+		row->placement.apart[0] = '\0';
+	for (size_t i = 0; i < json_array_size(nodes); i++) {
+		const char *name = json_string_value(json_array_get(nodes, i));
+		say(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? "," : "",
+		    name != NULL ? name : "?");
+	}
+	arguments_add(&arguments, "nodes", names);
+	if (names[0] == '\0' || placement_take(view, &arguments, row, &ignored) == 0)
+		return;
+	row->placement.node_count = 0;
+	say(text, sizeof text, "its rule --nodes %s does not fit here, and was dropped", names);
+	say_more(why->text, sizeof why->text, text);
+}
+
+static void apply_ha(const struct engine_view *view, struct vm_row *row, struct step_why *why)
+{
+	char text[SHELL_WORD_SIZE + 128];
+	struct step_why ignored;
+	row->restart = vm_can_fail_over(view, row, &ignored);
+	if (row->restart) {
+		row->wanted = VM_WANTED_OFF;
+		return;
+	}
+	say(text, sizeof text,
+	    "it had HA, but cannot fail over here; to see why: essaim vm set %s --ha restart",
+	    SHELL_WORD(row->name));
+	say_more(why->text, sizeof why->text, text);
+}
+
 static void apply_settings(CONTEXT, struct vm_row *row, struct step_why *why)
 {
 	char text[SETTINGS_TEXT_MAX] = "";
@@ -446,11 +662,38 @@ static void apply_settings(CONTEXT, struct vm_row *row, struct step_why *why)
 		say(row->tags, sizeof row->tags, "%s", tags);
 	row->autostart = json_is_true(json_object_get(settings, "autostart"));
 	row->order = order > 0 && order <= VM_ORDER_MAX ? (uint32_t)order : 0;
+	apply_placement(context->view, settings, row, why);
 	if (json_is_true(json_object_get(settings, "ha")))
-		verdict_why(why, STEP_OK,
-		            "it had HA, which is off now: essaim vm set %s --ha restart",
-		            SHELL_WORD(row->name));
+		apply_ha(context->view, row, why);
 	json_decref(settings);
+}
+
+static void describe_old_disks(CONTEXT, struct step_why *why)
+{
+	char text[DISK_PATH_SIZE + 128];
+	bool any_kept = false;
+	if (!disks_of(context, &list))
+		return;
+	for (const struct disk_copy *disk = list.disks; disk < list.disks + list.count; disk++) {
+		const struct disk_end *old = &disk->from;
+		bool lost = is_lost(context, (uint32_t)(disk - list.disks));
+		bool kept =
+		    list.move && !lost && (old->kind != DISK_DEVICE || old->volume[0] != '\0');
+		any_kept = any_kept || kept;
+		if (kept || strcmp(old->path, NO_SOURCE) == 0)
+			continue;
+		if (lost)
+			say(text, sizeof text, "the old disk %s was missing", old->path);
+		else if (old->volume[0] != '\0')
+			say(text, sizeof text, "the old volume %s/%s stays until you remove it",
+			    old->storage, old->volume);
+		else
+			say(text, sizeof text, "the old disk %s was not changed", old->path);
+		say_more(why->text, sizeof why->text, text);
+	}
+	if (any_kept)
+		say_more(why->text, sizeof why->text,
+		         "the old disks are kept until they expire: essaim volume kept");
 }
 
 static bool machine_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
@@ -466,10 +709,16 @@ static bool machine_rows(CONTEXT, struct verb_changes *out, struct step_why *why
 		return false;
 	memcpy(row->name, read.vm.name, sizeof row->name);
 	row->definition = (struct bytes){(const uint8_t *)xml, size};
+	memo_get(context->memo, "outcome", why->text, sizeof why->text);
 	if (row == &made)
 		apply_settings(context, row, why);
 	else
-		verdict_why(why, STEP_OK, "to see the old disks: essaim volume kept");
+		describe_old_disks(context, why);
+	vm_want(context->view, row, VM_WANTED_OFF);
+	if (leaves_dead_host(context)) {
+		vm_row_move(context->view, row, made.node);
+		row->home = 0;
+	}
 	return vm_change(out, row, false, version);
 }
 
@@ -480,7 +729,8 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	if (!drbd_build_rows(context, restored ? OPERATION_DONE : state, out, why) ||
 	    (restored && !disks_rows(context, out, why)))
 		return false;
-	out->more = out->more || (restored && out->count == VERB_CHANGES_MAX);
+	/* Whether it can fail over depends on the rows of its volumes, so these come first. */
+	out->more = out->more || (restored && out->count > 0);
 	return !restored || out->more || machine_rows(context, out, why);
 }
 

@@ -9,7 +9,10 @@
 	     "essaim op show {1}   # then: essaim backup run {quoted}") \
 	CODE(164, BACKUP_OVERDUE, HOST, WARNING, "the backup of {detail} is overdue", \
 	     "A job should have made two backups since its last complete one.", \
-	     "essaim backup status   # then: essaim job list")
+	     "essaim backup status   # then: essaim job list") \
+	CODE(165, BACKUP_DAMAGED, HOST, ERROR, "a check has found the repository {detail} damaged", \
+	     "Some of its backups cannot be restored, and new ones may reuse the damaged data. Nothing expires until a check passes.", \
+	     "essaim op show {1}   # then: essaim help repository add")
 /* clang-format on */
 
 #endif

@@ -113,9 +113,19 @@ bool kept_present_path(const struct engine_view *view, const struct disk_list *k
 	        storage_volume_path(&storage, volume.name, out, DISK_KEPT_PATH_SIZE));
 }
 
+bool kept_under_own_name(const struct disk_list *kept, uint32_t index)
+{
+	const struct disk_end *from = &kept->disks[index].from;
+	return kept->keeps_volumes && from->kind == DISK_DEVICE && from->volume[0] != '\0';
+}
+
 bool kept_volume_name(const struct disk_list *kept, uint32_t index, char out[VOLUME_TITLE_MAX + 1])
 {
 	const char *volume = kept->disks[index].from.volume;
+	if (kept_under_own_name(kept, index)) {
+		say(out, VOLUME_TITLE_MAX + 1, "%s", volume);
+		return true;
+	}
 	say(out, VOLUME_TITLE_MAX + 1, "%.70s.deleted-%08x", volume,
 	    (unsigned)text_hash(kept->disks[index].from.tag, text_hash(volume, 0)));
 	return kept->deleted[0] != '\0' && volume[0] != '\0';
@@ -126,8 +136,9 @@ bool kept_volume_find(const struct engine_view *view, const struct disk_list *ke
 {
 	char name[VOLUME_TITLE_MAX + 1];
 	const struct disk_end *from = &kept->disks[index].from;
+	bool anywhere = from->shared || from->kind == DISK_DEVICE;
 	return kept_volume_name(kept, index, name) &&
-	       volume_find(view, from->storage, name, from->shared ? 0 : kept->source, out, NULL) &&
+	       volume_find(view, from->storage, name, anywhere ? 0 : kept->source, out, NULL) &&
 	       strcmp(out->tag, from->tag) == 0;
 }
 
@@ -136,17 +147,19 @@ int kept_volume_refuse(const struct engine_view *view, const struct volume_row *
 {
 	static struct disk_list kept; /* too large for the stack */
 	struct volume_row found;
-	for (uint32_t cursor = 0;
-	     strstr(volume->name, ".deleted-") != NULL && kept_next(view, &cursor, &kept);) {
+	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
 		for (uint32_t i = 0; i < kept.count; i++) {
 			if (!kept_volume_find(view, &kept, i, &found) ||
-			    strcmp(found.tag, volume->tag) != 0)
+			    strcmp(found.tag, volume->tag) != 0 ||
+			    strcmp(found.name, volume->name) != 0)
 				continue;
-			verdict_why(why, STEP_FAILED,
-			            "it belongs to a deleted machine and will expire; to recover "
-			            "it: essaim "
-			            "volume rename %s/%s %s",
-			            found.storage, found.name, kept.disks[i].from.volume);
+			bool replaced = kept_under_own_name(&kept, i);
+			verdict_why(
+			    why, STEP_FAILED,
+			    "it %s and will expire; to recover it: essaim volume rename %s/%s %s%s",
+			    replaced ? "was replaced by a restore" : "belongs to a deleted machine",
+			    found.storage, found.name, kept.disks[i].from.volume,
+			    replaced ? "-old" : "");
 			return -EBUSY;
 		}
 	}

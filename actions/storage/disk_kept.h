@@ -3,7 +3,8 @@
  * table 'k' is one operation's list of disks, under that operation's tag.
  *
  * `vm delete` writes such a row too. The machine's volumes stay volumes, and are part of the record
- * only while they have the name that kept_volume_name gives. Renaming one recovers it.
+ * only while they have the name that kept_volume_name gives. Renaming one recovers it. The same
+ * holds for the DRBD volumes that a restore has replaced, which keep their own names.
  */
 #ifndef ESSAIM_DISK_KEPT_H
 #define ESSAIM_DISK_KEPT_H
@@ -32,7 +33,9 @@ bool kept_is_meant(const struct disk_list *kept, const char *title);
 /* Where that disk is now. False: it is no longer part of the record. */
 bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
                        char out[DISK_KEPT_PATH_SIZE]);
-/* False: that disk is not a deleted machine's volume. */
+/* Is it a DRBD volume that a restore has replaced? */
+bool kept_under_own_name(const struct disk_list *kept, uint32_t index);
+/* False: that disk is neither such a volume nor a deleted machine's. */
 bool kept_volume_name(const struct disk_list *kept, uint32_t index, char out[VOLUME_TITLE_MAX + 1]);
 /* False also if it was removed or recovered. */
 bool kept_volume_find(const struct engine_view *view, const struct disk_list *kept, uint32_t index,

@@ -39,6 +39,8 @@ size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity
 	              list->tag, "kept_at", (json_int_t)list->kept_at_seconds, "disks", disks);
 	if (list->reverts)
 		json_object_set_new(all, "reverts", json_true());
+	if (list->keeps_volumes)
+		json_object_set_new(all, "keeps_volumes", json_true());
 	if (list->deleted[0] != '\0')
 		json_object_set_new(all, "deleted", json_string(list->deleted));
 	if (list->deleted_since[0] != '\0')
@@ -115,6 +117,7 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 	out->move = read_flag(all, "move");
 	out->live = read_flag(all, "live");
 	out->reverts = read_flag(all, "reverts");
+	out->keeps_volumes = read_flag(all, "keeps_volumes");
 	bool legal =
 	    json_is_array(disks) && json_array_size(disks) <= DISKS_MAX &&
 	    read_text(all, "owner", out->owner, sizeof out->owner) &&

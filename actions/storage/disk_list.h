@@ -71,8 +71,9 @@ struct disk_list {
 	bool move;                   /* the sources are given up */
 	bool live;                   /* the sources are in use, and QEMU fills the targets */
 	bool reverts;                /* the targets are older disks, and the sources never expire */
-	uint64_t rate_bytes;         /* per second; 0: no limit */
-	uint64_t retry_seconds;      /* how long to wait for a source that is away */
+	bool keeps_volumes;  /* after a move, volumes that are devices are kept under their names */
+	uint64_t rate_bytes; /* per second; 0: no limit */
+	uint64_t retry_seconds;       /* how long to wait for a source that is away */
 	char tag[VOLUME_TAG_MAX + 1]; /* the operation's; "" while it is planned */
 	uint64_t kept_at_seconds;     /* wall time, in a record of kept sources */
 	char deleted[VOLUME_TITLE_MAX +

@@ -336,7 +336,8 @@ bool disks_rows(const struct step_context *context, struct verb_changes *out, st
 	bool done = disks_of(context, &list), keeps = false;
 	for (uint32_t i = 0; done && i < list.count; i++) {
 		done = volume_rows(context, i, out);
-		keeps = keeps || (list.move && list.disks[i].from.kind != DISK_DEVICE);
+		keeps = keeps || (list.move && (list.disks[i].from.kind != DISK_DEVICE ||
+		                                kept_under_own_name(&list, i)));
 	}
 	list.kept_at_seconds = (uint64_t)(context->now_wall / SECOND);
 	if (done && keeps && !kept_exists(context->view, list.tag) && has_room(out, 1))

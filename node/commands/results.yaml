@@ -772,7 +772,10 @@ Repositories:
   properties:
     repositories:
       type: array
-      items: {type: object, required: [name, location], properties: {name: {type: string}, location: {type: string}}}
+      items:
+        type: object
+        required: [name, location]
+        properties: {name: {type: string}, location: {type: string}, damaged: {type: boolean}}
 RepositoryAdded:
   type: object
   required: [name, location, created]
@@ -793,6 +796,7 @@ Backups:
         properties: {
           id: {type: string}, repository: {type: string}, name: {type: string}, uuid: {type: string},
           time_ms: {type: integer}, label: {type: string}, size: {type: integer},
+          excluded: {type: array, items: {type: string}},
           data: {type: string, description: 'The snapshot of restic that holds the tar.'}}
     unreadable:
       type: array

@@ -141,7 +141,14 @@ static void examine_backups(struct exam *exam, const struct body *body)
 	bool failed = false, overdue = false;
 	body_clock_read(&now);
 	const struct engine_view *view = engine_body_view(body->engine, &now);
-	if (!repository_next(view, &(uint32_t){0}, &(struct repository){0}))
+	struct repository repository;
+	bool any = false;
+	for (uint32_t cursor = 0; repository_next(view, &cursor, &repository); any = true) {
+		if (repository.damaged != 0)
+			exam_find(exam, DOCTOR_BACKUP_DAMAGED, SEVERITY_ERROR, 0,
+			          (int64_t)repository.damaged, 0, repository.name);
+	}
+	if (!any)
 		return;
 	for (uint32_t cursor = 0; vm_next(view, &cursor, &machine);) {
 		uint64_t run = last_backup_of(view, &machine.row.uuid).failed;

@@ -66,10 +66,11 @@ static int add_repository(struct procedure *p, json_t *record, bool given)
 	free(text);
 	int code = procedure_plan(p, "repository", "add", args, &plan, &p->failure);
 	if (code == CODE_DONE)
-		code = ask_slowly(
-		    p, "backup helper",
-		    json_pack("{s:O, s:b}", "repository", record, "password_given", given),
-		    &opened);
+		code =
+		    ask_slowly(p, "backup helper",
+		               json_pack("{s:O, s:b, s:b}", "repository", record, "password_given",
+		                         given, "create", json_truth(p->args, "create")),
+		               &opened);
 	if (code == CODE_DONE)
 		code = record_repository(p, args);
 	if (code == CODE_DONE)
@@ -214,8 +215,12 @@ static int restore_newest(struct procedure *p, const json_t *listed, json_int_t 
 		    matches(p, backup, "id"))
 			return start_restore(p, backup);
 	}
-	return procedure_refuse(p, ERROR_NOT_FOUND, "there is no such backup of that machine",
-	                        "essaim backup list");
+	snprintf(why, sizeof why,
+	         json_array_size(backups) == 0
+	             ? "there is no backup under the name '%.100s'"
+	             : "there is no such backup of '%.100s': none has that time, label or ID",
+	         json_text(p->args, "name"));
+	return procedure_refuse(p, ERROR_NOT_FOUND, why, "essaim backup list");
 }
 
 int procedure_backup_restore(struct procedure *p)
@@ -226,7 +231,7 @@ int procedure_backup_restore(struct procedure *p)
 	    !latest_time(json_text(p->args, "at"), &latest_ms))
 		return procedure_refuse(
 		    p, ERROR_INVALID_REQUEST,
-		    "--at takes a date, and optionally a time: 2027-03-01 14:30", NULL);
+		    "--at takes a date, and optionally a time: '2027-03-01 14:30'", NULL);
 	if (json_member(p->args, "as") != NULL && !vm_name_legal(json_text(p->args, "as")))
 		return procedure_refuse(p, ERROR_INVALID_REQUEST,
 		                        "--as takes a name of letters, digits and + _ . -", NULL);

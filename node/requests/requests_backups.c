@@ -49,8 +49,8 @@ void verb_repository_list(struct client *client, const json_t *args)
 	const struct engine_view *view = view_of(client, &now);
 	json_t *rows = json_array();
 	for (uint32_t cursor = 0; repository_next(view, &cursor, &each);)
-		insert_by_name(
-		    rows, json_pack("{s:s, s:s}", "name", each.name, "location", each.location));
+		insert_by_name(rows, json_pack("{s:s, s:s, s:b}", "name", each.name, "location",
+		                               each.location, "damaged", each.damaged != 0));
 	client_done(client, json_pack("{s:o}", "repositories", rows));
 }
 
@@ -101,7 +101,7 @@ static void on_helper_done(void *context, const struct hand_result *result)
 		verdict_why(&why, STEP_FAILED, "it has not answered for %d s",
 		            BACKUP_QUERY_SECONDS);
 	else if (result->sentence[0] != '\0')
-		verdict_why(&why, STEP_FAILED, "%s; backups need essaim-virt", result->sentence);
+		verdict_why(&why, STEP_FAILED, "%s", result->sentence);
 	client_refuse(client, CODE_FAILED, "essaim repository list", FAILED, "%s", why.text);
 }
 

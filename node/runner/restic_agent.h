@@ -1,5 +1,5 @@
 /*
- * restic_agent.h: a thread that runs restic for essaim-virt-backup, one command at a time.
+ * restic_agent.h: a thread that runs restic for essaim-backup, one command at a time.
  *
  *     helper --{"words", "environment"} and stdin, stdout, stderr--> agent --> restic
  *     helper <--the exit code, as an int-- agent

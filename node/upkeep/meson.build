@@ -5,6 +5,7 @@ node_sources += files(
   'drbd_upkeep.c',
   'host_back.c',
   'kept_expiry.c',
+  'backup_sweep.c',
   'rekeyed.c',
   'state_volumes.c',
   'vm_alone.c',

@@ -11,6 +11,7 @@ fuzz_targets = {
   'inventory': {'deps': [proto]},
   'registry': {'deps': [proto]},
   'repository': {'deps': [actions]},
+  'thin_dump': {'deps': [actions, declare_dependency(sources: files('../../node/hand/backup/thin_dump.c'))]},
   'dirs': {'deps': [actions]},
   # what real tools printed is where these begin
   'lvm': {'deps': [actions], 'corpus': ['tests/captures/lvm']},

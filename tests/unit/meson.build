@@ -13,6 +13,7 @@ unit_tests = {
   'add_words': {'sources': ['test_add_words.c'], 'deps': [add_words]},
   'backup': {'sources': ['test_backup.c'], 'deps': [node]},
   'retention': {'sources': ['test_retention.c'], 'deps': [actions]},
+  'thin_dump': {'sources': ['test_thin_dump.c', '../../node/hand/backup/thin_dump.c'], 'deps': [actions]},
   'captures': {'sources': ['test_captures.c', 'capture.c'], 'deps': [actions],
     'args': [meson.project_source_root() / 'tests/captures']},
   'coupling': {'sources': ['test_coupling.c'], 'deps': [fixture['alone'], coupling, gossip, actions]},

@@ -341,20 +341,35 @@ static const struct verb_step observing_steps[] = {{.name = "check the new disks
                                                    DELETE_ON(2),
                                                    DELETE_ON(3)};
 
-/* ---- the volumes of a deleted machine ---- */
+/* ---- kept disks that are still volumes ---- */
 
-/* The caller owns the list. */
-static json_t *volume_removals(const struct plan_context *context)
+/* What kept_is_meant takes. Valid until the next call. */
+static const char *title_of(const struct plan_context *context)
+{
+	static struct vm_kept machine;
+	static char uuid[VM_UUID_TEXT];
+	if (strcmp(context->noun, "volume") == 0)
+		return arguments_get(context->arguments, "volume");
+	uuid[0] = '\0';
+	if (vm_find(context->view, arguments_get(context->arguments, "name"), &machine, NULL))
+		vm_uuid_text(&machine.row.uuid, uuid);
+	return uuid;
+}
+
+/* Those of deleted machines, or else those that restores have replaced. The caller owns the list.
+ */
+static json_t *volume_removals(const struct plan_context *context, bool deleted)
 {
 	char title[DISK_OWNER_SIZE];
+	const char *meant = title_of(context);
 	struct volume_row volume;
 	struct engine_member node;
 	json_t *children = json_array();
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
-		for (uint32_t i = 0;
-		     kept_is_meant(&kept, arguments_get(context->arguments, "volume")) &&
-		     i < kept.count;
-		     i++) {
+		if (!kept_is_meant(&kept, meant) || (kept.deleted[0] != '\0') != deleted ||
+		    (kept.reverts && !kept_is_of_operation(&kept, meant)))
+			continue;
+		for (uint32_t i = 0; i < kept.count; i++) {
 			if (!kept_volume_find(context->view, &kept, i, &volume) ||
 			    (volume.node != 0 &&
 			     !view_member_by_id(context->view, volume.node, &node)))
@@ -372,16 +387,31 @@ static json_t *volume_removals(const struct plan_context *context)
 
 static bool has_volumes(const struct plan_context *context)
 {
-	json_t *children = volume_removals(context);
-	bool any = json_array_size(children) > 0;
-	json_decref(children);
-	return any && arguments_get(context->arguments, "forget") == NULL;
+	json_t *deleted = volume_removals(context, true),
+	       *replaced = volume_removals(context, false);
+	bool any = json_array_size(deleted) + json_array_size(replaced) > 0;
+	json_decref(deleted);
+	json_decref(replaced);
+	return any && arguments_get(context->arguments, "forget") == NULL &&
+	       arguments_get(context->arguments, "child") == NULL;
 }
 
+static int try_removals(const struct plan_context *context, const json_t *removals,
+                        struct operation_plan *out, struct step_why *why)
+{
+	int r = 0;
+	for (size_t i = 0; r == 0 && i < json_array_size(removals); i++)
+		r = workflow_try_child(&verbs, context, json_array_get(removals, i), out->told,
+		                       why);
+	return r;
+}
+
+/* A replaced volume goes last, since the child for the files first checks the new disks. */
 static int plan_removals(const struct plan_context *context, struct operation_plan *out,
                          struct step_why *why)
 {
-	const char *title = arguments_get(context->arguments, "volume");
+	char title[OPERATION_SUBJECT_MAX + 1];
+	say(title, sizeof title, "%s", title_of(context));
 	if (is_ambiguous(context->view, title, why))
 		return -EINVAL;
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
@@ -389,17 +419,23 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
 		    !disks_hosts_report(context->view, &kept, why))
 			return -EHOSTUNREACH;
 	}
-	json_t *children = volume_removals(context);
-	int r = 0;
-	for (size_t i = 0; r == 0 && i < json_array_size(children); i++)
-		r = workflow_try_child(&verbs, context, json_array_get(children, i), out->told,
-		                       why);
-	json_array_append_new(children, workflow_new_child("its files", "volume", "confirm",
-	                                                   json_pack("{s:s}", "volume", title)));
-	say_more(out->told, sizeof out->told, "delete the files of the deleted machine");
+	json_t *children = volume_removals(context, true),
+	       *replaced = volume_removals(context, false);
+	bool deleted = json_array_size(children) > 0;
+	int r = try_removals(context, children, out, why);
+	if (r == 0)
+		r = try_removals(context, replaced, out, why);
+	json_array_append_new(
+	    children, workflow_new_child("its files", "volume", "confirm",
+	                                 json_pack("{s:s, s:s}", "volume", title, "child", "yes")));
+	json_array_extend(children, replaced);
+	say_more(out->told, sizeof out->told,
+	         deleted ? "delete the files of the deleted machine"
+	                 : "delete its other old disks");
 	if (r == 0)
 		r = workflow_plan_children(context, "the kept volumes", title, children, out, why);
 	json_decref(children);
+	json_decref(replaced);
 	return r;
 }
 
@@ -409,11 +445,12 @@ static enum step_verdict allow_child(CONTEXT, const struct engine_request *child
 	return STEP_OK;
 }
 
-const struct verb verb_confirm_workflow = {.noun = "volume",
-                                           .verb = "confirm",
-                                           WORKFLOW_OF(has_volumes),
-                                           .plan = plan_removals,
-                                           .workflow = allow_child};
+#define REMOVALS(name)                                                                             \
+	.noun = (name), .verb = "confirm", WORKFLOW_OF(has_volumes), .plan = plan_removals,        \
+	.workflow = allow_child
+
+const struct verb verb_confirm_workflow = {REMOVALS("volume")};
+const struct verb verb_vm_confirm_workflow = {REMOVALS("vm")};
 
 /* ---- the verbs ---- */
 
@@ -423,6 +460,7 @@ static const struct verb_argument vm_arguments[] = {
 static const struct verb_argument volume_arguments[] = {
     {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME, or the number of a migration"},
     {"forget", ARGUMENT_FLAG, false, "drop the record, and leave the disks where they are"},
+    {"child", ARGUMENT_FLAG, false, "a workflow removes the volumes"},
 };
 
 #define CONFIRM(name, table)                                                                       \
@@ -437,5 +475,5 @@ const struct verb verb_vm_confirm = {CONFIRM("vm", steps), .revised = &observing
                                      .arguments = vm_arguments, .argument_count = 1,
                                      .plan = plan_vm};
 const struct verb verb_volume_confirm = {CONFIRM("volume", steps), .revised = &observing_volume,
-                                         .arguments = volume_arguments, .argument_count = 2,
+                                         .arguments = volume_arguments, .argument_count = 3,
                                          .plan = plan_volume};

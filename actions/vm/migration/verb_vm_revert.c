@@ -90,6 +90,10 @@ static int check_disks(const struct engine_view *view, const struct vm_row *row,
 	struct volume_row volume;
 	for (const struct disk_copy *disk = kept.disks; disk < kept.disks + kept.count; disk++) {
 		const struct disk_end *older = &disk->from;
+		uint32_t index = (uint32_t)(disk - kept.disks);
+		if (kept_under_own_name(&kept, index) &&
+		    kept_volume_find(view, &kept, index, &volume))
+			continue;
 		if (older->kind == DISK_DEVICE)
 			return REFUSE(
 			    "the device %s was not kept, and may have been reused: essaim "
@@ -141,12 +145,14 @@ static int choose_place(const struct plan_context *context, struct vm_place *pla
 	return r;
 }
 
-static void reverse_list(const struct vm_place *place)
+static void reverse_list(const struct engine_view *view, const struct vm_place *place)
 {
+	struct volume_row volume;
 	reverse = (struct disk_list){.source = place->row->node,
 	                             .target = kept.source,
 	                             .move = place->leaves == LEAVE_ASKED,
 	                             .reverts = true,
+	                             .keeps_volumes = kept.keeps_volumes,
 	                             .count = kept.count};
 	memcpy(reverse.owner, kept.owner, sizeof reverse.owner);
 	for (uint32_t i = 0; i < kept.count; i++) {
@@ -155,6 +161,10 @@ static void reverse_list(const struct vm_place *place)
 		reverse.disks[i].to = kept.disks[i].from;
 		if (!kept.reverts)
 			disk_tag(&kept, i, reverse.disks[i].from.tag);
+		struct disk_end *newer = &reverse.disks[i].from;
+		if (kept_under_own_name(&reverse, i) &&
+		    volume_find(view, newer->storage, newer->volume, 0, &volume, NULL))
+			memcpy(newer->tag, volume.tag, sizeof newer->tag);
 	}
 }
 
@@ -194,7 +204,7 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 	r = vm_plan(&place, row->name, &row->uuid, out, why);
 	if (r < 0)
 		return r;
-	reverse_list(&place);
+	reverse_list(context->view, &place);
 	describe_plan(context, &place, out);
 	size_t size = disk_list_encode(&reverse, (char *)out->blob, DISK_LIST_TEXT_MAX);
 	if (size == 0 || !memo_set(out->memo, "kept", kept.tag) || !kept_lock(&kept, &out->locks) ||
@@ -265,8 +275,8 @@ static BUILD(observe_kept)
 	if (!find_kept(context, why))
 		return false;
 	for (uint32_t i = 0; i < kept.count; i++) {
-		disk_kept_path(&kept, i, path);
-		say(kept.disks[i].from.path, sizeof kept.disks[i].from.path, "%s", path);
+		if (disk_kept_path(&kept, i, path))
+			say(kept.disks[i].from.path, sizeof kept.disks[i].from.path, "%s", path);
 	}
 	return disks_call(&kept, "observe", out);
 }

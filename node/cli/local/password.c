@@ -81,7 +81,11 @@ static const char *take_file(json_t *args, const char *file_key, const char *key
 	if (json_member(args, file_key) == NULL)
 		return NULL;
 	const char *why = read_line(json_text(args, file_key), line);
-	if (why == NULL && json_object_set_new(args, key, json_string(line)) < 0)
+	/* restic also ignores blanks around the password in a file. */
+	for (size_t end = strlen(line); end > 0 && strchr(" \t", line[end - 1]) != NULL;)
+		line[--end] = '\0';
+	if (why == NULL &&
+	    json_object_set_new(args, key, json_string(line + strspn(line, " \t"))) < 0)
 		why = "it is not UTF-8 text";
 	bytes_wipe(line, sizeof line);
 	json_object_del(args, file_key);

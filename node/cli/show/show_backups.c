@@ -1,5 +1,6 @@
 #include "node/cli/show/show_backups.h"
 
+#include <string.h>
 #include <time.h>
 
 #include "node/cli/terminal/human.h"
@@ -21,7 +22,7 @@ void show_repository_added(const struct invocation *in, const json_t *result)
 void show_repositories(const struct invocation *in, const json_t *result)
 {
 	static const struct column columns[] = {
-	    {"NAME", COLUMN_WORD}, {"LOCATION", COLUMN_WORD}, {0}};
+	    {"NAME", COLUMN_WORD}, {"LOCATION", COLUMN_WORD}, {"PROBLEM", COLUMN_WORD}, {0}};
 	const json_t *rows = json_member(result, "repositories");
 	if (json_array_size(rows) == 0) {
 		printf("There is no repository: essaim help repository add\n");
@@ -30,8 +31,9 @@ void show_repositories(const struct invocation *in, const json_t *result)
 	struct libscols_table *table = table_begin(columns);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
-		table_row(table, (const char *const[]){json_text(row, "name"),
-		                                       json_text(row, "location")});
+		table_row(table,
+		          (const char *const[]){json_text(row, "name"), json_text(row, "location"),
+		                                json_truth(row, "damaged") ? "damaged" : ""});
 	}
 	table_end(table);
 }
@@ -50,32 +52,34 @@ static void warn_of_unreadable(const json_t *rows)
 void show_backups(const struct invocation *in, const json_t *result)
 {
 	static const struct column columns[] = {
-	    {"ID", COLUMN_WORD},
-	    {"MACHINE", COLUMN_WORD},
-	    {"TIME", COLUMN_WORD},
-	    {"DATA", COLUMN_NUMBER},
-	    {"REPOSITORY", COLUMN_WORD},
-	    {"LABEL", COLUMN_WORD},
-	    {0},
+	    {"ID", COLUMN_WORD},         {"MACHINE", COLUMN_WORD},
+	    {"TIME", COLUMN_WORD},       {"DATA", COLUMN_NUMBER},
+	    {"REPOSITORY", COLUMN_WORD}, {"LABEL", COLUMN_WORD},
+	    {"WITHOUT", COLUMN_WORD},    {0},
 	};
 	const json_t *rows = json_member(result, "backups");
 	warn_of_unreadable(json_member(result, "unreadable"));
 	if (json_array_size(rows) == 0) {
-		printf("No backups were found.\n");
+		printf("No backups were found in the repositories of: essaim repository list\n");
 		return;
 	}
 	struct libscols_table *table = table_begin(columns);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
-		char when[32] = "?", size[HUMAN_SIZE];
+		char when[32] = "?", size[HUMAN_SIZE], without[128] = "";
+		const json_t *excluded = json_member(row, "excluded");
 		time_t seconds = json_number(row, "time_ms") / 1000;
 		struct tm date;
 		if (localtime_r(&seconds, &date) != NULL)
 			strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &date);
+		for (size_t j = 0; json_is_string(json_array_get(excluded, j)); j++)
+			snprintf(without + strlen(without), sizeof without - strlen(without),
+			         "%s%s", j > 0 ? "," : "",
+			         json_string_value(json_array_get(excluded, j)));
 		human_size(json_number(row, "size"), size);
 		table_row(table, (const char *const[]){json_text(row, "id"), json_text(row, "name"),
 		                                       when, size, json_text(row, "repository"),
-		                                       json_text(row, "label")});
+		                                       json_text(row, "label"), without});
 	}
 	table_end(table);
 }

@@ -14,6 +14,7 @@
 		.noun = "repository", .verb = "add", .writes = true, .verify = "essaim repository list",
 		.arguments = {{.word = "NAME", .key = "name"}, {.word = "LOCATION", .key = "location"}},
 		.options = {{"password-file", "FILE", "password_file", OPTION_TEXT, NULL, "its password; - for standard input; default: a new one"},
+			    {"create", NULL, "create", OPTION_FLAG, NULL, "create it with that password if it does not exist"},
 			    {"s3-key", "ID", "s3_key", OPTION_TEXT, NULL, "the ID of an S3 access key"},
 			    {"s3-password-file", "FILE", "s3_password_file", OPTION_TEXT, NULL, "the secret of that key"}},
 		.summary = "create or open a restic repository for backups",
@@ -47,7 +48,7 @@
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
 		.options = {REPOSITORY_FROM("only this repository")},
 		.summary = "list the complete backups, the newest first",
-		.help = "This node reads the repositories, so it must be a host with restic. With NAME,\n"
+		.help = "This node reads the repositories, so it needs restic and access. With NAME,\n"
 			"only that machine's backups are listed. DATA is the size without zeros, before\n"
 			"compression and deduplication.",
 		.examples = {{"essaim backup list", NULL}, {"essaim backup list web", NULL}},
@@ -73,12 +74,16 @@
 			    {"label", "WORD", "label", OPTION_TEXT, NULL, "a name for this backup, which then never expires"},
 			    {"keep", "RULES", "keep", OPTION_TEXT, NULL, "afterwards, keep only these backups of the machine: 3,7d,4w,6m,1y"},
 			    {"exclude", "A,B", "exclude", OPTION_TEXT, NULL, "disks to leave out, such as vdb"},
+			    {"stop", NULL, "stop", OPTION_FLAG, NULL, "shut down a running container if its storage has no snapshots"},
 			    DETACH, DRY_RUN},
-		.summary = "back up a virtual machine, running or not",
+		.summary = "back up a virtual machine or a container, running or not",
 		.help = "The backup holds the definition, the UEFI variables, the TPM state and the disks\n"
 			"as they were at one instant, and the cluster's ledger. CDs and read-only and\n"
 			"shareable disks are left out. If the guest agent answers, the guest's file\n"
 			"systems are frozen for at most two seconds.\n"
+			"\n"
+			"A running container on local LVM is frozen for a moment, and read from a\n"
+			"snapshot. On other storages it needs --stop, and is off until the backup ends.\n"
 			"\n"
 			"--keep 3,7d,4w keeps the last 3 backups, and the newest of each of the last 7\n"
 			"days and 4 weeks that have one. Nothing expires after a failed backup.",
@@ -91,22 +96,24 @@
 	{
 		.noun = "backup", .verb = "restore", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
-		.options = {{"at", "TIME", "at", OPTION_TEXT, NULL, "the newest backup up to then: 2027-03-01, or with 14:30"},
+		.options = {{"at", "TIME", "at", OPTION_TEXT, NULL, "the newest backup up to then: 2027-03-01 or '2027-03-01 14:30'"},
 			    {"label", "WORD", "label", OPTION_TEXT, NULL, "the newest backup with this label"},
 			    {"id", "ID", "id", OPTION_TEXT, NULL, "the backup with this ID"},
 			    REPOSITORY_FROM("look only in this repository"),
 			    {"as", "NEW", "as", OPTION_TEXT, NULL, "make a new machine of this name"},
-			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine; default: this node"},
+			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine, or in place of a dead one"},
 			    {"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the storage of the disks; default: the one they had"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the name again, to replace the machine"},
 			    DETACH, DRY_RUN},
-		.summary = "restore a virtual machine from its newest or another backup",
+		.summary = "restore a guest from its newest or another backup",
 		.help = "The disks are written to new raw volumes and verified. The machine stays off.\n"
 			"\n"
 			"If the machine exists, it must be off, and is replaced after you have typed its\n"
 			"name. 'volume kept' then lists its old disks. If it does not exist, it is\n"
-			"created with its old UUID, MAC addresses and tags, but without HA. With --as, a\n"
-			"new machine gets a new UUID and new MAC addresses.",
+			"created with its old UUID, MAC addresses and settings. With --as, a new machine\n"
+			"gets a new UUID and new MAC addresses, and no HA.\n"
+			"\n"
+			"If its host is dead, declare it so and choose another one with --node.",
 		.examples = {{"essaim backup restore web --label before-upgrade", NULL},
 			     {"essaim backup restore web --at 2027-03-01 --as web-old --node n2", NULL}},
 		.perform = CLIENT(backup_restore_perform), .show = CLIENT(show_done),

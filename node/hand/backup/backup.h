@@ -1,12 +1,16 @@
 /*
- * backup.h: essaim-virt-backup, a helper of the hand. Its input is one line of JSON, the request,
- * and for `save` and `fill` a list of disks (disk_list.h).
+ * backup.h: essaim-backup, a helper of the hand. essaim-virt-backup is the same with libvirt, and
+ * the hand prefers it. The input is one line of JSON, the request, and for `snapshot`, `save` and
+ * `fill` a list of disks (disk_list.h).
  *
  *     open        creates or opens a repository
  *     list        prints the complete backups of several repositories as JSON
  *     describe    prints a backup's manifest, with the definition that a restore needs
- *     save        backs up a machine
+ *     reach       removes stale locks, which proves that the repository is there
+ *     snapshot    freezes a container and takes an LVM snapshot; `drop` undoes both
+ *     save        backs up a guest
  *     clean       thaws a guest, ends its backup job and resumes it
+ *     sweep       undoes what backups have left on this host; none may be running
  *     expire      deletes what --keep does not keep; `remove` deletes one backup
  *     check       reads all data of a repository
  *     fill        writes and verifies the disks of a restore; `state` writes UEFI and TPM state
@@ -25,10 +29,13 @@
 #ifndef ESSAIM_HAND_BACKUP_H
 #define ESSAIM_HAND_BACKUP_H
 
-#include <libvirt/libvirt.h>
+#include <limits.h>
+#include <sys/types.h>
+#include <time.h>
 #include <xxhash.h>
 
 #include "actions/backup/verb_backup.h"
+#include "node/hand/backup/thin.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 
@@ -37,6 +44,7 @@
 #define MANIFEST_TAG "essaim-backup"
 #define MANIFEST_FILE "/manifest.json"
 #define CHECKSUM_SIZE 33
+#define DAMAGED "the backup is damaged, so choose another one (essaim backup list): "
 #define STREAM_BUFFER ((size_t)1 << 20)
 
 /* ---- main.c ---- */
@@ -44,9 +52,35 @@
 /* Reports progress. From the first call on, the helper fails if the next one is long in coming. */
 void progress(uint64_t done_bytes, uint64_t total_bytes);
 void progress_pause(void);
-int64_t monotonic_ms(void);
+int64_t clock_ms(clockid_t clock);
 /* Prints JSON on stdout, and takes it. */
 void print_json(json_t *value);
+
+/* ---- child.c: unlike run_tool, these return after a failure, so a clean-up can use them ---- */
+
+/* Returns its process ID, or -1. The search path is used. */
+pid_t child_start(const char *const *words, int output, int errors);
+bool child_succeeds(pid_t child);
+/* `out` gets the beginning of what it has printed on both outputs, as one line. */
+bool child_run(const char *const *words, char *out, size_t room);
+/* The same for what is in a memory_file, which it closes. */
+void child_output(int fd, char *out, size_t room);
+
+/*
+ * ---- marks.c: files in BACKUP_MARKS ----
+ *
+ * A mark is durable from before a change until that is undone, so any later process can undo it.
+ */
+
+/* Returns the locked descriptor of a new mark, or -1 with errno. EEXIST: the name has one. */
+int mark_create(const char *name, const char *kind);
+/* From now on the mark is undone. Call it before the change. */
+bool mark_arm(int mark, const char *text);
+/* `undo` returns NULL, and the mark is then removed, or else a reason. */
+typedef const char *mark_undo(const char *name, const char *text);
+/* `name` may be "*". Marks that are locked are skipped. Returns NULL, or the last reason. */
+const char *marks_undo(const char *name, const char *kind, mark_undo *undo);
+void mark_remove(const char *name, const char *kind);
 
 /* ---- restic.c ---- */
 
@@ -77,6 +111,7 @@ void checksum_text(const XXH3_state_t *state, char out[CHECKSUM_SIZE]);
 /* ---- catalog.c ---- */
 
 void catalog_open(const json_t *request);
+void catalog_reach(const json_t *request);
 void catalog_list(const json_t *request);
 void catalog_expire(const json_t *request);
 void catalog_remove(const json_t *request);
@@ -97,27 +132,33 @@ struct disk_map {
 	uint64_t data_bytes;
 };
 
-/* The parts that may hold data, in order. There is at least one. The caller frees `ranges`. */
-struct disk_map disk_map_of(const struct image *image);
+/*
+ * The parts that may hold data, in order. There is at least one. The caller frees `ranges`.
+ * `allocation` is that of the thin volume below the image, or NULL.
+ */
+struct disk_map disk_map_of(const struct image *image, const struct allocation *allocation);
 
-/* ---- guest.c ---- */
+/* ---- machine.c and guest.c, or no_libvirt.c ---- */
 
-virDomainPtr guest_find(const char *uuid);
-void guest_close(virDomainPtr domain);
-_Noreturn void guest_fail(const char *action);
-/* Starts libvirt's job for these disks. True: the guest's file systems were frozen for it. */
-bool guest_begin(virDomainPtr domain, const json_t *disks);
-void guest_open_disk(const char *target, struct image *out);
+json_t *machine_with_new_identity(const char *xml, const char *name);
+void machine_restore_state(const json_t *request);
 /* Fails before the guest would be paused for lack of scratch space. Any thread may call it. */
-void guest_watch_scratch(void);
+void machine_watch_scratch(void);
 /* Returns NULL, or what could not be undone. */
-const char *guest_release(const char *uuid);
+const char *machine_release(const char *uuid);
 
-/* ---- save.c, restore.c ---- */
+/* ---- container.c ---- */
 
-void backup_save(const json_t *request, const struct disk_list *list);
+json_t *container_with_new_identity(const char *xml, const char *name);
+void container_snapshot(const char *uuid, const struct disk_list *list);
+/* Thaws it and removes its snapshot. `uuid` may be "*". Returns NULL, or what is left. */
+const char *container_release(const char *uuid);
+/* Fails before a snapshot fills its thin pool. Any thread may call it. */
+void container_watch_pool(void);
+
+/* ---- restore.c ---- */
+
 void restore_describe(const json_t *request);
 void restore_fill(const json_t *request, const struct disk_list *list);
-void restore_state(const json_t *request);
 
 #endif

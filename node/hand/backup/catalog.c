@@ -2,15 +2,17 @@
  * catalog.c: which backups a repository holds, and their expiry.
  *
  * A manifest's tags repeat what a listing needs: data=ID, name=, label=, time= in milliseconds and
- * size= in bytes. restic splits tags at commas, so a name is stored with %XX for all but the usual
- * characters.
+ * size= in bytes, and without= for each excluded disk. restic splits tags at commas, so a name is
+ * stored with %XX for all but the usual characters.
  */
 #include <ctype.h>
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "actions/backup/retention.h"
 #include "node/hand/backup/backup.h"
@@ -18,6 +20,7 @@
 #include "proto/text/value.h"
 
 #define FORGET_MAX 400 /* snapshots in one command */
+#define WITHOUT "without="
 #define NAME_TAG_SIZE (3 * VM_NAME_MAX + 1)
 
 /* ---- tags ---- */
@@ -69,9 +72,21 @@ static json_int_t tag_number(const json_t *snapshot, const char *prefix)
 	                                                                       : 0;
 }
 
+static json_t *excluded_of(const json_t *snapshot)
+{
+	const json_t *tags = json_object_get(snapshot, "tags");
+	json_t *labels = json_array();
+	for (size_t i = 0; i < json_array_size(tags); i++) {
+		const char *tag = json_string_value(json_array_get(tags, i));
+		if (tag != NULL && strncmp(tag, WITHOUT, strlen(WITHOUT)) == 0)
+			json_array_append_new(labels, json_string(tag + strlen(WITHOUT)));
+	}
+	return labels;
+}
+
 void catalog_commit(const json_t *manifest, char out_id[BACKUP_ID_SIZE])
 {
-	char name[NAME_TAG_SIZE], tags[NAME_TAG_SIZE + 256];
+	char name[NAME_TAG_SIZE], tags[NAME_TAG_SIZE + 256 + VM_DISKS_MAX * (VM_TARGET_MAX + 10)];
 	const char *label = backup_text(manifest, "label");
 	char *text = json_dumps(manifest, JSON_INDENT(1));
 	if (text == NULL)
@@ -81,6 +96,10 @@ void catalog_commit(const json_t *manifest, char out_id[BACKUP_ID_SIZE])
 	    backup_text(manifest, "data"), json_integer_value(json_object_get(manifest, "time_ms")),
 	    json_integer_value(json_object_get(manifest, "size")),
 	    label[0] != '\0' ? ",label=" : "", label);
+	const json_t *excluded = json_object_get(manifest, "excluded");
+	for (size_t i = 0; i < json_array_size(excluded); i++)
+		say(tags + strlen(tags), sizeof tags - strlen(tags), "," WITHOUT "%s",
+		    json_string_value(json_array_get(excluded, i)));
 	int pipe = snapshot_begin(MANIFEST_FILE, backup_text(manifest, "uuid"), tags);
 	snapshot_write(pipe, text, strlen(text));
 	snapshot_end(pipe, strlen(text), out_id);
@@ -89,7 +108,7 @@ void catalog_commit(const json_t *manifest, char out_id[BACKUP_ID_SIZE])
 
 static void require_id(const char *id)
 {
-	if (strlen(id) != BACKUP_ID_SIZE - 1 || strspn(id, "0123456789abcdef") != strlen(id))
+	if (!backup_is_id(id))
 		fail("'%.20s' is not the ID of a backup: essaim backup list", id);
 }
 
@@ -158,12 +177,12 @@ static json_t *complete_backups(const json_t *snapshots)
 			continue;
 		json_array_append_new(
 		    backups,
-		    json_pack("{s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:s}", "id",
+		    json_pack("{s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:s, s:o}", "id",
 		              backup_text(s, "short_id"), "repository", restic_repository(), "name",
 		              decode_name(tag_of(s, "name=", "")), "uuid",
 		              backup_text(s, "hostname"), "time_ms", tag_number(s, "time="),
 		              "label", tag_of(s, "label=", ""), "size", tag_number(s, "size="),
-		              "data", tag_of(s, "data=", "")));
+		              "data", tag_of(s, "data=", ""), "excluded", excluded_of(s)));
 	}
 	json_decref(data);
 	return sorted(backups);
@@ -191,6 +210,19 @@ void catalog_list(const json_t *request)
 
 /* ---- open, check ---- */
 
+static bool is_empty(const char *folder)
+{
+	DIR *entries = opendir(folder);
+	bool empty = true;
+	if (entries == NULL)
+		fail_errno("read", folder);
+	for (const struct dirent *entry; (entry = readdir(entries)) != NULL;)
+		empty =
+		    empty && (entry->d_name[0] == '.' || strcmp(entry->d_name, "lost+found") == 0);
+	closedir(entries);
+	return empty;
+}
+
 void catalog_open(const json_t *request)
 {
 	const char *location = backup_text(json_object_get(request, "repository"), "location");
@@ -203,24 +235,38 @@ void catalog_open(const json_t *request)
 		fail(given ? "the password does not open the repository at that location"
 		           : "that location has a repository already: give its password with "
 		             "--password-file");
+	if (config == NULL && given && !json_is_true(json_object_get(request, "create")))
+		fail("no repository was found there: is it mounted, and the location right? To "
+		     "make a "
+		     "new one with your password, add --create. restic says: %.200s",
+		     restic_errors());
+	if (config == NULL && location[0] == '/' && !is_empty(location))
+		fail("%s has other files: choose an empty folder", SHELL_WORD(location));
 	if (config == NULL)
 		restic_run(WORDS("init"), "create");
 	print_json(json_pack("{s:b}", "created", config == NULL));
 	json_decref(config);
 }
 
-void catalog_check(const json_t *request)
+void catalog_reach(const json_t *request)
 {
 	restic_run(WORDS("unlock"), "open");
+}
+
+void catalog_check(const json_t *request)
+{
+	catalog_reach(request);
 	restic_start(WORDS("check", "--read-data"), -1, -1);
-	if (restic_wait())
+	if (restic_wait()) {
 		puts("all data was read back, and is intact");
-	else if (strstr(restic_errors(), "contains errors") != NULL)
-		fail("the repository '%s' is damaged. New backups would reuse the damaged data, so "
-		     "write them to another repository. restic says: %.200s",
-		     restic_repository(), restic_errors());
-	else
+		return;
+	}
+	if (strstr(restic_errors(), "contains errors") == NULL)
 		restic_fail("check");
+	dprintf(STDOUT_FILENO, BACKUP_DAMAGED);
+	fail("the repository '%s' is damaged. New backups would reuse the damaged data, so "
+	     "write them to another repository. restic says: %.200s",
+	     restic_repository(), restic_errors());
 }
 
 /* ---- deleting ---- */
@@ -246,11 +292,28 @@ static void forget(const json_t *ids)
 	}
 }
 
-/* The IDs of the snapshots that stay, as the keys of an object. Counts the other backups. */
+static bool has_more_disks(const json_t *older, const json_t *newer)
+{
+	const json_t *ours = json_object_get(newer, "excluded"),
+		     *theirs = json_object_get(older, "excluded");
+	size_t shared = 0;
+	for (size_t i = 0; i < json_array_size(ours); i++) {
+		for (size_t j = 0; j < json_array_size(theirs); j++)
+			shared +=
+			    (size_t)json_equal(json_array_get(ours, i), json_array_get(theirs, j));
+	}
+	return shared < json_array_size(ours);
+}
+
+/*
+ * The IDs of the snapshots that stay, as the keys of an object. Counts the other backups. One that
+ * seems newer than the new one was made under a wrong clock, and must not take another one's place.
+ */
 static json_t *choose_kept(const json_t *request, const json_t *backups, size_t *out_expired)
 {
 	struct retention retention;
 	json_t *kept = json_object();
+	const json_t *newest = NULL;
 	if (!retention_parse(backup_text(request, "keep"), &retention))
 		fail(RETENTION_FORM);
 	for (size_t i = 0; i < json_array_size(backups); i++) {
@@ -259,10 +322,12 @@ static json_t *choose_kept(const json_t *request, const json_t *backups, size_t 
 		struct tm date;
 		if (strcmp(backup_text(backup, "uuid"), backup_text(request, "uuid")) != 0)
 			continue;
-		if (backup_text(backup, "label")[0] != '\0' || localtime_r(&when, &date) == NULL ||
+		if (strcmp(backup_text(backup, "id"), backup_text(request, "backup")) == 0)
+			newest = backup;
+		if (newest == NULL || has_more_disks(backup, newest) ||
+		    backup_text(backup, "label")[0] != '\0' || localtime_r(&when, &date) == NULL ||
 		    retention_keeps(&retention, (struct backup_date){date.tm_year + 1900,
-		                                                     date.tm_mon, date.tm_yday}) ||
-		    strcmp(backup_text(backup, "id"), backup_text(request, "backup")) == 0) {
+		                                                     date.tm_mon, date.tm_yday})) {
 			json_object_set(kept, backup_text(backup, "id"), json_true());
 			json_object_set(kept, backup_text(backup, "data"), json_true());
 		} else {
@@ -288,6 +353,8 @@ void catalog_expire(const json_t *request)
 			json_array_append_new(ids, json_string(backup_text(s, "id")));
 	}
 	forget(ids);
+	if (json_array_size(ids) == 0) /* A failed run may have left data without a snapshot. */
+		restic_run(WORDS("prune"), "free space in");
 	if (expired > 0)
 		printf("%zu older backup%s expired\n", expired, expired == 1 ? "" : "s");
 	json_decref(ids);
@@ -300,7 +367,7 @@ void catalog_remove(const json_t *request)
 {
 	const char *id = backup_text(request, "backup");
 	require_id(id);
-	restic_run(WORDS("unlock"), "open");
+	catalog_reach(request);
 	json_t *snapshots = read_all_snapshots(), *backups = complete_backups(snapshots);
 	json_t *ids = NULL;
 	for (size_t i = 0; ids == NULL && i < json_array_size(backups); i++) {

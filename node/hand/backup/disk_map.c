@@ -8,30 +8,44 @@
 
 #include "node/hand/backup/backup.h"
 
-/* Smaller holes are stored as zeros. This bounds the map, and with it our memory. */
 #define HOLE_MIN ((uint64_t)64 << 10)
-#define RANGES_MAX 65536
+#define RANGES_MAX 65536                /* bounds our memory and libarchive's */
 #define STATUS_SPAN ((uint64_t)1 << 31) /* of one question; NBD's lengths have 32 bits */
 #define SECTOR 512
 
 struct mapper {
 	struct disk_map map;
 	uint64_t size_bytes, position;
+	uint64_t hole_bytes; /* Holes up to this size are stored as zeros. */
 };
+
+static void append(struct mapper *m, struct data_range range)
+{
+	struct data_range *last = &m->map.ranges[m->map.count - 1];
+	uint64_t reach = last->offset + last->size, end = range.offset + range.size;
+	if (range.offset <= reach + m->hole_bytes)
+		last->size = (end > reach ? end : reach) - last->offset;
+	else
+		m->map.ranges[m->map.count++] = range;
+}
+
+static void close_small_holes(struct mapper *m)
+{
+	size_t count = m->map.count;
+	m->hole_bytes *= 2;
+	m->map.count = 1;
+	for (size_t i = 1; i < count; i++)
+		append(m, m->map.ranges[i]);
+}
 
 static void add_data(struct mapper *m, uint64_t offset, uint64_t size)
 {
-	struct disk_map *map = &m->map;
 	uint64_t end = smaller(m->size_bytes, (offset + size + SECTOR - 1) / SECTOR * SECTOR);
 	offset -= offset % SECTOR;
-	if (offset >= end)
-		return;
-	struct data_range *last = &map->ranges[map->count - 1];
-	uint64_t reach = last->offset + last->size;
-	if (offset <= reach + HOLE_MIN + m->size_bytes / RANGES_MAX)
-		last->size = (end > reach ? end : reach) - last->offset;
-	else
-		map->ranges[map->count++] = (struct data_range){offset, end - offset};
+	while (m->map.count == RANGES_MAX)
+		close_small_holes(m);
+	if (offset < end)
+		append(m, (struct data_range){offset, end - offset});
 }
 
 /* NOLINTBEGIN(readability-non-const-parameter): libnbd defines the signature */
@@ -78,15 +92,26 @@ static void map_file(const struct image *image, struct mapper *m)
 	}
 }
 
-struct disk_map disk_map_of(const struct image *image)
+static void map_allocation(const struct allocation *allocation, struct mapper *m)
 {
-	struct mapper m = {.map.ranges = calloc(RANGES_MAX + 2, sizeof(struct data_range)),
-	                   .size_bytes = image->size_bytes};
+	for (uint64_t unit = 0; unit < allocation->units; unit++) {
+		if (allocation_has(allocation, unit))
+			add_data(m, unit * allocation->unit_bytes, allocation->unit_bytes);
+	}
+}
+
+struct disk_map disk_map_of(const struct image *image, const struct allocation *allocation)
+{
+	struct mapper m = {.map.ranges = calloc(RANGES_MAX, sizeof(struct data_range)),
+	                   .size_bytes = image->size_bytes,
+	                   .hole_bytes = HOLE_MIN};
 	if (m.map.ranges == NULL)
 		fail("out of memory");
 	/* libarchive takes an empty map for a file without holes. */
 	m.map.ranges[m.map.count++] = (struct data_range){0, smaller(m.size_bytes, IMAGE_BLOCK)};
-	if (image->nbd != NULL)
+	if (allocation != NULL)
+		map_allocation(allocation, &m);
+	else if (image->nbd != NULL)
 		map_export(image, &m);
 	else
 		map_file(image, &m);

@@ -18,7 +18,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "node/hand/backup/backup.h"
+#include "node/hand/backup/guest.h"
 
 #define URI "qemu:///system"
 #define GUEST_FOLDERS "/var/lib/libvirt/qemu"
@@ -43,8 +43,13 @@ void guest_fail(const char *action)
 	fail("libvirt cannot %s: %s", action, virGetLastErrorMessage());
 }
 
+static void keep_silent(void *context, virErrorPtr error)
+{
+}
+
 static virDomainPtr look_up(const char *uuid)
 {
+	virSetErrorFunc(NULL, keep_silent);
 	virConnectPtr libvirt = virConnectOpen(URI);
 	return libvirt == NULL ? NULL : virDomainLookupByUUIDString(libvirt, uuid);
 }
@@ -57,7 +62,7 @@ virDomainPtr guest_find(const char *uuid)
 	return domain;
 }
 
-void guest_close(virDomainPtr domain)
+static void guest_close(virDomainPtr domain)
 {
 	virConnectPtr libvirt = virDomainGetConnect(domain);
 	virDomainFree(domain);
@@ -125,7 +130,7 @@ static bool thaw(virDomainPtr domain, const char *place)
 /* A freeze that has timed out may still take effect, so this goes on until the agent answers. */
 static void *thaw_in_time(void *domain)
 {
-	while (!has_begun && monotonic_ms() < thaw_at_ms)
+	while (!has_begun && clock_ms(CLOCK_MONOTONIC) < thaw_at_ms)
 		usleep(POLL_US);
 	thawed_early = !has_begun;
 	while (!thaw(domain, folder) && has_job)
@@ -149,7 +154,7 @@ static bool freeze(virDomainPtr domain)
 		return false;
 	}
 	set_mark(FREEZE_MARK);
-	thaw_at_ms = monotonic_ms() + (int64_t)FREEZE_S * 1000;
+	thaw_at_ms = clock_ms(CLOCK_MONOTONIC) + (int64_t)FREEZE_S * 1000;
 	bool frozen = virDomainFSFreeze(domain, NULL, 0, 0) > 0;
 	virDomainRef(domain);
 	if (pthread_create(&thread, NULL, thaw_in_time, domain) != 0)
@@ -159,7 +164,7 @@ static bool freeze(virDomainPtr domain)
 
 /* ---- the job ---- */
 
-void guest_watch_scratch(void)
+void machine_watch_scratch(void)
 {
 	char left[SIZE_SAID];
 	struct statvfs system;
@@ -197,13 +202,13 @@ bool guest_begin(virDomainPtr domain, const json_t *disks)
 		fail("the machine was stopped just now: try again");
 	describe_job(disks, xml);
 	has_job = true;
-	guest_watch_scratch();
+	machine_watch_scratch();
 	set_mark(JOB_MARK);
 	bool frozen = freeze(domain);
 	if (virDomainBackupBegin(domain, xml, NULL, 0) < 0)
 		guest_fail("begin the backup");
 	has_begun = true;
-	return frozen && !thawed_early && monotonic_ms() < thaw_at_ms;
+	return frozen && !thawed_early && clock_ms(CLOCK_MONOTONIC) < thaw_at_ms;
 }
 
 void guest_open_disk(const char *target, struct image *out)
@@ -257,8 +262,8 @@ static bool end_job(virDomainPtr domain, const char *place)
 	int runs = job_runs(domain);
 	if (runs == 1)
 		virDomainAbortJob(domain);
-	for (int64_t until = monotonic_ms() + ABORT_PATIENCE_MS;
-	     runs == 1 && monotonic_ms() < until; runs = job_runs(domain))
+	for (int64_t until = clock_ms(CLOCK_MONOTONIC) + ABORT_PATIENCE_MS;
+	     runs == 1 && clock_ms(CLOCK_MONOTONIC) < until; runs = job_runs(domain))
 		usleep(POLL_US);
 	if (runs != 0)
 		return false;
@@ -272,7 +277,7 @@ static bool end_job(virDomainPtr domain, const char *place)
 }
 
 /* It has a connection of its own, since libvirtd may have restarted. */
-const char *guest_release(const char *uuid)
+const char *machine_release(const char *uuid)
 {
 	char place[PATH_MAX];
 	const char *left = NULL;

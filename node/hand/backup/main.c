@@ -1,8 +1,7 @@
 /*
- * main.c: the input of essaim-virt-backup (backup.h), and the thread that ends it in good order.
+ * main.c: the input of essaim-backup (backup.h), and the thread that ends it in good order.
  */
 #include <errno.h>
-#include <libvirt/virterror.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -14,7 +13,7 @@
 #include <unistd.h>
 
 #include "actions/programs.h"
-#include "node/hand/backup/backup.h"
+#include "node/hand/backup/save.h"
 #include "node/net/channel_message.h"
 #include "proto/text/text.h"
 
@@ -23,18 +22,18 @@
 #define RELEASE_PATIENCE_S 30
 
 static _Atomic int64_t progress_ms;   /* 0: none is expected */
-static char guest_uuid[VM_UUID_TEXT]; /* of the guest that a failure must release */
+static char guest_uuid[VM_UUID_TEXT]; /* of the machine that a failure must release */
 
-int64_t monotonic_ms(void)
+int64_t clock_ms(clockid_t clock)
 {
 	struct timespec now;
-	clock_gettime(CLOCK_MONOTONIC, &now);
+	clock_gettime(clock, &now);
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
 void progress(uint64_t done_bytes, uint64_t total_bytes)
 {
-	int64_t now = monotonic_ms();
+	int64_t now = clock_ms(CLOCK_MONOTONIC);
 	if (atomic_exchange(&progress_ms, now) / 1000 != now / 1000 && total_bytes > 0)
 		dprintf(STDOUT_FILENO, "progress %llu %llu\n", (unsigned long long)done_bytes,
 		        (unsigned long long)total_bytes);
@@ -67,8 +66,9 @@ static void on_failure(const char *reason)
 	pthread_mutex_lock(&first);
 	alarm(RELEASE_PATIENCE_S);
 	if (guest_uuid[0] != '\0')
-		guest_release(guest_uuid); /* The operation tries again. */
+		machine_release(guest_uuid); /* The operation tries again. */
 	restic_interrupt();
+	thin_release();
 	fprintf(stderr, "%s\n", reason);
 }
 
@@ -79,12 +79,13 @@ static void *watch(void *signals)
 	                        {.fd = STDOUT_FILENO}};
 	while (poll(ends, sizeof ends / sizeof ends[0], WATCH_MS) <= 0) {
 		int64_t last = progress_ms;
-		if (last != 0 && monotonic_ms() - last > (int64_t)STALL_MINUTES * 60 * 1000)
+		if (last != 0 &&
+		    clock_ms(CLOCK_MONOTONIC) - last > (int64_t)STALL_MINUTES * 60 * 1000)
 			fail("nothing was transferred for %d minutes: check the repository '%s', "
-			     "the "
-			     "disks and libvirt",
+			     "the disks and libvirt",
 			     STALL_MINUTES, restic_repository());
-		guest_watch_scratch();
+		machine_watch_scratch();
+		container_watch_pool();
 	}
 	fail("it was interrupted");
 }
@@ -93,7 +94,6 @@ static void start_watching(void)
 {
 	static sigset_t signals;
 	pthread_t thread;
-	signal(SIGPIPE, SIG_IGN);
 	signal(SIGALRM, on_alarm);
 	sigemptyset(&signals);
 	sigaddset(&signals, SIGTERM);
@@ -103,16 +103,32 @@ static void start_watching(void)
 		fail("cannot start a thread");
 }
 
-static void clean(const json_t *request)
+static void require_undone(const char *left)
 {
-	alarm(RELEASE_PATIENCE_S);
-	const char *left = guest_release(backup_text(request, "uuid"));
 	if (left != NULL)
 		fail("%s", left);
 }
 
-static void keep_silent(void *context, virErrorPtr error)
+static void clean(const json_t *request)
 {
+	const char *uuid = backup_text(request, "uuid"), *left = thin_release();
+	alarm(RELEASE_PATIENCE_S);
+	if (!vm_names_container(uuid))
+		require_undone(machine_release(uuid));
+	if (left != NULL)
+		puts(left); /* It may be another guest's, and does not prevent this backup. */
+}
+
+static void drop(const json_t *request)
+{
+	require_undone(container_release(backup_text(request, "uuid")));
+}
+
+static void sweep(const json_t *request)
+{
+	const char *left = thin_release();
+	require_undone(container_release("*"));
+	require_undone(left);
 }
 
 static const struct disk_list *read_list(void)
@@ -124,10 +140,22 @@ static const struct disk_list *read_list(void)
 	return &list;
 }
 
+static void snapshot(const json_t *request)
+{
+	container_snapshot(backup_text(request, "uuid"), read_list());
+}
+
 static void save(const json_t *request)
 {
+	static struct saver s; /* too large for the stack */
+	s = (struct saver){.request = request, .list = read_list()};
+	progress(0, 0);
+	if (vm_names_container(backup_text(request, "uuid"))) {
+		container_save_volume(&s);
+		return;
+	}
 	say(guest_uuid, sizeof guest_uuid, "%s", backup_text(request, "uuid"));
-	backup_save(request, read_list());
+	machine_save(&s);
 }
 
 static void fill(const json_t *request)
@@ -138,17 +166,22 @@ static void fill(const json_t *request)
 static const struct {
 	const char *word;
 	void (*run)(const json_t *request);
+	bool runs_lvm; /* It must not be interrupted, and has no channel. */
 } words[] = {
-    {"open", catalog_open},
-    {"list", catalog_list},
-    {"describe", restore_describe},
-    {"save", save},
-    {"clean", clean},
-    {"expire", catalog_expire},
-    {"remove", catalog_remove},
-    {"check", catalog_check},
-    {"fill", fill},
-    {"state", restore_state},
+    {"open", catalog_open, false},
+    {"reach", catalog_reach, false},
+    {"list", catalog_list, false},
+    {"describe", restore_describe, false},
+    {"snapshot", snapshot, true},
+    {"drop", drop, true},
+    {"sweep", sweep, true},
+    {"save", save, false},
+    {"clean", clean, false},
+    {"expire", catalog_expire, false},
+    {"remove", catalog_remove, false},
+    {"check", catalog_check, false},
+    {"fill", fill, false},
+    {"state", machine_restore_state, false},
 };
 
 int main(int argc, char **argv)
@@ -158,8 +191,9 @@ int main(int argc, char **argv)
 		if (strcmp(argv[1], words[i].word) != 0 || fgets(line, sizeof line, stdin) == NULL)
 			continue;
 		json_t *request = json_loads(line, 0, NULL);
-		virSetErrorFunc(NULL, keep_silent);
-		start_watching();
+		signal(SIGPIPE, SIG_IGN);
+		if (!words[i].runs_lvm)
+			start_watching();
 		if (json_object_get(request, "repository") != NULL)
 			restic_use(json_object_get(request, "repository"));
 		words[i].run(request);
@@ -167,5 +201,5 @@ int main(int argc, char **argv)
 		/* Other threads are still running, so the libraries must not be shut down. */
 		_exit(fflush(stdout) == 0 ? COPY_DONE : COPY_FAILED);
 	}
-	fail("usage: essaim-virt-backup WORD: a helper of essaim-hand, see essaim-hand(8)");
+	fail("usage: essaim-backup WORD: a helper of essaim-hand, see essaim-hand(8)");
 }

@@ -26,7 +26,7 @@ static _Atomic int busy_agent = -1;
 
 int memory_file(void)
 {
-	int fd = memfd_create("essaim-virt-backup", MFD_CLOEXEC);
+	int fd = memfd_create("essaim-backup", MFD_CLOEXEC);
 	if (fd < 0)
 		fail_errno("create", "a temporary file");
 	return fd;
@@ -121,15 +121,30 @@ const char *restic_errors(void)
 
 void restic_fail(const char *action)
 {
+	char host[HOST_NAME_MAX + 1] = "";
 	const char *text = restic_errors(), *fatal = strstr(text, "Fatal: ");
 	if (strstr(text, "already locked") != NULL)
 		fail("cannot %s '%s' while another restic has it locked: try again "
 		     "later. The lock of a dead host expires after 30 minutes",
 		     action, repository.name);
-	fail("cannot %s '%s': %.*s", action, repository.name, REASON_MAX,
-	     fatal != NULL     ? fatal + strlen("Fatal: ")
-	     : text[0] != '\0' ? text
-	                       : "restic gave no reason");
+	if (strstr(text, "no space left on device") != NULL)
+		fail("cannot %s '%s': there is no space left for it, or in /tmp. Even deleting a "
+		     "backup needs a few MiB, so free or add some first",
+		     action, repository.name);
+	if (repository_is_folder(&repository) && strstr(text, "Is there a repository") != NULL &&
+	    gethostname(host, sizeof host - 1) == 0)
+		fail("cannot %s '%s': the host %s has no repository in %s. Is it mounted?", action,
+		     repository.name, host, repository.location);
+	const char *reason = fatal != NULL     ? fatal + strlen("Fatal: ")
+	                     : text[0] != '\0' ? text
+	                                       : "restic gave no reason";
+	const char *stack = strstr(reason, " github.com/restic/");
+	fail("cannot %s '%s': %.*s%s", action, repository.name,
+	     (int)smaller(REASON_MAX, stack != NULL ? (size_t)(stack - reason) : REASON_MAX),
+	     reason,
+	     strstr(text, "verification failed") != NULL || strstr(text, "invalid data") != NULL
+	         ? ". It may be damaged: essaim backup check"
+	         : "");
 }
 
 void restic_run(const char *const *words, const char *action)

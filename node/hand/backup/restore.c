@@ -5,36 +5,17 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
-#include <libxml/parser.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "actions/vm/definition/vm_definition.h"
 #include "node/hand/backup/backup.h"
 #include "node/hand/copy/verify.h"
-#include "node/hand/virt/describe.h"
-#include "node/hand/virt/edit/edit.h"
-#include "node/hand/virt/state.h"
 #include "proto/text/text.h"
 
-#define DAMAGED "the backup is damaged, so choose another one (essaim backup list): "
-
-/* ---- the definition and the state ---- */
-
-static json_t *with_new_identity(const char *xml, const char *name)
-{
-	xmlDocPtr document =
-	    xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, XML_PARSE_NONET | XML_PARSE_NOBLANKS);
-	if (document == NULL)
-		fail(DAMAGED "its definition is not XML");
-	edit_identity(document, name, true);
-	char *text = node_text(xmlDocGetRootElement(document));
-	json_t *changed = json_string(text);
-	free(text);
-	xmlFreeDoc(document);
-	return changed;
-}
+/* ---- the definition ---- */
 
 void restore_describe(const json_t *request)
 {
@@ -43,7 +24,10 @@ void restore_describe(const json_t *request)
 	const char *xml = backup_text(manifest, "definition"), *as = backup_text(request, "as"),
 		   *name = backup_text(request, "name");
 	if (as[0] != '\0')
-		json_object_set_new(manifest, "definition", with_new_identity(xml, as));
+		json_object_set_new(manifest, "definition",
+		                    vm_names_container(backup_text(manifest, "uuid"))
+		                        ? container_with_new_identity(xml, as)
+		                        : machine_with_new_identity(xml, as));
 	else if (strcmp(name, backup_text(manifest, "name")) != 0)
 		json_object_set_new(
 		    manifest, "definition",
@@ -51,28 +35,6 @@ void restore_describe(const json_t *request)
 		                                                sizeof renamed)));
 	json_object_del(manifest, "state");
 	print_json(manifest);
-}
-
-void restore_state(const json_t *request)
-{
-	static struct vm_seen vm; /* too large for the stack */
-	struct vm_need need;
-	virDomainPtr domain = guest_find(backup_text(request, "uuid"));
-	if (!describe_domain(domain, &vm) || vm.needs.state != NEEDS_RESOLVED)
-		fail("cannot locate the machine's state");
-	if (!vm_needs_find(&vm.needs, NEED_NVRAM, NULL) &&
-	    !vm_needs_find(&vm.needs, NEED_TPM, NULL))
-		return;
-	const json_t *state =
-	    json_object_get(catalog_manifest(backup_text(request, "backup")), "state");
-	int code = state_place_is_free(virDomainGetConnect(domain), &vm);
-	for (uint32_t cursor = 0; code == VIRT_DONE && vm_needs_next(&vm.needs, &cursor, &need);) {
-		json_t *files = json_object_get(state, need.kind == NEED_TPM ? "tpm" : "nvram");
-		if (vm_need_is_state(&need) && files != NULL)
-			code = write_state(need.source, files);
-	}
-	if (code != VIRT_DONE)
-		_exit(COPY_FAILED); /* The reason is printed. */
 }
 
 /* ---- the disks ---- */
@@ -87,6 +49,8 @@ struct filler {
 	struct image image;
 	struct verifier verifier;
 	uint64_t verified_bytes; /* of the image; the zeros behind them are not noted yet */
+	/* A thin volume has no chunk beyond `mapped_bytes`, but those that we write to. */
+	uint64_t mapped_bytes, chunk_bytes;
 };
 
 /* Fails at the end of the stream unless restic has succeeded. */
@@ -113,13 +77,35 @@ static la_ssize_t take(struct archive *tar, void *context, const void **out)
 	return (la_ssize_t)size;
 }
 
+static uint64_t whole_chunks(const struct filler *f, uint64_t bytes)
+{
+	return (bytes + f->chunk_bytes - 1) / f->chunk_bytes * f->chunk_bytes;
+}
+
+/* Only the chunks that a pool has allocated can show old data. */
 static void note_zeros(struct filler *f, uint64_t end)
 {
-	if (end < f->verified_bytes || end > f->image.size_bytes)
+	uint64_t start = f->verified_bytes;
+	if (end < start || end > f->image.size_bytes)
 		fail(DAMAGED "the map of a disk is wrong");
-	if (end > f->verified_bytes)
-		verify_zeros(&f->verifier, f->verified_bytes, end - f->verified_bytes);
+	uint64_t head =
+	    smaller(end, whole_chunks(f, start > f->mapped_bytes ? start : f->mapped_bytes));
+	uint64_t tail = end - smaller(end - head, end % f->chunk_bytes);
+	if (head > start)
+		verify_zeros(&f->verifier, start, head - start);
+	if (end > tail)
+		verify_zeros(&f->verifier, tail, end - tail);
 	f->verified_bytes = end;
+}
+
+static void find_chunks(struct filler *f, const char *path)
+{
+	struct thin_volume thin;
+	write_stamp(f->image.fd); /* It flushes what an earlier attempt has left in the cache. */
+	bool known = thin_find(path, &thin) && thin_extent(&thin, &f->mapped_bytes);
+	f->chunk_bytes = known ? thin.chunk_bytes : 1;
+	if (!known)
+		f->mapped_bytes = f->image.size_bytes;
 }
 
 static void write_block(struct filler *f, uint64_t offset, struct bytes data)
@@ -174,6 +160,7 @@ static void fill_disk(struct filler *f, uint32_t index)
 	memset(&f->verifier, 0, sizeof f->verifier);
 	f->verifier.image = &f->image;
 	f->verified_bytes = 0;
+	find_chunks(f, path);
 	while ((status = archive_read_data_block(f->tar, &data, &size, &offset)) == ARCHIVE_OK)
 		write_block(f, (uint64_t)offset, (struct bytes){data, size});
 	if (status != ARCHIVE_EOF)

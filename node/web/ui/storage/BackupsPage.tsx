@@ -8,8 +8,10 @@ import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
 import { Table } from "../shared/Table";
 
-interface Repository { name: string; location: string }
-interface Backup { id: string; repository: string; name: string; time_ms: number; label: string; size: number }
+interface Repository { name: string; location: string; damaged?: boolean }
+interface Backup {
+  id: string; repository: string; name: string; time_ms: number; label: string; size: number; excluded?: string[];
+}
 interface Catalog { backups: Backup[]; unreadable: { repository: string; why: string }[] }
 interface LastBackup { name: string; failed: boolean; overdue: boolean; operation?: number; age_seconds?: number }
 
@@ -32,6 +34,7 @@ function Repositories({ rows }: { rows: Repository[] }) {
       empty="There is no repository. It can be a folder, an SFTP server or an S3 bucket." columns={[
         { title: "Name", value: ({ name }) => name },
         { title: "Location", value: ({ location }) => location, style: "wrap" },
+        { title: "Problem", cell: ({ damaged }) => damaged ? <State tone="bad">damaged</State> : NONE },
         { title: "", style: "end", cell: ({ name }) => <Menu label={`Actions for ${name}`}>
           <Action command="backup check" label="Check…" title={`Check ${name}`} args={{ repository: name }} />
           <Action command="repository remove" label="Remove…" title={`Remove ${name}`} args={{ name }} />
@@ -54,7 +57,7 @@ function LastBackups() {
         cell: ({ age_seconds }) => age_seconds === undefined ? "never" : `${duration(age_seconds * 1000)} ago` },
       { title: "Problem", cell: problemOf },
       { title: "", style: "end", cell: ({ name }) => <Action command="backup run" label="Back up…" look="plain"
-        title={`Back up ${name}`} args={{ name }} fields={["repository", "label", "exclude"]} /> },
+        title={`Back up ${name}`} args={{ name }} fields={["repository", "label", "exclude", "stop"]} /> },
     ]} />}
   </Await></Card>;
 }
@@ -77,6 +80,7 @@ function Backups() {
       { title: "Machine", value: ({ name }) => name },
       { title: "Time", value: ({ time_ms }) => time_ms, cell: ({ time_ms }) => time(new Date(time_ms).toISOString()) },
       { title: "Label", value: ({ label }) => label },
+      { title: "Without", value: ({ excluded }) => excluded?.join(", ") ?? "", style: "wide" },
       { title: "Data", value: (backup) => backup.size, cell: (backup) => size(backup.size), style: "number wide" },
       { title: "Repository", value: ({ repository }) => repository, style: "wide" },
       { title: "", style: "end", cell: (backup) => <BackupActions backup={backup} /> },

@@ -1,0 +1,30 @@
+/*
+ * no_libvirt.c: stands in for machine.c and guest.c on a node without the package essaim-virt.
+ */
+#include "node/hand/backup/save.h"
+
+#define MISSING "this node has no essaim-virt, which virtual machines need: use one of their hosts"
+
+void machine_save(struct saver *s)
+{
+	fail(MISSING);
+}
+
+json_t *machine_with_new_identity(const char *xml, const char *name)
+{
+	fail(MISSING);
+}
+
+void machine_restore_state(const json_t *request)
+{
+	fail(MISSING);
+}
+
+const char *machine_release(const char *uuid)
+{
+	return MISSING;
+}
+
+void machine_watch_scratch(void)
+{
+}

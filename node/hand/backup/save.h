@@ -1,0 +1,53 @@
+/*
+ * save.h: writes a guest as one sparse tar into restic.
+ *
+ *     definition.xml, ledger.jsonl, nvram, tpm/..., vda.raw, vdb.raw, ...
+ *
+ * The manifest repeats the definition and the state, so a restore takes only the disks from the
+ * tar. Call the functions in this order.
+ */
+#ifndef ESSAIM_BACKUP_SAVE_H
+#define ESSAIM_BACKUP_SAVE_H
+
+#include "node/hand/backup/backup.h"
+
+struct source {
+	char path[VM_NEED_TEXT_MAX + 1];
+	const char *target;
+	const char *format; /* "raw", "qcow2", or NULL for another one */
+	struct image image;
+	struct thin_volume thin;
+	struct disk_map map;
+	bool idle; /* nothing may write to it, which `stamp` proves */
+	uint64_t stamp;
+};
+
+struct saver {
+	const json_t *request;
+	const struct disk_list *list;
+	json_t *manifest, *disks; /* `disks` is part of the manifest, and parallel to `sources` */
+	struct source sources[VM_DISKS_MAX];
+	size_t count;
+	struct step_why remarks;
+	struct archive *tar;
+	int pipe, ledger;
+	XXH3_state_t *checksum;
+	uint64_t tar_bytes, done_bytes, total_bytes;
+};
+
+void save_begin(struct saver *s, const char *name, const char *definition);
+struct source *save_add_disk(struct saver *s, const char *target, const char *path);
+void save_remark(struct saver *s, const char *text);
+/* For a disk that nothing uses. The caller opens the image of any other disk. */
+void save_open_idle(struct source *source);
+void save_note_time(struct saver *s, int64_t wall_ms);
+/* Closes the images. */
+void save_write(struct saver *s);
+void save_commit(struct saver *s);
+
+/* ---- machine.c, container.c ---- */
+
+void machine_save(struct saver *s);
+void container_save_volume(struct saver *s);
+
+#endif
