@@ -49,8 +49,10 @@ def observed(v: Vault, command: Callable[[], object]) -> tuple[float, float]:
 
 def restic_alone(v: Vault, path: Path) -> None:
     with open(path, "rb") as data:
-        if v.restic("backup", "--stdin", stdin=data, stdout=subprocess.DEVNULL).wait() != 0:
-            raise RuntimeError("restic has failed")
+        restic = v.restic("backup", "--stdin", stdin=data, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+        said = restic.communicate()[1]
+    if restic.returncode != 0:
+        raise RuntimeError(f"restic has failed with {restic.returncode}: {said.strip()}")
 
 
 def backup() -> None:

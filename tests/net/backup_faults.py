@@ -1,6 +1,7 @@
 """Backups that fail. None of them may be listed, expire another, or leave the guest with a job."""
 import os
 import random
+import shutil
 import signal
 import subprocess
 from pathlib import Path
@@ -10,7 +11,7 @@ import counter
 from backup_site import MIB, Vault
 from case import case
 from cluster import expect, wait_for
-from everyday_site import disks, volumes
+from everyday_site import disks, local_file, volumes
 from migration_site import FOLDER
 
 AGENT_CHANNEL = "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>"
@@ -101,7 +102,7 @@ def repositories(clusters: list[Any]) -> None:
     good = v.listed()
 
     away = v.folder.rename(v.folder.with_name("away"))
-    v.fails("backup", "list", says="cannot read 'vault'")
+    v.fails("backup", "list", says="Is it mounted?")
     v.run("job", "add", "often", "--every", "10s", "--", "backup", "run", "web", "--keep", "1")
     s.c.found(3, "BACKUP_OVERDUE", says=("web",))
     v.run("job", "remove", "often")
@@ -143,6 +144,66 @@ def repositories(clusters: list[Any]) -> None:
     v.fails("backup", "check", says="is damaged")
     v.fails("backup", "restore", "web", "--as", "copy", says="cannot read the backup")
     expect(s.files(1) == ["web.raw"] and s.defined(1) == ["web"] and not volumes(s), "a failed restore leaves nothing")
+    s.c.found(3, "BACKUP_DAMAGED", says=("vault",))
+    v.fails("backup", "run", "web", "--keep", "1", says="nothing expires")
+    expect(len(v.listed()) == 3, "a backup that may share the damage replaces no other")
+    for backup in v.listed():
+        v.run("backup", "remove", backup["id"], "--confirm", backup["id"])
+    v.run("backup", "check")
+    s.c.over(3, "BACKUP_DAMAGED")
+
+
+def status(v: Vault) -> dict[str, Any]:
+    v.sync()
+    return dict(v.c.essaim(1, "backup", "status")["machines"][0])
+
+
+def plant_from_the_future(v: Vault, model: dict[str, Any]) -> None:
+    """A manifest as a host with a wrong clock writes it."""
+    tags = f"essaim-backup,name=db,data={model['data']},time={model['time_ms'] + 10 ** 11}"
+    planted = v.restic("backup", "--stdin", "--host", model["uuid"], "--tag", tags, stdin=subprocess.PIPE,
+                       stdout=subprocess.DEVNULL)
+    planted.communicate(b"{}")
+
+
+@case("backup: expiry spares what it cannot replace, and a second repository hides no failure", lasts=120, long=True)
+def careful_expiry(clusters: list[Any]) -> None:
+    v = Vault(clusters).add()
+    s, run = v.s, ("backup", "run", "db", "--to", "vault")
+    v.run("vm", "create", "db", "--node", "n1", "--disk", "4M@local", "--disk", "1M@local", "--memory", "16M")
+    expect("no disk vdz" in v.run(*run, "--exclude", "vdz"), "a mistyped disk is named")
+    v.fails(*run, "--exclude", "vda,vdb", "--keep", "1", says="leaves none")
+    for _ in range(2):
+        v.run(*run, "--exclude", "vdb", "--keep", "1")
+    expect([backup["excluded"] for backup in v.listed()] == [["vdb"], []], "only a backup with vdb replaces the first")
+    expect("vdb was excluded" in v.run("backup", "restore", "db", "--as", "part"), "a restore says what it lacks")
+    plant_from_the_future(v, v.listed()[1])
+    v.run(*run, "--keep", "2")
+    expect([backup["excluded"] for backup in v.listed()] == [[], [], ["vdb"]], "the future takes no other one's place")
+
+    broken = v.folder / "snapshots" / ("0" * 64)
+    broken.touch()
+    v.fails(*run, "--keep", "1", says="cannot list all backups")
+    v.fails("backup", "restore", "db", "--as", "unsure", says="cannot be read completely")
+    broken.unlink()
+
+    small, secret = v.folder.with_name("small"), local_file(s, "secret", b"mine \n")
+    small.mkdir()
+    s.run(1, "mount", "-t", "tmpfs", "-o", "size=24M", "small", str(small))
+    v.fails("repository", "add", "small", v.tools, says="has other files")
+    v.fails("repository", "add", "small", small, "--password-file", secret, says="is it mounted")
+    v.run("repository", "add", "small", small, "--password-file", secret, "--create")
+    v.run("vm", "create", "huge", "--node", "n1", "--disk", "64M@local", "--memory", "16M")
+    s.file(1, disks(s, "huge")[0]).write_bytes(os.urandom(64 * MIB))
+    v.fails("backup", "run", "huge", "--to", "small", says="no space left")
+    v.run("backup", "run", "db", "--to", "small", "--keep", "9")
+    expect(shutil.disk_usage(s.file(1, str(small))).used < 4 * MIB, "what the failed run has left is removed")
+    s.run(1, "umount", str(small))
+    v.fails("backup", "run", "db", "--to", "small", says="Is it mounted?")
+    v.run(*run)
+    expect(status(v)["failed"], "the failure stays known")
+    v.run("repository", "remove", "small", "--confirm", "small")
+    expect(not status(v)["failed"] and status(v)["repository"] == "vault", "until its repository is removed")
 
 
 @case("backup: after random runs, expiries and crashes, every listed backup restores bit for bit", lasts=150, long=True)

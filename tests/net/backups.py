@@ -77,6 +77,7 @@ def stopped(clusters: list[Any]) -> None:
     v.run("kv", "put", "motto", "keep calm")
     expect("is complete" in v.run("backup", "run", "db"), "it says so")
 
+    expect("run the command on a host" in v.attempt("backup", "list", node=3)[1], "a node without a hand says why not")
     backup, = v.listed("db")
     plain = v.unpack(backup)
     expect((plain / "vda.raw").read_bytes() == data and (plain / "vdb.raw").read_bytes() == bytes(MIB),

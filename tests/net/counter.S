@@ -40,6 +40,11 @@ count:	incl COUNT
 	movl COUNT, %esi
 	movw $WRITE, %ax
 	call disk
+#ifdef SECOND_DISK		/* It gets each count after the first one. */
+	movw $WRITE, %ax
+	movw $0x81, %dx
+	call any_disk
+#endif
 	sti
 	hlt
 	movw $ACPI_STATUS, %dx
@@ -58,9 +63,10 @@ off:	movw $ACPI_CONTROL, %dx
 	outw %ax, %dx
 	jmp off
 
-disk:	movw $COUNT, %bx
+disk:	movw $0x80, %dx
+any_disk:
+	movw $COUNT, %bx
 	movw $2, %cx
-	movw $0x80, %dx
 	int $0x13
 	ret
 

@@ -12,11 +12,11 @@ DOMAIN = """<domain type='qemu'><name>{name}</name><memory unit='MiB'>16</memory
 <serial type='pty'/><controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
 
 
-def image(hertz=20):
+def image(hertz=20, *options):
     """The contents of its disk."""
     with tempfile.TemporaryDirectory() as work:
         source = Path(__file__).with_suffix(".S").resolve()
-        subprocess.run(["gcc", "-c", "-m32", f"-DHZ={hertz}", source], cwd=work, check=True)
+        subprocess.run(["gcc", "-c", "-m32", f"-DHZ={hertz}", *options, source], cwd=work, check=True)
         subprocess.run(["ld", "-m", "elf_i386", "-Ttext", "0x7c00", "--oformat", "binary", "counter.o"],
                        cwd=work, check=True)
         return Path(work, "a.out").read_bytes()[:512].ljust(1 << 20, b"\0")
