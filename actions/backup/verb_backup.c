@@ -179,28 +179,32 @@ struct run {
 
 static struct run run; /* large, and used for the length of one plan */
 
+/* Of the planned guest. With a label, only the disks that have it are counted. */
+static uint32_t count_disks(const char *label, const char *excluded)
+{
+	struct vm_need need;
+	uint32_t count = 0;
+	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);)
+		count += backup_takes_disk(&need) && !backup_list_has(excluded, need.label) &&
+		         (label == NULL || strcmp(label, need.label) == 0);
+	return count;
+}
+
 /* A job with a tag may exclude a disk that only some of its guests have, so that is only noted. */
 static int check_excluded(const struct plan_context *context, struct step_why *why)
 {
 	char label[VM_TARGET_MAX + 2], text[VM_TARGET_MAX + 48];
 	const char *excluded = arguments_get(context->arguments, "exclude");
-	struct vm_need need;
-	json_t *labels = json_object();
-	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);) {
-		if (backup_takes_disk(&need))
-			json_object_set(labels, need.label, json_true());
-	}
-	bool had_disks = json_object_size(labels) > 0;
+	if (count_disks(NULL, excluded) == 0 && count_disks(NULL, NULL) > 0)
+		return REFUSE(-EINVAL, "--exclude leaves none of its disks");
 	run.remark.text[0] = '\0';
 	for (struct bytes item; excluded != NULL && list_next(&excluded, &item);) {
 		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
 		say(text, sizeof text, "it has no disk %s to exclude", label);
-		if (json_object_del(labels, label) != 0)
+		if (count_disks(label, NULL) == 0)
 			say_more(run.remark.text, sizeof run.remark.text, text);
 	}
-	bool has_disks = json_object_size(labels) > 0;
-	json_decref(labels);
-	return had_disks && !has_disks ? REFUSE(-EINVAL, "--exclude leaves none of its disks") : 0;
+	return 0;
 }
 
 static int choose_for_container(const struct plan_context *context, struct step_why *why)

@@ -98,13 +98,14 @@ def new_cluster(clusters: list[Any]) -> None:
     expect(not any("age_seconds" in row for row in s.c.essaim(1, "backup", "status")["machines"]
                    if row["name"] == "odd"), "the ledger has forgotten the backups of the deleted machine")
 
+    wait_for(lambda: row_of(s.h, 1, "db")["ha"] == "restart", "the original has HA")
     before = s.c.essaim(1, "vm", "show", "db")["vms"][0]
     v.lose_cluster(clusters)
     w = Vault(clusters)
     w.inherit(v)
     w.run("backup", "restore", "db")  # It has no bridge br0, which only a start needs.
     keys = ("ha", "nodes", "apart", "tags", "autostart", "order", "uuid")
-    wait_for(lambda: row_of(w.s.h, 1, "db")["ha"] == before["ha"] == "restart", "its host arms HA")
+    wait_for(lambda: row_of(w.s.h, 1, "db")["ha"] == "restart", "its host arms HA")
     after = w.s.c.essaim(1, "vm", "show", "db")["vms"][0]
     expect([after[key] for key in keys] == [before[key] for key in keys], f"{after} has the settings of {before}")
     expect(contents(w, "db") == saved and not w.s.h[1].running(), "it has its data, and is off")

@@ -356,8 +356,7 @@ static const char *title_of(const struct plan_context *context)
 	return uuid;
 }
 
-/* Those of deleted machines, or else those that restores have replaced. The caller owns the list.
- */
+/* Those of deleted machines, or else those that restores replaced. The caller owns the list. */
 static json_t *volume_removals(const struct plan_context *context, bool deleted)
 {
 	char title[DISK_OWNER_SIZE];
@@ -428,7 +427,8 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
 	json_array_append_new(
 	    children, workflow_new_child("its files", "volume", "confirm",
 	                                 json_pack("{s:s, s:s}", "volume", title, "child", "yes")));
-	json_array_extend(children, replaced);
+	for (size_t i = 0; i < json_array_size(replaced); i++)
+		json_array_append_new(children, json_incref(json_array_get(replaced, i)));
 	say_more(out->told, sizeof out->told,
 	         deleted ? "delete the files of the deleted machine"
 	                 : "delete its other old disks");

@@ -9,7 +9,7 @@
  *     reach       removes stale locks, which proves that the repository is there
  *     snapshot    freezes a container and takes an LVM snapshot; `drop` undoes both
  *     save        backs up a guest
- *     clean       thaws a guest, ends its backup job and resumes it
+ *     clean       thaws a machine, ends its backup job and resumes it
  *     sweep       undoes what backups have left on this host; none may be running
  *     expire      deletes what --keep does not keep; `remove` deletes one backup
  *     check       reads all data of a repository
@@ -20,7 +20,7 @@
  *
  * Invariants
  *   1. restic also saves a stream that was cut off. So the manifest is written only after both
- * sides have succeeded and agree on the length, and only a pair of snapshots counts as a backup.
+ *      sides agree on the length, and only a pair of snapshots counts as a backup.
  *   2. A restore succeeds only if the whole tar has the manifest's checksum.
  *   3. Only stale locks are ever removed from a repository.
  *
