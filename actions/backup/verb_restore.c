@@ -559,13 +559,23 @@ static CHECK(has_state_volume)
 	return volume_memo_is(context, "state_volume", "yes") ? STEP_OK : STEP_SKIP;
 }
 
-static BUILD(promote_state)
+static bool call_state_volume(CONTEXT, const char *word, struct command_line *out,
+                              struct step_why *why)
 {
 	const struct vm_row *row = vm_row_now(context, NULL, why);
-	if (row == NULL)
-		return false;
-	return drbd_call(context, PROGRAM_DRBD, leaves_dead_host(context) ? "take-over" : "promote",
-	                 &vm_replicas_of(context->view, row)->state, out, why);
+	return row != NULL && drbd_call(context, PROGRAM_DRBD, word,
+	                                &vm_replicas_of(context->view, row)->state, out, why);
+}
+
+static BUILD(promote_state)
+{
+	return call_state_volume(context, leaves_dead_host(context) ? "take-over" : "promote", out,
+	                         why);
+}
+
+static BUILD(demote_state)
+{
+	return call_state_volume(context, "demote", out, why);
 }
 
 /* In the mode "running" the files replace what the volume has. */
@@ -596,7 +606,8 @@ static const struct verb_step steps[] = {
 	 .timeout = DISKS_COPY_TIMEOUT, LOOKS},
 	DRBD_CLOSE_STEP(TARGET),
 	STEP("check the machine again", .act = {describe, has_room}, LOOKS),
-	STEP("promote its state volume", .check = has_state_volume, .act = {promote_state, drbd_call_done}, LOOKS),
+	STEP("promote its state volume", .check = has_state_volume, .act = {promote_state, drbd_call_done},
+	     .undo = {demote_state, vm_replicas_released}, .repeatable = true),
 	STEP("define it", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
 	     .undo = {vm_forget, vm_did}),
 	STEP("replace its definition", .check = replaces_definition, .act = {vm_define_given, vm_did},
@@ -608,6 +619,7 @@ static const struct verb_step steps[] = {
 	DISKS_RELEASE(TARGET),
 	STEP("replicate its state", .check = has_state_volume, .act = {replicate_state, migration_retry}, .resumable = true),
 	STEP("close its state volume", .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS),
+	STEP("demote its state volume", .check = has_state_volume, .act = {demote_state, vm_replicas_released}, LOOKS),
 };
 /* clang-format on */
 
