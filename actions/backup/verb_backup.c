@@ -5,7 +5,7 @@
  * complete backup. Its blob lists the guest's disks.
  *
  * A run holds the guest's locks only if the guest is meant to stay off, or is stopped for it. Only
- * then has the memo `uuid`, since that tells HA to wait for the operation.
+ * then has the memo `name` and `uuid`, which tell HA and DRBD's upkeep to wait for the operation.
  */
 #include "actions/backup/verb_backup.h"
 
@@ -264,7 +264,6 @@ static int plan_guest(const struct plan_context *context, struct operation_plan 
 	out->blob[size] = '\0';
 	out->blob_size = (uint32_t)size + 1;
 	return size > 0 && locks_add(&out->locks, false, lock) &&
-	               memo_set(out->memo, "name", row->name) &&
 	               memo_set(out->memo, "guest", list.owner) &&
 	               memo_set(out->memo, "remark", run.remark.text) &&
 	               (run.method != READ_SNAPSHOT || memo_set(out->memo, "snapshot", "yes")) &&
