@@ -52,7 +52,8 @@ def restic_alone(v: Vault, path: Path) -> None:
         restic = v.restic("backup", "--stdin", stdin=data, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         said = restic.communicate()[1]
     if restic.returncode != 0:
-        raise RuntimeError(f"restic has failed with {restic.returncode}: {said.strip()}")
+        raise RuntimeError(f"restic was ended by signal {-restic.returncode}" if restic.returncode < 0 else
+                           f"restic has failed: {said.strip()}")
 
 
 def backup() -> None:
