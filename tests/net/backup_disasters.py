@@ -138,6 +138,7 @@ def failover(clusters: list[Any]) -> None:
     wait_for(lambda: metric(v, "age_seconds") >= 0 and row_of(s.h, 3, "web")["protected"], "it is safe")
 
     with v.held("--keep", "1") as number:
+        wait_for(lambda: "pipe_write" in Path(f"/proc/{v.helpers()[0]}/wchan").read_text(), "it waits for restic")
         os.kill(v.processes("qemu-system-x86")[0], signal.SIGKILL)
         wait_for(lambda: counter.read(s.path).boots == 2, "it is restarted while its backup hangs")
         expect(number in [one["operation"] for one in s.c.essaim(3, "op", "list")], "which is still open")
