@@ -22,7 +22,10 @@ bool vm_sync_allowed(const struct engine_view *view, const struct vm_row *row)
 		    memo_get(open.operation->memo, VM_SYNC_MEMO, other, sizeof other))
 			continue;
 		struct leave_note note = leave_read(open.operation->memo);
-		if (note.proof != LEAVE_ASKED || note.from != row->node)
+		/* After its first leg, `vm revert` may define the older disks on the same host. */
+		bool redefines =
+		    strcmp(open.operation->verb, "revert") == 0 && open.operation->step > 1;
+		if (note.proof != LEAVE_ASKED || note.from != row->node || redefines)
 			return false;
 	}
 	return view_level(view) >= VM_SYNC_LEVEL;

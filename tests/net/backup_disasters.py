@@ -35,6 +35,10 @@ def in_place(clusters: list[Any]) -> None:
 
     later = fill(v, "db")
     v.fails(*restore, "--label", "none", says="no such backup")
+    v.run(*restore)
+    v.run("vm", "revert", "db", "--confirm", "db")
+    expect(contents(v, "db") == later, "a restore can be reverted")
+    v.run("volume", "confirm", s.c.essaim(1, "volume", "kept")["kept"][0]["operation"])
     s.file(1, f"{FOLDER}/db.raw").unlink()
     expect("db.raw was missing" in v.run(*restore) and contents(v, "db") == saved, "a lost disk is replaced")
     kept, = s.file(1, FOLDER).glob("*.kept*")
