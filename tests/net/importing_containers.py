@@ -153,7 +153,7 @@ def openvz(clusters: list[Any]) -> None:
         s.refused("vm", "import", file, *HERE, "--name", "small", "--disk", "8M", says="give a larger --disk")
         leaves_nothing(s)
         said = report_of(s, file, "--disk", "256M", "--ip", "192.0.2.7/24")
-        expect("venet0 becomes a card" in said and snapshot(old) == before, said)
+        expect("venet0 is called eth0" in said and snapshot(old) == before, said)
         s.start("old.example.com")
         expect("address 192.0.2.7/24" in s.sh("old.example.com", "cat /etc/network/interfaces"), "it has the address")
 
@@ -189,7 +189,7 @@ def refusals(clusters: list[Any]) -> None:
                 ("rootfs: local:5/empty,size=1G", "not a root folder"), ("rootfs: local:5/root,size=0", "--disk SIZE"),
                 (good + "lxc.idmap: u 0 5 9", "import a backup"), (good + "arch: arm64", "only x86"),
                 (good + "mp0: local:5/empty,mp=/../x,size=1M", "cannot unpack"),
-                (good + "net0: name=a,bridge=x\nnet1: name=a,bridge=x", "the same name"),
+                (good + "net0: name=eth3,bridge=x\nnet1: name=eth3,bridge=x", "a name of its own"),
                 (good + "".join(f"net{i}: bridge=x\n" for i in range(5)), "--bridge net4=none"))):
             s.refused("vm", "import", write(old / "5.conf", text), *HERE, "--name", f"c{number}", says=says)
         file = write(old / "5.conf", good)

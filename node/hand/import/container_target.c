@@ -3,6 +3,7 @@
  * writes the volume, as it does for a template.
  */
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -85,6 +86,27 @@ void container_complete(json_t *guest, const json_t *request)
 	}
 }
 
+static bool is_taken(const json_t *cards, const char *name)
+{
+	size_t i = 0;
+	while (i < json_array_size(cards) &&
+	       !same_word(json_text(json_array_get(cards, i), "name"), name))
+		i++;
+	return i < json_array_size(cards);
+}
+
+static void name_card(json_t *guest, json_t *card)
+{
+	char name[] = "eth0";
+	if (fnmatch("eth[0-9]", json_text(card, "name"), 0) == 0)
+		return;
+	while (name[3] < '9' && is_taken(json_member(guest, "network_cards"), name))
+		name[3]++;
+	guest_change(guest, "%s is called %s in the guest, because a card's name is eth0 to eth9",
+	             json_text(card, "device"), name);
+	put_text(card, "name", name);
+}
+
 static void add_card(json_t *from, struct container_definition *d)
 {
 	char mac[sizeof d->cards[0].mac];
@@ -115,8 +137,10 @@ char *container_definition(json_t *guest)
 	vm_uuid_mark_container(&d.uuid);
 	say(d.name, sizeof d.name, "%s", json_text(guest, "name"));
 	say(d.disk, sizeof d.disk, "/imported");
-	for (size_t i = 0; i < json_array_size(cards); i++)
+	for (size_t i = 0; i < json_array_size(cards); i++) {
+		name_card(guest, json_array_get(cards, i));
 		add_card(json_array_get(cards, i), &d);
+	}
 	char *xml = container_definition_write(&d);
 	const char *wrong =
 	    xml == NULL ? "out of memory" : container_definition_read(text_bytes(xml), &d);
