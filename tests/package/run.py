@@ -90,7 +90,7 @@ def contents(folder):
     there = unpacked(folder)
     for path in ("usr/bin/essaim", "usr/sbin/essaimd", "usr/bin/essaim-sim",
                  "usr/libexec/essaim/essaim-hand", "usr/libexec/essaim/essaim-files", "usr/libexec/essaim/essaim-virt", "usr/libexec/essaim/essaim-virt-hook",
-                 "usr/libexec/essaim/essaim-backup", "usr/libexec/essaim/essaim-virt-backup", "usr/libexec/essaim/essaim-lxc", "lib/systemd/system/essaim-lxc.socket",
+                 "usr/libexec/essaim/essaim-virt-backup", "usr/libexec/essaim/essaim-lxc", "lib/systemd/system/essaim-lxc.socket",
                  "lib/systemd/system/essaim-lxc@.service",
                  "etc/libvirt/hooks/qemu.d/essaim", "lib/systemd/system/essaim-hand.service",
                  "lib/systemd/system/essaim-hand.socket", "usr/share/man/man8/essaim-hand.8.gz", "lib/systemd/system/essaimd.service",
