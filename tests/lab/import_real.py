@@ -45,8 +45,8 @@ def from_a_pipe(lab: EverydaySite) -> None:
 def from_a_logical_volume(lab: EverydaySite) -> None:
     lab.b.put("/srv/old/104.conf", MACHINE)
     lab.b.put("/srv/old/boot", counter.image()[:1024])
-    wanted = on_host(lab, "lvcreate -q -y -L 4M -n vm-104-disk-0 vg0 >&2; dd if=boot of=/dev/vg0/vm-104-disk-0;"
-                          "sync; sha256sum </dev/vg0/vm-104-disk-0 | cut -c1-64")
+    wanted = on_host(lab, "lvcreate -q -y -L 4M -n vm-104-disk-0 vg0; dd if=boot of=/dev/vg0/vm-104-disk-0;"
+                          "sync; sha256sum </dev/vg0/vm-104-disk-0 | cut -c1-64").split()[-1]
     said = on_host(lab, "essaim vm import 104.conf --name busy --storage fast 3</dev/vg0/vm-104-disk-0 2>&1 || true")
     expect("is in use" in said, f"an open volume is refused: {said}")
     on_host(lab, "essaim vm import 104.conf --name copy --copy --storage mirror")
@@ -60,8 +60,9 @@ def from_a_logical_volume(lab: EverydaySite) -> None:
 def containers(lab: EverydaySite) -> None:
     lab.b.put("/srv/old/500.conf", CONTAINER)
     lab.b.put("/srv/old/dump.tgz", busybox(("etc/vzdump/pct.conf", CONTAINER.encode()), ("note", b"kept")))
-    before = on_host(lab, "mkdir root; tar -C root -xf dump.tgz; lvcreate -q -y -L 12M -n vm-500-disk-0 vg0 >&2;"
-                          "mkfs.ext4 -q -F -d root /dev/vg0/vm-500-disk-0 >&2; sha256sum /dev/vg0/vm-500-disk-0")
+    on_host(lab, "mkdir root; tar -C root -xf dump.tgz; lvcreate -q -y -L 12M -n vm-500-disk-0 vg0;"
+                 "mkfs.ext4 -q -F -d root /dev/vg0/vm-500-disk-0")
+    before = on_host(lab, "sha256sum /dev/vg0/vm-500-disk-0")
     on_host(lab, "essaim vm import 500.conf --storage fast; essaim vm import - --name piped --storage mirror <dump.tgz")
     expect(on_host(lab, "sha256sum /dev/vg0/vm-500-disk-0; losetup -a") == before, "the source is as it was, and free")
     for name in ("wiki", "piped"):

@@ -16,7 +16,6 @@
 #include "node/cli/local/import_pipe.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
-#include "node/cli/show/show.h"
 #include "node/cli/terminal/human.h"
 #include "node/cli/terminal/reasons.h"
 #include "node/commands/json.h"
@@ -30,6 +29,12 @@ static int refuse(struct failure *f, int code, const char *file, const char *why
 	failure_set(f, code, what, why);
 	failure_hint(f, "essaim help vm import");
 	return code;
+}
+
+static void tell_about(const char *file, const char *text)
+{
+	human_print(stderr, file);
+	fprintf(stderr, "%s\n", text);
 }
 
 /* ---- which files ---- */
@@ -88,7 +93,7 @@ static void add_folder(const char *folder, bool top, json_t *files)
 		if (path != NULL && top && matches(name, subfolders))
 			add_folder(json_string_value(path), false, files);
 		else if (is_guest(name) && has_newer_backup(name, entries + i + 1, count - i - 1))
-			show_notice("%s is skipped, because that guest has a newer backup", name);
+			tell_about(name, " is skipped, because that guest has a newer backup");
 		else if (is_guest(name))
 			json_array_append(files, path);
 		json_decref(path);
@@ -279,7 +284,7 @@ static int import_several(const struct invocation *in, const json_t *files, json
 	for (size_t i = 0; i < json_array_size(files); i++) {
 		struct failure one = {0};
 		if (json_array_size(files) > 1)
-			show_notice("%s:", json_string_value(json_array_get(files, i)));
+			tell_about(json_string_value(json_array_get(files, i)), ":");
 		int code = import_one(in, json_array_get(files, i), guests, &one);
 		fflush(stdout);
 		if (code == CODE_FAILED)
