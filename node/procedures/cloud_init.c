@@ -189,9 +189,7 @@ json_t *container_address(const json_t *args)
 json_t *container_settings(const json_t *args, const char *name, bool network)
 {
 	json_t *settings = container_address(args);
-	json_object_update_new(settings,
-	                       json_pack("{s:o, s:o, s:b}", "hostname",
-	                                 host_name(name), "keys", keys_of(args),
-	                                 "network", network));
+	json_object_update_new(settings, json_pack("{s:o, s:o, s:b}", "hostname", host_name(name),
+	                                           "keys", keys_of(args), "network", network));
 	return as_text(settings);
 }

@@ -17,6 +17,12 @@ from cluster import expect, new, wait_for
 from daemon import Refused
 
 
+def listens(path):
+    """The socket's file exists a moment earlier."""
+    with socket.socket(socket.AF_UNIX) as probe:
+        return probe.connect_ex(path) == 0
+
+
 @case("an unprivileged user may read and not write")
 def _(clusters):
     c = new(clusters, 1).start().form()
@@ -158,7 +164,7 @@ def _(clusters):
     process = subprocess.Popen(c[1].command(), env=daemon.SANITIZED, close_fds=True, preexec_fn=lambda: (
         lab.enter_namespace(c.network.namespace(1)), os.makedirs(c[1].data), os.closerange(0, 3)))
     try:
-        wait_for(lambda: os.path.exists(c[1].socket), "it listens")
+        wait_for(lambda: listens(c[1].socket), "it listens")
         held = [os.readlink(f"/proc/{process.pid}/fd/{fd}") for fd in (0, 1, 2)]
         expect(held == ["/dev/null"] * 3, f"descriptors 0, 1, 2 lead to {held}")
     finally:
@@ -177,7 +183,7 @@ def _(clusters):
                                preexec_fn=lambda: lab.enter_namespace(namespace))
     os.close(its_end)
     try:
-        wait_for(lambda: os.path.exists(c[1].socket), "it listens")
+        wait_for(lambda: listens(c[1].socket), "it listens")
         for _ in range(1500):  # about 150 KB of log: more than a terminal keeps
             process.send_signal(signal.SIGHUP)
             daemon.ask(c[1].socket, "version", timeout=10)

@@ -120,7 +120,7 @@ static int check_init(const char *noun)
 		return virt_fail(
 		    VIRT_REFUSED,
 		    "the %s's systemd is older than version 231, and would hang with cgroup v2: "
-		    "take a newer system, or run this one in a virtual machine",
+		    "take a newer one, or run this system in a virtual machine",
 		    noun);
 	return VIRT_DONE;
 }
