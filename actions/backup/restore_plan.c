@@ -1,0 +1,403 @@
+/*
+ * restore_plan.c: chooses the host, the new disks and the definition of a restore.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/backup/restore_plan.h"
+#include "actions/backup/verb_backup.h"
+#include "actions/drbd/drbd_disks.h"
+#include "actions/storage/disk_plan.h"
+#include "actions/storage/volume_disks.h"
+#include "actions/vm/definition/disk_rewrite.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/placement_rule.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/migration/migration_steps.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_replica_steps.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
+
+#define REFUSE(code, ...) (verdict_why(r->why, STEP_FAILED, __VA_ARGS__), (code))
+#define NAME_ATTEMPTS 100
+
+struct restorer {
+	const struct plan_context *context;
+	struct step_why *why;
+	const json_t *manifest;
+	struct bytes xml;
+	struct vm_definition definition;
+	struct vm_place place; /* with a row if it is replaced in place */
+	bool leaves_dead_host;
+	struct vm_seen present;
+	struct disk_list disks;
+	struct disk_changes changes;
+};
+
+static const char *given(const struct restorer *r, const char *name)
+{
+	return arguments_get(r->context->arguments, name);
+}
+
+/* ---- where it goes ---- */
+
+static int check_off(struct restorer *r)
+{
+	const struct vm_row *row = r->place.row;
+	if (vm_state_alive(vm_state_lately(r->context->view, &r->present, r->place.node.name,
+	                                   r->context->now_wall)))
+		return REFUSE(-EBUSY, "it is running: essaim vm shutdown %s",
+		              SHELL_WORD(row->name));
+	if (r->present.digest != 0 && r->present.digest != vm_digest(row->definition))
+		return REFUSE(-EAGAIN, VM_CHANGED_MEANWHILE);
+	r->why->text[0] = '\0';
+	vm_object_to_history(&r->present, r->why);
+	return r->why->text[0] != '\0' ? -EBUSY : 0;
+}
+
+/* The place of a machine that exists: its own host, or another one if that is dead. */
+static int place_present(struct restorer *r)
+{
+	const struct engine_view *view = r->context->view;
+	const char *name = given(r, "node");
+	struct engine_member node;
+	int status = vm_place_kept(r->context, &r->place, r->why);
+	if (status != 0)
+		return status;
+	const struct engine_member home = r->place.node;
+	bool away = home.id == 0 || home.state == UNREACHABLE;
+	if (!away && name != NULL && strcmp(name, home.name) != 0)
+		return REFUSE(-EINVAL,
+		              "it is restored in place on %s: leave out --node, or " OTHER_NAME,
+		              home.name);
+	if (!away)
+		return vm_place_of(r->context, &r->place, r->why);
+	if (name == NULL || !leave_surely_off(view, r->place.row->node)) {
+		char id[17];
+		node_id_format(r->place.row->node, id);
+		return REFUSE(
+		    -EHOSTUNREACH,
+		    "its host does not answer. If it is dead, run essaim node declare-dead "
+		    "%s, and choose another host with --node; or " OTHER_NAME,
+		    home.id != 0 ? home.name : id);
+	}
+	status = vm_host_named(r->context, name, &r->place.row->uuid, &node, r->why);
+	if (status == 0)
+		status = vm_driver_check(view, &node, &r->place.row->uuid, r->why);
+	if (status == 0)
+		status = placement_check(view, r->place.row, &node, r->why);
+	r->place.node = node;
+	r->leaves_dead_host = true;
+	return status;
+}
+
+static int place_machine(struct restorer *r)
+{
+	static struct vm_kept existing; /* too large for the stack */
+	struct plan_context with_definition = *r->context;
+	const char *typed = given(r, "confirm");
+	with_definition.blob = r->xml;
+	if (given(r, "as") != NULL || !vm_find(r->context->view, given(r, "name"), &existing, NULL))
+		return vm_place_new(&with_definition, &r->definition, &r->place, r->why);
+	if (vm_definition_read(r->xml, &r->definition) != NULL ||
+	    strcmp(r->definition.vm.name, given(r, "name")) != 0)
+		return REFUSE(-EINVAL, "the backup has no valid definition");
+	if (!vm_uuid_equal(&existing.row.uuid, &r->definition.vm.uuid))
+		return REFUSE(-EEXIST, "the backup is of another machine than '%s': " OTHER_NAME,
+		              existing.row.name);
+	int status = place_present(r);
+	if (status != 0)
+		return status;
+	vm_described(r->context->view, r->place.row, &r->present);
+	status = r->leaves_dead_host ? 0 : check_off(r);
+	if (status == 0 && (typed == NULL || strcmp(typed, r->place.row->name) != 0))
+		return REFUSE(-EINVAL,
+		              "this replaces the machine, so --confirm must repeat its name");
+	return status;
+}
+
+/* ---- the disks ---- */
+
+static const char *present_path(const struct restorer *r, const char *label)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&r->present.needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK && backup_takes_disk(&need) &&
+		    strcmp(need.label, label) == 0)
+			return need.source;
+	}
+	return NULL;
+}
+
+struct format_search {
+	const char *label;
+	bool qcow2;
+};
+
+static void note_format(void *context, const struct written_need *written)
+{
+	struct format_search *search = context;
+	if (backup_takes_disk(&written->need) && strcmp(written->need.label, search->label) == 0)
+		search->qcow2 = strcmp(written->format, "qcow2") == 0;
+}
+
+static bool is_qcow2(const struct restorer *r, const char *label)
+{
+	struct format_search search = {.label = label};
+	vm_needs_walk(r->place.row->definition, note_format, &search);
+	return search.qcow2;
+}
+
+/* NAME or NAME-disk2, and if that is taken NAME-restored, NAME-restored2 and so on. */
+static void choose_name(const struct restorer *r, const struct disk_request *request,
+                        char out[VOLUME_TITLE_MAX + 1])
+{
+	char disk[16] = "", attempt[24] = "";
+	struct volume_row taken;
+	const char *storage = request->storage != NULL ? request->storage : "",
+		   *file = strrchr(request->path, '/') + 1;
+	if (r->disks.count > 0)
+		say(disk, sizeof disk, "-disk%u", r->disks.count + 1);
+	for (unsigned i = 1; i <= NAME_ATTEMPTS; i++) {
+		say(out, VOLUME_TITLE_MAX + 1, "%.60s%s%s", r->definition.vm.name, disk, attempt);
+		volume_name_make_legal(out);
+		if (!volume_find(r->context->view, storage, out, r->place.node.id, &taken, NULL) &&
+		    !volume_find(r->context->view, storage, out, 0, &taken, NULL) &&
+		    (strncmp(file, out, strlen(out)) != 0 ||
+		     strchr(".", file[strlen(out)]) == NULL))
+			return;
+		say(attempt, sizeof attempt, "-restored%.0u", i == 1 ? 0 : i);
+	}
+}
+
+static int choose_source(struct restorer *r, const json_t *saved, struct storage_row *storage,
+                         struct disk_request *request)
+{
+	const char *label = backup_text(saved, "target");
+	const char *path = r->disks.move ? present_path(r, label) : NULL;
+	bool known;
+	if (path != NULL) {
+		request->path = path;
+		request->format = is_qcow2(r, label) ? "qcow2" : "raw";
+		known = disk_storage_of(r->context->view, r->place.node.id, path, storage);
+	} else {
+		known =
+		    storage_find(r->context->view, backup_text(saved, "storage"), storage, NULL);
+	}
+	if (request->storage == NULL && known)
+		request->storage = storage->name;
+	if (request->storage == NULL && path == NULL)
+		return REFUSE(
+		    -EINVAL,
+		    "the storage of its disk %.16s is not declared in this cluster: choose "
+		    "one of essaim storage list with --storage",
+		    label);
+	return 0;
+}
+
+static int add_disk(struct restorer *r, const json_t *saved)
+{
+	char name[VOLUME_TITLE_MAX + 1];
+	struct storage_row storage;
+	struct step_why user;
+	struct disk_request request = {.path = NO_SOURCE,
+	                               .format = "raw",
+	                               .to_format = "raw",
+	                               .storage = given(r, "storage"),
+	                               .name = name};
+	json_int_t size = json_integer_value(json_object_get(saved, "size")),
+		   data = json_integer_value(json_object_get(saved, "data"));
+	if (size <= 0 || (uint64_t)size > DISK_STREAM_MAX || data < 0 || data > size ||
+	    r->changes.count == VM_DISKS_MAX)
+		return REFUSE(-EINVAL, "the backup's list of disks is malformed");
+	int status = choose_source(r, saved, &storage, &request);
+	if (status != 0)
+		return status;
+	choose_name(r, &request, name);
+	status = disks_add(r->context->view, &r->disks, &request, r->why);
+	if (status != 0)
+		return status;
+	struct disk_copy *disk = &r->disks.disks[r->disks.count - 1];
+	bool replaces = strcmp(disk->from.path, NO_SOURCE) != 0;
+	if (r->place.row != NULL && r->place.row->restart && !disk->to.shared &&
+	    disk->to.kind != DISK_DEVICE)
+		return REFUSE(-EINVAL,
+		              "on a local storage it could not fail over: choose another one with "
+		              "--storage, or run essaim vm set %s --ha no",
+		              SHELL_WORD(r->place.row->name));
+	if (replaces && disk_used_by_another(r->context, &disk->from, &r->place.node,
+	                                     &r->definition.vm.uuid, &user))
+		return REFUSE(-EBUSY, "%s cannot be replaced (%s): " OTHER_NAME, disk->from.path,
+		              user.text);
+	disk->size_bytes = (uint64_t)size;
+	disk->data_bytes = (uint64_t)data;
+	struct disk_change *change = &r->changes.list[r->changes.count++];
+	*change = (struct disk_change){.path = disk->to.path, .block = disk->to.kind != DISK_FILE};
+	say(change->label, sizeof change->label, "%s", backup_text(saved, "target"));
+	return 0;
+}
+
+/* In place, an excluded disk stays as it is. A new machine must not write to the original's. */
+static void add_excluded(struct restorer *r, const char *label)
+{
+	if (label == NULL || r->changes.count == VM_DISKS_MAX)
+		return;
+	const char *path = r->place.row != NULL ? present_path(r, label) : NULL;
+	struct storage_row storage;
+	if (path != NULL && r->leaves_dead_host &&
+	    !(disk_storage_of(r->context->view, r->place.node.id, path, &storage) &&
+	      storage.shared))
+		path = NULL;
+	struct disk_change *change = &r->changes.list[r->changes.count++];
+	*change = (struct disk_change){.path = path,
+	                               .block = path != NULL && disk_path_is_device(path),
+	                               .qcow2 = path != NULL && is_qcow2(r, label)};
+	say(change->label, sizeof change->label, "%s", label);
+}
+
+static int list_disks(struct restorer *r)
+{
+	const json_t *disks = json_object_get(r->manifest, "disks"),
+		     *excluded = json_object_get(r->manifest, "excluded");
+	int status = 0;
+	r->disks.source = r->disks.target = r->place.node.id;
+	r->disks.move = r->place.row != NULL && !r->leaves_dead_host;
+	r->disks.keeps_volumes = true;
+	vm_uuid_text(&r->definition.vm.uuid, r->disks.owner);
+	for (size_t i = 0; status == 0 && i < json_array_size(disks); i++)
+		status = add_disk(r, json_array_get(disks, i));
+	for (size_t i = 0; status == 0 && i < json_array_size(excluded); i++)
+		add_excluded(r, json_string_value(json_array_get(excluded, i)));
+	return status;
+}
+
+/* ---- the plan ---- */
+
+/* What the machine is going to lack. */
+static void describe_omissions(const struct restorer *r, struct step_why *out)
+{
+	char text[DISK_PATH_SIZE + 96];
+	struct vm_need need;
+	for (uint32_t i = r->disks.count; i < r->changes.count; i++) {
+		say(text, sizeof text, "%s was excluded from the backup, and %s",
+		    r->changes.list[i].label,
+		    r->changes.list[i].path != NULL ? "stays as it is" : "is missing");
+		say_more(out->text, sizeof out->text, text);
+	}
+	for (uint32_t cursor = 0; vm_needs_next(&r->present.needs, &cursor, &need);) {
+		bool known = !backup_takes_disk(&need);
+		for (uint32_t i = 0; i < r->changes.count; i++)
+			known = known || strcmp(r->changes.list[i].label, need.label) == 0;
+		say(text, sizeof text, "%s is not in the backup, and is detached but not deleted",
+		    need.source);
+		if (!known)
+			say_more(out->text, sizeof out->text, text);
+	}
+}
+
+/* The memo gets the beginning of the outcome. False: it is full. */
+static bool describe_plan(const struct restorer *r, struct operation_plan *out)
+{
+	char text[DISK_PATH_SIZE + 64], backup[64];
+	struct step_why omissions = {""}, outcome;
+	say(backup, sizeof backup, "the backup %.*s of %.32s", BACKUP_ID_SIZE - 1,
+	    given(r, "backup"), backup_text(r->manifest, "time"));
+	say(out->told, sizeof out->told, "%s '%s' on %s %s %s",
+	    r->place.row != NULL ? "replace" : "create", r->definition.vm.name, r->place.node.name,
+	    r->place.row != NULL ? "by" : "from", backup);
+	for (uint32_t i = 0; i < r->disks.count; i++) {
+		say(text, sizeof text, "write %s to %s", r->changes.list[i].label,
+		    r->changes.list[i].path);
+		say_more(out->told, sizeof out->told, text);
+	}
+	describe_omissions(r, &omissions);
+	say_more(out->told, sizeof out->told, omissions.text);
+	if (r->disks.move)
+		say_more(out->told, sizeof out->told, "keep the replaced disks until they expire");
+	verdict_why(&outcome, STEP_OK, "'%s' is restored from %s, and is off",
+	            r->definition.vm.name, backup);
+	say_more(outcome.text, sizeof outcome.text, omissions.text);
+	for (char *at = outcome.text; (at = strchr(at, '\n')) != NULL;)
+		*at = ' ';
+	return memo_set(out->memo, "outcome", outcome.text);
+}
+
+/* Otherwise the next start or fail-over would load the present state from its DRBD volume. */
+static bool note_state_volume(const struct restorer *r, struct operation_plan *out)
+{
+	static struct vm_needs needs; /* too large for the stack */
+	const struct vm_replicas *replicas = vm_replicas_of(r->context->view, r->place.row);
+	vm_needs_written(r->xml, &needs);
+	if (!replicas->has_state ||
+	    drbd_side_of(r->context->view, &replicas->state, r->place.node.id) < 0 ||
+	    (!vm_needs_find(&needs, NEED_NVRAM, NULL) && !vm_needs_find(&needs, NEED_TPM, NULL)))
+		return true;
+	return memo_set(out->memo, "state_volume", "yes") && drbd_lock(out, replicas->state.name);
+}
+
+static bool note_settings(const struct restorer *r, struct operation_plan *out)
+{
+	char text[SETTINGS_TEXT_MAX] = "{}";
+	if (r->leaves_dead_host)
+		return memo_set(out->memo, "dead_host", "yes") && note_state_volume(r, out);
+	if (r->place.row != NULL)
+		return memo_set_hex(out->memo, "digest", vm_digest(r->place.row->definition)) &&
+		       disks_lock(r->context->view, &r->present, r->place.node.id, &out->locks) &&
+		       note_state_volume(r, out);
+	return (given(r, "as") != NULL ||
+	        json_dumpb(json_object_get(r->manifest, "settings"), text, sizeof text - 1,
+	                   JSON_COMPACT) < sizeof text) &&
+	       memo_set(out->memo, "settings", text);
+}
+
+static int store(struct restorer *r, struct operation_plan *out)
+{
+	struct repository repository;
+	int status = repository_find(r->context->view, given(r, "repository"), &repository, r->why);
+	if (status != 0)
+		return status;
+	size_t size = disk_rewrite(r->xml, &r->changes, (char *)out->blob + out->blob_size,
+	                           VM_DEFINITION_MAX - 64); /* A UUID may be added. */
+	out->blob_size += (uint32_t)size;
+	return size > 0 && describe_plan(r, out) &&
+	               memo_set(out->memo, "repository", repository.name) && note_settings(r, out)
+	           ? 0
+	           : REFUSE(-EFBIG,
+	                    "its definition does not fit the backup's disks, or is too long");
+}
+
+static int plan_manifest(struct restorer *r, struct operation_plan *out)
+{
+	int status = place_machine(r);
+	if (status == 0)
+		status =
+		    vm_plan(&r->place, r->definition.vm.name, &r->definition.vm.uuid, out, r->why);
+	if (status == 0)
+		status = list_disks(r);
+	if (status != 0)
+		return status;
+	out->targets[out->target_count++] = r->place.node.id;
+	status = disks_plan(r->context, &r->disks, out, r->why);
+	if (status == 0)
+		status = drbd_disks_plan(r->context, out, r->why);
+	return status != 0 ? status : store(r, out);
+}
+
+int restore_plan(const struct plan_context *context, struct operation_plan *out,
+                 struct step_why *why)
+{
+	static struct restorer r; /* too large for the stack */
+	json_t *manifest = context->blob.size == 0 ? NULL
+	                                           : json_loadb((const char *)context->blob.data,
+	                                                        context->blob.size, 0, NULL);
+	r = (struct restorer){.context = context,
+	                      .why = why,
+	                      .manifest = manifest,
+	                      .xml = text_bytes(backup_text(manifest, "definition"))};
+	int status = plan_manifest(&r, out);
+	json_decref(manifest);
+	return status;
+}
