@@ -118,7 +118,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .finish = true, .input = true, .options = "",
 		.words = "attach-state detach-state drop-state "
 		         "show define accept undefine start shutdown stop reboot reset pause resume manual automatic rename halt off "
-		         "describe release media grow departs receives sent received thaw yield proceed discard vacate observe "
+		         "describe release media grow departs track receives sent received thaw yield proceed discard vacate observe "
 		         "try attach detach plug unplug archive switch unmirror repoint park unpark variables",
 		.deadline = MINUTE, .output_max = KILOBYTES(64),
 	},

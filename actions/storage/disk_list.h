@@ -30,9 +30,10 @@
 	"--image converts it"
 
 enum copy_exit { COPY_DONE = 0, COPY_FAILED = 1, COPY_INTERRUPTED = 3 };
-#define COPY_ADVANCED "advanced\n" /* in the output of a `pull` that has written something */
-#define COPY_OFFSET "offset "      /* and a number: where an interrupted `fetch` can continue */
-#define COPY_QCOW2 "qcow2\n"       /* in the output of a `fetch` that has received such an image */
+#define COPY_ADVANCED "advanced\n"  /* in the output of a `pull` that has written something */
+#define COPY_OFFSET "offset "       /* and a number: where an interrupted `fetch` can continue */
+#define COPY_UNTRACKED "untracked " /* and a reason: an `update` has compared everything */
+#define COPY_QCOW2 "qcow2\n"        /* in the output of a `fetch` that has received such an image */
 /* For a live copy, `create` prints one letter for each disk. This one: its pool zeroes new chunks.
  */
 #define COPY_ZEROED 'z'

@@ -58,6 +58,7 @@ essaim_drbd = executable('essaim-drbd', drbd_sources, 'lvm/tools.c', '../control
   c_args: strict, dependencies: [actions, proto, jansson], install: true, install_dir: libexec)
 channel_sources = files('copy/channel.c', 'copy/forward.c', 'copy/nbd_filter.c', '../net/channel_message.c')
 copy_sources = files(
+  'copy/changes.c',
   'copy/channel.c',
   'copy/feed.c',
   'copy/forward.c',
@@ -71,6 +72,7 @@ copy_sources = files(
   'copy/send.c',
   'copy/sources.c',
   'copy/space.c',
+  'copy/stamp.c',
   'copy/system.c',
   'copy/targets.c',
   'copy/verify.c',
@@ -85,7 +87,9 @@ essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_
 driver_sources = files('virt/host.c', 'virt/inactive_volume.c', 'virt/inspect.c')
 permit_sources = files('virt/permit.c', '../control/control_frame.c')
 lxc_sources = files(
+  'copy/stamp.c',
   'lxc/all_guests.c',
+  'lxc/block_trace.c',
   'lxc/config.c',
   'lxc/container.c',
   'lxc/definition.c',
@@ -100,6 +104,7 @@ lxc_sources = files(
   'lxc/supervisor.c',
   'lxc/system.c',
   'lxc/template.c',
+  'lxc/tracker.c',
   'lxc/usage.c',
   'lxc/volume.c',
   'lxc/watch.c',
@@ -174,6 +179,7 @@ backup_sources = files(
   'copy/image.c',
   'copy/logical.c',
   'copy/space.c',
+  'copy/stamp.c',
   'copy/system.c',
   'copy/targets.c',
   'copy/verify.c',

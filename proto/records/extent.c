@@ -20,7 +20,7 @@ bool extent_decode(struct bytes message, uint64_t rest, struct extent *out)
 	for (int i = 1; i <= 8; i++)
 		out->number = out->number << 8 | message.data[i];
 	memcpy(out->hash, message.data + 9, EXTENT_HASH_SIZE);
-	if (out->kind != EXTENT_ERROR &&
+	if (out->kind != EXTENT_ERROR && out->kind != EXTENT_UNTRACKED &&
 	    out->payload.size != (out->kind == EXTENT_DATA ? out->number : 0))
 		return false;
 	switch (out->kind) {
@@ -32,11 +32,14 @@ bool extent_decode(struct bytes message, uint64_t rest, struct extent *out)
 	case EXTENT_WANT_BLOCKS:
 	case EXTENT_ZEROS:
 	case EXTENT_HOLE:
+	case EXTENT_SAME:
 		return out->number <= rest;
 	case EXTENT_END:
 		return rest == 0;
 	case EXTENT_START:
 	case EXTENT_ERROR:
+	case EXTENT_UNTRACKED:
+	case EXTENT_WANT_CHANGES:
 		return true;
 	}
 	return false;

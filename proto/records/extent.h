@@ -4,6 +4,8 @@
  *
  *     target: WANT_HASHES or WANT_DATA     source: START, then DATA, HASH, ZEROS or HOLE..., END
  *     target: WANT_BLOCKS and HASH         source: DATA of that size; this may be repeated
+ *     target: WANT_CHANGES                 source: START, then DATA, SAME, ZEROS or HOLE..., END
+ *                                          or, if it does not know them: UNTRACKED
  */
 #ifndef ESSAIM_EXTENT_H
 #define ESSAIM_EXTENT_H
@@ -23,9 +25,12 @@ enum extent_kind {
 	EXTENT_HASH = 5,
 	EXTENT_ZEROS = 6, /* allocated at the source */
 	EXTENT_HOLE = 7,
-	EXTENT_END = 8,          /* the stamp again */
-	EXTENT_ERROR = 9,        /* an enum extent_retry; the payload is the reason */
-	EXTENT_WANT_BLOCKS = 10, /* their offset; wire version 6 */
+	EXTENT_END = 8,           /* the stamp again */
+	EXTENT_ERROR = 9,         /* an enum extent_retry; the payload is the reason */
+	EXTENT_WANT_BLOCKS = 10,  /* their offset; wire version 6, like those below */
+	EXTENT_WANT_CHANGES = 11, /* the unit in which the target allocates space, or 0 */
+	EXTENT_SAME = 12,         /* the size; it was not written since the first copy began */
+	EXTENT_UNTRACKED = 13,    /* 0; the payload is the reason */
 };
 
 enum extent_retry { EXTENT_FINAL = 0, EXTENT_RETRY = 1, EXTENT_RETRY_FROM_START = 2 };

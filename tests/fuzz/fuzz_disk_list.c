@@ -37,7 +37,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (extent_decode(input, rest, &extent)) {
 		extent_write_header(&extent, header);
 		assert(memcmp(header, data, sizeof header) == 0);
-		assert(extent.kind == EXTENT_ERROR || extent.payload.size <= rest);
+		assert(extent.kind == EXTENT_ERROR || extent.kind == EXTENT_UNTRACKED ||
+		       extent.payload.size <= rest);
 	}
 	return 0;
 }

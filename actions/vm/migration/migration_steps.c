@@ -7,6 +7,7 @@
 #include "actions/vm/migration/migration_checks.h"
 
 #define RETRY_FOR (60 * SECOND)
+#define TRACKER_SPARE_SECONDS 600 /* for the steps before and after the first copy */
 
 enum source_state migration_source(const char *memo)
 {
@@ -163,6 +164,11 @@ CHECK(migration_target_guards)
 
 /* ---- a container's copy while it runs ---- */
 
+CHECK(migration_tracks)
+{
+	return migration_has(context->memo, MIGRATION_ACTIVE) ? disks_any(context, why) : STEP_SKIP;
+}
+
 CHECK(migration_copies_early)
 {
 	return migration_has(context->memo, MIGRATION_ACTIVE) ? disks_offline(context, why)
@@ -173,6 +179,28 @@ BUILD(migration_inspect_early)
 {
 	bool runs = migration_has(context->memo, MIGRATION_ACTIVE);
 	return (runs ? disks_inspect_early : disks_inspect)(context, out, why);
+}
+
+/* The step has no undo, so that a dead source cannot delay one. The tracker ends by itself. */
+BUILD(migration_track)
+{
+	if (!disks_of(context, &list) || !vm_ask_driver(context, "track", out))
+		return false;
+	command_word(out, "%s", list.tag);
+	command_word(out, "%llu", (unsigned long long)list.retry_seconds + TRACKER_SPARE_SECONDS);
+	return true;
+}
+
+JUDGE(migration_rest_copied)
+{
+	const char *said = result->out.size > 0 ? (const char *)result->out.data : "";
+	const char *reason = strstr(said, COPY_UNTRACKED);
+	if (result->code != COPY_DONE || reason == NULL)
+		return disks_pulled(context, result, why);
+	reason += strlen(COPY_UNTRACKED);
+	return verdict_why(why, STEP_OK,
+	                   "the whole volume was compared after the shutdown, because %.*s",
+	                   (int)strcspn(reason, "\n"), reason);
 }
 
 BUILD(migration_copy_rest)

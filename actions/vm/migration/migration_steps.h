@@ -26,9 +26,12 @@ JUDGE(migration_judge_source);
 BUILD(migration_ask_target);
 JUDGE(migration_judge_target);
 CHECK(migration_target_guards);
+CHECK(migration_tracks);
 CHECK(migration_copies_early);
 BUILD(migration_inspect_early);
+BUILD(migration_track);
 BUILD(migration_copy_rest);
+JUDGE(migration_rest_copied);
 BUILD(migration_define);
 BUILD(migration_discard);
 JUDGE(migration_discarded);
@@ -51,13 +54,15 @@ JUDGE(migration_retry);
 	DRBD_OPEN_SOURCES(MIGRATION_SOURCE, .harmless = true), \
 	DISKS_STEP("inspect the disks", MIGRATION_SOURCE, .check = disks_any, .act = {migration_inspect_early, disks_inspected}, \
 	           .harmless = true, .cancellable = true, .timeout = LVM_TIMEOUT), \
+	DISKS_STEP("track its writes", MIGRATION_SOURCE, .check = migration_tracks, .act = {migration_track, vm_did}, \
+	           .harmless = true, .cancellable = true, .optional = true, .timeout = CHANGING), \
 	DRBD_CREATE_TARGETS(MIGRATION_TARGET), \
 	DISKS_CREATE(MIGRATION_TARGET), \
 	DISKS_STEP("copy while it runs", MIGRATION_TARGET, .check = migration_copies_early, .act = {disks_pull_early, disks_pulled}, \
 	           .harmless = true, .cancellable = true, .timeout = DISKS_COPY_TIMEOUT)
 #define MIGRATION_COPY_REST \
 	DRBD_OPEN_SOURCES(MIGRATION_SOURCE, .harmless = true), \
-	DISKS_STEP("copy and verify", MIGRATION_TARGET, .check = disks_offline, .act = {migration_copy_rest, disks_pulled}, \
+	DISKS_STEP("copy and verify", MIGRATION_TARGET, .check = disks_offline, .act = {migration_copy_rest, migration_rest_copied}, \
 	           .harmless = true, .cancellable = true, .timeout = DISKS_COPY_TIMEOUT)
 /* clang-format on */
 

@@ -5,7 +5,7 @@
  *     create        on the target: makes the targets; `remove` undoes it
  *     pull          on the target: copies and verifies, through channels to `send INDEX`
  *                   If the list is live, the sources may change, and the copy stays unfinished
- *     update        like `pull` after such a copy: it fetches only the blocks that differ
+ *     update        like `pull` after such a copy: it fetches only the blocks that have changed
  *     fetch OFFSET  the same for a stream, through a channel to `feed KIND OFFSET STAMP`
  *     publish       on the target: gives the disk of a stream its final name
  *     release       on the target: drops the proof that the files are this operation's

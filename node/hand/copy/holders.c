@@ -5,14 +5,12 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "node/hand/copy/copy.h"
+#include "node/hand/copy/stamp.h"
 
 /* QEMU announces its use of an image by locks on these bytes. They also work across NFS. */
 #define QEMU_READS 100
@@ -21,10 +19,6 @@
 
 #define ATTEMPTS 20
 #define ATTEMPT_US 100000
-
-/* Fields of /sys/block/NAME/stat. */
-#define SECTORS_WRITTEN 7
-#define SECTORS_DISCARDED 14
 
 static bool is_locked(int fd, off_t byte)
 {
@@ -82,29 +76,15 @@ void exclude_qemu(int fd)
 	fcntl(fd, F_OFD_SETLK, &lock); /* without locks, the stamp still reveals a writer */
 }
 
-static uint64_t sectors_changed(dev_t device)
-{
-	char path[64], line[512], *at = line;
-	uint64_t sum = 0;
-	snprintf(path, sizeof path, "/sys/dev/block/%u:%u/stat", major(device), minor(device));
-	FILE *in = fopen(path, "re");
-	if (in == NULL || fgets(line, sizeof line, in) == NULL)
-		fail_errno("read", path);
-	fclose(in);
-	for (int field = 1; field <= SECTORS_DISCARDED; field++) {
-		uint64_t value = strtoull(at, &at, 10);
-		sum += field == SECTORS_WRITTEN || field == SECTORS_DISCARDED ? value : 0;
-	}
-	return sum;
-}
-
 uint64_t write_stamp(int fd)
 {
 	struct stat file;
+	uint64_t stamp = 0;
 	if (fstat(fd, &file) < 0)
 		fail_errno("examine", "the source");
-	if (!S_ISBLK(file.st_mode))
-		return (uint64_t)file.st_mtim.tv_sec * 1000000000 + (uint64_t)file.st_mtim.tv_nsec;
-	fsync(fd); /* cached writes are counted only when they reach the device */
-	return sectors_changed(file.st_rdev);
+	if (S_ISBLK(file.st_mode))
+		fsync(fd); /* cached writes are counted only when they reach the device */
+	if (!stamp_of(&file, &stamp))
+		fail_errno("read the statistics of", "the source");
+	return stamp;
 }

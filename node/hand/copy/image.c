@@ -3,8 +3,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libnbd.h>
+#include <linux/fs.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -89,6 +91,9 @@ void image_open_source(const char *path, bool qcow2, struct image *out)
 void image_open_changing(const char *path, struct image *out)
 {
 	open_plain(path, path, O_RDONLY, out);
+	out->direct_fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	if (out->direct_fd < 0 && disk_path_is_device(path))
+		fail_errno("open", path);
 }
 
 void image_open_target(const char *path, const char *title, bool qcow2, struct image *out)
@@ -155,6 +160,12 @@ void image_write(const struct image *image, uint64_t offset, struct bytes data)
 			fail_errno("write", image->title);
 		done += (size_t)written;
 	}
+}
+
+uint64_t image_allocation_unit(const struct image *image)
+{
+	unsigned size = 0;
+	return ioctl(image->fd, BLKIOOPT, &size) == 0 ? size : 0;
 }
 
 void image_sync(const struct image *image)

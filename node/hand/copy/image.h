@@ -15,7 +15,8 @@
 struct image {
 	const char *title;
 	int fd;
-	int direct_fd; /* of a target; -1 if its file system has no direct I/O */
+	int direct_fd; /* of a target or a changing source; -1 if its file system has no direct I/O
+	                */
 	struct nbd_handle *nbd;
 	uint64_t size_bytes;
 };
@@ -37,6 +38,8 @@ void image_read(const struct image *image, uint64_t offset, size_t size, uint8_t
 const uint8_t *image_read_back(const struct image *image, uint64_t offset, size_t size,
                                struct image_window *window);
 void image_write(const struct image *image, uint64_t offset, struct bytes data);
+/* A multiple of the chunk size if the device is thin, or lies on a thin one. 0: it has none. */
+uint64_t image_allocation_unit(const struct image *image);
 void image_sync(const struct image *image);
 /* The number of bytes from `offset` on that are known to be zero without reading them. */
 uint64_t image_hole(const struct image *image, uint64_t offset);

@@ -3,7 +3,8 @@
  *
  * It compares the source's hashes with its own disk up to the first difference, and asks for the
  * data from there. So a copy resumes without a checkpoint, and trusts nothing from before a crash.
- * An update goes on comparing, and gets each extent that differs over a second channel.
+ * An update asks for the blocks that were written since the first copy began. If the source does
+ * not know them, it compares everything, and gets each extent that differs over a second channel.
  * A stream cannot be read twice. It resumes behind the part that an earlier run has verified.
  */
 #include <errno.h>
@@ -117,15 +118,22 @@ static void request(struct channel *channel, const struct extent *extent)
 	channel_send(channel, (struct bytes){header, sizeof header});
 }
 
-/* Returns the source's stamp. */
-static uint64_t ask(struct pull *p, enum extent_kind wish)
+/* False: the wish was for the changes, and the source does not know them. */
+static bool ask(struct pull *p, enum extent_kind wish, uint64_t number, uint64_t *out_stamp)
 {
 	open_channel(p, &p->channel);
-	request(&p->channel, &(struct extent){.kind = wish, .number = p->offset});
+	request(&p->channel, &(struct extent){.kind = wish, .number = number});
 	struct extent start = receive(p, &p->channel);
+	if (start.kind == EXTENT_UNTRACKED && wish == EXTENT_WANT_CHANGES) {
+		dprintf(STDOUT_FILENO, COPY_UNTRACKED "%.*s\n", (int)start.payload.size,
+		        (const char *)start.payload.data);
+		channel_close(&p->channel);
+		return false;
+	}
 	if (start.kind != EXTENT_START)
 		fail("the source sent an unexpected message");
-	return start.number;
+	*out_stamp = start.number;
+	return true;
 }
 
 /*
@@ -183,6 +191,13 @@ static bool patch(struct pull *p, const struct extent *wanted)
 	return true;
 }
 
+static bool is_in_place(struct pull *p, const struct extent *extent)
+{
+	if (extent->kind == EXTENT_SAME)
+		return p->updates;
+	return extent->kind == EXTENT_HASH && (has_data(p, extent) || patch(p, extent));
+}
+
 /* False: the target differs at p->offset. */
 static bool follow(struct pull *p)
 {
@@ -191,8 +206,7 @@ static bool follow(struct pull *p)
 		bool zeros = extent.kind == EXTENT_ZEROS || extent.kind == EXTENT_HOLE;
 		if (extent.kind == EXTENT_DATA)
 			write_data(p, &extent);
-		else if (!zeros && (extent.kind != EXTENT_HASH ||
-		                    (!has_data(p, &extent) && !patch(p, &extent))))
+		else if (!zeros && !is_in_place(p, &extent))
 			return false;
 		if (!zeros) {
 			submit_zeros(p, p->offset);
@@ -241,6 +255,24 @@ static void report_format(const struct pull *p)
 		dprintf(STDOUT_FILENO, COPY_QCOW2);
 }
 
+static void transfer(struct pull *p)
+{
+	/* A write may expose old data in its chunk (submit_zeros), so all of that must be checked.
+	 */
+	bool may_be_thin = p->disk->to.kind == DISK_DEVICE || p->disk->to.pool[0] != '\0';
+	uint64_t unit = may_be_thin ? image_allocation_unit(&p->image) : 0;
+	uint64_t later_stamp = 0;
+	if (!p->updates || !ask(p, EXTENT_WANT_CHANGES, unit, &p->stamp))
+		ask(p, p->list->stream_bytes > 0 ? EXTENT_WANT_DATA : EXTENT_WANT_HASHES, p->offset,
+		    &p->stamp);
+	if (follow(p))
+		return;
+	channel_close(&p->channel);
+	ask(p, EXTENT_WANT_DATA, p->offset, &later_stamp);
+	if (!follow(p))
+		fail("the source sent an unexpected message");
+}
+
 static void pull_disk(const struct disk_list *list, uint32_t index, uint64_t offset, bool updates,
                       struct progress *progress)
 {
@@ -259,13 +291,7 @@ static void pull_disk(const struct disk_list *list, uint32_t index, uint64_t off
 	if (p.image.size_bytes < disk->size_bytes)
 		fail("'%s' is smaller than its source", disk->to.path);
 	image_sync(&p.image);
-	p.stamp = ask(&p, list->stream_bytes > 0 ? EXTENT_WANT_DATA : EXTENT_WANT_HASHES);
-	if (!follow(&p)) {
-		channel_close(&p.channel);
-		ask(&p, EXTENT_WANT_DATA);
-		if (!follow(&p))
-			fail("the source sent an unexpected message");
-	}
+	transfer(&p);
 	channel_close(&p.channel);
 	if (p.patching)
 		channel_close(&p.patches);

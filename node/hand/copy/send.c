@@ -3,10 +3,12 @@
  */
 #include "node/hand/copy/send.h"
 
+#include <fcntl.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "node/hand/copy/changes.h"
 #include "node/hand/copy/channel.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/verify.h"
@@ -38,12 +40,16 @@ static void refuse(const char *reason)
 	channel_answer(&channel, reason);
 }
 
+static void send_text(enum extent_kind kind, uint64_t number, const char *text)
+{
+	memcpy(send_buffer(), text, strlen(text) + 1);
+	send_extent(&(struct extent){.kind = kind, .number = number, .payload.size = strlen(text)},
+	            0);
+}
+
 void send_error(const char *reason, enum extent_retry retry)
 {
-	memcpy(send_buffer(), reason, strlen(reason) + 1);
-	send_extent(
-	    &(struct extent){.kind = EXTENT_ERROR, .number = retry, .payload.size = strlen(reason)},
-	    0);
+	send_text(EXTENT_ERROR, retry, reason);
 }
 
 static void send_failure(const char *reason)
@@ -87,24 +93,64 @@ bool send_blocks(struct sender *s, size_t size)
 	return true;
 }
 
-/* A broken connection is the target's to report. */
-static void send_disk(struct sender *s, uint64_t offset, bool live)
+/* Sends at most `limit` bytes from *offset on, and advances it. */
+static bool send_next(struct sender *s, uint64_t *offset, uint64_t limit, bool live)
 {
-	bool connected = send_number(EXTENT_START, write_stamp(s->image.fd));
-	while (connected && offset < s->image.size_bytes) {
-		uint64_t hole = smaller(image_hole(&s->image, offset), HOLE_MAX);
-		uint64_t size =
-		    hole > 0 ? hole : smaller(s->image.size_bytes - offset, EXTENT_DATA_MAX);
-		if (hole == 0)
-			image_read(&s->image, offset, size, send_buffer());
-		connected = hole > 0 ? send_number(EXTENT_HOLE, hole) : send_blocks(s, size);
-		offset += size;
-	}
-	if (!connected)
-		return;
+	static struct image_window window;
+	uint64_t start = *offset, hole = smaller(image_hole(&s->image, start), limit);
+	uint64_t size = hole > 0 ? hole : smaller(limit, EXTENT_DATA_MAX);
+	*offset += size;
+	if (hole > 0)
+		return send_number(EXTENT_HOLE, hole);
+	/* A mounted file system writes past the cache of its device, which may thus be stale. */
+	if (live)
+		memcpy(send_buffer(), image_read_back(&s->image, start, size, &window), size);
+	else
+		image_read(&s->image, start, size, send_buffer());
+	return send_blocks(s, size);
+}
+
+static void send_end(const struct sender *s, bool live)
+{
 	if (!live)
 		require_no_writer(s->image.title);
 	send_number(EXTENT_END, write_stamp(s->image.fd));
+}
+
+/* A broken connection is the target's to report. */
+static void send_disk(struct sender *s, uint64_t offset, bool live)
+{
+	uint64_t size = s->image.size_bytes;
+	bool connected = send_number(EXTENT_START, write_stamp(s->image.fd));
+	while (connected && offset < size)
+		connected = send_next(s, &offset, smaller(size - offset, HOLE_MAX), live);
+	if (connected)
+		send_end(s, live);
+}
+
+static void send_changes(struct sender *s, const struct disk_list *list, uint64_t unit)
+{
+	const char *reason = NULL;
+	uint64_t stamp = write_stamp(s->image.fd), offset = 0;
+	struct changes_file *changes = changes_load(list, stamp, &reason);
+	if (changes == NULL) {
+		send_text(EXTENT_UNTRACKED, 0, reason);
+		return;
+	}
+	changes_widen(changes, unit);
+	posix_fadvise(s->image.fd, 0, 0, POSIX_FADV_RANDOM);
+	s->with_data = true;
+	bool connected = send_number(EXTENT_START, stamp);
+	while (connected && offset < s->image.size_bytes) {
+		uint64_t same = changes_run(changes, offset, false, UINT64_MAX);
+		offset += same;
+		connected = same > 0
+		                ? send_number(EXTENT_SAME, same)
+		                : send_next(s, &offset,
+		                            changes_run(changes, offset, true, HOLE_MAX), false);
+	}
+	if (connected)
+		send_end(s, false);
 }
 
 static bool receive_request(uint64_t rest, struct extent *out)
@@ -147,7 +193,7 @@ bool send_accept(uint64_t size_bytes, struct extent *out_request)
 	if (channel_answer(&channel, NULL) != 0 || !receive_request(size_bytes, out_request))
 		return false;
 	if (out_request->kind != EXTENT_WANT_DATA && out_request->kind != EXTENT_WANT_HASHES &&
-	    out_request->kind != EXTENT_WANT_BLOCKS)
+	    out_request->kind != EXTENT_WANT_BLOCKS && out_request->kind != EXTENT_WANT_CHANGES)
 		fail("the target's request is malformed");
 	return true;
 }
@@ -159,16 +205,20 @@ void copy_send(const struct disk_list *list, uint32_t index)
 	struct extent request;
 	send_begin();
 	logical_activate(&disk->from, false);
-	if (list->live)
+	if (list->live) {
+		changes_keep_tracking(list);
 		image_open_changing(disk->from.path, &s.image);
-	else
+	} else {
 		image_open_source(disk->from.path, disk->from.qcow2 && !disk->verbatim, &s.image);
+	}
 	if (s.image.size_bytes != disk->size_bytes)
 		fail("'%s' has changed its size during the copy", disk->from.path);
 	if (send_accept(disk->size_bytes, &request)) {
 		s.with_data = request.kind == EXTENT_WANT_DATA;
 		if (request.kind == EXTENT_WANT_BLOCKS)
 			send_on_demand(&s, request);
+		else if (request.kind == EXTENT_WANT_CHANGES)
+			send_changes(&s, list, request.number);
 		else
 			send_disk(&s, request.number, list->live);
 	}

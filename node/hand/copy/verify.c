@@ -7,6 +7,7 @@
 
 #define BATCH_DATA_BYTES ((uint64_t)16 << 20)
 #define BATCH_ZERO_BYTES ((uint64_t)256 << 20)
+#define GAP_MAX EXTENT_DATA_MAX /* between two ranges that are read back together */
 
 static struct image_window window; /* of the thread */
 
@@ -74,7 +75,8 @@ static void compare_ranges(const struct image *image, const struct batch *batch)
 	while (range < end) {
 		const struct range *last = range;
 		uint64_t start = range->offset;
-		while (last + 1 < end && last[1].offset + last[1].size - start <= IMAGE_WINDOW)
+		while (last + 1 < end && last[1].offset + last[1].size - start <= IMAGE_WINDOW &&
+		       last[1].offset - (last->offset + last->size) <= GAP_MAX)
 			last++;
 		const uint8_t *data =
 		    image_read_back(image, start, last->offset + last->size - start, &window);

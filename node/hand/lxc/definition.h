@@ -10,7 +10,8 @@
 #define CONTAINER_MEMORY_MIN ((uint64_t)16 << 20)
 #define CONTAINER_CPUS_MAX 4096
 #define CONTAINER_DESCRIPTION_MAX 500 /* below XML_VALUE_MAX, so that a cut text is noticed */
-#define CONTAINER_DISK "root"         /* the target of its disk */
+#define CONTAINER_RUN_FOLDER "/run/essaim-lxc"
+#define CONTAINER_DISK "root" /* the target of its disk */
 
 struct container_card {
 	char bridge[VM_BRIDGE_MAX + 1], mac[18];

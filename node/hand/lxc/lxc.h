@@ -18,6 +18,8 @@
  *                                   volumes, or without any from a tar archive on its input. JSON
  *                                   also has "shifted", "from_lxc", "total_bytes" and the address
  *     personalize UUID VOLUME       gives a copy of a root its own identity, with the same input
+ *     track UUID TAG SECONDS        starts a tracker for that operation. It ends with the run, or
+ *                                   once no copy has read the volume for that long
  *     exec UUID JSON                '+', then the frames of node/net/exec_stream.h. JSON has
  *                                   "command", and perhaps "terminal": {"type", "rows", "columns"}
  *
@@ -42,7 +44,7 @@
 #include "node/hand/virt/host.h"
 #include "node/hand/virt/inspect.h"
 
-#define RUN_FOLDER "/run/essaim-lxc"
+#define RUN_FOLDER CONTAINER_RUN_FOLDER
 #define SERVICE_SOCKET RUN_FOLDER "/service.sock"
 #define CGROUP_ROOT "/sys/fs/cgroup"
 #define GUEST_IDS 65536U /* of users, and of groups; a range begins at a multiple of it */
@@ -198,6 +200,9 @@ void service_answer(int code);
 
 /* supervisor.c: returns when the container is off again, or has not started. */
 int supervise(const struct container *container);
+
+/* tracker.c: returns when the tracking has ended, or has not started. */
+int track_writes(const char *uuid, const char *tag, const char *idle_seconds);
 
 /* config.c: LXC's configuration. The root must be mounted at run_path(uuid, "/root"). */
 int config_write(const struct container *container, const char *cgroup, uint32_t first_id);

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/hand/copy/changes.h"
 #include "node/hand/lxc/lxc.h"
 
 #define OPEN_FOLDERS_MAX 16
@@ -196,8 +197,8 @@ static int remove_entry(const char *path, const struct stat *file, int type, str
 
 void run_forget(const char *uuid)
 {
-	static const char *const suffixes[] = {RUN_RECORD, RUN_FAILED, RUN_STOP,
-	                                       RUN_RESET,  RUN_LOG,    RUN_LOCK};
+	static const char *const suffixes[] = {RUN_RECORD, RUN_FAILED, RUN_STOP,      RUN_RESET,
+	                                       RUN_LOG,    RUN_LOCK,   CHANGES_SUFFIX};
 	struct run_record record;
 	if (run_record_read(uuid, &record))
 		run_cgroup_remove(&record);

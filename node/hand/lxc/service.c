@@ -6,7 +6,7 @@
  *
  * Only root may call. If the caller ends or shuts down its side, the command is ended. The answer
  * comes after the command's last process, so its mounts are gone by then. A container's supervisor
- * answers as soon as init runs, and stays.
+ * answers as soon as init runs, and stays. A tracker answers once it is ready, and stays too.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -217,7 +217,9 @@ int service_serve(void)
 	umask(077);
 	mkdir(RUN_FOLDER, 0711);
 	chmod(RUN_FOLDER, 0711);
-	if (count != 2 || strcmp(words[0], "start") != 0)
+	if (count == 4 && strcmp(words[0], "track") == 0)
+		code = track_writes(words[1], words[2], words[3]);
+	else if (count != 2 || strcmp(words[0], "start") != 0)
 		code = work_in_child(words, count);
 	else if ((code = container_load(words[1], &container)) == VIRT_DONE)
 		code = supervise(&container);

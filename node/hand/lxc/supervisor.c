@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "node/hand/copy/changes.h"
 #include "node/hand/lxc/lxc.h"
 
 /* systemd leaves the IDs from 0x70000000 to 0x7ffdffff unused. The package reserves them. */
@@ -63,6 +64,7 @@ static int take_lock(const struct run *r)
 	}
 	file_write(run_path(r->uuid, RUN_FAILED), "");
 	unlink(run_path(r->uuid, RUN_STOP));
+	unlink(run_path(r->uuid, CHANGES_SUFFIX));
 	return VIRT_DONE;
 }
 

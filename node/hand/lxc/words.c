@@ -332,6 +332,11 @@ static int receives(struct task *t)
 	return code == VIRT_DONE ? print_arrival(t, &t->container) : code;
 }
 
+static int track(struct task *t)
+{
+	return service_call(WORDS("track", t->uuid, t->words[0], t->words[1]));
+}
+
 static int discard(struct task *t)
 {
 	int code = t->defined && strcmp(t->words[0], "any") == 0 ? stop(t) : VIRT_DONE;
@@ -463,6 +468,7 @@ static const struct word {
     {"admits", 0, OBJECTIONS, admits},
     {"departs", 2, OBJECTIONS, departs},
     {"receives", 2, OBJECTIONS, receives},
+    {"track", 2, EXISTING, track},
     {"discard", 1, SHOWN, discard},
     {"serial", 0, EXISTING, console},
     {"exec", 1, EXISTING, execute},
