@@ -1,4 +1,4 @@
-"""What essaim adds to a Debian container's start, and to its downtime in a migration on shared storage.
+"""What essaim adds to a Debian container's start, and to its downtime in a migration.
 
 The baseline is LXC's own tools with the same configuration and volume. The downtime is that of a service in the guest,
 by the guest's clock.
@@ -14,6 +14,8 @@ from container_site import Site, site
 from report import figure, talk
 
 TRIALS = 11
+COPY_TRIALS = 5
+BALLAST_GIB = 2
 UNIT = """[Unit]
 After=network.target
 [Service]
@@ -55,10 +57,33 @@ class Plain:
         return (ended - began) * 1000
 
 
-def downtimes(s: Site) -> list[float]:
+def downtimes(s: Site, trials: int = TRIALS) -> list[float]:
     """Those of the last trials. The last line is a start."""
-    times = [float(line) for line in s.sh("mail", "cat /times").split()][-2 * TRIALS - 2:]
+    times = [float(line) for line in s.sh("mail", "cat /times").split()][-2 * trials - 2:]
     return [(start - stop) * 1000 for stop, start in zip(times[::2], times[1::2])]
+
+
+def move_with_its_disk(s: Site) -> list[float]:
+    for _ in range(COPY_TRIALS):
+        s.run("vm", "confirm", "mail")
+        s.run("vm", "migrate", "mail", "--to", "n1" if "n2" in s.seen("mail") else "n2")
+        await_boot(s.command("mail"))
+    return downtimes(s, COPY_TRIALS)[1:]
+
+
+def measure_copies(s: Site, own: float) -> None:
+    s.run("volume", "extend", "vms/mail", f"+{BALLAST_GIB + 1}G")
+    s.sh("mail", f"head -c {BALLAST_GIB}G /dev/urandom >/ballast; sync")
+    s.run("vm", "migrate", "mail", "--storage", "local")
+    await_boot(s.command("mail"))
+    tracked = move_with_its_disk(s)
+    for host in s.hosts.values():
+        host.run("mount", "-t", "tmpfs", "tmpfs", "/sys/kernel/tracing", "-o", "size=4k")
+        host.run("sh", "-c", "cd /sys/kernel/tracing; mkdir -p events/block/block_bio_queue; "
+                             ": >events/block/block_bio_queue/format")
+    for name, values in (("tracked", tracked), ("not tracked", move_with_its_disk(s))):
+        figure("containers", 3, "default", f"the same with {BALLAST_GIB} GiB on a local disk, writes {name}, ms",
+               [ours - own for ours in values], None, 0)
 
 
 def measure(s: Site) -> None:
@@ -91,6 +116,7 @@ def measure(s: Site) -> None:
            [ours - start for ours in starts], 100, 0)
     figure("containers", 3, "default", "downtime of a migration, more than the guest's own stop and boot, ms",
            [ours - own for ours in downtimes(s)[1:]], 500, 0)
+    measure_copies(s, own)
 
 
 def containers() -> None:

@@ -30,6 +30,7 @@
 #define SAMPLE_US 200
 #define LOOK_MS 1000
 #define CLOSING_MS 20
+#define MISCOUNTED "its device has counted other writes than were tracked"
 #define PRIORITY (-10) /* The guest must not keep us from emptying the buffers. */
 
 struct tracker {
@@ -161,14 +162,21 @@ static const char *follow(struct tracker *t, int supervisor, int64_t idle_ms)
 static const char *finish(struct tracker *t)
 {
 	struct stat volume;
-	int64_t surplus = 0;
-	if (stat(t->record.volume, &volume) < 0 || !stamp_of(&volume, &t->file->stamp) ||
-	    !measure_surplus(t, &surplus))
+	int64_t surplus = 0, end = clock_ms() + LOOK_MS;
+	bool known = stat(t->record.volume, &volume) == 0 && stamp_of(&volume, &t->file->stamp);
+	/* Another container may have taken the loop device already, and be writing to it. */
+	for (; known; usleep(SAMPLE_US)) {
+		bool writing = is_writing(t);
+		known = measure_surplus(t, &surplus);
+		if (!writing && surplus >= t->surplus)
+			break;
+		if (clock_ms() > end)
+			return MISCOUNTED;
+	}
+	if (!known)
 		return "its device was removed too soon";
-	if (t->trace.lost || surplus != t->surplus)
-		return "its device has counted other writes than were tracked";
-	t->file->complete = true;
-	return NULL;
+	t->file->complete = !t->trace.lost && surplus == t->surplus;
+	return t->file->complete ? NULL : MISCOUNTED;
 }
 
 int track_writes(const char *uuid, const char *tag, const char *idle_seconds)
