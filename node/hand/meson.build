@@ -97,6 +97,7 @@ lxc_sources = files(
   'lxc/guest_setup.c',
   'lxc/hotplug.c',
   'lxc/main.c',
+  'lxc/moves.c',
   'lxc/old_root.c',
   'lxc/run_state.c',
   'lxc/service.c',

@@ -1,29 +1,17 @@
 /*
  * words.c: the commands about one container.
  */
-#include <errno.h>
-#include <fcntl.h>
+#include "node/hand/lxc/words.h"
+
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_definition.h"
-#include "node/hand/lxc/lxc.h"
 #include "node/hand/virt/permit.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
-
-#define SECTOR_BYTES 512
-
-struct task {
-	const char *uuid;
-	char **words;
-	bool defined;
-	struct container container; /* if `defined`, or once a command has parsed its input */
-	char xml[VM_DEFINITION_MAX + 1];
-};
 
 static int show(struct task *t)
 {
@@ -44,7 +32,7 @@ static int require_state(const struct task *t, enum vm_state wanted)
 
 /* ---- definitions ---- */
 
-static int read_definition(struct task *t)
+int task_read_definition(struct task *t)
 {
 	size_t size = 0;
 	if (!virt_read_input(t->xml, sizeof t->xml, &size))
@@ -61,11 +49,11 @@ static int save_xml(struct task *t)
 
 static int define(struct task *t)
 {
-	int code = read_definition(t);
+	int code = task_read_definition(t);
 	return code == VIRT_DONE ? container_save(&t->container) : code;
 }
 
-static int undefine(struct task *t)
+int word_undefine(struct task *t)
 {
 	int code = t->defined ? require_state(t, VM_OFF) : VIRT_DONE;
 	return t->defined && code == VIRT_DONE ? container_remove(&t->container) : code;
@@ -78,7 +66,7 @@ static int release(struct task *t)
 		return virt_fail(VIRT_USAGE, "a digest has 16 hexadecimal digits");
 	if (t->defined && vm_digest(text_bytes(t->container.xml)) != digest)
 		return virt_fail(VIRT_REFUSED, "it was edited just now: try again");
-	return undefine(t);
+	return word_undefine(t);
 }
 
 static int change_name(struct task *t)
@@ -189,7 +177,7 @@ static int start(struct task *t)
 	return refused > 0 ? VIRT_REFUSED : service_call(WORDS("start", t->uuid));
 }
 
-static int stop(struct task *t)
+int word_stop(struct task *t)
 {
 	json_t *uuids = json_pack("[s]", t->uuid);
 	int code = containers_stop(uuids);
@@ -238,111 +226,6 @@ static int thaw(struct task *t)
 	return run_freeze(t->uuid, false);
 }
 
-/* ---- moves ---- */
-
-static int describe(struct task *t)
-{
-	struct vm_seen vm;
-	if (t->defined)
-		container_see(&t->container, true, &vm);
-	return virt_print(t->defined ? &vm : NULL);
-}
-
-static int observe(struct task *t)
-{
-	const char *disk = t->container.definition.disk;
-	return access(disk, F_OK) == 0 || virt_volume_is_inactive(disk)
-	           ? VIRT_DONE
-	           : virt_fail(VIRT_REFUSED, "%s is missing", disk);
-}
-
-static int check(struct task *t)
-{
-	return run_state(t->uuid) == VM_OFF ? container_ready(&t->container, false) : VIRT_DONE;
-}
-
-static int accepts(struct task *t)
-{
-	int code = read_definition(t);
-	return code == VIRT_DONE ? container_ready(&t->container, false) : code;
-}
-
-static int print_arrival(const struct task *t, const struct container *container)
-{
-	struct vm_seen vm;
-	if (run_state(t->uuid) != VM_OFF)
-		return virt_fail(VIRT_REFUSED, "an earlier copy of it is running on the new host");
-	container_describe(container, true, &vm);
-	return virt_print(&vm);
-}
-
-static int admits(struct task *t)
-{
-	int code = accepts(t);
-	return code == VIRT_DONE ? print_arrival(t, &t->container) : code;
-}
-
-/* See node/hand/virt/migrate.h. A container has no platform and no CDs. */
-static int departs(struct task *t)
-{
-	struct stat file = {0};
-	if (strcmp(t->words[1], "offline") != 0)
-		return virt_fail(VIRT_REFUSED, "a container cannot migrate live");
-	int code = describe(t);
-	if (code != VIRT_DONE || !t->defined)
-		return code;
-	printf(",");
-	if (disk_labels_have(t->words[0], CONTAINER_DISK)) {
-		int fd = open(t->container.definition.disk, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-		off_t size = fd < 0 || fstat(fd, &file) < 0 ? 0 : lseek(fd, 0, SEEK_END);
-		printf(" %lld %lld", size > 0 ? (long long)size : 0,
-		       (long long)file.st_blocks * SECTOR_BYTES);
-		if (fd >= 0)
-			close(fd);
-	}
-	printf("\n{}\n");
-	return VIRT_DONE;
-}
-
-static int check_options(const struct container_definition *d, const char *word)
-{
-	json_t *options = json_loads(word, 0, NULL);
-	json_int_t promised = json_integer_value(json_object_get(options, "promised"));
-	int code = options == NULL
-	               ? virt_fail(VIRT_USAGE, "the options of 'receives' are malformed")
-	               : virt_check_folders(json_object_get(options, "folders"));
-	json_decref(options);
-	return code == VIRT_DONE ? virt_has_memory(d->memory_bytes, (uint64_t)promised) : code;
-}
-
-static int receives(struct task *t)
-{
-	int code = read_definition(t);
-	if (code != VIRT_DONE)
-		return code;
-	for (char **word = t->words + 2; *word != NULL; word++) {
-		if ((**word == '{' ? check_options(&t->container.definition, *word)
-		                   : virt_check_new_file(*word)) != VIRT_DONE)
-			code = VIRT_REFUSED;
-	}
-	if (disk_labels_have(t->words[0], CONTAINER_DISK))
-		t->container.definition.disk[0] = '\0'; /* The copy does not exist yet. */
-	if (code == VIRT_DONE)
-		code = container_ready(&t->container, false);
-	return code == VIRT_DONE ? print_arrival(t, &t->container) : code;
-}
-
-static int track(struct task *t)
-{
-	return service_call(WORDS("track", t->uuid, t->words[0], t->words[1]));
-}
-
-static int discard(struct task *t)
-{
-	int code = t->defined && strcmp(t->words[0], "any") == 0 ? stop(t) : VIRT_DONE;
-	return code == VIRT_DONE ? undefine(t) : code;
-}
-
 /* ---- devices and settings ---- */
 
 static int with_json(struct task *t, int (*change)(struct container *, const json_t *))
@@ -373,7 +256,7 @@ static int save_and_describe(struct task *t, int code)
 {
 	if (code == VIRT_DONE)
 		code = container_save(&t->container);
-	return code == VIRT_DONE ? describe(t) : code;
+	return code == VIRT_DONE ? word_describe(t) : code;
 }
 
 static int attach(struct task *t)
@@ -442,9 +325,9 @@ static const struct word {
 	int (*perform)(struct task *t);
 } table[] = {
     {"show", 0, SHOWN, show},
-    {"describe", 0, 0, describe},
+    {"describe", 0, 0, word_describe},
     {"define", 0, SHOWN, define},
-    {"undefine", 0, SHOWN, undefine},
+    {"undefine", 0, SHOWN, word_undefine},
     {"release", 1, SHOWN, release},
     {"rename", 1, EXISTING | SHOWN, change_name},
     {"repoint", 4, EXISTING | SHOWN, repoint},
@@ -455,21 +338,21 @@ static const struct word {
     {"import", 2, 0, import},
     {"personalize", 1, 0, personalize},
     {"start", 0, EXISTING | SHOWN, start},
-    {"stop", 0, EXISTING | SHOWN, stop},
+    {"stop", 0, EXISTING | SHOWN, word_stop},
     {"shutdown", 0, EXISTING | SHOWN, shut_down},
     {"reboot", 0, EXISTING | SHOWN, ask_reboot},
     {"reset", 0, EXISTING | SHOWN, reset},
     {"pause", 0, EXISTING | SHOWN, freeze},
     {"resume", 0, EXISTING | SHOWN, thaw},
-    {"observe", 0, EXISTING | SHOWN, observe},
-    {"check", 0, EXISTING | OBJECTIONS, check},
-    {"accept", 0, 0, admits},
-    {"accepts", 0, OBJECTIONS, accepts},
-    {"admits", 0, OBJECTIONS, admits},
-    {"departs", 2, OBJECTIONS, departs},
-    {"receives", 2, OBJECTIONS, receives},
-    {"track", 2, EXISTING, track},
-    {"discard", 1, SHOWN, discard},
+    {"observe", 0, EXISTING | SHOWN, word_observe},
+    {"check", 0, EXISTING | OBJECTIONS, word_check},
+    {"accept", 0, 0, word_admits},
+    {"accepts", 0, OBJECTIONS, word_accepts},
+    {"admits", 0, OBJECTIONS, word_admits},
+    {"departs", 2, OBJECTIONS, word_departs},
+    {"receives", 2, OBJECTIONS, word_receives},
+    {"track", 2, EXISTING, word_track},
+    {"discard", 1, SHOWN, word_discard},
     {"serial", 0, EXISTING, console},
     {"exec", 1, EXISTING, execute},
     {"usage", 0, EXISTING, usage},
