@@ -18,8 +18,9 @@
 #include "node/runner/engine_body.h"
 #include "proto/records/vm.h"
 
-#define HELP_OF(c)                                                                                 \
-	(strcmp((c)->verb, "ct compose") == 0 ? "essaim help ct create" : "essaim help vm create")
+#define IS_CONTAINER(c) (strcmp((c)->verb, "ct compose") == 0)
+#define HELP_OF(c) (IS_CONTAINER(c) ? "essaim help ct create" : "essaim help vm create")
+#define REFUSED(c) (IS_CONTAINER(c) ? "'ct create' was refused" : "'vm create' was refused")
 #define USAGE(c, ...)                                                                              \
 	(client_refuse(c, 2, HELP_OF(c), "the command is not understood", __VA_ARGS__), false)
 #define PATH_SIZE 512
@@ -175,8 +176,8 @@ static bool take_volume(struct client *c, const char *title, const struct machin
 	if (volume_place_of(&context, &place, &why) < 0 ||
 	    kept_volume_refuse(context.view, &place.volume, &why) < 0 ||
 	    volume_unused(&context, &place, &why) < 0) {
-		client_refuse(c, 1, "essaim volume list", "'vm create' was refused", "%.170s: %s",
-		              title, why.text);
+		client_refuse(c, 1, "essaim volume list", REFUSED(c), "%.170s: %s", title,
+		              why.text);
 		return false;
 	}
 	if (!place.storage.shared)
@@ -367,7 +368,7 @@ static void compose(struct client *c, const json_t *args, const struct machine_f
 	         (json_array_size(files->devices) > 0 ? VM_EDIT_LEVEL : 5))
 		ask_host(c, args, files, word);
 	else
-		client_refuse(c, 1, "essaim node list", "'vm create' was refused",
+		client_refuse(c, 1, "essaim node list", REFUSED(c),
 		              "these options need every member to run this version of essaim");
 	free(word);
 	json_decref(more);
