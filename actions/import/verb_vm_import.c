@@ -12,6 +12,7 @@
 #include "actions/import/verb_vm_import.h"
 #include "actions/programs.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/volume_disks.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/definition/xml_walk.h"
@@ -22,6 +23,9 @@
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 
 #define COPY_ADVICE "import it as a second guest with --name NAME --copy"
+
+#define TO_BE_COPIED "/imported" /* in the examined definition, for each disk that does not stay   \
+	                          */
 
 enum { SOURCE, TARGET }; /* Both are the machine's host. */
 
@@ -74,7 +78,7 @@ static int add_disk(const struct engine_view *view, const json_t *copy, struct s
 	else
 		say(name, sizeof name, "%s-disk%u", definition.vm.name, list.count + 1);
 	struct disk_request request = {
-	    .path = "/imported", .format = "raw", .storage = storage, .name = name};
+	    .path = TO_BE_COPIED, .format = "raw", .storage = storage, .name = name};
 	int r = choose_storage(view, copy, storage, why);
 	if (r == 0)
 		r = disks_add(view, &list, &request, why);
@@ -138,11 +142,35 @@ static int check_is_new(const struct plan_context *context, struct vm_place *out
 	return search.taken ? -EEXIST : r;
 }
 
+/* The host has refused disks that are open, but a guest that is off has none open. */
+static int check_disks_in_place(const struct plan_context *context, const struct vm_place *place,
+                                struct step_why *why)
+{
+	struct vm_need need;
+	struct step_why user;
+	vm_needs_written(context->blob, &definition.vm.needs);
+	for (uint32_t cursor = 0; vm_needs_next(&definition.vm.needs, &cursor, &need);) {
+		struct disk_copy disk = {0};
+		if (need.kind != NEED_DISK || (need.flags & NEED_READONLY) != 0 ||
+		    strcmp(need.source, TO_BE_COPIED) == 0)
+			continue;
+		disks_describe_source(context->view, place->node.id, need.source, &disk);
+		if (disk_used_by_another(context, &disk.from, &place->node, &definition.vm.uuid,
+		                         &user))
+			return REFUSE(
+			    -EBUSY, "%s cannot stay in place (%s): leave out --in-place to copy it",
+			    need.source, user.text);
+	}
+	return 0;
+}
+
 static int plan_examined(const struct plan_context *context, const json_t *copies,
                          struct operation_plan *out, struct step_why *why)
 {
 	struct vm_place place;
 	int r = check_is_new(context, &place, why);
+	if (r == 0)
+		r = check_disks_in_place(context, &place, why);
 	if (r == 0)
 		r = vm_plan(&place, definition.vm.name, &definition.vm.uuid, out, why);
 	if (r != 0)

@@ -50,6 +50,9 @@ static void say_farewell_at_interrupt(const struct invocation *in, json_int_t nu
 	if (json_member(in->args, "stamp") != NULL)
 		snprintf(farewell, sizeof farewell, "\nthe upload waits: repeat the command to resume it; 'essaim op cancel %lld' stops it\n",
 			 (long long)number);
+	if (json_truth(in->args, "piped"))
+		snprintf(farewell, sizeof farewell, "\nthe pipe ends here, so an unfinished import is rolled back; 'essaim op wait %lld' shows the result\n",
+			 (long long)number);
 	sigaction(SIGINT, &action, NULL);
 }
 
@@ -126,8 +129,8 @@ static int judge(const struct invocation *in, json_t *result, struct failure *f)
 	return f->code;
 }
 
-/* `begun`: somebody told us that it exists. */
-static int wait_for(const struct invocation *in, json_int_t number, bool begun, struct failure *f)
+/* `begun`: somebody told us that it exists. `guest`, from the start of an import, is added to the result unless it is NULL. */
+static int wait_for(const struct invocation *in, json_int_t number, bool begun, json_t *guest, struct failure *f)
 {
 	struct waiting w = {.in = in, .heard = begun};
 	json_t *result = NULL;
@@ -143,6 +146,8 @@ static int wait_for(const struct invocation *in, json_int_t number, bool begun, 
 	}
 	bar_end(&w.bar);
 	signal(SIGINT, SIG_DFL);
+	if (guest != NULL)
+		json_object_set(result, "guest", guest);
 	if (code == CODE_DONE && result != NULL)
 		code = judge(in, result, f);
 	json_decref(result);
@@ -152,7 +157,7 @@ static int wait_for(const struct invocation *in, json_int_t number, bool begun, 
 int operation_wait_perform(struct invocation *in, struct failure *f)
 {
 	int code = operation_prepare(in, f);
-	return code != CODE_DONE ? code : wait_for(in, json_number(in->args, "operation"), false, f);
+	return code != CODE_DONE ? code : wait_for(in, json_number(in->args, "operation"), false, NULL, f);
 }
 
 /* ---- starting ---- */
@@ -205,7 +210,7 @@ static int call_procedure(const struct invocation *in, json_t **out_result, stru
 
 int operation_follow(const struct invocation *in, json_int_t number, struct failure *f)
 {
-	return wait_for(in, number, true, f);
+	return wait_for(in, number, true, NULL, f);
 }
 
 int operation_perform(struct invocation *in, struct failure *f)
@@ -222,7 +227,7 @@ int operation_perform(struct invocation *in, struct failure *f)
 	else if (code == CODE_DONE && (json_truth(in->args, "detach") || number == 0))
 		show_started(in, result);
 	else if (code == CODE_DONE)
-		code = wait_for(in, number, true, f);
+		code = wait_for(in, number, true, json_member(result, "guest"), f);
 	json_decref(result);
 	return code;
 }

@@ -1,5 +1,7 @@
 """`vm import`: machines from the files of Proxmox and VMware."""
 import hashlib
+import json
+import signal
 import subprocess
 import time
 from pathlib import Path
@@ -118,7 +120,9 @@ def archives(clusters: list[Any]) -> None:
     text = (f"{SMALL}ide1: local:7/a.qcow2\n#vzdump#map:ide0:vm-disk-ide0.raw:{MIB}:local:\n"
             f"#vzdump#map:ide1:vm-disk-ide1.qcow2:{len(qcow2)}:local:\n")
     members = {"qemu-server.conf": text.encode(), "vm-disk-ide0.raw": raw, "vm-disk-ide1.qcow2": qcow2}
-    run(s, "vm", "import", write(old / "vzdump-qemu-7-2011.tgz", compressed("gzip", tar(members))), *HERE)
+    file = write(old / "vzdump-qemu-7-2011.tgz", compressed("gzip", tar(members)))
+    result = json.loads(run(s, "vm", "import", file, *HERE, "--json").splitlines()[-1])
+    expect((result["result"], result["guest"]["name"]) == ("done", "vm7"), f"the result names the guest: {result}")
     expect(data_of(s, "vm7") == [raw, inner], "a backup of 1.x has raw and qcow2 disks")
 
 
@@ -253,6 +257,7 @@ def in_place(clusters: list[Any]) -> None:
     before = snapshot(old)
     run(s, *words, "--confirm", "vm7")
     expect(disks(s, "vm7") == [str(disk)] and snapshot(old) == before, "it uses the disk where it is")
+    refused(s, *words, "--name", "second", "--copy", "--confirm", "second", says="'vm7' uses it")
     run(s, "vm", "start", "vm7")
     refused(s, *words[:-1], "--storage", "local", "--name", "copy", says="is in use")
 
@@ -262,7 +267,7 @@ def interrupted(clusters: list[Any]) -> None:
     s, old = import_site(clusters)
     data = contents(24 * MIB)
     whole = b"".join(vma_parts(SMALL, {"drive-ide0": data}))
-    for fault in ("cancel", "client", "daemon", "both"):
+    for fault in ("cancel", "interrupt", "client", "daemon", "both"):
         client = start_piped(s, "--name", "half")
         assert client.stdin is not None
         client.stdin.write(whole[:12 * MIB])  # It returns once the helper reads.
@@ -275,6 +280,9 @@ def interrupted(clusters: list[Any]) -> None:
             run(s, "vm", "delete", "bare", "--confirm", "bare")
             run(s, "volume", "confirm", "bare")
             run(s, "op", "cancel", number)
+        if fault == "interrupt":
+            client.send_signal(signal.SIGINT)
+            expect(b"an unfinished import is rolled back" in client.communicate(timeout=60)[0], "Ctrl-C says so")
         if fault in ("daemon", "both"):
             die(s.h, 1)
         if fault in ("client", "both"):
