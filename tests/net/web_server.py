@@ -119,10 +119,10 @@ def limits(web: Web, token: str) -> None:
     # Bytes that follow a request are not another request, and a client that leaves frees its watch.
     post = b"POST /v1/session HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}"
     expect(raw(web, b"GET /v1/status HTTP/1.1\r\n\r\n" + post * 2).count(b"HTTP/1.1 ") == 1, "one response")
-    for more in (b"", post):
+    for more, status in ((b"", b"200"), (post, b"400")):  # The library would spin on them during a watch.
         with web.connect() as connection:
             connection.sendall(f"GET /v1/watch/keys?progress HTTP/1.1\r\n{bearer}\r\n".encode() + more)
-            expect(connection.recv(12) == b"HTTP/1.1 200", "the watch begins")
+            expect(connection.recv(12) == b"HTTP/1.1 " + status, "the watch begins, unless something follows")
     Client(web, token)("GET /v1/status")
     watchers = [Client(web, token).websocket("/v1/watch/events") for _ in range(25)]
     expect([w.code for w in watchers] == [None] * 24 + ["limit_reached"], "watches are limited")

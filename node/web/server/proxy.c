@@ -32,6 +32,13 @@ static void forward(struct connection *c)
 	const char *why = NULL;
 	c->stage = STAGE_WAITING;
 	connection_await_response(c);
+	/* The library would offer us such bytes again and again, for as long as the watch lasts. */
+	if (c->watches &&
+	    (c->after_head > c->body_size || SSL_pending(lws_get_ssl(c->client)) > 0)) {
+		response_refuse(c, ERROR_INVALID_REQUEST,
+		                "nothing may follow the request for a watch");
+		return;
+	}
 	lws_set_timeout(c->client, NO_PENDING_TIMEOUT, 0);
 	int code = link_open(c, c->watches ? SLOT_WATCH : SLOT_REQUEST, &why);
 	if (code != 0)

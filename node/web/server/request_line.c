@@ -1,5 +1,6 @@
 /*
- * request_line.c: keeps the first line of each connection as it was sent.
+ * request_line.c: keeps the first line of each connection as it was sent, and counts what follows
+ * the head.
  *
  * libwebsockets offers only a rewritten path: "a//b" becomes "a/b", "a+b" becomes "a b" and "a;b"
  * becomes "a,b". A request would then change another key than it names. The library has no hook
@@ -21,6 +22,16 @@ static void record(struct connection *c, const char *data, size_t size)
 	c->line[used] = '\0';
 }
 
+static void count_rest(struct connection *c, const char *data, size_t size)
+{
+	size_t i = 0;
+	for (; i < size && c->empty_line < 2; i++) {
+		if (data[i] != '\r')
+			c->empty_line = data[i] == '\n' ? c->empty_line + 1 : 0;
+	}
+	c->after_head += size - i;
+}
+
 int SSL_read(SSL *ssl, void *buf, int num)
 {
 	struct connection *c;
@@ -29,8 +40,11 @@ int SSL_read(SSL *ssl, void *buf, int num)
 		return SSL_get_error(ssl, 0) == SSL_ERROR_ZERO_RETURN ? 0 : -1;
 	LIST_FOREACH(c, &server.connections, link)
 	{
-		if (!c->has_line && lws_get_ssl(c->client) == ssl)
+		if (lws_get_ssl(c->client) != ssl)
+			continue;
+		if (!c->has_line)
 			record(c, buf, size);
+		count_rest(c, buf, size);
 	}
 	return (int)size;
 }

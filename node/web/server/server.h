@@ -52,6 +52,8 @@ struct connection {
 	char address[FORWARDED_ADDRESS_SIZE]; /* of IPv6, the network /64 */
 	char line[HEAD_MAX];                  /* request_line.c */
 	bool has_line;
+	unsigned empty_line; /* line ends in a row; two end the head */
+	size_t after_head;   /* the bytes that have followed it */
 	enum stage stage;
 	struct evbuffer *to_client, *to_daemon, *from_daemon;
 	struct lws *daemon; /* NULL: there is none, or it has closed */
