@@ -64,7 +64,7 @@ def move(site: Site, words: str, source: tuple[str, str], target: tuple[str, str
     site["c"].sh(f"{EXEC} mail -- dd if=/dev/urandom of=/ballast bs=64k seek=60 count=1 conv=notrunc,fsync </dev/null",
                  limit=200)
     new.sh("rm -f /run/held; touch /run/hold")
-    number = essaim(site, f"vm migrate mail {words} --detach")["operation"]
+    number = int(old.sh(f"essaim --timeout 120s vm migrate mail {words} --detach 2>/dev/null", limit=300))
     wait_for(lambda: "start it" in str(essaim(site, f"op show {number}")) and new.try_("ls /run/held")[0] == 0,
              "the copy is complete", 600, 2)
     sums = checksum(old, source[1]), checksum(new, target[1])
