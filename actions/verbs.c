@@ -30,6 +30,7 @@ static const struct verb *const list[] = {
 	&verb_volume_snapshot,
 	&verb_volume_remove,
 	&verb_volume_forget,
+	&verb_volume_forget_missing,
 	&verb_vm_define,
 	&verb_vm_adopt,
 	&verb_vm_undefine,

@@ -12,6 +12,7 @@ extern const struct verb verb_hook_run; /* hook_run.c */
 extern const struct verb verb_storage_add, verb_storage_set, verb_storage_remove; /* verb_storage.c */
 extern const struct verb verb_volume_create, verb_volume_extend, verb_volume_rename, verb_volume_snapshot,
     verb_volume_remove, verb_volume_forget; /* verb_volume.c */
+extern const struct verb verb_volume_forget_missing; /* verb_volume_missing.c */
 extern const struct verb verb_vm_define, verb_vm_adopt, verb_vm_undefine, verb_vm_shutdown, verb_vm_stop, verb_vm_reboot,
     verb_vm_reset, verb_vm_pause, verb_vm_resume; /* verb_vm.c */
 extern const struct verb verb_node_declare_dead, verb_node_back; /* verb_host.c */

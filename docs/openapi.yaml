@@ -1590,7 +1590,7 @@ paths:
   /v1/volumes/{volume}/forget:
     post:
       operationId: volumeForget
-      summary: "delete the record of a volume whose node has left the cluster"
+      summary: "delete the record of a lost volume"
       x-command: volume forget
       x-role: admin
       parameters:
@@ -1603,6 +1603,8 @@ paths:
               type: object
               additionalProperties: false
               properties:
+                "missing": {"type": "boolean", "description": "its file or logical volume was deleted outside essaim"}
+                "node": {"type": "string", "description": "with --missing: its node, if several have such a volume"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':

@@ -16,6 +16,7 @@ actions_sources += files(
   'verb_volume.c',
   'verb_volume_adopt.c',
   'verb_volume_copy.c',
+  'verb_volume_missing.c',
   'verb_volume_shrink.c',
   'volume_files.c',
   'volume_hosts.c',

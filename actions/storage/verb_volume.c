@@ -276,7 +276,7 @@ static const struct verb_step remove_steps[] = {
 	LVM_UNUSED,
 	{.name = "remove the volume", .check = lvm_only, .act = {lvm_remove, lvm_made}, .probe = {lvm_find_old, lvm_is_gone},
 	 .timeout = LVM_TIMEOUT},
-	{.name = "rename the file for removal", .check = files_only, .act = {files_take, files_done},
+	{.name = "rename the file for removal", .check = files_only, .act = {files_take, files_taken},
 	 .probe = {files_state_old, files_is_taken}, .undo = {files_give_back, files_done}},
 	{.name = "remove the file", .check = files_only, .act = {files_forget, files_done}, .probe = {files_state_old, files_is_gone},
 	 .timeout = WRITING},
@@ -290,8 +290,13 @@ static int plan_forget(const struct plan_context *context, struct operation_plan
 	char lock[OPERATION_SUBJECT_MAX + 1];
 	struct volume_row row;
 	if (!volume_lost(context->view, title, &row)) {
-		verdict_why(why, STEP_FAILED, "no volume '%.170s' is recorded for a former member: essaim volume list", title);
+		verdict_why(why, STEP_FAILED, "no volume '%.170s' is recorded for a former member: essaim volume list. "
+		            "For one that was deleted outside essaim, add --missing", title);
 		return -ENOENT;
+	}
+	if (given(context, "node") != NULL) {
+		verdict_why(why, STEP_FAILED, "--node applies only together with --missing");
+		return -EINVAL;
 	}
 	out->target_count = 1;
 	out->targets[0] = view_anybody(context->view, context->from);
@@ -354,7 +359,9 @@ static const struct verb_argument snapshot_arguments[] = {
 };
 
 static const struct verb_argument remove_arguments[] = {VOLUME, NODE};
-static const struct verb_argument forget_arguments[] = {VOLUME};
+static const struct verb_argument forget_arguments[] = {
+	VOLUME, NODE, {"missing", ARGUMENT_FLAG, false, "its node is a member, but no longer has it"},
+};
 
 #define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
 #define PARTS(name) LIST(argument, name##_arguments), LIST(step, name##_steps), .plan = plan_##name, .rows = rows_##name

@@ -221,10 +221,18 @@ JUDGE(files_looked)
 	if (!read_state(result, &seen))
 		return volume_failed(result, why, STEP_FAILED);
 	if (!seen.there)
-		return verdict_why(why, STEP_FAILED, "the volume's file is missing: it was removed or renamed outside essaim");
+		return verdict_why(why, STEP_FAILED, "the volume's file is missing: it was removed or renamed outside essaim. " FORGET_ADVICE);
 	snprintf(text, sizeof text, "%llu", (unsigned long long)seen.inode);
 	memo_set(context->memo, "inode", text);
 	return STEP_OK;
+}
+
+JUDGE(files_is_missing)
+{
+	struct seen seen;
+	if (!read_state(result, &seen))
+		return volume_failed(result, why, STEP_UNCERTAIN);
+	return seen.there ? STEP_ABSENT : STEP_THERE;
 }
 
 /* ---- making ---- */
@@ -336,6 +344,14 @@ JUDGE(files_is_renamed)
 BUILD(files_take)
 {
 	return with_operation(context, "withdraw", "name", out);
+}
+
+JUDGE(files_taken)
+{
+	enum step_verdict verdict = files_done(context, result, why);
+	if (result->end == COMMAND_EXITED && result->code == FILE_MISSING)
+		say_more(why->text, sizeof why->text, FORGET_ADVICE);
+	return verdict;
 }
 
 JUDGE(files_is_taken)

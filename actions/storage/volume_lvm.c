@@ -206,8 +206,8 @@ JUDGE(lvm_looked)
 		return STEP_FAILED;
 	}
 	if (!seen.there)
-		return verdict_why(why, STEP_FAILED, "'%s' has no volume with the tag '%s' any more: it was removed outside essaim", w.group,
-		                   w.tag);
+		return verdict_why(why, STEP_FAILED, "'%s' has no volume with the tag '%s' any more: it was removed outside essaim. "
+		                   FORGET_ADVICE, w.group, w.tag);
 	if (strcmp(seen.name, w.name) != 0)
 		return verdict_why(why, STEP_FAILED, "it was renamed outside essaim: lvrename %s %s %s", w.group, seen.name, w.name);
 	snprintf(text, sizeof text, "%llu", (unsigned long long)seen.size);

@@ -17,6 +17,8 @@
 #define BUILD(name) bool name(CONTEXT, struct command_line *out, struct step_why *why)
 #define JUDGE(name) enum step_verdict name(CONTEXT, const struct command_result *result, struct step_why *why)
 
+#define FORGET_ADVICE "If it is lost for good, essaim volume forget --missing deletes its record"
+
 /* Is the storage still declared, and, if it is a folder, there by the word of the node itself? Waits for that. */
 CHECK(volume_storage);
 /* The tool's own last line. */
@@ -86,6 +88,7 @@ CHECK(files_only);
 JUDGE(files_done);
 BUILD(files_look);       /* memo inode= */
 JUDGE(files_looked);
+JUDGE(files_is_missing); /* STEP_THERE: it is */
 BUILD(files_make);
 BUILD(files_copy);
 BUILD(files_state);      /* of the new name, with the operation's number */
@@ -101,6 +104,7 @@ BUILD(files_rename);
 BUILD(files_rename_back);
 JUDGE(files_is_renamed);
 BUILD(files_take);       /* the volume becomes pending: nobody can open it by its name */
+JUDGE(files_taken);
 JUDGE(files_is_taken);
 BUILD(files_give_back);
 BUILD(files_forget);

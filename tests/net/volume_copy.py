@@ -77,6 +77,13 @@ def forgotten(clusters):
     wait_for(lambda: not any(node.ask("volume kept")["kept"] for node in site.c), "the record is dropped")
     site.c.refused(1, "volume", "confirm", "local/web", says=["no old disks"])
     expect(kept.read_bytes() == data, "the file is unchanged")
+    site.c.refused(1, "volume", "remove", "local/web", says=["volume forget --missing"])
+    site.c.refused(1, "volume", "forget", "local/web", says=["add --missing"])
+    (site.folder(2) / "web.raw").write_bytes(data)
+    site.c.refused(1, "volume", "forget", "local/web", "--missing", says=["it is not missing"])
+    (site.folder(2) / "web.raw").unlink()
+    site.essaim("volume", "forget", "local/web", "--missing", "--node", "n2")
+    wait_for(lambda: not any(node.ask("volume list")["volumes"] for node in site.c), "the lost copy is forgotten")
 
 
 @case("volume copy: it resumes after the source, the target, its helper and the master are killed", 40)

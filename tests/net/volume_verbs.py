@@ -102,6 +102,12 @@ def on_lvm(clusters):
         essaim(c, 1, "volume", "remove", "fast/shop")
         expect(set(at.truth()) == {"foreign"}, f"only ours is gone: {at.truth()}")
         expect(recorded(c, 1) == {}, "and forgotten")
+        essaim(c, 1, "volume", "create", "fast/lost", "4M", "--inactive")
+        c.refused(1, "volume", "forget", "fast/lost", "--missing", says=["it is not missing"])
+        at.disks.lvm("lvremove", "-y", "vg0/lost")
+        c.refused(1, "volume", "remove", "fast/lost", says=["volume forget --missing"])
+        essaim(c, 1, "volume", "forget", "fast/lost", "--missing")
+        expect(recorded(c, 1) == {}, "so is one that was removed outside essaim")
     finally:
         at.disks.detach()
 

@@ -216,11 +216,15 @@
 	{
 		.noun = "volume", .verb = "forget", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME},
-		.options = {DETACH, DRY_RUN},
-		.summary = "delete the record of a volume whose node has left the cluster",
+		.options = {{"missing", NULL, "missing", OPTION_FLAG, NULL, "its file or logical volume was deleted outside essaim"},
+			    {"node", "NAME", "node", OPTION_TEXT, NULL, "with --missing: its node, if several have such a volume"},
+			    DETACH, DRY_RUN},
+		.summary = "delete the record of a lost volume",
 		.help = "Use it for a volume that 'essaim volume list' shows on 'a node that left': the\n"
 			"node was removed, or has joined again with another key. Such a record prevents\n"
-			"the removal of its storage. The data on that host is not touched.",
+			"the removal of its storage. The data on that host is not touched.\n"
+			"With --missing the node is still a member. It must find the storage, and no\n"
+			"such volume in it.",
 		.examples = {{"essaim volume forget fast/web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/volumes/{volume}/forget", NULL}, .result = "Outcome",
