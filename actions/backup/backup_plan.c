@@ -1,0 +1,258 @@
+/*
+ * backup_plan.c: chooses how `backup run` reads a guest, and what it locks.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/backup/backup_steps.h"
+#include "actions/backup/container_steps.h"
+#include "actions/backup/retention.h"
+#include "actions/drbd/drbd_disks.h"
+#include "actions/engine/workflow.h"
+#include "actions/storage/disk_plan.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/ha/placement_rule.h"
+#include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/vm_steps.h"
+#include "proto/text/value.h"
+
+#define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
+#define LABEL_MAX 63
+
+static struct disk_list list; /* large, and used for the length of one call */
+
+static int check_options(const struct plan_context *context, struct step_why *why)
+{
+	struct retention retention;
+	const char *keep = arguments_get(context->arguments, "keep"),
+		   *label = arguments_get(context->arguments, "label");
+	if (keep != NULL && !retention_parse(keep, &retention))
+		return REFUSE(-EINVAL, RETENTION_FORM);
+	if (label != NULL && (!vm_name_legal(label) || strlen(label) > LABEL_MAX))
+		return REFUSE(-EINVAL, "a label is " VM_GROUP_FORM);
+	return 0;
+}
+
+static int list_disks(const struct plan_context *context, const struct vm_seen *vm,
+                      struct step_why *why)
+{
+	const char *excluded = arguments_get(context->arguments, "exclude");
+	struct vm_need need;
+	if (vm->needs.state == NEEDS_PARTIAL)
+		return REFUSE(-EBUSY, "its disks are not fully known: " VM_PARTIAL_REASON);
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (!backup_takes_disk(&need) || backup_list_has(excluded, need.label))
+			continue;
+		if (need.kind == NEED_REMOTE_DISK)
+			return REFUSE(-EOPNOTSUPP,
+			              "%s is a network disk, which cannot be backed up: add "
+			              "--exclude %s",
+			              need.label, need.label);
+		if (need.kind != NEED_DISK || list.count == DISKS_MAX)
+			continue;
+		struct disk_copy *disk = &list.disks[list.count++];
+		disks_describe_source(context->view, list.source, need.source, disk);
+		disk->to = disk->from;
+	}
+	return 0;
+}
+
+static bool lock_stopped(const struct engine_view *view, const struct vm_seen *vm,
+                         struct operation_plan *out)
+{
+	struct drbd_row resource;
+	for (uint32_t i = 0; i < list.count; i++) {
+		if (drbd_of_path(view, list.disks[i].from.path, &resource, NULL))
+			drbd_lock(out, resource.name);
+	}
+	return memo_set(out->memo, "stopped", "yes") &&
+	       disks_lock(view, vm, list.source, &out->locks);
+}
+
+enum method { READ_STOPPED, READ_RUNNING, READ_SNAPSHOT, STOP_AND_READ };
+
+struct run {
+	struct vm_place place;
+	struct vm_seen vm;
+	enum method method;
+	struct step_why remark;
+};
+
+static struct run run; /* large, and used for the length of one plan */
+
+/* Of the planned guest. With a label, only the disks that have it are counted. */
+static uint32_t count_disks(const char *label, const char *excluded)
+{
+	struct vm_need need;
+	uint32_t count = 0;
+	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);)
+		count += backup_takes_disk(&need) && !backup_list_has(excluded, need.label) &&
+		         (label == NULL || strcmp(label, need.label) == 0);
+	return count;
+}
+
+/* A job with a tag may exclude a disk that only some of its guests have, so that is only noted. */
+static int check_excluded(const struct plan_context *context, struct step_why *why)
+{
+	char label[VM_TARGET_MAX + 2], text[VM_TARGET_MAX + 48];
+	const char *excluded = arguments_get(context->arguments, "exclude");
+	if (count_disks(NULL, excluded) == 0 && count_disks(NULL, NULL) > 0)
+		return REFUSE(-EINVAL, "--exclude leaves none of its disks");
+	run.remark.text[0] = '\0';
+	for (struct bytes item; excluded != NULL && list_next(&excluded, &item);) {
+		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
+		say(text, sizeof text, "it has no disk %s to exclude", label);
+		if (count_disks(label, NULL) == 0)
+			say_more(run.remark.text, sizeof run.remark.text, text);
+	}
+	return 0;
+}
+
+static int choose_for_container(const struct plan_context *context, struct step_why *why)
+{
+	if (list.count != 1)
+		return REFUSE(-EINVAL, "a container must have exactly one volume");
+	if (run.method == READ_STOPPED)
+		return 0;
+	const char *obstacle = container_snapshot_obstacle(context->view, list.source, list.disks);
+	run.method = obstacle == NULL ? READ_SNAPSHOT : STOP_AND_READ;
+	if (obstacle == NULL || arguments_get(context->arguments, "stop") != NULL)
+		return 0;
+	container_needs_stop(obstacle, why);
+	return -EBUSY;
+}
+
+/* Fills `run` and `list`. */
+static int choose_method(const struct plan_context *context, struct step_why *why)
+{
+	int r = check_options(context, why);
+	if (r == 0)
+		r = vm_place_of(context, &run.place, why);
+	if (r != 0)
+		return r;
+	const struct vm_row *row = run.place.row;
+	vm_described(context->view, row, &run.vm);
+	if (run.vm.digest !=
+	    vm_digest(row->definition)) /* The report may be older than a change. */
+		vm_needs_written(row->definition, &run.vm.needs);
+	list = (struct disk_list){.source = row->node, .target = row->node};
+	vm_uuid_text(&row->uuid, list.owner);
+	bool runs = vm_state_alive(vm_state_lately(context->view, &run.vm, run.place.node.name,
+	                                           context->now_wall)) ||
+	            (row->restart && row->wanted == VM_WANTED_RUNNING);
+	run.method = runs ? READ_RUNNING : READ_STOPPED;
+	r = list_disks(context, &run.vm, why);
+	if (r == 0)
+		r = check_excluded(context, why);
+	return r == 0 && vm_is_container(&row->uuid) ? choose_for_container(context, why) : r;
+}
+
+static int plan_guest(const struct plan_context *context, struct operation_plan *out,
+                      struct step_why *why)
+{
+	char lock[VM_UUID_TEXT + 16];
+	const struct vm_row *row = run.place.row;
+	bool locks = run.method == READ_STOPPED || run.method == STOP_AND_READ;
+	int r = locks ? vm_plan(&run.place, row->name, &row->uuid, out, why) : 0;
+	if (r != 0)
+		return r;
+	out->targets[0] = run.place.node.id;
+	out->target_count = 1;
+	say(out->subject, sizeof out->subject, "%s on %s", row->name, run.place.node.name);
+	say(lock, sizeof lock, "backup of %s", list.owner);
+	size_t size =
+	    disk_list_encode(&list, (char *)out->blob, DISK_LIST_TEXT_MAX - DISK_LIST_GROWTH);
+	out->blob[size] = '\0';
+	out->blob_size = (uint32_t)size + 1;
+	return size > 0 && locks_add(&out->locks, false, lock) &&
+	               memo_set(out->memo, "guest", list.owner) &&
+	               memo_set(out->memo, "remark", run.remark.text) &&
+	               (run.method != READ_SNAPSHOT || memo_set(out->memo, "snapshot", "yes")) &&
+	               (!locks || lock_stopped(context->view, &run.vm, out))
+	           ? 0
+	           : REFUSE(-ENAMETOOLONG, "the combined names of its disks are too long");
+}
+
+static int plan_destination(const struct plan_context *context, struct operation_plan *out,
+                            struct step_why *why)
+{
+	struct repository repository;
+	const char *keep = arguments_get(context->arguments, "keep");
+	int r = backup_plan_repository(context, &repository, out, why);
+	if (r == 0)
+		say(out->told, sizeof out->told, "back up '%s' on %s with %u disk%s to '%s'%s%s%s",
+		    run.place.row->name, run.place.node.name, list.count,
+		    list.count == 1 ? "" : "s", repository.name,
+		    run.method == READ_SNAPSHOT   ? " from a snapshot"
+		    : run.method == STOP_AND_READ ? " while it is shut down"
+		                                  : "",
+		    keep != NULL ? ", and then keep " : "", keep != NULL ? keep : "");
+	say_more(out->told, sizeof out->told, run.remark.text);
+	return r;
+}
+
+int backup_plan_run(const struct plan_context *context, struct operation_plan *out,
+                    struct step_why *why)
+{
+	int r = choose_method(context, why);
+	if (r == 0)
+		r = plan_guest(context, out, why);
+	return r == 0 ? plan_destination(context, out, why) : r;
+}
+
+/* ---- a container that is stopped for it ---- */
+
+static bool stops_guest(const struct plan_context *context)
+{
+	struct step_why ignored;
+	return arguments_get(context->arguments, "child") == NULL &&
+	       choose_method(context, &ignored) == 0 && run.method == STOP_AND_READ;
+}
+
+/* A workflow waits for the repository, so the running container is not locked meanwhile. */
+static int plan_in_turn(const struct plan_context *context, struct operation_plan *out,
+                        struct step_why *why)
+{
+	char key[NAME_MAX_SIZE + 1], subject[OPERATION_SUBJECT_MAX + 1];
+	const char *value;
+	int r = choose_method(context, why);
+	if (r == 0)
+		r = plan_destination(context, out, why);
+	if (r != 0)
+		return r;
+	json_t *arguments = json_pack("{s:s}", "child", "yes");
+	for (uint32_t cursor = 0; arguments_next(context->arguments, &cursor, key, &value);)
+		json_object_set_new(arguments, key, json_string(value));
+	say(subject, sizeof subject, "%s on %s", run.place.row->name, run.place.node.name);
+	json_t *children =
+	    json_pack("[o]", workflow_new_child(run.place.row->name, "backup", "run", arguments));
+	r = workflow_plan_children(context, "the backup", subject, children, out, why);
+	json_decref(children);
+	return r;
+}
+
+static enum step_verdict allow_child(CONTEXT, const struct engine_request *child,
+                                     struct step_why *why)
+{
+	return STEP_OK;
+}
+
+const struct verb verb_backup_in_turn = {.noun = "backup",
+                                         .verb = "run",
+                                         .variant = "in turn",
+                                         .applies = stops_guest,
+                                         .level = WORKFLOW_LEVEL,
+                                         .steps = workflow_steps,
+                                         .step_count = 1,
+                                         .plan = plan_in_turn,
+                                         .workflow = allow_child};
+
+bool backup_is_of_container(const struct plan_context *context)
+{
+	struct step_why ignored;
+	return vm_place_kept(context, &run.place, &ignored) == 0 &&
+	       vm_is_container(&run.place.row->uuid);
+}
