@@ -8,6 +8,7 @@ node_sources += files(
   'locate.c',
   'near_names.c',
   'preflight.c',
+  'preflight_checks.c',
   'rekey.c',
   'requests.c',
   'requests_backups.c',
