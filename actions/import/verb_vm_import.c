@@ -24,8 +24,8 @@
 
 #define COPY_ADVICE "import it as a second guest with --name NAME --copy"
 
-#define TO_BE_COPIED "/imported" /* in the examined definition, for each disk that does not stay   \
-	                          */
+/* The path of each disk that does not stay in place, in the examined definition. */
+#define TO_BE_COPIED "/imported"
 
 enum { SOURCE, TARGET }; /* Both are the machine's host. */
 

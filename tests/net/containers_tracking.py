@@ -61,7 +61,8 @@ class Mover:
     def shut_down(self) -> None:
         self.s.execute("web", "rm", "/tmp/stopping")
 
-    def move(self, fault: Callable[["Mover"], None] = lambda _: None, stop: Callable[["Mover"], None] = shut_down) -> str:
+    def move(self, fault: Callable[["Mover"], None] = lambda _: None,
+             stop: Callable[["Mover"], None] = shut_down) -> str:
         """`fault` comes between the first copy and the guest's last writes. Returns what the command says."""
         s = self.s
         self.target.listener.send_signal(signal.SIGSTOP)  # The start would change the copy.

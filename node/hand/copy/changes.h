@@ -37,7 +37,8 @@ static inline size_t changes_file_size(uint64_t volume_bytes)
 static inline void changes_mark(struct changes_file *file, uint64_t offset, uint64_t size)
 {
 	uint64_t end = offset + size < file->size_bytes ? offset + size : file->size_bytes;
-	for (uint64_t block = offset / CHANGES_BLOCK; block * CHANGES_BLOCK < end; block++)
+	for (uint64_t block = offset / CHANGES_BLOCK; offset < end && block * CHANGES_BLOCK < end;
+	     block++)
 		file->bits[block / 8] |= (uint8_t)(1U << block % 8);
 }
 
