@@ -20,7 +20,7 @@ put /dev/urandom /unused $((n * 600)) 1"""
 WORK = "while sleep 1; do date >>/log; sync; done"
 # The start on the target would change the copy. Services for a running container are not held.
 HOLD = """[Service]
-ExecStartPre=/bin/sh -c 'while [ -e /run/hold ] && ! ls /run/essaim-lxc/*.run; do touch /run/held; sleep 1; done'
+ExecStartPre=/bin/sh -c 'while [ -e /run/hold ] && ! ls /run/essaim-lxc/*.run; do sleep 1; done'
 TimeoutStartSec=infinity
 """
 POOL = """modprobe dm-thin-pool; lvcreate -q -L 160M -c 1M -Zn --discards nopassdown -T vg0/pool
@@ -63,10 +63,10 @@ def move(site: Site, words: str, source: tuple[str, str], target: tuple[str, str
     old.sh(f"cat {source[1]} >/dev/null", limit=200)  # The next write makes the device's cache stale.
     site["c"].sh(f"{EXEC} mail -- dd if=/dev/urandom of=/ballast bs=64k seek=60 count=1 conv=notrunc,fsync </dev/null",
                  limit=200)
-    new.sh("rm -f /run/held; touch /run/hold")
+    new.sh("touch /run/hold")
     number = int(old.sh(f"essaim --timeout 120s vm migrate mail {words} --detach 2>/dev/null", limit=300))
-    wait_for(lambda: "start it" in str(essaim(site, f"op show {number}")) and new.try_("ls /run/held")[0] == 0,
-             "the copy is complete", 600, 2)
+    starts = f"journalctl -u essaimd | grep -q 'operation {number}: start it'"
+    wait_for(lambda: new.try_(starts)[0] == 0, "the copy is complete", 600, 2)
     sums = checksum(old, source[1]), checksum(new, target[1])
     new.sh("rm /run/hold")
     result = str(essaim(site, f"op wait {number}"))
