@@ -3,6 +3,7 @@
 The thin pools hold old data and do not zero their chunks, so a write there exposes the rest of its chunk.
 """
 import os
+import re
 from typing import Any
 
 from case import case
@@ -72,7 +73,9 @@ def move(site: Site, words: str, source: tuple[str, str], target: tuple[str, str
     result = str(essaim(site, f"op wait {number}"))
     expect(sums[0] == sums[1] and "whole volume" not in result, f"{words}: {sums} {result}")
     await_boot(site, new.name)
-    essaim(site, "vm confirm mail")
+    advice = re.findall(r"essaim (vm confirm mail|volume remove mirror/mail)", result)
+    expect(advice, f"it says how to remove the old disk: {result}")
+    essaim(site, advice[0])
 
 
 def from_lvm_to_a_pool(site: Site) -> None:

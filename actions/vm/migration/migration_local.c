@@ -221,9 +221,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	if (!moved)
 		memo_get(context->memo, DISKS_SHORTAGE, why->text, sizeof why->text);
 	else if (!migration_has(context->memo, PARTIAL))
-		verdict_why(why, STEP_OK,
-		            "the old disks are kept; to remove them: essaim vm confirm %s",
-		            SHELL_WORD(step_argument(context, "name")));
+		migration_say_kept(context, step_argument(context, "name"), why);
 	return !moved || disks_rows(context, out, why);
 }
 

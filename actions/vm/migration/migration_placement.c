@@ -3,7 +3,6 @@
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/ha/vm_wanted.h"
-#include "proto/text/shell.h"
 
 static node_id source_of(CONTEXT)
 {
@@ -75,9 +74,7 @@ bool migration_rows(CONTEXT, enum operation_state state, struct verb_changes *ou
 		return true;
 	size_t size = migration_definition(context, row, definition, sizeof definition);
 	row->definition = (struct bytes){(const uint8_t *)definition, size};
-	verdict_why(why, STEP_OK,
-	            "the old disks are kept on the source; to remove them: essaim vm confirm %s",
-	            SHELL_WORD(row->name));
+	migration_say_kept(context, row->name, why);
 	/* Without a result the definition was edited meanwhile, and the target records its own. */
 	return size == 0 || vm_change(out, row, false, version);
 }

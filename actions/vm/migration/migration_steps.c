@@ -5,6 +5,7 @@
 #include "actions/programs.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/migration/migration_checks.h"
+#include "proto/text/shell.h"
 
 #define RETRY_FOR (60 * SECOND)
 #define TRACKER_SPARE_SECONDS 600 /* for the steps before and after the first copy */
@@ -59,6 +60,34 @@ size_t migration_definition(CONTEXT, const struct vm_row *row, char *out, size_t
 	return migration_disks(context, &changes) == NULL
 	           ? 0
 	           : disk_rewrite(row->definition, &changes, out, room);
+}
+
+/* A device is not renamed, so `vm confirm` does not know it. */
+void migration_say_kept(CONTEXT, const char *name, struct step_why *why)
+{
+	char title[DISK_OWNER_SIZE];
+	struct step_why line, devices = {""};
+	bool listed = disks_of(context, &list), renamed = false;
+	for (uint32_t i = 0; listed && i < list.count; i++) {
+		const struct disk_end *from = &list.disks[i].from;
+		say(title, sizeof title, "%s/%s", from->storage, from->volume);
+		renamed = renamed || from->kind != DISK_DEVICE;
+		if (from->kind != DISK_DEVICE)
+			continue;
+		if (from->volume[0] != '\0')
+			verdict_why(&line, STEP_OK,
+			            "the old volume stays; to remove it: essaim volume remove %s",
+			            SHELL_WORD(title));
+		else
+			verdict_why(&line, STEP_OK, "the old device %s is unchanged", from->path);
+		say_more(devices.text, sizeof devices.text, line.text);
+	}
+	why->text[0] = '\0';
+	if (renamed)
+		verdict_why(why, STEP_OK,
+		            "the old disks are kept%s; to remove them: essaim vm confirm %s",
+		            list.source != list.target ? " on the source" : "", SHELL_WORD(name));
+	say_more(why->text, sizeof why->text, devices.text);
 }
 
 CHECK(migration_ledger_follows)

@@ -20,6 +20,9 @@ bool migration_disk_words(CONTEXT, bool old, struct command_line *out);
 /* The row's definition with those paths. Returns its size, or 0. */
 size_t migration_definition(CONTEXT, const struct vm_row *row, char *out, size_t room);
 
+/* After a move: what has become of the old disks, and the commands that remove them. */
+void migration_say_kept(CONTEXT, const char *name, struct step_why *why);
+
 CHECK(migration_ledger_follows);
 BUILD(migration_ask_source);
 JUDGE(migration_judge_source);
