@@ -25,7 +25,7 @@ ExecStartPre=/bin/sh -c 'while [ -e /run/hold ] && ! ls /run/essaim-lxc/*.run; d
 TimeoutStartSec=infinity
 """
 POOL = """modprobe dm-thin-pool; lvcreate -q -L 160M -c 1M -Zn --discards nopassdown -T vg0/pool
-lvcreate -q -V 128M -T vg0/pool -n old; yes | head -c 128M | dd of=/dev/vg0/old bs=1M iflag=fullblock oflag=direct
+lvcreate -q -V 160M -T vg0/pool -n old; yes | head -c 160M | dd of=/dev/vg0/old bs=1M iflag=fullblock oflag=direct
 lvremove -qy vg0/old; mkdir -p /run/systemd/system/essaim-lxc@.service.d"""
 
 
