@@ -319,7 +319,10 @@ static int create_container(struct procedure *p)
 	add_settings(args, p->args, json_text(p->args, "name"),
 	             json_member(p->args, "bridge") != NULL);
 	json_object_set(args, "autostart", json_member(p->args, "autostart"));
-	return procedure_finish(p, "create", args);
+	code = procedure_finish(p, "create", args);
+	if (strcmp(p->failure.what, "'vm create' was refused") == 0) /* That is its operation. */
+		snprintf(p->failure.what, sizeof p->failure.what, "'ct create' was refused");
+	return code;
 }
 
 int procedure_ct_create(struct procedure *p)

@@ -89,7 +89,7 @@ static bool runs_there(void *context, const struct engine_member *node, const st
 	if (node->id == s->row->node &&
 	    (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0))
 		return false;
-	verdict_why(s->why, STEP_FAILED, "it is %s on '%s': essaim vm stop %s",
+	verdict_why(s->why, STEP_FAILED, "it is %s on '%s': essaim vm shutdown %s",
 	            vm_state_name(vm->state), node->name, SHELL_WORD(vm->name));
 	return true;
 }

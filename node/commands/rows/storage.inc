@@ -149,7 +149,7 @@
 		.help = "SIZE is the new size, or +SIZE for the amount to add. This command never\n"
 			"shrinks a volume. A running machine gets the new size at once. Partitions and\n"
 			"file systems on the volume do not grow: use growpart, resize2fs or xfs_growfs\n"
-			"in the guest.",
+			"in the guest. The file system of a container does grow.",
 		.examples = {{"essaim volume extend fast/web 40G", NULL}, {"essaim volume extend fast/web +5G", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/volumes/{volume}/extend", NULL}, .result = "Outcome",

@@ -54,7 +54,7 @@
 		.options = {VM_TAG, DETACH, DRY_RUN},
 		.summary = "power off a virtual machine at once, like pulling the plug",
 		.help = "Data that the guest has not written to its disks is lost. A 'vm shutdown' or a\n"
-			"move that is still waiting for the guest is cancelled first.",
+			"'vm start --on' that is still waiting for the guest is cancelled first.",
 		.examples = {{"essaim vm stop web", NULL}},
 		.prepare = CLIENT(prepare_vm_names), .show = CLIENT(show_done),
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/vms/{name}/stop", NULL}, .result = "Outcome",
@@ -120,6 +120,7 @@
 		.help = "From any node. Storage, space, networks, CPU and machine type are checked on the target first.\n"
 			"Local disks are copied to the same path there, unless --storage says otherwise; a backing chain\n"
 			"becomes one image. UEFI variables and TPM state go along, and offline also libvirt's snapshots.\n"
+			"A container is restarted: its volume is copied first, and it is off only for the last changes.\n"
 			"\n"
 			"After a failure or 'op cancel' the machine is where it was. The old disks are kept under\n"
 			"another name until 'vm confirm' or until they expire.",
