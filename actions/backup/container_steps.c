@@ -48,14 +48,6 @@ CHECK(container_must_stop)
 	return verdict_why(why, STEP_FAILED, "it was started just now: try again");
 }
 
-CHECK(container_went_off)
-{
-	enum step_verdict verdict = vm_went_off(context, why);
-	return verdict == STEP_WAIT
-	           ? verdict_why(why, STEP_WAIT, "it was asked to shut down, but is still running")
-	           : verdict;
-}
-
 CHECK(container_was_stopped)
 {
 	return volume_memo_is(context, "state", "running") ? STEP_OK : STEP_SKIP;

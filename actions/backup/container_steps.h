@@ -20,7 +20,6 @@ void container_needs_stop(const char *obstacle, struct step_why *why);
 
 CHECK(container_is_locked);
 CHECK(container_must_stop);
-CHECK(container_went_off);
 CHECK(container_was_stopped);
 CHECK(container_has_snapshot);
 BUILD(container_take_snapshot);

@@ -181,14 +181,13 @@ static BUILD(expire)
 
 static const struct verb_step run_steps[] = {RELEASE, PROMOTE, SAVE, EXPIRE};
 
-/* A shutdown is awaited even after a cancel: a container that is still going down cannot be started. */
 static const struct verb_step container_steps[] = {
 	RELEASE,
 	{.name = "open the repository", .check = is_as_planned, .act = {reach, disks_done}, LOOKS, .timeout = LVM_TIMEOUT},
 	{.name = "read its state", .check = container_is_locked, .act = {vm_show, vm_looked}, LOOKS},
 	{.name = "ask it to shut down", .check = container_must_stop, .act = {vm_shutdown, vm_was_asked_again},
 	 .undo = {vm_start, migration_retry}, .resumable = true, .timeout = CHANGING},
-	{.name = "wait until it is off", .check = container_went_off, .harmless = true, .timeout = OBEYING},
+	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING},
 	PROMOTE,
 	{.name = "freeze it and take a snapshot", .check = container_has_snapshot,
 	 .act = {container_take_snapshot, container_snapshot_taken}, .undo = {container_drop_snapshot, disks_done},

@@ -559,8 +559,8 @@ void master_progress(const struct engine *e, const struct slot *slot, struct eng
 	bool known = view_member_by_id(e->settings.view, slot->row.targets[leg.where], &member);
 	if (known && member.state == UNREACHABLE)
 		say(out->waits, sizeof(out->waits),
-		    "its node '%s' is unreachable: it continues when the node is back",
-		    member.name);
+		    "its node '%s' is unreachable: it continues when the node is back%s",
+		    member.name, slot->verb->silence ? "; if it is dead: essaim node declare-dead" : "");
 	else if (known && is_declared_dead(e, member.id))
 		say(out->waits, sizeof(out->waits), "'%s' was declared dead and must first catch up with the ledger", member.name);
 	else if (slot->reported &&

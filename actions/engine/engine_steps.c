@@ -524,6 +524,7 @@ static void undo_ended(struct engine *e, struct execution *x, enum step_verdict 
                        const char *why)
 {
 	if (verdict == STEP_OK) {
+		note(x, "", why);
 		next_step(x);
 		return;
 	}

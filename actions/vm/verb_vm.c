@@ -160,8 +160,8 @@ static const struct verb_step shutdown_steps[] = {
 	PLACED,
 	LOOK,
 	{.name = "ask the guest to shut down", .check = vm_hears, .act = {vm_shutdown, vm_was_asked}, .repeatable = true, .harmless = true},
-	ASK_AGAIN(vm_went_off),
-	ASK_AGAIN(vm_went_off),
+	ASK_AGAIN(vm_went_off, true),
+	ASK_AGAIN(vm_went_off, true),
 	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING},
 };
 

@@ -166,9 +166,9 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 #define SHUT_DOWN \
 	QUESTION("read its state on the old host", OLD, vm_is_asked, vm_show, vm_looked), \
 	{.name = "ask the guest to shut down", .where = OLD, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
-	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_did}, .timeout = CHANGING}, \
-	ASK_AGAIN(vm_obeyed), \
-	ASK_AGAIN(vm_obeyed), \
+	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_runs_again}, .timeout = CHANGING}, \
+	ASK_AGAIN(vm_obeyed, false), \
+	ASK_AGAIN(vm_obeyed, false), \
 	{.name = "wait until it is off", .where = OLD, .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING}
 #define TAKE_OUT(how) \
 	{.name = "undefine it on the old host", .where = OLD, .check = vm_leaves, .act = {how, vm_forgotten}, \

@@ -110,7 +110,25 @@ CHECK(vm_was_alive)
 
 CHECK(vm_obeyed)
 {
-	return vm_was_alive(context, why) == STEP_SKIP ? STEP_SKIP : vm_went_off(context, why);
+	if (vm_was_alive(context, why) == STEP_SKIP)
+		return STEP_SKIP;
+	enum step_verdict verdict = vm_went_off(context, why);
+	memo_set(context->memo, VM_MEMO_WENT_OFF, verdict == STEP_WAIT ? "no" : "yes");
+	return verdict;
+}
+
+/* A container's driver boots it again once it is off. */
+JUDGE(vm_runs_again)
+{
+	char name[VM_NAME_MAX + 1] = "", off[4] = "";
+	struct vm_uuid uuid;
+	enum step_verdict verdict = vm_did(context, result, why);
+	memo_get(context->memo, VM_MEMO_WENT_OFF, off, sizeof off);
+	if (verdict != STEP_OK || strcmp(off, "no") != 0 || !vm_memo_uuid(context, &uuid) || vm_is_container(&uuid))
+		return verdict;
+	memo_get(context->memo, "name", name, sizeof name);
+	return verdict_why(why, STEP_OK, "the guest was asked to shut down, and may still do so; in that case: essaim vm start %s",
+	                   SHELL_WORD(name));
 }
 
 CHECK(vm_arrives)
@@ -501,7 +519,7 @@ static void note_lag(CONTEXT, bool lags)
 
 CHECK(vm_went_off)
 {
-	char name[VM_NAME_MAX + 1] = "";
+	char name[VM_NAME_MAX + 1] = "", cancel[48] = "";
 	if (!alive(context))
 		return STEP_SKIP;
 	memo_get(context->memo, "name", name, sizeof name);
@@ -509,8 +527,11 @@ CHECK(vm_went_off)
 		note_lag(context, false);
 	else if (!report_lags(context))
 		return STEP_OK;
-	return verdict_why(why, STEP_WAIT, "the guest was asked to shut down but is still running; to power it off: essaim vm stop %s",
-	                   SHELL_WORD(name));
+	/* `vm stop` cancels the other operations itself. */
+	if (strcmp(context->operation->verb, "migrate") == 0 || strcmp(context->operation->noun, "backup") == 0)
+		say(cancel, sizeof cancel, "essaim op cancel %llu; ", (unsigned long long)context->operation->number);
+	return verdict_why(why, STEP_WAIT, "the guest was asked to shut down but is still running; to power it off: %sessaim vm stop %s",
+	                   cancel, SHELL_WORD(name));
 }
 
 /* ---- one that was still booting when it was asked ---- */
@@ -570,5 +591,6 @@ CHECK(vm_went_off_not)
 
 CHECK(vm_obeyed_not)
 {
-	return vm_obeyed(context, why) == STEP_WAIT ? STEP_OK : STEP_SKIP;
+	bool cancelled = context->operation->state == OPERATION_CANCELLING;
+	return vm_obeyed(context, why) == STEP_WAIT && !cancelled ? STEP_OK : STEP_SKIP;
 }

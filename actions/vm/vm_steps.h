@@ -81,21 +81,25 @@ JUDGE(vm_is_renamed);
 #define VM_FORGET_ON(host) \
 	{.name = "remove its definition from a former host", .where = (host), .act = {vm_forget, vm_forgotten}, .timeout = CHANGING, \
 	 .repeatable = true, .harmless = true, .cancellable = true, .optional = true}
+#define VM_MEMO_WENT_OFF "off" /* "yes" or "no", once a move has waited for its guest */
 #define CHANGING (2 * 60 * SECOND)
 #define OBEYING (3 * 60 * SECOND) /* a guest that shuts down */
 
 /*
  * A guest that boots does not hear its power button, and while an operation waits for it nobody else can press that: so it is
  * pressed again. `obeyed`: vm_went_off, or in a start elsewhere vm_obeyed.
+ * `at_once`: a cancel ends the wait. A move waits on, since it can start the guest again only once that is off.
  */
-#define ASK_AGAIN(obeyed) \
-	{.name = "wait for the guest to shut down", .check = obeyed##_soon, .harmless = true, .cancellable = true, .timeout = OBEYING}, \
+#define ASK_AGAIN(obeyed, at_once) \
+	{.name = "wait for the guest to shut down", .check = obeyed##_soon, .harmless = true, .cancellable = (at_once), .timeout = OBEYING}, \
 	{.name = "ask the guest again to shut down", .check = obeyed##_not, .act = {vm_shutdown, vm_was_asked_again}, .repeatable = true, .harmless = true}
 CHECK(vm_went_off_soon);
 CHECK(vm_obeyed_soon);
 CHECK(vm_went_off_not);
 CHECK(vm_obeyed_not);
 JUDGE(vm_was_asked_again);
+/* For the undo of a shutdown: as vm_did, with a warning if a machine may still obey. */
+JUDGE(vm_runs_again);
 
 /* Adds the targets for VM_FORGET_ON(1) to (3). */
 void vm_add_former_hosts(const struct engine_view *view, const struct vm_row *row, struct operation_plan *plan);

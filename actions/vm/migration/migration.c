@@ -21,7 +21,7 @@ uint64_t migration_memory(const struct vm_definition *definition)
 bool migration_has(const char *memo, const char *flag)
 {
 	char value[4];
-	return memo_get(memo, flag, value, sizeof value);
+	return memo_get(memo, flag, value, sizeof value) && strcmp(value, "no") != 0;
 }
 
 void migration_note(const struct step_context *context, const char *flag)

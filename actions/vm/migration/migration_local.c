@@ -189,7 +189,7 @@ static const struct verb_step offline_steps[] = {
 };
 
 static const struct verb_step container_steps[] = {
-	OFFLINE_CHECKS, MIGRATION_COPY_EARLY, MIGRATION_SHUT_DOWN, CHECK_DISKS(is_active), MIGRATION_COPY_REST, SWITCH_AND_START, FINISH,
+	OFFLINE_CHECKS, MIGRATION_COPY_EARLY, MIGRATION_STOP_CONTAINER, CHECK_DISKS(is_active), MIGRATION_COPY_REST, SWITCH_AND_START, FINISH,
 };
 /* clang-format on */
 

@@ -4,6 +4,9 @@
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/ha/vm_wanted.h"
 
+#define CONTAINER_PATIENCE                                                                         \
+	(60 * SECOND) /* A restart of the target's daemon keeps the first copy. */
+
 static node_id source_of(CONTEXT)
 {
 	return context->operation->targets[MIGRATION_SOURCE];
@@ -117,13 +120,26 @@ static enum silence_action without_source(CONTEXT, struct step_why *why)
 
 static enum silence_action without_target(CONTEXT, struct step_why *why)
 {
-	verdict_why(why, STEP_FAILED, "the target is dead, and was not cleaned up");
+	verdict_why(why, STEP_FAILED,
+	            "the target is dead, and was not cleaned up: any new disk there has "
+	            "essaim-%llu- in its name or tag",
+	            (unsigned long long)context->operation->number);
 	if (context->operation->undoing || !migration_has(context->memo, MIGRATION_RELEASED))
 		return SILENCE_FAIL;
 	verdict_why(why, STEP_FAILED,
 	            "the target died after the machine was placed there: essaim vm list");
 	step_commit(context); /* the guest may have run there */
 	return SILENCE_SKIP;
+}
+
+/* It was shut down for a target that has not taken it yet, so its source may start it again. */
+static bool container_gives_up(CONTEXT, node_id target)
+{
+	struct vm_uuid uuid;
+	return vm_memo_uuid(context, &uuid) && vm_is_container(&uuid) &&
+	       migration_has(context->memo, VM_MEMO_WENT_OFF) && is_unreachable(context, target) &&
+	       (context->operation->state == OPERATION_CANCELLING ||
+	        context->unanswered >= CONTAINER_PATIENCE);
 }
 
 enum silence_action migration_silence(CONTEXT, node_id node, struct step_why *why)
@@ -135,6 +151,11 @@ enum silence_action migration_silence(CONTEXT, node_id node, struct step_why *wh
 	if (node == source_of(context) || context->operation->undoing ||
 	    migration_has(memo, MIGRATION_RELEASED))
 		return SILENCE_WAIT;
+	if (container_gives_up(context, node)) {
+		verdict_why(why, STEP_FAILED,
+		            "the target stopped answering while the container was off");
+		return SILENCE_FAIL;
+	}
 	if (!migration_has(memo, MIGRATION_PREPARED)) /* a copy would wait for the dead source */
 		return is_lost(context, source_of(context)) ? without_source(context, why)
 		                                            : SILENCE_WAIT;

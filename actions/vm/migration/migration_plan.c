@@ -334,7 +334,7 @@ static int choose_place(struct planner *p)
 
 static void describe_plan(const struct planner *p, bool active, struct operation_plan *out)
 {
-	char copy[2 * DISK_PATH_SIZE + 16];
+	char copy[2 * DISK_PATH_SIZE + 80];
 	const char *name = p->vm.name, *node = p->place.node.name;
 	if (p->local)
 		say(out->told, sizeof out->told, "move disks of '%s' on %s%s", name, node,
@@ -349,8 +349,11 @@ static void describe_plan(const struct planner *p, bool active, struct operation
 	else
 		say(out->told, sizeof out->told, "migrate '%s', which is off, to %s", name, node);
 	for (uint32_t i = 0; i < p->disks.count; i++) {
-		say(copy, sizeof copy, "copy %s to %s", p->disks.disks[i].from.path,
-		    p->disks.disks[i].to.path);
+		say(copy, sizeof copy, "copy %s to %s%s", p->disks.disks[i].from.path,
+		    p->disks.disks[i].to.path,
+		    active && vm_is_container(&p->place.row->uuid)
+		        ? " before the shutdown, and its last changes after it"
+		        : "");
 		say_more(out->told, sizeof out->told, copy);
 	}
 }

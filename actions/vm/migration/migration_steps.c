@@ -7,6 +7,7 @@
 #include "actions/vm/migration/migration_checks.h"
 #include "proto/text/shell.h"
 
+#define ENDED_EARLY "ended"
 #define RETRY_FOR (60 * SECOND)
 #define TRACKER_SPARE_SECONDS 600 /* for the steps before and after the first copy */
 
@@ -232,9 +233,20 @@ JUDGE(migration_rest_copied)
 	                   (int)strcspn(reason, "\n"), reason);
 }
 
+JUDGE(migration_still_runs)
+{
+	enum step_verdict verdict = vm_looked(context, result, why);
+	if (verdict != STEP_OK || vm_alive(context, why) == STEP_OK)
+		return verdict;
+	memo_set(context->memo, MIGRATION_ACTIVE, "no");
+	migration_note(context, ENDED_EARLY);
+	return verdict_why(why, STEP_OK, "it went off during the first copy, and is not started");
+}
+
 BUILD(migration_copy_rest)
 {
-	bool ran = migration_has(context->memo, MIGRATION_ACTIVE);
+	bool ran = migration_has(context->memo, MIGRATION_ACTIVE) ||
+	           migration_has(context->memo, ENDED_EARLY);
 	return (ran ? disks_pull_changes : disks_pull)(context, out, why);
 }
 

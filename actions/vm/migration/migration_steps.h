@@ -33,6 +33,7 @@ CHECK(migration_tracks);
 CHECK(migration_copies_early);
 BUILD(migration_inspect_early);
 BUILD(migration_track);
+JUDGE(migration_still_runs);
 BUILD(migration_copy_rest);
 JUDGE(migration_rest_copied);
 BUILD(migration_define);
@@ -48,9 +49,9 @@ JUDGE(migration_retry);
 /* clang-format off */
 #define MIGRATION_SHUT_DOWN \
 	{.name = "ask the guest to shut down", .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
-	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_did}, .timeout = CHANGING}, \
-	ASK_AGAIN(vm_obeyed), \
-	ASK_AGAIN(vm_obeyed), \
+	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_runs_again}, .timeout = CHANGING}, \
+	ASK_AGAIN(vm_obeyed, false), \
+	ASK_AGAIN(vm_obeyed, false), \
 	{.name = "wait until it is off", .check = vm_obeyed, .harmless = true, .cancellable = true, .timeout = OBEYING}
 /* A container's volume is copied while it runs, and completed after its shutdown. */
 #define MIGRATION_COPY_EARLY \
@@ -63,6 +64,10 @@ JUDGE(migration_retry);
 	DISKS_CREATE(MIGRATION_TARGET), \
 	DISKS_STEP("copy while it runs", MIGRATION_TARGET, .check = migration_copies_early, .act = {disks_pull_early, disks_pulled}, \
 	           .harmless = true, .cancellable = true, .timeout = DISKS_COPY_TIMEOUT)
+#define MIGRATION_STOP_CONTAINER \
+	{.name = "check that it still runs", .check = migration_tracks, .act = {vm_show, migration_still_runs}, .repeatable = true, \
+	 .harmless = true, .cancellable = true, .timeout = CHANGING}, \
+	MIGRATION_SHUT_DOWN
 #define MIGRATION_COPY_REST \
 	DRBD_OPEN_SOURCES(MIGRATION_SOURCE, .harmless = true), \
 	DISKS_STEP("copy and verify", MIGRATION_TARGET, .check = disks_offline, .act = {migration_copy_rest, migration_rest_copied}, \

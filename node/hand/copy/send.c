@@ -215,6 +215,9 @@ void copy_send(const struct disk_list *list, uint32_t index)
 		fail("'%s' has changed its size during the copy", disk->from.path);
 	if (send_accept(disk->size_bytes, &request)) {
 		s.with_data = request.kind == EXTENT_WANT_DATA;
+		/* A container is off until these have arrived. */
+		if (request.kind == EXTENT_WANT_BLOCKS || request.kind == EXTENT_WANT_CHANGES)
+			s.rate_bytes = 0;
 		if (request.kind == EXTENT_WANT_BLOCKS)
 			send_on_demand(&s, request);
 		else if (request.kind == EXTENT_WANT_CHANGES)

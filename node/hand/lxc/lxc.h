@@ -113,6 +113,8 @@ int container_each(container_visit *visit, void *context);
 #define RUN_FAILED ".failed" /* the last run has not ended cleanly ... */
 #define RUN_STOP ".stop"     /* ... unless it was stopped */
 #define RUN_RESET ".reset"   /* the supervisor is to boot it again */
+#define RUN_ENDING ".ending" /* it was asked to shut down ... */
+#define RUN_AGAIN ".again"   /* ... and then to start, so the supervisor boots it once it is off */
 #define RUN_LOG ".log"       /* the output of lxc-start */
 
 /* What a run holds. It is written before the container can use any of it. */
@@ -195,7 +197,8 @@ void service_answer(int code);
 
 /* ---- in the service ---- */
 
-#define SIGNAL_SHUT_DOWN SIGTERM
+#define SIGNAL_END SIGTERM /* from systemd: shut it down, and do not boot it again */
+#define SIGNAL_SHUT_DOWN SIGUSR2
 #define SIGNAL_REBOOT SIGUSR1
 
 /* supervisor.c: returns when the container is off again, or has not started. */

@@ -32,7 +32,7 @@ struct run {
 	uint32_t first_id;
 	struct run_record record;
 	int device_fd;
-	bool mounted;
+	bool mounted, ends;
 	pid_t lxc;
 	int64_t booted_ms;
 };
@@ -185,6 +185,8 @@ static bool wait_for_init(const struct run *r)
 
 static int boot(struct run *r)
 {
+	unlink(run_path(r->uuid, RUN_ENDING));
+	unlink(run_path(r->uuid, RUN_AGAIN));
 	unlink(run_path(r->uuid, RUN_RESET));
 	int code = config_write(&r->container, r->record.cgroup, r->first_id);
 	if (code != VIRT_DONE)
@@ -225,15 +227,17 @@ static void ask_init(const struct run *r, const char *option)
 }
 
 /* Returns the exit code of lxc-start. */
-static int wait_for_end(const struct run *r, const sigset_t *signals)
+static int wait_for_end(struct run *r, const sigset_t *signals)
 {
 	const struct timespec second = {.tv_sec = 1};
 	bool repeat = false;
 	while (!lxc_has_ended(r)) {
 		int number = sigtimedwait(signals, NULL, repeat ? &second : NULL);
+		r->ends = r->ends || number == SIGNAL_END;
 		if (number == SIGNAL_REBOOT) {
 			ask_init(r, "--reboot");
-		} else if (number == SIGNAL_SHUT_DOWN || (number < 0 && repeat)) {
+		} else if (number == SIGNAL_SHUT_DOWN || number == SIGNAL_END ||
+		           (number < 0 && repeat)) {
 			repeat = clock_ms() < r->booted_ms + YOUNG_MS;
 			ask_init(r, "--nokill");
 		}
@@ -258,7 +262,8 @@ static int run_until_off(struct run *r, const sigset_t *signals)
 		if (code == VIRT_DONE)
 			service_answer(VIRT_DONE);
 		bool clean = code == VIRT_DONE && wait_for_end(r, signals) == 0;
-		bool again = run_has(r->uuid, RUN_RESET) && !run_has(r->uuid, RUN_STOP);
+		bool wanted = run_has(r->uuid, RUN_RESET) || run_has(r->uuid, RUN_AGAIN);
+		bool again = wanted && !r->ends && !run_has(r->uuid, RUN_STOP);
 		if (clean && !again)
 			unlink(run_path(r->uuid, RUN_FAILED));
 		empty_cgroup(r);
@@ -297,6 +302,7 @@ int supervise(const struct container *container)
 	                 .record = {.memory_bytes = container->definition.memory_bytes,
 	                            .cpus = container->definition.cpus}};
 	sigemptyset(&signals);
+	sigaddset(&signals, SIGNAL_END);
 	sigaddset(&signals, SIGNAL_SHUT_DOWN);
 	sigaddset(&signals, SIGNAL_REBOOT);
 	sigaddset(&signals, SIGCHLD);

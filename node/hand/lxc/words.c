@@ -13,6 +13,8 @@
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
+#define POLL_US 5000
+
 static int show(struct task *t)
 {
 	return VIRT_DONE;
@@ -161,8 +163,24 @@ static int personalize(struct task *t)
 
 /* ---- power ---- */
 
+/*
+ * A shutdown cannot be withdrawn. The supervisor reads the mark after lxc-start has ended, so it
+ * will see it if the cgroup still has processes. If not, the run is about to be off or to boot
+ * again.
+ */
+static void outlast_shutdown(const char *uuid)
+{
+	struct run_record record;
+	if (!run_has(uuid, RUN_ENDING) || !file_write(run_path(uuid, RUN_AGAIN), ""))
+		return;
+	while (run_state(uuid) == VM_RUNNING &&
+	       (!run_record_read(uuid, &record) || run_cgroup_is_empty(&record)))
+		usleep(POLL_US);
+}
+
 static int start(struct task *t)
 {
+	outlast_shutdown(t->uuid);
 	if (run_state(t->uuid) == VM_RUNNING)
 		return VIRT_DONE;
 	int code = require_state(t, VM_OFF);
@@ -196,6 +214,8 @@ static int signal_supervisor(const struct task *t, int number)
 
 static int shut_down(struct task *t)
 {
+	unlink(run_path(t->uuid, RUN_AGAIN));
+	file_write(run_path(t->uuid, RUN_ENDING), "");
 	return signal_supervisor(t, SIGNAL_SHUT_DOWN);
 }
 
