@@ -182,7 +182,7 @@ def way_back(clusters: list[Any]) -> None:
     s.c.refused(3, *revert, says=["no old disks"])
     s.migrate(2)
     s.runs_on(2)
-    s.c.refused(3, *revert, says=["essaim vm stop web"])
+    s.c.refused(3, *revert, says=["essaim vm shutdown web"])
     essaim(s.h, 3, "stop", "web")
     s.file(2, s.path).rename(s.file(2, f"{s.path}.away"))
     s.c.refused(3, "vm", "confirm", "web", says=["web.raw is missing", "essaim vm revert web"])

@@ -48,7 +48,8 @@ static void a_report_from_before_its_start_does_not_end_a_shutdown(void **state)
 {
 	char memo[OPERATION_MEMO_MAX + 1] = "", line[DRIVER_LINE_MAX];
 	const struct engine_view view = {.member = no_member};
-	const struct step_context context = {.view = &view, .memo = memo};
+	static const struct operation_row operation = {.noun = "vm", .verb = "shutdown"};
+	const struct step_context context = {.view = &view, .operation = &operation, .memo = memo};
 	struct command_result result = {.end = COMMAND_EXITED};
 	struct step_why why;
 	memo_set(memo, "state", "running");
