@@ -72,7 +72,6 @@ def move_with_its_disk(s: Site) -> list[float]:
 
 
 def measure_copies(s: Site, own: float) -> None:
-    s.run("volume", "extend", "vms/mail", f"+{BALLAST_GIB + 1}G")
     s.sh("mail", f"head -c {BALLAST_GIB}G /dev/urandom >/ballast; sync")
     s.run("vm", "migrate", "mail", "--storage", "local")
     await_boot(s.command("mail"))
@@ -87,7 +86,7 @@ def measure_copies(s: Site, own: float) -> None:
 
 
 def measure(s: Site) -> None:
-    s.create("mail", container_template.debian(), disk="400M@vms")
+    s.create("mail", container_template.debian(), disk=f"{BALLAST_GIB + 1}G@vms")
     s.run("vm", "start", "mail")
     await_boot(s.command("mail"))
     s.execute("mail", "sh", "-c", "cat >/etc/systemd/system/times.service; systemctl enable --now times",
