@@ -137,6 +137,8 @@ static void send_changes(struct sender *s, const struct disk_list *list, uint64_
 		send_text(EXTENT_UNTRACKED, 0, reason);
 		return;
 	}
+	/* In a pool without zeroing, a write also changes the rest of a new chunk of the source. */
+	changes_widen(changes, image_allocation_unit(&s->image));
 	changes_widen(changes, unit);
 	posix_fadvise(s->image.fd, 0, 0, POSIX_FADV_RANDOM);
 	s->with_data = true;
