@@ -58,8 +58,8 @@ def checksum(host: Any, path: str) -> str:
     return str(host.sh(f"dd if={path} bs=1M count={SIZE_BYTES >> 20} iflag=direct status=none | md5sum", limit=200))
 
 
-def move(site: Site, words: str, source: tuple[str, str], target: tuple[str, str]) -> None:
-    """Both are a host and a path."""
+def move(site: Site, words: str, source: tuple[str, str], target: tuple[str, str], beneath: str = "") -> None:
+    """Both are a host and a path. `beneath` has the data of a DRBD source, which is demoted after the copy."""
     old, new = site[source[0]], site[target[0]]
     old.sh(f"cat {source[1]} >/dev/null", limit=200)  # The next write makes the device's cache stale.
     site["c"].sh(f"{EXEC} mail -- dd if=/dev/urandom of=/ballast bs=64k seek=60 count=1 conv=notrunc,fsync </dev/null",
@@ -68,7 +68,7 @@ def move(site: Site, words: str, source: tuple[str, str], target: tuple[str, str
     number = int(old.sh(f"essaim --timeout 120s vm migrate mail {words} --detach 2>/dev/null", limit=300))
     starts = f"journalctl -u essaimd | grep -q 'operation {number}: start it'"
     wait_for(lambda: new.try_(starts)[0] == 0, "the copy is complete", 600, 2)
-    sums = checksum(old, source[1]), checksum(new, target[1])
+    sums = checksum(old, beneath or source[1]), checksum(new, target[1])
     new.sh("rm /run/hold")
     result = str(essaim(site, f"op wait {number}"))
     expect(sums[0] == sums[1] and "whole volume" not in result, f"{words}: {sums} {result}")
@@ -87,7 +87,8 @@ def from_the_pool_to_drbd(site: Site) -> None:
 
 
 def from_drbd_to_lvm(site: Site) -> None:
-    move(site, "--storage fast", ("b", "/dev/essaim/mirror/mail"), ("b", "/dev/vg0/mail"))
+    move(site, "--storage fast", ("b", "/dev/essaim/mirror/mail"), ("b", "/dev/vg0/mail"),
+         beneath="$(echo /dev/vg0/essaim-*-op*)")
 
 
 @case("containers: a migration tracks the writes to LVM, a thin pool and DRBD", lasts=500)
