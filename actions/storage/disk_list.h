@@ -37,6 +37,7 @@ enum copy_exit { COPY_DONE = 0, COPY_FAILED = 1, COPY_INTERRUPTED = 3 };
 /* For a live copy, `create` prints one letter for each disk. This one: its pool zeroes new chunks.
  */
 #define COPY_ZEROED 'z'
+#define COPY_UNZEROED "unzeroed " /* and a pool that does not: the output of any other `create` */
 
 /* Stored: never renumber. */
 enum disk_kind {

@@ -9,6 +9,7 @@
 #include "actions/programs.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/storage_reported.h"
+#include "proto/text/shell.h"
 #include "proto/text/value.h"
 
 #define SIZES_TEXT_MAX (DISKS_MAX * 44 + 1)
@@ -232,6 +233,12 @@ JUDGE(disks_done)
 JUDGE(disks_created)
 {
 	const char *said = result->out.size > 0 ? (const char *)result->out.data : "";
+	if (result->code == COPY_DONE && strncmp(said, COPY_UNZEROED, strlen(COPY_UNZEROED)) == 0)
+		return verdict_why(
+		    why, STEP_OK,
+		    "the thin pool does not zero new chunks, so a later write can turn "
+		    "nearby zeros into old data; on its node: lvchange --zero y %s",
+		    SHELL_WORD(said + strlen(COPY_UNZEROED)));
 	if (result->code == COPY_DONE && said[0] != '\0' && strlen(said) <= DISKS_MAX &&
 	    !memo_set(context->memo, "disks_zeroed", said))
 		return verdict_why(why, STEP_FAILED, "the new disks could not be recorded");

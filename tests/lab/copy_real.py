@@ -41,8 +41,10 @@ def between_kinds(new_site):
     a.sh(FILL)
     wait_for(lambda: all(seen["state"] == "fine" for storage in essaim("storage list")["declared"]
                          for seen in storage["seen"]), "the storages are seen", step=1)
-    essaim("volume migrate files/web --to b --storage thin")
+    said = str(essaim("volume migrate files/web --to b --storage thin"))
     expect_data(b, "/dev/vg0/web")
+    expect("lvchange --zero y /dev/vg0/pool" in said, f"it warns of a pool without zeroing: {said}")
+    b.sh("lvchange --test --zero y /dev/vg0/pool")
     used = float(b.sh("lvs --noheadings -o data_percent vg0/web 2>/dev/null"))
     expect(used < 15, f"the thin volume is {used} % full")
     essaim("volume migrate thin/web --to a --storage thick")
@@ -56,7 +58,7 @@ def between_kinds(new_site):
 
     def begin():
         number = essaim("volume copy thick/web --to b --limit-rate 64K --detach")["operation"]
-        wait_for(lambda: a.try_("ps | grep -q '[c]opy send'")[0] == 0, "the copy runs")
+        wait_for(lambda: b.try_("ps | grep -q '[c]opy pull'")[0] == 0, "the copy runs")
         return number
 
     def ends(number, state):

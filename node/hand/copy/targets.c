@@ -167,6 +167,19 @@ static void create_logical(const struct disk_list *list, uint32_t index)
 		     t.end->path);
 }
 
+/* A copy leaves out chunks of zeros, and such a pool fills them with old data at the next write. */
+static void warn_of_old_data(const struct disk_list *list)
+{
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
+		char folder[DISK_KEPT_PATH_SIZE];
+		if (!is_in_pool(&disk->to) || logical_pool(&disk->to).zeroes)
+			continue;
+		folder_of(disk->to.path, folder);
+		printf(COPY_UNZEROED "%s%s", folder, disk->to.pool);
+		return;
+	}
+}
+
 void targets_create(const struct disk_list *list)
 {
 	for (uint32_t i = 0; i < list->count; i++) {
@@ -175,8 +188,10 @@ void targets_create(const struct disk_list *list)
 		else if (list->disks[i].to.kind == DISK_LVM)
 			create_logical(list, i);
 	}
-	if (!list->live)
+	if (!list->live) {
+		warn_of_old_data(list);
 		return;
+	}
 	targets_publish(list);
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++)
 		putchar(is_in_pool(&disk->to) && logical_pool(&disk->to).zeroes ? COPY_ZEROED
