@@ -42,7 +42,7 @@ def await_boot(site: Site, host: str) -> None:
 
 def create(site: Site) -> None:
     site.at_once(prepare, "ab")
-    site["a"].put("/root/tiny.tar.gz", busybox(("ballast", os.urandom(4 << 20)), ("etc/last", LAST.encode()),
+    site["a"].put("/root/tiny.tar.gz", busybox(("ballast", os.urandom(8 << 20)), ("etc/last", LAST.encode()),
                                                ("etc/inittab", f"{INITTAB}::shutdown:/bin/sh /etc/last\n".encode()),
                                                work=WORK))
     for words in ("storage add thin --type lvm-thin --vg vg0 --pool pool --nodes a,b",
@@ -62,7 +62,7 @@ def move(site: Site, words: str, source: tuple[str, str], target: tuple[str, str
     """Both are a host and a path. `beneath` has the data of a DRBD source, which is demoted after the copy."""
     old, new = site[source[0]], site[target[0]]
     old.sh(f"cat {source[1]} >/dev/null", limit=200)  # The next write makes the device's cache stale.
-    site["c"].sh(f"{EXEC} mail -- dd if=/dev/urandom of=/ballast bs=64k seek=60 count=1 conv=notrunc,fsync </dev/null",
+    site["c"].sh(f"{EXEC} mail -- dd if=/dev/urandom of=/ballast bs=64k seek=85 count=1 conv=notrunc,fsync </dev/null",
                  limit=200)
     new.sh("touch /run/hold")
     number = int(old.sh(f"essaim --timeout 120s vm migrate mail {words} --detach 2>/dev/null", limit=300))
