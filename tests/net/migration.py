@@ -111,11 +111,12 @@ def refusals(clusters):
 def new_files(clusters):
     s = Site(clusters)
     essaim(s.h, 3, "create", "web", "--memory", "64M", "--disk", "4M@local", "--node", "n1")
+    s.h.become(2, "web", {"n1": "off"})
     s.file(2, f"{FOLDER}/web.raw").write_text("not ours")
     refused_both_ways(s.h, *TO_N2, says=["web.raw exists on the target"])
     s.migrate(2, "--format", "qcow2")
     expect(s.files(2) == ["web.qcow2", "web.raw"], f"the name states the format: {s.files(2)}")
-    s.c.refused(3, "volume", "copy", "local/web", "other", says=["no volume"])
+    s.c.refused(3, "volume", "copy", "local/web", "other", says=["no managed volume"])
     s.run(1, "sh", "-c", f"mkdir {LOCAL}/own && truncate -s 1M {LOCAL}/own/db.img")
     define(s.h, "db", disk(f"{LOCAL}/own/db.img"))
     refused_both_ways(s.h, "vm", "migrate", "db", "--to", "n2", says=[f"mkdir -p {LOCAL}/own"])
@@ -183,7 +184,8 @@ def faults(clusters):
     s.run(2, "sh", "-c", f"mkdir {LOCAL}/small && mount -t tmpfs -o size=400M none {LOCAL}/small")
     c.essaim(3, "storage", "add", "small", "--type", "dir", "--path", f"{LOCAL}/small", "--nodes", "n2", as_json=False)
     wait_for(lambda: c.essaim(3, *TO_N2, "--storage", "small", "--dry-run", check=False).returncode == 0, "it fits")
-    fill = s.hook(2, "prepare", f"fallocate -l 396M {LOCAL}/small/filler")
+    fill = s.hook(2, "prepare", f"fallocate -l $(($(df --output=avail -k {LOCAL}/small | tail -1) - 4096))K "
+                                f"{LOCAL}/small/filler")
     rolled_back(s, s.migrate(2, "--storage", "small", "--detach")["operation"], "the copy was stopped")
     expect(not list(s.file(2, f"{LOCAL}/small").glob("*web*")), "the partial disk is removed")
     fill.unlink()

@@ -118,7 +118,9 @@ def machine_would_lose(clusters: list[Any]) -> None:
     h = s.h
     running(s, "history", disk(qcow2(f"{h.shared}/history.qcow2"), image="qcow2"))
     h[1].virsh("snapshot-create-as", "history", "before")
-    obey(s, "history", "snapshot 'before'")
+    offline = advice(s, *to("history", 2), says="only an offline migration takes its snapshots")
+    expect(offline == "essaim vm migrate history --to n2 --offline", offline)
+    h[1].virsh("snapshot-delete", "history", "before")
     h[1].virsh("checkpoint-create-as", "history", "monday")
     obey(s, "history", "checkpoint 'monday'")
     h[1].virsh("managedsave", "history")
@@ -292,8 +294,9 @@ def revert_refusals(clusters: list[Any]) -> None:
     follow(s, advice(s, *revert, says="could not fail over"))
     s.c.essaim(3, "volume", "create", "local/web", "1M", "--node", "n1", as_json=False)
     follow(s, advice(s, *revert, says="has taken the name"))
+    for viewer in (1, 2, 3):
+        h.become(viewer, "web", {"n2": "running"})
     s.c.essaim(3, "volume", "rename", "local/web", "spare", "--node", "n1", as_json=False)
-    h.become(3, "web", {"n2": "running"})
     follow(s, advice(s, *revert, says="it is running"))
     said = s.c.refused(3, *revert[:-1], "db", says=["must repeat"])
     follow(s, re.findall(r"essaim vm revert web --confirm \w+", said)[0])

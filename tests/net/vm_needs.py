@@ -302,6 +302,10 @@ def during_upgrade(clusters):
     for node in ("n2", "n1"):
         essaim(h, 1, "start", "plain", "--on", node)
         essaim(h, 1, "stop", "plain")
+        if node == "n2":  # The old release has not recorded what libvirt added, so the upgraded host sees an edit.
+            h.become(3, "plain", {"n2": "off"})
+            h.c.refused(1, "vm", "start", "plain", "--on", "n1", says=["essaim vm adopt plain"])
+            essaim(h, 2, "adopt", "plain")
     h.c.refused(3, "vm", "start", "m", "--on", "n2", says=["before every member runs this version"])
     h.c.refused(3, "vm", "undefine", "m", says=["would delete its TPM state"])
     h.c.essaim(1, "volume", "create", "vms/spare", "1M", as_json=False)

@@ -320,7 +320,7 @@ def failures(clusters: list[Any]) -> None:
     b.sees("web unknown, was running n1", "mail off n2")
     b.shot("stale")
     die(h, 2)
-    b.sees("read-only", within=".banner")
+    b.sees("allows only reading", within=".banner")
     b.lacks(".banner a")
     b.disabled("Create machine", "read-only")
     b.go("")
