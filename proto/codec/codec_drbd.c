@@ -14,6 +14,7 @@ static Essaim__Registry__DrbdCopy put_copy(const struct drbd_copy *in)
 	Essaim__Registry__DrbdCopy wire = ESSAIM__REGISTRY__DRBD_COPY__INIT;
 	wire.node = in->node;
 	wire.outdated = in->outdated;
+	wire.missing = in->missing;
 	PUT(address);
 	PUT(backing);
 	PUT(pool);
@@ -25,6 +26,7 @@ static bool take_copy(const Essaim__Registry__DrbdCopy *wire, struct drbd_copy *
 {
 	out->node = wire->node;
 	out->outdated = wire->outdated;
+	out->missing = wire->missing != 0;
 	return TAKE(address) && TAKE(backing) && TAKE(pool) && TAKE(tag);
 }
 
@@ -33,6 +35,7 @@ size_t drbd_row_encode(const struct drbd_row *in, uint8_t *out, size_t capacity)
 	Essaim__Registry__Drbd wire = ESSAIM__REGISTRY__DRBD__INIT;
 	Essaim__Registry__DrbdCopy copies[] = {put_copy(&in->copies[0]), put_copy(&in->copies[1])};
 	Essaim__Registry__DrbdCopy *pointers[] = {&copies[0], &copies[1]};
+	Essaim__Registry__DrbdCopy retired = put_copy(&in->retired);
 
 	wire.kind = in->kind;
 	wire.phase = in->phase;
@@ -51,6 +54,12 @@ size_t drbd_row_encode(const struct drbd_row *in, uint8_t *out, size_t capacity)
 	wire.differing = in->differing;
 	wire.disconnected = in->disconnected;
 	wire.fixed_node_ids = in->fixed_node_ids;
+	wire.retired = in->retired.node != 0 ? &retired : NULL;
+	wire.retired_side = in->retired_side;
+	wire.least_size = in->least_size;
+	wire.ends_compared = in->ends_compared;
+	wire.saved_blocks = in->saved_blocks;
+	wire.connect_request = in->connect_request;
 	PUT(name);
 	PUT(secret);
 	PUT(storage);
@@ -84,6 +93,14 @@ bool drbd_row_decode(struct bytes in, struct drbd_row *out)
 	out->differing = wire->differing;
 	out->disconnected = wire->disconnected != 0;
 	out->fixed_node_ids = wire->fixed_node_ids != 0;
+	out->retired_side = wire->retired_side;
+	out->least_size = wire->least_size;
+	out->ends_compared = wire->ends_compared != 0;
+	out->saved_blocks = wire->saved_blocks;
+	out->connect_request = wire->connect_request;
+	if (wire->retired != NULL &&
+	    (wire->retired->node == 0 || !take_copy(wire->retired, &out->retired)))
+		return false;
 	return TAKE(name) && TAKE(secret) && TAKE(storage) && TAKE(volume) && TAKE(group) &&
 	       take_copy(wire->copies[0], &out->copies[0]) &&
 	       take_copy(wire->copies[1], &out->copies[1]) && drbd_row_legal(out);

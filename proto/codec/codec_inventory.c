@@ -364,6 +364,9 @@ static Essaim__Inventory__DrbdResource *put_resource(struct arena *scratch,
 	w->role = put_text(in->role);
 	w->suspended = in->suspended;
 	w->incomplete = in->incomplete;
+	w->stalled = in->trouble.stalled;
+	w->unreadable = in->trouble.unreadable;
+	w->unreadable_sector = in->trouble.sector;
 	w->volumes = list_new(scratch, in->volume_count);
 	w->peers = list_new(scratch, in->peer_count);
 	for (uint32_t i = 0; i < in->volume_count; i++)
@@ -380,6 +383,9 @@ static bool take_resource(const Essaim__Inventory__DrbdResource *in, struct drbd
 	memset(out, 0, sizeof *out);
 	out->suspended = in->suspended;
 	out->incomplete = in->incomplete;
+	out->trouble.stalled = in->stalled;
+	out->trouble.unreadable = in->unreadable;
+	out->trouble.sector = in->unreadable_sector;
 	out->volume_count = (uint32_t)in->n_volumes;
 	out->peer_count = (uint32_t)in->n_peers;
 	for (uint32_t i = 0; i < out->volume_count; i++) {

@@ -22,7 +22,8 @@ static bool copy_legal(const struct drbd_copy *copy, bool adopted)
 	return copy->node != 0 && only(copy->address, DIGITS "abcdefABCDEF.:") &&
 	       only(copy->backing, PLAIN "/:@=") && strstr(copy->backing, "/../") == NULL &&
 	       only(copy->pool, PLAIN) && only(copy->tag, PLAIN) &&
-	       (adopted || (copy->address[0] != '\0' && copy->tag[0] != '\0' &&
+	       (!copy->missing || copy->outdated != 0) &&
+	       (adopted || ((copy->address[0] != '\0' || copy->missing) && copy->tag[0] != '\0' &&
 	                    strncmp(copy->backing, "/dev/", 5) == 0));
 }
 
@@ -42,6 +43,8 @@ bool drbd_row_legal(const struct drbd_row *row)
 	       only(row->group, PLAIN) && contents_legal(row) &&
 	       copy_legal(&row->copies[0], row->adopted) &&
 	       copy_legal(&row->copies[1], row->adopted) &&
+	       (row->retired.node == 0 || copy_legal(&row->retired, false)) &&
+	       row->retired_side < 2 && row->least_size <= row->size &&
 	       row->copies[0].node != row->copies[1].node;
 }
 

@@ -15,6 +15,8 @@
 
 #define DRBD_LEVEL 5         /* the wire version that has these rows */
 #define DRBD_HEALING_LEVEL 6 /* and the one that has `disconnected` and `fixed_node_ids` */
+#define DRBD_DEGRADED_LEVEL                                                                        \
+	7 /* has `missing`, and the fields from `retired` to `connect_request` */
 #define DRBD_ROW_MAX 2048
 #define DRBD_SECRET_MAX 48 /* hexadecimal digits; DRBD allows 63 characters */
 #define DRBD_MINOR_MAX ((1U << 20) - 1)
@@ -46,6 +48,8 @@ struct drbd_copy {
 	char tag[VOLUME_TAG_MAX + 1];      /* LVM tag of the backing volume; "" if adopted */
 	/* 0: the copy is current. Otherwise the number of the operation that last outdated it. */
 	uint64_t outdated;
+	/* Its host has no logical volume for it. It is outdated, and its address may be "". */
+	bool missing;
 };
 
 struct drbd_row {
@@ -67,6 +71,16 @@ struct drbd_row {
 	/* A copy's DRBD 9 node ID is its position. Otherwise drbdadm derives it from the addresses.
 	 */
 	bool fixed_node_ids;
+	/* The copy that an unfinished `drbd replace` keeps. It is outdated. Its node is 0 if none.
+	 */
+	struct drbd_copy retired;
+	uint32_t retired_side; /* the position that it had */
+	/* A smaller copy grows to this size without its peer, after an extension with one copy. */
+	uint64_t least_size;
+	bool
+	    ends_compared; /* or created by a release that keeps the marks at the end of a device */
+	uint64_t saved_blocks;    /* the last operation that saved differing blocks; 0: none */
+	uint64_t connect_request; /* the last `drbd connect`, which ends a pause between attempts */
 
 	char storage[NAME_MAX_SIZE + 1];   /* may be "" for a classic stack */
 	char volume[VOLUME_TITLE_MAX + 1]; /* per disk */

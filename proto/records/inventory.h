@@ -195,11 +195,20 @@ struct drbd_peer {
 	struct drbd_peer_volume volumes[DRBD_VOLUMES_MAX];
 };
 
+/* What the reconciler of a managed resource has found, beyond the kernel's states. */
+struct drbd_trouble {
+	bool stalled;    /* Replication has timed out or made no progress, and is not in sync since. */
+	bool unreadable; /* This is the last good copy, and it has a bad sector. */
+	uint64_t sector; /* the first such, in units of 512 bytes */
+};
+
 struct drbd_resource {
 	char name[DRBD_NAME_MAX + 1];
 	char role[DRBD_WORD_MAX + 1];
 	bool suspended;
 	bool incomplete; /* it has more volumes or peers than fit */
+	struct drbd_trouble trouble;
+	uint32_t timeouts; /* connections that ended so while the monitor ran; not published */
 	uint32_t volume_count, peer_count;
 	struct drbd_volume volumes[DRBD_VOLUMES_MAX];
 	struct drbd_peer peers[DRBD_PEERS_MAX];

@@ -79,8 +79,10 @@ static void seed_volume(struct hosts *w, uint32_t slot)
 	say(row.name, sizeof row.name, "essaim-%u", row.minor);
 	say(row.volume, sizeof row.volume, "v%u", slot);
 	memcpy(volume.name, row.volume, sizeof volume.name);
-	row.copies[0] = (struct drbd_copy){HOST_ID(1), "10.0.0.2", "/dev/vg/old", "pool", "tag", 0};
-	row.copies[1] = (struct drbd_copy){HOST_ID(2), "10.0.0.3", "/dev/vg/old", "pool", "tag", 0};
+	row.copies[0] =
+	    (struct drbd_copy){HOST_ID(1), "10.0.0.2", "/dev/vg/old", "pool", "tag", 0, false};
+	row.copies[1] =
+	    (struct drbd_copy){HOST_ID(2), "10.0.0.3", "/dev/vg/old", "pool", "tag", 0, false};
 	for (int side = 0; side < 2; side++) {
 		struct model_copy *copy = copy_on(w->state, row.copies[side].node, &row);
 		bool corrupt = scenario_of(w)->corrupt && slot == 0 && side == 0;
