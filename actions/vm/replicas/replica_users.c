@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/drbd/split_state.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 
@@ -147,7 +148,7 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 	if (!s.local.connected) {
 		node_id peer = view_known_as(view, resource->copies[1 - s.side].node);
 		s.peer = drbd_local_of(drbd_reported(view, peer, resource->name));
-		s.split |= replica_is_split(view, resource);
+		s.split |= drbd_split_of(view, resource) >= DRBD_SPLIT_DETECTED;
 	}
 	return s;
 }
