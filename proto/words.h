@@ -199,7 +199,7 @@ struct bytes {
 
 /* The wire versions this build speaks. A peer whose range does not meet ours is told so. */
 #define WIRE_VERSION_MIN 1
-#define WIRE_VERSION_MAX 6
+#define WIRE_VERSION_MAX 7
 
 #define DEFAULT_PORT 7800
 

@@ -13,7 +13,7 @@
  * The newest format this build knows. Formats from 2 on have the same tables: rows and entries in them may be such
  * as only that wire version understands, and STORE_FORMAT has marked it so that no older essaim opens it.
  */
-#define STORE_FORMAT_MAX 6
+#define STORE_FORMAT_MAX 7
 
 enum store_statement {
 	STATEMENT_BEGIN,

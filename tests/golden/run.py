@@ -110,7 +110,7 @@ def run_case(binary, case):
     """The transcript and standard output of one case."""
     with tempfile.TemporaryDirectory(prefix="essaim-golden-") as folder:
         runner = os.path.join(os.path.dirname(binary), "..", "tests", "run-procedure")
-        daemon = FakeDaemon(folder, case["answers"], runner, case.get("level", 6)) if "answers" in case else None
+        daemon = FakeDaemon(folder, case["answers"], runner, case.get("level", 7)) if "answers" in case else None
         path = os.path.join(folder, "control.sock")
         if case.get("dead_socket"):
             dead = FakeDaemon(folder, {})

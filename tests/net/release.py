@@ -12,7 +12,7 @@ from case import Skip
 # The last commit that speaks no later wire version than that.
 COMMITS = {1: "d1ffd02415ff9f8232e6d4c26857d34002b5366c", 2: "19a7cfac12eced78acd5a87c6d608eff706d1c90",
            3: "a1274a9dff55dd38eb41c50d8115002293c1b25b", 4: "53c4b54b046a0c6900836c679b05faa62beb8e10",
-           5: "a267ea6c6e162920337465ac7a7aee36a92ce3a7"}
+           5: "a267ea6c6e162920337465ac7a7aee36a92ce3a7", 6: "daa1249b2fd8dd88266b5a29ea0d8f48356bcfd3"}
 LEVEL = max(COMMITS) + 1  # the wire version of this source tree
 BUILD_LIMIT_S = 900
 

@@ -289,6 +289,13 @@ def _(clusters):
     refused_at_start(c, 3, release.previous(5)[0], "was written by a newer essaim")
 
 
+@case("three nodes of wire version 6 are upgraded one by one, and are then closed to that release", lasts=30)
+def _(clusters):
+    c = upgraded_one_by_one(clusters, 6)
+    c[3].terminate()
+    refused_at_start(c, 3, release.previous(6)[0], "was written by a newer essaim")
+
+
 @case("beside wire version 4 a new node joins and is master, and can still go back to that release", lasts=15)
 def _(clusters):
     master_beside(clusters, 4)
@@ -297,6 +304,11 @@ def _(clusters):
 @case("beside wire version 5 a new node joins and is master, and can still go back to that release", lasts=15)
 def _(clusters):
     master_beside(clusters, 5)
+
+
+@case("beside wire version 6 a new node joins and is master, and can still go back to that release", lasts=15)
+def _(clusters):
+    master_beside(clusters, 6)
 
 
 def master_beside(clusters, wire):

@@ -157,7 +157,7 @@ static void what_is_written_is_what_the_reader_speaks(void **state)
 	assert_int_equal(level_spoken(a->core, alone_id(a, 1)), WIRE_VERSION_MAX);
 	speaks(a, 1, 1);
 	assert_int_equal(level_spoken(a->core, alone_id(a, 1)), 1);
-	speaks(a, 1, 7);
+	speaks(a, 1, WIRE_VERSION_MAX + 1);
 	assert_int_equal(level_spoken(a->core, alone_id(a, 1)), WIRE_VERSION_MAX);
 	member_find(a->core, alone_id(a, 1))->session.nonce_known = false;
 	assert_int_equal(level_spoken(a->core, alone_id(a, 1)), 1);

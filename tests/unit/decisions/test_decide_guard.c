@@ -141,7 +141,7 @@ static void a_machine_that_arrives_at_a_host_without_a_watchdog_is_disarmed_at_o
 	FOR_VARIANTS("right old-level no-reason runs migrates no-operation stop unarmed guarded")
 	{
 		begin(A, is("unarmed") ? 0 : A, is("runs") ? VM_RUNNING : VM_OFF);
-		w.status.level -= is("old-level");
+		w.status.level = is("old-level") ? VM_WANTED_LEVEL - 1 : WIRE_VERSION_MAX;
 		d.refusal = is("no-reason") ? "" : "no watchdog";
 		if (is("migrates"))
 			migrate(B, A, false);
@@ -177,7 +177,7 @@ static void a_machine_that_cannot_move_runs_without_a_permit_once_no_arming_is_o
 	run(2, "");
 	end_operations();
 	want(VM_WANTED_UNKNOWN);
-	w.status.level--;
+	w.status.level = VM_WANTED_LEVEL - 1;
 	w.renews[A] = false;
 	run(40, "21 unguarded: this host has no permit from the master");
 	w.renews[A] = true;
@@ -462,14 +462,14 @@ static void a_machine_that_leaves_is_not_guarded_until_it_comes_back(void **stat
 	set_libvirt(A, INVENTORY_STUCK);
 	run(2, "0 permits off");
 	set_libvirt(A, INVENTORY_SEEN);
-	w.status.level--;
+	w.status.level = VM_WANTED_LEVEL - 1;
 	run(2, "");
 }
 
 static void both_hosts_guard_a_migrating_machine(void **state)
 {
 	begin(B, B, VM_RUNNING);
-	w.status.level--;
+	w.status.level = VM_WANTED_LEVEL - 1;
 	want(VM_WANTED_UNKNOWN);
 	run(2, "0 hand nothing; idle; unguarded: its host does not guard it yet");
 	migrate(B, A, false);

@@ -307,7 +307,7 @@ static void a_machine_remembers_its_last_hosts(void **state)
 	assert_int_equal(web->former_host_count, VM_FORMER_HOSTS_MAX);
 	assert_int_equal(web->former_hosts[VM_FORMER_HOSTS_MAX - 1], 118);
 	begin();
-	w.status.level--;
+	w.status.level = VM_WANTED_LEVEL - 1;
 	vm_row_move(view, web, C);
 	assert_true(web->node == C && web->former_host_count == 0);
 }
@@ -317,7 +317,7 @@ static void during_an_upgrade_any_host_whose_permit_is_over_counts_as_a_former_o
 	FOR_VARIANTS("right upgraded no-ha answers permit-runs")
 	{
 		begin();
-		w.status.level -= !is("upgraded");
+		w.status.level = !is("upgraded") ? VM_WANTED_LEVEL - 1 : WIRE_VERSION_MAX;
 		web->restart = !is("no-ha");
 		w.permit_wait[C] = is("permit-runs") ? SECOND : 0;
 		struct engine_member c = {.id = C,
@@ -336,7 +336,7 @@ static void only_a_finished_stop_of_a_machine_with_ha_is_recorded(void **state)
 		web->restart = !is("no-ha");
 		web->wanted = is("stopped") ? VM_WANTED_OFF : VM_WANTED_RUNNING;
 		store(web);
-		w.status.level -= is("old-level");
+		w.status.level = is("old-level") ? VM_WANTED_LEVEL - 1 : WIRE_VERSION_MAX;
 		if (is("undefined"))
 			store_row(REGISTRY_MACHINE, text_bytes("web"), (struct bytes){0});
 		enum operation_state end = is("failed") ? OPERATION_FAILED : OPERATION_DONE;

@@ -271,7 +271,7 @@ static void the_master_follows_the_plan_and_then_its_own_choice(void **state)
 			        (struct vm_answer){web->uuid, status, vm_digest(web->definition)});
 		set_folder(A, is("plan-unable") ? INVENTORY_NONE : INVENTORY_SEEN);
 		w.renews[C] = !is("no-permit old-level");
-		w.status.level -= is("old-level");
+		w.status.level = is("old-level") ? VM_WANTED_LEVEL - 1 : WIRE_VERSION_MAX;
 		set_memory(C, is("full") ? 512 : 2048);
 		const char *done = pass(6);
 		assert_only_in("planned accepted no-permit full",
