@@ -43,6 +43,15 @@ enum drbd_line drbd_events_line(struct drbd_seen *seen, const char *line);
 /* A line of /dev/kmsg ("6,339,5140900,-;drbd …") or dmesg ("[ 5.1] drbd …"). True: it said something. */
 bool drbd_kernel_line(struct drbd_seen *seen, const char *line);
 
+/* A request that a backing disk has failed, in bytes. */
+struct drbd_io_error {
+	uint32_t minor;
+	uint64_t offset, size;
+};
+
+/* From such a line of DRBD 8.4. If the line has no size, that of the largest request is given. */
+bool drbd_io_error_parse(const char *line, struct drbd_io_error *out);
+
 /* /proc/drbd, whole: resources are called after their minor ("drbd0"). False: it is none. */
 bool drbd_proc_parse(const char *text, struct drbd_seen *seen, char version[DRBD_WORD_MAX + 1]);
 bool drbd_version_parse(const char *text, char version[DRBD_WORD_MAX + 1]);
@@ -93,6 +102,7 @@ enum drbd_verdict {
 	DRBD_DOWN = 14,        /* configured on one side, not up on the other */
 	DRBD_UNKNOWN = 15,     /* a side is not known, and what the other says does not suffice */
 	DRBD_SUSPENDED = 16,   /* I/O is frozen, or fails for want of quorum */
+	DRBD_STALLED = 17,     /* replication has timed out or made no progress, and has not recovered */
 	DRBD_VERDICTS
 };
 

@@ -248,7 +248,9 @@ static void on_connection(struct drbd_resource *r, const struct words *w)
 	if (p == NULL)
 		return;
 	take_word(w, "conn-name", p->name, sizeof p->name);
+	bool had_timed_out = strcmp(p->connection, "Timeout") == 0;
 	take_word(w, "connection", p->connection, sizeof p->connection);
+	r->timeouts += !had_timed_out && strcmp(p->connection, "Timeout") == 0;
 	take_word(w, "role", p->role, sizeof p->role);
 	if (strcmp(p->connection, "Connected") == 0)
 		p->said = DRBD_SAID_NOTHING;

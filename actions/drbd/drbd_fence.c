@@ -102,6 +102,16 @@ bool drbd_peer_misses_writes(const struct drbd_local *local)
 	       (local->went_alone || (current && (local->primary || local->peer_primary)));
 }
 
+bool drbd_may_drop_peer(const struct drbd_local *local)
+{
+	return local->disk >= DRBD_DISK_CONSISTENT && !local->peer_primary;
+}
+
+bool drbd_generation_is_empty(const struct drbd_local *local, uint64_t marked, bool never_opened)
+{
+	return never_opened || (marked == 0 && (!local->primary || local->suspended));
+}
+
 enum drbd_answer drbd_outdate_peer(struct drbd_row *row, uint64_t version, int side,
                                    enum drbd_request request, bool peer_has_machine)
 {
@@ -119,9 +129,11 @@ enum drbd_answer drbd_outdate_peer(struct drbd_row *row, uint64_t version, int s
 
 bool drbd_clear_peer(struct drbd_row *row, int side, uint64_t mark)
 {
-	if (mark == 0 || row->copies[1 - side].outdated != mark)
+	if (mark == 0 || row->copies[1 - side].missing || row->copies[1 - side].outdated != mark)
 		return false;
 	row->copies[1 - side].outdated = 0;
+	if ((int)row->retired_side != side)
+		row->retired.outdated = 0;
 	return true;
 }
 

@@ -16,6 +16,8 @@
  *   6. DRBD does not freeze when a disk fails, and cannot record that on the disk. Its host notes
  *      the failure instead. Until the copy is proven current again, it is not promoted without
  *      the peer's disk.
+ *   7. A promotion that ends after the link has broken begins a generation without a claim. If the
+ *      copy is marked and that generation is empty, its host drops the generation again.
  */
 #ifndef ESSAIM_DRBD_FENCE_H
 #define ESSAIM_DRBD_FENCE_H
@@ -70,6 +72,13 @@ bool drbd_returns_as_target(const struct drbd_local *local, bool went_alone);
  * on the Secondary, until the connection ends.
  */
 bool drbd_attaches_disconnected(const struct drbd_local *local);
+/* Whether every user of the resource still has its data if this host ends the connection. */
+bool drbd_may_drop_peer(const struct drbd_local *local);
+/*
+ * Whether nothing was or can be written in the generation that this copy has begun alone. `marked`:
+ * the bytes in its bitmap. `never_opened`: the promotion that began it was not reported as done.
+ */
+bool drbd_generation_is_empty(const struct drbd_local *local, uint64_t marked, bool never_opened);
 
 /* ---- the ledger; `side` is the requester's position in the row ---- */
 

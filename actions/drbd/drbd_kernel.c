@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "proto/text/value.h"
+
 /* ---- the log ---- */
 
 static const char *after_prefix(const char *line)
@@ -117,6 +119,29 @@ bool drbd_kernel_line(struct drbd_seen *seen, const char *line)
 	if (p == NULL || (word == DRBD_SAID_NOTHING && !says_connected(text)))
 		return false;
 	p->said = word;
+	return true;
+}
+
+bool drbd_io_error_parse(const char *line, struct drbd_io_error *out)
+{
+	static const char block[] = "block drbd", own[] = " IO error sector ";
+	const uint64_t sectors_max = 2048;
+	const char *text = after_prefix(line);
+	const char *at = strstr(text, own), *for_peer = strstr(text, ": read: error=");
+	uint64_t sector, count = sectors_max;
+	/* Linux 6.1 begins with "block drbd0", and 6.12 with "drbd r0/0 drbd0". */
+	const char *device = strstr(text, " drbd");
+	if (device == NULL || (strncmp(text, block, sizeof block - 1) != 0 && strncmp(text, "drbd ", 5) != 0))
+		return false;
+	if (at != NULL)
+		at += sizeof own - 1;
+	else if (for_peer != NULL && (at = strstr(for_peer, " s=")) != NULL)
+		at += 3;
+	if (at == NULL || !decimal_scan(&at, &sector) || sector > UINT64_MAX / 1024)
+		return false;
+	if (*at++ == '+' && !decimal_scan(&at, &count))
+		return false;
+	*out = (struct drbd_io_error){digits(device + 5), sector * 512, (count < sectors_max ? count : sectors_max) * 512};
 	return true;
 }
 

@@ -128,11 +128,26 @@ bool drbd_is_uncompared(const struct drbd_row *row)
 	       row->copies[1].outdated != 0;
 }
 
+void drbd_mark_outdated(struct drbd_copy *copy, uint64_t version)
+{
+	copy->outdated = (copy->outdated > version ? copy->outdated : version) + 1;
+}
+
 bool drbd_lock(struct operation_plan *plan, const char *name)
 {
 	char lock[DRBD_NAME_MAX + 8];
 	say(lock, sizeof lock, "drbd %s", name);
 	return locks_add(&plan->locks, false, lock);
+}
+
+bool drbd_head_reported(const struct engine_view *view, node_id node, struct drbd_head *out)
+{
+	_Alignas(16) uint8_t memory[8192];
+	struct arena arena = {memory, sizeof memory, 0};
+	struct fact_view fact;
+	return view->fact(view->context, node, text_bytes(FACT_KEY_DRBD), &fact) &&
+	       fact.value.data != NULL && drbd_head_decode(fact.value, &arena, out) &&
+	       out->state == INVENTORY_SEEN;
 }
 
 const struct drbd_resource *drbd_reported(const struct engine_view *view, node_id node,
@@ -144,9 +159,7 @@ const struct drbd_resource *drbd_reported(const struct engine_view *view, node_i
 	struct drbd_head head;
 	struct fact_view fact;
 	char key[FACT_KEY_MAX + 1];
-	if (!view->fact(view->context, node, text_bytes(FACT_KEY_DRBD), &fact) ||
-	    !drbd_head_decode(fact.value, &arena, &head) || head.state != INVENTORY_SEEN ||
-	    head.page_count == 0)
+	if (!drbd_head_reported(view, node, &head) || head.page_count == 0)
 		return NULL;
 	page_key(FACT_KEY_DRBD, drbd_page_of(name, head.page_count), key);
 	if (!view->fact(view->context, node, text_bytes(key), &fact) ||

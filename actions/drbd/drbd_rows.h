@@ -38,9 +38,13 @@ bool drbd_member(const struct engine_view *view, const struct drbd_row *row, int
 int drbd_orphans(const struct engine_view *view, const struct drbd_row *row);
 /* Whether both copies of a volume are marked, which means that neither is known to be current. */
 bool drbd_is_uncompared(const struct drbd_row *row);
+/* Gives the copy a mark that it has never had. `version` is the row's. */
+void drbd_mark_outdated(struct drbd_copy *copy, uint64_t version);
 /* Adds the lock of operations that change a resource's structure. Fencing does not take it. */
 bool drbd_lock(struct operation_plan *plan, const char *name);
 
+/* False: that node does not report the state of its DRBD. */
+bool drbd_head_reported(const struct engine_view *view, node_id node, struct drbd_head *out);
 /* The resource in that node's facts, which may be old. NULL: none. Valid until the next call. */
 const struct drbd_resource *drbd_reported(const struct engine_view *view, node_id node,
                                           const char *name);

@@ -217,6 +217,17 @@ static bool rule_down(struct case_ *c)
 	return (first || second) && give(c, DRBD_DOWN, which(first, second));
 }
 
+/* The reconciler ends the connection in both cases. */
+static bool rule_trouble(struct case_ *c)
+{
+	const struct drbd_trouble *first = &c->sides[0].resource->trouble, *second = &c->sides[1].resource->trouble;
+	if (c->lineage_split || c->lineage_unrelated)
+		return false;
+	if (first->unreadable || second->unreadable)
+		return give(c, DRBD_DEGRADED, which(second->unreadable, first->unreadable));
+	return (first->stalled || second->stalled) && give(c, DRBD_STALLED, 2);
+}
+
 static bool rule_standalone(struct case_ *c)
 {
 	bool first = stands_alone(&c->sides[0]), second = stands_alone(&c->sides[1]);
@@ -315,7 +326,7 @@ static bool rule_worst_volume(struct case_ *c)
 
 static rule *const rules[] = {
 	rule_split_brain, rule_unrelated, rule_authentication, rule_options, rule_suspended, rule_one_unknown,
-	rule_down, rule_standalone, rule_not_connected, rule_worst_volume,
+	rule_down, rule_trouble, rule_standalone, rule_not_connected, rule_worst_volume,
 };
 
 void drbd_judge(const struct drbd_side sides[2], struct drbd_judgement *out)
@@ -355,6 +366,7 @@ static const struct {
 	[DRBD_DOWN] = {"down", "configured on one side, not up on the other"},
 	[DRBD_UNKNOWN] = {"unknown", "the state of one side or of one volume is not known"},
 	[DRBD_SUSPENDED] = {"suspended", "I/O is frozen, or fails because quorum is lost"},
+	[DRBD_STALLED] = {"stalled", "replication times out or makes no progress"},
 };
 
 const char *drbd_verdict_name(enum drbd_verdict verdict)

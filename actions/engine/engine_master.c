@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "actions/engine/engine_inside.h"
-#include "actions/vm/ha/host_rows.h"
 
 /* ---- changes of a row ---- */
 
@@ -300,9 +299,7 @@ void master_report(struct engine *e, node_id from, const struct engine_report *r
 /* One that was declared dead goes on with nothing before it is taken back: by its row its machines may run elsewhere. */
 static bool is_declared_dead(const struct engine *e, node_id node)
 {
-	struct host_row row;
-	host_find(e->settings.view, node, &row, NULL);
-	return row.dead;
+	return view_is_declared_dead(e->settings.view, node);
 }
 
 static void dispatch(struct engine *e, struct slot *slot, const struct leg *leg)

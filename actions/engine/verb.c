@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/records/host.h"
 #include "proto/text/text.h"
 #include "actions/view_names.h"
 
@@ -252,4 +253,16 @@ int verb_arguments_check(const struct verb *verb, const struct engine_view *view
 		}
 	}
 	return 0;
+}
+
+bool view_is_declared_dead(const struct engine_view *view, node_id id)
+{
+	_Alignas(16) uint8_t memory[256];
+	struct arena arena = {memory, sizeof memory, 0};
+	uint8_t name[HOST_NAME_SIZE];
+	struct registry_row row;
+	struct host_row host;
+	host_name(id, name);
+	return view->row(view->context, REGISTRY_HOST, (struct bytes){name, sizeof name}, &row) &&
+	       host_row_decode(row.bytes, &arena, &host) && host.dead;
 }

@@ -94,6 +94,8 @@ bool view_member_by_name(const struct engine_view *view, const char *name,
                          struct engine_member *out);
 /* The id that this node has now: another than `id` if its key was changed (rekeyed_rows.h). */
 node_id view_known_as(const struct engine_view *view, node_id id);
+/* Whether it was declared dead or fenced, and has not been heard since. */
+bool view_is_declared_dead(const struct engine_view *view, node_id id);
 /* For a verb that changes rows alone: whose hooks are asked. Who asked, or another if that node is away (a job's may be). */
 node_id view_anybody(const struct engine_view *view, node_id from);
 

@@ -22,6 +22,9 @@
 #define DRBD_MINOR_MAX ((1U << 20) - 1)
 #define DRBD_SIZE_MAX (UINT64_C(1) << 49) /* DRBD's own limit is 1 PiB with metadata */
 
+/* Begins the name of a removed volume while a dead host still has its copy. */
+#define DRBD_REMOVED_PREFIX "essaim-removed-"
+
 /* Slot N has the minor DRBD_FIRST_MINOR + N, and its storage's first port + N. */
 #define DRBD_SLOTS DRBD_RESOURCES_MAX
 #define DRBD_FIRST_MINOR 1000
@@ -71,7 +74,10 @@ struct drbd_row {
 	/* A copy's DRBD 9 node ID is its position. Otherwise drbdadm derives it from the addresses.
 	 */
 	bool fixed_node_ids;
-	/* The copy that an unfinished `drbd replace` keeps. It is outdated. Its node is 0 if none.
+	/*
+	 * The copy that an unfinished `drbd replace` keeps; its node is 0 if there is none. It is
+	 * never current. Its `outdated` becomes 0 when its replacement is complete, and then it is
+	 * of no use.
 	 */
 	struct drbd_copy retired;
 	uint32_t retired_side; /* the position that it had */
