@@ -31,7 +31,10 @@ lvm_sources = files(
 essaim_lvm = executable('essaim-lvm', lvm_sources,
   c_args: strict, dependencies: [actions, proto], install: true, install_dir: libexec)
 drbd_sources = files(
+  'drbd/adjust.c',
   'drbd/backing.c',
+  'drbd/bad_sector.c',
+  'drbd/bitmap_end.c',
   'drbd/block_io.c',
   'drbd/build.c',
   'drbd/device_users.c',
@@ -39,6 +42,9 @@ drbd_sources = files(
   'drbd/disk_layout.c',
   'drbd/fence.c',
   'drbd/main.c',
+  'drbd/mapper.c',
+  'drbd/metadata.c',
+  'drbd/notes.c',
   'drbd/recover_copies.c',
   'drbd/recover_inspect.c',
   'drbd/recover_link.c',
@@ -48,9 +54,11 @@ drbd_sources = files(
   'drbd/resource.c',
   'drbd/roles.c',
   'drbd/run.c',
+  'drbd/saved_blocks.c',
   'drbd/stack.c',
   'drbd/state.c',
   'drbd/survey.c',
+  'drbd/thin.c',
   'drbd/upkeep.c',
   'drbd/wait.c',
 )

@@ -177,10 +177,16 @@ static uint64_t missing_bytes(const struct resource *resource, uint64_t size)
 	return needed > present ? needed - present : 0;
 }
 
+bool backing_is_too_small(const struct resource *resource, uint64_t size)
+{
+	return access(resource->own->backing, F_OK) == 0 && missing_bytes(resource, size) > 0;
+}
+
 void backing_require_room(const struct resource *resource, uint64_t size)
 {
 	struct volume_words words = words_for(resource, size);
 	require_free(resource, words.group, missing_bytes(resource, size));
+	thin_require_room(resource, missing_bytes(resource, size), 0);
 }
 
 void backing_extend(const struct resource *resource, uint64_t size)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/hand/drbd/copies.h"
+#include "node/hand/drbd/metadata.h"
 #include "proto/text/text.h"
 
 #define CLOSE_ATTEMPTS 10 /* udev and LVM open a device for a moment after its promotion */
@@ -55,6 +56,12 @@ static int create(const struct resource *resource, char **arguments)
 	if (resource->row.kind != DRBD_PER_DISK || resource->row.phase != DRBD_BUILDING)
 		refuse_conflicts(resource);
 	backing_create(resource);
+	if (resource->row.phase != DRBD_BUILDING)
+		return DRBD_EXIT_DONE;
+	for (enum note note = 0; note < NOTES; note++) /* of an earlier resource of that name */
+		note_remove(resource->row.name, note);
+	if (!resource->peer->missing && !thin_pool_zeroes(resource))
+		thin_require_room(resource, resource->row.size, 0);
 	return DRBD_EXIT_DONE;
 }
 
@@ -70,10 +77,21 @@ static void require_new(const struct resource *resource)
 		refuse("'%s' is not a new resource", resource->row.name);
 }
 
+/* The other copy gets a full synchronization when it is built. */
+static void open_only_copy(const struct resource *resource)
+{
+	run(WORDS("drbdadm", "primary", "--force", resource->row.name));
+}
+
 static int first_sync(const struct resource *resource, char **arguments)
 {
 	require_new(resource);
 	resource_up(resource);
+	if (resource->peer->missing) {
+		open_only_copy(resource);
+		require_unused(resource);
+		return DRBD_EXIT_DONE;
+	}
 	struct resource_state state = wait_connected(resource);
 	bool blank =
 	    strcmp(state.disk, "Inconsistent") == 0 && strcmp(state.peer_disk, "Inconsistent") == 0;
@@ -96,19 +114,26 @@ static int make_primary(const struct resource *resource, char **arguments)
 {
 	require_new(resource);
 	resource_up(resource);
-	if (!wait_settled(resource).primary)
+	if (resource->peer->missing)
+		open_only_copy(resource);
+	else if (!wait_settled(resource).primary)
 		run(WORDS("drbdadm", "primary", resource->row.name));
 	return DRBD_EXIT_DONE;
 }
 
 /* ---- renaming and removing ---- */
 
-static int make_secondary(const struct resource *resource, char **arguments)
+void require_unused(const struct resource *resource)
 {
 	if (resource_state(resource->row.name).primary && !try_demote(resource))
 		refuse(
 		    "it is in use: %s is open or mounted; stop or move what uses it: fuser -v %s",
 		    resource->device, resource->device);
+}
+
+static int make_secondary(const struct resource *resource, char **arguments)
+{
+	require_unused(resource);
 	return DRBD_EXIT_DONE;
 }
 
@@ -123,8 +148,10 @@ static void unconfigure(const struct resource *resource)
 {
 	if (!resource_file_is_ours(resource))
 		return;
-	make_secondary(resource, NULL);
+	require_unused(resource);
+	end_restore_size(resource);
 	resource_down(resource);
+	note_remove(resource->row.name, NOTE_UNREADABLE);
 	resource_file_remove(resource);
 }
 
@@ -134,6 +161,7 @@ static int destroy(const struct resource *resource, char **arguments)
 		refuse("'%s' is not being removed", resource->row.name);
 	unconfigure(resource);
 	backing_remove(resource, BACKING_ALL);
+	saved_remove(resource);
 	return DRBD_EXIT_DONE;
 }
 
@@ -155,36 +183,26 @@ static int may_serve(const struct resource *resource, char **arguments)
 		       resource->own->outdated != 0 ? "outdated" : state.disk, name);
 	if (state.peer_primary)
 		refuse("the other copy is still in use as Primary: essaim drbd show %s", name);
+	bad_sector_refuse_resync(resource);
+	printf("allocated=%llu\n", (unsigned long long)thin_allocated(resource));
+	return DRBD_EXIT_DONE;
+}
+
+static int create_replacement(const struct resource *resource, char **arguments)
+{
+	if (arguments[1] != NULL && backing_exists(resource)) {
+		resource_activate(resource);
+		if (backing_ends_with_metadata(resource))
+			return DRBD_EXIT_DONE;
+	}
+	create(resource, arguments);
+	thin_require_room(resource, resource->row.size, number_argument(arguments[0]));
 	return DRBD_EXIT_DONE;
 }
 
 static int retire(const struct resource *resource, char **arguments)
 {
 	unconfigure(resource);
-	return DRBD_EXIT_DONE;
-}
-
-static int change_peer(const struct resource *resource, char **arguments)
-{
-	const char *name = resource->row.name;
-	bool ignored; /* It may be StandAlone already. */
-	resource_up(resource);
-	if (module_version() == 9) {
-		run(WORDS("drbdadm", "adjust", name));
-		return DRBD_EXIT_DONE;
-	}
-	/* DRBD 8.4 names a connection by its addresses, and the file has the new ones by now. */
-	static struct drbd_seen seen = {.resource_count = 1};
-	const struct drbd_peer *link = &seen.resources[0].peers[0];
-	char local[ADDRESS_TEXT_SIZE + 8], remote[ADDRESS_TEXT_SIZE + 8];
-	seen.resources[0] = (struct drbd_resource){.peer_count = 1};
-	say(seen.resources[0].name, sizeof seen.resources[0].name, "%s", name);
-	drbd_show_parse(run(WORDS("drbdsetup", "show", name)), &seen);
-	const char *family = link->local[0] == '[' ? "ipv6" : "ipv4";
-	say(local, sizeof local, "%s:%s", family, link->local);
-	say(remote, sizeof remote, "%s:%s", family, link->address);
-	run_try(WORDS("drbdsetup", "disconnect", local, remote), &ignored);
-	run(WORDS("drbdadm", "connect", name));
 	return DRBD_EXIT_DONE;
 }
 
@@ -221,9 +239,9 @@ static int drop_old(const struct resource *resource, char **arguments)
 static int identify(const struct resource *resource, char **arguments)
 {
 	const struct drbd_copy *copies = resource->row.copies;
-	bool first = host_has_address(copies[0].address);
+	bool first = !copies[0].missing && host_has_address(copies[0].address);
 	char id[17];
-	if (first == host_has_address(copies[1].address))
+	if (first == (!copies[1].missing && host_has_address(copies[1].address)))
 		return DRBD_EXIT_DONE;
 	struct resource candidate = *resource;
 	candidate.own = &copies[first ? 0 : 1];
@@ -249,9 +267,14 @@ const struct helper_word build_words[] = {
     {.name = "make-secondary", .run = make_secondary},
     {.name = "link", .run = relink},
     {.name = "destroy", .run = destroy},
+    /* Answers allocated=, the bytes that a new thin copy needs. */
     {.name = "may-serve", .run = may_serve},
+    /* ALLOCATED [keep]: with "keep", a volume that an earlier attempt has begun to fill stays. */
+    {.name = "create-replacement",
+     .run = create_replacement,
+     .arguments_min = 1,
+     .arguments_max = 2},
     {.name = "retire", .run = retire},
-    {.name = "change-peer", .run = change_peer},
     {.name = "fill", .run = fill},
     {.name = "drop-new", .run = drop_new},
     {.name = "drop-old", .run = drop_old},

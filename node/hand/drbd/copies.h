@@ -4,6 +4,7 @@
 #ifndef ESSAIM_DRBD_COPIES_H
 #define ESSAIM_DRBD_COPIES_H
 
+#include "actions/drbd/drbd_fence.h"
 #include "node/hand/drbd/drbd_helper.h"
 
 /* ---- survey.c ---- */
@@ -33,11 +34,54 @@ uint64_t backing_recorded_size(const struct resource *resource);
 bool backing_exists(const struct resource *resource);
 /* Refuses if the disk gives an I/O error. */
 void backing_require_readable(const struct resource *resource);
+/* Whether it is known to be too small for `size` bytes of data. */
+bool backing_is_too_small(const struct resource *resource, uint64_t size);
+
+/* ---- thin.c ---- */
+
+/* Lets a resync discard zeros where that is safe. Returns DRBD's rs-discard-granularity, or 0. */
+uint64_t thin_prepare_resync(const struct resource *resource);
+bool thin_pool_zeroes(const struct resource *resource);
+/* The whole size if the volume is not thin. */
+uint64_t thin_allocated(const struct resource *resource);
+/* Refuses unless a pool can take the resync of `size` bytes, of which `data` are allocated. */
+void thin_require_room(const struct resource *resource, uint64_t size, uint64_t data);
+
+/* ---- bad_sector.c ---- */
+
+/* Attaches the last good copy if it has a bad sector, and fails the requests for that sector. */
+bool bad_sector_attach(const struct resource *resource, struct drbd_local local);
+/* Completes that if it was interrupted. False: it was not. */
+bool bad_sector_finish(const struct resource *resource);
+/* Refuses while that sector is unreadable, because a resync would only ruin the other copy. */
+void bad_sector_refuse_resync(const struct resource *resource);
+
+/* ---- saved_blocks.c ---- */
+
+/* Saves the end of the device once, unless the ends have been compared. False: it could not. */
+bool saved_keep_end(const struct resource *resource);
+void saved_remove(const struct resource *resource);
+
+/* ---- adjust.c ---- */
+
+/* False while the connection is still that to the copy which `drbd replace` has retired. */
+bool peer_is_recorded_copy(const struct resource *resource);
+/* Ends a connection that has other addresses or another secret than the row. */
+void leave_former_peer(const struct resource *resource);
+/* Grows a device that is not connected. */
+void resize_alone(const struct resource *resource, uint64_t size);
+
+/* ---- upkeep.c ---- */
+
+/* Lets DRBD compare the ends of two copies that are in sync, and mark what differs. */
+void compare_ends(const struct resource *resource);
 
 /* ---- wait.c ---- */
 
 /* Waits up to a second for the resource's state to change, and returns it. */
 struct resource_state state_next(const struct resource *resource);
+/* For DRBD 8.4. It also answers while the disk holds up drbdsetup. True if the resource is down. */
+bool glance_is_suspended(const struct resource *resource);
 /* These fail if the peer stays away for a minute. The second reports progress. */
 struct resource_state wait_connected(const struct resource *resource);
 struct resource_state wait_settled(const struct resource *resource);
@@ -52,6 +96,8 @@ uint64_t verified_bytes(const struct resource *resource, const struct resource_s
 /* drbdadm's name for the resource's only volume. Valid until the next call. */
 const char *first_volume(const struct resource *resource);
 void connect_if_alone(const struct resource *resource);
+/* Makes it Secondary, and refuses if the device is open. */
+void require_unused(const struct resource *resource);
 /* Ends a temporary promotion, unless a guest has opened the device meanwhile. */
 void restore_role(const struct resource *resource, const char *role);
 

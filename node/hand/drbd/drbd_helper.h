@@ -16,6 +16,7 @@
 #include "node/hand/lvm/lvm_helper.h" /* refuse, allocated, tool_run */
 
 #define CONFIG_FOLDER "/etc/drbd.d"
+#define STATE_FOLDER "/var/lib/drbd"
 #define RUN_FOLDER "/run/essaim-drbd" /* debian/essaim-maintain reads its *.row files */
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
@@ -39,6 +40,8 @@ struct helper_word {
 /* The tables that main.c searches. */
 extern const struct helper_word build_words[];
 extern const struct helper_word upkeep_words[];
+extern const struct helper_word adjust_words[];
+extern const struct helper_word saved_words[];
 
 /* ---- run.c ---- */
 
@@ -61,6 +64,28 @@ instant monotonic_now(void);
 /* The folder of this program and the other helpers. */
 const char *helper_folder(void);
 
+/* ---- notes.c ---- */
+
+enum note {
+	NOTE_FAILED,     /* The disk has failed since its copy was last proven current. */
+	NOTE_SIZE,       /* the device's size while bitmap_end.c has shortened it */
+	NOTE_UNUSED,     /* a generation since which nobody has written to this copy alone */
+	NOTE_UNREADABLE, /* the offset of a bad block on the last good copy */
+	NOTES
+};
+
+bool note_try_write(const char *name, enum note note, uint64_t value);
+void note_write(const char *name, enum note note, uint64_t value);
+/* Also true if that cannot be determined. */
+bool note_exists(const char *name, enum note note);
+/* These two return 0 if there is no such file. */
+uint64_t note_value(const char *name, enum note note);
+uint64_t file_number(const char *path);
+/* For an attribute of the kernel. */
+bool file_set_number(const char *path, uint64_t value);
+void note_remove(const char *name, enum note note);
+bool folder_sync(const char *path);
+
 /* ---- state.c ---- */
 
 /* The first volume and the first peer of a resource, in the words of `drbdsetup events2`. */
@@ -80,6 +105,8 @@ const struct drbd_resource *resource_report(const char *name);
 /* As resource_report, with the generation identifiers if the peer's disk is out of reach. */
 const struct drbd_resource *resource_report_with_generation(const char *name);
 struct resource_state resource_state(const char *name);
+/* In bytes, whereas drbdsetup reports whole KiB. 0: it is down, or has never had a disk. */
+uint64_t device_bytes(uint32_t minor);
 /* Connected and UpToDate on both sides, with no resync or verification running. */
 bool state_is_settled(const struct resource_state *state);
 
@@ -102,8 +129,12 @@ void resource_start(const struct resource *resource);
 void resource_up(const struct resource *resource);
 /* Connects a StandAlone resource. `shared`: it allows two primaries. */
 void resource_connect(const struct resource *resource, bool shared);
-/* Attaches the disk of a resource that has been up without it. */
+/* As resource_up for a resource that is down, but it stays StandAlone. */
+void resource_up_alone(const struct resource *resource);
 struct drbd_local;
+/* Updates the file and the metadata of a disk that is about to be attached again. */
+void resource_prepare_disk(const struct resource *resource, const struct drbd_local *local);
+/* Attaches the disk of a resource that has been up without it. */
 void resource_attach(const struct resource *resource, const struct drbd_local *local);
 /* Activates the backing volume if it is inactive. */
 void resource_activate(const struct resource *resource);

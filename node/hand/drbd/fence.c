@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 #include "node/control/control_frame.h"
+#include "node/hand/drbd/copies.h"
 #include "proto/text/text.h"
 
 #define DEFAULT_SOCKET "/run/essaim/essaim.sock"
-#define NOTE_FOLDER "/var/lib/drbd"
 #define PATIENCE_MS 5000
 #define ATTEMPTS 3 /* two requests for one row can collide, and the master can change */
 #define HANDLER_EXIT_WAIT (5 * SECOND)
@@ -77,45 +77,19 @@ static void commit(const char *verb, json_t *arguments)
 void ledger_claim(const char *name)
 {
 	commit("outdate", json_pack("{s:s}", "name", name));
+	note_remove(name, NOTE_UNUSED);
 }
 
-/* ---- the note of a failed disk, which must survive a power cut ---- */
-
-static const char *failure_note(const char *name)
-{
-	static char path[PATH_MAX];
-	say(path, sizeof path, NOTE_FOLDER "/%s.failed", name);
-	return path;
-}
-
-static void sync_notes(void)
-{
-	int fd = open(NOTE_FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || fsync(fd) != 0)
-		fail("cannot write " NOTE_FOLDER ": %s", strerror(errno));
-	close(fd);
-}
-
-static void note_failure(const char *name)
-{
-	int fd = open(failure_note(name), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0 || fsync(fd) != 0)
-		fail("cannot write %s: %s", failure_note(name), strerror(errno));
-	close(fd);
-	sync_notes();
-}
+/* ---- the note of a failed disk ---- */
 
 bool resource_has_failed(const struct resource *resource)
 {
-	return access(failure_note(resource->row.name), F_OK) == 0 || errno != ENOENT;
+	return note_exists(resource->row.name, NOTE_FAILED);
 }
 
 void resource_forget_failure(const struct resource *resource)
 {
-	const char *path = failure_note(resource->row.name);
-	if (unlink(path) != 0 && errno != ENOENT)
-		fail("cannot remove %s: %s", path, strerror(errno));
-	sync_notes();
+	note_remove(resource->row.name, NOTE_FAILED);
 }
 
 /* ---- the words ---- */
@@ -131,12 +105,19 @@ static int lock_file(const char *name, const char *suffix)
 	return fd;
 }
 
+static int held_lock = -1;
+
+void resource_unlock(void)
+{
+	if (held_lock >= 0)
+		close(held_lock);
+	held_lock = -1;
+}
+
 struct drbd_local resource_lock(const struct resource *resource)
 {
-	static int fd = -1;
-	if (fd >= 0)
-		close(fd);
-	fd = lock_file(resource->row.name, "lock");
+	resource_unlock();
+	held_lock = lock_file(resource->row.name, "lock");
 	return drbd_local_of(resource_report(resource->row.name));
 }
 
@@ -181,7 +162,7 @@ static bool handler_has_resumed(const struct resource *resource)
 
 static int local_io_error(const struct resource *none, char **arguments)
 {
-	note_failure(handled_resource());
+	note_write(handled_resource(), NOTE_FAILED, 0);
 	return DRBD_EXIT_DONE;
 }
 
@@ -196,7 +177,7 @@ static int forget_failure(const struct resource *resource, char **arguments)
 	resource_forget_failure(resource);
 	/* The handler takes no lock, so it may have run again meanwhile. */
 	if (drbd_local_of(resource_report(name)).disk != DRBD_DISK_UP_TO_DATE)
-		note_failure(name);
+		note_write(name, NOTE_FAILED, 0);
 	return DRBD_EXIT_DONE;
 }
 
@@ -215,6 +196,7 @@ static int force_resume(const struct resource *resource, char **arguments)
 	struct drbd_local local = resource_lock(resource);
 	if (!drbd_is_frozen(&local))
 		refuse("its I/O is not frozen on this host");
+	note_remove(resource->row.name, NOTE_UNUSED);
 	if (!handler_has_resumed(resource))
 		run(WORDS("drbdsetup", "resume-io", resource->minor));
 	return DRBD_EXIT_DONE;
@@ -236,6 +218,14 @@ static int clear_peer(const struct resource *resource, char **arguments)
 	char mark[17];
 	node_id_format(resource->peer->outdated, mark);
 	struct drbd_local local = resource_lock(resource);
+	if (device_bytes(resource->row.minor) < resource->row.least_size ||
+	    !peer_is_recorded_copy(resource))
+		refuse("DRBD does not have the recorded size or peer yet");
+	/* A disk that somebody attached with drbdadm has lost the marks at its end. */
+	if (local.in_sync && resource->row.ends_compared && module_version() == 8) {
+		compare_ends(resource);
+		local = drbd_local_of(resource_report(resource->row.name));
+	}
 	if (drbd_peer_is_current(&local))
 		commit("resynced",
 		       json_pack("{s:s, s:s}", "name", resource->row.name, "mark", mark));

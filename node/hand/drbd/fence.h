@@ -13,10 +13,13 @@
  *     share, unshare    allows and forbids two primaries
  *     reconnect [shared]  connects it if it is StandAlone; during a migration, with two primaries
  *     disconnect        makes it StandAlone, unless a Primary needs the other disk
+ *     hold-off          disconnects a peer that holds up I/O
  *     thaw              restarts I/O that waits for data which is within reach again
  *     thaw-peer         the same for the other host, after that has attached its own disk
  *     attach            attaches a detached disk that can be read
  *     use-copy          makes an Outdated disk UpToDate, and forgets that it has failed
+ *     revive            the same for the copy that `drbd replace` has retired
+ *     rewind            drops a generation in which nothing was written, which ends a split brain
  *
  *     fence-peer        DRBD's handler: claims the resource in DRBD_RESOURCE
  *     resume            if I/O is frozen, claims the resource and resumes
@@ -46,6 +49,7 @@ extern const struct helper_word fence_words[], role_words[];
 
 /* Locks the resource until the next call or the end of the process, and reads its state. */
 struct drbd_local resource_lock(const struct resource *resource);
+void resource_unlock(void);
 /* Whether the local disk has failed since its copy was last proven current. */
 bool resource_has_failed(const struct resource *resource);
 void resource_forget_failure(const struct resource *resource);

@@ -10,7 +10,8 @@
 #include "node/hand/drbd/stack.h"
 
 static const struct helper_word *const tables[] = {
-    build_words, fence_words, role_words, upkeep_words, stack_words, recover_words,
+    adjust_words, saved_words,  build_words, fence_words,
+    role_words,   upkeep_words, stack_words, recover_words,
 };
 
 static const struct helper_word *find_word(const char *name)

@@ -12,6 +12,7 @@
 
 #include "actions/drbd/recover_steps.h"
 #include "actions/storage/lvm.h"
+#include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/recover.h"
 #include "proto/text/text.h"
 
@@ -382,5 +383,6 @@ WORD(word_remove_copies)
 		refuse("the unfinished recovery of '%s' needs its undo copies", resource->row.name);
 	say(selection, sizeof selection, "lv_tags={\"%s\"}", tag_of_copies(resource));
 	run(WORDS("lvm", "lvremove", "--yes", "-S", selection));
+	saved_remove(resource);
 	return DRBD_EXIT_DONE;
 }

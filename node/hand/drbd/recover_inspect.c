@@ -71,18 +71,6 @@ const char *configured_net_option(const char *name, const char *option)
 	return value;
 }
 
-/* drbdsetup reports whole KiB, and the device may end with one more sector. */
-static uint64_t device_size(uint32_t minor)
-{
-	char path[64], text[32] = "";
-	say(path, sizeof path, "/sys/block/drbd%u/size", minor);
-	FILE *in = fopen(path, "re");
-	if (in == NULL || fgets(text, sizeof text, in) == NULL || text[0] == '0')
-		fail("cannot read the size of the device from %s", path);
-	fclose(in);
-	return strtoull(text, NULL, 10) * 512;
-}
-
 /* Returns whether the bitmap could be read. `whole`: NULL, or the name of the only part. */
 static bool scan(const char *name, const char *whole, bool use_bitmap)
 {
@@ -100,7 +88,9 @@ static bool scan(const char *name, const char *whole, bool use_bitmap)
 	memcpy(report->backing, volume->backing, sizeof report->backing);
 	memcpy(report->disk, volume->disk, sizeof report->disk);
 	struct block_device backing = block_open(report->backing, false);
-	struct disk_source disk = {block_read, &backing, backing.size, device_size(volume->minor)};
+	struct disk_source disk = {block_read, &backing, backing.size, device_bytes(volume->minor)};
+	if (disk.data_size == 0)
+		fail("cannot read the size of /dev/drbd%u", volume->minor);
 	if (whole != NULL || !layout_read_group(&layout, &disk))
 		layout_set_whole(&layout, whole != NULL ? whole : name, disk.data_size);
 	bool known = layout_mark_changes(&layout, &disk, use_bitmap);

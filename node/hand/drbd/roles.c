@@ -10,6 +10,8 @@
 
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/fence.h"
+#include "node/hand/drbd/metadata.h"
+#include "node/hand/drbd/recover.h"
 #include "node/hand/drbd/stack.h"
 
 #define POLL_MS 250
@@ -55,10 +57,13 @@ static void note_socket(const char *path)
 static void apply_new_options(const struct resource *resource)
 {
 	bool has_disk; /* Otherwise the next attachment takes the option from the file. */
+	char granularity[48];
+	say(granularity, sizeof granularity, "--rs-discard-granularity=%llu",
+	    (unsigned long long)thin_prepare_resync(resource));
 	run(WORDS("drbdsetup", "resource-options", resource->row.name,
 	          "--on-no-data-accessible=suspend-io"));
 	run_try(WORDS("drbdsetup", "disk-options", resource->minor,
-	              "--on-io-error=call-local-io-error"),
+	              "--on-io-error=call-local-io-error", granularity),
 	        &has_disk);
 }
 
@@ -66,6 +71,7 @@ static int bring_up(const struct resource *resource, char **arguments)
 {
 	bool was_up = resource_lock(resource).up;
 	note_socket(arguments[0]);
+	bad_sector_finish(resource);
 	resource_up(resource);
 	if (was_up && resource->row.kind == DRBD_PER_DISK)
 		apply_new_options(resource);
@@ -108,8 +114,22 @@ static struct drbd_local await_peer(const struct resource *resource)
 	       resource->own->outdated == 0 && resource->peer->outdated == 0 &&
 	       monotonic_now() < until)
 		local = read_again(resource);
+	end_restore_size(resource);
 	local.has_failed = resource_has_failed(resource);
 	return local;
+}
+
+/*
+ * If the link breaks while the disk holds up a promotion, DRBD 8.4 begins a generation without a
+ * claim. The note proves to `rewind` that no guest has had the device since, even after a crash.
+ */
+static void promote_beside_primary(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	note_write(name, NOTE_UNUSED, generation_now(resource).current >> 1);
+	run(WORDS("drbdadm", "primary", name));
+	if (!resource_state(name).connected)
+		fail("the replication link broke during the promotion: essaim drbd show %s", name);
 }
 
 static int make_primary(const struct resource *resource, const struct drbd_local *local,
@@ -118,6 +138,10 @@ static int make_primary(const struct resource *resource, const struct drbd_local
 	char title[DRBD_TITLE_SIZE];
 	const char *name = resource->row.name;
 	drbd_title(&resource->row, title);
+	if (!local->primary && local->disk != DRBD_DISK_UNUSABLE &&
+	    device_bytes(resource->row.minor) < resource->row.least_size)
+		refuse("this host's copy of %s has not been extended yet: essaim drbd show %s",
+		       title, name);
 	switch (drbd_judge_promotion(&resource->row, side_of(resource), local)) {
 	case DRBD_REFUSE_OUTDATED:
 		refuse("this host's copy of %s is outdated: essaim drbd show %s", title, name);
@@ -139,8 +163,11 @@ static int make_primary(const struct resource *resource, const struct drbd_local
 	case DRBD_PROMOTE:
 		break;
 	}
-	if (!local->primary)
+	if (!local->primary && local->peer_primary && resource->row.kind == DRBD_PER_DISK)
+		promote_beside_primary(resource);
+	else if (!local->primary)
 		run(WORDS("drbdadm", "primary", name));
+	note_remove(name, NOTE_UNUSED);
 	return DRBD_EXIT_DONE;
 }
 
@@ -257,11 +284,56 @@ static int use_copy(const struct resource *resource, char **arguments)
 		       resource->row.name);
 	if (local.connected && !local.peer_diskless)
 		refuse("the other copy is connected: essaim drbd show %s", resource->row.name);
+	note_remove(resource->row.name, NOTE_UNUSED);
+	end_restore_size(resource);
 	resource_forget_failure(resource);
 	if (local.disk != DRBD_DISK_OUTDATED)
 		return DRBD_EXIT_DONE;
 	run(WORDS("drbdadm", "primary", "--force", resource->row.name));
 	return demote(resource, arguments);
+}
+
+/* The row names the retired copy as this host's. Its new generation keeps DRBD from overwriting it.
+ */
+static int revive(const struct resource *resource, char **arguments)
+{
+	const char *name = resource->row.name;
+	resource_lock(resource);
+	resource_activate(resource);
+	backing_require_readable(resource);
+	if (resource_file_is_ours(resource))
+		resource_down(resource);
+	resource_up_alone(resource);
+	if (drbd_local_of(resource_report(name)).disk > DRBD_DISK_OUTDATED)
+		run(WORDS("drbdadm", "outdate", name));
+	return use_copy(resource, arguments);
+}
+
+static int rewind_generation(const struct resource *resource, char **arguments)
+{
+	const char *name = resource->row.name;
+	char fields[64];
+	resource_lock(resource);
+	const struct drbd_resource *seen = resource_report_with_generation(name);
+	struct drbd_local local = drbd_local_of(seen);
+	if (!local.went_alone || local.connected || module_version() != 8)
+		return DRBD_EXIT_DONE;
+	uint64_t previous = seen->volumes[0].generation.bitmap >> 1;
+	if (!drbd_generation_is_empty(&local, seen->peers[0].volumes[0].out_of_sync,
+	                              note_value(name, NOTE_UNUSED) == previous))
+		refuse("this copy may have writes of its own: essaim drbd recover %s", name);
+	/* Ending a frozen read applies the activity log, which marks blocks. */
+	note_write(name, NOTE_UNUSED, previous);
+	fail_io(resource, arguments);
+	demote(resource, arguments);
+	resource_down(resource);
+	/* The previous generation, no bitmap generation, not up to date, and no outdated peer. */
+	say(fields, sizeof fields, "%llX:0::::0::::0", (unsigned long long)previous << 1);
+	if (metadata_generation(resource).bitmap >> 1 == previous)
+		metadata_set_fields(resource, fields);
+	note_remove(name, NOTE_UNUSED);
+	resource_up(resource);
+	return DRBD_EXIT_DONE;
 }
 
 /* ---- the connection ---- */
@@ -313,6 +385,15 @@ static int disconnect(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
+/* An orderly disconnection would need the link. */
+static int hold_off(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (!local.standalone && drbd_may_drop_peer(&local))
+		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	return DRBD_EXIT_DONE;
+}
+
 /*
  * DRBD 8.4 restarts requests that wait for data when it connects, but not when the peer attaches
  * its disk or a resync ends. `resume-io` would fail them.
@@ -348,8 +429,19 @@ static int attach(const struct resource *resource, char **arguments)
 	resource_activate(resource);
 	backing_require_readable(resource);
 	struct drbd_local local = resource_lock(resource);
-	if (local.diskless && !has_failed_io(resource, &local))
+	if (!local.diskless || has_failed_io(resource, &local))
+		return DRBD_EXIT_DONE;
+	if (bad_sector_finish(resource) || bad_sector_attach(resource, local))
+		return DRBD_EXIT_DONE;
+	/* Until it has been down, DRBD 8.4 insists on the size that it last saw on the peer. */
+	uint64_t size = resource->row.least_size;
+	if (size != 0 && !local.primary &&
+	    (!local.connected || backing_recorded_size(resource) < size)) {
+		resource_down(resource);
+		resource_up(resource);
+	} else {
 		resource_attach(resource, &local);
+	}
 	return DRBD_EXIT_DONE;
 }
 
@@ -367,6 +459,9 @@ const struct helper_word role_words[] = {
     {.name = "fail-io", .run = fail_io},
     {.name = "demote", .run = demote},
     {.name = "use-copy", .run = use_copy},
+    {.name = "revive", .run = revive},
+    {.name = "rewind", .run = rewind_generation},
+    {.name = "hold-off", .run = hold_off},
     {.name = "share", .run = share},
     {.name = "unshare", .run = unshare_resource},
     {.name = "reconnect", .run = reconnect, .arguments_max = 1},

@@ -91,3 +91,10 @@ bool state_is_settled(const struct resource_state *state)
 	return state->connected && strcmp(state->replication, "Established") == 0 &&
 	       strcmp(state->disk, "UpToDate") == 0 && strcmp(state->peer_disk, "UpToDate") == 0;
 }
+
+uint64_t device_bytes(uint32_t minor)
+{
+	char path[64];
+	say(path, sizeof path, "/sys/block/drbd%u/size", minor);
+	return file_number(path) * 512;
+}

@@ -119,7 +119,8 @@ static void add_configuration(struct usage *usage)
 {
 	char element[DRBD_NAME_MAX + 32];
 	bool succeeded;
-	const char *xml = run_try(WORDS("drbdadm", "dump-xml"), &succeeded);
+	/* Without -d, one address that this host lacks would count as an error. */
+	const char *xml = run_try(WORDS("drbdadm", "-d", "dump-xml"), &succeeded);
 	if (!succeeded && strstr(xml, "resources defined") == NULL)
 		refuse("the DRBD configuration has an error: drbdadm dump");
 	add_attributes(xml, " minor=\"", &usage->minors, usage->first_minor);

@@ -15,6 +15,7 @@
 /* What /proc/drbd says about one minor. Reading it needs no process. DRBD 9 leaves it empty. */
 struct glance {
 	char connection[32], roles[32], disks[40];
+	bool runs; /* Its I/O is not suspended. */
 	unsigned long verified_percent;
 	uint64_t out_of_sync;
 };
@@ -35,6 +36,7 @@ static void glance_at(const struct resource *resource, struct glance *out)
 			if (ours)
 				sscanf(line, "%*s cs:%31s %31s %39s", out->connection, out->roles,
 				       out->disks);
+			out->runs |= ours && strrchr(line, ' ')[1] == 'r';
 		} else if (ours && strstr(line, " oos:") != NULL) {
 			out->out_of_sync = strtoull(strrchr(line, ':') + 1, NULL, 10) * 1024;
 		} else if (ours && verified != NULL) {
@@ -64,6 +66,13 @@ struct resource_state state_next(const struct resource *resource)
 	else
 		state = resource_state(resource->row.name);
 	return state;
+}
+
+bool glance_is_suspended(const struct resource *resource)
+{
+	struct glance glance;
+	glance_at(resource, &glance);
+	return !glance.runs;
 }
 
 uint64_t verified_bytes(const struct resource *resource, const struct resource_state *state)
@@ -104,7 +113,10 @@ struct resource_state wait_settled(const struct resource *resource)
 	struct resource_state state = wait_connected(resource);
 	while (!state_is_settled(&state) && !state_is_verifying(&state)) {
 		if (strcmp(state.disk, "Diskless") == 0 || strcmp(state.peer_disk, "Diskless") == 0)
-			fail("a disk of '%s' has failed: essaim drbd show %s", name, name);
+			fail("%s disk of '%s' has failed: essaim drbd show %s",
+			     strcmp(state.disk, "Diskless") == 0 ? "this host's"
+			                                         : "the other host's",
+			     name, name);
 		if (state.out_of_sync != left)
 			moved = monotonic_now();
 		if (monotonic_now() - moved > STALL_PATIENCE)

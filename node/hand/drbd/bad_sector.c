@@ -1,0 +1,320 @@
+/*
+ * bad_sector.c: handles an unreadable sector on the last good copy.
+ *
+ * DRBD 8.4 gives up a disk after any error, and repeats a failed read for as long as it has a disk.
+ * That read fails only while the resource has no data, as does every other request that arrives
+ * then. So the others are first moved out of the way, beneath DRBD:
+ *
+ *     DRBD --> NAME-disk --+-- bad blocks --> NAME-bad (errors)
+ *                          +-- other data --> NAME-good --> the backing volume
+ *                          +-- metadata -------------------> the backing volume
+ *
+ * With both lower devices suspended, the users of the volume wait for their requests and send no
+ * new ones. NAME-bad is resumed alone, and DRBD is suspended again as soon as that request has
+ * failed. The guest is frozen for this moment, so that it cannot react to the error too early.
+ *
+ * Invariant: the file NAME.isolated exists until the backing volume is attached directly again. It
+ * lists the cgroups that were frozen, and bad_sector_finish continues from any point.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "node/hand/drbd/copies.h"
+#include "node/hand/drbd/fence.h"
+#include "node/hand/drbd/mapper.h"
+#include "node/hand/drbd/metadata.h"
+#include "node/hand/kernel_log.h"
+
+#define REQUESTS_KEPT 4 /* Reading a bad sector can take a disk several seconds. */
+#define BLOCKS_MAX 16
+#define SETTLE_MS 300
+#define FAILURE_MS 10
+#define SUSPEND_PATIENCE (10 * SECOND)
+#define DRBD_MAJOR 147
+#define GUEST_CGROUPS "/sys/fs/cgroup/{machine.slice/*.scope,*/*/lxc.payload.*,*/*/*/lxc.payload.*}"
+
+struct bad_blocks {
+	size_t count;
+	uint64_t offsets[BLOCKS_MAX];
+};
+
+/* ---- finding them ---- */
+
+/* The latest comes first. */
+static void read_failed_requests(const struct resource *resource,
+                                 struct drbd_io_error out[REQUESTS_KEPT])
+{
+	char record[KERNEL_LOG_RECORD_MAX + 1];
+	struct drbd_io_error error;
+	int fd = open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return;
+	for (ssize_t size;
+	     (size = read(fd, record, sizeof record - 1)) > 0 || (size < 0 && errno == EPIPE);) {
+		record[size < 0 ? 0 : size] = '\0';
+		if (!drbd_io_error_parse(record, &error) || error.minor != resource->row.minor)
+			continue;
+		memmove(out + 1, out, (REQUESTS_KEPT - 1) * sizeof *out);
+		out[0] = error;
+	}
+	close(fd);
+}
+
+static bool is_readable(const struct resource *resource, uint64_t offset)
+{
+	uint8_t block[BITMAP_BLOCK];
+	return disk_read(resource->own->backing, offset, sizeof block, block);
+}
+
+static void probe(const struct resource *resource, uint64_t offset, struct bad_blocks *bad)
+{
+	size_t at = 0;
+	while (at < bad->count && bad->offsets[at] < offset)
+		at++;
+	if (bad->count == BLOCKS_MAX || (at < bad->count && bad->offsets[at] == offset) ||
+	    is_readable(resource, offset))
+		return;
+	memmove(bad->offsets + at + 1, bad->offsets + at, (bad->count++ - at) * sizeof offset);
+	bad->offsets[at] = offset;
+}
+
+/* A full thin pool has none, because its blocks can be read. */
+static struct bad_blocks find_bad_blocks(const struct resource *resource)
+{
+	struct drbd_io_error errors[REQUESTS_KEPT] = {0};
+	struct bad_blocks bad = {0};
+	uint64_t size = backing_recorded_size(resource);
+	read_failed_requests(resource, errors);
+	for (const struct drbd_io_error *error = errors; error < errors + REQUESTS_KEPT; error++) {
+		for (uint64_t offset = error->offset / BITMAP_BLOCK * BITMAP_BLOCK;
+		     offset < error->offset + error->size && offset < size; offset += BITMAP_BLOCK)
+			probe(resource, offset, &bad);
+	}
+	/* The whole disk may have failed meanwhile. */
+	backing_require_readable(resource);
+	return bad;
+}
+
+/* ---- freezing the guest ---- */
+
+static const char *isolation_file(const struct resource *resource)
+{
+	static char path[PATH_MAX];
+	say(path, sizeof path, RUN_FOLDER "/%s.isolated", resource->row.name);
+	return path;
+}
+
+static bool may_use_device(const struct resource *resource, const char *cgroup)
+{
+	char path[PATH_MAX], device[24], line[512];
+	bool found = false;
+	say(path, sizeof path, "%s/io.stat", cgroup);
+	say(device, sizeof device, "%d:%s ", DRBD_MAJOR, resource->minor);
+	FILE *in = fopen(path, "re");
+	if (in == NULL)
+		return true;
+	while (fgets(line, sizeof line, in) != NULL)
+		found |= strstr(line, device) != NULL;
+	fclose(in);
+	return found;
+}
+
+static void freeze_guests(const struct resource *resource, int list)
+{
+	char path[PATH_MAX];
+	glob_t cgroups;
+	if (glob(GUEST_CGROUPS, GLOB_BRACE | GLOB_NOSORT, NULL, &cgroups) != 0)
+		return;
+	for (size_t i = 0; i < cgroups.gl_pathc; i++) {
+		say(path, sizeof path, "%s/cgroup.freeze", cgroups.gl_pathv[i]);
+		if (may_use_device(resource, cgroups.gl_pathv[i]) && file_number(path) == 0 &&
+		    dprintf(list, "%s\n", path) > 0)
+			file_set_number(path, 1);
+	}
+	globfree(&cgroups);
+}
+
+static void thaw_guests(const struct resource *resource)
+{
+	char path[PATH_MAX];
+	FILE *in = fopen(isolation_file(resource), "r+e");
+	while (in != NULL && fgets(path, sizeof path, in) != NULL) {
+		path[strcspn(path, "\n")] = '\0';
+		file_set_number(path, 0);
+	}
+	if (in == NULL || ftruncate(fileno(in), 0) != 0)
+		fail("cannot update %s: %s", isolation_file(resource), strerror(errno));
+	fclose(in);
+}
+
+/* ---- failing the request ---- */
+
+static const char *mapping(const struct resource *resource, const char *suffix)
+{
+	static char name[DRBD_NAME_MAX + 8];
+	say(name, sizeof name, "%s-%s", resource->row.name, suffix);
+	return name;
+}
+
+static void attach_through_mappings(const struct resource *resource, const struct bad_blocks *bad)
+{
+	struct mapper_range ranges[2 * BLOCKS_MAX + 2];
+	struct metadata metadata;
+	struct stat backing;
+	char path[32], size[32];
+	size_t count = 0;
+	if (!metadata_find(resource, &metadata) || stat(metadata.disk, &backing) != 0)
+		fail("cannot read the metadata on %s", resource->own->backing);
+	uint64_t end = metadata.superblock + BITMAP_BLOCK;
+	dev_t errors = mapper_create(mapping(resource, "bad"), &(struct mapper_range){end, 0}, 1);
+	dev_t good = mapper_create(mapping(resource, "good"),
+	                           &(struct mapper_range){end, backing.st_rdev}, 1);
+	for (size_t i = 0; i < bad->count; i++) {
+		ranges[count++] = (struct mapper_range){bad->offsets[i], good};
+		ranges[count++] = (struct mapper_range){bad->offsets[i] + BITMAP_BLOCK, errors};
+	}
+	ranges[count++] = (struct mapper_range){metadata.bitmap, good};
+	ranges[count++] = (struct mapper_range){end, backing.st_rdev};
+	say(path, sizeof path, "/dev/dm-%u",
+	    minor(mapper_create(mapping(resource, "disk"), ranges, count)));
+	say(size, sizeof size, "--size=%llus", (unsigned long long)metadata.size / 512);
+	mapper_suspend(mapping(resource, "bad"));
+	run(WORDS("drbdsetup", "attach", resource->minor, path, path, "internal", size,
+	          "--on-io-error=detach", "--fencing=resource-and-stonith"));
+}
+
+/* The command takes effect at once, but returns only when the metadata can be written again. */
+static void suspend_and_release(const struct resource *resource)
+{
+	instant until = monotonic_now() + SUSPEND_PATIENCE;
+	pid_t child = fork();
+	if (child == 0)
+		tool_exec(WORDS(tool_path(PROGRAM_DRBD_SHOW), "suspend-io", resource->minor));
+	while (child > 0 && !glance_is_suspended(resource) && monotonic_now() < until)
+		sleep_ms(FAILURE_MS);
+	mapper_resume(mapping(resource, "bad"));
+	mapper_resume(mapping(resource, "good"));
+	thaw_guests(resource);
+	if (child > 0)
+		waitpid(child, NULL, 0);
+}
+
+/* Without this flag the disk would return as Consistent, and the Primary would go on waiting. */
+static void record_outdated_peer(const struct resource *resource)
+{
+	metadata_set_fields(resource, ":::::::::1");
+}
+
+bool bad_sector_finish(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	bool up; /* `vm stop` may have taken it down since an interruption. */
+	if (access(isolation_file(resource), F_OK) != 0)
+		return false;
+	suspend_and_release(resource);
+	run_try(WORDS("drbdsetup", "resource-options", name, "--on-no-data-accessible=suspend-io"),
+	        &up);
+	/* A forced detachment would abort the requests that were held. */
+	mapper_suspend(mapping(resource, "good"));
+	mapper_resume(mapping(resource, "good"));
+	if (up && strcmp(resource_state(name).disk, "UpToDate") == 0)
+		run(WORDS("drbdsetup", "detach", resource->minor, "--force"));
+	mapper_remove(mapping(resource, "disk"));
+	mapper_remove(mapping(resource, "good"));
+	mapper_remove(mapping(resource, "bad"));
+	struct drbd_local local = drbd_local_of(resource_report(name));
+	if (local.diskless)
+		resource_attach(resource, &local);
+	if (local.up)
+		run(WORDS("drbdsetup", "resume-io", resource->minor));
+	unlink(isolation_file(resource));
+	return true;
+}
+
+static void fail_bad_requests(const struct resource *resource, const struct bad_blocks *bad)
+{
+	int list = open(isolation_file(resource), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (list < 0)
+		fail("cannot create %s: %s", isolation_file(resource), strerror(errno));
+	attach_through_mappings(resource, bad);
+	sleep_ms(SETTLE_MS); /* DRBD repeats the request, and its readable parts complete. */
+	run(WORDS("drbdsetup", "resource-options", resource->row.name,
+	          "--on-no-data-accessible=io-error"));
+	mapper_suspend(mapping(resource, "good"));
+	freeze_guests(resource, list);
+	close(list);
+	sleep_ms(SETTLE_MS);
+	mapper_resume(mapping(resource, "bad"));
+	sleep_ms(FAILURE_MS);
+	bad_sector_finish(resource);
+}
+
+/* ---- the interface ---- */
+
+static void report(uint64_t offset)
+{
+	printf(DRBD_UNREADABLE_KEY "=%llu\n", (unsigned long long)offset / 512);
+	fflush(stdout);
+}
+
+/* A copy with a bitmap generation has gone on alone, or is the source of an unfinished resync. */
+static bool is_last_good_copy(const struct resource *resource, const struct drbd_local *local)
+{
+	return resource->row.kind == DRBD_PER_DISK && module_version() == 8 &&
+	       resource->own->outdated == 0 && resource->peer->outdated != 0 &&
+	       !local->peer_up_to_date && backing_ends_with_metadata(resource) &&
+	       metadata_generation(resource).bitmap > 1;
+}
+
+bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
+{
+	const char *name = resource->row.name;
+	if (!is_last_good_copy(resource, &local))
+		return false;
+	struct bad_blocks bad = find_bad_blocks(resource);
+	if (bad.count == 0)
+		return false;
+	report(bad.offsets[0]);
+	/* The request waits on the other host, and a disconnection would not end it. */
+	if (local.peer_primary)
+		return false;
+	note_try_write(name, NOTE_UNREADABLE, bad.offsets[0]);
+	if (local.connected && !local.peer_diskless) /* The other copy is known to be incomplete. */
+		resource_forget_failure(resource);
+	if (!local.standalone)
+		run(WORDS("drbdadm", "disconnect", "--force", name));
+	local = drbd_local_of(resource_report(name));
+	if (!local.primary || !local.suspended) {
+		resource_attach(resource, &local);
+		return true;
+	}
+	resource_prepare_disk(resource, &local);
+	record_outdated_peer(resource);
+	fail_bad_requests(resource, &bad);
+	return true;
+}
+
+void bad_sector_refuse_resync(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	if (!note_exists(name, NOTE_UNREADABLE))
+		return;
+	uint64_t offset = note_value(name, NOTE_UNREADABLE);
+	if (resource->own->outdated != 0 || is_readable(resource, offset)) {
+		note_remove(name, NOTE_UNREADABLE);
+		return;
+	}
+	report(offset);
+	refuse("sector %llu of the last good copy cannot be read, so a resync would fail: essaim "
+	       "drbd show %s",
+	       (unsigned long long)offset / 512, name);
+}
