@@ -27,8 +27,8 @@
 	     "They refuse to connect. Only a full synchronization can pair them, and it overwrites one side.", \
 	     "essaim drbd show {detail}; drbdadm show-gi {detail}   # on both") \
 	CODE(87, DRBD_DIFFERS, STORAGE, WARNING, "{1} KiB of '{detail}' are known to differ between {where} and {about}", \
-	     "A verification found them, or they were being written when both disks failed. A repair keeps the Primary's copy, so check its disk first.", \
-	     "essaim drbd verify {detail} --repair   # only for a managed resource") \
+	     "A verification found them, or they were being written when both disks failed. Either copy may be right, so check both disks first. A repair saves both versions.", \
+	     "essaim drbd verify {detail} --repair --keep NODE   # only for a managed resource") \
 	CODE(88, DRBD_DEGRADED, STORAGE, ERROR, "the disk of '{detail}' on {about} is not up to date", \
 	     "At most one copy is usable.", \
 	     "essaim drbd show {detail}; dmesg | grep drbd   # on {about}") \
@@ -70,7 +70,25 @@
 	     "drbdadm dump   # on {about}") \
 	CODE(118, DRBD_MACHINE_WAITS, STORAGE, ERROR, "the machine '{detail}' on {about} hangs, because one of its disks has no usable copy", \
 	     "If both disks have failed together, DRBD may accept neither while the machine runs. After the stop, a start is refused for some seconds.", \
-	     "essaim vm stop {quoted}; essaim vm start {quoted}   # only if the disks and the link work again")
+	     "essaim vm stop {quoted}; essaim vm start {quoted}   # only if the disks and the link work again") \
+	CODE(119, DRBD_STALLED, STORAGE, ERROR, "the replication of {detail} from {about} times out or makes no progress: check the MTU", \
+	     "Small packets pass, but data does not. The usual cause is a wrong MTU on the link; others are packet loss and a disk that hangs. The peer is kept out for up to 16 minutes between attempts.", \
+	     "essaim drbd connect {first}   # once 'ping -M do -s SIZE' passes with the link's MTU minus 28") \
+	CODE(120, DRBD_BAD_SECTOR, STORAGE, ERROR, "sector {1} of {detail} cannot be read on {about}, which has the last good copy", \
+	     "Requests for it fail. A resync would fail too, so the other copy is left as it is. Overwrite the sector from the guest, restore a backup, or see 'essaim help drbd use-copy'.", \
+	     "essaim drbd connect {first}   # once the sector has been overwritten") \
+	CODE(121, DRBD_COPY_MISSING, STORAGE, WARNING, "{detail} has no copy on {about} yet", \
+	     "It was created while that host was dead, and its machine cannot fail over. essaim builds the copy when the host is back.", \
+	     "essaim drbd replace {first} --node {about} --with {about}   # if it is back, this shows what is in the way") \
+	CODE(122, DRBD_OLD_COPY, STORAGE, WARNING, "the replacement of {detail} on {about} is not finished", \
+	     "The old copy is kept, and takes space. Until the new one is complete, 'essaim drbd use-copy' can return to it.", \
+	     "essaim drbd replace {first} --node {about} --with {about}") \
+	CODE(123, DRBD_ADDRESS, STORAGE, ERROR, "{about} does not have its replication address for the storage {first}", \
+	     "Either the link has lost its carrier, or the host's address has changed.", \
+	     "essaim storage set {detail}   # only if the address has changed; or give another network") \
+	CODE(124, DRBD_OVERWRITTEN, STORAGE, WARNING, "a resync has overwritten {1} KiB of {detail} that differed between the copies", \
+	     "DRBD may have kept the wrong version. 'essaim drbd undo --keep' brings back either one.", \
+	     "essaim drbd verify {first}   # accepts the present data")
 /* clang-format on */
 
 #endif

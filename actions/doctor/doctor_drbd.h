@@ -8,7 +8,7 @@
 #include "actions/doctor/doctor.h"
 #include "actions/drbd/drbd_rows.h"
 
-#define DRBD_PROBLEMS_MAX 9 /* three of the row, and three of each of two hosts */
+#define DRBD_PROBLEMS_MAX 18 /* six of the row, and six of each of two hosts */
 
 struct patient_drbd {
 	const struct engine_view *view;
@@ -22,6 +22,9 @@ struct patient_drbd {
 /* By the row and the reports of its reachable hosts. Returns their number. */
 uint32_t drbd_problems(const struct patient_drbd *drbd, const struct drbd_row *row,
                        struct finding out[DRBD_PROBLEMS_MAX]);
+
+/* Whether it can have problems although its pair is well. */
+bool drbd_row_needs_attention(const struct drbd_row *row);
 
 struct exam;
 

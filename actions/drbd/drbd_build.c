@@ -15,15 +15,47 @@ bool drbd_survey_plan(char *memo, const struct storage_row *storage, const char 
 	       memo_set(memo, "d.pool", pool);
 }
 
+#define MEMO_ABSENT "d.absent" /* the ID of the host that gets no copy yet */
+
+static bool is_left_out(CONTEXT, node_id node)
+{
+	char id[17];
+	node_id_format(node, id);
+	return volume_memo_is(context, MEMO_ABSENT, id);
+}
+
+/* A classic stack, which has no storage of type drbd in the ledger, needs both. */
+static int plan_hosts(const struct engine_view *view, const struct storage_row *storage,
+                      struct operation_plan *plan, struct step_why *why)
+{
+	struct engine_member host;
+	struct storage_row declared;
+	char id[17];
+	bool one_suffices =
+	    storage_find(view, storage->name, &declared, NULL) && declared.type == STORAGE_DRBD;
+	for (int side = 0; one_suffices && side < 2; side++) {
+		if (!drbd_host_is_absent(view, storage->nodes[side]))
+			continue;
+		node_id_format(storage->nodes[side], id);
+		if (!memo_set(plan->memo, MEMO_ABSENT, id))
+			return DRBD_REFUSE(why, -E2BIG, "the operation's saved state is too large");
+		say_more(plan->told, sizeof plan->told, DRBD_ONE_COPY);
+		int r = drbd_require_host(view, storage->nodes[1 - side], &host, why);
+		return r < 0 ? r : storage_holds_copies(view, storage->source, host.id, why);
+	}
+	int r = storage_mirror_check(view, storage, why);
+	for (int side = 0; r == 0 && side < 2; side++)
+		r = (one_suffices ? drbd_require_host_or_verdict
+		                  : drbd_require_host)(view, storage->nodes[side], &host, why);
+	return r;
+}
+
 int drbd_build_plan(const struct plan_context *context, const struct storage_row *storage,
                     struct operation_plan *plan, struct step_why *why)
 {
 	char pool[2 * VOLUME_NAME_MAX + 2] = "";
 	struct storage_row below;
-	struct engine_member host;
-	int r = storage_mirror_check(context->view, storage, why);
-	for (int side = 0; r == 0 && side < 2; side++)
-		r = drbd_require_host(context->view, storage->nodes[side], &host, why);
+	int r = plan_hosts(context->view, storage, plan, why);
 	if (r < 0)
 		return r;
 	if (storage_find(context->view, storage->source, &below, NULL) && below.pool[0] != '\0')
@@ -33,14 +65,24 @@ int drbd_build_plan(const struct plan_context *context, const struct storage_row
 	return drbd_enter_storage(context->view, storage->name, false, plan, why);
 }
 
-node_id drbd_other_node(const struct storage_row *storage, node_id node)
+node_id drbd_build_partner(const struct engine_view *view, const struct storage_row *storage,
+                           node_id node)
 {
-	return storage->nodes[storage->nodes[0] == node];
+	node_id other = storage->nodes[storage->nodes[0] == node];
+	return drbd_host_is_absent(view, other) ? node : other;
 }
 
 CHECK(drbd_build_planned)
 {
 	return volume_memo_number(context, "d.port") != 0 ? STEP_OK : STEP_SKIP;
+}
+
+CHECK(drbd_builds_both)
+{
+	char id[17];
+	return memo_get(context->memo, MEMO_ABSENT, id, sizeof id)
+	           ? STEP_SKIP
+	           : drbd_build_planned(context, why);
 }
 
 CHECK(drbd_survey_due)
@@ -113,10 +155,12 @@ static void take_row(struct drbd_slots *slots, const struct drbd_row *row, uint3
 static bool find_slot(CONTEXT, const struct storage_row *storage,
                       const struct verb_changes *changes, uint32_t *out)
 {
-	struct drbd_slots hosts[2], ledger = {0};
+	struct drbd_slots hosts[2] = {0}, ledger = {0};
 	char text[2 * sizeof ledger.taken + 1];
 	struct drbd_row row;
 	for (int side = 0; side < 2; side++) {
+		if (is_left_out(context, storage->nodes[side]))
+			continue;
 		if (!drbd_answer_of(context->memo, storage->nodes[side], "slots", text,
 		                    sizeof text) ||
 		    !hex_parse(text, hosts[side].taken, sizeof hosts[side].taken))
@@ -137,6 +181,14 @@ static bool find_slot(CONTEXT, const struct storage_row *storage,
 	return false;
 }
 
+bool drbd_addresses_fit(const char *first, const char *second, struct step_why *why)
+{
+	return (strcmp(first, second) != 0 && !strchr(first, ':') == !strchr(second, ':')) ||
+	       DRBD_REFUSE(why, false,
+	                   "DRBD cannot replicate between %s and %s: choose another --network",
+	                   first, second);
+}
+
 bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, const char *group,
                      struct step_why *why)
 {
@@ -148,15 +200,15 @@ bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, cons
 	if (strlen(copy->backing) == DEVICE_PATH_MAX)
 		return DRBD_REFUSE(why, false, "the name of the volume group '%s' is too long",
 		                   group);
+	copy->missing = is_left_out(context, node);
+	if (copy->missing) {
+		copy->outdated = 1;
+		return true;
+	}
 	if (!drbd_answer_of(context->memo, node, "address", copy->address, sizeof copy->address) ||
 	    !drbd_answer_of(context->memo, node, "secret", row->secret, sizeof row->secret))
 		return DRBD_REFUSE(why, false, "the storage's nodes changed meanwhile: try again");
-	if (peer[0] != '\0' &&
-	    (strcmp(peer, copy->address) == 0 || !strchr(peer, ':') != !strchr(copy->address, ':')))
-		return DRBD_REFUSE(
-		    why, false, "DRBD cannot replicate between %s and %s: choose another --network",
-		    peer, copy->address);
-	return true;
+	return peer[0] == '\0' || drbd_addresses_fit(peer, copy->address, why);
 }
 
 bool drbd_reserve(CONTEXT, const struct storage_row *storage, struct drbd_row *row,
@@ -178,6 +230,7 @@ bool drbd_reserve(CONTEXT, const struct storage_row *storage, struct drbd_row *r
 		                   storage->port);
 	row->phase = DRBD_BUILDING;
 	row->fixed_node_ids = view_level(context->view) >= DRBD_HEALING_LEVEL;
+	row->ends_compared = view_level(context->view) >= DRBD_DEGRADED_LEVEL;
 	row->operation = context->operation->number;
 	row->minor = DRBD_FIRST_MINOR + slot;
 	row->port = storage->port + slot;
@@ -279,6 +332,8 @@ bool drbd_build_rows(CONTEXT, enum operation_state state, struct verb_changes *o
 			verdict_why(why, STEP_OK,
 			            "/etc/drbd.d/%s.res and %s may be left on its hosts", row.name,
 			            row.copies[0].backing);
+		else if (kept && (row.copies[0].missing || row.copies[1].missing))
+			verdict_why(why, STEP_OK, DRBD_ONE_COPY);
 		row.phase = left ? DRBD_REMOVING : DRBD_READY;
 		if (!drbd_change(out, &row, !kept, version) || (kept && !record_volume(&row, out)))
 			return false;

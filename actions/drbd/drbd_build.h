@@ -8,13 +8,16 @@
  *
  * The steps work on all rows in DRBD_BUILDING that carry the operation's number. They leave them
  * connected, UpToDate and Secondary on both hosts; undone, they leave nothing. Without
- * drbd_build_plan they are skipped. Their memo keys start with "d." and take about 700 bytes.
+ * drbd_build_plan they are skipped. If a host is absent, its copy is recorded as missing, and the
+ * other host takes its place among the targets and skips its steps. Their memo keys start with "d."
+ * and take about 700 bytes.
  */
 #ifndef ESSAIM_DRBD_BUILD_H
 #define ESSAIM_DRBD_BUILD_H
 
 #include "actions/drbd/drbd_steps.h"
 
+#define DRBD_ONE_COPY "there is only one copy until the other host is back or replaced"
 #define DRBD_TOO_LARGE "a DRBD volume can have at most 512T"
 
 /* One bit for each slot (proto/records/drbd_row.h). */
@@ -26,7 +29,9 @@ struct drbd_slots {
 void drbd_slots_take(struct drbd_slots *slots, uint64_t number, uint32_t first);
 bool drbd_slot_is_taken(const struct drbd_slots *slots, uint32_t slot);
 
-node_id drbd_other_node(const struct storage_row *storage, node_id node);
+/* The host that builds the second copy, or `node` itself if that is absent. */
+node_id drbd_build_partner(const struct engine_view *view, const struct storage_row *storage,
+                           node_id node);
 
 /*
  * Checks the level and both hosts. `storage` is of type drbd; it need not be in the ledger. The
@@ -51,11 +56,14 @@ bool drbd_build_rows(const struct step_context *context, enum operation_state st
 
 /* Gives drbd_survey its arguments. `pool` is GROUP/POOL or "". False: the memo is full. */
 bool drbd_survey_plan(char *memo, const struct storage_row *storage, const char *pool);
+/* Whether they differ and are of one family. */
+bool drbd_addresses_fit(const char *first, const char *second, struct step_why *why);
 /* Puts that copy on a surveyed node, in a new volume of `group`, and takes the node's secret. */
 bool drbd_place_copy(CONTEXT, struct drbd_row *row, int side, node_id node, const char *group,
                      struct step_why *why);
 
 CHECK(drbd_build_planned);
+CHECK(drbd_builds_both);
 CHECK(drbd_survey_due);
 BUILD(drbd_survey);
 JUDGE(drbd_surveyed_last);
@@ -70,19 +78,21 @@ BUILD(drbd_open_new);
 		.act = {drbd_survey, judge}, .repeatable = true, .harmless = true,                 \
 		.cancellable = true, .timeout = LVM_TIMEOUT                                        \
 	}
-#define DRBD_CREATE_STEP(at)                                                                       \
-	DRBD_STEP("create a DRBD copy", at, drbd_create_copy, .check = drbd_build_planned,         \
+#define DRBD_CREATE_STEP(at, when)                                                                 \
+	DRBD_STEP("create a DRBD copy", at, drbd_create_copy, .check = (when),                     \
 	          .undo = {drbd_destroy, drbd_each_done}, .timeout = LVM_TIMEOUT)
 /* Undoing DRBD_CREATE_STEP also removes the effects of these. */
-#define DRBD_NEW_STEP(title, at, build)                                                            \
-	DRBD_STEP(title, at, build, .check = drbd_build_planned, .harmless = true,                 \
-	          .cancellable = true, .timeout = DRBD_LONG_TIMEOUT)
+#define DRBD_NEW_STEP_IF(when, title, at, build)                                                   \
+	DRBD_STEP(title, at, build, .check = (when), .harmless = true, .cancellable = true,        \
+	          .timeout = DRBD_LONG_TIMEOUT)
+#define DRBD_NEW_STEP(title, at, build) DRBD_NEW_STEP_IF(drbd_build_planned, title, at, build)
 
 /* `first` and `second` are the positions of the two hosts among the targets. */
 #define DRBD_BUILD_STEPS(first, second)                                                            \
 	DRBD_SURVEY_STEP(first, drbd_answered), DRBD_SURVEY_STEP(second, drbd_surveyed_last),      \
-	    DRBD_CREATE_STEP(first), DRBD_NEW_STEP("start DRBD", first, drbd_start_copy),          \
-	    DRBD_CREATE_STEP(second),                                                              \
+	    DRBD_CREATE_STEP(first, drbd_builds_both),                                             \
+	    DRBD_NEW_STEP_IF(drbd_builds_both, "start DRBD", first, drbd_start_copy),              \
+	    DRBD_CREATE_STEP(second, drbd_build_planned),                                          \
 	    DRBD_NEW_STEP("synchronize the copies", second, drbd_first_sync)
 
 /* Around the steps that fill the new volumes. */

@@ -34,7 +34,7 @@ int drbd_disks_plan(const struct plan_context *context, struct operation_plan *o
 		    why, -EINVAL,
 		    "the target is not a node of the storage '%s': essaim storage show %s",
 		    mirror.name, mirror.name);
-	out->targets[DRBD_DISKS_PEER] = drbd_other_node(&mirror, list.target);
+	out->targets[DRBD_DISKS_PEER] = drbd_build_partner(context->view, &mirror, list.target);
 	out->target_count = DRBD_DISKS_PEER + 1;
 	return drbd_build_plan(context, &mirror, out, why);
 }

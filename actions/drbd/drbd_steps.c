@@ -6,6 +6,7 @@
 #include "actions/drbd/split_state.h"
 
 #define ANSWER_KEY_SIZE 48
+#define SILENCE_MAX (60 * SECOND)
 
 /* ---- planning ---- */
 
@@ -55,6 +56,44 @@ int drbd_require_host(const struct engine_view *view, node_id node, struct engin
 		    "'%s' is unreachable, and its copy is needed: essaim node show %s", out->name,
 		    out->name);
 	return 0;
+}
+
+bool drbd_host_is_absent(const struct engine_view *view, node_id node)
+{
+	struct engine_member host;
+	return view_level(view) >= DRBD_DEGRADED_LEVEL &&
+	       (!view_member_by_id(view, view_known_as(view, node), &host) ||
+	        view_is_declared_dead(view, host.id));
+}
+
+int drbd_require_host_or_verdict(const struct engine_view *view, node_id node,
+                                 struct engine_member *out, struct step_why *why)
+{
+	int r = drbd_require_host(view, node, out, why);
+	if (r < 0 && view_level(view) >= DRBD_DEGRADED_LEVEL && !drbd_host_is_absent(view, node))
+		verdict_why(why, STEP_FAILED,
+		            "'%s' is unreachable; if it is off, go on with one copy after: essaim "
+		            "node declare-dead %s",
+		            out->name, out->name);
+	return r;
+}
+
+enum silence_action drbd_silence(CONTEXT, node_id node, struct step_why *why)
+{
+	struct engine_member host = {.name = "its node"};
+	if (!view_is_declared_dead(context->view, node))
+		return SILENCE_WAIT;
+	view_member_by_id(context->view, node, &host);
+	verdict_why(why, STEP_FAILED, "'%s' was declared dead", host.name);
+	return SILENCE_FAIL;
+}
+
+enum silence_action drbd_brief_silence(CONTEXT, node_id node, struct step_why *why)
+{
+	if (context->unanswered < SILENCE_MAX)
+		return drbd_silence(context, node, why);
+	verdict_why(why, STEP_FAILED, "a host stopped answering: essaim node list");
+	return SILENCE_FAIL;
 }
 
 static bool memo_is(const char *memo, const char *key, const char *value)
@@ -189,8 +228,8 @@ static const char *answer_key(node_id node, const char *key, char out[ANSWER_KEY
 
 JUDGE(drbd_answered)
 {
-	static const char *const keys[] = {"address", "slots", "secret",
-	                                   "zeroed",  "role",  "differing"};
+	static const char *const keys[] = {"address", "slots",     "secret",   "zeroed",
+	                                   "role",    "differing", "allocated"};
 	char key[ANSWER_KEY_SIZE], value[DEVICE_PATH_MAX + 1];
 	if (drbd_call_done(context, result, why) != STEP_OK)
 		return STEP_FAILED;

@@ -27,6 +27,15 @@ int drbd_require_unsplit(const struct engine_view *view, const struct drbd_row *
 /* The node is a member and is not unreachable. */
 int drbd_require_host(const struct engine_view *view, node_id node, struct engine_member *out,
                       struct step_why *why);
+/* Whether operations go on without that host: it is dead, or has left the cluster. */
+bool drbd_host_is_absent(const struct engine_view *view, node_id node);
+/* As drbd_require_host, for an operation that would also accept an absent host. */
+int drbd_require_host_or_verdict(const struct engine_view *view, node_id node,
+                                 struct engine_member *out, struct step_why *why);
+/* For `silence`: an operation does not wait for a host that was declared dead. */
+enum silence_action drbd_silence(CONTEXT, node_id node, struct step_why *why);
+/* It also gives up on a host that is silent for a minute, so that the reconciler can work again. */
+enum silence_action drbd_brief_silence(CONTEXT, node_id node, struct step_why *why);
 /*
  * Notes that the operation works on that storage. With `exclusive` no other such operation may be
  * open; without it, no exclusive one. A storage has more resources than an operation has locks.

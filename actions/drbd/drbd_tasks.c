@@ -1,5 +1,9 @@
 #include "actions/drbd/drbd_tasks.h"
 
+#include <string.h>
+
+#include "proto/text/text.h"
+
 #define REPORT_DELAY (2 * SECOND) /* a machine may be reported just after its start has ended */
 #define EXIT_WAIT (10 * SECOND)   /* A QEMU without a frozen request exits by itself. */
 #define REPEAT_AFTER (2 * SECOND) /* the reports show a task's effect within a second */
@@ -8,6 +12,9 @@
 /* A dying disk stalls the guest each time it fails, so the pause doubles, up to 640 s. */
 #define ATTACH_DOUBLINGS 7
 #define DISK_PROBATION (600 * SECOND)
+#define REQUEST_PAUSE (10 * SECOND)
+#define REQUEST_DOUBLINGS 8        /* Each failure is a line in the audit log. */
+#define PROBE_PAUSE (300 * SECOND) /* Reading a bad sector can stall its disk for seconds. */
 
 static bool self_outdated(const struct drbd_situation *s)
 {
@@ -54,7 +61,11 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	clock_state(&p->diskless_since, local->diskless, s->now);
 	clock_state(&p->stalled_since, stalled, s->now);
 	clock_state(&p->stranded_since, is_stranded(s), s->now);
-	if (local->in_sync && s->now - p->attached_at >= DISK_PROBATION)
+	clock_state(&p->diverged_since, s->diverged, s->now);
+	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
+	p->unreadable &= !local->in_sync;
+	if ((local->in_sync && s->now - p->attached_at >= DISK_PROBATION) ||
+	    (p->unreadable && local->primary))
 		p->attachments = 0;
 	p->failure_forgotten &= drbd_is_proven_current(local);
 }
@@ -89,6 +100,25 @@ static void note_use(const struct drbd_situation *s, struct drbd_progress *p)
 	}
 	if (s->machine_busy || !s->local.primary)
 		p->state_attached = false;
+}
+
+static void note_row(const struct drbd_situation *s, struct drbd_progress *p)
+{
+	const struct drbd_row *row = s->row;
+	uint64_t configuration = text_hash(row->volume, text_hash(row->secret, row->least_size));
+	for (int side = 0; side < 2; side++)
+		configuration = text_hash(row->copies[side].address,
+		                          text_hash(row->copies[side].backing, configuration));
+	bool unfinished = row->least_size != 0 || row->retired.node != 0;
+	p->adjust_due |= p->configuration == 0 ? unfinished : p->configuration != configuration;
+	/* An operation may end between its change of the kernel and that of the row. */
+	p->adjust_due |= s->being_replaced || (s->locked && row->retired.node != 0);
+	p->configuration = configuration;
+	if (p->connect_request != row->connect_request) {
+		p->stall.paused_until = 0;
+		p->not_before[DRBD_TASK_RECONNECT] = 0;
+	}
+	p->connect_request = row->connect_request;
 }
 
 /* ---- the marks in the ledger ---- */
@@ -159,6 +189,27 @@ static bool handshake_would_fail(const struct drbd_situation *s)
 	       !s->migrating;
 }
 
+/* Until the peer is marked, a Primary without it would only freeze. */
+static bool keeps_peer_out(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	return s->now < p->stall.paused_until && s->row->kind == DRBD_PER_DISK &&
+	       s->row->recovery == 0 && peer_outdated(s) && !self_outdated(s) &&
+	       drbd_may_drop_peer(&s->local) && !s->local.suspended;
+}
+
+/* These also run while the resource is split or locked. */
+static enum drbd_task urgent_task(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	if (keeps_peer_out(s, p) && !s->local.standalone && !s->local.in_sync)
+		return DRBD_TASK_HOLD_OFF;
+	bool unused = !s->machine_runs && !s->machine_busy && !s->locked && s->row->recovery == 0;
+	bool superseded = s->has_master && self_outdated(s) && !peer_outdated(s);
+	return s->row->kind == DRBD_PER_DISK && unused && superseded && s->local.went_alone &&
+	               has_lasted(p->diverged_since, DRBD_REPAIR_DELAY, s->now)
+	           ? DRBD_TASK_REWIND
+	           : DRBD_TASK_NONE;
+}
+
 static enum drbd_task connection_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	if (s->row->disconnected)
@@ -167,7 +218,8 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 		return s->row->kind == DRBD_PER_DISK ? DRBD_TASK_THAW : DRBD_TASK_NONE;
 	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
 		return DRBD_TASK_THAW_PEER;
-	bool due = has_lasted(p->standalone_since, DRBD_REPAIR_DELAY, s->now);
+	bool due = has_lasted(p->standalone_since, DRBD_REPAIR_DELAY, s->now) &&
+	           !s->row->copies[1 - s->side].missing && !keeps_peer_out(s, p);
 	return due && !handshake_would_fail(s) ? DRBD_TASK_RECONNECT : DRBD_TASK_NONE;
 }
 
@@ -188,6 +240,27 @@ static enum drbd_task disk_task(const struct drbd_situation *s, const struct drb
 	return DRBD_TASK_ATTACH_DISK;
 }
 
+/* ---- requests to the master ---- */
+
+static enum drbd_task request_task(const struct drbd_situation *s)
+{
+	const struct drbd_row *row = s->row;
+	if (!s->has_master || !s->may_request || s->locked || s->being_replaced)
+		return DRBD_TASK_NONE;
+	if (row->copies[s->side].missing)
+		return row->phase == DRBD_REMOVING && strncmp(row->volume, DRBD_REMOVED_PREFIX,
+		                                              strlen(DRBD_REMOVED_PREFIX)) == 0
+		           ? DRBD_TASK_FINISH_REMOVAL
+		           : DRBD_TASK_NONE;
+	if (row->phase != DRBD_READY || row->disconnected || self_outdated(s))
+		return DRBD_TASK_NONE;
+	if (row->copies[1 - s->side].missing)
+		return s->local.disk >= DRBD_DISK_CONSISTENT ? DRBD_TASK_BUILD_PEER
+		                                             : DRBD_TASK_NONE;
+	return !row->ends_compared && s->side == 0 && s->local.in_sync ? DRBD_TASK_COMPARE_ENDS
+	                                                               : DRBD_TASK_NONE;
+}
+
 /* ---- the next step ---- */
 
 static bool must_come_up(const struct drbd_situation *s, const struct drbd_progress *p)
@@ -197,22 +270,37 @@ static bool must_come_up(const struct drbd_situation *s, const struct drbd_progr
 	                      (may_repair && has_lasted(p->down_since, DRBD_REPAIR_DELAY, s->now)));
 }
 
-enum drbd_task drbd_next_task(const struct drbd_situation *s, struct drbd_progress *progress)
+/* In the order of their priority. */
+enum concern { MARKS, URGENT, ROLE, CONFIGURATION, CONNECTION, DISK, REQUEST, CONCERNS };
+
+static void find_local_tasks(const struct drbd_situation *s, struct drbd_progress *progress,
+                             enum drbd_task wanted[CONCERNS])
 {
-	enum drbd_task wanted[4] = {DRBD_TASK_NONE};
-	if (s->row->phase != DRBD_READY)
-		return DRBD_TASK_NONE;
 	note_states(s, progress);
 	note_hanging_peer(s, progress);
 	note_use(s, progress);
+	note_row(s, progress);
 	/* Bringing it up also proves that a resource of this name is the row's. */
-	wanted[0] = must_come_up(s, progress) ? DRBD_TASK_BRING_UP : mark_task(s);
-	if (progress->brought_up && s->local.up && !s->split && !s->locked) {
-		wanted[1] = s->row->kind == DRBD_CLASSIC ? classic_task(s, progress)
-		                                         : per_disk_task(s, progress);
-		wanted[2] = s->being_replaced ? DRBD_TASK_NONE : connection_task(s, progress);
-		wanted[3] = s->being_replaced ? DRBD_TASK_NONE : disk_task(s, progress);
-	}
+	wanted[MARKS] = must_come_up(s, progress) ? DRBD_TASK_BRING_UP : mark_task(s);
+	if (!progress->brought_up || !s->local.up)
+		return;
+	wanted[URGENT] = urgent_task(s, progress);
+	if (s->split || s->locked)
+		return;
+	wanted[ROLE] =
+	    s->row->kind == DRBD_CLASSIC ? classic_task(s, progress) : per_disk_task(s, progress);
+	if (s->being_replaced)
+		return;
+	wanted[CONFIGURATION] = progress->adjust_due ? DRBD_TASK_ADJUST : DRBD_TASK_NONE;
+	wanted[CONNECTION] = connection_task(s, progress);
+	wanted[DISK] = disk_task(s, progress);
+}
+
+enum drbd_task drbd_next_task(const struct drbd_situation *s, struct drbd_progress *progress)
+{
+	enum drbd_task wanted[CONCERNS] = {[REQUEST] = request_task(s)};
+	if (s->row->phase == DRBD_READY && !s->row->copies[s->side].missing)
+		find_local_tasks(s, progress, wanted);
 	for (size_t i = 0; i < sizeof wanted / sizeof wanted[0]; i++) {
 		if (wanted[i] != DRBD_TASK_NONE && s->now >= progress->not_before[wanted[i]])
 			return wanted[i];
@@ -223,6 +311,8 @@ enum drbd_task drbd_next_task(const struct drbd_situation *s, struct drbd_progre
 void drbd_task_begun(struct drbd_progress *progress, enum drbd_task task)
 {
 	progress->not_before[task] = NEVER;
+	/* The row can change again while it runs. */
+	progress->adjust_due &= task != DRBD_TASK_ADJUST;
 }
 
 void drbd_task_done(struct drbd_progress *progress, enum drbd_task task, instant now)
@@ -261,5 +351,13 @@ void drbd_task_failed(struct drbd_progress *progress, enum drbd_task task, insta
 		limit = REPEAT_AFTER; /* a guest is waiting */
 	if (task == DRBD_TASK_RECONNECT)
 		limit = RECONNECT_MAX;
-	progress->not_before[task] = now + (pause < limit ? pause : limit);
+	pause = pause < limit ? pause : limit;
+	if (task == DRBD_TASK_RECONNECT && progress->unreadable)
+		pause = PROBE_PAUSE;
+	uint32_t repeats = progress->failures[task] - 1;
+	if (task >= DRBD_TASK_BUILD_PEER)
+		pause = REQUEST_PAUSE
+		        << (repeats < REQUEST_DOUBLINGS ? repeats : REQUEST_DOUBLINGS);
+	progress->adjust_due |= task == DRBD_TASK_ADJUST;
+	progress->not_before[task] = now + pause;
 }

@@ -15,12 +15,19 @@
  *     frozen although it can reach good data   connect it anew
  *     the Primary has ended its wait for data  connect it anew
  *     Diskless                                 attach the disk
+ *     replication has stalled                  keep the peer out for a while (drbd_stall.h)
+ *     marked, with a generation of its own     drop that generation if it is empty
+ *     the row has another disk, peer or size   adjust it
+ *     the other host is back, without a copy   request the operation that builds it
+ *     the same, with a copy that was removed   request the rest of that removal
+ *     in sync, with ends never compared        request their comparison
  *
  * actions/doctor/doctor_drbd.c reports the states that need an administrator.
  *
  * Invariants
  *   1. The reports may be old. essaim-drbd reads the kernel's state again before it acts.
  *   2. A resource that is split, or locked by an operation, keeps its role, connection and disk.
+ *      The exceptions are an empty generation, and a peer that holds up a guest.
  *   3. Only the row says that an administrator wants no connection. A promotion by hand is kept.
  *   4. The marks, the role, the connection and the disk are handled independently, so a step that
  *      keeps failing does not hold up the others.
@@ -29,6 +36,7 @@
 #define ESSAIM_DRBD_TASKS_H
 
 #include "actions/drbd/drbd_fence.h"
+#include "actions/drbd/drbd_stall.h"
 
 /* How long a broken state must last. This covers old reports and the kernel's own transitions. */
 #define DRBD_REPAIR_DELAY (5 * SECOND)
@@ -52,6 +60,13 @@ enum drbd_task {
 	DRBD_TASK_ATTACH_DISK,
 	DRBD_TASK_ATTACH_STATE,
 	DRBD_TASK_DETACH_STATE,
+	DRBD_TASK_HOLD_OFF,
+	DRBD_TASK_REWIND,
+	DRBD_TASK_ADJUST,
+	/* These are requests to the master. Only the row shows their success. */
+	DRBD_TASK_BUILD_PEER,
+	DRBD_TASK_FINISH_REMOVAL,
+	DRBD_TASK_COMPARE_ENDS,
 	DRBD_TASKS
 };
 
@@ -63,8 +78,11 @@ struct drbd_situation {
 	struct drbd_local peer; /* by its own last report; only set while there is no connection */
 	bool has_master;        /* and this node's ledger has caught up */
 	bool split, locked;
+	bool diverged; /* Each copy has its own generation, whether DRBD has noticed that or not. */
+	bool may_request; /* The other host answers, and every member has DRBD_DEGRADED_LEVEL. */
+	struct drbd_flow flow;
 	bool peer_is_orphan; /* the other copy's node is not a member */
-	bool being_replaced; /* `drbd replace` is running on its storage */
+	bool being_replaced; /* An operation changes the peers of its whole storage. */
 	bool holds_state;    /* it stores a machine's UEFI variables and TPM state */
 	bool machine_runs;   /* on this host */
 	bool machine_busy;   /* an operation on its machine is open */
@@ -76,6 +94,12 @@ struct drbd_situation {
 struct drbd_progress {
 	instant up_since, used_at, attached_at;
 	instant down_since, standalone_since, diskless_since, stalled_since, stranded_since;
+	instant diverged_since;
+	struct drbd_stall stall;
+	uint64_t configuration; /* a hash of what `adjust` applies */
+	uint64_t connect_request;
+	bool adjust_due;
+	bool unreadable; /* essaim-drbd has last reported a bad sector */
 	instant not_before[DRBD_TASKS];
 	uint32_t failures[DRBD_TASKS]; /* in a row */
 	uint32_t attachments;          /* recent ones, after each of which the disk failed again */

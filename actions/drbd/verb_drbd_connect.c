@@ -64,6 +64,8 @@ static bool rows_wish(CONTEXT, enum operation_state state, struct verb_changes *
 	    !drbd_find(context->view, named.name, &row, &version))
 		return false;
 	row.disconnected = strcmp(context->operation->verb, "disconnect") == 0;
+	if (!row.disconnected && view_level(context->view) >= DRBD_DEGRADED_LEVEL)
+		row.connect_request = context->operation->number;
 	if (row.disconnected)
 		verdict_why(why, STEP_OK,
 		            "its hosts are disconnecting it, and its machine cannot fail over "

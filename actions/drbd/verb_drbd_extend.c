@@ -5,12 +5,20 @@
  * for a larger one. So the resource's row and files get the new size after both backing volumes
  * have grown and before DRBD is resized. The volume's row changes last; until then, repeating the
  * command continues the work.
+ *
+ * With one copy, the row also gets `least_size`, to which the other host grows its copy later.
  */
 #include <errno.h>
 
+#include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
 #include "actions/storage/volume_resize.h"
 #include "actions/verbs.h"
+
+static bool is_alone(const node_id *targets)
+{
+	return targets[0] == targets[1];
+}
 
 static int plan_extend(const struct plan_context *context, struct operation_plan *out,
                        struct step_why *why)
@@ -22,6 +30,10 @@ static int plan_extend(const struct plan_context *context, struct operation_plan
 	if (r != 0)
 		return r;
 	uint64_t size = volume_memo_number(&(struct step_context){.memo = out->memo}, "size");
+	int side = drbd_side_of(context->view, &row, out->targets[0]);
+	if (is_alone(out->targets) && (side < 0 || row.copies[side].outdated != 0))
+		return DRBD_REFUSE(why, -EBUSY,
+		                   "the remaining copy is outdated: essaim help drbd use-copy");
 	if (size > DRBD_SIZE_MAX)
 		return DRBD_REFUSE(why, -EFBIG, DRBD_TOO_LARGE);
 	if (size < row.size)
@@ -78,8 +90,18 @@ static bool record_size(CONTEXT, struct verb_changes *out, struct step_why *why)
 	uint64_t version, size = volume_memo_number(context, "size");
 	if (!drbd_volume_resource(context, &row, &version, why))
 		return false;
-	if (!memo_is_committed(context->memo) || row.size == size)
+	bool alone = is_alone(context->operation->targets);
+	if (!memo_is_committed(context->memo) || (alone ? row.least_size : row.size) == size)
 		return true;
+	if (alone) {
+		int side = drbd_side_of(context->view, &row, context->operation->targets[0]);
+		if (side < 0 ||
+		    drbd_outdate_peer(&row, version, side, DRBD_REPORT, false) != DRBD_GRANTED)
+			return DRBD_REFUSE(why, false,
+			                   "the remaining copy is outdated: essaim drbd show %s",
+			                   row.name);
+		row.least_size = size;
+	}
 	row.size = size;
 	return drbd_change(out, &row, false, version);
 }
@@ -126,4 +148,50 @@ const struct verb verb_drbd_volume_extend = {
     .plan = plan_extend,
     .leg_rows = record_size,
     .rows = extend_rows,
+};
+
+/* ---- with one copy ---- */
+
+static bool has_one_copy(const struct plan_context *context)
+{
+	struct drbd_row row;
+	bool found = drbd_volume_applies(context) &&
+	             drbd_named(context->view, arguments_get(context->arguments, "volume"), &row,
+	                        &(struct step_why){""}) == 0;
+	for (int side = 0; found && side < 2; side++) {
+		if (row.copies[side].missing ||
+		    drbd_host_is_absent(context->view, row.copies[side].node))
+			return true;
+	}
+	return false;
+}
+
+static BUILD(check_only_copy)
+{
+	return call_with_size(context, PROGRAM_DRBD_LVM, "may-extend-alone", out, why);
+}
+
+static BUILD(grow_only_copy)
+{
+	return drbd_call_each(context, PROGRAM_DRBD_LVM, "adjust", out, why);
+}
+
+/* Both targets are the same host. The row changes between its two legs. */
+static const struct verb_step alone_steps[] = {
+    ASK_STEP("check the remaining copy", 0, check_only_copy, .check = drbd_storage_entered,
+             .pivot = true),
+    DRBD_STEP("extend the remaining copy", 1, grow_only_copy, .timeout = LVM_TIMEOUT),
+    GUEST_STEP(1),
+};
+
+const struct verb verb_drbd_extend_alone = {
+    .noun = "volume",
+    .verb = "extend",
+    .variant = "one copy",
+    .applies = has_one_copy,
+    DRBD_VERB(alone_steps),
+    .plan = plan_extend,
+    .leg_rows = record_size,
+    .rows = extend_rows,
+    .silence = drbd_silence,
 };

@@ -173,10 +173,8 @@ static void take_over_copy(CONTEXT, struct drbd_row *row, int side, uint64_t ver
 	if (size > row->size)
 		row->size = size;
 	if (drbd_orphans(context->view, row) == 2) {
-		for (int i = 0; i < 2; i++) {
-			uint64_t *mark = &row->copies[i].outdated;
-			*mark = (*mark > version ? *mark : version) + 1;
-		}
+		for (int i = 0; i < 2; i++)
+			drbd_mark_outdated(&row->copies[i], version);
 		row->disconnected = false;
 	}
 	row->copies[side].node = context->operation->targets[0];

@@ -5,185 +5,15 @@
  *   1. Until the rows name the new copies, a failure leaves everything as it was.
  *   2. The copy that stays is current by the ledger and by its own kernel, and is only read.
  *   3. A new copy always gets a full synchronization, and the resource gets a new secret.
- *   4. An old copy is deleted only after every new one is synchronized.
+ *   4. An old copy is deleted only after the new one is synchronized.
+ *   5. From DRBD_DEGRADED_LEVEL on, an operation replaces one volume. Connected copies are compared
+ *      first. The row keeps the old copy as `retired`, which is committed before it disconnects.
  */
-#include <errno.h>
 #include <string.h>
 
-#include "actions/drbd/verb_drbd.h"
-#include "actions/view_names.h"
+#include "actions/drbd/replace_plan.h"
 
-/* The targets. If the old host is away, the new one stands in and skips those steps. */
-enum { SURVIVOR, NEW_HOST, OLD_HOST, HOSTS };
-
-struct replacement {
-	struct storage_row storage; /* zeroed if a classic resource has none */
-	struct drbd_row first;
-	bool whole_storage;
-	struct engine_member survivor, old, with;
-};
-
-/* ---- the plan ---- */
-
-static const char *given(const struct plan_context *context, const char *name)
-{
-	return arguments_get(context->arguments, name);
-}
-
-static uint32_t resources_on(const struct engine_view *view, const char *storage,
-                             struct drbd_row *out_any)
-{
-	struct drbd_row row;
-	uint32_t count = 0;
-	for (uint32_t cursor = 0; drbd_next(view, &cursor, &row, NULL);) {
-		if (strcmp(row.storage, storage) == 0 && count++ == 0)
-			*out_any = row;
-	}
-	return count;
-}
-
-static int take_subject(const struct plan_context *context, struct replacement *out,
-                        struct step_why *why)
-{
-	const char *name = given(context, "name");
-	out->whole_storage = storage_find(context->view, name, &out->storage, NULL) &&
-	                     out->storage.type == STORAGE_DRBD;
-	if (out->whole_storage && resources_on(context->view, name, &out->first) == 0)
-		return DRBD_REFUSE(
-		    why, -ENOENT,
-		    "the storage '%s' has no volumes: essaim storage set %s --nodes A,B", name,
-		    name);
-	int r = out->whole_storage ? 0 : drbd_named(context->view, name, &out->first, why);
-	if (r == 0 && !storage_find(context->view, out->first.storage, &out->storage, NULL))
-		out->storage = (struct storage_row){0};
-	return r;
-}
-
-/* A node that was removed has no name any more, and a reinstalled one has a new ID. */
-static int old_side(const struct plan_context *context, struct replacement *out)
-{
-	struct engine_member member;
-	if (view_member_by_name(context->view, given(context, "node"), &member) &&
-	    drbd_side_of(context->view, &out->first, member.id) >= 0) {
-		out->old = member;
-		return drbd_side_of(context->view, &out->first, member.id);
-	}
-	for (int side = 0; side < 2; side++) {
-		if (!drbd_member(context->view, &out->first, side, &member))
-			return side;
-	}
-	return -1;
-}
-
-static int take_hosts(const struct plan_context *context, struct replacement *out,
-                      struct step_why *why)
-{
-	const struct engine_view *view = context->view;
-	struct drbd_row any;
-	int side = old_side(context, out);
-	if (side < 0)
-		return DRBD_REFUSE(why, -EINVAL, "'%.80s' has no copy of '%s': essaim drbd show %s",
-		                   given(context, "node"), given(context, "name"), out->first.name);
-	if (!view_member_by_name(view, given(context, "with"), &out->with))
-		return refuse_unknown_node(view, given(context, "with"), why);
-	int r = drbd_require_host(view, out->first.copies[1 - side].node, &out->survivor, why);
-	if (r < 0)
-		return r;
-	if (out->with.id == out->survivor.id || out->with.role == ROLE_WITNESS)
-		return DRBD_REFUSE(
-		    why, -EINVAL, "'%s' %s: choose another node for --with", out->with.name,
-		    out->with.role == ROLE_WITNESS ? "is a witness" : "has the other copy");
-	if (out->storage.type != STORAGE_DRBD)
-		return 0;
-	if (!out->whole_storage && out->with.id != out->old.id &&
-	    resources_on(view, out->storage.name, &any) > 1)
-		return DRBD_REFUSE(why, -EINVAL,
-		                   "all volumes of a storage are on the same two nodes: essaim "
-		                   "drbd replace %s --node %s --with %s",
-		                   out->storage.name, out->old.id != 0 ? out->old.name : "OLD",
-		                   out->with.name);
-	return storage_holds_copies(view, out->storage.source, out->with.id, why);
-}
-
-static int check_resources(CONTEXT, node_id survivor, struct step_why *why)
-{
-	char title[DRBD_TITLE_SIZE];
-	struct drbd_row row;
-	for (uint32_t cursor = 0; drbd_selected(context, &cursor, &row, NULL);) {
-		int side = drbd_side_of(context->view, &row, survivor),
-		    r = drbd_require_ready(&row, why);
-		if (r == 0 &&
-		    volume_memo_is(context, "old", "answers")) /* else nothing is deleted */
-			r = drbd_require_unsplit(context->view, &row, why);
-		if (r < 0)
-			return r;
-		if (row.adopted || row.size == 0)
-			return DRBD_REFUSE(why, -ENOTSUP,
-			                   "'%s' was adopted, and essaim does not rewrite its "
-			                   "configuration: replace the copy with drbdadm",
-			                   row.name);
-		if (side < 0 || row.copies[side].outdated != 0)
-			return DRBD_REFUSE(why, -EINVAL,
-			                   "the copy of '%s' that would stay is outdated, so "
-			                   "writes would be lost: essaim help drbd use-copy",
-			                   drbd_title(&row, title));
-	}
-	return 0;
-}
-
-static int take_network(const struct plan_context *context, struct replacement *r,
-                        struct step_why *why)
-{
-	const char *network = given(context, "network");
-	struct ip_network parsed;
-	if (network == NULL)
-		return 0;
-	if (!ip_network_parse(network, &parsed))
-		return DRBD_REFUSE(why, -EINVAL,
-		                   "--network must look like 10.0.1.0/24, not '%.80s'", network);
-	say(r->storage.network, sizeof r->storage.network, "%s", network);
-	return 0;
-}
-
-static int plan_replace(const struct plan_context *context, struct operation_plan *out,
-                        struct step_why *why)
-{
-	static const struct operation_row no_operation;
-	char lock[STORAGE_LOCK_MAX];
-	struct replacement r = {0};
-	int code = take_subject(context, &r, why);
-	if (code == 0)
-		code = take_hosts(context, &r, why);
-	if (code == 0)
-		code = take_network(context, &r, why);
-	if (code < 0)
-		return code;
-	if (r.whole_storage)
-		drbd_select_storage(out->memo, r.storage.name);
-	else
-		drbd_select_resource(out->memo, r.first.name);
-	bool old_answers = r.old.id != 0 && r.old.state != UNREACHABLE;
-	out->target_count = HOSTS;
-	out->targets[SURVIVOR] = r.survivor.id;
-	out->targets[NEW_HOST] = r.with.id;
-	out->targets[OLD_HOST] = old_answers ? r.old.id : r.with.id;
-	memo_set(out->memo, "old", old_answers ? "answers" : "away");
-	drbd_survey_plan(out->memo, &r.storage, "");
-	storage_lock(r.first.storage, lock);
-	locks_add(&out->locks, false, lock);
-	drbd_lock(out, r.first.name);
-	say(out->subject, sizeof out->subject, "%s", given(context, "name"));
-	say(out->told, sizeof out->told,
-	    "copy '%s' from %s to new volumes on %s, then %s the old copy on %.80s", out->subject,
-	    r.survivor.name, r.with.name,
-	    old_answers || strcmp(given(context, "node"), r.with.name) == 0 ? "delete" : "give up",
-	    given(context, "node"));
-	code = check_resources(&(struct step_context){.view = context->view,
-	                                              .operation = &no_operation,
-	                                              .memo = out->memo},
-	                       r.survivor.id, why);
-	return code < 0 ? code : drbd_enter_storage(context->view, r.first.storage, true, out, why);
-}
+#define VARIANT "one volume"
 
 /* ---- the rows ---- */
 
@@ -192,15 +22,51 @@ static int replaced_side(CONTEXT, const struct drbd_row *row)
 	return drbd_side_of(context->view, row, context->operation->targets[SURVIVOR]) == 0;
 }
 
+/* An earlier attempt has recorded the new copy. */
+static bool continues(CONTEXT)
+{
+	return volume_memo_is(context, "mode", "resume") ||
+	       volume_memo_is(context, "mode", "finish");
+}
+
 /* The new copy has the volume group, pool and tag of the old one. */
 static bool move_copy(CONTEXT, struct drbd_row *row, struct step_why *why)
 {
 	char group[VOLUME_NAME_MAX + 1];
 	int side = replaced_side(context, row);
+	if (continues(context))
+		return true;
 	const char *below = row->copies[side].backing + strlen("/dev/");
 	say(group, sizeof group, "%.*s", (int)strcspn(below, "/"), below);
 	return drbd_place_copy(context, row, side, context->operation->targets[NEW_HOST], group,
 	                       why);
+}
+
+/* Machines can fail over to a working old host until its last copy is replaced. */
+static bool old_host_has_more(CONTEXT, const char *storage)
+{
+	struct drbd_row row;
+	if (!volume_memo_is(context, "variant", VARIANT) ||
+	    !volume_memo_is(context, "old", "answers"))
+		return false;
+	for (uint32_t cursor = 0; drbd_next(context->view, &cursor, &row, NULL);) {
+		if (strcmp(row.storage, storage) == 0 && row.phase == DRBD_READY &&
+		    !volume_memo_is(context, "d.resource", row.name) &&
+		    drbd_side_of(context->view, &row, context->operation->targets[OLD_HOST]) >= 0)
+			return true;
+	}
+	return false;
+}
+
+/* The complete copy that a failed attempt has kept is worth more than that attempt's new one. */
+static void retire_copy(struct drbd_row *row, int side, const struct drbd_copy *old)
+{
+	bool has_better = row->retired.outdated != 0 && (int)row->retired_side == side;
+	if (old->missing || has_better)
+		return;
+	row->retired = *old;
+	row->retired.outdated = row->copies[side].outdated;
+	row->retired_side = (uint32_t)side;
 }
 
 static bool move_storage(CONTEXT, const char *name, struct verb_changes *out)
@@ -209,7 +75,7 @@ static bool move_storage(CONTEXT, const char *name, struct verb_changes *out)
 	struct storage_row storage;
 	uint64_t version;
 	if (!storage_find(context->view, name, &storage, &version) || storage.node_count != 2 ||
-	    storage_on(&storage, targets[NEW_HOST]))
+	    storage_on(&storage, targets[NEW_HOST]) || old_host_has_more(context, name))
 		return true;
 	storage.nodes[storage.nodes[0] == targets[SURVIVOR]] = targets[NEW_HOST];
 	return storage_change(out, name, &storage, version);
@@ -224,7 +90,7 @@ static bool switch_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
 		return true;
 	/* The old host may have gone on alone since the plan. */
 	if (!volume_memo_is(context, "switched", "yes") &&
-	    check_resources(context, context->operation->targets[SURVIVOR], why) < 0)
+	    replace_check_resources(context, context->operation->targets[SURVIVOR], why) < 0)
 		return false;
 	for (uint32_t cursor = 0; !out->more && drbd_selected(context, &cursor, &row, &version);) {
 		struct drbd_copy *copy = &row.copies[replaced_side(context, &row)], old = *copy;
@@ -233,7 +99,9 @@ static bool switch_rows(CONTEXT, struct verb_changes *out, struct step_why *why)
 			return false;
 		if (strcmp(old.backing, copy->backing) == 0)
 			continue;
-		copy->outdated = (old.outdated > version ? old.outdated : version) + 1;
+		drbd_mark_outdated(copy, version);
+		if (volume_memo_is(context, "variant", VARIANT))
+			retire_copy(&row, replaced_side(context, &row), &old);
 		row.verified_wall = 0;
 		row.differing = 0;
 		if (!drbd_change(out, &row, false, version))
@@ -258,6 +126,32 @@ static bool advise(CONTEXT, enum operation_state state, struct verb_changes *out
 		verdict_why(why, STEP_OK,
 		            "the old copy stays on the absent host, and can no longer connect");
 	return true;
+}
+
+static bool finish_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                        struct step_why *why)
+{
+	const node_id *targets = context->operation->targets;
+	char title[DRBD_TITLE_SIZE];
+	struct drbd_row row;
+	uint64_t version;
+	if (!drbd_selected(context, &(uint32_t){0}, &row, &version) || row.retired.node == 0)
+		return true;
+	if (state != OPERATION_DONE) {
+		verdict_why(why, STEP_OK, "the old copy is kept: essaim drbd show %s",
+		            drbd_title(&row, title));
+		return true;
+	}
+	node_id host = view_known_as(context->view, row.retired.node);
+	if (host != targets[NEW_HOST] &&
+	    (host != targets[OLD_HOST] || !volume_memo_is(context, "old", "answers")) &&
+	    strcmp(step_argument(context, "node"), step_argument(context, "with")) != 0)
+		verdict_why(why, STEP_OK,
+		            "the old copy %s stays on its host, and can no longer connect",
+		            row.retired.backing);
+	row.retired = (struct drbd_copy){0};
+	row.retired_side = 0;
+	return drbd_change(out, &row, false, version);
 }
 
 /* ---- the steps ---- */
@@ -350,11 +244,95 @@ static const struct verb_step replace_steps[] = {
               .optional = true, .timeout = LVM_TIMEOUT),
 };
 
+/* ---- the steps for one volume ---- */
+
+static CHECK(is_first_attempt)
+{
+	return continues(context) ? STEP_SKIP : drbd_storage_entered(context, why);
+}
+
+static CHECK(has_copy_in_service)
+{
+	return continues(context) || volume_memo_is(context, "mode", "missing")
+	           ? STEP_SKIP
+	           : old_host_answers(context, why);
+}
+
+static CHECK(is_incomplete)
+{
+	return volume_memo_is(context, "mode", "finish") ? STEP_SKIP : STEP_OK;
+}
+
+/* The reconciler deletes nothing: after `cluster restore`, a "missing" copy may exist. */
+static CHECK(has_old_copy)
+{
+	return volume_memo_is(context, "mode", "missing") ? STEP_SKIP : STEP_OK;
+}
+
+static BUILD(create_replacement)
+{
+	char allocated[24] = "0";
+	drbd_answer_of(context->memo, context->operation->targets[SURVIVOR], "allocated", allocated,
+	               sizeof allocated);
+	bool built = call_replaced(context, PROGRAM_DRBD_LVM, "create-replacement", out, why);
+	command_word(out, "%s", allocated);
+	if (continues(context))
+		command_word(out, "keep");
+	return built;
+}
+
+static BUILD(drop_replacement)
+{
+	return continues(context) || drop_copy(context, out, why);
+}
+
+static BUILD(verify_source)
+{
+	return drbd_call_each(context, PROGRAM_DRBD_WAIT, "verify-source", out, why);
+}
+
+static BUILD(fill_or_start)
+{
+	return has_old_copy(context, why) == STEP_OK ? fill_copy(context, out, why)
+	                                             : drbd_start_copy(context, out, why);
+}
+
+static enum silence_action skip_or_fail(CONTEXT, node_id node, struct step_why *why)
+{
+	if (skip_old_host(context, node, why) == SILENCE_SKIP)
+		return SILENCE_SKIP;
+	return drbd_brief_silence(context, node, why);
+}
+
+#define LOOKS .harmless = true, .cancellable = true
+
+/* clang-format off */
+static const struct verb_step one_volume_steps[] = {
+	DRBD_STEP("check that the old copy is not in use", OLD_HOST, drbd_release, .check = has_copy_in_service, LOOKS),
+	{.name = "check the copy that stays", .where = SURVIVOR, .check = is_incomplete,
+	 .act = {check_source, drbd_answered}, .repeatable = true, LOOKS},
+	{.name = "check the new host", .where = NEW_HOST, .check = is_first_attempt,
+	 .act = {drbd_survey, drbd_answered}, .repeatable = true, LOOKS},
+	DRBD_STEP("create the new copy", NEW_HOST, create_replacement, .check = is_incomplete,
+	          .undo = {drop_replacement, drbd_each_done}, .timeout = LVM_TIMEOUT),
+	DRBD_STEP("compare the copies", SURVIVOR, verify_source, .check = is_first_attempt, LOOKS, .timeout = DRBD_LONG_TIMEOUT),
+	DRBD_STEP("check the copy that stays", SURVIVOR, check_source, .check = is_incomplete, LOOKS, .pivot = true),
+	DRBD_STEP("take the old copy down", OLD_HOST, retire, .check = old_host_is_third),
+	DRBD_STEP("take an earlier copy down", NEW_HOST, retire, .check = is_incomplete, .timeout = LVM_TIMEOUT),
+	DRBD_STEP("connect to the new copy", SURVIVOR, change_peer, .timeout = LVM_TIMEOUT),
+	DRBD_STEP("synchronize the new copy", NEW_HOST, fill_or_start, .timeout = DRBD_LONG_TIMEOUT),
+	DRBD_STEP("delete an earlier copy", NEW_HOST, drop_old_copy, .check = has_old_copy, .optional = true, .timeout = LVM_TIMEOUT),
+	DRBD_STEP("delete the old copy", OLD_HOST, drop_old_copy, .check = may_delete_old, .optional = true, .timeout = LVM_TIMEOUT),
+};
+/* clang-format on */
+
 static const struct verb_argument replace_arguments[] = {
     {"name", ARGUMENT_TEXT, true, "a drbd storage, a volume or a resource"},
     {"node", ARGUMENT_TEXT, true, "the node whose copy is given up"},
     {"with", ARGUMENT_NODE, true, "the node that gets the new copy"},
     {"network", ARGUMENT_TEXT, false, "the network of the new node's replication address"},
+    {"child", ARGUMENT_FLAG, false, "a workflow replaces the other volumes of the storage"},
+    {"missing", ARGUMENT_FLAG, false, "only build a copy that is missing"},
 };
 
 const struct verb verb_drbd_replace = {
@@ -364,8 +342,25 @@ const struct verb verb_drbd_replace = {
     .arguments = replace_arguments,
     .argument_count = sizeof replace_arguments / sizeof replace_arguments[0],
     DRBD_VERB(replace_steps),
-    .plan = plan_replace,
+    .plan = replace_plan,
     .leg_rows = switch_rows,
     .rows = advise,
     .silence = skip_old_host,
+};
+
+static bool keeps_old_copy(const struct plan_context *context)
+{
+	return view_level(context->view) >= DRBD_DEGRADED_LEVEL;
+}
+
+const struct verb verb_drbd_replace_one = {
+    .noun = "drbd",
+    .verb = "replace",
+    .variant = VARIANT,
+    .applies = keeps_old_copy,
+    DRBD_VERB(one_volume_steps),
+    .plan = replace_plan,
+    .leg_rows = switch_rows,
+    .rows = finish_rows,
+    .silence = skip_or_fail,
 };

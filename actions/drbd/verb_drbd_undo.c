@@ -141,7 +141,13 @@ static bool rows_undo(const struct step_context *context, enum operation_state s
 	if (operation->target_count == 1)
 		say_more(why->text, sizeof why->text,
 		         "one host does not answer: repeat the command when it is back");
-	return true;
+	struct drbd_row row;
+	uint64_t version;
+	if (state != OPERATION_DONE || step_argument(context, "discard") == NULL ||
+	    !recover_row(context, &row, &version) || row.saved_blocks == 0)
+		return true;
+	row.saved_blocks = 0;
+	return drbd_change(out, &row, false, version);
 }
 
 static enum step_verdict found_any(const struct step_context *context, struct step_why *why)
@@ -149,6 +155,12 @@ static enum step_verdict found_any(const struct step_context *context, struct st
 	if (step_argument(context, "discard") != NULL || recover_noted(context, memo_keys[0]) ||
 	    recover_noted(context, memo_keys[1]))
 		return STEP_OK;
+	struct drbd_row row;
+	if (recover_row(context, &row, NULL) && row.saved_blocks != 0)
+		return verdict_why(why, STEP_FAILED,
+		                   "a verification has saved each host's version of the differing "
+		                   "blocks; choose one: essaim drbd undo %s --keep NODE",
+		                   context->operation->subject);
 	return verdict_why(why, STEP_FAILED,
 	                   "'%s' has no undo copy; restored ones are in: essaim volume list",
 	                   context->operation->subject);
@@ -171,6 +183,7 @@ static const struct verb_argument arguments[] = {
     {"name", ARGUMENT_TEXT, true, "the resource, or STORAGE/VOLUME"},
     {"discard", ARGUMENT_FLAG, false, "delete the copies instead"},
     {"confirm", ARGUMENT_TEXT, false, "the name again, to delete them"},
+    {"keep", ARGUMENT_NODE, false, "write back the blocks that a verification saved on this node"},
 };
 
 const struct verb verb_drbd_undo = {

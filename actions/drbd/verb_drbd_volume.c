@@ -32,9 +32,12 @@ int drbd_volume_plan(const struct plan_context *context, bool removing, struct o
 	if (r == 0 && !(removing && out_row->phase == DRBD_REMOVING))
 		r = drbd_require_ready(out_row, why);
 	for (int side = 0; r == 0 && side < 2; side++) {
-		bool skipped = removing && !drbd_member(context->view, out_row, side, &host);
-		r = drbd_require_host(context->view,
-		                      out_row->copies[skipped ? 1 - side : side].node, &host, why);
+		const struct drbd_copy *copy = &out_row->copies[side];
+		bool skipped = (removing && !drbd_member(context->view, out_row, side, &host)) ||
+		               drbd_host_is_absent(context->view, copy->node) ||
+		               (copy->missing && out_row->phase == DRBD_READY);
+		r = drbd_require_host_or_verdict(
+		    context->view, out_row->copies[skipped ? 1 - side : side].node, &host, why);
 		out->targets[side] = r == 0 ? host.id : 0;
 	}
 	if (r == 0 && out->targets[0] != out->targets[1])
@@ -44,7 +47,10 @@ int drbd_volume_plan(const struct plan_context *context, bool removing, struct o
 	out->target_count = 2;
 	out->deadline = DRBD_DEADLINE;
 	say(out->subject, sizeof out->subject, "%s", title);
-	say_more(out->told, sizeof out->told, "both DRBD copies are changed");
+	say_more(out->told, sizeof out->told,
+	         out->targets[0] != out->targets[1]
+	             ? "both DRBD copies are changed"
+	             : "the other DRBD copy follows when its host is there");
 	drbd_select_resource(out->memo, out_row->name);
 	drbd_lock(out, out_row->name);
 	return drbd_enter_storage(context->view, out_row->storage, false, out, why);
@@ -71,14 +77,16 @@ int drbd_volume_plan_new(const struct plan_context *context, struct operation_pl
 	int r = named_storage(context, &storage) ? drbd_build_plan(context, &storage, out, why)
 	                                         : -ENOENT;
 	if (r == 0)
-		r = drbd_require_host(context->view, drbd_other_node(&storage, out->targets[0]),
+		r = drbd_require_host(context->view,
+		                      drbd_build_partner(context->view, &storage, out->targets[0]),
 		                      &peer, why);
 	if (r != 0)
 		return r;
 	out->targets[out->target_count++] = peer.id;
 	out->deadline = DRBD_DEADLINE;
 	say(more, sizeof more, "replicate it to %s with DRBD", peer.name);
-	say_more(out->told, sizeof out->told, more);
+	if (peer.id != out->targets[0])
+		say_more(out->told, sizeof out->told, more);
 	return 0;
 }
 
@@ -196,6 +204,39 @@ static bool mark_removing(CONTEXT, struct verb_changes *out, struct step_why *wh
 	return drbd_change(out, &row, false, version);
 }
 
+/* The position of the copy that a dead member still has, or -1. */
+static int skipped_copy(CONTEXT, const struct drbd_row *row)
+{
+	const node_id *targets = context->operation->targets;
+	int side = drbd_side_of(context->view, row, targets[0]) == 0;
+	struct engine_member host;
+	return targets[0] == targets[1] && view_level(context->view) >= DRBD_DEGRADED_LEVEL &&
+	               !row->copies[side].missing && drbd_member(context->view, row, side, &host)
+	           ? side
+	           : -1;
+}
+
+/* The rest keeps its minor and port, but not its name. The reconciler finishes the removal. */
+static bool keep_rest(CONTEXT, struct drbd_row *row, uint64_t version, struct verb_changes *out,
+                      struct step_why *why)
+{
+	struct drbd_copy *removed = &row->copies[1 - skipped_copy(context, row)];
+	struct volume_row rest = {.size = row->size, .operation = row->operation};
+	removed->missing = true;
+	drbd_mark_outdated(removed, version);
+	say(row->volume, sizeof row->volume, DRBD_REMOVED_PREFIX "%llu",
+	    (unsigned long long)context->operation->number);
+	memcpy(rest.storage, row->storage, sizeof rest.storage);
+	memcpy(rest.name, row->volume, sizeof rest.name);
+	memcpy(rest.tag, removed->tag, sizeof rest.tag);
+	verdict_why(
+	    why, STEP_OK,
+	    "the dead host's copy is listed as %s/%s, and is deleted when that host returns",
+	    rest.storage, rest.name);
+	return drbd_change(out, row, false, version) &&
+	       volume_change(out, &rest, false, REGISTRY_ABSENT);
+}
+
 static bool remove_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                         struct step_why *why)
 {
@@ -204,9 +245,13 @@ static bool remove_rows(CONTEXT, enum operation_state state, struct verb_changes
 	if (state != OPERATION_DONE && memo_is_committed(context->memo))
 		verdict_why(why, STEP_OK,
 		            "the volume is partly removed; repeat the command to finish");
-	return state != OPERATION_DONE || (drbd_volume_resource(context, &row, &version, why) &&
-	                                   drbd_change(out, &row, true, version) &&
-	                                   verb_volume_remove.rows(context, state, out, why));
+	if (state != OPERATION_DONE)
+		return true;
+	if (!drbd_volume_resource(context, &row, &version, why) ||
+	    !verb_volume_remove.rows(context, state, out, why))
+		return false;
+	return skipped_copy(context, &row) < 0 ? drbd_change(out, &row, true, version)
+	                                       : keep_rest(context, &row, version, out, why);
 }
 
 static const struct verb_step remove_steps[] = {

@@ -58,12 +58,25 @@ int storage_mirror_check(const struct engine_view *view, const struct storage_ro
 	return r < 0 ? r : storage_holds_copies(view, row->source, row->nodes[1], why);
 }
 
+int storage_take_network(const char *network, struct storage_row *out, struct step_why *why)
+{
+	struct ip_network parsed;
+	bool follows_cluster = network == NULL || strcmp(network, "cluster") == 0;
+	if (!follows_cluster && !ip_network_parse(network, &parsed)) {
+		verdict_why(why, STEP_FAILED,
+		            "--network must look like 10.0.1.0/24 or fd00:1::/64, or be 'cluster', "
+		            "not '%.80s'",
+		            network);
+		return -EINVAL;
+	}
+	say(out->network, sizeof out->network, "%s", follows_cluster ? "" : network);
+	return 0;
+}
+
 static int take_link(const struct arguments *arguments, struct storage_row *out,
                      struct step_why *why)
 {
-	const char *network = arguments_get(arguments, "network");
 	const char *port = arguments_get(arguments, "port");
-	struct ip_network parsed;
 	uint64_t number = DRBD_FIRST_PORT;
 	if ((port != NULL && !decimal_parse(port, PORT_MAX, &number)) || number < PORT_MIN) {
 		verdict_why(
@@ -72,15 +85,8 @@ static int take_link(const struct arguments *arguments, struct storage_row *out,
 		    DRBD_SLOTS, PORT_MIN, PORT_MAX, port);
 		return -EINVAL;
 	}
-	if (network != NULL && !ip_network_parse(network, &parsed)) {
-		verdict_why(why, STEP_FAILED,
-		            "--network must look like 10.0.1.0/24 or fd00:1::/64, not '%.80s'",
-		            network);
-		return -EINVAL;
-	}
 	out->port = (uint32_t)number;
-	say(out->network, sizeof out->network, "%s", network == NULL ? "" : network);
-	return 0;
+	return storage_take_network(arguments_get(arguments, "network"), out, why);
 }
 
 int storage_take_mirror(const struct engine_view *view, const struct arguments *arguments,

@@ -55,5 +55,7 @@ node_id storage_marker_node(const struct engine_view *view, const struct storage
 void storage_marked_id(const struct step_context *context, struct storage_id *out);
 /* What the plan tells the steps; without it there is nothing to mark. False: it does not fit. */
 bool storage_mark_memo(char memo[OPERATION_MEMO_MAX + 1], const struct storage_row *row, bool adopt);
+/* Sets the replication network. NULL and "cluster" stand for the hosts' cluster addresses. */
+int storage_take_network(const char *network, struct storage_row *out, struct step_why *why);
 
 #endif

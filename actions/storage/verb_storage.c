@@ -106,7 +106,7 @@ static int changed(const struct engine_view *view, const struct arguments *argum
 	if (!storage_find(view, name, row, version))
 		return refuse_unknown_storage(view, name, why);
 	if (nodes == NULL && shared == NULL) {
-		verdict_why(why, STEP_FAILED, "nothing to change: give --nodes or --shared");
+		verdict_why(why, STEP_FAILED, "nothing to change: give --nodes, --shared or --network");
 		return -EINVAL;
 	}
 	if (shared != NULL && strcmp(shared, "yes") != 0 && strcmp(shared, "no") != 0) {
@@ -305,6 +305,7 @@ static const struct verb_argument set_arguments[] = {
 	{"name", ARGUMENT_NAME, true, "its name"},
 	{"nodes", ARGUMENT_TEXT, false, "names with commas, or all"},
 	{"shared", ARGUMENT_TEXT, false, "yes or no"},
+	{"network", ARGUMENT_TEXT, false, "drbd: the new replication network, or cluster"},
 };
 
 static const struct verb_argument remove_arguments[] = {{"name", ARGUMENT_NAME, true, "its name"}};

@@ -856,6 +856,8 @@ DrbdResource:
     verified: {type: string, format: date-time, nullable: true}
     differing: {type: integer}
     disconnected: {type: boolean}
+    missing: {type: array, items: {type: string}}
+    ends_compared: {type: boolean}
     problems:
       type: array
       items:

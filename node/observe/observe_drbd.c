@@ -553,3 +553,18 @@ uint32_t drbd_watch_splits(const struct drbd_watch *w)
 {
 	return w->splits;
 }
+
+const struct drbd_resource *drbd_watch_resource(struct drbd_watch *w, const char *name)
+{
+	return w->whole && w->head.state == INVENTORY_SEEN ? drbd_resource_named(&w->seen, name) : NULL;
+}
+
+void drbd_watch_set_trouble(struct drbd_watch *w, const char *name, const struct drbd_trouble *trouble)
+{
+	struct drbd_resource *r = drbd_resource_named(&w->seen, name);
+	if (r == NULL || (r->trouble.stalled == trouble->stalled && r->trouble.unreadable == trouble->unreadable &&
+	                  r->trouble.sector == trouble->sector))
+		return;
+	r->trouble = *trouble;
+	w->changed = true;
+}

@@ -86,6 +86,11 @@ const struct drbd_head *storage_watch_drbd(const struct storage_watch *s)
 	return drbd_watch_head(s->drbd);
 }
 
+struct drbd_watch *storage_watch_of_drbd(const struct storage_watch *s)
+{
+	return s->drbd;
+}
+
 const char *storage_watch_drbd_error(const struct storage_watch *s)
 {
 	return drbd_watch_error(s->drbd);

@@ -38,6 +38,7 @@ const struct lvm_seen *storage_watch_volumes(const struct storage_watch *watch);
 const struct drbd_head *storage_watch_drbd(const struct storage_watch *watch);
 /* The first error in DRBD's configuration, while LVM cannot be queried; else NULL. */
 const char *storage_watch_drbd_error(const struct storage_watch *watch);
+struct drbd_watch *storage_watch_of_drbd(const struct storage_watch *watch);
 /* How many resources this node has published as split. */
 uint32_t storage_watch_splits(const struct storage_watch *watch);
 
@@ -55,6 +56,10 @@ void drbd_watch_configuration(struct drbd_watch *watch, const struct lvm_head *l
 const char *drbd_watch_error(const struct drbd_watch *watch);
 const struct drbd_head *drbd_watch_head(const struct drbd_watch *watch);
 uint32_t drbd_watch_splits(const struct drbd_watch *watch);
+/* With exact counters, unlike the facts. NULL: it is not up, or its state is not known. */
+const struct drbd_resource *drbd_watch_resource(struct drbd_watch *watch, const char *name);
+/* Adds the reconciler's findings to the facts of that resource. */
+void drbd_watch_set_trouble(struct drbd_watch *watch, const char *name, const struct drbd_trouble *trouble);
 
 struct dirs_watch *dirs_watch_create(struct body *body);
 void dirs_watch_destroy(struct dirs_watch *watch);

@@ -9,12 +9,14 @@
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "node/body_clock.h"
 #include "node/journal.h"
+#include "node/observe/observe_storage.h"
 #include "node/observe/observe_tool.h"
 #include "node/rounds.h"
 #include "node/runner/engine_body.h"
 #include "node/upkeep/state_volumes.h"
 #include "node/upkeep/vm_ask.h"
 #include "proto/records/facts.h"
+#include "proto/text/value.h"
 
 #define ROUND_MS 1000
 #define SLICE_MS 50
@@ -43,6 +45,9 @@ static const struct {
     [DRBD_TASK_ATTACH_DISK] = {PROGRAM_DRBD, "attach", "attach its disk"},
     [DRBD_TASK_ATTACH_STATE] = {PROGRAM_VIRT, NULL, "replicate UEFI variables and TPM state"},
     [DRBD_TASK_DETACH_STATE] = {PROGRAM_VIRT, NULL, "save UEFI variables and TPM state"},
+    [DRBD_TASK_HOLD_OFF] = {PROGRAM_DRBD, "hold-off", "disconnect its stalled peer"},
+    [DRBD_TASK_REWIND] = {PROGRAM_DRBD, "rewind", "end its split brain"},
+    [DRBD_TASK_ADJUST] = {PROGRAM_DRBD_LVM, "adjust", "apply its new disk, peer or size"},
 };
 
 struct job {
@@ -55,7 +60,8 @@ struct tracked {
 	uint64_t operation; /* tells it from an earlier resource of that name */
 	uint64_t round;     /* in which it was last seen */
 	struct drbd_progress progress;
-	struct job job, attach_job;
+	struct job job, attach_job, adjust_job;
+	uint64_t bad_sector;               /* if progress.unreadable */
 	char failure[FACT_DETAIL_MAX + 1]; /* why it was last not brought up or connected */
 };
 
@@ -101,9 +107,30 @@ static struct tracked *track(const struct drbd_row *row)
 	return unused;
 }
 
+static bool may_hang(enum drbd_task task)
+{
+	return task == DRBD_TASK_ATTACH_DISK || task == DRBD_TASK_ADJUST;
+}
+
 static uint32_t *job_count(enum drbd_task task)
 {
-	return task == DRBD_TASK_ATTACH_DISK ? &upkeep.attach_jobs : &upkeep.jobs;
+	return may_hang(task) ? &upkeep.attach_jobs : &upkeep.jobs;
+}
+
+static void note_disk(struct tracked *t, enum drbd_task task, const struct hand_result *result)
+{
+	char sector[24];
+	if (task != DRBD_TASK_ATTACH_DISK && task != DRBD_TASK_RECONNECT)
+		return;
+	bool reported =
+	    result->out.size > 0 &&
+	    memo_get((const char *)result->out.data, DRBD_UNREADABLE_KEY, sector, sizeof sector) &&
+	    decimal_parse(sector, INT64_MAX, &t->bad_sector);
+	if (reported || tool_well(result))
+		t->progress.unreadable = reported;
+	/* The helper may have left the mappings of node/hand/drbd/bad_sector.c behind. */
+	t->progress.adjust_due |= task == DRBD_TASK_ATTACH_DISK && !tool_well(result) &&
+	                          (reported || result->outcome != HAND_EXITED);
 }
 
 static void on_done(void *context, const struct hand_result *result)
@@ -115,6 +142,7 @@ static void on_done(void *context, const struct hand_result *result)
 	    result->error.size > 0 ? (const char *)result->error.data : result->sentence;
 	job->resource = NULL;
 	--*job_count(job->task);
+	note_disk(t, job->task, result);
 	if (tool_well(result)) {
 		drbd_task_done(&t->progress, job->task, now);
 		return;
@@ -125,7 +153,8 @@ static void on_done(void *context, const struct hand_result *result)
 		journal_say(LEVEL_warning,
 		            "DRBD resource '%s': cannot %s, and will try again: %.*s", t->name,
 		            tasks[job->task].action, length, reason);
-	if (job->task == DRBD_TASK_BRING_UP || job->task == DRBD_TASK_RECONNECT)
+	if (job->task == DRBD_TASK_BRING_UP || job->task == DRBD_TASK_RECONNECT ||
+	    job->task == DRBD_TASK_ADJUST)
 		say(t->failure, sizeof t->failure, "%.*s", length, reason);
 	drbd_task_failed(&t->progress, job->task, now);
 }
@@ -138,7 +167,9 @@ const char *drbd_upkeep_failure(const char *resource)
 		bool down = !p->brought_up || p->down_since != 0;
 		if (strcmp(t->name, resource) == 0 &&
 		    ((down && p->failures[DRBD_TASK_BRING_UP] > 0) ||
-		     (p->standalone_since != 0 && p->failures[DRBD_TASK_RECONNECT] > 0)))
+		     (p->standalone_since != 0 && p->failures[DRBD_TASK_RECONNECT] > 0 &&
+		      !p->unreadable) ||
+		     p->failures[DRBD_TASK_ADJUST] > 0))
 			return t->failure;
 	}
 	return NULL;
@@ -160,6 +191,31 @@ static bool build(const struct engine_view *view, const struct drbd_situation *s
 	return true;
 }
 
+static void request(const struct engine_view *view, const struct drbd_situation *s,
+                    enum drbd_task task)
+{
+	const struct drbd_row *row = s->row;
+	struct arguments arguments = {0};
+	struct engine_member peer;
+	char title[DRBD_TITLE_SIZE];
+	drbd_title(row, title);
+	if (task == DRBD_TASK_FINISH_REMOVAL) {
+		arguments_add(&arguments, "volume", title);
+		vm_ask_operation(upkeep.body, "volume", "remove", &arguments, SECOND);
+	} else if (task == DRBD_TASK_COMPARE_ENDS) {
+		arguments_add(&arguments, "name",
+		              row->kind == DRBD_PER_DISK ? row->storage : title);
+		arguments_add(&arguments, "end", "yes");
+		vm_ask_operation(upkeep.body, "drbd", "verify", &arguments, SECOND);
+	} else if (drbd_member(view, row, 1 - s->side, &peer)) {
+		arguments_add(&arguments, "name", title);
+		arguments_add(&arguments, "node", peer.name);
+		arguments_add(&arguments, "with", peer.name);
+		arguments_add(&arguments, "missing", "yes");
+		vm_ask_operation(upkeep.body, "drbd", "replace", &arguments, SECOND);
+	}
+}
+
 static void tend(const struct engine_view *view, const struct drbd_row *row, bool has_master)
 {
 	static struct command_line command; /* too large for the stack */
@@ -175,10 +231,22 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 	s.locked |= upkeep.body->vm_alone != NULL; /* that start is no operation */
 	if (s.holds_state)
 		state_volumes_watch();
+	struct drbd_watch *watch = storage_watch_of_drbd(upkeep.body->storage);
+	s.flow = drbd_flow_of(drbd_watch_resource(watch, row->name));
 	enum drbd_task task = drbd_next_task(&s, &t->progress);
-	bool attaches = task == DRBD_TASK_ATTACH_DISK;
-	struct job *job = attaches ? &t->attach_job : &t->job;
-	if (task == DRBD_TASK_NONE || *job_count(task) == (attaches ? ATTACH_JOBS : JOBS) ||
+	drbd_watch_set_trouble(watch, row->name,
+	                       &(struct drbd_trouble){t->progress.stall.stalled,
+	                                              t->progress.unreadable,
+	                                              t->progress.unreadable ? t->bad_sector : 0});
+	if (task >= DRBD_TASK_BUILD_PEER) {
+		request(view, &s, task);
+		drbd_task_failed(&t->progress, task, s.now); /* unless the row changes */
+		return;
+	}
+	struct job *job = task == DRBD_TASK_ATTACH_DISK ? &t->attach_job
+	                  : task == DRBD_TASK_ADJUST    ? &t->adjust_job
+	                                                : &t->job;
+	if (task == DRBD_TASK_NONE || *job_count(task) == (may_hang(task) ? ATTACH_JOBS : JOBS) ||
 	    !build(view, &s, task, &command) ||
 	    !drbd_upkeep_run(upkeep.body, &command, on_done, job))
 		return;
@@ -196,7 +264,7 @@ static void untrack_if_gone(const struct engine_view *view, node_id self, struct
 {
 	struct drbd_row row;
 	if (t->name[0] == '\0' || t->job.resource != NULL || t->attach_job.resource != NULL ||
-	    t->round == upkeep.round)
+	    t->adjust_job.resource != NULL || t->round == upkeep.round)
 		return;
 	bool managed = drbd_find(view, t->name, &row, NULL) && drbd_side_of(view, &row, self) >= 0;
 	const char *const words[] = {"drop-note", t->name};

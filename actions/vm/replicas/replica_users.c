@@ -89,7 +89,7 @@ static void add_operation(const struct engine_view *view, const struct operation
 		if (strncmp(lock, "drbd ", 5) == 0)
 			add(users, LOCKED, lock + 5);
 	}
-	if (strcmp(open->verb, "replace") == 0 &&
+	if ((strcmp(open->verb, "replace") == 0 || strcmp(open->noun, "storage") == 0) &&
 	    memo_get(open->memo, "d.storage", storage, sizeof storage))
 		add(users, REPLACED, storage);
 	for (uint32_t i = 0; i < open->target_count; i++)
@@ -145,10 +145,16 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 	s.machine_busy = s.migrating || has(users, BUSY, resource->name) ||
 	                 (s.holds_state && vm_libvirt_of(view, users->self) != INVENTORY_SEEN);
 	s.split = resource->recovery != 0;
+	struct engine_member host;
+	s.may_request = view_level(view) >= DRBD_DEGRADED_LEVEL &&
+	                drbd_member(view, resource, 1 - s.side, &host) && host.state == REACHABLE &&
+	                !view_is_declared_dead(view, host.id);
 	if (!s.local.connected) {
 		node_id peer = view_known_as(view, resource->copies[1 - s.side].node);
 		s.peer = drbd_local_of(drbd_reported(view, peer, resource->name));
-		s.split |= drbd_split_of(view, resource) >= DRBD_SPLIT_DETECTED;
+		enum drbd_split split = drbd_split_of(view, resource);
+		s.split |= split >= DRBD_SPLIT_DETECTED;
+		s.diverged = split == DRBD_SPLIT_DIVERGED || split == DRBD_SPLIT_DETECTED;
 	}
 	return s;
 }

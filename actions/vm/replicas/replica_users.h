@@ -19,7 +19,8 @@ struct replica_users {
 };
 
 void replica_users_find(const struct engine_view *view, node_id self, struct replica_users *out);
-/* Fills in everything but `now` and `has_master`. The host must have a copy of the resource. */
+/* Fills in everything but `now`, `flow` and `has_master`. The host must have a copy of the
+ * resource. */
 struct drbd_situation replica_situation(const struct engine_view *view,
                                         const struct replica_users *users,
                                         const struct drbd_row *resource);

@@ -5,6 +5,7 @@
 
 #include "actions/drbd/drbd.h"
 #include "actions/drbd/drbd_fence.h"
+#include "actions/drbd/drbd_steps.h"
 #include "actions/view_names.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "proto/text/text.h"
@@ -15,6 +16,8 @@ struct copy {
 	struct drbd_row row;
 	uint64_t version;
 	int side;
+	bool revived; /* `row` is changed: the retired copy and its replacement have swapped places.
+	               */
 };
 
 static bool find_copy(const struct engine_view *view, const char *name, node_id node,
@@ -25,6 +28,7 @@ static bool find_copy(const struct engine_view *view, const char *name, node_id 
 	    !drbd_find(view, named.name, &out->row, &out->version))
 		return false;
 	out->side = drbd_side_of(view, &out->row, node);
+	out->revived = false;
 	if (out->side < 0)
 		verdict_why(why, STEP_FAILED, "that node has no copy of '%s': essaim drbd show %s",
 		            name, out->row.name);
@@ -126,17 +130,6 @@ const struct verb verb_drbd_resynced = {
 
 /* ---- use-copy ---- */
 
-static bool reports_drbd(const struct engine_view *view, node_id node)
-{
-	_Alignas(16) uint8_t memory[8192];
-	struct arena arena = {memory, sizeof memory, 0};
-	struct drbd_head head;
-	struct fact_view fact;
-	return view->fact(view->context, node, text_bytes(FACT_KEY_DRBD), &fact) &&
-	       fact.value.data != NULL && drbd_head_decode(fact.value, &arena, &head) &&
-	       head.state == INVENTORY_SEEN;
-}
-
 static struct drbd_generation generation_on(const struct engine_view *view,
                                             const struct drbd_row *row, int side)
 {
@@ -156,6 +149,27 @@ static bool is_newer(const struct engine_view *view, const struct copy *copy)
 	       (lineage == LINEAGE_SAME || lineage == LINEAGE_FIRST_NEWER);
 }
 
+/* A replacement that was complete once is newer than the retired copy, even if it is outdated. */
+static bool find_usable_copy(const struct engine_view *view, const char *name, node_id node,
+                             struct copy *out, struct step_why *why)
+{
+	struct drbd_row *row = &out->row;
+	if (drbd_named(view, name, row, why) < 0)
+		return false;
+	bool found = find_copy(view, name, node, out, why);
+	struct drbd_copy replacement = row->copies[row->retired_side];
+	if (row->retired.node == 0 || view_known_as(view, row->retired.node) != node ||
+	    row->retired.outdated == 0)
+		return found;
+	out->side = (int)row->retired_side;
+	out->revived = true;
+	row->copies[out->side] = row->retired;
+	row->retired = replacement;
+	row->retired.outdated = 0;
+	why->text[0] = '\0';
+	return true;
+}
+
 static bool other_copy_is_away(const struct engine_view *view, const struct copy *copy,
                                struct step_why *why)
 {
@@ -163,7 +177,7 @@ static bool other_copy_is_away(const struct engine_view *view, const struct copy
 	if (!drbd_member(view, &copy->row, 1 - copy->side, &peer) ||
 	    (peer.state != REACHABLE && peer.state != SUSPECT))
 		return true;
-	if (!reports_drbd(view, peer.id)) {
+	if (!drbd_head_reported(view, peer.id, &(struct drbd_head){0})) {
 		verdict_why(why, STEP_FAILED,
 		            "'%s' answers but does not report its copy: repair DRBD there, or "
 		            "switch it off",
@@ -171,8 +185,16 @@ static bool other_copy_is_away(const struct engine_view *view, const struct copy
 		return false;
 	}
 	struct drbd_local there = drbd_local_of(drbd_reported(view, peer.id, copy->row.name));
-	if (!there.primary && (there.disk < DRBD_DISK_CONSISTENT || is_newer(view, copy)))
+	const struct drbd_resource *seen = drbd_reported(view, peer.id, copy->row.name);
+	bool damaged = copy->revived || (seen != NULL && seen->trouble.unreadable);
+	if (!there.primary &&
+	    (there.disk < DRBD_DISK_CONSISTENT || damaged || is_newer(view, copy)))
 		return true;
+	if (damaged)
+		return DRBD_REFUSE(
+		    why, false,
+		    "the copy on '%s' is in use; stop its machine first: essaim drbd show %s",
+		    peer.name, copy->row.name);
 	verdict_why(why, STEP_FAILED,
 	            "the copy on '%s' is not lost; connect the two instead: essaim drbd show %s",
 	            peer.name, copy->row.name);
@@ -189,9 +211,14 @@ static int plan_use_copy(const struct plan_context *context, struct operation_pl
 	struct copy copy;
 	if (!view_member_by_name(context->view, host, &node))
 		return refuse_unknown_node(context->view, host, why);
-	if (!find_copy(context->view, name, node.id, &copy, why) ||
+	if (!find_usable_copy(context->view, name, node.id, &copy, why) ||
 	    !other_copy_is_away(context->view, &copy, why))
 		return -EINVAL;
+	if (copy.row.copies[copy.side].missing)
+		return DRBD_REFUSE(why, -ENOENT,
+		                   "the copy on '%s' was never built, so it has no data: essaim "
+		                   "help backup restore",
+		                   node.name);
 	if (confirm == NULL || strcmp(confirm, name) != 0) {
 		verdict_why(why, STEP_FAILED,
 		            "this discards writes; confirm by repeating the name: --confirm %s",
@@ -208,15 +235,30 @@ static int plan_use_copy(const struct plan_context *context, struct operation_pl
 
 static bool find_chosen(CONTEXT, struct copy *out, struct step_why *why)
 {
-	return find_copy(context->view, step_argument(context, "name"),
-	                 context->operation->targets[0], out, why);
+	return find_usable_copy(context->view, step_argument(context, "name"),
+	                        context->operation->targets[0], out, why);
 }
 
 static BUILD(revive_copy)
 {
 	struct copy copy;
 	return find_chosen(context, &copy, why) &&
-	       drbd_call(context, PROGRAM_DRBD, "use-copy", &copy.row, out, why);
+	       drbd_call(context, PROGRAM_DRBD, copy.revived ? "revive" : "use-copy", &copy.row,
+	                 out, why);
+}
+
+/* During a replacement, the volumes of a storage are on three hosts. */
+static bool admit_to_storage(const struct engine_view *view, const struct copy *copy,
+                             struct verb_changes *out)
+{
+	node_id node = view_known_as(view, copy->row.copies[copy->side].node);
+	struct storage_row storage;
+	uint64_t version;
+	if (!storage_find(view, copy->row.storage, &storage, &version) || storage.node_count != 2 ||
+	    storage_on(&storage, node))
+		return true;
+	storage.nodes[drbd_side_of(view, &copy->row, storage.nodes[0]) == 1 - copy->side] = node;
+	return storage_change(out, storage.name, &storage, version);
 }
 
 static bool rows_use_copy(CONTEXT, enum operation_state state, struct verb_changes *out,
@@ -229,7 +271,8 @@ static bool rows_use_copy(CONTEXT, enum operation_state state, struct verb_chang
 		return false;
 	copy.row.copies[copy.side].outdated = 0;
 	drbd_outdate_peer(&copy.row, copy.version, copy.side, DRBD_REPORT, false);
-	return drbd_change(out, &copy.row, false, copy.version);
+	return drbd_change(out, &copy.row, false, copy.version) &&
+	       admit_to_storage(context->view, &copy, out);
 }
 
 static const struct verb_step use_copy_steps[] = {

@@ -4,11 +4,16 @@
  * Each resource is verified by the first target that has a copy, one at a time in the order of
  * their names. To stay small, the memo holds only each target's position and the results other than
  * "equal". Without --repair no resource is locked, so failover is never delayed.
+ *
+ * From DRBD_DEGRADED_LEVEL on, both hosts of a differing resource then save their versions of the
+ * marked blocks, and a repair comes after that. With `end`, which the reconciler requests, only the
+ * ends that have never been compared are verified (node/hand/drbd/metadata.h).
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/split_report.h"
 #include "actions/drbd/verb_drbd.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -17,6 +22,7 @@
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 
+#define SAVING "saving" /* the variant */
 #define KEY_SIZE (DRBD_NAME_MAX + 4)
 #define RESULT_SIZE 160
 #define MACHINES_SIZE 120
@@ -118,11 +124,37 @@ static int plan_repair(const struct plan_context *context, const struct drbd_row
 	return drbd_enter_storage(view, row->storage, false, out, why);
 }
 
+/* Further targets verify nothing, because the first ones have a copy of every resource. */
+static void add_peers(const struct engine_view *view, const char *name, struct operation_plan *out)
+{
+	struct engine_member host;
+	struct drbd_row row;
+	for (uint32_t cursor = 0; drbd_next(view, &cursor, &row, NULL);) {
+		for (int side = 0; side < 2 && is_meant(name, &row); side++) {
+			bool wanted =
+			    drbd_member(view, &row, side, &host) && host.state != UNREACHABLE;
+			for (uint32_t i = 0; wanted && i < out->target_count; i++)
+				wanted = out->targets[i] != host.id;
+			if (wanted && out->target_count < OPERATION_TARGETS_MAX)
+				out->targets[out->target_count++] = host.id;
+		}
+	}
+}
+
+static bool end_is_due(const struct engine_view *view, const struct drbd_row *row)
+{
+	return !row->ends_compared &&
+	       drbd_local_of(
+		   drbd_reported(view, view_known_as(view, row->copies[0].node), row->name))
+	           .in_sync;
+}
+
 static int plan_verify(const struct plan_context *context, struct operation_plan *out,
                        struct step_why *why)
 {
 	const char *name = arguments_get(context->arguments, "name");
 	bool repair = arguments_get(context->arguments, "repair") != NULL;
+	bool only_ends = arguments_get(context->arguments, "end") != NULL;
 	struct storage_row storage;
 	struct drbd_row row, last;
 	struct drbd_slots ready = {0};
@@ -133,7 +165,7 @@ static int plan_verify(const struct plan_context *context, struct operation_plan
 			continue;
 		if (add_verifier(context->view, &row, out, why) < 0)
 			return -E2BIG;
-		if (row.phase == DRBD_READY)
+		if (row.phase == DRBD_READY && (!only_ends || end_is_due(context->view, &row)))
 			drbd_slots_take(&ready, row.minor % DRBD_SLOTS, 0);
 		last = row;
 		count++;
@@ -144,18 +176,34 @@ static int plan_verify(const struct plan_context *context, struct operation_plan
 	if (repair && (count != 1 || name == NULL))
 		return DRBD_REFUSE(why, -EINVAL,
 		                   "--repair needs one volume or resource: essaim drbd verify "
-		                   "STORAGE/VOLUME --repair");
+		                   "STORAGE/VOLUME --repair --keep NODE");
 	if (!repair && arguments_get(context->arguments, "keep") != NULL)
 		return DRBD_REFUSE(why, -EINVAL, "--keep is only used with --repair");
+	if (!repair && arguments_get(context->arguments, "without_undo") != NULL)
+		return DRBD_REFUSE(why, -EINVAL, "--without-undo is only used with --repair");
 	if (out->target_count == 0)
 		out->targets[out->target_count++] = view_anybody(context->view, context->from);
 	hex_format(ready.taken, sizeof ready.taken, text);
 	memo_set(out->memo, "ready", text);
-	locks_add(&out->locks, true, "verification of DRBD");
+	locks_add(&out->locks, !only_ends, "verification of DRBD");
 	say(out->subject, sizeof out->subject, "%s", name != NULL ? name : "all resources");
 	say(out->told, sizeof out->told, "compare the copies of %u DRBD resource%s", count,
 	    count == 1 ? "" : "s");
 	return repair ? plan_repair(context, &last, out, why) : 0;
+}
+
+static bool saves(const struct plan_context *context)
+{
+	return view_level(context->view) >= DRBD_DEGRADED_LEVEL;
+}
+
+static int plan_saving(const struct plan_context *context, struct operation_plan *out,
+                       struct step_why *why)
+{
+	int r = plan_verify(context, out, why);
+	if (r == 0)
+		add_peers(context->view, arguments_get(context->arguments, "name"), out);
+	return r;
 }
 
 /* ---- results ---- */
@@ -257,6 +305,8 @@ static BUILD(call_word)
 	bool answers = strcmp(word, "settled") == 0 || strcmp(word, "inspect") == 0;
 	bool built =
 	    drbd_call(context, answers ? PROGRAM_DRBD : PROGRAM_DRBD_WAIT, word, &row, out, why);
+	if (strcmp(word, "verify") == 0 && step_argument(context, "end") != NULL)
+		command_word(out, "end");
 	if (strcmp(word, "inspect") == 0)
 		command_word(out, "%s", name);
 	if (strcmp(word, "repair") == 0 &&
@@ -306,7 +356,8 @@ static void add_volumes(const struct command_result *result, char detail[RESULT_
 static enum step_verdict counted(CONTEXT, const char *bytes, struct step_why *why)
 {
 	struct drbd_row row;
-	if (step_argument(context, "repair") != NULL) {
+	if (step_argument(context, "repair") != NULL &&
+	    !volume_memo_is(context, "variant", SAVING)) {
 		step_commit(context); /* a cancel must not leave the resource disconnected */
 		return go_on_with(context, "repair", why);
 	}
@@ -334,6 +385,108 @@ static JUDGE(word_ended)
 	if (!worked)
 		return finish_turn(context, UNVERIFIED, why->text, why);
 	return compared ? finish_turn(context, EQUAL, "", why) : counted(context, detail, why);
+}
+
+/* ---- saving the differing blocks: two passes over the hosts ---- */
+
+#define SAVES_NEEDED 4
+
+/* The memo has it as "s.NAME". */
+struct saved {
+	int count;     /* of the successful calls, or -1 after a failure */
+	char text[96]; /* the first offsets, or why it failed */
+};
+
+static struct saved saved_of(CONTEXT, const struct drbd_row *row)
+{
+	char key[KEY_SIZE], text[RESULT_SIZE];
+	struct saved saved = {0};
+	say(key, sizeof key, "s.%s", row->name);
+	if (memo_get(context->memo, key, text, sizeof text) && text[0] != '\0') {
+		saved.count = text[0] - '0';
+		say(saved.text, sizeof saved.text, "%s", text + 1);
+	}
+	return saved;
+}
+
+/* The verifier makes the first and third call, since it comes first among the targets. */
+static bool find_unsaved(CONTEXT, struct drbd_row *out)
+{
+	for (uint32_t cursor = 0; next_meant(context, &cursor, out, NULL);) {
+		int count = saved_of(context, out).count;
+		if (result_of(context, out).outcome == DIFFERENT && count >= 0 &&
+		    count < SAVES_NEEDED && drbd_side_of(context->view, out, context->self) >= 0 &&
+		    (count % 2 == 0) == (verifier_of(context, out) == context->self))
+			return true;
+	}
+	return false;
+}
+
+static CHECK(has_unsaved)
+{
+	struct drbd_row row;
+	return step_argument(context, "without_undo") == NULL && find_unsaved(context, &row) &&
+	               memo_set(context->memo, "current", row.name)
+	           ? STEP_OK
+	           : STEP_SKIP;
+}
+
+static bool call_current(CONTEXT, const char *word, struct command_line *out, struct step_why *why)
+{
+	char name[DRBD_NAME_MAX + 1] = "";
+	struct drbd_row row;
+	memo_get(context->memo, "current", name, sizeof name);
+	if (!drbd_find(context->view, name, &row, NULL))
+		return DRBD_REFUSE(why, false, "'%s' was removed meanwhile", name);
+	return drbd_call(context, PROGRAM_DRBD_WAIT, word, &row, out, why);
+}
+
+static BUILD(save_blocks)
+{
+	bool built = call_current(context, "save-blocks", out, why);
+	command_word(out, "%llu", (unsigned long long)context->operation->number);
+	return built;
+}
+
+static JUDGE(blocks_saved)
+{
+	char key[KEY_SIZE], text[RESULT_SIZE];
+	struct drbd_row row = {0};
+	memo_get(context->memo, "current", row.name, sizeof row.name);
+	struct saved saved = saved_of(context, &row);
+	bool worked = drbd_call_done(context, result, why) == STEP_OK;
+	if (!worked)
+		say(saved.text, sizeof saved.text, "%.*s", (int)strcspn(why->text, "\t\n"),
+		    why->text);
+	else if (result->out.size > 0 && saved.text[0] == '\0')
+		memo_get((const char *)result->out.data, "offsets", saved.text, sizeof saved.text);
+	why->text[0] = '\0';
+	say(key, sizeof key, "s.%s", row.name);
+	say(text, sizeof text, "%c%s", '0' + (worked ? saved.count + 1 : -1), saved.text);
+	return memo_set(context->memo, key, text)
+	           ? STEP_AGAIN
+	           : verdict_why(why, STEP_FAILED, "too many resources have problems");
+}
+
+/* ---- repairing after that ---- */
+
+static CHECK(may_repair)
+{
+	struct drbd_row row;
+	if (step_argument(context, "repair") == NULL ||
+	    !next_meant(context, &(uint32_t){0}, &row, NULL) ||
+	    result_of(context, &row).outcome != DIFFERENT ||
+	    (saved_of(context, &row).count != SAVES_NEEDED &&
+	     step_argument(context, "without_undo") == NULL))
+		return STEP_SKIP;
+	step_commit(context); /* a cancel must not leave the resource disconnected */
+	memo_set(context->memo, "word", "repair");
+	return STEP_OK;
+}
+
+static BUILD(receive_repair)
+{
+	return call_current(context, "receive-repair", out, why);
 }
 
 static CHECK(all_equal)
@@ -384,26 +537,51 @@ static void name_machines(const struct engine_view *view, const struct drbd_row 
 		say(out, MACHINES_SIZE, "no machine");
 }
 
+/* Appends where the blocks are and whether they were saved. Returns whether saving failed. */
+static bool describe_saved(CONTEXT, const struct drbd_row *row, char *out, size_t size)
+{
+	struct saved saved = saved_of(context, row);
+	out[0] = '\0';
+	if (saved.count == SAVES_NEEDED)
+		say(out, size, " at byte %s; both versions are saved", saved.text);
+	else if (saved.count < 0)
+		say(out, size, "; they were not saved: %s", saved.text);
+	else if (volume_memo_is(context, "variant", SAVING))
+		say(out, size, "; they were not saved");
+	return saved.count < 0;
+}
+
 static void report_one(CONTEXT, const struct drbd_row *row, const struct result *result,
                        struct step_why *why)
 {
-	char title[DRBD_TITLE_SIZE], machines[MACHINES_SIZE], size[SIZE_SAID],
-	    command[DRBD_TITLE_SIZE + 32];
+	char title[DRBD_TITLE_SIZE], machines[MACHINES_SIZE], size[SIZE_SAID], saved[RESULT_SIZE],
+	    command[DRBD_TITLE_SIZE + 2 * NAME_MAX_SIZE];
+	struct engine_member loser = {0};
 	const char *volumes =
 	    result->outcome == DIFFERENT ? result->detail + strcspn(result->detail, " ") : "";
 	name_machines(context->view, row, volumes, machines);
-	say(command, sizeof command, "essaim drbd verify %s --repair", drbd_title(row, title));
+	drbd_title(row, title);
 	size_say(bytes_in(result->detail), true, size);
-	if (result->outcome == DIFFERENT)
-		step_why_more(why, command, "%s (%s): %s differ%s%s", title, machines, size,
-		              volumes[0] != '\0' ? " in" : "", volumes);
-	else if (result->outcome == UNVERIFIED)
+	bool unsaved = describe_saved(context, row, saved, sizeof saved);
+	if (result->outcome == DIFFERENT) {
+		say(command, sizeof command, "essaim drbd verify %s --repair --keep NODE%s", title,
+		    unsaved ? " --without-undo" : "");
+		step_why_more(why, command, "%s (%s): %s differ%s%s%s", title, machines, size,
+		              volumes[0] != '\0' ? " in" : "", volumes, saved);
+	} else if (result->outcome == UNVERIFIED) {
 		step_why_more(why, "", "%s (%s): not verified: %s", title, machines,
 		              result->detail);
-	else if (result->outcome == REPAIRED)
-		step_why_more(why, "", "%s (%s): %s repaired", title, machines, size);
-	else
-		step_why_more(why, "", "%s (%s): equal", title, machines);
+	} else if (result->outcome == REPAIRED) {
+		step_why_more(why, "", "%s (%s): %s repaired%s", title, machines, size, saved);
+		if (saved_of(context, row).count == SAVES_NEEDED && row->kind == DRBD_PER_DISK &&
+		    view_member_by_id(context->view, context->operation->targets[1], &loser))
+			step_why_more(why, "", "to undo it: essaim drbd undo %s --keep %s", title,
+			              loser.name);
+	} else {
+		step_why_more(why, "", "%s (%s): %s", title, machines,
+		              step_argument(context, "end") != NULL ? "the ends are equal"
+		                                                    : "equal");
+	}
 }
 
 /* The worst results come first. */
@@ -448,11 +626,18 @@ static bool record_results(CONTEXT, enum operation_state state, struct verb_chan
 	uint64_t version;
 	for (uint32_t cursor = 0; !out->more && next_meant(context, &cursor, &row, &version);) {
 		struct result result = result_of(context, &row);
+		bool only_end = step_argument(context, "end") != NULL;
 		if (result.outcome == UNVERIFIED ||
-		    row.verified_wall == context->operation->started_wall)
+		    (only_end ? row.ends_compared
+		              : row.verified_wall == context->operation->started_wall))
 			continue;
-		row.verified_wall = context->operation->started_wall;
-		row.differing = result.outcome == DIFFERENT ? bytes_in(result.detail) : 0;
+		if (!only_end)
+			row.verified_wall = context->operation->started_wall;
+		if (!only_end || result.outcome == DIFFERENT)
+			row.differing = result.outcome == DIFFERENT ? bytes_in(result.detail) : 0;
+		row.ends_compared |= only_end || volume_memo_is(context, "variant", SAVING);
+		if (saved_of(context, &row).count == SAVES_NEEDED)
+			row.saved_blocks = context->operation->number;
 		if (!drbd_change(out, &row, false, version))
 			return false;
 		out->more = out->count == VERB_CHANGES_MAX;
@@ -472,6 +657,18 @@ static enum silence_action give_up(CONTEXT, node_id node, struct step_why *why)
 	return drbd_require_host(context->view, node, &host, why) < 0 ? SILENCE_FAIL : SILENCE_WAIT;
 }
 
+/* The resources of a silent host stay unverified or unsaved, and the result says so. */
+static enum silence_action pass_over(CONTEXT, node_id node, struct step_why *why)
+{
+	if (step_argument(context, "repair") != NULL)
+		return drbd_brief_silence(context, node, why);
+	enum silence_action action = give_up(context, node, why);
+	if (action == SILENCE_WAIT || node == context->operation->targets[0])
+		return action;
+	why->text[0] = '\0';
+	return SILENCE_SKIP;
+}
+
 #define VERIFY_STEP(at)                                                                            \
 	{                                                                                          \
 		.name = "compare the copies", .where = (at), .check = has_turn,                    \
@@ -487,10 +684,28 @@ static const struct verb_step verify_steps[] = {
     {.name = "result", .where = 3, .check = all_equal, .harmless = true},
 };
 
+/* clang-format off */
+#define LONG_STEP(title, at, when, ...) \
+	{.name = (title), .where = (at), .check = (when), .act = {__VA_ARGS__}, .resumable = true, .harmless = true, \
+	 .cancellable = true, .timeout = DRBD_LONG_TIMEOUT}
+#define SAVE_STEP(at) LONG_STEP("save the differing blocks", at, has_unsaved, save_blocks, blocks_saved)
+
+static const struct verb_step saving_steps[] = {
+	VERIFY_STEP(0), VERIFY_STEP(1), VERIFY_STEP(2), VERIFY_STEP(3),
+	SAVE_STEP(0), SAVE_STEP(1), SAVE_STEP(2), SAVE_STEP(3),
+	SAVE_STEP(0), SAVE_STEP(1), SAVE_STEP(2), SAVE_STEP(3),
+	LONG_STEP("repair a copy that is in use", 1, may_repair, receive_repair, drbd_call_done),
+	LONG_STEP("repair the other copy", 0, may_repair, call_word, word_ended),
+	{.name = "result", .check = all_equal, .harmless = true},
+};
+/* clang-format on */
+
 static const struct verb_argument verify_arguments[] = {
     {"name", ARGUMENT_TEXT, false, "a storage, a volume or a resource; else all"},
     {"repair", ARGUMENT_FLAG, false, "overwrite the differing blocks of one copy"},
     {"keep", ARGUMENT_NODE, false, "the node whose copy is right; else the Primary"},
+    {"without_undo", ARGUMENT_FLAG, false, "repair without saving the differing blocks"},
+    {"end", ARGUMENT_FLAG, false, "only the ends that were never compared"},
 };
 
 const struct verb verb_drbd_verify = {
@@ -503,4 +718,15 @@ const struct verb verb_drbd_verify = {
     .plan = plan_verify,
     .rows = record_results,
     .silence = give_up,
+};
+
+const struct verb verb_drbd_verify_saving = {
+    .noun = "drbd",
+    .verb = "verify",
+    .variant = SAVING,
+    .applies = saves,
+    DRBD_VERB(saving_steps),
+    .plan = plan_saving,
+    .rows = record_results,
+    .silence = pass_over,
 };

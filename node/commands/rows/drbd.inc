@@ -7,8 +7,8 @@
 			"connecting, diverged (reconnecting will reveal a split brain), disconnected\n"
 			"(StandAlone), authentication, options, unrelated, split-brain, stale (a copy\n"
 			"is marked up to date but is not), degraded, empty, down, suspended (I/O is\n"
-			"frozen or has no quorum) and unknown. A resource with several volumes gets the\n"
-			"verdict of the worst one.",
+			"frozen or has no quorum), stalled (replication makes no progress) and unknown.\n"
+			"A resource with several volumes gets the verdict of the worst one.",
 		.examples = {{"essaim drbd", "the same: list is the default"}},
 		.show = CLIENT(show_drbds),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/drbd", NULL}, .result = "DrbdResources",
@@ -30,13 +30,15 @@
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
 		.options = {{"repair", NULL, "repair", OPTION_FLAG, NULL, "overwrite the differing blocks of one copy"},
 			    {"keep", "NODE", "keep", OPTION_TEXT, NULL, "with --repair: the node with the correct copy; default: the Primary"},
+			    {"without-undo", NULL, "without_undo", OPTION_FLAG, NULL, "with --repair: do not save the differing blocks"},
 			    DETACH, DRY_RUN},
 		.summary = "compare both copies block by block, while machines run",
 		.help = "NAME is a storage, STORAGE/VOLUME or a resource. Without it, every managed resource\n"
 			"is verified, one at a time. The report names each resource's machines. The command\n"
 			"fails if copies differ or could not be compared.\n"
 			"\n"
-			"Data changes only with --repair, which takes one volume or resource.",
+			"Data changes only with --repair, which takes one volume or resource. Each host saves\n"
+			"its version of up to 256 MiB of differing blocks, for 'essaim drbd undo --keep'.",
 		.examples = {{"essaim drbd verify", NULL},
 			     {"essaim drbd verify mirror/web --repair --keep a", NULL},
 			     {"essaim job add scrub --every 7d -- drbd verify", "once a week"}},
@@ -63,7 +65,7 @@
 		.options = {DETACH, DRY_RUN},
 		.summary = "replicate a volume again after 'drbd disconnect'",
 		.help = "NAME is STORAGE/VOLUME or its resource. The hosts connect within seconds, and DRBD\n"
-			"copies what has changed meanwhile.",
+			"copies what has changed meanwhile. It also ends the pause after a stall or a bad sector.",
 		.examples = {{"essaim drbd connect mirror/web", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/drbd/{name}/connect", NULL}, .result = "Outcome",
@@ -94,7 +96,9 @@
 		.summary = "replace the copies on a dead host or disk",
 		.help = "NAME is a storage of type drbd, STORAGE/VOLUME or a resource. The copy that stays\n"
 			"must be current, and its machine may keep running. NEW gets a full\n"
-			"synchronization. Then the old copy is deleted, if OLD is reachable.",
+			"synchronization. Then the old copy is deleted, if OLD is reachable.\n\n"
+			"Volumes are replaced one at a time, and connected copies are compared first. After\n"
+			"a failure, repeat the command, or return to the old copy with 'drbd use-copy'.",
 		.examples = {{"essaim drbd replace mirror --node b --with c", "b is gone"},
 			     {"essaim drbd replace mirror --node b --with b", "b has a new disk"}},
 		.show = CLIENT(show_done),

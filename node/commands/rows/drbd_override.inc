@@ -8,7 +8,8 @@
 		.summary = "declare an outdated copy current, when the other one is lost",
 		.help = "NAME is a resource or STORAGE/VOLUME. Machines can then start on NODE, without the\n"
 			"writes that only the other copy has. Refused while the other host is reachable and\n"
-			"has its copy. If that copy returns, 'essaim drbd recover' repairs the split brain.",
+			"has its copy. If that copy returns, 'essaim drbd recover' repairs the split brain.\n"
+			"It also accepts the old copy that a failed 'drbd replace' has kept.",
 		.examples = {{"essaim drbd use-copy mirror/web --node b", "asks for the name on a terminal"}},
 		.perform = CLIENT(drbd_use_copy_perform), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/drbd/{name}/use-copy", NULL}, .result = "Outcome",

@@ -70,13 +70,18 @@
 	{
 		.noun = "drbd", .verb = "undo", .writes = true, .verify = "essaim volume list",
 		.arguments = {{.word = "NAME", .key = "name"}},
-		.options = {{"discard", NULL, "discard", OPTION_FLAG, NULL, "delete the undo copies instead"},
+		.options = {{"discard", NULL, "discard", OPTION_FLAG, NULL, "delete the undo copies and saved blocks instead"},
+			    {"keep", "NODE", "keep", OPTION_TEXT, NULL, "undo a repair: write back the blocks that NODE saved"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "the name again, instead of typing it"},
 			    DETACH, DRY_RUN},
-		.summary = "bring back what a recovery discarded, as separate volumes",
+		.summary = "bring back what a recovery or a repair discarded",
 		.help = "Each undo copy becomes a writable local volume on the host that saved it. The\n"
-			"resource and its machines are not touched. Undo copies never expire.",
-		.examples = {{"essaim drbd undo r0", NULL}, {"essaim drbd undo r0 --discard", "free their space"}},
+			"resource and its machines are not touched. Undo copies never expire.\n\n"
+			"With --keep, the volume itself gets NODE's version of the blocks that the last\n"
+			"verification found different. Its machine must be off. Blocks that were written\n"
+			"since stay as they are.",
+		.examples = {{"essaim drbd undo r0", NULL}, {"essaim drbd undo r0 --discard", "free their space"},
+			     {"essaim drbd undo mirror/web --keep b", "the repair kept the wrong copy"}},
 		.perform = CLIENT(undo_perform),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/drbd/{name}/undo", NULL}, .result = "Outcome",
 		.operation = true,

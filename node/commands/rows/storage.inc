@@ -72,11 +72,15 @@
 		.arguments = {STORAGE_NAME},
 		.options = {{"nodes", "A,B|all", "nodes", OPTION_TEXT, NULL, "the nodes that have the storage"},
 			    {"shared", "yes|no", "shared", OPTION_CHOICE, NULL, "dir, lvm: whether all its nodes access the same data"},
+			    {"network", "NETWORK", "network", OPTION_TEXT, NULL, "drbd: replicate over this network, or 'cluster' for the cluster addresses"},
 			    DETACH, DRY_RUN},
-		.summary = "change a storage's nodes, or whether it is shared",
+		.summary = "change a storage's nodes or network, or whether it is shared",
 		.help = "The data on the storage is not touched. To change its type or location, remove\n"
-			"the storage and add it again.",
+			"the storage and add it again.\n\n"
+			"--network reconnects each volume while its machine runs, without a full resync. If\n"
+			"the hosts cannot connect within a minute, they return to the previous addresses.",
 		.examples = {{"essaim storage set fast --nodes a,b,c", NULL},
+			     {"essaim storage set mirror --network 10.0.2.0/24", NULL},
 			     {"essaim storage set iso --shared yes", "creates the marker file in its folder"}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"PATCH", "/v1/storages/{name}", NULL}, .result = "Outcome",

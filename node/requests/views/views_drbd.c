@@ -41,22 +41,25 @@ static void add_fields(const struct gossip *g, const struct drbd_row *row, json_
 	char title[DRBD_TITLE_SIZE];
 	char verified[WALL_TEXT_SIZE];
 	wall_format(row->verified_wall, verified);
-	json_t *nodes = json_array(), *outdated = json_array();
+	json_t *nodes = json_array(), *outdated = json_array(), *missing = json_array();
 	for (int side = 0; side < 2; side++) {
 		const char *name = host_of(g, row, side);
 		json_array_append_new(nodes, json_string(name));
 		if (row->copies[side].outdated != 0)
 			json_array_append_new(outdated, json_string(name));
+		if (row->copies[side].missing)
+			json_array_append_new(missing, json_string(name));
 	}
 	json_object_update_new(
 	    out,
-	    json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:i, s:o, s:I, s:b}", "managed",
+	    json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:i, s:o, s:I, s:b, s:o, s:b}", "managed",
 	              row->adopted ? "adopted" : "created", "phase", phases[row->phase], "storage",
 	              row->storage, "volume",
 	              row->kind == DRBD_PER_DISK ? drbd_title(row, title) : "", "nodes", nodes,
 	              "outdated", outdated, "port", (int)row->port, "verified",
 	              row->verified_wall == 0 ? json_null() : json_string(verified), "differing",
-	              (json_int_t)row->differing, "disconnected", row->disconnected));
+	              (json_int_t)row->differing, "disconnected", row->disconnected, "missing",
+	              missing, "ends_compared", row->ends_compared));
 }
 
 /* The last report of a host that died and was replaced still names the resource. */
@@ -111,7 +114,9 @@ static void add_problems(const struct gossip *g, const struct patient_drbd *drbd
 	json_t *problems = json_array();
 	bool well = json_is_true(json_object_get(entry, "well"));
 	bool unusable = drbd_orphans(drbd->view, row) > 0 || drbd_is_uncompared(row);
-	uint32_t count = well && !unusable ? 0 : drbd_problems(drbd, row, found);
+	uint32_t count = well && !unusable && !drbd_row_needs_attention(row)
+	                     ? 0
+	                     : drbd_problems(drbd, row, found);
 	for (uint32_t i = 0; i < count; i++)
 		json_array_append_new(problems, problem_json(g, &found[i]));
 	json_object_set_new(entry, "problems", problems);
