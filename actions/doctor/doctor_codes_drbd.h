@@ -71,7 +71,7 @@
 	CODE(118, DRBD_MACHINE_WAITS, STORAGE, ERROR, "the machine '{detail}' on {about} hangs, because one of its disks has no usable copy", \
 	     "If both disks have failed together, DRBD may accept neither while the machine runs. After the stop, a start is refused for some seconds.", \
 	     "essaim vm stop {quoted}; essaim vm start {quoted}   # only if the disks and the link work again") \
-	CODE(119, DRBD_STALLED, STORAGE, ERROR, "the replication of {detail} from {about} times out or makes no progress: check the MTU", \
+	CODE(119, DRBD_STALLED, STORAGE, ERROR, "the replication of {detail} with {about} times out or makes no progress: check the MTU", \
 	     "Small packets pass, but data does not. The usual cause is a wrong MTU on the link; others are packet loss and a disk that hangs. The peer is kept out for up to 16 minutes between attempts.", \
 	     "essaim drbd connect {first}   # once 'ping -M do -s SIZE' passes with the link's MTU minus 28") \
 	CODE(120, DRBD_BAD_SECTOR, STORAGE, ERROR, "sector {1} of {detail} cannot be read on {about}, which has the last good copy", \

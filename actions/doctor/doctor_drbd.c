@@ -121,8 +121,6 @@ static void add_of_host(struct problems *p, node_id host, int side)
 	/* Its advice is to replace the copy, which must not be the last good one. */
 	else if (local.diskless && !last_good)
 		add(p, DOCTOR_DRBD_DISK_FAILED, host);
-	if (trouble.stalled)
-		add(p, DOCTOR_DRBD_STALLED, host);
 	if (side >= 0 && local.up && !local.connected)
 		add_if_address_is_lost(p, host, side);
 }

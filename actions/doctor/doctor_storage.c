@@ -108,6 +108,7 @@ static const struct {
 	[DRBD_DEGRADED] = {DOCTOR_DRBD_DEGRADED, SEVERITY_ERROR, true},
 	[DRBD_SUSPENDED] = {DOCTOR_DRBD_SUSPENDED, SEVERITY_ERROR, true},
 	[DRBD_DOWN] = {DOCTOR_DRBD_DOWN, SEVERITY_WARNING, true},
+	[DRBD_STALLED] = {DOCTOR_DRBD_STALLED, SEVERITY_ERROR},
 };
 
 static node_id node_of(const struct patient *p, uint32_t holder)

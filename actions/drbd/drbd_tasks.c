@@ -116,6 +116,7 @@ static void note_row(const struct drbd_situation *s, struct drbd_progress *p)
 	p->configuration = configuration;
 	if (p->connect_request != row->connect_request) {
 		p->stall.paused_until = 0;
+		p->attachments = 0;
 		p->not_before[DRBD_TASK_RECONNECT] = 0;
 	}
 	p->connect_request = row->connect_request;

@@ -366,7 +366,7 @@ static const struct {
 	[DRBD_DOWN] = {"down", "configured on one side, not up on the other"},
 	[DRBD_UNKNOWN] = {"unknown", "the state of one side or of one volume is not known"},
 	[DRBD_SUSPENDED] = {"suspended", "I/O is frozen, or fails because quorum is lost"},
-	[DRBD_STALLED] = {"stalled", "replication times out or makes no progress"},
+	[DRBD_STALLED] = {"stalled", "replication times out or makes no progress: check the MTU"},
 };
 
 const char *drbd_verdict_name(enum drbd_verdict verdict)

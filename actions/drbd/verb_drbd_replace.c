@@ -137,15 +137,19 @@ static bool finish_rows(CONTEXT, enum operation_state state, struct verb_changes
 	uint64_t version;
 	if (!drbd_selected(context, &(uint32_t){0}, &row, &version) || row.retired.node == 0)
 		return true;
-	if (state != OPERATION_DONE) {
+	node_id host = view_known_as(context->view, row.retired.node);
+	bool in_place = host == targets[NEW_HOST] ||
+	                strcmp(step_argument(context, "node"), step_argument(context, "with")) == 0;
+	bool answers =
+	    in_place || (host == targets[OLD_HOST] && volume_memo_is(context, "old", "answers"));
+	if (state != OPERATION_DONE ||
+	    (answers &&
+	     !volume_memo_is(context, in_place ? "deleted.new" : "deleted.old", "yes"))) {
 		verdict_why(why, STEP_OK, "the old copy is kept: essaim drbd show %s",
 		            drbd_title(&row, title));
 		return true;
 	}
-	node_id host = view_known_as(context->view, row.retired.node);
-	if (host != targets[NEW_HOST] &&
-	    (host != targets[OLD_HOST] || !volume_memo_is(context, "old", "answers")) &&
-	    strcmp(step_argument(context, "node"), step_argument(context, "with")) != 0)
+	if (!answers)
 		verdict_why(why, STEP_OK,
 		            "the old copy %s stays on its host, and can no longer connect",
 		            row.retired.backing);
@@ -297,6 +301,15 @@ static BUILD(fill_or_start)
 	                                             : drbd_start_copy(context, out, why);
 }
 
+static JUDGE(old_copy_dropped)
+{
+	bool on_new_host = context->self == context->operation->targets[NEW_HOST];
+	enum step_verdict verdict = drbd_each_done(context, result, why);
+	if (verdict == STEP_OK)
+		memo_set(context->memo, on_new_host ? "deleted.new" : "deleted.old", "yes");
+	return verdict;
+}
+
 static enum silence_action skip_or_fail(CONTEXT, node_id node, struct step_why *why)
 {
 	if (skip_old_host(context, node, why) == SILENCE_SKIP)
@@ -305,6 +318,9 @@ static enum silence_action skip_or_fail(CONTEXT, node_id node, struct step_why *
 }
 
 #define LOOKS .harmless = true, .cancellable = true
+#define DELETES                                                                                    \
+	.act = {drop_old_copy, old_copy_dropped}, .resumable = true, .optional = true,             \
+	.timeout = LVM_TIMEOUT
 
 /* clang-format off */
 static const struct verb_step one_volume_steps[] = {
@@ -321,8 +337,8 @@ static const struct verb_step one_volume_steps[] = {
 	DRBD_STEP("take an earlier copy down", NEW_HOST, retire, .check = is_incomplete, .timeout = LVM_TIMEOUT),
 	DRBD_STEP("connect to the new copy", SURVIVOR, change_peer, .timeout = LVM_TIMEOUT),
 	DRBD_STEP("synchronize the new copy", NEW_HOST, fill_or_start, .timeout = DRBD_LONG_TIMEOUT),
-	DRBD_STEP("delete an earlier copy", NEW_HOST, drop_old_copy, .check = has_old_copy, .optional = true, .timeout = LVM_TIMEOUT),
-	DRBD_STEP("delete the old copy", OLD_HOST, drop_old_copy, .check = may_delete_old, .optional = true, .timeout = LVM_TIMEOUT),
+	{.name = "delete an earlier copy", .where = NEW_HOST, .check = has_old_copy, DELETES},
+	{.name = "delete the old copy", .where = OLD_HOST, .check = may_delete_old, DELETES},
 };
 /* clang-format on */
 

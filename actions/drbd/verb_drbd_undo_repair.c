@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "actions/drbd/verb_drbd.h"
+#include "actions/storage/volume_disks.h"
 
 enum { OTHER, KEPT };
 
@@ -69,7 +70,7 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 	drbd_select_resource(out->memo, row.name);
 	struct volume_place place = {.node = kept};
 	if (!storage_find(context->view, row.storage, &place.storage, NULL) ||
-	    !volume_lock(&place, row.volume, out) || !drbd_lock(out, row.name))
+	    !volume_lock_disk(&place, row.volume, &out->locks) || !drbd_lock(out, row.name))
 		return DRBD_REFUSE(why, -ENAMETOOLONG, "the volume cannot be locked");
 	return drbd_enter_storage(context->view, row.storage, false, out, why);
 }

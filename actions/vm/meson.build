@@ -27,6 +27,7 @@ actions_sources += files(
   'replicas/verb_drbd_fence.c',
   'replicas/verb_drbd_recover.c',
   'replicas/verb_drbd_verify.c',
+  'replicas/verify_results.c',
   'migration/verb_evacuate.c',
   'ha/verb_host.c',
   'verb_vm.c',

@@ -836,7 +836,7 @@ DrbdResource:
     name: {type: string}
     verdict:
       type: string
-      enum: [fine, resyncing, verifying, differs, connecting, diverged, disconnected, authentication, options,
+      enum: [fine, resyncing, verifying, stalled, differs, connecting, diverged, disconnected, authentication, options,
              unrelated, split-brain, stale, degraded, empty, down, unknown, suspended]
     sentence: {type: string}
     well: {type: boolean}

@@ -44,6 +44,7 @@ drbd_sources = files(
   'drbd/main.c',
   'drbd/mapper.c',
   'drbd/metadata.c',
+  'drbd/netlink.c',
   'drbd/notes.c',
   'drbd/recover_copies.c',
   'drbd/recover_inspect.c',

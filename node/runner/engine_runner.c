@@ -385,7 +385,7 @@ static void on_hand(void *context, const struct hand_result *h)
 	bool started = h->outcome != HAND_REFUSED && h->outcome != HAND_LVM_STUCK;
 	struct command_result result = {end_of(r, h->outcome), h->code, h->out_cut || h->error_cut, h->out, h->error};
 	r->job = 0;
-	if (r->follows)
+	if (r->follows || r->command.program == PROGRAM_DRBD_WAIT)
 		result.out = (struct bytes){(const uint8_t *)r->out.text, r->out.used};
 	if (h->outcome == HAND_STUCK) {
 		hold(r, h->code);

@@ -129,8 +129,18 @@ static bool create(struct call *c)
 	return true;
 }
 
+static bool create_replacement(struct call *c)
+{
+	return (c->process->command->word_count > 2 && copy_backing(c->copy, c->path) != NULL) ||
+	       create(c);
+}
+
 static bool first_sync(struct call *c)
 {
+	if (c->row.copies[1 - c->side].missing && start(c)) {
+		attached(c->copy)->data = DATA_BLANK;
+		return true;
+	}
 	struct model_backing *other = meet_peer(c);
 	if (strcmp(c->argument, "full") != 0)
 		hosts_wrong(c->world, "the first sync was skipped although only one pool zeroes");
@@ -202,6 +212,19 @@ static bool change_peer(struct call *c)
 	return start(c);
 }
 
+static bool await_peer(struct call *c)
+{
+	return meet_peer(c) != NULL;
+}
+
+static bool adjust(struct call *c)
+{
+	struct model_backing *backing = copy_backing(c->copy, c->path);
+	if (backing != NULL && backing->size < c->row.least_size)
+		backing->size = backing->room = c->row.least_size;
+	return change_peer(c);
+}
+
 static bool fill(struct call *c)
 {
 	const struct model_backing *other = meet_peer(c);
@@ -249,9 +272,25 @@ static bool verify(struct call *c)
 	return peer != NULL;
 }
 
+static bool verify_source(struct call *c)
+{
+	struct model_copy *peer = copy_peer(c->copies, c->copy);
+	return peer == NULL || attached(peer)->data == attached(c->copy)->data;
+}
+
+static bool save_blocks(struct call *c)
+{
+	if (c->copy->up && c->copy->saved == DATA_NONE)
+		c->copy->saved = attached(c->copy)->data;
+	return c->copy->up;
+}
+
 static bool repair(struct call *c)
 {
 	struct model_backing *other = meet_peer(c);
+	if (other != NULL && other->data != attached(c->copy)->data &&
+	    copy_peer(c->copies, c->copy)->saved != other->data)
+		hosts_wrong(c->world, "a repair overwrote blocks that were not saved");
 	if (other != NULL)
 		other->data = attached(c->copy)->data;
 	return other != NULL;
@@ -281,6 +320,13 @@ static const struct {
     {"resized", resized},
     {"verify", verify},
     {"repair", repair},
+    {"receive-repair", start},
+    {"save-blocks", save_blocks},
+    {"verify-source", verify_source},
+    {"create-replacement", create_replacement},
+    {"await-peer", await_peer},
+    {"may-extend-alone", start},
+    {"adjust", adjust},
 };
 
 /* Each survey draws another secret. Only n1 has a pool that zeroes. */

@@ -24,6 +24,7 @@ struct model_copy {
 	bool configured, up, primary;
 	struct drbd_row running; /* the row with which it was brought up or connected */
 	int side;
+	enum copy_data saved; /* by `drbd verify` */
 	char link[VOLUME_TITLE_MAX + 1];
 };
 

@@ -17,16 +17,19 @@ enum variant {
 	NO_BITMAP,
 	NO_NOTE,
 	BOTH_RESUME,
+	NO_REWIND,
+	NO_UNUSED_NOTE,
 	VARIANTS
 };
 
-static const char *const variant_names[] = {"none", "freeze", "own-mark",     "mark-value",
-                                            "lock", "bitmap", "failure-note", "handler-lock"};
+static const char *const variant_names[] = {"none",   "freeze",     "own-mark",     "mark-value",
+                                            "lock",   "bitmap",     "failure-note", "handler-lock",
+                                            "rewind", "unused-note"};
 
 /* Marks are renumbered after each commit, which keeps the number of states finite. */
 enum mark { NO_MARK, PRESENT_MARK, EARLIER_MARK };
 /* What essaim-drbd is about to do under the resource's lock. */
-enum job { IDLE, PROMOTING, RESUMING };
+enum job { IDLE, PROMOTING, RESUMING, AWAITING_DISK /* Primary, but the command has not ended */ };
 
 struct side {
 	unsigned on : 1, primary : 1, frozen : 1, connected : 1, disk : 2;
@@ -35,9 +38,12 @@ struct side {
 	unsigned mark : 2, job : 2, handler_granted : 1;
 	unsigned mark_read : 2, mark_sent : 2; /* by clear-peer */
 	unsigned placed : 1, runs : 1;
-	unsigned overridden : 1; /* by `drbd resume`, and it has not had a master since */
-	unsigned has_failed : 1; /* noted by the handler local-io-error */
-	unsigned unused : 11;
+	unsigned overridden : 1;   /* by `drbd resume`, and it has not had a master since */
+	unsigned has_failed : 1;   /* noted by the handler local-io-error */
+	unsigned forked : 1;       /* It has begun a generation without a claim. */
+	unsigned never_opened : 1; /* noted during a promotion */
+	unsigned log_applied : 1;  /* A crash has marked blocks of that generation. */
+	unsigned unused : 8;
 };
 
 union pair {
@@ -68,8 +74,8 @@ static struct drbd_local local_of(const struct move *m)
 	    .suspended = s->frozen,
 	    .connected = s->connected,
 	    /* DRBD starts a bitmap generation before it completes a write without the peer. */
-	    .went_alone =
-		m->peer->stale && s->disk >= DRBD_DISK_CONSISTENT && m->variant != NO_BITMAP,
+	    .went_alone = ((m->peer->stale && m->variant != NO_BITMAP) || s->forked) &&
+	                  s->disk >= DRBD_DISK_CONSISTENT,
 	    .peer_primary = s->connected && m->peer->primary,
 	    .in_sync = s->connected && s->disk == DRBD_DISK_UP_TO_DATE && !s->peer_fenced,
 	    .has_failed = s->has_failed,
@@ -79,6 +85,16 @@ static struct drbd_local local_of(const struct move *m)
 static bool linked(const struct move *m)
 {
 	return m->self->connected && m->peer->connected;
+}
+
+static bool is_split(const struct side *s)
+{
+	return s->forked && s->stale;
+}
+
+static void end_fork(struct side *s)
+{
+	s->forked = s->never_opened = s->log_applied = false;
 }
 
 /* ---- the ledger ---- */
@@ -100,6 +116,8 @@ static bool outdate(const struct move *m, enum drbd_request request)
 	bool granted =
 	    drbd_outdate_peer(&row, EARLIER_MARK, 0, request, m->peer->placed) == DRBD_GRANTED;
 	commit(m, &row);
+	if (granted && request == DRBD_CLAIM)
+		end_fork(m->self);
 	return granted;
 }
 
@@ -145,8 +163,11 @@ static bool disconnect(const struct move *m)
 static bool connect_as_source(const struct move *m)
 {
 	struct side *s = m->self, *p = m->peer;
-	if (!s->on || !p->on || s->connected || p->connected || s->stale || p->primary)
+	if (!s->on || !p->on || s->connected || p->connected || s->stale || p->primary ||
+	    is_split(p) || s->job == AWAITING_DISK)
 		return false;
+	end_fork(s);
+	end_fork(p);
 	s->connected = p->connected = true;
 	s->frozen = p->frozen = s->handler_granted = p->handler_granted = p->peer_fenced = false;
 	s->peer_fenced = p->stale;
@@ -181,6 +202,7 @@ static bool toggle_power(const struct move *m)
 {
 	struct side *s = m->self;
 	s->on = !s->on;
+	s->log_applied |= s->forked && s->primary;
 	s->primary = s->frozen = s->connected = s->handler_granted = s->runs = false;
 	s->job = IDLE;
 	s->mark_read = NO_MARK;
@@ -213,8 +235,11 @@ static enum drbd_task next_task(const struct move *m)
 	                                         .now = DRBD_PEER_WAIT,
 	                                         .local = local_of(m),
 	                                         .has_master = true,
+	                                         .split = is_split(m->self),
+	                                         .diverged = is_split(m->self),
 	                                         .machine_runs = m->self->runs};
-	return drbd_next_task(&situation, &(struct drbd_progress){.brought_up = true});
+	return drbd_next_task(&situation,
+	                      &(struct drbd_progress){.brought_up = true, .diverged_since = 1});
 }
 
 static bool begin_task(const struct move *m)
@@ -258,11 +283,40 @@ static bool begin_promotion(const struct move *m)
 	           : promotion == DRBD_PROMOTE || promotion == DRBD_PEER_IS_PRIMARY;
 }
 
+/* The role changes at once, and the command then waits for its metadata to be written. */
+static bool promote_with_hanging_disk(const struct move *m)
+{
+	struct side *s = m->self;
+	bool possible = s->job == PROMOTING && !s->primary && linked(m) && local_of(m).in_sync;
+	s->primary = true;
+	s->job = AWAITING_DISK;
+	return possible;
+}
+
+static bool rewind_generation(const struct move *m)
+{
+	struct side *s = m->self;
+	const struct drbd_local local = local_of(m);
+	if (m->variant == NO_REWIND || !s->on || s->job != IDLE ||
+	    next_task(m) != DRBD_TASK_REWIND ||
+	    !drbd_generation_is_empty(&local, s->log_applied || m->peer->stale, s->never_opened))
+		return false;
+	end_fork(s);
+	s->primary = s->frozen = s->handler_granted = s->peer_fenced = false;
+	s->disk = DRBD_DISK_OUTDATED;
+	return true;
+}
+
 static bool finish_job(const struct move *m)
 {
 	struct side *s = m->self;
 	enum job job = s->job;
 	s->job = IDLE;
+	/* drbd_set_role() looks at the connection only now. */
+	if (job == AWAITING_DISK && s->frozen) {
+		s->forked = true;
+		s->never_opened = m->variant != NO_UNUSED_NOTE;
+	}
 	if (job == RESUMING)
 		s->frozen = false;
 	if (job != PROMOTING || s->primary || s->disk < DRBD_DISK_CONSISTENT)
@@ -283,6 +337,7 @@ static bool override(const struct move *m)
 	bool allowed = s->frozen && s->mark == NO_MARK && !m->peer->on;
 	s->frozen = false;
 	s->overridden = true;
+	end_fork(s);
 	return allowed;
 }
 
@@ -309,7 +364,9 @@ static bool place_here(const struct move *m)
 static bool start(const struct move *m)
 {
 	m->self->runs = true;
-	return m->self->placed && m->self->primary;
+	/* A promotion that has lost its link fails, and the next one needs a claim. */
+	return m->self->placed && m->self->primary && m->self->job != AWAITING_DISK &&
+	       !m->self->forked;
 }
 
 static bool stop_and_demote(const struct move *m)
@@ -344,6 +401,8 @@ static const struct {
     {commit_clear, "clears"},
     {commit_late, "marks its peer"},
     {begin_promotion, "begins to promote"},
+    {promote_with_hanging_disk, "is promoted while its disk hangs"},
+    {rewind_generation, "drops its empty generation"},
     {finish_job, "promotes or resumes"},
     {override, "is resumed by hand"},
     {regain_master, "has a master again"},
@@ -382,6 +441,14 @@ static bool resumes_twice(const struct side *s)
 	return s->frozen && s->handler_granted && s->job == RESUMING;
 }
 
+/* Whether this side is in a split brain that it cannot end, or only by giving up writes. */
+static bool stays_split(union pair state, uint32_t side, enum variant variant)
+{
+	const struct move m = {&state.sides[side], &state.sides[1 - side], variant};
+	bool decided = m.self->on && m.self->job == IDLE && m.self->mark != NO_MARK;
+	return is_split(m.self) && decided && (m.peer->stale || !rewind_generation(&m));
+}
+
 /* Returns the position of the first violation, or 0. */
 static uint32_t explore(struct search *search, enum variant variant)
 {
@@ -392,7 +459,8 @@ static uint32_t explore(struct search *search, enum variant variant)
 			union pair next = search->list[at].state;
 			const struct move move = {&next.sides[step % 2], &next.sides[1 - step % 2],
 			                          variant};
-			if ((move.self->runs && move.self->stale) || resumes_twice(move.self))
+			if ((move.self->runs && move.self->stale) || resumes_twice(move.self) ||
+			    (step < 2 && stays_split(next, step, variant)))
 				return at;
 			if (events[step / 2].happen(&move))
 				visit(search, (struct visit){next, at, step});

@@ -7,6 +7,7 @@
  *   3. In the end, every ready resource can be brought up from its row.
  *   4. "Done" means that both copies are connected and equal, and "undone" that nothing changed.
  *   5. No backing volume is left that the ledger does not lead to, unless a failure is reported.
+ *   6. The old copy of a replacement is recorded and intact until the new one is complete.
  */
 #include <string.h>
 
@@ -39,14 +40,22 @@ static const struct scenario {
      {{"name", "mirror/v0"}, {"node", "n1"}, {"with", "n1"}},
      1,
      1,
+     false},
+    {"doubtful-disk",
+     "drbd",
+     "replace",
+     {{"name", "mirror/v0"}, {"node", "n1"}, {"with", "n1"}},
+     1,
+     1,
      true},
     {"new-host",
      "drbd",
      "replace",
      {{"name", "mirror"}, {"node", "n1"}, {"with", "n0"}},
-     5,
-     5,
-     true},
+     2,
+     2,
+     false},
+    {"network", "storage", "set", {{"name", "mirror"}, {"network", "10.0.0.0/24"}}, 5, 5, false},
 };
 
 static bool is(const struct hosts *w, const char *name)
@@ -80,9 +89,9 @@ static void seed_volume(struct hosts *w, uint32_t slot)
 	say(row.volume, sizeof row.volume, "v%u", slot);
 	memcpy(volume.name, row.volume, sizeof volume.name);
 	row.copies[0] =
-	    (struct drbd_copy){HOST_ID(1), "10.0.0.2", "/dev/vg/old", "pool", "tag", 0, false};
+	    (struct drbd_copy){HOST_ID(1), "10.0.1.2", "/dev/vg/old", "pool", "tag", 0, false};
 	row.copies[1] =
-	    (struct drbd_copy){HOST_ID(2), "10.0.0.3", "/dev/vg/old", "pool", "tag", 0, false};
+	    (struct drbd_copy){HOST_ID(2), "10.0.1.3", "/dev/vg/old", "pool", "tag", 0, false};
 	for (int side = 0; side < 2; side++) {
 		struct model_copy *copy = copy_on(w->state, row.copies[side].node, &row);
 		bool corrupt = scenario_of(w)->corrupt && slot == 0 && side == 0;
@@ -165,6 +174,13 @@ static void check(struct hosts *w)
 			hosts_wrong(w, "%s has lost its good copy", row.name);
 		if (row.copies[0].outdated == 0 && backing_of(w, &row, 0).data == DATA_NONE)
 			hosts_wrong(w, "an empty copy of %s counts as current", row.name);
+		const struct model_backing *old =
+		    row.retired.node == 0 ? NULL
+					  : copy_backing(copy_on(w->state, row.retired.node, &row),
+		                                         row.retired.backing);
+		if (backing_of(w, &row, 0).data == DATA_NONE &&
+		    (old == NULL || old->data == DATA_NONE))
+			hosts_wrong(w, "%s has given up its old copy", row.name);
 	}
 }
 
@@ -175,6 +191,11 @@ static bool has_effect(struct hosts *w, const struct drbd_row *row)
 		       backing_of(w, row, 1).size == 2 * SIZE;
 	if (is(w, "rename"))
 		return strcmp(row->volume, "other") == 0;
+	if (is(w, "network"))
+		return strcmp(row->copies[0].address, "10.0.0.2") == 0;
+	if (strcmp(scenario_of(w)->verb, "replace") == 0 &&
+	    strcmp(row->copies[0].backing, "/dev/vg/old") == 0)
+		return false;
 	return backing_of(w, row, 0).data == DATA_USERS;
 }
 
@@ -216,7 +237,9 @@ static void check_end(struct hosts *w, enum operation_state state)
 	char title[DRBD_TITLE_SIZE];
 	struct drbd_row row;
 	uint32_t count = 0;
+	bool old_is_recorded = false;
 	for (uint32_t cursor = 0; next_resource(w, &cursor, &row); count++) {
+		old_is_recorded |= row.retired.node != 0;
 		if (row.phase == DRBD_BUILDING ||
 		    hosts_find(&w->committed, REGISTRY_VOLUME,
 		               text_bytes(drbd_title(&row, title))) == NULL)
@@ -224,7 +247,10 @@ static void check_end(struct hosts *w, enum operation_state state)
 		if (row.phase == DRBD_READY)
 			check_ready(w, &row, state);
 	}
-	if (must_succeed(w->plan) && state != (is(w, "verify") ? OPERATION_FAILED : OPERATION_DONE))
+	enum operation_state expected = is(w, "verify")          ? OPERATION_FAILED
+	                                : is(w, "doubtful-disk") ? OPERATION_UNDONE
+	                                                         : OPERATION_DONE;
+	if (must_succeed(w->plan) && state != expected)
 		hosts_wrong(w, "it ended as %s: %s", operation_state_name(state),
 		            w->clients[0].text);
 	if (!done && state != OPERATION_UNDONE)
@@ -232,8 +258,8 @@ static void check_end(struct hosts *w, enum operation_state state)
 	if (count != (done ? scenario->after + w->plan->operations - 1 : scenario->before))
 		hosts_wrong(w, "%s, but there are %u resources", operation_state_name(state),
 		            count);
-	/* A replacement only remarks on an old copy that it could not delete. */
-	bool remarked = replaces && done && w->clients[0].text[0] != '\0';
+	/* A replacement reports or records an old copy that it could not delete. */
+	bool remarked = replaces && done && (old_is_recorded || w->clients[0].text[0] != '\0');
 	if (!remarked && copies_parts(w->state) != 4 * count)
 		hosts_wrong(w, "%s, but parts are left or missing", operation_state_name(state));
 }

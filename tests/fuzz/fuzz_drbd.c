@@ -60,6 +60,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		drbd_events_line(&seen, line);
 		drbd_kernel_line(&seen, line);
+		struct drbd_io_error error;
+		if (drbd_io_error_parse(line, &error))
+			assert(error.size <= 1U << 20 && error.offset + error.size >= error.offset);
 	}
 	if (size > 0)
 		memcpy(text, data, size);

@@ -8,6 +8,8 @@
 
 #include "actions/drbd/verb_drbd.h"
 #include "actions/verbs.h"
+#include "actions/vm/ha/host_rows.h"
+#include "actions/vm/replicas/verb_drbd_fence.h"
 #include "proto/text/text.h"
 
 enum { A = 1, B, C, WITNESS };
@@ -105,8 +107,8 @@ static void add_volume(const char *name, uint32_t slot, uint64_t b_outdated)
 	                       .minor = DRBD_FIRST_MINOR + slot,
 	                       .size = 4096,
 	                       .storage = "mirror",
-	                       .copies = {{A, "::1", "/dev/vg/x", "", "t", 0},
-	                                  {B, "::2", "/dev/vg/x", "", "t", b_outdated}}};
+	                       .copies = {{A, "::1", "/dev/vg/x", "", "t", 0, false},
+	                                  {B, "::2", "/dev/vg/x", "", "t", b_outdated, false}}};
 	say(row.name, sizeof row.name, "essaim-%u", row.minor);
 	say(row.volume, sizeof row.volume, "%s", name);
 	say(volume.name, sizeof volume.name, "%s", name);
@@ -254,6 +256,69 @@ static void many_volumes_get_slots_that_nobody_uses(void **state)
 	}
 }
 
+static void declare_dead(node_id node)
+{
+	world.unreachable = node;
+	assert_true(host_change(&world.changes, &(struct host_row){.node = node, .dead = true},
+	                        REGISTRY_ABSENT));
+	commit();
+}
+
+static void one_copy_needs_a_verdict_and_upgraded_members(void **state)
+{
+	world.level = DRBD_DEGRADED_LEVEL;
+	world.unreachable = B;
+	refused(&verb_drbd_volume_create, "volume=mirror/x size=1G", "node declare-dead b");
+	refused(&verb_drbd_volume_remove, "volume=mirror/web", "node declare-dead b");
+	declare_dead(B);
+	assert_int_equal(plan(&verb_drbd_extend_alone, "volume=mirror/web size=1G"), 0);
+	assert_true(planned.targets[0] == A && planned.targets[1] == A);
+	world.level--;
+	refused(&verb_drbd_volume_create, "volume=mirror/x size=1G", "'b' is unreachable");
+	refused(&verb_drbd_set_network, "name=mirror network=cluster", "upgraded");
+}
+
+static void a_missing_copy_is_outdated_and_cannot_be_chosen(void **state)
+{
+	static const struct operation_row operation = {.number = 9};
+	struct step_context context = {
+	    .view = &view, .operation = &operation, .memo = planned.memo};
+	struct drbd_row row;
+	world.level = DRBD_DEGRADED_LEVEL;
+	declare_dead(B);
+	assert_int_equal(plan(&verb_drbd_volume_create, "volume=mirror/x size=1G"), 0);
+	survey(&context, A, 0);
+	assert_true(drbd_reserve_volume(&context, "mirror", "x", 512, &world.changes, &why));
+	commit();
+	assert_true(drbd_of_volume(&view, "mirror", "x", &row, NULL));
+	assert_true(row.copies[1].missing && row.copies[1].outdated != 0);
+	assert_true(!row.copies[0].missing && row.copies[0].outdated == 0);
+	assert_int_equal(drbd_silence(&context, B, &why), SILENCE_FAIL);
+	assert_int_equal(drbd_silence(&context, A, &why), SILENCE_WAIT);
+	world.unreachable = A;
+	refused(&verb_drbd_use_copy, "name=mirror/x node=b confirm=mirror/x", "never built");
+}
+
+static void only_a_current_survivor_is_extended(void **state)
+{
+	world.level = DRBD_DEGRADED_LEVEL;
+	add_volume("db", 1, 7);
+	declare_dead(A);
+	assert_int_equal(plan(&verb_drbd_extend_alone, "volume=mirror/web size=1G"), 0);
+	refused(&verb_drbd_extend_alone, "volume=mirror/db size=1G", "outdated");
+}
+
+static void requests_that_do_not_apply_are_refused(void **state)
+{
+	world.level = DRBD_DEGRADED_LEVEL;
+	refused(&verb_drbd_replace_one, "name=mirror/web node=b with=b missing=", "built already");
+	refused(&verb_drbd_undo_repair, "name=mirror/web keep=b", "no verification");
+	refused(&verb_drbd_verify_saving, "name=mirror/web without_undo=", "only used with");
+	refused(&verb_drbd_set_network, "name=fast network=cluster", "type drbd");
+	refused(&verb_drbd_set_network, "name=mirror network=eth1", "must look like");
+	refused(&verb_drbd_set_network, "name=mirror network=cluster nodes=a,c", "of its own");
+}
+
 /* DRBD's metadata: a bit per 4 KiB of the device, in whole blocks, and 36 KiB. */
 static void the_backing_volume_has_room_for_metadata(void **state)
 {
@@ -273,6 +338,10 @@ int main(void)
 	    cmocka_unit_test_setup(no_copy_is_overwritten_on_a_guess, set_up),
 	    cmocka_unit_test_setup(many_volumes_get_slots_that_nobody_uses, set_up),
 	    cmocka_unit_test_setup(no_side_of_a_split_brain_is_deleted, set_up),
+	    cmocka_unit_test_setup(one_copy_needs_a_verdict_and_upgraded_members, set_up),
+	    cmocka_unit_test_setup(a_missing_copy_is_outdated_and_cannot_be_chosen, set_up),
+	    cmocka_unit_test_setup(only_a_current_survivor_is_extended, set_up),
+	    cmocka_unit_test_setup(requests_that_do_not_apply_are_refused, set_up),
 	    cmocka_unit_test(the_backing_volume_has_room_for_metadata),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,60 +16,17 @@
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/split_report.h"
 #include "actions/drbd/verb_drbd.h"
-#include "actions/vm/definition/vm_disks.h"
-#include "actions/vm/definition/vm_needs_xml.h"
-#include "actions/vm/replicas/vm_replicas.h"
-#include "actions/vm/vm_rows.h"
+#include "actions/vm/replicas/verify_results.h"
 #include "proto/text/text.h"
 
-#define SAVING "saving" /* the variant */
-#define KEY_SIZE (DRBD_NAME_MAX + 4)
-#define RESULT_SIZE 160
-#define MACHINES_SIZE 120
-#define REPORT_MAX 600 /* then the remaining resources are only counted */
-
 /* ---- which resources, and where ---- */
-
-static bool is_meant(const char *name, const struct drbd_row *row)
-{
-	char title[DRBD_TITLE_SIZE];
-	return name == NULL || strcmp(name, row->name) == 0 || strcmp(name, row->storage) == 0 ||
-	       strcmp(name, drbd_title(row, title)) == 0;
-}
-
-/* A resource that becomes ready during the run must not pass for verified. */
-static bool next_meant(CONTEXT, uint32_t *cursor, struct drbd_row *out, uint64_t *out_version)
-{
-	char text[2 * DRBD_SLOTS / 8 + 1] = "";
-	struct drbd_slots ready = {0};
-	memo_get(context->memo, "ready", text, sizeof text);
-	hex_parse(text, ready.taken, sizeof ready.taken);
-	while (drbd_next(context->view, cursor, out, out_version)) {
-		if (is_meant(step_argument(context, "name"), out) && out->phase == DRBD_READY &&
-		    out->operation < context->operation->number &&
-		    drbd_slot_is_taken(&ready, out->minor % DRBD_SLOTS))
-			return true;
-	}
-	return false;
-}
-
-/* 0: no target has a copy. */
-static node_id verifier(const struct engine_view *view, const struct drbd_row *row,
-                        const node_id *targets, uint32_t count)
-{
-	for (uint32_t i = 0; i < count; i++) {
-		if (drbd_side_of(view, row, targets[i]) >= 0)
-			return targets[i];
-	}
-	return 0;
-}
 
 static int add_verifier(const struct engine_view *view, const struct drbd_row *row,
                         struct operation_plan *out, struct step_why *why)
 {
 	struct engine_member host;
-	for (int side = 0; side < 2 && !verifier(view, row, out->targets, out->target_count);
-	     side++) {
+	for (int side = 0;
+	     side < 2 && !verify_host_among(view, row, out->targets, out->target_count); side++) {
 		if (!drbd_member(view, row, side, &host) || host.state == UNREACHABLE)
 			continue;
 		if (out->target_count == OPERATION_TARGETS_MAX)
@@ -130,7 +87,7 @@ static void add_peers(const struct engine_view *view, const char *name, struct o
 	struct engine_member host;
 	struct drbd_row row;
 	for (uint32_t cursor = 0; drbd_next(view, &cursor, &row, NULL);) {
-		for (int side = 0; side < 2 && is_meant(name, &row); side++) {
+		for (int side = 0; side < 2 && verify_includes(name, &row); side++) {
 			bool wanted =
 			    drbd_member(view, &row, side, &host) && host.state != UNREACHABLE;
 			for (uint32_t i = 0; wanted && i < out->target_count; i++)
@@ -161,7 +118,7 @@ static int plan_verify(const struct plan_context *context, struct operation_plan
 	char text[2 * sizeof ready.taken + 1];
 	uint32_t count = 0;
 	for (uint32_t cursor = 0; drbd_next(context->view, &cursor, &row, NULL);) {
-		if (!is_meant(name, &row))
+		if (!verify_includes(name, &row))
 			continue;
 		if (add_verifier(context->view, &row, out, why) < 0)
 			return -E2BIG;
@@ -206,74 +163,15 @@ static int plan_saving(const struct plan_context *context, struct operation_plan
 	return r;
 }
 
-/* ---- results ---- */
-
-enum outcome { DIFFERENT, UNVERIFIED, REPAIRED, EQUAL, OUTCOMES };
-
-struct result {
-	enum outcome outcome;
-	/* Why it was not verified, or the differing bytes. On a classic stack the affected volumes
-	 * follow, if known. */
-	char detail[RESULT_SIZE];
-};
-
-static const char *result_key(const struct drbd_row *row, char out[KEY_SIZE])
-{
-	say(out, KEY_SIZE, "r.%s", row->name);
-	return out;
-}
-
-static const char *position_key(node_id node, char out[KEY_SIZE])
-{
-	say(out, KEY_SIZE, "at.%llx", (unsigned long long)node);
-	return out;
-}
-
-static node_id verifier_of(CONTEXT, const struct drbd_row *row)
-{
-	return verifier(context->view, row, context->operation->targets,
-	                context->operation->target_count);
-}
-
-static bool is_passed(CONTEXT, const struct drbd_row *row)
-{
-	char key[KEY_SIZE], position[DRBD_NAME_MAX + 1] = "";
-	memo_get(context->memo, position_key(verifier_of(context, row), key), position,
-	         sizeof position);
-	return strcmp(row->name, position) <= 0;
-}
-
-static uint64_t bytes_in(const char *detail)
-{
-	uint64_t bytes = 0;
-	detail += strspn(detail, " ");
-	decimal_scan(&detail, &bytes);
-	return bytes;
-}
-
-static struct result result_of(CONTEXT, const struct drbd_row *row)
-{
-	char key[KEY_SIZE], text[RESULT_SIZE];
-	struct result result = {UNVERIFIED, "its host is unreachable, or the run ended early"};
-	if (!is_passed(context, row))
-		return result;
-	result = (struct result){EQUAL, "0"};
-	if (memo_get(context->memo, result_key(row, key), text, sizeof text) && text[0] >= '0' &&
-	    text[0] < '0' + OUTCOMES) {
-		result.outcome = (enum outcome)(text[0] - '0');
-		say(result.detail, sizeof result.detail, "%s", text + 1);
-	}
-	return result;
-}
-
 /* ---- the step: verify; if the copies differ, count, then locate or repair ---- */
 
 static bool find_turn(CONTEXT, struct drbd_row *out)
 {
 	struct drbd_row row;
 	bool found = false;
-	for (uint32_t cursor = 0; next_meant(context, &cursor, &row, NULL);) {
-		if (verifier_of(context, &row) == context->self && !is_passed(context, &row) &&
+	for (uint32_t cursor = 0; verify_next(context, &cursor, &row, NULL);) {
+		if (verify_host(context, &row) == context->self &&
+		    !verify_has_passed(context, &row) &&
 		    (!found || strcmp(row.name, out->name) < 0)) {
 			*out = row;
 			found = true;
@@ -323,8 +221,8 @@ static enum step_verdict finish_turn(CONTEXT, enum outcome outcome, const char *
 	memo_get(context->memo, "current", row.name, sizeof row.name);
 	say(text, sizeof text, "%d%.*s", outcome, (int)strcspn(detail, "\t\n"), detail);
 	why->text[0] = '\0';
-	if ((outcome == EQUAL || memo_set(context->memo, result_key(&row, key), text)) &&
-	    memo_set(context->memo, position_key(context->self, key), row.name))
+	if ((outcome == EQUAL || memo_set(context->memo, verify_result_key(&row, key), text)) &&
+	    memo_set(context->memo, verify_position_key(context->self, key), row.name))
 		return STEP_AGAIN;
 	return verdict_why(why, STEP_FAILED, "too many resources have problems");
 }
@@ -389,34 +287,14 @@ static JUDGE(word_ended)
 
 /* ---- saving the differing blocks: two passes over the hosts ---- */
 
-#define SAVES_NEEDED 4
-
-/* The memo has it as "s.NAME". */
-struct saved {
-	int count;     /* of the successful calls, or -1 after a failure */
-	char text[96]; /* the first offsets, or why it failed */
-};
-
-static struct saved saved_of(CONTEXT, const struct drbd_row *row)
-{
-	char key[KEY_SIZE], text[RESULT_SIZE];
-	struct saved saved = {0};
-	say(key, sizeof key, "s.%s", row->name);
-	if (memo_get(context->memo, key, text, sizeof text) && text[0] != '\0') {
-		saved.count = text[0] - '0';
-		say(saved.text, sizeof saved.text, "%s", text + 1);
-	}
-	return saved;
-}
-
 /* The verifier makes the first and third call, since it comes first among the targets. */
 static bool find_unsaved(CONTEXT, struct drbd_row *out)
 {
-	for (uint32_t cursor = 0; next_meant(context, &cursor, out, NULL);) {
-		int count = saved_of(context, out).count;
-		if (result_of(context, out).outcome == DIFFERENT && count >= 0 &&
+	for (uint32_t cursor = 0; verify_next(context, &cursor, out, NULL);) {
+		int count = verify_saved(context, out).count;
+		if (verify_result(context, out).outcome == DIFFERENT && count >= 0 &&
 		    count < SAVES_NEEDED && drbd_side_of(context->view, out, context->self) >= 0 &&
-		    (count % 2 == 0) == (verifier_of(context, out) == context->self))
+		    (count % 2 == 0) == (verify_host(context, out) == context->self))
 			return true;
 	}
 	return false;
@@ -453,7 +331,7 @@ static JUDGE(blocks_saved)
 	char key[KEY_SIZE], text[RESULT_SIZE];
 	struct drbd_row row = {0};
 	memo_get(context->memo, "current", row.name, sizeof row.name);
-	struct saved saved = saved_of(context, &row);
+	struct saved saved = verify_saved(context, &row);
 	bool worked = drbd_call_done(context, result, why) == STEP_OK;
 	if (!worked)
 		say(saved.text, sizeof saved.text, "%.*s", (int)strcspn(why->text, "\t\n"),
@@ -474,9 +352,9 @@ static CHECK(may_repair)
 {
 	struct drbd_row row;
 	if (step_argument(context, "repair") == NULL ||
-	    !next_meant(context, &(uint32_t){0}, &row, NULL) ||
-	    result_of(context, &row).outcome != DIFFERENT ||
-	    (saved_of(context, &row).count != SAVES_NEEDED &&
+	    !verify_next(context, &(uint32_t){0}, &row, NULL) ||
+	    verify_result(context, &row).outcome != DIFFERENT ||
+	    (verify_saved(context, &row).count != SAVES_NEEDED &&
 	     step_argument(context, "without_undo") == NULL))
 		return STEP_SKIP;
 	step_commit(context); /* a cancel must not leave the resource disconnected */
@@ -493,160 +371,13 @@ static CHECK(all_equal)
 {
 	struct drbd_row row;
 	uint32_t counts[OUTCOMES] = {0};
-	for (uint32_t cursor = 0; next_meant(context, &cursor, &row, NULL);)
-		counts[result_of(context, &row).outcome]++;
+	for (uint32_t cursor = 0; verify_next(context, &cursor, &row, NULL);)
+		counts[verify_result(context, &row).outcome]++;
 	if (counts[DIFFERENT] + counts[UNVERIFIED] == 0)
 		return STEP_OK;
 	step_commit(context); /* ends as failed: "undone" would suggest that nothing was found */
 	return verdict_why(why, STEP_FAILED, "%u different, %u not verified, %u equal",
 	                   counts[DIFFERENT], counts[UNVERIFIED], counts[EQUAL]);
-}
-
-/* ---- the report ---- */
-
-/* `volumes`: " NAME NAME" of that group, or "" for all. */
-static bool uses_any(const struct engine_view *view, const struct vm_row *machine,
-                     const char *group, const char *volumes)
-{
-	char path[2 * VOLUME_NAME_MAX + 8];
-	const char *reason;
-	struct vm_seen vm = {0};
-	if (!vm_seen_at_home(view, machine, &vm))
-		vm_needs_written(machine->definition, &vm.needs);
-	for (const char *at = volumes; *at == ' '; at += 1 + strcspn(at + 1, " ")) {
-		say(path, sizeof path, "/dev/%s/%.*s", group, (int)strcspn(at + 1, " "), at + 1);
-		if (disk_use_by(&vm, path, &reason) != DISK_UNUSED)
-			return true;
-	}
-	return volumes[0] == '\0';
-}
-
-static void name_machines(const struct engine_view *view, const struct drbd_row *row,
-                          const char *volumes, char out[MACHINES_SIZE])
-{
-	static struct vm_kept machine; /* large, and used for the length of one call */
-	out[0] = '\0';
-	for (uint32_t cursor = 0; vm_next(view, &cursor, &machine);) {
-		size_t used = strlen(out);
-		if (vm_replicas_include(vm_replicas_of(view, &machine.row), row->name) &&
-		    uses_any(view, &machine.row, row->group, volumes))
-			say(out + used, MACHINES_SIZE - used, "%s%s", used == 0 ? "machine " : ", ",
-			    machine.row.name);
-	}
-	if (out[0] == '\0')
-		say(out, MACHINES_SIZE, "no machine");
-}
-
-/* Appends where the blocks are and whether they were saved. Returns whether saving failed. */
-static bool describe_saved(CONTEXT, const struct drbd_row *row, char *out, size_t size)
-{
-	struct saved saved = saved_of(context, row);
-	out[0] = '\0';
-	if (saved.count == SAVES_NEEDED)
-		say(out, size, " at byte %s; both versions are saved", saved.text);
-	else if (saved.count < 0)
-		say(out, size, "; they were not saved: %s", saved.text);
-	else if (volume_memo_is(context, "variant", SAVING))
-		say(out, size, "; they were not saved");
-	return saved.count < 0;
-}
-
-static void report_one(CONTEXT, const struct drbd_row *row, const struct result *result,
-                       struct step_why *why)
-{
-	char title[DRBD_TITLE_SIZE], machines[MACHINES_SIZE], size[SIZE_SAID], saved[RESULT_SIZE],
-	    command[DRBD_TITLE_SIZE + 2 * NAME_MAX_SIZE];
-	struct engine_member loser = {0};
-	const char *volumes =
-	    result->outcome == DIFFERENT ? result->detail + strcspn(result->detail, " ") : "";
-	name_machines(context->view, row, volumes, machines);
-	drbd_title(row, title);
-	size_say(bytes_in(result->detail), true, size);
-	bool unsaved = describe_saved(context, row, saved, sizeof saved);
-	if (result->outcome == DIFFERENT) {
-		say(command, sizeof command, "essaim drbd verify %s --repair --keep NODE%s", title,
-		    unsaved ? " --without-undo" : "");
-		step_why_more(why, command, "%s (%s): %s differ%s%s%s", title, machines, size,
-		              volumes[0] != '\0' ? " in" : "", volumes, saved);
-	} else if (result->outcome == UNVERIFIED) {
-		step_why_more(why, "", "%s (%s): not verified: %s", title, machines,
-		              result->detail);
-	} else if (result->outcome == REPAIRED) {
-		step_why_more(why, "", "%s (%s): %s repaired%s", title, machines, size, saved);
-		if (saved_of(context, row).count == SAVES_NEEDED && row->kind == DRBD_PER_DISK &&
-		    view_member_by_id(context->view, context->operation->targets[1], &loser))
-			step_why_more(why, "", "to undo it: essaim drbd undo %s --keep %s", title,
-			              loser.name);
-	} else {
-		step_why_more(why, "", "%s (%s): %s", title, machines,
-		              step_argument(context, "end") != NULL ? "the ends are equal"
-		                                                    : "equal");
-	}
-}
-
-/* The worst results come first. */
-static void report(CONTEXT, struct step_why *why)
-{
-	struct drbd_row row;
-	uint32_t omitted = 0;
-	for (enum outcome outcome = 0; outcome < OUTCOMES; outcome++) {
-		for (uint32_t cursor = 0; next_meant(context, &cursor, &row, NULL);) {
-			struct result result = result_of(context, &row);
-			if (result.outcome == outcome && strlen(why->text) < REPORT_MAX)
-				report_one(context, &row, &result, why);
-			else
-				omitted += result.outcome == outcome;
-		}
-	}
-	if (omitted > 0)
-		step_why_more(why, "essaim drbd list", "and %u more", omitted);
-	if (why->text[0] == '\0')
-		verdict_why(why, STEP_OK, "there is no managed DRBD resource to verify");
-}
-
-/* Only the text of a failure is shown as a list. */
-static void join_lines(struct step_why *why)
-{
-	struct step_why list = *why;
-	char line[OPERATION_TEXT_MAX + 1];
-	why->text[0] = '\0';
-	for (const char *at = list.text; *at != '\0'; at += strcspn(at, "\n")) {
-		at += *at == '\n';
-		size_t size = strcspn(at, "\t\n");
-		memcpy(line, at, size);
-		line[size] = '\0';
-		say_more(why->text, sizeof why->text, line);
-	}
-}
-
-static bool record_results(CONTEXT, enum operation_state state, struct verb_changes *out,
-                           struct step_why *why)
-{
-	struct drbd_row row;
-	uint64_t version;
-	for (uint32_t cursor = 0; !out->more && next_meant(context, &cursor, &row, &version);) {
-		struct result result = result_of(context, &row);
-		bool only_end = step_argument(context, "end") != NULL;
-		if (result.outcome == UNVERIFIED ||
-		    (only_end ? row.ends_compared
-		              : row.verified_wall == context->operation->started_wall))
-			continue;
-		if (!only_end)
-			row.verified_wall = context->operation->started_wall;
-		if (!only_end || result.outcome == DIFFERENT)
-			row.differing = result.outcome == DIFFERENT ? bytes_in(result.detail) : 0;
-		row.ends_compared |= only_end || volume_memo_is(context, "variant", SAVING);
-		if (saved_of(context, &row).count == SAVES_NEEDED)
-			row.saved_blocks = context->operation->number;
-		if (!drbd_change(out, &row, false, version))
-			return false;
-		out->more = out->count == VERB_CHANGES_MAX;
-	}
-	if (!out->more)
-		report(context, why);
-	if (state == OPERATION_DONE)
-		join_lines(why);
-	return true;
 }
 
 static enum silence_action give_up(CONTEXT, node_id node, struct step_why *why)
@@ -716,7 +447,7 @@ const struct verb verb_drbd_verify = {
     .argument_count = sizeof verify_arguments / sizeof verify_arguments[0],
     DRBD_VERB(verify_steps),
     .plan = plan_verify,
-    .rows = record_results,
+    .rows = verify_record,
     .silence = give_up,
 };
 
@@ -727,6 +458,6 @@ const struct verb verb_drbd_verify_saving = {
     .applies = saves,
     DRBD_VERB(saving_steps),
     .plan = plan_saving,
-    .rows = record_results,
+    .rows = verify_record,
     .silence = pass_over,
 };

@@ -37,7 +37,7 @@
 #define REQUESTS_KEPT 4 /* Reading a bad sector can take a disk several seconds. */
 #define BLOCKS_MAX 16
 #define SETTLE_MS 300
-#define FAILURE_MS 10
+#define RETRY_MS 2 /* until DRBD has repeated a failed read */
 #define SUSPEND_PATIENCE (10 * SECOND)
 #define DRBD_MAJOR 147
 #define GUEST_CGROUPS "/sys/fs/cgroup/{machine.slice/*.scope,*/*/lxc.payload.*,*/*/*/lxc.payload.*}"
@@ -188,19 +188,50 @@ static void attach_through_mappings(const struct resource *resource, const struc
 	    minor(mapper_create(mapping(resource, "disk"), ranges, count)));
 	say(size, sizeof size, "--size=%llus", (unsigned long long)metadata.size / 512);
 	mapper_suspend(mapping(resource, "bad"));
+	/*
+	 * A write that waited for the activity log would keep a reference to it across the
+	 * detachment. Without the log, the next resync is a full one.
+	 */
 	run(WORDS("drbdsetup", "attach", resource->minor, path, path, "internal", size,
-	          "--on-io-error=detach", "--fencing=resource-and-stonith"));
+	          "--on-io-error=detach", "--al-updates=no", "--fencing=resource-and-stonith"));
 }
 
-/* The command takes effect at once, but returns only when the metadata can be written again. */
+/* The kernel adds to these two when a request ends. */
+static void read_io_times(const struct resource *resource, char out[2][24])
+{
+	char path[64];
+	say(path, sizeof path, "/sys/block/drbd%s/stat", resource->minor);
+	FILE *in = fopen(path, "re");
+	if (in == NULL || fscanf(in, "%*s %*s %*s %23s %*s %*s %*s %23s", out[0], out[1]) != 2)
+		fail("cannot read %s", path);
+	fclose(in);
+}
+
+static _Noreturn void fail_and_suspend(const struct resource *resource)
+{
+	char before[2][24] = {"", ""}, after[2][24] = {"", ""};
+	struct netlink link = netlink_open();
+	read_io_times(resource, before);
+	mapper_resume(mapping(resource, "bad"));
+	for (unsigned waited = 0; waited < SETTLE_MS; waited += RETRY_MS) {
+		read_io_times(resource, after);
+		sleep_ms(RETRY_MS);
+		if (memcmp(before, after, sizeof before) != 0)
+			break;
+	}
+	netlink_suspend_io(&link, resource->row.minor);
+	_exit(0);
+}
+
+/* The child cannot end before the held requests are released. */
 static void suspend_and_release(const struct resource *resource)
 {
 	instant until = monotonic_now() + SUSPEND_PATIENCE;
 	pid_t child = fork();
 	if (child == 0)
-		tool_exec(WORDS(tool_path(PROGRAM_DRBD_SHOW), "suspend-io", resource->minor));
+		fail_and_suspend(resource);
 	while (child > 0 && !glance_is_suspended(resource) && monotonic_now() < until)
-		sleep_ms(FAILURE_MS);
+		sleep_ms(50);
 	mapper_resume(mapping(resource, "bad"));
 	mapper_resume(mapping(resource, "good"));
 	thaw_guests(resource);
@@ -253,8 +284,6 @@ static void fail_bad_requests(const struct resource *resource, const struct bad_
 	freeze_guests(resource, list);
 	close(list);
 	sleep_ms(SETTLE_MS);
-	mapper_resume(mapping(resource, "bad"));
-	sleep_ms(FAILURE_MS);
 	bad_sector_finish(resource);
 }
 

@@ -56,6 +56,17 @@ bool bad_sector_finish(const struct resource *resource);
 /* Refuses while that sector is unreadable, because a resync would only ruin the other copy. */
 void bad_sector_refuse_resync(const struct resource *resource);
 
+/* ---- netlink.c ---- */
+
+struct netlink {
+	int fd;
+	uint16_t family;
+};
+
+struct netlink netlink_open(void);
+/* It takes effect at once, but returns only when DRBD can write its metadata. */
+void netlink_suspend_io(const struct netlink *link, uint32_t minor);
+
 /* ---- saved_blocks.c ---- */
 
 /* Saves the end of the device once, unless the ends have been compared. False: it could not. */

@@ -123,10 +123,10 @@ static struct drbd_local await_peer(const struct resource *resource)
  * If the link breaks while the disk holds up a promotion, DRBD 8.4 begins a generation without a
  * claim. The note proves to `rewind` that no guest has had the device since, even after a crash.
  */
-static void promote_beside_primary(const struct resource *resource)
+static void promote_connected(const struct resource *resource)
 {
 	const char *name = resource->row.name;
-	note_write(name, NOTE_UNUSED, generation_now(resource).current >> 1);
+	note_try_write(name, NOTE_UNUSED, generation_now(resource).current >> 1);
 	run(WORDS("drbdadm", "primary", name));
 	if (!resource_state(name).connected)
 		fail("the replication link broke during the promotion: essaim drbd show %s", name);
@@ -163,8 +163,8 @@ static int make_primary(const struct resource *resource, const struct drbd_local
 	case DRBD_PROMOTE:
 		break;
 	}
-	if (!local->primary && local->peer_primary && resource->row.kind == DRBD_PER_DISK)
-		promote_beside_primary(resource);
+	if (!local->primary && local->in_sync && resource->row.kind == DRBD_PER_DISK)
+		promote_connected(resource);
 	else if (!local->primary)
 		run(WORDS("drbdadm", "primary", name));
 	note_remove(name, NOTE_UNUSED);

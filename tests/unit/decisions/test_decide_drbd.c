@@ -488,7 +488,7 @@ static void a_disk_that_fails_again_waits_longer_until_it_has_proven_itself(void
 
 static void each_repair_gives_its_own_state_time_to_change(void **state)
 {
-	for (enum drbd_task task = DRBD_TASK_BRING_UP; task < DRBD_TASKS; task++) {
+	for (enum drbd_task task = DRBD_TASK_BRING_UP; task < DRBD_TASK_BUILD_PEER; task++) {
 		p = (struct drbd_progress){.down_since = 1,
 		                           .standalone_since = 1,
 		                           .diskless_since = 1,
@@ -505,6 +505,17 @@ static void each_repair_gives_its_own_state_time_to_change(void **state)
 		if (task != DRBD_TASK_RESUME)
 			assert_int_equal(p.not_before[task],
 			                 (task == DRBD_TASK_RECONNECT ? 10 : 30) * SECOND);
+	}
+}
+
+static void a_refused_operation_is_requested_less_and_less_often(void **state)
+{
+	for (enum drbd_task task = DRBD_TASK_BUILD_PEER; task < DRBD_TASKS; task++) {
+		p = (struct drbd_progress){0};
+		for (int repeat = 0; repeat < 4; repeat++) {
+			drbd_task_failed(&p, task, 0);
+			assert_int_equal(p.not_before[task], (10 << repeat) * SECOND);
+		}
 	}
 }
 
@@ -536,6 +547,7 @@ int main(void)
 	    cmocka_unit_test(a_disk_is_attached_unless_the_machine_would_see_older_data),
 	    cmocka_unit_test(a_disk_that_fails_again_waits_longer_until_it_has_proven_itself),
 	    cmocka_unit_test(each_repair_gives_its_own_state_time_to_change),
+	    cmocka_unit_test(a_refused_operation_is_requested_less_and_less_often),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

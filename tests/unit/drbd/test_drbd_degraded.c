@@ -1,0 +1,187 @@
+/* What the reconciler does about a stalled peer, an empty generation and a missing copy. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "actions/drbd/drbd.h"
+#include "actions/drbd/drbd_tasks.h"
+
+static struct drbd_row row;
+static struct drbd_situation situation;
+static struct drbd_progress progress;
+
+/* A Primary that is the source of a resync. */
+static int set_up(void **state)
+{
+	row = (struct drbd_row){.kind = DRBD_PER_DISK,
+	                        .phase = DRBD_READY,
+	                        .ends_compared = true,
+	                        .copies = {{0}, {.outdated = 1}}};
+	situation = (struct drbd_situation){
+	    .row = &row,
+	    .now = SECOND,
+	    .has_master = true,
+	    .local = {.up = true, .disk = DRBD_DISK_UP_TO_DATE, .primary = true, .connected = true},
+	    .flow = {.known = true, .resyncing = true, .left = 1 << 30, .size = 1 << 30},
+	};
+	progress = (struct drbd_progress){.brought_up = true, .had_master = true};
+	return 0;
+}
+
+/* Every task succeeds. Returns the seconds until that one, or -1 if it does not come in an hour. */
+static int seconds_until(enum drbd_task wanted)
+{
+	for (int second = 0; second < 3600; second++, situation.now += SECOND) {
+		enum drbd_task task = drbd_next_task(&situation, &progress);
+		drbd_task_begun(&progress, task);
+		drbd_task_done(&progress, task, situation.now);
+		if (task == wanted)
+			return second;
+	}
+	return -1;
+}
+
+static void set_connected(bool connected)
+{
+	situation.local.connected = situation.flow.resyncing = connected;
+	situation.local.standalone = !connected;
+}
+
+static void the_pause_after_a_stall_doubles_up_to_a_limit(void **state)
+{
+	static const int pauses[] = {30, 60, 120, 240, 480, 960, 960};
+	for (size_t i = 0; i < sizeof pauses / sizeof pauses[0]; i++) {
+		assert_int_equal(seconds_until(DRBD_TASK_HOLD_OFF), DRBD_STALL_TIME / SECOND);
+		set_connected(false);
+		assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), pauses[i]);
+		assert_true(progress.stall.stalled);
+		set_connected(true);
+	}
+	situation.flow.resyncing = false;
+	situation.local.in_sync = true;
+	assert_int_equal(seconds_until(DRBD_TASK_HOLD_OFF), -1);
+	assert_true(!progress.stall.stalled && progress.stall.strikes == 0);
+}
+
+static void a_slow_resync_is_left_alone(void **state)
+{
+	for (int second = 0; second < 3600; second++, situation.now += SECOND) {
+		situation.flow.left -= second % 15 == 0 ? 4096 : 0;
+		assert_int_not_equal(drbd_next_task(&situation, &progress), DRBD_TASK_HOLD_OFF);
+		assert_false(progress.stall.stalled);
+	}
+}
+
+static void a_timeout_keeps_the_peer_out_until_drbd_connect(void **state)
+{
+	situation.flow.timeouts++;
+	situation.locked = true;
+	assert_int_equal(seconds_until(DRBD_TASK_HOLD_OFF), 0);
+	situation.locked = false;
+	set_connected(false);
+	row.connect_request = 7;
+	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), DRBD_REPAIR_DELAY / SECOND);
+}
+
+static void a_peer_that_somebody_needs_is_not_dropped(void **state)
+{
+	for (int need = 0; need < 4; need++) {
+		set_up(state);
+		situation.local.peer_primary = need == 0;
+		situation.local.disk = need == 1 ? DRBD_DISK_UNUSABLE : DRBD_DISK_UP_TO_DATE;
+		row.copies[1].outdated = need != 2;
+		row.kind = need == 3 ? DRBD_CLASSIC : DRBD_PER_DISK;
+		assert_int_equal(seconds_until(DRBD_TASK_HOLD_OFF), -1);
+		assert_true(progress.stall.stalled);
+	}
+}
+
+static void only_an_unused_and_superseded_copy_is_rewound(void **state)
+{
+	for (int obstacle = 0; obstacle < 9; obstacle++) {
+		set_up(state);
+		set_connected(false);
+		situation.split = situation.diverged = situation.local.went_alone = true;
+		row.copies[0].outdated = obstacle != 1;
+		row.copies[1].outdated = obstacle == 2;
+		row.recovery = obstacle == 3;
+		row.kind = obstacle == 4 ? DRBD_CLASSIC : DRBD_PER_DISK;
+		situation.machine_runs = obstacle == 5;
+		situation.machine_busy = obstacle == 6;
+		situation.locked = obstacle == 7;
+		situation.has_master = obstacle != 8;
+		assert_int_equal(seconds_until(DRBD_TASK_REWIND) >= 0, obstacle == 0);
+	}
+	assert_false(drbd_generation_is_empty(&(struct drbd_local){0}, 4096, false));
+	assert_false(drbd_generation_is_empty(&(struct drbd_local){.primary = true}, 0, false));
+}
+
+static void a_missing_copy_is_built_when_its_host_is_there(void **state)
+{
+	set_connected(false);
+	row.copies[1].missing = true;
+	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), -1);
+	assert_int_equal(seconds_until(DRBD_TASK_BUILD_PEER), -1);
+	assert_false(drbd_clear_peer(&row, 0, row.copies[1].outdated));
+	situation.may_request = true;
+	assert_int_equal(seconds_until(DRBD_TASK_BUILD_PEER), 0);
+	situation.side = 1;
+	progress.brought_up = false;
+	assert_int_equal(seconds_until(DRBD_TASK_BRING_UP), -1);
+}
+
+static void only_a_removal_that_was_ordered_is_finished(void **state)
+{
+	situation.may_request = row.copies[0].missing = true;
+	row.phase = DRBD_REMOVING;
+	assert_int_equal(seconds_until(DRBD_TASK_FINISH_REMOVAL), -1);
+	memcpy(row.volume, DRBD_REMOVED_PREFIX, sizeof DRBD_REMOVED_PREFIX);
+	assert_int_equal(seconds_until(DRBD_TASK_FINISH_REMOVAL), 0);
+	row.phase = DRBD_READY;
+	assert_int_equal(seconds_until(DRBD_TASK_FINISH_REMOVAL), -1);
+}
+
+static void a_changed_row_is_applied_once(void **state)
+{
+	situation.flow.resyncing = false;
+	assert_int_equal(seconds_until(DRBD_TASK_ADJUST), -1);
+	row.least_size = 1 << 20;
+	assert_int_equal(seconds_until(DRBD_TASK_ADJUST), 0);
+	assert_int_equal(seconds_until(DRBD_TASK_ADJUST), -1);
+	row.copies[1].address[0] = '1';
+	assert_int_equal(seconds_until(DRBD_TASK_ADJUST), 0);
+}
+
+static void failed_requests_are_read_from_the_log(void **state)
+{
+	struct drbd_io_error error;
+	assert_true(drbd_io_error_parse(
+	    "4,9,9,-;block drbd1000: local READ IO error sector 5600+8 on dm-0", &error));
+	assert_true(error.minor == 1000 && error.offset == 2867200 && error.size == 4096);
+	assert_true(drbd_io_error_parse(
+	    "4,9,9,-;drbd essaim-1001/0 drbd1001: read: error=10 s=4096s", &error));
+	assert_true(error.minor == 1001 && error.offset == 2 << 20 && error.size == 1 << 20);
+	assert_false(drbd_io_error_parse(
+	    "3,9,9,-;Buffer I/O error on dev drbd1000, IO error sector 8", &error));
+	assert_false(
+	    drbd_io_error_parse("4,9,9,-;block drbd1000: local READ IO error sector ", &error));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test_setup(the_pause_after_a_stall_doubles_up_to_a_limit, set_up),
+	    cmocka_unit_test_setup(a_slow_resync_is_left_alone, set_up),
+	    cmocka_unit_test_setup(a_timeout_keeps_the_peer_out_until_drbd_connect, set_up),
+	    cmocka_unit_test_setup(a_peer_that_somebody_needs_is_not_dropped, set_up),
+	    cmocka_unit_test_setup(only_an_unused_and_superseded_copy_is_rewound, set_up),
+	    cmocka_unit_test_setup(a_missing_copy_is_built_when_its_host_is_there, set_up),
+	    cmocka_unit_test_setup(only_a_removal_that_was_ordered_is_finished, set_up),
+	    cmocka_unit_test_setup(a_changed_row_is_applied_once, set_up),
+	    cmocka_unit_test_setup(failed_requests_are_read_from_the_log, set_up),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
