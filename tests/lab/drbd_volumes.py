@@ -159,7 +159,8 @@ def locate_damage(lab):
     # The partition table and LVM's metadata take 1 MiB each, so db lies between 6 and 10 MiB.
     lab.sh("b", f"dd if=/dev/urandom of={backing(lab, 'b', 'r0')} bs=4096 seek=2048 count=1 oflag=direct")
     lab.site.refused("a", "drbd verify r0", "differ in db")
-    lab.site.refused("a", "drbd verify r0 --repair --keep a", "the other copy is Primary")
+    lab.essaim("drbd verify r0 --repair --keep a")
+    expect("equal" in lab.essaim("drbd verify r0")["text"], "a copy that is Primary is repaired too")
 
 
 # ---- growing ----

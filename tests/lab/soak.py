@@ -36,6 +36,7 @@ HEALING_LIMIT_S = 900  # On a busy machine, emulated hosts take minutes to boot.
 SEED_LIMIT_S = 5400
 # The doctor's other commands only show something, give up data, or are for new hardware.
 SAFE_COMMAND = re.compile(r"essaim ((?:drbd connect|drbd verify|vm resume|vm stop|vm start|op resume) [^;#]+)")
+LOSING_A_DISK = ("disk-fails", "disk-fills", "bad-sector")
 STARTED = time.monotonic()
 
 
@@ -74,15 +75,24 @@ def succeeds(site: SoakSite, words: str) -> bool:
     return True
 
 
-def follow_the_doctor(site: SoakSite, refused: list[str]) -> list[str]:
+def advice(finding: dict[str, str], keep: str) -> list[str]:
+    """`keep`: the host whose copy a repair keeps, or "" if nothing in the round explains a difference."""
+    if finding["code"] == "DRBD_OLD_COPY":
+        return [finding["command"].removeprefix("essaim ")]
+    expect(keep or finding["code"] != "DRBD_DIFFERS", f"a write was lost: {finding['what']}")
+    return [words.strip().replace("NODE", keep) for words in SAFE_COMMAND.findall(finding["command"])]
+
+
+def follow_the_doctor(site: SoakSite, refused: list[str], keep: str) -> list[str]:
     """Returns the commands that were refused. Like an administrator, the test tries those again."""
-    advised = [words.strip() for finding in findings(site) for words in SAFE_COMMAND.findall(finding["command"])]
-    for words in advised:
+    advised = [words for finding in findings(site) for words in advice(finding, keep)]
+    for words in dict.fromkeys(advised):
         say(f"the doctor advises: essaim {words}")
-    return [words for words in dict.fromkeys(advised + refused) if not succeeds(site, words)]
+    return [words for words in dict.fromkeys(advised + refused)
+            if not succeeds(site, words) and not words.startswith("drbd replace")]
 
 
-def await_health(site: SoakSite, guest: Acknowledgements) -> None:
+def await_health(site: SoakSite, guest: Acknowledgements, may_differ: bool = False) -> None:
     began = time.monotonic()
     consultation = began + DOCTOR_AFTER_S
     refused: list[str] = []
@@ -91,7 +101,7 @@ def await_health(site: SoakSite, guest: Acknowledgements) -> None:
             raise Failure(f"not healed within {HEALING_LIMIT_S} s\nmachine: {site.guest()}\nvolume: {site.volume()}\n"
                           + "\n".join(f"{finding['code']}: {finding['what']}" for finding in findings(site)))
         if time.monotonic() > consultation:
-            refused = follow_the_doctor(site, refused)
+            refused = follow_the_doctor(site, refused, guest.writes[-1].host if may_differ else "")
             consultation = time.monotonic() + 30
         time.sleep(2)
     expect(not guest.violations, "\n".join(guest.violations[:5]))
@@ -99,7 +109,9 @@ def await_health(site: SoakSite, guest: Acknowledgements) -> None:
 
 def run_round(site: SoakSite, guest: Acknowledgements, steps: list[Step]) -> None:
     inject_and_repair(site, steps, guest.writes[-1].host)
-    await_health(site, guest)
+    # DRBD marks the blocks in use if both disks fail together.
+    hit = {role for step in steps if step.kind in LOSING_A_DISK for role in step.targets}
+    await_health(site, guest, may_differ={"home", "other"} <= hit)
     check_copies(site, guest)
     await_health(site, guest)
     say(f"healed: {len(guest.writes)} writes of {len({write.boot for write in guest.writes})} boots are on both copies")
@@ -109,6 +121,7 @@ def run_schedule(site: SoakSite, guest: Acknowledgements, title: str, rounds: li
     begun = 0
     try:
         site.create_guest()
+        site.resource = site.volume()["name"]
         await_health(site, guest)
         for begun, steps in enumerate(rounds, 1):
             say(f"{title}, round {begun}")
@@ -154,7 +167,7 @@ def arguments() -> argparse.Namespace:
 def main() -> int:
     asked = arguments()
     try:
-        image.must_have("nbdkit", "qemu-io", "as")
+        image.must_have("nbdkit", "qemu-io", "as", "restic")
         image.whole()
     except image.CannotBuild as reason:
         print(f"the soak test cannot run here: {reason}\n0 passed, 1 failed, 0 skipped")

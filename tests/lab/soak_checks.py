@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 from site_of import expect
-from soak_guest import RECORD_SPACING, Acknowledgements, missing_anywhere, missing_in_copy
+from soak_guest import RECORD_SPACING, SECTOR, Acknowledgements, missing_anywhere, missing_in_copy
 from soak_site import HOSTS, WITNESS, SoakSite
 
 COPY_REPORT_S = 10  # A machine with one usable copy must be reported within this time.
@@ -43,22 +43,25 @@ def watch_reports(site: SoakSite, guest: Acknowledgements) -> None:
 def is_healthy(site: SoakSite, guest: Acknowledgements) -> bool:
     if not guest.is_writing():
         return False
-    volume = site.volume()
-    if volume.get("verdict") != "fine" or volume["outdated"] or not site.guest().get("protected"):
+    volumes = [one for one in site.volumes() if one.get("phase") == "ready"]
+    if not volumes or any(one["verdict"] != "fine" or one["outdated"] or one["problems"] for one in volumes):
+        return False
+    if not site.guest().get("protected"):
         return False
     operations = site.essaim(WITNESS, "op list", check=False)
     return isinstance(operations, list) and not any(row["state"] in OPEN_STATES for row in operations)
 
 
 def check_copies(site: SoakSite, guest: Acknowledgements) -> None:
-    """Reads the acknowledged part of each copy beneath DRBD, and lets DRBD compare the whole."""
+    """Looks for every acknowledged write in each copy beneath DRBD, and lets DRBD compare the whole."""
     writes = list(guest.writes)
-    count = "" if site.records_are_in_a_file else f"count={(writes[-1].number + 1) * RECORD_SPACING}"
-    script = f"dd if=$(ls /dev/vg0/essaim-*) iflag=direct,count_bytes bs=1M status=none {count} | gzip -1 | base64"
+    script = f"dd if=$(drbdadm sh-ll-dev {site.resource}) iflag=direct bs=1M status=none | gzip -1 | base64"
     copies = site.at_once(lambda host: gzip.decompress(base64.b64decode(host.sh(script, limit=120))), HOSTS)
     for host, copy in copies.items():
         missing = (missing_anywhere if site.records_are_in_a_file else missing_in_copy)(writes, copy)
         expect(not missing, f"the copy on {host} lacks the acknowledged writes {missing}")
     if not site.records_are_in_a_file:  # A file system changes between the two reads.
-        expect(copies["a"] == copies["b"], "the copies differ in records that were not acknowledged")
-    site.order("drbd verify mirror/web")
+        records = range(0, writes[-1].number * RECORD_SPACING, RECORD_SPACING)
+        expect(all(copies["a"].startswith(copies["b"][at:at + SECTOR], at) for at in records),
+               "the copies differ in records that were not acknowledged")
+    site.order("drbd verify mirror")

@@ -9,10 +9,12 @@ the guest runs when the round starts, `other` and `witness`.
 """
 import contextlib
 import random
+import time
 from typing import Callable, Iterator, NamedTuple
 
 from machine import Broken
 from site_of import wait_for
+from soak_guest import PLACES, RECORD_SPACING
 from soak_site import WITNESS, SoakSite
 
 FAULTS_PER_ROUND = (7, 7, 6)
@@ -72,10 +74,10 @@ def carrier(site: SoakSite, names: list[str], network: str) -> Fault:
 
 
 def drop(site: SoakSite, names: list[str], detail: str) -> Fault:
-    """The detail is NETWORK:PERCENT. Only incoming packets are dropped."""
+    """The detail is NETWORK:PERCENT, or NETWORK:large as with a wrong MTU. Only incoming packets are dropped."""
     network, percent = detail.split(":")
-    rules = "".join(f"add rule inet soak in iifname eth{link} numgen random mod 101 <= {percent} drop; "
-                    for link in LINKS[network])
+    match = "meta length > 1200" if percent == "large" else f"numgen random mod 101 <= {percent}"
+    rules = "".join(f"add rule inet soak in iifname eth{link} {match} drop; " for link in LINKS[network])
     return scripted(site, names,
                     f"nft 'add table inet soak; add chain inet soak in {{ type filter hook input priority 0; }}; "
                     f"{rules}'", "nft 'add table inet soak; delete table inet soak'")
@@ -88,6 +90,26 @@ def disk_fails(site: SoakSite, names: list[str], _: str) -> Iterator[None]:
     yield
     for name in names:
         site.data_disk(name).fail(False)
+
+
+def bad_sector(site: SoakSite, names: list[str], _: str) -> Fault:
+    """One block of the thin pool's data gives errors. The guest has it cached, so its host reads it."""
+    # A record in the first chunk that is not rewritten: QEMU would fail every write after a failed one.
+    number = min(set(range(16)) - {place // 8 for place in PLACES})
+    chunk = (f"id=$(dmsetup table $(drbdadm sh-ll-dev {site.resource}) | cut -d' ' -f5); "
+             "dmsetup message vg0-pool-tpool 0 reserve_metadata_snap; "
+             "chunk=$(thin_dump -m --dev-id $id /dev/mapper/vg0-pool_tmeta | grep -m 1 _mapping | cut -d'\"' -f4); "
+             "dmsetup message vg0-pool-tpool 0 release_metadata_snap")
+    table = "exec 9>/run/sector; flock 9; set -- $(dmsetup table vg0-pool_tdata | head -n 1); " \
+            "size=$(blockdev --getsz /dev/mapper/vg0-pool_tdata)"
+    load = "dmsetup load vg0-pool_tdata && dmsetup resume --noudevsync vg0-pool_tdata"
+    read = f"dd if=/dev/essaim/mirror/web of=/dev/null bs={RECORD_SPACING} skip={number} count=1 iflag=direct"
+    return scripted(site, names[:1],
+                    f"{table}; {chunk}; at=$((${{chunk:?}} * 128 + {number * 8})); "
+                    "printf '%s\\n' \"0 $at linear $4 $5\" \"$at 8 error\" "
+                    f'"$((at + 8)) $((size - at - 8)) linear $4 $(($5 + at + 8))" | {load}; '
+                    f"setsid {read} 9>&- </dev/null >/dev/null 2>&1 &",
+                    f'{table}; echo "0 $size linear $4 $5" | {load}')
 
 
 def disk_hangs(site: SoakSite, names: list[str], _: str) -> Fault:
@@ -124,6 +146,20 @@ def power_cut(site: SoakSite, names: list[str], _: str) -> Iterator[None]:
         yield
 
 
+@contextlib.contextmanager
+def dead(site: SoakSite, names: list[str], _: str) -> Iterator[None]:
+    """The host is off and declared dead, and the administrator works with one copy."""
+    with power_cut(site, names, ""):
+        declare = f"node declare-dead {names[0]} --confirm {names[0]}"
+        for _attempt in range(10):
+            time.sleep(2)
+            if site.ask(WITNESS, declare).get("state") == "done":
+                break
+        for words in ("volume extend mirror/web +1M", "volume create mirror/spare 4M"):
+            site.ask(WITNESS, f"{words} --detach")
+        yield
+
+
 # ---- operations: they may be refused or fail ----
 
 def operation(words: str) -> Callable[[SoakSite, list[str], str], Fault]:
@@ -135,13 +171,15 @@ def operation(words: str) -> Callable[[SoakSite, list[str], str], Fault]:
 
 
 OPERATIONS = {"migrate": operation("vm migrate web --to {host}"), "extend": operation("volume extend mirror/web +1M"),
-              "verify": operation("drbd verify mirror/web")}
+              "verify": operation("drbd verify mirror/web"),
+              "replace": operation("drbd replace mirror/web --node {host} --with {host}"),
+              "backup": operation("backup run web --to on-{host}")}
 FAULTS: dict[str, Callable[[SoakSite, list[str], str], Fault]] = {
     "carrier": carrier, "drop": drop, "disk-fails": disk_fails, "disk-hangs": disk_hangs, "disk-fills": disk_fills,
-    "kill": kill, "reboot": reboot, "power-cut": power_cut}
-KINDS = FAULTS | OPERATIONS
-SCRIPTED = ("drop", "disk-fills", "kill", "reboot")  # These need a running host.
-BOOTING = ("reboot", "power-cut")
+    "bad-sector": bad_sector, "kill": kill, "reboot": reboot, "power-cut": power_cut}
+KINDS = FAULTS | OPERATIONS | {"dead": dead}
+SCRIPTED = ("drop", "bad-sector", "disk-fills", "kill", "reboot")  # These need a running host.
+BOOTING = ("reboot", "power-cut", "dead")
 
 
 # ---- schedules ----
@@ -151,9 +189,9 @@ def draw_fault(rng: random.Random, kinds: list[str], start: int) -> Step:
     roles = ROLES if kind in ("carrier", "power-cut") else HOST_ROLES
     count = rng.choice((1, 1, 2, 3) if kind == "power-cut" else (1, 1, 1, 2))
     network = rng.choice(("replication", "replication", "cluster", "both"))
-    details = {"carrier": network, "drop": f"{network}:{rng.choice((30, 100))}",
+    details = {"carrier": network, "drop": f"{network}:{rng.choice((30, 100, 'large'))}",
                "kill": rng.choice(("essaimd", "essaimd", "essaim-hand", "libvirtd"))}
-    targets = tuple(sorted(rng.sample(roles, count)))
+    targets = tuple(sorted(rng.sample(roles, 1 if kind == "bad-sector" else count)))
     if kind == "carrier" and "witness" in targets:
         details[kind] = "both"
     return Step(start, rng.choice((3, 12, 30, None, None)), kind, targets, details.get(kind, ""))
@@ -170,6 +208,9 @@ def takes_effect(fault: Step, earlier: list[Step]) -> bool:
 def draw_round(rng: random.Random, count: int, with_boots: bool) -> list[Step]:
     faults: list[Step] = []
     start = 5
+    if with_boots and rng.random() < 0.5:
+        faults.append(Step(start, None, "dead", (rng.choice(HOST_ROLES),)))
+        start += 15
     while len(faults) < count:
         kinds = [kind for kind in FAULTS if with_boots or kind not in BOOTING] + ["carrier"]
         if with_boots and len(faults) == count - 1 and not any(fault.kind == "power-cut" for fault in faults):
@@ -181,8 +222,9 @@ def draw_round(rng: random.Random, count: int, with_boots: bool) -> list[Step]:
         elif rng.random() < 0.01:  # The round may have no room left for another fault.
             return draw_round(rng, count, with_boots)
     # Most operations are refused once a copy is missing, so one begins just before the first fault.
-    operations = [Step(moment, 0, rng.choice([*OPERATIONS, "migrate"]), ("other",))
-                  for moment in (rng.randrange(5), rng.randrange(5, start + 1))]
+    moments = (rng.randrange(5), rng.randrange(5, start + 1))
+    operations = [Step(moment, 0, kind, ("home" if kind == "backup" else "other",))
+                  for moment, kind in zip(moments, rng.choices([*OPERATIONS, "migrate"], k=2))]
     return sorted(faults + operations, key=lambda step: step.start)
 
 

@@ -3,7 +3,10 @@
 Record N is the sector at N * 4 KiB. It repeats "SOAK", the ID of the guest's boot, and N. An acknowledgement is the
 same two numbers in four bytes of seven bits, of which the first has its top bit set. Each byte leaves the host as a
 UDP packet on a third network card, which no fault touches.
+
+The guest also writes record N to the sector PLACES[N], at an edge of the volume or at random.
 """
+import random
 import socket
 import struct
 import subprocess
@@ -16,7 +19,12 @@ from typing import NamedTuple
 from machine import Machine
 
 RECORD_SPACING = 4096
-VOLUME_MIB = 24  # enough for 50 minutes
+VOLUME_MIB = 24
+RECORDS = 5120  # enough for 40 minutes
+SECTOR = 512
+MIB = 1 << 20
+EXTENT = 4 * MIB  # of DRBD's activity log
+END_BLOCKS = 64  # share the last word of its bitmap
 MAGIC = b"SOAK"
 PORT = 7000
 NETWORK_FILE = """[Match]
@@ -37,11 +45,31 @@ DEFINITION = f"""<domain type='qemu'><name>web</name><memory unit='MiB'>16</memo
 """
 
 
+def draw_place(rng: random.Random) -> int:
+    """A sector; a negative one counts from the present end. The first two of each block are for records and table."""
+    blocks = VOLUME_MIB * MIB // RECORD_SPACING
+    border = rng.randrange(EXTENT, VOLUME_MIB * MIB, EXTENT) // RECORD_SPACING
+    near_end = -rng.randint(1, END_BLOCKS)
+    block = rng.choice((rng.choice((0, -1, blocks - 1)), border - rng.randrange(2), near_end, blocks + near_end,
+                        rng.randrange(blocks), rng.randrange(blocks)))
+    return block * 8 + rng.randrange(2, 8)
+
+
+PLACES = list(map(draw_place, [random.Random(0)] * RECORDS))
+
+
+def image() -> bytes:
+    """The beginning of the guest's disk."""
+    table = struct.pack(f"<{RECORDS}i", *PLACES)
+    blocks = b"".join((bytes(SECTOR) + table[at:at + SECTOR]).ljust(RECORD_SPACING, b"\0")
+                      for at in range(0, len(table), SECTOR))
+    return boot_sector() + blocks[SECTOR:]
+
+
 def boot_sector() -> bytes:
     source = Path(__file__).with_suffix(".s")
-    records = (VOLUME_MIB << 20) // RECORD_SPACING
     with tempfile.TemporaryDirectory() as folder:
-        for command in (["as", "--32", f"--defsym=RECORDS={records}", "-o", "guest.o", str(source)],
+        for command in (["as", "--32", f"--defsym=RECORDS={RECORDS}", "-o", "guest.o", str(source)],
                         ["ld", "-m", "elf_i386", "-Ttext=0x7c00", "-e0x7c00", "--oformat=binary", "guest.o"]):
             subprocess.run(command, cwd=folder, check=True)
         return Path(folder, "a.out").read_bytes()[:512]
@@ -62,10 +90,20 @@ class Write(NamedTuple):
         return (MAGIC + struct.pack("<HH", self.boot, self.number)) * 64
 
 
+def is_in_place(write: Write, copy: bytes) -> bool:
+    """Whether its second sector has it, or a later record. The volume may have grown since, by whole MiB."""
+    place = PLACES[write.number] * SECTOR
+    for at in [place] if place >= 0 else range(VOLUME_MIB * MIB + place, len(copy), MIB):
+        is_later = copy.startswith(MAGIC, at) and struct.unpack_from("<H", copy, at + 6)[0] > write.number
+        if is_later or copy.startswith(write.sector(), at):
+            return True
+    return False
+
+
 def missing_in_copy(writes: list[Write], copy: bytes) -> list[int]:
     """The numbers of the writes that a copy of the volume lacks."""
     return [write.number for write in writes
-            if not copy.startswith(write.sector(), write.number * RECORD_SPACING)]
+            if not copy.startswith(write.sector(), write.number * RECORD_SPACING) or not is_in_place(write, copy)]
 
 
 def missing_anywhere(writes: list[Write], image: bytes) -> list[int]:

@@ -1,5 +1,6 @@
 # The guest of the soak test: a boot sector that appends numbered records to its IDE disk, two a second.
-# It flushes each record, and then acknowledges it on the serial port. soak_guest.py has both formats.
+# It also writes each record to the place that a table on the disk names. It flushes both, and then
+# acknowledges the record on the serial port. soak_guest.py has both formats.
 #
 # It drives the disk itself because the BIOS gives up on a frozen disk, and spins while it waits.
 	.code16
@@ -8,6 +9,7 @@
 	.set READ, 0x20
 	.set WRITE, 0x30
 	.set FLUSH, 0xe7
+	.set IDENTIFY, 0xec
 
 	xor %ax, %ax
 	mov %ax, %ds
@@ -25,11 +27,10 @@ search:	mov low, %bx
 	shr %bx
 	cmp low, %bx
 	je append
+	call record
 	mov $READ, %al
-	call command
+	call load
 	jnz search
-	mov $BUFFER, %di
-	rep insw
 	cmpl $MAGIC, BUFFER
 	je 1f
 	mov %bx, high
@@ -45,19 +46,36 @@ append:	inc %bx
 write:	mov $9, %cx			# timer ticks
 1:	hlt
 	loop 1b
-	mov $BUFFER, %di
+	movzwl %bx, %eax		# The table has 128 entries in the second sector of each block.
+	shr $7, %eax
+	lea 1(, %eax, 8), %eax
+	mov %eax, sector
+	mov $READ, %al
+	call load
+	jnz write
+	mov %bx, %si
+	and $127, %si
+	shl $2, %si
+	mov BUFFER(%si), %eax
+	mov %eax, sector
+	test %eax, %eax
+	jns 2f
+	mov $IDENTIFY, %al		# A negative entry counts from the present end of the disk.
+	call load
+	jnz write
+	mov BUFFER + 120, %eax
+	add %eax, sector
+2:	mov $BUFFER, %di
 	mov $64, %cx
 1:	movl $MAGIC, (%di)
 	mov %bp, 4(%di)
 	mov %bx, 6(%di)
 	add $8, %di
 	loop 1b
-	mov $WRITE, %al
-	call command
+	call store
 	jnz write
-	mov $BUFFER, %si
-	rep outsw
-	call await
+	call record
+	call store
 	jnz write
 	mov $FLUSH, %al
 	call command
@@ -69,14 +87,34 @@ write:	mov $9, %cx			# timer ticks
 	call send
 	jmp append
 
-# Sends command %al for record %bx. Returns as `await` does.
+# Sets `sector` to that of record %bx: there is one every 4 KiB.
+record:	movzwl %bx, %eax
+	shl $3, %eax
+	mov %eax, sector
+	ret
+
+# Fills the buffer by command %al. This and `store` return as `await` does.
+load:	call command
+	jnz 1f
+	mov $BUFFER, %di
+	rep insw
+1:	ret
+
+store:	mov $WRITE, %al
+	call command
+	jnz 1b
+	mov $BUFFER, %si
+	rep outsw
+	jmp await
+
+# Sends command %al for `sector`. Returns as `await` does.
 command:
 	push %ax
 	mov $0x1f2, %dx
 	mov $1, %al			# one sector
 	out %al, %dx
-	movzwl %bx, %eax
-	shl $3, %eax			# a record every 4 KiB
+	mov sector, %eax
+	and $0x0fffffff, %eax
 	or $0xe0000000, %eax		# LBA, first drive
 	mov $4, %cx
 1:	inc %dx
@@ -115,6 +153,7 @@ send:	shl %ax
 	out %al, %dx
 	ret
 
+sector:	.long 0
 low:	.word 0
 high:	.word RECORDS
 	.org 510

@@ -6,9 +6,11 @@ A machine that goes off, by a reboot or its watchdog, is switched on again unles
 import contextlib
 import json
 import os
+import shutil
 import subprocess
 import threading
 import time
+from pathlib import Path
 from typing import Any
 
 import soak_guest
@@ -20,7 +22,7 @@ from site_of import Site, wait_for
 from volatile_disk import VolatileDisk
 
 HOSTS, WITNESS = "ab", "c"
-DATA_MIB = 64
+DATA_MIB = 72
 HOST_SETUP = r"""set -e
 # Boots take most of the test's time, so these are left out.
 mkdir -p /etc/systemd/system-generators
@@ -39,11 +41,11 @@ printf 'ON_SHUTDOWN=shutdown\nSHUTDOWN_TIMEOUT=1\n' >>/etc/default/libvirt-guest
 networkctl reload
 # A pool that passes discards down leaks their blocks if the power is cut meanwhile.
 vgcreate -q -s 1M vg0 /dev/vdb /dev/vdc
-lvcreate -qy -n pool -L 40M vg0 /dev/vdb
+lvcreate -qy -n pool -L 64M vg0 /dev/vdb
 lvcreate -qy -n metadata -L 4M vg0 /dev/vdc
 lvconvert -qy --type thin-pool --poolmetadata metadata --poolmetadataspare n --errorwhenfull y \
     --discards nopassdown vg0/pool
-lvcreate -qy -n filler -V 48M --thinpool pool vg0
+lvcreate -qy -n filler -V 72M --thinpool pool vg0
 """
 
 
@@ -58,6 +60,7 @@ class SoakSite(Site):
         self.hanging: list[str] = []
         self.last_on = dict.fromkeys(self.machines, 0.0)
         self.closing = False
+        self.resource = ""  # of the guest's volume
         for machine in self:
             machine.disks.append(os.path.join(self.folder, f"{machine.name}.second"))
             with open(machine.disks[-1], "wb") as out:
@@ -84,8 +87,11 @@ class SoakSite(Site):
     def guest(self, viewer: str = WITNESS) -> dict[str, Any]:
         return next((vm for vm in self.ask(viewer, "vm list").get("vms", []) if vm["managed"]), {})
 
+    def volumes(self, viewer: str = WITNESS) -> list[dict[str, Any]]:
+        return list(self.ask(viewer, "drbd list").get("resources", []))
+
     def volume(self, viewer: str = WITNESS) -> dict[str, Any]:
-        return next(iter(self.ask(viewer, "drbd list").get("resources", [])), {})
+        return next((one for one in self.volumes(viewer) if one.get("volume") == "mirror/web"), {})
 
     # ---- setting up ----
 
@@ -98,11 +104,13 @@ class SoakSite(Site):
         for name, option in (("b", ""), (WITNESS, "--witness")):
             token = self.essaim("a", f"token create {option}")["token"]
             self.essaim(name, f"join {self.address('a')} --token {token} {option}", limit=120)
-        wait_for(lambda: self.whole() and self.status(WITNESS).get("level", 0) >= 6, "the cluster is whole", step=2)
+        wait_for(lambda: self.whole() and self.status(WITNESS).get("level", 0) >= 7, "the cluster is whole", step=2)
         wait_for(lambda: [node["libvirt"] for node in self.order("vm list")["nodes"]].count("seen") == 2,
                  "both hosts report their libvirt", limit=300, step=2)
         self.order("storage add thin --type lvm-thin --vg vg0 --pool pool --nodes a,b")
         self.order(f"storage add mirror --type drbd --nodes a,b --on thin --network {NETWORK}")
+        self.at_once(lambda host: self.essaim(host.name, f"repository add on-{host.name} /srv/{host.name} --timeout 5m",
+                                              limit=400), HOSTS)
         self.at_once(lambda host: host.sh("sync", limit=120), HOSTS)
         for machine in self:
             threading.Thread(target=self._keep_on, args=(machine,), daemon=True).start()
@@ -110,13 +118,15 @@ class SoakSite(Site):
     def install_host(self, host: Machine) -> None:
         host.put("/etc/systemd/network/12-soak.network", soak_guest.NETWORK_FILE.format(number=host.number))
         host.sh(HOST_SETUP, limit=300)
+        host.put("/usr/bin/restic", Path(shutil.which("restic") or "").read_bytes())
+        host.sh(f"chmod +x /usr/bin/restic; mkdir /srv/{host.name}")
         prepare(host)
 
     def create_guest(self) -> None:
         a = self["a"]
         self.order(f"volume create mirror/web {soak_guest.VOLUME_MIB}M")
         name = resource(a, "web")
-        a.sh(f"drbdadm primary {name} && dd of=/dev/essaim/mirror/web conv=fsync", data=soak_guest.boot_sector())
+        a.sh(f"drbdadm primary {name} && dd of=/dev/essaim/mirror/web conv=fsync", data=soak_guest.image())
         self[WITNESS].put("/run/web.xml", soak_guest.DEFINITION)
         for words in ("vm define /run/web.xml --node a", "vm set web --ha restart", "vm start web"):
             self.order(words)
@@ -125,7 +135,8 @@ class SoakSite(Site):
         self.order("vm stop web")
         self.order("vm undefine web")
         wait_for(lambda: not self.order("vm list")["vms"], "no host reports the machine", step=1)
-        self.order("volume remove mirror/web")
+        for one in self.volumes():
+            self.order(f"volume remove {one['volume']}")
 
     # ---- power ----
 
