@@ -1,4 +1,5 @@
 actions_sources += files(
+  'drbd_access.c',
   'drbd_build.c',
   'drbd_call.c',
   'drbd_disks.c',

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "actions/drbd/drbd_fence.h"
+#include "actions/drbd/drbd_access.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -158,80 +158,12 @@ bool vm_replicas_outdated_on(const struct engine_view *view, const struct vm_rep
 	return false;
 }
 
-bool replica_is_split(const struct engine_view *view, const struct drbd_row *resource)
+static void object_to_resource(const struct engine_view *view, const struct drbd_row *resource,
+                               const struct drbd_use *use, struct step_why *why)
 {
-	for (int side = 0; side < 2; side++) {
-		const struct drbd_resource *seen = drbd_reported(
-		    view, view_known_as(view, resource->copies[side].node), resource->name);
-		if (seen != NULL && seen->peer_count > 0 &&
-		    (seen->peers[0].said == DRBD_SAID_SPLIT_BRAIN ||
-		     seen->peers[0].said == DRBD_SAID_UNRELATED))
-			return true;
-	}
-	return false;
-}
-
-struct placement {
-	const struct engine_view *view;
-	struct engine_member node;
-	bool arrives, live;
-	node_id answering_host; /* where the machine is placed, if that host answers; else 0 */
-};
-
-/* A Secondary calls itself UpToDate for a while after it has been left behind. */
-static bool lags_behind_host(const struct placement *p, const struct drbd_row *resource,
-                             const struct drbd_local *there)
-{
-	if (!p->arrives || p->answering_host == 0)
-		return false;
-	struct drbd_local home =
-	    drbd_local_of(drbd_reported(p->view, p->answering_host, resource->name));
-	return home.primary &&
-	       !(home.peer_up_to_date && there->connected && there->disk == DRBD_DISK_UP_TO_DATE);
-}
-
-static void object_to_resource(const struct placement *p, const struct drbd_row *resource,
-                               struct step_why *why)
-{
-	char show[COMMAND_SIZE], recover[COMMAND_SIZE], title[COMMAND_SIZE];
-	bool classic = resource->kind == DRBD_CLASSIC;
-	int side = drbd_side_of(p->view, resource, p->node.id);
-	struct drbd_local there = drbd_local_of(drbd_reported(p->view, p->node.id, resource->name));
-	/* While a classic stack is cut in two, each host has the newest data of its own machines.
-	 */
-	bool keeps_own_data = classic && !p->arrives && there.primary;
-	say(show, sizeof show, "essaim drbd show %s", resource->name);
-	say(recover, sizeof recover, "essaim drbd recover %s", resource->name);
-	if (classic)
-		say(title, sizeof title, "DRBD resource '%s'", resource->name);
-	else
-		say(title, sizeof title, "volume %s/%s", resource->storage, resource->volume);
-	if (side < 0)
-		step_why_more(
-		    why, drbd_orphans(p->view, resource) > 0 ? "essaim help drbd reclaim" : show,
-		    "'%s' has no copy of its %s", p->node.name, title);
-	else if (resource->phase == DRBD_REMOVING)
-		step_why_more(why, "essaim op list", "its %s is being removed", title);
-	else if (resource->recovery != 0 || replica_is_split(p->view, resource))
-		step_why_more(why, recover, "its %s has a split brain", title);
-	else if (drbd_is_uncompared(resource))
-		step_why_more(why, show, "the copies of its %s have not been compared yet", title);
-	else if (there.diskless && !there.primary)
-		step_why_more(why, show, "the disk under its %s on '%s' has failed", title,
-		              p->node.name);
-	else if (resource->copies[side].outdated != 0 && !keeps_own_data)
-		step_why_more(why, show,
-		              "the copy of its %s on '%s' is outdated: wait for the resync, or see "
-		              "'essaim help drbd use-copy' if the other copy is lost",
-		              title, p->node.name);
-	else if (p->arrives && there.up && there.disk < DRBD_DISK_CONSISTENT)
-		step_why_more(why, show, "the copy of its %s on '%s' is not synchronized yet",
-		              title, p->node.name);
-	else if ((p->live && !drbd_may_share(&there)) || lags_behind_host(p, resource, &there))
-		step_why_more(why, show, "the copies of its %s are not connected and in sync",
-		              title);
-	else if (classic && p->arrives && !there.primary)
-		step_why_more(why, show, "its %s is not Primary on '%s'", title, p->node.name);
+	struct drbd_access access = drbd_access_of(view, resource, use);
+	if (access.permission == DRBD_DENIED)
+		step_why_more(why, access.command, "%s", access.reason);
 }
 
 /* A host that is only cut off stays Primary and completes writes that the other side lacks. */
@@ -253,19 +185,17 @@ void vm_object_to_replicas(const struct engine_view *view, const struct vm_row *
 {
 	const struct vm_replicas *replicas = vm_replicas_of(view, row);
 	node_id host = view_known_as(view, row->node);
-	struct placement p = {view, {.id = node}, host != node, live, 0};
-	if (replicas->count > 0) {
-		view_member_by_id(view, node, &p.node);
-		p.answering_host = leave_proof_of_vm(view, row) == LEAVE_ASKED ? host : 0;
-	}
+	struct drbd_use use = {DRBD_TO_WRITE, node, .arrives = host != node, .live = live};
+	if (replicas->count > 0 && leave_proof_of_vm(view, row) == LEAVE_ASKED)
+		use.answering_host = host;
 	if (replicas->too_many)
 		step_why_more(why, "", "a machine can have at most %d disks on DRBD",
 		              VM_REPLICAS_MAX);
 	for (uint32_t i = 0; i < replicas->count; i++)
-		object_to_resource(&p, &replicas->disks[i], why);
+		object_to_resource(view, &replicas->disks[i], &use, why);
 	if (replicas->has_state)
-		object_to_resource(&p, &replicas->state, why);
-	if (replicas->on_classic_stack && p.arrives)
+		object_to_resource(view, &replicas->state, &use, why);
+	if (replicas->on_classic_stack && use.arrives)
 		object_to_unfenced_host(view, row, why);
 }
 

@@ -36,7 +36,6 @@ bool vm_replicas_outdated_on(const struct engine_view *view, const struct vm_rep
 bool vm_state_is_replicated(const struct engine_view *view, const struct vm_seen *vm);
 /* False: the resource is not a state volume. */
 bool replica_state_owner(const struct drbd_row *resource, struct vm_uuid *out);
-bool replica_is_split(const struct engine_view *view, const struct drbd_row *resource);
 
 /*
  * These append to `why` as step_why_more does. `live`: the machine would migrate to `node`. While

@@ -217,9 +217,9 @@ static void the_reports_of_the_hosts_can_rule_out_a_start(void **state)
 		struct drbd_resource a = side_of(is("diskless-primary") ? "Primary" : "Secondary",
 		                                 is("outdated-disk") ? "Consistent" : disk,
 		                                 is("target-cut host-silent") ? NULL : "UpToDate");
-		struct drbd_resource b =
-		    side_of(is("host-secondary") ? "Secondary" : "Primary", "UpToDate",
-		            is("host-cut host-secondary") ? NULL : "UpToDate");
+		struct drbd_resource b = side_of(
+		    is("host-secondary split unrelated") ? "Secondary" : "Primary", "UpToDate",
+		    is("host-cut host-secondary split unrelated") ? NULL : "UpToDate");
 		if (is("split unrelated"))
 			b.peers[0].said = is("split") ? DRBD_SAID_SPLIT_BRAIN : DRBD_SAID_UNRELATED;
 		report_resource(A, a);
