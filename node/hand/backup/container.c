@@ -32,12 +32,6 @@ static struct thin_volume watched;
 static atomic_bool watching;
 static char said[DRIVER_LINE_MAX], reason[400];
 
-static const char *helper(const char *name)
-{
-	static char path[PATH_MAX];
-	return virt_find_helper(name, path) ? path : name;
-}
-
 static const char *explain(const char *action)
 {
 	say(reason, sizeof reason, "cannot %s: %.300s", action, said);
@@ -48,7 +42,7 @@ static const char *explain(const char *action)
 
 static bool drive(const char *word, const char *uuid)
 {
-	return child_run(WORDS(helper("essaim-lxc"), word, uuid), said, sizeof said);
+	return child_run(WORDS(helper_path("essaim-lxc"), word, uuid), said, sizeof said);
 }
 
 /* VM_STATES: it is not known. */
@@ -102,8 +96,9 @@ static const char *remove_snapshot(const char *uuid, const char *group)
 {
 	char selection[SNAPSHOT_NAME_SIZE + 16];
 	say(selection, sizeof selection, "lv_tags=" SNAPSHOT_PREFIX "%s", uuid);
-	return child_run(WORDS(helper("essaim-lvm"), "lvremove", "--yes", "-S", selection, group),
-	                 said, sizeof said)
+	return child_run(
+		   WORDS(helper_path("essaim-lvm"), "lvremove", "--yes", "-S", selection, group),
+		   said, sizeof said)
 	           ? NULL
 	           : explain("remove the container's snapshot");
 }
@@ -136,8 +131,8 @@ void container_snapshot(const char *uuid, const struct disk_list *list)
 	int output = memory_file();
 	freeze(uuid);
 	pid_t lvm = child_start(
-	    WORDS(helper("essaim-lvm"), "lvcreate", "--yes", "-s", "-n", name, "--addtag", name,
-	          list->disks[0].from.pool[0] != '\0' ? "-kn" : "-l50%FREE", title),
+	    WORDS(helper_path("essaim-lvm"), "lvcreate", "--yes", "-s", "-n", name, "--addtag",
+	          name, list->disks[0].from.pool[0] != '\0' ? "-kn" : "-l50%FREE", title),
 	    output, output);
 	for (int64_t until = clock_ms(CLOCK_MONOTONIC) + FREEZE_MS;
 	     lvm > 0 && !has_ended(lvm) && clock_ms(CLOCK_MONOTONIC) < until;)

@@ -67,7 +67,7 @@ void save_open_idle(struct source *source)
 		     "machine runs",
 		     source->target);
 	image_open_source(source->path, strcmp(source->format, "qcow2") == 0, &source->image);
-	source->stamp = write_stamp(source->image.fd);
+	source->stamp = image_stamp(&source->image);
 	source->idle = true;
 	if (source->image.nbd == NULL)
 		thin_find(source->path, &source->thin);
@@ -255,7 +255,7 @@ void save_write(struct saver *s)
 		map_source(s, &s->sources[i]);
 	write_tar(s);
 	for (struct source *source = s->sources; source < s->sources + s->count; source++) {
-		if (source->idle && write_stamp(source->image.fd) != source->stamp)
+		if (source->idle && image_stamp(&source->image) != source->stamp)
 			fail("'%s' was written to during the backup", source->path);
 		image_close(&source->image);
 		free(source->map.ranges);

@@ -40,6 +40,8 @@ _Noreturn void fail_errno(const char *action, const char *path);
 extern void (*fail_listener)(const char *reason);
 
 void require_qemu_tools(void);
+/* Of another helper of the hand. Valid until the next call. */
+const char *helper_path(const char *name);
 void run_tool(const char *const *words);
 json_t *run_tool_for_json(const char *const *words);
 

@@ -43,6 +43,8 @@ static bool is_held(const char *path, bool by_readers)
 	int fd = open(path, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0 && (errno == EBUSY || errno == EAGAIN))
 		return true;
+	if (fd < 0 && errno == EMEDIUMTYPE) /* Nothing can have a DRBD Secondary open. */
+		return false;
 	if (fd < 0)
 		fail_errno("open", path);
 	bool held = is_locked(fd, QEMU_WRITES) || (by_readers && is_locked(fd, QEMU_READS)) ||

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "node/hand/copy/copy.h"
+#include "node/hand/copy/secondary.h"
 
 #define STATUS_SPAN ((uint64_t)1 << 26) /* of one question to qemu-nbd */
 
@@ -80,12 +81,18 @@ static void open_plain(const char *path, const char *title, int flags, struct im
 
 void image_open_source(const char *path, bool qcow2, struct image *out)
 {
-	open_plain(path, path, O_RDONLY, out);
+	struct secondary copy;
+	bool secondary = secondary_find(path, &copy);
+	const char *data = secondary ? copy.backing : path;
+	open_plain(data, path, O_RDONLY, out);
+	out->secondary = secondary;
+	if (secondary)
+		out->size_bytes = copy.size_bytes;
 	exclude_qemu(out->fd);
 	require_no_writer(path);
 	posix_fadvise(out->fd, 0, 0, POSIX_FADV_SEQUENTIAL);
 	if (qcow2)
-		start_nbd(out, path, "--read-only");
+		start_nbd(out, data, "--read-only");
 }
 
 void image_open_changing(const char *path, struct image *out)
@@ -108,6 +115,11 @@ void image_open_target(const char *path, const char *title, bool qcow2, struct i
 	out->direct_fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 }
 
+uint64_t image_stamp(const struct image *image)
+{
+	return image->secondary ? secondary_stamp(image->title) : write_stamp(image->fd);
+}
+
 void image_close(struct image *image)
 {
 	if (image->nbd != NULL) {
@@ -127,6 +139,10 @@ void image_read(const struct image *image, uint64_t offset, size_t size, uint8_t
 	}
 	for (size_t done = 0; done < size;) {
 		ssize_t got = pread(image->fd, out + done, size - done, (off_t)(offset + done));
+		if (got < 0 && image->secondary)
+			fail("cannot read this host's copy of '%s' (%s), but the other host's may "
+			     "be intact: essaim drbd list",
+			     image->title, strerror(errno));
 		if (got < 0)
 			fail_errno("read", image->title);
 		if (got == 0)

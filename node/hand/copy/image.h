@@ -19,6 +19,7 @@ struct image {
 	                */
 	struct nbd_handle *nbd;
 	uint64_t size_bytes;
+	bool secondary; /* `title` is a DRBD Secondary, and `fd` its backing volume */
 };
 
 struct image_window {
@@ -29,6 +30,8 @@ void image_open_source(const char *path, bool qcow2, struct image *out);
 /* A raw source that another process writes to. */
 void image_open_changing(const char *path, struct image *out);
 void image_open_target(const char *path, const char *title, bool qcow2, struct image *out);
+/* Of a source: a number that changes when it is written to. */
+uint64_t image_stamp(const struct image *image);
 void image_close(struct image *image);
 /* For --image-opts. By default QEMU caches up to 32 MiB of tables for each image of the chain. */
 const char *image_qcow2_options(const char *path);

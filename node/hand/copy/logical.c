@@ -1,7 +1,6 @@
 /*
  * logical.c: logical volumes, through essaim-lvm, which hides DRBD's disks from LVM.
  */
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,19 +12,9 @@
 
 static struct command_line command;
 
-static const char *lvm_helper(void)
-{
-	static char path[PATH_MAX];
-	char self[PATH_MAX] = "";
-	if (readlink("/proc/self/exe", self, sizeof self - 1) <= 0)
-		fail_errno("read", "/proc/self/exe");
-	say(path, sizeof path, "%.*s/essaim-lvm", (int)(strrchr(self, '/') - self), self);
-	return path;
-}
-
 static void run_command(void)
 {
-	const char *words[COMMAND_WORDS_MAX + 2] = {lvm_helper()};
+	const char *words[COMMAND_WORDS_MAX + 2] = {helper_path("essaim-lvm")};
 	memcpy(words + 1, command.words, command.word_count * sizeof words[0]);
 	run_tool(words);
 }
@@ -58,9 +47,9 @@ static bool has_tag(const char *tags, const char *tag)
 static struct logical_volume look(const char *group, const char *name, const char *tag)
 {
 	struct logical_volume found = {0};
-	json_t *report = run_tool_for_json(
-	    WORDS(lvm_helper(), "lvs", "--reportformat", "json", "--units", "b", "--nosuffix", "-o",
-	          "lv_name,lv_attr,lv_tags,origin,lv_size,data_percent", group));
+	json_t *report = run_tool_for_json(WORDS(
+	    helper_path("essaim-lvm"), "lvs", "--reportformat", "json", "--units", "b",
+	    "--nosuffix", "-o", "lv_name,lv_attr,lv_tags,origin,lv_size,data_percent", group));
 	const json_t *rows =
 	    json_object_get(json_array_get(json_object_get(report, "report"), 0), "lv");
 	if (!json_is_array(rows))
@@ -119,7 +108,7 @@ void logical_activate(const struct disk_end *end, bool anew)
 		return;
 	struct lvm_name name = name_of(end->path);
 	snprintf(title, sizeof title, "%s/%s", name.group, name.volume);
-	run_tool(WORDS(lvm_helper(), "activate", title));
+	run_tool(WORDS(helper_path("essaim-lvm"), "activate", title));
 }
 
 void logical_deactivate(const char *path)

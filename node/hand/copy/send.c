@@ -114,14 +114,14 @@ static void send_end(const struct sender *s, bool live)
 {
 	if (!live)
 		require_no_writer(s->image.title);
-	send_number(EXTENT_END, write_stamp(s->image.fd));
+	send_number(EXTENT_END, image_stamp(&s->image));
 }
 
 /* A broken connection is the target's to report. */
 static void send_disk(struct sender *s, uint64_t offset, bool live)
 {
 	uint64_t size = s->image.size_bytes;
-	bool connected = send_number(EXTENT_START, write_stamp(s->image.fd));
+	bool connected = send_number(EXTENT_START, image_stamp(&s->image));
 	while (connected && offset < size)
 		connected = send_next(s, &offset, smaller(size - offset, HOLE_MAX), live);
 	if (connected)
@@ -131,7 +131,7 @@ static void send_disk(struct sender *s, uint64_t offset, bool live)
 static void send_changes(struct sender *s, const struct disk_list *list, uint64_t unit)
 {
 	const char *reason = NULL;
-	uint64_t stamp = write_stamp(s->image.fd), offset = 0;
+	uint64_t stamp = image_stamp(&s->image), offset = 0;
 	struct changes_file *changes = changes_load(list, stamp, &reason);
 	if (changes == NULL) {
 		send_text(EXTENT_UNTRACKED, 0, reason);

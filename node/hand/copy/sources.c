@@ -5,12 +5,14 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
+#include "node/hand/copy/secondary.h"
 #include "proto/text/shell.h"
 
 static void inspect_logical(const struct disk_list *list, struct disk_copy *disk)
@@ -102,9 +104,15 @@ void sources_inspect(const struct disk_list *list)
 		struct disk_copy disk = list->disks[i];
 		if (disk.from.kind == DISK_LVM)
 			inspect_logical(list, &disk);
-		inspect_size(&disk);
-		if (!list->live)
-			require_no_writer(disk.from.path);
+		struct secondary copy;
+		if (secondary_find(disk.from.path, &copy)) {
+			memcpy(disk.from.path, copy.backing, sizeof disk.from.path);
+			disk.size_bytes = disk.data_bytes = copy.size_bytes;
+		} else {
+			inspect_size(&disk);
+			if (!list->live)
+				require_no_writer(disk.from.path);
+		}
 		disk.verbatim = disk.from.qcow2 == disk.to.qcow2;
 		if (disk.from.qcow2)
 			inspect_qcow2(list, &disk);

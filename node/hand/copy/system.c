@@ -3,6 +3,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -40,6 +41,16 @@ void require_qemu_tools(void)
 	if (access(QEMU_IMG, X_OK) != 0 || access(QEMU_NBD, X_OK) != 0)
 		fail("qcow2 images need qemu-img and qemu-nbd on both nodes: apt install "
 		     "qemu-utils");
+}
+
+const char *helper_path(const char *name)
+{
+	static _Thread_local char path[PATH_MAX];
+	char self[PATH_MAX] = "";
+	if (readlink("/proc/self/exe", self, sizeof self - 1) <= 0)
+		fail_errno("read", "/proc/self/exe");
+	snprintf(path, sizeof path, "%.*s/%s", (int)(strrchr(self, '/') - self), self, name);
+	return path;
 }
 
 /* Returns a descriptor from which its output can be read. */

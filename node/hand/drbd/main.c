@@ -6,12 +6,13 @@
 
 #include "node/hand/drbd/drbd_helper.h"
 #include "node/hand/drbd/fence.h"
+#include "node/hand/drbd/reading.h"
 #include "node/hand/drbd/recover.h"
 #include "node/hand/drbd/stack.h"
 
 static const struct helper_word *const tables[] = {
-    adjust_words, saved_words,  build_words, fence_words,
-    role_words,   upkeep_words, stack_words, recover_words,
+    adjust_words, saved_words, build_words,   fence_words,   role_words,
+    upkeep_words, stack_words, recover_words, reading_words,
 };
 
 static const struct helper_word *find_word(const char *name)
