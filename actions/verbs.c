@@ -37,6 +37,7 @@ static const struct verb *const list[] = {
 	&verb_vm_start,
 	&verb_vm_migrate,
 	&verb_many_migrate,
+	&verb_vm_migrate_stranded,
 	&verb_vm_migrate_local_live,
 	&verb_vm_migrate_local_container,
 	&verb_vm_migrate_local,

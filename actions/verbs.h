@@ -42,6 +42,7 @@ extern const struct verb verb_vm_clone, verb_vm_delete, verb_delete_workflow; /*
 extern const struct verb verb_confirm_workflow; /* verb_confirm.c */
 extern const struct verb verb_vm_migrate_snapshots; /* verb_vm_migrate.c */
 extern const struct verb verb_vm_migrate_local, verb_vm_migrate_local_live, verb_vm_migrate_local_container; /* migration_local.c */
+extern const struct verb verb_vm_migrate_stranded;
 extern const struct verb verb_volume_upload, verb_volume_download, verb_volume_seed; /* verb_volume_fill.c */
 
 #endif

@@ -16,6 +16,7 @@
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_steps.h"
 #include "proto/text/value.h"
 
@@ -78,6 +79,7 @@ struct run {
 	struct vm_place place;
 	struct vm_seen vm;
 	enum method method;
+	bool host_is_dead; /* `place` has the host of the other DRBD copies. */
 	struct step_why remark;
 };
 
@@ -125,12 +127,32 @@ static int choose_for_container(const struct plan_context *context, struct step_
 	return -EBUSY;
 }
 
+static int choose_host(const struct plan_context *context, struct step_why *why)
+{
+	int r = vm_place_kept(context, &run.place, why);
+	run.host_is_dead = r == 0 && vm_survivor(context->view, run.place.row, &run.place.node);
+	return run.host_is_dead
+	           ? vm_driver_check(context->view, &run.place.node, &run.place.row->uuid, why)
+	           : vm_place_of(context, &run.place, why);
+}
+
+/* On another host, any other path could name an old file or another guest's disk. */
+static int check_replicated(const struct engine_view *view, struct step_why *why)
+{
+	struct drbd_row resource;
+	bool replicated = !vm_needs_find(&run.vm.needs, NEED_NVRAM, NULL) &&
+	                  !vm_needs_find(&run.vm.needs, NEED_TPM, NULL);
+	for (uint32_t i = 0; replicated && i < list.count; i++)
+		replicated = drbd_of_path(view, list.disks[i].from.path, &resource, NULL);
+	return replicated ? 0 : vm_refuse_stranded(view, run.place.row, why);
+}
+
 /* Fills `run` and `list`. */
 static int choose_method(const struct plan_context *context, struct step_why *why)
 {
 	int r = check_options(context, why);
 	if (r == 0)
-		r = vm_place_of(context, &run.place, why);
+		r = choose_host(context, why);
 	if (r != 0)
 		return r;
 	const struct vm_row *row = run.place.row;
@@ -138,15 +160,19 @@ static int choose_method(const struct plan_context *context, struct step_why *wh
 	if (run.vm.digest !=
 	    vm_digest(row->definition)) /* The report may be older than a change. */
 		vm_needs_written(row->definition, &run.vm.needs);
-	list = (struct disk_list){.source = row->node, .target = row->node};
+	list = (struct disk_list){.source = run.place.node.id, .target = run.place.node.id};
 	vm_uuid_text(&row->uuid, list.owner);
 	bool runs = vm_state_alive(vm_state_lately(context->view, &run.vm, run.place.node.name,
 	                                           context->now_wall)) ||
 	            (row->restart && row->wanted == VM_WANTED_RUNNING);
-	run.method = runs ? READ_RUNNING : READ_STOPPED;
+	run.method = runs && !run.host_is_dead ? READ_RUNNING : READ_STOPPED;
 	r = list_disks(context, &run.vm, why);
 	if (r == 0)
 		r = check_excluded(context, why);
+	if (r == 0 && run.host_is_dead)
+		r = check_replicated(context->view, why);
+	if (r == 0 && run.method == READ_STOPPED)
+		r = drbd_require_sources(context->view, &list, DRBD_TO_BACK_UP, why);
 	return r == 0 && vm_is_container(&row->uuid) ? choose_for_container(context, why) : r;
 }
 
@@ -171,6 +197,7 @@ static int plan_guest(const struct plan_context *context, struct operation_plan 
 	               memo_set(out->memo, "guest", list.owner) &&
 	               memo_set(out->memo, "remark", run.remark.text) &&
 	               (run.method != READ_SNAPSHOT || memo_set(out->memo, "snapshot", "yes")) &&
+	               (!run.host_is_dead || memo_set(out->memo, "dead_host", "yes")) &&
 	               (!locks || lock_stopped(context->view, &run.vm, out))
 	           ? 0
 	           : REFUSE(-ENAMETOOLONG, "the combined names of its disks are too long");

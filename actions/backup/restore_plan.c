@@ -18,6 +18,7 @@
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
+#include "actions/vm/replicas/vm_survivor.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -63,7 +64,7 @@ static int place_present(struct restorer *r)
 {
 	const struct engine_view *view = r->context->view;
 	const char *name = given(r, "node");
-	struct engine_member node;
+	struct engine_member node, survivor;
 	int status = vm_place_kept(r->context, &r->place, r->why);
 	if (status != 0)
 		return status;
@@ -75,6 +76,8 @@ static int place_present(struct restorer *r)
 		              home.name);
 	if (!away)
 		return vm_place_of(r->context, &r->place, r->why);
+	if (name == NULL && vm_survivor(view, r->place.row, &survivor))
+		name = survivor.name;
 	if (name == NULL || !leave_surely_off(view, r->place.row->node)) {
 		char id[17];
 		node_id_format(r->place.row->node, id);
@@ -325,17 +328,39 @@ static bool describe_plan(const struct restorer *r, struct operation_plan *out)
 	return memo_set(out->memo, "outcome", outcome.text);
 }
 
-/* Otherwise the next start or fail-over would load the present state from its DRBD volume. */
-static bool note_state_volume(const struct restorer *r, struct operation_plan *out)
+/*
+ * The DRBD volume that must get the restored state, or NULL. Otherwise the next start or fail-over
+ * would load the present state from it.
+ */
+static const struct drbd_row *state_volume(const struct restorer *r)
 {
 	static struct vm_needs needs; /* too large for the stack */
+	if (r->place.row == NULL)
+		return NULL;
 	const struct vm_replicas *replicas = vm_replicas_of(r->context->view, r->place.row);
 	vm_needs_written(r->xml, &needs);
 	if (!replicas->has_state ||
 	    drbd_side_of(r->context->view, &replicas->state, r->place.node.id) < 0 ||
 	    (!vm_needs_find(&needs, NEED_NVRAM, NULL) && !vm_needs_find(&needs, NEED_TPM, NULL)))
-		return true;
-	return memo_set(out->memo, "state_volume", "yes") && drbd_lock(out, replicas->state.name);
+		return NULL;
+	return &replicas->state;
+}
+
+static int check_state_volume(const struct restorer *r)
+{
+	const struct drbd_row *volume = state_volume(r);
+	const struct drbd_use use = {DRBD_TO_WRITE, .node = r->place.node.id};
+	if (volume == NULL)
+		return 0;
+	struct drbd_access access = drbd_access_of(r->context->view, volume, &use);
+	return drbd_require_access(&access, r->why);
+}
+
+static bool note_state_volume(const struct restorer *r, struct operation_plan *out)
+{
+	const struct drbd_row *volume = state_volume(r);
+	return volume == NULL ||
+	       (memo_set(out->memo, "state_volume", "yes") && drbd_lock(out, volume->name));
 }
 
 static bool note_settings(const struct restorer *r, struct operation_plan *out)
@@ -375,6 +400,8 @@ static int plan_manifest(struct restorer *r, struct operation_plan *out)
 	if (status == 0)
 		status =
 		    vm_plan(&r->place, r->definition.vm.name, &r->definition.vm.uuid, out, r->why);
+	if (status == 0)
+		status = check_state_volume(r);
 	if (status == 0)
 		status = list_disks(r);
 	if (status != 0)

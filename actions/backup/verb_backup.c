@@ -2,7 +2,8 @@
  * verb_backup.c: the steps of `backup run`; backup_plan.c has its plan.
  *
  * The memo has `repository`, `guest`, which is a UUID, and `backup`, the ID of the complete
- * backup. The blob lists the guest's disks.
+ * backup. The blob lists the guest's disks. With `dead_host`, the host of their other DRBD copies
+ * reads them. `doubt` says why the copy that was read may not be the one to keep.
  *
  * A run holds the guest's locks only if the guest is meant to stay off, or is stopped for it. Only
  * then has the memo `name` and `uuid`, which tell HA and DRBD's upkeep to wait for the operation.
@@ -63,8 +64,29 @@ static JUDGE(cleaned)
 
 static CHECK(has_stopped_replicas)
 {
-	return volume_memo_is(context, "stopped", "yes") ? drbd_has_sources(context, why)
-	                                                 : STEP_SKIP;
+	return volume_memo_is(context, "stopped", "yes")
+	           ? drbd_check_sources(context, DRBD_TO_BACK_UP, why)
+	           : STEP_SKIP;
+}
+
+/* A doubt stays, because a repair during the run may discard the very copy that was read. */
+static bool is_in_doubt(CONTEXT)
+{
+	struct step_why doubt;
+	if (memo_get(context->memo, "doubt", doubt.text, sizeof doubt.text) ||
+	    !disks_of(context, &list))
+		return true;
+	struct drbd_access access = drbd_sources_access(context->view, &list, DRBD_TO_BACK_UP);
+	if (access.permission == DRBD_ALLOWED)
+		return false;
+	verdict_why(&doubt, STEP_OK, "%s: %s", access.reason, access.command);
+	memo_set(context->memo, "doubt", doubt.text);
+	return true;
+}
+
+static bool host_is_dead(CONTEXT)
+{
+	return volume_memo_is(context, "dead_host", "yes");
 }
 
 /* The guest may have moved while the operation waited for the repository. */
@@ -73,7 +95,9 @@ static CHECK(is_as_planned)
 	const struct vm_row *row = guest_row(context);
 	if (row == NULL)
 		return verdict_why(why, STEP_FAILED, "essaim no longer manages it: essaim vm list");
-	if (row->node != context->self)
+	if (host_is_dead(context) && !leave_surely_off(context->view, row->node))
+		return verdict_why(why, STEP_FAILED, "its host is back: try again");
+	if (!host_is_dead(context) && row->node != context->self)
 		return verdict_why(why, STEP_FAILED, "it has moved to another host: try again");
 	if (!disks_of(context, &list))
 		return verdict_why(why, STEP_WAIT, "this node's ledger is behind");
@@ -90,6 +114,7 @@ static CHECK(is_as_planned)
 			return verdict_why(why, STEP_FAILED,
 			                   "it has another volume now, %s: try again", need.source);
 	}
+	is_in_doubt(context);
 	return disks_folders_ready(context, &list, false, why);
 }
 
@@ -117,7 +142,7 @@ static BUILD(save)
 	                                          step_argument(context, "label"), "exclude",
 	                                          step_argument(context, "exclude"), "settings",
 	                                          settings_of(context->view, row)));
-	if (vm_is_container(&row->uuid))
+	if (vm_is_container(&row->uuid) || host_is_dead(context))
 		json_object_update_new(request,
 		                       json_pack("{s:s, s:s%}", "name", row->name, "definition",
 		                                 row->definition.data, row->definition.size));
@@ -155,7 +180,8 @@ static CHECK(may_expire)
 		                   repository.name, (unsigned long long)repository.damaged,
 		                   repository.name);
 	why->text[0] = '\0';
-	return step_argument(context, "keep") != NULL ? STEP_OK : STEP_SKIP;
+	return !is_in_doubt(context) && step_argument(context, "keep") != NULL ? STEP_OK
+	                                                                       : STEP_SKIP;
 }
 
 static BUILD(expire)
@@ -172,14 +198,14 @@ static BUILD(expire)
 #define RELEASE \
 	{.name = "release the guest from its backup", .act = {clean, backup_reported}, .undo = {clean, cleaned}, \
 	 .resumable = true, .cancellable = true, .timeout = CHANGING}
-#define PROMOTE \
-	{.name = "promote its DRBD disks", .check = has_stopped_replicas, .act = {drbd_promote_sources, drbd_call_done}, \
+#define CHECK_REPLICAS \
+	{.name = "check its DRBD disks", .check = has_stopped_replicas, .act = {drbd_open_sources, drbd_call_done}, \
 	 .resumable = true, .harmless = true, .timeout = LVM_TIMEOUT}
 #define SAVE BACKUP_LONG_STEP("back it up", .check = is_as_planned, .act = {save, saved}, .pivot = true)
 #define EXPIRE BACKUP_LONG_STEP("expire old backups", .check = may_expire, .act = {expire, backup_reported})
 #define LOOKS .repeatable = true, .harmless = true, .cancellable = true
 
-static const struct verb_step run_steps[] = {RELEASE, PROMOTE, SAVE, EXPIRE};
+static const struct verb_step run_steps[] = {RELEASE, CHECK_REPLICAS, SAVE, EXPIRE};
 
 static const struct verb_step container_steps[] = {
 	RELEASE,
@@ -188,7 +214,7 @@ static const struct verb_step container_steps[] = {
 	{.name = "ask it to shut down", .check = container_must_stop, .act = {vm_shutdown, vm_was_asked_again},
 	 .undo = {vm_start, migration_retry}, .resumable = true, .timeout = CHANGING},
 	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING},
-	PROMOTE,
+	CHECK_REPLICAS,
 	{.name = "freeze it and take a snapshot", .check = container_has_snapshot,
 	 .act = {container_take_snapshot, container_snapshot_taken}, .undo = {container_drop_snapshot, disks_done},
 	 .resumable = true, .timeout = LVM_TIMEOUT},
@@ -206,6 +232,13 @@ static bool rows_run(CONTEXT, enum operation_state state, struct verb_changes *o
 {
 	const struct operation_row *operation = context->operation;
 	const struct vm_row *row = guest_row(context);
+	struct step_why doubt;
+	if (memo_is_committed(context->memo) &&
+	    memo_get(context->memo, "doubt", doubt.text, sizeof doubt.text))
+		verdict_why(
+		    why, STEP_OK,
+		    "it may not hold the right data, and no older backup has expired, because %s",
+		    doubt.text);
 	if (row == NULL)
 		return true;
 	struct last_backup last = {.failed = state == OPERATION_DONE ? 0 : operation->number,

@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#define ROLES_KEPT "d.roles_kept"
+
 static struct disk_list list; /* large, and used for the length of one call */
 
 static bool is_replicated(const struct engine_view *view, const struct disk_end *end,
@@ -54,6 +56,39 @@ bool drbd_disks_reserve(CONTEXT, struct verb_changes *out, struct step_why *why)
 	return reserved;
 }
 
+struct drbd_access drbd_disk_access(const struct engine_view *view, const char *storage,
+                                    const char *path, const struct drbd_use *use)
+{
+	struct storage_row stack;
+	struct drbd_row row;
+	bool managed =
+	    drbd_of_path(view, path, &row, NULL) ||
+	    (storage_find(view, storage, &stack, NULL) && stack.type == STORAGE_DRBD_LVM &&
+	     drbd_find(view, stack.source, &row, NULL));
+	return managed ? drbd_access_of(view, &row, use) : (struct drbd_access){0};
+}
+
+struct drbd_access drbd_sources_access(const struct engine_view *view,
+                                       const struct disk_list *disks, enum drbd_purpose purpose)
+{
+	const struct drbd_use use = {purpose, .node = view_known_as(view, disks->source)};
+	struct drbd_access worst = {0};
+	for (uint32_t i = 0; i < disks->count; i++) {
+		const struct disk_end *from = &disks->disks[i].from;
+		struct drbd_access access = drbd_disk_access(view, from->storage, from->path, &use);
+		if (access.permission > worst.permission)
+			worst = access;
+	}
+	return worst;
+}
+
+int drbd_require_sources(const struct engine_view *view, const struct disk_list *disks,
+                         enum drbd_purpose purpose, struct step_why *why)
+{
+	struct drbd_access access = drbd_sources_access(view, disks, purpose);
+	return drbd_require_access(&access, why);
+}
+
 /* Start with *cursor = 0. */
 static bool next_source(CONTEXT, uint32_t *cursor, struct drbd_row *out)
 {
@@ -67,10 +102,31 @@ static bool next_source(CONTEXT, uint32_t *cursor, struct drbd_row *out)
 	return false;
 }
 
-CHECK(drbd_has_sources)
+static CHECK(has_sources)
 {
 	struct drbd_row row;
 	return next_source(context, &(uint32_t){0}, &row) ? STEP_OK : STEP_SKIP;
+}
+
+enum step_verdict drbd_check_sources(CONTEXT, enum drbd_purpose purpose, struct step_why *why)
+{
+	if (!disks_of(context, &list))
+		return verdict_why(why, STEP_WAIT, "this node's ledger is behind");
+	if (!memo_set(context->memo, ROLES_KEPT, "yes"))
+		return verdict_why(why, STEP_FAILED, "the operation's saved state is too large");
+	return drbd_require_sources(context->view, &list, purpose, why) < 0
+	           ? STEP_FAILED
+	           : has_sources(context, why);
+}
+
+CHECK(drbd_may_copy_sources)
+{
+	return drbd_check_sources(context, DRBD_TO_COPY, why);
+}
+
+CHECK(drbd_sources_were_promoted)
+{
+	return volume_memo_is(context, ROLES_KEPT, "yes") ? STEP_SKIP : has_sources(context, why);
 }
 
 static bool call_sources(CONTEXT, const char *word, struct command_line *out, struct step_why *why)
@@ -81,12 +137,13 @@ static bool call_sources(CONTEXT, const char *word, struct command_line *out, st
 	return out->input_size == 0 || drbd_call(context, PROGRAM_DRBD, word, NULL, out, why);
 }
 
-BUILD(drbd_promote_sources)
+BUILD(drbd_open_sources)
 {
-	return call_sources(context, "promote", out, why);
+	return call_sources(context, "allow-read", out, why);
 }
 
 BUILD(drbd_demote_sources)
 {
-	return call_sources(context, "demote", out, why);
+	return drbd_sources_were_promoted(context, why) == STEP_SKIP ||
+	       call_sources(context, "demote", out, why);
 }

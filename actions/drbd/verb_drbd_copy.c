@@ -24,24 +24,64 @@ static bool applies(const struct plan_context *context)
 	       (storage_find(context->view, name, &storage, NULL) && storage.type == STORAGE_DRBD);
 }
 
-static int lock_source(const struct plan_context *context, struct operation_plan *out,
-                       struct step_why *why)
+static struct drbd_access access_on(const struct engine_view *view, const struct drbd_row *row,
+                                    node_id node)
+{
+	return drbd_access_of(view, row, &(struct drbd_use){DRBD_TO_COPY, .node = node});
+}
+
+/* Whether the other host can be read, while `node` cannot or is the Secondary of a Primary. */
+static bool has_better_source(const struct engine_view *view, const struct drbd_row *row,
+                              node_id node, struct engine_member *out)
+{
+	int side = drbd_side_of(view, row, node);
+	return side >= 0 && drbd_member(view, row, 1 - side, out) && out->state != UNREACHABLE &&
+	       access_on(view, row, out->id).permission == DRBD_ALLOWED &&
+	       (access_on(view, row, node).permission == DRBD_DENIED ||
+	        drbd_local_of(drbd_reported(view, node, row->name)).peer_primary);
+}
+
+/* The target stays where it would have been. */
+static void choose_source(const struct plan_context *context, struct arguments *arguments)
 {
 	struct drbd_row row;
-	int r = drbd_named(context->view, arguments_get(context->arguments, "volume"), &row, why);
+	struct volume_place usual;
+	struct engine_member other;
+	struct step_why ignored;
+	if (arguments_get(arguments, "node") != NULL ||
+	    volume_place_of(context, &usual, &ignored) < 0 ||
+	    !drbd_of_volume(context->view, usual.storage.name, usual.volume.name, &row, NULL) ||
+	    !has_better_source(context->view, &row, usual.node.id, &other))
+		return;
+	if (arguments_get(arguments, "to") != NULL ||
+	    arguments_add(arguments, "to", usual.node.name))
+		arguments_add(arguments, "node", other.name);
+}
+
+static int plan_from_drbd(const struct plan_context *context, struct operation_plan *out,
+                          struct step_why *why)
+{
+	struct arguments arguments = *context->arguments;
+	struct plan_context chosen = *context;
+	struct drbd_row row;
+	chosen.arguments = &arguments;
+	choose_source(context, &arguments);
+	int r = verb_volume_copy.plan(&chosen, out, why);
+	if (r == 0)
+		r = drbd_named(context->view, arguments_get(&arguments, "volume"), &row, why);
 	if (r < 0)
 		return r;
 	drbd_lock(out, row.name);
+	struct drbd_access access = access_on(context->view, &row, out->targets[SOURCE]);
 	r = drbd_require_ready(&row, why);
-	return r < 0 ? r : drbd_require_unsplit(context->view, &row, why);
+	return r < 0 ? r : drbd_require_access(&access, why);
 }
 
 static int plan(const struct plan_context *context, struct operation_plan *out,
                 struct step_why *why)
 {
-	int r = verb_volume_copy.plan(context, out, why);
-	if (r == 0 && drbd_volume_applies(context))
-		r = lock_source(context, out, why);
+	int r = (drbd_volume_applies(context) ? plan_from_drbd : verb_volume_copy.plan)(context,
+	                                                                                out, why);
 	return r < 0 ? r : drbd_disks_plan(context, out, why);
 }
 
@@ -70,7 +110,8 @@ static const struct verb_step steps[] = {
     DRBD_CLOSE_STEP(TARGET),
     DISKS_KEEP(SOURCE),
     {.name = "commit", .where = SOURCE, .pivot = true, .harmless = true, .cancellable = true},
-    DRBD_SOURCE_STEP("demote the DRBD source", SOURCE, drbd_demote_sources, .optional = true),
+    DRBD_SOURCE_STEP("demote the DRBD source", SOURCE, drbd_sources_were_promoted,
+                     drbd_demote_sources, .optional = true),
     DISKS_RELEASE(TARGET),
 };
 

@@ -6,6 +6,7 @@
 
 #include "actions/storage/disk_plan.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
@@ -90,6 +91,7 @@ void verb_vm_draft(struct client *client, const json_t *args)
 {
 	static struct vm_kept kept; /* too large for the stack */
 	struct now now;
+	struct step_why why;
 	body_clock_read(&now);
 	json_t *machine = vm_take_name(client, json_text(args, "new"), "essaim help vm clone")
 	                      ? vm_take_machine(client, args)
@@ -103,6 +105,8 @@ void verb_vm_draft(struct client *client, const json_t *args)
 		              "it needs every member to run this version of essaim");
 	else if (!vm_find(view, json_text(machine, "name"), &kept, NULL))
 		REFUSE(client, "essaim does not manage it: essaim help vm adopt");
+	else if (vm_refuse_stranded(view, &kept.row, &why) < 0)
+		REFUSE(client, "%s", why.text);
 	else
 		ask_host(client, args, machine, first_storage(view, &kept.row, machine),
 		         !vm_is_container(&kept.row.uuid) &&

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/drbd/drbd_disks.h"
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/volume_disks.h"
@@ -13,6 +14,7 @@
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_activation.h"
 #include "proto/text/shell.h"
@@ -114,7 +116,10 @@ static int plan_disk(const struct plan_context *context, const struct vm_place *
 	                                         "replicated", replicated));
 	say(out->told, sizeof out->told, "attach '%s' to '%s' on %s", title, place->row->name,
 	    place->node.name);
-	return 0;
+	const struct drbd_use use = {DRBD_TO_WRITE, .node = place->node.id};
+	struct drbd_access access =
+	    drbd_disk_access(context->view, volume.storage.name, path, &use);
+	return drbd_require_access(&access, why);
 }
 
 static int plan_card(const struct plan_context *context, const struct vm_place *place,
@@ -183,7 +188,7 @@ int vm_device_plan(const struct plan_context *context, struct operation_plan *ou
 {
 	char text[OPERATION_ARGUMENTS_MAX] = "";
 	struct vm_place place;
-	int r = vm_place_of(context, &place, why);
+	int r = vm_place_alive(context, &place, why);
 	if (r == 0)
 		r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
 	if (r != 0)

@@ -19,6 +19,7 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_survivor.h"
 #include "proto/text/shell.h"
 
 #define REFUSE(why, code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
@@ -104,7 +105,7 @@ static int find_source(struct cloner *c, struct operation_plan *out)
 	char uuid[VM_UUID_TEXT];
 	struct vm_place place;
 	struct vm_need variables;
-	int r = vm_place_of(c->context, &place, c->why);
+	int r = vm_place_alive(c->context, &place, c->why);
 	if (r == 0)
 		r = vm_name_free(c->context, &place, given(c, "new"), c->why);
 	if (r == 0)
@@ -200,6 +201,8 @@ static int plan(const struct plan_context *asked, struct operation_plan *out, st
 	vm_needs_walk(context->blob, consider, &c);
 	r = c.status != 0 ? c.status : disks_plan(context, &c.disks, out, why);
 	if (r == 0)
+		r = drbd_require_sources(context->view, &c.disks, DRBD_TO_COPY, why);
+	if (r == 0)
 		r = drbd_disks_plan(context, out, why);
 	describe_plan(&c, out);
 	return r != 0 ? r : store(&c, out);
@@ -281,7 +284,7 @@ static BUILD(personalize)
 static const struct verb_step steps[] = {
 	STEP("check that the source is off", SOURCE, .check = migration_ledger_follows, .act = {show_source, source_is_off},
 	     .repeatable = true, .harmless = true, .cancellable = true),
-	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* The host demotes what no guest uses in the end. */
+	DRBD_OPEN_SOURCES(SOURCE, .harmless = true),
 	DISKS_INSPECT(SOURCE),
 	DRBD_CREATE_TARGETS(TARGET),
 	DISKS_CREATE(TARGET),

@@ -177,7 +177,7 @@ static const struct verb_step offline_steps[] = {
 	OFFLINE_CHECKS,
 	MIGRATION_SHUT_DOWN,
 	CHECK_DISKS(is_active),
-	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* The host demotes what no guest uses in the end. */
+	DRBD_OPEN_SOURCES(SOURCE, .harmless = true),
 	DISKS_INSPECT(SOURCE),
 	PARK_SNAPSHOTS(SOURCE),
 	DRBD_CREATE_TARGETS(TARGET),

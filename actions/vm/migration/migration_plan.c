@@ -15,6 +15,7 @@
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
+#include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_ready.h"
 #include "proto/text/shell.h"
 
@@ -310,7 +311,7 @@ static int choose_disks(struct planner *p)
 
 static int choose_place(struct planner *p)
 {
-	int r = vm_place_of(p->context, &p->place, p->why);
+	int r = vm_place_alive(p->context, &p->place, p->why);
 	p->place.leaves = LEAVE_ASKED;
 	if (r < 0 || p->local)
 		return r;
@@ -380,6 +381,8 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 		r = vm_plan(&p.place, row->name, &row->uuid, out, why);
 	if (r == 0)
 		r = disks_plan(context, &p.disks, out, why);
+	if (r == 0)
+		r = drbd_require_sources(context->view, &p.disks, DRBD_TO_COPY, why);
 	if (r == 0)
 		r = drbd_disks_plan(context, out, why);
 	if (r < 0)

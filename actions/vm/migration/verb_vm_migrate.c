@@ -70,7 +70,7 @@ static bool far_end(CONTEXT, node_id peer, const char *name, struct command_line
 	OFFLINE_CHECKS, \
 	MIGRATION_SHUT_DOWN, \
 	CHECK_SOURCE(is_active), \
-	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), /* each host demotes what no guest uses in the end */ \
+	DRBD_OPEN_SOURCES(SOURCE, .harmless = true), \
 	DISKS_INSPECT(SOURCE)
 #define OFFLINE_MOVE \
 	DRBD_CREATE_TARGETS(TARGET), \

@@ -47,10 +47,15 @@ static void keep_silent(void *context, virErrorPtr error)
 {
 }
 
-static virDomainPtr look_up(const char *uuid)
+virConnectPtr guest_connect(void)
 {
 	virSetErrorFunc(NULL, keep_silent);
-	virConnectPtr libvirt = virConnectOpen(URI);
+	return virConnectOpen(URI);
+}
+
+static virDomainPtr look_up(const char *uuid)
+{
+	virConnectPtr libvirt = guest_connect();
 	return libvirt == NULL ? NULL : virDomainLookupByUUIDString(libvirt, uuid);
 }
 

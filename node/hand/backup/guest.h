@@ -8,6 +8,8 @@
 
 #include "node/hand/backup/backup.h"
 
+/* NULL: libvirt does not answer. */
+virConnectPtr guest_connect(void);
 virDomainPtr guest_find(const char *uuid);
 _Noreturn void guest_fail(const char *action);
 /* Starts libvirt's job for these disks. True: the guest's file systems were frozen for it. */

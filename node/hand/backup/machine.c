@@ -20,6 +20,12 @@
 
 static struct vm_needs needs;
 
+static xmlDocPtr parse(const char *xml)
+{
+	return xmlReadMemory(xml, (int)strlen(xml), NULL, NULL,
+	                     XML_PARSE_NONET | XML_PARSE_NOBLANKS);
+}
+
 /* ---- what a backup holds ---- */
 
 static const char *resolved_path(const char *label)
@@ -72,16 +78,22 @@ static void consider(void *context, const struct written_need *written)
 	                                                         : NULL;
 }
 
+static void describe_disks(struct saver *s, virConnectPtr libvirt, const char *name,
+                           const char *xml)
+{
+	save_begin(s, name, xml);
+	describe_definition(libvirt, xml, &needs);
+	if (needs.state != NEEDS_RESOLVED)
+		fail("its disks are not fully known: " VM_PARTIAL_REASON);
+	vm_needs_walk(text_bytes(xml), consider, s);
+}
+
 static void describe_machine(struct saver *s, virDomainPtr domain)
 {
 	char *xml = virt_whole_xml(domain);
 	if (xml == NULL)
 		guest_fail("show the machine");
-	save_begin(s, virDomainGetName(domain), xml);
-	describe_definition(virDomainGetConnect(domain), xml, &needs);
-	if (needs.state != NEEDS_RESOLVED)
-		fail("its disks are not fully known: " VM_PARTIAL_REASON);
-	vm_needs_walk(text_bytes(xml), consider, s);
+	describe_disks(s, virDomainGetConnect(domain), virDomainGetName(domain), xml);
 	free(xml);
 }
 
@@ -154,12 +166,29 @@ static void release(const char *uuid, int64_t patience_ms)
 	}
 }
 
-void machine_save(struct saver *s)
+/* The machine's host is dead, so the request has the ledger's definition. */
+static void open_from_ledger(struct saver *s)
 {
-	const char *uuid = backup_text(s->request, "uuid");
-	release(uuid, 0);
-	/* This also proves that the repository is there, before the guest is disturbed. */
-	catalog_reach(s->request);
+	const char *xml = backup_text(s->request, "definition");
+	xmlDocPtr document = parse(xml);
+	virConnectPtr libvirt = guest_connect();
+	if (document == NULL || libvirt == NULL)
+		guest_fail("describe the machine");
+	describe_disks(s, libvirt, backup_text(s->request, "name"), xml);
+	for (size_t i = 0; i < s->count; i++) {
+		struct source *source = &s->sources[i];
+		if (backup_text(json_array_get(s->disks, i), "storage")[0] == '\0')
+			fail("only its dead host has %s: add --exclude %s", source->target,
+			     source->target);
+		require_plain(device_find(document, source->target), source->target);
+		save_open_idle(source);
+	}
+	xmlFreeDoc(document);
+	virConnectClose(libvirt);
+}
+
+static void open_defined(struct saver *s, const char *uuid)
+{
 	virDomainPtr domain = guest_find(uuid);
 	bool running = virDomainGetID(domain) != UINT_MAX;
 	for (uint32_t i = 0; !running && i < s->list->count; i++)
@@ -170,6 +199,18 @@ void machine_save(struct saver *s)
 		open_running(s, domain);
 	for (size_t i = 0; !running && i < s->count; i++)
 		save_open_idle(&s->sources[i]);
+}
+
+void machine_save(struct saver *s)
+{
+	const char *uuid = backup_text(s->request, "uuid");
+	release(uuid, 0);
+	/* This also proves that the repository is there, before the guest is disturbed. */
+	catalog_reach(s->request);
+	if (json_object_get(s->request, "definition") != NULL)
+		open_from_ledger(s);
+	else
+		open_defined(s, uuid);
 	save_note_time(s, clock_ms(CLOCK_REALTIME));
 	note_state(s);
 	save_write(s);
@@ -181,8 +222,7 @@ void machine_save(struct saver *s)
 
 json_t *machine_with_new_identity(const char *xml, const char *name)
 {
-	xmlDocPtr document =
-	    xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, XML_PARSE_NONET | XML_PARSE_NOBLANKS);
+	xmlDocPtr document = parse(xml);
 	if (document == NULL)
 		fail(DAMAGED "its definition is not XML");
 	edit_identity(document, name, true);
