@@ -15,10 +15,10 @@
 #define WRITTEN " written:"
 
 /* A link to the resource's name. Nothing says whether an unmanaged Secondary is current. */
-static const char *permit_path(uint64_t minor)
+static const char *permit_path(uint32_t minor)
 {
 	static char path[PATH_MAX];
-	say(path, sizeof path, RUN_FOLDER "/%llu.readable", (unsigned long long)minor);
+	say(path, sizeof path, RUN_FOLDER "/%u.readable", minor);
 	return path;
 }
 
@@ -63,7 +63,7 @@ static json_t *backing_of(const struct resource *resource)
 {
 	char pattern[64];
 	glob_t found;
-	say(pattern, sizeof pattern, "/sys/block/drbd%s/slaves/*", resource->minor);
+	say(pattern, sizeof pattern, "/sys/block/drbd%u/slaves/*", resource->row.minor);
 	if (glob(pattern, 0, NULL, &found) != 0 || found.gl_pathc != 1)
 		fail("%s is not exactly one device", pattern);
 	json_t *path = json_sprintf("/dev%s", strrchr(found.gl_pathv[0], '/'));
@@ -71,35 +71,25 @@ static json_t *backing_of(const struct resource *resource)
 	return path;
 }
 
-static json_int_t size_of(const struct resource *resource)
-{
-	char path[64];
-	say(path, sizeof path, "/sys/block/drbd%s/size", resource->minor);
-	json_t *sectors = json_load_file(path, JSON_DECODE_ANY, NULL);
-	json_int_t size_bytes = json_integer_value(sectors) * 512;
-	json_decref(sectors);
-	if (size_bytes <= 0)
-		fail("cannot read %s", path);
-	return size_bytes;
-}
-
 static json_t *describe(const struct resource *resource)
 {
 	const char *name = resource->row.name;
+	uint64_t size_bytes = device_bytes(resource->row.minor);
 	struct drbd_local local = local_state(resource);
 	const char *obstacle =
 	    local.primary ? "it was promoted meanwhile" : drbd_read_obstacle(&local);
+	if (obstacle == NULL && (size_bytes == 0 || note_exists(name, NOTE_SIZE)))
+		obstacle = "it does not have its full size yet";
 	if (obstacle != NULL)
 		return json_pack("{s:s++}", "obstacle", obstacle, ": essaim drbd show ", name);
 	return json_pack("{s:o, s:I, s:I}", "backing", backing_of(resource), "size",
-	                 size_of(resource), "written", written_to(name));
+	                 (json_int_t)size_bytes, "written", written_to(name));
 }
 
 static int locate(const struct resource *none, char **arguments)
 {
-	struct resource resource = {0};
-	const char *permit = permit_path(number_argument(arguments[0]));
-	say(resource.minor, sizeof resource.minor, "%s", arguments[0]);
+	struct resource resource = {.row.minor = (uint32_t)number_argument(arguments[0])};
+	const char *permit = permit_path(resource.row.minor);
 	json_t *answer =
 	    readlink(permit, resource.row.name, sizeof resource.row.name - 1) > 0
 		? describe(&resource)
