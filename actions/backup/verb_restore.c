@@ -365,7 +365,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 
 static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
 {
-	return is_in_place(context) ? vm_silence(context, node, why) : SILENCE_WAIT;
+	return (is_in_place(context) ? vm_silence : drbd_silence)(context, node, why);
 }
 
 static const struct verb_argument arguments[] = {

@@ -119,7 +119,7 @@ static const struct verb_step steps[] = {
 	{                                                                                          \
 		.noun = "volume", .verb = (name), DRBD_VERB(steps), .variant = "drbd",             \
 		.applies = applies, .plan = plan, .leg_rows = drbd_disks_reserve, .rows = rows,    \
-		.far_end = disks_far_end                                                           \
+		.far_end = disks_far_end, .silence = drbd_silence                                  \
 	}
 
 const struct verb verb_drbd_volume_copy = COPY_VERB("copy");

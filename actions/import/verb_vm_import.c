@@ -314,4 +314,5 @@ const struct verb verb_vm_import = {
     .plan = plan,
     .leg_rows = drbd_disks_reserve,
     .rows = rows,
+    .silence = drbd_silence,
 };

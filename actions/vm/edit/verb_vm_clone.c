@@ -345,5 +345,6 @@ const struct verb verb_vm_clone = {
     .plan = plan,
     .leg_rows = drbd_disks_reserve,
     .rows = rows,
+    .silence = drbd_silence,
     .far_end = disks_far_end,
 };

@@ -2,6 +2,7 @@
 
 #include "actions/backup/verb_backup.h"
 #include "actions/drbd/drbd_disks.h"
+#include "actions/drbd/verb_drbd.h"
 #include "actions/import/verb_vm_import.h"
 #include "actions/verbs.h"
 #include "actions/vm/replicas/vm_survivor.h"
@@ -225,7 +226,7 @@ static void a_stopped_guest_leaves_a_dead_host(void **state)
 static void no_copying_verb_waits_for_a_dead_host(void **state)
 {
 	const struct verb *const copying[] = {&verb_backup_restore, &verb_vm_clone, &verb_vm_import,
-	                                      &verb_vm_migrate_local};
+	                                      &verb_vm_migrate_local, &verb_drbd_volume_copy};
 	FOR_VARIANTS("dead silent")
 	{
 		lose_host();
