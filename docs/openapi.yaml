@@ -1355,7 +1355,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     patch:
       operationId: storageSet
-      summary: "change a storage's nodes, or whether it is shared"
+      summary: "change a storage's nodes or network, or whether it is shared"
       x-command: storage set
       x-role: admin
       parameters:
@@ -1370,6 +1370,7 @@ paths:
               properties:
                 "nodes": {"type": "string", "description": "the nodes that have the storage"}
                 "shared": {"type": "string", "enum": ["yes", "no"], "description": "dir, lvm: whether all its nodes access the same data"}
+                "network": {"type": "string", "description": "drbd: replicate over this network, or 'cluster' for the cluster addresses"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
@@ -2744,6 +2745,7 @@ paths:
                 "name": {"type": "string"}
                 "repair": {"type": "boolean", "description": "overwrite the differing blocks of one copy"}
                 "keep": {"type": "string", "description": "with --repair: the node with the correct copy; default: the Primary"}
+                "without_undo": {"type": "boolean", "description": "with --repair: do not save the differing blocks"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
@@ -2996,7 +2998,7 @@ paths:
   /v1/drbd/{name}/undo:
     post:
       operationId: drbdUndo
-      summary: "bring back what a recovery discarded, as separate volumes"
+      summary: "bring back what a recovery or a repair discarded"
       x-command: drbd undo
       x-role: admin
       parameters:
@@ -3009,7 +3011,8 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "discard": {"type": "boolean", "description": "delete the undo copies instead"}
+                "discard": {"type": "boolean", "description": "delete the undo copies and saved blocks instead"}
+                "keep": {"type": "string", "description": "undo a repair: write back the blocks that NODE saved"}
                 "confirm": {"type": "string", "description": "the name again, instead of typing it"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
@@ -4083,7 +4086,7 @@ components:
         name: {type: string}
         verdict:
           type: string
-          enum: [fine, resyncing, verifying, differs, connecting, diverged, disconnected, authentication, options,
+          enum: [fine, resyncing, verifying, stalled, differs, connecting, diverged, disconnected, authentication, options,
                  unrelated, split-brain, stale, degraded, empty, down, unknown, suspended]
         sentence: {type: string}
         well: {type: boolean}
@@ -4103,6 +4106,8 @@ components:
         verified: {type: string, format: date-time, nullable: true}
         differing: {type: integer}
         disconnected: {type: boolean}
+        missing: {type: array, items: {type: string}}
+        ends_compared: {type: boolean}
         problems:
           type: array
           items:

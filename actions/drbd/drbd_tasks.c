@@ -63,7 +63,10 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	clock_state(&p->stranded_since, is_stranded(s), s->now);
 	clock_state(&p->diverged_since, s->diverged, s->now);
 	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
-	p->unreadable &= !local->in_sync;
+	if (p->unreadable && (local->in_sync || self_outdated(s))) {
+		p->unreadable = false;
+		p->not_before[DRBD_TASK_RECONNECT] = 0;
+	}
 	if ((local->in_sync && s->now - p->attached_at >= DISK_PROBATION) ||
 	    (p->unreadable && local->primary))
 		p->attachments = 0;

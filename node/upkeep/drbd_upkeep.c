@@ -259,6 +259,20 @@ static void on_dropped(void *context, const struct hand_result *result)
 {
 }
 
+/* `drbd use-copy` has returned to the copy that this host's was to replace. */
+static void retire_if_abandoned(const struct engine_view *view, node_id self, struct drbd_row row)
+{
+	static struct command_line command; /* too large for the stack */
+	if (row.retired.node == 0 || view_known_as(view, row.retired.node) != self ||
+	    row.retired.outdated != 0)
+		return;
+	row.copies[row.retired_side] = row.retired;
+	command = (struct command_line){.program = PROGRAM_DRBD};
+	command_word(&command, "retire");
+	drbd_call_add(&command, &row, (int)row.retired_side);
+	drbd_upkeep_run(upkeep.body, &command, on_dropped, NULL);
+}
+
 /* A round can miss a row while the table changes, so the row is looked up again. */
 static void untrack_if_gone(const struct engine_view *view, node_id self, struct tracked *t)
 {
@@ -266,7 +280,10 @@ static void untrack_if_gone(const struct engine_view *view, node_id self, struct
 	if (t->name[0] == '\0' || t->job.resource != NULL || t->attach_job.resource != NULL ||
 	    t->adjust_job.resource != NULL || t->round == upkeep.round)
 		return;
-	bool managed = drbd_find(view, t->name, &row, NULL) && drbd_side_of(view, &row, self) >= 0;
+	bool recorded = drbd_find(view, t->name, &row, NULL);
+	bool managed = recorded && drbd_side_of(view, &row, self) >= 0;
+	if (recorded && !managed)
+		retire_if_abandoned(view, self, row);
 	const char *const words[] = {"drop-note", t->name};
 	const struct hand_request request = {
 	    .program = PROGRAM_DRBD, .count = 2, .arguments = words};

@@ -70,8 +70,8 @@ class DegradedPair(Pair):
                  f"{host} is missed", step=1)
 
     def declare_dead(self, host: str) -> None:
-        wait_for(lambda: self.essaim(f"node declare-dead {host} --confirm {host}", on="c", check=False).get("state") == "done",
-                 f"{host} is declared dead", step=2)
+        words = f"node declare-dead {host} --confirm {host}"
+        wait_for(lambda: "operation" in self.essaim(words, on="c", check=False), f"{host} is declared dead", step=2)
 
     def mapping(self, host: str) -> str:
         return "vg0-" + self.backing(host).rpartition("/")[2].replace("-", "--")

@@ -149,11 +149,14 @@ def old_copy_is_revived(pair: DegradedPair) -> None:
         start_guest(pair, "b")
         expect(pair.has("b", BAD, "precious", pair.device), "the old copy has the block that a cannot read")
         expect(pair.essaim("storage show mirror")["nodes"] == ["a", "b"], "its host is a node of the storage again")
+    wait_for(lambda: not pair.state("c", pair.name), "the abandoned copy is taken down", step=1)
+    found(pair, "DRBD_SPLIT_BRAIN")
+    stop_guest(pair, "b")
+    pair.essaim("drbd recover mirror/x --keep b")
     pair.healthy()
     pair.expect_equal()
     pair.essaim(found(pair, "DRBD_OLD_COPY"))
     expect(not volumes_on(pair, "c"), "the incomplete copy is deleted")
-    stop_guest(pair, "b")
 
 
 @case("drbd with a bad sector: only its requests fail, and a replacement keeps the old copy", lasts=240)

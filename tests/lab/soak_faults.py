@@ -153,7 +153,7 @@ def dead(site: SoakSite, names: list[str], _: str) -> Iterator[None]:
         declare = f"node declare-dead {names[0]} --confirm {names[0]}"
         for _attempt in range(10):
             time.sleep(2)
-            if site.ask(WITNESS, declare).get("state") == "done":
+            if "operation" in site.ask(WITNESS, declare):
                 break
         for words in ("volume extend mirror/web +1M", "volume create mirror/spare 4M"):
             site.ask(WITNESS, f"{words} --detach")

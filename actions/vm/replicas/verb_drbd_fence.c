@@ -16,8 +16,7 @@ struct copy {
 	struct drbd_row row;
 	uint64_t version;
 	int side;
-	bool revived; /* `row` is changed: the retired copy and its replacement have swapped places.
-	               */
+	bool revived; /* In `row`, the retired copy and its replacement have swapped places. */
 };
 
 static bool find_copy(const struct engine_view *view, const char *name, node_id node,
@@ -149,6 +148,16 @@ static bool is_newer(const struct engine_view *view, const struct copy *copy)
 	       (lineage == LINEAGE_SAME || lineage == LINEAGE_FIRST_NEWER);
 }
 
+/* DRBD 8.4 accepts a peer from any address, so only another secret keeps an abandoned copy out. */
+static void rotate_secret(char *secret)
+{
+	size_t length = strlen(secret);
+	char first = secret[0];
+	memmove(secret, secret + 1, length);
+	if (length > 0)
+		secret[length - 1] = first;
+}
+
 /* A replacement that was complete once is newer than the retired copy, even if it is outdated. */
 static bool find_usable_copy(const struct engine_view *view, const char *name, node_id node,
                              struct copy *out, struct step_why *why)
@@ -166,6 +175,7 @@ static bool find_usable_copy(const struct engine_view *view, const char *name, n
 	row->copies[out->side] = row->retired;
 	row->retired = replacement;
 	row->retired.outdated = 0;
+	rotate_secret(row->secret);
 	why->text[0] = '\0';
 	return true;
 }
