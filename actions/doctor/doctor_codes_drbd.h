@@ -88,7 +88,10 @@
 	     "essaim storage set {detail}   # only if the address has changed; or give another network") \
 	CODE(124, DRBD_OVERWRITTEN, STORAGE, WARNING, "a resync has overwritten {1} KiB of {detail} that differed between the copies", \
 	     "DRBD may have kept the wrong version. 'essaim drbd undo --keep' brings back either one.", \
-	     "essaim drbd verify {first}   # accepts the present data")
+	     "essaim drbd verify {first}   # accepts the present data") \
+	CODE(125, DRBD_WRITE_FAILED, STORAGE, ERROR, "a write of the machine '{detail}' on {about} has failed, so its disk may refuse all further writes", \
+	     "No copy could take the write. QEMU then distrusts the host's cache until it is restarted, even if the disks work again. A reboot inside the guest is not enough.", \
+	     "essaim vm stop {quoted}; essaim vm start {quoted}")
 /* clang-format on */
 
 #endif

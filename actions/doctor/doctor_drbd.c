@@ -61,7 +61,7 @@ static struct finding *add(struct problems *p, enum doctor_code code, node_id ab
 	    (struct finding){.code = code, .severity = code_info(code)->severity, .about = about};
 	if (code == DOCTOR_DRBD_ORPHANED)
 		say(finding->detail, sizeof finding->detail, "%s", reclaim_name(p->row));
-	else if (code == DOCTOR_DRBD_MACHINE_WAITS)
+	else if (code == DOCTOR_DRBD_MACHINE_WAITS || code == DOCTOR_DRBD_WRITE_FAILED)
 		say(finding->detail, sizeof finding->detail, "%s",
 		    machine_of(p->drbd->view, p->row));
 	else
@@ -91,10 +91,8 @@ static void add_if_address_is_lost(struct problems *p, node_id host, int side)
 }
 
 /* A name that would be cut could be another machine's. */
-static bool machine_waits(const struct problems *p, const struct drbd_local *local)
+static bool can_name_machine(const struct problems *p)
 {
-	if (!local->primary || !local->suspended || drbd_reaches_data(local))
-		return false;
 	const char *machine = machine_of(p->drbd->view, p->row);
 	return machine != NULL && strlen(machine) <= FACT_DETAIL_MAX;
 }
@@ -114,7 +112,7 @@ static void add_of_host(struct problems *p, node_id host, int side)
 	else if ((local.primary || (local.diskless && (local.peer_diskless || last_good))) &&
 	         !drbd_reaches_data(&local))
 		add(p, DOCTOR_DRBD_NO_DATA, host);
-	if (machine_waits(p, &local))
+	if (local.primary && local.suspended && !drbd_reaches_data(&local) && can_name_machine(p))
 		add(p, DOCTOR_DRBD_MACHINE_WAITS, host);
 	if (trouble.unreadable)
 		add(p, DOCTOR_DRBD_BAD_SECTOR, host)->numbers[0] = (int64_t)trouble.sector;
@@ -241,6 +239,20 @@ void doctor_drbd_pair(struct exam *exam, const char *resource, char out[FACT_DET
 	}
 }
 
+static bool write_has_failed(const struct patient *patient, const char *resource)
+{
+	for (uint32_t i = 0; i < 2 * patient->pair_count; i++) {
+		uint32_t position = patient->pairs[i / 2].holders[i % 2];
+		const struct drbd_holder *holder =
+		    position == NO_HOLDER ? NULL : &patient->holders[position];
+		if (holder != NULL && holder->node == patient->drbd->self &&
+		    holder->resource->trouble.write_failed &&
+		    strcmp(holder->resource->name, resource) == 0)
+			return true;
+	}
+	return false;
+}
+
 void doctor_drbd_rows(struct exam *exam)
 {
 	const struct patient_drbd *drbd = exam->patient->drbd;
@@ -258,6 +270,8 @@ void doctor_drbd_rows(struct exam *exam)
 		struct problems p = {drbd, &row, found, 0};
 		if (exam->patient->status->self_master)
 			add_of_row(&p);
+		if (write_has_failed(exam->patient, row.name) && can_name_machine(&p))
+			add(&p, DOCTOR_DRBD_WRITE_FAILED, drbd->self);
 		for (uint32_t i = 0; i < p.count; i++)
 			find_once(exam, &found[i]);
 		/* After a restore no host knows that it has a copy, so the master reports these. */

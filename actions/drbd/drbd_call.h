@@ -16,8 +16,8 @@
 #include "actions/drbd/drbd_rows.h"
 #include "actions/programs.h"
 
-#define DRBD_UNREADABLE_KEY "unreadable" /* `attach` and `reconnect` print it with a bad sector.   \
-	                                  */
+/* `attach` and `reconnect` print it with a bad sector. */
+#define DRBD_UNREADABLE_KEY "unreadable"
 #define DRBD_SAVED_FOLDER "/var/lib/drbd/essaim-saved"
 #define DRBD_SAVED_MAX (256U << 20) /* bytes of differing blocks that one verification saves */
 #define DRBD_RANGES_MAX 3000        /* characters; they pass through an operation's memo */

@@ -104,12 +104,27 @@ static enum drbd_word word_of(const char *text)
 	return DRBD_SAID_NOTHING;
 }
 
+static bool note_failed_write(struct drbd_seen *seen, const char *text)
+{
+	static const char prefix[] = "Buffer I/O error on dev drbd";
+	if (strncmp(text, prefix, sizeof prefix - 1) != 0 || strstr(text, " page write") == NULL)
+		return false;
+	const struct drbd_resource *r = drbd_resource_of_minor(seen, digits(text + sizeof prefix - 1));
+	if (r != NULL)
+		seen->resources[r - seen->resources].trouble.write_failed = true;
+	return r != NULL;
+}
+
 bool drbd_kernel_line(struct drbd_seen *seen, const char *line)
 {
 	const char *text = after_prefix(line);
 	struct drbd_resource *r = resource_meant(seen, text);
 	if (r == NULL)
-		return false;
+		return note_failed_write(seen, text);
+	if (r->trouble.write_failed && strstr(text, " role( ") != NULL) {
+		r->trouble.write_failed = false;
+		return true;
+	}
 	struct drbd_peer *p = peer_meant(r, text);
 	enum drbd_word word = word_of(text);
 	if (p != NULL && is_retried(text, p->said)) {

@@ -27,6 +27,7 @@ static size_t numbers_size(const char *record)
 static bool is_drbds(const char *text)
 {
 	return strncmp(text, "drbd ", 5) == 0 || strncmp(text, "drbd:", 5) == 0 ||
+	       strncmp(text, "Buffer I/O error on dev drbd", 28) == 0 ||
 	       (strncmp(text, "block drbd", 10) == 0 && is_digit(text[10]));
 }
 

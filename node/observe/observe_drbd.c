@@ -563,7 +563,7 @@ void drbd_watch_set_trouble(struct drbd_watch *w, const char *name, const struct
 {
 	struct drbd_resource *r = drbd_resource_named(&w->seen, name);
 	if (r == NULL || (r->trouble.stalled == trouble->stalled && r->trouble.unreadable == trouble->unreadable &&
-	                  r->trouble.sector == trouble->sector))
+	                  r->trouble.sector == trouble->sector && r->trouble.write_failed == trouble->write_failed))
 		return;
 	r->trouble = *trouble;
 	w->changed = true;

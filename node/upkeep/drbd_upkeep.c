@@ -232,12 +232,18 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 	if (s.holds_state)
 		state_volumes_watch();
 	struct drbd_watch *watch = storage_watch_of_drbd(upkeep.body->storage);
-	s.flow = drbd_flow_of(drbd_watch_resource(watch, row->name));
+	const struct drbd_resource *seen = drbd_watch_resource(watch, row->name);
+	s.flow = drbd_flow_of(seen);
 	enum drbd_task task = drbd_next_task(&s, &t->progress);
-	drbd_watch_set_trouble(watch, row->name,
-	                       &(struct drbd_trouble){t->progress.stall.stalled,
-	                                              t->progress.unreadable,
-	                                              t->progress.unreadable ? t->bad_sector : 0});
+	bool has_stopped = t->progress.used_at != 0 && !s.machine_runs;
+	const struct drbd_trouble trouble = {
+	    .stalled = t->progress.stall.stalled,
+	    .unreadable = t->progress.unreadable,
+	    .sector = t->progress.unreadable ? t->bad_sector : 0,
+	    .write_failed = seen != NULL && seen->trouble.write_failed && !has_stopped,
+	};
+	if (seen != NULL)
+		drbd_watch_set_trouble(watch, row->name, &trouble);
 	if (task >= DRBD_TASK_BUILD_PEER) {
 		request(view, &s, task);
 		drbd_task_failed(&t->progress, task, s.now); /* unless the row changes */

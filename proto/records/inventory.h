@@ -200,6 +200,7 @@ struct drbd_trouble {
 	bool stalled;    /* Replication has timed out or made no progress, and is not in sync since. */
 	bool unreadable; /* This is the last good copy, and it has a bad sector. */
 	uint64_t sector; /* the first such, in units of 512 bytes */
+	bool write_failed; /* A cached write has failed. QEMU then fails all writes until it is restarted. */
 };
 
 struct drbd_resource {

@@ -5,10 +5,24 @@ import re
 from typing import Any, Iterator
 
 from drbd_fencing import Pair
-from site_of import expect, wait_for
+from site_of import SOCKET, expect, wait_for
 
 BLOCK = 4096
 MIB = 1 << 20
+
+
+@contextlib.contextmanager
+def bad_block(host: Any, volume: str, block: int) -> Iterator[None]:
+    """Every read and write of that block of the logical volume fails."""
+    first = block * 8
+    table = host.sh(f"dmsetup table {volume}").strip()
+    _, length, _, disk, start = table.split()
+    before = f"0 {first} linear {disk} {start}\n" if first else ""
+    after = f"{first + 8} {int(length) - first - 8} linear {disk} {int(start) + first + 8}"
+    load = f"dmsetup load {volume} && dmsetup resume {volume}"
+    host.sh(f"echo '{before}{first} 8 error\n{after}' | {load}")
+    yield
+    host.sh(f"echo '{table}' | {load}")
 
 
 class DegradedPair(Pair):
@@ -70,23 +84,14 @@ class DegradedPair(Pair):
                  f"{host} is missed", step=1)
 
     def declare_dead(self, host: str) -> None:
-        words = f"node declare-dead {host} --confirm {host}"
-        wait_for(lambda: "operation" in self.essaim(words, on="c", check=False), f"{host} is declared dead", step=2)
+        command = f"essaim --socket {SOCKET} node declare-dead {host} --confirm {host}"
+        wait_for(lambda: self.site["c"].try_(command)[0] == 0, f"{host} is declared dead", step=2)
 
     def mapping(self, host: str) -> str:
         return "vg0-" + self.backing(host).rpartition("/")[2].replace("-", "--")
 
-    @contextlib.contextmanager
-    def bad_block(self, host: str, block: int) -> Iterator[None]:
-        """Every read and write of that block of the backing volume fails."""
-        name, first = self.mapping(host), block * 8
-        table = self.sh(host, f"dmsetup table {name}")
-        _, length, _, disk, start = table.split()
-        damaged = (f"0 {first} linear {disk} {start}\n{first} 8 error\n"
-                   f"{first + 8} {int(length) - first - 8} linear {disk} {int(start) + first + 8}")
-        self.sh(host, f"echo '{damaged}' | dmsetup load {name} && dmsetup resume {name}")
-        yield
-        self.sh(host, f"echo '{table}' | dmsetup load {name} && dmsetup resume {name}")
+    def bad_block(self, host: str, block: int) -> contextlib.AbstractContextManager[None]:
+        return bad_block(self.site[host], self.mapping(host), block)
 
     @contextlib.contextmanager
     def writer(self, host: str) -> Iterator[None]:

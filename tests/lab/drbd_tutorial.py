@@ -11,6 +11,7 @@ import tempfile
 from pathlib import Path
 
 from case import case
+from degraded_site import bad_block
 from machines_real import running
 from site_of import expect, wait_for
 from uefi_tpm import UNUSED_BLOCK, VARIABLES, endorsement_key, prepare_host
@@ -262,3 +263,25 @@ def power_cut(new_site):
     for part in (form, start_web, migrate_web, cut_link_while_migrating, migrate_on_classic_stack, lose_a_generation,
                  start_db, create_win, start_win, cut_power, boot_again, move_onto_mirror, shut_down):
         part(site)
+
+
+@case("drbd under a real guest: it outlives a bad sector on the last copy, and a failed write is reported", lasts=400)
+def bad_sectors(new_site):
+    site = new_site(count=3, whole="ab").boot()
+    site.at_once(prepare, "ab")
+    form(site)
+    start_web(site)
+    a = site["a"]
+    volume = a.sh("dmsetup ls | grep -o 'vg0-essaim[^[:space:]]*'").strip()
+    site["b"].power_off()
+    wait_for(lambda: "outdated     b" in a.try_("essaim drbd show mirror/web")[1], "b's copy is outdated", step=2)
+    with bad_block(a, volume, 100):
+        status, said = a.try_("dd if=/dev/essaim/mirror/web of=/dev/null bs=4k skip=100 count=1 iflag=direct", limit=120)
+        expect(status == 1, f"the read fails: {said}")
+        await_writes(a, "web")
+    with bad_block(a, volume, 0):
+        found(site, "DRBD_WRITE_FAILED", "essaim vm stop web; essaim vm start web")
+    essaim(site, "vm stop web")
+    wait_for(lambda: a.try_("essaim vm start web --timeout 120s", limit=600)[0] == 0, "web starts", 300, 5)
+    await_writes(a, "web")
+    wait_for(lambda: "DRBD_WRITE_FAILED" not in a.try_("essaim doctor")[1], "the finding ends", step=2)

@@ -150,11 +150,12 @@ def power_cut(site: SoakSite, names: list[str], _: str) -> Iterator[None]:
 def dead(site: SoakSite, names: list[str], _: str) -> Iterator[None]:
     """The host is off and declared dead, and the administrator works with one copy."""
     with power_cut(site, names, ""):
-        declare = f"node declare-dead {names[0]} --confirm {names[0]}"
+        declare = f"node declare-dead {names[0]} --confirm {names[0]} --detach"
         for _attempt in range(10):
             time.sleep(2)
             if "operation" in site.ask(WITNESS, declare):
                 break
+        time.sleep(2)
         for words in ("volume extend mirror/web +1M", "volume create mirror/spare 4M"):
             site.ask(WITNESS, f"{words} --detach")
         yield

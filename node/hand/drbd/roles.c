@@ -35,7 +35,9 @@ static void note_for_shutdown(const struct resource *resource)
 	static struct command_line call;
 	char path[PATH_MAX];
 	struct drbd_row row = resource->row;
-	row.copies[0].outdated = row.copies[1].outdated = 0; /* the note is not kept up to date */
+	/* The marks would not be kept up to date, but a missing copy is not valid without one. */
+	for (int side = 0; side < 2; side++)
+		row.copies[side].outdated = row.copies[side].missing;
 	call.input_size = 0;
 	drbd_call_add(&call, &row, side_of(resource));
 	say(path, sizeof path, FENCE_FOLDER "/%s.row", resource->row.name);

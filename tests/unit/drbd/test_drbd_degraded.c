@@ -170,6 +170,24 @@ static void failed_requests_are_read_from_the_log(void **state)
 	    drbd_io_error_parse("4,9,9,-;block drbd1000: local READ IO error sector ", &error));
 }
 
+static void a_failed_write_is_noted_until_the_role_changes(void **state)
+{
+	static struct drbd_seen seen = {.resource_count = 1};
+	struct drbd_resource *r = &seen.resources[0];
+	*r = (struct drbd_resource){.volume_count = 1, .volumes = {{.minor = 1000}}};
+	drbd_kernel_line(&seen,
+	                 "Buffer I/O error on dev drbd1000, logical block 4, async page read");
+	drbd_kernel_line(&seen,
+	                 "Buffer I/O error on dev drbd100, logical block 4, lost async page write");
+	assert_false(r->trouble.write_failed);
+	drbd_kernel_line(
+	    &seen, "Buffer I/O error on dev drbd1000, logical block 4, lost async page write");
+	drbd_kernel_line(&seen, "block drbd1000: peer( Unknown -> Secondary )");
+	assert_true(r->trouble.write_failed);
+	drbd_kernel_line(&seen, "block drbd1000: role( Primary -> Secondary )");
+	assert_false(r->trouble.write_failed);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -182,6 +200,7 @@ int main(void)
 	    cmocka_unit_test_setup(only_a_removal_that_was_ordered_is_finished, set_up),
 	    cmocka_unit_test_setup(a_changed_row_is_applied_once, set_up),
 	    cmocka_unit_test_setup(failed_requests_are_read_from_the_log, set_up),
+	    cmocka_unit_test(a_failed_write_is_noted_until_the_role_changes),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
