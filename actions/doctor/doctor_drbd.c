@@ -4,6 +4,7 @@
 
 #include "actions/doctor/doctor_inside.h"
 #include "actions/drbd/drbd_fence.h"
+#include "actions/drbd/split_state.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_rows.h"
@@ -114,7 +115,7 @@ static void add_of_host(struct problems *p, node_id host, int side)
 		add(p, DOCTOR_DRBD_NO_DATA, host);
 	if (local.primary && local.suspended && !drbd_reaches_data(&local) && can_name_machine(p))
 		add(p, DOCTOR_DRBD_MACHINE_WAITS, host);
-	if (trouble.unreadable)
+	if (trouble.unreadable && unmarked)
 		add(p, DOCTOR_DRBD_BAD_SECTOR, host)->numbers[0] = (int64_t)trouble.sector;
 	/* Its advice is to replace the copy, which must not be the last good one. */
 	else if (local.diskless && !last_good)
@@ -158,7 +159,8 @@ static void add_of_row(struct problems *p)
 		bool member = drbd_member(view, row, side, &host);
 		if (member && row->copies[side].missing)
 			add(p, DOCTOR_DRBD_COPY_MISSING, host.id);
-		if (member && row->retired.node != 0 && (int)row->retired_side == side)
+		if (member && row->retired.node != 0 && (int)row->retired_side == side &&
+		    drbd_split_of(view, row) < DRBD_SPLIT_DIVERGED)
 			add(p, DOCTOR_DRBD_OLD_COPY, host.id);
 		overwritten &=
 		    member && drbd_local_of(drbd_reported(view, host.id, row->name)).in_sync;

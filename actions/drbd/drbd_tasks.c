@@ -63,7 +63,7 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	clock_state(&p->stranded_since, is_stranded(s), s->now);
 	clock_state(&p->diverged_since, s->diverged, s->now);
 	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
-	if (p->unreadable && (local->in_sync || self_outdated(s))) {
+	if (p->unreadable && local->in_sync) {
 		p->unreadable = false;
 		p->not_before[DRBD_TASK_RECONNECT] = 0;
 	}

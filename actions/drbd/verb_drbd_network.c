@@ -44,6 +44,13 @@ static int check_resource(const struct engine_view *view, const struct drbd_row 
 		    why, -EBUSY,
 		    "the replacement of '%s/%s' is not finished: essaim help drbd replace",
 		    row->storage, row->volume);
+	/* Without a connection no repair is possible, and the saved blocks have to do. */
+	struct drbd_local local = drbd_local_of(drbd_reported(view, hosts[0], row->name));
+	if (row->differing > 0 && local.connected && !local.in_sync)
+		return DRBD_REFUSE(why, -EBUSY,
+		                   "reconnecting would overwrite blocks that differ: essaim drbd "
+		                   "verify %s/%s --repair --keep NODE",
+		                   row->storage, row->volume);
 	return 0;
 }
 

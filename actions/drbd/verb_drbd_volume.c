@@ -250,6 +250,15 @@ static bool remove_rows(CONTEXT, enum operation_state state, struct verb_changes
 	if (!drbd_volume_resource(context, &row, &version, why) ||
 	    !verb_volume_remove.rows(context, state, out, why))
 		return false;
+	struct engine_member third;
+	if (row.retired.node != 0 &&
+	    view_member_by_id(context->view, view_known_as(context->view, row.retired.node),
+	                      &third) &&
+	    drbd_side_of(context->view, &row, third.id) < 0)
+		verdict_why(why, STEP_OK,
+		            "an unfinished replacement has left a copy on %s; delete it there with "
+		            "'lvremove %s'",
+		            third.name, row.retired.backing);
 	return skipped_copy(context, &row) < 0 ? drbd_change(out, &row, true, version)
 	                                       : keep_rest(context, &row, version, out, why);
 }

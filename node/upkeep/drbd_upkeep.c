@@ -122,11 +122,11 @@ static void note_disk(struct tracked *t, enum drbd_task task, const struct hand_
 	char sector[24];
 	if (task != DRBD_TASK_ATTACH_DISK && task != DRBD_TASK_RECONNECT)
 		return;
-	bool reported =
+	bool answered =
 	    result->out.size > 0 &&
-	    memo_get((const char *)result->out.data, DRBD_UNREADABLE_KEY, sector, sizeof sector) &&
-	    decimal_parse(sector, INT64_MAX, &t->bad_sector);
-	if (reported || tool_well(result))
+	    memo_get((const char *)result->out.data, DRBD_UNREADABLE_KEY, sector, sizeof sector);
+	bool reported = answered && decimal_parse(sector, INT64_MAX, &t->bad_sector);
+	if (answered || tool_well(result))
 		t->progress.unreadable = reported;
 	/* The helper may have left the mappings of node/hand/drbd/bad_sector.c behind. */
 	t->progress.adjust_due |= task == DRBD_TASK_ATTACH_DISK && !tool_well(result) &&

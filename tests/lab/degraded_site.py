@@ -12,15 +12,17 @@ MIB = 1 << 20
 
 
 @contextlib.contextmanager
-def bad_block(host: Any, volume: str, block: int) -> Iterator[None]:
-    """Every read and write of that block of the logical volume fails."""
-    first = block * 8
+def bad_block(host: Any, volume: str, *blocks: int) -> Iterator[None]:
+    """Every read and write of those blocks of the logical volume fails. They must ascend."""
     table = host.sh(f"dmsetup table {volume}").strip()
     _, length, _, disk, start = table.split()
-    before = f"0 {first} linear {disk} {start}\n" if first else ""
-    after = f"{first + 8} {int(length) - first - 8} linear {disk} {int(start) + first + 8}"
+    damaged, at = "", 0
+    for end in [block * 8 for block in blocks] + [int(length)]:
+        damaged += f"{at} {end - at} linear {disk} {int(start) + at}\n" if end > at else ""
+        damaged += f"{end} 8 error\n" if end < int(length) else ""
+        at = end + 8
     load = f"dmsetup load {volume} && dmsetup resume {volume}"
-    host.sh(f"echo '{before}{first} 8 error\n{after}' | {load}")
+    host.sh(f"printf '{damaged}' | {load}")
     yield
     host.sh(f"echo '{table}' | {load}")
 
@@ -90,8 +92,8 @@ class DegradedPair(Pair):
     def mapping(self, host: str) -> str:
         return "vg0-" + self.backing(host).rpartition("/")[2].replace("-", "--")
 
-    def bad_block(self, host: str, block: int) -> contextlib.AbstractContextManager[None]:
-        return bad_block(self.site[host], self.mapping(host), block)
+    def bad_block(self, host: str, *blocks: int) -> contextlib.AbstractContextManager[None]:
+        return bad_block(self.site[host], self.mapping(host), *blocks)
 
     @contextlib.contextmanager
     def writer(self, host: str) -> Iterator[None]:

@@ -6,7 +6,7 @@ from case import case
 from degraded_site import BLOCK, MIB, DegradedPair, found
 from drbd_fencing import stop_daemon
 from drbd_healing import await_notes_removed, start_guest, stop_guest
-from site_of import expect, wait_for
+from site_of import LOG, expect, wait_for
 
 BAD = 700
 
@@ -108,6 +108,31 @@ def bad_sector_on_the_last_copy(pair: DegradedPair) -> None:
     stop_guest(pair, "a")
 
 
+def older_copy_is_chosen(pair: DegradedPair) -> None:
+    """Nobody has read the second bad sector."""
+    pair.create("mirror/y", "2M")
+    start_guest(pair, "a")
+    pair.put("a", 400, "older")
+    pair.cut()
+    pair.put("a", 5, "newer")
+    with pair.bad_block("a", 100, 400):
+        request_fails(pair, f"if={pair.device} of=/dev/null skip=100 iflag=direct")
+        wait_for(lambda: f"{pair.name}': cannot connect" in pair.sh("a", f"cat {LOG}"), "the next probe is minutes away")
+    with pair.bad_block("a", 400):
+        pair.site["b"].link(1, True)
+        pair.essaim(found(pair, "DRBD_BAD_SECTOR", "sector 800 "))
+        found(pair, "DRBD_BAD_SECTOR", "sector 3200 ")
+        stop_guest(pair, "a")
+        pair.essaim("drbd use-copy mirror/y --node b --confirm mirror/y")
+        pair.essaim("drbd connect mirror/y", check=False)
+        found(pair, "DRBD_SPLIT_BRAIN")
+        expect(pair.state("b", pair.name)["disk"] == "UpToDate" and not pair.has("b", 5, "newer"), "b is untouched")
+    pair.essaim("drbd recover mirror/y --keep b")
+    pair.healthy()
+    pair.expect_block(400, "older")
+    pair.expect_equal()
+
+
 def replacement_compares_first(pair: DegradedPair) -> None:
     old = pair.backing("b")
     with pair.bad_block("a", BAD):
@@ -163,7 +188,7 @@ def old_copy_is_revived(pair: DegradedPair) -> None:
 def bad_sectors(new_site: Any) -> None:
     pair = DegradedPair(new_site)
     for part in (bad_sector_on_the_last_copy, replacement_compares_first, failed_replacement_is_resumed,
-                 old_copy_is_revived):
+                 old_copy_is_revived, older_copy_is_chosen):
         part(pair)
 
 
@@ -176,6 +201,7 @@ def repair_keeps_either_side(pair: DegradedPair) -> None:
     pair.put("a", 30, "damaged", pair.backing("a"))
     pair.site.refused("a", "drbd verify mirror/web", f"differ at byte {30 * BLOCK}; both versions are saved")
     pair.site.refused("a", "drbd replace mirror/web --node b --with b", "--repair --keep NODE")
+    pair.site.refused("a", "storage set mirror --network cluster", "--repair --keep NODE")
     with pair.writer("a"):
         pair.essaim(found(pair, "DRBD_DIFFERS", "--keep NODE").replace("NODE", "b"))
     pair.healthy()

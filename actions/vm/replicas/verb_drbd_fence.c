@@ -180,6 +180,13 @@ static bool find_usable_copy(const struct engine_view *view, const char *name, n
 	return true;
 }
 
+static bool other_copy_has_bad_sector(const struct engine_view *view, const struct copy *copy)
+{
+	const struct drbd_resource *seen = drbd_reported(
+	    view, view_known_as(view, copy->row.copies[1 - copy->side].node), copy->row.name);
+	return seen != NULL && seen->trouble.unreadable;
+}
+
 static bool other_copy_is_away(const struct engine_view *view, const struct copy *copy,
                                struct step_why *why)
 {
@@ -195,8 +202,7 @@ static bool other_copy_is_away(const struct engine_view *view, const struct copy
 		return false;
 	}
 	struct drbd_local there = drbd_local_of(drbd_reported(view, peer.id, copy->row.name));
-	const struct drbd_resource *seen = drbd_reported(view, peer.id, copy->row.name);
-	bool damaged = copy->revived || (seen != NULL && seen->trouble.unreadable);
+	bool damaged = copy->revived || other_copy_has_bad_sector(view, copy);
 	if (!there.primary &&
 	    (there.disk < DRBD_DISK_CONSISTENT || damaged || is_newer(view, copy)))
 		return true;
@@ -252,9 +258,13 @@ static bool find_chosen(CONTEXT, struct copy *out, struct step_why *why)
 static BUILD(revive_copy)
 {
 	struct copy copy;
-	return find_chosen(context, &copy, why) &&
-	       drbd_call(context, PROGRAM_DRBD, copy.revived ? "revive" : "use-copy", &copy.row,
-	                 out, why);
+	if (!find_chosen(context, &copy, why))
+		return false;
+	bool damaged = view_level(context->view) >= DRBD_DEGRADED_LEVEL &&
+	               other_copy_has_bad_sector(context->view, &copy);
+	const char *word = damaged ? "prefer-copy" : "use-copy";
+	return drbd_call(context, PROGRAM_DRBD, copy.revived ? "revive" : word, &copy.row, out,
+	                 why);
 }
 
 /* During a replacement, the volumes of a storage are on three hosts. */

@@ -39,6 +39,8 @@
 #define SETTLE_MS 300
 #define RETRY_MS 2 /* until DRBD has repeated a failed read */
 #define SUSPEND_PATIENCE (10 * SECOND)
+#define SCAN_CHUNK (4 << 20)
+#define SCAN_TIME (10 * SECOND)
 #define DRBD_MAJOR 147
 #define GUEST_CGROUPS "/sys/fs/cgroup/{machine.slice/*.scope,*/*/lxc.payload.*,*/*/*/lxc.payload.*}"
 
@@ -316,6 +318,7 @@ bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
 	/* The request waits on the other host, and a disconnection would not end it. */
 	if (local.peer_primary)
 		return false;
+	note_remove(name, NOTE_SCANNED);
 	note_try_write(name, NOTE_UNREADABLE, bad.offsets[0]);
 	if (local.connected && !local.peer_diskless) /* The other copy is known to be incomplete. */
 		resource_forget_failure(resource);
@@ -332,18 +335,54 @@ bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
 	return true;
 }
 
+static void require_readable(const struct resource *resource, uint64_t offset)
+{
+	if (is_readable(resource, offset))
+		return;
+	note_try_write(resource->row.name, NOTE_UNREADABLE, offset);
+	report(offset);
+	refuse(
+	    "sector %llu of this copy cannot be read, so a resync would fail: essaim drbd show %s",
+	    (unsigned long long)offset / 512, resource->row.name);
+}
+
+/* The resource is locked meanwhile, so a large volume takes several calls. */
+static void scan(const struct resource *resource)
+{
+	static _Alignas(BITMAP_BLOCK) uint8_t chunk[SCAN_CHUNK];
+	const char *name = resource->row.name;
+	instant until = monotonic_now() + SCAN_TIME;
+	uint64_t size = backing_recorded_size(resource);
+	if (size == 0)
+		refuse("cannot read DRBD's metadata on %s", resource->own->backing);
+	for (uint64_t at = note_value(name, NOTE_SCANNED); at < size; at += sizeof chunk) {
+		uint64_t length = size - at < sizeof chunk ? size - at : sizeof chunk;
+		if (monotonic_now() > until) {
+			note_write(name, NOTE_SCANNED, at);
+			puts(DRBD_UNREADABLE_KEY "=none");
+			refuse("searching for further bad sectors first, %u%% done",
+			       (unsigned)(100 * at / size));
+		}
+		if (disk_read(resource->own->backing, at, length, chunk))
+			continue;
+		note_try_write(name, NOTE_SCANNED, at);
+		for (uint64_t offset = at; offset < at + length; offset += BITMAP_BLOCK)
+			require_readable(resource, offset);
+	}
+}
+
+void bad_sector_forget(const struct resource *resource)
+{
+	note_remove(resource->row.name, NOTE_UNREADABLE);
+	note_remove(resource->row.name, NOTE_SCANNED);
+}
+
+/* The ledger's marks do not matter here, because DRBD chooses the source by generations. */
 void bad_sector_refuse_resync(const struct resource *resource)
 {
-	const char *name = resource->row.name;
-	if (!note_exists(name, NOTE_UNREADABLE))
+	if (!note_exists(resource->row.name, NOTE_UNREADABLE))
 		return;
-	uint64_t offset = note_value(name, NOTE_UNREADABLE);
-	if (resource->own->outdated != 0 || is_readable(resource, offset)) {
-		note_remove(name, NOTE_UNREADABLE);
-		return;
-	}
-	report(offset);
-	refuse("sector %llu of the last good copy cannot be read, so a resync would fail: essaim "
-	       "drbd show %s",
-	       (unsigned long long)offset / 512, name);
+	require_readable(resource, note_value(resource->row.name, NOTE_UNREADABLE));
+	scan(resource);
+	bad_sector_forget(resource);
 }

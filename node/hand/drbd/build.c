@@ -151,7 +151,7 @@ static void unconfigure(const struct resource *resource)
 	require_unused(resource);
 	end_restore_size(resource);
 	resource_down(resource);
-	note_remove(resource->row.name, NOTE_UNREADABLE);
+	bad_sector_forget(resource);
 	resource_file_remove(resource);
 }
 

@@ -55,6 +55,8 @@ bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
 bool bad_sector_finish(const struct resource *resource);
 /* Refuses while that sector is unreadable, because a resync would only ruin the other copy. */
 void bad_sector_refuse_resync(const struct resource *resource);
+/* The copy has been replaced, or overwritten by a resync. */
+void bad_sector_forget(const struct resource *resource);
 
 /* ---- netlink.c ---- */
 

@@ -71,6 +71,7 @@ enum note {
 	NOTE_SIZE,       /* the device's size while bitmap_end.c has shortened it */
 	NOTE_UNUSED,     /* a generation since which nobody has written to this copy alone */
 	NOTE_UNREADABLE, /* the offset of a bad block on the last good copy */
+	NOTE_SCANNED,    /* So many bytes of that copy have been read since. */
 	NOTES
 };
 

@@ -169,6 +169,8 @@ static int local_io_error(const struct resource *none, char **arguments)
 static int forget_failure(const struct resource *resource, char **arguments)
 {
 	const char *name = resource->row.name;
+	if (note_exists(name, NOTE_UNREADABLE) && resource_lock(resource).in_sync)
+		bad_sector_forget(resource);
 	if (!resource_has_failed(resource))
 		return DRBD_EXIT_DONE;
 	struct drbd_local local = resource_lock(resource);

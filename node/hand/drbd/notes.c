@@ -14,10 +14,8 @@
 static const char *note_path(const char *name, enum note note)
 {
 	static const char *const suffixes[NOTES] = {
-	    [NOTE_FAILED] = "failed",
-	    [NOTE_SIZE] = "size",
-	    [NOTE_UNUSED] = "unused",
-	    [NOTE_UNREADABLE] = "unreadable",
+	    [NOTE_FAILED] = "failed",         [NOTE_SIZE] = "size",       [NOTE_UNUSED] = "unused",
+	    [NOTE_UNREADABLE] = "unreadable", [NOTE_SCANNED] = "scanned",
 	};
 	static char path[PATH_MAX];
 	say(path, sizeof path, STATE_FOLDER "/%s.%s", name, suffixes[note]);

@@ -297,6 +297,9 @@ void resource_connect(const struct resource *resource, bool shared)
 		refuse("the other copy has not been built yet: essaim drbd show %s", name);
 	end_restore_size(resource);
 	bad_sector_refuse_resync(resource);
+	if (resource->row.least_size != 0 &&
+	    backing_is_too_small(resource, resource->row.least_size))
+		refuse("this copy must first grow, and needs room for that: vgs");
 	if (resource->own->address[0] != '\0' && !host_has_address(resource->own->address))
 		refuse("no interface has the address %s", resource->own->address);
 	if (nine)

@@ -295,20 +295,25 @@ static int use_copy(const struct resource *resource, char **arguments)
 	return demote(resource, arguments);
 }
 
-/* The row names the retired copy as this host's. Its new generation keeps DRBD from overwriting it.
- */
+/* The other copy is damaged but newer. A new generation keeps DRBD from overwriting this one. */
+static int prefer_copy(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (local.disk > DRBD_DISK_OUTDATED && !local.connected && !local.primary)
+		run(WORDS("drbdadm", "outdate", resource->row.name));
+	return use_copy(resource, arguments);
+}
+
+/* The row names the retired copy as this host's. */
 static int revive(const struct resource *resource, char **arguments)
 {
-	const char *name = resource->row.name;
 	resource_lock(resource);
 	resource_activate(resource);
 	backing_require_readable(resource);
 	if (resource_file_is_ours(resource))
 		resource_down(resource);
 	resource_up_alone(resource);
-	if (drbd_local_of(resource_report(name)).disk > DRBD_DISK_OUTDATED)
-		run(WORDS("drbdadm", "outdate", name));
-	return use_copy(resource, arguments);
+	return prefer_copy(resource, arguments);
 }
 
 static int rewind_generation(const struct resource *resource, char **arguments)
@@ -461,6 +466,7 @@ const struct helper_word role_words[] = {
     {.name = "fail-io", .run = fail_io},
     {.name = "demote", .run = demote},
     {.name = "use-copy", .run = use_copy},
+    {.name = "prefer-copy", .run = prefer_copy},
     {.name = "revive", .run = revive},
     {.name = "rewind", .run = rewind_generation},
     {.name = "hold-off", .run = hold_off},
