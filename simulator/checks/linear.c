@@ -74,7 +74,7 @@ static bool apply(const struct operation *op, struct row_state *s)
 /* ---- the list of calls and returns ---- */
 
 struct mark {
-	uint64_t at;
+	uint64_t at, rank;
 	uint32_t operation;
 	bool returns;
 	struct mark *previous, *next, *match; /* match: a call's return */
@@ -116,6 +116,22 @@ static void unlift(struct mark *call)
 	relink_mark(call);
 }
 
+/*
+ * Versions only rise, so their order is nearly always the answer. A put of unknown outcome takes the
+ * version of a get that found its value; if there is none, it is tried last.
+ */
+static uint64_t rank_of(const struct history *h, const struct operation *op)
+{
+	if (op->kind == LINEAR_CONFLICT)
+		return 0;
+	if (op->end != LINEAR_UNKNOWN)
+		return 3 * op->version + (op->kind == LINEAR_GET);
+	for (const struct operation *read = h->list; read < h->list + h->count; read++)
+		if (read->kind == LINEAR_GET && read->version && read->value == op->value)
+			return 3 * read->version + 2;
+	return UINT64_MAX;
+}
+
 /* marks[0] is the head. */
 static struct mark *make_marks(const struct history *h)
 {
@@ -124,7 +140,7 @@ static struct mark *make_marks(const struct history *h)
 	uint32_t count = 1;
 	assert(marks && calls);
 	for (uint32_t i = 0; i < h->count; i++) {
-		marks[count++] = (struct mark){.at = h->list[i].begin, .operation = i};
+		marks[count++] = (struct mark){.at = h->list[i].begin, .rank = rank_of(h, &h->list[i]), .operation = i};
 		if (h->list[i].end != LINEAR_UNKNOWN)
 			marks[count++] = (struct mark){
 				.at = h->list[i].end, .operation = i, .returns = true};
@@ -228,27 +244,43 @@ static struct mark *retreat(struct search *s)
 	s->set -= member(step->call);
 	s->returned -= step->call->match != NULL;
 	unlift(step->call);
-	return step->call->next;
+	return step->call;
+}
+
+static bool ranks_before(const struct mark *a, const struct mark *b)
+{
+	return a->rank != b->rank ? a->rank < b->rank : a < b;
+}
+
+/* The call to try after `tried` (NULL: the first). If none is left, the earliest return. */
+static struct mark *next_choice(const struct search *s, const struct mark *tried)
+{
+	struct mark *best = NULL, *m = s->head->next;
+	for (; !m->returns; m = m->next)
+		if ((!tried || ranks_before(tried, m)) && (!best || ranks_before(m, best)))
+			best = m;
+	return best ? best : m;
 }
 
 static enum linear_verdict search(struct search *s, uint32_t returns)
 {
-	struct mark *at = s->head->next;
+	struct mark *tried = NULL;
 	for (uint32_t steps = 0; s->returned < returns; steps++) {
 		if (steps == LINEAR_STEPS)
 			return LINEAR_UNDECIDED;
-		if (at && !at->returns) {
-			at = advance(s, at) ? s->head->next : at->next;
+		struct mark *at = next_choice(s, tried);
+		if (!at->returns) {
+			tried = advance(s, at) ? NULL : at;
 			continue;
 		}
 		/* Whoever returns here was not linearized before: some earlier choice was wrong. */
-		if (at && s->depth >= s->deepest) {
+		if (s->depth >= s->deepest) {
 			s->deepest = s->depth;
 			s->stuck = at->operation;
 		}
 		if (!s->depth)
 			return LINEAR_NO;
-		at = retreat(s);
+		tried = retreat(s);
 	}
 	return LINEAR_YES;
 }

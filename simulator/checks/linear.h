@@ -5,7 +5,7 @@
  * may take effect at any time after it began, or never. The search is Wing and Gong's (1993) with
  * Lowe's memory (2017): linearize minimal operations depth first, and never visit the same set of
  * linearized operations in the same state twice. Bounded by LINEAR_STEPS; beyond it the verdict is
- * UNDECIDED, which is no violation but is counted.
+ * UNDECIDED, which fails the run.
  */
 #ifndef ESSAIM_CHECK_LINEAR_H
 #define ESSAIM_CHECK_LINEAR_H

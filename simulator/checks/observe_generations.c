@@ -130,12 +130,21 @@ bool observe_founds(struct world *w, const struct machine *m, const struct now *
 
 /* ---- at the end ---- */
 
+static void require_decision(struct world *w, enum linear_verdict verdict, uint32_t place, uint32_t key)
+{
+	if (verdict != LINEAR_UNDECIDED)
+		return;
+	w->observe.undecided++;
+	world_violation(w, "linear", "row %u: no order of its operations in generation %u was found in %d steps",
+	                key, place, LINEAR_STEPS);
+}
+
 static void judge_founding(struct world *w, uint32_t place, uint32_t key)
 {
 	const struct generations *seen = &w->observe.generations.seen;
 	const struct written *row = &seen->list[place].founding.rows[key];
 	enum linear_verdict verdict = generations_founding(seen, place, key);
-	w->observe.undecided += verdict == LINEAR_UNDECIDED;
+	require_decision(w, verdict, place, key);
 	if (verdict == LINEAR_NO)
 		world_violation(w, "generations",
 		                "row %u: generation %u began with version %" PRIu64 ", value %" PRIu64
@@ -148,7 +157,7 @@ static void judge_answers(struct world *w, uint32_t place, uint32_t key)
 	const struct generations *seen = &w->observe.generations.seen;
 	struct operation op;
 	enum linear_verdict verdict = generations_answers(seen, place, key, &op);
-	w->observe.undecided += verdict == LINEAR_UNDECIDED;
+	require_decision(w, verdict, place, key);
 	if (verdict == LINEAR_NO)
 		world_violation(w, "linear",
 		                "row %u: no order explains its operations in generation %u; the %s of version "

@@ -545,6 +545,20 @@ static void many_unknown_puts_are_searched_within_bounds(void **state)
 	history_finish(&h);
 }
 
+static void unknown_puts_that_nobody_saw_do_not_exhaust_the_search(void **state)
+{
+	struct history h = {0};
+	uint32_t stuck;
+	for (uint64_t i = 0; i < 60; i++)
+		history_add(&h, &(struct operation){LINEAR_PUT, i + 1, UNKNOWN, 100 + i, 0, ANY});
+	history_add(&h, &(struct operation){LINEAR_GET, 70, 71, 0, 0, ANY});
+	history_add(&h, &(struct operation){LINEAR_PUT, 72, 77, 7, 9, ANY});
+	history_add(&h, &(struct operation){LINEAR_GET, 73, 74, 130, 5, ANY});
+	history_add(&h, &(struct operation){LINEAR_GET, 80, 81, 100, 12, ANY});
+	assert_int_equal(LINEAR_YES, linear_check(&h, &stuck));
+	history_finish(&h);
+}
+
 static void a_history_begins_with_the_row_that_was_there(void **state)
 {
 	struct history h = {.first_version = 4, .first_value = 70};
@@ -1022,6 +1036,7 @@ int main(void)
 		cmocka_unit_test(a_put_that_was_applied_twice_is_not_linearizable),
 		cmocka_unit_test(conditional_puts_need_the_version_they_name),
 		cmocka_unit_test(many_unknown_puts_are_searched_within_bounds),
+		cmocka_unit_test(unknown_puts_that_nobody_saw_do_not_exhaust_the_search),
 		cmocka_unit_test(a_history_begins_with_the_row_that_was_there),
 		cmocka_unit_test(a_generation_begins_with_all_that_its_founders_had),
 		cmocka_unit_test(a_generation_begins_with_nothing_invented),
