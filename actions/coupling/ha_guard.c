@@ -345,6 +345,8 @@ static void act(struct ha *ha, const struct engine_view *view, const struct perm
 	g->synced = true;
 	check_movable(ha, view, now);
 	update_exempt(g, view, permit);
+	if (permit->starts_wait)
+		return; /* A copy must not arm what its original runs without a guard. */
 	for (uint32_t i = 0; i < g->count && g->seen_since != NEVER && !g->shuts_down; i++)
 		arm(ha, &g->list[i], view_level(view) >= VM_WANTED_LEVEL, now);
 }
@@ -400,6 +402,8 @@ bool ha_guards(const struct ha *ha, const struct now *now, const struct vm_uuid 
 	else if (!permit.known)
 		*out_why = "this node's ledger is behind its master's, so the placement may be out "
 			   "of date";
+	else if (permit.starts_wait)
+		*out_why = "this node may be a copy, and waits until earlier permits have expired";
 	else if (!g->good && g->why[0] != '\0')
 		*out_why = g->why;
 	else if (i < g->count && (g->list[i].exempt || (g->list[i].immovable && !g->list[i].armed)))

@@ -118,7 +118,7 @@ static void see_own(struct ha *ha, const struct vm_row *row, const struct now *n
 	s->due_at_boot = ha_due_at_boot(ha, row);
 	s->host_stops = ha->guard.shuts_down;
 	s->permitted = s->due_at_boot ? gossip_may_start_machines(ha->gossip, now)
-	                              : permit.live && permit.known;
+	                              : permit.live && permit.known && !permit.starts_wait;
 	s->presumed = m != NULL && m->interrupted;
 	s->observed_is_current = m == NULL || m->report_is_current;
 	if (!ha_sees(ha, &row->uuid))

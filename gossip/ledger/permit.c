@@ -106,7 +106,8 @@ void gossip_permit(const struct gossip *g, const struct now *now, struct permit_
 	*out = (struct permit_view){.live = p->live && !deadline_due(&p->until, now), .until = p->until};
 	out->lasts = p->lasts;
 	out->watchdog = p->watchdog;
-	out->known = (g->log.applied >= p->index || WEAKENED(g, WEAK_PERMIT_INDEX)) && gossip_may_start_machines(g, now);
+	out->known = g->log.applied >= p->index || WEAKENED(g, WEAK_PERMIT_INDEX);
+	out->starts_wait = !gossip_may_start_machines(g, now);
 }
 
 /* ---- the master ---- */

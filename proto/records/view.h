@@ -99,7 +99,8 @@ struct permit_view {
 	struct deadline until;
 	duration lasts;        /* from the request to `until` */
 	duration watchdog;     /* The host must be reset so long after `until`, if its machines still run. */
-	bool known;            /* this node's ledger has all that the master's had: it may start one, too */
+	bool known;            /* this node's ledger has all that the master's had */
+	bool starts_wait;      /* It may be a copy (gossip/cluster/host.h): it keeps its machines, but starts none. */
 };
 
 struct fact_view {

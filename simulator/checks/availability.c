@@ -7,6 +7,7 @@
 #include "actions/vm/vm_ready.h"
 #include "proto/records/setting.h"
 #include "proto/text/arguments.h"
+#include "simulator/checks/harm.h"
 #include "simulator/world/world.h"
 
 /* The promised 42 s, and a start of up to five commands of 2 s each that may have to be requested
@@ -281,6 +282,7 @@ void availability_check(struct world *w, struct machine *master, uint64_t epoch)
 	all->times_changed = times_changed(master);
 	bool undisturbed = same_master && same_times && master->guest.condition == HOST_SOUND &&
 	                   !all_links_suffer(w);
+	harm_watch(w, master, undisturbed);
 	for (uint32_t guest = 0; guest <= all->more; guest++)
 		check_guest(w, master, guest, undisturbed);
 	all->epoch = epoch;

@@ -6,6 +6,7 @@ simulator_sources += files(
   'epochs.c',
   'fact_contents.c',
   'generations.c',
+  'harm.c',
   'linear.c',
   'observe.c',
   'observe_clocks.c',

@@ -113,6 +113,7 @@ void copies_roll_back(struct world *w, struct fault *f, bool begins)
 	m->disk = take_image(w);
 	w->copies.rollbacks++;
 	w->copies.untold |= (uint64_t)1 << m->index;
+	m->disk_altered = true;
 	observe_rolled_back(w, m);
 	machine_start(w, m);
 	ask_later(w);

@@ -97,6 +97,7 @@ static void start_copy(struct world *w, struct machine *m, duration knows_within
 	struct restores *r = &w->restores;
 	disk_finish(&m->disk);
 	m->disk = r->image;
+	m->disk_altered = true;
 	r->image = (struct disk){0};
 	r->copy = m;
 	r->must_know_at = knows_within != 0 ? w->now + knows_within : 0;

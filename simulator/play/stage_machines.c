@@ -116,6 +116,7 @@ int step_rollback(struct stage *s)
 	machine_crash(s->world, m);
 	disk_finish(&m->disk);
 	disk_copy(&c->image, &m->disk);
+	m->disk_altered = true;
 	observe_rolled_back(s->world, m);
 	machine_start(s->world, m);
 	return 0;

@@ -7,6 +7,7 @@
 #include "actions/vm/driver.h"
 #include "proto/text/value.h"
 #include "simulator/checks/availability.h"
+#include "simulator/checks/harm.h"
 #include "simulator/world/world.h"
 
 #define HANGS_PPM 250000 /* libvirts that do not switch a machine off */
@@ -118,6 +119,7 @@ void guest_host_step(struct world *w, struct machine *m)
 			pet(g, &now);
 		if (act != GUARD_HALT)
 			continue;
+		harm_guard_halts(w, m);
 		g->petted_raw = now.raw; /* the last time may have been just before */
 		if (g->hangs || (w->settings.faults && dice_chance(&m->dice, HANGS_PPM)))
 			break;

@@ -68,6 +68,7 @@ struct guest {
 	bool shuts_down, has_lied;
 	enum host_condition condition;
 	instant condition_since;
+	instant served_since;           /* checks/harm.h */
 	uint32_t watched_life;
 	bool hangs;                     /* libvirt switches nothing off */
 	bool broken;                    /* libvirt starts nothing */

@@ -55,6 +55,7 @@ struct machine {
 	struct prng dice; /* its own: what befalls others rolls nothing anew here */
 	struct clock clocks[CLOCK_NAMES];
 	struct disk disk;
+	bool disk_altered; /* It was restored or damaged at some time. */
 
 	enum machine_state state;
 	bool asleep;     /* PAUSED with its host */

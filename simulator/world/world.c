@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "simulator/checks/harm.h"
 #include "simulator/faults/foreign.h"
 #include "proto/crypto/token.h"
 
@@ -344,6 +345,7 @@ void world_traced(struct world *w, struct machine *m, const struct trace *trace)
 	for (int i = 0; i < 3; i++)
 		world_mix(w, (uint64_t)trace->numbers[i]);
 	observe_traced(w, m, trace);
+	harm_traced(w, m, trace);
 	restores_traced(w, m, trace);
 	if (w->settings.traced)
 		w->settings.traced(w->settings.context, w, m, trace);

@@ -1,0 +1,46 @@
+#include "simulator/checks/harm.h"
+
+#include "simulator/world/world.h"
+
+/* A new daemon needs a session, the missing entries and a permit. Each may take a few retries. */
+#define SERVED_WITHIN (15 * SECOND)
+#define WATCH_GAP (2 * SECOND) /* Without a call of harm_watch() there was no master. */
+
+void harm_watch(struct world *w, const struct machine *master, bool undisturbed)
+{
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		struct status_view status;
+		if (!undisturbed || m->guest.condition != HOST_SOUND ||
+		    m->guest.condition_since == w->now || !operators_status(w, m, &status) ||
+		    status.master != master->id)
+			m->guest.served_since = w->now;
+	}
+}
+
+void harm_guard_halts(struct world *w, const struct machine *m)
+{
+	const struct guest *g = &m->guest;
+	uint32_t stopped = g->runs & g->listed;
+	if (stopped != 0 && g->served_since != 0 && w->now - g->served_since > SERVED_WITHIN &&
+	    w->now - w->operations.guests.checked_at < WATCH_GAP)
+		world_violation(
+		    w, "harm",
+		    "'%s' is stopped on '%s', which has been sound and had a master for %d s",
+		    guest_name((uint32_t)__builtin_ctz(stopped)), m->name,
+		    (int)((w->now - g->served_since) / SECOND));
+}
+
+void harm_traced(struct world *w, const struct machine *m, const struct trace *trace)
+{
+	/* A play with `rivals` forks the history on purpose, and one side has to stop. */
+	bool excluded = trace->rule == RULE_DISK_IS_OLD || trace->rule == RULE_OLD_SELF ||
+	                (trace->rule == RULE_DIVERGED && !w->settings.rivals) ||
+	                trace->rule == RULE_ORIGINAL_RUNS || trace->rule == RULE_OTHER_HOST;
+	bool has_twin = w->restores.copied == m && w->restores.copy != NULL;
+	if (excluded && trace->subject == m->id && m->index < w->count && !m->disk_altered &&
+	    !has_twin)
+		world_violation(
+		    w, "harm",
+		    "'%s' stops voting, though its disk was not restored, copied or damaged",
+		    m->name);
+}
