@@ -38,6 +38,7 @@ void host_moved(struct gossip *g)
 static void look_at_address(struct gossip *g)
 {
 	struct address recorded;
+	bool was_listed = g->host_wait.looked_index != 0;
 	g->host_wait.looked_index = g->log.applied;
 	g->host_wait.moved = addresses_moved(g, &recorded);
 	if (!g->host_wait.moved || g->durable.host_unsettled)
@@ -45,6 +46,13 @@ static void look_at_address(struct gossip *g)
 	core_trace(g, RULE_HOST_UNSETTLED, g->self, 0, 0, 0, 0);
 	g->durable.host_unsettled = true;
 	persist_durable(g);
+	/*
+	 * The ledger has moved this node, so a copy has run, perhaps under the same incarnation
+	 * number. Its facts would then hide ours for ever, including our address. A new incarnation
+	 * ends them.
+	 */
+	if (was_listed)
+		life_restart(g);
 }
 
 /* The latest moment at which the present master is known to have served this node. False: none. */

@@ -350,6 +350,8 @@ void machine_stopped(struct world *w, struct machine *m, enum standing standing)
 		w->operators.seizing.superseded |= (uint64_t)1 << m->index % 64;
 	if (standing == STANDING_REKEYED)
 		operators_rekeyed(w, m);
+	if (standing == STANDING_RESTARTING && !w->restores.copy) /* After a restore, restores.c starts it. */
+		machine_start(w, m);
 	if (standing == STANDING_STOPPED && observe_is_healed(w))
 		machine_start(w, m); /* it was asked to stop before that, and had something to finish */
 }
