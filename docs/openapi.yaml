@@ -391,7 +391,7 @@ paths:
   /v1/node/reset:
     post:
       operationId: nodeReset
-      summary: "delete this node's key and ledger, so that it can join again"
+      summary: "drop this node's key and ledger, so that it can join again"
       x-command: node reset
       x-role: admin
       parameters:

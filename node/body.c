@@ -324,6 +324,17 @@ static void keep_store(struct body *b)
 		journal_say(LEVEL_notice, "a copy of the store is kept in '%s/" DIVERGED_STORE "'", b->config.data);
 }
 
+static int reset_folder(struct body *b, struct error *error)
+{
+	if (b->reset_keeps_store) {
+		int number = data_folder_set_aside(b->config.data, b->reset_keeps_key, error);
+		if (number < 0)
+			return number;
+		journal_say(LEVEL_notice, "the old store is kept as '%s/reset-%d.db'", b->config.data, number);
+	}
+	return data_folder_wipe(b->config.data, error);
+}
+
 int body_run(struct body *b, struct error *error)
 {
 	say_ready(b);
@@ -350,7 +361,7 @@ int body_run(struct body *b, struct error *error)
 	b->again = rekeyed && !b->stop_asked;
 	store_close(b->store);
 	b->store = NULL;
-	return rekeyed ? take_next_key(b, error) : data_folder_wipe(b->config.data, error);
+	return rekeyed ? take_next_key(b, error) : reset_folder(b, error);
 }
 
 void body_close(struct body *b)

@@ -97,6 +97,7 @@ struct body {
 	bool stop_seen;      /* EFFECT_STOP came */
 	bool idle;           /* left or removed at start: only `node reset` is of use */
 	bool again;          /* after the end: to be opened anew, with the key that waited */
+	bool reset_keeps_store, reset_keeps_key;
 	bool wipe;           /* `node reset` was asked: wipe our files before the end */
 	enum standing stop_standing;
 	struct event *stop_limit; /* a clean stop may take this long */

@@ -752,6 +752,7 @@ struct past_start {
 /* Hashes of what tells hosts apart; 0: unknown. */
 struct host_identity {
 	uint64_t hardware, system;
+	uint64_t boot; /* of the running kernel */
 };
 
 struct durable {

@@ -13,13 +13,16 @@ static bool conflict(uint64_t recorded, uint64_t present)
 
 bool host_differs(const struct gossip *g)
 {
-	return !WEAKENED(g, WEAK_HOST_IDENTITY) &&
+	bool same_boot =
+	    g->settings.host.boot != 0 && g->settings.host.boot == g->durable.host.boot;
+	return !WEAKENED(g, WEAK_HOST_IDENTITY) && !same_boot &&
 	       (conflict(g->durable.host.hardware, g->settings.host.hardware) ||
 	        conflict(g->durable.host.system, g->settings.host.system));
 }
 
 void host_record(struct gossip *g)
 {
+	g->durable.host.boot = g->settings.host.boot;
 	if (g->settings.host.hardware != 0)
 		g->durable.host.hardware = g->settings.host.hardware;
 	if (g->settings.host.system != 0)

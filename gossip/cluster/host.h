@@ -10,6 +10,7 @@
  * Invariants
  *   1. An identifier that is unknown on either side makes no difference.
  *   2. A restart, or a change of master, begins the wait again.
+ *   3. An unchanged boot ID proves the same host, whose new identifiers are then recorded.
  */
 #ifndef ESSAIM_CLUSTER_HOST_H
 #define ESSAIM_CLUSTER_HOST_H

@@ -13,19 +13,20 @@
 #include "node/requests/requests_identity.h"
 
 /* Why a node of that standing cannot do what needs this, with the command that helps; NULL: it can. */
-static const char *lacks(enum standing standing, enum command_need need, const char **out_hint)
+static const char *lacks(const struct status_view *status, enum command_need need, const char **out_hint)
 {
-	*out_hint = standing == STANDING_BLANK ? "essaim init NAME" : RESET_COMMAND;
+	enum standing standing = status->standing;
+	*out_hint = standing == STANDING_BLANK ? "essaim init NAME" : status_way_out(status);
 	if (standing == STANDING_BLANK && need != NEEDS_NOTHING)
 		return "this node belongs to no cluster yet";
 	if (need != NEEDS_MEMBERSHIP)
 		return NULL;
 	if (standing == STANDING_OLD_GENERATION)
 		return "the cluster was recreated without this node: reset it, then let it join";
-	if (standing == STANDING_DIVERGED) {
-		*out_hint = "essaim node rejoin";
+	if (standing == STANDING_DIVERGED)
 		return "this node's ledger differs from the majority's";
-	}
+	if (status->other_host)
+		return "this host's DMI UUID or machine ID has changed, so the node may be a copy; see 'essaim status'";
 	if (standing == STANDING_ROLLED_BACK)
 		return "this node's data folder is older than the other members: reset it, then let it join";
 	if (standing == STANDING_COPY)
@@ -61,7 +62,7 @@ static void run_checked(struct client *client, const struct command_row *command
 	const char *hint;
 	snprintf(what, sizeof what, "'%s' was refused", client->verb);
 	client_status(client, &status);
-	const char *lacking = lacks(status.standing, command->needs, &hint);
+	const char *lacking = lacks(&status, command->needs, &hint);
 	if (!access_may_ask(client, command, args))
 		return;
 	if (reads_values(command, args) && client->role < ACCESS_ADMIN &&

@@ -18,6 +18,7 @@
 #include "proto/crypto/token.h"
 
 #define JOIN_ADDRESSES 16
+#define MOVED_COMMAND "essaim node moved   # unless this host is a clone of one that still exists"
 #define FORCED_RESET "essaim node reset --yes --force && systemctl restart essaimd"
 
 /* ---- init and join ---- */
@@ -37,16 +38,23 @@ static json_t *render_formed(struct client *client, const struct answer *none)
 	return client_formed(client, true);
 }
 
+static bool has_only_ledger(const struct status_view *status)
+{
+	return (status->standing == STANDING_MEMBER || status->other_host) && status->members_total == 1 &&
+	       status->config.voter_count == 1 && status->config.voters[0] == status->self;
+}
+
 bool status_is_alone(const struct status_view *status)
 {
-	return status->standing == STANDING_MEMBER && status->members_total == 1 && status->config.voter_count == 1 &&
-	       status->config.voters[0] == status->self;
+	return status->standing == STANDING_MEMBER && has_only_ledger(status);
 }
 
 const char *status_way_out(const struct status_view *status)
 {
 	if (status->standing == STANDING_DIVERGED)
 		return "essaim node rejoin";
+	if (status->other_host)
+		return MOVED_COMMAND;
 	if (standing_is_final(status->standing) || status_is_alone(status))
 		return RESET_COMMAND;
 	if (status->master_known)
@@ -270,16 +278,18 @@ static bool may_reset(struct client *client)
 	static const char refused[] = "'node reset' was refused";
 	struct status_view status;
 	client_status(client, &status);
-	if (status.standing == STANDING_BLANK || standing_is_final(status.standing))
+	if (status.standing == STANDING_BLANK || (standing_is_final(status.standing) && !has_only_ledger(&status)))
 		return true;
-	if (!status_is_alone(&status)) {
+	if (!has_only_ledger(&status)) {
 		client_refuse(client, 1, status_way_out(&status), refused, "this node is a member of a cluster%s",
 		              status.master_known ? " and must leave it first" : ", and cannot leave without a master");
 		return false;
 	}
-	if (!holds_user_data(client->body->gossip))
+	bool unapplied = status.other_host && gossip_last(client->body->gossip) > status.applied; /* It may be data. */
+	if (!unapplied && !holds_user_data(client->body->gossip))
 		return true;
-	client_refuse(client, 1, "essaim cluster backup essaim.backup && " FORCED_RESET, refused,
+	client_refuse(client, 1, status.other_host ? MOVED_COMMAND "; on a clone, add --force to the reset"
+	                                           : "essaim cluster backup essaim.backup && " FORCED_RESET, refused,
 	              "this is the only member, and its ledger holds keys or records of storages, machines or jobs");
 	return false;
 }
@@ -289,7 +299,11 @@ void verb_node_reset(struct client *client, const json_t *args)
 	if (!args_flag(args, "force") && !may_reset(client))
 		return;
 	journal_say(LEVEL_notice, "asked to wipe this node's key and store");
+	struct status_view status;
+	client_status(client, &status);
 	client->body->wipe = true;
+	client->body->reset_keeps_store = status.standing != STANDING_BLANK;
+	client->body->reset_keeps_key = has_only_ledger(&status);
 	client_done(client, NULL);
 	loop_end(client->body);
 }

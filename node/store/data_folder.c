@@ -223,6 +223,34 @@ int node_seed_switch(const char *folder, struct error *error)
 
 /* ---- wiping ---- */
 
+/* A link needs no free space, and a crash before the wipe leaves the node as it was. */
+static int link_aside(const char *folder, const char *name, int number)
+{
+	char from[FOLDER_PATH_SIZE], to[FOLDER_PATH_SIZE], kept[32];
+	snprintf(kept, sizeof kept, "reset-%d%s", number, strchr(name, '.'));
+	data_folder_path(folder, name, from);
+	data_folder_path(folder, kept, to);
+	return link(from, to) < 0 ? -errno : 0;
+}
+
+int data_folder_set_aside(const char *folder, bool with_key, struct error *error)
+{
+	int number = 0, status;
+	do {
+		status = link_aside(folder, "store.db", ++number);
+		if (status == 0 && data_folder_has(folder, "store.db-wal"))
+			status = link_aside(folder, "store.db-wal", number);
+		if (status == 0 && with_key)
+			status = link_aside(folder, "node.key", number);
+	} while (status == -EEXIST);
+	if (status == 0)
+		status = sync_folder(folder);
+	if (status < 0)
+		return error_set(error, status, "the node was not reset, because its store cannot be kept in '%s': %s; move store.db and node.key away yourself",
+		                 folder, strerror(-status));
+	return number;
+}
+
 int data_folder_wipe(const char *folder, struct error *error)
 {
 	/* The key goes first: from then on nobody can speak as this node any more. */

@@ -62,6 +62,12 @@ int node_seed_switch(const char *folder, struct error *error);
 #define DIVERGED_STORE "diverged.db"
 int data_folder_keep_store(const char *folder, struct error *error);
 
+/*
+ * Gives the closed store the further name reset-N.db, and the key reset-N.key, so that they survive
+ * data_folder_wipe(). Returns N, which no earlier reset has used, or -errno.
+ */
+int data_folder_set_aside(const char *folder, bool with_key, struct error *error);
+
 /* Removes keys and store, only those. 0 or -errno. */
 int data_folder_wipe(const char *folder, struct error *error);
 

@@ -41,5 +41,6 @@ struct host_identity host_identity_read(void)
 {
 	uint64_t hardware = read_id(DMI_UUID);
 	return (struct host_identity){.hardware = hardware != 0 ? hardware : read_id(DMI_UUID_COPY),
-	                              .system = read_id("/etc/machine-id")};
+	                              .system = read_id("/etc/machine-id"),
+	                              .boot = read_id("/proc/sys/kernel/random/boot_id")};
 }

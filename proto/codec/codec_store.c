@@ -93,6 +93,7 @@ static void put_durable(struct arena *scratch, const struct durable *in,
 	put_starts(scratch, in, out);
 	out->host_hardware = in->host.hardware;
 	out->host_system = in->host.system;
+	out->host_boot = in->host.boot;
 	out->host_unsettled = in->host_unsettled;
 	out->rejoining = in->rejoining;
 }
@@ -139,7 +140,7 @@ static bool take_durable(const Essaim__Store__Durable *in, struct durable *out)
 	out->superseded_by = in->superseded_by;
 	out->superseded_by_rival = in->superseded_by_rival;
 	take_starts(in, out);
-	out->host = (struct host_identity){in->host_hardware, in->host_system};
+	out->host = (struct host_identity){in->host_hardware, in->host_system, in->host_boot};
 	out->host_unsettled = in->host_unsettled;
 	out->rejoining = in->rejoining;
 	return take_peers(in, out) && take_exact(&in->cluster, out->cluster.bytes, CLUSTER_ID_SIZE) &&

@@ -102,6 +102,8 @@ def copied_running(clusters):
     c.essaim(4, *join_words(c))
     c.wait_whole()
     wait_for(lambda: c[3].status()["votes"], "the original still votes")
+    kept = [name for name in os.listdir(copy.data) if name.startswith("reset-")]
+    expect(kept == ["reset-1.db"], f"the copy keeps the store, but not the original's key: {kept}")
 
 
 @case("life: after all addresses changed, join on the members brings the cluster together", lasts=20)

@@ -2,9 +2,11 @@
 import os
 import shutil
 import sqlite3
+import uuid
 from pathlib import Path
 from typing import Any
 
+from advice import follow, hint
 from case import case
 from cluster import expect, new, wait_for
 
@@ -132,17 +134,18 @@ def lost_writes(clusters: Any) -> None:
     wait_for(lambda: status(c[back]).get("votes"), "it votes again", step=0.2)
 
 
-def start_on_host(node: Any, machine_id: str, dmi: str = "", copied_dmi: str = "") -> None:
-    """Starts the daemon in a mount namespace with those identifiers; an empty one is missing."""
+def start_on_host(node: Any, machine_id: str, dmi: str = "", copied_dmi: str = "", boot: str = "") -> None:
+    """Starts the daemon in a mount namespace with those identifiers; an empty one is missing, but `boot` is new."""
     script = """mount -t tmpfs none /etc && mount -t tmpfs none /sys/class && mount -t tmpfs none /run || exit
         mkdir -p /sys/class/dmi/id /run/essaim
-        for file in /etc/machine-id /sys/class/dmi/id/product_uuid /run/essaim/product_uuid; do
+        for file in /etc/machine-id /sys/class/dmi/id/product_uuid /run/essaim/product_uuid /run/boot_id; do
             [ -z "$1" ] || echo "$1" >$file
             shift
         done
-        exec "$@" """
+        mount --bind /run/boot_id /proc/sys/kernel/random/boot_id && exec "$@" """
     plain = type(node).command(node)
-    node.command = lambda: ["unshare", "--mount", "sh", "-c", script, "sh", machine_id, dmi, copied_dmi, *plain]
+    identifiers = [machine_id, dmi, copied_dmi, boot or str(uuid.uuid4())]
+    node.command = lambda: ["unshare", "--mount", "sh", "-c", script, "sh", *identifiers, *plain]
     node.start()
 
 
@@ -167,6 +170,34 @@ def dmi_uuid(clusters: Any) -> None:
     c[1].kill()
     start_on_host(c[1], machine_id, original)
     wait_standing(c[1], "copy")
+
+
+@case("disks: after a change of hardware the advice keeps the only ledger, and a forced reset can be undone", lasts=8)
+def only_ledger(clusters: Any) -> None:
+    c = new(clusters, 1, profile="lan")
+    boot, machine_id, folder = str(uuid.uuid4()), uuid.uuid4().hex, Path(c[1].data)
+    start_on_host(c[1], uuid.uuid4().hex, boot=boot)
+    c.essaim(1, "init", "n1")
+    c.put(1, "key", "kept")
+    for next_boot in (boot, ""):  # A new machine ID is accepted within one boot, and then recorded.
+        c[1].kill()
+        start_on_host(c[1], machine_id, boot=next_boot)
+        wait_standing(c[1], "member")
+    c[1].kill()
+    start_on_host(c[1], uuid.uuid4().hex)
+    wait_standing(c[1], "copy")
+    c.refused(1, "node", "reset", "--yes", says=("only member", "essaim node moved"))
+    follow(c, 1, hint(c, 1, "kv", "put", "key", "refused"))
+    wait_standing(c[1], "member")
+    expect(c.get(1, "key")["value"] == "kept", "the advice has kept the ledger")
+    for _ in range(2):  # The second reset must not overwrite what the first has kept.
+        follow(c, 1, "essaim node reset --yes --force && systemctl restart essaimd && essaim init n1")
+    c[1].terminate()
+    (folder / "reset-1.db").rename(folder / "store.db")
+    (folder / "reset-1.key").rename(folder / "node.key")
+    c[1].start()
+    wait_standing(c[1], "member")
+    expect(c.get(1, "key")["value"] == "kept", "the reset is undone")
 
 
 @case("disks: a data folder on another host stays idle until 'node moved'", lasts=15)

@@ -124,8 +124,10 @@ static int refuse_member(const struct adding *a, const json_t *status, struct fa
 		 strcmp(cluster, a->cluster) == 0 ? "this cluster" : "another cluster", cluster,
 		 json_text(status, "node"), standing);
 	add_refuse(f, why, "");
+	bool may_return = strcmp(standing, "copy") == 0 || strcmp(standing, "diverged") == 0;
 	failure_hint(f, "%s essaim %s", add_root_words(a), strcmp(standing, "member") == 0
-		     ? "leave --yes   # then there: essaim node reset" : "node reset --yes");
+		     ? "leave --yes   # then there: essaim node reset"
+		     : may_return ? "status   # names the command that helps" : "node reset --yes");
 	return CODE_FAILED;
 }
 

@@ -23,9 +23,9 @@ static const struct {
      "the cluster was recreated without this node; to bring it back: essaim node "
      "reset, then essaim join with a new token"},
     {"copy",
-     "this node runs on a copy of a member's data folder and takes no part in the cluster; to make it a "
-     "node of its own: essaim node reset, then essaim join with a new token; if the node itself has "
-     "moved to this hardware: essaim node moved"},
+     "this node runs on a copy of a member's data folder, or on changed hardware, and takes no part in the cluster; "
+     "if only its hardware or machine ID has changed: essaim node moved; to make a copy a node of its own: "
+     "essaim node reset, then essaim join with a new token"},
     {"diverged",
      "this node's ledger differs from the majority's, so it takes no part in the cluster; to bring it back: essaim node "
      "rejoin"},

@@ -83,10 +83,10 @@
 		.noun = "node", .verb = "reset", .writes = true, .verify = "essaim status",
 		.options = {YES, {"force", NULL, "force", OPTION_FLAG, NULL,
 				  "also reset a member, or the only copy of a ledger"}},
-		.summary = "delete this node's key and ledger, so that it can join again",
-		.help = "Deletes what essaim keeps in its data folder, and stops the daemon. Start\n"
-			"it again before 'essaim join'. Volumes and virtual machines are not\n"
-			"deleted.\n"
+		.summary = "drop this node's key and ledger, so that it can join again",
+		.help = "Makes this node blank, and stops the daemon. Start it again before 'essaim\n"
+			"join'. The old store stays in the data folder as reset-N.db until you\n"
+			"delete it. Volumes and virtual machines are not deleted.\n"
 			"\n"
 			"It works on a node that left or was removed, on a copy of a member, and\n"
 			"on the only member of a cluster that holds no data. Any other member\n"
