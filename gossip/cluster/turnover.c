@@ -235,6 +235,13 @@ void turnover_tick(struct gossip *g)
 		return;
 	t->look_at = g->now.boot + SECOND;
 	duration limit = settings_number(g, SETTING_FORGET_AFTER);
+	if (t->epoch != g->lease.claim_epoch) {
+		t->epoch = g->lease.claim_epoch;
+		t->master_since = g->now.boot;
+	}
+	/* Before it was master, this node may have been the one that was cut off. */
+	if (g->now.boot - t->master_since < limit)
+		return;
 	for (uint32_t i = 0; limit != 0 && i < g->membership.count; i++) {
 		t->cursor = (t->cursor + 1) % g->membership.count;
 		const struct member *m = &g->membership.members[t->cursor];

@@ -23,7 +23,9 @@
 
 struct turnover {
 	instant look_at;
-	uint32_t cursor; /* the slot that was last considered for forget-after */
+	uint64_t epoch;       /* in which this node was last master ... */
+	instant master_since; /* ... and since when */
+	uint32_t cursor;      /* the slot that was last considered for forget-after */
 };
 
 /* How many members count against members_max. */
