@@ -4211,7 +4211,7 @@ components:
           type: string
           enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
                  no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
-                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host]
+                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host, cannot_write]
         ha_reason: {type: string}
         failover_to: {type: string}
         nodes: {type: array, items: {type: string}, description: 'The only nodes it may run on; empty: any. A former member is an id.'}

@@ -511,6 +511,7 @@ static void lease_status(const struct gossip *g, const struct now *now, struct s
 	out->self_master = lease_acts(g, now);
 	out->lease_left = out->master_known ? lease_left(g, now) : 0;
 	out->votes = lease_votes(g, now);
+	out->write_failed = g->store_failed;
 	out->disk_failed = g->store_failed || l->disk_overdue;
 	out->quarantine_left = l->mute ? deadline_over_at(&l->mute_until, now) - now->boot : 0;
 }

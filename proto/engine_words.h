@@ -115,7 +115,7 @@ struct engine_report {
 	uint32_t from, to;
 	bool undoing;
 	enum leg_state state;
-	bool cancelled; /* UNDONE because it was asked to */
+	bool cancelled; /* UNDONE because it was asked to; with WAITING, the node asks for that */
 	struct engine_progress progress;
 	char memo[OPERATION_MEMO_MAX + 1];
 	char text[OPERATION_TEXT_MAX + 1];

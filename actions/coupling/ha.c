@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "proto/codec/codec_registry.h"
 #include "proto/text/arguments.h"
@@ -202,11 +203,18 @@ bool ha_next_input(struct ha *ha, struct input *out)
 {
 	const struct ha_guard *guard = &ha->guard;
 	if (ha->permits_due || ha->knock_due != 0) {
-		*out = (struct input){
-		    .kind = INPUT_PERMITS,
-		    .permits = {guard->wants_permits || guard->stands_by, ha->knock_due}};
+		*out = (struct input){.kind = INPUT_PERMITS,
+		                      .permits = {(guard->wants_permits || guard->stands_by) &&
+		                                      !ha->ability.gives_up_permit,
+		                                  ha->knock_due}};
 		ha->permits_due = false;
 		ha->knock_due = 0;
+	} else if (ha->ability.fact_due) {
+		ha->ability.fact_due = false;
+		*out = (struct input){.kind = INPUT_PUBLISH,
+		                      .publish.key = text_bytes(FACT_KEY_UNABLE)};
+		if (ha->ability.lacking != 0)
+			out->publish.value = (struct bytes){&ha->ability.lacking, 1};
 	} else if (ha->status.plan.due) {
 		*out = publish(FACT_KEY_VM_STATUS, &ha->status.plan);
 	} else if (ha->status.accepts.due) {

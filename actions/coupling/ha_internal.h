@@ -117,6 +117,12 @@ struct ha_status {
 	struct ha_verdict verdicts[HA_MACHINES_MAX];
 };
 
+struct ha_ability {
+	uint8_t lacking; /* a set of enum ability */
+	bool fact_due, gives_up_permit;
+	instant disk_well_at;
+};
+
 struct ha_boot {
 	enum ha_boot_state state;
 	char who[OPERATION_WHO_MAX + 1];
@@ -150,6 +156,7 @@ struct ha {
 	struct ha_reconciler reconciler;
 	struct ha_status status;
 	struct ha_boot boot;
+	struct ha_ability ability;
 	struct ha_request requests[VMS_MAX];
 	struct vm_kept kept;
 };
@@ -165,6 +172,8 @@ void ha_read_operations(struct ha *ha, const struct engine_view *view);
 const struct ha_operation *ha_operation_on(const struct ha *ha, const struct vm_uuid *uuid);
 /* Is that machine of this host still to be started in this boot? */
 bool ha_due_at_boot(const struct ha *ha, const struct vm_row *row);
+void ha_ability_update(struct ha *ha, const struct engine_view *view,
+                       const struct status_view *status, const struct now *now);
 void ha_status_update(struct ha *ha, const struct engine_view *view, const struct now *now);
 /* While this node changes its key, both ids are its own. */
 bool ha_is_self(const struct ha *ha, node_id id);

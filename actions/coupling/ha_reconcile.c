@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/vm/ha/ability.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
 
@@ -116,6 +117,7 @@ static void see_own(struct ha *ha, const struct vm_row *row, const struct now *n
 	gossip_permit(ha->gossip, now, &permit);
 	s->own = true;
 	s->due_at_boot = ha_due_at_boot(ha, row);
+	s->cannot_write = ha->ability.lacking & ABILITY_OPERATE;
 	s->host_stops = ha->guard.shuts_down;
 	s->permitted = s->due_at_boot ? gossip_may_start_machines(ha->gossip, now)
 	                              : permit.live && permit.known && !permit.starts_wait;
@@ -372,6 +374,7 @@ duration ha_reconcile_step(struct ha *ha, const struct engine_view *view, const 
 	uint32_t turn = UINT32_MAX;
 	bool alert = false;
 	gossip_status(ha->gossip, now, &status);
+	ha_ability_update(ha, view, &status, now);
 	bool any = ha->guard.count > 0 || ha->guard.foreign_count > 0 ||
 	           ha->boot.state == HA_BOOT_STARTING;
 	r->task_count = 0;

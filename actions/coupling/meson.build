@@ -8,6 +8,7 @@ coupling_sources = files(
   'coupling_told.c',
   'coupling_view.c',
   'ha.c',
+  'ha_ability.c',
   'ha_boot.c',
   'ha_guard.c',
   'ha_reconcile.c',

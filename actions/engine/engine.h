@@ -30,6 +30,8 @@
  *   7. Time is judged by the master's wall clock, and the judgement is committed (deadlines, jobs);
  *      a step's timeout by the executor's boottime.
  *   8. Equal settings, loads and (now, input) sequences give equal effects.
+ *   9. A node reports an end that it could not journal only for an untouched leg whose cancellation is
+ *      committed. It may forget that answer, but no later order lets it begin the leg.
  *
  * Memory: engine_size() bytes, the caller's; nothing is allocated in a step. Inputs are borrowed
  * for the call; effects and what they point to are valid until the next call with this engine.

@@ -21,6 +21,15 @@ const struct verb *execution_verb(const struct engine *e, const struct execution
 	return operation_verb(e, &x->record.operation);
 }
 
+#define DECLINE_AFTER (10 * SECOND) /* A disk that is merely busy takes less for one write. */
+
+static bool declines(const struct engine *e, const struct execution *x)
+{
+	return x->untouched && !x->orphan && x->unwritten_since != 0 && e->now.boot - x->unwritten_since >= DECLINE_AFTER &&
+	       execution_verb(e, x)->declinable && !memo_is_committed(x->record.memo) &&
+	       !(e->settings.journal_lost && e->settings.journal_lost(e->settings.view->context, x->record.number));
+}
+
 /* ---- reports ---- */
 
 void execution_progress(const struct engine *e, const struct execution *x,
@@ -76,6 +85,11 @@ void execution_report(struct engine *e, struct execution *x)
 	execution_progress(e, x, &body.progress);
 	memcpy(body.memo, r->memo, sizeof(body.memo));
 	memcpy(body.text, r->text, sizeof(body.text));
+	if (declines(e, x)) {
+		body.state = LEG_WAITING;
+		body.cancelled = true;
+		say(body.text, sizeof(body.text), "the node cannot write its operation journal: check whether its disk is full");
+	}
 	report(e, x->master, &body);
 	x->reported_at = e->now.boot;
 }
@@ -126,6 +140,9 @@ static void go_on(struct engine *e, struct execution *x, enum execution_task tas
 		x->state = EXECUTION_DECIDING;
 		return;
 	case TASK_ACT:
+		x->untouched = x->untouched && step_at(execution_verb(e, x), x->record.step)->harmless;
+		steps_run(e, x, task);
+		return;
 	case TASK_PROBE:
 	case TASK_UNDO:
 		steps_run(e, x, task);
@@ -147,6 +164,8 @@ static void go_on(struct engine *e, struct execution *x, enum execution_task tas
 void execution_journal(struct engine *e, struct execution *x, enum execution_task then)
 {
 	x->then = then;
+	if (x->unwritten_since == 0)
+		x->unwritten_since = e->now.boot;
 	if (!output_room(e, TURN_EFFECTS, TURN_BYTES)) {
 		execution_wait(x, e->now.boot, TASK_JOURNAL);
 		return;
@@ -188,6 +207,7 @@ void executor_journaled(struct engine *e, uint64_t number, bool failed)
 			return;
 		}
 		x->waits[0] = '\0';
+		x->unwritten_since = 0;
 		journaled(e, x);
 		return;
 	}
@@ -214,6 +234,7 @@ static void record_begin(struct execution *x, uint64_t epoch, const struct engin
 	uint64_t skipped = x->used ? r->skipped : 0;
 	memset(x, 0, sizeof(*x));
 	x->used = true;
+	x->untouched = !d->operation.undoing;
 	r->id = d->operation.id;
 	r->number = d->operation.number;
 	r->epoch = epoch;
@@ -258,6 +279,13 @@ static void again(struct engine *e, struct execution *x, uint64_t epoch,
 	}
 	if (stop && !memo_is_committed(r->memo))
 		steps_cancel(e, x);
+	if (d->operation.state == OPERATION_CANCELLING && declines(e, x)) {
+		r->phase = JOURNAL_ENDED;
+		r->outcome = LEG_UNDONE;
+		r->cancelled = true;
+		x->unwritten_since = 0;
+		x->state = EXECUTION_RESTING;
+	}
 	execution_report(e, x);
 }
 

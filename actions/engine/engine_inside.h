@@ -139,6 +139,8 @@ struct execution {
 	uint64_t journal;         /* number awaited */
 	uint64_t run;             /* of the command; 0: none */
 	bool killed;
+	bool untouched;          /* This process took the leg, and has run only harmless steps of it. */
+	instant unwritten_since; /* A record has waited for the disk since then; 0: none does. */
 	uint32_t probes;
 	instant at;
 	instant step_began, command_deadline;

@@ -170,8 +170,27 @@ static void probe(struct engine *e, struct execution *x)
 
 /* ---- forward ---- */
 
+/* An earlier process may have declined the leg, although the record that it could not write has reached the disk. */
+static bool may_be_declined(const struct engine *e, const struct execution *x)
+{
+	const struct journal_record *r = &x->record;
+	const struct verb *verb = execution_verb(e, x);
+	if (!verb->declinable || r->operation.state != OPERATION_CANCELLING || memo_is_committed(r->memo))
+		return false;
+	for (uint32_t i = r->from; i < r->step; i++) {
+		if (!(r->skipped >> i & 1) && !step_at(verb, i)->harmless)
+			return false;
+	}
+	return true;
+}
+
 static void begin_act(struct engine *e, struct execution *x)
 {
+	if (may_be_declined(e, x)) {
+		x->record.cancelled = true;
+		turn_back(x, x->record.attempt > 0 && !step_of(e, x)->probe.build);
+		return;
+	}
 	if (is_under_way(e, x)) {
 		begin(e, x, TASK_ACT);
 		return;

@@ -324,6 +324,8 @@ struct verb {
 	bool (*applies)(const struct plan_context *context);
 	/* An operation that holds one of its locks and waits for a node that was declared dead is given up for it. */
 	bool outranks_dead;
+	/* A node that cannot write its journal has it cancelled, unless its steps there have had an effect. */
+	bool declinable;
 	bool brief; /* the daemons ask for it and it ends at once: other operations wait for its locks and are not refused */
 	/*
 	 * A verb that older releases lack: it is refused below this view_level. Its memo may grow to OPERATION_MEMO_MAX and

@@ -8,6 +8,7 @@ actions_sources += files(
   'ha/host_rows.c',
   'ha/placement.c',
   'ha/placement_new.c',
+  'ha/ability.c',
   'ha/placement_rule.c',
   'migration/kept_successor.c',
   'migration/migration.c',

@@ -253,12 +253,12 @@ static const struct verb_argument start_arguments[] = {
 
 static const struct verb revised_start = {
 	.noun = "vm", .verb = "start", LIST(step, revised_steps), .rows = rows_start, .leg_rows = start_leg_rows,
-	.silence = vm_silence, .outranks_dead = true,
+	.silence = vm_silence, .outranks_dead = true, .declinable = true,
 };
 
 const struct verb verb_vm_start = {
 	.revised = &revised_start,
 	.noun = "vm", .verb = "start", .help = "start a virtual machine where it is placed, or place it elsewhere",
 	LIST(argument, start_arguments), LIST(step, start_steps), .plan = plan_start, .rows = rows_start, .leg_rows = start_leg_rows,
-	.silence = vm_silence, .outranks_dead = true,
+	.silence = vm_silence, .outranks_dead = true, .declinable = true,
 };

@@ -217,6 +217,7 @@ struct status_view {
 	uint32_t health; /* own local health score, 0 is well */
 	bool votes; /* false: quarantine, or disk trouble (see disk_failed) */
 	bool disk_failed;
+	bool write_failed; /* The disk has reported an error, and is not merely slow. */
 	duration voter_silence[VOTERS_MAX]; /* at the master, as config.voters: how long without its vote */
 	bool rolled_back;          /* its data folder is older than its last start: it never votes again */
 	bool other_host;           /* Its data folder belongs to another host, so its standing is COPY. */

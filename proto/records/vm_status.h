@@ -14,7 +14,7 @@
 	S(1, PROTECTED, "protected", "it would be restarted on another host") \
 	S(2, STOPPED, "stopped", "it was stopped, and stays off until it is started") \
 	S(3, NOT_ARMED, "not_armed", "its host does not guard it with a watchdog, or it cannot run elsewhere") \
-	S(4, NO_MAJORITY, "no_majority", "without its host, the reachable voters are not a majority") \
+	S(4, NO_MAJORITY, "no_majority", "without its host, the voters that answer and can vote are not a majority") \
 	S(5, NO_HOST, "no_host", "no other reachable host accepts virtual machines") \
 	S(6, NO_COPY, "no_copy", "no other host has a current copy of its disks") \
 	S(7, NO_STORAGE, "no_storage", "no other host has its storages and bridges") \
@@ -32,7 +32,8 @@
 	S(39, NO_PERMIT, "no_permit", "its host has no permit from a master") \
 	S(40, NO_LIBVIRT, "no_libvirt", "libvirt does not answer on its host, so its state is unknown") \
 	S(41, HOST_STOPS, "host_stops", "its host is shutting down") \
-	S(42, COPY_IN_DOUBT, "copy_in_doubt", "a host that was lost in a seizure may have newer data: 'essaim vm start' accepts that")
+	S(42, COPY_IN_DOUBT, "copy_in_doubt", "a host that was lost in a seizure may have newer data: 'essaim vm start' accepts that") \
+	S(43, CANNOT_WRITE, "cannot_write", "its host cannot write to its data folder, and so can start nothing")
 /* clang-format on */
 
 enum vm_status {

@@ -61,6 +61,8 @@ void availability_started(struct world *w, const struct machine *m, uint32_t gue
 	if (guest_is_renamed(m, guest))
 		sometimes_met(&w->observe.sometimes, SOMETIMES_RENAMED_STARTED);
 	watch->started_at = w->now;
+	watch->ran_on = m;
+	watch->ill_placed = false;
 	availability_excuse(w, guest);
 	sometimes_met(&w->observe.sometimes, SOMETIMES_GUEST_STARTED);
 }
@@ -131,6 +133,9 @@ static void watch_hosts(struct world *w, const struct machine *master)
 			m->guest.condition_since = w->now;
 		m->guest.condition = condition;
 		m->guest.watched_life = m->life;
+		struct status_view status;
+		if (!operators_status(w, m, &status) || !status.disk_failed)
+			m->guest.disk_well_at = w->now;
 	}
 }
 
@@ -152,12 +157,18 @@ static bool has_host(struct world *w, const struct engine_view *view, const stru
 	return *out_since != NEVER && view_member_by_id(view, row->node, &member);
 }
 
+static bool is_known_unable(struct world *w, node_id id)
+{
+	const struct machine *m = world_find(w, id);
+	return m != NULL && w->now - m->guest.disk_well_at > NOTICED;
+}
+
 /* A host that the guest depends on restarts its time by failing or recovering, and so does the
  * choice of one that has only just failed. */
 static void depend_on(struct world *w, struct guest_watch *watch, node_id id, uint64_t *hosts)
 {
 	const struct machine *m = world_find(w, id);
-	if (m == NULL)
+	if (m == NULL || (watch->ill_placed && id == watch->placed_on))
 		return;
 	uint64_t bit = 1ULL << m->index % 64;
 	bool chosen_late = !(watch->hosts & bit) && w->now - m->guest.condition_since < NOTICED;
@@ -178,8 +189,12 @@ static void follow_hosts(struct world *w, const struct engine_view *view, const 
 	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &open);) {
 		const char *name = arguments_get(&open.operation->arguments, "name");
 		bool same = name != NULL && strcmp(name, row->name) == 0;
-		for (uint32_t i = 0; same && i < open.operation->target_count; i++)
-			depend_on(w, watch, open.operation->targets[i], &hosts);
+		for (uint32_t i = 0; same && i < open.operation->target_count; i++) {
+			node_id target = open.operation->targets[i];
+			if (open.operation->state != OPERATION_QUEUED ||
+			    !is_known_unable(w, target))
+				depend_on(w, watch, target, &hosts);
+		}
 	}
 	watch->hosts = hosts;
 }
@@ -225,6 +240,15 @@ static void check_wanted(struct world *w, const struct vm_row *row, uint32_t gue
 	watch->generation = w->operations.guests.generation;
 }
 
+static void judge_placement(struct world *w, const struct vm_row *row, struct guest_watch *watch)
+{
+	const struct machine *m = world_find(w, row->node);
+	if (row->node != watch->placed_on)
+		watch->ill_placed = m != NULL && watch->ran_on != NULL && m != watch->ran_on &&
+		                    is_known_unable(w, row->node);
+	watch->placed_on = row->node;
+}
+
 static void check_guest(struct world *w, struct machine *master, uint32_t guest, bool undisturbed)
 {
 	struct guests *all = &w->operations.guests;
@@ -236,6 +260,7 @@ static void check_guest(struct world *w, struct machine *master, uint32_t guest,
 	if (!guest_row(master, guest, &row))
 		return;
 	check_wanted(w, &row, guest);
+	judge_placement(w, &row, watch);
 	bool wanted = row.wanted == VM_WANTED_UNKNOWN ? all->wanted >> guest & 1
 	                                              : row.wanted == VM_WANTED_RUNNING;
 	if (!undisturbed || !wanted || !row.restart || is_up(w, guest) ||
@@ -291,18 +316,13 @@ void availability_check(struct world *w, struct machine *master, uint64_t epoch)
 
 /* ---- protection ---- */
 
-static bool only_deaths(const struct world *w)
-{
-	return !is_active(w, ~(1ULL << FAULT_DEATH | 1ULL << FAULT_OPERATE | 1ULL << FAULT_COMMAND),
-	                  NULL);
-}
-
 void availability_host_dies(struct world *w, struct machine *host)
 {
 	struct guests *all = &w->operations.guests;
 	struct status_view status;
 	struct vm_row row;
-	if (!operators_status(w, host, &status) || !only_deaths(w) || w->faults.quiet < 2 * NOTICED)
+	if (!operators_status(w, host, &status) || all_links_suffer(w) ||
+	    w->faults.quiet < 2 * NOTICED)
 		return;
 	struct now now = machine_now(w, host);
 	const struct engine_view *view = coupling_view(host->engine.coupling, &now);

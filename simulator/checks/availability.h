@@ -6,9 +6,10 @@
  *   3. An armed guest that is wanted runs within IN_TIME, if all that time there is the same master
  *      and a sound host with a current copy. Its time restarts only when a host that it is placed
  *      on or being started on fails or recovers, or the HA times are changed. It does not run while
- * such a host is half broken, or while the whole network loses messages: docs/promises.md has these
- * assumptions.
- *   4. A guest that was reported as protected runs again after its host alone has died.
+ *      such a host is half broken, or while the whole network loses messages: docs/promises.md has
+ *      these assumptions. A host that was known to be unable when it was chosen is no excuse.
+ *   4. A guest that was reported as protected runs again after its host has died, under all faults
+ *      that the cluster has had time to learn of.
  */
 #ifndef ESSAIM_CHECK_AVAILABILITY_H
 #define ESSAIM_CHECK_AVAILABILITY_H

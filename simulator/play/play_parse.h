@@ -41,6 +41,7 @@
  *     hang a                         a's libvirt switches no machine off any more
  *     off a                          the virtual machine on a switches itself off; somebody there starts it again,
  *                                    but not twice within five seconds
+ *     off a killed                   its QEMU is killed instead
  *     ha a restart|no                somebody at a says whether it is started elsewhere if its host dies
  *     dead a b                       somebody at a declares b dead, so that its virtual machine may be placed elsewhere
  *     shutdown a                     a's orderly shutdown stops its virtual machines

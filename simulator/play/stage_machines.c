@@ -278,7 +278,11 @@ int step_off(struct stage *s)
 	struct machine *m;
 	if (stage_machine(s, 1, &m))
 		return -1;
-	for (uint32_t guest = 0; guest < GUESTS_MAX; guest++) {
+	bool killed = s->line->count > 2;
+	if (killed && strcmp(play_word(s->line, 2), "killed") != 0)
+		return play_fail(s->text, s->line, s->error, "expected 'killed' or nothing");
+	m->guest.failed |= killed ? m->guest.runs : 0;
+	for (uint32_t guest = 0; !killed && guest < GUESTS_MAX; guest++) {
 		if (m->guest.runs >> guest & 1)
 			availability_stop_given(s->world, guest);
 	}

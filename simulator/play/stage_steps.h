@@ -78,7 +78,7 @@
 	STEP(broken, 2, 2, WORLD)				\
 	STEP(hang, 2, 2, WORLD)					\
 	STEP(place, 3, 3, WORLD)				\
-	STEP(off, 2, 2, WORLD)					\
+	STEP(off, 2, 3, WORLD)					\
 	STEP(ha, 3, 3, WORLD)					\
 	STEP(dead, 3, 3, WORLD)					\
 	STEP(scrap, 2, 2, WORLD)				\

@@ -26,6 +26,9 @@ struct guest_watch {
 	instant promised_at;             /* Its host died while it was reported as protected. */
 	const struct machine *lost_host; /* while its fail-over is timed */
 	uint64_t hosts;                  /* that it depends on */
+	const struct machine *ran_on;
+	node_id placed_on;
+	bool ill_placed;                 /* That host was known to be unable when it was chosen. */
 	instant armed_at;                /* 0: it is not armed */
 	enum vm_wanted recorded;
 	uint64_t generation;
@@ -68,6 +71,7 @@ struct guest {
 	bool shuts_down, has_lied;
 	enum host_condition condition;
 	instant condition_since;
+	instant disk_well_at;            /* when its daemon last knew of no trouble with its disk */
 	instant served_since;           /* checks/harm.h */
 	uint32_t watched_life;
 	bool hangs;                     /* libvirt switches nothing off */

@@ -92,8 +92,12 @@ static const struct verb make = {.noun = "thing",
                                  .plan = plan};
 static const struct verb declare = {
     .noun = "thing", .verb = "declare", .arguments = known, .argument_count = 3, .plan = plan};
-static const struct verb *const list[] = {&make, &declare};
-const struct verb_table alone_verbs = {list, 2};
+static const struct verb_step launch_steps[] = {
+    {.name = "first step", .act = {first, NULL}, .probe = {first_probe, probe_judge}}};
+static const struct verb launch = {.noun = "thing", .verb = "launch", .arguments = known, .argument_count = 3, .plan = plan,
+                                   .steps = launch_steps, .step_count = 1, .declinable = true};
+static const struct verb *const list[] = {&make, &declare, &launch};
+const struct verb_table alone_verbs = {list, 3};
 
 /* ---- rows ---- */
 

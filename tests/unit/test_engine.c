@@ -445,6 +445,62 @@ static void nothing_is_begun_while_the_journal_cannot_be_written(void **state)
 	assert_string_equal(word(), "first");
 }
 
+static void launch(void)
+{
+	struct engine_request request = alone_make(a, "web", false);
+	strcpy(request.verb, "launch");
+	alone_ask(a, &request);
+}
+
+static void pass_seconds(int count)
+{
+	while (count-- > 0)
+		alone_pass(a, SECOND);
+}
+
+static void a_start_is_declined_only_after_its_cancellation_is_committed(void **state)
+{
+	a->journal_fails = true;
+	launch();
+	a->refuse_proposals = true;
+	pass_seconds(30);
+	assert_non_null(strstr(a->progress.waits, "cannot write its operation journal"));
+	a->refuse_proposals = false;
+	pass_seconds(5);
+	assert_int_equal(alone_audit(a, 1)->state, OPERATION_UNDONE);
+	assert_non_null(strstr(alone_audit(a, 1)->text, "cannot write to its data folder"));
+	a->journal_fails = false;
+	pass_seconds(30);
+	assert_int_equal(a->run_count, 0);
+}
+
+static void a_start_that_has_had_an_effect_is_not_declined(void **state)
+{
+	launch();
+	a->journal_fails = true;
+	alone_finish(a, COMMAND_EXITED, 0, "");
+	pass_seconds(30);
+	assert_int_equal(alone_operation(a, 1)->state, OPERATION_RUNNING);
+	a->journal_fails = false;
+	pass_seconds(5);
+	assert_int_equal(alone_audit(a, 1)->state, OPERATION_DONE);
+}
+
+static void a_cancelled_start_does_not_run_from_a_record_that_seemed_unwritten(void **state)
+{
+	a->journal_fails = true;
+	launch();
+	struct journal_record record = a->record;
+	struct engine_request cancel = alone_request(a, ASK_CANCEL);
+	cancel.number = 1;
+	alone_ask(a, &cancel);
+	a->journal_fails = false;
+	alone_again(a, &record);
+	alone_finish(a, COMMAND_EXITED, 0, "absent");
+	assert_string_equal(word(), "");
+	assert_int_equal(alone_audit(a, 1)->state, OPERATION_UNDONE);
+}
+
 static void what_the_ledger_refuses_is_answered(void **state)
 {
 	struct engine_request request = alone_make(a, "web", false);
@@ -699,6 +755,9 @@ int main(void)
 	    TEST(a_restart_asks_the_probe_and_goes_on),
 	    TEST(a_step_that_ends_its_node_is_not_begun_for_ever),
 	    TEST(nothing_is_begun_while_the_journal_cannot_be_written),
+	    TEST(a_start_is_declined_only_after_its_cancellation_is_committed),
+	    TEST(a_start_that_has_had_an_effect_is_not_declined),
+	    TEST(a_cancelled_start_does_not_run_from_a_record_that_seemed_unwritten),
 	    TEST(what_the_ledger_refuses_is_answered),
 	    TEST(who_waits_is_told_that_the_master_changed),
 	    TEST(who_does_not_ask_again_is_forgotten_and_who_does_is_not),

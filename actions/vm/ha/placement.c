@@ -4,6 +4,7 @@
 
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/definition/vm_definition.h"
+#include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/host_rows.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/migration.h"
@@ -186,7 +187,10 @@ struct placement_hosts *placement_survey(const struct engine_view *view,
 		/* Only a fail-over does not ask the host first, which settles a suspicion. */
 		bool answers = node.state == REACHABLE ||
 		               (node.state == SUSPECT && purpose != PLACEMENT_FAILOVER);
-		bool closed = !answers || host_takes(view, &node, &ignored) < 0;
+		enum ability needed =
+		    purpose == PLACEMENT_FAILOVER ? ABILITY_TAKE_OVER : ABILITY_OPERATE;
+		bool closed = !answers || member_lacks(view, node.id, needed) ||
+		              host_takes(view, &node, &ignored) < 0;
 		if (closed && purpose == PLACEMENT_FAILOVER)
 			continue;
 		struct placement_host *host = &survey.list[survey.count++];

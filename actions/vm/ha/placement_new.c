@@ -5,6 +5,7 @@
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/volume_rows.h"
+#include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/host_rows.h"
 #include "proto/text/text.h"
 
@@ -121,6 +122,8 @@ bool placement_suits(const struct engine_view *view, const struct placement_host
 	node_id node = host->node.id;
 	if (host_takes(view, &host->node, why) < 0)
 		return false;
+	if (member_lacks(view, node, ABILITY_OPERATE))
+		return UNSUITED("it cannot write to its data folder");
 	if (host->closed)
 		return UNSUITED("it does not answer");
 	if (!has_storages(view, node, options, why))

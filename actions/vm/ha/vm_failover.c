@@ -1,5 +1,6 @@
 #include "actions/vm/ha/vm_failover.h"
 
+#include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
@@ -50,7 +51,8 @@ bool failover_has_majority(const struct engine_view *view, node_id without)
 	uint32_t left = 0;
 	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
 		voters += node.voter;
-		left += node.voter && node.id != without && node.state == REACHABLE;
+		left += node.voter && node.id != without && node.state == REACHABLE &&
+		        !member_lacks(view, node.id, ABILITY_VOTE);
 	}
 	return left > voters / 2;
 }
@@ -152,7 +154,9 @@ struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_ro
 	    (answer.status == VM_STATUS_PROTECTED || answer.status == VM_STATUS_UNKNOWN))
 		answer.status = VM_STATUS_NOT_ARMED;
 	else if (answer.status == VM_STATUS_PROTECTED &&
-	         (!answers(view, answer.value) || !placement_allows(view, row, answer.value)))
+	         (!answers(view, answer.value) ||
+	          member_lacks(view, answer.value, ABILITY_TAKE_OVER) ||
+	          !placement_allows(view, row, answer.value)))
 		answer.status = VM_STATUS_UNKNOWN;
 	else if (answer.status == VM_STATUS_PROTECTED && has_single_copy(view, row))
 		answer.status = VM_STATUS_NO_COPY;

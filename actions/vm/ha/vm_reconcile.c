@@ -35,6 +35,8 @@ static struct vm_decision on_own_host(const struct vm_situation *s)
 		return wait_for(due ? VM_STATUS_NO_LIBVIRT : VM_STATUS_STOPPED);
 	if (!due || s->observed == VM_OBSERVED_POWERED_OFF)
 		return record(s, VM_WANTED_OFF);
+	if (s->cannot_write)
+		return wait_for(VM_STATUS_CANNOT_WRITE);
 	if (s->locked)
 		return wait_for(VM_STATUS_LOCKED);
 	if (s->host_stops)

@@ -33,7 +33,7 @@ struct vm_situation {
 	enum vm_observed observed;
 	bool observed_is_current; /* The observation is newer than the last operation on it. */
 	bool records;             /* Every member knows the wanted state. */
-	bool due_at_boot, permitted, host_stops;
+	bool due_at_boot, permitted, host_stops, cannot_write;
 	bool copy_in_doubt; /* see vm_copy_in_doubt() */
 	uint32_t attempts;
 	/* On the master. */

@@ -1,0 +1,66 @@
+"""Faults that must neither stop a machine with `ha = restart` nor keep it down."""
+import contextlib
+import shutil
+import time
+from pathlib import Path
+from typing import Any
+
+import lab
+from case import case
+from cluster import expect, wait_for
+from ha_wanted import lead, lose, placed_row, protect, shows
+from hosts import Hosts
+from restart import sharing_hosts
+from vms import essaim
+
+
+def fill_disk(h: Hosts, index: int, via: int) -> Path:
+    """Moves the node's data folder to a small file system, and returns the file that fills it."""
+    node = h.c[index]
+    node.terminate()
+    saved = shutil.copytree(node.data, f"{node.data}.saved")
+    host = h.hosts.get(index)  # A host has its own mount namespace.
+    lab.run(*(host.within() if host else []), "mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", node.data)
+    folder = Path(f"/proc/{host.holder.pid if host else 'self'}/root{node.data}")
+    shutil.copytree(saved, folder, dirs_exist_ok=True)
+    node.start()
+    h.c.wait_whole()
+    with open(folder / "filler", "wb", buffering=0) as out, contextlib.suppress(OSError):
+        while True:
+            out.write(bytes(4096))
+
+    def write_fails() -> bool:
+        h.c.put(via, f"ballast/{time.monotonic()}", "x" * 8000)
+        return bool(node.status()["disk_failed"])
+    wait_for(write_fails, "the store has no room left", step=0.2)
+    return folder / "filler"
+
+
+@case("ha: a host with a full disk declines a start and is no target of a fail-over", lasts=70)
+def full_target(clusters: list[Any]) -> None:
+    h = sharing_hosts(clusters, 5, 3)
+    lead(h, 5)
+    protect(h, 5, "web", "n1")
+    shows(h, 5, "web", protected=True)
+    full = int(placed_row(h, 5, "web")["failover_to"][1:])
+    other = 5 - full
+    essaim(h, 5, "define", h.definition("db"), "--node", f"n{full}")
+    filler = fill_disk(h, full, 5)
+    wait_for(lambda: h.libvirt(5).get(f"n{full}") == "seen", "its libvirt is reported")
+    h.c.refused(5, "vm", "start", "db", "--timeout", "50s", says=("cannot write to its data folder",))
+    shows(h, 5, "web", protected=True, failover_to=f"n{other}")
+    lose(h, 1)
+    wait_for(lambda: "web" in h[other].running(), "it starts on the able host", 120, 1)
+    filler.unlink()
+    shows(h, 5, "web", protected=True, failover_to=f"n{full}")
+    expect(h[full].running() == set(), "the declined start does not run later")
+
+
+@case("ha: a voter with a full disk does not count for protection", lasts=20)
+def full_voter(clusters: list[Any]) -> None:
+    h = sharing_hosts(clusters, 3, 2)
+    filler = fill_disk(h, 3, 1)
+    protect(h, 1, "web", "n1")
+    shows(h, 1, "web", protected=False, ha_status="no_majority")
+    filler.unlink()
+    shows(h, 1, "web", protected=True)
