@@ -154,6 +154,7 @@ virt_sources = files(
   'virt/state.c',
   'virt/state_mirror.c',
   'virt/state_slots.c',
+  'virt/stop_cause.c',
   'virt/usage.c',
   'virt/watch.c',
   'virt/words.c',

@@ -85,7 +85,7 @@ struct vm_seen {
 	uint32_t cpus;
 	bool persistent, autostart; /* by libvirt's own words */
 	bool io_error;              /* it is paused because its storage is full or has failed */
-	bool failed;                /* It is off because QEMU crashed or was killed. */
+	bool failed;                /* It is off, and nothing shows that its guest or a user has stopped it. */
 	uint32_t disk_count, bridge_count;
 	struct vm_disk disks[VM_LISTED_DISKS_MAX];
 	char bridges[VM_BRIDGES_MAX][VM_BRIDGE_MAX + 1];

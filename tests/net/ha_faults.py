@@ -1,6 +1,8 @@
 """Faults that must neither stop a machine with `ha = restart` nor keep it down."""
 import contextlib
+import os
 import shutil
+import signal
 import time
 from pathlib import Path
 from typing import Any
@@ -64,3 +66,42 @@ def full_voter(clusters: list[Any]) -> None:
     shows(h, 1, "web", protected=False, ha_status="no_majority")
     filler.unlink()
     shows(h, 1, "web", protected=True)
+
+
+def qemu_pid(h: Hosts) -> int:
+    """0 while 'web' has no QEMU on the first host."""
+    try:
+        return int(Path(h[1].folder, "run/qemu/web.pid").read_text())
+    except (FileNotFoundError, ValueError):
+        return 0
+
+
+@case("ha: a killed QEMU is restarted, and only a stop by the guest or a user is recorded", lasts=60)
+def killed(clusters: list[Any]) -> None:
+    h = sharing_hosts(clusters, 3, 1, emulated=True, apart=True)
+    protect(h, 3, "web", "n1")
+    for number in (signal.SIGTERM, signal.SIGKILL):
+        shows(h, 3, "web", state="running", ha_status="no_host")
+        pid = qemu_pid(h)
+        expect(pid > 0, "it has a QEMU")
+        if number == signal.SIGKILL:  # libvirt forgets the reason before the daemon has read it.
+            h.c[1].terminate()
+        os.kill(pid, number)
+        if number == signal.SIGKILL:
+            wait_for(lambda: not h[1].running(), "libvirt has seen the end")
+            h[1].stop_libvirt()
+            h[1].start_libvirt()
+            h.c[1].start()
+        wait_for(lambda old=pid: qemu_pid(h) not in (0, old) and h[1].running(), f"it runs after {number.name}", 60, 1)
+        time.sleep(7)  # A machine counts as interrupted until it has run for five seconds.
+        shows(h, 3, "web", wanted="running")
+
+    def obeys() -> bool:
+        h[1].virsh("shutdown", "web", check=False)  # A guest that still boots ignores it.
+        return bool(placed_row(h, 3, "web").get("wanted") == "off")
+    wait_for(obeys, "the guest powers off", 60, 1)
+    expect(not h[1].running(), "it stays off")
+    essaim(h, 3, "start", "web")
+    shows(h, 3, "web", state="running", ha_status="no_host")
+    h[1].virsh("destroy", "web")
+    shows(h, 3, "web", wanted="off")

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/hand/virt/stop_cause.h"
 #include "node/hand/virt/virt.h"
 #include "actions/vm/definition/vm_definition.h"
 
@@ -96,11 +97,10 @@ bool domain_see_xml(virDomainPtr domain, const char *xml, struct vm_seen *out)
 	out->state = state_of(state);
 	out->io_error = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR;
 	out->persistent = persistent == 1;
-	out->failed = state == VIR_DOMAIN_CRASHED ||
-	              (state == VIR_DOMAIN_SHUTOFF && (reason == VIR_DOMAIN_SHUTOFF_CRASHED || reason == VIR_DOMAIN_SHUTOFF_DAEMON));
 	out->autostart = autostart == 1;
 	if (virDomainGetUUID(domain, out->uuid.bytes) < 0)
 		return false;
+	stop_cause_judge(state, reason, out);
 	if (out->name[0] == '\0') /* longer than we keep */
 		snprintf(out->name, sizeof out->name, "%s", virDomainGetName(domain));
 	return true;

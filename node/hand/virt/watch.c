@@ -11,6 +11,7 @@
 
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/qemu_process.h"
+#include "node/hand/virt/stop_cause.h"
 
 #define SETTLE_MS 15 /* a start is several events; but somebody is told now that it is done, and asks for the list */
 #define REST 4       /* ... or so many times as long as the last look took: where there are many machines */
@@ -82,6 +83,7 @@ static int on_event(virConnectPtr libvirt, virDomainPtr domain, int event, int d
 {
 	if (event == VIR_DOMAIN_EVENT_RESUMED)
 		qemu_note_running(domain);
+	stop_cause_event(domain, event, detail);
 	look_soon(context);
 	return 0;
 }
@@ -132,6 +134,7 @@ int virt_watch(virConnectPtr libvirt)
 	    !watch_devices(&w, VIR_DOMAIN_EVENT_ID_DEVICE_ADDED) || !watch_devices(&w, VIR_DOMAIN_EVENT_ID_DEVICE_REMOVED))
 		return virt_failed();
 	watch_files(&w);
+	stop_cause_watch(libvirt);
 	while (!w.over) {
 		if (virEventRunDefaultImpl() < 0)
 			return virt_failed();
