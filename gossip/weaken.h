@@ -83,6 +83,7 @@
 	WEAK(P2_CONFIG, "p2-config", "P2", "a candidate that meets a higher config goes on")       \
 	WEAK(P3_REPROPOSE, "p3-repropose", "P3", "entries not known to be committed are not proposed again") \
 	WEAK(P3_HIGHEST, "p3-highest", "P3", "of two entries for a slot the own one is kept")      \
+	WEAK(P3_VOID, "p3-void", "P3", "an entry takes effect behind the claim of a later epoch")  \
 	WEAK(P3_WHOLE, "p3-whole", "P3",                                                           \
 	     "of two logs the one whose last entry is higher is kept whole, not slot by slot")     \
 	WEAK(P3_TOGETHER, "p3-together", "P3", "each entry goes to the voters in a message of its own") \

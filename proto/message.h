@@ -484,6 +484,7 @@ struct command {
 	enum command_kind kind;
 	struct request_id request;
 	instant judged_wall; /* the proposing master's wall clock: committed, never re-judged */
+	uint64_t proposed_in; /* the epoch of that master, from wire version 7 on; 0: not recorded */
 	/* Who asked, as their node's kernel says: at most WHO_MAX_SIZE. Of a CLAIM: who had the lease handed
 	 * over, on `subject`; of SEIZED: who had it founded, there. Means something from wire version 4 on. */
 	struct bytes who;

@@ -451,7 +451,9 @@ uint64_t master_propose(struct gossip *g, const struct command *command)
 	if (waiting >= UNCOMMITTED_MAX || hand_over_drains(g) ||
 	    log_bytes_above(&g->log, g->log.commit) > UNCOMMITTED_BYTES_MAX)
 		return 0;
-	size_t size = command_encode(command, g->scratch, SCRATCH_SIZE);
+	struct command stamped = *command;
+	stamped.proposed_in = level_of(g) >= ENTRY_EPOCH_LEVEL ? g->lease.claim_epoch : 0;
+	size_t size = command_encode(&stamped, g->scratch, SCRATCH_SIZE);
 	assert(size > 0);
 	uint64_t index = append_own(g, (struct bytes){g->scratch, size});
 	if (index != 0)

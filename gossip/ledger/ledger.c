@@ -122,6 +122,9 @@ static void apply_one(struct gossip *g, const struct entry *entry)
 	struct result result = {0};
 	if (!command_decode(entry->command.data, entry->command.size, &g->command_arena, &command))
 		command = (struct command){.kind = COMMAND_NOOP}; /* of a later version: same for all */
+	/* Its request is neither answered nor remembered, so a client that still waits can repeat it. */
+	if (command.proposed_in != 0 && command.proposed_in < g->ledger.epoch && !WEAKENED(g, WEAK_P3_VOID))
+		command = (struct command){.kind = COMMAND_NOOP};
 	if (!rows_fit(&g->rows, KEY_MAX_SIZE, ENTRY_GROWTH_MAX)) {
 		ledger_give_up(g);
 		return;

@@ -123,6 +123,9 @@ instant ledger_deadline(const struct gossip *g);
 /* Writes changed rows and the applied index in one transaction, and trims the log in the store. */
 void ledger_checkpoint(struct gossip *g);
 
+/* From this level on, an entry names its master's epoch, and is void behind the CLAIM of a later one. */
+#define ENTRY_EPOCH_LEVEL 7
+
 /* Applies one command to the rows (apply.c). */
 struct result ledger_apply(struct gossip *g, uint64_t index, const struct command *command);
 

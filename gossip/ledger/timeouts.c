@@ -6,7 +6,7 @@
 
 uint64_t timeout_propose(struct gossip *g, struct command *c)
 {
-	if (level_of(g) >= TIMEOUT_EPOCH_LEVEL)
+	if (level_of(g) == TIMEOUT_EPOCH_LEVEL)
 		c->if_version = g->lease.claim_epoch;
 	return master_propose(g, c);
 }

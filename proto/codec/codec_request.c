@@ -106,6 +106,7 @@ static Essaim__Wire__Command *put_command(struct arena *scratch, const struct co
 	out->key_clock = in->key_clock;
 	out->holders = in->holders;
 	out->kept = in->kept;
+	out->proposed_in = in->proposed_in;
 	put_changes(scratch, in, out);
 	return out;
 }
@@ -127,6 +128,7 @@ static bool take_command(const Essaim__Wire__Command *in, struct command *out)
 	out->key_clock = in->key_clock;
 	out->holders = in->holders;
 	out->kept = in->kept != 0;
+	out->proposed_in = in->proposed_in;
 	out->ttl = in->ttl;
 	out->token = in->token;
 	out->token_expires_wall = in->token_expires_wall;

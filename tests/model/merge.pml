@@ -34,6 +34,9 @@
  *   NOMATCH     V5 without "the log matches" (with HANDOVER)
  *   NOLOG       (with HANDOVER and NOMATCHT) M offers to a T whose log is not its own
  * NOLOG, or NOMATCHT (V5 without it at T only), must hold: each does the other's work.
+ * EPOCHS (S=3) adds the epoch that each ballot claims and writes into its entries. Checked: an entry
+ *   behind the CLAIM of a later ballot is void, and no entry is void that its own master commits.
+ *   With REVIVE no entry is void, which must be violated.
  * Options: HANDOVER (ballot 2 is T's, the successor of ballot 1), RS restarts (default 1), NB, S.
  * Bounds and numbers of states: tests/model/run.py.
  */
@@ -79,12 +82,31 @@ byte given;                  /* TRANSFER was sent: M's last index + 1        */
 byte i, j, m, n, lastx, lasty; /* scratch: 0 between steps, or they would be state */
 #define DONE i = 0; j = 0; m = 0; n = 0; lastx = 0; lasty = 0
 
+#ifdef EPOCHS
+byte epoch[NB + 1];
+#define higher(a,b)      ((a) > (b) -> (a) : (b))
+/* The first entry of each ballot is its CLAIM, so the slots below s give the ledger's epoch there. */
+#define epoch_below(x,s) higher(((s) > 0 -> epoch[V(x,0)] : 0), ((s) > 1 -> epoch[V(x,1)] : 0))
+#define overtaken(x,s)   ((s) > 1 && claim[V(x,s)] != (s) + 1 && V(x,1) > V(x,s))
+#ifdef REVIVE
+#define is_void(x,s)     false
+#else
+#define is_void(x,s)     (epoch[V(x,s)] < epoch_below(x,s))
+#endif
+#define in_office(k)     (cm[own(k)] >= claim[k])
+#else
+#define in_office(k)     true
+#endif
+
 inline know(x, upto)
 {
 	i = cm[x];
 	do
 	:: i < upto -> assert(V(x,i) != 0);
 		assert(chosen[i] == 0 || chosen[i] == V(x,i));
+#ifdef EPOCHS
+		assert(!overtaken(x,i) || is_void(x,i));
+#endif
 		chosen[i] = V(x,i); i++
 	:: else -> break
 	od;
@@ -191,6 +213,9 @@ inline begin(k)
 		MV(k,j) = V(n,j); j++
 	:: else -> break od;
 	claim[k] = S + 1;
+#ifdef EPOCHS
+	epoch[k] = epoch_below(n,lastx) + 1;
+#endif
 	if :: lastx < S -> L(n,lastx) = k; V(n,lastx) = k; MV(k,lastx) = k; lastx++; claim[k] = lastx :: else fi;
 	pn[k] = lastx; ph[k] = ACT; forget_promises(k);
 	if :: prom[n] <= k -> prom[n] = k; ACK(k,n) = lastx :: else fi
@@ -223,6 +248,9 @@ inline count(k)
 	:: m > cm[n] && !two((ACK(k,0) >= m) + 2 * (ACK(k,1) >= m) + 4 * (ACK(k,2) >= m)) -> m--
 	:: else -> break
 	od;
+#ifdef EPOCHS
+	assert(m <= cm[n] || V(n,(m - 1)) != k || !is_void(n,(m - 1)));
+#endif
 	if :: m > cm[n] -> lasty = m; know(n, lasty) :: else fi
 }
 
@@ -251,7 +279,7 @@ inline count(k)
 	do :: j < S -> PL(k,x,j) = 0; PV(k,x,j) = 0; j++ :: else -> break od; n = own(k); \
 	printf("@ node %d merges the promise of %d: label %d value %d, label %d value %d, commit %d\n", own(k), x, L(n,0), V(n,0), L(n,1), V(n,1), cm[n]); DONE }
 #define S_BEGIN(k) :: d_step { ph[k] == PREP && two(open[k]) -> begin(k); printf("@ node %d proposes under %d: %d, %d\n", own(k), k, MV(k,0), MV(k,1)); DONE }
-#define S_MORE(k) :: d_step { ph[k] == ACT && pn[k] < S && prom[own(k)] <= k -> n = own(k); printf("@ node %d appends in ballot %d\n", n, k); \
+#define S_MORE(k) :: d_step { ph[k] == ACT && in_office(k) && pn[k] < S && prom[own(k)] <= k -> n = own(k); printf("@ node %d appends in ballot %d\n", n, k); \
 	L(n,pn[k]) = k; V(n,pn[k]) = k; MV(k,pn[k]) = k; pn[k]++; ACK(k,n) = pn[k]; DONE }
 #define S_V3(k,x) :: d_step { own(k) != x && ph[k] >= ACT && pn[k] && k >= prom[x] -> take(k,x); \
 	printf("@ voter %d takes ACCEPT(%d): label %d value %d, label %d value %d\n", x, k, L(x,0), V(x,0), L(x,1), V(x,1)); DONE }

@@ -107,6 +107,8 @@ RUNS = [
     ("merge", "WHOLE-of-prefixes", "WHOLE ATOMIC NOLEARN NB=4", 593331, False),
     ("merge", "WHOLE-split", "WHOLE NOLEARN S=3 RS=0", VIOLATED, False),
     ("merge", "WHOLE-learned", "WHOLE ATOMIC", VIOLATED, False),
+    ("merge", "epochs", "EPOCHS S=3 RS=0", 257239, False),
+    ("merge", "REVIVE", "EPOCHS REVIVE S=3 RS=0", VIOLATED, False),
     ("merge", "SHAREDLOG", "SHAREDLOG", VIOLATED, False),
     ("merge", "EARLYCUT", "EARLYCUT", VIOLATED, False),
     ("merge", "MATCHLAST", "MATCHLAST", VIOLATED, False),

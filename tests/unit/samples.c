@@ -239,6 +239,7 @@ void walk_command(struct walk *w, struct command *c)
 	ENUM(w, c->kind, COMMAND_NOOP, COMMAND_KINDS - 1);
 	request_id(w, &c->request);
 	any_i64(w, &c->judged_wall);
+	u64(w, &c->proposed_in);
 	u64(w, &c->epoch);
 	owner(w, &c->owner);
 	ballot(w, &c->ballot);
