@@ -362,6 +362,7 @@ paths:
               additionalProperties: false
               properties:
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "force": {"type": "boolean", "description": "on the only member: go on with a damaged ledger"}
       responses:
         '200':
           description: Done.

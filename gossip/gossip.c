@@ -306,8 +306,11 @@ static void take_input(struct gossip *g, const struct input *input)
 		break;
 	case INPUT_START:
 		g->rollback.loaded_last = g->log.last;
+		g->life.damaged = g->durable.rows_checksum != 0 && g->durable.rows_checksum != rows_checksum(&g->rows) &&
+		                  !WEAKENED(g, WEAK_ROWS_CHECKSUM);
 		ledger_loaded(g);
-		apply_loaded(g);
+		if (!g->life.damaged) /* A checkpoint would record the checksum of the damaged rows. */
+			apply_loaded(g);
 		life_start(g);
 		break;
 	case INPUT_PACKET:

@@ -473,6 +473,8 @@ bool gossip_permit_renewed(const struct gossip *g, const struct now *now, node_i
 
 /* False while this node may be a copy or a restored disk whose machines run elsewhere (gossip/cluster/host.h). */
 bool gossip_may_start_machines(const struct gossip *g, const struct now *now);
+/* No other member has a copy. INPUT_REJOIN then accepts a damaged ledger instead of discarding it. */
+bool gossip_has_only_ledger(const struct gossip *g);
 /* The fencing number of a lock that the entry at `index` grants. */
 uint64_t gossip_fence(const struct gossip *g, uint64_t generation, uint64_t index);
 

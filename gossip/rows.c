@@ -18,7 +18,8 @@ struct record {
 	uint32_t key_size, value_size;
 	uint8_t state; /* enum record_state */
 	uint8_t dirty;
-	uint8_t pad[6];
+	uint16_t sum_high; /* its part of rows.sums, 48 bits; 0: not added yet */
+	uint32_t sum_low;
 };
 
 enum record_state { RECORD_DEAD = 0, RECORD_LIVE = 1, RECORD_DELETED = 2 };
@@ -36,6 +37,48 @@ static uint8_t *record_key(struct record *r)
 static uint8_t *record_value(struct record *r)
 {
 	return record_key(r) + r->key_size;
+}
+
+uint64_t row_checksum(struct bytes key, struct bytes value)
+{
+	uint64_t hash = bytes_hash(value, bytes_hash(key, key.size));
+	return (hash ^ hash >> 48) & ((UINT64_C(1) << 48) - 1);
+}
+
+static void set_checksum(struct rows *rows, struct record *r, uint64_t sum)
+{
+	rows->sums[record_key(r)[0]] += sum - ((uint64_t)r->sum_high << 32 | r->sum_low);
+	r->sum_high = (uint16_t)(sum >> 32);
+	r->sum_low = (uint32_t)sum;
+}
+
+static void add_checksum(struct rows *rows, struct record *r)
+{
+	struct bytes key = {record_key(r), r->key_size}, value = {record_value(r), r->value_size};
+	if (r->state == RECORD_LIVE && r->sum_high == 0 && r->sum_low == 0)
+		set_checksum(rows, r, row_checksum(key, value));
+}
+
+/* Some rows change with every entry, so they are hashed only when a sum is needed. */
+static void add_dirty_checksums(struct rows *rows)
+{
+	for (uint32_t i = 0; i < rows->dirty_count; i++)
+		add_checksum(rows, record_at(rows, rows->dirty[i]));
+}
+
+uint64_t rows_table_checksum(struct rows *rows, uint8_t table)
+{
+	add_dirty_checksums(rows);
+	return rows->sums[table];
+}
+
+uint64_t rows_checksum(struct rows *rows)
+{
+	uint64_t sum = 0;
+	add_dirty_checksums(rows);
+	for (int table = 0; table <= UINT8_MAX; table++)
+		sum += rows->sums[table];
+	return sum;
 }
 
 uint32_t rows_record_size(uint32_t key_size, uint32_t value_size)
@@ -57,6 +100,7 @@ void rows_init(struct rows *rows, uint32_t bytes, struct carve *memory)
 
 void rows_clear(struct rows *rows)
 {
+	memset(rows->sums, 0, sizeof rows->sums);
 	memset(rows->index, 0, (rows->index_mask + 1) * sizeof *rows->index);
 	rows->index_mask = SLOTS_FIRST - 1;
 	rows->used = rows->live = rows->stored = rows->count = rows->indexed = rows->dirty_count = 0;
@@ -222,6 +266,8 @@ bool rows_put(struct rows *rows, struct bytes key, struct bytes value, bool dirt
 	if (!rows_fit(rows, key.size, value.size))
 		return false;
 	struct record *old = find(rows, key);
+	if (old != NULL)
+		set_checksum(rows, old, 0);
 	if (old != NULL && old->value_size == value.size) {
 		if (value.size > 0)
 			memmove(record_value(old), value.data, value.size);
@@ -230,6 +276,8 @@ bool rows_put(struct rows *rows, struct bytes key, struct bytes value, bool dirt
 		old->state = RECORD_LIVE;
 		if (dirty)
 			mark(rows, (uint32_t)((uint8_t *)old - rows->data));
+		else
+			add_checksum(rows, old);
 		return true;
 	}
 	if (old != NULL) {
@@ -247,6 +295,8 @@ bool rows_put(struct rows *rows, struct bytes key, struct bytes value, bool dirt
 	count_in(rows, record_at(rows, offset));
 	if (dirty)
 		mark(rows, offset);
+	else
+		add_checksum(rows, record_at(rows, offset));
 	return true;
 }
 
@@ -255,6 +305,7 @@ bool rows_delete(struct rows *rows, struct bytes key)
 	struct record *r = find(rows, key);
 	if (r == NULL || r->state != RECORD_LIVE)
 		return false;
+	set_checksum(rows, r, 0);
 	r->state = RECORD_DELETED; /* stays until a checkpoint has told the store */
 	count_out(rows, r);
 	mark(rows, (uint32_t)((uint8_t *)r - rows->data));
@@ -287,6 +338,7 @@ void rows_dirty_at(const struct rows *rows, uint32_t position, struct bytes *key
 
 void rows_clean(struct rows *rows)
 {
+	add_dirty_checksums(rows);
 	for (uint32_t i = 0; i < rows->dirty_count; i++) {
 		struct record *r = record_at(rows, rows->dirty[i]);
 		r->dirty = 0;

@@ -29,6 +29,7 @@ struct rows {
 	uint32_t dirty[ROWS_DIRTY_MAX]; /* offsets of records changed or deleted since the checkpoint */
 	uint32_t dirty_count;
 	uint64_t dirty_bytes;
+	uint64_t sums[UINT8_MAX + 1]; /* by table, of the checksums of live rows; dirty ones are added on demand */
 };
 
 void rows_init(struct rows *rows, uint32_t bytes, struct carve *memory);
@@ -48,6 +49,11 @@ bool rows_fit(const struct rows *rows, size_t key_size, size_t value_size);
 
 /* Walks live rows; start with *cursor = 0. Any change between calls may repeat or skip rows. */
 bool rows_next(const struct rows *rows, uint32_t *cursor, struct bytes *key, struct bytes *value);
+
+/* Checksums detect accidents only. That of several rows is the sum of theirs, in any order. */
+uint64_t row_checksum(struct bytes key, struct bytes value);
+uint64_t rows_checksum(struct rows *rows);
+uint64_t rows_table_checksum(struct rows *rows, uint8_t table);
 
 /* The dirty row at `position`: value.data is NULL if it was deleted. */
 void rows_dirty_at(const struct rows *rows, uint32_t position, struct bytes *key,

@@ -153,7 +153,9 @@
 	RULE(REJOINED, notice, 1, "this node has the cluster's ledger and may vote again") \
 	RULE(OTHER_HOST, error, 1, "the data folder belongs to another host: if the node has moved for good, run 'essaim node moved'") \
 	RULE(HOST_UNSETTLED, notice, 1, "this node has a new address or host: it starts no machines until earlier permits have expired") \
-	RULE(FORGETTING, notice, 1, "{subject} has been unreachable for longer than forget-after and is forgotten")
+	RULE(FORGETTING, notice, 1, "{subject} has been unreachable for longer than forget-after and is forgotten") \
+	RULE(STORE_DAMAGED, error, 1, "the ledger in the data folder does not match its checksum: this node stops until 'essaim node rejoin'") \
+	RULE(SNAPSHOT_DAMAGED, error, 1, "the ledger that {subject} sent does not match its checksum and was dropped: restart essaimd there")
 
 enum rule {
 #define RULE(name, level, event, sentence) RULE_##name,

@@ -192,6 +192,7 @@
 	WEAK(LOST_WRITES, "lost-writes", "disks", "a voter ignores that it had acknowledged more than its disk has") \
 	WEAK(DISK_MARK, "disk-mark", "disks", "a node ignores its own disk marks")                 \
 	WEAK(LOG_HASH, "log-hash", "disks", "members do not compare the hashes of their logs")     \
+	WEAK(ROWS_CHECKSUM, "rows-checksum", "disks", "a store is loaded without comparing its checksum") \
 	WEAK(REJOIN_WAIT, "rejoin-wait", "disks", "a node votes at once after 'node rejoin'")      \
 	WEAK(COPY_CHECK, "copy-check", "disks", "a node at a new address does not ask whether it runs at the old one") \
 	WEAK(HOST_IDENTITY, "host-identity", "disks", "a data folder starts on a host with another identity") \

@@ -256,7 +256,7 @@ const char *loop_gone(enum standing standing)
 	case STANDING_COPY:
 		return "runs on a copy of a member's data folder";
 	case STANDING_DIVERGED:
-		return "has a ledger that differs from the majority's";
+		return "has a ledger that is damaged or differs from the majority's";
 	case STANDING_ROLLED_BACK:
 		return "runs on a data folder that is older than its cluster's other members";
 	case STANDING_RESTARTING:

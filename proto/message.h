@@ -377,6 +377,7 @@ struct snapshot {
 	struct owner claimant; /* of that epoch */
 	uint64_t offset, total;
 	struct bytes chunk;
+	uint64_t checksum; /* of its rows; 0: an older release sent it */
 };
 
 /* ---- requests ---- */
@@ -771,6 +772,7 @@ struct durable {
 	struct ballot applied_ballot;
 	uint64_t applied_epoch;  /* ledger state as of `applied` */
 	struct owner applied_claimant;
+	uint64_t rows_checksum; /* as of `applied`; 0: not recorded */
 	uint32_t standing; /* enum standing in gossip.h: member, left, removed */
 	uint32_t role;
 	bool old_self; /* this disk is older than what this node once said: it never votes again */

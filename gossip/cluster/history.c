@@ -7,6 +7,8 @@
 #define CLAIMS_ROW "sclaims" /* the index and the hash of each recent CLAIM, newest first */
 #define CLAIMS_MAX 32
 #define CLAIM_SIZE (2 * sizeof(uint64_t))
+#define STATE_LEVEL 7
+#define STATE_EVERY 64 /* entries */
 #define TELL_GAP (200 * MILLISECOND)
 
 /* ---- the hash ---- */
@@ -89,6 +91,16 @@ void history_loaded(struct gossip *g)
 	g->history.recent[g->log.applied % HISTORY_RECENT] = short_hash(hash.bytes);
 }
 
+/* Other tables may differ between members that have applied the same log with different releases.
+ */
+static void chain_state(struct gossip *g, struct hash *hash)
+{
+	uint8_t sum[sizeof(uint64_t)];
+	row_put_number(sum,
+	               rows_table_checksum(&g->rows, 'k') + rows_table_checksum(&g->rows, 'r'));
+	chain(g, hash, (struct bytes){sum, sizeof sum});
+}
+
 void history_applied(struct gossip *g, const struct entry *entry, const struct command *command)
 {
 	struct hash hash;
@@ -100,6 +112,10 @@ void history_applied(struct gossip *g, const struct entry *entry, const struct c
 		g->history.first = entry->index;
 	}
 	chain(g, &hash, entry->command);
+	if (level_of(g) >= STATE_LEVEL &&
+	    (entry->index % STATE_EVERY == 0 || command->kind == COMMAND_CLAIM ||
+	     command->kind == COMMAND_LEVEL))
+		chain_state(g, &hash);
 	put(g, HASH_ROW, (struct bytes){hash.bytes, HASH_SIZE});
 	g->history.recent[entry->index % HISTORY_RECENT] = short_hash(hash.bytes);
 	if (begins || command->kind == COMMAND_CLAIM)

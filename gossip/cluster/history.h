@@ -6,6 +6,7 @@
  * It is a row of the ledger, so checkpoints and snapshots carry it. Of two members, the one that is
  * not behind compares: with its own hash at that index if it still has it, and otherwise with its
  * hash at the last change of master before that index.
+ * From level 7 the checksum of the keys and the registry enters the hash regularly.
  *
  * Invariants
  *   1. No vote, entry or snapshot passes between two members that are known to differ.

@@ -23,6 +23,7 @@ bool life_member(const struct gossip *g)
 void life_status(const struct gossip *g, struct status_view *out)
 {
 	out->rolled_back = g->durable.old_self;
+	out->damaged = g->life.damaged;
 	out->other_host = g->life.other_host;
 	addresses_moved(g, &out->moved_from);
 	for (int i = 0; g->lease.phase == PHASE_MASTER && i < VOTERS_MAX; i++) {
@@ -81,6 +82,8 @@ void life_founded(struct gossip *g)
 	life_write_generation(g);
 }
 
+static void write_and_end(struct gossip *g, enum standing as);
+
 /* A new incarnation at every process start, durable before anything is sent. */
 void life_start(struct gossip *g)
 {
@@ -100,6 +103,12 @@ void life_start(struct gossip *g)
 		core_trace(g, RULE_OTHER_HOST, g->self, 0, 0, 0, 0);
 		g->life.other_host = true;
 		g->standing = STANDING_COPY;
+		return;
+	}
+	if (g->life.damaged) {
+		core_trace(g, RULE_STORE_DAMAGED, g->self, 0, 0, 0, 0);
+		write_and_end(g, STANDING_DIVERGED);
+		g->standing = STANDING_RESTARTING;
 		return;
 	}
 	rollback_start(g);

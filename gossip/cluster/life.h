@@ -29,6 +29,7 @@ struct life {
 	uint32_t copy_checks;      /* questions sent */
 	instant copy_answers_until;
 	instant member_since;
+	bool damaged;    /* The loaded rows do not match their checksum. */
 	bool other_host; /* host.h */
 	bool outcome_wanted;
 	bool founding;

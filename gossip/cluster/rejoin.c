@@ -11,14 +11,15 @@ static void forget_ledger(struct gossip *g)
 	struct bytes value;
 	persist_rows_clear(g);
 	for (uint32_t cursor = 0; rows_next(&g->rows, &cursor, &key, &value);) {
-		if (level_row(key) ||
+		/* A damaged level could mark the store as one of a later release. */
+		if ((level_row(key) && !g->life.damaged) ||
 		    (key.data[0] == 'm' && member_active(g, row_number(key.data + 1))))
 			persist_row(g, key, value);
 	}
 	persist_cut_above(g, 0);
 	persist_journal(g, text_bytes(""), (struct bytes){0});
 	log_reset(&g->log, 0);
-	d->applied = d->applied_epoch = d->epoch_seen = 0;
+	d->applied = d->rows_checksum = d->applied_epoch = d->epoch_seen = 0;
 	d->applied_ballot = d->config.ballot = (struct ballot){0};
 	d->applied_claimant = d->claimant_seen = (struct owner){0};
 	d->config.version = 0;
@@ -27,9 +28,21 @@ static void forget_ledger(struct gossip *g)
 		d->peers[i].stored = 0;
 }
 
+bool gossip_has_only_ledger(const struct gossip *g)
+{
+	const struct config *c = &g->durable.config;
+	return members_active(g) <= 1 && c->voter_count == 1 && c->voters[0] == g->self;
+}
+
 void rejoin_begin(struct gossip *g)
 {
 	struct durable *d = &g->durable;
+	if (g->standing == STANDING_DIVERGED && gossip_has_only_ledger(g) && g->life.damaged) {
+		d->rows_checksum = rows_checksum(&g->rows);
+		d->standing = STANDING_MEMBER;
+		life_restart(g);
+		return;
+	}
 	if (g->standing == STANDING_DIVERGED)
 		forget_ledger(g);
 	else if (g->standing != STANDING_MEMBER || !d->old_self)

@@ -93,6 +93,7 @@ static size_t serve_snapshot(struct gossip *g, node_id to, const struct fetch *m
 		.config = g->durable.config,
 		.epoch = d->snapshot_epoch,
 		.claimant = d->snapshot_claimant,
+		.checksum = d->snapshot_checksum,
 		.offset = offset,
 		.total = d->snapshot_size,
 		.chunk = {d->snapshot + offset, left < CHUNK_MAX ? left : CHUNK_MAX}};

@@ -176,6 +176,7 @@ static void note_applied(struct gossip *g)
 {
 	struct durable *d = &g->durable;
 	d->applied = g->log.applied;
+	d->rows_checksum = rows_checksum(&g->rows);
 	d->applied_ballot = g->ledger.applied_ballot;
 	d->applied_epoch = g->ledger.epoch;
 	d->applied_claimant = g->ledger.claimant;
@@ -254,6 +255,7 @@ void ledger_pin_snapshot(struct gossip *g)
 		used += SNAPSHOT_ROW_HEAD + (uint32_t)(key.size + value.size);
 	}
 	l->snapshot_size = used;
+	l->snapshot_checksum = rows_checksum(&g->rows);
 	l->snapshot_index = g->log.applied;
 	l->snapshot_epoch = l->epoch;
 	l->snapshot_claimant = l->claimant;
@@ -285,6 +287,15 @@ static size_t snapshot_room(struct bytes state)
 	return at == state.size ? room : 0;
 }
 
+static uint64_t snapshot_checksum(struct bytes state)
+{
+	struct bytes key, value;
+	uint64_t sum = 0;
+	for (size_t at = 0; snapshot_row(state, &at, &key, &value);)
+		sum += row_checksum(key, value);
+	return sum;
+}
+
 static void install_log(struct gossip *g, const struct snapshot *head)
 {
 	if (head->index >= g->log.last) {
@@ -306,6 +317,11 @@ bool ledger_install(struct gossip *g, const struct snapshot *head, struct bytes 
 	size_t room = snapshot_room(state);
 	if (head->index <= g->log.applied || room == 0)
 		return false;
+	if (head->checksum != 0 && head->checksum != snapshot_checksum(state)) {
+		core_trace(g, RULE_SNAPSHOT_DAMAGED, g->learner.from, 0, 0, 0, 0);
+		g->learner.source = member_random(g, g->learner.from);
+		return false;
+	}
 	if (room + ENTRY_GROWTH_MAX > g->rows.capacity) {
 		ledger_give_up(g); /* before any row is thrown away */
 		return false;

@@ -97,6 +97,7 @@ struct ledger {
 	uint64_t snapshot_index;
 	uint64_t snapshot_epoch;
 	struct owner snapshot_claimant;
+	uint64_t snapshot_checksum;
 	struct ballot snapshot_ballot;
 	uint8_t *value;   /* scratch for encoding one row */
 	node_id gone;     /* left or removed by the entry being applied: told after its asker */

@@ -8,6 +8,7 @@
 #include "node/commands/json.h"
 #include "node/control/control_access.h"
 #include "node/control/control_request.h"
+#include "node/observe/checkup.h"
 #include "node/procedures/procedure.h"
 #include "node/requests/near_names.h"
 #include "node/requests/requests_identity.h"
@@ -23,6 +24,8 @@ static const char *lacks(const struct status_view *status, enum command_need nee
 		return NULL;
 	if (standing == STANDING_OLD_GENERATION)
 		return "the cluster was recreated without this node: reset it, then let it join";
+	if (status->damaged)
+		return "the ledger in this node's data folder is damaged: it does not match its checksum";
 	if (standing == STANDING_DIVERGED)
 		return "this node's ledger differs from the majority's";
 	if (status->other_host)
@@ -40,6 +43,14 @@ static bool reads_values(const struct command_row *command, const json_t *args)
 {
 	return command->handler == verb_kv_get || command->handler == verb_kv_watch ||
 	       (command->handler == verb_keys_list && args_flag(args, "values"));
+}
+
+/* The doctor and the consoles still work on a ledger that may be wrong, and a diverged one can still be backed up. */
+static enum command_need need_of(const struct command_row *command, const json_t *args, const struct status_view *status)
+{
+	bool helps = command->handler == verb_doctor || command->handler == verb_vm_console || command->handler == verb_ct_exec;
+	bool withheld = status->damaged ? !helps : status->standing == STANDING_DIVERGED && reads_values(command, args);
+	return command->needs == NEEDS_LEDGER && withheld ? NEEDS_MEMBERSHIP : command->needs;
 }
 
 static void run_command(struct client *client, const struct command_row *command, const json_t *args)
@@ -62,7 +73,7 @@ static void run_checked(struct client *client, const struct command_row *command
 	const char *hint;
 	snprintf(what, sizeof what, "'%s' was refused", client->verb);
 	client_status(client, &status);
-	const char *lacking = lacks(&status, command->needs, &hint);
+	const char *lacking = lacks(&status, need_of(command, args, &status), &hint);
 	if (!access_may_ask(client, command, args))
 		return;
 	if (reads_values(command, args) && client->role < ACCESS_ADMIN &&

@@ -40,7 +40,7 @@ static json_t *render_formed(struct client *client, const struct answer *none)
 
 static bool has_only_ledger(const struct status_view *status)
 {
-	return (status->standing == STANDING_MEMBER || status->other_host) && status->members_total == 1 &&
+	return (status->standing == STANDING_MEMBER || status->other_host || status->damaged) && status->members_total == 1 &&
 	       status->config.voter_count == 1 && status->config.voters[0] == status->self;
 }
 
@@ -51,7 +51,7 @@ bool status_is_alone(const struct status_view *status)
 
 const char *status_way_out(const struct status_view *status)
 {
-	if (status->standing == STANDING_DIVERGED)
+	if (status->standing == STANDING_DIVERGED || (status->damaged && status->standing == STANDING_RESTARTING))
 		return "essaim node rejoin";
 	if (status->other_host)
 		return MOVED_COMMAND;
@@ -285,10 +285,11 @@ static bool may_reset(struct client *client)
 		              status.master_known ? " and must leave it first" : ", and cannot leave without a master");
 		return false;
 	}
-	bool unapplied = status.other_host && gossip_last(client->body->gossip) > status.applied; /* It may be data. */
+	bool unapplied = status.standing != STANDING_MEMBER && gossip_last(client->body->gossip) > status.applied; /* It may be data. */
 	if (!unapplied && !holds_user_data(client->body->gossip))
 		return true;
 	client_refuse(client, 1, status.other_host ? MOVED_COMMAND "; on a clone, add --force to the reset"
+	                                           : status.damaged ? "essaim node rejoin   # or add --force to the reset"
 	                                           : "essaim cluster backup essaim.backup && " FORCED_RESET, refused,
 	              "this is the only member, and its ledger holds keys or records of storages, machines or jobs");
 	return false;

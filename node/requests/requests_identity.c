@@ -18,8 +18,15 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 	static const char refused[] = "'node rejoin' was refused";
 	struct status_view status;
 	client_status(client, &status);
-	if (status.standing == STANDING_DIVERGED ||
-	    (status.standing == STANDING_MEMBER && status.rolled_back))
+	if (status.damaged && gossip_has_only_ledger(client->body->gossip) &&
+	    !args_flag(args, "force"))
+		client_refuse(client, 1,
+		              "essaim node rejoin --force   # goes on with the damaged ledger",
+		              refused,
+		              "no other member has a copy of the damaged ledger; restore a backup "
+		              "if you have one");
+	else if (status.standing == STANDING_DIVERGED ||
+	         (status.standing == STANDING_MEMBER && status.rolled_back))
 		restart_with(client, args, INPUT_REJOIN);
 	else if (standing_is_final(status.standing))
 		client_refuse(client, 1, "essaim status", refused, "this node %s",

@@ -421,6 +421,7 @@ void *put_snapshot(struct arena *scratch, const struct envelope *in)
 	out->claimant = put_owner(scratch, &m->claimant);
 	out->offset = m->offset;
 	out->total = m->total;
+	out->checksum = m->checksum;
 	out->chunk = put_bytes(&m->chunk);
 	return out;
 }
@@ -436,6 +437,7 @@ bool take_snapshot(const void *message, struct arena *arena, struct envelope *ou
 	take_owner(in->claimant, &m->claimant);
 	m->offset = in->offset;
 	m->total = in->total;
+	m->checksum = in->checksum;
 	return take_config(in->config, &m->config) && in->offset <= in->total &&
 	       take_bytes(&in->chunk, FRAME_MAX, &m->chunk) &&
 	       in->chunk.len <= in->total - in->offset;

@@ -220,6 +220,7 @@ struct status_view {
 	bool write_failed; /* The disk has reported an error, and is not merely slow. */
 	duration voter_silence[VOTERS_MAX]; /* at the master, as config.voters: how long without its vote */
 	bool rolled_back;          /* its data folder is older than its last start: it never votes again */
+	bool damaged;              /* Its stored ledger does not match its checksum, so it ends as DIVERGED. */
 	bool other_host;           /* Its data folder belongs to another host, so its standing is COPY. */
 	struct address moved_from; /* its address in the ledger, if it has left that; else family 0 */
 	duration quarantine_left;

@@ -35,7 +35,8 @@ void harm_traced(struct world *w, const struct machine *m, const struct trace *t
 	/* A play with `rivals` forks the history on purpose, and one side has to stop. */
 	bool excluded = trace->rule == RULE_DISK_IS_OLD || trace->rule == RULE_OLD_SELF ||
 	                (trace->rule == RULE_DIVERGED && !w->settings.rivals) ||
-	                trace->rule == RULE_ORIGINAL_RUNS || trace->rule == RULE_OTHER_HOST;
+	                trace->rule == RULE_ORIGINAL_RUNS || trace->rule == RULE_OTHER_HOST ||
+	                trace->rule == RULE_STORE_DAMAGED;
 	bool has_twin = w->restores.copied == m && w->restores.copy != NULL;
 	if (excluded && trace->subject == m->id && m->index < w->count && !m->disk_altered &&
 	    !has_twin)

@@ -395,6 +395,7 @@ static fault_carrier *const carriers[FAULT_COUNT] = {
 	[FAULT_SNAPSHOT] = restores_snapshot,
 	[FAULT_TWIN] = restores_twin,
 	[FAULT_BACKUP] = backups_fault,
+	[FAULT_FLIP] = restores_flip,
 };
 
 void faults_due(struct world *w, uint64_t number)

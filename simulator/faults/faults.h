@@ -87,7 +87,8 @@ struct world_settings;
 	/* at most one of these, once, and only with FAST: restores.h */                           \
 	KIND(SNAPSHOT, "snapshot")       /* a disk goes back to any earlier moment */              \
 	KIND(TWIN, "twin")               /* a copy from any moment runs on a second host */        \
-	KIND(BACKUP, "backup")           /* all disks are lost, and a backup is restored: backups.h */
+	KIND(BACKUP, "backup")           /* all disks are lost, and a backup is restored: backups.h */ \
+	KIND(FLIP, "flip")               /* one bit of a stored row changes */
 
 enum fault_kind {
 #define KIND(name, text) FAULT_##name,

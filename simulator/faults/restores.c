@@ -10,7 +10,7 @@
 #define TWIN_KNOWS_WITHIN (2 * SECOND)
 
 #define BIT(kind) (UINT64_C(1) << FAULT_##kind)
-#define OWN_KINDS (BIT(SNAPSHOT) | BIT(TWIN) | BIT(BACKUP))
+#define OWN_KINDS (BIT(SNAPSHOT) | BIT(TWIN) | BIT(BACKUP) | BIT(FLIP))
 /* A copy keeps the key, the address and the generation that it was made with. */
 #define NOT_WITH_COPIES                                                                            \
 	(BIT(CLONE) | BIT(ROLLBACK) | BIT(SEIZE) | BIT(REKEY) | BIT(UPGRADE) | BIT(ADDRESS_SWAP) | \
@@ -28,7 +28,8 @@ enum { NOT_FOUNDER = 3, OTHER_HOST = 3, TWINS_APART = 4 };
 
 uint64_t restores_swarm(const struct world_settings *settings, uint64_t swarm)
 {
-	static const uint64_t choices[16] = {BIT(SNAPSHOT), BIT(SNAPSHOT), BIT(TWIN), BIT(BACKUP)};
+	static const uint64_t choices[16] = {BIT(SNAPSHOT), BIT(SNAPSHOT), BIT(TWIN), BIT(BACKUP),
+	                                     BIT(FLIP)};
 	struct prng dice;
 	dice_seed(&dice, settings->seed, DICE_RESTORES);
 	uint64_t allowed = settings->kinds != 0 ? settings->kinds & OWN_KINDS : OWN_KINDS;
@@ -165,6 +166,45 @@ void restores_twin(struct world *w, struct fault *f, bool begins)
 	}
 }
 
+/* False if the disk has no row. */
+static bool flip_bit(struct disk *disk, uint64_t choice)
+{
+	for (uint32_t i = 0; i < DISK_BUCKETS; i++) {
+		struct disk_row *row = disk->rows[(choice + i) % DISK_BUCKETS];
+		if (row == NULL || row->value_size == 0)
+			continue;
+		row->value[(choice >> 16) % row->value_size] ^= (uint8_t)(1U << (choice >> 8 & 7));
+		return true;
+	}
+	return false;
+}
+
+void restores_flip(struct world *w, struct fault *f, bool begins)
+{
+	struct restores *r = &w->restores;
+	struct machine *m = &w->machines[f->node];
+	struct status_view status;
+	if (!begins || r->fault != NULL || w->count > RESTORES_NODES_MAX ||
+	    !operators_status(w, m, &status) || !operators_may_return(m) ||
+	    !copies_expendable(w, m))
+		return;
+	machine_crash(w, m);
+	m->disk_altered = flip_bit(&m->disk, f->group);
+	w->copies.rollbacks++;
+	r->fault = f;
+	r->copied = r->copy = m;
+	r->knows_for_good = true;
+	r->began_at = w->faults.changed_at = w->now;
+	restores_look_later(w);
+	observe_disturbed(w);
+	machine_start(w, m);
+	struct now now = machine_now(w, m);
+	gossip_status(m->core, &now, &status);
+	if (m->disk_altered && !status.damaged)
+		world_violation(w, "store", "'%s' has loaded a damaged row without noticing",
+		                m->name);
+}
+
 /* ---- checks ---- */
 
 void restores_traced(struct world *w, const struct machine *m, const struct trace *trace)
@@ -256,6 +296,8 @@ static void advise(struct world *w, struct machine *m)
 	             knows_a_running_member(w, m)))) {
 		r->advise_at[m->index] = w->now + ADVISE_AGAIN;
 		observe_rolled_back(w, m);
+		if (status.standing == STANDING_DIVERGED)
+			w->observe.shown[m->index] = 0; /* It discards its ledger. */
 		machine_input(w, m, &(struct input){.kind = INPUT_REJOIN});
 	}
 }

@@ -5,6 +5,8 @@
  *               founder's, from before the others joined.
  *     TWIN      The copy runs at another address until the fault's end, on a host with the same or
  *               with another identity. It may be unable to reach the original.
+ *     FLIP      The host reboots with one changed bit in a stored row, and must notice that at
+ * once.
  *
  * Unlike in copies.h, the node does not restart after the copy, and its peers may know nothing that
  * the copy lacks. An administrator follows the daemon's advice: `node rejoin`, or `node remove`.
@@ -39,7 +41,8 @@ struct restores {
 	instant advise_at[RESTORES_NODES_MAX];
 };
 
-/* One of the kinds SNAPSHOT, TWIN and BACKUP, or none; and the kinds that cannot go with it. */
+/* One of the kinds SNAPSHOT, TWIN, BACKUP and FLIP, or none; and the kinds that cannot go with it.
+ */
 uint64_t restores_swarm(const struct world_settings *settings, uint64_t swarm);
 /* False: the run has none of them. */
 bool restores_draw(const struct world *w, instant from, instant until, struct fault *out);
@@ -47,6 +50,7 @@ bool restores_draw(const struct world *w, instant from, instant until, struct fa
 void restores_founding(struct world *w, uint32_t members);
 void restores_snapshot(struct world *w, struct fault *f, bool begins);
 void restores_twin(struct world *w, struct fault *f, bool begins);
+void restores_flip(struct world *w, struct fault *f, bool begins);
 void restores_traced(struct world *w, const struct machine *m, const struct trace *trace);
 /* The administrator looks at every node twice a second, from the first call on. */
 void restores_look_later(struct world *w);

@@ -356,6 +356,7 @@ static void snapshot(struct walk *w, struct snapshot *s)
 	u64(w, &s->index);
 	ballot(w, &s->ballot);
 	config(w, &s->config);
+	u64(w, &s->checksum);
 	u64(w, &s->epoch);
 	owner(w, &s->claimant);
 	bytes(w, &s->chunk, 0, w->small ? 200 : FRAME_MAX - 4096);
@@ -789,6 +790,7 @@ void walk_durable(struct walk *w, struct durable *d)
 	u64(w, &d->applied);
 	ballot(w, &d->applied_ballot);
 	u64(w, &d->applied_epoch);
+	u64(w, &d->rows_checksum);
 	u64(w, &d->commit);
 	owner(w, &d->applied_claimant);
 	range(w, &d->standing, 0, STANDING_STOPPED);

@@ -116,6 +116,20 @@ static void a_snapshot_that_cannot_be_installed_changes_no_row(void **state)
 	}
 }
 
+static void a_snapshot_with_any_flipped_bit_is_refused(void **state)
+{
+	begin(new_follower());
+	struct bytes rows = pin();
+	const struct snapshot head = {.index = 3, .checksum = g->ledger.snapshot_checksum};
+	for (size_t bit = 0; bit < 8 * rows.size; bit++) {
+		g->ledger.snapshot[bit / 8] ^= (uint8_t)(1U << bit % 8);
+		assert_false(ledger_install(g, &head, rows));
+		g->ledger.snapshot[bit / 8] ^= (uint8_t)(1U << bit % 8);
+		g->out.count = 0;
+	}
+	assert_true(ledger_install(g, &head, rows));
+}
+
 static void a_snapshot_is_not_read_beyond_its_end(void **state)
 {
 	static const uint8_t row[] = {0, 1, 0, 0, 0, 1, 'x', 'y'};
@@ -150,6 +164,7 @@ int main(void)
 	    cmocka_unit_test(a_checkpoint_follows_the_first_change_within_a_second),
 	    cmocka_unit_test(a_snapshot_is_made_once_for_each_index),
 	    cmocka_unit_test(a_snapshot_that_cannot_be_installed_changes_no_row),
+	    cmocka_unit_test(a_snapshot_with_any_flipped_bit_is_refused),
 	    cmocka_unit_test(a_snapshot_is_not_read_beyond_its_end),
 	    cmocka_unit_test(a_snapshot_frees_earlier_entries_and_keeps_later_commits),
 	};

@@ -94,6 +94,7 @@ struct model {
 static void compare(const struct model *model)
 {
 	uint32_t live = 0;
+	uint64_t sum = 0;
 	for (int i = 0; i < KEYS; i++) {
 		char key[16];
 		struct bytes value;
@@ -102,10 +103,12 @@ static void compare(const struct model *model)
 		if (!model[i].there)
 			continue;
 		live++;
+		sum += row_checksum(text(key), value);
 		assert_int_equal(value.size, model[i].size);
 		assert_memory_equal(value.data, model[i].value, value.size);
 	}
 	assert_int_equal(rows.count, live);
+	assert_int_equal(rows_checksum(&rows), sum);
 	uint32_t cursor = 0, walked = 0;
 	struct bytes key, value;
 	while (rows_next(&rows, &cursor, &key, &value))

@@ -27,7 +27,7 @@ static const struct {
      "if only its hardware or machine ID has changed: essaim node moved; to make a copy a node of its own: "
      "essaim node reset, then essaim join with a new token"},
     {"diverged",
-     "this node's ledger differs from the majority's, so it takes no part in the cluster; to bring it back: essaim node "
+     "this node's ledger is damaged or differs from the majority's, so it takes no part in the cluster; to bring it back: essaim node "
      "rejoin"},
     {"outdated",
      "this node's data folder is older than the other members, so it takes no part in the cluster; to bring it back: "

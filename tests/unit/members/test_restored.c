@@ -31,6 +31,8 @@ static struct band *cluster(void)
 static void lose_a_write(struct band *b, uint32_t node, duration after)
 {
 	struct band_store *store = &b->nodes[node].store;
+	/* Only entries are lost, so no checkpoint may change the rows meanwhile. */
+	band_run(b, 2 * SECOND);
 	struct snapshot_of_disk copy = {.durable_size = store->durable_size, .last = store->last};
 	memcpy(copy.durable, store->durable, sizeof copy.durable);
 	assert_int_equal(band_put(b, 0, "key", "x"), ANSWER_DONE);
