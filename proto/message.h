@@ -579,6 +579,7 @@ struct survey_answer {
 	struct promise state; /* as to a PREPARE; `ballot` is the highest promised */
 	struct ballot last_ballot;
 	uint64_t last_index;
+	bool voteless; /* Its disk was restored, so it counts for no election. */
 };
 
 /* The founding record of a generation: sent, committed (COMMAND_SEIZED) and kept (rows 'g') alike. */

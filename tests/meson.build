@@ -37,6 +37,8 @@ test('highly available guests run somewhere in time', python, suite: 'sim', env:
   args: [files('sim/failover.py'), essaim_sim], timeout: 1800)
 test('checks of topologies, plays with names, and their reports', python, suite: 'sim', env: in_build,
   args: [files('sim/topologies.py'), essaim_sim], timeout: 900)
+test('a way back after a restore of any voters', python, suite: 'sim', env: in_build,
+  args: [files('sim/way_back.py'), essaim_sim], timeout: 900)
 test('placement in topologies', python, suite: 'sim', env: in_build,
   args: [files('sim/placement.py'), essaim_sim], timeout: 900)
 test('false verdicts and fail-over times as rates', python, suite: 'sim', env: in_build,

@@ -27,7 +27,8 @@ void rollback_assess(struct coupling *c)
 	if (c->assessed || !c->started)
 		return;
 	gossip_status(c->gossip, &c->now, &status);
-	c->rolled_back = status.rolled_back;
+	c->rolled_back =
+	    c->rolled_back || status.rolled_back; /* A seizure returns only the vote. */
 	c->assessed = !c->rolled_back || coupling_ledger_current(c->gossip, &c->now);
 	if (!c->rolled_back || !c->assessed)
 		return;

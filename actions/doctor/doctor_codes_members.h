@@ -9,9 +9,8 @@
 	     "A data folder was copied. The node whose 'essaim status' says 'copy' takes no part in the cluster.",        \
 	     "essaim node reset --yes && systemctl restart essaimd   # on the copy, then essaim join") \
 	CODE(36, ROLLED_BACK, QUORUM, ERROR, "{about} has no vote: its data folder is older than its last start", \
-	     "The folder was restored, or a copy was started. The node may have forgotten votes, so run 'essaim node rejoin' on it. The command below gives it a new key instead, and also works before version 0.2.0.", \
-	     "essaim leave --yes && systemctl restart essaimd && essaim node reset --yes && systemctl restart essaimd" \
-	     "   # on {about}, then essaim join") \
+	     "The folder was restored, or a copy was started. The node may have forgotten votes. It votes again once a master has confirmed its rejoin. If no master can be elected without it, see 'essaim help master seize'.", \
+	     "essaim node rejoin   # on {about}") \
 	CODE(140, LEDGER_DIFFERS, QUORUM, ERROR, "the ledger of {about} differs from another member's at the same position", \
 	     "A voter's disk was probably restored. The side without a majority stops, and its state is 'diverged'.", \
 	     "essaim node rejoin   # on the node whose 'essaim status' says 'diverged'") \

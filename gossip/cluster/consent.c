@@ -54,6 +54,16 @@ static bool sees_quorum(const struct gossip *g)
 	return seen >= quorum_needed(c->voter_count) && !WEAKENED(g, WEAK_SEIZE_QUORUM);
 }
 
+/* The voters that answer may have lost their votes. Only the seizer learns that of all of them. */
+static bool may_lack_votes(const struct gossip *g, const struct survey *m)
+{
+	for (uint32_t i = 0; i < m->dead_count; i++) {
+		if (member_reachable(g, m->dead[i], false))
+			return false;
+	}
+	return !g->lease.grant.live;
+}
+
 static bool hears_named(const struct gossip *g, const struct survey *m, node_id *who)
 {
 	for (uint32_t i = 0; i < m->dead_count; i++) {
@@ -80,7 +90,7 @@ static enum survey_refusal judge(struct gossip *g, node_id from, const struct su
 	*other = g->durable.consent_to;
 	if (*other != 0 && *other != from && !WEAKENED(g, WEAK_SEIZE_SHARED)) /* named: it was heard */
 		return named(m->dead, m->dead_count, *other) ? SURVEY_HEARD : SURVEY_OTHER;
-	if (sees_quorum(g))
+	if (sees_quorum(g) && !may_lack_votes(g, m))
 		return SURVEY_QUORUM;
 	if (hears_named(g, m, other) && !WEAKENED(g, WEAK_SEIZE_QUORUM))
 		return SURVEY_HEARD;
@@ -102,6 +112,7 @@ static void answer(struct gossip *g, node_id to, uint64_t attempt, uint64_t comm
 	a->state.config = g->durable.config;
 	a->state.grant = voter_grant_now(g);
 	a->state.commit = g->log.commit;
+	a->voteless = g->durable.old_self;
 	a->last_index = g->log.last;
 	a->last_ballot = log_ballot(&g->log, g->log.last);
 	if (refusal == SURVEY_CONSENTS &&

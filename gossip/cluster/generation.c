@@ -202,6 +202,7 @@ static void reset_lease(struct gossip *g)
 static void start_over(struct gossip *g)
 {
 	reset_lease(g);
+	rejoin_new_generation(g);
 	g->generation.entering = true;
 	life_write_generation(g);
 }

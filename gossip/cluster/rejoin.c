@@ -52,18 +52,34 @@ void rejoin_begin(struct gossip *g)
 	life_restart(g);
 }
 
+static void vote_again(struct gossip *g)
+{
+	g->durable.rejoining = g->durable.old_self = false;
+	g->rollback.has_voted = true;
+	g->lease.mute_until = deadline_in(&g->now, g->durable.config.quarantine);
+	core_trace(g, RULE_REJOINED, g->self, 0, 0, 0, 0);
+}
+
+void rejoin_new_generation(struct gossip *g)
+{
+	struct durable *d = &g->durable;
+	if (!d->old_self)
+		return;
+	memset(d->starts, 0, sizeof d->starts);
+	d->rejoining = true;
+	if (g->generation.seized)
+		vote_again(g);
+}
+
 void rejoin_applied(struct gossip *g, const struct command *command)
 {
 	struct durable *d = &g->durable;
 	if (!d->rejoining || g->rejoin_ask_at == 0 || command->request.origin != g->self ||
 	    command->request.incarnation != d->incarnation.number)
 		return;
-	d->rejoining = d->old_self = false;
-	g->rollback.has_voted = true;
-	g->lease.mute_until = deadline_in(&g->now, d->config.quarantine);
+	vote_again(g);
 	g->ledger.checkpoint_at = g->now.boot;
 	persist_sync(g);
-	core_trace(g, RULE_REJOINED, g->self, 0, 0, 0, 0);
 }
 
 /* Any entry will do. This one changes no tag, and records the rejoin in the audit log. */

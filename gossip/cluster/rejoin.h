@@ -17,5 +17,7 @@
 void rejoin_begin(struct gossip *g);
 void rejoin_applied(struct gossip *g, const struct command *command);
 void rejoin_tick(struct gossip *g);
+/* A rolled-back node has founded a generation and votes in it, or follows one and rejoins. */
+void rejoin_new_generation(struct gossip *g);
 
 #endif

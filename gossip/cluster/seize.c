@@ -12,7 +12,7 @@
 #define NAMES_SHOWN 8
 #define LEVEL_OF_SEIZED 2 /* whoever speaks less would read the founding entry as nothing */
 
-enum seize_mark { MARK_NONE = 0, MARK_DEAD = 1, MARK_CONSENTED = 2 };
+enum seize_mark { MARK_NONE = 0, MARK_DEAD = 1, MARK_CONSENTED = 2, MARK_CONSENTED_VOTELESS = 3 };
 
 void seize_init(struct gossip *g, struct carve *memory)
 {
@@ -103,12 +103,13 @@ static bool asked(const struct gossip *g, node_id id)
 
 static bool consented(const struct gossip *g, node_id id)
 {
-	return mark_of(g, id) == MARK_CONSENTED;
+	return mark_of(g, id) >= MARK_CONSENTED;
 }
 
 static bool voter_left(const struct gossip *g, node_id id)
 {
-	return voter(g, id) && mark_of(g, id) != MARK_DEAD;
+	bool voteless = id == g->self ? g->durable.old_self : mark_of(g, id) == MARK_CONSENTED_VOTELESS;
+	return voter(g, id) && !voteless && mark_of(g, id) != MARK_DEAD;
 }
 
 static bool dead_heard(const struct gossip *g, node_id id)
@@ -196,7 +197,7 @@ static void survey_all(struct gossip *g)
 {
 	for (uint32_t i = 0; i < g->membership.count; i++) {
 		node_id id = member_id_at(g, i);
-		if (id != 0 && id != g->self && mark_of(g, id) != MARK_CONSENTED)
+		if (id != 0 && id != g->self && !consented(g, id))
 			send_survey(g, id);
 	}
 }
@@ -253,9 +254,8 @@ static const char *unfit(const struct gossip *g)
 		return "this node is a witness, which is never master: seize on another member";
 	if (g->seize.phase != SEIZE_IDLE)
 		return "this node is already seizing the cluster";
-	if (g->durable.old_self)
-		return "this node's data folder is an old copy, so its ledger may lack "
-		       "entries: seize on another member";
+	if (g->durable.old_self && g->log.applied == 0)
+		return "this node has not fetched the ledger yet: seize on another member";
 	if (!voter_disk_well(g))
 		return "this node cannot write to its data folder";
 	if (g->settings.wire_max < LEVEL_OF_SEIZED)
@@ -280,6 +280,9 @@ static const char *take_words(struct gossip *g, const struct input *input)
 		set_mark(g, id, MARK_DEAD);
 		s->list[s->dead_count++] = id;
 	}
+	if (g->durable.old_self && count_members(g, asked) == 0)
+		return "this node's data folder is an old copy, so its ledger may lack entries: bring "
+		       "another member back, or see 'essaim help cluster restore'";
 	return NULL;
 }
 
@@ -413,7 +416,7 @@ void seize_on_answer(struct gossip *g, node_id from, const struct survey_answer 
 		on_refusal(g, from, m);
 		return;
 	}
-	if (mark_of(g, from) == MARK_CONSENTED || !state_whole(g, m))
+	if (consented(g, from) || !state_whole(g, m))
 		return;
 	take_state(g, m);
 	if (!WEAKENED(g, WEAK_SEIZE_BEST_LOG) && !candidate_merge(g, &m->state)) {
@@ -421,7 +424,7 @@ void seize_on_answer(struct gossip *g, node_id from, const struct survey_answer 
 		              "caught up, or seize there");
 		return;
 	}
-	set_mark(g, from, MARK_CONSENTED);
+	set_mark(g, from, m->voteless ? MARK_CONSENTED_VOTELESS : MARK_CONSENTED);
 	core_trace(g, RULE_CONSENT_TAKEN, from, 0, 0, 0, 0);
 }
 

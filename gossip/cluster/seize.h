@@ -26,6 +26,8 @@
  *      above its own commit (candidate.c, merge).
  *   7. Voters of the last config whom this ledger does not hold yet, and who can therefore be neither
  *      asked nor named dead, are no quorum: they could have a master behind true words.
+ *   8. A voter whose disk was restored is no part of a quorum that is left, so a seizure may name nobody.
+ *      It votes again in the new generation, where the promises that it has forgotten mean nothing.
  *
  * A consent never ends by itself, so that one wrong word about a voter does no harm: with it alone
  * the old generation has no quorum behind the founder's back. The price: if the seizer is lost in

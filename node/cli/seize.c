@@ -42,12 +42,14 @@ static void tell(const json_t *plan)
 		   (long long)json_number(plan, "commit"), json_text(plan, "node"));
 	show_field("only voter", "%s, until others have followed", json_text(plan, "node"));
 	show_field("follow", "%s", follow);
-	show_field("removed", "%s, permanently: their daemons will be rejected", dead);
+	bool removes = json_array_size(json_member(plan, "dead")) > 0;
+	show_field("removed", "%s%s", dead, removes ? ", permanently: their daemons will be rejected" : "");
 	show_field("lasts", "about %s", show_duration(plan, "wait_ms"));
 	putchar('\n');
 	tell_dead(plan);
-	show_notice("if one of them is only cut off, it may remain master until its lease ends and "
-		    "keep serving its old data: power it off first");
+	if (removes)
+		show_notice("if one of them is only cut off, it may remain master until its lease ends and "
+			    "keep serving its old data: power it off first");
 	putchar('\n');
 	fflush(stdout);
 }
@@ -74,7 +76,10 @@ static int not_confirmed(struct failure *f, const char *why, const json_t *plan)
 			break;
 	}
 	failure_set(f, CODE_FAILED, "'master seize' was not confirmed; nothing was changed", why);
-	failure_hint(f, "essaim master seize --dead %s --confirm %s", dead, dead);
+	if (dead[0] == '\0')
+		failure_hint(f, "essaim master seize --confirm nobody");
+	else
+		failure_hint(f, "essaim master seize --dead %s --confirm %s", dead, dead);
 	return CODE_FAILED;
 }
 

@@ -1,7 +1,10 @@
 #include "node/requests/requests_identity.h"
 
+#include "actions/vm/ha/ability.h"
+#include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/loop.h"
+#include "node/runner/engine_body.h"
 
 /* The core stores the change and stops; the daemon then opens its store again. */
 static void restart_with(struct client *client, const json_t *args, enum input_kind kind)
@@ -11,6 +14,17 @@ static void restart_with(struct client *client, const json_t *args, enum input_k
 	client_done(client, json_pack("{s:b}", "dry_run", dry_run));
 	if (!dry_run)
 		body_step(body, &(struct input){.kind = kind});
+}
+
+/* A rejoin ends with an entry that a majority of the other voters has committed. */
+static bool can_never_rejoin(const struct client *client, const struct status_view *status)
+{
+	struct now now;
+	body_clock_read(&now);
+	return status->standing == STANDING_MEMBER && status->rolled_back &&
+	       status->voters_needed +
+	               voters_rolled_back(engine_body_view(client->body->engine, &now)) >
+	           status->voters_total;
 }
 
 void verb_node_rejoin(struct client *client, const json_t *args)
@@ -25,6 +39,13 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 		              refused,
 		              "no other member has a copy of the damaged ledger; restore a backup "
 		              "if you have one");
+	else if (can_never_rejoin(client, &status))
+		client_refuse(
+		    client, 1,
+		    "essaim master seize --confirm nobody   # on one node that is no witness",
+		    refused,
+		    "too many voters were restored for a master to be elected; a seizure merges "
+		    "the ledgers of all members and removes none");
 	else if (status.standing == STANDING_DIVERGED ||
 	         (status.standing == STANDING_MEMBER && status.rolled_back))
 		restart_with(client, args, INPUT_REJOIN);

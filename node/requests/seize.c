@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/vm/ha/ability.h"
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
+#include "node/runner/engine_body.h"
 #include "proto/text/text.h"
 
 #define REFUSED "'master seize' was refused"
@@ -130,7 +132,8 @@ static bool plainly_wrong(struct client *client, const struct status_view *statu
 	struct now now;
 	body_clock_read(&now);
 	bool bound = status->consented_to != 0 && named(dead, status->consented_to);
-	if (status->voters_reachable >= status->voters_needed && !bound) {
+	uint32_t voteless = voters_rolled_back(engine_body_view(client->body->engine, &now));
+	if (status->voters_reachable >= status->voters_needed + voteless && !bound) {
 		client_refuse(client, 1, "essaim status", REFUSED,
 		              "%u of %u voters are reachable and %u are needed: the cluster has or elects a master by itself",
 		              status->voters_reachable, status->voters_total, status->voters_needed);
@@ -165,6 +168,9 @@ static bool confirmed(struct client *client, const json_t *args, const struct de
 			}
 		}
 	}
+	const char *first = json_string_value(json_array_get(confirm, 0));
+	if (dead->count == 0 && count == 1 && first != NULL && strcmp(first, "nobody") == 0)
+		return true;
 	if (confirm != NULL && same == dead->count && count == dead->count)
 		return true;
 	client_refuse(client, 1, LOOK, REFUSED,

@@ -48,6 +48,7 @@ void *put_survey_answer(struct arena *scratch, const struct envelope *in)
 	out->state = put_promise(scratch, state);
 	out->last_ballot = put_ballot(scratch, &m->last_ballot);
 	out->last_index = m->last_index;
+	out->voteless = m->voteless;
 	return out;
 }
 
@@ -66,6 +67,7 @@ bool take_survey_answer(const void *message, struct arena *arena, struct envelop
 	m->state = state.promise;
 	take_ballot(in->last_ballot, &m->last_ballot);
 	m->last_index = in->last_index;
+	m->voteless = in->voteless != 0;
 	return true;
 }
 

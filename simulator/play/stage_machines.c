@@ -91,16 +91,14 @@ int step_upgrade(struct stage *s)
 	return 0;
 }
 
-/* A copy of its disk, as a backup of the host takes it; one at a time. */
+/* A copy of its disk, as a backup of the host takes it. */
 int step_copy(struct stage *s)
 {
 	struct machine *m;
-	struct copies *c = &s->world->copies;
 	if (stage_machine(s, 1, &m))
 		return -1;
-	disk_finish(&c->image);
-	disk_copy(&m->disk, &c->image);
-	c->of = m->index;
+	disk_finish(&m->copy);
+	disk_copy(&m->disk, &m->copy);
 	return 0;
 }
 
@@ -108,16 +106,16 @@ int step_copy(struct stage *s)
 int step_rollback(struct stage *s)
 {
 	struct machine *m;
-	struct copies *c = &s->world->copies;
 	if (stage_machine(s, 1, &m))
 		return -1;
-	if (c->of != m->index || !c->image.durable)
+	if (!m->copy.durable)
 		return play_fail(s->text, s->line, s->error, "there is no copy of '%s'", m->name);
 	machine_crash(s->world, m);
 	disk_finish(&m->disk);
-	disk_copy(&c->image, &m->disk);
+	disk_copy(&m->copy, &m->disk);
 	m->disk_altered = true;
 	observe_rolled_back(s->world, m);
+	observe_disturbed(s->world); /* As in sweeps, this is more than the loss of a master. */
 	machine_start(s->world, m);
 	return 0;
 }

@@ -129,6 +129,7 @@ void machine_finish(struct world *w, struct machine *m)
 {
 	forget_waiting(w, m); /* it may be paused */
 	disk_finish(&m->disk);
+	disk_finish(&m->copy);
 	engine_finish(m);
 	if (m->memory)
 		munmap(m->memory, m->memory_size);

@@ -55,6 +55,7 @@ struct machine {
 	struct prng dice; /* its own: what befalls others rolls nothing anew here */
 	struct clock clocks[CLOCK_NAMES];
 	struct disk disk;
+	struct disk copy;  /* made by a play */
 	bool disk_altered; /* It was restored or damaged at some time. */
 
 	enum machine_state state;

@@ -126,6 +126,8 @@ RUNS = [
     ("seize", "log-words-true", "LOG MIST=0", 306565, False),
     ("seize", "log", "LOG", 1462543, True),
     ("seize", "log-three-ballots", "LOG NB=3 MIST=0", 17136489, True),
+    ("seize", "voteless", "VOTELESS MIST=0", 16003766, True),
+    ("seize", "log-voteless", "LOG VOTELESS MIST=0", 3880821, True),
     ("seize", "W=0", "W=0", VIOLATED, False),
     ("seize", "W=1", "W=1", VIOLATED, False),
     ("seize", "EARLYWAIT", "EARLYWAIT", VIOLATED, False),

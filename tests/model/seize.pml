@@ -40,6 +40,8 @@
  *                A suffix that was proposed again in part ends in a high ballot and lacks committed entries
  *   NOFREEZE     (LOG) a consenting node goes on accepting and learning
  * RELEASE (must hold): who consented votes again when told, truly, that its seizer is dead.
+ * VOTELESS (must hold): any voter may say that it has lost its vote, so a seizure may name nobody. The loss of a
+ *   restored disk's contents is not modelled.
  * Bounds and numbers of states: tests/model/run.py.
  */
 #ifndef VOTERS
@@ -53,8 +55,13 @@
 #define most(m)   (2 * size((m) & VOTERS) > size(VOTERS))
 #define XX(X)  X(0) X(1) X(2) X(3)
 #define MASKS(X,z) X(z,0) X(z,1) X(z,2) X(z,3) X(z,4) X(z,5) X(z,6) X(z,7) X(z,8) X(z,9) X(z,10) X(z,11) X(z,12) X(z,13) X(z,14) X(z,15)
+#ifdef VOTELESS
+#define quorum_lost(d) true
+#else
+#define quorum_lost(d) (!most(15 & ~(d)))
+#endif
 /* z may name d: not itself, no quorum is left among the others, few of the words are wrong */
-#define may_name(z,d) (!has(d,z) && !most(15 & ~(d)) && size((d) & alive) <= MIST)
+#define may_name(z,d) (!has(d,z) && quorum_lost(d) && size((d) & alive) <= MIST)
 
 byte alive = 15;
 
@@ -305,7 +312,7 @@ byte fl[2]; byte fv[2];                   /* the best of the surveyed logs, slot
 #endif
 #define survey(x) better(fl[0],fv[0],L(x,0),V(x,0)); better(fl[1],fv[1],L(x,1),V(x,1)); \
 	if :: last_label(x) * 4 + last_index(x) > topl * 4 + topi -> topl = last_label(x); topi = last_index(x) :: else fi
-#define S_SURVEY(z,d) :: atomic { sz == 9 && !has(d,z) && !most(15 & ~(d)) -> printf("@ node %d surveys, names %d\n", z, d); \
+#define S_SURVEY(z,d) :: atomic { sz == 9 && !has(d,z) && quorum_lost(d) -> printf("@ node %d surveys, names %d\n", z, d); \
 	one_wrong(d); d_step { die((d) & ~wrong); wrong = 0; sz = z; need = 15 & ~(d) & ~(1 << z); frozen = frozen | (1 << z); leave_others(z,0); survey(z) } }
 #define S_CONSENT(y) :: d_step { sz != 9 && !founded && has(need & alive & ~said,y) -> printf("@ node %d consents, its log is of %d, %d\n", y, L(y,0), L(y,1)); said = said | (1 << y); freeze(y); survey(y) }
 #ifdef BLIND

@@ -134,6 +134,43 @@ def lost_writes(clusters: Any) -> None:
     wait_for(lambda: status(c[back]).get("votes"), "it votes again", step=0.2)
 
 
+def restore_and_follow_advice(c: Any, restored: tuple[int, ...]) -> None:
+    copies = {i: copy_while_running(c[i]) for i in restored}
+    for i in restored:  # The others remember a later start.
+        c[i].terminate()
+        c.start(i)
+        c.wait_whole()
+    c.put(1, "key", "newest")
+    wait_for(lambda: all(node.ask("kv list") for node in c), "all have the write")
+    for i in restored:
+        c[i].kill()
+    for i in restored:
+        restore(c[i], copies[i])
+        c[i].process = c[i].spawn()
+        expect(c[i].process.wait(60) == 1, c[i].tail())
+    c.start(*restored)
+    wait_for(lambda: c.essaim(1, "node", "rejoin", "--dry-run", check=False).returncode == 1, "no master", step=0.2)
+    command = c.found(1, "ROLLED_BACK", "n1")["command"].partition("#")[0].split()[1:]
+    expect(follow(c, 1, hint(c, 1, *command))["removed"] == [], "nobody is removed")
+    wait_for(lambda: all(status(node).get("votes") for node in c), "all vote again", step=0.2)
+    expect(all(c.get(i, "key")["value"] == "newest" for i in c.nodes), "the newest write is kept")
+
+
+@case("disks: after a restore of both hosts beside a witness, the printed commands lead to a master", lasts=25)
+def majority_restored(clusters: Any) -> None:
+    c = new(clusters, 3, profile="lan").start()
+    c.essaim(1, "init", "n1")
+    c.join(2, 1, c.token(1))
+    c.essaim(3, "join", c[1].address, "--witness", "--token", c.essaim(1, "token", "create", "--witness")["token"])
+    c.wait_whole()
+    restore_and_follow_advice(c, (1, 2))
+
+
+@case("disks: after a restore of one node of two, the printed commands lead to a master", lasts=20)
+def one_of_two_restored(clusters: Any) -> None:
+    restore_and_follow_advice(new(clusters, 2, profile="lan").start().form(), (1,))
+
+
 def start_on_host(node: Any, machine_id: str, dmi: str = "", copied_dmi: str = "", boot: str = "") -> None:
     """Starts the daemon in a mount namespace with those identifiers; an empty one is missing, but `boot` is new."""
     script = """mount -t tmpfs none /etc && mount -t tmpfs none /sys/class && mount -t tmpfs none /run || exit

@@ -3,6 +3,7 @@ from accidents import roll_back, snapshot_of
 from advice import follow, status_text
 from case import case
 from cluster import expect, new, wait_for
+from restored_disks import status
 import lab
 
 
@@ -45,7 +46,7 @@ def lagging(clusters):
     all_report(c, [])
 
 
-@case("health: a rolled-back voter exits with an error, is reported on every node, and is replaced", lasts=25)
+@case("health: a rolled-back voter exits with an error, is reported on every node, and rejoins", lasts=25)
 def rolled_back(clusters):
     c, master, back, other = three(clusters)
     snapshot = snapshot_of(c, back)
@@ -58,7 +59,7 @@ def rolled_back(clusters):
     expect("voting is disabled" in c[back].tail(100), c[back].tail(100))
     expect(not follow(c, back, c.found(other, "VOTER_SILENT", c[back].name)["command"])["votes"], "it has no vote")
     follow(c, back, c.found(other, "ROLLED_BACK", c[back].name)["command"])
-    c.join(back, master, c.token(master))
+    wait_for(lambda: status(c[back]).get("votes"), "it votes again", step=0.2)
     all_report(c, [])
 
 

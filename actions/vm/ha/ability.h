@@ -18,5 +18,7 @@ enum ability {
 };
 
 bool member_lacks(const struct engine_view *view, node_id node, enum ability ability);
+/* Voters that answer and can write, but have no vote until they rejoin. */
+uint32_t voters_rolled_back(const struct engine_view *view);
 
 #endif

@@ -29,7 +29,7 @@ void show_seized(const struct invocation *in, const json_t *result)
 	show_field("followed", "%s", names);
 	show_names(json_member(result, "removed"), "nobody", names, sizeof names);
 	show_field("removed", "%s", names);
-	if (human_listens())
+	if (human_listens() && json_array_size(json_member(result, "removed")) > 0)
 		fprintf(stderr, "next: essaim status; on each removed machine: essaim node reset, then "
 				"join\n");
 }
