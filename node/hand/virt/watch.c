@@ -24,7 +24,7 @@ struct watch {
 	virConnectPtr libvirt;
 	char *told;
 	int timer, code, took_ms;
-	bool over;
+	bool over, look_due;
 };
 
 /* The daemon counts a line that it cannot read as a machine that is not listed. */
@@ -65,6 +65,7 @@ static void on_timer(int timer, void *context)
 {
 	struct watch *w = context;
 	int64_t began = clock_ms();
+	w->look_due = false;
 	alarm(PATIENCE_S);
 	w->code = virt_tell(w->libvirt, &w->told);
 	alarm(0);
@@ -75,6 +76,9 @@ static void on_timer(int timer, void *context)
 
 static void look_soon(struct watch *w)
 {
+	if (w->look_due) /* A stream of events must not keep postponing it. */
+		return;
+	w->look_due = true;
 	int rest_ms = w->took_ms * REST < REST_MAX_MS ? w->took_ms * REST : REST_MAX_MS;
 	virEventUpdateTimeout(w->timer, rest_ms > SETTLE_MS ? rest_ms : SETTLE_MS);
 }
