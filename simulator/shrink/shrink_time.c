@@ -45,9 +45,22 @@ static bool drop_node(struct shrinking *s, uint32_t seeds)
 	return false;
 }
 
+/* A failure of five voters may occur with two or three, but not with the four nodes on the way there. */
+static bool fold_onto(struct shrinking *s, uint32_t nodes)
+{
+	struct schedule candidate;
+	schedule_copy(&s->best, &candidate);
+	candidate.nodes = nodes;
+	for (uint32_t i = 0; i < candidate.count; i++)
+		candidate.list[i].node %= nodes;
+	return shrink_try(s, &candidate, SHRINK_SEEDS_OF_LUCK);
+}
+
 /* A smaller cluster rolls other dice from its founding on: hence the many seeds, once its runs are short. */
 void shrink_nodes(struct shrinking *s)
 {
+	if (s->best.nodes > 4 && s->best.count <= SHRINK_ENOUGH && !fold_onto(s, 2))
+		fold_onto(s, 3);
 	while (s->best.nodes > 1 && s->cpu < s->budget)
 		if (!drop_node(s, s->best.count <= SHRINK_ENOUGH ? SHRINK_SEEDS_OF_LUCK : 1))
 			return;
