@@ -362,6 +362,7 @@ paths:
               additionalProperties: false
               properties:
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "force": {"type": "boolean", "description": "on the only member: go on with a damaged ledger"}
       responses:
         '200':
           description: Done.
@@ -391,7 +392,7 @@ paths:
   /v1/node/reset:
     post:
       operationId: nodeReset
-      summary: "delete this node's key and ledger, so that it can join again"
+      summary: "drop this node's key and ledger, so that it can join again"
       x-command: node reset
       x-role: admin
       parameters:
@@ -4216,7 +4217,7 @@ components:
           type: string
           enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
                  no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
-                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host]
+                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host, cannot_write]
         ha_reason: {type: string}
         failover_to: {type: string}
         nodes: {type: array, items: {type: string}, description: 'The only nodes it may run on; empty: any. A former member is an id.'}

@@ -306,8 +306,11 @@ static void take_input(struct gossip *g, const struct input *input)
 		break;
 	case INPUT_START:
 		g->rollback.loaded_last = g->log.last;
+		g->life.damaged = g->durable.rows_checksum != 0 && g->durable.rows_checksum != rows_checksum(&g->rows) &&
+		                  !WEAKENED(g, WEAK_ROWS_CHECKSUM);
 		ledger_loaded(g);
-		apply_loaded(g);
+		if (!g->life.damaged) /* A checkpoint would record the checksum of the damaged rows. */
+			apply_loaded(g);
 		life_start(g);
 		break;
 	case INPUT_PACKET:
@@ -511,6 +514,7 @@ static void lease_status(const struct gossip *g, const struct now *now, struct s
 	out->self_master = lease_acts(g, now);
 	out->lease_left = out->master_known ? lease_left(g, now) : 0;
 	out->votes = lease_votes(g, now);
+	out->write_failed = g->store_failed;
 	out->disk_failed = g->store_failed || l->disk_overdue;
 	out->quarantine_left = l->mute ? deadline_over_at(&l->mute_until, now) - now->boot : 0;
 }

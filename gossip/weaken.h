@@ -83,6 +83,7 @@
 	WEAK(P2_CONFIG, "p2-config", "P2", "a candidate that meets a higher config goes on")       \
 	WEAK(P3_REPROPOSE, "p3-repropose", "P3", "entries not known to be committed are not proposed again") \
 	WEAK(P3_HIGHEST, "p3-highest", "P3", "of two entries for a slot the own one is kept")      \
+	WEAK(P3_VOID, "p3-void", "P3", "an entry takes effect behind the claim of a later epoch")  \
 	WEAK(P3_WHOLE, "p3-whole", "P3",                                                           \
 	     "of two logs the one whose last entry is higher is kept whole, not slot by slot")     \
 	WEAK(P3_TOGETHER, "p3-together", "P3", "each entry goes to the voters in a message of its own") \
@@ -191,6 +192,7 @@
 	WEAK(LOST_WRITES, "lost-writes", "disks", "a voter ignores that it had acknowledged more than its disk has") \
 	WEAK(DISK_MARK, "disk-mark", "disks", "a node ignores its own disk marks")                 \
 	WEAK(LOG_HASH, "log-hash", "disks", "members do not compare the hashes of their logs")     \
+	WEAK(ROWS_CHECKSUM, "rows-checksum", "disks", "a store is loaded without comparing its checksum") \
 	WEAK(REJOIN_WAIT, "rejoin-wait", "disks", "a node votes at once after 'node rejoin'")      \
 	WEAK(COPY_CHECK, "copy-check", "disks", "a node at a new address does not ask whether it runs at the old one") \
 	WEAK(HOST_IDENTITY, "host-identity", "disks", "a data folder starts on a host with another identity") \

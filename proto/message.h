@@ -377,6 +377,7 @@ struct snapshot {
 	struct owner claimant; /* of that epoch */
 	uint64_t offset, total;
 	struct bytes chunk;
+	uint64_t checksum; /* of its rows; 0: an older release sent it */
 };
 
 /* ---- requests ---- */
@@ -484,6 +485,7 @@ struct command {
 	enum command_kind kind;
 	struct request_id request;
 	instant judged_wall; /* the proposing master's wall clock: committed, never re-judged */
+	uint64_t proposed_in; /* the epoch of that master, from wire version 7 on; 0: not recorded */
 	/* Who asked, as their node's kernel says: at most WHO_MAX_SIZE. Of a CLAIM: who had the lease handed
 	 * over, on `subject`; of SEIZED: who had it founded, there. Means something from wire version 4 on. */
 	struct bytes who;
@@ -577,6 +579,7 @@ struct survey_answer {
 	struct promise state; /* as to a PREPARE; `ballot` is the highest promised */
 	struct ballot last_ballot;
 	uint64_t last_index;
+	bool voteless; /* Its disk was restored, so it counts for no election. */
 };
 
 /* The founding record of a generation: sent, committed (COMMAND_SEIZED) and kept (rows 'g') alike. */
@@ -752,6 +755,7 @@ struct past_start {
 /* Hashes of what tells hosts apart; 0: unknown. */
 struct host_identity {
 	uint64_t hardware, system;
+	uint64_t boot; /* of the running kernel */
 };
 
 struct durable {
@@ -769,6 +773,7 @@ struct durable {
 	struct ballot applied_ballot;
 	uint64_t applied_epoch;  /* ledger state as of `applied` */
 	struct owner applied_claimant;
+	uint64_t rows_checksum; /* as of `applied`; 0: not recorded */
 	uint32_t standing; /* enum standing in gossip.h: member, left, removed */
 	uint32_t role;
 	bool old_self; /* this disk is older than what this node once said: it never votes again */

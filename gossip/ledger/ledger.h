@@ -97,6 +97,7 @@ struct ledger {
 	uint64_t snapshot_index;
 	uint64_t snapshot_epoch;
 	struct owner snapshot_claimant;
+	uint64_t snapshot_checksum;
 	struct ballot snapshot_ballot;
 	uint8_t *value;   /* scratch for encoding one row */
 	node_id gone;     /* left or removed by the entry being applied: told after its asker */
@@ -122,6 +123,9 @@ instant ledger_deadline(const struct gossip *g);
 
 /* Writes changed rows and the applied index in one transaction, and trims the log in the store. */
 void ledger_checkpoint(struct gossip *g);
+
+/* From this level on, an entry names its master's epoch, and is void behind the CLAIM of a later one. */
+#define ENTRY_EPOCH_LEVEL 7
 
 /* Applies one command to the rows (apply.c). */
 struct result ledger_apply(struct gossip *g, uint64_t index, const struct command *command);

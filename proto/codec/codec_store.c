@@ -80,6 +80,7 @@ static void put_durable(struct arena *scratch, const struct durable *in,
 	out->applied = in->applied;
 	out->applied_ballot = put_ballot(scratch, &in->applied_ballot);
 	out->applied_epoch = in->applied_epoch;
+	out->rows_checksum = in->rows_checksum;
 	out->commit = in->commit;
 	out->applied_claimant = put_owner(scratch, &in->applied_claimant);
 	out->standing = in->standing;
@@ -93,6 +94,7 @@ static void put_durable(struct arena *scratch, const struct durable *in,
 	put_starts(scratch, in, out);
 	out->host_hardware = in->host.hardware;
 	out->host_system = in->host.system;
+	out->host_boot = in->host.boot;
 	out->host_unsettled = in->host_unsettled;
 	out->rejoining = in->rejoining;
 }
@@ -129,6 +131,7 @@ static bool take_durable(const Essaim__Store__Durable *in, struct durable *out)
 	out->applied = in->applied;
 	take_ballot(in->applied_ballot, &out->applied_ballot);
 	out->applied_epoch = in->applied_epoch;
+	out->rows_checksum = in->rows_checksum;
 	out->commit = in->commit;
 	take_owner(in->applied_claimant, &out->applied_claimant);
 	out->standing = in->standing;
@@ -139,7 +142,7 @@ static bool take_durable(const Essaim__Store__Durable *in, struct durable *out)
 	out->superseded_by = in->superseded_by;
 	out->superseded_by_rival = in->superseded_by_rival;
 	take_starts(in, out);
-	out->host = (struct host_identity){in->host_hardware, in->host_system};
+	out->host = (struct host_identity){in->host_hardware, in->host_system, in->host_boot};
 	out->host_unsettled = in->host_unsettled;
 	out->rejoining = in->rejoining;
 	return take_peers(in, out) && take_exact(&in->cluster, out->cluster.bytes, CLUSTER_ID_SIZE) &&

@@ -99,7 +99,8 @@ struct permit_view {
 	struct deadline until;
 	duration lasts;        /* from the request to `until` */
 	duration watchdog;     /* The host must be reset so long after `until`, if its machines still run. */
-	bool known;            /* this node's ledger has all that the master's had: it may start one, too */
+	bool known;            /* this node's ledger has all that the master's had */
+	bool starts_wait;      /* It may be a copy (gossip/cluster/host.h): it keeps its machines, but starts none. */
 };
 
 struct fact_view {
@@ -216,8 +217,10 @@ struct status_view {
 	uint32_t health; /* own local health score, 0 is well */
 	bool votes; /* false: quarantine, or disk trouble (see disk_failed) */
 	bool disk_failed;
+	bool write_failed; /* The disk has reported an error, and is not merely slow. */
 	duration voter_silence[VOTERS_MAX]; /* at the master, as config.voters: how long without its vote */
 	bool rolled_back;          /* its data folder is older than its last start: it never votes again */
+	bool damaged;              /* Its stored ledger does not match its checksum, so it ends as DIVERGED. */
 	bool other_host;           /* Its data folder belongs to another host, so its standing is COPY. */
 	struct address moved_from; /* its address in the ledger, if it has left that; else family 0 */
 	duration quarantine_left;

@@ -11,6 +11,7 @@
 
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/qemu_process.h"
+#include "node/hand/virt/stop_cause.h"
 
 #define SETTLE_MS 15 /* a start is several events; but somebody is told now that it is done, and asks for the list */
 #define REST 4       /* ... or so many times as long as the last look took: where there are many machines */
@@ -23,7 +24,7 @@ struct watch {
 	virConnectPtr libvirt;
 	char *told;
 	int timer, code, took_ms;
-	bool over;
+	bool over, look_due;
 };
 
 /* The daemon counts a line that it cannot read as a machine that is not listed. */
@@ -64,6 +65,7 @@ static void on_timer(int timer, void *context)
 {
 	struct watch *w = context;
 	int64_t began = clock_ms();
+	w->look_due = false;
 	alarm(PATIENCE_S);
 	w->code = virt_tell(w->libvirt, &w->told);
 	alarm(0);
@@ -74,6 +76,9 @@ static void on_timer(int timer, void *context)
 
 static void look_soon(struct watch *w)
 {
+	if (w->look_due) /* A stream of events must not keep postponing it. */
+		return;
+	w->look_due = true;
 	int rest_ms = w->took_ms * REST < REST_MAX_MS ? w->took_ms * REST : REST_MAX_MS;
 	virEventUpdateTimeout(w->timer, rest_ms > SETTLE_MS ? rest_ms : SETTLE_MS);
 }
@@ -82,6 +87,7 @@ static int on_event(virConnectPtr libvirt, virDomainPtr domain, int event, int d
 {
 	if (event == VIR_DOMAIN_EVENT_RESUMED)
 		qemu_note_running(domain);
+	stop_cause_event(domain, event, detail);
 	look_soon(context);
 	return 0;
 }
@@ -132,6 +138,7 @@ int virt_watch(virConnectPtr libvirt)
 	    !watch_devices(&w, VIR_DOMAIN_EVENT_ID_DEVICE_ADDED) || !watch_devices(&w, VIR_DOMAIN_EVENT_ID_DEVICE_REMOVED))
 		return virt_failed();
 	watch_files(&w);
+	stop_cause_watch(libvirt);
 	while (!w.over) {
 		if (virEventRunDefaultImpl() < 0)
 			return virt_failed();
