@@ -404,7 +404,8 @@ static bool told_already(const struct findings_fact *told, const struct findings
 {
 	bool same = told->count == fresh->count && told->more == fresh->more;
 	for (uint32_t i = 0; same && i < fresh->count; i++)
-		same = same_thing(&told->list[i], &fresh->list[i]);
+		same = same_thing(&told->list[i], &fresh->list[i]) &&
+		       (fresh->list[i].code != DOCTOR_DRBD_BAD_SECTOR || told->list[i].numbers[0] == fresh->list[i].numbers[0]);
 	return same;
 }
 

@@ -235,7 +235,7 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 	const struct drbd_resource *seen = drbd_watch_resource(watch, row->name);
 	s.flow = drbd_flow_of(seen);
 	enum drbd_task task = drbd_next_task(&s, &t->progress);
-	bool has_stopped = t->progress.used_at != 0 && !s.machine_runs;
+	bool has_stopped = s.stopping || (t->progress.used_at != 0 && !s.machine_runs);
 	const struct drbd_trouble trouble = {
 	    .stalled = t->progress.stall.stalled,
 	    .unreadable = t->progress.unreadable,
