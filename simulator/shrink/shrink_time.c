@@ -53,7 +53,10 @@ static bool fold_onto(struct shrinking *s, uint32_t nodes)
 	candidate.nodes = nodes;
 	for (uint32_t i = 0; i < candidate.count; i++)
 		candidate.list[i].node %= nodes;
-	return shrink_try(s, &candidate, SHRINK_SEEDS_OF_LUCK);
+	/* Without the quiet time before the first fault, many more seeds fit into the budget. */
+	if (shrink_move_up(&candidate))
+		candidate.length -= (s->best.list[0].begin - candidate.list[0].begin) / SECOND * SECOND;
+	return shrink_try(s, &candidate, 4 * SHRINK_SEEDS_OF_LUCK);
 }
 
 /* A smaller cluster rolls other dice from its founding on: hence the many seeds, once its runs are short. */
