@@ -25,7 +25,7 @@ SUBFOLDERS = {  # The subfolders of these folders may include each other, except
     "node/cli": (("terminal", ("add", "local", "show")), ("show", ("add", "local")), ("local", ("add", "show"))),
 }
 PROGRAMS = ("node/cli/", "node/hand/", "node/web/server/")  # The rest of node/ must not include these programs.
-BACK_EDGES = 18  # the length of back_edges.txt; it may only be lowered
+BACK_EDGES = 17  # the length of back_edges.txt; it may only be lowered
 
 
 def layer_of(path: str) -> str:
