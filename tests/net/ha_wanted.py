@@ -117,8 +117,9 @@ def second_failure(clusters: list[Any]) -> None:
     protect(h, 5, "web", "n1")
     protect(h, 5, "db", "n1")
     shows(h, 5, "web", protected=True)
-    second = int(placed_row(h, 5, "web")["failover_to"][1:])
+    shows(h, 5, "db", protected=True)  # Planning for db can move web's target.
     c[1].stop()  # The commands are accepted before the verdict, and never answered.
+    second = int(placed_row(h, 5, "web")["failover_to"][1:])
     essaim(h, 5, "reboot", "web", "--detach")
     essaim(h, 5, "stop", "db", "--detach")
     lose(h, 1)
