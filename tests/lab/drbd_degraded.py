@@ -117,7 +117,7 @@ def older_copy_is_chosen(pair: DegradedPair) -> None:
     pair.put("a", 5, "newer")
     with pair.bad_block("a", 100, 400):
         request_fails(pair, f"if={pair.device} of=/dev/null skip=100 iflag=direct")
-        wait_for(lambda: f"{pair.name}': cannot connect" in pair.sh("a", f"cat {LOG}"), "the next probe is minutes away")
+        wait_for(lambda: f"{pair.name}': cannot connect" in pair.sh("a", f"cat {LOG}"), "the first probe is over")
     with pair.bad_block("a", 400):
         pair.site["b"].link(1, True)
         pair.essaim(found(pair, "DRBD_BAD_SECTOR", "sector 800 "))

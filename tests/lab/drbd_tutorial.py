@@ -276,7 +276,7 @@ def bad_sectors(new_site):
     site["b"].power_off()
     wait_for(lambda: "outdated     b" in a.try_("essaim drbd show mirror/web")[1], "b's copy is outdated", step=2)
     with bad_block(a, volume, 100):
-        status, said = a.try_("dd if=/dev/essaim/mirror/web of=/dev/null bs=4k skip=100 count=1 iflag=direct", limit=120)
+        status, said = a.try_("dd if=/dev/essaim/mirror/web of=/dev/null bs=4k skip=100 count=1 iflag=direct", 120)
         expect(status == 1, f"the read fails: {said}")
         await_writes(a, "web")
     with bad_block(a, volume, 0):
