@@ -34,6 +34,7 @@ drbd_sources = files(
   'drbd/adjust.c',
   'drbd/backing.c',
   'drbd/bad_sector.c',
+  'drbd/connection.c',
   'drbd/bitmap_end.c',
   'drbd/block_io.c',
   'drbd/build.c',

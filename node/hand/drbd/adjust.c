@@ -140,8 +140,7 @@ static int may_extend_alone(const struct resource *resource, char **arguments)
 		refuse("the other host was declared dead, but its DRBD is still connected: switch "
 		       "it off, or start its essaimd");
 	if (local.suspended ||
-	    drbd_judge_promotion(&resource->row, (int)(resource->own - resource->row.copies),
-	                         &local) != DRBD_CLAIM_FIRST)
+	    drbd_judge_promotion(&resource->row, side_of(resource), &local) != DRBD_CLAIM_FIRST)
 		refuse("the remaining copy is frozen or not current: essaim drbd show %s", name);
 	backing_require_room(resource, number_argument(arguments[0]));
 	printf("role=%s\n", local.primary ? "Primary" : "Secondary");

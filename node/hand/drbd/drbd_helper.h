@@ -29,6 +29,11 @@ struct resource {
 	char device[24]; /* "/dev/drbd1000" */
 };
 
+static inline int side_of(const struct resource *resource)
+{
+	return (int)(resource->own - resource->row.copies);
+}
+
 struct helper_word {
 	const char *name; /* NULL ends a table */
 	/* Returns an enum drbd_exit, or calls refuse or fail. `arguments` ends with NULL. */

@@ -45,7 +45,7 @@
 #define FENCE_FOLDER RUN_FOLDER
 #define FENCE_SOCKET FENCE_FOLDER "/socket"
 
-extern const struct helper_word fence_words[], role_words[];
+extern const struct helper_word fence_words[], role_words[], connection_words[];
 
 /* Locks the resource until the next call or the end of the process, and reads its state. */
 struct drbd_local resource_lock(const struct resource *resource);
@@ -53,6 +53,8 @@ void resource_unlock(void);
 /* Whether the local disk has failed since its copy was last proven current. */
 bool resource_has_failed(const struct resource *resource);
 void resource_forget_failure(const struct resource *resource);
+/* After `fail-io` the old user must not reach any data. Once it has let go, this starts afresh. */
+bool has_failed_io(const struct resource *resource, const struct drbd_local *local);
 /* Returns only if the ledger has committed that the peer is outdated. */
 void ledger_claim(const char *name);
 

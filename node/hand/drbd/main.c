@@ -12,7 +12,7 @@
 
 static const struct helper_word *const tables[] = {
     adjust_words, saved_words, build_words,   fence_words,   role_words,
-    upkeep_words, stack_words, recover_words, reading_words,
+    upkeep_words, stack_words, recover_words, reading_words, connection_words,
 };
 
 static const struct helper_word *find_word(const char *name)

@@ -1,0 +1,202 @@
+/*
+ * connection.c: the words that bring a resource up, and connect it to its peer and its disk.
+ * fence.h lists them.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/hand/drbd/copies.h"
+#include "node/hand/drbd/fence.h"
+#include "node/hand/drbd/stack.h"
+
+/* ---- up and down ---- */
+
+static void note_for_shutdown(const struct resource *resource)
+{
+	static struct command_line call;
+	char path[PATH_MAX];
+	struct drbd_row row = resource->row;
+	/* The marks would not be kept up to date, but a missing copy is not valid without one. */
+	for (int side = 0; side < 2; side++)
+		row.copies[side].outdated = row.copies[side].missing;
+	call.input_size = 0;
+	drbd_call_add(&call, &row, side_of(resource));
+	say(path, sizeof path, FENCE_FOLDER "/%s.row", resource->row.name);
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0 || write(fd, call.input, call.input_size) != (ssize_t)call.input_size)
+		fail("cannot write %s: %s", path, strerror(errno));
+	close(fd);
+}
+
+static void note_socket(const char *path)
+{
+	unlink(FENCE_SOCKET ".new");
+	if (symlink(path, FENCE_SOCKET ".new") != 0 ||
+	    rename(FENCE_SOCKET ".new", FENCE_SOCKET) != 0)
+		fail("cannot create " FENCE_SOCKET ": %s", strerror(errno));
+}
+
+/* An earlier release may have brought the resource up, from a file without these options. */
+static void apply_new_options(const struct resource *resource)
+{
+	bool has_disk; /* Otherwise the next attachment takes the option from the file. */
+	char granularity[48];
+	say(granularity, sizeof granularity, "--rs-discard-granularity=%llu",
+	    (unsigned long long)thin_prepare_resync(resource));
+	run(WORDS("drbdsetup", "resource-options", resource->row.name,
+	          "--on-no-data-accessible=suspend-io"));
+	run_try(WORDS("drbdsetup", "disk-options", resource->minor,
+	              "--on-io-error=call-local-io-error", granularity),
+	        &has_disk);
+}
+
+static int bring_up(const struct resource *resource, char **arguments)
+{
+	bool was_up = resource_lock(resource).up;
+	note_socket(arguments[0]);
+	bad_sector_finish(resource);
+	resource_up(resource);
+	if (was_up && resource->row.kind == DRBD_PER_DISK)
+		apply_new_options(resource);
+	note_for_shutdown(resource);
+	return DRBD_EXIT_DONE;
+}
+
+static int drop_note(const struct resource *none, char **arguments)
+{
+	char path[PATH_MAX];
+	say(path, sizeof path, FENCE_FOLDER "/%s.row", arguments[0]);
+	if (!drbd_name_legal(arguments[0]) || (unlink(path) != 0 && errno != ENOENT))
+		refuse("cannot remove %s", path);
+	return DRBD_EXIT_DONE;
+}
+
+static int take_down(const struct resource *resource, char **arguments)
+{
+	if (resource_report(resource->row.name) != NULL)
+		stack_down(resource);
+	resource_down(resource);
+	return DRBD_EXIT_DONE;
+}
+
+/* ---- the connection ---- */
+
+static int share(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (!drbd_may_share(&local))
+		refuse("the copies are not connected and in sync: essaim drbd show %s",
+		       resource->row.name);
+	run(WORDS("drbdadm", "net-options", "--allow-two-primaries=yes", resource->row.name));
+	return DRBD_EXIT_DONE;
+}
+
+/* The next `connect` takes its options from the resource file. */
+static int unshare_resource(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (local.up && !(local.standalone && module_version() == 8))
+		run(WORDS("drbdadm", "net-options", "--allow-two-primaries=no",
+		          resource->row.name));
+	return DRBD_EXIT_DONE;
+}
+
+static int reconnect(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (local.standalone && !has_failed_io(resource, &local))
+		resource_connect(resource, arguments[0] != NULL);
+	return DRBD_EXIT_DONE;
+}
+
+/* Without --force, DRBD refuses to cut a Primary off from the only good disk. */
+static int disconnect(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (local.up && !local.standalone)
+		run(WORDS("drbdadm", "disconnect", resource->row.name));
+	return DRBD_EXIT_DONE;
+}
+
+/* An orderly disconnection would need the link. */
+static int hold_off(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (!local.standalone && drbd_may_drop_peer(&local))
+		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	return DRBD_EXIT_DONE;
+}
+
+/*
+ * DRBD 8.4 restarts requests that wait for data when it connects, but not when the peer attaches
+ * its disk or a resync ends. `resume-io` would fail them.
+ */
+static int thaw(const struct resource *resource, char **arguments)
+{
+	const char *name = resource->row.name;
+	struct drbd_local local = resource_lock(resource);
+	if (!local.connected || !drbd_reaches_data(&local) ||
+	    strstr(run(WORDS("drbdsetup", "events2", "--now", name)), "suspended:no-data") == NULL)
+		return DRBD_EXIT_DONE;
+	run(WORDS("drbdadm", "disconnect", "--force", name));
+	resource_connect(resource, local.peer_primary);
+	return DRBD_EXIT_DONE;
+}
+
+/* The reason is at note_hanging_peer() in actions/drbd/drbd_tasks.c. */
+static int thaw_peer(const struct resource *resource, char **arguments)
+{
+	struct drbd_local local = resource_lock(resource);
+	if (local.primary || !local.peer_primary || !local.peer_up_to_date || module_version() != 8)
+		return DRBD_EXIT_DONE;
+	run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	resource_connect(resource, false);
+	return DRBD_EXIT_DONE;
+}
+
+/* ---- the disk ---- */
+
+static int attach(const struct resource *resource, char **arguments)
+{
+	/* Before the lock is taken, because the disk may hang. */
+	resource_activate(resource);
+	backing_require_readable(resource);
+	struct drbd_local local = resource_lock(resource);
+	if (!local.diskless || has_failed_io(resource, &local))
+		return DRBD_EXIT_DONE;
+	if (bad_sector_finish(resource) || bad_sector_attach(resource, local))
+		return DRBD_EXIT_DONE;
+	/* Until it has been down, DRBD 8.4 insists on the size that it last saw on the peer. */
+	uint64_t size = resource->row.least_size;
+	if (size != 0 && !local.primary &&
+	    (!local.connected || backing_recorded_size(resource) < size)) {
+		resource_down(resource);
+		resource_up(resource);
+	} else {
+		resource_attach(resource, &local);
+	}
+	return DRBD_EXIT_DONE;
+}
+
+const struct helper_word connection_words[] = {
+    {.name = "bring-up", .run = bring_up, .arguments_min = 1, .arguments_max = 1},
+    {.name = "take-down", .run = take_down},
+    {.name = "drop-note",
+     .run = drop_note,
+     .arguments_min = 1,
+     .arguments_max = 1,
+     .without_resource = true},
+    {.name = "hold-off", .run = hold_off},
+    {.name = "share", .run = share},
+    {.name = "unshare", .run = unshare_resource},
+    {.name = "reconnect", .run = reconnect, .arguments_max = 1},
+    {.name = "disconnect", .run = disconnect},
+    {.name = "thaw", .run = thaw},
+    {.name = "thaw-peer", .run = thaw_peer},
+    {.name = "attach", .run = attach},
+    {0},
+};
