@@ -4048,6 +4048,7 @@ components:
               id: {type: string}, repository: {type: string}, name: {type: string}, uuid: {type: string},
               time_ms: {type: integer}, label: {type: string}, size: {type: integer},
               excluded: {type: array, items: {type: string}},
+              doubtful: {type: boolean, description: 'It was read from one of two DRBD copies that may have differed.'},
               data: {type: string, description: 'The snapshot of restic that holds the tar.'}}
         unreadable:
           type: array

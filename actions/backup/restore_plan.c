@@ -284,6 +284,9 @@ static void describe_omissions(const struct restorer *r, struct step_why *out)
 {
 	char text[DISK_PATH_SIZE + 96];
 	struct vm_need need;
+	if (json_is_true(json_object_get(r->manifest, "doubtful")))
+		say_more(out->text, sizeof out->text,
+		         "the backup was read from one of two DRBD copies that may have differed");
 	for (uint32_t i = r->disks.count; i < r->changes.count; i++) {
 		say(text, sizeof text, "%s was excluded from the backup, and %s",
 		    r->changes.list[i].label,

@@ -146,6 +146,9 @@ static BUILD(save)
 		json_object_update_new(request,
 		                       json_pack("{s:s, s:s%}", "name", row->name, "definition",
 		                                 row->definition.data, row->definition.size));
+	struct step_why doubt;
+	if (memo_get(context->memo, "doubt", doubt.text, sizeof doubt.text))
+		json_object_set_new(request, "doubtful", json_true());
 	if (snapshot_ms != 0)
 		json_object_set_new(request, "snapshot_ms", json_integer((json_int_t)snapshot_ms));
 	return backup_call(context, "save", request, &list, out, why);

@@ -145,6 +145,12 @@ def split_guest(lab: GuestSite) -> None:
     expect(len(lab.essaim("backup list web --from on-b", "b")["backups"]) == 2, "the older backup stays")
     lab.rejoin(lab.resource("mirror/web"))
     lab.essaim("drbd recover mirror/web --keep b")
+    lab.verdict(lab.resource("mirror/web"), "fine")
+    said = str(lab.essaim("backup restore web --from on-b --dry-run", "b"))
+    expect("may have differed" in said, f"a restore warns of that backup: {said}")
+    lab.essaim("backup run web --to on-b --keep 2")
+    doubts = [one["doubtful"] for one in lab.essaim("backup list web --from on-b", "b")["backups"]]
+    expect(doubts == [False, True, False], f"it does not displace the older backup later: {doubts}")
 
 
 def tpm_folder(lab: GuestSite, host: str) -> str:

@@ -82,6 +82,12 @@ void show_backups(const struct invocation *in, const json_t *result)
 		                                       json_text(row, "label"), without});
 	}
 	table_end(table);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		if (json_is_true(json_member(row, "doubtful")))
+			printf("%s was read from one of two DRBD copies that may have differed.\n",
+			       json_text(row, "id"));
+	}
 }
 
 void show_backup_status(const struct invocation *in, const json_t *result)

@@ -2,8 +2,8 @@
  * catalog.c: which backups a repository holds, and their expiry.
  *
  * A manifest's tags repeat what a listing needs: data=ID, name=, label=, time= in milliseconds and
- * size= in bytes, and without= for each excluded disk. restic splits tags at commas, so a name is
- * stored with %XX for all but the usual characters.
+ * size= in bytes, without= for each excluded disk, and DOUBTFUL. restic splits tags at commas, so a
+ * name is stored with %XX for all but the usual characters.
  */
 #include <ctype.h>
 #include <dirent.h>
@@ -21,6 +21,7 @@
 
 #define FORGET_MAX 400 /* snapshots in one command */
 #define WITHOUT "without="
+#define DOUBTFUL "essaim-doubtful" /* It was read from one of two DRBD copies that may differ. */
 #define NAME_TAG_SIZE (3 * VM_NAME_MAX + 1)
 
 /* ---- tags ---- */
@@ -92,9 +93,10 @@ void catalog_commit(const json_t *manifest, char out_id[BACKUP_ID_SIZE])
 	if (text == NULL)
 		fail("out of memory");
 	encode_name(backup_text(manifest, "name"), name);
-	say(tags, sizeof tags, MANIFEST_TAG ",name=%s,data=%s,time=%lld,size=%lld%s%s", name,
+	say(tags, sizeof tags, MANIFEST_TAG ",name=%s,data=%s,time=%lld,size=%lld%s%s%s", name,
 	    backup_text(manifest, "data"), json_integer_value(json_object_get(manifest, "time_ms")),
 	    json_integer_value(json_object_get(manifest, "size")),
+	    json_is_true(json_object_get(manifest, "doubtful")) ? "," DOUBTFUL : "",
 	    label[0] != '\0' ? ",label=" : "", label);
 	const json_t *excluded = json_object_get(manifest, "excluded");
 	for (size_t i = 0; i < json_array_size(excluded); i++)
@@ -177,12 +179,13 @@ static json_t *complete_backups(const json_t *snapshots)
 			continue;
 		json_array_append_new(
 		    backups,
-		    json_pack("{s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:s, s:o}", "id",
+		    json_pack("{s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:s, s:o, s:b}", "id",
 		              backup_text(s, "short_id"), "repository", restic_repository(), "name",
 		              decode_name(tag_of(s, "name=", "")), "uuid",
 		              backup_text(s, "hostname"), "time_ms", tag_number(s, "time="),
 		              "label", tag_of(s, "label=", ""), "size", tag_number(s, "size="),
-		              "data", tag_of(s, "data=", ""), "excluded", excluded_of(s)));
+		              "data", tag_of(s, "data=", ""), "excluded", excluded_of(s),
+		              "doubtful", tag_of(s, DOUBTFUL, NULL) != NULL));
 	}
 	json_decref(data);
 	return sorted(backups);
@@ -324,10 +327,14 @@ static json_t *choose_kept(const json_t *request, const json_t *backups, size_t 
 			continue;
 		if (strcmp(backup_text(backup, "id"), backup_text(request, "backup")) == 0)
 			newest = backup;
+		/* A doubtful backup ages like any other, but takes no other's place. */
+		struct retention copy = retention;
+		bool doubtful = json_is_true(json_object_get(backup, "doubtful"));
 		if (newest == NULL || has_more_disks(backup, newest) ||
 		    backup_text(backup, "label")[0] != '\0' || localtime_r(&when, &date) == NULL ||
-		    retention_keeps(&retention, (struct backup_date){date.tm_year + 1900,
-		                                                     date.tm_mon, date.tm_yday})) {
+		    retention_keeps(
+			doubtful ? &copy : &retention,
+			(struct backup_date){date.tm_year + 1900, date.tm_mon, date.tm_yday})) {
 			json_object_set(kept, backup_text(backup, "id"), json_true());
 			json_object_set(kept, backup_text(backup, "data"), json_true());
 		} else {

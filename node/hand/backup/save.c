@@ -30,6 +30,8 @@ void save_begin(struct saver *s, const char *name, const char *definition)
 	    "definition", definition, "disks", s->disks, "excluded", "state");
 	if (s->manifest == NULL)
 		fail("its name or definition is not UTF-8");
+	if (json_is_true(json_object_get(s->request, "doubtful")))
+		json_object_set_new(s->manifest, "doubtful", json_true());
 }
 
 static const char *storage_of(const struct saver *s, const char *path)

@@ -11,6 +11,7 @@ import { Table } from "../shared/Table";
 interface Repository { name: string; location: string; damaged?: boolean }
 interface Backup {
   id: string; repository: string; name: string; time_ms: number; label: string; size: number; excluded?: string[];
+  doubtful?: boolean;
 }
 interface Catalog { backups: Backup[]; unreadable: { repository: string; why: string }[] }
 interface LastBackup { name: string; failed: boolean; overdue: boolean; operation?: number; age_seconds?: number }
@@ -76,6 +77,9 @@ function Backups() {
   return <Card title="Backups"><Await loaded={loaded}>{({ backups, unreadable }) => <>
     {unreadable.map(({ repository, why }) =>
       <Note key={repository} tone="warn">Backups of {repository} may be missing: {why}</Note>)}
+    {backups.filter(({ doubtful }) => doubtful).map(({ id, name, time_ms }) =>
+      <Note key={id} tone="warn">The backup of {name} from {time(new Date(time_ms).toISOString())} was read from one of
+        two DRBD copies that may have differed.</Note>)}
     <Table name="backups" rows={backups} keyOf={({ id }) => id} empty="No backups were found." columns={[
       { title: "Machine", value: ({ name }) => name },
       { title: "Time", value: ({ time_ms }) => time_ms, cell: ({ time_ms }) => time(new Date(time_ms).toISOString()) },
