@@ -348,6 +348,7 @@ static JUDGE(blocks_saved)
 
 /* ---- repairing after that ---- */
 
+/* Scripts for 0.2.0 rely on --repair alone, so that also repairs what could not be saved. */
 static CHECK(may_repair)
 {
 	struct drbd_row row;
@@ -355,6 +356,7 @@ static CHECK(may_repair)
 	    !verify_next(context, &(uint32_t){0}, &row, NULL) ||
 	    verify_result(context, &row).outcome != DIFFERENT ||
 	    (verify_saved(context, &row).count != SAVES_NEEDED &&
+	     step_argument(context, "keep") != NULL &&
 	     step_argument(context, "without_undo") == NULL))
 		return STEP_SKIP;
 	step_commit(context); /* a cancel must not leave the resource disconnected */
