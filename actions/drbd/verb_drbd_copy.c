@@ -10,6 +10,18 @@
 enum { SOURCE, TARGET };
 
 /* The target storage is given as --storage [FROM=]TO, or in the new name. */
+/* Otherwise a volume of a classic stack is copied like any logical volume. */
+static int require_stack(const struct plan_context *context, struct step_why *why)
+{
+	struct volume_place source;
+	if (volume_place_of(context, &source, &(struct step_why){""}) < 0)
+		return 0;
+	struct drbd_access access =
+	    drbd_disk_access(context->view, source.storage.name, "",
+	                     &(struct drbd_use){DRBD_TO_COPY, .node = source.node.id});
+	return drbd_require_access(&access, why);
+}
+
 static bool applies(const struct plan_context *context)
 {
 	const char *to = arguments_get(context->arguments, "storage");
@@ -20,7 +32,7 @@ static bool applies(const struct plan_context *context)
 		say(name, sizeof name, "%s", strchr(to, '=') != NULL ? strchr(to, '=') + 1 : to);
 	else if (title != NULL && strchr(title, '/') != NULL)
 		say(name, sizeof name, "%.*s", (int)strcspn(title, "/"), title);
-	return drbd_volume_applies(context) ||
+	return drbd_volume_applies(context) || require_stack(context, &(struct step_why){""}) < 0 ||
 	       (storage_find(context->view, name, &storage, NULL) && storage.type == STORAGE_DRBD);
 }
 
@@ -80,8 +92,10 @@ static int plan_from_drbd(const struct plan_context *context, struct operation_p
 static int plan(const struct plan_context *context, struct operation_plan *out,
                 struct step_why *why)
 {
-	int r = (drbd_volume_applies(context) ? plan_from_drbd : verb_volume_copy.plan)(context,
-	                                                                                out, why);
+	int r = require_stack(context, why);
+	if (r == 0)
+		r = (drbd_volume_applies(context) ? plan_from_drbd
+		                                  : verb_volume_copy.plan)(context, out, why);
 	return r < 0 ? r : drbd_disks_plan(context, out, why);
 }
 

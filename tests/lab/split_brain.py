@@ -65,6 +65,7 @@ def preview_and_adopt(lab):
 def refusals(lab):
     before = lab.hash("b", TWO)
     lab.fails("volume create data2/new 4M", "split brain")
+    lab.fails("volume copy data2/one fast/half --node a", "split brain")
     lab.fails("drbd recover data2 --keep c", "has no copy")
     lab.fails("drbd recover data2 --keep a --generations 2:4", "have changed since the preview")
     lab.fails("drbd recover data2 --keep a --without-undo", "--confirm data2")
