@@ -98,6 +98,11 @@ static int plan_create(const struct plan_context *context, struct operation_plan
 		                   "--inactive is for LVM: a new DRBD volume is always connected");
 	int r = verb_volume_create.plan(context, out, why);
 	say(out->subject, sizeof out->subject, "%s", arguments_get(context->arguments, "volume"));
+	struct storage_row storage;
+	/* A host that was declared dead can answer again before it is taken back. */
+	if (r == 0 && drbd_host_is_absent(context->view, out->targets[0]) &&
+	    named_storage(context, &storage))
+		out->targets[0] = drbd_build_partner(context->view, &storage, out->targets[0]);
 	return r < 0 ? r : drbd_volume_plan_new(context, out, why);
 }
 

@@ -40,7 +40,9 @@ bool copy_bring_up(struct copies *copies, const struct drbd_row *row, int side)
 	const struct model_backing *backing = copy_backing(copy, row->copies[side].backing);
 	copy->configured = true;
 	if (!copy->up) {
-		if (backing == NULL || row->size < backing->size || row->size > backing->room)
+		/* After an extension with one copy, a small disk is attached as it is. */
+		if (backing == NULL || row->size < backing->size ||
+		    (row->size > backing->room && row->least_size == 0))
 			return false;
 		copy->running = *row;
 		copy->side = side;

@@ -8,9 +8,11 @@
  *   4. "Done" means that both copies are connected and equal, and "undone" that nothing changed.
  *   5. No backing volume is left that the ledger does not lead to, unless a failure is reported.
  *   6. The old copy of a replacement is recorded and intact until the new one is complete.
+ *   7. While n1 is declared dead, its copies do not change. A copy that falls behind is marked.
  */
 #include <string.h>
 
+#include "proto/records/host.h"
 #include "proto/text/text.h"
 #include "simulator/operations/drbd_copies.h"
 
@@ -56,6 +58,9 @@ static const struct scenario {
      2,
      false},
     {"network", "storage", "set", {{"name", "mirror"}, {"network", "10.0.0.0/24"}}, 5, 5, false},
+    {"create-alone", "volume", "create", {{"size", "1G"}}, 1, 2, false},
+    {"extend-alone", "volume", "extend", {{"volume", "mirror/v0"}, {"size", "2G"}}, 1, 1, false},
+    {"remove-alone", "volume", "remove", {{"volume", "mirror/v0"}}, 1, 0, false},
 };
 
 static bool is(const struct hosts *w, const char *name)
@@ -69,6 +74,11 @@ static const struct scenario *scenario_of(const struct hosts *w)
 	while (!is(w, scenario->name))
 		scenario++;
 	return scenario;
+}
+
+static bool is_alone(const struct hosts *w)
+{
+	return strstr(w->plan->verb, "-alone") != NULL;
 }
 
 /* ---- the beginning ---- */
@@ -106,12 +116,24 @@ static void seed_volume(struct hosts *w, uint32_t slot)
 	               (struct bytes){value, volume_row_encode(&volume, value, sizeof value)});
 }
 
+static void seed_dead_host(struct hosts *w)
+{
+	uint8_t name[HOST_NAME_SIZE], value[64];
+	const struct host_row row = {.node = HOST_ID(1), .dead = true, .dead_wall = SECOND};
+	host_name(row.node, name);
+	hosts_seed_row(w, REGISTRY_HOST, (struct bytes){name, sizeof name},
+	               (struct bytes){value, host_row_encode(&row, value, sizeof value)});
+	((struct copies *)w->state)->of[1][0].up = false;
+}
+
 static void seed(struct hosts *w)
 {
 	((struct copies *)w->state)->keeps_power = !w->plan->unreachable;
 	copies_seed_storages(w, 1, 2);
 	for (uint32_t slot = 0; slot < scenario_of(w)->before; slot++)
 		seed_volume(w, slot);
+	if (is_alone(w))
+		seed_dead_host(w);
 }
 
 static duration ask(struct hosts *w, uint32_t index, struct engine_request *out)
@@ -124,13 +146,15 @@ static duration ask(struct hosts *w, uint32_t index, struct engine_request *out)
 		arguments_add(&out->arguments, scenario->arguments[i][0],
 		              scenario->arguments[i][1]);
 	say(title, sizeof title, "mirror/new%u", index);
-	if (is(w, "create"))
+	if (strcmp(scenario->verb, "create") == 0)
 		arguments_add(&out->arguments, "volume", title);
 	return 0;
 }
 
 static void perform(struct host *h, struct process *p)
 {
+	if (is_alone(h->world) && h->index == 1)
+		hosts_wrong(h->world, "the dead host was given work");
 	copies_perform(h->world->state, h, p);
 }
 
@@ -178,7 +202,11 @@ static void check(struct hosts *w)
 		    row.retired.node == 0 ? NULL
 					  : copy_backing(copy_on(w->state, row.retired.node, &row),
 		                                         row.retired.backing);
+		if (row.copies[0].outdated == 0 &&
+		    backing_of(w, &row, 0).size < backing_of(w, &row, 1).size)
+			hosts_wrong(w, "a shorter copy of %s counts as current", row.name);
 		if (backing_of(w, &row, 0).data == DATA_NONE &&
+		    !(is_alone(w) && row.copies[0].missing) &&
 		    (old == NULL || old->data == DATA_NONE))
 			hosts_wrong(w, "%s has given up its old copy", row.name);
 	}
@@ -230,6 +258,31 @@ static bool must_succeed(const struct hosts_plan *plan)
 	        plan->mishaps[0].kind == MISHAP_TRANSFER);
 }
 
+/* The dead host keeps its two parts, and a row that leads to them. */
+static void check_end_alone(struct hosts *w, enum operation_state state)
+{
+	bool done = state == OPERATION_DONE, recorded = false;
+	uint64_t size = done && is(w, "extend-alone") ? 2 * SIZE : SIZE;
+	uint32_t ready = 0, wanted = done ? scenario_of(w)->after : scenario_of(w)->before;
+	struct drbd_row row;
+	for (uint32_t cursor = 0; next_resource(w, &cursor, &row);) {
+		recorded |= row.minor == DRBD_FIRST_MINOR;
+		if (row.phase != DRBD_READY)
+			continue;
+		if (!copy_bring_up(w->state, &row, 1))
+			hosts_wrong(w, "%s cannot be brought up", row.name);
+		ready += backing_of(w, &row, 1).size == size && row.size == size;
+	}
+	if (!recorded)
+		hosts_wrong(w, "the dead host's copy is forgotten");
+	if (must_succeed(w->plan) && !done)
+		hosts_wrong(w, "it ended as %s: %s", operation_state_name(state),
+		            w->clients[0].text);
+	if ((done || state == OPERATION_UNDONE) &&
+	    (ready != wanted || copies_parts(w->state) != 2 + 2 * wanted))
+		hosts_wrong(w, "%s, but parts are left or missing", operation_state_name(state));
+}
+
 static void check_end(struct hosts *w, enum operation_state state)
 {
 	const struct scenario *scenario = scenario_of(w);
@@ -238,6 +291,10 @@ static void check_end(struct hosts *w, enum operation_state state)
 	struct drbd_row row;
 	uint32_t count = 0;
 	bool old_is_recorded = false;
+	if (is_alone(w)) {
+		check_end_alone(w, state);
+		return;
+	}
 	for (uint32_t cursor = 0; next_resource(w, &cursor, &row); count++) {
 		old_is_recorded |= row.retired.node != 0;
 		if (row.phase == DRBD_BUILDING ||
