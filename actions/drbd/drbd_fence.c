@@ -72,9 +72,10 @@ bool drbd_peer_is_current(const struct drbd_local *local)
 	return local->in_sync || (local->primary && local->diskless && local->peer_up_to_date);
 }
 
-bool drbd_returns_as_target(const struct drbd_local *local, bool went_alone)
+bool drbd_returns_as_target(const struct drbd_local *local, bool went_alone, bool unreadable)
 {
-	return (local->primary || local->peer_primary) && local->peer_up_to_date && !went_alone;
+	return (local->primary || local->peer_primary || unreadable) && local->peer_up_to_date &&
+	       !went_alone;
 }
 
 bool drbd_attaches_disconnected(const struct drbd_local *local)

@@ -65,8 +65,9 @@ bool drbd_peer_misses_writes(const struct drbd_local *local);
  * Whether a returning disk must be marked inconsistent before it is attached. If the peer's disk
  * fails during the attachment, DRBD 8.4 calls this one UpToDate without a resync, and the machine
  * reads old data. A disk that `went_alone` is never marked, because that would hide a split brain.
+ * An `unreadable` one must not become the source later, and the resync rewrites its bad sector.
  */
-bool drbd_returns_as_target(const struct drbd_local *local, bool went_alone);
+bool drbd_returns_as_target(const struct drbd_local *local, bool went_alone, bool unreadable);
 /*
  * After such a failure, DRBD 8.4 accepts only the old generation of the Primary's inconsistent disk
  * on the Secondary, until the connection ends.

@@ -63,12 +63,16 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	clock_state(&p->stranded_since, is_stranded(s), s->now);
 	clock_state(&p->diverged_since, s->diverged, s->now);
 	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
+	/* A Primary on the other host must not wait for the next probe of a bad sector. */
+	if (p->unreadable && p->standalone_since == s->now &&
+	    p->not_before[DRBD_TASK_RECONNECT] != NEVER)
+		p->not_before[DRBD_TASK_RECONNECT] = 0;
 	if (p->unreadable && local->in_sync) {
 		p->unreadable = false;
 		p->not_before[DRBD_TASK_RECONNECT] = 0;
 	}
 	if ((local->in_sync && s->now - p->attached_at >= DISK_PROBATION) ||
-	    (p->unreadable && local->primary))
+	    (p->unreadable && (local->primary || local->peer_primary)))
 		p->attachments = 0;
 	p->failure_forgotten &= drbd_is_proven_current(local);
 }
@@ -218,10 +222,14 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 {
 	if (s->row->disconnected)
 		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
-	if (has_lasted(p->stalled_since, DRBD_REPAIR_DELAY, s->now))
+	bool hit_bad_sector =
+	    s->peer_unreadable && s->local.primary && s->local.suspended && s->local.connected;
+	if (hit_bad_sector || has_lasted(p->stalled_since, DRBD_REPAIR_DELAY, s->now))
 		return s->row->kind == DRBD_PER_DISK ? DRBD_TASK_THAW : DRBD_TASK_NONE;
 	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
 		return DRBD_TASK_THAW_PEER;
+	if (p->unreadable && s->local.connected && !s->local.diskless) /* Its resync is paused. */
+		return DRBD_TASK_RECONNECT;
 	bool due = has_lasted(p->standalone_since, DRBD_REPAIR_DELAY, s->now) &&
 	           !s->row->copies[1 - s->side].missing && !keeps_peer_out(s, p);
 	return due && !handshake_would_fail(s) ? DRBD_TASK_RECONNECT : DRBD_TASK_NONE;
@@ -238,7 +246,9 @@ static enum drbd_task disk_task(const struct drbd_situation *s, const struct drb
 	uint32_t doublings = p->attachments < ATTACH_DOUBLINGS ? p->attachments : ATTACH_DOUBLINGS;
 	/* A thaw repeats the waiting writes. After an attachment they could only fail. */
 	bool thaw_first = p->stalled_since != 0 && s->row->kind == DRBD_PER_DISK;
-	if (s->row->disconnected || would_go_back || thaw_first ||
+	bool resync_would_fail =
+	    s->peer_unreadable && s->local.connected && self_outdated(s) && !peer_outdated(s);
+	if (s->row->disconnected || would_go_back || thaw_first || resync_would_fail ||
 	    !has_lasted(p->diskless_since, DRBD_REPAIR_DELAY << doublings, s->now))
 		return DRBD_TASK_NONE;
 	return DRBD_TASK_ATTACH_DISK;

@@ -13,6 +13,7 @@
  *     StandAlone                               connect it
  *     not StandAlone after `drbd disconnect`   disconnect it
  *     frozen although it can reach good data   connect it anew
+ *     frozen by a bad sector of the peer       fail the reads of that sector
  *     the Primary has ended its wait for data  connect it anew
  *     Diskless                                 attach the disk
  *     replication has stalled                  keep the peer out for a while (drbd_stall.h)
@@ -81,11 +82,12 @@ struct drbd_situation {
 	bool diverged; /* Each copy has its own generation, whether DRBD has noticed that or not. */
 	bool may_request; /* The other host answers, and every member has DRBD_DEGRADED_LEVEL. */
 	struct drbd_flow flow;
-	bool peer_is_orphan; /* the other copy's node is not a member */
-	bool being_replaced; /* An operation changes the peers of its whole storage. */
-	bool holds_state;    /* it stores a machine's UEFI variables and TPM state */
-	bool machine_runs;   /* on this host */
-	bool machine_busy;   /* an operation on its machine is open */
+	bool peer_unreadable; /* The other host reports a bad sector on the last good copy. */
+	bool peer_is_orphan;  /* the other copy's node is not a member */
+	bool being_replaced;  /* An operation changes the peers of its whole storage. */
+	bool holds_state;     /* it stores a machine's UEFI variables and TPM state */
+	bool machine_runs;    /* on this host */
+	bool machine_busy;    /* an operation on its machine is open */
 	bool migrating, stopping;
 	bool placed_elsewhere; /* of a migrating machine, so the guest does not execute here */
 };

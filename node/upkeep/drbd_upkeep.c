@@ -120,13 +120,17 @@ static uint32_t *job_count(enum drbd_task task)
 static void note_disk(struct tracked *t, enum drbd_task task, const struct hand_result *result)
 {
 	char sector[24];
-	if (task != DRBD_TASK_ATTACH_DISK && task != DRBD_TASK_RECONNECT)
+	/* The helper may have left a guest frozen. */
+	t->progress.adjust_due |= task == DRBD_TASK_THAW && !tool_well(result);
+	if (task != DRBD_TASK_ATTACH_DISK && task != DRBD_TASK_RECONNECT &&
+	    task != DRBD_TASK_BRING_UP)
 		return;
 	bool answered =
 	    result->out.size > 0 &&
 	    memo_get((const char *)result->out.data, DRBD_UNREADABLE_KEY, sector, sizeof sector);
 	bool reported = answered && decimal_parse(sector, INT64_MAX, &t->bad_sector);
-	if (answered || tool_well(result))
+	/* The pause between probes does not apply to a connection that fails for another reason. */
+	if (answered || tool_well(result) || task == DRBD_TASK_RECONNECT)
 		t->progress.unreadable = reported;
 	/* The helper may have left the mappings of node/hand/drbd/bad_sector.c behind. */
 	t->progress.adjust_due |= task == DRBD_TASK_ATTACH_DISK && !tool_well(result) &&
@@ -188,6 +192,8 @@ static bool build(const struct engine_view *view, const struct drbd_situation *s
 		command_word(out, "%s", socket);
 	if (task == DRBD_TASK_RECONNECT && s->migrating)
 		command_word(out, "shared");
+	if (task == DRBD_TASK_THAW && s->peer_unreadable)
+		command_word(out, "damaged");
 	return true;
 }
 
@@ -235,12 +241,11 @@ static void tend(const struct engine_view *view, const struct drbd_row *row, boo
 	const struct drbd_resource *seen = drbd_watch_resource(watch, row->name);
 	s.flow = drbd_flow_of(seen);
 	enum drbd_task task = drbd_next_task(&s, &t->progress);
-	bool has_stopped = s.stopping || (t->progress.used_at != 0 && !s.machine_runs);
 	const struct drbd_trouble trouble = {
 	    .stalled = t->progress.stall.stalled,
 	    .unreadable = t->progress.unreadable,
 	    .sector = t->progress.unreadable ? t->bad_sector : 0,
-	    .write_failed = seen != NULL && seen->trouble.write_failed && !has_stopped,
+	    .write_failed = seen != NULL && seen->trouble.write_failed,
 	};
 	if (seen != NULL)
 		drbd_watch_set_trouble(watch, row->name, &trouble);

@@ -136,7 +136,7 @@ static bool reads_old_data(int side, bool marks_inconsistent)
 	struct kernel k = {.connected = true};
 	k.attached[1 - side] = k.stale[side] = true;
 	struct drbd_local before = local_of(&k, side);
-	k.attached[side] = !(marks_inconsistent && drbd_returns_as_target(&before, false));
+	k.attached[side] = !(marks_inconsistent && drbd_returns_as_target(&before, false, false));
 	k.attached[1 - side] = false;
 	struct drbd_local primary = local_of(&k, PRIMARY);
 	return k.stale[side] && drbd_reaches_data(&primary);

@@ -5,7 +5,7 @@ from typing import Any
 from case import case
 from degraded_site import BLOCK, MIB, DegradedPair, found
 from drbd_fencing import stop_daemon
-from drbd_healing import await_notes_removed, start_guest, stop_guest
+from drbd_healing import await_notes_removed, break_disk, repair_disk, start_guest, stop_guest
 from site_of import LOG, expect, wait_for
 
 BAD = 700
@@ -134,13 +134,13 @@ def older_copy_is_chosen(pair: DegradedPair) -> None:
 
 
 def replacement_compares_first(pair: DegradedPair) -> None:
+    pair.sh("a", "dmesg -c")
     old = pair.backing("b")
     with pair.bad_block("a", BAD):
         pair.site.refused("a", "drbd replace mirror/x --node b --with b", "the copy that would stay has a read error")
         expect(pair.backing("b") == old and pair.state("b", pair.name)["disk"] == "UpToDate", "the old copy serves")
         expect(len(volumes_on(pair, "b")) == 1, "the new volume is removed")
-    pair.settled(pair.name)
-    pair.essaim("drbd verify mirror/x --repair --keep b")
+        wait_for(lambda: "Becoming sync target due to disk states" in pair.sh("a", "dmesg"), "a is repaired from b")
     pair.healthy()
     await_notes_removed(pair)
 
@@ -192,6 +192,68 @@ def bad_sectors(new_site: Any) -> None:
         part(pair)
 
 
+def last_copy_is_remote(pair: DegradedPair) -> None:
+    pair.create("mirror/far")
+    start_guest(pair, "a")
+    break_disk(pair, "a")
+    pair.put("a", BAD + 1, "neighbour")
+    wait_for(lambda: pair.shown()["outdated"] == ["a"], "a's copy is outdated", step=1)
+    with pair.bad_block("b", BAD):
+        pair.sh("a", f"setsid sh -c 'dd if={pair.device} of=/dev/null bs={BLOCK} skip={BAD} count=1 iflag=direct; "
+                     "echo $? >/run/read' </dev/null >/dev/null 2>&1 &")
+        pair.await_state("b", disk="Diskless")
+        with pair.writer("a"):
+            wait_for(lambda: pair.site["a"].try_("grep -q 1 /run/read")[0] == 0, "the read fails", step=1)
+            advice = found(pair, "DRBD_BAD_SECTOR", f"sector {BAD * 8} of mirror/far")
+            repair_disk(pair, "a")
+            pair.essaim(advice)
+            pair.await_writes("a", 40)
+        expect(pair.state("a", pair.name)["disk"] == "Diskless", "no resync has begun on the older copy")
+        expect(pair.has("a", BAD + 1, "neighbour", pair.device), "the next block is readable")
+    pair.essaim(advice)
+    pair.healthy()
+    pair.expect_equal()
+
+
+def resync_towards_the_guest_fails(pair: DegradedPair) -> None:
+    """Only the resync reads the bad sector at first."""
+    break_disk(pair, "a")
+    pair.put("a", BAD, "remote")
+    with pair.bad_block("b", BAD):
+        repair_disk(pair, "a")
+        advice = found(pair, "DRBD_BAD_SECTOR", f"sector {BAD * 8} of mirror/far")
+        with pair.writer("a"):
+            pair.await_writes("a", 20)
+        request_fails(pair, f"if={pair.device} of=/dev/null skip={BAD} iflag=direct")
+        pair.put("a", 7, "later")
+    pair.essaim(advice)
+    pair.healthy()
+    pair.expect_equal()
+    stop_guest(pair, "a")
+
+
+def bad_sector_at_the_end(pair: DegradedPair) -> None:
+    """The comparison of the ends finds it, just after a resync."""
+    start_guest(pair, "a")
+    pair.cut()
+    pair.put("a", 5, "alone")
+    stop_guest(pair, "a")
+    with pair.bad_block("a", 2040):
+        pair.site["b"].link(1, True)
+        expect("--node a" in found(pair, "DRBD_DISK_FAILED"), "the doctor names the failed disk")
+        wait_for(lambda: "b" not in pair.shown()["outdated"], "the good copy is current", step=1)
+    pair.essaim("drbd connect mirror/far")
+    pair.healthy()
+    pair.expect_block(5, "alone")
+
+
+@case("drbd outlives a bad sector on the other host, and at the end of a volume", lasts=240)
+def remote_bad_sectors(new_site: Any) -> None:
+    pair = DegradedPair(new_site)
+    for part in (last_copy_is_remote, resync_towards_the_guest_fails, bad_sector_at_the_end):
+        part(pair)
+
+
 # ---- copies that differ, and thin copies ----
 
 def repair_keeps_either_side(pair: DegradedPair) -> None:
@@ -235,6 +297,12 @@ def repair_without_room(pair: DegradedPair) -> None:
     pair.expect_block(30, "damaged", "b")
     pair.essaim("drbd verify mirror/web --repair --keep a --without-undo")
     pair.expect_block(30, "good")
+    start_guest(pair, "a")
+    pair.put("b", 30, "damaged", pair.backing("b"))
+    pair.healthy()
+    expect("not saved" in pair.essaim("drbd verify mirror/web --repair")["text"], "--repair alone works as before")
+    pair.expect_block(30, "good")
+    stop_guest(pair, "a")
     pair.sh("b", "umount /var/lib/drbd/essaim-saved")
 
 

@@ -285,3 +285,6 @@ def bad_sectors(new_site):
     wait_for(lambda: a.try_("essaim vm start web --timeout 120s", limit=600)[0] == 0, "web starts", 300, 5)
     await_writes(a, "web")
     wait_for(lambda: "DRBD_WRITE_FAILED" not in a.try_("essaim doctor")[1], "the finding ends", step=2)
+    a.sh("systemctl restart essaimd", limit=120)
+    found(site, "DRBD_", "mirror/web")
+    expect("DRBD_WRITE_FAILED" not in a.try_("sleep 10; essaim doctor")[1], "a new daemon does not report it again")

@@ -149,9 +149,11 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 	s.may_request = view_level(view) >= DRBD_DEGRADED_LEVEL &&
 	                drbd_member(view, resource, 1 - s.side, &host) && host.state == REACHABLE &&
 	                !view_is_declared_dead(view, host.id);
+	const struct drbd_resource *peer = drbd_reported(
+	    view, view_known_as(view, resource->copies[1 - s.side].node), resource->name);
+	s.peer_unreadable = peer != NULL && peer->trouble.unreadable;
 	if (!s.local.connected) {
-		node_id peer = view_known_as(view, resource->copies[1 - s.side].node);
-		s.peer = drbd_local_of(drbd_reported(view, peer, resource->name));
+		s.peer = drbd_local_of(peer);
 		enum drbd_split split = drbd_split_of(view, resource);
 		s.split |= split >= DRBD_SPLIT_DETECTED;
 		s.diverged = split == DRBD_SPLIT_DIVERGED || split == DRBD_SPLIT_DETECTED;

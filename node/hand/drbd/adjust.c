@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/fence.h"
 

@@ -13,13 +13,12 @@
  * new ones. NAME-bad is resumed alone, and DRBD is suspended again as soon as that request has
  * failed. The guest is frozen for this moment, so that it cannot react to the error too early.
  *
- * Invariant: the file NAME.isolated exists until the backing volume is attached directly again. It
- * lists the cgroups that were frozen, and bad_sector_finish continues from any point.
+ * If the Primary is the other host, NAME-bad only holds its read for a while; see
+ * bad_sector_peer.c.
+ *
+ * Invariant: the marker ISOLATED or HOLDING exists until the backing volume is attached directly
+ * again, and bad_sector_finish continues from any point.
  */
-#include <errno.h>
-#include <fcntl.h>
-#include <glob.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,21 +27,21 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/fence.h"
 #include "node/hand/drbd/mapper.h"
 #include "node/hand/drbd/metadata.h"
-#include "node/hand/kernel_log.h"
 
-#define REQUESTS_KEPT 4 /* Reading a bad sector can take a disk several seconds. */
+#define ISOLATED "isolated"
+#define HOLDING "holding"
+#define REQUEST_PATIENCE (20 * SECOND) /* until the other host has repeated its read */
 #define BLOCKS_MAX 16
 #define SETTLE_MS 300
 #define RETRY_MS 2 /* until DRBD has repeated a failed read */
 #define SUSPEND_PATIENCE (10 * SECOND)
 #define SCAN_CHUNK (4 << 20)
 #define SCAN_TIME (10 * SECOND)
-#define DRBD_MAJOR 147
-#define GUEST_CGROUPS "/sys/fs/cgroup/{machine.slice/*.scope,*/*/lxc.payload.*,*/*/*/lxc.payload.*}"
 
 struct bad_blocks {
 	size_t count;
@@ -50,26 +49,6 @@ struct bad_blocks {
 };
 
 /* ---- finding them ---- */
-
-/* The latest comes first. */
-static void read_failed_requests(const struct resource *resource,
-                                 struct drbd_io_error out[REQUESTS_KEPT])
-{
-	char record[KERNEL_LOG_RECORD_MAX + 1];
-	struct drbd_io_error error;
-	int fd = open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0)
-		return;
-	for (ssize_t size;
-	     (size = read(fd, record, sizeof record - 1)) > 0 || (size < 0 && errno == EPIPE);) {
-		record[size < 0 ? 0 : size] = '\0';
-		if (!drbd_io_error_parse(record, &error) || error.minor != resource->row.minor)
-			continue;
-		memmove(out + 1, out, (REQUESTS_KEPT - 1) * sizeof *out);
-		out[0] = error;
-	}
-	close(fd);
-}
 
 static bool is_readable(const struct resource *resource, uint64_t offset)
 {
@@ -92,11 +71,11 @@ static void probe(const struct resource *resource, uint64_t offset, struct bad_b
 /* A full thin pool has none, because its blocks can be read. */
 static struct bad_blocks find_bad_blocks(const struct resource *resource)
 {
-	struct drbd_io_error errors[REQUESTS_KEPT] = {0};
+	struct io_errors errors = io_errors_read(resource);
 	struct bad_blocks bad = {0};
 	uint64_t size = backing_recorded_size(resource);
-	read_failed_requests(resource, errors);
-	for (const struct drbd_io_error *error = errors; error < errors + REQUESTS_KEPT; error++) {
+	for (const struct drbd_io_error *error = errors.latest;
+	     error < errors.latest + IO_ERRORS_KEPT; error++) {
 		for (uint64_t offset = error->offset / BITMAP_BLOCK * BITMAP_BLOCK;
 		     offset < error->offset + error->size && offset < size; offset += BITMAP_BLOCK)
 			probe(resource, offset, &bad);
@@ -104,58 +83,6 @@ static struct bad_blocks find_bad_blocks(const struct resource *resource)
 	/* The whole disk may have failed meanwhile. */
 	backing_require_readable(resource);
 	return bad;
-}
-
-/* ---- freezing the guest ---- */
-
-static const char *isolation_file(const struct resource *resource)
-{
-	static char path[PATH_MAX];
-	say(path, sizeof path, RUN_FOLDER "/%s.isolated", resource->row.name);
-	return path;
-}
-
-static bool may_use_device(const struct resource *resource, const char *cgroup)
-{
-	char path[PATH_MAX], device[24], line[512];
-	bool found = false;
-	say(path, sizeof path, "%s/io.stat", cgroup);
-	say(device, sizeof device, "%d:%s ", DRBD_MAJOR, resource->minor);
-	FILE *in = fopen(path, "re");
-	if (in == NULL)
-		return true;
-	while (fgets(line, sizeof line, in) != NULL)
-		found |= strstr(line, device) != NULL;
-	fclose(in);
-	return found;
-}
-
-static void freeze_guests(const struct resource *resource, int list)
-{
-	char path[PATH_MAX];
-	glob_t cgroups;
-	if (glob(GUEST_CGROUPS, GLOB_BRACE | GLOB_NOSORT, NULL, &cgroups) != 0)
-		return;
-	for (size_t i = 0; i < cgroups.gl_pathc; i++) {
-		say(path, sizeof path, "%s/cgroup.freeze", cgroups.gl_pathv[i]);
-		if (may_use_device(resource, cgroups.gl_pathv[i]) && file_number(path) == 0 &&
-		    dprintf(list, "%s\n", path) > 0)
-			file_set_number(path, 1);
-	}
-	globfree(&cgroups);
-}
-
-static void thaw_guests(const struct resource *resource)
-{
-	char path[PATH_MAX];
-	FILE *in = fopen(isolation_file(resource), "r+e");
-	while (in != NULL && fgets(path, sizeof path, in) != NULL) {
-		path[strcspn(path, "\n")] = '\0';
-		file_set_number(path, 0);
-	}
-	if (in == NULL || ftruncate(fileno(in), 0) != 0)
-		fail("cannot update %s: %s", isolation_file(resource), strerror(errno));
-	fclose(in);
 }
 
 /* ---- failing the request ---- */
@@ -236,7 +163,7 @@ static void suspend_and_release(const struct resource *resource)
 		sleep_ms(50);
 	mapper_resume(mapping(resource, "bad"));
 	mapper_resume(mapping(resource, "good"));
-	thaw_guests(resource);
+	guests_thaw(resource);
 	if (child > 0)
 		waitpid(child, NULL, 0);
 }
@@ -247,11 +174,62 @@ static void record_outdated_peer(const struct resource *resource)
 	metadata_set_fields(resource, ":::::::::1");
 }
 
+/* Returns the state before the attachment. */
+static struct drbd_local attach_directly(const struct resource *resource)
+{
+	mapper_remove(mapping(resource, "disk"));
+	mapper_remove(mapping(resource, "good"));
+	mapper_remove(mapping(resource, "bad"));
+	struct drbd_local local = drbd_local_of(resource_report(resource->row.name));
+	if (local.diskless)
+		resource_attach(resource, &local);
+	return local;
+}
+
+/* The Primary repeats its writes after a disconnection, whereas a detachment would fail them. */
+static void release_held_read(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	mapper_resume(mapping(resource, "bad"));
+	sleep_ms(BAD_READ_HOLD_MS / 2);
+	struct drbd_local local = drbd_local_of(resource_report(name));
+	if (local.disk != DRBD_DISK_UNUSABLE) {
+		run(WORDS("drbdadm", "disconnect", "--force", name));
+		run(WORDS("drbdadm", "detach", name));
+	}
+	attach_directly(resource);
+	marker_remove(resource, HOLDING);
+	if (local.up)
+		connect_if_alone(resource);
+}
+
+static void hold_bad_read(const struct resource *resource, const struct bad_blocks *bad,
+                          const struct drbd_local *local)
+{
+	marker_set(resource, HOLDING);
+	resource_prepare_disk(resource, local);
+	if (drbd_attaches_disconnected(local))
+		run(WORDS("drbdadm", "disconnect", "--force", resource->row.name));
+	attach_through_mappings(resource, bad);
+	connect_if_alone(resource);
+	instant until = monotonic_now() + REQUEST_PATIENCE;
+	for (unsigned held_ms = 0; held_ms < BAD_READ_HOLD_MS && monotonic_now() < until;) {
+		sleep_ms(100);
+		held_ms = glance_disk_requests(resource) > 0 ? held_ms + 100 : 0;
+	}
+	release_held_read(resource);
+}
+
 bool bad_sector_finish(const struct resource *resource)
 {
 	const char *name = resource->row.name;
 	bool up; /* `vm stop` may have taken it down since an interruption. */
-	if (access(isolation_file(resource), F_OK) != 0)
+	bad_peer_finish(resource);
+	if (marker_exists(resource, HOLDING)) {
+		release_held_read(resource);
+		return true;
+	}
+	if (!marker_exists(resource, ISOLATED))
 		return false;
 	suspend_and_release(resource);
 	run_try(WORDS("drbdsetup", "resource-options", name, "--on-no-data-accessible=suspend-io"),
@@ -261,37 +239,33 @@ bool bad_sector_finish(const struct resource *resource)
 	mapper_resume(mapping(resource, "good"));
 	if (up && strcmp(resource_state(name).disk, "UpToDate") == 0)
 		run(WORDS("drbdsetup", "detach", resource->minor, "--force"));
-	mapper_remove(mapping(resource, "disk"));
-	mapper_remove(mapping(resource, "good"));
-	mapper_remove(mapping(resource, "bad"));
-	struct drbd_local local = drbd_local_of(resource_report(name));
-	if (local.diskless)
-		resource_attach(resource, &local);
-	if (local.up)
+	if (attach_directly(resource).up)
 		run(WORDS("drbdsetup", "resume-io", resource->minor));
-	unlink(isolation_file(resource));
+	marker_remove(resource, ISOLATED);
 	return true;
 }
 
 static void fail_bad_requests(const struct resource *resource, const struct bad_blocks *bad)
 {
-	int list = open(isolation_file(resource), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (list < 0)
-		fail("cannot create %s: %s", isolation_file(resource), strerror(errno));
+	marker_set(resource, ISOLATED);
 	attach_through_mappings(resource, bad);
 	sleep_ms(SETTLE_MS); /* DRBD repeats the request, and its readable parts complete. */
 	run(WORDS("drbdsetup", "resource-options", resource->row.name,
 	          "--on-no-data-accessible=io-error"));
 	mapper_suspend(mapping(resource, "good"));
-	freeze_guests(resource, list);
-	close(list);
+	guests_freeze(resource);
 	sleep_ms(SETTLE_MS);
 	bad_sector_finish(resource);
 }
 
 /* ---- the interface ---- */
 
-static void report(uint64_t offset)
+bool bad_sector_exists(const struct resource *resource)
+{
+	return find_bad_blocks(resource).count > 0;
+}
+
+void bad_sector_report(uint64_t offset)
 {
 	printf(DRBD_UNREADABLE_KEY "=%llu\n", (unsigned long long)offset / 512);
 	fflush(stdout);
@@ -306,6 +280,18 @@ static bool is_last_good_copy(const struct resource *resource, const struct drbd
 	       metadata_generation(resource).bitmap > 1;
 }
 
+/* The guest needs the connection, so only the resync stops. */
+static void attach_for_peer(const struct resource *resource, const struct bad_blocks *bad,
+                            const struct drbd_local *local)
+{
+	const char *name = resource->row.name;
+	bool paused, reported = note_exists(name, NOTE_PAUSED);
+	if (note_try_write(name, NOTE_PAUSED, bad->offsets[0]) && !reported)
+		refuse("the other host must first learn of the bad sector");
+	run_try(WORDS("drbdsetup", "pause-sync", resource->minor), &paused);
+	hold_bad_read(resource, bad, local);
+}
+
 bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
 {
 	const char *name = resource->row.name;
@@ -314,10 +300,11 @@ bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
 	struct bad_blocks bad = find_bad_blocks(resource);
 	if (bad.count == 0)
 		return false;
-	report(bad.offsets[0]);
-	/* The request waits on the other host, and a disconnection would not end it. */
-	if (local.peer_primary)
-		return false;
+	bad_sector_report(bad.offsets[0]);
+	if (local.peer_primary) {
+		attach_for_peer(resource, &bad, &local);
+		return true;
+	}
 	note_remove(name, NOTE_SCANNED);
 	note_try_write(name, NOTE_UNREADABLE, bad.offsets[0]);
 	if (local.connected && !local.peer_diskless) /* The other copy is known to be incomplete. */
@@ -335,12 +322,12 @@ bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
 	return true;
 }
 
-static void require_readable(const struct resource *resource, uint64_t offset)
+static void require_readable(const struct resource *resource, enum note note, uint64_t offset)
 {
 	if (is_readable(resource, offset))
 		return;
-	note_try_write(resource->row.name, NOTE_UNREADABLE, offset);
-	report(offset);
+	note_try_write(resource->row.name, note, offset);
+	bad_sector_report(offset);
 	refuse(
 	    "sector %llu of this copy cannot be read, so a resync would fail: essaim drbd show %s",
 	    (unsigned long long)offset / 512, resource->row.name);
@@ -367,12 +354,30 @@ static void scan(const struct resource *resource)
 			continue;
 		note_try_write(name, NOTE_SCANNED, at);
 		for (uint64_t offset = at; offset < at + length; offset += BITMAP_BLOCK)
-			require_readable(resource, offset);
+			require_readable(resource, NOTE_UNREADABLE, offset);
 	}
+}
+
+static void end_pause(const struct resource *resource)
+{
+	bool was_paused;
+	if (!note_exists(resource->row.name, NOTE_PAUSED))
+		return;
+	run_try(WORDS("drbdsetup", "resume-sync", resource->minor), &was_paused);
+	note_remove(resource->row.name, NOTE_PAUSED);
+}
+
+void bad_sector_resume_resync(const struct resource *resource)
+{
+	const char *name = resource->row.name;
+	if (note_exists(name, NOTE_PAUSED) && resource->own->outdated == 0)
+		require_readable(resource, NOTE_PAUSED, note_value(name, NOTE_PAUSED));
+	end_pause(resource);
 }
 
 void bad_sector_forget(const struct resource *resource)
 {
+	end_pause(resource);
 	note_remove(resource->row.name, NOTE_UNREADABLE);
 	note_remove(resource->row.name, NOTE_SCANNED);
 }
@@ -382,7 +387,8 @@ void bad_sector_refuse_resync(const struct resource *resource)
 {
 	if (!note_exists(resource->row.name, NOTE_UNREADABLE))
 		return;
-	require_readable(resource, note_value(resource->row.name, NOTE_UNREADABLE));
+	require_readable(resource, NOTE_UNREADABLE,
+	                 note_value(resource->row.name, NOTE_UNREADABLE));
 	scan(resource);
 	bad_sector_forget(resource);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/metadata.h"
 #include "proto/text/text.h"

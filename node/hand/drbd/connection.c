@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/fence.h"
 #include "node/hand/drbd/stack.h"
@@ -63,6 +64,8 @@ static int bring_up(const struct resource *resource, char **arguments)
 	if (was_up && resource->row.kind == DRBD_PER_DISK)
 		apply_new_options(resource);
 	note_for_shutdown(resource);
+	if (note_exists(resource->row.name, NOTE_PAUSED))
+		bad_sector_report(note_value(resource->row.name, NOTE_PAUSED));
 	return DRBD_EXIT_DONE;
 }
 
@@ -110,6 +113,7 @@ static int reconnect(const struct resource *resource, char **arguments)
 	struct drbd_local local = resource_lock(resource);
 	if (local.standalone && !has_failed_io(resource, &local))
 		resource_connect(resource, arguments[0] != NULL);
+	bad_sector_resume_resync(resource);
 	return DRBD_EXIT_DONE;
 }
 
@@ -131,19 +135,14 @@ static int hold_off(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
-/*
- * DRBD 8.4 restarts requests that wait for data when it connects, but not when the peer attaches
- * its disk or a resync ends. `resume-io` would fail them.
- */
 static int thaw(const struct resource *resource, char **arguments)
 {
-	const char *name = resource->row.name;
-	struct drbd_local local = resource_lock(resource);
-	if (!local.connected || !drbd_reaches_data(&local) ||
-	    strstr(run(WORDS("drbdsetup", "events2", "--now", name)), "suspended:no-data") == NULL)
-		return DRBD_EXIT_DONE;
-	run(WORDS("drbdadm", "disconnect", "--force", name));
-	resource_connect(resource, local.peer_primary);
+	resource_lock(resource);
+	bad_peer_finish(resource);
+	if (arguments[0] != NULL && module_version() == 8)
+		bad_peer_isolate(resource);
+	else
+		thaw_requests(resource);
 	return DRBD_EXIT_DONE;
 }
 
@@ -195,7 +194,7 @@ const struct helper_word connection_words[] = {
     {.name = "unshare", .run = unshare_resource},
     {.name = "reconnect", .run = reconnect, .arguments_max = 1},
     {.name = "disconnect", .run = disconnect},
-    {.name = "thaw", .run = thaw},
+    {.name = "thaw", .run = thaw, .arguments_max = 1},
     {.name = "thaw-peer", .run = thaw_peer},
     {.name = "attach", .run = attach},
     {0},

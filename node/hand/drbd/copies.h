@@ -47,28 +47,6 @@ uint64_t thin_allocated(const struct resource *resource);
 /* Refuses unless a pool can take the resync of `size` bytes, of which `data` are allocated. */
 void thin_require_room(const struct resource *resource, uint64_t size, uint64_t data);
 
-/* ---- bad_sector.c ---- */
-
-/* Attaches the last good copy if it has a bad sector, and fails the requests for that sector. */
-bool bad_sector_attach(const struct resource *resource, struct drbd_local local);
-/* Completes that if it was interrupted. False: it was not. */
-bool bad_sector_finish(const struct resource *resource);
-/* Refuses while that sector is unreadable, because a resync would only ruin the other copy. */
-void bad_sector_refuse_resync(const struct resource *resource);
-/* The copy has been replaced, or overwritten by a resync. */
-void bad_sector_forget(const struct resource *resource);
-
-/* ---- netlink.c ---- */
-
-struct netlink {
-	int fd;
-	uint16_t family;
-};
-
-struct netlink netlink_open(void);
-/* It takes effect at once, but returns only when DRBD can write its metadata. */
-void netlink_suspend_io(const struct netlink *link, uint32_t minor);
-
 /* ---- saved_blocks.c ---- */
 
 /* Saves the end of the device once, unless the ends have been compared. False: it could not. */
@@ -95,6 +73,8 @@ void compare_ends(const struct resource *resource);
 struct resource_state state_next(const struct resource *resource);
 /* For DRBD 8.4. It also answers while the disk holds up drbdsetup. True if the resource is down. */
 bool glance_is_suspended(const struct resource *resource);
+/* The number of requests that DRBD 8.4 has sent to its disk and that have not ended. */
+unsigned long glance_disk_requests(const struct resource *resource);
 /* These fail if the peer stays away for a minute. The second reports progress. */
 struct resource_state wait_connected(const struct resource *resource);
 struct resource_state wait_settled(const struct resource *resource);

@@ -77,6 +77,8 @@ enum note {
 	NOTE_UNUSED,     /* a generation since which nobody has written to this copy alone */
 	NOTE_UNREADABLE, /* the offset of a bad block on the last good copy */
 	NOTE_SCANNED,    /* So many bytes of that copy have been read since. */
+	NOTE_PAUSED, /* the offset of such a block while the other host's Primary depends on that
+	                copy */
 	NOTES
 };
 
@@ -91,6 +93,13 @@ uint64_t file_number(const char *path);
 bool file_set_number(const char *path, uint64_t value);
 void note_remove(const char *name, enum note note);
 bool folder_sync(const char *path);
+/* A marker is a file that lasts until the next boot. The path is valid until the next call. */
+const char *marker_path(const struct resource *resource, const char *kind);
+/* Creates it if necessary, and opens it for appending. */
+int marker_open(const struct resource *resource, const char *kind);
+void marker_set(const struct resource *resource, const char *kind);
+bool marker_exists(const struct resource *resource, const char *kind);
+void marker_remove(const struct resource *resource, const char *kind);
 
 /* ---- state.c ---- */
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "node/control/control_frame.h"
+#include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "proto/text/text.h"
 
@@ -169,7 +170,8 @@ static int local_io_error(const struct resource *none, char **arguments)
 static int forget_failure(const struct resource *resource, char **arguments)
 {
 	const char *name = resource->row.name;
-	if (note_exists(name, NOTE_UNREADABLE) && resource_lock(resource).in_sync)
+	if ((note_exists(name, NOTE_UNREADABLE) || note_exists(name, NOTE_PAUSED)) &&
+	    resource_lock(resource).in_sync)
 		bad_sector_forget(resource);
 	if (!resource_has_failed(resource))
 		return DRBD_EXIT_DONE;
@@ -223,12 +225,16 @@ static int clear_peer(const struct resource *resource, char **arguments)
 	if (device_bytes(resource->row.minor) < resource->row.least_size ||
 	    !peer_is_recorded_copy(resource))
 		refuse("DRBD does not have the recorded size or peer yet");
+	bool current = drbd_peer_is_current(&local);
 	/* A disk that somebody attached with drbdadm has lost the marks at its end. */
 	if (local.in_sync && resource->row.ends_compared && module_version() == 8) {
 		compare_ends(resource);
 		local = drbd_local_of(resource_report(resource->row.name));
+		/* If this disk cannot read its end, the other copy is the better one. */
+		current =
+		    local.in_sync || (local.disk == DRBD_DISK_UNUSABLE && local.peer_up_to_date);
 	}
-	if (drbd_peer_is_current(&local))
+	if (current)
 		commit("resynced",
 		       json_pack("{s:s, s:s}", "name", resource->row.name, "mark", mark));
 	return DRBD_EXIT_DONE;

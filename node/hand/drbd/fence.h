@@ -15,6 +15,7 @@
  *     disconnect        makes it StandAlone, unless a Primary needs the other disk
  *     hold-off          disconnects a peer that holds up I/O
  *     thaw              restarts I/O that waits for data which is within reach again
+ *     thaw damaged      the same, but fails the reads of a bad sector on the other host
  *     thaw-peer         the same for the other host, after that has attached its own disk
  *     attach            attaches a detached disk that can be read
  *     use-copy          makes an Outdated disk UpToDate, and forgets that it has failed

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 
 #define DRBD_ADM_SUSPEND_IO 23 /* include/linux/drbd_genl.h */

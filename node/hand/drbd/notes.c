@@ -1,5 +1,5 @@
 /*
- * notes.c: what a host must remember about a resource across a power cut.
+ * notes.c: what a host must remember about a resource across a power cut, or until one.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@ static const char *note_path(const char *name, enum note note)
 {
 	static const char *const suffixes[NOTES] = {
 	    [NOTE_FAILED] = "failed",         [NOTE_SIZE] = "size",       [NOTE_UNUSED] = "unused",
-	    [NOTE_UNREADABLE] = "unreadable", [NOTE_SCANNED] = "scanned",
+	    [NOTE_UNREADABLE] = "unreadable", [NOTE_SCANNED] = "scanned", [NOTE_PAUSED] = "paused",
 	};
 	static char path[PATH_MAX];
 	say(path, sizeof path, STATE_FOLDER "/%s.%s", name, suffixes[note]);
@@ -88,4 +88,35 @@ void note_remove(const char *name, enum note note)
 		return;
 	if ((unlink(note_path(name, note)) != 0 && errno != ENOENT) || !folder_sync(STATE_FOLDER))
 		fail("cannot remove %s: %s", note_path(name, note), strerror(errno));
+}
+
+const char *marker_path(const struct resource *resource, const char *kind)
+{
+	static char path[PATH_MAX];
+	say(path, sizeof path, RUN_FOLDER "/%s.%s", resource->row.name, kind);
+	return path;
+}
+
+int marker_open(const struct resource *resource, const char *kind)
+{
+	const char *path = marker_path(resource, kind);
+	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+	if (fd < 0)
+		fail("cannot create %s: %s", path, strerror(errno));
+	return fd;
+}
+
+void marker_set(const struct resource *resource, const char *kind)
+{
+	close(marker_open(resource, kind));
+}
+
+bool marker_exists(const struct resource *resource, const char *kind)
+{
+	return access(marker_path(resource, kind), F_OK) == 0;
+}
+
+void marker_remove(const struct resource *resource, const char *kind)
+{
+	unlink(marker_path(resource, kind));
 }

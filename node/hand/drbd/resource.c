@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "actions/drbd/drbd_fence.h"
+#include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/metadata.h"
 
@@ -318,6 +319,9 @@ void resource_prepare_disk(const struct resource *resource, const struct drbd_lo
 	saved_keep_end(resource);
 	/* The recorded size is 0 while the metadata is not at the end of the disk. */
 	bool grows = backing_recorded_size(resource) < size_to_configure(resource, &file);
+	bool unreadable = local->peer_up_to_date && !local->primary && !local->peer_primary &&
+	                  resource->row.kind == DRBD_PER_DISK && resource->peer->outdated == 0 &&
+	                  bad_sector_exists(resource);
 	if (end_protect(resource, false) == END_UNKNOWN)
 		fail("cannot read or update DRBD's metadata: drbdadm apply-al %s",
 		     resource->row.name);
@@ -327,7 +331,7 @@ void resource_prepare_disk(const struct resource *resource, const struct drbd_lo
 	if (grows)
 		metadata_set_fields(resource, full_sync);
 	if (resource->row.kind == DRBD_PER_DISK &&
-	    drbd_returns_as_target(local, metadata_generation(resource).bitmap > 1))
+	    drbd_returns_as_target(local, metadata_generation(resource).bitmap > 1, unreadable))
 		metadata_set_fields(resource, inconsistent);
 }
 

@@ -1,18 +1,15 @@
 /*
  * roles.c: promotes and demotes a resource. fence.h lists the words.
  */
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/fence.h"
 #include "node/hand/drbd/metadata.h"
 #include "node/hand/drbd/recover.h"
 
+#define DETACHED "detached" /* This marker exists from `fail-io` until the next `demote`. */
 #define POLL_MS 250
 #define CLOSE_WAIT (5 * SECOND) /* udev opens a device for a moment after its last writer */
 
@@ -98,6 +95,16 @@ static int make_primary(const struct resource *resource, const struct drbd_local
 static int promote(const struct resource *resource, char **arguments)
 {
 	struct drbd_local local = await_peer(resource);
+	bool unused = false;
+	/* A quick restart finds it still Primary, but only a new role ends DRBD_WRITE_FAILED. */
+	if (local.primary && !local.suspended && resource->row.kind == DRBD_PER_DISK &&
+	    io_errors_read(resource).write_failed) {
+		if (drbd_is_proven_current(&local))
+			resource_forget_failure(resource);
+		run_try(WORDS("drbdadm", "secondary", resource->row.name), &unused);
+	}
+	if (unused)
+		local = await_peer(resource);
 	return make_primary(resource, &local, false);
 }
 
@@ -143,14 +150,6 @@ static int take_over(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
-/* This file exists from `fail-io` until the next `demote`. */
-static const char *detached_note(const struct resource *resource)
-{
-	static char path[PATH_MAX];
-	say(path, sizeof path, FENCE_FOLDER "/%s.detached", resource->row.name);
-	return path;
-}
-
 /* A process with a frozen request cannot be killed. Without disk and peer, the request fails. */
 static int fail_io(const struct resource *resource, char **arguments)
 {
@@ -158,10 +157,7 @@ static int fail_io(const struct resource *resource, char **arguments)
 	struct drbd_local local = resource_lock(resource);
 	if (!local.primary || !local.suspended || (local.connected && drbd_reaches_data(&local)))
 		return DRBD_EXIT_DONE;
-	int fd = open(detached_note(resource), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0)
-		fail("cannot create %s: %s", detached_note(resource), strerror(errno));
-	close(fd);
+	marker_set(resource, DETACHED);
 	if (!local.standalone)
 		run(WORDS("drbdadm", "disconnect", "--force", name));
 	if (!local.diskless)
@@ -173,16 +169,16 @@ static int fail_io(const struct resource *resource, char **arguments)
 /* DRBD accepts the disk again only after the resource has been down. */
 static void reattach(const struct resource *resource)
 {
-	if (access(detached_note(resource), F_OK) != 0)
+	if (!marker_exists(resource, DETACHED))
 		return;
 	run(WORDS("drbdadm", "down", resource->row.name));
-	unlink(detached_note(resource));
+	marker_remove(resource, DETACHED);
 	resource_up(resource);
 }
 
 bool has_failed_io(const struct resource *resource, const struct drbd_local *local)
 {
-	if (access(detached_note(resource), F_OK) != 0)
+	if (!marker_exists(resource, DETACHED))
 		return false;
 	if (!local->primary)
 		reattach(resource);

@@ -16,7 +16,7 @@
 struct glance {
 	char connection[32], roles[32], disks[40];
 	bool runs; /* Its I/O is not suspended. */
-	unsigned long verified_percent;
+	unsigned long verified_percent, disk_requests;
 	uint64_t out_of_sync;
 };
 
@@ -38,6 +38,8 @@ static void glance_at(const struct resource *resource, struct glance *out)
 				       out->disks);
 			out->runs |= ours && strrchr(line, ' ')[1] == 'r';
 		} else if (ours && strstr(line, " oos:") != NULL) {
+			const char *local = strstr(line, " lo:");
+			out->disk_requests = local == NULL ? 0 : strtoul(local + 4, NULL, 10);
 			out->out_of_sync = strtoull(strrchr(line, ':') + 1, NULL, 10) * 1024;
 		} else if (ours && verified != NULL) {
 			out->verified_percent = strtoul(verified + strlen(key), NULL, 10);
@@ -66,6 +68,13 @@ struct resource_state state_next(const struct resource *resource)
 	else
 		state = resource_state(resource->row.name);
 	return state;
+}
+
+unsigned long glance_disk_requests(const struct resource *resource)
+{
+	struct glance glance;
+	glance_at(resource, &glance);
+	return glance.disk_requests;
 }
 
 bool glance_is_suspended(const struct resource *resource)

@@ -66,6 +66,34 @@ static void the_pause_after_a_stall_doubles_up_to_a_limit(void **state)
 	assert_true(!progress.stall.stalled && progress.stall.strikes == 0);
 }
 
+static void a_bad_sector_of_the_peer_keeps_the_older_disk_detached(void **state)
+{
+	row.copies[0].outdated = 1;
+	row.copies[1].outdated = 0;
+	situation.flow.resyncing = false;
+	situation.local = (struct drbd_local){
+	    .up = true, .primary = true, .connected = true, .diskless = true, .suspended = true};
+	assert_int_equal(seconds_until(DRBD_TASK_THAW), -1);
+	situation.peer_unreadable = true;
+	assert_int_equal(seconds_until(DRBD_TASK_THAW), 0);
+	situation.local.suspended = false;
+	situation.local.peer_up_to_date = true;
+	assert_int_equal(seconds_until(DRBD_TASK_ATTACH_DISK), -1);
+	situation.peer_unreadable = false;
+	assert_int_equal(seconds_until(DRBD_TASK_ATTACH_DISK), 0);
+}
+
+static void a_bad_sector_is_probed_rarely_but_delays_no_connection(void **state)
+{
+	situation.flow.resyncing = false;
+	progress.unreadable = true;
+	drbd_task_failed(&progress, DRBD_TASK_RECONNECT, situation.now);
+	assert_in_range(seconds_until(DRBD_TASK_RECONNECT), 60, 600);
+	drbd_task_failed(&progress, DRBD_TASK_RECONNECT, situation.now);
+	set_connected(false);
+	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), DRBD_REPAIR_DELAY / SECOND);
+}
+
 static void a_slow_resync_is_left_alone(void **state)
 {
 	for (int second = 0; second < 3600; second++, situation.now += SECOND) {
@@ -192,6 +220,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test_setup(the_pause_after_a_stall_doubles_up_to_a_limit, set_up),
+	    cmocka_unit_test_setup(a_bad_sector_of_the_peer_keeps_the_older_disk_detached, set_up),
+	    cmocka_unit_test_setup(a_bad_sector_is_probed_rarely_but_delays_no_connection, set_up),
 	    cmocka_unit_test_setup(a_slow_resync_is_left_alone, set_up),
 	    cmocka_unit_test_setup(a_timeout_keeps_the_peer_out_until_drbd_connect, set_up),
 	    cmocka_unit_test_setup(a_peer_that_somebody_needs_is_not_dropped, set_up),
