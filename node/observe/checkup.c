@@ -372,8 +372,7 @@ static void publish(struct checkup *c)
 
 static bool same_thing(const struct finding *a, const struct finding *b)
 {
-	return a->code == b->code && a->about == b->about && a->severity == b->severity &&
-	       strcmp(a->detail, b->detail) == 0;
+	return finding_is_same(a, b) && a->severity == b->severity;
 }
 
 static bool among(const struct finding *f, const struct diagnosis *d)
@@ -404,8 +403,7 @@ static bool told_already(const struct findings_fact *told, const struct findings
 {
 	bool same = told->count == fresh->count && told->more == fresh->more;
 	for (uint32_t i = 0; same && i < fresh->count; i++)
-		same = same_thing(&told->list[i], &fresh->list[i]) &&
-		       (fresh->list[i].code != DOCTOR_DRBD_BAD_SECTOR || told->list[i].numbers[0] == fresh->list[i].numbers[0]);
+		same = same_thing(&told->list[i], &fresh->list[i]);
 	return same;
 }
 

@@ -12,15 +12,16 @@ struct hearing {
 	uint32_t tellers[DIAGNOSIS_MAX];
 };
 
-static bool same_thing(const struct finding *a, const struct finding *b)
+bool finding_is_same(const struct finding *a, const struct finding *b)
 {
-	return a->code == b->code && a->about == b->about && strcmp(a->detail, b->detail) == 0;
+	return a->code == b->code && a->about == b->about && strcmp(a->detail, b->detail) == 0 &&
+	       (a->code != DOCTOR_DRBD_BAD_SECTOR || a->numbers[0] == b->numbers[0]);
 }
 
 static bool told_before(const struct findings_fact *told, const struct finding *f)
 {
 	for (uint32_t i = 0; i < told->count; i++) {
-		if (same_thing(&told->list[i], f))
+		if (finding_is_same(&told->list[i], f))
 			return true;
 	}
 	return false;

@@ -7,6 +7,7 @@
 
 #include "node/body_clock.h"
 #include "node/observe/checkup.h"
+#include "node/observe/findings_told.h"
 #include "node/commands/finding_code.h"
 #include "node/control/control_client.h"
 #include "node/control/control_request.h"
@@ -32,16 +33,11 @@ struct round {
 	json_t *silent;
 };
 
-static bool same_thing(const struct finding *a, const struct finding *b)
-{
-	return a->code == b->code && a->about == b->about && strcmp(a->detail, b->detail) == 0;
-}
-
 static void add(struct round *s, const struct finding *f, const char *where)
 {
 	for (uint32_t i = 0; i < s->count; i++) {
 		struct seen *row = &s->rows[i];
-		if (!same_thing(&row->finding, f))
+		if (!finding_is_same(&row->finding, f))
 			continue;
 		json_array_append_new(row->witnesses, json_string(where));
 		if (f->severity > row->finding.severity) {
