@@ -34,5 +34,8 @@ bool drbd_volume_resource(CONTEXT, struct drbd_row *out, uint64_t *out_version,
 	.deadline = DRBD_DEADLINE
 #define DRBD_VARIANT(list)                                                                         \
 	DRBD_VERB(list), .variant = "drbd", .applies = drbd_volume_applies, .silence = drbd_silence
+/* Refuses while a Primary depends on the other host's disk. */
+int drbd_require_own_data(const struct engine_view *view, const struct drbd_row *row,
+                          struct step_why *why);
 
 #endif

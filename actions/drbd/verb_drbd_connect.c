@@ -8,17 +8,12 @@
 #include "actions/drbd/drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
 
-static int may_disconnect(const struct engine_view *view, const struct drbd_row *row,
+int drbd_require_own_data(const struct engine_view *view, const struct drbd_row *row,
                           struct step_why *why)
 {
 	char title[DRBD_TITLE_SIZE];
 	struct engine_member host;
 	drbd_title(row, title);
-	if (row->kind == DRBD_CLASSIC)
-		return DRBD_REFUSE(why, -EINVAL,
-		                   "'%s' is Primary on both hosts, so this would cause a split "
-		                   "brain; to manage it by hand: essaim drbd forget %s",
-		                   title, title);
 	for (int side = 0; side < 2; side++) {
 		if (!drbd_member(view, row, side, &host))
 			continue;
@@ -29,6 +24,21 @@ static int may_disconnect(const struct engine_view *view, const struct drbd_row 
 			                   "copy is not current: essaim drbd show %s",
 			                   host.name, title, title);
 	}
+	return 0;
+}
+
+static int may_disconnect(const struct engine_view *view, const struct drbd_row *row,
+                          struct step_why *why)
+{
+	char title[DRBD_TITLE_SIZE];
+	drbd_title(row, title);
+	if (row->kind == DRBD_CLASSIC)
+		return DRBD_REFUSE(why, -EINVAL,
+		                   "'%s' is Primary on both hosts, so this would cause a split "
+		                   "brain; to manage it by hand: essaim drbd forget %s",
+		                   title, title);
+	if (drbd_require_own_data(view, row, why) < 0)
+		return -EBUSY;
 	return row->disconnected ? 0 : drbd_require_ready(row, why);
 }
 

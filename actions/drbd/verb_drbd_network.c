@@ -51,7 +51,7 @@ static int check_resource(const struct engine_view *view, const struct drbd_row 
 		                   "reconnecting would overwrite blocks that differ: essaim drbd "
 		                   "verify %s/%s --repair --keep NODE",
 		                   row->storage, row->volume);
-	return 0;
+	return local.connected ? drbd_require_own_data(view, row, why) : 0;
 }
 
 static int plan(const struct plan_context *context, struct operation_plan *out,

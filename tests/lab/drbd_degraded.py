@@ -198,6 +198,7 @@ def last_copy_is_remote(pair: DegradedPair) -> None:
     break_disk(pair, "a")
     pair.put("a", BAD + 1, "neighbour")
     wait_for(lambda: pair.shown()["outdated"] == ["a"], "a's copy is outdated", step=1)
+    pair.site.refused("a", "storage set mirror --network cluster", "through the connection")
     with pair.bad_block("b", BAD):
         pair.sh("a", f"setsid sh -c 'dd if={pair.device} of=/dev/null bs={BLOCK} skip={BAD} count=1 iflag=direct; "
                      "echo $? >/run/read' </dev/null >/dev/null 2>&1 &")
@@ -306,6 +307,10 @@ def repair_without_room(pair: DegradedPair) -> None:
     pair.sh("b", "umount /var/lib/drbd/essaim-saved")
 
 
+def allocated(pair: DegradedPair, host: str) -> int:
+    return int(pair.sh(host, f"dmsetup status {pair.mapping(host)}").split()[3]) * 512
+
+
 def thin_copies(pair: DegradedPair) -> None:
     for host in "ab":
         pair.sh(host, "modprobe dm-thin-pool; lvcreate -q -L 16M -T vg0/pool")
@@ -319,13 +324,17 @@ def thin_copies(pair: DegradedPair) -> None:
     pair.healthy()
     pair.essaim("volume extend quick/sparse 48M")
     pair.expect_equal()
-    allocated = int(pair.sh("b", f"dmsetup status {pair.mapping('b')}").split()[3]) * 512
-    expect(allocated < 6 * MIB, f"the new copy stays thin: {allocated} bytes")
+    expect(allocated(pair, "b") < 6 * MIB, "the new copy stays thin")
     pair.sh("b", "lvchange -q -Zn vg0/pool")
     for words in ("drbd replace quick/sparse --node b --with b", "volume extend quick/sparse +24M",
                   "volume create quick/large 24M"):
         pair.site.refused("a", words, "a copy cannot stay thin there")
     stop_guest(pair, "a")
+    pair.essaim("volume remove quick/sparse")
+    pair.sh("a", "lvchange -q -Zn vg0/pool")
+    pair.create("quick/full", "6M")
+    for host in "ab":
+        expect(allocated(pair, host) >= 6 * MIB, f"without zeroing, {host} has no chunk left that could show old data")
 
 
 @case("drbd repairs keep either side and can be undone, and thin copies stay thin", lasts=180)

@@ -99,6 +99,11 @@ static int first_sync(const struct resource *resource, char **arguments)
 	if (blank && strcmp(arguments[0], "skip") == 0) {
 		run(WORDS("drbdadm", "new-current-uuid", "--clear-bitmap", first_volume(resource)));
 	} else if (blank) {
+		if (thin_exposes_old_data(
+			resource)) { /* The resync allocates only the other copy. */
+			thin_fill_with_zeros(resource);
+			wait_connected(resource);
+		}
 		run(WORDS("drbdadm", "primary", "--force", resource->row.name));
 		try_demote(resource); /* A Primary would fence its peer if the link broke. */
 	}

@@ -42,6 +42,11 @@ bool backing_is_too_small(const struct resource *resource, uint64_t size);
 /* Lets a resync discard zeros where that is safe. Returns DRBD's rs-discard-granularity, or 0. */
 uint64_t thin_prepare_resync(const struct resource *resource);
 bool thin_pool_zeroes(const struct resource *resource);
+/* Whether a first write to a chunk leaves old data of the pool around it, which differs between the
+ * hosts. */
+bool thin_exposes_old_data(const struct resource *resource);
+/* Allocates the whole of a blank copy. */
+void thin_fill_with_zeros(const struct resource *resource);
 /* The whole size if the volume is not thin. */
 uint64_t thin_allocated(const struct resource *resource);
 /* Refuses unless a pool can take the resync of `size` bytes, of which `data` are allocated. */

@@ -227,7 +227,8 @@ static int clear_peer(const struct resource *resource, char **arguments)
 		refuse("DRBD does not have the recorded size or peer yet");
 	bool current = drbd_peer_is_current(&local);
 	/* A disk that somebody attached with drbdadm has lost the marks at its end. */
-	if (local.in_sync && resource->row.ends_compared && module_version() == 8) {
+	if (local.in_sync && resource->row.ends_compared && module_version() == 8 &&
+	    !thin_exposes_old_data(resource)) {
 		compare_ends(resource);
 		local = drbd_local_of(resource_report(resource->row.name));
 		/* If this disk cannot read its end, the other copy is the better one. */

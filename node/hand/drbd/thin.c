@@ -5,15 +5,19 @@
  * in a pool that does not zero new chunks: a later write to a part of the chunk would turn the
  * other zeros into old data.
  */
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/mapper.h"
 
 #define REQUEST_MAX (1U << 20) /* of a resync */
+#define PROGRESS_STEP (256U << 20)
 #define DISCARD_LIMIT (1U << 30)
 
 struct pool {
@@ -71,6 +75,30 @@ bool thin_pool_zeroes(const struct resource *resource)
 {
 	struct pool pool;
 	return find_pool(resource, &pool) && pool.zeroes;
+}
+
+bool thin_exposes_old_data(const struct resource *resource)
+{
+	struct pool pool;
+	return find_pool(resource, &pool) && !pool.zeroes;
+}
+
+/* BLKZEROOUT is refused while DRBD has claimed the device. */
+void thin_fill_with_zeros(const struct resource *resource)
+{
+	static _Alignas(4096) uint8_t zeros[REQUEST_MAX];
+	uint64_t size = resource->row.size / 4096 * 4096;
+	int fd = open(resource->own->backing, O_WRONLY | O_DIRECT | O_CLOEXEC);
+	bool written = fd >= 0;
+	for (uint64_t at = 0; written && at < size; at += sizeof zeros) {
+		size_t length = size - at < sizeof zeros ? size - at : sizeof zeros;
+		written = pwrite(fd, zeros, length, (off_t)at) == (ssize_t)length;
+		if (at % PROGRESS_STEP == 0)
+			report_progress(at, size);
+	}
+	if (!written || fsync(fd) != 0)
+		fail("cannot write %s: %s", resource->own->backing, strerror(errno));
+	close(fd);
 }
 
 uint64_t thin_allocated(const struct resource *resource)
