@@ -355,7 +355,7 @@ static const struct {
 	[DRBD_DIFFERS] = {"differs", "connected and reported as up to date, but some blocks are known to differ"},
 	[DRBD_CONNECTING] = {"connecting", "not connected, and trying to connect"},
 	[DRBD_DIVERGED] = {"diverged", "not connected, and the two sides have diverged: this becomes a split brain when they reconnect"},
-	[DRBD_ADMIN] = {"disconnected", "StandAlone, probably after a manual 'disconnect'"},
+	[DRBD_ADMIN] = {"disconnected", "StandAlone, after a manual 'disconnect' or for a reason that the doctor names"},
 	[DRBD_AUTHENTICATION] = {"authentication", "the two sides have different shared secrets"},
 	[DRBD_OPTIONS] = {"options", "the two sides have incompatible options"},
 	[DRBD_UNRELATED] = {"unrelated", "the two sides hold unrelated data, so DRBD does not synchronize them"},

@@ -109,6 +109,12 @@ static bool record_size(CONTEXT, struct verb_changes *out, struct step_why *why)
 static bool extend_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                         struct step_why *why)
 {
+	struct drbd_row row;
+	if (state == OPERATION_DONE && is_alone(context->operation->targets) &&
+	    drbd_volume_resource(context, &row, NULL, &(struct step_why){""}) && row.differing > 0)
+		verdict_why(why, STEP_OK,
+		            "the copies differed at the last verification, and the other one is "
+		            "overwritten when it returns: essaim help drbd undo");
 	if (state != OPERATION_DONE && state != OPERATION_UNDONE)
 		verdict_why(why, STEP_OK, "the volume stays usable; repeat the command to finish");
 	return verb_volume_extend.rows(context, state, out, why);

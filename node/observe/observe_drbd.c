@@ -385,6 +385,22 @@ static void listen_again(struct drbd_watch *w)
 
 /* ---- who uses it: no event tells of that ---- */
 
+/* Nor does one report that a disconnected device has grown. drbdsetup counts in whole KiB. */
+static void refresh_size(struct drbd_watch *w, struct drbd_volume *volume)
+{
+	char path[48];
+	unsigned long long sectors;
+	snprintf(path, sizeof path, "/sys/block/drbd%u/size", volume->minor);
+	FILE *in = fopen(path, "re");
+	if (in == NULL)
+		return;
+	if (fscanf(in, "%llu", &sectors) == 1 && sectors / 2 * 1024 > volume->size) {
+		volume->size = sectors / 2 * 1024;
+		w->changed = true;
+	}
+	fclose(in);
+}
+
 static void look_who_holds(struct drbd_watch *w)
 {
 	char holder[DRBD_HOLDER_MAX + 1];
@@ -394,6 +410,7 @@ static void look_who_holds(struct drbd_watch *w)
 	for (uint32_t i = 0; i < w->seen.resource_count; i++) {
 		struct drbd_resource *r = &w->seen.resources[i];
 		for (uint32_t k = 0; k < r->volume_count; k++) {
+			refresh_size(w, &r->volumes[k]);
 			drbd_held_by(r->volumes[k].minor, holder);
 			w->changed |= strcmp(holder, r->volumes[k].holder) != 0;
 			memcpy(r->volumes[k].holder, holder, sizeof holder);

@@ -6,7 +6,7 @@ from case import case
 from degraded_site import BLOCK, MIB, DegradedPair, found
 from drbd_fencing import stop_daemon
 from drbd_healing import await_notes_removed, break_disk, repair_disk, start_guest, stop_guest
-from site_of import LOG, expect, wait_for
+from site_of import LOG, SOCKET, expect, wait_for
 
 BAD = 700
 
@@ -40,6 +40,8 @@ def work_without_the_peer(pair: DegradedPair) -> None:
     pair.put("a", 2047, "single")
     expect(pair.shown()["outdated"] == pair.shown()["missing"] == ["b"], "the missing copy is recorded")
     found(pair, "DRBD_COPY_MISSING", "mirror/new")
+    wait_for(lambda: "UpToDate, 8.0 MiB" in pair.sh("a", f"essaim --socket {SOCKET} drbd show mirror/new; true"),
+             "the new size is shown", step=1)
 
 
 def the_peer_returns(pair: DegradedPair) -> None:
