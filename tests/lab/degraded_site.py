@@ -45,6 +45,11 @@ class DegradedPair(Pair):
     def shown(self) -> dict[str, Any]:
         return dict(self.essaim(f"drbd show {self.name}", on="c")["resources"][0])
 
+    def await_reported_role(self, host: str, role: str) -> None:
+        """The master plans by the hosts' reports, which follow the kernel by about a second."""
+        wait_for(lambda: any(side["node"] == host and side["role"] == role for side in self.shown()["sides"]),
+                 f"the master sees {host} as {role}")
+
     def backing(self, host: str) -> str:
         return str(self.sh(host, f"drbdadm sh-ll-dev {self.name}"))
 

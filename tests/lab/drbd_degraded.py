@@ -125,6 +125,7 @@ def older_copy_is_chosen(pair: DegradedPair) -> None:
         pair.essaim(found(pair, "DRBD_BAD_SECTOR", "sector 800 "))
         found(pair, "DRBD_BAD_SECTOR", "sector 3200 ")
         stop_guest(pair, "a")
+        pair.await_reported_role("a", "Secondary")
         pair.essaim("drbd use-copy mirror/y --node b --confirm mirror/y")
         pair.essaim("drbd connect mirror/y", check=False)
         found(pair, "DRBD_SPLIT_BRAIN")
@@ -264,6 +265,9 @@ def repair_keeps_either_side(pair: DegradedPair) -> None:
     start_guest(pair, "a")
     pair.put("a", 30, "good")
     pair.put("a", 30, "damaged", pair.backing("a"))
+    for words in ("drbd replace mirror/web --node b --with b", "storage set mirror --network cluster"):
+        pair.site.refused("a", words, "--repair --keep NODE")  # No verification has recorded the difference yet.
+    pair.expect_block(30, "good", "b")
     pair.site.refused("a", "drbd verify mirror/web", f"differ at byte {30 * BLOCK}; both versions are saved")
     pair.site.refused("a", "drbd replace mirror/web --node b --with b", "--repair --keep NODE")
     pair.site.refused("a", "storage set mirror --network cluster", "--repair --keep NODE")
@@ -303,6 +307,7 @@ def repair_without_room(pair: DegradedPair) -> None:
     start_guest(pair, "a")
     pair.put("b", 30, "damaged", pair.backing("b"))
     pair.healthy()
+    pair.await_reported_role("a", "Primary")
     expect("not saved" in pair.essaim("drbd verify mirror/web --repair")["text"], "--repair alone works as before")
     pair.expect_block(30, "good")
     stop_guest(pair, "a")

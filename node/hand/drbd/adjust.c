@@ -70,6 +70,11 @@ void leave_former_peer(const struct resource *resource)
 		refuse(
 		    "'%s' is Primary on both hosts, so it cannot be disconnected: essaim op list",
 		    resource->row.name);
+	/* The ledger knows only of the differences that `drbd verify` has found. */
+	if (state_is_settled(&state) && state.out_of_sync > 0)
+		refuse("reconnecting would overwrite blocks that differ: essaim drbd verify %s "
+		       "--repair --keep NODE",
+		       resource->row.name);
 	if (module_version() == 9) {
 		run(WORDS("drbdadm", "adjust", resource->row.name));
 		return;
