@@ -62,6 +62,9 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	clock_state(&p->stalled_since, stalled, s->now);
 	clock_state(&p->stranded_since, is_stranded(s), s->now);
 	clock_state(&p->diverged_since, s->diverged, s->now);
+	clock_state(&p->differing_since, s->unrecorded_difference, s->now);
+	p->announce_due |= p->bitmap_generation != s->bitmap_generation;
+	p->bitmap_generation = s->bitmap_generation;
 	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
 	/* A Primary on the other host must not wait for the next probe of a bad sector. */
 	if (p->unreadable && p->standalone_since == s->now &&
@@ -220,12 +223,12 @@ static enum drbd_task urgent_task(const struct drbd_situation *s, const struct d
 
 static enum drbd_task connection_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
-	if (s->row->disconnected)
-		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
 	bool hit_bad_sector =
 	    s->peer_unreadable && s->local.primary && s->local.suspended && s->local.connected;
 	if (hit_bad_sector || has_lasted(p->stalled_since, DRBD_REPAIR_DELAY, s->now))
 		return s->row->kind == DRBD_PER_DISK ? DRBD_TASK_THAW : DRBD_TASK_NONE;
+	if (s->row->disconnected)
+		return s->local.standalone || s->migrating ? DRBD_TASK_NONE : DRBD_TASK_DISCONNECT;
 	if (p->peer_may_hang && s->local.peer_up_to_date && s->row->kind == DRBD_PER_DISK)
 		return DRBD_TASK_THAW_PEER;
 	if (p->unreadable && s->local.connected && !s->local.diskless) /* Its resync is paused. */
@@ -235,20 +238,44 @@ static enum drbd_task connection_task(const struct drbd_situation *s, const stru
 	return due && !handshake_would_fail(s) ? DRBD_TASK_RECONNECT : DRBD_TASK_NONE;
 }
 
+bool drbd_needs_peer_data(const struct drbd_situation *s)
+{
+	return s->local.primary && self_outdated(s) && !peer_outdated(s) &&
+	       !s->local.peer_up_to_date;
+}
+
+/*
+ * A Primary whose disk fails during a resync keeps the generation of that resync. DRBD 8.4 then
+ * refuses every new connection, until the peer has announced its own or the disk is back.
+ */
+static bool must_announce(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	return p->announce_due && s->row->kind == DRBD_PER_DISK && s->local.went_alone &&
+	       s->local.peer_primary && s->local.peer_diskless;
+}
+
+static bool is_refused_by_peer(const struct drbd_situation *s)
+{
+	return s->local.diskless && s->local.suspended && s->local.standalone && s->has_master &&
+	       s->peer_bitmap_generation != 0 && !s->peer.primary && !is_stranded(s);
+}
+
 static enum drbd_task disk_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	if (drbd_is_proven_current(&s->local) && s->row->kind == DRBD_PER_DISK &&
 	    !p->failure_forgotten)
 		return DRBD_TASK_FORGET_FAILURE;
-	/* The machine's newest data is on the peer, and must not be exchanged for an older copy. */
-	bool would_go_back =
-	    s->local.primary && self_outdated(s) && !peer_outdated(s) && !s->local.peer_up_to_date;
+	if (must_announce(s, p))
+		return DRBD_TASK_ANNOUNCE;
+	if (drbd_needs_peer_data(s))
+		return is_refused_by_peer(s) ? DRBD_TASK_ATTACH_DISK : DRBD_TASK_NONE;
+	bool left_alone = s->row->disconnected && !(s->local.primary && s->local.suspended);
 	uint32_t doublings = p->attachments < ATTACH_DOUBLINGS ? p->attachments : ATTACH_DOUBLINGS;
 	/* A thaw repeats the waiting writes. After an attachment they could only fail. */
 	bool thaw_first = p->stalled_since != 0 && s->row->kind == DRBD_PER_DISK;
 	bool resync_would_fail =
 	    s->peer_unreadable && s->local.connected && self_outdated(s) && !peer_outdated(s);
-	if (s->row->disconnected || would_go_back || thaw_first || resync_would_fail ||
+	if (left_alone || thaw_first || resync_would_fail ||
 	    !has_lasted(p->diskless_since, DRBD_REPAIR_DELAY << doublings, s->now))
 		return DRBD_TASK_NONE;
 	return DRBD_TASK_ATTACH_DISK;
@@ -256,7 +283,7 @@ static enum drbd_task disk_task(const struct drbd_situation *s, const struct drb
 
 /* ---- requests to the master ---- */
 
-static enum drbd_task request_task(const struct drbd_situation *s)
+static enum drbd_task request_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
 	const struct drbd_row *row = s->row;
 	if (!s->has_master || !s->may_request || s->locked || s->being_replaced)
@@ -266,6 +293,9 @@ static enum drbd_task request_task(const struct drbd_situation *s)
 		                                              strlen(DRBD_REMOVED_PREFIX)) == 0
 		           ? DRBD_TASK_FINISH_REMOVAL
 		           : DRBD_TASK_NONE;
+	if (s->side == 0 && s->unrecorded_difference &&
+	    has_lasted(p->differing_since, DRBD_REPAIR_DELAY, s->now))
+		return DRBD_TASK_COMPARE_ENDS;
 	if (row->phase != DRBD_READY || row->disconnected || self_outdated(s))
 		return DRBD_TASK_NONE;
 	if (row->copies[1 - s->side].missing)
@@ -312,7 +342,7 @@ static void find_local_tasks(const struct drbd_situation *s, struct drbd_progres
 
 enum drbd_task drbd_next_task(const struct drbd_situation *s, struct drbd_progress *progress)
 {
-	enum drbd_task wanted[CONCERNS] = {[REQUEST] = request_task(s)};
+	enum drbd_task wanted[CONCERNS] = {[REQUEST] = request_task(s, progress)};
 	if (s->row->phase == DRBD_READY && !s->row->copies[s->side].missing)
 		find_local_tasks(s, progress, wanted);
 	for (size_t i = 0; i < sizeof wanted / sizeof wanted[0]; i++) {
@@ -327,6 +357,7 @@ void drbd_task_begun(struct drbd_progress *progress, enum drbd_task task)
 	progress->not_before[task] = NEVER;
 	/* The row can change again while it runs. */
 	progress->adjust_due &= task != DRBD_TASK_ADJUST;
+	progress->announce_due &= task != DRBD_TASK_ANNOUNCE;
 }
 
 void drbd_task_done(struct drbd_progress *progress, enum drbd_task task, instant now)
@@ -373,5 +404,6 @@ void drbd_task_failed(struct drbd_progress *progress, enum drbd_task task, insta
 		pause = REQUEST_PAUSE
 		        << (repeats < REQUEST_DOUBLINGS ? repeats : REQUEST_DOUBLINGS);
 	progress->adjust_due |= task == DRBD_TASK_ADJUST;
+	progress->announce_due |= task == DRBD_TASK_ANNOUNCE;
 	progress->not_before[task] = now + pause;
 }

@@ -16,12 +16,14 @@
  *     frozen by a bad sector of the peer       fail the reads of that sector
  *     the Primary has ended its wait for data  connect it anew
  *     Diskless                                 attach the disk
+ *     the Primary's disk failed in a resync    tell it the current generation
  *     replication has stalled                  keep the peer out for a while (drbd_stall.h)
  *     marked, with a generation of its own     drop that generation if it is empty
  *     the row has another disk, peer or size   adjust it
  *     the other host is back, without a copy   request the operation that builds it
  *     the same, with a copy that was removed   request the rest of that removal
  *     in sync, with ends never compared        request their comparison
+ *     a difference that is not in the row      the same, which saves and records it
  *
  * actions/doctor/doctor_drbd.c reports the states that need an administrator.
  *
@@ -64,6 +66,7 @@ enum drbd_task {
 	DRBD_TASK_HOLD_OFF,
 	DRBD_TASK_REWIND,
 	DRBD_TASK_ADJUST,
+	DRBD_TASK_ANNOUNCE,
 	/* These are requests to the master. Only the row shows their success. */
 	DRBD_TASK_BUILD_PEER,
 	DRBD_TASK_FINISH_REMOVAL,
@@ -82,6 +85,8 @@ struct drbd_situation {
 	bool diverged; /* Each copy has its own generation, whether DRBD has noticed that or not. */
 	bool may_request; /* The other host answers, and every member has DRBD_DEGRADED_LEVEL. */
 	struct drbd_flow flow;
+	uint64_t bitmap_generation, peer_bitmap_generation; /* Each resync begins a new one. */
+	bool unrecorded_difference;
 	bool peer_unreadable; /* The other host reports a bad sector on the last good copy. */
 	bool peer_is_orphan;  /* the other copy's node is not a member */
 	bool being_replaced;  /* An operation changes the peers of its whole storage. */
@@ -96,11 +101,12 @@ struct drbd_situation {
 struct drbd_progress {
 	instant up_since, used_at, attached_at;
 	instant down_since, standalone_since, diskless_since, stalled_since, stranded_since;
-	instant diverged_since;
+	instant diverged_since, differing_since;
+	uint64_t bitmap_generation; /* as last seen */
 	struct drbd_stall stall;
 	uint64_t configuration; /* a hash of what `adjust` applies */
 	uint64_t connect_request;
-	bool adjust_due;
+	bool adjust_due, announce_due;
 	bool unreadable; /* essaim-drbd has last reported a bad sector */
 	instant not_before[DRBD_TASKS];
 	uint32_t failures[DRBD_TASKS]; /* in a row */
@@ -113,6 +119,11 @@ struct drbd_progress {
 	bool failure_forgotten; /* and it has been current ever since */
 };
 
+/*
+ * Whether the machine's newest data is out of reach on the peer. DRBD_TASK_ATTACH_DISK then takes
+ * only the incomplete target of the peer's last resync, never an older copy.
+ */
+bool drbd_needs_peer_data(const struct drbd_situation *s);
 enum drbd_task drbd_next_task(const struct drbd_situation *situation,
                               struct drbd_progress *progress);
 /* The task is not returned again until it has ended. */

@@ -48,6 +48,7 @@ static const struct {
     [DRBD_TASK_HOLD_OFF] = {PROGRAM_DRBD, "hold-off", "disconnect its stalled peer"},
     [DRBD_TASK_REWIND] = {PROGRAM_DRBD, "rewind", "end its split brain"},
     [DRBD_TASK_ADJUST] = {PROGRAM_DRBD_LVM, "adjust", "apply its new disk, peer or size"},
+    [DRBD_TASK_ANNOUNCE] = {PROGRAM_DRBD, "announce", "tell the other host its generation"},
 };
 
 struct job {
@@ -194,6 +195,8 @@ static bool build(const struct engine_view *view, const struct drbd_situation *s
 		command_word(out, "shared");
 	if (task == DRBD_TASK_THAW && s->peer_unreadable)
 		command_word(out, "damaged");
+	if (task == DRBD_TASK_ATTACH_DISK && drbd_needs_peer_data(s))
+		command_word(out, "%llx", (unsigned long long)s->peer_bitmap_generation);
 	return true;
 }
 

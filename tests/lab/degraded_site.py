@@ -9,6 +9,7 @@ from site_of import SOCKET, expect, wait_for
 
 BLOCK = 4096
 MIB = 1 << 20
+GUEST_SCOPE = "/sys/fs/cgroup/machine.slice/writer.scope"
 
 
 @contextlib.contextmanager
@@ -104,9 +105,8 @@ class DegradedPair(Pair):
     def writer(self, host: str) -> Iterator[None]:
         """Writes and flushes block 1 again and again. No write may fail."""
         write = f"dd if=/dev/urandom of={self.device} bs={BLOCK} seek=1 count=1 oflag=direct conv=fsync"
-        scope = "/sys/fs/cgroup/machine.slice/writer.scope"  # as for a guest
-        self.sh(host, f"[ -d {scope} ] || mount -t cgroup2 none /sys/fs/cgroup; mkdir -p {scope}")
-        self.sh(host, f"echo 0 >{scope}/cgroup.procs; "
+        self.sh(host, f"[ -d {GUEST_SCOPE} ] || mount -t cgroup2 none /sys/fs/cgroup; mkdir -p {GUEST_SCOPE}")
+        self.sh(host, f"echo 0 >{GUEST_SCOPE}/cgroup.procs; "
                       f": >/run/writes; touch /run/writing; setsid sh -c 'while [ -e /run/writing ]; do {write}; "
                       "echo $? >>/run/writes; sleep 0.2; done; echo end >>/run/writes' </dev/null >/dev/null 2>&1 &")
         self.await_writes(host)

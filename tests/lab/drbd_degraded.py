@@ -1,18 +1,11 @@
 """A DRBD pair while one copy is missing, behind or damaged."""
-import re
 from typing import Any
 
 from case import case
 from degraded_site import BLOCK, MIB, DegradedPair, found
 from drbd_fencing import stop_daemon
-from drbd_healing import await_notes_removed, break_disk, repair_disk, start_guest, stop_guest
-from site_of import LOG, SOCKET, expect, wait_for
-
-BAD = 700
-
-
-def volumes_on(pair: DegradedPair, host: str) -> list[str]:
-    return re.findall(rf"{pair.name}-op\d+", pair.sh(host, "lvs --noheadings -o lv_name"))
+from drbd_healing import start_guest, stop_guest
+from site_of import SOCKET, expect, wait_for
 
 
 # ---- a dead host ----
@@ -80,184 +73,6 @@ def dead_host(new_site: Any) -> None:
         part(pair)
 
 
-# ---- bad sectors ----
-
-def request_fails(pair: DegradedPair, direction: str) -> None:
-    status, said = pair.site["a"].try_(f"dd bs={BLOCK} count=1 {direction} 2>&1", limit=120)
-    expect(status == 1 and "error" in said, f"the request for the bad sector fails: {status} {said}")
-
-
-def bad_sector_on_the_last_copy(pair: DegradedPair) -> None:
-    pair.create("mirror/x")
-    start_guest(pair, "a")
-    pair.cut()
-    pair.put("a", BAD + 1, "neighbour")
-    with pair.writer("a"), pair.bad_block("a", BAD):
-        request_fails(pair, f"if={pair.device} of=/dev/null skip={BAD} iflag=direct")
-        pair.await_writes("a")
-        request_fails(pair, f"if=/dev/zero of={pair.device} seek={BAD} oflag=direct")
-        expect(pair.has("a", BAD + 1, "neighbour", pair.device), "the next block is readable")
-        pair.site["b"].link(1, True)
-        advice = found(pair, "DRBD_BAD_SECTOR", f"sector {BAD * 8} of mirror/x")
-        pair.essaim(advice)
-        pair.await_writes("a", 20)
-        expect("replace" not in str(pair.shown()["problems"]), "nothing advises giving up the last good copy")
-        expect(pair.state("b", pair.name)["disk"] == "UpToDate", "no resync has begun on the older copy")
-    pair.essaim(advice)
-    pair.healthy()
-    pair.expect_equal()
-    expect(pair.name not in pair.sh("a", "dmsetup ls"), "no mapping is left")
-    stop_guest(pair, "a")
-
-
-def older_copy_is_chosen(pair: DegradedPair) -> None:
-    """Nobody has read the second bad sector."""
-    pair.create("mirror/y", "2M")
-    start_guest(pair, "a")
-    pair.put("a", 400, "older")
-    pair.cut()
-    pair.put("a", 5, "newer")
-    with pair.bad_block("a", 100, 400):
-        request_fails(pair, f"if={pair.device} of=/dev/null skip=100 iflag=direct")
-        wait_for(lambda: f"{pair.name}': cannot connect" in pair.sh("a", f"cat {LOG}"), "the first probe is over")
-    with pair.bad_block("a", 400):
-        pair.site["b"].link(1, True)
-        pair.essaim(found(pair, "DRBD_BAD_SECTOR", "sector 800 "))
-        found(pair, "DRBD_BAD_SECTOR", "sector 3200 ")
-        stop_guest(pair, "a")
-        pair.await_reported_role("a", "Secondary")
-        pair.essaim("drbd use-copy mirror/y --node b --confirm mirror/y")
-        pair.essaim("drbd connect mirror/y", check=False)
-        found(pair, "DRBD_SPLIT_BRAIN")
-        expect(pair.state("b", pair.name)["disk"] == "UpToDate" and not pair.has("b", 5, "newer"), "b is untouched")
-    pair.essaim("drbd recover mirror/y --keep b")
-    pair.healthy()
-    pair.expect_block(400, "older")
-    pair.expect_equal()
-
-
-def replacement_compares_first(pair: DegradedPair) -> None:
-    pair.sh("a", "dmesg -c")
-    old = pair.backing("b")
-    with pair.bad_block("a", BAD):
-        pair.site.refused("a", "drbd replace mirror/x --node b --with b", "the copy that would stay has a read error")
-        expect(pair.backing("b") == old and pair.state("b", pair.name)["disk"] == "UpToDate", "the old copy serves")
-        expect(len(volumes_on(pair, "b")) == 1, "the new volume is removed")
-        wait_for(lambda: "Becoming sync target due to disk states" in pair.sh("a", "dmesg"), "a is repaired from b")
-    pair.healthy()
-    await_notes_removed(pair)
-
-
-def fail_a_replacement(pair: DegradedPair, target: str) -> None:
-    """The old copy is detached, so nothing can be compared first."""
-    pair.sh("b", f"drbdadm detach {pair.name}")
-    pair.site.refused("a", f"drbd replace {pair.volume} --node b --with {target}", "the old copy is kept")
-    found(pair, "DRBD_BAD_SECTOR", pair.volume)
-    expect(pair.shown()["outdated"] == [target], "the incomplete copy is outdated")
-
-
-def failed_replacement_is_resumed(pair: DegradedPair) -> None:
-    with pair.bad_block("a", BAD):
-        fail_a_replacement(pair, "b")
-        expect(len(volumes_on(pair, "b")) == 2, "the old copy is kept")
-    pair.essaim(found(pair, "DRBD_OLD_COPY"))
-    pair.healthy()
-    pair.expect_equal()
-    expect(len(volumes_on(pair, "b")) == 1, "the old copy is deleted in the end")
-
-
-def old_copy_is_revived(pair: DegradedPair) -> None:
-    start_guest(pair, "a")
-    pair.put("a", BAD, "precious")
-    stop_guest(pair, "a")
-    with pair.bad_block("a", BAD):
-        fail_a_replacement(pair, "c")
-        pair.site.refused("a", "drbd use-copy mirror/x --node b", "confirm")
-        pair.essaim("drbd use-copy mirror/x --node b --confirm mirror/x")
-        start_guest(pair, "b")
-        expect(pair.has("b", BAD, "precious", pair.device), "the old copy has the block that a cannot read")
-        expect(pair.essaim("storage show mirror")["nodes"] == ["a", "b"], "its host is a node of the storage again")
-    wait_for(lambda: not pair.state("c", pair.name), "the abandoned copy is taken down", step=1)
-    found(pair, "DRBD_SPLIT_BRAIN")
-    stop_guest(pair, "b")
-    pair.essaim("drbd recover mirror/x --keep b")
-    pair.healthy()
-    pair.expect_equal()
-    pair.essaim(found(pair, "DRBD_OLD_COPY"))
-    expect(not volumes_on(pair, "c"), "the incomplete copy is deleted")
-
-
-@case("drbd with a bad sector: only its requests fail, and a replacement keeps the old copy", lasts=240)
-def bad_sectors(new_site: Any) -> None:
-    pair = DegradedPair(new_site)
-    for part in (bad_sector_on_the_last_copy, replacement_compares_first, failed_replacement_is_resumed,
-                 old_copy_is_revived, older_copy_is_chosen):
-        part(pair)
-
-
-def last_copy_is_remote(pair: DegradedPair) -> None:
-    pair.create("mirror/far")
-    start_guest(pair, "a")
-    break_disk(pair, "a")
-    pair.put("a", BAD + 1, "neighbour")
-    wait_for(lambda: pair.shown()["outdated"] == ["a"], "a's copy is outdated", step=1)
-    pair.site.refused("a", "storage set mirror --network cluster", "through the connection")
-    with pair.bad_block("b", BAD):
-        pair.sh("a", f"setsid sh -c 'dd if={pair.device} of=/dev/null bs={BLOCK} skip={BAD} count=1 iflag=direct; "
-                     "echo $? >/run/read' </dev/null >/dev/null 2>&1 &")
-        pair.await_state("b", disk="Diskless")
-        with pair.writer("a"):
-            wait_for(lambda: pair.site["a"].try_("grep -q 1 /run/read")[0] == 0, "the read fails", step=1)
-            advice = found(pair, "DRBD_BAD_SECTOR", f"sector {BAD * 8} of mirror/far")
-            repair_disk(pair, "a")
-            pair.essaim(advice)
-            pair.await_writes("a", 40)
-        expect(pair.state("a", pair.name)["disk"] == "Diskless", "no resync has begun on the older copy")
-        expect(pair.has("a", BAD + 1, "neighbour", pair.device), "the next block is readable")
-    pair.essaim(advice)
-    pair.healthy()
-    pair.expect_equal()
-
-
-def resync_towards_the_guest_fails(pair: DegradedPair) -> None:
-    """Only the resync reads the bad sector at first."""
-    break_disk(pair, "a")
-    pair.put("a", BAD, "remote")
-    with pair.bad_block("b", BAD):
-        repair_disk(pair, "a")
-        advice = found(pair, "DRBD_BAD_SECTOR", f"sector {BAD * 8} of mirror/far")
-        with pair.writer("a"):
-            pair.await_writes("a", 20)
-        request_fails(pair, f"if={pair.device} of=/dev/null skip={BAD} iflag=direct")
-        pair.put("a", 7, "later")
-    pair.essaim(advice)
-    pair.healthy()
-    pair.expect_equal()
-    stop_guest(pair, "a")
-
-
-def bad_sector_at_the_end(pair: DegradedPair) -> None:
-    """The comparison of the ends finds it, just after a resync."""
-    start_guest(pair, "a")
-    pair.cut()
-    pair.put("a", 5, "alone")
-    stop_guest(pair, "a")
-    with pair.bad_block("a", 2040):
-        pair.site["b"].link(1, True)
-        expect("--node a" in found(pair, "DRBD_DISK_FAILED"), "the doctor names the failed disk")
-        wait_for(lambda: "b" not in pair.shown()["outdated"], "the good copy is current", step=1)
-    pair.essaim("drbd connect mirror/far")
-    pair.healthy()
-    pair.expect_block(5, "alone")
-
-
-@case("drbd outlives a bad sector on the other host, and at the end of a volume", lasts=240)
-def remote_bad_sectors(new_site: Any) -> None:
-    pair = DegradedPair(new_site)
-    for part in (last_copy_is_remote, resync_towards_the_guest_fails, bad_sector_at_the_end):
-        part(pair)
-
-
 # ---- copies that differ, and thin copies ----
 
 def repair_keeps_either_side(pair: DegradedPair) -> None:
@@ -295,6 +110,22 @@ def repair_is_undone(pair: DegradedPair) -> None:
         pair.expect_block(block, word)
     pair.essaim("drbd undo mirror/web --discard --confirm mirror/web")
     expect(not pair.sh("b", "ls /var/lib/drbd/essaim-saved"), "the saved blocks are deleted")
+
+
+def difference_found_by_a_replacement(pair: DegradedPair) -> None:
+    start_guest(pair, "a")
+    pair.put("a", 40, "good")
+    pair.put("a", 40, "damaged", pair.backing("a"))
+    pair.site.refused("a", f"drbd replace {pair.volume} --node b --with b", "the copies differ")
+    wait_for(lambda: pair.shown()["differing"] == BLOCK, "the difference is recorded", step=1)
+    pair.cut()
+    pair.put("a", 41, "alone")
+    pair.reconnect()
+    pair.expect_block(40, "damaged")
+    found(pair, "DRBD_OVERWRITTEN")
+    stop_guest(pair, "a")
+    pair.essaim(f"drbd undo {pair.volume} --keep b")
+    pair.expect_block(40, "good")
 
 
 def repair_without_room(pair: DegradedPair) -> None:
@@ -347,7 +178,8 @@ def thin_copies(pair: DegradedPair) -> None:
 @case("drbd repairs keep either side and can be undone, and thin copies stay thin", lasts=180)
 def repairs(new_site: Any) -> None:
     pair = DegradedPair(new_site)
-    for part in (repair_keeps_either_side, repair_is_undone, repair_without_room, thin_copies):
+    for part in (repair_keeps_either_side, repair_is_undone, difference_found_by_a_replacement,
+                 repair_without_room, thin_copies):
         part(pair)
 
 

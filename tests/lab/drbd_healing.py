@@ -220,9 +220,11 @@ def both_disks_fail_and_the_primarys_returns_first(pair: Pair) -> None:
     wait_for(lambda: pair.sh("a", "pidof dd | wc -w") == "16", "the reads wait", step=1)
     pair.sh("b", f"dmsetup resume {name}")
     pair.await_state("b", disk="Diskless")
+    wait_for(lambda: "report-peer" not in pair.sh("b", "ps"), "b's request for that mark has ended", step=1)
     for host in "ac":
         pair.site.start_daemon(host)
     found(pair, "DRBD_NO_DATA", "b")
+    pair.await_outdated()
     repair_disk(pair, "a")
     pair.await_write("a")
     repair_disk(pair, "b")

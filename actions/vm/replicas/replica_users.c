@@ -123,15 +123,23 @@ static bool machine_runs(const struct replica_users *users, const struct drbd_ro
 	return has(users, RUNS, name) || has(users, RUNS, device);
 }
 
+static uint64_t bitmap_generation_of(const struct drbd_resource *seen)
+{
+	return drbd_local_of(seen).went_alone ? seen->volumes[0].generation.bitmap : 0;
+}
+
 struct drbd_situation replica_situation(const struct engine_view *view,
                                         const struct replica_users *users,
                                         const struct drbd_row *resource)
 {
 	struct vm_uuid owner;
+	const struct drbd_resource *own = drbd_reported(view, users->self, resource->name);
 	struct drbd_situation s = {
 	    .row = resource,
 	    .side = drbd_side_of(view, resource, users->self),
-	    .local = drbd_local_of(drbd_reported(view, users->self, resource->name)),
+	    .local = drbd_local_of(own),
+	    .bitmap_generation = bitmap_generation_of(own),
+	    .unrecorded_difference = drbd_has_unrecorded_difference(resource, own),
 	    .locked = users->unknown || has(users, LOCKED, resource->name),
 	    .being_replaced = has(users, REPLACED, resource->storage),
 	    .peer_is_orphan = drbd_orphans(view, resource) > 0,
@@ -154,6 +162,7 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 	s.peer_unreadable = peer != NULL && peer->trouble.unreadable;
 	if (!s.local.connected) {
 		s.peer = drbd_local_of(peer);
+		s.peer_bitmap_generation = bitmap_generation_of(peer);
 		enum drbd_split split = drbd_split_of(view, resource);
 		s.split |= split >= DRBD_SPLIT_DETECTED;
 		s.diverged = split == DRBD_SPLIT_DIVERGED || split == DRBD_SPLIT_DETECTED;

@@ -7,7 +7,8 @@
  *
  * From DRBD_DEGRADED_LEVEL on, both hosts of a differing resource then save their versions of the
  * marked blocks, and a repair comes after that. With `end`, which the reconciler requests, only the
- * ends that have never been compared are verified (node/hand/drbd/metadata.h).
+ * ends that have never been compared are verified (node/hand/drbd/metadata.h). That run also
+ * saves and records what any other comparison has marked.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -100,10 +101,10 @@ static void add_peers(const struct engine_view *view, const char *name, struct o
 
 static bool end_is_due(const struct engine_view *view, const struct drbd_row *row)
 {
-	return !row->ends_compared &&
-	       drbd_local_of(
-		   drbd_reported(view, view_known_as(view, row->copies[0].node), row->name))
-	           .in_sync;
+	const struct drbd_resource *seen =
+	    drbd_reported(view, view_known_as(view, row->copies[0].node), row->name);
+	return (!row->ends_compared && drbd_local_of(seen).in_sync) ||
+	       drbd_has_unrecorded_difference(row, seen);
 }
 
 static int plan_verify(const struct plan_context *context, struct operation_plan *out,

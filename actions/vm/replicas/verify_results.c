@@ -233,8 +233,10 @@ bool verify_record(CONTEXT, enum operation_state state, struct verb_changes *out
 	for (uint32_t cursor = 0; !out->more && verify_next(context, &cursor, &row, &version);) {
 		struct result result = verify_result(context, &row);
 		bool only_end = step_argument(context, "end") != NULL;
+		bool recorded =
+		    result.outcome != DIFFERENT || row.differing == bytes_in(result.detail);
 		if (result.outcome == UNVERIFIED ||
-		    (only_end ? row.ends_compared
+		    (only_end ? row.ends_compared && recorded
 		              : row.verified_wall == context->operation->started_wall))
 			continue;
 		if (!only_end)

@@ -58,11 +58,26 @@ static void check_io(ssize_t result, size_t size, const char *verb, struct posit
 		     result < 0 ? strerror(errno) : "it is too small");
 }
 
+/* Narrows a read error down to its block. */
+static void read_chunk(struct position at, size_t size, uint8_t *out)
+{
+	ssize_t result = pread(at.device->fd, out, size, (off_t)at.offset);
+	for (uint64_t offset = at.offset; result < 0 && offset < at.offset + size;
+	     offset += ALIGNMENT) {
+		if (pread(at.device->fd, out, ALIGNMENT, (off_t)offset) < 0 &&
+		    (errno == EIO || errno == ENODATA))
+			fail("sector %llu of %s is unreadable; save the rest with ddrescue, then "
+			     "see --without-undo",
+			     (unsigned long long)offset / 512, at.device->path);
+	}
+	check_io(result, size, "read", at);
+}
+
 /* Leaving equal chunks alone keeps a thin copy thin, and makes a repeated transfer cheap. */
 static bool transfer_chunk(struct position from, struct position to, size_t size, bool write)
 {
 	static _Alignas(ALIGNMENT) uint8_t wanted[CHUNK], present[CHUNK];
-	check_io(pread(from.device->fd, wanted, size, (off_t)from.offset), size, "read", from);
+	read_chunk(from, size, wanted);
 	check_io(pread(to.device->fd, present, size, (off_t)to.offset), size, "read", to);
 	bool equal = memcmp(wanted, present, size) == 0;
 	if (!equal && write)

@@ -6,12 +6,14 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "node/hand/drbd/bad_sector.h"
 #include "node/hand/drbd/copies.h"
 #include "node/hand/drbd/fence.h"
+#include "node/hand/drbd/metadata.h"
 #include "node/hand/drbd/stack.h"
 
 /* ---- up and down ---- */
@@ -157,7 +159,35 @@ static int thaw_peer(const struct resource *resource, char **arguments)
 	return DRBD_EXIT_DONE;
 }
 
+/*
+ * A resize to the present size sends the generation to the peer. Its answer clears the configured
+ * size here. DRBD keeps the present one until the peer has a disk, which configures it again.
+ */
+static int announce(const struct resource *resource, char **arguments)
+{
+	char size[32];
+	struct drbd_local local = resource_lock(resource);
+	if (module_version() != 8 || local.disk != DRBD_DISK_UP_TO_DATE || !local.peer_primary ||
+	    !local.peer_diskless)
+		return DRBD_EXIT_DONE;
+	uint64_t bytes = device_bytes(resource->row.minor);
+	if (bytes == 0 || bytes != backing_recorded_size(resource))
+		refuse("an extension of the volume has not finished");
+	say(size, sizeof size, "--size=%llus", (unsigned long long)bytes / 512);
+	run(WORDS("drbdsetup", "resize", resource->minor, size));
+	return DRBD_EXIT_DONE;
+}
+
 /* ---- the disk ---- */
+
+/* The lowest bit of a generation only says who was Primary. */
+static bool was_target_of(const struct resource *resource, const char *generation)
+{
+	struct metadata metadata;
+	return module_version() == 8 && metadata_find(resource, &metadata) &&
+	       !metadata.consistent &&
+	       (metadata_generation(resource).current | 1) == (strtoull(generation, NULL, 16) | 1);
+}
 
 static int attach(const struct resource *resource, char **arguments)
 {
@@ -167,6 +197,8 @@ static int attach(const struct resource *resource, char **arguments)
 	struct drbd_local local = resource_lock(resource);
 	if (!local.diskless || has_failed_io(resource, &local))
 		return DRBD_EXIT_DONE;
+	if (arguments[0] != NULL && !was_target_of(resource, arguments[0]))
+		refuse("the newest data is on the other host, which is not connected");
 	if (bad_sector_finish(resource) || bad_sector_attach(resource, local))
 		return DRBD_EXIT_DONE;
 	/* Until it has been down, DRBD 8.4 insists on the size that it last saw on the peer. */
@@ -196,6 +228,7 @@ const struct helper_word connection_words[] = {
     {.name = "disconnect", .run = disconnect},
     {.name = "thaw", .run = thaw, .arguments_max = 1},
     {.name = "thaw-peer", .run = thaw_peer},
-    {.name = "attach", .run = attach},
+    {.name = "announce", .run = announce},
+    {.name = "attach", .run = attach, .arguments_max = 1},
     {0},
 };

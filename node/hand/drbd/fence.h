@@ -16,8 +16,9 @@
  *     hold-off          disconnects a peer that holds up I/O
  *     thaw              restarts I/O that waits for data which is within reach again
  *     thaw damaged      the same, but fails the reads of a bad sector on the other host
+ *     announce          sends this copy's generation to a Primary that has no disk
  *     thaw-peer         the same for the other host, after that has attached its own disk
- *     attach            attaches a detached disk that can be read
+ *     attach [UUID]     attaches a detached disk that can be read, if it was that resync's target
  *     use-copy          makes an Outdated disk UpToDate, and forgets that it has failed
  *     revive            the same for the copy that `drbd replace` has retired
  *     rewind            drops a generation in which nothing was written, which ends a split brain

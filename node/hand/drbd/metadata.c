@@ -14,6 +14,7 @@
 #define INDEX_BYTES (UINT64_C(128) << 20) /* of each slot in `meta-disk DEVICE[INDEX]` */
 #define MAGIC_PREFIX 0x837402             /* A fourth byte gives the version. */
 #define VERSION_9 0x6d
+#define FLAG_CONSISTENT 1
 #define FLAG_FULL_SYNC 8
 
 /* Big-endian and without a checksum. DRBD 8 and 9 have these fields in the same places. */
@@ -78,6 +79,7 @@ bool metadata_find(const struct resource *resource, struct metadata *out)
 	    be32toh(super.bytes_per_bit) != BITMAP_BLOCK)
 		return false;
 	out->size = be64toh(super.sectors) * 512;
+	out->consistent = (be32toh(super.flags) & FLAG_CONSISTENT) != 0;
 	out->bitmap =
 	    out->superblock + (uint64_t)((int64_t)(int32_t)be32toh(super.bitmap_offset) * 512);
 	/* The bitmaps of several peers are interleaved. */

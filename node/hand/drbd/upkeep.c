@@ -163,6 +163,11 @@ static int verify(const struct resource *resource, char **arguments)
 		refuse("cannot save the end of the volume in " DRBD_SAVED_FOLDER);
 	struct resource_state state =
 	    verify_from(resource, only_end ? end_offset(device_bytes(resource->row.minor)) : 0);
+	bool failed_here = strcmp(state.disk, "UpToDate") != 0;
+	if (state.connected && (failed_here || strcmp(state.peer_disk, "UpToDate") != 0))
+		fail("the disk of %s has failed, probably at a bad sector; run there: dmesg | grep "
+		     "drbd%s",
+		     failed_here ? "this host" : "the other host", resource->minor);
 	if (!state_is_settled(&state))
 		fail("the verification was interrupted: essaim drbd show %s", resource->row.name);
 	return state.out_of_sync == 0 ? DRBD_EXIT_DONE : DRBD_EXIT_NO;

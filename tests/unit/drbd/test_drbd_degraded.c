@@ -94,6 +94,49 @@ static void a_bad_sector_is_probed_rarely_but_delays_no_connection(void **state)
 	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), DRBD_REPAIR_DELAY / SECOND);
 }
 
+static void each_failed_resync_to_the_primary_is_followed_by_an_announcement(void **state)
+{
+	situation.flow.resyncing = situation.local.primary = false;
+	situation.local.went_alone = situation.local.peer_primary = true;
+	for (situation.bitmap_generation = 2; situation.bitmap_generation < 5;
+	     situation.bitmap_generation++) {
+		situation.local.peer_diskless = false;
+		assert_int_equal(seconds_until(DRBD_TASK_ANNOUNCE), -1);
+		situation.local.peer_diskless = true;
+		assert_int_equal(seconds_until(DRBD_TASK_ANNOUNCE), 0);
+		assert_int_equal(seconds_until(DRBD_TASK_ANNOUNCE), -1);
+	}
+}
+
+static void a_refused_primary_gets_its_incomplete_disk_unless_it_was_superseded(void **state)
+{
+	for (int obstacle = 0; obstacle < 6; obstacle++) {
+		set_up(state);
+		row.copies[0].outdated = 1;
+		row.copies[1].outdated = 0;
+		situation.local = (struct drbd_local){
+		    .up = true, .primary = true, .diskless = true, .suspended = true};
+		set_connected(false);
+		situation.peer_bitmap_generation = obstacle == 1 ? 0 : 8;
+		situation.peer.primary = obstacle == 2;
+		situation.has_master = obstacle != 3;
+		situation.stopping = obstacle == 4;
+		situation.placed_elsewhere = obstacle == 5;
+		assert_true(drbd_needs_peer_data(&situation));
+		assert_int_equal(seconds_until(DRBD_TASK_ATTACH_DISK) >= 0, obstacle == 0);
+	}
+}
+
+static void an_unrecorded_difference_is_saved_whichever_copy_is_marked(void **state)
+{
+	situation.flow.resyncing = false;
+	situation.may_request = true;
+	assert_int_equal(seconds_until(DRBD_TASK_COMPARE_ENDS), -1);
+	situation.unrecorded_difference = true;
+	row.copies[0].outdated = 1;
+	assert_int_equal(seconds_until(DRBD_TASK_COMPARE_ENDS), DRBD_REPAIR_DELAY / SECOND);
+}
+
 static void a_slow_resync_is_left_alone(void **state)
 {
 	for (int second = 0; second < 3600; second++, situation.now += SECOND) {
@@ -222,6 +265,12 @@ int main(void)
 	    cmocka_unit_test_setup(the_pause_after_a_stall_doubles_up_to_a_limit, set_up),
 	    cmocka_unit_test_setup(a_bad_sector_of_the_peer_keeps_the_older_disk_detached, set_up),
 	    cmocka_unit_test_setup(a_bad_sector_is_probed_rarely_but_delays_no_connection, set_up),
+	    cmocka_unit_test_setup(each_failed_resync_to_the_primary_is_followed_by_an_announcement,
+	                           set_up),
+	    cmocka_unit_test_setup(
+		a_refused_primary_gets_its_incomplete_disk_unless_it_was_superseded, set_up),
+	    cmocka_unit_test_setup(an_unrecorded_difference_is_saved_whichever_copy_is_marked,
+	                           set_up),
 	    cmocka_unit_test_setup(a_slow_resync_is_left_alone, set_up),
 	    cmocka_unit_test_setup(a_timeout_keeps_the_peer_out_until_drbd_connect, set_up),
 	    cmocka_unit_test_setup(a_peer_that_somebody_needs_is_not_dropped, set_up),

@@ -76,7 +76,8 @@ static void every_broken_state_has_a_way_out(void **state)
 		                 repairs && s.local.standalone &&
 		                     !(stale_primary && s.local.disk != DRBD_DISK_UNUSABLE));
 		assert_int_equal((tried & BIT(DRBD_TASK_ATTACH_DISK)) != 0,
-		                 repairs && s.local.diskless && !(tried & BIT(DRBD_TASK_THAW)) &&
+		                 (repairs || (!s.split && s.local.suspended)) && s.local.diskless &&
+		                     !(tried & BIT(DRBD_TASK_THAW)) &&
 		                     !(stale_primary && !s.local.peer_up_to_date));
 		assert_int_equal((tried & BIT(DRBD_TASK_DISCONNECT)) != 0,
 		                 !s.split && row.disconnected && !s.local.standalone);
