@@ -66,14 +66,11 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	p->announce_due |= p->bitmap_generation != s->bitmap_generation;
 	p->bitmap_generation = s->bitmap_generation;
 	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
-	/* A Primary on the other host must not wait for the next probe of a bad sector. */
-	if (p->unreadable && p->standalone_since == s->now &&
-	    p->not_before[DRBD_TASK_RECONNECT] != NEVER)
+	/* Neither a Primary on the other host nor a repair waits for the next probe of a bad
+	 * sector. */
+	bool probe_now = p->standalone_since == s->now || local->in_sync || local->receives_resync;
+	if (p->unreadable && probe_now && p->not_before[DRBD_TASK_RECONNECT] != NEVER)
 		p->not_before[DRBD_TASK_RECONNECT] = 0;
-	if (p->unreadable && local->in_sync) {
-		p->unreadable = false;
-		p->not_before[DRBD_TASK_RECONNECT] = 0;
-	}
 	if ((local->in_sync && s->now - p->attached_at >= DISK_PROBATION) ||
 	    (p->unreadable && (local->primary || local->peer_primary)))
 		p->attachments = 0;
@@ -273,8 +270,8 @@ static enum drbd_task disk_task(const struct drbd_situation *s, const struct drb
 	uint32_t doublings = p->attachments < ATTACH_DOUBLINGS ? p->attachments : ATTACH_DOUBLINGS;
 	/* A thaw repeats the waiting writes. After an attachment they could only fail. */
 	bool thaw_first = p->stalled_since != 0 && s->row->kind == DRBD_PER_DISK;
-	bool resync_would_fail =
-	    s->peer_unreadable && s->local.connected && self_outdated(s) && !peer_outdated(s);
+	bool resync_would_fail = s->peer_unreadable && s->local.connected && !peer_outdated(s) &&
+	                         (self_outdated(s) || s->local.peer_up_to_date);
 	if (left_alone || thaw_first || resync_would_fail ||
 	    !has_lasted(p->diskless_since, DRBD_REPAIR_DELAY << doublings, s->now))
 		return DRBD_TASK_NONE;

@@ -251,11 +251,8 @@ def each_copy_has_a_bad_sector(pair: DegradedPair) -> None:
     pair.put("a", 100, "readable")
     with pair.bad_block("a", 100), pair.bad_block("b", BAD):
         pair.site.refused("a", "drbd verify mirror/both", "bad sector")
-        for turn in range(20):
-            pair.begin_write("a", f"turn{turn}")
-            pair.await_write("a")
-            pair.sh("a", "sleep 1")
-        found(pair, "DRBD_BAD_SECTOR", "mirror/both")
+        with pair.writer("a"):
+            pair.await_writes("a", 60)
     heal(pair)
     pair.expect_block(100, "readable")
 

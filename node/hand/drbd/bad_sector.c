@@ -292,11 +292,29 @@ static void attach_for_peer(const struct resource *resource, const struct bad_bl
 	hold_bad_read(resource, bad, local);
 }
 
+/* After both disks have failed under a guest, the first to return becomes the last good copy. */
+static void pause_if_first_to_return(const struct resource *resource,
+                                     const struct drbd_local *local)
+{
+	bool paused;
+	if (resource->row.kind != DRBD_PER_DISK || module_version() != 8 ||
+	    resource->own->outdated != 0 || !local->peer_diskless ||
+	    !(local->primary || local->peer_primary))
+		return;
+	struct bad_blocks bad = find_bad_blocks(resource);
+	if (bad.count == 0 || !note_try_write(resource->row.name, NOTE_PAUSED, bad.offsets[0]))
+		return;
+	bad_sector_report(bad.offsets[0]);
+	run_try(WORDS("drbdsetup", "pause-sync", resource->minor), &paused);
+}
+
 bool bad_sector_attach(const struct resource *resource, struct drbd_local local)
 {
 	const char *name = resource->row.name;
-	if (!is_last_good_copy(resource, &local))
+	if (!is_last_good_copy(resource, &local)) {
+		pause_if_first_to_return(resource, &local);
 		return false;
+	}
 	struct bad_blocks bad = find_bad_blocks(resource);
 	if (bad.count == 0)
 		return false;

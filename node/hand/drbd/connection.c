@@ -115,6 +115,8 @@ static int reconnect(const struct resource *resource, char **arguments)
 	struct drbd_local local = resource_lock(resource);
 	if (local.standalone && !has_failed_io(resource, &local))
 		resource_connect(resource, arguments[0] != NULL);
+	if (local.in_sync || local.receives_resync)
+		bad_sector_forget(resource);
 	bad_sector_resume_resync(resource);
 	return DRBD_EXIT_DONE;
 }
