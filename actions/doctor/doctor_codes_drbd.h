@@ -48,7 +48,7 @@
 	     "It resumes when the other host is back, or when there is a master that knows this copy. Resume it manually only if the other host stays off.", \
 	     "essaim drbd resume {first}   # on {about}") \
 	CODE(111, DRBD_NO_DATA, STORAGE, ERROR, "{detail} has no usable copy within reach of {about}", \
-	     "I/O waits until the link or a disk works again. Otherwise stop the machine, and start it on the host that has the data.", \
+	     "I/O waits until the link or a disk works again. If neither can, or it still waits, stop the machine, and start it on the host that has the data.", \
 	     "essaim drbd show {first}") \
 	CODE(112, DRBD_DISK_FAILED, STORAGE, ERROR, "the disk under {detail} has failed on {about}", \
 	     "essaim attaches it when it works again. Extend a full thin pool. To use a new disk, migrate the machine away first.", \

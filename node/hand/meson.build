@@ -33,7 +33,7 @@ essaim_lvm = executable('essaim-lvm', lvm_sources,
 drbd_sources = files(
   'drbd/adjust.c',
   'drbd/backing.c',
-  'drbd/bad_sector.c',
+  'drbd/bad_request.c', 'drbd/bad_sector.c',
   'drbd/bad_sector_peer.c',
   'drbd/connection.c',
   'drbd/guest_freezer.c',

@@ -133,7 +133,7 @@ static void note_disk(struct tracked *t, enum drbd_task task, const struct hand_
 	/* The pause between probes does not apply to a connection that fails for another reason. */
 	if (answered || tool_well(result) || task == DRBD_TASK_RECONNECT)
 		t->progress.unreadable = reported;
-	/* The helper may have left the mappings of node/hand/drbd/bad_sector.c behind. */
+	/* The helper may have left the mappings of node/hand/drbd/bad_request.c behind. */
 	t->progress.adjust_due |= task == DRBD_TASK_ATTACH_DISK && !tool_well(result) &&
 	                          (reported || result->outcome != HAND_EXITED);
 }

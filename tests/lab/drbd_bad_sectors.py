@@ -257,10 +257,10 @@ def each_copy_has_a_bad_sector(pair: DegradedPair) -> None:
     pair.expect_block(100, "readable")
 
 
-def two_disconnected_volumes(pair: DegradedPair) -> None:
+def several_disconnected_volumes(pair: DegradedPair) -> None:
     """DRBD has one thread that repeats the failed reads of all volumes."""
     with contextlib.ExitStack() as stack:
-        for name in ("one", "two"):
+        for name in "pqrs":
             pair.create(f"mirror/{name}", "4M")
             pair.run("a", "promote")
             pair.essaim(f"drbd disconnect {pair.volume}")
@@ -268,8 +268,8 @@ def two_disconnected_volumes(pair: DegradedPair) -> None:
             pair.put("a", 5, "alone")
             stack.enter_context(pair.bad_block("a", BAD))
         read = f"dd if=/dev/essaim/mirror/$name of=/dev/null bs={BLOCK} skip={BAD} count=1 iflag=direct 2>&1"
-        said = pair.site["a"].try_(f"for name in one two; do {read} & sleep 3; done; wait", limit=120)[1]
-        expect(said.count("error") == 2, f"both reads fail: {said}")
+        said = pair.site["a"].try_(f"for name in p q r s; do {read} & sleep 1; done; wait", limit=120)[1]
+        expect(said.count("error") == 4, f"all reads fail: {said}")
         pair.await_state("a", disk="UpToDate", suspended="no")
         pair.put("a", 5, "later")
 
@@ -278,5 +278,5 @@ def two_disconnected_volumes(pair: DegradedPair) -> None:
 def second_faults(new_site: Any) -> None:
     pair = DegradedPair(new_site)
     for part in (target_dies_and_the_link_breaks, link_breaks_before_the_announcement, each_copy_has_a_bad_sector,
-                 two_disconnected_volumes):
+                 several_disconnected_volumes):
         part(pair)

@@ -10,8 +10,6 @@
 
 /* Attaches the last good copy if it has a bad sector, and fails the requests for that sector. */
 bool bad_sector_attach(const struct resource *resource, struct drbd_local local);
-/* Completes that if it was interrupted. False: it was not. */
-bool bad_sector_finish(const struct resource *resource);
 /* Refuses while that sector is unreadable, because a resync would only ruin the other copy. */
 void bad_sector_refuse_resync(const struct resource *resource);
 /* The copy has been replaced, or overwritten by a resync. */
@@ -22,6 +20,22 @@ bool bad_sector_exists(const struct resource *resource);
 void bad_sector_report(uint64_t offset);
 /* Ends the pause of the resync towards a Primary. Refuses while the sector is unreadable. */
 void bad_sector_resume_resync(const struct resource *resource);
+
+/* ---- bad_request.c ---- */
+
+#define BAD_BLOCKS_MAX 16
+
+struct bad_blocks {
+	size_t count;
+	uint64_t offsets[BAD_BLOCKS_MAX]; /* ascending */
+};
+
+/* Both attach the disk: the first on the Primary, the second if that is the other host. */
+void fail_bad_requests(const struct resource *resource, const struct bad_blocks *bad);
+void hold_bad_read(const struct resource *resource, const struct bad_blocks *bad,
+                   const struct drbd_local *local);
+/* Completes that if it was interrupted. False: it was not. */
+bool bad_sector_finish(const struct resource *resource);
 
 /* ---- bad_sector_peer.c ---- */
 
