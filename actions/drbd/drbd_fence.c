@@ -51,15 +51,13 @@ struct drbd_local drbd_local_of(const struct drbd_resource *resource)
 	return local;
 }
 
-bool drbd_has_unrecorded_difference(const struct drbd_row *row,
-                                    const struct drbd_resource *resource)
+uint64_t drbd_differing(const struct drbd_resource *resource)
 {
 	struct drbd_local local = drbd_local_of(resource);
-	if (row->phase != DRBD_READY || local.disk != DRBD_DISK_UP_TO_DATE ||
-	    !local.peer_up_to_date)
-		return false;
+	if (local.disk != DRBD_DISK_UP_TO_DATE || !local.peer_up_to_date)
+		return 0;
 	const struct drbd_peer_volume *copy = &resource->peers[0].volumes[0];
-	return is(copy->replication, "Established") && copy->out_of_sync > row->differing;
+	return is(copy->replication, "Established") ? copy->out_of_sync : 0;
 }
 
 bool drbd_is_frozen(const struct drbd_local *local)

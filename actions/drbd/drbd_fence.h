@@ -50,9 +50,8 @@ struct drbd_local {
 
 /* `resource` may be NULL: it is not up. */
 struct drbd_local drbd_local_of(const struct drbd_resource *resource);
-/* Whether DRBD has marked more differing blocks than the last `drbd verify` has recorded. */
-bool drbd_has_unrecorded_difference(const struct drbd_row *row,
-                                    const struct drbd_resource *resource);
+/* The bytes that DRBD has marked between two complete, connected copies. */
+uint64_t drbd_differing(const struct drbd_resource *resource);
 bool drbd_is_frozen(const struct drbd_local *local);
 /* Whether a current copy can be read, here or through the connection. */
 bool drbd_reaches_data(const struct drbd_local *local);

@@ -62,7 +62,6 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	clock_state(&p->stalled_since, stalled, s->now);
 	clock_state(&p->stranded_since, is_stranded(s), s->now);
 	clock_state(&p->diverged_since, s->diverged, s->now);
-	clock_state(&p->differing_since, s->unrecorded_difference, s->now);
 	p->announce_due |= p->bitmap_generation != s->bitmap_generation;
 	p->bitmap_generation = s->bitmap_generation;
 	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
@@ -90,6 +89,21 @@ static void note_hanging_peer(const struct drbd_situation *s, struct drbd_progre
 	p->peer_may_hang =
 	    local->peer_primary && !local->primary && (p->peer_may_hang || without_data);
 	p->seen_up |= local->up;
+}
+
+/* The row keeps a difference after a resync has overwritten it, so a new one can look the same. */
+static void note_difference(const struct drbd_situation *s, struct drbd_progress *p)
+{
+	const struct drbd_row *row = s->row;
+	uint64_t record = (uint64_t)row->verified_wall + row->saved_blocks + row->differing;
+	if (s->local.in_sync)
+		p->stale_record = record;
+	bool unrecorded = s->differing > (record == p->stale_record ? 0 : row->differing);
+	clock_state(&p->differing_since, unrecorded, s->now);
+	if (s->local.in_sync && row->ends_compared) {
+		p->failures[DRBD_TASK_COMPARE_ENDS] = 0;
+		p->not_before[DRBD_TASK_COMPARE_ENDS] = 0;
+	}
 }
 
 static void note_use(const struct drbd_situation *s, struct drbd_progress *p)
@@ -290,7 +304,7 @@ static enum drbd_task request_task(const struct drbd_situation *s, const struct 
 		                                              strlen(DRBD_REMOVED_PREFIX)) == 0
 		           ? DRBD_TASK_FINISH_REMOVAL
 		           : DRBD_TASK_NONE;
-	if (s->side == 0 && s->unrecorded_difference &&
+	if (s->side == 0 && s->differing > 0 &&
 	    has_lasted(p->differing_since, DRBD_REPAIR_DELAY, s->now))
 		return DRBD_TASK_COMPARE_ENDS;
 	if (row->phase != DRBD_READY || row->disconnected || self_outdated(s))
@@ -320,6 +334,7 @@ static void find_local_tasks(const struct drbd_situation *s, struct drbd_progres
 	note_states(s, progress);
 	note_hanging_peer(s, progress);
 	note_use(s, progress);
+	note_difference(s, progress);
 	note_row(s, progress);
 	/* Bringing it up also proves that a resource of this name is the row's. */
 	wanted[MARKS] = must_come_up(s, progress) ? DRBD_TASK_BRING_UP : mark_task(s);

@@ -86,7 +86,7 @@ struct drbd_situation {
 	bool may_request; /* The other host answers, and every member has DRBD_DEGRADED_LEVEL. */
 	struct drbd_flow flow;
 	uint64_t bitmap_generation, peer_bitmap_generation; /* Each resync begins a new one. */
-	bool unrecorded_difference;
+	uint64_t differing;                                 /* drbd_differing */
 	bool peer_unreadable; /* The other host reports a bad sector on the last good copy. */
 	bool peer_is_orphan;  /* the other copy's node is not a member */
 	bool being_replaced;  /* An operation changes the peers of its whole storage. */
@@ -105,6 +105,7 @@ struct drbd_progress {
 	uint64_t bitmap_generation; /* as last seen */
 	struct drbd_stall stall;
 	uint64_t configuration; /* a hash of what `adjust` applies */
+	uint64_t stale_record;  /* a hash of the last verification before the copies were equal */
 	uint64_t connect_request;
 	bool adjust_due, announce_due;
 	bool unreadable; /* essaim-drbd has last reported a bad sector */

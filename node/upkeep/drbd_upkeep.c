@@ -193,6 +193,8 @@ static bool build(const struct engine_view *view, const struct drbd_situation *s
 		command_word(out, "%s", socket);
 	if (task == DRBD_TASK_RECONNECT && s->migrating)
 		command_word(out, "shared");
+	else if (task == DRBD_TASK_RECONNECT && (s->peer.primary || !s->peer.up))
+		command_word(out, "cautious");
 	if (task == DRBD_TASK_THAW && s->peer_unreadable)
 		command_word(out, "damaged");
 	if (task == DRBD_TASK_ATTACH_DISK && drbd_needs_peer_data(s))
@@ -213,7 +215,8 @@ static void request(const struct engine_view *view, const struct drbd_situation 
 		vm_ask_operation(upkeep.body, "volume", "remove", &arguments, SECOND);
 	} else if (task == DRBD_TASK_COMPARE_ENDS) {
 		arguments_add(&arguments, "name",
-		              row->kind == DRBD_PER_DISK ? row->storage : title);
+		              row->kind == DRBD_PER_DISK && s->differing == 0 ? row->storage
+		                                                              : title);
 		arguments_add(&arguments, "end", "yes");
 		vm_ask_operation(upkeep.body, "drbd", "verify", &arguments, SECOND);
 	} else if (drbd_member(view, row, 1 - s->side, &peer)) {

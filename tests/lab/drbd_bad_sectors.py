@@ -245,6 +245,31 @@ def link_breaks_before_the_announcement(pair: DegradedPair) -> None:
     heal(pair)
 
 
+def frozen_resync_target_stays_out(pair: DegradedPair) -> None:
+    """DRBD would accept this Primary, which would then repeat its write."""
+    pair.create("mirror/taken", "4M")
+    start_guest(pair, "a")
+    pair.sh("b", f"drbdadm pause-sync {pair.name}")
+    break_disk(pair, "a")
+    pair.write("a", "remote")
+    pair.await_outdated("a")
+    repair_disk(pair, "a")
+    pair.await_state("a", disk="Inconsistent")
+    pair.cut()
+    pair.begin_write("a", "stale")
+    pair.await_state("b", connection="Connecting")
+    pair.run("b", "take-over")
+    pair.write("b", "taken")
+    pair.run("b", "demote")
+    pair.sh("b", f"drbdadm down {pair.name}")
+    pair.site["b"].link(1, True)
+    found(pair, "DRBD_CANNOT_START", "frozen writes")
+    expect(not pair.written("a"), "the old write still waits")
+    pair.power_on("a")
+    pair.healthy()
+    pair.expect_block(0, "taken")
+
+
 def each_copy_has_a_bad_sector(pair: DegradedPair) -> None:
     pair.create("mirror/both", "4M")
     start_guest(pair, "a")
@@ -278,5 +303,5 @@ def several_disconnected_volumes(pair: DegradedPair) -> None:
 def second_faults(new_site: Any) -> None:
     pair = DegradedPair(new_site)
     for part in (target_dies_and_the_link_breaks, link_breaks_before_the_announcement, each_copy_has_a_bad_sector,
-                 several_disconnected_volumes):
+                 frozen_resync_target_stays_out, several_disconnected_volumes):
         part(pair)

@@ -113,11 +113,14 @@ def repair_is_undone(pair: DegradedPair) -> None:
 
 
 def difference_found_by_a_replacement(pair: DegradedPair) -> None:
+    """At a second call, the row still has the first difference, which is of the same size."""
     start_guest(pair, "a")
     pair.put("a", 40, "good")
     pair.put("a", 40, "damaged", pair.backing("a"))
+    before = pair.sh("b", "ls -R /var/lib/drbd").count(".offsets")
     pair.site.refused("a", f"drbd replace {pair.volume} --node b --with b", "the copies differ")
-    wait_for(lambda: pair.shown()["differing"] == BLOCK, "the difference is recorded", step=1)
+    wait_for(lambda: pair.sh("b", "ls -R /var/lib/drbd").count(".offsets") > before and not pair.essaim("op list"),
+             "the difference is saved", step=1)
     pair.cut()
     pair.put("a", 41, "alone")
     pair.reconnect()
@@ -179,7 +182,7 @@ def thin_copies(pair: DegradedPair) -> None:
 def repairs(new_site: Any) -> None:
     pair = DegradedPair(new_site)
     for part in (repair_keeps_either_side, repair_is_undone, difference_found_by_a_replacement,
-                 repair_without_room, thin_copies):
+                 difference_found_by_a_replacement, repair_without_room, thin_copies):
         part(pair)
 
 

@@ -244,6 +244,7 @@ def frozen_write_never_reaches_the_new_host(pair: Pair) -> None:
     pair.write("b", "taken")
     pair.run("b", "demote")
     pair.site["a"].link(1, True)
+    pair.sh("b", f"drbdadm connect {pair.name}")  # essaim would not, but DRBD must refuse it too.
     pair.await_state("a", connection="StandAlone")
     pair.run("a", "fail-io")
     expect(not pair.written("a"), "the frozen write fails")

@@ -103,8 +103,7 @@ static bool end_is_due(const struct engine_view *view, const struct drbd_row *ro
 {
 	const struct drbd_resource *seen =
 	    drbd_reported(view, view_known_as(view, row->copies[0].node), row->name);
-	return (!row->ends_compared && drbd_local_of(seen).in_sync) ||
-	       drbd_has_unrecorded_difference(row, seen);
+	return (!row->ends_compared && drbd_local_of(seen).in_sync) || drbd_differing(seen) > 0;
 }
 
 static int plan_verify(const struct plan_context *context, struct operation_plan *out,

@@ -233,8 +233,10 @@ bool verify_record(CONTEXT, enum operation_state state, struct verb_changes *out
 	for (uint32_t cursor = 0; !out->more && verify_next(context, &cursor, &row, &version);) {
 		struct result result = verify_result(context, &row);
 		bool only_end = step_argument(context, "end") != NULL;
-		bool recorded =
-		    result.outcome != DIFFERENT || row.differing == bytes_in(result.detail);
+		bool saved = verify_saved(context, &row).count == SAVES_NEEDED;
+		bool recorded = result.outcome != DIFFERENT ||
+		                (row.differing == bytes_in(result.detail) &&
+		                 (!saved || row.saved_blocks == context->operation->number));
 		if (result.outcome == UNVERIFIED ||
 		    (only_end ? row.ends_compared && recorded
 		              : row.verified_wall == context->operation->started_wall))
@@ -244,7 +246,7 @@ bool verify_record(CONTEXT, enum operation_state state, struct verb_changes *out
 		if (!only_end || result.outcome == DIFFERENT)
 			row.differing = result.outcome == DIFFERENT ? bytes_in(result.detail) : 0;
 		row.ends_compared |= only_end || volume_memo_is(context, "variant", SAVING);
-		if (verify_saved(context, &row).count == SAVES_NEEDED)
+		if (saved)
 			row.saved_blocks = context->operation->number;
 		if (!drbd_change(out, &row, false, version))
 			return false;

@@ -79,6 +79,7 @@ enum note {
 	NOTE_SCANNED,    /* So many bytes of that copy have been read since. */
 	NOTE_PAUSED, /* the offset of such a block while the other host's Primary depends on that
 	                copy */
+	NOTE_TAKEN,  /* from a Primary that depended on this copy, and may have frozen writes */
 	NOTES
 };
 

@@ -235,6 +235,8 @@ static int clear_peer(const struct resource *resource, char **arguments)
 		current =
 		    local.in_sync || (local.disk == DRBD_DISK_UNUSABLE && local.peer_up_to_date);
 	}
+	if (local.connected)
+		note_remove(resource->row.name, NOTE_TAKEN);
 	if (current)
 		commit("resynced",
 		       json_pack("{s:s, s:s}", "name", resource->row.name, "mark", mark));

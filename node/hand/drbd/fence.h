@@ -12,6 +12,7 @@
  *     fail-io           ends frozen requests with errors; the next `demote` restores the disk
  *     share, unshare    allows and forbids two primaries
  *     reconnect [shared]  connects it if it is StandAlone; during a migration, with two primaries
+ *     reconnect cautious  the same, unless this host has taken over: the peer may still be Primary
  *     disconnect        makes it StandAlone, unless a Primary needs the other disk
  *     hold-off          disconnects a peer that holds up I/O
  *     thaw              restarts I/O that waits for data which is within reach again

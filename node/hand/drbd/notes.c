@@ -16,6 +16,7 @@ static const char *note_path(const char *name, enum note note)
 	static const char *const suffixes[NOTES] = {
 	    [NOTE_FAILED] = "failed",         [NOTE_SIZE] = "size",       [NOTE_UNUSED] = "unused",
 	    [NOTE_UNREADABLE] = "unreadable", [NOTE_SCANNED] = "scanned", [NOTE_PAUSED] = "paused",
+	    [NOTE_TAKEN] = "taken",
 	};
 	static char path[PATH_MAX];
 	say(path, sizeof path, STATE_FOLDER "/%s.%s", name, suffixes[note]);

@@ -351,7 +351,7 @@ static bool connects_at_start(const struct resource *resource)
 {
 	const struct drbd_row *row = &resource->row;
 	return !row->disconnected && !resource->peer->missing &&
-	       !note_exists(row->name, NOTE_UNREADABLE) &&
+	       !note_exists(row->name, NOTE_UNREADABLE) && !note_exists(row->name, NOTE_TAKEN) &&
 	       !(row->least_size != 0 && backing_is_too_small(resource, row->least_size));
 }
 

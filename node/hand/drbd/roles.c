@@ -118,6 +118,7 @@ static int promote_second(const struct resource *resource, char **arguments)
  * The old host may be a Primary without a disk, with frozen writes that it would send at the next
  * connection. DRBD refuses it if the generation has changed, but promoting a copy that is already
  * ahead starts no new one. The price is a full resync of the old host's failed disk.
+ * DRBD does accept a Primary with an incomplete disk, so the note keeps this host disconnected.
  */
 static void shut_out_diskless_primary(const struct resource *resource)
 {
@@ -128,6 +129,7 @@ static void shut_out_diskless_primary(const struct resource *resource)
 	if (!local.standalone)
 		run(WORDS("drbdadm", "disconnect", "--force", name));
 	run(WORDS("drbdsetup", "new-current-uuid", resource->minor));
+	note_write(name, NOTE_TAKEN, 0);
 }
 
 /* If only the old host's daemon died, its kernel is still connected and nobody demotes it. */
@@ -145,7 +147,8 @@ static int take_over(const struct resource *resource, char **arguments)
 		run(WORDS("drbdadm", "disconnect", "--force", name));
 	shut_out_diskless_primary(resource);
 	run(WORDS("drbdadm", "primary", name));
-	if (promotion == DRBD_PEER_IS_PRIMARY && !resource->row.disconnected)
+	if (promotion == DRBD_PEER_IS_PRIMARY && !resource->row.disconnected &&
+	    !note_exists(name, NOTE_TAKEN))
 		run_try(WORDS("drbdadm", "connect", name), &connecting);
 	return DRBD_EXIT_DONE;
 }

@@ -163,13 +163,21 @@ static int verify(const struct resource *resource, char **arguments)
 		refuse("cannot save the end of the volume in " DRBD_SAVED_FOLDER);
 	struct resource_state state =
 	    verify_from(resource, only_end ? end_offset(device_bytes(resource->row.minor)) : 0);
-	bool failed_here = strcmp(state.disk, "UpToDate") != 0;
-	if (state.connected && (failed_here || strcmp(state.peer_disk, "UpToDate") != 0))
-		fail("the disk of %s has failed, probably at a bad sector; run there: dmesg | grep "
-		     "drbd%s",
-		     failed_here ? "this host" : "the other host", resource->minor);
-	if (!state_is_settled(&state))
+	if (!state_is_settled(&state)) {
+		sleep_ms(1000); /* A peer reports its failure only after its handler has run. */
+		state = resource_state(resource->row.name);
+		bool failed_here = state.exists && strcmp(state.disk, "UpToDate") != 0;
+		bool failed_there = state.connected && strcmp(state.peer_disk, "UpToDate") != 0;
+		if (failed_here && failed_there)
+			fail("both disks have failed, probably at bad sectors: dmesg | grep drbd%s",
+			     resource->minor);
+		if (failed_here || failed_there)
+			fail("the disk of %s has failed, probably at a bad sector; run there: "
+			     "dmesg | grep "
+			     "drbd%s",
+			     failed_here ? "this host" : "the other host", resource->minor);
 		fail("the verification was interrupted: essaim drbd show %s", resource->row.name);
+	}
 	return state.out_of_sync == 0 ? DRBD_EXIT_DONE : DRBD_EXIT_NO;
 }
 

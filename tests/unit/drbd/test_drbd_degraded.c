@@ -132,8 +132,16 @@ static void an_unrecorded_difference_is_saved_whichever_copy_is_marked(void **st
 	situation.flow.resyncing = false;
 	situation.may_request = true;
 	assert_int_equal(seconds_until(DRBD_TASK_COMPARE_ENDS), -1);
-	situation.unrecorded_difference = true;
+	situation.differing = 4096;
 	row.copies[0].outdated = 1;
+	assert_int_equal(seconds_until(DRBD_TASK_COMPARE_ENDS), DRBD_REPAIR_DELAY / SECOND);
+	row.differing = 4096;
+	assert_int_equal(seconds_until(DRBD_TASK_COMPARE_ENDS), -1);
+	situation.differing = 0;
+	situation.local.in_sync = true;
+	assert_int_equal(seconds_until(DRBD_TASK_COMPARE_ENDS), -1);
+	situation.differing = 4096;
+	situation.local.in_sync = false;
 	assert_int_equal(seconds_until(DRBD_TASK_COMPARE_ENDS), DRBD_REPAIR_DELAY / SECOND);
 }
 
