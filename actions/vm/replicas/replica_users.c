@@ -125,7 +125,8 @@ static bool machine_runs(const struct replica_users *users, const struct drbd_ro
 
 static uint64_t bitmap_generation_of(const struct drbd_resource *seen)
 {
-	return drbd_local_of(seen).went_alone ? seen->volumes[0].generation.bitmap : 0;
+	return seen != NULL && drbd_local_of(seen).went_alone ? seen->volumes[0].generation.bitmap
+	                                                      : 0;
 }
 
 struct drbd_situation replica_situation(const struct engine_view *view,
