@@ -51,6 +51,19 @@ static bool is_stranded(const struct drbd_situation *s)
 	return s->placed_elsewhere && self_outdated(s);
 }
 
+/* A copy with a bad sector does not connect, so the hosts' reports replace DRBD's comparison. */
+static bool is_reported_ahead(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	return p->unreadable && s->peer_is_behind && s->may_request && s->has_master &&
+	       peer_outdated(s) && !self_outdated(s);
+}
+
+static bool is_current(const struct drbd_situation *s, const struct drbd_progress *p)
+{
+	return drbd_is_proven_current(&s->local) ||
+	       has_lasted(p->ahead_since, DRBD_REPAIR_DELAY, s->now);
+}
+
 static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 {
 	const struct drbd_local *local = &s->local;
@@ -62,18 +75,19 @@ static void note_states(const struct drbd_situation *s, struct drbd_progress *p)
 	clock_state(&p->stalled_since, stalled, s->now);
 	clock_state(&p->stranded_since, is_stranded(s), s->now);
 	clock_state(&p->diverged_since, s->diverged, s->now);
+	clock_state(&p->ahead_since, is_reported_ahead(s, p), s->now);
 	p->announce_due |= p->bitmap_generation != s->bitmap_generation;
 	p->bitmap_generation = s->bitmap_generation;
 	drbd_stall_note(&p->stall, &s->flow, local->in_sync, s->now);
 	/* Neither a Primary on the other host nor a repair waits for the next probe of a bad
 	 * sector. */
 	bool probe_now = p->standalone_since == s->now || local->in_sync || local->receives_resync;
-	if (p->unreadable && probe_now && p->not_before[DRBD_TASK_RECONNECT] != NEVER)
+	if (p->probe_paused && (probe_now || !p->unreadable))
 		p->not_before[DRBD_TASK_RECONNECT] = 0;
 	if ((local->in_sync && s->now - p->attached_at >= DISK_PROBATION) ||
 	    (p->unreadable && (local->primary || local->peer_primary)))
 		p->attachments = 0;
-	p->failure_forgotten &= drbd_is_proven_current(local);
+	p->failure_forgotten &= is_current(s, p);
 }
 
 /*
@@ -273,8 +287,7 @@ static bool is_refused_by_peer(const struct drbd_situation *s)
 
 static enum drbd_task disk_task(const struct drbd_situation *s, const struct drbd_progress *p)
 {
-	if (drbd_is_proven_current(&s->local) && s->row->kind == DRBD_PER_DISK &&
-	    !p->failure_forgotten)
+	if (is_current(s, p) && s->row->kind == DRBD_PER_DISK && !p->failure_forgotten)
 		return DRBD_TASK_FORGET_FAILURE;
 	if (must_announce(s, p))
 		return DRBD_TASK_ANNOUNCE;
@@ -369,6 +382,7 @@ void drbd_task_begun(struct drbd_progress *progress, enum drbd_task task)
 	progress->not_before[task] = NEVER;
 	/* The row can change again while it runs. */
 	progress->adjust_due &= task != DRBD_TASK_ADJUST;
+	progress->probe_paused &= task != DRBD_TASK_RECONNECT;
 	progress->announce_due &= task != DRBD_TASK_ANNOUNCE;
 }
 
@@ -409,8 +423,10 @@ void drbd_task_failed(struct drbd_progress *progress, enum drbd_task task, insta
 	if (task == DRBD_TASK_RECONNECT)
 		limit = RECONNECT_MAX;
 	pause = pause < limit ? pause : limit;
-	if (task == DRBD_TASK_RECONNECT && progress->unreadable)
+	if (task == DRBD_TASK_RECONNECT && progress->unreadable) {
 		pause = PROBE_PAUSE;
+		progress->probe_paused = true;
+	}
 	uint32_t repeats = progress->failures[task] - 1;
 	if (task >= DRBD_TASK_BUILD_PEER)
 		pause = REQUEST_PAUSE

@@ -86,7 +86,8 @@ struct drbd_situation {
 	bool may_request; /* The other host answers, and every member has DRBD_DEGRADED_LEVEL. */
 	struct drbd_flow flow;
 	uint64_t bitmap_generation, peer_bitmap_generation; /* Each resync begins a new one. */
-	uint64_t differing;                                 /* drbd_differing */
+	bool peer_is_behind;  /* It reports the generation from which this copy went on alone. */
+	uint64_t differing;   /* drbd_differing */
 	bool peer_unreadable; /* The other host reports a bad sector on the last good copy. */
 	bool peer_is_orphan;  /* the other copy's node is not a member */
 	bool being_replaced;  /* An operation changes the peers of its whole storage. */
@@ -101,14 +102,15 @@ struct drbd_situation {
 struct drbd_progress {
 	instant up_since, used_at, attached_at;
 	instant down_since, standalone_since, diskless_since, stalled_since, stranded_since;
-	instant diverged_since, differing_since;
+	instant diverged_since, differing_since, ahead_since;
 	uint64_t bitmap_generation; /* as last seen */
 	struct drbd_stall stall;
 	uint64_t configuration; /* a hash of what `adjust` applies */
 	uint64_t stale_record;  /* a hash of the last verification before the copies were equal */
 	uint64_t connect_request;
 	bool adjust_due, announce_due;
-	bool unreadable; /* essaim-drbd has last reported a bad sector */
+	bool probe_paused; /* The next connection waits for the next probe of a bad sector. */
+	bool unreadable;   /* essaim-drbd has last reported a bad sector */
 	instant not_before[DRBD_TASKS];
 	uint32_t failures[DRBD_TASKS]; /* in a row */
 	uint32_t attachments;          /* recent ones, after each of which the disk failed again */

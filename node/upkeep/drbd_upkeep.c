@@ -195,6 +195,8 @@ static bool build(const struct engine_view *view, const struct drbd_situation *s
 		command_word(out, "shared");
 	else if (task == DRBD_TASK_RECONNECT && (s->peer.primary || !s->peer.up))
 		command_word(out, "cautious");
+	if (task == DRBD_TASK_FORGET_FAILURE && !drbd_is_proven_current(&s->local))
+		command_word(out, "ahead");
 	if (task == DRBD_TASK_THAW && s->peer_unreadable)
 		command_word(out, "damaged");
 	if (task == DRBD_TASK_ATTACH_DISK && drbd_needs_peer_data(s))

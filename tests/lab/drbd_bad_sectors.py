@@ -245,6 +245,28 @@ def link_breaks_before_the_announcement(pair: DegradedPair) -> None:
     heal(pair)
 
 
+def guest_stops_while_the_disk_is_detached(pair: DegradedPair) -> None:
+    """The copies do not connect, so DRBD cannot show that the failed disk is current."""
+    pair.create("mirror/stopped", "4M")
+    start_guest(pair, "a")
+    pair.cut()
+    pair.put("a", 5, "alone")
+    stop_daemon(pair, "a")
+    with pair.bad_block("a", BAD):
+        pair.sh("a", f"setsid dd if={pair.device} of=/dev/null bs={BLOCK} skip={BAD} count=1 iflag=direct "
+                     "</dev/null >/dev/null 2>&1 &")
+        pair.await_state("a", disk="Diskless")
+        pair.sh("a", f"drbdadm resume-io {pair.name}")
+        stop_guest(pair, "a")
+        pair.site.start_daemon("a")
+        found(pair, "DRBD_BAD_SECTOR", pair.volume)
+        await_notes_removed(pair)
+        start_guest(pair, "a")
+        expect(pair.has("a", 5, "alone", pair.device), "the guest has its newest data")
+    pair.site["b"].link(1, True)
+    heal(pair)
+
+
 def frozen_resync_target_stays_out(pair: DegradedPair) -> None:
     """DRBD would accept this Primary, which would then repeat its write."""
     pair.create("mirror/taken", "4M")
@@ -278,6 +300,9 @@ def each_copy_has_a_bad_sector(pair: DegradedPair) -> None:
         pair.site.refused("a", "drbd verify mirror/both", "bad sector")
         with pair.writer("a"):
             pair.await_writes("a", 60)
+    pair.essaim("drbd connect mirror/both")
+    pair.settled(pair.name)
+    pair.essaim("drbd verify mirror/both --repair --keep a")  # as the manual says after both disks have failed
     heal(pair)
     pair.expect_block(100, "readable")
 
@@ -302,6 +327,7 @@ def several_disconnected_volumes(pair: DegradedPair) -> None:
 @case("drbd meets a bad sector together with a second fault", lasts=300)
 def second_faults(new_site: Any) -> None:
     pair = DegradedPair(new_site)
-    for part in (target_dies_and_the_link_breaks, link_breaks_before_the_announcement, each_copy_has_a_bad_sector,
-                 frozen_resync_target_stays_out, several_disconnected_volumes):
+    for part in (guest_stops_while_the_disk_is_detached, frozen_resync_target_stays_out,
+                 target_dies_and_the_link_breaks, link_breaks_before_the_announcement, each_copy_has_a_bad_sector,
+                 several_disconnected_volumes):
         part(pair)

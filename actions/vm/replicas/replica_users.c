@@ -164,6 +164,10 @@ struct drbd_situation replica_situation(const struct engine_view *view,
 	if (!s.local.connected) {
 		s.peer = drbd_local_of(peer);
 		s.peer_bitmap_generation = bitmap_generation_of(peer);
+		s.peer_is_behind =
+		    peer != NULL && s.peer.up && !s.peer.diskless && !s.peer.primary &&
+		    s.local.went_alone && peer->volumes[0].generation.known &&
+		    (peer->volumes[0].generation.current | 1) == (s.bitmap_generation | 1);
 		enum drbd_split split = drbd_split_of(view, resource);
 		s.split |= split >= DRBD_SPLIT_DETECTED;
 		s.diverged = split == DRBD_SPLIT_DIVERGED || split == DRBD_SPLIT_DETECTED;

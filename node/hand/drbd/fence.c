@@ -176,11 +176,12 @@ static int forget_failure(const struct resource *resource, char **arguments)
 	if (!resource_has_failed(resource))
 		return DRBD_EXIT_DONE;
 	struct drbd_local local = resource_lock(resource);
-	if (!drbd_is_proven_current(&local))
+	bool ahead = arguments[0] != NULL && local.standalone && local.disk >= DRBD_DISK_CONSISTENT;
+	if (!ahead && !drbd_is_proven_current(&local))
 		refuse("this copy has not been compared with the other yet");
 	resource_forget_failure(resource);
 	/* The handler takes no lock, so it may have run again meanwhile. */
-	if (drbd_local_of(resource_report(name)).disk != DRBD_DISK_UP_TO_DATE)
+	if (drbd_local_of(resource_report(name)).disk != local.disk)
 		note_write(name, NOTE_FAILED, 0);
 	return DRBD_EXIT_DONE;
 }
@@ -246,7 +247,7 @@ static int clear_peer(const struct resource *resource, char **arguments)
 const struct helper_word fence_words[] = {
     {.name = "fence-peer", .run = fence_peer, .without_resource = true},
     {.name = "local-io-error", .run = local_io_error, .without_resource = true},
-    {.name = "forget-failure", .run = forget_failure},
+    {.name = "forget-failure", .run = forget_failure, .arguments_max = 1},
     {.name = "resume", .run = resume},
     {.name = "force-resume", .run = force_resume},
     {.name = "report-peer", .run = report_peer},

@@ -30,7 +30,7 @@
  *     report-peer       marks the peer if it misses writes
  *     clear-peer        clears the peer's mark if its copy is current
  *     local-io-error    DRBD's handler: notes that the disk of DRBD_RESOURCE has failed
- *     forget-failure    removes that note if the copy is proven current
+ *     forget-failure [ahead]  removes that note if DRBD, or the daemon, proves the copy current
  *
  * Invariants
  *   1. `clear-peer` never runs between a claim and the action that relies on it. The handler needs

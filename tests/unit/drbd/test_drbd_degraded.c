@@ -92,6 +92,25 @@ static void a_bad_sector_is_probed_rarely_but_delays_no_connection(void **state)
 	drbd_task_failed(&progress, DRBD_TASK_RECONNECT, situation.now);
 	set_connected(false);
 	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), DRBD_REPAIR_DELAY / SECOND);
+	drbd_next_task(&situation, &progress);
+	drbd_task_failed(&progress, DRBD_TASK_RECONNECT, situation.now++);
+	progress.unreadable = false;
+	assert_int_equal(seconds_until(DRBD_TASK_RECONNECT), DRBD_REPAIR_DELAY / SECOND);
+}
+
+static void a_copy_with_a_bad_sector_is_proven_current_by_a_live_report(void **state)
+{
+	for (int obstacle = 0; obstacle < 6; obstacle++) {
+		set_up(state);
+		set_connected(false);
+		situation.local.primary = false;
+		progress.unreadable = obstacle != 1;
+		situation.peer_is_behind = obstacle != 2;
+		situation.may_request = obstacle != 3;
+		situation.has_master = obstacle != 4;
+		row.copies[0].outdated = obstacle == 5;
+		assert_int_equal(seconds_until(DRBD_TASK_FORGET_FAILURE) >= 5, obstacle == 0);
+	}
 }
 
 static void each_failed_resync_to_the_primary_is_followed_by_an_announcement(void **state)
@@ -278,6 +297,8 @@ int main(void)
 	    cmocka_unit_test_setup(
 		a_refused_primary_gets_its_incomplete_disk_unless_it_was_superseded, set_up),
 	    cmocka_unit_test_setup(an_unrecorded_difference_is_saved_whichever_copy_is_marked,
+	                           set_up),
+	    cmocka_unit_test_setup(a_copy_with_a_bad_sector_is_proven_current_by_a_live_report,
 	                           set_up),
 	    cmocka_unit_test_setup(a_slow_resync_is_left_alone, set_up),
 	    cmocka_unit_test_setup(a_timeout_keeps_the_peer_out_until_drbd_connect, set_up),
