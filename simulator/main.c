@@ -137,9 +137,9 @@ static void accident_of(const char *text, struct run_settings *run)
 	run->membership_only = true;
 }
 
-static uint64_t kinds_of(const char *text)
+static fault_set kinds_of(const char *text)
 {
-	uint64_t kinds;
+	fault_set kinds;
 	if (fault_kinds_parse(text, &kinds))
 		return kinds;
 	fprintf(stderr, "essaim-sim: --kinds '%s' names an unknown fault; the faults are:", text);

@@ -82,11 +82,11 @@ void report_run(const struct run_result *r, FILE *out)
 }
 
 /* By whichever list is shorter. */
-static void add_kinds(uint64_t kinds, char out[REPLAY_MAX])
+static void add_kinds(fault_set kinds, char out[REPLAY_MAX])
 {
 	size_t size = strlen(out);
-	uint64_t without = FAULTS_ALL & ~kinds;
-	bool most = __builtin_popcountll(without) < __builtin_popcountll(kinds);
+	fault_set without = FAULTS_ALL & ~kinds;
+	bool most = __builtin_popcountll((uint64_t)kinds) + __builtin_popcountll((uint64_t)(kinds >> 64)) > FAULT_COUNT / 2;
 	const char *before = most ? " --without " : " --kinds ";
 	for (int kind = 0; kind < FAULT_COUNT && size < REPLAY_MAX; kind++) {
 		if (!((most ? without : kinds) >> kind & 1))

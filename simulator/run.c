@@ -244,7 +244,7 @@ static void fill(const struct world *w, const struct run_settings *settings, dou
 	memcpy(out->befell, w->faults.begun, sizeof(out->befell));
 }
 
-static uint64_t swarm_of(const struct run_settings *settings, const struct world_settings *world)
+static fault_set swarm_of(const struct run_settings *settings, const struct world_settings *world)
 {
 	struct prng dice;
 	if (settings->schedule)
@@ -279,7 +279,7 @@ void run(const struct run_settings *settings, struct run_result *out)
 		world.engine_traced = print_engine_trace;
 		world.context = &copy;
 	}
-	uint64_t swarm = swarm_of(settings, &world);
+	fault_set swarm = swarm_of(settings, &world);
 	world.relays_off = settings->faults && !(swarm >> FAULT_RELAY & 1);
 	world.always_large = swarm >> FAULT_LARGE & 1;
 	world.tiny_limits = swarm >> FAULT_TINY_LIMITS & 1;

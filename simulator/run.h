@@ -22,7 +22,7 @@ struct run_settings {
 	duration length;
 	uint64_t seed;
 	bool faults;
-	uint64_t kinds; /* of faults, bit per kind; 0: all */
+	fault_set kinds; /* of faults, bit per kind; 0: all */
 	bool beyond; /* clocks may drift beyond rho */
 	bool membership_only;
 	int accident; /* enum swarm_accident, with membership_only */

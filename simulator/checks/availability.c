@@ -83,7 +83,7 @@ void availability_stop_given(struct world *w, uint32_t guest)
 
 /* ---- the condition of the network and of each host ---- */
 
-static bool is_active(const struct world *w, uint64_t kinds, const struct machine *on)
+static bool is_active(const struct world *w, fault_set kinds, const struct machine *on)
 {
 	for (const struct fault *f = w->faults.list; f < w->faults.list + w->faults.count; f++) {
 		if (f->begun && (kinds >> f->kind & 1) && (on == NULL || f->node == on->index))

@@ -23,7 +23,7 @@ const char *fault_name(enum fault_kind kind)
 	return names[kind];
 }
 
-bool fault_kinds_parse(const char *list, uint64_t *out)
+bool fault_kinds_parse(const char *list, fault_set *out)
 {
 	*out = 0;
 	while (*list) {
@@ -34,7 +34,7 @@ bool fault_kinds_parse(const char *list, uint64_t *out)
 			kind++;
 		if (kind == FAULT_COUNT)
 			return false;
-		*out |= (uint64_t)1 << kind;
+		*out |= (fault_set)1 << kind;
 		list += size + (list[size] == ',');
 	}
 	return true;

@@ -97,6 +97,9 @@ enum fault_kind {
 	FAULT_COUNT
 };
 
+__extension__ typedef unsigned __int128 fault_set; /* one bit for each kind */
+#define FAULT_BIT(kind) ((fault_set)1 << FAULT_##kind)
+
 /*
  * Those before it are drawn from one stream of dice, in which one kind more gives every seed another
  * meaning. Later ones have dice of their own.
@@ -111,7 +114,7 @@ static inline bool fault_of_network(enum fault_kind kind)
 	return kind <= FAULT_BLACK_HOLE;
 }
 /* "loss,crash" as a word of bits; false if a name is unknown. */
-bool fault_kinds_parse(const char *list, uint64_t *out);
+bool fault_kinds_parse(const char *list, fault_set *out);
 
 struct fault {
 	instant begin, end;
@@ -126,18 +129,18 @@ struct faults {
 	struct prng dice; /* of the drawing */
 	struct fault *list;
 	uint32_t count;
-	uint64_t swarm; /* bit per kind: on in this run */
+	fault_set swarm; /* the kinds that are on in this run */
 	uint64_t begun[FAULT_COUNT];
 	uint32_t active;     /* begun and not ended */
 	instant changed_at;  /* when one last began or ended */
 	duration quiet;      /* how long none had before that */
 };
 
-#define FAULTS_ALL (((uint64_t)1 << FAULT_COUNT) - 1)
-static_assert(FAULT_COUNT < 64, "a swarm is one word");
+#define FAULTS_ALL (FAULT_BIT(COUNT) - 1)
+static_assert(FAULT_COUNT < 128, "each kind has a bit in a fault_set");
 
 /* Which kinds are on in a run of these settings; and, before the founding, in this one. */
-uint64_t faults_swarm_of(const struct world_settings *settings, struct prng *dice);
+fault_set faults_swarm_of(const struct world_settings *settings, struct prng *dice);
 void faults_swarm(struct world *w);
 
 static inline bool faults_on(const struct faults *f, enum fault_kind kind)

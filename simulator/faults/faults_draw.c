@@ -197,7 +197,7 @@ static uint64_t tiny_limits_drawn(const struct world_settings *settings, uint64_
 	return prng_below(&dice, 4) == 0 && !(swarm >> FAULT_UPGRADE & 1) ? (uint64_t)1 << FAULT_TINY_LIMITS : 0;
 }
 
-uint64_t faults_swarm_of(const struct world_settings *settings, struct prng *dice)
+fault_set faults_swarm_of(const struct world_settings *settings, struct prng *dice)
 {
 	const uint64_t all = FAULTS_OF_OLD, beyond = (uint64_t)1 << FAULT_BEYOND;
 	uint64_t swarm = 0;

@@ -9,7 +9,7 @@
 #define FOUNDER_KNOWS_WITHIN (15 * SECOND) /* Its peers first have to find it unreachable. */
 #define TWIN_KNOWS_WITHIN (2 * SECOND)
 
-#define BIT(kind) (UINT64_C(1) << FAULT_##kind)
+#define BIT(kind) FAULT_BIT(kind)
 #define OWN_KINDS (BIT(SNAPSHOT) | BIT(TWIN) | BIT(BACKUP) | BIT(FLIP))
 /* A copy keeps the key, the address and the generation that it was made with. */
 #define NOT_WITH_COPIES                                                                            \
@@ -26,7 +26,7 @@ enum { NOT_FOUNDER = 3, OTHER_HOST = 3, TWINS_APART = 4 };
 
 /* ---- drawing ---- */
 
-uint64_t restores_swarm(const struct world_settings *settings, uint64_t swarm)
+fault_set restores_swarm(const struct world_settings *settings, fault_set swarm)
 {
 	static const uint64_t choices[16] = {BIT(SNAPSHOT), BIT(SNAPSHOT), BIT(TWIN), BIT(BACKUP),
 	                                     BIT(FLIP)};

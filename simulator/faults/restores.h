@@ -43,7 +43,7 @@ struct restores {
 
 /* One of the kinds SNAPSHOT, TWIN, BACKUP and FLIP, or none; and the kinds that cannot go with it.
  */
-uint64_t restores_swarm(const struct world_settings *settings, uint64_t swarm);
+fault_set restores_swarm(const struct world_settings *settings, fault_set swarm);
 /* False: the run has none of them. */
 bool restores_draw(const struct world *w, instant from, instant until, struct fault *out);
 /* The cluster is being founded, and has that many members. */

@@ -49,7 +49,7 @@ static void write_instant(instant t, FILE *out)
 	fprintf(out, "%" PRId64 ".%09" PRId64 " ", t / SECOND, t % SECOND);
 }
 
-static void write_kinds(uint64_t kinds, FILE *out)
+static void write_kinds(fault_set kinds, FILE *out)
 {
 	const char *before = "kinds ";
 	for (int kind = 0; kind < FAULT_COUNT; kind++) {

@@ -30,7 +30,7 @@ struct schedule {
 	uint32_t nodes;
 	duration length;
 	uint64_t seed;
-	uint64_t kinds; /* of faults that were on, bit per kind: the founding reads it too */
+	fault_set kinds; /* of faults that were on, bit per kind: the founding reads it too */
 	struct fault *list;
 	uint32_t count;
 	struct choice_list choices;

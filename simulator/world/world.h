@@ -40,7 +40,7 @@ struct world_settings {
 	uint32_t guest; /* 1 and the machine that it is placed on first: a virtual machine (guests.h), with operations only; 0: none */
 	uint32_t operations; /* that may be open at once; 0: machines have no operation engine */
 	weakened_set weakened; /* rules switched off (weaken.h), and above them the engine's (engine_weaken.h) */
-	uint64_t kinds; /* faults that may be drawn, bit per kind; 0: all */
+	fault_set kinds; /* faults that may be drawn, bit per kind; 0: all */
 	bool beyond; /* clocks may drift beyond rho: authority may overlap, the ledger must hold */
 	bool rivals; /* plays: words were not true, two generations live: not checked as one cluster */
 	/* Told every trace; NULL: nobody listens. */
