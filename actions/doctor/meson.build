@@ -6,4 +6,5 @@ actions_sources += files(
   'doctor_rules.c',
   'doctor_storage.c',
   'marzullo.c',
+  'remedy.c',
 )

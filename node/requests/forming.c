@@ -4,6 +4,7 @@
 #include <sys/time.h>
 
 #include "gossip/cluster/life.h"
+#include "actions/doctor/remedy.h"
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
@@ -51,11 +52,12 @@ bool status_is_alone(const struct status_view *status)
 
 const char *status_way_out(const struct status_view *status)
 {
-	if (status->standing == STANDING_DIVERGED || (status->damaged && status->standing == STANDING_RESTARTING))
+	enum remedy remedy = remedy_of(status, 0);
+	if (remedy == REMEDY_REJOIN && status->standing != STANDING_MEMBER)
 		return "essaim node rejoin";
-	if (status->other_host)
+	if (remedy == REMEDY_MOVED)
 		return MOVED_COMMAND;
-	if (standing_is_final(status->standing) || status_is_alone(status))
+	if (remedy == REMEDY_RESET || status_is_alone(status))
 		return RESET_COMMAND;
 	if (status->master_known)
 		return "essaim leave --yes && systemctl restart essaimd && " RESET_COMMAND "   # only to give up this cluster";

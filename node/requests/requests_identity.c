@@ -1,5 +1,6 @@
 #include "node/requests/requests_identity.h"
 
+#include "actions/doctor/remedy.h"
 #include "actions/vm/ha/ability.h"
 #include "node/body_clock.h"
 #include "node/control/control_request.h"
@@ -16,22 +17,17 @@ static void restart_with(struct client *client, const json_t *args, enum input_k
 		body_step(body, &(struct input){.kind = kind});
 }
 
-/* A rejoin ends with an entry that a majority of the other voters has committed. */
-static bool can_never_rejoin(const struct client *client, const struct status_view *status)
-{
-	struct now now;
-	body_clock_read(&now);
-	return status->standing == STANDING_MEMBER && status->rolled_back &&
-	       status->voters_needed +
-	               voters_rolled_back(engine_body_view(client->body->engine, &now)) >
-	           status->voters_total;
-}
-
 void verb_node_rejoin(struct client *client, const json_t *args)
 {
 	static const char refused[] = "'node rejoin' was refused";
 	struct status_view status;
+	struct now now;
 	client_status(client, &status);
+	body_clock_read(&now);
+	enum remedy remedy = remedy_of(
+	    &status, status.standing == STANDING_MEMBER
+			 ? voters_rolled_back(engine_body_view(client->body->engine, &now))
+			 : 0);
 	if (status.damaged && gossip_has_only_ledger(client->body->gossip) &&
 	    !args_flag(args, "force"))
 		client_refuse(client, 1,
@@ -39,15 +35,14 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 		              refused,
 		              "no other member has a copy of the damaged ledger; restore a backup "
 		              "if you have one");
-	else if (can_never_rejoin(client, &status))
+	else if (remedy == REMEDY_SEIZE)
 		client_refuse(
 		    client, 1,
 		    "essaim master seize --confirm nobody   # on one node that is no witness",
 		    refused,
 		    "too many voters were restored for a master to be elected; a seizure merges "
 		    "the ledgers of all members and removes none");
-	else if (status.standing == STANDING_DIVERGED ||
-	         (status.standing == STANDING_MEMBER && status.rolled_back))
+	else if (remedy == REMEDY_REJOIN && status.standing != STANDING_RESTARTING)
 		restart_with(client, args, INPUT_REJOIN);
 	else if (standing_is_final(status.standing))
 		client_refuse(client, 1, "essaim status", refused, "this node %s",
