@@ -12,7 +12,7 @@
  * table for the most there can be would be touched all over by a few, and stay in memory.
  */
 #define SLOTS_FIRST 1024
-#define DEAD_BYTES (256 * 1024) /* beyond the live ones; a small ledger leaves most of its memory untouched */
+#define DEAD_BYTES (4 * 1024) /* beyond the live ones; every walk over the rows has to skip them */
 
 struct record {
 	uint32_t key_size, value_size;

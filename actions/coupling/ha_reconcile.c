@@ -375,13 +375,14 @@ duration ha_reconcile_step(struct ha *ha, const struct engine_view *view, const 
 	bool alert = false;
 	gossip_status(ha->gossip, now, &status);
 	ha_ability_update(ha, view, &status, now);
-	bool any = ha->guard.count > 0 || ha->guard.foreign_count > 0 ||
-	           ha->boot.state == HA_BOOT_STARTING;
+	bool own = ha->guard.count > 0 || ha->boot.state == HA_BOOT_STARTING;
+	bool any = own || ha->guard.foreign_count > 0;
+	bool decides = own || (any && status.self_master);
 	r->task_count = 0;
 	r->hosts = NULL;
 	forget_attempts(r, now->boot);
 	for (uint32_t cursor = 0;
-	     any && r->task_count < HA_MACHINES_MAX && vm_next(view, &cursor, &ha->kept);)
+	     decides && r->task_count < HA_MACHINES_MAX && vm_next(view, &cursor, &ha->kept);)
 		r->task_count +=
 		    decide(ha, view, &ha->kept.row, now, &status, &r->tasks[r->task_count]);
 	qsort(r->tasks, r->task_count, sizeof *r->tasks, by_order);
