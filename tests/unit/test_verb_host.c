@@ -198,6 +198,9 @@ static void who_is_heard_by_anybody_is_not_declared_dead(void **state)
 	spoke[0] = 20 * SECOND; /* others have passed on what it said */
 	assert_int_equal(ask(&verb_node_declare_dead, 2, "name", "n1", "confirm", "n1"), -EBUSY);
 	assert_non_null(strstr(why.text, "other members can: it was heard 20 s ago"));
+	dies(300 * SECOND);
+	spoke[0] = 260 * SECOND; /* It was cut off from the master first, and died later. */
+	assert_int_equal(ask(&verb_node_declare_dead, 2, "name", "n1", "confirm", "n1"), 0);
 	spoke[0] = -1;
 	members[0].state = REACHABILITY_UNKNOWN;
 	members[0].since = 10 * SECOND;

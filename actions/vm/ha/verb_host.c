@@ -26,6 +26,7 @@
 
 #define UNDER_WAY (5 * SECOND) /* what a dead node said last may take so long to come round */
 #define UNHEARD (30 * SECOND)
+#define HEARD_LATELY (60 * SECOND) /* An older report does not show that its node still lives. */
 #define FENCING (2 * 60 * SECOND)
 
 static const char *given(const struct plan_context *context, const char *name)
@@ -55,7 +56,7 @@ static int surely_silent(const struct engine_view *view, const struct engine_mem
 	else if (!unheard && node->state != UNREACHABLE)
 		verdict_why(why, STEP_FAILED, "'%s' answers, so it is not dead; to move its machines: essaim node evacuate %s", node->name,
 		            node->name);
-	else if (heard >= 0 && heard + UNDER_WAY < node->since)
+	else if (heard >= 0 && heard < HEARD_LATELY && heard + UNDER_WAY < node->since)
 		verdict_why(why, STEP_FAILED, "the master cannot reach '%s', but other members can: it was heard %lld s ago: essaim node show %s", node->name,
 		            (long long)(heard / SECOND), node->name);
 	else
