@@ -315,8 +315,10 @@ static void note_follower(struct gossip *g, struct follower *f, const struct acc
 	if (f->node == g->self || m->round < f->sent_round || m->match + 1 >= f->next)
 		return;
 	f->next = m->match + 1; /* it had a gap: again from there, soon */
+	/* If only large packets are lost, each retry for one follower makes another report its gap. */
+	bool in_vain = g->lease.retry_delay >= c->lease / 6;
 	if (f->next >= g->log.first)
-		g->lease.retry_at = instant_min(g->lease.retry_at, g->now.boot + GAP_RETRY);
+		g->lease.retry_at = instant_min(g->lease.retry_at, g->now.boot + (in_vain ? RETRY_FIRST : GAP_RETRY));
 }
 
 static void advance_commit(struct gossip *g)
