@@ -30,7 +30,7 @@ static bool should_give_up_permit(struct ha *ha, const struct engine_view *view)
 	     m++) {
 		if (m->exempt)
 			continue;
-		if (m->migrating || m->powered_off || !ha_sees(ha, &m->uuid) ||
+		if (m->powered_off || !ha_sees(ha, &m->uuid) ||
 		    ha_listed(ha->alive, ha->alive_count, &m->uuid) ||
 		    !vm_find(view, m->name, &ha->kept, NULL) ||
 		    vm_replicas_of(view, &ha->kept.row)->on_classic_stack)
@@ -53,4 +53,5 @@ void ha_ability_update(struct ha *ha, const struct engine_view *view,
 	bool gives_up = status->write_failed && should_give_up_permit(ha, view);
 	ha->permits_due = ha->permits_due || gives_up != a->gives_up_permit;
 	a->gives_up_permit = gives_up;
+	a->restarts_in_place = status->write_failed && !gives_up;
 }

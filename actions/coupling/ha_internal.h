@@ -120,6 +120,7 @@ struct ha_status {
 struct ha_ability {
 	uint8_t lacking; /* a set of enum ability */
 	bool fact_due, gives_up_permit;
+	bool restarts_in_place; /* It keeps its permit, and restarts machines without a journal. */
 	instant disk_well_at;
 };
 

@@ -117,7 +117,8 @@ static void see_own(struct ha *ha, const struct vm_row *row, const struct now *n
 	gossip_permit(ha->gossip, now, &permit);
 	s->own = true;
 	s->due_at_boot = ha_due_at_boot(ha, row);
-	s->cannot_write = ha->ability.lacking & ABILITY_OPERATE;
+	s->cannot_write = ha->ability.lacking & ABILITY_OPERATE &&
+	                  (!ha->ability.restarts_in_place || s->due_at_boot);
 	s->host_stops = ha->guard.shuts_down;
 	s->permitted = s->due_at_boot ? gossip_may_start_machines(ha->gossip, now)
 	                              : permit.live && permit.known && !permit.starts_wait;

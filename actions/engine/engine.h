@@ -19,7 +19,7 @@
  *
  * Invariants
  *   1. An effect behind a journal record is not asked for before JOURNALED says it is durable; no
- *      command is run but by the journaled step.
+ *      command is run but by the journaled step. Only `needs_no_journal` (verb.h) accepts a failed write.
  *   2. Nothing is dispatched, answered as started, or freed before it is committed and applied.
  *   3. A node executes an operation only as its target, for an epoch not below any it has heard of,
  *      while its own ledger does not show that the operation has ended.

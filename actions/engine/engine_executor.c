@@ -198,7 +198,8 @@ void executor_journaled(struct engine *e, uint64_t number, bool failed)
 		struct execution *x = &e->executions[i];
 		if (!x->used || x->state != EXECUTION_JOURNALING || x->journal != number)
 			continue;
-		if (failed) {
+		const struct verb *verb = execution_verb(e, x);
+		if (failed && !(verb && verb->needs_no_journal && verb->needs_no_journal(&x->record.operation))) {
 			output_trace(e, ENGINE_RULE_JOURNAL_FAILED, x->record.number, 0, 0, NULL);
 			say(x->waits, sizeof(x->waits),
 			    "the node cannot write its operation journal: check whether its disk is full");

@@ -328,6 +328,8 @@ struct verb {
 	bool outranks_dead;
 	/* A node that cannot write its journal has it cancelled, unless its steps there have had an effect. */
 	bool declinable;
+	/* True if all steps of this operation are safe to repeat or forget, so that they go on when a journal write fails. */
+	bool (*needs_no_journal)(const struct operation_row *operation);
 	bool brief; /* the daemons ask for it and it ends at once: other operations wait for its locks and are not refused */
 	/*
 	 * A verb that older releases lack: it is refused below this view_level. Its memo may grow to OPERATION_MEMO_MAX and

@@ -239,6 +239,12 @@ static bool has_left(const struct operation_row *row)
 	return true;
 }
 
+/* The machine is placed and wanted there whatever becomes of the operation, and starting it again changes nothing. */
+static bool restarts_in_place(const struct operation_row *row)
+{
+	return arguments_get(&row->arguments, "if_wanted") != NULL && leave_read(row->memo).proof == LEAVE_NOT;
+}
+
 static const struct verb_argument start_arguments[] = {
 	VM_MANY_ARGUMENTS,
 	{"on", ARGUMENT_NODE, false, "place it there first; else where it is placed"},
@@ -253,12 +259,12 @@ static const struct verb_argument start_arguments[] = {
 
 static const struct verb revised_start = {
 	.noun = "vm", .verb = "start", LIST(step, revised_steps), .rows = rows_start, .leg_rows = start_leg_rows,
-	.silence = vm_silence, .outranks_dead = true, .declinable = true,
+	.silence = vm_silence, .outranks_dead = true, .declinable = true, .needs_no_journal = restarts_in_place,
 };
 
 const struct verb verb_vm_start = {
 	.revised = &revised_start,
 	.noun = "vm", .verb = "start", .help = "start a virtual machine where it is placed, or place it elsewhere",
 	LIST(argument, start_arguments), LIST(step, start_steps), .plan = plan_start, .rows = rows_start, .leg_rows = start_leg_rows,
-	.silence = vm_silence, .outranks_dead = true, .declinable = true,
+	.silence = vm_silence, .outranks_dead = true, .declinable = true, .needs_no_journal = restarts_in_place,
 };
