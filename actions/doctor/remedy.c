@@ -11,6 +11,9 @@ enum remedy remedy_of(const struct status_view *status, uint32_t voteless)
 		return REMEDY_RESET;
 	if (status->standing != STANDING_MEMBER || !status->rolled_back)
 		return REMEDY_NONE;
+	/* It has kept only its records of the members, and those may be the damaged rows. */
+	if (status->applied == 0 && status->members_reachable <= 1)
+		return REMEDY_RESET_IF_OTHERS_RUN;
 	/* A rejoin ends with an entry that a majority of the other voters has committed. */
 	return status->voters_needed + voteless > status->voters_total ? REMEDY_SEIZE
 	                                                               : REMEDY_REJOIN;

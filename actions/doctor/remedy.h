@@ -10,10 +10,11 @@
 
 enum remedy {
 	REMEDY_NONE,
-	REMEDY_MOVED,  /* node moved */
-	REMEDY_REJOIN, /* node rejoin */
-	REMEDY_SEIZE,  /* master seize */
-	REMEDY_RESET,  /* node reset */
+	REMEDY_MOVED,               /* node moved */
+	REMEDY_REJOIN,              /* node rejoin */
+	REMEDY_SEIZE,               /* master seize */
+	REMEDY_RESET,               /* node reset */
+	REMEDY_RESET_IF_OTHERS_RUN, /* node reset --force, unless the others are down or cut off */
 };
 
 /* `voteless` is the result of voters_rolled_back(). It matters only for a running member. */

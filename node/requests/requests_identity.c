@@ -35,6 +35,13 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 		              refused,
 		              "no other member has a copy of the damaged ledger; restore a backup "
 		              "if you have one");
+	else if (remedy == REMEDY_RESET_IF_OTHERS_RUN)
+		client_refuse(client, 1,
+		              "essaim node reset --yes --force   # only if other members run and "
+		              "the network works",
+		              refused,
+		              "this node has discarded its ledger and reaches no member to fetch "
+		              "it from; its records of them may be damaged");
 	else if (remedy == REMEDY_SEIZE)
 		client_refuse(
 		    client, 1,
