@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "simulator/faults/foreign.h"
+#include "simulator/faults/host_changes.h"
 #include "simulator/play/narrate.h"
 #include "simulator/faults/schedule.h"
 #include "simulator/workload/guest_faults.h"
@@ -180,6 +181,8 @@ static void live(struct world *w, const struct run_settings *settings)
 		return;
 	clients_stop(w);
 	faults_heal(w);
+	host_changes_heal(w);
+	heal = w->now;
 	observe_healed(w);
 	world_run(w, end > heal + HEALED_LEAST ? end : heal + HEALED_LEAST);
 	if (world_sound(w))

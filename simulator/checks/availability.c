@@ -117,8 +117,12 @@ static enum host_condition condition_of(struct world *w, const struct machine *m
 		return w->restores.copied == m && machine_runs(&w->machines[w->count])
 		           ? HOST_HALF_BROKEN
 		           : HOST_LOST;
-	if (m->disk.mood != DISK_WELL || status.disk_failed || m->guest.has_lied ||
-	    m->guest.broken || m->guest.shuts_down || is_active(w, damaging, m))
+	if (m->guest.has_lied || m->guest.broken || m->guest.shuts_down ||
+	    is_active(w, damaging, m))
+		return HOST_HALF_BROKEN;
+	if (status.write_failed && m->disk.mood != DISK_STALLED)
+		return HOST_CANNOT_WRITE;
+	if (m->disk.mood != DISK_WELL || status.disk_failed)
 		return HOST_HALF_BROKEN;
 	return is_cut(w, master, m) ? HOST_CUT_OFF : HOST_SOUND;
 }
@@ -179,6 +183,15 @@ static void depend_on(struct world *w, struct guest_watch *watch, node_id id, ui
 	*hosts |= bit;
 }
 
+/* A user's operation holds its lock until the disk is back, or the host gives up its permit. */
+static bool waits_for_disk(struct world *w, const struct operation_row *operation, node_id target)
+{
+	const struct machine *m = world_find(w, target);
+	return m != NULL && m->guest.condition == HOST_CANNOT_WRITE &&
+	       (m->guest.runs | m->guest.received) != 0 &&
+	       arguments_get(&operation->arguments, "if_wanted") == NULL;
+}
+
 static void follow_hosts(struct world *w, const struct engine_view *view, const struct vm_row *row,
                          struct guest_watch *watch)
 {
@@ -191,6 +204,8 @@ static void follow_hosts(struct world *w, const struct engine_view *view, const 
 		bool same = name != NULL && strcmp(name, row->name) == 0;
 		for (uint32_t i = 0; same && i < open.operation->target_count; i++) {
 			node_id target = open.operation->targets[i];
+			if (waits_for_disk(w, open.operation, target))
+				watch->due_since = w->now;
 			if (open.operation->state != OPERATION_QUEUED ||
 			    !is_known_unable(w, target))
 				depend_on(w, watch, target, &hosts);

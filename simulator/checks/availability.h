@@ -7,7 +7,9 @@
  *      and a sound host with a current copy. Its time restarts only when a host that it is placed
  *      on or being started on fails or recovers, or the HA times are changed. It does not run while
  *      such a host is half broken, or while the whole network loses messages: docs/promises.md has
- *      these assumptions. A host that was known to be unable when it was chosen is no excuse.
+ *      these assumptions. A host that was known to be unable when it was chosen is no excuse,
+ *      and neither is one whose writes fail, unless a user's operation waits there beside a
+ *      running guest.
  *   4. A guest that was reported as protected runs again after its host has died, under all faults
  *      that the cluster has had time to learn of.
  */

@@ -1,5 +1,6 @@
 #include "simulator/checks/harm.h"
 
+#include "simulator/faults/host_changes.h"
 #include "simulator/world/world.h"
 
 /* A new daemon needs a session, the missing entries and a permit. Each may take a few retries. */
@@ -30,8 +31,25 @@ void harm_guard_halts(struct world *w, const struct machine *m)
 		    (int)((w->now - g->served_since) / SECOND));
 }
 
+static void judge_forgetting(struct world *w, const struct machine *m)
+{
+	duration acted = w->now - w->observe.master_since;
+	bool served = m->guest.served_since != 0 && w->now - m->guest.served_since > SERVED_WITHIN;
+	sometimes_met(&w->observe.sometimes, SOMETIMES_FORGOTTEN);
+	/* A slewed clock gains up to 9 %. */
+	if (acted < FORGET_AFTER_S * SECOND * 9 / 10 || served ||
+	    (m->guest.runs != 0 && !m->asleep))
+		world_violation(w, "harm",
+		                "'%s' is needlessly forgotten by a master that has acted for %d s",
+		                m->name, (int)(acted / SECOND));
+}
+
 void harm_traced(struct world *w, const struct machine *m, const struct trace *trace)
 {
+	if (trace->rule == RULE_FORGETTING && faults_on(&w->faults, FAULT_FORGET))
+		judge_forgetting(w, world_find(w, trace->subject));
+	if (trace->rule == RULE_OTHER_HOST && m->hardware_boot != 0 && m->hardware_boot != m->boot)
+		return;
 	/* A play with `rivals` forks the history on purpose, and one side has to stop. */
 	bool excluded = trace->rule == RULE_DISK_IS_OLD || trace->rule == RULE_OLD_SELF ||
 	                (trace->rule == RULE_DIVERGED && !w->settings.rivals) ||

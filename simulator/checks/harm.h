@@ -3,7 +3,9 @@
  *
  *   1. The guard stops no guest on a sound host that has had a sound master for SERVED_WITHIN.
  *   2. A node whose disk was not restored, copied or damaged never loses its vote or its membership
- *      to the detection of those faults.
+ *      to the detection of those faults. New identifiers may idle it only after a reboot.
+ *   3. forget-after drops a member only after one master has acted for that long, and never a
+ *      member that runs a guest or that this master serves.
  */
 #ifndef ESSAIM_CHECK_HARM_H
 #define ESSAIM_CHECK_HARM_H

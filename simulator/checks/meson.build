@@ -22,5 +22,6 @@ simulator_sources += files(
   'sometimes.c',
   'steps.c',
   'violation.c',
+  'way_back.c',
   'writes.c',
 )

@@ -434,6 +434,21 @@ static bool removed_out_of_reach(struct world *w, const struct converge_view *vi
 	return true;
 }
 
+/* The cluster was restored to a time before this node joined, and takes it for a stranger: docs/promises.md. */
+static bool joined_after_snapshots(struct world *w, uint32_t i)
+{
+	uint32_t founders = w->count - w->people.held_back;
+	struct member_view member;
+	if (!faults_on(&w->faults, FAULT_MASS_RESTORE) || i < founders)
+		return false;
+	for (const struct machine *m = w->machines; m < w->machines + founders; m++) {
+		struct now now = machine_now(w, m);
+		if (machine_runs(m) && gossip_member(m->core, &now, w->machines[i].id, &member))
+			return false;
+	}
+	return true;
+}
+
 /*
  * It was away while all whom it knew were replaced, or named dead with it: those who went on are strangers to it,
  * and nobody whom it would believe is left to tell it. It has no quorum and says so; `node reset` and a join
@@ -447,7 +462,7 @@ static bool left_behind(struct world *w, const struct converge_view *views, uint
 	for (uint32_t k = 0; k < w->count; k++) {
 		if (k == i || !views[k].runs)
 			continue;
-		if (knows(w, i, views[k].self) && !removed_out_of_reach(w, views, i))
+		if (knows(w, i, views[k].self) && !removed_out_of_reach(w, views, i) && !joined_after_snapshots(w, i))
 			return false;
 		somebody_acts |= views[k].self_master;
 	}
@@ -478,7 +493,7 @@ static void look_at_agreement(struct world *w)
 	for (uint32_t i = 0; i < w->count; i++) {
 		view_of(w, &w->machines[i], &views[i]);
 		views[i].floor = o->violations.forked ? 0 : floor; /* The longer branch may be the one that ends. */
-		if (views[i].commit > o->converge.commit)
+		if (views[i].commit > o->converge.commit && !joined_after_snapshots(w, i))
 			o->converge.commit = views[i].commit;
 	}
 	forget_left_behind(w, views);

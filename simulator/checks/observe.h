@@ -20,6 +20,7 @@
 #include "simulator/checks/removed.h"
 #include "simulator/checks/sometimes.h"
 #include "simulator/checks/strangers.h"
+#include "simulator/checks/way_back.h"
 #include "simulator/checks/writes.h"
 
 struct world;
@@ -39,6 +40,8 @@ struct observe {
 	struct removed removed;
 	struct failover failover;
 	struct progress progress;
+	struct way_back way_back;
+	instant master_since; /* when the last master began to act */
 	struct quorums quorums;
 	struct facts_check facts;
 	struct observe_clocks clocks;

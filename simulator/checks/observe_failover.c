@@ -129,6 +129,7 @@ void observe_master_found(struct world *w, const struct machine *m)
 		sometimes_met(&w->observe.sometimes, SOMETIMES_FAILOVER_JUDGED);
 	observe_failover(w);
 	f->judged_since = NEVER;
+	w->observe.master_since = w->now;
 	failover_acts(f, w->now, m->index);
 }
 

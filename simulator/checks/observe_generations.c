@@ -118,7 +118,7 @@ bool observe_founds(struct world *w, const struct machine *m, const struct now *
 	const struct seizing_state *seizing = &w->operators.seizing;
 	struct status_view status;
 	bool seizes = (seizing->phase == SEIZING_ASKS || seizing->phase == SEIZING_LOST) && m->index == seizing->seizer;
-	if (!seizes && (m != w->backups.restorer || w->backups.restored))
+	if (!seizes && m != w->administrator.seizer && (m != w->backups.restorer || w->backups.restored))
 		return false;
 	gossip_status(m->core, now, &status);
 	if (status.standing == STANDING_STARTING)

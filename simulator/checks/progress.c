@@ -13,16 +13,21 @@ static bool is_calm(const struct world *w)
 	       weather->tail_ppm == 0 && w->network.choices.followed.count == 0;
 }
 
-static bool is_healthy(const struct world *w, const struct machine *m)
+bool progress_clocks_agree(const struct machine *m)
 {
-	struct status_view status;
 	for (int clock = CLOCK_OF_BOOT; clock <= CLOCK_OF_RAW; clock++) {
 		int64_t ppm = m->clocks[clock].ppm;
 		if (ppm > RATE_ACCEPTED_PPM || ppm < -RATE_ACCEPTED_PPM)
 			return false;
 	}
-	return operators_status(w, m, &status) && status.votes && status.moved_from.family == 0 &&
-	       m->disk.mood == DISK_WELL && !m->lies &&
+	return true;
+}
+
+static bool is_healthy(const struct world *w, const struct machine *m)
+{
+	struct status_view status;
+	return progress_clocks_agree(m) && operators_status(w, m, &status) && status.votes &&
+	       status.moved_from.family == 0 && m->disk.mood == DISK_WELL && !m->lies &&
 	       observe_in_latest(&w->observe.generations, m->index);
 }
 

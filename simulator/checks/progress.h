@@ -13,6 +13,7 @@
 
 #include "proto/words.h"
 
+struct machine;
 struct world;
 
 /* After a partition, members find each other and recover their health scores before an election. */
@@ -28,5 +29,7 @@ struct progress {
 
 /* Called after every step of a core; looks at the world a few times a second. */
 void progress_check(struct world *w);
+/* False if its clocks drift so much that voters may rightly refuse it. */
+bool progress_clocks_agree(const struct machine *m);
 
 #endif

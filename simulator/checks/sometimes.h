@@ -78,6 +78,10 @@
 	S(GUEST_PROTECTED, "one that was reported as protected came back after its host had died") \
 	S(MIRROR_PROTECTED, "a protected machine on DRBD came back after its host had died")       \
 	S(RENAMED_STARTED, "a machine that had been renamed was started")                            \
+	S(ADVISED_MOVED, "a node was advised to run 'node moved'")                                 \
+	S(ADVISED_SEIZE, "restored voters were advised to seize their cluster")                    \
+	S(FORGOTTEN, "a member was dropped by forget-after")                                       \
+	S(REPLACED, "a reinstalled host took the place of its old member")                         \
 	S(GUEST_RESET, "a host was reset by its watchdog")
 
 enum situation {

@@ -14,7 +14,7 @@ static bool is_among(const char *check, const char *const *names)
 void violation_add(struct violations *v, instant at, const char *check, const char *format, ...)
 {
 	static const char *const forks[] = {"prefix", "overlap", "epochs", "quorums", NULL};
-	static const char *const lasting[] = {"converge", "copies", "spin", "store", "members", "strangers", "facts", "witness", NULL};
+	static const char *const lasting[] = {"converge", "copies", "spin", "store", "members", "strangers", "facts", "witness", "way-back", NULL};
 	v->forked |= v->may_fork && is_among(check, forks);
 	if (v->forked && !is_among(check, lasting))
 		return;

@@ -50,19 +50,6 @@ static void take_backup(struct world *w, const struct machine *m)
 	}
 }
 
-static void reinstall(struct world *w, struct machine *m)
-{
-	enum disk_mood mood = m->disk.mood;
-	machine_crash(w, m);
-	disk_finish(&m->disk);
-	m->disk.mood = mood;
-	bool made = operators_new_key(w, m);
-	assert(made);
-	m->next_waits = false;
-	m->keys = m->next;
-	m->id = node_key_id(&m->keys.public_key);
-}
-
 void backups_fault(struct world *w, struct fault *f, bool begins)
 {
 	struct backups *b = &w->backups;
@@ -76,7 +63,7 @@ void backups_fault(struct world *w, struct fault *f, bool begins)
 	w->faults.changed_at = w->now;
 	observe_disturbed(w);
 	for (uint32_t i = 0; i < w->count; i++)
-		reinstall(w, &w->machines[i]);
+		operators_reinstall(w, &w->machines[i]);
 	b->head.restore.name = b->restorer->called;
 	for (uint32_t i = 0; i < w->count; i++)
 		machine_start(w, &w->machines[i]);

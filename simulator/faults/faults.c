@@ -5,6 +5,7 @@
 
 #include "simulator/faults/copies.h"
 #include "simulator/faults/foreign.h"
+#include "simulator/faults/host_changes.h"
 #include "simulator/faults/insiders.h"
 #include "simulator/workload/guest_faults.h"
 #include "simulator/workload/operations.h"
@@ -77,7 +78,7 @@ static bool separates(const struct world *w, const struct fault *f, uint32_t fro
 		return in_group(f->group, from) && !in_group(f->group, to);
 	if (f->kind == FAULT_HALF_DEAF)
 		return (f->strength & 1 ? to : from) == f->node;
-	return touches; /* ISOLATE, HIT_MASTER, WITNESS */
+	return touches; /* ISOLATE, HIT_MASTER, WITNESS, FORGET */
 }
 
 static void cut_links(struct world *w, struct fault *f, bool cut)
@@ -332,6 +333,14 @@ static void person(struct world *w, struct fault *f, bool begins)
 		machine_recover(w, &w->machines[f->node]);
 }
 
+static void forget(struct world *w, struct fault *f, bool begins)
+{
+	if (f->strength == 0)
+		cut_links(w, f, begins);
+	else if (begins)
+		host_changes_set_forget_after(w);
+}
+
 static void lie(struct world *w, struct fault *f, bool begins)
 {
 	insiders_turn(w, f, begins);
@@ -396,6 +405,11 @@ static fault_carrier *const carriers[FAULT_COUNT] = {
 	[FAULT_TWIN] = restores_twin,
 	[FAULT_BACKUP] = backups_fault,
 	[FAULT_FLIP] = restores_flip,
+	[FAULT_MASS_RESTORE] = restores_mass,
+	[FAULT_HARDWARE] = host_changes_hardware,
+	[FAULT_STAYS_FULL] = host_changes_full,
+	[FAULT_FORGET] = forget,
+	[FAULT_REPLACE] = host_changes_replace,
 };
 
 void faults_due(struct world *w, uint64_t number)
@@ -416,7 +430,7 @@ void faults_due(struct world *w, uint64_t number)
 			guest_faults_command(w, f);
 		return;
 	}
-	if (f->kind >= FAULT_SNAPSHOT) { /* Taking a copy disturbs nobody. */
+	if (f->kind >= FAULT_SNAPSHOT && f->kind <= FAULT_MASS_RESTORE) { /* Taking a copy disturbs nobody. */
 		carriers[f->kind](w, f, begins);
 		return;
 	}

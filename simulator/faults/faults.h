@@ -88,7 +88,13 @@ struct world_settings;
 	KIND(SNAPSHOT, "snapshot")       /* a disk goes back to any earlier moment */              \
 	KIND(TWIN, "twin")               /* a copy from any moment runs on a second host */        \
 	KIND(BACKUP, "backup")           /* all disks are lost, and a backup is restored: backups.h */ \
-	KIND(FLIP, "flip")               /* one bit of a stored row changes */
+	KIND(FLIP, "flip")               /* one bit of a stored row changes */                     \
+	KIND(MASS_RESTORE, "mass-restore") /* several or all disks go back, each to its own moment */ \
+	/* only with FAST: host_changes.h */                                                       \
+	KIND(HARDWARE, "hardware")       /* a host gets another DMI UUID or machine ID */          \
+	KIND(STAYS_FULL, "stays-full")   /* a disk is full for minutes */                          \
+	KIND(FORGET, "forget")           /* forget-after is set, and members are cut off */        \
+	KIND(REPLACE, "replace")         /* a host dies, is reinstalled and takes its old place */
 
 enum fault_kind {
 #define KIND(name, text) FAULT_##name,
@@ -150,6 +156,7 @@ static inline bool faults_on(const struct faults *f, enum fault_kind kind)
 
 /* Draws what happens from `from` up to `until` and puts it into the queue. */
 void faults_draw(struct world *w, instant from, instant until);
+void faults_add(struct world *w, const struct fault *fault);
 /* Puts a list that was filled in by hand into the queue (no fault outlasts `until`). */
 void faults_schedule(struct world *w, instant until);
 void faults_finish(struct faults *f);

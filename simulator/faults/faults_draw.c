@@ -1,5 +1,6 @@
 #include <stdlib.h>
 
+#include "simulator/faults/host_changes.h"
 #include "simulator/world/world.h"
 
 /*
@@ -59,7 +60,7 @@ static int64_t draw_strength(struct prng *dice, enum fault_kind kind)
 	return dice_between(dice, 0, 1000000);
 }
 
-static void add(struct world *w, const struct fault *fault)
+void faults_add(struct world *w, const struct fault *fault)
 {
 	struct faults *f = &w->faults;
 	if (f->count % 64 == 0) {
@@ -86,7 +87,7 @@ static void add_swizzle(struct world *w, struct prng *dice, struct fault f)
 		begin += step;
 		if (f.end <= f.begin)
 			f.end = f.begin + step;
-		add(w, &f);
+		faults_add(w, &f);
 	}
 }
 
@@ -111,7 +112,7 @@ static void draw_one(struct world *w, struct prng *dice, instant at, uint64_t *l
 	if (f.kind == FAULT_SWIZZLE)
 		add_swizzle(w, dice, f);
 	else
-		add(w, &f);
+		faults_add(w, &f);
 }
 
 static void schedule(struct world *w, uint32_t index, instant until)
@@ -211,7 +212,7 @@ fault_set faults_swarm_of(const struct world_settings *settings, struct prng *di
 	swarm |= locks_drawn(settings);
 	swarm |= operations_drawn(settings) | torn_drawn(settings) | ha_drawn(settings);
 	swarm |= relay_drawn(settings) | large_drawn(settings) | tiny_limits_drawn(settings, swarm);
-	return restores_swarm(settings, settings->kinds ? swarm & settings->kinds : swarm);
+	return host_changes_swarm(settings, restores_swarm(settings, settings->kinds ? swarm & settings->kinds : swarm));
 }
 
 void faults_swarm(struct world *w)
@@ -230,12 +231,12 @@ static void draw_operations(struct world *w, instant from, instant until)
 		f.node = (uint32_t)prng_below(dice, w->count);
 		f.group = prng_next(dice);
 		f.strength = draw_strength(dice, f.kind);
-		add(w, &f);
+		faults_add(w, &f);
 		f.kind = FAULT_CLOG_MASTER;
 		f.begin += dice_magnitude(dice, 100 * MILLISECOND, 4 * SECOND);
 		f.end = f.begin + dice_between(dice, SECOND, 4 * SECOND);
 		if (faults_on(&w->faults, FAULT_CLOG_MASTER) && prng_below(dice, 5) == 0)
-			add(w, &f);
+			faults_add(w, &f);
 	}
 }
 
@@ -251,7 +252,7 @@ static void draw_silences(struct world *w, instant from, instant until)
 		f.group = prng_next(dice);
 		f.strength = draw_strength(dice, f.kind);
 		if (faults_on(&w->faults, f.kind))
-			add(w, &f);
+			faults_add(w, &f);
 	}
 }
 
@@ -263,7 +264,7 @@ static void draw_torn(struct world *w, instant from, instant until)
 		struct fault f = {.begin = at, .kind = FAULT_TORN};
 		f.end = at + dice_magnitude(&dice, SECOND, FAULT_LONGEST);
 		f.node = (uint32_t)prng_below(&dice, w->count);
-		add(w, &f);
+		faults_add(w, &f);
 	}
 }
 
@@ -273,7 +274,7 @@ static void add_command(struct world *w, struct prng *dice, instant at, uint64_t
 	f.node = (uint32_t)prng_below(dice, w->count);
 	f.strength = draw_strength(dice, f.kind);
 	if (faults_on(&w->faults, FAULT_COMMAND))
-		add(w, &f);
+		faults_add(w, &f);
 }
 
 /* A minority dies, and half of the deaths come within seconds of a command for a guest of that host. */
@@ -286,7 +287,7 @@ static void draw_deaths(struct world *w, instant from, instant calm_until, insta
 		struct fault f = {.begin = at, .kind = FAULT_DEATH, .group = prng_next(&dice)};
 		f.end = prng_below(&dice, 3) == 0 ? at + dice_between(&dice, 100 * SECOND, 300 * SECOND) : until;
 		f.node = (uint32_t)prng_below(&dice, w->count);
-		add(w, &f);
+		faults_add(w, &f);
 		if (prng_below(&dice, 2) && at > calm_until)
 			add_command(w, &dice, at + dice_between(&dice, -6 * SECOND, 3 * SECOND), f.group);
 		at = (at > calm_until ? at : calm_until - 40 * SECOND) + dice_between(&dice, 40 * SECOND, 120 * SECOND);
@@ -314,9 +315,8 @@ void faults_draw(struct world *w, instant from, instant until)
 		draw_silences(w, from, until);
 	if (faults_on(f, FAULT_TORN))
 		draw_torn(w, from, until);
-	struct fault restore;
-	if (restores_draw(w, from, until, &restore))
-		add(w, &restore);
+	restores_draw(w, from, until);
+	host_changes_draw(w, from, until);
 	faults_schedule(w, until);
 }
 

@@ -4,6 +4,7 @@ simulator_sources += files(
   'faults.c',
   'faults_draw.c',
   'foreign.c',
+  'host_changes.c',
   'insiders.c',
   'restores.c',
   'schedule.c',

@@ -3,14 +3,13 @@
 #include "simulator/world/world.h"
 
 #define LOOK_EVERY (500 * MILLISECOND)
-#define ADVISE_AGAIN (10 * SECOND)
 #define CALM (5 * SECOND)
 #define VOTER_KNOWS_WITHIN (2 * SECOND)
 #define FOUNDER_KNOWS_WITHIN (15 * SECOND) /* Its peers first have to find it unreachable. */
 #define TWIN_KNOWS_WITHIN (2 * SECOND)
 
 #define BIT(kind) FAULT_BIT(kind)
-#define OWN_KINDS (BIT(SNAPSHOT) | BIT(TWIN) | BIT(BACKUP) | BIT(FLIP))
+#define OWN_KINDS (BIT(SNAPSHOT) | BIT(TWIN) | BIT(BACKUP) | BIT(FLIP) | BIT(MASS_RESTORE))
 /* A copy keeps the key, the address and the generation that it was made with. */
 #define NOT_WITH_COPIES                                                                            \
 	(BIT(CLONE) | BIT(ROLLBACK) | BIT(SEIZE) | BIT(REKEY) | BIT(UPGRADE) | BIT(ADDRESS_SWAP) | \
@@ -28,33 +27,51 @@ enum { NOT_FOUNDER = 3, OTHER_HOST = 3, TWINS_APART = 4 };
 
 fault_set restores_swarm(const struct world_settings *settings, fault_set swarm)
 {
-	static const uint64_t choices[16] = {BIT(SNAPSHOT), BIT(SNAPSHOT), BIT(TWIN), BIT(BACKUP),
-	                                     BIT(FLIP)};
+	static const uint64_t choices[16] = {BIT(SNAPSHOT), BIT(SNAPSHOT), BIT(TWIN),
+	                                     BIT(BACKUP),   BIT(FLIP),     BIT(MASS_RESTORE)};
 	struct prng dice;
 	dice_seed(&dice, settings->seed, DICE_RESTORES);
 	uint64_t allowed = settings->kinds != 0 ? settings->kinds & OWN_KINDS : OWN_KINDS;
 	uint64_t kind =
 	    __builtin_popcountll(allowed) == 1 ? allowed : allowed & choices[prng_below(&dice, 16)];
-	if (kind == 0 || !(swarm & BIT(FAST)) || settings->beyond ||
-	    settings->nodes < LEAST_MEMBERS || settings->nodes > RESTORES_NODES_MAX)
+	uint32_t least = kind & (BIT(TWIN) | BIT(BACKUP)) ? LEAST_MEMBERS : 2;
+	if (kind == 0 || !(swarm & BIT(FAST)) || settings->beyond || settings->nodes < least ||
+	    settings->nodes > RESTORES_NODES_MAX)
 		return swarm;
 	return (swarm | kind) & ~NOT_WITH_COPIES & ~(kind == BIT(BACKUP) ? NOT_WITH_BACKUPS : 0);
 }
 
-bool restores_draw(const struct world *w, instant from, instant until, struct fault *out)
+/* One fault for each node, so that the shrinker can remove each. Half of the runs restore all. */
+static void add_mass_restore(struct world *w, struct prng *dice, struct fault f)
+{
+	instant first = f.begin;
+	duration spread = dice_magnitude(dice, 100 * MILLISECOND, f.end - first + SECOND);
+	uint64_t nodes = prng_below(dice, 2) ? UINT64_MAX : f.group | prng_next(dice);
+	f.end += SECOND;
+	for (f.node = 0; f.node < w->count; f.node++) {
+		f.begin = first + dice_between(dice, 0, spread);
+		if (nodes >> f.node & 1)
+			faults_add(w, &f);
+	}
+}
+
+void restores_draw(struct world *w, instant from, instant until)
 {
 	struct prng dice;
 	uint64_t kind = w->faults.swarm & OWN_KINDS;
 	if (kind == 0 || until <= from)
-		return false;
+		return;
 	dice_seed(&dice, w->settings.seed ^ FAULT_SNAPSHOT, DICE_RESTORES);
-	*out = (struct fault){.kind = (enum fault_kind)__builtin_ctzll(kind)};
-	out->begin = dice_between(&dice, from, until);
-	out->end = out->begin + dice_magnitude(&dice, 200 * MILLISECOND, 200 * SECOND);
-	out->node = (uint32_t)prng_below(&dice, w->count);
-	out->group = prng_next(&dice);
-	out->strength = dice_between(&dice, 0, (out->end - out->begin) / MILLISECOND / 2);
-	return true;
+	struct fault f = {.kind = (enum fault_kind)__builtin_ctzll(kind)};
+	f.begin = dice_between(&dice, from, until);
+	f.end = f.begin + dice_magnitude(&dice, 200 * MILLISECOND, 200 * SECOND);
+	f.node = (uint32_t)prng_below(&dice, w->count);
+	f.group = prng_next(&dice);
+	f.strength = dice_between(&dice, 0, (f.end - f.begin) / MILLISECOND / 2);
+	if (f.kind == FAULT_MASS_RESTORE)
+		add_mass_restore(w, &dice, f);
+	else
+		faults_add(w, &f);
 }
 
 void restores_founding(struct world *w, uint32_t members)
@@ -104,6 +121,7 @@ static void start_copy(struct world *w, struct machine *m, duration knows_within
 	r->must_know_at = knows_within != 0 ? w->now + knows_within : 0;
 	r->began_at = w->faults.changed_at = w->now;
 	observe_disturbed(w);
+	administrator_call(w);
 	machine_start(w, m);
 }
 
@@ -119,7 +137,7 @@ void restores_snapshot(struct world *w, struct fault *f, bool begins)
 	struct machine *m = r->copied;
 	if (begins)
 		take_image(w, f, restores_the_founding(w, f));
-	if (begins || r->fault != f || !operators_may_return(m) || !copies_expendable(w, m))
+	if (begins || r->fault != f || !operators_may_return(m))
 		return;
 	/* Nobody looks for a removed founder, which cannot know by itself: docs/promises.md. */
 	if (m->index == 0 && w->people.founder_gone)
@@ -131,6 +149,34 @@ void restores_snapshot(struct world *w, struct fault *f, bool begins)
 	machine_crash(w, m);
 	observe_rolled_back(w, m);
 	start_copy(w, m, noticeable ? within : 0);
+}
+
+void restores_roll_back(struct world *w, struct machine *m)
+{
+	machine_crash(w, m);
+	disk_finish(&m->disk);
+	disk_copy(&m->copy, &m->disk);
+	m->disk_altered = true;
+	observe_rolled_back(w, m);
+	observe_disturbed(w);
+	machine_start(w, m);
+}
+
+void restores_mass(struct world *w, struct fault *f, bool begins)
+{
+	struct machine *m = &w->machines[f->node];
+	if (!operators_may_return(m))
+		return;
+	if (begins) {
+		disk_finish(&m->copy);
+		disk_copy(&m->disk, &m->copy);
+	} else if (m->copy.durable != NULL) {
+		w->copies.rollbacks++;
+		w->faults.changed_at = w->now;
+		m->guest.dead = false;
+		administrator_call(w);
+		restores_roll_back(w, m);
+	}
 }
 
 static void start_twin(struct world *w)
@@ -185,8 +231,7 @@ void restores_flip(struct world *w, struct fault *f, bool begins)
 	struct machine *m = &w->machines[f->node];
 	struct status_view status;
 	if (!begins || r->fault != NULL || w->count > RESTORES_NODES_MAX ||
-	    !operators_status(w, m, &status) || !operators_may_return(m) ||
-	    !copies_expendable(w, m))
+	    !operators_status(w, m, &status) || !operators_may_return(m))
 		return;
 	machine_crash(w, m);
 	m->disk_altered = flip_bit(&m->disk, f->group);
@@ -197,6 +242,7 @@ void restores_flip(struct world *w, struct fault *f, bool begins)
 	r->began_at = w->faults.changed_at = w->now;
 	restores_look_later(w);
 	observe_disturbed(w);
+	administrator_call(w);
 	machine_start(w, m);
 	struct now now = machine_now(w, m);
 	gossip_status(m->core, &now, &status);
@@ -210,6 +256,10 @@ void restores_flip(struct world *w, struct fault *f, bool begins)
 void restores_traced(struct world *w, const struct machine *m, const struct trace *trace)
 {
 	struct restores *r = &w->restores;
+	bool votes = trace->rule == RULE_PROMISED || trace->rule == RULE_GRANTED;
+	if (votes && m->disk_altered && faults_on(&w->faults, FAULT_MASS_RESTORE) &&
+	    !administrator_has_repaired(w, m))
+		w->observe.violations.may_fork = true;
 	if (m != r->copy)
 		return;
 	if (trace->rule == RULE_DISK_IS_OLD || trace->rule == RULE_OLD_SELF ||
@@ -222,7 +272,7 @@ void restores_traced(struct world *w, const struct machine *m, const struct trac
 		/* The master takes the twin's reports for those of the original. */
 		r->copied->guest.has_lied = true;
 	}
-	if ((trace->rule == RULE_PROMISED || trace->rule == RULE_GRANTED) && !r->knows_for_good)
+	if (votes && !r->knows_for_good)
 		w->observe.violations.may_fork = true;
 }
 
@@ -250,64 +300,6 @@ static void check_copy(struct world *w)
 	}
 }
 
-/* ---- the administrator ---- */
-
-static void remove_member(struct world *w, const struct machine *gone)
-{
-	struct command command = {
-	    .kind = COMMAND_MEMBER_REMOVE, .if_version = NO_VERSION, .subject = gone->id};
-	struct input input = {
-	    .kind = INPUT_REQUEST,
-	    .request = {OPERATORS_CLIENT + CLIENT_SETTING, &command, ADVISE_AGAIN}};
-	struct status_view status;
-	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
-		if (operators_status(w, m, &status) && status.self_master &&
-		    gossip_key(m->core, gone->id) != NULL)
-			machine_input(w, m, &input);
-	}
-}
-
-/* Without one, `node rejoin` cannot help, and docs/changes.md has the node reset. */
-static bool knows_a_running_member(const struct world *w, const struct machine *m)
-{
-	struct now now = machine_now(w, m);
-	struct member_view view;
-	for (const struct machine *peer = w->machines; peer < w->machines + w->count; peer++) {
-		if (peer != m && machine_runs(peer) &&
-		    gossip_member(m->core, &now, peer->id, &view))
-			return true;
-	}
-	return false;
-}
-
-static void advise(struct world *w, struct machine *m)
-{
-	struct restores *r = &w->restores;
-	struct now now = machine_now(w, m);
-	struct status_view status;
-	gossip_status(m->core, &now, &status);
-	bool twin_runs = machine_runs(&w->machines[w->count]);
-	if (status.standing == STANDING_ROLLED_BACK ||
-	    (status.standing == STANDING_COPY && !twin_runs)) {
-		remove_member(w, m);
-	} else if (w->now >= r->advise_at[m->index] && !twin_runs &&
-	           (status.standing == STANDING_DIVERGED ||
-	            (status.standing == STANDING_MEMBER && status.rolled_back &&
-	             knows_a_running_member(w, m)))) {
-		r->advise_at[m->index] = w->now + ADVISE_AGAIN;
-		observe_rolled_back(w, m);
-		if (status.standing == STANDING_DIVERGED)
-			w->observe.shown[m->index] = 0; /* It discards its ledger. */
-		machine_input(w, m, &(struct input){.kind = INPUT_REJOIN});
-	}
-}
-
-/* The daemon reopens its store, or systemd starts it again. */
-static bool starts_again(const struct machine *m)
-{
-	return m->state == MACHINE_DEAD && m->ended != STANDING_BLANK;
-}
-
 void restores_due(struct world *w)
 {
 	restores_look_later(w);
@@ -321,13 +313,6 @@ void restores_due(struct world *w)
 	    w->now >= f->begin + f->strength * MILLISECOND &&
 	    copies_expendable(w, w->restores.copied))
 		start_twin(w);
-	for (struct machine *m = w->machines;
-	     w->restores.copy != NULL && m <= w->machines + w->count; m++) {
-		if (starts_again(m))
-			machine_start(w, m);
-		else if (m->state == MACHINE_UP && m->index < w->count)
-			advise(w, m);
-	}
 }
 
 void restores_finish(struct restores *r)

@@ -110,13 +110,7 @@ int step_rollback(struct stage *s)
 		return -1;
 	if (!m->copy.durable)
 		return play_fail(s->text, s->line, s->error, "there is no copy of '%s'", m->name);
-	machine_crash(s->world, m);
-	disk_finish(&m->disk);
-	disk_copy(&m->copy, &m->disk);
-	m->disk_altered = true;
-	observe_rolled_back(s->world, m);
-	observe_disturbed(s->world); /* As in sweeps, this is more than the loss of a master. */
-	machine_start(s->world, m);
+	restores_roll_back(s->world, m);
 	return 0;
 }
 

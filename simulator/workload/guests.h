@@ -35,7 +35,7 @@ struct guest_watch {
 };
 
 /* As the master finds a host. */
-enum host_condition { HOST_LOST, HOST_CUT_OFF, HOST_HALF_BROKEN, HOST_SOUND };
+enum host_condition { HOST_LOST, HOST_CUT_OFF, HOST_HALF_BROKEN, HOST_CANNOT_WRITE, HOST_SOUND };
 
 /* `vm VERB NAME [--OPTION VALUE] [--FLAG]` */
 struct guest_order {

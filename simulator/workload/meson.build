@@ -1,4 +1,5 @@
 simulator_sources += files(
+  'administrator.c',
   'clients.c',
   'guest_faults.c',
   'guest_host.c',

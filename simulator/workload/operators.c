@@ -60,12 +60,17 @@ static void set(struct world *w, struct machine *m, const struct fault *f)
 	const char *const *one = all[f->group % (sizeof(all) / sizeof(all[0]))];
 	if (drawn(w, FAULT_FAST) && w->settings.guest && f->strength % 4 != 0)
 		one = ha_times[f->group % (sizeof(ha_times) / sizeof(ha_times[0]))];
+	operators_set(w, m, one[0], one[1]);
+}
+
+void operators_set(struct world *w, struct machine *m, const char *name, const char *value)
+{
 	struct status_view status;
 	if (!operators_status(w, m, &status))
 		return;
 	struct command command = {.kind = COMMAND_SETTING_PUT, .if_version = NO_VERSION};
-	command.key = (struct bytes){(const uint8_t *)one[0], strlen(one[0])};
-	command.value = (struct bytes){(const uint8_t *)one[1], strlen(one[1])};
+	command.key = (struct bytes){(const uint8_t *)name, strlen(name)};
+	command.value = (struct bytes){(const uint8_t *)value, strlen(value)};
 	struct input input = {.kind = INPUT_REQUEST};
 	input.request.client = OPERATORS_CLIENT + CLIENT_SETTING;
 	input.request.command = &command;
@@ -181,6 +186,19 @@ bool operators_new_key(struct world *w, struct machine *m)
 	m->next_waits = true;
 	world_named(w, m, node_key_id(&m->next.public_key));
 	return true;
+}
+
+void operators_reinstall(struct world *w, struct machine *m)
+{
+	enum disk_mood mood = m->disk.mood;
+	machine_crash(w, m);
+	disk_finish(&m->disk);
+	m->disk.mood = mood;
+	bool made = operators_new_key(w, m);
+	assert(made);
+	m->next_waits = false;
+	m->keys = m->next;
+	m->id = node_key_id(&m->keys.public_key);
 }
 
 static void rekey(struct world *w, struct machine *m)

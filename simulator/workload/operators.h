@@ -64,6 +64,9 @@ void operators_answered(struct world *w, const struct machine *m, uint64_t clien
 void operators_rekeyed(struct world *w, struct machine *m);
 /* A key waits beside that of `m` from now on. False: one waits already, or it had too many. */
 bool operators_new_key(struct world *w, struct machine *m);
+/* The host is off afterwards, with an empty disk and a new key. */
+void operators_reinstall(struct world *w, struct machine *m);
+void operators_set(struct world *w, struct machine *m, const char *name, const char *value);
 /* Whoever is old is upgraded; whoever is lost is seized without. */
 void operators_heal(struct world *w);
 

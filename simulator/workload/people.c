@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "gossip/cluster/turnover.h"
 #include "proto/crypto/token.h"
+#include "proto/text/text.h"
 #include "simulator/world/world.h"
 
 #define PATIENCE (10 * SECOND)
@@ -123,9 +125,18 @@ static void ask_token(struct world *w, struct errand *e)
 		.token_hash = e->hash,
 		.token_expires_wall = machine_now(w, via).wall + 24 * 3600 * SECOND,
 		.token_uses = 1,
-		.role = ROLE_NODE,
+		.role = operators_role(w, e->node),
 	};
-	ask(w, via, (uint64_t)(e - w->people.errands), &command);
+	if (e->replaces != 0)
+		again(w, e, PATIENCE); /* The daemon that is asked may die. */
+	if (e->replaces != 0 && gossip_key(via->core, e->replaces) != NULL) {
+		command.key = text_bytes(TOKEN_REPLACES);
+		command.subject = e->replaces;
+		if (w->machines[e->node].scrapped)
+			guest_declare_dead(w, via, &w->machines[e->node]);
+	}
+	if (via->state == MACHINE_UP)
+		ask(w, via, (uint64_t)(e - w->people.errands), &command);
 }
 
 void people_join(struct world *w, const struct machine *m, bool reuse)
@@ -138,6 +149,7 @@ void people_join(struct world *w, const struct machine *m, bool reuse)
 			continue;
 		*e = (struct errand){.phase = ERRAND_TOKEN, .node = m->index};
 		e->reuse = reuse;
+		e->replaces = m->scrapped ? m->id : 0;
 		ask_token(w, e);
 		return;
 	}
@@ -147,6 +159,13 @@ static void knock(struct world *w, struct errand *e)
 {
 	struct machine *m = &w->machines[e->node];
 	struct machine *via = some_member(w, e->node);
+	if (e->replaces == m->id) {
+		operators_reinstall(w, m);
+		observe_rolled_back(w, m);
+		m->guest.defined = 0;
+		m->scrapped = m->outcome_known = false;
+		machine_start(w, m);
+	}
 	if (m->wire_max && e->tries >= TRIES_OLD) {
 		m->wire_max = 0;
 		machine_kill(w, m);
@@ -165,7 +184,7 @@ static void knock(struct world *w, struct errand *e)
 	e->tries += m->disk.mood == DISK_WELL; /* else it cannot join, however often it tries */
 	struct input input = {.kind = INPUT_JOIN};
 	input.join.name = m->called;
-	input.join.role = ROLE_NODE;
+	input.join.role = operators_role(w, e->node);
 	input.join.token = e->token;
 	input.join.cluster = w->cluster;
 	input.join.token_hash = e->hash;
@@ -222,10 +241,12 @@ void people_due(struct world *w, uint64_t number)
 		ask_token(w, e);
 		return;
 	case ERRAND_JOIN:
-		if (!m->outcome_known || !m->outcome_done) {
+		if (!m->outcome_known || !m->outcome_done || e->replaces == m->id) {
 			knock(w, e);
 			return;
 		}
+		if (e->replaces != 0)
+			sometimes_met(&w->observe.sometimes, SOMETIMES_REPLACED);
 		w->people.joined++;
 		w->people.joined_mixed += operators_versions(w) > 1;
 		reuse(w, e);

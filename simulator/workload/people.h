@@ -30,6 +30,7 @@ struct errand {
 	uint32_t via;  /* asked for the token, and last for the way in */
 	uint32_t tries;
 	bool reuse;
+	node_id replaces; /* the member whose place the newcomer takes; 0: none */
 	uint64_t token;
 	struct hash hash;
 };
@@ -47,7 +48,10 @@ struct people {
 /* How many of the machines found the cluster; the others are there to join it later. */
 uint32_t people_founders(struct world *w);
 
-/* Somebody gets a token and joins `m`, which may be NULL. `reuse`: another tries the used token. */
+/*
+ * Somebody gets a token and joins `m`, which may be NULL. `reuse`: another tries the used token.
+ * A scrapped host is declared dead and reinstalled first, and gets its token from `node replace`.
+ */
 void people_join(struct world *w, const struct machine *m, bool reuse);
 void people_act(struct world *w, const struct fault *f);
 

@@ -14,7 +14,7 @@
 enum dice_stream { DICE_FAST = 25,
                    DICE_WORLD = 1, DICE_FAULTS = 2, DICE_CLIENTS = 3, DICE_PEOPLE = 4, DICE_LOCKS = 26,
                    DICE_INSIDERS = 5, DICE_MACHINE = 6, DICE_OPERATIONS = 7, DICE_TORN = 8, DICE_LIMITS = 12,
-                   DICE_RELAY = 13, DICE_LARGE = 27, DICE_HA = 41, DICE_RESTORES = 45 };
+                   DICE_RELAY = 13, DICE_LARGE = 27, DICE_HA = 41, DICE_RESTORES = 45, DICE_HOSTS = 51 };
 
 /* splitmix64 (Vigna), the seeding that xoshiro's authors recommend. */
 static inline uint64_t dice_split(uint64_t *state)

@@ -42,7 +42,8 @@ static void settings_of(struct world *w, const struct machine *m, struct gossip_
 		.seal = SEAL_QUICK,
 		.early_replies_off = w->settings.faults && !w->settings.companions,
 		.copy_check = w->settings.companions, /* Stored runs predate both. */
-		.host.hardware = faults_on(&w->faults, FAULT_TWIN) ? m->hardware : 0,
+		.host.hardware = faults_on(&w->faults, FAULT_TWIN) || faults_on(&w->faults, FAULT_HARDWARE) ? m->hardware : 0,
+		.host.boot = faults_on(&w->faults, FAULT_HARDWARE) ? m->boot : 0,
 		.keys = m->keys,
 		.next = m->next_waits ? node_key_id(&m->next.public_key) : 0,
 		.wire_max = m->wire_max,
@@ -92,6 +93,7 @@ void machine_init(struct world *w, struct machine *m, uint32_t index)
 		seed[i] = (uint8_t)prng_next(&w->dice);
 	m->index = index;
 	m->hardware = index + 1;
+	m->boot = 1;
 	m->timer_at = NEVER;
 	m->foreign = index > w->count;
 	name_machine(m, w->count + 1);
@@ -321,6 +323,7 @@ void machine_crash(struct world *w, struct machine *m)
 		return;
 	disk_crash(&m->disk, &m->dice);
 	guest_crashed(m);
+	m->boot++;
 	end(w, m, MACHINE_DOWN);
 }
 
@@ -351,7 +354,7 @@ void machine_stopped(struct world *w, struct machine *m, enum standing standing)
 		w->operators.seizing.superseded |= (uint64_t)1 << m->index % 64;
 	if (standing == STANDING_REKEYED)
 		operators_rekeyed(w, m);
-	if (standing == STANDING_RESTARTING && !w->restores.copy) /* After a restore, restores.c starts it. */
+	if (standing == STANDING_RESTARTING && !w->administrator.called) /* Otherwise administrator.c starts it. */
 		machine_start(w, m);
 	if (standing == STANDING_STOPPED && observe_is_healed(w))
 		machine_start(w, m); /* it was asked to stop before that, and had something to finish */

@@ -51,11 +51,13 @@ struct machine {
 	char called[NAME_MAX_SIZE + 1]; /* as a member: two clusters may use the same names */
 	struct node_keys keys;
 	uint64_t hardware; /* stands for its DMI UUID */
+	uint64_t boot;     /* stands for its boot ID */
+	uint64_t hardware_boot; /* the boot in which `hardware` first changed; 0: it never did */
 	struct address address; /* in the first network */
 	struct prng dice; /* its own: what befalls others rolls nothing anew here */
 	struct clock clocks[CLOCK_NAMES];
 	struct disk disk;
-	struct disk copy;  /* made by a play */
+	struct disk copy;  /* made by a play, or for a mass restore */
 	bool disk_altered; /* It was restored or damaged at some time. */
 
 	enum machine_state state;

@@ -160,6 +160,8 @@ static void dispatch(struct world *w, struct event *event)
 			seizing_due(w);
 		else if (event->number == RESTORES_DUE)
 			restores_due(w);
+		else if (event->number == ADMINISTRATOR_DUE)
+			administrator_due(w);
 		else
 			people_due(w, event->number);
 		break;

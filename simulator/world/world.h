@@ -7,6 +7,7 @@
 #ifndef ESSAIM_WORLD_H
 #define ESSAIM_WORLD_H
 
+#include "simulator/workload/administrator.h"
 #include "simulator/workload/clients.h"
 #include "simulator/faults/backups.h"
 #include "simulator/faults/copies.h"
@@ -85,6 +86,7 @@ struct world {
 	struct clients clients;
 	struct people people;
 	struct operators operators;
+	struct administrator administrator;
 	struct operations operations;
 	struct mirrors mirrors;
 	struct insiders insiders;
