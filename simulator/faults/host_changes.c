@@ -41,6 +41,8 @@ static void draw(struct world *w, struct prng *dice, enum fault_kind kind, insta
 	uint32_t node = (uint32_t)prng_below(dice, w->count);
 	duration lasts = dice_between(dice, 30 * SECOND, 80 * SECOND);
 	lasts *= kind == FAULT_STAYS_FULL ? 4 : kind != FAULT_HARDWARE;
+	if (kind == FAULT_STAYS_FULL && prng_below(dice, 3) == 0)
+		at = w->now; /* The cluster then knows of it when the first host dies. */
 	struct fault f = {.begin = at, .kind = kind, .group = prng_next(dice)};
 	for (f.node = 0; f.node < w->count; f.node++) {
 		f.end = at + lasts + dice_between(dice, 0, 10 * SECOND);
