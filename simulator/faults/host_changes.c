@@ -42,7 +42,7 @@ static void draw(struct world *w, struct prng *dice, enum fault_kind kind, insta
 	duration lasts = dice_between(dice, 30 * SECOND, 80 * SECOND);
 	lasts *= kind == FAULT_STAYS_FULL ? 4 : kind != FAULT_HARDWARE;
 	if (kind == FAULT_STAYS_FULL && prng_below(dice, 3) == 0)
-		at = w->now; /* The cluster then knows of it when the first host dies. */
+		at = w->now + 1; /* The cluster then knows of it when the first host dies. */
 	struct fault f = {.begin = at, .kind = kind, .group = prng_next(dice)};
 	for (f.node = 0; f.node < w->count; f.node++) {
 		f.end = at + lasts + dice_between(dice, 0, 10 * SECOND);
@@ -54,6 +54,7 @@ static void draw(struct world *w, struct prng *dice, enum fault_kind kind, insta
 void host_changes_draw(struct world *w, instant from, instant until)
 {
 	struct prng dice;
+	from++; /* A replayed list has no fault at the instant at which the founding ends. */
 	dice_seed(&dice, ~w->settings.seed, DICE_HOSTS);
 	if (faults_on(&w->faults, FAULT_FORGET))
 		faults_add(w, &(struct fault){
@@ -100,8 +101,10 @@ void host_changes_set_forget_after(struct world *w)
 {
 	char value[16];
 	say(value, sizeof value, "%ds", FORGET_AFTER_S);
-	for (uint32_t i = 0; i < w->count; i++)
+	for (uint32_t i = 0; i < w->count; i++) {
 		operators_set(w, &w->machines[i], "forget-after", value);
+		operators_set(w, &w->machines[i], "voters", "3"); /* Voters are never forgotten. */
+	}
 }
 
 void host_changes_replace(struct world *w, struct fault *f, bool begins)
