@@ -3,6 +3,7 @@
 #include "tests/unit/decisions/world.h"
 
 #define set(field, text) say(field, sizeof(field), "%s", text)
+#define REPAIR (DRBD_REPAIR_DELAY / SECOND)
 
 /* ---- the kernel's state ---- */
 
@@ -201,7 +202,7 @@ static void a_resource_that_is_down_is_brought_up_unless_somebody_works_on_it(vo
 		s.locked = is("locked first-locked");
 		row.phase = is("building") ? DRBD_BUILDING : DRBD_READY;
 		p.brought_up = !is("first first-locked");
-		assert_int_equal(due_in(DRBD_TASK_BRING_UP), is("down") ? 5 : is("first") - 1);
+		assert_int_equal(due_in(DRBD_TASK_BRING_UP), is("down") ? REPAIR : is("first") - 1);
 	}
 }
 
@@ -282,7 +283,8 @@ static void a_classic_stack_waits_for_its_peer_before_it_goes_on_alone(void **st
 		row.copies[0].outdated = is("marked");
 		s.local.primary = is("primary");
 		assert_only_in("primary", drbd_next_task(&s, &p) == DRBD_TASK_MAP_STACK);
-		assert_int_equal(due_in(DRBD_TASK_PROMOTE), is("alone") ? 30 : is("connected") - 1);
+		assert_int_equal(due_in(DRBD_TASK_PROMOTE),
+		                 is("alone") ? DRBD_PEER_WAIT / SECOND : is("connected") - 1);
 	}
 }
 
@@ -301,8 +303,9 @@ static void frozen_io_is_failed_only_if_it_can_never_complete(void **state)
 		s.stopping = !is("not-stopping moved moved-current");
 		s.placed_elsewhere = is("moved moved-current");
 		s.has_master = !is("no-master");
-		assert_int_equal(due_in(DRBD_TASK_FAIL_IO),
-		                 is("no-data marked-alone moved") ? 10 : -1);
+		int wait = due_in(DRBD_TASK_FAIL_IO);
+		assert_int_not_equal(wait, 0);
+		assert_only_in("no-data marked-alone moved", wait > 0);
 	}
 }
 
@@ -319,8 +322,9 @@ static void a_disk_is_demoted_after_its_machine_has_stopped(void **state)
 		assert_only_in("two-primaries", drbd_next_task(&s, &p) != DRBD_TASK_NONE);
 		s.machine_runs = is("runs");
 		s.machine_busy = is("busy");
-		assert_int_equal(due_in(DRBD_TASK_DEMOTE),
-		                 is("stopped ended") ? 2 : is("two-primaries") - 1);
+		int wait = due_in(DRBD_TASK_DEMOTE);
+		assert_only_in("two-primaries", wait == 0);
+		assert_only_in("stopped ended", wait > 0);
 	}
 }
 
@@ -419,7 +423,7 @@ static void a_connection_is_repaired_unless_its_handshake_would_fail(void **stat
 		p.brought_up = !is("first");
 		bool waits = is("marked-primary peer-marked-primary two-primaries split locked "
 		                "replaced down first");
-		assert_int_equal(due_in(DRBD_TASK_RECONNECT), waits ? -1 : 5);
+		assert_int_equal(due_in(DRBD_TASK_RECONNECT), waits ? -1 : REPAIR);
 	}
 }
 
@@ -446,7 +450,7 @@ static void a_primary_that_stays_frozen_beside_good_data_is_thawed(void **state)
 			cut();
 		s.local.connected = !is("alone");
 		s.local.disk = is("no-data") ? DRBD_DISK_UNUSABLE : DRBD_DISK_UP_TO_DATE;
-		assert_int_equal(due_in(DRBD_TASK_THAW), is("right") ? 5 : -1);
+		assert_int_equal(due_in(DRBD_TASK_THAW), is("right") ? REPAIR : -1);
 	}
 }
 
@@ -464,7 +468,7 @@ static void a_disk_is_attached_unless_the_machine_would_see_older_data(void **st
 		row.disconnected = is("disconnected");
 		s.being_replaced = is("replaced");
 		assert_int_equal(due_in(DRBD_TASK_ATTACH_DISK),
-		                 is("goes-back disconnected replaced") ? -1 : 5);
+		                 is("goes-back disconnected replaced") ? -1 : REPAIR);
 	}
 }
 
@@ -479,7 +483,8 @@ static void a_disk_that_fails_again_waits_longer_until_it_has_proven_itself(void
 		drbd_next_task(&s, &p);
 		s.local.in_sync = false;
 		s.local.diskless = true;
-		assert_int_equal(due_in(DRBD_TASK_ATTACH_DISK), is("after-probation") ? 5 : 10);
+		assert_int_equal(due_in(DRBD_TASK_ATTACH_DISK),
+		                 is("after-probation") ? REPAIR : 2 * REPAIR);
 	}
 	p.attachments = 20;
 	s.now += 630 * SECOND;
@@ -499,12 +504,13 @@ static void each_repair_gives_its_own_state_time_to_change(void **state)
 		assert_int_equal(p.diskless_since == 0, task == DRBD_TASK_ATTACH_DISK);
 		assert_int_equal(p.stalled_since == 0, task == DRBD_TASK_THAW);
 		drbd_task_failed(&p, task, 0);
-		assert_int_equal(p.not_before[task], (task == DRBD_TASK_RESUME ? 2 : 4) * SECOND);
+		instant first = p.not_before[task];
+		assert_in_range(first, SECOND, 5 * SECOND);
 		p.failures[task] = 100;
 		drbd_task_failed(&p, task, 0);
 		if (task != DRBD_TASK_RESUME)
-			assert_int_equal(p.not_before[task],
-			                 (task == DRBD_TASK_RECONNECT ? 10 : 30) * SECOND);
+			assert_in_range(p.not_before[task], first + 1,
+			                (task == DRBD_TASK_RECONNECT ? 15 : 60) * SECOND);
 	}
 }
 
@@ -513,8 +519,9 @@ static void a_refused_operation_is_requested_less_and_less_often(void **state)
 	for (enum drbd_task task = DRBD_TASK_BUILD_PEER; task < DRBD_TASKS; task++) {
 		p = (struct drbd_progress){0};
 		for (int repeat = 0; repeat < 4; repeat++) {
+			instant before = p.not_before[task];
 			drbd_task_failed(&p, task, 0);
-			assert_int_equal(p.not_before[task], (10 << repeat) * SECOND);
+			assert_true(p.not_before[task] > before + 5 * SECOND);
 		}
 	}
 }

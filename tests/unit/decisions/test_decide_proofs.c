@@ -42,11 +42,11 @@ static void only_a_host_that_nobody_hears_is_declared_dead(void **state)
 		b->state = is("unheard just-started") ? REACHABILITY_UNKNOWN : UNREACHABLE;
 		if (is("answers suspect"))
 			b->state = is("answers") ? REACHABLE : SUSPECT;
-		b->since = is("just-started fresh-verdict") ? 29 * SECOND : 60 * SECOND;
+		b->since = is("just-started fresh-verdict") ? 10 * SECOND : 60 * SECOND;
 		set_fact(B, FACT_KEY_USAGE, text_bytes("x"));
 		if (is("others-hear last-words"))
 			set_fact(B, FACT_KEY_CLOCK, text_bytes("x"))->age =
-			    (is("last-words") ? 55 : 54) * SECOND;
+			    (is("last-words") ? 58 : 45) * SECOND;
 		for (int i = 0; i < 3 && is("no-facts"); i++)
 			set_fact(B, (const char *[]){FACT_KEY_USAGE, FACT_KEY_HOST, FACT_KEY_VM}[i],
 			         (struct bytes){0})
@@ -282,7 +282,7 @@ static void an_operation_stops_waiting_for_a_node_that_cannot_run_the_machine(vo
 		if (is("undefined"))
 			store_row(REGISTRY_MACHINE, text_bytes("web"), (struct bytes){0});
 		struct step_context *c = context();
-		c->unanswered = (is("home-mute other-mute other-mute-unarmed") ? 15 : 14) * SECOND;
+		c->unanswered = (is("home-mute other-mute other-mute-unarmed") ? 30 : 5) * SECOND;
 		assert_only_in("home-waited other-mute other-dead",
 		               vm_silence(c, node, &why) == SILENCE_FAIL);
 		assert_only_in("home-waited other-mute other-dead",
