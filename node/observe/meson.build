@@ -21,4 +21,5 @@ node_sources += files(
   'split_events.c',
   'vms_own.c',
   'usage_history.c',
+  'usage_update.c',
 )

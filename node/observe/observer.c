@@ -11,6 +11,7 @@
 #include "node/observe/observe_clock.h"
 #include "node/observe/observe_host.h"
 #include "node/observe/observe_peers.h"
+#include "node/observe/usage_update.h"
 #include "node/rounds.h"
 #include "node/store/store.h"
 
@@ -36,7 +37,7 @@ struct observer {
 	bool introduced;
 	uint32_t seconds; /* as a member */
 	struct usage_fact usage; /* as last observed */
-	struct usage_fact usage_told;
+	struct usage_update update;
 	uint32_t usage_told_at;
 	struct worst lag, store;
 	struct clock_watch watch;
@@ -101,27 +102,6 @@ static uint32_t worst_of(struct worst *w, uint32_t seconds, duration latest)
 	return w->ms;
 }
 
-static bool far(uint32_t a, uint32_t b, uint32_t step)
-{
-	return a > b ? a - b > step : b - a > step;
-}
-
-/* Of what goes by 1, 2, 5, 10: by two steps or more, the first of them at `least`. */
-static bool grown(uint32_t a, uint32_t b, uint32_t least)
-{
-	uint32_t less = a < b ? a : b, more = a < b ? b : a;
-	return (uint64_t)more * 2 > (uint64_t)(less > least ? less : least) * 5;
-}
-
-/* By more than one step: whose memory lies between two of them would tell of it for ever. */
-static bool usage_moved(const struct usage_fact *told, const struct usage_fact *now)
-{
-	return told->unknown != now->unknown || far(told->memory_percent, now->memory_percent, 5) ||
-	       far(told->root_percent, now->root_percent, 5) || far(told->data_percent, now->data_percent, 5) ||
-	       far(told->rss_mib, now->rss_mib, 8) || grown(told->load_percent, now->load_percent, 25) ||
-	       grown(told->lag_ms, now->lag_ms, 200) || grown(told->store_ms, now->store_ms, 200);
-}
-
 static void look_at_usage(struct observer *o)
 {
 	struct usage_fact usage;
@@ -146,11 +126,11 @@ static void say_usage(struct observer *o, uint32_t members)
 {
 	uint8_t value[FACT_VALUE_ROOM];
 	look_at_usage(o);
-	bool lasts = minor_update_due(o, o->usage_told_at, members);
-	bool same = memcmp(&o->usage, &o->usage_told, sizeof o->usage) == 0;
-	if (o->usage_seen && (same || (!lasts && !usage_moved(&o->usage_told, &o->usage))))
+	bool due = usage_update_due(&o->update, &o->usage, o->seconds, minor_update_due(o, o->usage_told_at, members));
+	bool same = memcmp(&o->usage, &o->update.published, sizeof o->usage) == 0;
+	if (o->usage_seen && (same || (!due && members > OBSERVER_FEW)))
 		return;
-	o->usage_told = o->usage;
+	o->update = (struct usage_update){.published = o->usage};
 	o->usage_told_at = o->seconds;
 	publish(o->body, FACT_KEY_USAGE, value, usage_fact_encode(&o->usage, value, sizeof value));
 }

@@ -3,7 +3,7 @@
  *
  *   version  once
  *   host     once: what machine this is
- *   usage    looked at every 30 s, told when it changed by a step that anybody would care about
+ *   usage    looked at every 30 s, told when it changed by a step; above OBSERVER_FEW, see usage_update.h
  *   time     looked at every 5 s: how well the clock is kept, and by how much the others' differ
  *
  * Invariants
