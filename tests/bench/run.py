@@ -22,7 +22,7 @@ from web_upload import web_upload  # noqa: E402
 from drbd_bench import drbd  # noqa: E402
 from idle_traffic import idle_traffic  # noqa: E402
 from predictions import check  # noqa: E402
-from peers.compare import compare  # noqa: E402
+from peers.compare import compare, compare_idle  # noqa: E402
 from scripting import handlers, locks  # noqa: E402
 from scripting_reads import checks, prefix  # noqa: E402
 from stability import stability  # noqa: E402
@@ -280,6 +280,7 @@ WORD_ONLY["web_upload"] = web_upload  # It writes 5 GiB.
 WORD_ONLY["backup"] = backup  # It writes 13 GiB.
 WORD_ONLY["backup_thin"] = backup_thin
 WORD_ONLY["idle_traffic"] = idle_traffic
+WORD_ONLY["peers_idle"] = lambda: compare_idle(pick(3, 60))
 
 
 def peers():

@@ -39,6 +39,11 @@ class Comparison:
     def note(self, table, row, system, value):
         self.results[table, row.format(n=len(system.machines))][system.name].append(value)
 
+    def report(self):
+        for (table, row), systems in self.results.items():
+            for name, values in systems.items():
+                figure(name, LARGE if str(LARGE) in row else 3, "", f"{table}: {row}", values)
+
     def mute_name_server(self):
         """Every system gets a name server that never answers."""
         i = next(self.free)
@@ -133,10 +138,20 @@ def compare(client, rounds, write):
         try:
             comparison.run(client)
         finally:
-            for (table, row), systems in comparison.results.items():
-                for name, values in systems.items():
-                    figure(name, LARGE if str(LARGE) in row else 3, "", f"{table}: {row}", values)
+            comparison.report()
     sections = publish.sections(comparison.results, load)
     talk("\n\n".join(sections.values()))
     if write:
         publish.write(sections, comparison.results)
+
+
+def compare_idle(rounds):
+    """Only the idle cost of the large clusters."""
+    with contextlib.ExitStack() as stack:
+        comparison = Comparison(stack, rounds)
+        comparison.mute_name_server()
+        large = [comparison.add(Serf, "serf", LARGE), comparison.add(Essaim, "essaim", LARGE)]
+        time.sleep(SETTLE_S)
+        comparison.idle(large)
+    comparison.report()
+    talk(publish.table(comparison.results, "idle"))
