@@ -1,7 +1,8 @@
 # Rows in the format of ../meson.build. The world replaces the protocol core, so gossip is not linked with it.
-world_fixture = declare_dependency(link_with: static_library('world_fixture', 'world.c', 'daemon.c',
+world_fixture = declare_dependency(link_with: static_library('world_fixture', 'world.c', 'daemon.c', 'invariants.c', 'seeds.c',
   c_args: strict, build_by_default: false, dependencies: cmocka))
-foreach name : ['access', 'copies', 'coupling', 'drbd', 'guard', 'migration', 'placement', 'proofs', 'protection', 'restart', 'start']
+foreach name : ['access', 'copies', 'coupling', 'drbd', 'failover', 'guard', 'host', 'migration', 'placement',
+  'proofs', 'protection', 'restart', 'start']
   unit_tests += {'decide_' + name: {'sources': files('test_decide_' + name + '.c'),
     'deps': [world_fixture, coupling, actions]}}
 endforeach

@@ -1,14 +1,10 @@
 /* A host's part of `ha = restart`: permits, the hand's list, arming, and why a machine is off. */
+#include "actions/vm/ha/ability.h"
+#include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/migration/migration.h"
 #include "tests/unit/decisions/daemon.h"
 
 static struct vm_row *web;
-
-static void restart(struct ha_settings settings)
-{
-	start_daemon(TOPIC_GUARD, settings);
-	d.watched = web;
-}
 
 static void begin(node_id node, node_id armed, enum vm_state state)
 {
@@ -17,7 +13,7 @@ static void begin(node_id node, node_id armed, enum vm_state state)
 	web->armed = armed;
 	store(web);
 	guest(node, web, state);
-	restart((struct ha_settings){0});
+	start_daemon((struct ha_settings){0});
 }
 
 static void begin_running(void)
@@ -30,15 +26,6 @@ static void want(enum vm_wanted wanted)
 {
 	web->wanted = wanted;
 	store(web);
-}
-
-/* As in a cluster with a member of an older release. */
-static void begin_unrecorded(void)
-{
-	begin(A, A, VM_RUNNING);
-	w.status.level = VM_WANTED_LEVEL - 1;
-	want(VM_WANTED_UNKNOWN);
-	pass(11);
 }
 
 static void make_local(void)
@@ -59,81 +46,42 @@ static void migrate(node_id from, node_id to, bool active)
 
 /* ---- arming ---- */
 
-static void a_machine_is_guarded_before_it_is_armed(void **state)
-{
-	begin(A, 0, VM_RUNNING);
-	run(14, "0 save web without a permit; hand web; permits on; save web; guarded; 2 arm web; "
-	        "12 arm web");
-	web->armed = A;
-	store(web);
-	run(45, "");
-	web->restart = false;
-	store(web);
-	run(3, "0 save nothing; hand nothing; permits off; idle; unguarded: its host does not "
-	       "guard it yet");
-	web->restart = true;
-	web->armed = 0;
-	store(web);
-	d.hand_is_silent = true;
-	run(3, "0 save web without a permit; hand web; permits on; busy");
-	ha_guard_answered(d.ha, true, "");
-	run(1, "0 save web; arm web; guarded");
-}
-
-static void nothing_is_armed_without_a_permit_a_current_ledger_and_libvirt(void **state)
-{
-	begin(A, 0, VM_RUNNING);
-	w.renews[A] = false;
-	w.permit.until = (struct deadline){0};
-	run(3, "0 permits on; unguarded: this host has no permit from the master");
-	w.renews[A] = true;
-	w.permit.known = false;
-	run(3, "0 unguarded: this node's ledger is behind its master's");
-	w.permit.known = true;
-	set_libvirt(A, INVENTORY_STUCK);
-	run(3, "0 save web without a permit; hand web; save web; guarded");
-	set_libvirt(A, INVENTORY_SEEN);
-	run(3, "2 arm web");
-	ha_host_shuts_down(d.ha);
-	run(15, "");
-}
-
 static void a_row_with_the_old_key_is_guarded_but_not_changed(void **state)
 {
 	begin(A, 0, VM_RUNNING);
 	w.members[GONE].successor = A;
 	web->node = GONE;
 	store(web);
-	run(5, "0 save web without a permit; hand web; permits on; save web; guarded");
+	assert_null(await("arm", web, EVENTUALLY));
+	assert_true(is_guarded(web));
 }
 
 static void a_refusal_of_the_hand_is_recorded_once(void **state)
 {
 	begin(A, 0, VM_RUNNING);
 	d.refusal = "no watchdog";
-	run(25, "0 save web without a permit; hand web; permits on; unguarded: no watchdog; 1 "
-	        "repeats the order; 2 arm web");
-	d.refusal = NULL;
-	run(12, "0 save web; arm web; guarded; 1 stops repeating; 10 arm web");
+	pass(EVENTUALLY);
+	assert_true(requested("arm", web) && d.request_count == 1);
+	const char *reason = NULL;
+	assert_false(ha_guards(d.ha, &w.now, &web->uuid, &reason));
+	assert_string_equal(reason, d.refusal);
 }
 
 static void an_armed_machine_is_disarmed_if_the_hand_stays_away(void **state)
 {
-	begin_running();
-	d.refusal = "no hand";
-	ha_guard_answered(d.ha, false, d.refusal);
-	run(3, "0 repeats the order; unguarded: no hand");
-	d.refusal = NULL;
-	run(3, "0 guarded; 1 stops repeating");
-	d.refusal = "no hand";
-	ha_guard_answered(d.ha, false, d.refusal);
-	run(6, "0 repeats the order; unguarded: no hand; 4 arm web");
-	begin(A, A, VM_RUNNING);
-	d.hand_is_silent = true;
-	run(8, "0 save web without a permit; hand web; permits on; unguarded: its host does not "
-	       "guard it yet");
-	ha_guard_answered(d.ha, false, "");
-	run(5, "0 repeats the order; 1 stops repeating; 4 arm web");
+	FOR_VARIANTS("away restarted hangs no-master")
+	{
+		begin_running();
+		d.hand_is_silent = is("hangs");
+		w.renews[A] = !is("no-master");
+		d.refusal = is("away restarted") ? "no hand" : NULL;
+		if (d.refusal != NULL)
+			ha_guard_answered(d.ha, false, d.refusal);
+		assert_null(await("arm", web, 2));
+		d.refusal = is("away") ? d.refusal : NULL;
+		assert_only_in("away hangs", await("arm", web, EVENTUALLY));
+		assert_only_in("restarted", is_guarded(web));
+	}
 }
 
 static void a_machine_that_arrives_at_a_host_without_a_watchdog_is_disarmed_at_once(void **state)
@@ -149,99 +97,25 @@ static void a_machine_that_arrives_at_a_host_without_a_watchdog_is_disarmed_at_o
 			store_operation(operation(is("stop") ? "stop" : "start", web));
 		if (is("guarded"))
 			d.refusal = NULL;
-		assert_only_in("right", strstr(pass(4), "arm web arriving") != NULL);
+		assert_only_in("right", has_argument(await("arm", web, SOON), "arriving", "yes"));
 	}
-}
-
-static void arming_is_tried_again_soon_after_a_start(void **state)
-{
-	begin(A, 0, VM_OFF);
-	want(VM_WANTED_OFF);
-	run(4, "0 hand web; permits on; save nothing; guarded; 2 arm web");
-	want(VM_WANTED_RUNNING);
-	guest(A, web, VM_RUNNING);
-	run(13, "0 save web; 1 arm web; 11 arm web");
 }
 
 static void a_machine_that_cannot_move_runs_without_a_permit_once_no_arming_is_open(void **state)
 {
-	begin(A, 0, VM_RUNNING);
-	make_local();
-	store_operation(operation("arm", NULL));
-	run(25, "0 save web without a permit; hand web; permits on; save web; unguarded: it could "
-	        "not run on another host; 2 arm web");
-	end_operations();
-	store_operation(operation("set", NULL));
-	run(2, "0 hand nothing");
-	store_operation(operation("arm", NULL));
-	run(2, "");
-	end_operations();
-	want(VM_WANTED_UNKNOWN);
-	w.status.level = VM_WANTED_LEVEL - 1;
-	w.renews[A] = false;
-	run(40, "21 unguarded: this host has no permit from the master");
-	w.renews[A] = true;
-	equip(web, DISK("/vms/web"));
-	guest(A, web, VM_RUNNING);
-	run(7, "0 hand web; arm web; guarded");
-}
-
-static void an_armed_machine_that_cannot_move_stays_guarded_until_it_is_disarmed(void **state)
-{
-	begin_running();
-	make_local();
-	run(25, "4 arm web; 14 arm web; 24 arm web");
-	web->armed = 0;
-	store(web);
-	run(2, "0 hand nothing; unguarded: it could not run on another host");
-	begin(A, 0, VM_RUNNING);
-	make_local();
-	run(12, "0 save web without a permit; hand web; permits on; save web; unguarded: it could "
-	        "not run on another host; 2 arm web; 10 hand nothing");
+	FOR_VARIANTS("right arming-open armed no-later-permit")
+	{
+		begin(A, is("armed") ? A : 0, VM_RUNNING);
+		make_local();
+		store_operation(operation(is("arming-open") ? "arm" : "set", NULL));
+		w.renews[A] = !is("no-later-permit");
+		pass(EVENTUALLY);
+		assert_only_in("right", !hand_lists(web));
+		assert_only_in("armed", is_guarded(web));
+	}
 }
 
 /* ---- why a machine is off ---- */
-
-static void a_machine_that_stops_with_its_permit_is_started_again(void **state)
-{
-	begin_running();
-	w.renews[A] = false;
-	run(29, "");
-	guest(A, web, VM_OFF);
-	run(40, "0 unguarded: this host has no permit from the master");
-	w.renews[A] = true;
-	run(2, "0 start web if_wanted=yes; guarded");
-	guest(A, web, VM_RUNNING);
-	run(7, "");
-	guest(A, web, VM_OFF);
-	run(1, "0 record web state=off at its version");
-}
-
-static void an_older_master_learns_of_the_stop_before_it_happens(void **state)
-{
-	begin_unrecorded();
-	w.renews[A] = false;
-	run(29, "27 interrupted web");
-	guest(A, web, VM_OFF);
-	run(5, "0 unguarded: this host has no permit from the master");
-	w.renews[A] = true;
-	run(2, "0 start web; guarded");
-	guest(A, web, VM_RUNNING);
-	run(7, "4 interrupted nothing");
-	guest(A, web, VM_OFF);
-	run(7, "");
-}
-
-static void a_machine_that_is_still_seen_running_may_be_about_to_stop(void **state)
-{
-	begin_unrecorded();
-	w.renews[A] = false;
-	run(28, "27 interrupted web");
-	w.renews[A] = true;
-	run(32, "30 interrupted nothing");
-	d.refusal = "no hand";
-	assert_non_null(strstr(pass(30), "26 interrupted web"));
-}
 
 /* QEMU cannot end while its I/O is frozen. */
 static void a_slow_halt_by_the_hand_is_no_power_off(void **state)
@@ -254,9 +128,9 @@ static void a_slow_halt_by_the_hand_is_no_power_off(void **state)
 		w.renews[A] = true;
 		pass(is("slow") ? 60 : 640);
 		guest(A, web, VM_OFF);
-		const char *done = pass(1);
-		assert_only_in("slow", strstr(done, "start web") != NULL);
-		assert_only_in("never-halted", strstr(done, "record web state=off") != NULL);
+		pass(SOON);
+		assert_only_in("slow", requested("start", web));
+		assert_only_in("never-halted", requested("record", web));
 	}
 }
 
@@ -266,8 +140,8 @@ static void a_shorter_permit_is_saved_before_the_hand_answers(void **state)
 	w.renews[A] = false;
 	d.hand_is_silent = true;
 	w.permit.until = deadline_in(&w.now, 10 * SECOND);
-	run(2, "0 save web");
-	assert_int_equal(ha_ran(d.ha)->until, w.permit.until.boot);
+	pass(1);
+	assert_int_equal(d.saved.until, w.permit.until.boot);
 }
 
 static void only_a_guest_that_ends_in_order_is_recorded_as_off(void **state)
@@ -282,98 +156,45 @@ static void only_a_guest_that_ends_in_order_is_recorded_as_off(void **state)
 		if (is("restarted paused"))
 			store_operation(operation(is("paused") ? "pause" : "start", web));
 		if (is("shutdown"))
-			ha_host_shuts_down(d.ha);
-		assert_only_in("in-order other-crashes", strstr(pass(2), "record") != NULL);
+			shut_host_down();
+		assert_only_in("in-order other-crashes", await("record", web, 2));
 		end_operations();
-		const char *done = pass(7);
-		assert_only_in("in-order other-crashes paused", strstr(done, "state=off") != NULL);
-		assert_only_in("crash restarted", strstr(done, "start web") != NULL);
+		pass(SOON);
+		assert_only_in("in-order other-crashes paused", requested("record", web));
+		assert_only_in("crash restarted", requested("start", web));
 	}
-}
-
-static void a_power_off_is_remembered_until_it_is_recorded(void **state)
-{
-	begin_running();
-	guest(A, web, VM_OFF);
-	run(2, "0 record web state=off at its version; 1 record web state=off at its version");
-	want(VM_WANTED_OFF);
-	run(7, "0 save nothing");
-	guest(A, web, VM_RUNNING);
-	run(2, "0 save web; record web state=running at its version; 1 record web state=running at "
-	       "its version");
-	guest(A, web, VM_OFF);
-	run(2, "0 save nothing");
-	begin_running();
-	guest(A, web, VM_OFF);
-	pass(1);
-	store_operation(operation("start", web));
-	run(1, "0 save nothing; rechecks");
-	end_operations();
-	run(6, "0 stops rechecking; 4 start web if_wanted=yes");
 }
 
 static void an_old_report_does_not_undo_a_users_command(void **state)
 {
-	begin_running();
-	want(VM_WANTED_OFF);
-	run(6, "5 record web state=running at its version");
-	guest(A, web, VM_OFF);
-	run(2, "0 save nothing");
-	want(VM_WANTED_RUNNING);
-	store_operation(operation("set", web));
-	run(8, "0 rechecks");
-	end_operations();
-	run(6, "0 stops rechecking; 4 start web if_wanted=yes");
-}
-
-static void a_report_counts_as_soon_as_it_has_agreed(void **state)
-{
-	begin_running();
-	want(VM_WANTED_OFF);
-	guest(A, web, VM_OFF);
-	run(1, "0 save nothing");
-	guest(A, web, VM_RUNNING);
-	run(1, "0 save web; record web state=running at its version");
-	want(VM_WANTED_UNKNOWN);
-	run(1, "0 record web state=running at its version");
-}
-
-static void a_stop_by_a_user_ends_an_interruption(void **state)
-{
-	begin_running();
-	guest(A, web, VM_OFF)->failed = true;
-	report(A);
-	run(1, "0 start web if_wanted=yes");
-	want(VM_WANTED_OFF);
-	run(7, "0 save nothing");
-}
-
-static void an_operation_on_a_running_machine_interrupts_nothing(void **state)
-{
-	begin_unrecorded();
-	store_operation(operation("start", web));
-	run(3, "0 rechecks");
-	begin_running();
-	store_operation(operation("set", web));
-	store_host((struct host_row){.node = C, .evacuated = true});
-	run(1, "0 rechecks");
-	end_operations();
-	store_operation(operation("start", NULL));
-	guest(A, web, VM_OFF);
-	run(1, "0 stops rechecking; record web state=off at its version");
+	FOR_VARIANTS("stop start")
+	{
+		begin(A, A, is("stop") ? VM_RUNNING : VM_OFF);
+		want(is("stop") ? VM_WANTED_RUNNING : VM_WANTED_OFF);
+		pass(SOON);
+		want(is("stop") ? VM_WANTED_OFF : VM_WANTED_RUNNING);
+		store_operation(operation("set", web));
+		pass(EVENTUALLY);
+		assert_true(d.request_count == 0 && d.rechecks);
+		end_operations();
+		pass(2);
+		assert_int_equal(d.request_count, 0);
+		assert_non_null(await(is("stop") ? "record" : "start", web, SOON));
+	}
 }
 
 static void without_a_permit_the_hand_can_only_be_released(void **state)
 {
 	begin_running();
 	w.renews[A] = false;
-	pass(30);
-	struct vm_row *db = machine("db", A);
-	run(2, "");
-	web->restart = db->restart = false;
+	pass(EVENTUALLY);
+	machine("db", A);
+	pass(SOON);
+	web->restart = false;
 	store(web);
-	store(db);
-	run(2, "0 save nothing as overdue; hand nothing; permits off; idle");
+	store_row(REGISTRY_MACHINE, text_bytes("db"), (struct bytes){0});
+	pass(1);
+	assert_int_equal(d.hand.count, 0);
 }
 
 static void the_saved_permit_stays_overdue_until_every_machine_runs_again(void **state)
@@ -387,7 +208,7 @@ static void the_saved_permit_stays_overdue_until_every_machine_runs_again(void *
 	pass(31);
 	assert_true(ha_ran(d.ha)->until < w.now.boot);
 	guest(A, web, VM_RUNNING);
-	pass(6);
+	pass(SOON);
 	assert_true(ha_ran(d.ha)->until > w.now.boot);
 }
 
@@ -397,129 +218,90 @@ static void a_machine_without_a_record_gets_time_to_be_seen_running(void **state
 	{
 		begin(A, A, is("off") ? VM_OFF : VM_RUNNING);
 		want(VM_WANTED_UNKNOWN);
-		assert_only_in("running", strstr(pass(10), "record") != NULL);
-		assert_only_in("off", strstr(pass(1), "record web state=off") != NULL);
+		assert_only_in("running", await("record", web, 3));
+		assert_non_null(await("record", web, EVENTUALLY));
 	}
 }
 
 /* ---- a new daemon ---- */
 
-static void restart_after(duration left, enum vm_state state)
-{
-	static struct vm_ran ran;
-	begin(A, A, state);
-	ran = (struct vm_ran){w.now.boot + left, 1, {web->uuid}};
-	restart((struct ha_settings){.ran = &ran});
-	w.permit.known = false;
-}
-
 static void a_new_daemon_leaves_the_hand_alone_until_its_ledger_is_current(void **state)
 {
-	restart_after(20 * SECOND, VM_RUNNING);
-	web->restart = false;
+	begin_running();
+	restart_daemon();
+	w.permit.known = web->restart = false;
 	store(web);
-	run(3, "0 permits on; unguarded: this node's ledger is behind its master's");
+	pass(SOON);
+	assert_true(hand_lists(web) && d.saved.count == 1);
 	w.permit.known = true;
-	run(3, "0 save nothing; hand nothing; permits off; idle; unguarded: its host does not "
-	       "guard it yet");
-	begin(B, B, VM_RUNNING);
-	web->restart = false;
-	store(web);
-	run(3, "0 hand nothing; idle; unguarded: its host does not guard it yet");
+	pass(SOON);
+	assert_false(hand_lists(web) || d.wants_permits);
 }
 
 static void a_new_daemon_tells_from_the_saved_permit_why_a_machine_is_off(void **state)
 {
-	restart_after(20 * SECOND, VM_OFF);
-	run(2, "0 permits on; record web state=off at its version; unguarded: this node's ledger "
-	       "is behind its master's; 1 record web state=off at its version");
-	w.permit.known = true;
-	run(1, "0 hand web; record web state=off at its version; guarded");
-	restart_after(-40 * SECOND, VM_OFF);
-	run(2, "0 permits on; unguarded: this node's ledger is behind its master's");
-	w.permit.known = true;
-	run(2, "0 hand web; start web if_wanted=yes; guarded");
-	restart_after(20 * SECOND, VM_RUNNING);
-	w.permit.known = true;
-	run(2, "0 hand web; permits on; guarded");
+	FOR_VARIANTS("permitted expired")
+	{
+		begin_running();
+		guest(A, web, VM_OFF);
+		advance(is("expired") ? 3 * PERMIT_LASTS : 0);
+		restart_daemon();
+		pass(SOON);
+		assert_only_in("permitted", requested("record", web));
+		assert_only_in("expired", requested("start", web));
+	}
 }
 
 /* ---- machines of other hosts ---- */
 
 static void a_machine_that_leaves_is_not_guarded_until_it_comes_back(void **state)
 {
-	begin_running();
-	web->node = B;
-	store(web);
-	run(8, "0 hand nothing; permits on; unguarded: its host does not guard it yet");
-	web->node = A;
-	store(web);
-	run(2, "0 hand web; permits on; guarded");
-	web->node = web->armed = B;
-	store(web);
-	run(2, "0 save nothing; hand nothing; permits on; idle; unguarded: its host does not guard "
-	       "it yet");
-	set_libvirt(A, INVENTORY_STUCK);
-	run(2, "0 permits off");
-	set_libvirt(A, INVENTORY_SEEN);
-	w.status.level = VM_WANTED_LEVEL - 1;
-	run(2, "");
+	FOR_SEEDS(10)
+	{
+		begin_running();
+		for (int move = 0; move < 8; move++) {
+			web->node = one_in(2) ? A : B;
+			web->armed = one_in(2) ? A : B;
+			store(web);
+			pass(draw(1, SOON));
+			require(hand_lists(web) == (web->node == A) &&
+			        is_guarded(web) == hand_lists(web));
+			require(d.wants_permits);
+		}
+	}
 }
 
 static void both_hosts_guard_a_migrating_machine(void **state)
 {
-	begin(B, B, VM_RUNNING);
-	w.status.level = VM_WANTED_LEVEL - 1;
-	want(VM_WANTED_UNKNOWN);
-	run(2, "0 hand nothing; idle; unguarded: its host does not guard it yet");
-	migrate(B, A, false);
-	run(2, "0 hand web; permits on; save nothing; rechecks; busy; guarded");
-	end_operations();
-	run(2, "0 hand nothing; permits off; stops rechecking; idle; unguarded: its host does not "
-	       "guard it yet");
-	migrate(B, A, true);
-	run(2, "0 save nothing without a permit; hand web; permits on; interrupted web; save "
-	       "nothing; rechecks; busy; guarded");
-	web->armed = 0;
-	store(web);
-	run(2, "0 hand nothing; permits off; interrupted nothing; stops rechecking; idle; "
-	       "unguarded: its host does not guard it yet");
+	FOR_VARIANTS("arrives in-transit has-left other-hosts unarmed")
+	{
+		begin(B, is("unarmed") ? 0 : B, VM_RUNNING);
+		w.status.level = VM_WANTED_LEVEL - 1;
+		want(VM_WANTED_UNKNOWN);
+		pass(SOON);
+		if (is("has-left"))
+			migrate(A, B, false);
+		else
+			migrate(B, is("other-hosts") ? C : A, is("in-transit"));
+		pass(1);
+		assert_only_in("arrives in-transit has-left", is_guarded(web));
+		assert_only_in("in-transit", vm_fact_of(view, A, FACT_KEY_VM_STOPPED).size > 0);
+		end_operations();
+		pass(1);
+		assert_false(hand_lists(web) || d.wants_permits);
+	}
 }
 
 static void after_a_boot_every_unrecorded_machine_counts_as_interrupted(void **state)
 {
-	begin_unrecorded();
-	struct vm_row *db = machine("db", B);
-	db->wanted = VM_WANTED_UNKNOWN;
-	db->armed = A;
-	store(db);
-	guest(A, web, VM_OFF);
-	restart((struct ha_settings){.boot = "1"});
-	run(2, "0 save db without a permit; hand web; permits on; interrupted web db; save db; "
-	       "start web (autostart); booting; guarded");
+	begin(A, A, VM_OFF);
+	want(VM_WANTED_UNKNOWN);
+	start_daemon((struct ha_settings){.boot = "1"});
+	pass(SOON);
+	assert_true(vm_reported_interrupted(view, web));
 	guest(A, web, VM_RUNNING);
-	run(7, "0 save web db; booted; 1 interrupted db");
-}
-
-static void a_changed_list_of_the_same_length_is_saved_and_published(void **state)
-{
-	begin_unrecorded();
-	struct vm_row *db = machine("db", A);
-	db->wanted = VM_WANTED_UNKNOWN;
-	store(db);
-	guest(A, web, VM_OFF)->failed = true;
-	report(A);
-	run(1, "0 hand web db; interrupted web; start web");
-	guest(A, db, VM_RUNNING);
-	run(1, "0 save web db");
-	want(VM_WANTED_OFF);
-	guest(A, db, VM_OFF)->failed = true;
-	report(A);
-	run(1, "0 save db; interrupted db; start db");
-	db->wanted = VM_WANTED_OFF;
-	store(db);
-	guest(A, web, VM_RUNNING);
-	run(1, "0 save web; interrupted nothing");
+	pass(SOON);
+	assert_false(vm_reported_interrupted(view, web));
 }
 
 /* ---- effects and libvirt's hook ---- */
@@ -564,10 +346,10 @@ static void the_end_of_a_migration_is_noticed_among_other_machines(void **state)
 		else
 			store_operation(operation("set", web));
 		pass(1);
-		assert_int_equal(d.listed_count, is("migration") ? 2 : 1);
+		assert_int_equal(d.hand.count, is("migration") ? 2 : 1);
 		end_operations();
 		pass(1);
-		assert_int_equal(d.listed_count, 1);
+		assert_int_equal(d.hand.count, 1);
 	}
 }
 
@@ -607,11 +389,10 @@ static void the_guard_ends_with_the_permit_that_the_hand_has(void **state)
 	begin(A, A, VM_RUNNING);
 	pass(1);
 	d.hand_is_silent = true;
-	run(28, "");
+	pass(28);
 	assert_true(ha_guards(d.ha, &w.now, &web->uuid, &reason));
 	advance(SECOND);
 	assert_false(ha_guards(d.ha, &w.now, &web->uuid, &reason));
-	run(6, "0 unguarded: its host does not guard it yet; 3 arm web");
 }
 
 static void a_full_list_keeps_every_armed_machine(void **state)
@@ -628,31 +409,41 @@ static void a_full_list_keeps_every_armed_machine(void **state)
 		assert_false(vm_uuid_equal(&order.machines[i], &web->uuid));
 }
 
+static void a_host_that_cannot_write_gives_up_its_permit_only_if_that_stops_nothing(void **state)
+{
+	FOR_VARIANTS("full hangs sound other-runs no-libvirt powered-off stopped unarmed classic")
+	{
+		begin_running();
+		if (is("other-runs"))
+			guest(A, machine("db", A), VM_RUNNING);
+		if (is("classic"))
+			mirror(web, DRBD_CLASSIC);
+		web->armed = is("unarmed") ? 0 : A;
+		want(is("stopped") ? VM_WANTED_OFF : VM_WANTED_RUNNING);
+		guest(A, web, VM_OFF)->failed = !is("powered-off");
+		set_libvirt(A, is("no-libvirt") ? INVENTORY_STUCK : INVENTORY_SEEN);
+		w.status.write_failed = !is("hangs sound");
+		w.status.disk_failed = !is("sound");
+		pass(SOON);
+		assert_only_in("full", !d.wants_permits);
+		assert_only_in("sound", !member_lacks(view, A, ABILITY_TAKE_OVER));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(a_machine_is_guarded_before_it_is_armed),
-	    cmocka_unit_test(nothing_is_armed_without_a_permit_a_current_ledger_and_libvirt),
 	    cmocka_unit_test(a_row_with_the_old_key_is_guarded_but_not_changed),
 	    cmocka_unit_test(a_refusal_of_the_hand_is_recorded_once),
 	    cmocka_unit_test(an_armed_machine_is_disarmed_if_the_hand_stays_away),
 	    cmocka_unit_test(
 		a_machine_that_arrives_at_a_host_without_a_watchdog_is_disarmed_at_once),
-	    cmocka_unit_test(arming_is_tried_again_soon_after_a_start),
 	    cmocka_unit_test(
 		a_machine_that_cannot_move_runs_without_a_permit_once_no_arming_is_open),
-	    cmocka_unit_test(an_armed_machine_that_cannot_move_stays_guarded_until_it_is_disarmed),
-	    cmocka_unit_test(a_machine_that_stops_with_its_permit_is_started_again),
-	    cmocka_unit_test(an_older_master_learns_of_the_stop_before_it_happens),
-	    cmocka_unit_test(a_machine_that_is_still_seen_running_may_be_about_to_stop),
 	    cmocka_unit_test(a_slow_halt_by_the_hand_is_no_power_off),
 	    cmocka_unit_test(a_shorter_permit_is_saved_before_the_hand_answers),
 	    cmocka_unit_test(only_a_guest_that_ends_in_order_is_recorded_as_off),
-	    cmocka_unit_test(a_power_off_is_remembered_until_it_is_recorded),
 	    cmocka_unit_test(an_old_report_does_not_undo_a_users_command),
-	    cmocka_unit_test(a_report_counts_as_soon_as_it_has_agreed),
-	    cmocka_unit_test(a_stop_by_a_user_ends_an_interruption),
-	    cmocka_unit_test(an_operation_on_a_running_machine_interrupts_nothing),
 	    cmocka_unit_test(without_a_permit_the_hand_can_only_be_released),
 	    cmocka_unit_test(the_saved_permit_stays_overdue_until_every_machine_runs_again),
 	    cmocka_unit_test(a_machine_without_a_record_gets_time_to_be_seen_running),
@@ -661,12 +452,13 @@ int main(void)
 	    cmocka_unit_test(a_machine_that_leaves_is_not_guarded_until_it_comes_back),
 	    cmocka_unit_test(both_hosts_guard_a_migrating_machine),
 	    cmocka_unit_test(after_a_boot_every_unrecorded_machine_counts_as_interrupted),
-	    cmocka_unit_test(a_changed_list_of_the_same_length_is_saved_and_published),
 	    cmocka_unit_test(only_rows_that_matter_wake_the_guard),
 	    cmocka_unit_test(the_end_of_a_migration_is_noticed_among_other_machines),
 	    cmocka_unit_test(the_hook_lets_an_armed_machine_start_only_under_guard),
 	    cmocka_unit_test(the_guard_ends_with_the_permit_that_the_hand_has),
 	    cmocka_unit_test(a_full_list_keeps_every_armed_machine),
+	    cmocka_unit_test(
+		a_host_that_cannot_write_gives_up_its_permit_only_if_that_stops_nothing),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

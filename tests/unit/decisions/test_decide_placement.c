@@ -5,6 +5,7 @@
 #include "actions/vm/ha/placement_new.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/ha/vm_failover.h"
+#include "actions/vm/migration/migration.h"
 #include "actions/vm/migration/vm_choose.h"
 #include "proto/text/arguments.h"
 #include "proto/text/text.h"
@@ -139,8 +140,9 @@ static void a_removed_node_does_not_lift_the_rule(void **state)
 	give("name", "a");
 	assert_int_equal(plan_of(&verb_node_evacuate), -EBUSY);
 	assert_true(says("only on a,"));
-	start_daemon(TOPIC_STATUS, (struct ha_settings){0});
-	run(1, "0 web no_allowed_host");
+	start_daemon((struct ha_settings){0});
+	pass(SOON);
+	assert_int_equal(status_of(web), VM_STATUS_NO_ALLOWED_HOST);
 	web->node = GONE;
 	placement_rejoin(web, B);
 	assert_int_equal(web->placement.nodes[1], B);
@@ -214,14 +216,17 @@ static void a_plan_gives_up_a_group_before_a_machine(void **state)
 	accept_on(B, rows);
 	accept_on(C, rows);
 	set_memory(B, 4096);
-	start_daemon(TOPIC_STATUS, (struct ha_settings){0});
-	run(1, "0 db1 protected by b, db2 protected by c, web protected by b");
+	start_daemon((struct ha_settings){0});
+	pass(SOON);
+	assert_int_not_equal(published(FACT_KEY_VM_STATUS, rows[0]).value,
+	                     published(FACT_KEY_VM_STATUS, rows[1]).value);
 	/* Only c has what web needs, and only b can take both of the others. */
 	struct vm_row *const without_web[] = {rows[0], rows[1], rows[1]};
 	accept_on(B, without_web);
 	set_memory(C, 300);
-	assert_non_null(
-	    strstr(pass(3), "db1 protected by b, db2 protected by b, web protected by c"));
+	pass(SOON);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(status_of(rows[i]), VM_STATUS_PROTECTED);
 }
 
 static void the_master_counts_the_starts_that_it_has_requested(void **state)
@@ -234,12 +239,31 @@ static void the_master_counts_the_starts_that_it_has_requested(void **state)
 	w.renews[A] = w.renews[C] = true;
 	set_memory(C, 4096);
 	in_group(machine("db1", B));
-	start_daemon(0, (struct ha_settings){0});
-	run(1, "0 start db1 on=c if_wanted=yes (master)");
+	start_daemon((struct ha_settings){0});
+	assert_true(has_argument(await("start", NULL, 1), "on", "c"));
 	struct vm_row *late = in_group(machine("db2", B));
 	vm_answer_encode(&(struct vm_answer){late->uuid, VM_STATUS_PROTECTED, C}, value);
 	set_fact(B, FACT_KEY_VM_STATUS, (struct bytes){value, sizeof value});
-	run(1, "0 start db2 on=a if_wanted=yes (master)");
+	assert_true(has_argument(await("start", late, 1), "on", "a"));
+}
+
+static void a_machine_on_its_way_takes_memory_only_if_it_will_run(void **state)
+{
+	FOR_VARIANTS("start live offline undone other-verb")
+	{
+		begin();
+		guest(A, web, VM_OFF);
+		op = operation(is("live offline") ? "migrate" : "start", web);
+		if (is("other-verb"))
+			op = operation("set", web);
+		if (is("live other-verb"))
+			memo_set(op->memo, MIGRATION_ACTIVE, "yes");
+		op->undoing = is("undone");
+		store_operation(op);
+		struct placement_hosts *all = placement_survey(view, PLACEMENT_FAILOVER);
+		assert_only_in("start live", placement_host_of(all, B)->free_bytes <
+		                                 placement_host_of(all, C)->free_bytes);
+	}
 }
 
 /* ---- new machines ---- */
@@ -305,6 +329,7 @@ int main(void)
 	    cmocka_unit_test(a_refused_move_of_an_evacuation_goes_to_the_next_best_host),
 	    cmocka_unit_test(a_plan_gives_up_a_group_before_a_machine),
 	    cmocka_unit_test(the_master_counts_the_starts_that_it_has_requested),
+	    cmocka_unit_test(a_machine_on_its_way_takes_memory_only_if_it_will_run),
 	    cmocka_unit_test(a_creation_counts_machines_that_are_off_or_being_created),
 	    cmocka_unit_test(a_new_machine_needs_its_storages_bridges_and_memory),
 	};

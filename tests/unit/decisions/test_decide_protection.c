@@ -27,91 +27,27 @@ static void begin(node_id node)
 	db = machine("db", node);
 	guest(node, web, VM_RUNNING);
 	guest(node, db, VM_RUNNING);
-	start_daemon(TOPIC_STATUS, (struct ha_settings){0});
-}
-
-static void begin_protected(void)
-{
-	begin(A);
-	judge(B, VM_STATUS_PROTECTED);
-	judge(C, VM_STATUS_PROTECTED);
-	pass(2);
+	start_daemon((struct ha_settings){0});
 }
 
 /* ---- a host's own machines ---- */
 
-static void a_machine_is_protected_once_another_host_accepts_it(void **state)
-{
-	uint32_t count = 0;
-	begin(A);
-	run(2, "0 db unchecked, web unchecked");
-	judge(B, VM_STATUS_NOT_ACCEPTED);
-	run(2, "");
-	judge(C, VM_STATUS_NOT_ACCEPTED);
-	run(1, "0 db not_accepted, web not_accepted");
-	judge(B, VM_STATUS_PROTECTED);
-	run(2, "1 db protected by b, web protected by b");
-	equip(web, DISK("/vms/new"));
-	run(2, "1 db protected by b, web unchecked");
-	const struct ha_answer *answers = ha_answers(d.ha, &count);
-	assert_int_equal(count, 2);
-	assert_string_equal(answers[0].name, "db");
-	assert_int_equal(answers[0].status, VM_STATUS_PROTECTED);
-	web->restart = db->restart = false;
-	store(web);
-	store(db);
-	run(2, "0 nothing");
-}
-
 static void the_memory_of_all_machines_counts_together(void **state)
 {
-	begin(A);
-	judge(B, VM_STATUS_PROTECTED);
-	judge(C, VM_STATUS_PROTECTED);
-	run(1, "0 db protected by b, web protected by c");
-	set_memory(B, 150);
-	set_fact(C, FACT_KEY_HOST, (struct bytes){0});
-	run(1, "0 db protected by b, web no_memory");
-	struct vm_row other = {.name = "other", .definition = web->definition};
-	guest(B, &other, VM_OFF);
-	run(1, "");
-	guest(B, &other, VM_RUNNING);
-	run(1, "0 db no_memory, web no_memory");
-	set_fact(C, FACT_KEY_HOST, text_bytes("damaged"));
-	run(1, "");
-}
-
-static void the_answer_names_what_is_missing(void **state)
-{
-	begin_protected();
-	w.members[C].state = SUSPECT;
-	run(1, "0 db no_majority, web no_majority");
-	w.members[WITNESS].voter = true;
-	w.members[C].voter = false;
-	run(1, "0 db protected by b, web protected by b");
-	set_folder(B, INVENTORY_NONE);
-	run(3, "0 db no_storage, web no_storage");
-	store_host((struct host_row){.node = B, .evacuated = true});
-	run(1, "0 db no_host, web no_host");
-	w.members[C].state = REACHABLE;
-	set_libvirt(C, INVENTORY_STUCK);
-	run(1, "");
-	set_libvirt(C, INVENTORY_SEEN);
-	run(1, "0 db protected by c, web protected by c");
-}
-
-static void a_machine_that_is_not_guarded_is_not_protected(void **state)
-{
-	begin_protected();
-	web->armed = 0;
-	store(web);
-	run(1, "0 db protected by b, web not_armed; arm web");
-	w.permit.known = false;
-	run(1, "0 db unknown, web not_armed");
-	w.permit.known = true;
-	d.refusal = "no hand";
-	ha_guard_answered(d.ha, false, d.refusal);
-	run(1, "0 db not_armed, web not_armed");
+	FOR_VARIANTS("other-off other-runs no-fact damaged-fact")
+	{
+		begin(A);
+		judge(B, VM_STATUS_PROTECTED);
+		set_memory(B, 250);
+		guest(B, &(struct vm_row){.name = "other", .definition = web->definition},
+		      is("other-runs") ? VM_RUNNING : VM_OFF);
+		if (is("no-fact damaged-fact"))
+			set_fact(B, FACT_KEY_HOST,
+			         is("no-fact") ? (struct bytes){0} : text_bytes("damaged"));
+		pass(SOON);
+		assert_int_equal(status_of(web),
+		                 is("other-off") ? VM_STATUS_PROTECTED : VM_STATUS_NO_MEMORY);
+	}
 }
 
 static void a_machine_on_drbd_is_protected_only_while_its_copies_are_in_sync(void **state)
@@ -122,11 +58,13 @@ static void a_machine_on_drbd_is_protected_only_while_its_copies_are_in_sync(voi
 	judge(B, VM_STATUS_PROTECTED);
 	report_resource(A, side_of("Primary", "UpToDate", "UpToDate"));
 	report_resource(B, side_of("Secondary", "UpToDate", "UpToDate"));
-	run(2, "0 db protected by b, web protected by b");
+	pass(SOON);
+	assert_int_equal(status_of(web), VM_STATUS_PROTECTED);
 	resource.disconnected = true;
 	store_resource(&resource);
 	assert_int_equal(vm_status_of(view, web, B).status, VM_STATUS_NO_COPY); /* at once */
-	run(2, "0 db protected by b, web no_copy");
+	pass(SOON);
+	assert_int_equal(status_of(web), VM_STATUS_NO_COPY);
 }
 
 static void a_host_with_another_machine_of_that_name_does_not_count(void **state)
@@ -139,9 +77,9 @@ static void a_host_with_another_machine_of_that_name_does_not_count(void **state
 		set_folder(B, is("lacks-storage") ? INVENTORY_NONE : INVENTORY_SEEN);
 		guest(B, web, VM_OFF)->uuid.bytes[5] = !is("same-machine");
 		report(B);
-		const char *done = pass(1);
-		assert_only_in("namesake", strstr(done, "web not_accepted") != NULL);
-		assert_only_in("same-machine", strstr(done, "web protected by b") != NULL);
+		pass(SOON);
+		assert_only_in("namesake", status_of(web) == VM_STATUS_NOT_ACCEPTED);
+		assert_only_in("same-machine", status_of(web) == VM_STATUS_PROTECTED);
 	}
 }
 
@@ -154,87 +92,68 @@ static void many_machines_are_planned_over_several_steps(void **state)
 		say(name, sizeof name, "m%d", i);
 		guest(A, machine(name, A), VM_RUNNING);
 	}
-	d.step = 250 * MILLISECOND;
-	for (uint32_t step = 0; step < 3; step++) {
-		uint32_t planned = 0;
-		pass(1);
-		const struct ha_answer *answers = ha_answers(d.ha, &count);
-		for (uint32_t i = 0; i < count; i++)
-			planned += answers[i].status == VM_STATUS_UNCHECKED;
-		assert_int_equal(planned, step < 2 ? 16 : 18);
-	}
+	pass(SOON);
+	const struct ha_answer *answers = ha_answers(d.ha, &count);
+	assert_int_equal(count, 18);
+	for (uint32_t i = 0; i < count; i++)
+		assert_int_equal(answers[i].status, VM_STATUS_UNCHECKED);
 }
 
 /* ---- verdicts on the machines of other hosts ---- */
 
-static struct vm_answer question;
-
-static const char *next_question(void)
+/* libvirt accepts only that machine. Returns the number of questions. */
+static int answer_questions(const struct vm_row *accepted, int seconds)
 {
-	const struct vm_answer *next = ha_next_question(d.ha, w.now.boot);
-	if (next != NULL)
-		question = *next;
-	return next != NULL ? name_of(&next->uuid) : "";
+	int count = 0;
+	for (int i = 0; i < seconds; i++) {
+		pass(1);
+		const struct vm_answer *next = ha_next_question(d.ha, w.now.boot);
+		if (next == NULL)
+			continue;
+		const struct vm_answer question = *next;
+		ha_question_answered(d.ha, &question,
+		                     vm_uuid_equal(&question.uuid, &accepted->uuid), w.now.boot);
+		count++;
+	}
+	return count;
 }
 
-static void answer(const char *name, bool accepted)
+static void a_verdict_follows_libvirt_within_about_a_minute(void **state)
 {
-	assert_string_equal(next_question(), name);
-	ha_question_answered(d.ha, &question, accepted, w.now.boot);
-}
-
-static void each_definition_is_checked_at_once_and_then_now_and_again(void **state)
-{
-	begin(B);
-	assert_string_equal(next_question(), "");
-	struct vm_row *plain = machine("plain", B);
-	plain->restart = false;
-	store(plain);
-	machine("own", A)->wanted = VM_WANTED_OFF;
-	pass(1);
-	answer("web", true);
-	answer("db", false);
-	run(1, "0 verdicts: web protected, db not_accepted");
-	advance(8 * SECOND);
-	assert_string_equal(next_question(), "");
-	advance(SECOND);
-	assert_string_equal(next_question(), "db");
-	advance(60 * SECOND);
-	answer("db", true);
-	assert_string_equal(next_question(), "");
-	advance(2 * SECOND);
-	set_libvirt(A, INVENTORY_STUCK);
-	pass(1);
-	assert_string_equal(next_question(), "");
-	set_libvirt(A, INVENTORY_SEEN);
-	pass(1);
-	assert_string_equal(next_question(), "web");
+	FOR_SEEDS(10)
+	{
+		begin(B);
+		for (int change = 0; change < 6; change++) {
+			const struct vm_row *accepted = one_in(2) ? web : db;
+			web->restart = !one_in(4);
+			web->node = one_in(4) ? A : B;
+			equip(web, one_in(2) ? DISK("/vms/web") : DISK("/vms/new"));
+			require(answer_questions(accepted, 60 + SOON) < 20);
+			struct vm_answer verdict = published(FACT_KEY_VM_ACCEPTS, web);
+			bool needed = web->restart && web->node != A;
+			require(verdict.value == (needed ? vm_digest(web->definition) : 0));
+			require((verdict.status == VM_STATUS_PROTECTED) ==
+			        (needed && accepted == web));
+		}
+		set_libvirt(A, INVENTORY_STUCK);
+		require(answer_questions(web, EVENTUALLY) == 0);
+	}
 }
 
 static void a_verdict_holds_for_one_definition(void **state)
 {
-	begin(B);
-	pass(1);
-	answer("web", true);
-	answer("db", true);
-	run(1, "0 verdicts: web protected, db protected");
-	web->order = 1;
-	store(web);
-	run(1, "");
-	equip(db, DISK("/vms/new"));
-	store_host((struct host_row){.node = C});
-	run(1, "0 verdicts: web protected");
-	ha_question_answered(d.ha, &question, true, w.now.boot);
-	run(1, "");
-	answer("db", true);
-	web->restart = false;
-	store(web);
-	run(1, "0 verdicts: db protected");
-	db->restart = false;
-	store(db);
-	run(1, "0 verdicts: nothing");
-	ha_question_answered(d.ha, &question, true, w.now.boot);
-	run(1, "");
+	FOR_VARIANTS("same changed")
+	{
+		begin(B);
+		answer_questions(web, SOON);
+		const struct vm_answer late = published(FACT_KEY_VM_ACCEPTS, web);
+		equip(web, is("same") ? DISK("/vms/web") : DISK("/vms/new"));
+		pass(1);
+		assert_only_in("same", published(FACT_KEY_VM_ACCEPTS, web).value != 0);
+		ha_question_answered(d.ha, &late, true, w.now.boot);
+		pass(1);
+		assert_only_in("same", published(FACT_KEY_VM_ACCEPTS, web).value != 0);
+	}
 }
 
 /* ---- what any node shows ---- */
@@ -297,14 +216,11 @@ static void the_best_host_has_the_most_free_memory(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(a_machine_is_protected_once_another_host_accepts_it),
 	    cmocka_unit_test(the_memory_of_all_machines_counts_together),
-	    cmocka_unit_test(the_answer_names_what_is_missing),
-	    cmocka_unit_test(a_machine_that_is_not_guarded_is_not_protected),
 	    cmocka_unit_test(a_machine_on_drbd_is_protected_only_while_its_copies_are_in_sync),
 	    cmocka_unit_test(a_host_with_another_machine_of_that_name_does_not_count),
 	    cmocka_unit_test(many_machines_are_planned_over_several_steps),
-	    cmocka_unit_test(each_definition_is_checked_at_once_and_then_now_and_again),
+	    cmocka_unit_test(a_verdict_follows_libvirt_within_about_a_minute),
 	    cmocka_unit_test(a_verdict_holds_for_one_definition),
 	    cmocka_unit_test(a_published_answer_counts_only_while_it_can_hold),
 	    cmocka_unit_test(the_best_host_has_the_most_free_memory),

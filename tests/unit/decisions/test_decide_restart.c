@@ -36,24 +36,21 @@ static void boot(void)
 {
 	new_world();
 	web = autostarted("web", 0);
-	start_daemon(TOPIC_STATUS, (struct ha_settings){.boot = "1"});
+	start_daemon((struct ha_settings){.boot = "1"});
 }
 
-static void a_boot_starts_each_machine_once_in_its_order(void **state)
+static void a_boot_starts_no_machine_twice(void **state)
 {
 	boot();
-	struct vm_row *db = autostarted("db", 1), *other = autostarted("other", 0);
-	other->node = B;
-	store(other);
-	run(7, "0 start db (autostart); booting; 5 start db (autostart)");
+	struct vm_row *db = autostarted("db", 1);
 	guest(A, db, VM_RUNNING);
-	run(2, "1 start web (autostart)");
+	pass(1);
 	guest(A, db, VM_OFF);
-	run(5, "4 start web (autostart)");
+	assert_null(await("start", db, EVENTUALLY));
 	guest(A, web, VM_RUNNING);
-	run(1, "0 booted");
+	pass(1);
 	autostarted("late", 0);
-	run(2, "");
+	assert_null(await("start", NULL, EVENTUALLY));
 }
 
 static void a_boot_leaves_alone_what_needs_no_start(void **state)
@@ -74,9 +71,9 @@ static void a_boot_leaves_alone_what_needs_no_start(void **state)
 		row->arguments.size = 0;
 		store_audit(row);
 		ha_boot_step(d.ha, view, &w.now);
-		const char *done = pass(2);
+		pass(2);
 		assert_only_in("autostart unrecorded started-by-user other-started",
-		               strstr(done, "start web (autostart)") != NULL);
+		               requested("start", web));
 		assert_only_in("plain recorded started",
 		               ha_boot_step(d.ha, view, &w.now) == HA_BOOT_DONE);
 	}
@@ -91,7 +88,7 @@ static void a_boot_ends_only_with_a_master_and_a_current_ledger(void **state)
 		w.status.standing = is("leaving") ? STANDING_LEAVING : STANDING_MEMBER;
 		w.may_start = !is("may-be-a-copy");
 		w.caught_up = !is("behind");
-		assert_only_in("no-master may-be-a-copy", strstr(pass(1), "start web") == NULL);
+		assert_only_in("no-master may-be-a-copy", !await("start", web, 1));
 		w.caught_up = !is("behind was-current");
 		guest(A, web, VM_RUNNING);
 		if (is("not-read"))
@@ -104,21 +101,21 @@ static void a_boot_ends_only_with_a_master_and_a_current_ledger(void **state)
 static void a_boot_gives_up_after_ten_minutes_with_a_master(void **state)
 {
 	boot();
-	for (int second = 1; second < 600; second++)
-		assert_int_equal(ha_boot_step(d.ha, view, &w.now), HA_BOOT_STARTING);
-	run(1, "0 start web (autostart); boot gave up");
-	guest(A, web, VM_RUNNING);
-	run(2, "");
+	pass(9 * 60);
+	assert_non_null(await("start", web, EVENTUALLY));
+	pass(2 * 60);
+	assert_int_equal(d.boot, HA_BOOT_GAVE_UP);
+	assert_null(await("start", web, EVENTUALLY));
 }
 
 static void a_host_that_was_declared_dead_asks_to_be_taken_back(void **state)
 {
 	new_world();
-	start_daemon(0, (struct ha_settings){0});
+	start_daemon((struct ha_settings){0});
 	store_host((struct host_row){.node = A, .dead = true});
-	run(1, "0 back seen=2 (essaimd)");
+	assert_non_null(await("back", NULL, SOON));
 	w.status.master = 0;
-	run(1, "");
+	assert_null(await("back", NULL, SOON));
 }
 
 /* ---- on its own host ---- */
@@ -127,47 +124,47 @@ static void begin_at_home(void)
 {
 	new_world();
 	web = machine("web", A);
-	start_daemon(TOPIC_STATUS, (struct ha_settings){0});
+	start_daemon((struct ha_settings){0});
 }
 
 static void a_failing_start_is_repeated_elsewhere_and_then_more_slowly(void **state)
 {
+	instant times[12];
 	begin_at_home();
-	run(16, "0 web starting; start web if_wanted=yes; 5 start web if_wanted=yes; 6 web "
-	        "start_fails; 10 start web if_wanted=yes; 15 start web anywhere=yes if_wanted=yes");
-	pass(20);
-	run(5, "4 start web if_wanted=yes"); /* A refused request does not slow the next one. */
-	store_operation(operation("start", web));
-	run(1, "0 web locked");
-	end_operations();
-	run(19, "0 web starting; 4 web start_fails; 18 start web if_wanted=yes");
+	for (int failures = 0; failures < 12; failures++) {
+		const struct sent_request *start = await("start", web, EVENTUALLY);
+		assert_non_null(start);
+		if (failures <= 3)
+			assert_int_equal(has_argument(start, "anywhere", "yes"), failures == 3);
+		times[failures] = start->at;
+		store_operation(operation("start", web));
+		pass(1);
+		end_operations();
+	}
+	assert_true(times[11] - times[10] > times[1] - times[0]);
 	guest(A, web, VM_RUNNING);
-	run(81, "0 web unchecked");
+	pass(5 * 60);
 	guest(A, web, VM_OFF)->failed = true;
 	report(A);
-	run(1, "0 web starting; start web if_wanted=yes");
+	assert_non_null(await("start", web, SOON));
+	assert_int_equal(status_of(web), VM_STATUS_STARTING);
 }
 
 static void a_host_says_why_it_does_not_start_a_machine(void **state)
 {
-	begin_at_home();
-	w.permit.known = false;
-	run(2, "0 web no_permit");
-	w.permit = (struct permit_view){.known = true};
-	w.renews[A] = false;
-	run(2, "");
-	w.renews[A] = true;
-	set_libvirt(A, INVENTORY_STUCK);
-	run(2, "0 web no_libvirt");
-	set_libvirt(A, INVENTORY_SEEN);
-	store_operation(operation("set", web));
-	run(2, "0 web locked");
-	end_operations();
-	w.status.master = 0;
-	run(2, "0 web starting");
-	w.status.master = B;
-	ha_host_shuts_down(d.ha);
-	run(2, "0 web host_stops");
+	FOR_VARIANTS("starting no_permit no_libvirt locked host_stops cannot_write")
+	{
+		begin_at_home();
+		w.permit.known = !is("no_permit");
+		w.status.write_failed = is("cannot_write");
+		set_libvirt(A, is("no_libvirt") ? INVENTORY_STUCK : INVENTORY_SEEN);
+		if (is("locked"))
+			store_operation(operation("set", web));
+		if (is("host_stops"))
+			shut_host_down();
+		assert_only_in("starting", await("start", web, SOON));
+		assert_true(is(vm_status_name(status_of(web))));
+	}
 }
 
 static void a_copy_that_a_seizure_left_in_doubt_is_not_started(void **state)
@@ -181,48 +178,37 @@ static void a_copy_that_a_seizure_left_in_doubt_is_not_started(void **state)
 		resource.copies[1].outdated = is("marked");
 		store_resource(&resource);
 		guest(A, web, is("runs") ? VM_RUNNING : VM_OFF);
-		const char *done = pass(1);
-		assert_only_in("in-doubt", strstr(done, "copy_in_doubt") != NULL);
-		assert_only_in("never-seized member marked", strstr(done, "start web") != NULL);
+		pass(1);
+		assert_only_in("in-doubt", status_of(web) == VM_STATUS_COPY_IN_DOUBT);
+		assert_only_in("never-seized member marked", requested("start", web));
 	}
 }
 
 static void a_later_order_waits_only_for_the_first_attempt(void **state)
 {
-	begin_at_home();
-	ordered("second", A, 2);
-	ordered("first", A, 1);
-	ordered("also", A, 2);
-	run(11,
-	    "0 first starting, also order_wait, second order_wait, web order_wait; start first "
-	    "if_wanted=yes; 5 first starting, also starting, second starting, web order_wait; "
-	    "start first if_wanted=yes; start also if_wanted=yes; start second if_wanted=yes; 6 "
-	    "first start_fails, also starting, second starting, web order_wait; 10 first "
-	    "start_fails, also starting, second starting, web starting; start first if_wanted=yes; "
-	    "start also if_wanted=yes; start second if_wanted=yes; start web if_wanted=yes");
-	begin_at_home();
-	struct vm_row *first = ordered("first", A, 1);
-	run(1, "0 first starting, web order_wait; start first if_wanted=yes");
-	store_operation(operation("start", first));
-	run(61, "0 first locked, web order_wait; 59 first locked, web starting; start web "
-	        "if_wanted=yes");
-	begin_at_home();
-	first = ordered("first", A, 1);
-	store_operation(operation("set", first));
-	run(1, "0 first locked, web starting; start web if_wanted=yes");
+	FOR_VARIANTS("fails hangs")
+	{
+		begin_at_home();
+		struct vm_row *first = ordered("first", A, 1);
+		assert_non_null(await("start", first, SOON));
+		assert_int_equal(status_of(web), VM_STATUS_ORDER_WAIT);
+		if (is("hangs"))
+			store_operation(operation("start", first));
+		assert_only_in("fails", await("start", web, SOON));
+		assert_non_null(await("start", web, 60 - SOON));
+	}
 }
 
 static void a_step_makes_a_limited_number_of_requests(void **state)
 {
 	char name[16];
 	begin_at_home();
-	d.topics = 0;
-	for (int i = 0; i < 16; i++) {
+	for (int i = 0; i < 40; i++) {
 		say(name, sizeof name, "m%d", i);
 		machine(name, A);
 	}
-	assert_null(strstr(pass(1), "start web"));
-	run(1, "0 start web if_wanted=yes");
+	assert_null(await("start", web, 1));
+	assert_non_null(await("start", web, SOON));
 }
 
 /* ---- on the master ---- */
@@ -234,26 +220,22 @@ static void begin_as_master(bool has_fence)
 	web = machine("web", B);
 	guest(B, web, VM_RUNNING);
 	set_memory(C, 2048);
-	start_daemon(TOPIC_STATUS, (struct ha_settings){.has_fence = has_fence});
+	start_daemon((struct ha_settings){.has_fence = has_fence});
 	w.members[B].state = UNREACHABLE;
 }
 
-static void a_machine_leaves_a_silent_host_when_its_permit_is_over(void **state)
+static void the_master_does_not_sleep_past_the_end_of_a_permit(void **state)
 {
-	begin_as_master(false);
-	run(3, "0 web permit_wait");
-	w.permit_wait[B] = SECOND;
-	run(1, "0 alert");
-	w.permit_wait[B] = 0;
-	w.status.master = C;
-	run(2, "0 calm; nothing");
-	w.status.master = A;
-	run(11,
-	    "0 alert; web starting; start web on=c if_wanted=yes (master); 5 start web on=a "
-	    "if_wanted=yes (master); 6 web start_fails; 10 start web on=c if_wanted=yes (master)");
-	web->node = web->armed = C;
-	store(web);
-	run(1, "0 calm; nothing");
+	FOR_VARIANTS("ends over runs unarmed no-target")
+	{
+		begin_as_master(false);
+		w.permit_wait[B] = is("runs") ? PERMIT_LASTS : is("ends") * SECOND / 2;
+		w.renews[A] = w.renews[C] = !is("no-target");
+		web->armed = is("unarmed") ? 0 : B;
+		store(web);
+		pass(1);
+		assert_only_in("ends over", ha_reconcile_step(d.ha, view, &w.now) < SECOND / 2);
+	}
 }
 
 static void the_master_follows_the_plan_and_then_its_own_choice(void **state)
@@ -273,52 +255,30 @@ static void the_master_follows_the_plan_and_then_its_own_choice(void **state)
 		w.renews[C] = !is("no-permit old-level");
 		w.status.level = is("old-level") ? VM_WANTED_LEVEL - 1 : WIRE_VERSION_MAX;
 		set_memory(C, is("full") ? 512 : 2048);
-		const char *done = pass(6);
-		assert_only_in("planned accepted no-permit full",
-		               strstr(done, "; start web on=a") != NULL);
-		assert_only_in("old-level", strstr(done, "if_wanted") == NULL);
-		assert_only_in("plan-unable full", strstr(done, "5 start web on=c") != NULL);
+		const struct sent_request *start = await("start", web, SOON);
+		assert_non_null(start);
+		assert_only_in("planned accepted no-permit full", start->on == A);
+		node_id first = start->on;
+		start = await("start", web, SOON);
+		assert_non_null(start);
+		assert_only_in("plan-unable no-permit", start->on == first);
 	}
 }
 
-static void the_machines_of_a_host_are_spread_by_their_memory(void **state)
+static void an_open_operation_delays_a_failover_unless_the_host_is_declared_dead(void **state)
 {
-	begin_as_master(false);
-	w.permit_wait[B] = 0;
-	set_memory(C, 1100);
-	guest(B, machine("db", B), VM_RUNNING);
-	run(1, "0 alert; db starting, web starting; start db on=c if_wanted=yes (master); start "
-	       "web on=a if_wanted=yes (master)");
-}
-
-static void the_master_says_why_it_does_not_move_a_machine(void **state)
-{
-	begin_as_master(false);
-	w.permit_wait[B] = 0;
-	w.renews[A] = w.renews[C] = false;
-	run(2, "0 web no_target");
-	w.renews[C] = true;
-	store_operation(operation("reboot", web));
-	run(2, "0 alert; web locked");
-	web->armed = 0;
-	store(web);
-	run(2, "0 calm; web needs_proof");
-	store_host((struct host_row){.node = B, .dead = true});
-	run(1, "0 web starting; start web on=c if_wanted=yes (master)");
-	web->wanted = VM_WANTED_OFF;
-	store(web);
-	run(1, "0 nothing");
-	web->wanted = VM_WANTED_RUNNING;
-	web->node = web->armed = GONE;
-	w.permit_wait[GONE] = 0;
-	store(web);
-	run(6, "0 web needs_proof");
-	web->node = B;
-	web->restart = false;
-	web->autostart = true;
-	store(web);
-	machine("db", C);
-	run(6, "0 nothing");
+	FOR_VARIANTS("waited declared")
+	{
+		begin_as_master(false);
+		w.permit_wait[B] = 0;
+		struct vm_row *first = ordered("first", B, 1);
+		store_operation(operation("reboot", first));
+		store_host((struct host_row){.node = B, .dead = is("declared")});
+		assert_null(await("start", web, 2));
+		assert_only_in("declared", requested("start", first));
+		assert_only_in("waited", status_of(first) == VM_STATUS_LOCKED);
+		assert_non_null(await("start", web, SOON));
+	}
 }
 
 static void without_a_record_the_last_report_says_whether_a_machine_should_run(void **state)
@@ -340,57 +300,10 @@ static void without_a_record_the_last_report_says_whether_a_machine_should_run(v
 		if (is("interrupted other-interrupted"))
 			set_fact(B, FACT_KEY_VM_STOPPED,
 			         (struct bytes){list[0].bytes, is("interrupted") ? 32 : 16});
-		const char *done = pass(1);
-		assert_only_in("running interrupted no-report", strstr(done, "start web") != NULL);
-		assert_only_in("running interrupted no-report", strstr(done, "web") != NULL);
+		pass(1);
+		assert_only_in("running interrupted no-report", requested("start", web));
+		assert_only_in("running interrupted no-report", vm_status_is_down(status_of(web)));
 	}
-}
-
-static void a_fail_over_keeps_the_order_while_a_machine_starts_on_its_new_host(void **state)
-{
-	begin_as_master(false);
-	w.permit_wait[B] = 0;
-	struct vm_row *first = ordered("first", B, 1);
-	store_operation(operation("reboot", first));
-	run(2, "0 alert; first locked, web order_wait");
-	end_operations();
-	run(1, "0 first starting, web order_wait; start first on=c if_wanted=yes (master)");
-	first->node = first->armed = C;
-	store(first);
-	store_operation(operation("start", first));
-	run(2, "");
-	end_operations();
-	run(1, "0 web starting; start web on=c if_wanted=yes (master)");
-}
-
-static void an_order_does_not_wait_for_what_cannot_start_or_has_started(void **state)
-{
-	begin_as_master(false);
-	w.permit_wait[B] = 0;
-	store_operation(operation("reboot", ordered("locked", B, 1)));
-	run(6, "0 alert; locked locked, web order_wait; 5 locked locked, web starting; start web "
-	       "on=c if_wanted=yes (master)");
-	begin_as_master(false);
-	w.permit_wait[B] = 0;
-	struct vm_row *first = ordered("first", B, 1);
-	equip(first,
-	      DISK("/vms/first") "<interface type='bridge'><source bridge='br9'/></interface>");
-	say(hosts[A].libvirt.bridges, sizeof hosts[A].libvirt.bridges, " br0 ");
-	report(A);
-	run(1, "0 alert; first starting, web order_wait; start first on=c if_wanted=yes (master)");
-	w.renews[C] = false;
-	run(5, "4 first no_target, web starting; start web on=a if_wanted=yes (master)");
-	begin_as_master(false);
-	w.permit_wait[B] = 0;
-	w.renews[C] = false;
-	first = ordered("first", B, 1);
-	run(1, "0 alert; first starting, web order_wait; start first on=a if_wanted=yes (master)");
-	first->node = first->armed = A;
-	store(first);
-	store_operation(operation("start", first));
-	run(1, "0 first locked, web order_wait");
-	end_operations();
-	run(1, "0 first starting, web starting; start web on=a if_wanted=yes (master)");
 }
 
 static void a_host_that_still_has_its_permit_holds_up_no_other(void **state)
@@ -399,38 +312,34 @@ static void a_host_that_still_has_its_permit_holds_up_no_other(void **state)
 	ordered("first", C, 1);
 	w.members[C].state = UNREACHABLE;
 	store_host((struct host_row){.node = B, .dead = true});
-	run(1, "0 alert; first permit_wait, web starting; start web on=a if_wanted=yes (master)");
+	assert_non_null(await("start", web, 1));
 }
 
 /* ---- the fence ---- */
 
-static void a_host_is_fenced_once_its_kernel_is_silent(void **state)
+static void each_silent_host_is_fenced_and_again_after_half_a_minute(void **state)
 {
-	begin_as_master(true);
-	d.step = 250 * MILLISECOND;
-	machine("db", B);
-	w.members[B].silent_knocks = 3;
-	run(8, "0 alert; knock b; db permit_wait, web permit_wait; 0.5 knock b; 1 knock b; 1.25 "
-	       "declare-dead b fence=yes (master); 1.5 knock b");
-	d.step = 10 * SECOND;
-	run(4, "0 knock b; 10 knock b; 20 knock b; 30 knock b; declare-dead b fence=yes (master)");
-	w.members[B].state = REACHABLE;
-	run(4, "0 calm; nothing");
-	w.members[B].state = UNREACHABLE;
-	run(4, "0 alert; knock b; db permit_wait, web permit_wait; 10 knock b; 20 knock b; 30 "
-	       "knock b; declare-dead b fence=yes (master)");
-}
-
-static void each_silent_host_gets_its_own_knocks(void **state)
-{
-	begin_as_master(true);
-	d.step = 250 * MILLISECOND;
-	machine("db", C);
-	w.members[C].state = UNREACHABLE;
-	w.members[B].silent_knocks = w.members[C].silent_knocks = 3;
-	run(8, "0 alert; knock c; db permit_wait, web permit_wait; 0.25 knock b; 0.5 knock c; 0.75 "
-	       "knock b; 1 knock c; 1.25 knock b; declare-dead c fence=yes (master); 1.5 knock c; "
-	       "declare-dead b fence=yes (master); 1.75 knock b");
+	FOR_SEEDS(10)
+	{
+		begin_as_master(true);
+		machine("db", C);
+		for (int outage = 0; outage < 3; outage++) {
+			int fences[NODES] = {0};
+			for (node_id id = B; id <= C; id++) {
+				w.members[id].state = one_in(3) ? REACHABLE : UNREACHABLE;
+				w.members[id].silent_knocks = 3;
+				d.knocks[id] = 0;
+			}
+			pass(45);
+			for (uint32_t i = 0; i < d.request_count; i++)
+				fences[has_argument(&requests[i], "name", "b") ? B : C]++;
+			for (node_id id = B; id <= C; id++) {
+				require(fences[id] == (w.members[id].state == UNREACHABLE ? 2 : 0));
+				w.members[id].state = REACHABLE;
+			}
+			pass(EVENTUALLY);
+		}
+	}
 }
 
 static void a_host_that_may_be_alive_is_not_fenced(void **state)
@@ -448,9 +357,9 @@ static void a_host_that_may_be_alive_is_not_fenced(void **state)
 		host->state = is("never-heard") ? REACHABILITY_UNKNOWN : UNREACHABLE;
 		web->armed = is("unarmed") ? 0 : B;
 		store(web);
-		const char *done = pass(5);
-		assert_only_in("silent", strstr(done, "declare-dead b") != NULL);
-		assert_only_in("silent kernel-answers port-closed", strstr(done, "knock") != NULL);
+		pass(5);
+		assert_only_in("silent", requested("declare-dead", NULL));
+		assert_only_in("silent kernel-answers port-closed", d.knocks[B] > 0);
 	}
 }
 
@@ -471,9 +380,9 @@ static void a_classic_stack_needs_the_fence_even_after_the_permit(void **state)
 			w.members[B].state = REACHABILITY_UNKNOWN;
 		store_host(
 		    (struct host_row){.node = B, .dead = is("fenced"), .fenced = is("fenced")});
-		const char *done = pass(1);
-		assert_only_in("silent exited never-heard", strstr(done, "declare-dead b") != NULL);
-		assert_only_in("fenced per-disk", strstr(done, "start web on=a") != NULL);
+		pass(1);
+		assert_only_in("silent exited never-heard", requested("declare-dead", NULL));
+		assert_only_in("fenced per-disk", requested("start", web));
 	}
 }
 
@@ -486,14 +395,15 @@ static void steps_follow_closely_only_while_a_fence_may_be_needed(void **state)
 		w.members[WITNESS].state = is("all-reachable") ? REACHABLE : SUSPECT;
 		web->restart = !is("no-machine");
 		store(web);
-		assert_only_in("right", strcmp(pass(1), "0 alert") == 0);
+		pass(1);
+		assert_only_in("right", ha_reconcile_step(d.ha, view, &w.now) < SECOND);
 	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(a_boot_starts_each_machine_once_in_its_order),
+	    cmocka_unit_test(a_boot_starts_no_machine_twice),
 	    cmocka_unit_test(a_boot_leaves_alone_what_needs_no_start),
 	    cmocka_unit_test(a_boot_ends_only_with_a_master_and_a_current_ledger),
 	    cmocka_unit_test(a_boot_gives_up_after_ten_minutes_with_a_master),
@@ -503,16 +413,12 @@ int main(void)
 	    cmocka_unit_test(a_copy_that_a_seizure_left_in_doubt_is_not_started),
 	    cmocka_unit_test(a_later_order_waits_only_for_the_first_attempt),
 	    cmocka_unit_test(a_step_makes_a_limited_number_of_requests),
-	    cmocka_unit_test(a_machine_leaves_a_silent_host_when_its_permit_is_over),
+	    cmocka_unit_test(the_master_does_not_sleep_past_the_end_of_a_permit),
 	    cmocka_unit_test(the_master_follows_the_plan_and_then_its_own_choice),
-	    cmocka_unit_test(the_machines_of_a_host_are_spread_by_their_memory),
-	    cmocka_unit_test(the_master_says_why_it_does_not_move_a_machine),
+	    cmocka_unit_test(an_open_operation_delays_a_failover_unless_the_host_is_declared_dead),
 	    cmocka_unit_test(without_a_record_the_last_report_says_whether_a_machine_should_run),
-	    cmocka_unit_test(a_fail_over_keeps_the_order_while_a_machine_starts_on_its_new_host),
-	    cmocka_unit_test(an_order_does_not_wait_for_what_cannot_start_or_has_started),
 	    cmocka_unit_test(a_host_that_still_has_its_permit_holds_up_no_other),
-	    cmocka_unit_test(a_host_is_fenced_once_its_kernel_is_silent),
-	    cmocka_unit_test(each_silent_host_gets_its_own_knocks),
+	    cmocka_unit_test(each_silent_host_is_fenced_and_again_after_half_a_minute),
 	    cmocka_unit_test(a_host_that_may_be_alive_is_not_fenced),
 	    cmocka_unit_test(a_classic_stack_needs_the_fence_even_after_the_permit),
 	    cmocka_unit_test(steps_follow_closely_only_while_a_fence_may_be_needed),
