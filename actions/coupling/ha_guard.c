@@ -292,7 +292,8 @@ static bool update_ran(struct ha_guard *g)
 	bool interrupted = false;
 	for (uint32_t i = 0; i < g->count; i++) {
 		const struct ha_machine *m = &g->list[i];
-		if (!m->ran && !m->interrupted && !m->powered_off)
+		bool stop_unrecorded = m->powered_off && m->wanted == VM_WANTED_RUNNING;
+		if (!m->ran && !m->interrupted && !stop_unrecorded)
 			continue;
 		interrupted = interrupted || m->interrupted;
 		changed = changed || count >= g->ran.count ||
@@ -324,13 +325,18 @@ static void observe(struct ha *ha, const struct engine_view *view, const struct 
 	else if (g->seen_since == NEVER)
 		g->seen_since = now->boot;
 	/* A deadline from the saved note has no raw time, and may be much too early. */
-	bool halts = stopping && g->accepted.raw != NEVER && deadline_due(&g->accepted, now);
+	bool halts = stopping && g->accepted.raw != NEVER && deadline_due(&g->accepted, now) &&
+	             g->halted_at != g->accepted.boot;
+	if (halts)
+		g->halted_at = g->accepted.boot;
 	for (struct ha_machine *m = g->list; m < g->list + g->count; m++) {
 		if (halts && m->ran && !m->exempt)
 			m->halted_by = now->boot + HALT_HANGS;
 		track(ha, m, g->shuts_down || (stopping && !m->exempt), now->boot);
 	}
-	if (g->synced && now->boot > g->accepted.boot + PERMIT_LASTS)
+	if (!g->synced)
+		g->synced_at = now->boot;
+	if (now->boot > g->synced_at + PERMIT_LASTS && now->boot > g->accepted.boot + PERMIT_LASTS)
 		g->accepted = (struct deadline){
 		    0}; /* a hand that takes no new permit has long stopped what it guarded */
 	publish(ha, view);

@@ -51,6 +51,8 @@ struct ha_guard {
 	    accepted;    /* the last permit that was sent to the hand, and the last that it took */
 	instant good_at; /* when the hand last guarded */
 	instant seen_since; /* since when libvirt answers; NEVER while it does not */
+	instant halted_at;  /* the last deadline at which the hand stopped its machines */
+	instant synced_at;  /* An earlier daemon may have renewed the permit until then. */
 	struct vm_ran ran;
 	uint32_t count, interrupted_count;
 	struct ha_machine list[VMS_MAX], previous[VMS_MAX];
@@ -68,6 +70,7 @@ struct ha_attempt {
 	instant first_at, last_at, again_at;
 	bool fails_over; /* The last one was made as the master. */
 	node_id target;  /* of the last fail-over */
+	uint64_t tried;  /* the set of hosts that have had their turn */
 	uint64_t memory;
 };
 

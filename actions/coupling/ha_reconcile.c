@@ -261,15 +261,18 @@ static const char *choose_host(struct ha *ha, const struct engine_view *view,
 			planned = &hosts->list[i];
 	}
 	uint64_t accepted = attempt->count == 0 ? options.accepted & options.able : 0;
-	failover_offer(hosts, accepted != 0 ? accepted : options.able);
+	if ((options.able & ~attempt->tried) == 0)
+		attempt->tried = 0;
+	failover_offer(hosts, accepted != 0 ? accepted : options.able & ~attempt->tried);
 	placement_count_peers(view, &task->uuid, options.apart);
-	const struct placement_host *host = placement_best(hosts, options.memory, attempt->count);
+	const struct placement_host *host = placement_best(hosts, options.memory, 0);
 	if (host == NULL)
 		return NULL;
 	if (attempt->count == 0 && planned != NULL &&
 	    (options.able >> (planned - hosts->list) & 1) &&
 	    !improves_plan(view, task->host, planned, host))
 		host = planned;
+	attempt->tried |= UINT64_C(1) << (host - hosts->list);
 	attempt->target = host->node.id;
 	attempt->memory = options.memory;
 	placement_plan(&task->uuid, options.memory, host->node.id);
