@@ -678,6 +678,7 @@ struct permit {
 struct history_point {
 	uint64_t hash;  /* 0: not said */
 	uint64_t claim; /* the hash at the last change of master */
+	bool yields;    /* The sender stops if it is told of a difference. */
 };
 
 struct envelope {

@@ -129,6 +129,13 @@ static bool carries_ledger(enum message_kind kind)
 	return kind >= MESSAGE_PREPARE && kind <= MESSAGE_SNAPSHOT;
 }
 
+/* A restored founder may have gone on as its own only voter, which proves nothing. */
+static bool yields(const struct gossip *g)
+{
+	const struct config *c = &g->durable.config;
+	return g->durable.old_self && c->voter_count == 1 && c->voters[0] == g->self;
+}
+
 void history_attach(struct gossip *g, node_id to, struct envelope *e)
 {
 	const struct member *m = member_find(g, to);
@@ -139,7 +146,7 @@ void history_attach(struct gossip *g, node_id to, struct envelope *e)
 	bool reply = e->kind == MESSAGE_ACK || e->kind == MESSAGE_ACCEPTED;
 	if (m->session.compared != e->commit || (reply && m->session.history_wanted))
 		e->history = (struct history_point){g->history.recent[e->commit % HISTORY_RECENT],
-		                                    claim_before(g, e->commit)};
+		                                    claim_before(g, e->commit), yields(g)};
 }
 
 void history_differs(struct gossip *g, node_id peer, uint64_t index)
@@ -158,7 +165,7 @@ static void tell_differs(struct gossip *g, struct member *m, uint64_t index)
 {
 	instant *at = &dispute_of(g, m)->alarms.differs_at;
 	struct envelope e = {.kind = MESSAGE_FAREWELL};
-	if (*at != 0 && g->now.boot - *at < TELL_GAP)
+	if (yields(g) || (*at != 0 && g->now.boot - *at < TELL_GAP))
 		return;
 	*at = g->now.boot;
 	e.farewell = (struct farewell){FAREWELL_DIFFERS, g->self, index};
@@ -185,6 +192,8 @@ bool history_admits(struct gossip *g, node_id from, const struct envelope *e)
 		return true;
 	if (e->kind == MESSAGE_PROBE || e->kind == MESSAGE_ACCEPT)
 		m->session.history_wanted = e->history.hash != 0;
+	if (e->history.hash != 0)
+		m->session.yields = e->history.yields;
 	if (e->history.hash != 0 && g->history.first != 0 && e->commit <= g->log.applied)
 		compare(g, m, e->commit, e->history);
 	return !m->session.differs || !(carries_ledger(e->kind) || e->kind == MESSAGE_PERMIT ||
@@ -215,9 +224,9 @@ void history_tick(struct gossip *g)
 	if (!g->history.doubt || g->life.stop_persist != 0)
 		return;
 	for (uint32_t i = 0; i < c->voter_count; i++)
-		differing += member_differs(g, c->voters[i]);
-	/* A restored founder may have gone on as its own only voter, which proves nothing. */
-	if (g->durable.old_self && c->voter_count == 1 && c->voters[0] == g->self)
+		differing += member_differs(g, c->voters[i]) &&
+		             !member_find(g, c->voters[i])->session.yields;
+	if (yields(g))
 		differing = 1;
 	if (differing <= c->voter_count / 2) {
 		if (g->now.boot >= g->history.ask_at)

@@ -12,6 +12,8 @@
  *   1. No vote, entry or snapshot passes between two members that are known to differ.
  *   2. A node that differs from a majority of its voters ends as DIVERGED, with its store
  * unchanged. It answers every hello with that, so members report it after their own restarts too.
+ *   3. A sole voter whose disk was restored yields: it stops at any difference, and makes no other
+ * node stop.
  */
 #ifndef ESSAIM_HISTORY_H
 #define ESSAIM_HISTORY_H

@@ -60,6 +60,7 @@ struct session {
 	bool exited; /* Its exit notice has arrived. */
 	bool differs; /* history.h */
 	bool diverged; /* It says that it has stopped for that reason. */
+	bool yields;         /* as in its last history_point */
 	bool history_wanted; /* Our next reply carries our history, because its request did. */
 	uint8_t mark_serial, marks_sent; /* rollback.h */
 	uint64_t stored_before; /* Its earlier starts had stored the log up to this index. */

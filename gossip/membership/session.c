@@ -564,7 +564,7 @@ static void session_restart(struct gossip *g, struct member *m, uint64_t incarna
 	s->nonce_known = false;
 	s->salt_known = false;
 	s->parted = s->exited = false;
-	s->differs = s->diverged = false;
+	s->differs = s->diverged = s->yields = false;
 	s->compared = 0;
 	s->marks_sent = 0;
 	s->stored_before = rollback_stored(g, m->id);

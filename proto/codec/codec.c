@@ -178,6 +178,7 @@ size_t envelope_encode(const struct envelope *in, uint8_t *out, size_t capacity)
 	head.generation_tag = in->generation_tag;
 	head.history_hash = in->history.hash;
 	head.history_claim = in->history.claim;
+	head.history_yields = in->history.yields;
 	head.disk_mark = put_bytes(&in->disk_mark);
 	put_items(&scratch, in, &head);
 	size_t size = protobuf_c_message_get_packed_size(&head.base);
@@ -206,7 +207,7 @@ bool envelope_decode(const uint8_t *in, size_t size, struct arena *arena, struct
 	out->refutation = wire->refutation;
 	out->generation = wire->generation;
 	out->generation_tag = wire->generation_tag;
-	out->history = (struct history_point){wire->history_hash, wire->history_claim};
+	out->history = (struct history_point){wire->history_hash, wire->history_claim, wire->history_yields};
 	out->kind = kind_of(wire->message_case);
 	if (!take_bytes(&wire->disk_mark, DISK_MARK_SIZE, &out->disk_mark) || !take_items(wire, arena, out))
 		return false;
