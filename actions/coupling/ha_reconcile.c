@@ -355,6 +355,8 @@ static bool holds_back_later_orders(struct ha *ha, const struct ha_task *task, i
 	                                     : attempt_find(&ha->reconciler, &task->uuid);
 	if (!vm_status_is_down(status) || status == VM_STATUS_NO_TARGET || attempt == NULL)
 		return false;
+	if (status == VM_STATUS_PERMIT_WAIT || status == VM_STATUS_NEEDS_PROOF)
+		return false; /* Its new host is silent too, so the first attempt has failed. */
 	if (attempt->fails_over && task->own && status != VM_STATUS_LOCKED)
 		return false; /* It has moved to the master, and only libvirt's report is missing.
 		               */
