@@ -109,7 +109,7 @@ static bool place_on(CONTEXT, node_id from, node_id to, node_id home, enum leave
 		bool waits_anew = stays_armed && (forward || leave_read(context->memo).proof == LEAVE_ASKED);
 		if (stays_armed || (!forward && leave_read(context->memo).proof == LEAVE_WAITED))
 			kept.row.armed = to;
-		if (there && (!waits_anew || vm_note_armed_host(to, name, out)) && vm_change(out, &kept.row, false, version))
+		if (there && (!waits_anew || vm_note_new_host(context->view, &kept.row, out)) && vm_change(out, &kept.row, false, version))
 			return true;
 	}
 	verdict_why(why, STEP_FAILED, "it was placed elsewhere meanwhile: essaim vm show %s", SHELL_WORD(name));

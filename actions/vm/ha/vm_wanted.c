@@ -67,6 +67,16 @@ void vm_row_move(const struct engine_view *view, struct vm_row *row, node_id to)
 		add_former_host(row, from);
 }
 
+bool vm_note_new_host(const struct engine_view *view, const struct vm_row *row,
+                      struct verb_changes *out)
+{
+	struct engine_member host;
+	if (view_level(view) >= VM_WANTED_LEVEL && view_member_by_id(view, row->node, &host) &&
+	    host.state == UNREACHABLE)
+		return true;
+	return vm_note_armed_host(row->node, row->name, out);
+}
+
 bool vm_report_is_outdated(const struct engine_view *view, const struct engine_member *node,
                            const struct vm_row *row)
 {

@@ -23,6 +23,12 @@ bool vm_stopped_rows(CONTEXT, enum operation_state state, struct verb_changes *o
 
 /* Places it on `to`. The caller has a proof that it does not run where it was placed. */
 void vm_row_move(const struct engine_view *view, struct vm_row *row, node_id to);
+/*
+ * After the move of an armed machine, gives its new host the time to get a permit. The machine
+ * cannot run there without one, so the wait for an unreachable host does not begin again.
+ */
+bool vm_note_new_host(const struct engine_view *view, const struct vm_row *row,
+                      struct verb_changes *out);
 /* Is a proof newer than this node's report that the machine is alive there? */
 bool vm_report_is_outdated(const struct engine_view *view, const struct engine_member *node,
                            const struct vm_row *row);

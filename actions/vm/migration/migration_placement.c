@@ -39,7 +39,7 @@ static bool place(CONTEXT, node_id node, struct verb_changes *out, struct step_w
 	row->armed = vm_armed(row) ? node : 0;
 	vm_row_move(context->view, row, node);
 	row->home = home_after(context, node);
-	return (row->armed == 0 || vm_note_armed_host(node, row->name, out)) &&
+	return (row->armed == 0 || vm_note_new_host(context->view, row, out)) &&
 	       vm_change(out, row, false, version);
 }
 
