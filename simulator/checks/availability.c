@@ -276,6 +276,9 @@ static void check_guest(struct world *w, struct machine *master, uint32_t guest,
 		return;
 	check_wanted(w, &row, guest);
 	judge_placement(w, &row, watch);
+	/* `vm set --ha restart` does not start a machine that is off. */
+	if (!row.restart && !is_up(w, guest))
+		all->wanted &= ~(1U << guest);
 	bool wanted = row.wanted == VM_WANTED_UNKNOWN ? all->wanted >> guest & 1
 	                                              : row.wanted == VM_WANTED_RUNNING;
 	if (!undisturbed || !wanted || !row.restart || is_up(w, guest) ||
