@@ -167,7 +167,7 @@ void guest_see(const struct world *w, const struct machine *m, uint32_t guest, s
 	if (!w->operations.guests.describes)
 		return;
 	out->memory = 1 << 20;
-	out->digest = w->operations.guests.digests[guest];
+	out->digest = w->operations.guests.digests[guest][g->renamed >> guest & 1];
 	out->needs.state = NEEDS_RESOLVED;
 }
 

@@ -174,9 +174,12 @@ static void place(struct world *w, struct machine *m, uint32_t guest, uint64_t e
 	w->operations.guests.wanted &= ~(1U << guest); /* after `vm undefine` */
 	vm_uuid_text(&row.uuid, uuid);
 	say(row.name, sizeof(row.name), "%s", guest_name(guest));
-	say(definition, sizeof(definition), "<domain><name>%s</name><uuid>%s</uuid><memory>1024</memory>%s</domain>", row.name, uuid, disk);
-	row.definition = text_bytes(definition);
-	w->operations.guests.digests[guest] = vm_digest(row.definition);
+	for (int renamed = 1; renamed >= 0; renamed--) {
+		say(definition, sizeof(definition), "<domain><name>%s</name><uuid>%s</uuid><memory>1024</memory>%s</domain>",
+		    guest_name_as(guest, renamed), uuid, disk);
+		row.definition = text_bytes(definition);
+		w->operations.guests.digests[guest][renamed] = vm_digest(row.definition);
+	}
 	row.node = gossip_key(m->core, on->id) && gossip_member(m->core, &now, on->id, &host) && host.role != ROLE_WITNESS ? on->id : m->id;
 	command.changes[0].key = registry_row_key(REGISTRY_MACHINE, text_bytes(row.name), key);
 	command.changes[0].value = (struct bytes){value, vm_row_encode(&row, value, sizeof(value))};

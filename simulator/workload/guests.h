@@ -50,7 +50,7 @@ struct guests {
 	bool unattended;                /* nobody keeps trying `virsh start` */
 	bool named;                     /* a user's own machines: `expect` judges their availability */
 	char labels[GUESTS_MAX][VM_NAME_MAX + 1]; /* the user's names */
-	uint64_t digests[GUESTS_MAX];   /* of their definitions */
+	uint64_t digests[GUESTS_MAX][2]; /* of their definitions, before and after a rename */
 	uint32_t pinned;                /* have `ha = no` */
 	uint64_t allowed[GUESTS_MAX];   /* the hosts of `vm set --nodes`; 0: any */
 	char apart[GUESTS_MAX][VM_GROUP_MAX + 1];

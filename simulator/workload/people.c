@@ -67,7 +67,7 @@ static void go(struct world *w, struct machine *via, const struct machine *who,
 	command.subject = who->id;
 	w->people.gone++;
 	w->people.founder_gone = w->people.founder_gone || who->index == 0;
-	ask(w, via, ERRANDS_MAX, &command);
+	ask(w, via, 0, &command);
 }
 
 static void leave(struct world *w, struct machine *m)
@@ -136,7 +136,7 @@ static void ask_token(struct world *w, struct errand *e)
 			guest_declare_dead(w, via, &w->machines[e->node]);
 	}
 	if (via->state == MACHINE_UP)
-		ask(w, via, (uint64_t)(e - w->people.errands), &command);
+		ask(w, via, e->token, &command);
 }
 
 void people_join(struct world *w, const struct machine *m, bool reuse)
@@ -259,11 +259,11 @@ void people_due(struct world *w, uint64_t number)
 
 void people_answered(struct world *w, uint64_t client, const struct answer *answer)
 {
-	if (client >= PEOPLE_CLIENT + ERRANDS_MAX)
-		return; /* of a leave or a removal: the members' lists tell what became of it */
-	struct errand *e = &w->people.errands[client - PEOPLE_CLIENT];
-	if (e->phase != ERRAND_TOKEN)
-		return;
+	struct errand *e = w->people.errands, *end = e + ERRANDS_MAX;
+	while (e < end && (e->phase != ERRAND_TOKEN || e->token != client - PEOPLE_CLIENT))
+		e++;
+	if (e == end || e->token == 0)
+		return; /* It is about a leave, a removal or a token that was given up. */
 	/* Not known to be there: another one is asked for. */
 	if (answer->code == ANSWER_DONE)
 		e->phase = ERRAND_JOIN;

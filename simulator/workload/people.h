@@ -55,7 +55,7 @@ uint32_t people_founders(struct world *w);
 void people_join(struct world *w, const struct machine *m, bool reuse);
 void people_act(struct world *w, const struct fault *f);
 
-/* An answer to client PEOPLE_CLIENT + n; an outcome of a join at `m`; a moment to go on (n). */
+/* An answer to client PEOPLE_CLIENT + a token's id; an outcome of a join at `m`; a moment to go on (n). */
 void people_answered(struct world *w, uint64_t client, const struct answer *answer);
 void people_outcome(struct world *w, const struct machine *m);
 void people_due(struct world *w, uint64_t number);

@@ -138,7 +138,7 @@ void seizing_begin(struct world *w, const struct fault *f)
 /* They will not be heard of again, or at least not as members. */
 static bool is_lost(const struct world *w, const struct machine *m)
 {
-	return m->scrapped || is_superseded(w, m);
+	return (m->life && !operators_may_return(m)) || is_superseded(w, m);
 }
 
 static bool names(const struct world *w, const struct machine *by, const struct machine *of)
