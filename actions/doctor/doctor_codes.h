@@ -17,6 +17,12 @@
 #include "actions/doctor/doctor_codes_scripting.h"
 #include "actions/doctor/doctor_codes_backup.h"
 
+/* The advice for remedy_may_be_stranger(). */
+#define DOCTOR_IF_STRANGER \
+	"If other nodes have a master, the network works and 'essaim join ADDRESS' does not help, " \
+	"they and this node no longer know each other: " \
+	"remove it if they list it, run 'essaim node reset --yes --force' on it and join it again."
+
 #define DOCTOR_CODES(CODE) \
 	CODE(1, CLOCK_OFFSET, CLOCK, ERROR, "the clock of {about} is off by {1ms} (measured to +- {2ms})", \
 	     "Tokens expire by the wall clock, logs of two nodes cannot be compared, and other "   \
@@ -88,7 +94,7 @@
 	     "The master records the new address automatically. If all members have moved, give them each other's new addresses first.", \
 	     "essaim join ADDRESS   # on {about}, with the new address of another member") \
 	CODE(30, NO_QUORUM, QUORUM, ERROR, "only {1} of {2} voters are reachable from {where}, {3} are needed",  \
-	     "There is no master and nothing can be written until voters come back.",               \
+	     "There is no master and nothing can be written until voters come back. " DOCTOR_IF_STRANGER, \
 	     "essaim status; essaim cluster show; essaim help master seize")                                       \
 	CODE(31, VOTERS_TWO, QUORUM, INFO, "only two voters: if either fails, there is no master", \
 	     "Two machines alone cannot tell a dead peer from a cut cable.",                        \
@@ -97,7 +103,7 @@
 	     "A voter that is unreachable for five minutes is replaced if another member is available.", \
 	     "essaim node show {about}; essaim node remove {about}   # if it is gone for good")     \
 	CODE(33, NO_MASTER, QUORUM, ERROR, "{where} cannot reach a master",                        \
-	     "Writes through that node fail.", "essaim status; essaim cluster show")               \
+	     "Writes through that node fail. " DOCTOR_IF_STRANGER, "essaim status; essaim cluster show") \
 	CODE(34, LEDGER_BEHIND, QUORUM, ERROR, "{about} lags: it lacks entries that were committed over {1ms} ago", \
 	     "Its local reads are out of date. As a voter it cannot confirm writes, so the cluster survives one failure less.", \
 	     "essaim doctor --node {about}") \

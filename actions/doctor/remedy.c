@@ -18,3 +18,9 @@ enum remedy remedy_of(const struct status_view *status, uint32_t voteless)
 	return status->voters_needed + voteless > status->voters_total ? REMEDY_SEIZE
 	                                                               : REMEDY_REJOIN;
 }
+
+bool remedy_may_be_stranger(const struct status_view *status)
+{
+	return status->standing == STANDING_MEMBER && !status->master_known &&
+	       status->members_reachable < status->members_total;
+}

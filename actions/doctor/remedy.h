@@ -20,4 +20,10 @@ enum remedy {
 /* `voteless` is the result of voters_rolled_back(). It matters only for a running member. */
 enum remedy remedy_of(const struct status_view *status, uint32_t voteless);
 
+/*
+ * The cluster may be running without knowing this member, or with none of the members that it
+ * knows. Strangers get no answer, so only an administrator can tell that from an outage.
+ */
+bool remedy_may_be_stranger(const struct status_view *status);
+
 #endif

@@ -1,5 +1,6 @@
 #include "node/requests/requests_identity.h"
 
+#include "actions/doctor/doctor_codes.h"
 #include "actions/doctor/remedy.h"
 #include "actions/vm/ha/ability.h"
 #include "node/body_clock.h"
@@ -28,6 +29,7 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 	    &status, status.standing == STANDING_MEMBER
 			 ? voters_rolled_back(engine_body_view(client->body->engine, &now))
 			 : 0);
+	const char *if_stranger = remedy_may_be_stranger(&status) ? ". " DOCTOR_IF_STRANGER : "";
 	if (status.damaged && gossip_has_only_ledger(client->body->gossip) &&
 	    !args_flag(args, "force"))
 		client_refuse(client, 1,
@@ -48,16 +50,18 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 		    "essaim master seize --confirm nobody   # on one node that is no witness",
 		    refused,
 		    "too many voters were restored for a master to be elected; a seizure merges "
-		    "the ledgers of all members and removes none");
+		    "the ledgers of all members and removes none%s",
+		    if_stranger);
 	else if (remedy == REMEDY_REJOIN && status.standing != STANDING_RESTARTING)
 		restart_with(client, args, INPUT_REJOIN);
 	else if (standing_is_final(status.standing))
 		client_refuse(client, 1, "essaim status", refused, "this node %s",
 		              loop_gone(status.standing));
 	else
-		client_refuse(
-		    client, 1, "essaim status", refused,
-		    "this node's ledger has not diverged, and its data folder was not rolled back");
+		client_refuse(client, 1, "essaim status", refused,
+		              "this node's ledger has not diverged, and its data folder was not "
+		              "rolled back%s",
+		              if_stranger);
 }
 
 void verb_node_moved(struct client *client, const json_t *args)

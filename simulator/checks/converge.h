@@ -22,7 +22,6 @@ struct converge_view {
 	uint64_t generation, settings; /* its number; a hash of what is set */
 	uint64_t rows; /* a hash of all rows, with their versions: one log gives one state, by entries or by a snapshot */
 	uint32_t level;
-	bool left_behind; /* it knows nobody of those who are left: see observe.c */
 };
 
 #define CONVERGE_BOUND (30 * SECOND)

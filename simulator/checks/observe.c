@@ -8,6 +8,7 @@
 
 #include "simulator/faults/foreign.h"
 #include "simulator/checks/availability.h"
+#include "simulator/workload/stranded.h"
 #include "simulator/world/world.h"
 
 #define LOOK_EVERY (10 * SECOND)
@@ -405,83 +406,6 @@ static void view_of(struct world *w, const struct machine *m, struct converge_vi
 	out->rows = rows_of(m);
 }
 
-static bool knows(struct world *w, uint32_t i, node_id id)
-{
-	const struct machine *m = &w->machines[i];
-	struct now now = machine_now(w, m);
-	struct member_view member;
-	return gossip_member(m->core, &now, id, &member) && member.state != GONE_LEFT &&
-	       member.state != GONE_REMOVED;
-}
-
-/* Nobody looks for a removed node, so it must find a member at one of the addresses that it knows: docs/promises.md. */
-static bool removed_out_of_reach(struct world *w, const struct converge_view *views, uint32_t i)
-{
-	const struct machine *m = &w->machines[i];
-	struct now now = machine_now(w, m);
-	struct member_view known;
-	for (uint32_t k = 0; k < w->count; k++) {
-		if (k == i || !views[k].runs)
-			continue;
-		if (knows(w, k, m->id))
-			return false;
-		for (uint32_t peer = 0; peer < w->count; peer++) {
-			if (peer != i && gossip_member(m->core, &now, w->machines[peer].id, &known) &&
-			    address_equal(&known.address, &w->machines[k].address))
-				return false;
-		}
-	}
-	return true;
-}
-
-/* The cluster was restored to a time before this node joined, and takes it for a stranger: docs/promises.md. */
-static bool joined_after_snapshots(struct world *w, uint32_t i)
-{
-	uint32_t founders = w->count - w->people.held_back;
-	struct member_view member;
-	if (!faults_on(&w->faults, FAULT_MASS_RESTORE) || i < founders)
-		return false;
-	for (const struct machine *m = w->machines; m < w->machines + founders; m++) {
-		struct now now = machine_now(w, m);
-		if (machine_runs(m) && gossip_member(m->core, &now, w->machines[i].id, &member))
-			return false;
-	}
-	return true;
-}
-
-/*
- * It was away while all whom it knew were replaced, or named dead with it: those who went on are strangers to it,
- * and nobody whom it would believe is left to tell it. It has no quorum and says so; `node reset` and a join
- * bring it back.
- */
-static bool left_behind(struct world *w, const struct converge_view *views, uint32_t i)
-{
-	bool somebody_acts = false;
-	if (!views[i].runs || views[i].self_master)
-		return false;
-	for (uint32_t k = 0; k < w->count; k++) {
-		if (k == i || !views[k].runs)
-			continue;
-		if (knows(w, i, views[k].self) && !removed_out_of_reach(w, views, i) && !joined_after_snapshots(w, i))
-			return false;
-		somebody_acts |= views[k].self_master;
-	}
-	return somebody_acts;
-}
-
-/* Nothing is expected of them, nor that the others reach them. */
-static void forget_left_behind(struct world *w, struct converge_view *views)
-{
-	for (uint32_t i = 0; i < w->count; i++)
-		views[i].left_behind = left_behind(w, views, i);
-	for (uint32_t i = 0; i < w->count; i++) {
-		for (uint32_t k = 0; views[i].runs && k < w->count; k++)
-			views[i].members -= views[k].left_behind && k != i && knows(w, i, views[k].self);
-	}
-	for (uint32_t i = 0; i < w->count; i++)
-		views[i].runs = views[i].runs && !views[i].left_behind;
-}
-
 static void look_at_agreement(struct world *w)
 {
 	struct observe *o = &w->observe;
@@ -493,24 +417,18 @@ static void look_at_agreement(struct world *w)
 	for (uint32_t i = 0; i < w->count; i++) {
 		view_of(w, &w->machines[i], &views[i]);
 		views[i].floor = o->violations.forked ? 0 : floor; /* The longer branch may be the one that ends. */
-		if (views[i].commit > o->converge.commit && !joined_after_snapshots(w, i))
+		if (views[i].commit > o->converge.commit)
 			o->converge.commit = views[i].commit;
 	}
-	forget_left_behind(w, views);
-	for (uint32_t i = 0; i < w->count; i++)
-		o->left_behind |= views[i].left_behind;
 	converge_report(&o->converge, &o->violations, w->now, views, w->count);
 	free(views);
 }
 
-/*
- * Nothing befalls anybody any more, nobody asks for anything, and what had to be mended is. Who was left behind
- * looks for the others for ever, and they for it.
- */
+/* No fault is active, no client sends requests, and the repairs are over. */
 static bool was_idle(const struct world *w, const struct budget_window *b)
 {
 	instant healed_at = w->observe.converge.healed_at;
-	return healed_at != NEVER && b->since - healed_at >= CONVERGE_BOUND && !w->observe.left_behind &&
+	return healed_at != NEVER && b->since - healed_at >= CONVERGE_BOUND &&
 	       !availability_recovers(w, healed_at, b->since);
 }
 
@@ -540,6 +458,8 @@ void observe_look(struct world *w)
 	if (w->settings.foreigners)
 		look_at_strangers(w);
 	observe_failover(w);
+	if (healed)
+		stranded_repair(w, w->observe.converge.healed_at);
 	look_at_agreement(w);
 	queue_push(&w->queue, w->now + (healed ? LOOK_EVERY_HEALED : LOOK_EVERY),
 	           queue_event(&w->queue, EVENT_LOOK, 0, 0));

@@ -53,7 +53,6 @@ struct observe {
 	uint64_t undecided; /* histories too tangled to search */
 	struct budget_window *budgets; /* per machine */
 	bool settled;       /* the founding is over */
-	bool left_behind;   /* somebody is, since the healing */
 	uint64_t *shown; /* per machine: committed entries up to here were compared */
 };
 

@@ -1,6 +1,7 @@
 #include "simulator/workload/administrator.h"
 
 #include "actions/vm/ha/ability.h"
+#include "simulator/workload/stranded.h"
 #include "simulator/world/world.h"
 
 #define LOOK_EVERY (500 * MILLISECOND)
@@ -55,7 +56,7 @@ bool administrator_has_repaired(const struct world *w, const struct machine *m)
 	return m->index < ADMINISTRATOR_NODES_MAX && w->administrator.advise_at[m->index] != 0;
 }
 
-static void remove_member(struct world *w, const struct machine *gone)
+void administrator_remove(struct world *w, const struct machine *gone)
 {
 	struct command command = {
 	    .kind = COMMAND_MEMBER_REMOVE, .if_version = NO_VERSION, .subject = gone->id};
@@ -165,7 +166,7 @@ static void follow_advice(struct world *w, struct machine *m)
 	case REMEDY_RESET:
 		/* A restored ledger can list a member that has left since. */
 		if (m->life != 0 && !m->scrapped && administrator_gives_up(w, m))
-			remove_member(w, m);
+			administrator_remove(w, m);
 		break;
 	}
 	if (has_lost_quorum(w, m))
@@ -183,6 +184,8 @@ void administrator_due(struct world *w)
 	const struct machine *twin = &w->machines[w->count];
 	look_later(w);
 	way_back_check(w);
+	if (way_back_all_answer(w))
+		stranded_repair(w, w->faults.changed_at);
 	for (struct machine *m = w->machines; m <= twin; m++) {
 		if (starts_again(m) && operators_may_return(m))
 			machine_start(w, m);

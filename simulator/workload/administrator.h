@@ -25,6 +25,8 @@ struct administrator {
 
 void administrator_call(struct world *w);
 void administrator_due(struct world *w);
+/* Runs `node remove` on the master. */
+void administrator_remove(struct world *w, const struct machine *gone);
 /* REMEDY_NONE if the daemon does not answer. */
 enum remedy administrator_advice(const struct world *w, const struct machine *m);
 /* The node has left, was removed, is dead for good or is advised to reset. */

@@ -10,6 +10,7 @@ simulator_sources += files(
   'operators.c',
   'people.c',
   'seizing.c',
+  'stranded.c',
   'tellers.c',
   'thing.c',
   'tool.c',

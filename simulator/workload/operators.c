@@ -175,16 +175,21 @@ bool operators_all_know_the_new(const struct world *w)
 	return true;
 }
 
-bool operators_new_key(struct world *w, struct machine *m)
+static void make_key(struct world *w, struct machine *m)
 {
 	uint8_t seed[32];
-	if (m->next_waits || m->id_count == REKEYS_MAX)
-		return false;
 	for (size_t i = 0; i < sizeof(seed); i++)
 		seed[i] = (uint8_t)prng_next(&w->people.dice);
 	node_keys_from_seed(SEAL_QUICK, seed, &m->next);
 	m->next_waits = true;
 	world_named(w, m, node_key_id(&m->next.public_key));
+}
+
+bool operators_new_key(struct world *w, struct machine *m)
+{
+	if (m->next_waits || m->id_count >= REKEYS_MAX)
+		return false;
+	make_key(w, m);
 	return true;
 }
 
@@ -194,8 +199,7 @@ void operators_reinstall(struct world *w, struct machine *m)
 	machine_crash(w, m);
 	disk_finish(&m->disk);
 	m->disk.mood = mood;
-	bool made = operators_new_key(w, m);
-	assert(made);
+	make_key(w, m);
 	m->next_waits = false;
 	m->keys = m->next;
 	m->id = node_key_id(&m->keys.public_key);

@@ -43,6 +43,7 @@ enum fuse { FUSE_NONE, FUSE_CRASH, FUSE_KILL, FUSE_PAUSE };
 #define SOCKET_BUFFER_PACKETS 256 /* net.core.rmem_default over a full packet's true size */
 
 #define REKEYS_MAX 2 /* of one machine, asked for */
+#define NEW_KEYS_MAX (REKEYS_MAX + 2) /* with those of reinstallations */
 
 struct machine {
 	uint32_t index;

@@ -47,7 +47,7 @@ static void insert(struct world *w, uint32_t identity, node_id id)
 
 static void index_machines(struct world *w)
 {
-	uint32_t identities = w->total * (REKEYS_MAX + 1);
+	uint32_t identities = w->total * (NEW_KEYS_MAX + 1);
 	w->found_mask = 15;
 	while (w->found_mask < 2 * identities)
 		w->found_mask = w->found_mask * 2 + 1;
@@ -78,7 +78,7 @@ struct machine *world_find(const struct world *w, node_id id)
 
 void world_named(struct world *w, struct machine *m, node_id id)
 {
-	assert(m->id_count < REKEYS_MAX);
+	assert(m->id_count < NEW_KEYS_MAX);
 	insert(w, m->index + w->total * ++m->id_count, id);
 }
 
@@ -105,7 +105,7 @@ struct world *world_create(const struct world_settings *settings)
 		machine_init(w, &w->machines[i], i);
 	index_machines(w);
 	network_init(&w->network, w->total);
-	observe_init(&w->observe, w->total, w->total * (REKEYS_MAX + 1));
+	observe_init(&w->observe, w->total, w->total * (NEW_KEYS_MAX + 1));
 	clients_init(w);
 	return w;
 }
