@@ -197,6 +197,7 @@
 	WEAK(COPY_CHECK, "copy-check", "disks", "a node at a new address does not ask whether it runs at the old one") \
 	WEAK(HOST_IDENTITY, "host-identity", "disks", "a data folder starts on a host with another identity") \
 	WEAK(HOST_WAIT, "host-wait", "disks", "a node at a new address starts machines with its first permit") \
+	WEAK(HOST_GUARD, "host-guard", "disks", "a node at a new address does not renew the guard of its machines") \
 	WEAK(CLOCK_BOUND, "clock-bound", "clocks", "an offset's bound leaves out the time its packets took") \
 	WEAK(INCARNATION_ORDER, "incarnation-order", "membership", "a lower incarnation replaces a higher")
 

@@ -108,6 +108,8 @@ void gossip_permit(const struct gossip *g, const struct now *now, struct permit_
 	out->watchdog = p->watchdog;
 	out->known = g->log.applied >= p->index || WEAKENED(g, WEAK_PERMIT_INDEX);
 	out->starts_wait = !gossip_may_start_machines(g, now);
+	if (out->starts_wait && WEAKENED(g, WEAK_HOST_GUARD))
+		out->known = false;
 }
 
 /* ---- the master ---- */

@@ -410,6 +410,7 @@ static fault_carrier *const carriers[FAULT_COUNT] = {
 	[FAULT_STAYS_FULL] = host_changes_full,
 	[FAULT_FORGET] = forget,
 	[FAULT_REPLACE] = host_changes_replace,
+	[FAULT_READDRESS] = host_changes_readdress,
 };
 
 void faults_due(struct world *w, uint64_t number)
@@ -445,7 +446,7 @@ void faults_due(struct world *w, uint64_t number)
 	if (!begins)
 		observe_recovered(w);
 	if (f->kind == FAULT_MASS_RESTART || f->kind == FAULT_ADDRESS_SWAP ||
-	    f->kind == FAULT_CLUSTER_SWAP || f->kind == FAULT_SEIZE)
+	    f->kind == FAULT_CLUSTER_SWAP || f->kind == FAULT_READDRESS || f->kind == FAULT_SEIZE)
 		observe_disturbed(w); /* more than the master is gone */
 }
 

@@ -94,7 +94,8 @@ struct world_settings;
 	KIND(HARDWARE, "hardware")       /* a host gets another DMI UUID or machine ID */          \
 	KIND(STAYS_FULL, "stays-full")   /* a disk is full for minutes */                          \
 	KIND(FORGET, "forget")           /* forget-after is set, and members are cut off */        \
-	KIND(REPLACE, "replace")         /* a host dies, is reinstalled and takes its old place */
+	KIND(REPLACE, "replace")         /* a host dies, is reinstalled and takes its old place */ \
+	KIND(READDRESS, "readdress")     /* the daemon of a guest's host restarts at a new address */
 
 enum fault_kind {
 #define KIND(name, text) FAULT_##name,

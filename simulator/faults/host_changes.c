@@ -4,7 +4,7 @@
 #include "simulator/world/world.h"
 
 #define BIT(kind) FAULT_BIT(kind)
-#define OWN_KINDS (BIT(HARDWARE) | BIT(STAYS_FULL) | BIT(FORGET) | BIT(REPLACE))
+#define OWN_KINDS (BIT(HARDWARE) | BIT(STAYS_FULL) | BIT(FORGET) | BIT(REPLACE) | BIT(READDRESS))
 #define RESTORES (BIT(SNAPSHOT) | BIT(TWIN) | BIT(BACKUP) | BIT(FLIP) | BIT(MASS_RESTORE))
 /* These faults bring an administrator of their own. */
 #define ATTENDED (BIT(CLONE) | BIT(ROLLBACK) | BIT(SEIZE))
@@ -15,7 +15,8 @@ enum { REBOOTS = 3, GUESTS_CRASH = 1 }; /* bits of a fault's group */
 
 fault_set host_changes_swarm(const struct world_settings *settings, fault_set swarm)
 {
-	static const fault_set choices[8] = {BIT(HARDWARE), BIT(FORGET), BIT(REPLACE)};
+	static const fault_set choices[8] = {BIT(HARDWARE), BIT(FORGET), BIT(REPLACE),
+	                                     BIT(READDRESS), BIT(READDRESS)};
 	struct prng dice;
 	if (!(swarm & BIT(FAST)) || settings->beyond || settings->nodes > ADMINISTRATOR_NODES_MAX)
 		return swarm;
@@ -32,6 +33,9 @@ fault_set host_changes_swarm(const struct world_settings *settings, fault_set sw
 		kinds &= ~BIT(REPLACE);
 	if (kinds & BIT(REPLACE))
 		swarm &= ~(BIT(UPGRADE) | BIT(REKEY));
+	/* Only one move is drawn in a run, and a copy of a disk keeps its address. */
+	if (kinds & BIT(READDRESS))
+		swarm &= ~(BIT(ADDRESS_SWAP) | BIT(CLUSTER_SWAP) | BIT(CLONE) | BIT(ROLLBACK));
 	return kinds | (kinds & (BIT(HARDWARE) | BIT(REPLACE)) ? swarm & ~ATTENDED : swarm);
 }
 
@@ -40,7 +44,7 @@ static void draw(struct world *w, struct prng *dice, enum fault_kind kind, insta
 	bool all = (kind == FAULT_HARDWARE || kind == FAULT_FORGET) && prng_below(dice, 2) == 0;
 	uint32_t node = (uint32_t)prng_below(dice, w->count);
 	duration lasts = dice_between(dice, 30 * SECOND, 80 * SECOND);
-	lasts *= kind == FAULT_STAYS_FULL ? 4 : kind != FAULT_HARDWARE;
+	lasts *= kind == FAULT_STAYS_FULL ? 4 : kind != FAULT_HARDWARE && kind != FAULT_READDRESS;
 	if (kind == FAULT_STAYS_FULL && prng_below(dice, 3) == 0)
 		at = w->now + 1; /* The cluster then knows of it when the first host dies. */
 	struct fault f = {.begin = at, .kind = kind, .group = prng_next(dice)};
@@ -59,7 +63,7 @@ void host_changes_draw(struct world *w, instant from, instant until)
 	if (faults_on(&w->faults, FAULT_FORGET))
 		faults_add(w, &(struct fault){
 				  .begin = from, .end = from, .kind = FAULT_FORGET, .strength = 1});
-	for (enum fault_kind kind = FAULT_HARDWARE; kind <= FAULT_REPLACE; kind++) {
+	for (enum fault_kind kind = FAULT_HARDWARE; kind <= FAULT_READDRESS; kind++) {
 		if (faults_on(&w->faults, kind) && from < until)
 			draw(w, &dice, kind, dice_between(&dice, from, until));
 	}
@@ -84,6 +88,22 @@ void host_changes_hardware(struct world *w, struct fault *f, bool begins)
 		machine_kill(w, m);
 	}
 	administrator_call(w);
+}
+
+void host_changes_readdress(struct world *w, struct fault *f, bool begins)
+{
+	for (uint32_t i = 0; begins && i < w->count && w->machines[f->node].guest.runs == 0; i++)
+		f->node = (f->node + 1) % w->count;
+	struct machine *m = &w->machines[f->node];
+	if (!begins) {
+		machine_recover(w, m);
+		return;
+	}
+	machine_kill(w, m);
+	struct machine *spare = &w->machines[w->count]; /* Such a run has no copy. */
+	machine_copy(w, spare, m);
+	network_swap(&w->network, m, spare);
+	operators_moved(w, m);
 }
 
 void host_changes_full(struct world *w, struct fault *f, bool begins)

@@ -21,6 +21,7 @@ void host_changes_hardware(struct world *w, struct fault *f, bool begins);
 void host_changes_full(struct world *w, struct fault *f, bool begins);
 void host_changes_set_forget_after(struct world *w);
 void host_changes_replace(struct world *w, struct fault *f, bool begins);
+void host_changes_readdress(struct world *w, struct fault *f, bool begins);
 /* Runs the world until a dead host has been replaced, which is part of the healing. */
 void host_changes_heal(struct world *w);
 

@@ -118,6 +118,12 @@ def notices_missing_failover(binary):
     return None
 
 
+def notices_harm_after_a_move(binary):
+    done = subprocess.run([binary, "sweep", "--seeds", "1..60", "--nodes", "5", "--duration", "600s",
+                           "--weaken", "host-guard", "--stored", "/dev/null"], capture_output=True, text=True, timeout=1800)
+    return None if re.search(r"seed \d+ at .* harm:", done.stderr) else f"no seed fails: {done.stderr}"
+
+
 def swept(binary, nodes, duration, first, last, seconds):
     done = subprocess.run(
         [binary, "sweep", "--seeds", f"{first}..{last}", "--nodes", str(nodes), "--duration",
@@ -178,6 +184,7 @@ def main():
     tell(f"{BEYOND} seeds with clocks beyond the bound: authority overlaps, the ledger holds", beyond(options.binary))
     tell("fail-overs keep their bound, however the master is lost", failovers(options.binary))
     tell("without machine fail-over, one of every five seeds fails", notices_missing_failover(options.binary))
+    tell("a sweep fails if a change of address stops machines", notices_harm_after_a_move(options.binary))
     for name, wrong in sweeps(options.binary, options.first, options.seeds, options.seconds):
         tell(name, wrong)
     print(f"{passed} passed, {failed} failed, 0 skipped")
