@@ -3,6 +3,7 @@
 #include "gossip/core.h"
 
 #define FETCH_AGAIN (200 * MILLISECOND)
+#define UNANSWERED_MAX 10 /* fetches: twice LARGE_AGAIN */
 #define VOTER_WAITS (300 * MILLISECOND) /* its master's ACCEPTs usually bring it */
 #define PUSH_EVERY (20 * MILLISECOND)
 #define PUSH_EVERY_MEMBER (200 * MICROSECOND) /* a thousand who join: all push all the time */
@@ -37,9 +38,14 @@ void learner_hint(struct gossip *g, node_id from, uint64_t commit)
 	if (commit >= l->target || l->source == 0) {
 		l->target = commit;
 		l->source = from;
+	} else if (l->unanswered >= UNANSWERED_MAX) {
+		/* The member that is furthest ahead may have died, and an election may need what this one has. */
+		l->source = from;
+		l->unanswered = 0;
 	}
 	if (was_behind)
 		return;
+	l->unanswered = 0;
 	l->behind_since = g->now.boot;
 	l->fetch_at = g->now.boot + (fed_by_master(g) && g->log.commit > 0 ? VOTER_WAITS : 0);
 }
@@ -53,6 +59,7 @@ static void fetch(struct gossip *g)
 	l->fetch_at = g->now.boot + FETCH_AGAIN;
 	if (l->source == 0)
 		return;
+	l->unanswered++;
 	e.fetch.applied = g->log.commit;
 	if (l->index > g->log.commit && l->from == l->source) {
 		e.fetch.snapshot_index = l->index;
@@ -64,6 +71,7 @@ static void fetch(struct gossip *g)
 static void caught_up(struct gossip *g, node_id from)
 {
 	struct learner *l = &g->learner;
+	l->unanswered = 0;
 	if (g->log.commit < l->target) {
 		l->fetch_at = g->now.boot; /* more to come */
 		return;
@@ -232,6 +240,7 @@ void learner_on_snapshot(struct gossip *g, node_id from, const struct snapshot *
 	if (m->chunk.size > 0)
 		memcpy(l->buffer + l->offset, m->chunk.data, m->chunk.size);
 	l->offset += m->chunk.size;
+	l->unanswered = 0;
 	if (l->offset == l->total)
 		install(g, from, m);
 	else

@@ -27,6 +27,7 @@ struct learner {
 	uint32_t served_count;
 	uint64_t target; /* highest commit index heard of */
 	node_id source;  /* who said so */
+	uint32_t unanswered; /* fetches in a row */
 	instant behind_since;
 	instant fetch_at; /* next FETCH; NEVER if not behind */
 	instant push_at;  /* when to tell others of our commit; NEVER */
