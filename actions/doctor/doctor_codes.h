@@ -19,7 +19,7 @@
 
 /* The advice for remedy_may_be_stranger(). */
 #define DOCTOR_IF_STRANGER \
-	"If other nodes have a master, the network works and 'essaim join ADDRESS' does not help, " \
+	"If other nodes have had a master for a minute, the network works and 'essaim join ADDRESS' does not help, " \
 	"they and this node no longer know each other: " \
 	"remove it if they list it, run 'essaim node reset --yes --force' on it and join it again."
 

@@ -3,7 +3,8 @@
 #include "proto/text/text.h"
 #include "simulator/world/world.h"
 
-#define PATIENCE (10 * SECOND)
+/* The advice says a minute. A master with a restored disk has noticed that after 15 s. */
+#define PATIENCE (16 * SECOND)
 
 static bool find_record(const struct world *w, const struct machine *by, const struct machine *of,
                         struct member_view *out)
