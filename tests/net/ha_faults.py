@@ -12,7 +12,7 @@ from case import case
 from cluster import expect, wait_for
 from ha_wanted import lead, lose, placed_row, protect, shows
 from hosts import Hosts
-from restart import sharing_hosts
+from restart import PERMIT_S, WATCHDOG_S, sharing_hosts
 from vms import essaim
 
 
@@ -105,3 +105,38 @@ def killed(clusters: list[Any]) -> None:
     shows(h, 3, "web", state="running", ha_status="no_host")
     h[1].virsh("destroy", "web")
     shows(h, 3, "web", wanted="off")
+
+
+@case("ha: a host that changes its address keeps its machine running", lasts=70)
+def new_address(clusters: list[Any]) -> None:
+    h = sharing_hosts(clusters, 3, 1, apart=True, networks=2)
+    lead(h, 3)
+    protect(h, 3, "web", "n1")
+    shows(h, 3, "web", state="running")
+    domain_id = h[1].virsh("domid", "web").stdout
+    h.c[1].terminate()
+    h.c[1].nets = [1]
+    h.c[1].start()
+    wait_for(lambda: "has a new address" in h.c[1].tail(1000), "it has noticed the change")
+    time.sleep(PERMIT_S + WATCHDOG_S)
+    expect(h[1].virsh("domid", "web").stdout == domain_id, "it outlasts the old daemon's permit")
+    shows(h, 3, "web", state="running", wanted="running", ha="restart")
+
+
+@case("ha: a host with a full disk restarts a crashed machine beside a running one", lasts=50)
+def full_host(clusters: list[Any]) -> None:
+    h = sharing_hosts(clusters, 3, 1, emulated=True, apart=True)
+    lead(h, 3)
+    for name in ("web", "db"):
+        protect(h, 3, name, "n1")
+    domain_id = h[1].virsh("domid", "db").stdout
+    filler = fill_disk(h, 1, 3)
+    shows(h, 3, "web", state="running")
+    pid = qemu_pid(h)
+    expect(pid > 0, "it has a QEMU")
+    os.kill(pid, signal.SIGKILL)
+    wait_for(lambda: qemu_pid(h) not in (0, pid) and "web" in h[1].running(), "it runs again", 90, 1)
+    expect(h.c[1].status()["disk_failed"], "the disk is still full")
+    expect(h[1].virsh("domid", "db").stdout == domain_id, "the other machine was not stopped")
+    filler.unlink()
+    wait_for(lambda: not h.c[1].status()["disk_failed"], "it can write again")

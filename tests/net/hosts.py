@@ -229,9 +229,9 @@ class Hosts:
     """A cluster of which the first `count` nodes have a machine that runs virtual machines: emulated ones with a guest, or
     those of libvirt's test driver. `apart`: their hands outlive their daemons. `daemons`: {node: essaimd of another release}."""
 
-    def __init__(self, clusters, nodes, count, emulated=False, apart=False, daemons=None, settings=""):
+    def __init__(self, clusters, nodes, count, emulated=False, apart=False, daemons=None, settings="", networks=1):
         possible()
-        self.c, self.emulated = new(clusters, nodes), emulated
+        self.c, self.emulated = new(clusters, nodes, networks=networks), emulated
         self.shared = os.path.join(self.c.folder, "shared")
         os.mkdir(self.shared)
         self.hosts = {i: Host(self.c[i], self.c.folder, emulated) for i in range(1, count + 1)}
@@ -240,7 +240,7 @@ class Hosts:
         for node, essaimd in (daemons or {}).items():
             self.c[node].essaimd = essaimd
         for node in self.c:
-            node.settings = settings
+            node.settings, node.nets = settings, [0]
         self.c.start().form()
         wait_for(lambda: all(n.status().get("level", 0) >= 3 for n in self.c), "the level is 3")
         for node in self.c:

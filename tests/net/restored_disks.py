@@ -300,3 +300,36 @@ def turnover(clusters: Any) -> None:
     expect("web" in str(c.essaim(1, "node", "show", "n3")), "it has the tags")
     c[3].process = c[3].spawn()
     wait_for(lambda: not c[3].running(), "the old key is refused")
+
+
+@case("disks: a member that joined after the restored snapshots is advised to reset, and joins again", lasts=40)
+def joined_after_snapshots(clusters: Any) -> None:
+    c = new(clusters, 4, profile="lan").start()
+    c.essaim(1, "init", "n1")
+    for i in (2, 3):
+        c.join(i, 1, c.token(1))
+    wait_for(lambda: all(status(c[i])["voters"]["total"] == 3 for i in (1, 2, 3)), "three voters")
+    c.put(1, "kept", "1")
+    for i in (1, 2, 3):
+        c[i].kill()
+    copies = {i: shutil.copytree(c[i].data, f"{c[i].data}.snapshot") for i in (1, 2, 3)}
+    c.start(1, 2, 3)
+    wait_for(lambda: c.agree((1, 2, 3)), "a master")
+    c.join(4, 1, c.token(1))
+    c.wait_whole()
+    for node in c:
+        node.kill()
+    for i, copy in copies.items():
+        restore(c[i], copy)
+    c.start(1, 2, 3)
+    wait_for(lambda: c.agree((1, 2, 3)), "the restored voters have a master")
+    c.put(1, "later", "2")
+    c.start(4)
+    wait_standing(c[4], "member")
+    c.refused(4, "node", "rejoin", says=("no longer know each other", "essaim node reset --yes --force"))
+    c.essaim(4, "node", "reset", "--yes", "--force", as_json=False)
+    c[4].terminate()
+    c.start(4)
+    c.join(4, 1, c.token(1))
+    c.wait_whole()
+    expect(c.essaim(4, "kv", "get", "kept")["value"] == "1", "it serves the cluster's ledger")
