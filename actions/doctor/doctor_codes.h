@@ -103,7 +103,8 @@
 	     "A voter that is unreachable for five minutes is replaced if another member is available.", \
 	     "essaim node show {about}; essaim node remove {about}   # if it is gone for good")     \
 	CODE(33, NO_MASTER, QUORUM, ERROR, "{where} cannot reach a master",                        \
-	     "Writes through that node fail. " DOCTOR_IF_STRANGER, "essaim status; essaim cluster show") \
+	     "Writes through that node fail. Restored voters do not vote: if a majority needs voters that are gone for good, " \
+	     "run 'essaim master seize'. " DOCTOR_IF_STRANGER, "essaim status; essaim cluster show") \
 	CODE(34, LEDGER_BEHIND, QUORUM, ERROR, "{about} lags: it lacks entries that were committed over {1ms} ago", \
 	     "Its local reads are out of date. As a voter it cannot confirm writes, so the cluster survives one failure less.", \
 	     "essaim doctor --node {about}") \

@@ -112,18 +112,23 @@ static void seize(struct world *w)
 	machine_input(w, m, &input);
 }
 
-/* The finding NO_QUORUM leads to a seizure if the missing voters will not return. */
+/* NO_QUORUM and NO_MASTER lead to a seizure if the missing voters will not return. */
 static bool has_lost_quorum(const struct world *w, const struct machine *m)
 {
 	struct status_view status;
 	uint32_t left = 0;
+	uint32_t voteless = 0;
 	if (!operators_status(w, m, &status) || status.master_known || w->observe.overlap.count > 0)
 		return false;
 	for (uint32_t i = 0; i < status.config.voter_count; i++) {
 		const struct machine *voter = world_find(w, status.config.voters[i]);
-		left += voter->id == status.config.voters[i] && !administrator_gives_up(w, voter);
+		struct status_view own;
+		if (voter->id != status.config.voters[i] || administrator_gives_up(w, voter))
+			continue;
+		left++;
+		voteless += operators_status(w, voter, &own) && own.rolled_back;
 	}
-	return left < status.voters_needed;
+	return left < status.config.voter_count && left - voteless < status.voters_needed;
 }
 
 static void rejoin(struct world *w, struct machine *m)
@@ -148,7 +153,8 @@ static void follow_advice(struct world *w, struct machine *m)
 		machine_input(w, m, &(struct input){.kind = INPUT_MOVED});
 		break;
 	case REMEDY_REJOIN:
-		rejoin(w, m);
+		if (!has_lost_quorum(w, m)) /* Its restart would interrupt the seizure. */
+			rejoin(w, m);
 		break;
 	case REMEDY_SEIZE:
 		sometimes_met(&w->observe.sometimes, SOMETIMES_ADVISED_SEIZE);
