@@ -38,8 +38,9 @@ static bool can_learn_from(const struct world *w, const struct machine *m,
 	struct member_view view;
 	if (!lists(w, m, member))
 		return false;
-	/* Only a restore may cost a member its record of another. */
-	if (w->copies.rollbacks != 0 && !find_record(w, member, m, &view))
+	/* Only the restore of several disks may cost a member its record of another. */
+	if (w->copies.rollbacks != 0 && faults_on(&w->faults, FAULT_MASS_RESTORE) &&
+	    !find_record(w, member, m, &view))
 		return false;
 	/* Nobody looks for a removed node. */
 	return lists(w, member, m) || knows_address(w, m, &member->address);
