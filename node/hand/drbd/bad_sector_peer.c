@@ -20,6 +20,12 @@
 void thaw_requests(const struct resource *resource)
 {
 	const char *name = resource->row.name;
+	/*
+	 * This is read first, because a read may make the peer's disk fail again at any time. A new
+	 * connection to a peer without a disk would end the suspension, and all requests would
+	 * fail.
+	 */
+	bool waits = strstr(run(WORDS("drbdsetup", "events2", "--now", name)), "no-data") != NULL;
 	struct drbd_local local = drbd_local_of(resource_report(name));
 	if (!local.connected || !drbd_reaches_data(&local))
 		return;
@@ -27,7 +33,7 @@ void thaw_requests(const struct resource *resource)
 	 * DRBD 8.4 restarts requests that wait for data when it connects, but not when the peer
 	 * attaches its disk or a resync ends. `resume-io` would fail them.
 	 */
-	if (strstr(run(WORDS("drbdsetup", "events2", "--now", name)), "no-data") != NULL) {
+	if (waits && local.suspended) {
 		run(WORDS("drbdadm", "disconnect", "--force", name));
 		resource_connect(resource, local.peer_primary);
 	} else if (marker_exists(resource, SUSPENDED)) {
