@@ -148,8 +148,8 @@
 	     "LVM may use the wrong device, such as DRBD's backing device or a copy. It refuses changes until one is hidden.", \
 	     "pvs -a -o+pv_uuid   # on {about}, then reject one device in global_filter of /etc/lvm/lvm.conf") \
 	CODE(72, VG_MISSING_PV, STORAGE, ERROR, "{1} of the devices of volume group '{detail}' are missing on {about}", \
-	     "Volumes on them cannot be used, and the group cannot be changed.", \
-	     "vgs -o+vg_missing_pv_count; pvs   # on {about}") \
+	     "Volumes on them cannot be used, and the group cannot be changed. LVM may still count a device that has returned as missing.", \
+	     "pvs; vgextend --restoremissing {detail} DEVICE   # on {about}, once the device is back") \
 	CODE(73, THIN_FULL, STORAGE, ERROR, "the thin pool or snapshot '{detail}' on {about} is {1} % full ({2} % of its metadata)", \
 	     "A full pool causes I/O errors on all its volumes. A full snapshot is lost.",         \
 	     "lvs -a -o+data_percent,metadata_percent; lvextend -l+25%FREE {detail}   # on {about}") \

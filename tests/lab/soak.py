@@ -92,6 +92,14 @@ def follow_the_doctor(site: SoakSite, refused: list[str], keep: str) -> list[str
             if not succeeds(site, words) and not words.startswith("drbd replace")]
 
 
+def restore_devices(site: SoakSite) -> None:
+    """LVM keeps a disk marked as missing if its group was changed while the disk had failed."""
+    for finding in findings(site):
+        if finding["code"] == "VG_MISSING_PV":
+            say(f"the doctor advises: {finding['command']}")
+            site[finding["about"]].try_(finding["command"].split("#")[0].replace("DEVICE", "/dev/vdb"))
+
+
 def await_health(site: SoakSite, guest: Acknowledgements, may_differ: bool = False) -> None:
     began = time.monotonic()
     consultation = began + DOCTOR_AFTER_S
@@ -101,6 +109,7 @@ def await_health(site: SoakSite, guest: Acknowledgements, may_differ: bool = Fal
             raise Failure(f"not healed within {HEALING_LIMIT_S} s\nmachine: {site.guest()}\nvolume: {site.volume()}\n"
                           + "\n".join(f"{finding['code']}: {finding['what']}" for finding in findings(site)))
         if time.monotonic() > consultation:
+            restore_devices(site)
             refused = follow_the_doctor(site, refused, guest.writes[-1].host if may_differ else "")
             consultation = time.monotonic() + 30
         time.sleep(2)
@@ -114,6 +123,7 @@ def run_round(site: SoakSite, guest: Acknowledgements, steps: list[Step]) -> Non
     await_health(site, guest, may_differ={"home", "other"} <= hit)
     check_copies(site, guest)
     await_health(site, guest)
+    restore_devices(site)
     say(f"healed: {len(guest.writes)} writes of {len({write.boot for write in guest.writes})} boots are on both copies")
 
 

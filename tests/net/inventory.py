@@ -161,6 +161,28 @@ def missing_and_twice(clusters):
         disks.detach()
 
 
+@case("inventory: the doctor's command restores a device that LVM still counts as missing", alone=True)
+def returned_device(clusters):
+    cluster, disks = observed(clusters, 2, 2)
+    try:
+        disks.lvm("vgcreate", "vgd", *disks.devices)
+        for name, device in zip(("first", "second"), disks.devices):
+            disks.lvm("lvcreate", "-y", "-an", "-Zn", "-l1", "-n", name, "vgd", device)
+        subprocess.run(["losetup", "--detach", disks.devices.pop()], check=True)
+        disks.lvm("lvremove", "-y", "vgd/first")
+        disks.attach(disks.images[1])
+        disks.configure()
+        wait_for(lambda: any(d["missing"] and d["path"] == disks.devices[1]
+                             for d in cluster[2].ask("storage list")["devices"]), "it is back, but marked", SEEN_S)
+        disks.found(cluster[2], "VG_MISSING_PV")
+        command = cluster.found(2, "VG_MISSING_PV", "n1")["command"].split("#")[0].split(";")[-1]
+        disks.lvm(*command.replace("DEVICE", disks.devices[1]).split())
+        disks.create("vgd", "third", 1)
+        cluster.over(2, "VG_MISSING_PV")
+    finally:
+        disks.detach()
+
+
 @case("inventory: an LVM command that not even dies is a state with an age, and costs nothing else", lasts=45, alone=True)
 def stuck_lvm(clusters):
     withheld = os.path.join(os.path.dirname(daemon.HAND_HELD), f"unkillable.{os.getpid()}")
@@ -170,6 +192,7 @@ def stuck_lvm(clusters):
         disks.lvm("vgcreate", "vgc", *disks.devices)
         node = lambda: {n["node"]: n for n in cluster[2].ask("storage list")["nodes"]}.get("n1", {})
         wait_for(lambda: node().get("lvm") == "seen", "n1's LVM is seen", SEEN_S)
+        wait_for(lambda: cluster[2].ask("storage list")["storages"], "the new group is seen", SEEN_S)
         epoch = cluster.essaim(2, "status")["master"]["epoch"]
         # Whoever holds the group's lock makes each report wait, and no blow of the hand lands.
         open(withheld, "w").close()
