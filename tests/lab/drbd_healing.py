@@ -211,6 +211,7 @@ def both_disks_fail_and_the_primarys_returns_first(pair: Pair) -> None:
     name = backing(pair, "b")
     for host in "ac":  # A master could mark a's copy as outdated between the failures. Then a would wait for b's disk.
         stop_daemon(pair, host)
+    wait_for(lambda: not pair.site.essaim("b", "status", check=False)["master"], "b's lease has lapsed", step=1)
     for host in "ab":
         break_disk(pair, host)
     pair.sh("b", f"dmsetup suspend --nolockfs {name}")
