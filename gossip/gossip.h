@@ -222,6 +222,7 @@ struct input {
 			uint32_t dead_count; /* any number: who is named twice counts once */
 			const node_id *dead; /* the operator's word: these will never run again */
 			struct bytes who;
+			bool heeds_strangers; /* Refuse if an unknown node is calling, which may be a later member. */
 		} seize;
 		struct {
 			enum restore_step step;
@@ -450,6 +451,8 @@ bool gossip_kv(const struct gossip *g, struct bytes key, struct kv_view *out);
 
 /* The same of the engine's rows: the key without its table. A value is good until the next is read. */
 bool gossip_registry_at(const struct gossip *g, uint32_t *cursor, struct kv_view *out);
+/* Decodes only the rows whose key begins with `kind`. */
+bool gossip_registry_of(const struct gossip *g, uint8_t kind, uint32_t *cursor, struct kv_view *out);
 bool gossip_registry(const struct gossip *g, struct bytes key, struct kv_view *out);
 
 /*

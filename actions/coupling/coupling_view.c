@@ -37,8 +37,8 @@ static bool next_row(void *context, enum registry_kind kind, uint32_t *cursor, s
 {
 	struct coupling *c = context;
 	struct kv_view view;
-	while (gossip_registry_at(c->gossip, cursor, &view)) {
-		if (view.key.size > 0 && view.key.data[0] == (uint8_t)kind && decode(c, &view, out))
+	while (gossip_registry_of(c->gossip, (uint8_t)kind, cursor, &view)) {
+		if (decode(c, &view, out))
 			return true;
 	}
 	return false;

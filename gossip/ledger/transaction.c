@@ -193,6 +193,17 @@ bool gossip_registry(const struct gossip *g, struct bytes key, struct kv_view *o
 	return true;
 }
 
+bool gossip_registry_of(const struct gossip *g, uint8_t kind, uint32_t *cursor, struct kv_view *out)
+{
+	struct bytes key, value;
+	for (uint32_t at = *cursor; rows_next(&g->rows, cursor, &key, &value); at = *cursor) {
+		if (key.size > 1 && key.data[0] == 'r' && key.data[1] == kind && gossip_registry_at(g, &at, out) &&
+		    at == *cursor)
+			return true;
+	}
+	return false;
+}
+
 bool gossip_registry_at(const struct gossip *g, uint32_t *cursor, struct kv_view *out)
 {
 	struct bytes key, value;
