@@ -11,11 +11,11 @@
 #include <string.h>
 
 #include "actions/vm/ha/ability.h"
+#include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
 
 #define BY_MASTER "master, its host being silent"
-#define BY_HOST "its own host"
 #define ALERT (100 * MILLISECOND) /* between steps while a machine is down */
 #define RETRY (5 * SECOND)
 #define RETRY_SLOWLY (20 * SECOND) /* Endless failures must not flood the audit log. */
@@ -283,7 +283,7 @@ static void start(struct ha *ha, const struct engine_view *view, struct ha_task 
                   struct ha_attempt *attempt, const struct now *now)
 {
 	struct ha_request request = {
-	    .who = task->own ? BY_HOST : BY_MASTER, .noun = "vm", .verb = "start"};
+	    .who = task->own ? VM_BY_HOST : BY_MASTER, .noun = "vm", .verb = "start"};
 	const char *value = "yes";
 	request.if_wanted = !task->at_boot && view_level(view) >= VM_WANTED_LEVEL;
 	if (!task->own) {
@@ -320,7 +320,7 @@ static void record(struct ha *ha, const struct engine_view *view, const struct h
 {
 	struct ha_machine *m = ha_machine_of(ha, &task->uuid);
 	struct ha_request request = {
-	    .who = BY_HOST, .noun = "vm", .verb = "record", .option = "state"};
+	    .who = VM_BY_HOST, .noun = "vm", .verb = "record", .option = "state"};
 	if (m == NULL || now < m->record_at ||
 	    !vm_find(view, task->name, &ha->kept, &request.version))
 		return;

@@ -91,7 +91,7 @@ bool engine_load_journal(struct engine *e, const struct journal_record *record)
 		if (x->used)
 			continue;
 		memset(x, 0, sizeof(*x));
-		x->used = true;
+		x->used = x->stored = true;
 		x->recover = record->phase == JOURNAL_ABOUT;
 		x->record = *record;
 		heard_of_epoch(e, record->epoch);

@@ -23,10 +23,16 @@ const struct verb *execution_verb(const struct engine *e, const struct execution
 
 #define DECLINE_AFTER (10 * SECOND) /* A disk that is merely busy takes less for one write. */
 
+/* A verb that does not wait for a dead node holds locks that a fail-over needs. */
+bool leg_is_declinable(const struct verb *verb, uint32_t from)
+{
+	return verb->declinable || (verb->silence != NULL && from == 0);
+}
+
 static bool declines(const struct engine *e, const struct execution *x)
 {
 	return x->untouched && !x->orphan && x->unwritten_since != 0 && e->now.boot - x->unwritten_since >= DECLINE_AFTER &&
-	       execution_verb(e, x)->declinable && !memo_is_committed(x->record.memo) &&
+	       leg_is_declinable(execution_verb(e, x), x->record.from) && !memo_is_committed(x->record.memo) &&
 	       !(e->settings.journal_lost && e->settings.journal_lost(e->settings.view->context, x->record.number));
 }
 
@@ -199,7 +205,11 @@ void executor_journaled(struct engine *e, uint64_t number, bool failed)
 		if (!x->used || x->state != EXECUTION_JOURNALING || x->journal != number)
 			continue;
 		const struct verb *verb = execution_verb(e, x);
-		if (failed && !(verb && verb->needs_no_journal && verb->needs_no_journal(&x->record.operation))) {
+		/* Legs that were never stored must not use up the places while the disk is full. */
+		bool needed = x->then == TASK_FORGET ? x->stored
+		                                     : !(verb && verb->needs_no_journal && verb->needs_no_journal(&x->record.operation));
+		x->stored |= !failed;
+		if (failed && needed) {
 			output_trace(e, ENGINE_RULE_JOURNAL_FAILED, x->record.number, 0, 0, NULL);
 			say(x->waits, sizeof(x->waits),
 			    "the node cannot write its operation journal: check whether its disk is full");
@@ -233,8 +243,10 @@ static void record_begin(struct execution *x, uint64_t epoch, const struct engin
 {
 	struct journal_record *r = &x->record;
 	uint64_t skipped = x->used ? r->skipped : 0;
+	bool stored = x->used && x->stored;
 	memset(x, 0, sizeof(*x));
 	x->used = true;
+	x->stored = stored;
 	x->untouched = !d->operation.undoing;
 	r->id = d->operation.id;
 	r->number = d->operation.number;

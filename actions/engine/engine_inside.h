@@ -140,6 +140,7 @@ struct execution {
 	uint64_t run;             /* of the command; 0: none */
 	bool killed;
 	bool untouched;          /* This process took the leg, and has run only harmless steps of it. */
+	bool stored;             /* The journal has a record of it. */
 	instant unwritten_since; /* A record has waited for the disk since then; 0: none does. */
 	uint32_t probes;
 	instant at;
@@ -324,6 +325,8 @@ void execution_report(struct engine *e, struct execution *x);
 void execution_journal(struct engine *e, struct execution *x, enum execution_task then);
 void execution_wait(struct execution *x, instant at, enum execution_task task);
 const struct verb *execution_verb(const struct engine *e, const struct execution *x);
+/* Whether a node that cannot write its journal may decline the leg that begins at step `from`. */
+bool leg_is_declinable(const struct verb *verb, uint32_t from);
 void execution_progress(const struct engine *e, const struct execution *x,
                         struct engine_progress *out);
 

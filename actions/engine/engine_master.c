@@ -282,7 +282,7 @@ void master_report(struct engine *e, node_id from, const struct engine_report *r
 	if (from != slot->row.targets[leg.where] || report->from != leg.from ||
 	    report->to != leg.to || report->undoing != leg.undoing)
 		return; /* of a leg that is over, or of nobody we asked */
-	if (report->state == LEG_WAITING && report->cancelled && slot->verb->declinable && !slot->cancel && !slot->abandon) {
+	if (report->state == LEG_WAITING && report->cancelled && leg_is_declinable(slot->verb, leg.from) && !slot->cancel && !slot->abandon) {
 		slot->cancel = true;
 		say(slot->wish, sizeof(slot->wish), "its node cannot write to its data folder: essaim doctor");
 	}

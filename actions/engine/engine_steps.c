@@ -175,7 +175,9 @@ static bool may_be_declined(const struct engine *e, const struct execution *x)
 {
 	const struct journal_record *r = &x->record;
 	const struct verb *verb = execution_verb(e, x);
-	if (!verb->declinable || r->operation.state != OPERATION_CANCELLING || memo_is_committed(r->memo))
+	if (!leg_is_declinable(verb, r->from) || r->operation.state != OPERATION_CANCELLING || memo_is_committed(r->memo))
+		return false;
+	if (is_under_way(e, x) && x->step_began != 0) /* This process has begun the step. */
 		return false;
 	for (uint32_t i = r->from; i < r->step; i++) {
 		if (!(r->skipped >> i & 1) && !step_at(verb, i)->harmless)
@@ -188,7 +190,7 @@ static void begin_act(struct engine *e, struct execution *x)
 {
 	if (may_be_declined(e, x)) {
 		x->record.cancelled = true;
-		turn_back(x, x->record.attempt > 0 && !step_of(e, x)->probe.build);
+		turn_back(x, is_under_way(e, x) || (x->record.attempt > 0 && !step_of(e, x)->probe.build));
 		return;
 	}
 	if (is_under_way(e, x)) {

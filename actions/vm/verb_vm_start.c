@@ -242,7 +242,7 @@ static bool has_left(const struct operation_row *row)
 /* The machine is placed and wanted there whatever becomes of the operation, and starting it again changes nothing. */
 static bool restarts_in_place(const struct operation_row *row)
 {
-	return arguments_get(&row->arguments, "if_wanted") != NULL && leave_read(row->memo).proof == LEAVE_NOT;
+	return (strcmp(row->who, VM_BY_HOST) == 0 || vm_boot_asked(row->who)) && leave_read(row->memo).proof == LEAVE_NOT;
 }
 
 static const struct verb_argument start_arguments[] = {

@@ -34,4 +34,6 @@ bool vm_undone_lately(const struct engine_view *view, const char *name, const ch
 /* The state that the node reported, corrected by a start or stop that it may not have reported yet. */
 enum vm_state vm_state_lately(const struct engine_view *view, const struct vm_seen *vm, const char *node, instant now_wall);
 
+#define VM_BY_HOST "its own host" /* the requester of a restart that is not due to a boot */
+
 #endif
