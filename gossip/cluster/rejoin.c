@@ -1,6 +1,7 @@
 #include "gossip/cluster/rejoin.h"
 
 #include "gossip/core.h"
+#include "gossip/membership/member.h"
 #include "proto/text/text.h"
 
 /* Like a node that has just joined, it keeps only the members that it can ask for a snapshot. */
@@ -50,6 +51,19 @@ void rejoin_begin(struct gossip *g)
 	d->old_self = d->rejoining = !WEAKENED(g, WEAK_REJOIN_WAIT);
 	memset(d->starts, 0, sizeof d->starts);
 	life_restart(g);
+}
+
+/* The records that it has kept may be damaged or of another history, so a master overrules them. */
+bool rejoin_awaits_newer(const struct gossip *g, uint64_t index)
+{
+	if (!g->durable.rejoining || g->log.applied != 0 || lease_master(g, &g->now) != 0)
+		return false;
+	for (uint32_t i = 0; i < g->membership.count; i++) {
+		const struct member *m = &g->membership.members[i];
+		if (member_is_active(m) && m->admitted > index)
+			return true;
+	}
+	return false;
 }
 
 static void vote_again(struct gossip *g)

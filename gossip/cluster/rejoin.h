@@ -17,6 +17,8 @@
 void rejoin_begin(struct gossip *g);
 void rejoin_applied(struct gossip *g, const struct command *command);
 void rejoin_tick(struct gossip *g);
+/* Whether a snapshot of that index would make this node forget a member with a newer ledger. */
+bool rejoin_awaits_newer(const struct gossip *g, uint64_t index);
 /* A rolled-back node has founded a generation and votes in it, or follows one and rejoins. */
 void rejoin_new_generation(struct gossip *g);
 

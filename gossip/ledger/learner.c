@@ -32,7 +32,7 @@ static bool fed_by_master(const struct gossip *g)
 void learner_hint(struct gossip *g, node_id from, uint64_t commit)
 {
 	struct learner *l = &g->learner;
-	if (commit <= g->log.commit || g->settings.membership_only || seize_frozen(g))
+	if (commit <= g->log.commit || g->settings.membership_only || seize_frozen(g) || rejoin_awaits_newer(g, commit))
 		return;
 	bool was_behind = l->fetch_at != NEVER;
 	if (commit >= l->target || l->source == 0) {

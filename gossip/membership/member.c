@@ -301,6 +301,10 @@ void members_put(struct gossip *g, const struct member_row *row)
 		m = member_add(g, &record->key);
 	if (m == NULL)
 		core_trace(g, RULE_MEMBERS_FULL, id, 0, 0, 0, 0);
+	if (m != NULL && g->durable.rejoining && memcmp(&m->key, &record->key, sizeof m->key) != 0) {
+		m->key = record->key; /* The record that it kept from its own ledger was damaged. */
+		m->session.key_ready = m->session.key_bad = false;
+	}
 	if (m == NULL || memcmp(&m->key, &record->key, sizeof m->key) != 0)
 		return;
 	set_name(g, m, record->name);
