@@ -145,9 +145,20 @@ static bool prepare_passes(struct gossip *g, node_id from, const struct prepare 
 	return true;
 }
 
+/* A stalled link delivers all its repetitions at once, and each promise can carry a long log. */
+static bool promise_waits(const struct lease *l, node_id to, const struct prepare *m)
+{
+	for (uint32_t i = 0; i < l->waiting_count; i++) {
+		const struct waiting_answer *w = &l->waiting[(l->waiting_first + i) % WAITING_MAX];
+		if (w->kind == MESSAGE_PROMISE && w->to == to && w->commit == m->commit && ballot_equal(&w->ballot, &m->ballot))
+			return true;
+	}
+	return false;
+}
+
 void voter_on_prepare(struct gossip *g, node_id from, const struct prepare *m)
 {
-	if (g->lease.mute || g->store_failed || m->owner.node != from ||
+	if (g->lease.mute || g->store_failed || m->owner.node != from || promise_waits(&g->lease, from, m) ||
 	    !config_passes(g, from, &m->ballot, &m->config.ballot, m->config.version, &m->config) ||
 	    config_position(&g->durable.config, g->self) < 0 || !prepare_passes(g, from, m))
 		return;
