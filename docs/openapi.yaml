@@ -461,6 +461,7 @@ paths:
               properties:
                 "dead": {"type": "array", "items": {"type": "string"}, "description": "the permanently lost nodes; default: all unreachable ones"}
                 "confirm": {"type": "array", "items": {"type": "string"}, "description": "for scripts: the same names again, instead of typing them"}
+                "force": {"type": "boolean", "description": "seize although an unknown node is calling"}
                 "plan": {"type": "boolean", "description": "only show what would happen"}
       responses:
         '200':

@@ -268,6 +268,7 @@ static const char *take_words(struct gossip *g, const struct input *input)
 {
 	struct seize *s = &g->seize;
 	s->dead_count = 0;
+	s->heeds_strangers = input->seize.heeds_strangers;
 	memset(s->marks, MARK_NONE, g->membership.capacity);
 	for (uint32_t i = 0; i < input->seize.dead_count; i++) {
 		node_id id = input->seize.dead[i];
@@ -467,6 +468,24 @@ static bool strangers_decide(struct gossip *g)
 	return true;
 }
 
+/* Members that joined while this node was away keep calling it, but it has no key to answer them. */
+static bool stranger_calls(struct gossip *g)
+{
+	const struct address *caller = greeting_last_stranger(g);
+	char address[ADDRESS_TEXT_SIZE] = "an unknown address";
+	if (caller == NULL || !g->seize.heeds_strangers)
+		return false;
+	if (caller->family != 0)
+		address_format(caller, address);
+	g->seize.why[0] = '\0';
+	say(g, "an unknown node at ");
+	say(g, address);
+	say(g, " is calling this one. It may have joined later and have a newer ledger, so compare 'commit' in "
+	       "'essaim status --json'. If it is ahead, power this host off and seize there; otherwise add --force");
+	refuse(g);
+	return true;
+}
+
 /* The last config may be known to none that is left, and have had the longer times. */
 static duration longest_lease(const struct gossip *g)
 {
@@ -508,6 +527,8 @@ static void found(struct gossip *g)
 {
 	struct seize *s = &g->seize;
 	uint32_t followed = 0;
+	if (stranger_calls(g))
+		return;
 	for (uint32_t i = 0; i < g->membership.count; i++) {
 		node_id id = member_id_at(g, i);
 		if (id != 0 && consented(g, id))

@@ -56,6 +56,7 @@ struct seize {
 	node_id *list;     /* MEMBERS_MAX: those named dead, then those who follow */
 	node_id *buried;   /* MEMBERS_MAX: those named dead in a record that is being applied */
 	uint32_t dead_count;
+	bool heeds_strangers;
 	struct now started;
 	struct deadline wait_until;
 	instant tick_at, progress_at;

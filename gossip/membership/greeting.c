@@ -11,6 +11,7 @@
 #define GREETING_PAUSE SECOND
 #define ROUND_GAP (5 * SECOND) /* between two rounds because somebody came back */
 #define ROUND_COST (50 * MILLISECOND)
+#define STRANGER_RECENT (30 * SECOND)
 
 static struct greeting *greeting_of(const struct gossip *g)
 {
@@ -19,10 +20,20 @@ static struct greeting *greeting_of(const struct gossip *g)
 
 /* ---- newcomers ---- */
 
-void greeting_from_stranger(struct gossip *g, node_id stranger)
+void greeting_from_stranger(struct gossip *g, node_id stranger, const struct address *from)
 {
 	struct greeting *round = greeting_of(g);
 	round->strangers[round->stranger++ % STRANGERS] = stranger;
+	round->stranger_at = g->now.boot;
+	round->stranger_address = *from;
+}
+
+const struct address *greeting_last_stranger(const struct gossip *g)
+{
+	const struct greeting *round = greeting_of(g);
+	bool recent = round->stranger > 0 && g->now.boot - round->stranger_at < STRANGER_RECENT;
+	return recent && member_find(g, round->strangers[(round->stranger - 1) % STRANGERS]) == NULL
+	           ? &round->stranger_address : NULL;
 }
 
 static bool was_a_stranger(const struct greeting *round, node_id id)

@@ -184,6 +184,8 @@ struct greeting {
 	uint32_t cursor, pass; /* the slot that was looked at last */
 	uint32_t stranger; /* how many there were */
 	node_id strangers[STRANGERS]; /* the last who sent something and were no members */
+	instant stranger_at;          /* of the last one */
+	struct address stranger_address;
 };
 
 struct exit_notices {
@@ -240,7 +242,9 @@ void greeting_tick(struct gossip *g);
 /* Somebody is new: in a large swarm those who should be greeted take turns. */
 void greeting_newcomer(struct gossip *g, struct member *m);
 /* A packet from an id that is no member's; perhaps it will be one in a moment. */
-void greeting_from_stranger(struct gossip *g, node_id stranger);
+void greeting_from_stranger(struct gossip *g, node_id stranger, const struct address *from);
+/* The address of a node that has called recently and is still unknown, or NULL. Nothing authenticates it. */
+const struct address *greeting_last_stranger(const struct gossip *g);
 /* Was everybody greeted as often as a start greets? Before, silence may be our own. */
 bool greeting_over(const struct gossip *g);
 /* Somebody unreachable was heard: perhaps a cut has healed, so greet all the others too. */

@@ -618,11 +618,11 @@ static bool take_sequence(struct gossip *g, struct member *m, const struct way *
 }
 
 /* Who may be asking, what keys it has; NULL: counted and dropped. Costs one look-up. */
-static struct member *find_sender(struct gossip *g, const struct packet_header *header)
+static struct member *find_sender(struct gossip *g, const struct way *from, const struct packet_header *header)
 {
 	struct member *m = member_find(g, header->sender);
 	if (m == NULL)
-		greeting_from_stranger(g, header->sender);
+		greeting_from_stranger(g, header->sender, &from->to);
 	if (m == NULL || m->id == g->self || !key_ready(g, m)) {
 		core_drop(g, DROP_STRANGER);
 		return NULL;
@@ -711,7 +711,7 @@ node_id session_open(struct gossip *g, const struct way *from, struct bytes pack
 		core_drop(g, DROP_NOT_READY);
 		return 0;
 	}
-	struct member *m = find_sender(g, &header);
+	struct member *m = find_sender(g, from, &header);
 	if (m == NULL || !unseal(g, m, from, &header, packet, e))
 		return 0;
 	if (!member_is_active(m) && WEAKENED(g, WEAK_TOMBSTONE))

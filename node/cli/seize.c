@@ -133,6 +133,8 @@ static int seize(const struct invocation *in, const json_t *plan, struct failure
 	json_object_set(args, "dead", names);
 	json_object_set(args, "confirm", confirm != NULL ? confirm : names);
 	json_decref(names);
+	if (json_truth(in->args, "force"))
+		json_object_set_new(args, "force", json_true());
 	struct exchange x = {.verb = "master seize", .args = args, .writes = true};
 	int code = request_exchange(in, &x, &result, f);
 	if (code == CODE_DONE)

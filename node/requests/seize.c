@@ -192,7 +192,7 @@ static json_t *render_seized(struct client *client, const struct answer *answer)
 	                 views_names(g, made.dead, made.dead_count));
 }
 
-static void begin(struct client *client, const struct dead *dead)
+static void begin(struct client *client, const struct dead *dead, bool force)
 {
 	char who[WHO_MAX_SIZE + 1];
 	struct input input = {.kind = INPUT_SEIZE};
@@ -201,6 +201,7 @@ static void begin(struct client *client, const struct dead *dead)
 	input.seize.client = client->id;
 	input.seize.dead_count = dead->count;
 	input.seize.dead = dead->list;
+	input.seize.heeds_strangers = !force;
 	client->render = render_seized;
 	client->abandon = true;
 	client_limit(client, client->patience + ANSWER_GRACE);
@@ -216,7 +217,7 @@ void verb_master_seize(struct client *client, const json_t *args)
 		if (args_flag(args, "plan"))
 			client_done(client, plan_json(client, &status, &dead));
 		else if (confirmed(client, args, &dead))
-			begin(client, &dead);
+			begin(client, &dead, args_flag(args, "force"));
 	}
 	free(dead.list);
 }

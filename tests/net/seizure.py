@@ -131,6 +131,41 @@ def _(clusters):
     expect(c.get(lost[0], "after")["value"] == "2", "the new generation's writes are there")
 
 
+def away_during_a_join(clusters):
+    """n3 and n4 are left, and n3 does not know n4."""
+    c = new(clusters, 4).start()
+    c.essaim(1, "init", "n1")
+    for i in (2, 3):
+        c.join(i, 1, c.token(1))
+    wait_for(lambda: c[3].status()["voters"]["total"] == 3, "three voters")
+    c[3].kill()
+    c.join(4, 1, c.token(1))
+    c.put(4, "later", "1")
+    wait_for(lambda: c[4].status()["commit"] >= c[1].status()["commit"], "n4 has the write")
+    for i in (1, 2):
+        c[i].kill()
+    c.start(3)
+    unreachable(c, 3, 1, 2)
+    return c
+
+
+@case("a seizure is refused on a node that was away while a later member calls it", lasts=30)
+def _(clusters):
+    c = away_during_a_join(clusters)
+    c.refused(3, "master", "seize", "--dead", "n1,n2", "--confirm", "n1,n2", says=("is calling", "--force"))
+    c[3].kill()
+    unreachable(c, 4, 1, 2, 3)
+    seize(c, 4, 1, 2, 3)
+    expect(c.get(4, "later")["value"] == "1", "the advice keeps the later write")
+
+
+@case("a seizure with --force ignores a member that this node does not know", lasts=20)
+def _(clusters):
+    c = away_during_a_join(clusters)
+    done = c.essaim(3, "master", "seize", "--dead", "n1,n2", "--confirm", "n1,n2", "--force")
+    expect(done["generation"] == 2, f"it has seized: {done}")
+
+
 @case("two rival seizures in two halves of a cut: after healing one goes on, and the other is told that it lost", lasts=20)
 def _(clusters):
     c = new(clusters, 5).start().form()

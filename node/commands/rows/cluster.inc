@@ -32,7 +32,8 @@
 		.options = {{"dead", "A,B", "dead", OPTION_LIST, NULL,
 			     "the permanently lost nodes; default: all unreachable ones"},
 			    {"confirm", "A,B", "confirm", OPTION_LIST, NULL,
-			     "for scripts: the same names again, instead of typing them"}},
+			     "for scripts: the same names again, instead of typing them"},
+			    {"force", NULL, "force", OPTION_FLAG, NULL, "seize although an unknown node is calling"}},
 		.summary = "force a new master after the majority is permanently lost",
 		.help = "This is the last resort. Without a majority of the voters there is no master.\n"
 			"If the missing voters can be brought back, do that instead, and no data is\n"
@@ -45,6 +46,9 @@
 			"off may still be master on its side, and the writes that it has accepted since\n"
 			"are lost. The command is refused while a majority can vote, while a node\n"
 			"declared dead answers, or if another node has a newer ledger than this one.\n"
+			"\n"
+			"A node that was away does not know those that joined since. So run the command\n"
+			"on the host with the highest 'commit' in 'essaim status --json'.\n"
 			"\n"
 			"If all members answer, but too many voters were restored from snapshots, the\n"
 			"command merges their ledgers and removes nobody (--confirm nobody).\n"
