@@ -424,11 +424,28 @@ static void look_at_agreement(struct world *w)
 	free(views);
 }
 
+/* A tool that hangs can keep an operation open long after the last fault. */
+static void look_at_executions(struct world *w)
+{
+	struct observe *o = &w->observe;
+	struct engine_figures figures = {0};
+	o->executions_ended &= o->converge.healed_at != NEVER;
+	if (o->executions_ended || o->converge.healed_at == NEVER)
+		return;
+	for (const struct machine *m = w->machines; m < w->machines + w->count && figures.executing == 0; m++) {
+		struct now now = machine_now(w, m);
+		if (machine_runs(m) && m->engine.coupling != NULL)
+			engine_figures(coupling_engine(m->engine.coupling), &now, &figures);
+	}
+	o->executions_ended = figures.executing == 0;
+	o->executed_until = w->now;
+}
+
 /* No fault is active, no client sends requests, and the repairs are over. */
 static bool was_idle(const struct world *w, const struct budget_window *b)
 {
 	instant healed_at = w->observe.converge.healed_at;
-	return healed_at != NEVER && b->since - healed_at >= CONVERGE_BOUND &&
+	return healed_at != NEVER && b->since - healed_at >= CONVERGE_BOUND && b->since > w->observe.executed_until &&
 	       !availability_recovers(w, healed_at, b->since);
 }
 
@@ -446,6 +463,7 @@ static void look_at_traffic(struct world *w, const struct machine *m)
 void observe_look(struct world *w)
 {
 	bool healed = observe_is_healed(w);
+	look_at_executions(w);
 	for (uint32_t i = 0; i < w->count; i++) {
 		struct machine *m = &w->machines[i];
 		if (machine_runs(m)) {

@@ -52,6 +52,8 @@ struct observe {
 	uint64_t stamp;     /* orders the histories' begins and ends */
 	uint64_t undecided; /* histories too tangled to search */
 	struct budget_window *budgets; /* per machine */
+	instant executed_until;        /* Steps that began before the healing ran until then. */
+	bool executions_ended;
 	bool settled;       /* the founding is over */
 	uint64_t *shown; /* per machine: committed entries up to here were compared */
 };

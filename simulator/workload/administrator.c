@@ -103,7 +103,7 @@ static void seize(struct world *w)
 	struct machine *m = &w->machines[a->seizer != NULL ? (a->seizer->index + 1) % w->count : 0];
 	a->seizer = m;
 	a->seize_at = w->now + SECOND;
-	if (!operators_status(w, m, &status))
+	if (!operators_status(w, m, &status) || stranded_is_overtaken(w, m))
 		return;
 	for (const struct machine *gone = w->machines; gone < w->machines + w->count; gone++) {
 		if (administrator_gives_up(w, gone) && gossip_key(m->core, gone->id) != NULL)

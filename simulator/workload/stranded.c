@@ -76,12 +76,83 @@ static void reset_and_join(struct world *w, struct machine *m, const struct mach
 	people_join(w, m, false);
 }
 
+/* Without a ledger it cannot notice that addresses have changed, so it needs `join ADDRESS`. */
+static void locate_members(struct world *w, struct machine *m)
+{
+	struct status_view status;
+	if (!operators_status(w, m, &status) || status.applied != 0 ||
+	    !remedy_may_be_stranger(&status))
+		return;
+	for (const struct machine *peer = w->machines; peer < w->machines + w->count; peer++) {
+		if (peer != m && machine_runs(m) && lists(w, m, peer) &&
+		    !knows_address(w, m, &peer->address))
+			machine_input(w, m,
+			              &(struct input){.kind = INPUT_LOCATE,
+			                              .locate = {.address = peer->address}});
+	}
+}
+
+static bool can_seize_with_more(const struct world *w, const struct machine *peer,
+                                const struct status_view *own)
+{
+	struct status_view other;
+	struct member_view self;
+	return operators_status(w, peer, &other) && other.commit > own->commit &&
+	       !other.rolled_back && other.generation.number >= own->generation.number &&
+	       find_record(w, peer, peer, &self) && self.role != ROLE_WITNESS;
+}
+
+bool stranded_is_overtaken(const struct world *w, const struct machine *m)
+{
+	struct status_view own;
+	struct member_view view;
+	if (!operators_status(w, m, &own))
+		return false;
+	for (const struct machine *peer = w->machines; peer < w->machines + w->count; peer++) {
+		if (peer->life == 0 || !operators_may_return(peer) ||
+		    find_record(w, m, peer, &view))
+			continue;
+		if (!machine_runs(peer) || can_seize_with_more(w, peer, &own))
+			return true;
+	}
+	return false;
+}
+
+static bool knows_a_newer_ledger(const struct world *w, const struct machine *m)
+{
+	struct status_view status;
+	for (const struct machine *peer = w->machines; peer < w->machines + w->count; peer++) {
+		if (operators_status(w, peer, &status) && !stranded_is_overtaken(w, peer) &&
+		    status.commit > 0 && can_learn_from(w, m, peer))
+			return true;
+	}
+	return false;
+}
+
+/* They cannot consent to a seizure on the newest host, so they are powered off and named dead. */
+static void power_off_the_overtaken(struct world *w)
+{
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		if (operators_may_return(m) && m->life != 0 && !machine_runs(m))
+			return; /* It is restarting. */
+	}
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		if (stranded_is_overtaken(w, m) && !knows_a_newer_ledger(w, m)) {
+			machine_crash(w, m);
+			m->ended = STANDING_REMOVED;
+		}
+	}
+}
+
 void stranded_repair(struct world *w, instant calm_since)
 {
+	if (w->now - calm_since >= PATIENCE / 2 && w->observe.overlap.count == 0)
+		power_off_the_overtaken(w);
 	if (w->now - calm_since < PATIENCE || w->observe.overlap.count == 0)
 		return;
 	const struct machine *master = &w->machines[w->observe.overlap.nodes[0]];
 	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		locate_members(w, m);
 		if (!machine_runs(master) || !is_stranded(w, m, master))
 			continue;
 		if (lists(w, master, m))

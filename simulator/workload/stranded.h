@@ -9,7 +9,11 @@
 
 #include "proto/records/view.h"
 
+struct machine;
 struct world;
+
+/* Whether a host that `m` does not know is ahead of it, or is down and cannot be compared. */
+bool stranded_is_overtaken(const struct world *w, const struct machine *m);
 
 /* Call it regularly while no fault is active. */
 void stranded_repair(struct world *w, instant calm_since);
