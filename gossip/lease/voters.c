@@ -293,6 +293,19 @@ static void give_up_training(struct gossip *g)
 	master_follow(g);
 }
 
+/* A non-voter goes without a change of the config, so it must not become a voter meanwhile. */
+static bool departure_is_proposed(struct gossip *g, node_id node)
+{
+	struct entry e;
+	struct command c;
+	for (uint64_t i = g->log.applied + 1; i <= g->log.last && log_get(&g->log, i, &e); i++) {
+		if (command_decode(e.command.data, e.command.size, &g->command_arena, &c) && c.subject == node &&
+		    (c.kind == COMMAND_MEMBER_LEAVE || c.kind == COMMAND_MEMBER_REMOVE || c.kind == COMMAND_MEMBER_REKEY))
+			return true;
+	}
+	return false;
+}
+
 static void add_step(struct gossip *g, node_id node)
 {
 	struct config next = g->durable.config;
@@ -307,7 +320,7 @@ static void add_step(struct gossip *g, node_id node)
 	              WEAKENED(g, WEAK_R3_CARRIED);
 	/* Its reply may be from before a restore, after which it never votes. */
 	bool restored = member_cloned_since(g, node, g->now.boot - slow_disk_patience(g));
-	if (learnt && !restored && carried(g, &next)) {
+	if (learnt && !restored && carried(g, &next) && !departure_is_proposed(g, node)) {
 		core_trace(g, RULE_VOTER_ADDED, node, 0, next.voter_count, 0, 0);
 		voters_install(g, &next);
 	} else if (g->now.boot - g->voters.training_since > TRAINING_PATIENCE) {
