@@ -26,7 +26,7 @@ const struct verb *execution_verb(const struct engine *e, const struct execution
 /* A verb that does not wait for a dead node holds locks that a fail-over needs. */
 bool leg_is_declinable(const struct verb *verb, uint32_t from)
 {
-	return verb->declinable || (verb->silence != NULL && from == 0);
+	return verb->declinable || (verb->silence != NULL && (from == 0 || step_at(verb, from)->cancellable));
 }
 
 static bool declines(const struct engine *e, const struct execution *x)

@@ -284,7 +284,9 @@ void master_report(struct engine *e, node_id from, const struct engine_report *r
 		return; /* of a leg that is over, or of nobody we asked */
 	if (report->state == LEG_WAITING && report->cancelled && leg_is_declinable(slot->verb, leg.from) && !slot->cancel && !slot->abandon) {
 		slot->cancel = true;
-		say(slot->wish, sizeof(slot->wish), "its node cannot write to its data folder: essaim doctor");
+		struct engine_member member = {.name = "its node"};
+		view_member_by_id(e->settings.view, from, &member);
+		say(slot->wish, sizeof(slot->wish), "%s cannot write to its data folder: essaim doctor", member.name);
 	}
 	slot->report = *report;
 	slot->reported = true;

@@ -327,7 +327,7 @@ struct verb {
 	/* An operation that holds one of its locks and waits for a node that was declared dead is given up for it. */
 	bool outranks_dead;
 	/* A node that cannot write its journal has it cancelled, unless its steps there have had an effect. Other verbs with
-	 * a `silence` can be declined only in their first leg. */
+	 * a `silence` can be declined in their first leg, and in one that begins with a cancellable step. */
 	bool declinable;
 	/* True if all steps of this operation are safe to repeat or forget, so that they go on when a journal write fails. */
 	bool (*needs_no_journal)(const struct operation_row *operation);

@@ -6,6 +6,7 @@
 
 #include "actions/vm/ha/placement_rule.h"
 #include "proto/text/arguments.h"
+#include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/host_rows.h"
 #include "actions/vm/rekeyed_rows.h"
 #include "actions/vm/verb_vm_many.h"
@@ -55,6 +56,10 @@ int vm_host_named(const struct plan_context *context, const char *name, const st
 	if (!view_member_by_name(context->view, name, out))
 		return refuse_unknown_node(context->view, name, why);
 	int r = node_serves(context, out, guest, why);
+	if (r == 0 && member_lacks(context->view, out->id, ABILITY_OPERATE)) {
+		verdict_why(why, STEP_FAILED, "'%s' cannot write to its data folder: essaim doctor", out->name);
+		return -EBUSY;
+	}
 	return r < 0 ? r : host_takes(context->view, out, why);
 }
 

@@ -51,11 +51,30 @@ def full_target(clusters: list[Any]) -> None:
     wait_for(lambda: h.libvirt(5).get(f"n{full}") == "seen", "its libvirt is reported")
     h.c.refused(5, "vm", "start", "db", "--timeout", "50s", says=("cannot write to its data folder",))
     shows(h, 5, "web", protected=True, failover_to=f"n{other}")
+    h.c.refused(5, "vm", "migrate", "web", "--to", f"n{full}", "--shutdown", "--dry-run", says=("cannot write",))
     lose(h, 1)
     wait_for(lambda: "web" in h[other].running(), "it starts on the able host", 120, 1)
     filler.unlink()
     shows(h, 5, "web", protected=True, failover_to=f"n{full}")
     expect(h[full].running() == set(), "the declined start does not run later")
+
+
+@case("ha: a target whose disk fills up after the plan declines the migration", lasts=40)
+def full_migration_target(clusters: list[Any]) -> None:
+    h = sharing_hosts(clusters, 3, 2, apart=True)
+    lead(h, 3)
+    protect(h, 3, "web", "n1")
+    shows(h, 3, "web", protected=True)
+    libvirtd = int(Path(h[1].folder, "run/lab.pid").read_text())
+    os.kill(libvirtd, signal.SIGSTOP)  # The operation waits at its first step.
+    try:
+        number = essaim(h, 3, "migrate", "web", "--to", "n2", "--shutdown", "--detach")["operation"]
+        filler = fill_disk(h, 2, 3)
+    finally:
+        os.kill(libvirtd, signal.SIGCONT)
+    h.c.refused(3, "op", "wait", str(number), "--timeout", "50s", says=("n2 cannot write",))
+    expect(h[1].running() == {"web"}, "it still runs on the source")
+    filler.unlink()
 
 
 @case("ha: a voter with a full disk does not count for protection", lasts=20)
