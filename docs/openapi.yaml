@@ -362,7 +362,7 @@ paths:
               additionalProperties: false
               properties:
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
-                "force": {"type": "boolean", "description": "on the only member: go on with a damaged ledger"}
+                "force": {"type": "boolean", "description": "keep a damaged ledger if no intact one is left"}
       responses:
         '200':
           description: Done.

@@ -385,7 +385,7 @@ static void take_input(struct gossip *g, const struct input *input)
 			addresses_locate(g, &input->locate.address, input->locate.attempt);
 		break;
 	case INPUT_REJOIN:
-		rejoin_begin(g);
+		rejoin_begin(g, input->rejoin.force);
 		break;
 	case INPUT_MOVED:
 		host_moved(g);

@@ -212,6 +212,9 @@ struct input {
 			uint32_t attempt;
 		} locate;
 		struct {
+			bool force; /* Go on with a damaged ledger if it is the only one. */
+		} rejoin;
+		struct {
 			uint64_t client;
 			const struct node_keys *next; /* durable beside the present one */
 			duration patience;
@@ -476,8 +479,8 @@ bool gossip_permit_renewed(const struct gossip *g, const struct now *now, node_i
 
 /* False while this node may be a copy or a restored disk whose machines run elsewhere (gossip/cluster/host.h). */
 bool gossip_may_start_machines(const struct gossip *g, const struct now *now);
-/* No other member has a copy. INPUT_REJOIN then accepts a damaged ledger instead of discarding it. */
-bool gossip_has_only_ledger(const struct gossip *g);
+/* No member with a ledger has called this damaged node lately. INPUT_REJOIN then discards nothing. */
+bool gossip_has_only_ledger(const struct gossip *g, const struct now *now);
 /* The fencing number of a lock that the entry at `index` grants. */
 uint64_t gossip_fence(const struct gossip *g, uint64_t generation, uint64_t index);
 

@@ -79,7 +79,7 @@
 	     "The other path carries all traffic. One more failure disconnects the two nodes.",    \
 	     "essaim node show {about}   # on {where}")                                             \
 	CODE(24, UNREACHABLE, NETWORK, ERROR, "{about} has been unreachable for {1ms}",            \
-	     "It does not answer the nodes that report this.",                                     \
+	     "It does not answer the nodes that report this. If its daemon runs, 'essaim status' there says why, as after a change of hardware.", \
 	     "essaim node show {about}; systemctl status essaimd   # on {about}")                   \
 	CODE(25, TCP_BLOCKED, NETWORK, ERROR, "{where} cannot open a TCP connection to {about}",   \
 	     "UDP works but TCP does not. Joins, snapshots and large writes need TCP.",            \

@@ -8,7 +8,7 @@
 	CODE(20, KEY_CLONE, NETWORK, ERROR, "the key of {about} is in use at two addresses: {detail}",  \
 	     "A data folder was copied. The node whose 'essaim status' says 'copy' takes no part in the cluster.",        \
 	     "essaim node reset --yes && systemctl restart essaimd   # on the copy, then essaim join") \
-	CODE(36, ROLLED_BACK, QUORUM, ERROR, "{about} has no vote: its data folder is older than its last start", \
+	CODE(36, ROLLED_BACK, QUORUM, ERROR, "{about} has no vote: its data folder is older than its last start, or its ledger was discarded", \
 	     "The folder was restored, or a copy was started. The node may have forgotten votes. It votes again once a master has confirmed its rejoin. If no master can be elected without it, see 'essaim help master seize'.", \
 	     "essaim node rejoin   # on {about}") \
 	CODE(140, LEDGER_DIFFERS, QUORUM, ERROR, "the ledger of {about} differs from another member's at the same position", \

@@ -31,6 +31,7 @@ struct life {
 	instant member_since;
 	bool damaged;    /* The loaded rows do not match their checksum. */
 	bool other_host; /* host.h */
+	instant ledger_heard_at; /* A member with a ledger last called this diverged node; 0: never. */
 	bool outcome_wanted;
 	bool founding;
 	/* joining */

@@ -4,6 +4,8 @@
 #include "gossip/membership/member.h"
 #include "proto/text/text.h"
 
+#define LEDGER_HEARD_FOR (60 * SECOND)
+
 /* Like a node that has just joined, it keeps only the members that it can ask for a snapshot. */
 static void forget_ledger(struct gossip *g)
 {
@@ -29,16 +31,19 @@ static void forget_ledger(struct gossip *g)
 		d->peers[i].stored = 0;
 }
 
-bool gossip_has_only_ledger(const struct gossip *g)
+bool gossip_has_only_ledger(const struct gossip *g, const struct now *now)
 {
-	const struct config *c = &g->durable.config;
-	return members_active(g) <= 1 && c->voter_count == 1 && c->voters[0] == g->self;
+	instant heard_at = g->life.ledger_heard_at;
+	return heard_at == 0 || now->boot - heard_at > LEDGER_HEARD_FOR;
 }
 
-void rejoin_begin(struct gossip *g)
+void rejoin_begin(struct gossip *g, bool force)
 {
 	struct durable *d = &g->durable;
-	if (g->standing == STANDING_DIVERGED && gossip_has_only_ledger(g) && g->life.damaged) {
+	if (g->standing == STANDING_DIVERGED && gossip_has_only_ledger(g, &g->now) &&
+	    g->life.damaged) {
+		if (!force)
+			return;
 		d->rows_checksum = rows_checksum(&g->rows);
 		d->standing = STANDING_MEMBER;
 		life_restart(g);

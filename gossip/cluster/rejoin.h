@@ -14,7 +14,7 @@
 
 #include "gossip/gossip.h"
 
-void rejoin_begin(struct gossip *g);
+void rejoin_begin(struct gossip *g, bool force);
 void rejoin_applied(struct gossip *g, const struct command *command);
 void rejoin_tick(struct gossip *g);
 /* Whether a snapshot of that index would make this node forget a member with a newer ledger. */

@@ -254,7 +254,7 @@ static const char *unfit(const struct gossip *g)
 		return "this node is a witness, which is never master: seize on another member";
 	if (g->seize.phase != SEIZE_IDLE)
 		return "this node is already seizing the cluster";
-	if (g->durable.old_self && g->log.applied == 0)
+	if (g->log.applied == 0)
 		return "this node has not fetched the ledger yet: seize on another member";
 	if (!voter_disk_well(g))
 		return "this node cannot write to its data folder";

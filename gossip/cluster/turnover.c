@@ -224,8 +224,8 @@ static bool is_needed(const struct gossip *g, node_id id)
 static bool is_overdue(const struct gossip *g, const struct member *m, duration limit)
 {
 	return member_is_active(m) && m->state == UNREACHABLE && g->now.boot - m->since >= limit &&
-	       m->role != ROLE_WITNESS && config_position(&g->durable.config, m->id) < 0 &&
-	       m->id != g->voters.training;
+	       !m->session.diverged && m->role != ROLE_WITNESS &&
+	       config_position(&g->durable.config, m->id) < 0 && m->id != g->voters.training;
 }
 
 void turnover_tick(struct gossip *g)

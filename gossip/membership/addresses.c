@@ -224,8 +224,8 @@ static void look_for_swapped(struct gossip *g)
 		return;
 	for (uint32_t i = 0; i < s->count; i++) {
 		struct member *m = &s->members[i];
-		if (member_is_active(m) && m->state == UNREACHABLE && g->now.boot - m->since > SWAP_PATIENCE &&
-		    paths_has(g, m, &g->settings.address))
+		if (member_is_active(m) && (m->state == UNREACHABLE || m->state == REACHABILITY_UNKNOWN) &&
+		    g->now.boot - m->since > SWAP_PATIENCE && paths_has(g, m, &g->settings.address))
 			session_hello_at(g, m, &before);
 	}
 }

@@ -167,10 +167,15 @@ static struct node_limits own_limits(const struct gossip *g)
 	return (struct node_limits){g->settings.ledger_bytes, g->settings.members_max};
 }
 
+/* The commit of a hello is padding, except for this value, which has the same encoded size. */
+#define HELLO_WITHOUT_LEDGER (UINT64_MAX - 1)
+
 static void send_hello(struct gossip *g, struct member *m, const struct way *by, uint64_t challenge)
 {
 	/* The header of a hello is not read: filled up, it keeps the welcome from being larger. */
 	struct envelope e = {.kind = MESSAGE_HELLO, .commit = UINT64_MAX, .summary = UINT64_MAX};
+	if (g->log.applied == 0 && !g->settings.membership_only)
+		e.commit = HELLO_WITHOUT_LEDGER;
 	e.refutation = UINT64_MAX;
 	e.hello = (struct hello){g->durable.incarnation, challenge, g->settings.wire_min,
 	                         g->settings.wire_max, own_limits(g), g->rollback.loaded_last + 1};
@@ -689,8 +694,11 @@ void session_answer_as_diverged(struct gossip *g, const struct way *from, struct
 {
 	struct envelope e;
 	struct member *m = open_hello_only(g, from, packet, &e);
-	if (m != NULL)
-		tell(g, m, from, &e.hello.incarnation, FAREWELL_DIFFERS, HISTORY_STOPPED);
+	if (m == NULL)
+		return;
+	if (member_is_active(m) && e.commit != HELLO_WITHOUT_LEDGER)
+		g->life.ledger_heard_at = g->now.boot;
+	tell(g, m, from, &e.hello.incarnation, FAREWELL_DIFFERS, HISTORY_STOPPED);
 }
 
 /* A message that the exit notice overtook must revive neither its sender nor its grant. */

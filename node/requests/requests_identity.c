@@ -7,6 +7,7 @@
 #include "node/control/control_request.h"
 #include "node/loop.h"
 #include "node/runner/engine_body.h"
+#include "node/store/data_folder.h"
 
 /* The core stores the change and stops; the daemon then opens its store again. */
 static void restart_with(struct client *client, const json_t *args, enum input_kind kind)
@@ -15,7 +16,8 @@ static void restart_with(struct client *client, const json_t *args, enum input_k
 	bool dry_run = args_flag(args, "dry_run");
 	client_done(client, json_pack("{s:b}", "dry_run", dry_run));
 	if (!dry_run)
-		body_step(body, &(struct input){.kind = kind});
+		body_step(body,
+		          &(struct input){.kind = kind, .rejoin = {args_flag(args, "force")}});
 }
 
 void verb_node_rejoin(struct client *client, const json_t *args)
@@ -30,13 +32,24 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 			 ? voters_rolled_back(engine_body_view(client->body->engine, &now))
 			 : 0);
 	const char *if_stranger = remedy_may_be_stranger(&status) ? ". " DOCTOR_IF_STRANGER : "";
-	if (status.damaged && gossip_has_only_ledger(client->body->gossip) &&
+	if (status.damaged && gossip_has_only_ledger(client->body->gossip, &now) &&
 	    !args_flag(args, "force"))
 		client_refuse(client, 1,
-		              "essaim node rejoin --force   # goes on with the damaged ledger",
+		              "essaim node rejoin --force   # only if no intact ledger is left: "
+		              "goes on with the damaged one",
 		              refused,
-		              "no other member has a copy of the damaged ledger; restore a backup "
-		              "if you have one");
+		              "no member with an intact ledger has called in the last minute. "
+		              "Start the other members and try again. "
+		              "If they are running and the network works, remove this node there, "
+		              "reset it and join it again. "
+		              "If none has an intact ledger, restore a backup if you have one");
+	else if (status.standing == STANDING_DIVERGED &&
+	         data_folder_has(client->body->config.data, DIVERGED_UNFINISHED))
+		client_refuse(client, 1, NULL, refused,
+		              "the store could not be copied aside, and may hold writes that no "
+		              "other node has. In '%s', "
+		              "save store.db and then delete " DIVERGED_UNFINISHED,
+		              client->body->config.data);
 	else if (remedy == REMEDY_RESET_IF_OTHERS_RUN)
 		client_refuse(client, 1,
 		              "essaim node reset --yes --force   # only if other members run and "
@@ -49,7 +62,8 @@ void verb_node_rejoin(struct client *client, const json_t *args)
 		    client, 1,
 		    "essaim master seize --confirm nobody   # on one node that is no witness",
 		    refused,
-		    "too many voters were restored for a master to be elected; a seizure merges "
+		    "too many voters have lost their vote for a master to be elected; a seizure "
+		    "merges "
 		    "the ledgers of all members and removes none%s",
 		    if_stranger);
 	else if (remedy == REMEDY_REJOIN && status.standing != STANDING_RESTARTING)

@@ -268,17 +268,35 @@ int data_folder_wipe(const char *folder, struct error *error)
 	return 0;
 }
 
+static int finish_copy(const char *folder, const char *copy)
+{
+	char path[FOLDER_PATH_SIZE], earlier[FOLDER_PATH_SIZE], name[32];
+	int number = 0;
+	do
+		snprintf(name, sizeof name, "diverged-%d.db", ++number);
+	while (data_folder_has(folder, name));
+	data_folder_path(folder, name, earlier);
+	data_folder_path(folder, DIVERGED_STORE, path);
+	if ((rename(path, earlier) < 0 && errno != ENOENT) || rename(copy, path) < 0)
+		return -errno;
+	return sync_folder(folder);
+}
+
 int data_folder_keep_store(const char *folder, struct error *error)
 {
 	char from[FOLDER_PATH_SIZE], to[FOLDER_PATH_SIZE];
 	data_folder_path(folder, "store.db", from);
-	data_folder_path(folder, DIVERGED_STORE, to);
+	data_folder_path(folder, DIVERGED_UNFINISHED, to);
 	int in = open(from, O_RDONLY | O_CLOEXEC);
 	int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	ssize_t copied = out < 0 ? -1 : 1;
 	while (copied > 0)
 		copied = sendfile(out, in, NULL, 1 << 20);
 	int status = copied < 0 || fsync(out) < 0 ? -errno : 0;
+	if (status == 0)
+		status = finish_copy(folder, to);
+	else if (out >= 0 && ftruncate(out, 0) < 0)
+		status = -errno;
 	if (in >= 0)
 		close(in);
 	if (out >= 0)

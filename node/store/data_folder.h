@@ -58,8 +58,9 @@ int node_seed_next(const char *folder, bool make, uint8_t out_seed[NODE_SEED_SIZ
 /* key.new takes the place of node.key, which is gone then. 0 or -errno: one of them is there, whole. */
 int node_seed_switch(const char *folder, struct error *error);
 
-/* Copies the closed store to DIVERGED_STORE, for inspection. 0 or -errno. */
+/* Copies the closed store to DIVERGED_STORE. An earlier copy becomes diverged-N.db. 0 or -errno. */
 #define DIVERGED_STORE "diverged.db"
+#define DIVERGED_UNFINISHED "diverged.new" /* It stays, empty, if the copy has failed. */
 int data_folder_keep_store(const char *folder, struct error *error);
 
 /*

@@ -313,6 +313,10 @@ static void look_at_members(struct world *w, struct machine *m)
 {
 	struct now now = machine_now(w, m);
 	struct member_view view;
+	struct status_view status;
+	gossip_status(m->core, &now, &status);
+	if (status.damaged || (m->disk_altered && status.applied == 0))
+		return; /* It still has the damaged rows. */
 	for (uint32_t i = 0; gossip_member_at(m->core, &now, i, &view); i++) {
 		const struct machine *member = world_find(w, view.id);
 		if (!member)

@@ -19,8 +19,10 @@ static bool is_to_erase(const struct world *w, const struct machine *m)
 {
 	struct status_view status;
 	enum remedy remedy = administrator_advice(w, m);
+	struct now now = machine_now(w, m);
 	return remedy == REMEDY_RESET ||
-	       (remedy == REMEDY_REJOIN && !operators_status(w, m, &status));
+	       (remedy == REMEDY_REJOIN && !operators_status(w, m, &status) &&
+	        !(status.damaged && gossip_has_only_ledger(m->core, &now)));
 }
 
 static void check_erasure(struct world *w, const struct machine *m)

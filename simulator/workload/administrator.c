@@ -131,6 +131,25 @@ static bool has_lost_quorum(const struct world *w, const struct machine *m)
 	return left < status.config.voter_count && left - voteless < status.voters_needed;
 }
 
+static bool another_has_ledger(const struct world *w, const struct machine *m)
+{
+	for (const struct machine *peer = w->machines; peer < w->machines + w->count; peer++) {
+		if (peer != m && peer->life != 0 && operators_may_return(peer) &&
+		    (!machine_runs(peer) || gossip_applied(peer->core) > 0))
+			return true;
+	}
+	return false;
+}
+
+static void give_up_if_others_run(struct world *w, struct machine *m)
+{
+	if (way_back_all_answer(w) && w->now - w->faults.changed_at > ADVISE_AGAIN &&
+	    w->now > w->administrator.advise_at[m->index]) {
+		machine_crash(w, m);
+		m->ended = STANDING_REMOVED;
+	}
+}
+
 static void rejoin(struct world *w, struct machine *m)
 {
 	struct status_view status;
@@ -138,11 +157,17 @@ static void rejoin(struct world *w, struct machine *m)
 	if (w->now < w->administrator.advise_at[m->index] ||
 	    status.standing == STANDING_RESTARTING || (member && !knows_a_running_member(w, m)))
 		return;
+	struct now now = machine_now(w, m);
+	bool refused = status.damaged && gossip_has_only_ledger(m->core, &now);
+	if (refused && another_has_ledger(w, m)) {
+		give_up_if_others_run(w, m);
+		return;
+	}
 	w->administrator.advise_at[m->index] = w->now + ADVISE_AGAIN;
 	observe_rolled_back(w, m);
 	if (!member)
 		w->observe.shown[m->index] = 0; /* It discards its ledger. */
-	machine_input(w, m, &(struct input){.kind = INPUT_REJOIN});
+	machine_input(w, m, &(struct input){.kind = INPUT_REJOIN, .rejoin = {refused}});
 }
 
 static void follow_advice(struct world *w, struct machine *m)
@@ -162,11 +187,7 @@ static void follow_advice(struct world *w, struct machine *m)
 		seize(w);
 		break;
 	case REMEDY_RESET_IF_OTHERS_RUN:
-		if (way_back_all_answer(w) && w->now - w->faults.changed_at > ADVISE_AGAIN &&
-		    w->now > w->administrator.advise_at[m->index]) {
-			machine_crash(w, m);
-			m->ended = STANDING_REMOVED;
-		}
+		give_up_if_others_run(w, m);
 		break;
 	case REMEDY_NONE:
 	case REMEDY_RESET:

@@ -42,6 +42,12 @@ static bool can_learn_from(const struct world *w, const struct machine *m,
 	if (w->copies.rollbacks != 0 && faults_on(&w->faults, FAULT_MASS_RESTORE) &&
 	    !find_record(w, member, m, &view))
 		return false;
+	/* It must know the founder of a new generation to believe in it. */
+	struct generation_view latest;
+	struct now now = machine_now(w, m);
+	if (!lists(w, member, m) && gossip_generation_at(member->core, 0, &latest) &&
+	    !gossip_member(m->core, &now, latest.by, &view))
+		return false;
 	/* Nobody looks for a removed node. */
 	return lists(w, member, m) || knows_address(w, m, &member->address);
 }
@@ -97,8 +103,9 @@ static bool can_seize_with_more(const struct world *w, const struct machine *pee
 {
 	struct status_view other;
 	struct member_view self;
-	return operators_status(w, peer, &other) && other.commit > own->commit &&
-	       !other.rolled_back && other.generation.number >= own->generation.number &&
+	bool member = operators_status(w, peer, &other) || other.standing == STANDING_STARTING;
+	return member && other.commit > own->commit && !other.rolled_back &&
+	       other.generation.number >= own->generation.number &&
 	       find_record(w, peer, peer, &self) && self.role != ROLE_WITNESS;
 }
 

@@ -223,8 +223,8 @@ static int notice_own_trouble(const json_t *status)
 		    "daemon's log and the free space");
 		given++;
 	} else if (json_number(status, "quarantine_ms") > QUARANTINE_MOST_MS) {
-		show_notice("this node's data folder is older than its last start, so it has no vote until it has "
-			    "rejoined: essaim node rejoin");
+		show_notice("this node's data folder is older than its last start or its ledger was discarded, "
+			    "so it has no vote until it has rejoined: essaim node rejoin");
 		given++;
 	} else if (json_number(status, "quarantine_ms") > 0) {
 		show_notice("this node does not vote for another %s: quarantine after a restart",
@@ -321,10 +321,9 @@ static int notice_no_master(const json_t *status, const json_t *nodes)
 	}
 	voters_missing(nodes, missing, sizeof missing);
 	show_notice(
-	    "there is no master: %lld voter%s reachable, %lld needed%s%s; nothing can be written, "
-	    "'essaim kv get KEY --local' still reads",
+	    "there is no master: %lld voter%s reachable, %lld needed%s%s; nothing can be written%s",
 	    reachable, reachable == 1 ? " is" : "s are", needed, *missing ? "; missing: " : "",
-	    missing);
+	    missing, json_number(status, "commit") > 0 ? ", 'essaim kv get KEY --local' still reads" : "");
 	return 1;
 }
 

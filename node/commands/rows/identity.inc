@@ -56,7 +56,7 @@
 	{
 		.noun = "node", .verb = "rejoin", .writes = true, .verify = "essaim status",
 		.options = {DRY_RUN, {"force", NULL, "force", OPTION_FLAG, NULL,
-				      "on the only member: go on with a damaged ledger"}},
+				      "keep a damaged ledger if no intact one is left"}},
 		.summary = "rejoin after this node's ledger diverged or its disk was restored",
 		.help = "A diverged node discards its ledger and fetches the cluster's. A copy of\n"
 			"the old one stays in the data folder as diverged.db. The node keeps its\n"
