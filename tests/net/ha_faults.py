@@ -51,7 +51,7 @@ def full_target(clusters: list[Any]) -> None:
     wait_for(lambda: h.libvirt(5).get(f"n{full}") == "seen", "its libvirt is reported")
     h.c.refused(5, "vm", "start", "db", "--timeout", "50s", says=("cannot write to its data folder",))
     shows(h, 5, "web", protected=True, failover_to=f"n{other}")
-    h.c.refused(5, "vm", "migrate", "web", "--to", f"n{full}", "--shutdown", "--dry-run", says=("cannot write",))
+    h.c.refused(5, "vm", "migrate", "web", "--to", f"n{full}", "--offline", "--dry-run", says=("cannot write",))
     lose(h, 1)
     wait_for(lambda: "web" in h[other].running(), "it starts on the able host", 120, 1)
     filler.unlink()
@@ -68,7 +68,7 @@ def full_migration_target(clusters: list[Any]) -> None:
     libvirtd = int(Path(h[1].folder, "run/lab.pid").read_text())
     os.kill(libvirtd, signal.SIGSTOP)  # The operation waits at its first step.
     try:
-        number = essaim(h, 3, "migrate", "web", "--to", "n2", "--shutdown", "--detach")["operation"]
+        number = h.c.essaim(3, "vm", "migrate", "web", "--to", "n2", "--offline", "--detach")["operation"]
         filler = fill_disk(h, 2, 3)
     finally:
         os.kill(libvirtd, signal.SIGCONT)

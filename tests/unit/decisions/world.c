@@ -158,6 +158,15 @@ bool gossip_registry(const struct gossip *g, struct bytes key, struct kv_view *o
 	return true;
 }
 
+bool gossip_registry_of(const struct gossip *g, uint8_t kind, uint32_t *cursor, struct kv_view *out)
+{
+	while (gossip_registry_at(g, cursor, out)) {
+		if (out->key.size > 0 && out->key.data[0] == kind)
+			return true;
+	}
+	return false;
+}
+
 bool gossip_registry_at(const struct gossip *g, uint32_t *cursor, struct kv_view *out)
 {
 	while (*cursor < row_count && rows[*cursor].value.data == NULL)
