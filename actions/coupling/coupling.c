@@ -15,6 +15,7 @@ struct coupling *coupling_init(void *memory, const struct coupling_settings *set
 	c->settings = *settings;
 	c->settings.engine.view = &c->view;
 	c->settings.engine.journal_lost = rollback_journal_lost;
+	c->settings.engine.seized_at = rollback_seized_at;
 	c->gossip = settings->gossip;
 	c->arena = (struct arena){c->arena_bytes, sizeof c->arena_bytes, 0};
 	c->view_arena = (struct arena){c->view_bytes, sizeof c->view_bytes, 0};

@@ -110,5 +110,6 @@ void view_fill(struct coupling *c);
 /* coupling_rollback.c */
 void rollback_assess(struct coupling *c);
 bool rollback_journal_lost(void *context, uint64_t operation);
+uint64_t rollback_seized_at(void *context);
 
 #endif

@@ -38,6 +38,14 @@ void rollback_assess(struct coupling *c)
 	}
 }
 
+uint64_t rollback_seized_at(void *context)
+{
+	const struct coupling *c = context;
+	struct generation_view latest;
+	bool seized = gossip_generation_at(c->gossip, 0, &latest) && !latest.restored;
+	return seized && latest.dead_count > 0 ? latest.index : 0;
+}
+
 bool rollback_journal_lost(void *context, uint64_t operation)
 {
 	const struct coupling *c = context;

@@ -63,6 +63,8 @@ struct engine_settings {
 	uint32_t weakened; /* simulator's own build: rules switched off, by bit (engine_weaken.h) */
 	/* May the journal have lost records of this operation? Called with the view's context. NULL: never. */
 	bool (*journal_lost)(void *context, uint64_t operation);
+	/* The index of the last seizure that removed members, or 0. Later changes of older rows may be lost. */
+	uint64_t (*seized_at)(void *context);
 };
 
 size_t engine_size(const struct engine_settings *settings);

@@ -497,8 +497,21 @@ void master_turn(struct engine *e)
 	}
 }
 
+/* The dead may have ended such an operation long ago, and others after it. */
+static void abandon_seized(struct engine *e)
+{
+	uint64_t seized_at = e->settings.seized_at ? e->settings.seized_at(e->settings.view->context) : 0;
+	for (struct slot *slot = e->slots; slot < e->slots + e->slot_count; slot++) {
+		if (!slot->used || !slot->version || slot->version >= seized_at)
+			continue;
+		slot->abandon = true;
+		say(slot->wish, sizeof(slot->wish), "abandoned because the cluster was seized");
+	}
+}
+
 void master_gained(struct engine *e)
 {
+	abandon_seized(e);
 	if (e->ordered_count)
 		output_trace(e, ENGINE_RULE_ADOPTED, 0, 0, e->ordered_count, NULL);
 	for (uint32_t i = 0; i < e->slot_count; i++) {

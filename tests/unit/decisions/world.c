@@ -158,6 +158,11 @@ bool gossip_registry(const struct gossip *g, struct bytes key, struct kv_view *o
 	return true;
 }
 
+bool gossip_generation_at(const struct gossip *g, uint32_t position, struct generation_view *out)
+{
+	return false;
+}
+
 bool gossip_registry_of(const struct gossip *g, uint8_t kind, uint32_t *cursor, struct kv_view *out)
 {
 	while (gossip_registry_at(g, cursor, out)) {
