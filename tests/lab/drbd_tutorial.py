@@ -286,5 +286,6 @@ def bad_sectors(new_site):
     await_writes(a, "web")
     wait_for(lambda: "DRBD_WRITE_FAILED" not in a.try_("essaim doctor")[1], "the finding ends", step=2)
     a.sh("systemctl restart essaimd", limit=120)
-    wait_for(lambda: "mirror/web" in a.try_("essaim doctor")[1], "the new daemon examines the volume", step=2)
+    wait_for(lambda: "UpToDate" in a.try_("essaim drbd show mirror/web")[1], "the new daemon sees the volume", step=2)
+    wait_for(lambda: "UNREACHABLE" in a.try_("essaim doctor")[1], "its doctor reports the dead host", step=2)
     expect("DRBD_WRITE_FAILED" not in a.try_("sleep 10; essaim doctor")[1], "a new daemon does not report it again")

@@ -12,6 +12,7 @@ from case import case
 from cluster import expect, wait_for
 from ha_wanted import lead, lose, placed_row, protect, shows
 from hosts import Hosts
+from operations import WAITS, hook, let_go, ran
 from restart import PERMIT_S, WATCHDOG_S, sharing_hosts
 from vms import essaim
 
@@ -61,20 +62,26 @@ def full_target(clusters: list[Any]) -> None:
 
 @case("ha: a target whose disk fills up after the plan declines the migration", lasts=40)
 def full_migration_target(clusters: list[Any]) -> None:
-    h = sharing_hosts(clusters, 3, 2, apart=True)
+    h = sharing_hosts(clusters, 3, 2)
+    hooks = ["--hooks", os.path.join(h.c.folder, "hooks", "n1")]
+    h.c[1].terminate()
+    h.c[1].more = [*hooks, "--http", "off"]
+    h.c[1].before[-1:-1] = hooks
+    h.c[1].start()
+    h.c.wait_whole()
+    wait_for(lambda: all(h.libvirt(i).get("n1") == "seen" for i in (1, 2, 3)), "n1 sees its machines again")
     lead(h, 3)
     protect(h, 3, "web", "n1")
     shows(h, 3, "web", protected=True)
-    libvirtd = int(Path(h[1].folder, "run/lab.pid").read_text())
-    os.kill(libvirtd, signal.SIGSTOP)  # The operation waits at its first step.
-    try:
-        number = h.c.essaim(3, "vm", "migrate", "web", "--to", "n2", "--offline", "--detach")["operation"]
-        filler = fill_disk(h, 2, 3)
-    finally:
-        os.kill(libvirtd, signal.SIGCONT)
+    hook(h.c, 1, "before", "wait", WAITS)
+    number = h.c.essaim(3, "vm", "migrate", "web", "--to", "n2", "--offline", "--detach")["operation"]
+    wait_for(lambda: ran(h.c, 1), "the operation waits in the hook")
+    filler = fill_disk(h, 2, 3)
+    let_go(h.c, 1)
     h.c.refused(3, "op", "wait", str(number), "--timeout", "50s", says=("n2 cannot write",))
     expect(h[1].running() == {"web"}, "it still runs on the source")
     filler.unlink()
+    wait_for(lambda: not h.c[2].status()["disk_failed"], "it can write again")
 
 
 @case("ha: a voter with a full disk does not count for protection", lasts=20)

@@ -118,8 +118,8 @@ def second_failure(clusters: list[Any]) -> None:
     protect(h, 5, "db", "n1")
     shows(h, 5, "web", protected=True)
     shows(h, 5, "db", protected=True)  # Planning for db can move web's target.
+    second = int(wait_for(lambda: placed_row(h, 5, "web")["failover_to"], "a target is announced")[1:])
     c[1].stop()  # The commands are accepted before the verdict, and never answered.
-    second = int(placed_row(h, 5, "web")["failover_to"][1:])
     essaim(h, 5, "reboot", "web", "--detach")
     essaim(h, 5, "stop", "db", "--detach")
     lose(h, 1)
