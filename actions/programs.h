@@ -58,7 +58,7 @@ enum program {
 	PROGRAM_COPY,           /* helper: carries disks and sockets between nodes (node/hand/copy/copy.h) */
 	PROGRAM_DISKS,          /* helper: creates, renames and removes the files of a copy */
 	PROGRAM_DISKS_LVM,      /* the same, if logical volumes are among them */
-	PROGRAM_VIRT_MIGRATE,   /* helper: sends a running guest to another node (node/hand/virt/migrate.h) */
+	PROGRAM_VIRT_MIGRATE,   /* helper: sends a running guest to another node (node/hand/virt/migration/migrate.h) */
 	PROGRAM_DRBD_LINE,      /* helper: essaim-drbd inspect, asked by a tunnel; changes nothing */
 	PROGRAM_IMPORT_LINE,    /* helper: essaim-copy examine, asked by a tunnel; changes nothing (node/hand/import/import.h) */
 	PROGRAM_BACKUP,         /* helper: works on restic repositories (node/hand/backup/backup.h) */

@@ -100,7 +100,7 @@ essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_
   c_args: strict, install: true, install_dir: libexec)
 # Both drivers of guests have these.
 driver_sources = files('virt/host.c', 'virt/inactive_volume.c', 'virt/inspect.c')
-permit_sources = files('virt/permit.c', '../control/control_frame.c')
+permit_sources = files('virt/guard/permit.c', '../control/control_frame.c')
 lxc_sources = files(
   'copy/stamp.c',
   'lxc/all_guests.c',
@@ -152,23 +152,23 @@ virt_sources = files(
   'virt/edit/settings.c',
   'virt/edit/snapshots.c',
   'virt/line.c',
-  'virt/migrate.c',
-  'virt/migrate_check.c',
-  'virt/migrate_media.c',
-  'virt/migrate_platform.c',
-  'virt/migrate_record.c',
-  'virt/migrate_running.c',
-  'virt/migrate_pause.c',
-  'virt/migrate_transfer.c',
+  'virt/migration/migrate.c',
+  'virt/migration/migrate_check.c',
+  'virt/migration/migrate_media.c',
+  'virt/migration/migrate_platform.c',
+  'virt/migration/migrate_record.c',
+  'virt/migration/migrate_running.c',
+  'virt/migration/migrate_pause.c',
+  'virt/migration/migrate_transfer.c',
   'virt/notes.c',
   'virt/qemu_process.c',
   'virt/question.c',
   'virt/ready.c',
   'virt/screens.c',
   'virt/setup.c',
-  'virt/state.c',
-  'virt/state_mirror.c',
-  'virt/state_slots.c',
+  'virt/state/state.c',
+  'virt/state/state_mirror.c',
+  'virt/state/state_slots.c',
   'virt/stop_cause.c',
   'virt/usage.c',
   'virt/watch.c',
@@ -178,7 +178,7 @@ virt_sources = files(
 )
 virt_sources += channel_sources + driver_sources
 # The files that use VIRT_URI or VIRT_NOTES. The tests compile them again with other values.
-virt_uri_sources = files('virt/halt.c', 'virt/survey.c')
+virt_uri_sources = files('virt/guard/halt.c', 'virt/survey.c')
 virt_main = files('virt/main.c')
 backup_sources = files(
   'backup/catalog.c',
@@ -225,7 +225,7 @@ if libvirt.found()
     c_args: strict, dependencies: [virt, backup],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
-  essaim_virt_hook = executable('essaim-virt-hook', 'virt/hook.c', permit_sources,
+  essaim_virt_hook = executable('essaim-virt-hook', 'virt/guard/hook.c', permit_sources,
     c_args: strict, dependencies: [actions, proto, jansson],
     install: true, install_dir: libexec)
   install_data('../../etc/libvirt-hook', rename: 'essaim', install_mode: 'rwxr-xr-x',

@@ -1,6 +1,6 @@
 /*
  * state_volumes.h: the daemon's part in replicating UEFI variables and TPM state. See
- * node/hand/virt/state_mirror.h for the rest.
+ * node/hand/virt/state/state_mirror.h for the rest.
  */
 #ifndef ESSAIM_STATE_VOLUMES_H
 #define ESSAIM_STATE_VOLUMES_H

@@ -91,7 +91,7 @@ unit_tests = {
   'vm_needs': {'sources': ['test_vm_needs.c'], 'deps': [actions]},
   'vm_names': {'sources': ['test_vm_names.c'], 'deps': [actions]},
   'replicas': {'sources': ['test_replicas.c'], 'deps': [actions]},
-  'state_slots': {'sources': ['test_state_slots.c', '../../node/hand/virt/state_slots.c'], 'deps': [actions]},
+  'state_slots': {'sources': ['test_state_slots.c', '../../node/hand/virt/state/state_slots.c'], 'deps': [actions]},
   'exit_notice': {'sources': ['test_exit_notice.c'], 'deps': [fixture['band'], gossip]},
   'locks': {'sources': ['test_locks.c'], 'deps': [fixture['band'], gossip]},
   'drbd_plans': {'sources': ['test_drbd_plans.c'], 'deps': [actions]},

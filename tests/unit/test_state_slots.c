@@ -1,7 +1,7 @@
 /*
  * The record of UEFI variables and TPM state survives a torn write and ignores foreign data.
  */
-#include "node/hand/virt/state_slots.h"
+#include "node/hand/virt/state/state_slots.h"
 
 #include <errno.h>
 #include <setjmp.h>

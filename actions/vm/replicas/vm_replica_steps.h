@@ -13,7 +13,7 @@
 /* Adds the per-disk resources that `node` has a copy of to a call of essaim-drbd. */
 void vm_replicas_add(const struct engine_view *view, const struct vm_replicas *replicas,
                      node_id node, bool with_state, struct command_line *out);
-/* `mode` is described in node/hand/virt/state_mirror.h. */
+/* `mode` is described in node/hand/virt/state/state_mirror.h. */
 void vm_call_attach_state(const struct vm_row *row, const struct drbd_row *volume, const char *mode,
                           struct command_line *out);
 

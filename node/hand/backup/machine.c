@@ -13,7 +13,7 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/edit/nodes.h"
-#include "node/hand/virt/state.h"
+#include "node/hand/virt/state/state.h"
 #include "proto/text/text.h"
 
 #define RELEASE_PATIENCE_MS 120000 /* A slow libvirt must not waste hours of reading. */

@@ -53,7 +53,7 @@ int word_admits(struct task *t)
 	return code == VIRT_DONE ? print_arrival(t, &t->container) : code;
 }
 
-/* See node/hand/virt/migrate.h. A container has no platform and no CDs. */
+/* See node/hand/virt/migration/migrate.h. A container has no platform and no CDs. */
 int word_departs(struct task *t)
 {
 	struct stat file = {0};

@@ -9,7 +9,7 @@
 
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_definition.h"
-#include "node/hand/virt/permit.h"
+#include "node/hand/virt/guard/permit.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 

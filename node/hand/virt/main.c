@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "node/hand/virt/edit/edit.h"
-#include "node/hand/virt/migrate.h"
+#include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/setup.h"
-#include "node/hand/virt/state.h"
-#include "node/hand/virt/state_mirror.h"
+#include "node/hand/virt/state/state.h"
+#include "node/hand/virt/state/state_mirror.h"
 #include "node/hand/virt/survey.h"
 #include "node/hand/virt/virt.h"
 #include "node/hand/virt/volumes.h"

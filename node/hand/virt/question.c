@@ -8,7 +8,7 @@
 
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/screens.h"
-#include "node/hand/virt/state.h"
+#include "node/hand/virt/state/state.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/vm/definition/vm_definition.h"

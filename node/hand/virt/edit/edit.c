@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
-#include "node/hand/virt/state.h"
+#include "node/hand/virt/state/state.h"
 
 const char *edit_text(const json_t *object, const char *key)
 {

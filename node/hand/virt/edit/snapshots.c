@@ -12,7 +12,7 @@
 
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/virt/edit/edit.h"
-#include "node/hand/virt/state.h"
+#include "node/hand/virt/state/state.h"
 #include "node/hand/virt/xpath.h"
 #include "proto/text/shell.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "node/hand/virt/migrate.h"
+#include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/xpath.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"

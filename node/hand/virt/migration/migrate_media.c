@@ -13,7 +13,7 @@
 
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/virt/describe.h"
-#include "node/hand/virt/migrate.h"
+#include "node/hand/virt/migration/migrate.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 

@@ -15,7 +15,7 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
-#include "node/hand/virt/migrate.h"
+#include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/qemu_process.h"
 #include "node/hand/virt/screens.h"
 #include "node/hand/virt/survey.h"

@@ -1,4 +1,4 @@
-#include "node/hand/virt/state_mirror.h"
+#include "node/hand/virt/state/state_mirror.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
-#include "node/hand/virt/state.h"
-#include "node/hand/virt/state_slots.h"
+#include "node/hand/virt/state/state.h"
+#include "node/hand/virt/state/state_slots.h"
 
 /* A file for each attached machine: {"device": PATH, "paths": {"nvram": PATH, "tpm": PATH}}. */
 #define FOLDER "/run/essaim-state"

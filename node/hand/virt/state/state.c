@@ -1,4 +1,4 @@
-#include "node/hand/virt/state.h"
+#include "node/hand/virt/state/state.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "node/hand/virt/migrate.h"
+#include "node/hand/virt/migration/migrate.h"
 
 #define FOLDER "/var/lib/libvirt"
 #define PATH_SIZE 96

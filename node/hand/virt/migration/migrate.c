@@ -1,7 +1,7 @@
 /*
  * migrate.c: reports and settles the state in which a live migration has left a guest.
  */
-#include "node/hand/virt/migrate.h"
+#include "node/hand/virt/migration/migrate.h"
 
 #include <stdio.h>
 #include <string.h>

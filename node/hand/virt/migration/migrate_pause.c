@@ -1,4 +1,4 @@
-#include "node/hand/virt/migrate_pause.h"
+#include "node/hand/virt/migration/migrate_pause.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -1,4 +1,4 @@
-#include "node/hand/virt/state_slots.h"
+#include "node/hand/virt/state/state_slots.h"
 
 #include <errno.h>
 #include <stdbool.h>

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_definition.h"
-#include "node/hand/virt/permit.h"
+#include "node/hand/virt/guard/permit.h"
 
 struct asked {
 	const char *socket, *notes, *allowed, *name;

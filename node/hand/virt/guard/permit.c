@@ -1,4 +1,4 @@
-#include "node/hand/virt/permit.h"
+#include "node/hand/virt/guard/permit.h"
 
 #include <jansson.h>
 #include <stdio.h>

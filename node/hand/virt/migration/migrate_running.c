@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
-#include "node/hand/virt/migrate.h"
+#include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/screens.h"
 #include "node/hand/virt/xpath.h"
 #include "proto/text/shell.h"
