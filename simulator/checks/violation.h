@@ -2,7 +2,7 @@
  * violation.h: what a checker found wrong, as a sentence, with the true time.
  *
  * Every checker is plain data plus functions that are told what happened; none knows the world, so
- * each can be shown a history that it must catch (tests/unit/test_checks.c).
+ * each can be shown a history that it must catch (tests/unit/simulator/test_checks.c).
  */
 #ifndef ESSAIM_VIOLATION_H
 #define ESSAIM_VIOLATION_H

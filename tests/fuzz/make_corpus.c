@@ -8,7 +8,7 @@
 #include "proto/codec/codec_registry.h"
 #include "proto/records/inventory.h"
 #include "proto/records/storage.h"
-#include "tests/unit/samples.h"
+#include "tests/unit/fixtures/samples.h"
 #include "proto/text/text.h"
 #include "proto/crypto/token.h"
 

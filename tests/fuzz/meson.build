@@ -61,6 +61,6 @@ foreach name, target : fuzz_targets
   endif
 endforeach
 
-executable('make_corpus', 'make_corpus.c', '../unit/samples.c',
+executable('make_corpus', 'make_corpus.c', '../unit/fixtures/samples.c',
   c_args: strict,
   dependencies: proto)

@@ -4,7 +4,7 @@
 #ifndef ESSAIM_TEST_SEEDS_H
 #define ESSAIM_TEST_SEEDS_H
 
-#include "tests/unit/variants.h"
+#include "tests/unit/fixtures/variants.h"
 
 void reset_seeds(void);
 bool next_seed(unsigned count);

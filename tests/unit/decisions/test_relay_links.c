@@ -1,7 +1,7 @@
 /* When a link is doubted, relayed and forgotten; exit notices; and facts that cannot wait. */
 #include "gossip/membership/exit_notice.h"
 #include "gossip/membership/relay.h"
-#include "tests/unit/ledger_core.h"
+#include "tests/unit/fixtures/ledger_core.h"
 
 #define TURN (250 * MILLISECOND)
 

@@ -12,7 +12,7 @@
 #include "proto/records/drbd_row.h"
 #include "proto/records/host.h"
 #include "proto/records/storage.h"
-#include "tests/unit/variants.h"
+#include "tests/unit/fixtures/variants.h"
 
 #define MIB (UINT64_C(1) << 20)
 #define GUESTS_MAX 24

@@ -1,3 +1,0 @@
-# Rows in the format of ../meson.build, with their sources given as files('test_NAME.c').
-unit_tests += {
-}
