@@ -63,8 +63,8 @@ test('the command line against committed expectations', python, suite: 'golden',
   args: [files('golden/run.py'), essaim], depends: [essaimd, run_procedure], timeout: 600)
 
 
-# The daemon itself, but for what tests set: clocks, the release it says it is (net/essaimd_clock.c).
-essaimd_clock = executable('essaimd-clock', '../node/main.c', 'net/essaimd_clock.c', c_args: strict,
+# The daemon itself, but for what tests set: clocks, the release it says it is (net/fixtures/essaimd_clock.c).
+essaimd_clock = executable('essaimd-clock', '../node/main.c', 'net/fixtures/essaimd_clock.c', c_args: strict,
   link_args: ['-Wl,--wrap=gossip_init', '-Wl,--wrap=host_observe'], dependencies: node)
 
 # Real daemons in network namespaces; needs root for those.

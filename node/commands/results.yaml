@@ -1,5 +1,5 @@
 # The schemas that the rows of the table name. `essaim help --openapi` includes them in its output.
-# tests/net/api_schema.py fails if an answer has a field that is not listed here.
+# tests/net/fixtures/api_schema.py fails if an answer has a field that is not listed here.
 
 # ---- errors and common parts ----
 Error:

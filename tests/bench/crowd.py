@@ -16,6 +16,7 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "net"))
+import search_path  # noqa: E402, F401
 
 import daemon  # noqa: E402
 from daemon import Refused  # noqa: E402

@@ -10,6 +10,7 @@ import time
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path += [os.path.join(TESTS, "lab"), os.path.join(TESTS, "net")]
+import search_path  # noqa: E402, F401
 
 from mirror_site import MirrorSite  # noqa: E402
 from report import figure  # noqa: E402

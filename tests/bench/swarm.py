@@ -5,6 +5,7 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(1, os.path.join(os.path.dirname(HERE), "net"))  # after this folder: both have a handover.py
+import search_path  # noqa: E402, F401
 
 import lab  # noqa: E402
 from cluster import Cluster, wait_for  # noqa: E402

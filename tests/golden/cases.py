@@ -901,7 +901,7 @@ CASES = [
     case("doctor-explain", "explain teaches a code", "doctor explain NAME_MISMATCH"),
     case("doctor-explain-unknown", "explain of an unknown code suggests one", "doctor explain NAME_MISMATCHED"),
     case("doctor-explain-all", "explain alone lists all codes", "doctor explain"),
-    # ---- node add: what needs no other machine (the rest: tests/net/adding.py) ----
+    # ---- node add: what needs no other machine (the rest: tests/net/node/cli/adding.py) ----
     case("node-add-dry-run", "node add --dry-run prints the steps and does nothing", "node add root@n2 --no-install --dry-run"),
     case("node-add-dry-run-json", "the same as JSON", "node add root@[2001:db8::7]:2222 --no-install --dry-run --json", wide=True),
     case("node-add-no-account", "a target without an account is refused", "node add n2"),

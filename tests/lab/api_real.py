@@ -1,6 +1,6 @@
-"""The routes in ONLY_REFUSED of tests/net/api_routes.py succeed over HTTP, with real DRBD and LVM.
+"""The routes in ONLY_REFUSED of tests/net/node/control/api_routes.py succeed over HTTP, with real DRBD and LVM.
 
-The machines get this host's curl. tests/net/api_schema.py checks every answer.
+The machines get this host's curl. tests/net/fixtures/api_schema.py checks every answer.
 """
 import json
 import subprocess
@@ -24,7 +24,7 @@ STACK_ROUTES = {"POST /v1/volumes/{volume}/shrink", "POST /v1/drbd", "GET /v1/dr
 
 def only_refused():
     """Importing api_routes into this process would add the net cases to the lab's."""
-    script = "import api_routes; print(*api_routes.ONLY_REFUSED, sep='\\n')"
+    script = "import search_path, api_routes; print(*api_routes.ONLY_REFUSED, sep='\\n')"
     return set(subprocess.check_output([sys.executable, "-c", script], cwd=NET, text=True).splitlines())
 
 
@@ -82,7 +82,7 @@ class Calls:
     def check(self, routes):
         """Every answer fits its schema, and each of these routes has succeeded."""
         given = {"exchanges": self.exchanges, "succeed": sorted(routes), "refuse": []}
-        done = subprocess.run(["/usr/bin/python3", NET / "api_schema.py"], input=json.dumps(given), text=True,
+        done = subprocess.run(["/usr/bin/python3", NET / "fixtures/api_schema.py"], input=json.dumps(given), text=True,
                               capture_output=True)
         expect(done.returncode == 0, done.stderr[-6000:])
 

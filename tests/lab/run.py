@@ -14,7 +14,7 @@ import time
 import traceback
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "net")]
+sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "net", "fixtures")]
 import container_template
 import image
 import packages

@@ -16,7 +16,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "net"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "net/fixtures"))
 import image  # noqa: E402
 import lab  # noqa: E402
 import packages  # noqa: E402

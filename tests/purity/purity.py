@@ -171,11 +171,8 @@ def check_codes(root):
     codes = codes_of("".join(path.read_text() for path in sorted(Path(root, "actions/doctor").glob("doctor_codes*.h"))))
     made = set()
     for suite in ("net", "lab"):
-        folder = os.path.join(root, "tests", suite)
-        for name in os.listdir(folder):
-            if name.endswith(".py"):
-                with open(os.path.join(folder, name)) as text:
-                    made |= codes_found(text.read())
+        for path in Path(root, "tests", suite).rglob("*.py"):
+            made |= codes_found(path.read_text())
     return len(codes), [f"no case of tests/net or tests/lab finds {code}" for code in codes if code not in made] + (
         [] if codes else ["no code found in doctor_codes.h"])
 

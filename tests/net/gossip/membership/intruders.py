@@ -10,7 +10,7 @@ import lab
 from case import case
 from cluster import expect, new, wait_for
 
-HANDSHAKE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "handshake.py")
+HANDSHAKE = os.path.join(daemon.FIXTURES, "handshake.py")
 
 
 def intrude(c, from_node, to, *words):

@@ -13,7 +13,6 @@ from restart import armed, sharing_hosts
 from vms import essaim
 
 SIM = os.path.join(daemon.BUILD, "simulator", "essaim-sim")
-HERE = os.path.dirname(os.path.abspath(__file__))
 ROOMS = {"east": [1, 2], "west": [3, 4], "office": [5]}
 ROWS = ["node n1 down", "room east cut off", "link n1 <-> n3 cut", "daemon on n1 paused",
         "room west down + room office down"]
@@ -138,6 +137,6 @@ def report_in_browser(clusters):
         page = os.path.join(folder, "check.html")
         check("[room east]\nnodes = pve1, pve2\n[room <img/src&amp]\nnodes = pve3\n[machine <script]\nhost = pve1\n"
               "[expect]\nsurvives = any-room\n", "--only", "node", "--html", page)
-        done = subprocess.run(["/usr/bin/python3", os.path.join(HERE, "topology_page.py"), page,
+        done = subprocess.run(["/usr/bin/python3", os.path.join(daemon.FIXTURES, "topology_page.py"), page,
                                os.environ.get("ESSAIM_SHOTS", folder)], capture_output=True, text=True, timeout=300)
         expect(done.returncode == 0, done.stderr)

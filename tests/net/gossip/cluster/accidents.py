@@ -7,6 +7,7 @@ import struct
 import threading
 import time
 
+import daemon
 import lab
 from case import case
 from cluster import expect, new, wait_for
@@ -14,7 +15,6 @@ from daemon import Refused
 from seizure import reset_and_join
 from settings import voters
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 LOST = (OSError, ConnectionError, Refused)
 JOINERS = 30  # about so many are killed, each at a step of its own: all, as long as a join takes fewer than twice that
 
@@ -259,7 +259,7 @@ class Steps:
     def __init__(self, c):
         self.path, shim = os.path.join(c.folder, "steps"), os.path.join(c.folder, "die_step.so")
         if not os.path.exists(shim):
-            lab.run("cc", "-shared", "-fPIC", "-O1", "-o", shim, os.path.join(HERE, "die_step.c"))
+            lab.run("cc", "-shared", "-fPIC", "-O1", "-o", shim, os.path.join(daemon.FIXTURES, "die_step.c"))
         self.environment = {"LD_PRELOAD": shim, "ESSAIM_STEPS": self.path,
                             "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0"}
         self.set(0, 0)

@@ -4,6 +4,7 @@ import re
 import subprocess
 from pathlib import Path
 
+import daemon
 from case import case
 from cluster import expect, wait_for
 from hosts import Hosts
@@ -74,7 +75,7 @@ def monitoring(clusters):
     promtool("check", "metrics", text=metrics)
     check_rules(c.folder, metrics)
     expect("essaim_vm_state{" not in fetch(c, 2, "/metrics")[1], "a node reports only its own machines")
-    browser = start(c, 2, "/usr/bin/python3", Path(__file__).with_name("monitoring_page.py"),
+    browser = start(c, 2, "/usr/bin/python3", Path(daemon.FIXTURES, "monitoring_page.py"),
                     f"http://127.0.0.1:{PORT}/", MARKUP, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     output = browser.communicate(timeout=180)[0]
     let_go(c, 2)

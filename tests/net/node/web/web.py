@@ -12,7 +12,6 @@ from cluster import Cluster, expect, wait_for
 from observing import swarm
 
 PORT = 7801
-HERE = os.path.dirname(os.path.abspath(__file__))
 
 
 def fetch(c, i, path, *options, limit=10):
@@ -131,7 +130,7 @@ def page(clusters):
     viewer = c.other(first)
     c[3].set_clock(3)
     c.found(viewer, "CLOCK_OFFSET", "n3")
-    script = os.path.join(HERE, "web_page.py")
+    script = os.path.join(daemon.FIXTURES, "web_page.py")
     shots = os.environ.get("ESSAIM_SHOTS", os.path.join(c.folder, "shots"))
     os.makedirs(shots, exist_ok=True)
     browser = subprocess.Popen(["/usr/bin/python3", script, f"http://127.0.0.1:{PORT}/", f"n{first}", shots],
@@ -200,7 +199,7 @@ def crowd(clusters):
     with open(feed, "w") as out:
         json.dump(answers, out)
     page = os.path.join(daemon.REPOSITORY, "node", "web", "page.html")
-    done = subprocess.run(["/usr/bin/python3", os.path.join(HERE, "web_crowd.py"), page, feed, shots],
+    done = subprocess.run(["/usr/bin/python3", os.path.join(daemon.FIXTURES, "web_crowd.py"), page, feed, shots],
                           capture_output=True, text=True, timeout=120,
                           preexec_fn=lambda: lab.enter_namespace(c.network.namespace(1)))
     expect(done.returncode == 0, done.stdout + done.stderr[-2000:])

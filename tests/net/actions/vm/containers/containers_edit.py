@@ -2,6 +2,7 @@
 from pathlib import Path
 from typing import Any
 
+import daemon
 from case import case
 from cluster import expect, wait_for
 from container_site import KEY, LOCAL, Site, site
@@ -79,7 +80,7 @@ def reverts(clusters: list[Any]) -> None:
         s.run("ct", "stop", "web")
         s.run("ct", "undefine", "web")
         s.becomes("web", {})
-        page = Path(__file__).parents[2].joinpath("docs/containers.md").read_text()
+        page = Path(daemon.REPOSITORY, "docs/containers.md").read_text()
         definition = Path(s.c.folder, "mail.xml")
         definition.write_text(page[page.index("<domain"):page.index("</domain>")].replace(
             "/srv/vms/mail.raw", f"{LOCAL}/web.raw") + "</domain>")

@@ -8,13 +8,14 @@ import subprocess
 import time
 from pathlib import Path
 
+import daemon
 from case import case
 from cluster import expect, new, wait_for
 from watching import connect
 
 
 def run_schema(*words, **given):
-    return subprocess.run(["/usr/bin/python3", Path(__file__).with_name("api_schema.py"), *words],
+    return subprocess.run(["/usr/bin/python3", Path(daemon.FIXTURES, "api_schema.py"), *words],
                           input=json.dumps(given), text=True, capture_output=True)
 
 

@@ -7,12 +7,11 @@ import tempfile
 import threading
 import time
 
+import daemon
 import lab
 from case import case
 from cluster import expect, new, wait_for
 from daemon import Refused
-
-HERE = os.path.dirname(os.path.abspath(__file__))
 
 
 class FrozenDisk:
@@ -49,7 +48,7 @@ class StalledSync:
     def __init__(self, node):
         self.control = node.data + ".stall"
         shim = node.data + ".stall.so"
-        lab.run("cc", "-shared", "-fPIC", "-O1", "-o", shim, os.path.join(HERE, "stall_fsync.c"))
+        lab.run("cc", "-shared", "-fPIC", "-O1", "-o", shim, os.path.join(daemon.FIXTURES, "stall_fsync.c"))
         self.environment = {"LD_PRELOAD": shim, "ESSAIM_STALL": self.control,
                             "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=1"}
 

@@ -5,13 +5,12 @@ import subprocess
 import tempfile
 import threading
 
+import daemon
 import lab
 from case import case
 from cluster import Failure, expect, new, wait_for
 from daemon import Refused
 from hosts import Hosts
-
-HERE = os.path.dirname(os.path.abspath(__file__))
 
 
 def row_of(c, viewer, name, state="reachable"):
@@ -145,7 +144,7 @@ def _(clusters):
 def dying_at(c, when):
     shim = os.path.join(c.folder, "die_at.so")
     if not os.path.exists(shim):
-        lab.run("cc", "-shared", "-fPIC", "-O1", "-o", shim, os.path.join(HERE, "die_at.c"))
+        lab.run("cc", "-shared", "-fPIC", "-O1", "-o", shim, os.path.join(daemon.FIXTURES, "die_at.c"))
     return {"LD_PRELOAD": shim, "ESSAIM_DIE_AT": when,
             "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0"}
 
