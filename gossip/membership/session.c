@@ -167,18 +167,14 @@ static struct node_limits own_limits(const struct gossip *g)
 	return (struct node_limits){g->settings.ledger_bytes, g->settings.members_max};
 }
 
-/* The commit of a hello is padding, except for this value, which has the same encoded size. */
-#define HELLO_WITHOUT_LEDGER (UINT64_MAX - 1)
-
 static void send_hello(struct gossip *g, struct member *m, const struct way *by, uint64_t challenge)
 {
 	/* The header of a hello is not read: filled up, it keeps the welcome from being larger. */
 	struct envelope e = {.kind = MESSAGE_HELLO, .commit = UINT64_MAX, .summary = UINT64_MAX};
-	if (g->log.applied == 0 && !g->settings.membership_only)
-		e.commit = HELLO_WITHOUT_LEDGER;
 	e.refutation = UINT64_MAX;
 	e.hello = (struct hello){g->durable.incarnation, challenge, g->settings.wire_min,
-	                         g->settings.wire_max, own_limits(g), g->rollback.loaded_last + 1};
+	                         g->settings.wire_max, own_limits(g), g->rollback.loaded_last + 1,
+	                         g->log.applied == 0 && !g->settings.membership_only};
 	emit_bare(g, m, by, &e, NULL, PACKET_PLAIN_MAX);
 }
 
@@ -576,6 +572,21 @@ static void session_restart(struct gossip *g, struct member *m, uint64_t incarna
 	paths_forget(g, m); /* it may have come back elsewhere */
 }
 
+/*
+ * A copy that ran briefly displaces its original, which still has a session with us and therefore sends no hello.
+ * Its welcome lets old_self tell it of the later start.
+ */
+static void greet_displaced(struct gossip *g, struct member *m, const struct way *from)
+{
+	if (from->via != 0 || g->now.boot - m->heard < ALIVE_LATELY || paths_has(g, m, &from->to))
+		return;
+	struct alarms *told = &dispute_of(g, m)->alarms;
+	if (told->strayed_at != 0 && g->now.boot - told->strayed_at < STRAYED_GAP)
+		return;
+	told->strayed_at = g->now.boot;
+	greet(g, m, from);
+}
+
 /* A salt not seen before under this key. False: refused. */
 static bool take_salt(struct gossip *g, struct member *m, const struct way *from,
                       const struct packet_header *header, uint64_t incarnation)
@@ -584,6 +595,7 @@ static bool take_salt(struct gossip *g, struct member *m, const struct way *from
 	bool lower = incarnation < s->incarnation.number && !WEAKENED(g, WEAK_INCARNATION_ORDER);
 	if (lower || incarnation == 0) {
 		core_drop(g, DROP_OLD_INCARNATION);
+		greet_displaced(g, m, from);
 		return false;
 	}
 	if (incarnation == s->incarnation.number && s->salt_known && !WEAKENED(g, WEAK_CLONE)) {
@@ -696,7 +708,7 @@ void session_answer_as_diverged(struct gossip *g, const struct way *from, struct
 	struct member *m = open_hello_only(g, from, packet, &e);
 	if (m == NULL)
 		return;
-	if (member_is_active(m) && e.commit != HELLO_WITHOUT_LEDGER)
+	if (member_is_active(m) && !e.hello.without_ledger)
 		g->life.ledger_heard_at = g->now.boot;
 	tell(g, m, from, &e.hello.incarnation, FAREWELL_DIFFERS, HISTORY_STOPPED);
 }

@@ -27,8 +27,11 @@ static Essaim__Wire__Hello *put_greeting(struct arena *scratch, const struct inc
 void *put_hello(struct arena *scratch, const struct envelope *in)
 {
 	const struct hello *m = &in->hello;
+	Essaim__Wire__Hello *out =
+		put_greeting(scratch, &m->incarnation, m->challenge, m->wire_min, m->wire_max, m->limits, m->log_length);
 
-	return put_greeting(scratch, &m->incarnation, m->challenge, m->wire_min, m->wire_max, m->limits, m->log_length);
+	out->without_ledger = m->without_ledger;
+	return out;
 }
 
 void *put_welcome(struct arena *scratch, const struct envelope *in)
@@ -44,7 +47,7 @@ bool take_hello(const void *message, struct arena *arena, struct envelope *out)
 
 	out->hello = (struct hello){
 		{in->incarnation, in->nonce}, in->challenge, in->wire_min, in->wire_max,
-		{in->ledger_bytes, in->members_max}, in->log_length};
+		{in->ledger_bytes, in->members_max}, in->log_length, in->without_ledger};
 	return in->wire_min <= in->wire_max;
 }
 

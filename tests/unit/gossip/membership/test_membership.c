@@ -663,7 +663,7 @@ static void a_hello_changes_nothing_that_is_believed(void **state)
 {
 	struct swarm *s = settled(3, SEAL_REAL);
 	struct envelope e = {.kind = MESSAGE_HELLO};
-	e.hello = (struct hello){{99, 99}, 5, WIRE_VERSION_MIN, WIRE_VERSION_MAX, {0}, 0};
+	e.hello = (struct hello){{99, 99}, 5, WIRE_VERSION_MIN, WIRE_VERSION_MAX, {0}, 0, false};
 	forge(s, 1, 0, own_salt, 1, true, &e);
 	assert_int_equal(member_incarnation(s->nodes[0].core, swarm_id(s, 1)),
 	                 incarnation_of(s, 1).number);
