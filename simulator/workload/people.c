@@ -106,10 +106,19 @@ static struct machine *newcomer(struct world *w)
 	return NULL;
 }
 
+static bool may_be_listed(struct world *w, node_id id)
+{
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		if (operators_may_return(m) && (m->state != MACHINE_UP || gossip_key(m->core, id) != NULL))
+			return true;
+	return false;
+}
+
 static void ask_token(struct world *w, struct errand *e)
 {
 	struct machine *via = some_member(w, e->node);
-	if (!via) {
+	/* `node replace` is refused on a node that has not yet learnt of the member. */
+	if (!via || (e->replaces != 0 && gossip_key(via->core, e->replaces) == NULL && may_be_listed(w, e->replaces))) {
 		again(w, e, TRY_AGAIN);
 		return;
 	}
@@ -173,7 +182,8 @@ static void knock(struct world *w, struct errand *e)
 	if (m->state == MACHINE_OFF || m->state == MACHINE_DEAD)
 		machine_start(w, m);
 	enum standing standing = standing_of(w, m);
-	if (standing == STANDING_MEMBER || e->tries > TRIES_MAX) {
+	/* Once the cluster has admitted the node, its join is repeated until the node knows that. */
+	if (standing == STANDING_MEMBER || (e->tries > TRIES_MAX && !may_be_listed(w, m->id))) {
 		e->phase = ERRAND_FREE;
 		return;
 	}

@@ -220,7 +220,9 @@ static void try_to_seize(struct world *w)
 {
 	struct status_view status;
 	struct machine *m = any_member(w, &status);
-	if (!m || !may_seize(w, m))
+	for (uint32_t i = 0; m && !(may_seize(w, m) && operators_status(w, m, &status)); i++)
+		m = i < w->count ? &w->machines[(m->index + 1) % w->count] : NULL;
+	if (!m)
 		return;
 	if (w->observe.overlap.count)
 		remove_dead(w, m);
