@@ -474,6 +474,30 @@ static void a_start_is_declined_only_after_its_cancellation_is_committed(void **
 	assert_int_equal(a->run_count, 0);
 }
 
+static void declined_starts_use_up_no_places(void **state)
+{
+	a->journal_fails = true;
+	for (int i = 0; i < 6; i++) { /* The fixture has four places. */
+		launch();
+		pass_seconds(20);
+		assert_int_equal(alone_count(a, REGISTRY_OPERATION), 0);
+	}
+	assert_int_equal(alone_count(a, REGISTRY_AUDIT), 6);
+}
+
+static void only_an_operation_from_before_a_seizure_is_abandoned(void **state)
+{
+	struct engine_request request = alone_make(a, "web", true);
+	alone_ask(a, &request);
+	a->seized_at = ++a->index;
+	request = alone_make(a, "db", true);
+	alone_ask(a, &request);
+	alone_again(a, NULL);
+	assert_int_equal(alone_count(a, REGISTRY_OPERATION), 1);
+	assert_int_equal(alone_audit(a, 1)->state, OPERATION_UNKNOWN);
+	assert_non_null(strstr(alone_audit(a, 1)->text, "the cluster was seized"));
+}
+
 static void a_start_that_has_had_an_effect_is_not_declined(void **state)
 {
 	launch();
@@ -757,6 +781,8 @@ int main(void)
 	    TEST(nothing_is_begun_while_the_journal_cannot_be_written),
 	    TEST(a_start_is_declined_only_after_its_cancellation_is_committed),
 	    TEST(a_start_that_has_had_an_effect_is_not_declined),
+	    TEST(declined_starts_use_up_no_places),
+	    TEST(only_an_operation_from_before_a_seizure_is_abandoned),
 	    TEST(a_cancelled_start_does_not_run_from_a_record_that_seemed_unwritten),
 	    TEST(what_the_ledger_refuses_is_answered),
 	    TEST(who_waits_is_told_that_the_master_changed),
