@@ -203,6 +203,9 @@ static void start_over(struct gossip *g)
 {
 	reset_lease(g);
 	rejoin_new_generation(g);
+	/* Each follower drops the entries that it does not know to be committed, even if it has acknowledged them. */
+	for (int i = 0; i < VOTERS_MAX; i++)
+		g->durable.peers[i].stored = 0;
 	g->generation.entering = true;
 	life_write_generation(g);
 }
