@@ -211,7 +211,8 @@ static size_t lie(struct world *w, const struct voice *v, const uint8_t *plain, 
 	bool lied = false;
 	if (!envelope_decode(plain, size, &arena, &e))
 		return 0;
-	memcpy(items, e.items, e.item_count * sizeof(*items));
+	if (e.item_count > 0)
+		memcpy(items, e.items, e.item_count * sizeof(*items));
 	e.items = items;
 	if (tells(in, FAULT_EQUIVOCATE))
 		lied |= equivocate(w, v, items, e.item_count, values, sizeof(values));
