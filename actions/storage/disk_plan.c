@@ -133,7 +133,7 @@ static int place_on_storage(const struct engine_view *view, const struct disk_re
 		return refuse_unknown_storage(view, request->storage, why);
 	if (storage.type == STORAGE_ZFS || storage.type == STORAGE_DRBD_LVM)
 		return REFUSE(-EOPNOTSUPP,
-		              "essaim cannot create volumes on a storage of type %s: essaim "
+		              "a storage of type %s cannot be the target of this command: essaim "
 		              "storage list shows the others",
 		              storage_type_name(storage.type));
 	*to = (struct disk_end){.kind = storage_has_group(storage.type) ? DISK_LVM : DISK_DEVICE,

@@ -29,7 +29,7 @@
 		.options = {DRY_RUN},
 		.summary = "give a member another name",
 		.help = "Run it on any member. The node keeps its key, its vote, its storages and\n"
-			"its virtual machines. Every member must run essaim 0.2.0 or later.\n"
+			"its virtual machines.\n"
 			"\n"
 			"The host name, DNS, DRBD's configuration and essaim.conf are not changed.\n"
 			"Update jobs, hooks and fence programs that use the old name.",
