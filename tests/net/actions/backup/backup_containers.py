@@ -76,7 +76,7 @@ def every_ending_restarts_it(s: Site, v: Repository) -> int:
     return boots
 
 
-@case("backup: a container is started again after every ending, and restores on a new cluster", lasts=120, long=True)
+@case("backup: a container is started again after every ending, and restores on a new cluster", lasts=120)
 def endings(clusters: list[Any]) -> None:
     with site(clusters) as s:
         v = running_container(s)

@@ -25,7 +25,7 @@ def contents(v: Vault, name: str, node: int = 1) -> list[bytes]:
     return [v.s.file(node, path).read_bytes() for path in disks(v.s, name, node)]
 
 
-@case("backup: a restore in place copes with lost and changed disks, and with a dead host", lasts=100, long=True)
+@case("backup: a restore in place copes with lost and changed disks, and with a dead host", lasts=100)
 def in_place(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s, restore = v.s, ("backup", "restore", "db", "--confirm", "db")
@@ -75,8 +75,7 @@ def in_place(clusters: list[Any]) -> None:
     v.run("vm", "start", "db", node=2)
 
 
-@case("backup: a new cluster gets a machine with its settings, and pool and lost qcow2 disks restore", lasts=90,
-      long=True)
+@case("backup: a new cluster gets a machine with its settings, and pool and lost qcow2 disks restore", lasts=90)
 def new_cluster(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s = v.s
@@ -127,7 +126,7 @@ def metric(v: Vault, name: str) -> float:
     return next((float(line.split()[1]) for line in lines if line.startswith(series)), -1)
 
 
-@case("backup: neither a running nor a waiting one delays a restart or a fail-over", lasts=120, long=True)
+@case("backup: neither a running nor a waiting one delays a restart or a fail-over", lasts=120)
 def failover(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s = v.s
@@ -163,7 +162,7 @@ def failover(clusters: list[Any]) -> None:
     s.counts_on(2, 3)
 
 
-@case("backup: two busy disks are saved at one instant", lasts=50, long=True)
+@case("backup: two busy disks are saved at one instant", lasts=50)
 def one_instant(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     first, second = (Path(v.s.h.shared, f"{name}.raw") for name in ("first", "second"))

@@ -39,7 +39,7 @@ def killed(clusters: list[Any]) -> None:
     v.s.c.found(3, "BACKUP_FAILED", says=("web",))
 
 
-@case("backup: the disks are of one instant, and crashes, cancels and moves end cleanly", lasts=150, long=True)
+@case("backup: the disks are of one instant, and crashes, cancels and moves end cleanly", lasts=150)
 def crashes(clusters: list[Any]) -> None:
     v = running_guest(clusters)
     s = v.s
@@ -94,7 +94,7 @@ def crashes(clusters: list[Any]) -> None:
     s.c.over(3, "BACKUP_FAILED")
 
 
-@case("backup: a repository that is missing, full, locked or damaged, and a full scratch disk", lasts=150, long=True)
+@case("backup: a repository that is missing, full, locked or damaged, and a full scratch disk", lasts=150)
 def repositories(clusters: list[Any]) -> None:
     v = running_guest(clusters)
     s = v.s
@@ -166,7 +166,7 @@ def plant_from_the_future(v: Vault, model: dict[str, Any]) -> None:
     planted.communicate(b"{}")
 
 
-@case("backup: expiry spares what it cannot replace, and a second repository hides no failure", lasts=120, long=True)
+@case("backup: expiry spares what it cannot replace, and a second repository hides no failure", lasts=120)
 def careful_expiry(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s, run = v.s, ("backup", "run", "db", "--to", "vault")
@@ -206,7 +206,7 @@ def careful_expiry(clusters: list[Any]) -> None:
     expect(not status(v)["failed"] and status(v)["repository"] == "vault", "until its repository is removed")
 
 
-@case("backup: after random runs, expiries and crashes, every listed backup restores bit for bit", lasts=150, long=True)
+@case("backup: after random runs, expiries and crashes, every listed backup restores bit for bit", lasts=150)
 def sequences(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s, seed = v.s, int(os.environ.get("ESSAIM_SEED", 41))
@@ -238,7 +238,7 @@ def sequences(clusters: list[Any]) -> None:
         expect(Path(s.file(1, disks(s, "web")[0])).read_bytes() == data, f"seed {seed}: {name} restores bit for bit")
 
 
-@case("backup: the guest is frozen for the instant, and thawed even if its agent freezes it late", lasts=60, long=True)
+@case("backup: the guest is frozen for the instant, and thawed even if its agent freezes it late", lasts=60)
 def freezing(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s, unfrozen = v.s, "no guest agent froze"

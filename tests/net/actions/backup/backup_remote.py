@@ -35,7 +35,7 @@ def round_trip(v: Vault) -> None:
            "the copy has the data")
 
 
-@case("backup: over SFTP the daemon runs restic, and a server that is gone is an error", lasts=60, long=True)
+@case("backup: over SFTP the daemon runs restic, and a server that is gone is an error", lasts=60)
 def sftp(clusters: list[Any]) -> None:
     if not os.path.exists("/usr/sbin/sshd"):
         raise Skip("openssh-server is not installed: tools/install-deps")

@@ -12,7 +12,7 @@ from web_site import Web
 ROW_MENU = ".card:last-child .menu > button"
 
 
-@case("backup: the browser adds a repository, backs up, restores a copy and in place", lasts=60, long=True)
+@case("backup: the browser adds a repository, backs up, restores a copy and in place", lasts=60)
 def in_the_browser(clusters: list[Any]) -> None:
     v = Vault(clusters)
     s, data = v.s, os.urandom(MIB)

@@ -59,7 +59,7 @@ def routes(clusters: list[Any]) -> None:
     call.check("backups")
 
 
-@case("backup: a stopped machine comes back whole, also from the repository alone or by tar", lasts=90, long=True)
+@case("backup: a stopped machine comes back whole, also from the repository alone or by tar", lasts=90)
 def stopped(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s = v.s
@@ -131,7 +131,7 @@ def stopped(clusters: list[Any]) -> None:
            "the ledger in the backup makes a new cluster")
 
 
-@case("backup: sparse and qcow2 disks, exclusions, jobs with a tag, and --keep", lasts=90, long=True)
+@case("backup: sparse and qcow2 disks, exclusions, jobs with a tag, and --keep", lasts=90)
 def formats(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     s, data = v.s, os.urandom(MIB)

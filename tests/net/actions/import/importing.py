@@ -126,7 +126,7 @@ def archives(clusters: list[Any]) -> None:
     expect(data_of(s, "vm7") == [raw, inner], "a backup of 1.x has raw and qcow2 disks")
 
 
-@case("import: VMX, OVF, OVA and bare images in each of their forms", lasts=60, long=True)
+@case("import: VMX, OVF, OVA and bare images in each of their forms", lasts=60)
 def vmware(clusters: list[Any]) -> None:
     s, old = import_site(clusters)
     first, second, options = contents(4 * MIB), contents(2 * MIB), (*HERE, "--bridge", "br0")
@@ -175,7 +175,7 @@ def vmware(clusters: list[Any]) -> None:
     run(s, "vm", "start", "Caf-till", "crm")
 
 
-@case("import: no path, link or backing file reaches another file, and damage is named", lasts=60, long=True)
+@case("import: no path, link or backing file reaches another file, and damage is named", lasts=60)
 def refusals(clusters: list[Any]) -> None:
     s, old = import_site(clusters)
     folder, secret = old / "guest", write(old / "secret.raw", contents(MIB))
@@ -220,8 +220,7 @@ def refusals(clusters: list[Any]) -> None:
     leaves_nothing(s)
 
 
-@case("import: a folder goes on after a failure, and --in-place wants idle disks and a confirmation", lasts=40,
-      long=True)
+@case("import: a folder goes on after a failure, and --in-place wants idle disks and a confirmation", lasts=40)
 def in_place(clusters: list[Any]) -> None:
     s, old = import_site(clusters)
     write(old / "storage.cfg", f"dir: local\n\tpath {old}/vz\n")
@@ -262,7 +261,7 @@ def in_place(clusters: list[Any]) -> None:
     refused(s, *words[:-1], "--storage", "local", "--name", "copy", says="is in use")
 
 
-@case("import: a cancel, a dead client and a dead daemon in the middle of a pipe leave nothing", lasts=60, long=True)
+@case("import: a cancel, a dead client and a dead daemon in the middle of a pipe leave nothing", lasts=60)
 def interrupted(clusters: list[Any]) -> None:
     s, old = import_site(clusters)
     data = contents(24 * MIB)
@@ -300,7 +299,7 @@ def interrupted(clusters: list[Any]) -> None:
     expect(code == 0 and data_of(s, "half") == [data], said)
 
 
-@case("import: that of a file is completed after its host has died twice during the copy", lasts=40, long=True)
+@case("import: that of a file is completed after its host has died twice during the copy", lasts=40)
 def resumed(clusters: list[Any]) -> None:
     s, old = import_site(clusters)
     data = contents(6 * MIB).hex().encode()  # It is slow to decompress.

@@ -142,7 +142,7 @@ def arrive(clusters: list[Any]) -> None:
         expect(s.sh("wiki", "cd /srv/pages; tail -c3 sparse; ls | wc -l") == "end5", "only the socket is missing")
 
 
-@case("import: OpenVZ containers arrive from their folder and their backup, with a new address", lasts=30, long=True)
+@case("import: OpenVZ containers arrive from their folder and their backup, with a new address", lasts=30)
 def openvz(clusters: list[Any]) -> None:
     with site(clusters) as s:
         old = Path(s.c.folder, "old")
@@ -168,7 +168,7 @@ def openvz(clusters: list[Any]) -> None:
                "SysV init gets a shutdown and a console")
 
 
-@case("import: a container that is in use, damaged or outside of its storages is refused", lasts=40, long=True)
+@case("import: a container that is in use, damaged or outside of its storages is refused", lasts=40)
 def refusals(clusters: list[Any]) -> None:
     with site(clusters) as s:
         old = Path(s.c.folder, "old")
@@ -206,7 +206,7 @@ def refusals(clusters: list[Any]) -> None:
         leaves_nothing(s)
 
 
-@case("import: a cancel, a dead client and a dead daemon leave nothing of a container", lasts=60, long=True)
+@case("import: a cancel, a dead client and a dead daemon leave nothing of a container", lasts=60)
 def interrupted(clusters: list[Any]) -> None:
     with site(clusters) as s:
         backup = lxc_dump(root_folder(Path(s.c.folder, "root"), ("data", os.urandom(16 * MIB))), LXC)

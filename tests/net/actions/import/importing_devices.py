@@ -36,7 +36,7 @@ def unpack(source: object, device: str) -> None:
                    input=json.dumps({"tag": "essaim-1", "owner": "a", "disks": disks}) + "\n")
 
 
-@case("import: a device that is larger than the disk keeps none of its old data", lasts=10, alone=True, long=True)
+@case("import: a device that is larger than the disk keeps none of its old data", lasts=10, alone=True)
 def old_data(clusters: list[Any]) -> None:
     data = contents(2 * MIB + 512)
     with tempfile.TemporaryDirectory() as name, loop_device(write(Path(name, "source"), data)) as block_source:

@@ -293,7 +293,7 @@ def failover_state(clusters):
         essaim(h, 2, "start", "uefi", "--on", "n2", "--without-state", *dry_run)
 
 
-@case("vm needs: during an upgrade plain machines move, and those with state wait for its end", lasts=40, long=True)
+@case("vm needs: during an upgrade plain machines move, and those with state wait for its end", lasts=40)
 def during_upgrade(clusters):
     h = two_hosts(clusters, nodes=3, daemons={1: release.previous(4)[0]})
     define(h, "plain", disk(h.disk("plain")))

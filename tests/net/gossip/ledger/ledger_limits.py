@@ -109,7 +109,7 @@ def crashed_store(clusters):
 
 
 @case("limits: 100,000 small keys are listed, reach a new member, and survive a restart and a restore",
-      lasts=150, long=True)
+      lasts=150)
 def many_keys(clusters):
     c = new(clusters, 3).start()
     others = {i: c.nodes.pop(i) for i in (2, 3)}

@@ -82,7 +82,7 @@ def restored_ttl(clusters):
              "only the short TTLs end")
 
 
-@case("scripting: new kinds of write wait for the last upgrade, and error codes work with an old master", long=True)
+@case("scripting: new kinds of write wait for the last upgrade, and error codes work with an old master")
 def rolling_upgrade(clusters):
     c = mixed(clusters, 2, old=(1,), wire=4)
     c[2].settings = "tags = role=web"

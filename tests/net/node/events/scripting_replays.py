@@ -94,7 +94,7 @@ def restarted_check(clusters: list[Cluster]) -> None:
            "no lock is taken before the first result")
 
 
-@case("scripting: a semaphore keeps its count through a dead master, a restart and a forced release", long=True)
+@case("scripting: a semaphore keeps its count through a dead master, a restart and a forced release")
 def semaphore(clusters: list[Cluster]) -> None:
     c = new(clusters, 3).start().form()
     master = c.master()
@@ -119,8 +119,7 @@ def semaphore(clusters: list[Cluster]) -> None:
     expect(fence > max(map(int, lines(c, "fences"))) and not lines(c, "overlaps"), "its node can take a place again")
 
 
-@case("scripting: a watch resumes with each transaction once and in order, and sees an expiry after an election",
-      long=True)
+@case("scripting: a watch resumes with each transaction once and in order, and sees an expiry after an election")
 def resumed_watch(clusters: list[Cluster]) -> None:
     c = new(clusters, 3).start().form()
     master = c.master()

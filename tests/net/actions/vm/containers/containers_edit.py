@@ -66,7 +66,7 @@ def cards_and_clone(clusters: list[Any]) -> None:
         is_cloned(s)
 
 
-@case("containers: one returns to its old volume, and is defined anew on a volume that remains", lasts=20, long=True)
+@case("containers: one returns to its old volume, and is defined anew on a volume that remains", lasts=20)
 def reverts(clusters: list[Any]) -> None:
     with site(clusters) as s:
         s.create("web", s.template("tiny.tar.gz", busybox()), disk="32M@local")

@@ -92,7 +92,7 @@ def start_is_interrupted(s: Site) -> None:
     s.has_booted("web", 1, 1)
 
 
-@case("containers: a creation or start that is cut off leaves no mount, device or volume", lasts=40, long=True)
+@case("containers: a creation or start that is cut off leaves no mount, device or volume", lasts=40)
 def crashes(clusters: list[Any]) -> None:
     with site(clusters) as s:
         creation_is_interrupted(s)
@@ -105,7 +105,7 @@ def crashes(clusters: list[Any]) -> None:
         s.is_clean()
 
 
-@case("containers: a full storage or a lost copy keeps one running on its source", lasts=40, long=True)
+@case("containers: a full storage or a lost copy keeps one running on its source", lasts=40)
 def failed_moves(clusters: list[Any]) -> None:
     with site(clusters) as s:
         template = s.template("tiny", busybox(("ballast", os.urandom(12 << 20))))
@@ -158,7 +158,7 @@ def own_file_system(s: Site) -> Iterator[str]:
         subprocess.run([*s.hosts[1].within(), "fsfreeze", "--unfreeze", folder], capture_output=True)
 
 
-@case("containers: while frozen I/O keeps one from stopping, the watchdog is not petted", lasts=40, long=True)
+@case("containers: while frozen I/O keeps one from stopping, the watchdog is not petted", lasts=40)
 def frozen(clusters: list[Any]) -> None:
     with site(clusters) as s, own_file_system(s) as folder:
         host = s.hosts[1]
@@ -238,7 +238,7 @@ def volume_is_damaged(s: Site) -> None:
     s.is_clean()
 
 
-@case("containers: one outlasts its own full disk, a lost bridge, and two faults in a migration", lasts=60, long=True)
+@case("containers: one outlasts its own full disk, a lost bridge, and two faults in a migration", lasts=60)
 def several_faults(clusters: list[Any]) -> None:
     with site(clusters) as s:
         s.create("web", s.template("tiny", busybox()), "--bridge", "br0")

@@ -155,7 +155,7 @@ def expires(m: Mover) -> None:
     wait_for(lambda: not tracker_of(m.source), "one is replaced, and the other ends without a copy")
 
 
-@case("containers: a migration loses no block when the tracking of writes meets a fault", lasts=100, long=True)
+@case("containers: a migration loses no block when the tracking of writes meets a fault", lasts=100)
 def faults(clusters: list[Any]) -> None:
     require_tracepoint()
     with site(clusters) as s:

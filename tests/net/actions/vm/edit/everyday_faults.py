@@ -66,7 +66,7 @@ def fill(s: Site, folder: str) -> None:
     s.run(1, "sh", "-c", f"cat /dev/zero >{folder}/filler 2>/dev/null; true")
 
 
-@case("everyday: a clone and a live local move end when their storage fills, and leave nothing", lasts=30, long=True)
+@case("everyday: a clone and a live local move end when their storage fills, and leave nothing", lasts=30)
 def full_storage(clusters: list[Any]) -> None:
     s = site(clusters)
     folder = small_storage(s, (48, 2))
@@ -91,7 +91,7 @@ def full_storage(clusters: list[Any]) -> None:
     expect(s.defined(1) == ["web"] and not volumes(s), "no machine or volume is left")
 
 
-@case("everyday: a local move ends on the new disks if its daemon dies around the first pivot", lasts=40, long=True)
+@case("everyday: a local move ends on the new disks if its daemon dies around the first pivot", lasts=40)
 def pivot(clusters: list[Any]) -> None:
     s = site(clusters)
     data, interrupter = os.urandom(MIB), Interrupter(s)
@@ -114,7 +114,7 @@ def pivot(clusters: list[Any]) -> None:
         run(s, "vm", "confirm", "web")
 
 
-@case("everyday: an attachment and a deletion are whole or undone after a kill and a cancel", lasts=60, long=True)
+@case("everyday: an attachment and a deletion are whole or undone after a kill and a cancel", lasts=60)
 def killed(clusters: list[Any]) -> None:
     s = site(clusters)
     interrupter = Interrupter(s)

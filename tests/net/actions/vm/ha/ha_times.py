@@ -9,7 +9,7 @@ from vms import essaim
 OLD_PERMITS_S = 42  # The master moves nothing for so long after a change.
 
 
-@case("the HA times are lowered while a machine runs, which then stops before it moves", lasts=80, long=True)
+@case("the HA times are lowered while a machine runs, which then stops before it moves", lasts=80)
 def _(clusters):
     h = sharing_hosts(clusters, 3, 2)
     essaim(h, 3, "define", h.definition("web"), "--node", "n1")

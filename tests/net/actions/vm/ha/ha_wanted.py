@@ -133,7 +133,7 @@ def second_failure(clusters: list[Any]) -> None:
     expect(h.seen(5, "web")["n1"] == "off", "the first host's last report no longer counts")
 
 
-@case("ha: vm undefine also removes the definition that a fail-over has left behind", lasts=70, long=True)
+@case("ha: vm undefine also removes the definition that a fail-over has left behind", lasts=70)
 def undefined_everywhere(clusters: list[Any]) -> None:
     h = sharing_hosts(clusters, 3, 2)
     protect(h, 3, "web", "n1")

@@ -68,7 +68,7 @@ def shared_disk(clusters):
     wait_for(lambda: s.h[2].petted().endswith("V"), "n2 guards nothing any more")
 
 
-@case("migration: what would fail is refused first, and a paused guest stays paused", lasts=40, long=True)
+@case("migration: what would fail is refused first, and a paused guest stays paused", lasts=40)
 def refusals(clusters):
     s = Site(clusters)
     h = s.h
@@ -107,7 +107,7 @@ def refusals(clusters):
     refused_both_ways(h, *TO_N2[:-1], "n1", says=["only until the guest stops", "--offline"])
 
 
-@case("migration: a dry run checks the new files, and a converted volume is renamed", lasts=25, long=True)
+@case("migration: a dry run checks the new files, and a converted volume is renamed", lasts=25)
 def new_files(clusters):
     s = Site(clusters)
     essaim(s.h, 3, "create", "web", "--memory", "64M", "--disk", "4M@local", "--node", "n1")
@@ -122,7 +122,7 @@ def new_files(clusters):
     refused_both_ways(s.h, "vm", "migrate", "db", "--to", "n2", says=[f"mkdir -p {LOCAL}/own"])
 
 
-@case("migration: UEFI variables, TPM state and a backing chain go along, off and live", lasts=60, long=True)
+@case("migration: UEFI variables, TPM state and a backing chain go along, off and live", lasts=60)
 def state_and_chain(clusters):
     s = Site(clusters)
     h, data = s.h, os.urandom(1 << 20)
@@ -152,7 +152,7 @@ def state_and_chain(clusters):
     expect(s.file(1, f"{FOLDER}/base.raw").read_bytes() == data, "the backing file stays")
 
 
-@case("migration: a full disk, a cut link and killed daemons leave one guest and no orphan", lasts=150, long=True)
+@case("migration: a full disk, a cut link and killed daemons leave one guest and no orphan", lasts=150)
 def faults(clusters):
     s = Site(clusters)
     c = s.c
@@ -213,7 +213,7 @@ def stop_before_confirm(s, target):
     return number
 
 
-@case("migration: a hand-over that is interrupted at its last moment is decided safely", lasts=60, long=True)
+@case("migration: a hand-over that is interrupted at its last moment is decided safely", lasts=60)
 def last_moment(clusters):
     s = Site(clusters)
     s.create(FOLDER, ballast_mib=20)
@@ -244,7 +244,7 @@ def last_moment(clusters):
     s.runs_on(1, boots=2)
 
 
-@case("migration: a protected guest fails over when its source dies during the transfer", lasts=100, long=True)
+@case("migration: a protected guest fails over when its source dies during the transfer", lasts=100)
 def source_dies(clusters):
     s = Site(clusters)
     s.create(s.h.shared)

@@ -112,7 +112,7 @@ def target_lacks(clusters: list[Any]) -> None:
     essaim(h, 3, "start", "second")
 
 
-@case("migration advice: what a machine would lose", lasts=60, long=True)
+@case("migration advice: what a machine would lose", lasts=60)
 def machine_would_lose(clusters: list[Any]) -> None:
     s = Site(clusters)
     h = s.h
@@ -161,7 +161,7 @@ def machine_would_lose(clusters: list[Any]) -> None:
     moves(s, "guarded", "--storage", "vms=local")
 
 
-@case("migration advice: what only the running guest has", lasts=90, long=True)
+@case("migration advice: what only the running guest has", lasts=90)
 def running_guest(clusters: list[Any]) -> None:
     s = Site(clusters)
     h = s.h
@@ -199,7 +199,7 @@ def running_guest(clusters: list[Any]) -> None:
     essaim(h, 3, "stop", "uefi")
 
 
-@case("migration advice: a failed disk, a backup job, another CPU and another backing file", lasts=60, long=True)
+@case("migration advice: a failed disk, a backup job, another CPU and another backing file", lasts=60)
 def guest_is_hindered(clusters: list[Any]) -> None:
     s = Site(clusters)
     h = s.h
@@ -282,7 +282,7 @@ def memory_adds_up(clusters: list[Any]) -> None:
     essaim(s.h, 3, "stop", "one")
 
 
-@case("migration advice: the refusals of vm revert", lasts=40, long=True)
+@case("migration advice: the refusals of vm revert", lasts=40)
 def revert_refusals(clusters: list[Any]) -> None:
     s = Site(clusters)
     h, revert = s.h, ("vm", "revert", "web", "--confirm", "web")
@@ -316,8 +316,7 @@ def revert_refusals(clusters: list[Any]) -> None:
     s.counts_on(1, boots=3)
 
 
-@case("migration advice: a storage that is declared by a link is refused, and the real folder works", lasts=20,
-      long=True)
+@case("migration advice: a storage that is declared by a link is refused, and the real folder works", lasts=20)
 def linked_storage(clusters: list[Any]) -> None:
     s = Site(clusters)
     s.run(1, "sh", "-ec", f"mkdir {LOCAL}/data; ln -s data {LOCAL}/images")

@@ -93,7 +93,7 @@ def paused_and_edited(clusters: list[Any]) -> None:
     s.runs_on(1)
 
 
-@case("migration: a machine does not start while its volume is copied", lasts=15, long=True)
+@case("migration: a machine does not start while its volume is copied", lasts=15)
 def one_lock(clusters: list[Any]) -> None:
     s = Site(clusters)
     for storage, where in (("local", ("--node", "n1")), ("vms", ())):
@@ -142,8 +142,7 @@ def long_transfer(clusters: list[Any]) -> None:
     expect("libvirt version" in logs and "keepalive timeout" not in logs, f"libvirtd closes no connection: {logs}")
 
 
-@case("migration: a copy leaves the last space, and a guest on a full storage is reported and can move", lasts=45,
-      long=True)
+@case("migration: a copy leaves the last space, and a guest on a full storage is reported and can move", lasts=45)
 def full_storages(clusters: list[Any]) -> None:
     s = Site(clusters)
     folder = small_storage(s, (96, 200))

@@ -21,7 +21,7 @@ def qemu_pid(s: Site, node: int, name: str = "web") -> int:
     return int(Path(s.h[node].folder, f"run/qemu/{name}.pid").read_text())
 
 
-@case("migration reports: hot-plugged disks, an ejected CD and a reset during the transfer", lasts=60, long=True)
+@case("migration reports: hot-plugged disks, an ejected CD and a reset during the transfer", lasts=60)
 def changed_guest(clusters: list[Any]) -> None:
     """kubevirt/kubevirt#5728 and #17882, harvester/harvester#10221."""
     s = Site(clusters)
@@ -43,7 +43,7 @@ def changed_guest(clusters: list[Any]) -> None:
     expect(s.file(2, more).read_bytes() == data, "the hot-plugged disk came along")
 
 
-@case("migration reports: a hung target, and a guest that ends during the copy", lasts=120, long=True)
+@case("migration reports: a hung target, and a guest that ends during the copy", lasts=120)
 def hung_and_ended(clusters: list[Any]) -> None:
     """lxc/incus#2517 and #3933, OpenNebula/one#3582, deckhouse/virtualization#2506."""
     s = Site(clusters)
@@ -72,7 +72,7 @@ def hung_and_ended(clusters: list[Any]) -> None:
     s.runs_on(2, boots=2)
 
 
-@case("migration reports: deleted files of a running guest, and UEFI state that moves three times", lasts=60, long=True)
+@case("migration reports: deleted files of a running guest, and UEFI state that moves three times", lasts=60)
 def template_and_state(clusters: list[Any]) -> None:
     """apache/cloudstack#10246, OpenNebula/one#7770."""
     s = Site(clusters)
@@ -102,7 +102,7 @@ def template_and_state(clusters: list[Any]) -> None:
     essaim(h, 3, "stop", "uefi")
 
 
-@case("migration reports: a CD that is inserted after the check stops the migration", lasts=30, long=True)
+@case("migration reports: a CD that is inserted after the check stops the migration", lasts=30)
 def late_seed(clusters: list[Any]) -> None:
     """kubevirt/kubevirt#665 and #1865, apache/cloudstack#11425."""
     s = Site(clusters)
@@ -123,7 +123,7 @@ def late_seed(clusters: list[Any]) -> None:
     s.runs_on(2)
 
 
-@case("migration reports: the dead target returns after a revert, and its newer disk stays", lasts=60, long=True)
+@case("migration reports: the dead target returns after a revert, and its newer disk stays", lasts=60)
 def target_returns(clusters: list[Any]) -> None:
     """OpenNebula/one#7662."""
     s = Site(clusters)

@@ -36,8 +36,7 @@ def cancel(s: Site, *words: str) -> None:
     expect("cancelled" in fails(s, number), "the operation ends although the guest is still shutting down")
 
 
-@case("containers: one that is still shutting down when its move or backup is cancelled boots again", lasts=60,
-      long=True)
+@case("containers: one that is still shutting down when its move or backup is cancelled boots again", lasts=60)
 def cancelled(clusters: list[Any]) -> None:
     with site(clusters) as s:
         repository(s).add()
@@ -58,7 +57,7 @@ def cancelled(clusters: list[Any]) -> None:
 
 
 @case("containers: one returns to its source if the target dies in its downtime, and moves if it goes off early",
-      lasts=120, long=True)
+      lasts=120)
 def target_dies(clusters: list[Any]) -> None:
     with site(clusters) as s:
         slow_container(s)
@@ -87,7 +86,7 @@ def target_dies(clusters: list[Any]) -> None:
         expect(s.sh("web", "sha256sum /new") == written, "its last writes have arrived")
 
 
-@case("migration: a cancel starts a machine that goes off just afterwards, or warns that it may", lasts=60, long=True)
+@case("migration: a cancel starts a machine that goes off just afterwards, or warns that it may", lasts=60)
 def machine(clusters: list[Any]) -> None:
     s = everyday_site.site(clusters)
     everyday_site.run(s, "vm", "define", s.h.definition("deaf", obeys=False), "--node", "n1")
