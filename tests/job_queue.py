@@ -69,7 +69,7 @@ def has_slot(job: Job, running: list[Job]) -> bool:
     return sum(CORES if other.exclusive else 1 for other in same_kind) <= CORES
 
 
-def run_jobs(jobs: list[Job], on_end: Callable[[Job], None], on_minute: Callable[[list[Job]], None]) -> None:
+def run_jobs(jobs: list[Job], on_end: Callable[[Job], None], on_progress: Callable[[list[Job]], None]) -> None:
     """Starts the jobs in the order given, as soon as each has a slot and the jobs it needs have succeeded."""
     waiting, running, reported = list(jobs), [], time.monotonic()
     try:
@@ -89,9 +89,9 @@ def run_jobs(jobs: list[Job], on_end: Callable[[Job], None], on_minute: Callable
                 if job.code is not None:
                     running.remove(job)
                     on_end(job)
-            if running and time.monotonic() > reported + 60:
+            if running and time.monotonic() > reported + 30:
                 reported = time.monotonic()
-                on_minute(running)
+                on_progress(running)
     finally:
         for job in running:
             job.send(signal.SIGTERM)

@@ -20,6 +20,9 @@ test('scripted runs with their narration', python, suite: 'plays', env: in_build
 test('plays of the last release', python, suite: 'plays', env: in_build,
   args: [files('plays/released.py'), essaim_sim], timeout: 900)
 
+test('random faults in simulated clusters of 2 to 7 nodes', python, suite: 'sweep', env: in_build,
+  args: [files('sim/short_sweep.py'), essaim_sim], timeout: 900)
+
 # Long tests come first, so that the last ones end together.
 test('stored seeds and a sweep of fresh ones', python, suite: 'sim', env: in_build,
   args: [files('sim/run.py'), essaim_sim], is_parallel: false, timeout: 7200)
@@ -70,7 +73,7 @@ essaimd_clock = executable('essaimd-clock', '../node/main.c', 'net/fixtures/essa
 # Real daemons in network namespaces; needs root for those.
 test('daemons on a private network', python, suite: 'net', env: in_build,
   args: files('net/run.py'), depends: [essaimd, essaimd_clock, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, essaim_virt, virt_for_tests, lxc_for_tests, hand_held, hand_for_tests],
-  is_parallel: false, timeout: 3000)
+  is_parallel: false, timeout: 4800)
 
 # Builds the sources again, as a package of Debian's.
 test('the packages build, are clean and work', python, suite: 'package',

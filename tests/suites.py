@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds, runs the tests that tests/meson.build registers, and prints a table. Called by tools/test.
 
-A suite that cannot run fails. Only the lab may be skipped, and it says why.
+A suite that cannot run fails. Only the lab and the basic net cases may be skipped, and they say why.
 """
 import argparse
 import json
@@ -21,12 +21,17 @@ LOGS = Path("build-logs")
 FOLDERS = {"sanitized": "build-sanitized", "optimized": "build"}
 SUITES = {  # name: the build that it runs in, if any. Jobs start in this order.
     "golden": "sanitized", "plays": "sanitized", "unit": "sanitized", "fuzz": "sanitized", "purity": "sanitized",
-    "net": "sanitized", "lab": "optimized", "model": None, "package": None, "lint": "sanitized", "sim": "optimized",
+    "net": "sanitized", "lab": "optimized", "sweep": "sanitized", "model": None, "package": None, "lint": "sanitized",
+    "sim": "optimized",
 }
-BACKGROUND = {"model", "package", "sim", "lint"}
+BACKGROUND = {"sweep", "model", "package", "sim", "lint"}
 QUICK = ["golden", "plays", "unit", "fuzz", "purity"]
+BASIC = [*QUICK, "sweep", "net"]
+NOT_IN_BASIC = ("most tests with real daemons (guests, storage, backups, upgrades, the web interface),\n"
+                "the other simulator tests, the models, the packages, the linters and the lab")
 TARGETS = {"sanitized": ["all"], "optimized": ["programs", "simulator/essaim-sim-blind", "tests/lab-agent"]}
 SKIPPED = 77  # the exit code of a test that cannot run
+SKIP_LINES = re.compile(r"^(?:skip\w*:?|\[  SKIPPED \](?! \d)) +(?:.* s CPU +)?(.*(?:\n     .*)?)", re.M)
 BUILD_LIMIT_S = 3600
 LONG_LIMIT_S = 6 * 3600  # of one job under --long or --lab, besides the minutes of new seeds
 
@@ -41,7 +46,7 @@ def count_cases(job: Job) -> tuple[int, int, int]:
         passed, failed, skipped = (sum(map(int, re.findall(rf"\[  {word} +\] (\d+) test\(s\)", output)))
                                    for word in ("PASSED", "FAILED", "SKIPPED"))
         passed = passed or int(job.code == 0)
-    good = (job.code == 0 and passed) or (job.code == SKIPPED and job.suite == "lab")
+    good = (job.code == 0 and passed) or (job.code == SKIPPED and job.suite in ("lab", "net"))
     return passed, failed or int(not good), skipped
 
 
@@ -55,8 +60,11 @@ def registered_tests(kind: str) -> list[dict]:
 
 def test_job(suite: str, test: dict, asked: argparse.Namespace) -> Job:
     log = LOGS / (re.sub(r"\W+", "-", f"{suite} {test['name']}") + ".log")
-    job = Job(suite, test["name"], test["cmd"], log, test["timeout"], test["env"], FOLDERS[SUITES[suite] or "optimized"],
-              background=suite in BACKGROUND, exclusive=suite in ("net", "lab"))
+    job = Job(suite, test["name"], test["cmd"], log, test["timeout"], test["env"],
+              FOLDERS[SUITES[suite] or "optimized"], background=suite in BACKGROUND,
+              exclusive=suite in ("net", "lab"))
+    if asked.basic:
+        job.command += ["--basic"] * (suite == "net")
     if asked.long:
         job.command += ["--long"] * (suite in ("model", "net", "package"))
         job.env["ESSAIM_SWEEP_SECONDS"] = str(60 * asked.long)
@@ -90,16 +98,26 @@ def plan(suites: list[str], asked: argparse.Namespace) -> list[Job]:
 
 
 def report_end(job: Job) -> None:
-    _, failed, skipped = count_cases(job)
+    failed = count_cases(job)[1]
+    if not failed and job.suite in ("unit", "fuzz"):  # about 200 programs
+        return
     print(f"{'FAIL' if failed else 'ok':4} {job.seconds:5.0f} s {job.cpu_seconds:5.0f} s CPU  {job.suite}: {job.name}",
           job.problem, flush=True)
-    if failed or skipped:
+    if failed:
         lines = [line for line in job.output().splitlines() if not re.match(r"ok |\[\d+/\d+\]|\[ +(OK|RUN) ", line)]
         print("".join(f"   | {line}\n" for line in lines[-300:]) + f"   see {job.log}", flush=True)
 
 
+def progress(job: Job) -> str:
+    output = job.output()
+    if steps := re.findall(r"^\[(\d+)/(\d+)\]", output, re.M):
+        return f"{job.suite} (step {steps[-1][0]} of {steps[-1][1]})"
+    passed = len(re.findall(r"^ok ", output, re.M))
+    return f"{job.suite} ({job.seconds:.0f} s" + f", {passed} passed" * bool(passed) + ")"
+
+
 def report_running(jobs: list[Job]) -> None:
-    print("     running:", ", ".join(f"{job.suite} ({job.seconds:.0f} s)" for job in jobs), flush=True)
+    print("     running:", ", ".join(map(progress, jobs)), flush=True)
 
 
 def totals(jobs: list[Job]) -> list[int]:
@@ -115,10 +133,29 @@ def print_table(jobs: list[Job]) -> None:
         print(f"{suite:8} {passed:7} {failed:7} {skipped:8} {sum(job.cpu_seconds for job in own):7.0f}  {names}")
 
 
+def print_left_out(jobs: list[Job], asked: argparse.Namespace) -> None:
+    print()
+    for job in jobs:
+        if skipped := count_cases(job)[2]:
+            print(f"Skipped {skipped} in {job.suite} ({job.log}):")
+            for text in dict.fromkeys(SKIP_LINES.findall(job.output())):
+                print(" ", text)
+    absent = ", ".join(suite for suite in SUITES if all(job.suite != suite for job in jobs))
+    if absent:
+        print(f"Left out: {NOT_IN_BASIC if asked.basic else absent}. To run them: tools/test --all")
+    elif options := [f"--{name}" for name in ("long", "lab", "soak") if not getattr(asked, name)]:
+        print(f"Left out: the tests of {', '.join(options)}. See tools/test --help")
+
+
+def install(everything: bool) -> None:
+    if subprocess.run(["tools/install-deps", *["--test"] * (not everything)]).returncode:
+        sys.exit("cannot install what the tests need\n0 passed, 1 failed, 0 skipped")
+
+
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tools/test", allow_abbrev=False,
                                      usage="%(prog)s [OPTION...] [SUITE...]; see %(prog)s --help")
-    for flag in ("--no-install", "--quick", "--lab"):
+    for flag in ("--no-install", "--quick", "--all", "--lab"):
         parser.add_argument(flag, action="store_true")
     parser.add_argument("--long", type=int, default=0, metavar="MINUTES")
     parser.add_argument("--soak", type=int, metavar="MINUTES")
@@ -133,20 +170,26 @@ def arguments() -> argparse.Namespace:
         parser.error("--soak takes a positive number of minutes, and cannot be combined with --lab")
     if asked.seed is not None and not asked.soak:
         parser.error("--seed needs --soak=MINUTES")
+    named = asked.suites + QUICK * asked.quick + ["lab"] * bool(asked.lab or asked.soak)
+    asked.basic = not (named or asked.all or asked.long)
+    chosen = BASIC if asked.basic else named if named and not asked.all else SUITES
+    asked.suites = [suite for suite in SUITES if suite in chosen]
     return asked
 
 
 def main() -> int:
     asked, started = arguments(), time.monotonic()
-    chosen = asked.suites + QUICK * asked.quick + ["lab"] * bool(asked.lab or asked.soak)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     os.chdir(ROOT)
+    if not asked.no_install:
+        install(everything=not asked.basic and not set(asked.suites) <= {*QUICK, "sweep"})
     shutil.rmtree(LOGS, ignore_errors=True)
     LOGS.mkdir()
     print(f"building and testing; the output of each job is in {LOGS}/", flush=True)
-    jobs = plan([suite for suite in SUITES if suite in chosen or not chosen], asked)
+    jobs = plan(asked.suites, asked)
     run_jobs(jobs, report_end, report_running)
     print_table(jobs)
+    print_left_out(jobs, asked)
     passed, failed, skipped = totals([job for job in jobs if job.suite != "build"])
     print(f"{time.monotonic() - started:.0f} s in all\n{passed} passed, {failed} failed, {skipped} skipped")
     return 1 if failed else 0

@@ -111,7 +111,7 @@ def main():
         if any(hasattr(sys.modules[c.function.__module__], "container_template") for c in chosen):
             container_template.fetch()
     except image.CannotBuild as reason:
-        print(f"the lab cannot run here: {reason}\n0 passed, 0 failed, 1 skipped")
+        print(f"skipped: the lab cannot run here: {reason}\n0 passed, 0 failed, 1 skipped")
         return 77
     with tempfile.TemporaryDirectory(prefix="essaim-lab-packages-") as os.environ[packages.SHARED]:
         ends = run_all([c.sentence for c in chosen], max(1, asked.jobs), ["--keep"] * asked.keep)

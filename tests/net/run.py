@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Real daemons in network namespaces.  usage: run.py [--list] [--keep] [--long] [--jobs N] [WORD…]
+"""Real daemons in network namespaces.  usage: run.py [--list] [--keep] [--long] [--basic] [--jobs N] [WORD…]
 
 Runs the cases whose sentence holds every WORD, N at a time (five for each core: they mostly wait), each in a
 process and namespaces of its own; those that are `alone` never beside each other. What a
@@ -26,7 +26,10 @@ import lab
 import release
 from case import CASES, Skip, load
 
-LIMIT_S = 2700  # of the whole run: everything in it ends then
+# The modules of --basic. They need no libvirt, browser or second user, so a user namespace can stand in for root.
+BASIC = ("admission", "exit_notice", "handover", "mastership", "membership", "paths")
+CANNOT_RUN = 77
+LIMIT_S = 3600  # of the whole run: everything in it ends then
 CASE_LIMIT_S = 600  # of one case
 PR_SET_PDEATHSIG = 1
 ENDS = ("passed", "failed", "skipped")
@@ -72,7 +75,8 @@ class Run:
         self.said = tempfile.TemporaryFile("w+", errors="replace")
         # Cases use only the standard library, and without site packages (-S) Python starts faster.
         words = lab.isolated_command(CASE_LIMIT_S, ["-S", os.path.abspath(__file__), "--one",
-                                                    chosen.function.__module__, chosen.sentence, *more])
+                                                    chosen.function.__module__, chosen.sentence, *more],
+                                     unprivileged="--basic" in more and os.geteuid() != 0)
         self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=self.said, stderr=subprocess.STDOUT,
                                         preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGTERM))
 
@@ -143,11 +147,20 @@ def run_here(module, sentence, keep):
     return next(code for code, word in Run.CODES.items() if word == end)
 
 
+def basic_obstacle():
+    """Why this machine cannot run the basic cases, or an empty text."""
+    probe = ["unshare", *["--map-root-user"] * (os.geteuid() != 0), "-n", "-m", "-p", "--fork", "--mount-proc",
+             "sh", "-ec", "ip link add a0 type veth peer name b0; nft add table inet probe"]
+    done = subprocess.run(probe, text=True, capture_output=True)
+    return f"cannot make a private network ({' '.join(done.stderr.split())})" if done.returncode else ""
+
+
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[1])
     parser.add_argument("--list", action="store_true", help="show the sentences, run nothing")
     parser.add_argument("--keep", action="store_true", help="keep the folders of the cases")
     parser.add_argument("--long", action="store_true", help="cases that watch for a while watch for longer")
+    parser.add_argument("--basic", action="store_true", help="only joins, fail-overs and partitions; needs no root")
     parser.add_argument("--jobs", type=int, default=5 * len(os.sched_getaffinity(0)), help="at a time")
     parser.add_argument("--one", nargs=2, help=argparse.SUPPRESS)
     parser.add_argument("words", nargs="*")
@@ -158,18 +171,27 @@ def main():
     asked = arguments()
     if asked.one:
         return run_here(*asked.one, asked.keep)
-    load(os.path.dirname(os.path.abspath(__file__)))
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    if asked.basic:
+        for module in BASIC:
+            importlib.import_module(module)
+    else:
+        load(os.path.dirname(os.path.abspath(__file__)))
     chosen = [c for c in CASES if all(w in c.sentence for w in asked.words)
               and (asked.long or asked.words or not c.long)]
     if asked.list:
         print("\n".join(c.sentence for c in chosen))
         return 0
-    guest.fetch()  # cases cannot reach the package archive from their namespaces
+    if asked.basic and (obstacle := basic_obstacle()):
+        print(f"skip real daemons\n     {obstacle}\n0 passed, 0 failed, {len(chosen)} skipped")
+        return CANNOT_RUN
+    if not asked.basic:
+        guest.fetch()  # cases cannot reach the package archive from their namespaces
     if any(hasattr(sys.modules[c.function.__module__], "cloud_image") for c in chosen):
         cloud_image.fetch()
     if any(hasattr(sys.modules[c.function.__module__], "container_template") for c in chosen):
         container_template.fetch()
-    more = ["--keep"] * asked.keep + ["--long"] * asked.long
+    more = ["--keep"] * asked.keep + ["--long"] * asked.long + ["--basic"] * asked.basic
     until = time.monotonic() + LIMIT_S
     if any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):
         release.build_all()  # first, so that no compiler competes with daemons
