@@ -159,10 +159,14 @@ static struct known_peer *known(struct gossip *g, node_id id)
 
 void rollback_acknowledged(struct gossip *g, node_id voter, uint64_t index)
 {
-	if (voter != g->self && known(g, voter) == NULL)
-		session_note_voter(g, voter);
+	const struct member *m = member_find(g, voter);
+	if (voter == g->self || m == NULL)
+		return;
+	session_note_voter(g, voter);
 	struct known_peer *p = known(g, voter);
-	if (p != NULL && index > p->stored)
+	/* Under an older start, the index would be held against the present one after our restart.
+	 */
+	if (p != NULL && p->incarnation == m->session.incarnation.number && index > p->stored)
 		p->stored = index;
 }
 
