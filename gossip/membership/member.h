@@ -63,6 +63,7 @@ struct session {
 	bool yields;         /* as in its last history_point */
 	bool history_wanted; /* Our next reply carries our history, because its request did. */
 	uint8_t mark_serial, marks_sent; /* rollback.h */
+	instant acks_used_up;   /* the budget of answers to its probes */
 	uint64_t stored_before; /* Its earlier starts had stored the log up to this index. */
 	uint64_t compared; /* Our ledgers were equal at this index. */
 	bool notice_current; /* Our exit notice for it needs no update. */

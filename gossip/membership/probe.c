@@ -39,6 +39,9 @@
 #define FOUND_STILL 10 /* times the patience, and no longer, others' coming excuses who does not come */
 #define LOST_MAX 4        /* so many of them at a time */
 #define TRIES_PER_TURN 64 /* members looked at in one turn for one to probe */
+/* A stalled link delivers hundreds of a member's probes at once. The first answers tell it all that it needs. */
+#define ACKS_PER_SECOND 200
+#define ACKS_BURST 100
 
 enum stage { STAGE_FREE = 0, STAGE_DIRECT, STAGE_ASKING };
 
@@ -404,6 +407,10 @@ static void inquiry_due(struct gossip *g, struct inquiry *q)
 
 void probe_on_probe(struct gossip *g, struct member *m, const struct probe *probe)
 {
+	struct budget acks = {m->session.acks_used_up};
+	if (!budget_spend(&acks, g->now.boot, ACKS_PER_SECOND, ACKS_BURST))
+		return;
+	m->session.acks_used_up = acks.used_up;
 	struct envelope e = {.kind = MESSAGE_ACK};
 	e.ack = (struct ack){probe->sequence, g->now.wall, g->now.wall};
 	/* back the way it came: so it tells of that way, not of another */
