@@ -42,6 +42,7 @@ static inline struct budget budget_busy(uint32_t nodes)
 struct budget_window {
 	instant since;
 	uint64_t packets, bytes; /* sent when the window began */
+	uint32_t voters;         /* the largest number of voters in the window */
 };
 
 static inline void budget_report(struct budget_window *b, struct violations *v, instant at, uint32_t node,
@@ -52,7 +53,7 @@ static inline void budget_report(struct budget_window *b, struct violations *v, 
 		return;
 	uint64_t seconds = (uint64_t)(length / SECOND);
 	uint64_t sent = (packets - b->packets) / seconds, size = (bytes - b->bytes) / seconds;
-	*b = (struct budget_window){at, packets, bytes};
+	*b = (struct budget_window){at, packets, bytes, 0};
 	if (sent > most->packets)
 		violation_add(v, at, "budget", "node %u sent %" PRIu64 " packets a second, %" PRIu64 " is the limit",
 		              node, sent, most->packets);

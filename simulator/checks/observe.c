@@ -231,6 +231,8 @@ void observe_traced(struct world *w, const struct machine *m, const struct trace
 		observe_generation(w, m);
 	if (trace->rule == RULE_CONFIG && m->core)
 		see_config(w, m);
+	if (trace->rule == RULE_CONFIG && m->index < w->count && trace->numbers[1] > o->budgets[m->index].voters)
+		o->budgets[m->index].voters = (uint32_t)trace->numbers[1];
 }
 
 void observe_hears(struct world *w, const struct machine *m, const struct event *event)
@@ -458,9 +460,11 @@ static void look_at_traffic(struct world *w, const struct machine *m)
 	struct budget_window *b = &w->observe.budgets[m->index];
 	struct budget budget = budget_busy(w->count);
 	struct status_view status;
-	if (was_idle(w, b) && operators_status(w, m, &status))
+	if (was_idle(w, b) && operators_status(w, m, &status)) {
+		uint32_t voters = b->voters > status.config.voter_count ? b->voters : status.config.voter_count;
 		budget = budget_idle(w->settings.networks, (uint64_t)(RENEWALS * SECOND / status.config.lease),
-		                     status.self_master ? status.config.voter_count - 1 : 1);
+		                     status.self_master ? voters - 1 : 1);
+	}
 	budget_report(b, &w->observe.violations, w->now, m->index, &budget, m->sent_packets, m->sent_bytes);
 }
 
