@@ -108,8 +108,7 @@ def crashed_store(clusters):
     expect(len(node.ask("kv list", {"prefix": "app/"})) > 6000, "the keys are there")
 
 
-@case("limits: 100,000 small keys are listed, reach a new member, and survive a restart and a restore",
-      lasts=150)
+@case("limits: 100,000 small keys are listed, reach a new member, and survive a restart and a restore", lasts=150)
 def many_keys(clusters):
     c = new(clusters, 3).start()
     others = {i: c.nodes.pop(i) for i in (2, 3)}
@@ -122,7 +121,8 @@ def many_keys(clusters):
     c[2].start()
     wait_for(lambda: c.agree((1, 2)), "a master")
     backup = os.path.join(c.folder, "backup")
-    c.essaim(2, "cluster", "backup", backup)
-    c.essaim(3, "cluster", "restore", backup)
+    c.essaim(2, "cluster", "backup", backup, "--timeout", "2m", timeout=150)
+    c.essaim(3, "cluster", "restore", backup, "--timeout", "2m", timeout=150)
     for i in c.nodes:
-        expect(len(c.essaim(i, "kv", "list")) == 100000, f"n{i} has every key")
+        keys = c.essaim(i, "kv", "list", "--timeout", "2m", timeout=150)
+        expect(len(keys) == 100000, f"n{i} has every key")
