@@ -489,12 +489,14 @@ static bool old_self(struct gossip *g, struct member *m, const struct way *from,
 	struct session *s = &m->session;
 	bool hello = e->kind == MESSAGE_HELLO;
 	const struct incarnation *said = hello ? &e->hello.incarnation : &e->welcome.incarnation;
-	tell_lost_writes(g, m, from, said, hello ? e->hello.log_length : e->welcome.log_length);
 	bool other = s->salt_known && memcmp(s->salt, header->salt, SALT_SIZE) != 0 &&
 	             !WEAKENED(g, WEAK_CLONE);
 	if (said->number > s->incarnation.number || WEAKENED(g, WEAK_INCARNATION_ORDER) ||
-	    (said->number == s->incarnation.number && !other))
+	    (said->number == s->incarnation.number && !other)) {
+		/* Only one farewell a second is sent, and an old start needs the one below. */
+		tell_lost_writes(g, m, from, said, hello ? e->hello.log_length : e->welcome.log_length);
 		return false;
+	}
 	if (said->number == s->incarnation.number)
 		alarm_clone(g, m, from);
 	else if (alive_elsewhere(g, m, from))
