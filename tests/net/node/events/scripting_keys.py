@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 import daemon
+import release
 from case import case
 from cluster import expect, new, wait_for
 from observing import swarm
@@ -92,7 +93,7 @@ def rolling_upgrade(clusters):
     expect(error_of(c, 2, "kv", "put", "k", "v", "--if-version", 1) == (1, "version_mismatch"), "a lost race")
     expect(error_of(c, 2, "kv", "delete", "k") == (1, "key_not_found"), "a missing key")
     change(c, 1, daemon.ESSAIMD)
-    wait_for(lambda: level(c, 2) == 5, "the level rises")
+    wait_for(lambda: level(c, 2) == release.LEVEL, "the level rises")
     wait_for(lambda: c[1].ask("node list", {"tag": "role=web"}), "the tags of essaim.conf take effect", 90)
     c.essaim(2, "lock", "run", "l", "true")
 
