@@ -418,10 +418,10 @@ static int argument_set(struct invocation *out, const struct argument **slot, co
 int arguments_missing(struct failure *f, const struct command_row *command, const char *dashes,
 		   const char *word)
 {
-	char usage[256], why[320], what[64];
-	command_usage(command, usage, sizeof usage);
+	char *usage = command_usage(command), why[sizeof f->why], what[64];
 	snprintf(what, sizeof what, "missing %s%s", dashes, word);
 	snprintf(why, sizeof why, "the command is: essaim %s", usage);
+	free(usage);
 	return usage_error(f, command, what, why);
 }
 

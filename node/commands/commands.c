@@ -4,6 +4,7 @@
 #include "node/commands/commands.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 const struct option global_options[] = {
@@ -110,19 +111,19 @@ void command_name(const struct command_row *command, char *out, size_t size)
 		snprintf(out, size, "%s %s", command->noun, command->verb);
 }
 
-/* snprintf at the end of what `out` holds. */
-static void append(char *out, size_t size, const char *before, const char *text, const char *after)
+char *command_usage(const struct command_row *command)
 {
-	size_t used = strlen(out);
-	snprintf(out + used, size - used, "%s%s%s", before, text, after);
-}
-
-void command_usage(const struct command_row *command, char *out, size_t size)
-{
-	command_name(command, out, size);
+	char *text;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+	if (out == NULL)
+		abort();
+	if (command->noun != NULL)
+		fprintf(out, "%s ", command->noun);
+	fputs(command->verb, out);
 	for (const struct argument *a = command->arguments; a->word != NULL; a++) {
 		bool optional = a->count == ARGUMENT_OPTIONAL || a->count == ARGUMENT_ANY;
-		append(out, size, optional ? " [" : " ", a->word,
+		fprintf(out, "%s%s%s", optional ? " [" : " ", a->word,
 		       a->count == ARGUMENT_ANY ? "...]"
 		       : optional                    ? "]"
 		       : a->count == ARGUMENT_MANY ? "..."
@@ -130,7 +131,10 @@ void command_usage(const struct command_row *command, char *out, size_t size)
 	}
 	for (const struct option *o = command->options; o->name != NULL; o++) {
 		bool required = o->kind == OPTION_REQUIRED || o->kind == OPTION_REQUIRED_MANY;
-		append(out, size, required ? " --" : " [--", o->name, o->value ? " " : "");
-		append(out, size, o->value ? o->value : "", required ? "" : "]", "");
+		fprintf(out, "%s%s%s", required ? " --" : " [--", o->name, o->value ? " " : "");
+		fprintf(out, "%s%s", o->value ? o->value : "", required ? "" : "]");
 	}
+	if (fclose(out) != 0)
+		abort();
+	return text;
 }

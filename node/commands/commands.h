@@ -198,8 +198,8 @@ const struct command_row *command_bare(const char *noun);
 /* "kv put": as in requests and in help. */
 void command_name(const struct command_row *command, char *out, size_t size);
 
-/* "kv put KEY VALUE [--if-version N]" without the program's name. */
-void command_usage(const struct command_row *command, char *out, size_t size);
+/* "kv put KEY VALUE [--if-version N]" without the program's name. The caller frees it. */
+char *command_usage(const struct command_row *command);
 
 /* What was typed, understood. */
 struct globals {

@@ -310,6 +310,23 @@ def check_every_verb_teaches(binary, rewrite):
     return complaints
 
 
+def check_usage_is_whole(binary, rewrite):
+    """The usage has every option that the help lists, and is the same wherever it is printed."""
+    complaints, manual = [], output(binary, "help", "--man").replace("\\-", "-")
+    for name in re.findall(r"^\.SS essaim ([a-z][a-z-]*(?: [a-z][a-z-]*(?= |$))?)", manual, re.M):
+        text = output(binary, "help", *name.split())
+        usage = " ".join(text.split("\n\n")[0].split()[1:])
+        options = re.findall(r"^  (--[\w-]+)", text, re.M)
+        if re.findall(r"--[\w-]+", usage) != options or usage.count("[") != usage.count("]"):
+            complaints.append("cut off: " + usage)
+        places = {"manual": manual, "noun's help": output(binary, "help", name.split()[0])}
+        if name in ("vm create", "vm set", "vm import"):  # the longest
+            places["error"] = subprocess.run([binary, *name.split()], env=environment({}), capture_output=True,
+                                             text=True, timeout=LIMIT_S).stderr
+        complaints += [f"cut off in the {place}: {name}" for place, said in places.items() if usage not in " ".join(said.split())]
+    return complaints
+
+
 def check_every_verb_has_a_case(binary, rewrite):
     asked = {request for case in cases.CASES for request in case.get("answers", {})}
     asked |= {" ".join(case["argv"][:2]) for case in cases.CASES if "op start" in case.get("answers", {})}
@@ -335,6 +352,7 @@ CHECKS = [
     ("a wait of more than a second shows what it waits for, and cleans up", check_spinner),
     ("a stream ends quietly when nobody reads it any more", check_reader_gone),
     ("every verb teaches itself, with an example, within 80 columns", check_every_verb_teaches),
+    ("no usage is cut off", check_usage_is_whole),
     ("every verb has a case", check_every_verb_has_a_case),
     ("every file of expectations belongs to a case", check_no_stale_file),
 ]

@@ -10,6 +10,7 @@
 #include "proto/text/value.h"
 
 #include <assert.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +18,18 @@
 #define HELP_WIDTH 80
 #define VERB_WIDTH 8    /* the longest: "transfer" */
 #define OPTION_WIDTH 20 /* "--expires DURATION" and air */
+
+/* Help texts have no length limit. The caller frees the result. */
+__attribute__((format(printf, 1, 2))) static char *formatted(const char *format, ...)
+{
+	char *text;
+	va_list arguments;
+	va_start(arguments, format);
+	if (vasprintf(&text, format, arguments) < 0)
+		abort();
+	va_end(arguments);
+	return text;
+}
 
 /* Two columns; the right one wraps. */
 static void entry(const char *left, int width, const char *right)
@@ -28,13 +41,12 @@ static void entry(const char *left, int width, const char *right)
 static void show_options(const struct option *options)
 {
 	for (const struct option *o = options; o->name != NULL; o++) {
-		char left[64], right[256];
-		snprintf(left, sizeof left, "--%s%s%s", o->name, o->value ? " " : "",
-			 o->value ? o->value : "");
 		bool says = o->fallback != NULL && o->kind != OPTION_WORD;
-		snprintf(right, sizeof right, "%s%s%s%s", o->help, says ? " (" : "",
-			 says ? o->fallback : "", says ? ")" : "");
+		char *left = formatted("--%s%s%s", o->name, o->value ? " " : "", o->value ? o->value : "");
+		char *right = formatted("%s%s%s%s", o->help, says ? " (" : "", says ? o->fallback : "", says ? ")" : "");
 		entry(left, OPTION_WIDTH, right);
+		free(left);
+		free(right);
 	}
 }
 
@@ -65,17 +77,17 @@ void help_overview(void)
 void help_noun(const struct noun *noun)
 {
 	const struct command_row *bare = command_bare(noun->word);
-	char title[256];
-	snprintf(title, sizeof title, "essaim %s: %s", noun->word, noun->summary);
+	char *title = formatted("essaim %s: %s", noun->word, noun->summary);
 	human_wrap(stdout, title, 0, HELP_WIDTH);
+	free(title);
 	putchar('\n');
 	for (const struct command_row *c = commands; c->verb != NULL; c++) {
-		char usage[256];
 		if (c->noun == NULL || strcmp(c->noun, noun->word) != 0)
 			continue;
-		command_usage(c, usage, sizeof usage);
+		char *usage = command_usage(c);
 		printf("  essaim ");
 		human_wrap(stdout, usage, 10, HELP_WIDTH);
+		free(usage);
 		printf("      %s\n", c->summary);
 	}
 	if (bare != NULL)
@@ -110,19 +122,19 @@ static void show_settings(void)
 	printf("\nSettings\n");
 	for (int i = 0; i < SETTINGS; i++) {
 		const struct setting_info *info = setting_info((enum setting)i);
-		char right[320];
-		snprintf(right, sizeof right, "%s; %s%s%s%s", info->meaning, info->legal,
-			 *info->standard ? " (" : "", info->standard, *info->standard ? ")" : "");
+		char *right = formatted("%s; %s%s%s%s", info->meaning, info->legal,
+					*info->standard ? " (" : "", info->standard, *info->standard ? ")" : "");
 		entry(info->name, OPTION_WIDTH, right);
+		free(right);
 	}
 }
 
 void help_command(const struct command_row *command)
 {
-	char usage[256];
-	command_usage(command, usage, sizeof usage);
+	char *usage = command_usage(command);
 	printf("usage: essaim ");
 	human_wrap(stdout, usage, 14, HELP_WIDTH);
+	free(usage);
 	printf("\n%s.\n\n", command->summary);
 	show_paragraphs(command->help);
 	if (command->options[0].name != NULL) {

@@ -3,6 +3,7 @@
 #include "proto/records/setting.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* troff's own characters made plain; a line of text may not begin with a dot or a quote. */
@@ -82,10 +83,10 @@ static void put_examples(const struct example *examples)
 
 static void put_command(const struct command_row *command)
 {
-	char usage[256];
-	command_usage(command, usage, sizeof usage);
+	char *usage = command_usage(command);
 	printf(".SS essaim ");
 	put(usage);
+	free(usage);
 	putchar('\n');
 	put(command->summary);
 	printf(".\n.PP\n");
