@@ -3,7 +3,7 @@
 
 usage: run.py [--long]
 
---long builds as the manual says, which also builds and runs the unit tests.
+--long also builds and runs the unit tests.
 """
 import filecmp
 import glob
@@ -53,12 +53,9 @@ def copy_source(to):
 def build(folder, copy=copy_source):
     source, checks = os.path.join(folder, "essaim"), __name__ == "__main__" and "--long" in sys.argv
     copy(source)
-    # debhelper changes HOME, so ccache is told where its cache is. Depend mode is as in tools/build.
-    ccache = {"CCACHE_DIR": run("ccache", "--get-config", "cache_dir").strip(),
-              "CCACHE_DEPEND": "1"} if shutil.which("ccache") else {}
-    said = run("dpkg-buildpackage", "-us", "-uc", "-b", cwd=source, limit=3600 if checks else 1800,
-               env={"DEB_CFLAGS_APPEND": "-g0", **os.environ, **ccache,
-                    "DEB_BUILD_OPTIONS": "nocheck " * (not checks) + "parallel=2 noautodbgsym"})
+    said = run(os.path.join(ROOT, "tools/build-packages"), "--no-install", "--source", source, "--output", folder,
+               *["--check"] * checks, limit=3600 if checks else 1800,
+               env={"DEB_CFLAGS_APPEND": "-g0", **os.environ, "DEB_BUILD_OPTIONS": "parallel=2 noautodbgsym"})
     assert not checks or re.search(r"^Ok: +[1-9]", said, re.M), f"no unit test has run:\n{said[-3000:]}"
     debs = sorted(name.split("_")[0] for name in os.listdir(folder) if name.endswith(".deb"))
     with open(os.path.join(source, "debian/control")) as control:
@@ -99,7 +96,8 @@ def contents(folder):
                  "usr/share/zsh/vendor-completions/_essaim", "usr/share/fish/vendor_completions.d/essaim.fish",
                  "usr/share/essaim/essaim.conf", "usr/lib/sysusers.d/essaim.conf", "usr/libexec/essaim/notify",
                  "usr/sbin/essaim-web", "usr/share/essaim/web/index.html.gz", "usr/share/essaim/web/licences.txt",
-                 "usr/share/man/man8/essaim-web.8.gz", "etc/default/essaim-web"):
+                 "usr/share/man/man8/essaim-web.8.gz", "etc/default/essaim-web", "lib/systemd/system/essaim-host.service",
+                 "usr/sbin/essaim-dns", "usr/share/essaim/dnsmasq.conf"):
         assert os.path.exists(os.path.join(there, path)), f"{path} is not in the packages"
     with open(os.path.join(there, "usr/share/essaim/essaim.conf")) as source:
         text = source.read().replace("@NAME@", "rack1").replace("@LISTEN@", "192.0.2.1:7800")
@@ -127,7 +125,7 @@ def maintainer_scripts(folder):
     assert os.access(os.path.join(folder, "unpacked/usr/libexec/essaim/essaim-maintain"), os.X_OK)
 
 
-@case("no file is in two of them, and only essaim-virt brings libvirt")
+@case("no file is in two of them, and only essaim-virt and essaim-host bring libvirt")
 def apart(folder):
     owner = {}
     for name in sorted(name for name in os.listdir(folder) if name.endswith(".deb")):
@@ -137,7 +135,7 @@ def apart(folder):
             if not path.endswith("/"):
                 assert owner.setdefault(path, package) == package, f"{path} is in {owner[path]} and in {package}"
         needs = run("dpkg-deb", "-f", deb, "Pre-Depends", "Depends", "Recommends")
-        assert ("libvirt" in needs) == (package == "essaim-virt"), f"{package}: {needs}"
+        assert ("libvirt" in needs) == (package in ("essaim-virt", "essaim-host")), f"{package}: {needs}"
     assert owner, "the packages hold no file"
 
 
@@ -154,7 +152,7 @@ def settings_of(unit):
 
 @case("each unit is exposed by at most 3.0 of 10")
 def exposure(folder):
-    for name in ("essaimd", "essaim-hand", "essaim-web"):
+    for name in ("essaimd", "essaim-hand", "essaim-web", "essaim-dns"):
         unit = os.path.join(folder, f"unpacked/lib/systemd/system/{name}.service")
         said = run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MOST}", unit)
         print("    ", said.strip().splitlines()[-1].strip())
@@ -179,7 +177,7 @@ def privileges(folder):
 
 @case("systemd starts each of them again for as long as it takes, unless its configuration is wrong")
 def never_given_up(folder):
-    for name in ("essaimd", "essaim-hand", "essaim-web"):
+    for name in ("essaimd", "essaim-hand", "essaim-web", "essaim-dns"):
         unit = settings_of(os.path.join(folder, f"unpacked/lib/systemd/system/{name}.service"))
         assert (unit["Restart"], unit["StartLimitIntervalSec"], unit["RestartPreventExitStatus"]) == (["on-failure"], ["0"], ["2"]), unit
 
