@@ -910,6 +910,8 @@ CASES = [
     case("node-add-bad-key", "a host key is a fingerprint", "node add root@n2 --host-key aa:bb"),
     case("node-add-both", "a package that must not be installed is refused",
          "node add root@n2 --no-install --package FOLDER/b", file=b"none"),
+    case("node-add-all-none", "--all-packages excludes --no-install", "node add root@n2 --all-packages --no-install"),
+    case("node-add-all-one", "--all-packages excludes --package", "node add root@n2 --all-packages --package essaim.deb"),
     case("node-add-no-package", "a file that is no package is refused before anything is asked",
          "node add root@n2 --package FOLDER/b", file=b"none"),
     case("node-add-blank", "a node without a cluster cannot add one", "node add root@n2 --no-install", {"status": done(BLANK)}),

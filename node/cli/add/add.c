@@ -138,13 +138,22 @@ static int run_steps(struct adding *a, struct failure *f)
 	return CODE_DONE;
 }
 
+/* NULL without --all-packages. */
+static json_t *package_names(const struct adding *a)
+{
+	json_t *names = a->all_packages ? json_pack("[s]", a->package.name) : NULL;
+	for (size_t i = 0; i < a->extra_count; i++)
+		json_array_append_new(names, json_string(a->extras[i].name));
+	return names;
+}
+
 static json_t *result_of(const struct adding *a)
 {
-	return json_pack("{s:s, s:s, s:O, s:s, s:b, s:s, s:I, s:I}", "target", a->target_text, "node",
+	return json_pack("{s:s, s:s, s:O, s:s, s:b, s:s, s:I, s:I, s:o*}", "target", a->target_text, "node",
 			 a->name, "address", json_object_get(a->member, "address"), "host_key",
 			 a->key.fingerprint, "installed", a->installed, "package", a->there_version,
 			 "clock_offset_ms", (json_int_t)a->offset_ms, "clock_bound_ms",
-			 (json_int_t)a->bound_ms);
+			 (json_int_t)a->bound_ms, "packages", package_names(a));
 }
 
 void show_added(const struct invocation *in, const json_t *result)
@@ -159,17 +168,22 @@ void show_added(const struct invocation *in, const json_t *result)
 static void show_plan(const struct adding *a)
 {
 	json_t *list = json_array();
-	if (!a->in->globals->json)
-		printf("%-*s %s\n%-*s %s\n\n", TITLE_WIDTH, "target", a->target_text, TITLE_WIDTH, "package",
+	if (!a->in->globals->json) {
+		printf("%-*s %s\n%-*s %s\n", TITLE_WIDTH, "target", a->target_text, TITLE_WIDTH, "package",
 		       a->package.data != NULL ? a->package.version : "none: essaim must be installed already");
+		for (size_t i = 0; i < a->extra_count; i++)
+			printf("%-*s %s\n", TITLE_WIDTH, i == 0 ? "with" : "", a->extras[i].name);
+		putchar('\n');
+	}
 	for (size_t i = 0; i < STEPS; i++) {
 		json_array_append_new(list, json_pack("{s:s, s:s}", "step", steps[i].title, "does",
 						      steps[i].plan));
 		if (!a->in->globals->json)
 			printf("%-*s %s\n", TITLE_WIDTH, steps[i].title, steps[i].plan);
 	}
-	json_t *plan = json_pack("{s:s, s:o*, s:o}", "target", a->target_text, "package",
-				 a->package.data ? json_string(a->package.version) : NULL, "steps", list);
+	json_t *plan = json_pack("{s:s, s:o*, s:o*, s:o}", "target", a->target_text, "package",
+				 a->package.data ? json_string(a->package.version) : NULL,
+				 "packages", package_names(a), "steps", list);
 	if (a->in->globals->json)
 		json_print(plan);
 	json_decref(plan);
@@ -184,6 +198,16 @@ static int usage(struct failure *f, const char *what, const char *why)
 	return CODE_USAGE;
 }
 
+static int take_all_packages(struct adding *a, struct failure *f)
+{
+	struct error error;
+	if (package_find(&a->package, &error) == 0 && package_find_extras(a->extras, &a->extra_count, &error) == 0)
+		return 0;
+	failure_set(f, CODE_FAILED, "this node's packages cannot be copied", error.text);
+	failure_hint(f, "install the packages on that host with apt, and leave --all-packages out");
+	return CODE_FAILED;
+}
+
 static int take_package(struct adding *a, struct failure *f)
 {
 	struct error error;
@@ -191,6 +215,11 @@ static int take_package(struct adding *a, struct failure *f)
 	bool forbidden = json_truth(a->in->args, "no_install");
 	if (path != NULL && forbidden)
 		return usage(f, "--package and --no-install", "give only one of them");
+	a->all_packages = json_truth(a->in->args, "all_packages");
+	if (a->all_packages && (path != NULL || forbidden))
+		return usage(f, forbidden ? "--all-packages and --no-install" : "--all-packages and --package", "give only one of them");
+	if (a->all_packages)
+		return take_all_packages(a, f);
 	/* What is found rather than named is for a machine that has none: it upgrades nothing. */
 	a->package_named = path != NULL;
 	if (path == NULL && !forbidden)
@@ -232,6 +261,8 @@ void add_free(struct adding *a)
 {
 	remote_close(a->remote);
 	package_free(&a->package);
+	for (size_t i = 0; i < a->extra_count; i++)
+		package_free(&a->extras[i]);
 	json_decref(a->addresses);
 	json_decref(a->member);
 	if (a->token != NULL)

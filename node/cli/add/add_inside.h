@@ -16,6 +16,9 @@ struct adding {
 	bool witness, somebody_there;
 	struct package package;
 	bool package_named; /* not found, but meant: it may replace another version */
+	bool all_packages;
+	struct package extras[PACKAGE_EXTRAS_MAX];
+	size_t extra_count;
 	volatile sig_atomic_t *stop;
 
 	/* here */
@@ -34,6 +37,8 @@ struct adding {
 	char name[64]; /* what the node is called */
 	char there_version[64]; /* of the package there; empty: none */
 	bool daemon_there, joined, installed;
+	const struct package *missing[1 + PACKAGE_EXTRAS_MAX]; /* what is to be installed there */
+	size_t missing_count;
 	int64_t offset_ms, bound_ms;
 
 	char *token; /* owned, wiped; NULL: none */
@@ -100,8 +105,8 @@ int add_ended_badly(const struct adding *a, const char *what, const char *hint, 
 /* What an `essaim --json` there printed; NULL: no JSON. Owned by the caller. */
 json_t *add_printed_json(const struct adding *a);
 
-/* Is the package to be put there? */
-bool add_must_install(const struct adding *a);
+/* Fills a->missing from the output of the look at the host. 0, or an exit code. */
+int add_choose_packages(struct adding *a, struct failure *f);
 
 /* Its daemon's status, if it runs: a machine that belongs somewhere already is refused (add_look.c). */
 int add_check_standing(struct adding *a, struct failure *f);

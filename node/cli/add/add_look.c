@@ -17,6 +17,7 @@
 	"( . /etc/os-release && printf 'os=%s\\nrelease=%s\\n' \"$ID\" \"$VERSION_ID\" ) 2>/dev/null; " \
 	"printf 'architecture=%s\\n' \"$(dpkg --print-architecture 2>/dev/null)\"; " \
 	"printf 'package=%s\\n' \"$(dpkg-query -W -f '${Version}' essaim 2>/dev/null)\"; " \
+	"dpkg-query -W -f '${Package}=${db:Status-Status}\\n' 'essaim*' 2>/dev/null; " \
 	"printf 'daemon=%s\\n' \"$(command -v essaimd)\"; " \
 	"printf 'command=%s\\n' \"$(command -v essaim)\""
 
@@ -90,7 +91,9 @@ static int take_look(struct adding *a, char *out_machine, size_t size, struct fa
 	a->daemon_there = *daemon != '\0' && *command != '\0';
 	snprintf(out_machine, size, "%s %s %s", *os ? os : "an unknown system", release, architecture);
 	int code = take_root(a, f);
-	if (code != 0 || !add_must_install(a))
+	if (code == 0)
+		code = add_choose_packages(a, f);
+	if (code != 0 || a->missing_count == 0)
 		return code;
 	if (*architecture == '\0')
 		return add_refuse(f, "it has no dpkg, so the package cannot be installed there",

@@ -17,6 +17,7 @@
 struct package {
 	char *data; /* owned; NULL: none */
 	size_t size;
+	const char *name; /* static */
 	char version[64], architecture[32];
 	char sum[SHA256_TEXT_SIZE];
 };
@@ -26,6 +27,11 @@ int package_read(const char *path, struct package *out, struct error *error);
 
 /* The package that is installed here. Negative errno: essaim is not installed as one, or it cannot be had. */
 int package_find(struct package *out, struct error *error);
+
+#define PACKAGE_EXTRAS_MAX 6
+
+/* The other essaim packages that are installed here. Fails if one is damaged; the caller frees *count of them even then. */
+int package_find_extras(struct package out[PACKAGE_EXTRAS_MAX], size_t *count, struct error *error);
 
 void package_free(struct package *package);
 

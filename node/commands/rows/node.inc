@@ -72,6 +72,8 @@
 			     "log in only with this private key"},
 			    {"package", "FILE", "package", OPTION_TEXT, NULL,
 			     "the essaim .deb to install, replacing any other version"},
+			    {"all-packages", NULL, "all_packages", OPTION_FLAG, NULL,
+			     "install every essaim package that this node has"},
 			    {"no-install", NULL, "no_install", OPTION_FLAG, NULL,
 			     "install nothing, and fail if essaim is missing"},
 			    {"name", "NAME", "name", OPTION_TEXT, NULL,
@@ -105,7 +107,12 @@
 			"Without --package, a host that lacks essaim gets a copy of the package that is\n"
 			"installed on this node. The new member uses the address in its\n"
 			"/etc/essaim/essaim.conf, which a first installation takes from the host's\n"
-			"default route.",
+			"default route.\n"
+			"\n"
+			"With --all-packages, the host also gets this node's other essaim packages, such\n"
+			"as essaim-virt and essaim-web, without their settings in /etc/default. apt\n"
+			"updates its lists there and installs the dependencies. A host with another\n"
+			"version of essaim is refused.",
 		.examples = {{"essaim node add root@192.0.2.7", "installs this node's package if essaim is missing"},
 			     {"essaim node add root@192.0.2.7 --package essaim_0.2.0_amd64.deb",
 			      "install this package first"},

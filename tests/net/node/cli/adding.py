@@ -65,7 +65,8 @@ class Far:
         write(kept, f'#!/bin/sh\n{note}exec {daemon.ESSAIM} "$@"\n', 0o755)
         build = f"ln -sf {daemon.ESSAIMD} {self.bin}/essaimd && cp {kept} {self.bin}/essaim\n"
         self.program("systemctl", note + f"touch {self.folder}/start\n")
-        self.program("apt-get", note + f'for word; do file=$word; done\nsha256sum <"$file" >{self.folder}/sum\ncp "$file" {self.folder}/deb\n'
+        self.program("apt-get", note + f'for word; do file=$word; done\n[ "$file" != update ] || exit 0\ncp "${{file%/*}}"/*.deb {self.folder}\n'
+                     f'sha256sum <"$file" >{self.folder}/sum\ncp "$file" {self.folder}/deb\n'
                      f'echo 9.9-1 >{self.folder}/version\n' + build)
         self.program("dpkg-query", f"cat {self.folder}/version\n")
         if here:
