@@ -18,6 +18,7 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "net", "fixtures")]
 import container_template
 import image
 import packages
+import tutorial_image
 import lab  # namespaces of our own: the machines' networks are multicast groups inside them
 from case import CASES, load
 
@@ -108,8 +109,9 @@ def main():
         image.base()  # these need the outer network, so before the namespaces
         if any(hasattr(sys.modules[c.function.__module__], "NEEDS_WHOLE_IMAGE") for c in chosen):
             image.whole()
-        if any(hasattr(sys.modules[c.function.__module__], "container_template") for c in chosen):
-            container_template.fetch()
+        for cached in (container_template, tutorial_image):
+            if any(hasattr(sys.modules[c.function.__module__], cached.__name__) for c in chosen):
+                cached.fetch()
     except image.CannotBuild as reason:
         print(f"the lab cannot run here: {reason}\n0 passed, 0 failed, 1 skipped")
         return 77
