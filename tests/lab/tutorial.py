@@ -73,6 +73,7 @@ def reboot(site, host):
     wait_for(lambda: not host.is_on(), f"{host.name} shuts down", limit=300)
     site.boot(host.name)
     host.try_("systemctl is-system-running --wait", limit=300)
+    host.sh("virsh -c qemu:///system capabilities >/dev/null", limit=300)  # Emulation slows the first probe of QEMU.
 
 
 def enter(site, name, line):
