@@ -1,5 +1,6 @@
 # Rows in the format of ../meson.build. The world replaces the protocol core, so gossip is not linked with it.
-world_fixture = declare_dependency(link_with: static_library('world_fixture', 'world.c', 'daemon.c', 'invariants.c', 'seeds.c',
+world_fixture = declare_dependency(link_with: static_library('world_fixture',
+  'fixtures/world.c', 'fixtures/daemon.c', 'fixtures/invariants.c', 'fixtures/seeds.c',
   c_args: strict, build_by_default: false, dependencies: cmocka))
 foreach name : ['access', 'copies', 'coupling', 'drbd', 'failover', 'guard', 'host', 'migration', 'placement',
   'proofs', 'protection', 'restart', 'start']

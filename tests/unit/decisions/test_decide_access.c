@@ -6,7 +6,7 @@
 #include "actions/import/verb_vm_import.h"
 #include "actions/verbs.h"
 #include "actions/vm/replicas/vm_survivor.h"
-#include "tests/unit/decisions/verb_calls.h"
+#include "tests/unit/decisions/fixtures/verb_calls.h"
 
 #define PATH "/dev/essaim/mirror/disk"
 

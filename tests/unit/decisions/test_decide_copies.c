@@ -5,7 +5,7 @@
 #include "actions/drbd/drbd_rows.h"
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/vm/replicas/vm_replicas.h"
-#include "tests/unit/decisions/verb_calls.h"
+#include "tests/unit/decisions/fixtures/verb_calls.h"
 
 static struct vm_row *web;
 static struct drbd_row resource;

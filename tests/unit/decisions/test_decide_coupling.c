@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "actions/coupling/coupling_inside.h"
-#include "tests/unit/decisions/world.h"
+#include "tests/unit/decisions/fixtures/world.h"
 
 static struct engine_input in;
 static struct wish wish;

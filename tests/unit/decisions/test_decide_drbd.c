@@ -1,6 +1,6 @@
 /* What a host concludes from DRBD's state, and each condition of the reconciler's steps. */
 #include "actions/drbd/drbd_tasks.h"
-#include "tests/unit/decisions/world.h"
+#include "tests/unit/decisions/fixtures/world.h"
 
 #define set(field, text) say(field, sizeof(field), "%s", text)
 #define REPAIR (DRBD_REPAIR_DELAY / SECOND)

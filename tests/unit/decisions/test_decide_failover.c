@@ -1,7 +1,7 @@
 /* Fail-overs and their forecast, with random machines and hosts that have random defects. */
 #include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/vm_failover.h"
-#include "tests/unit/decisions/daemon.h"
+#include "tests/unit/decisions/fixtures/daemon.h"
 
 #define MACHINES 4
 #define MACHINE_MIB 100

@@ -2,7 +2,7 @@
 #include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/migration/migration.h"
-#include "tests/unit/decisions/daemon.h"
+#include "tests/unit/decisions/fixtures/daemon.h"
 
 static struct vm_row *web;
 

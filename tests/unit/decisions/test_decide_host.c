@@ -3,7 +3,7 @@
  * the master, and knows what the users want ("Which machines are started again" in the manual).
  */
 #include "actions/vm/ha/vm_failover.h"
-#include "tests/unit/decisions/daemon.h"
+#include "tests/unit/decisions/fixtures/daemon.h"
 
 #define GUESTS 3
 #define ROUNDS 4

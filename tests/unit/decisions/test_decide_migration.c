@@ -2,7 +2,7 @@
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/migration/migration_placement.h"
 #include "actions/vm/migration/migration_recovery.h"
-#include "tests/unit/decisions/verb_calls.h"
+#include "tests/unit/decisions/fixtures/verb_calls.h"
 
 static struct vm_row *web;
 

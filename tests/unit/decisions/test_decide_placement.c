@@ -9,8 +9,8 @@
 #include "actions/vm/migration/vm_choose.h"
 #include "proto/text/arguments.h"
 #include "proto/text/text.h"
-#include "tests/unit/decisions/daemon.h"
-#include "tests/unit/decisions/verb_calls.h"
+#include "tests/unit/decisions/fixtures/daemon.h"
+#include "tests/unit/decisions/fixtures/verb_calls.h"
 
 static struct vm_row *web;
 

@@ -5,7 +5,7 @@
 #include "actions/vm/ha/host_rows.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "proto/records/facts.h"
-#include "tests/unit/decisions/verb_calls.h"
+#include "tests/unit/decisions/fixtures/verb_calls.h"
 
 static struct vm_row *web;
 

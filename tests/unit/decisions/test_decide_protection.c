@@ -1,7 +1,7 @@
 /* The answer to "would this machine start elsewhere?", and the hosts' verdicts behind it. */
 #include "actions/vm/ha/vm_failover.h"
 #include "proto/records/facts.h"
-#include "tests/unit/decisions/daemon.h"
+#include "tests/unit/decisions/fixtures/daemon.h"
 
 static struct vm_row *web, *db;
 

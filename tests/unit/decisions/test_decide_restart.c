@@ -1,7 +1,7 @@
 /* Starts after a boot, restarts on the same host, fail-overs and fences, as they are requested. */
 #include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/ha/vm_since_boot.h"
-#include "tests/unit/decisions/daemon.h"
+#include "tests/unit/decisions/fixtures/daemon.h"
 
 static struct vm_row *web;
 

@@ -6,7 +6,7 @@
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/vm_choose.h"
 #include "actions/vm/vm_ready.h"
-#include "tests/unit/decisions/world.h"
+#include "tests/unit/decisions/fixtures/world.h"
 
 static struct vm_row *web;
 static struct vm_seen *seen; /* by its host, A */
