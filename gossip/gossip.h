@@ -420,6 +420,8 @@ bool gossip_member(const struct gossip *g, const struct now *now, node_id id,
                    struct member_view *out);
 bool gossip_member_named(const struct gossip *g, const struct now *now, const char *name,
                          struct member_view *out);
+/* The first address that a member advertises, whichever path is in use. False: unknown. */
+bool gossip_advertised(const struct gossip *g, node_id id, struct address *out);
 /* The key of whoever ever was a member: a stream may be opened to tell it that it is one no more. */
 const struct node_key *gossip_stream_key(const struct gossip *g, node_id id);
 /*

@@ -181,26 +181,42 @@ static bool moved_for_good(const struct gossip *g, const struct member *m, struc
 	return mark_of(&first) == m->ledger_mark || g->now.boot - x->arrived > MOVED_PATIENCE;
 }
 
-bool addresses_moved(const struct gossip *g, struct address *out_recorded)
+static bool read_recorded(const struct gossip *g, node_id id, struct addresses *out)
 {
 	uint8_t key[9];
 	struct bytes value;
 	struct member_row row;
-	const struct member *self = member_find(g, g->self);
-	if (self == NULL || addresses_in_ledger(g, self))
-		return false;
 	_Alignas(16) uint8_t memory[2048]; /* The shared row arena may hold a view that is still in use. */
 	struct arena arena = {memory, sizeof memory, 0};
-	if (!rows_get(&g->rows, row_key_id(key, 'm', g->self), &value) ||
+	if (!rows_get(&g->rows, row_key_id(key, 'm', id), &value) ||
 	    !member_row_decode(value.data, value.size, &arena, &row))
 		return false;
+	*out = addresses_all(&row.record.address, &row.record.more);
+	return true;
+}
+
+bool gossip_advertised(const struct gossip *g, node_id id, struct address *out)
+{
+	const struct member *m = member_find(g, id);
+	struct addresses all;
+	if (m == NULL || !member_is_active(m) || (!told(g, m, &all) && !read_recorded(g, id, &all)))
+		return false;
+	*out = all.list[0];
+	return true;
+}
+
+bool addresses_moved(const struct gossip *g, struct address *out_recorded)
+{
+	struct addresses recorded;
+	const struct member *self = member_find(g, g->self);
+	if (self == NULL || addresses_in_ledger(g, self) || !read_recorded(g, g->self, &recorded))
+		return false;
 	struct addresses ours = addresses_all(&g->settings.address, &g->settings.more);
-	struct addresses recorded = addresses_all(&row.record.address, &row.record.more);
 	for (uint32_t i = 0; i < recorded.count; i++) {
 		if (listed(&ours, &recorded.list[i]))
 			return false;
 	}
-	*out_recorded = row.record.address;
+	*out_recorded = recorded.list[0];
 	return true;
 }
 

@@ -163,7 +163,8 @@ Member:
   properties:
     name: {type: string}
     id: {type: string}
-    address: {type: string, description: With its port.}
+    address: {type: string, description: 'The address in use, with its port.'}
+    advertised_address: {type: string, description: The first address that it advertises.}
     guests: {$ref: '#/components/schemas/Usage'}
     role: {$ref: '#/components/schemas/Role'}
     tags: {$ref: '#/components/schemas/Tags'}

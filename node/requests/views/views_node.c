@@ -97,6 +97,11 @@ static json_t *member_json(const struct gossip *g, const struct member_view *mem
 	                        "voter", member->voter, "master", member->master, "self", member->self,
 	                        "incarnation", (json_int_t)member->incarnation, "accusers",
 	                        accusers_json(g, member));
+	struct address advertised;
+	if (gossip_advertised(g, member->id, &advertised)) {
+		address_format(&advertised, address);
+		json_object_set_new(out, "advertised_address", json_string(address));
+	}
 	add_times(out, member);
 	json_object_set_new(out, "tags", tags_json(gossip_tags(g, member->id)));
 	json_object_set_new(out, "clone", clone_json(member));

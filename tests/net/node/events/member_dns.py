@@ -117,3 +117,29 @@ def invalid_names(clusters):
     for options, code, says in ((["--domain", "a/b"], 2, "not a DNS name"), (["--port", "0"], 2, "between 1 and"),
                                 (["--listen", "here"], 2, "--listen"), ([], 1, "if it cannot listen")):
         expect(serve(c, 1, *options).wait(60) == code and says in lines(c, "dns1")[-1], lines(c, "dns1"))
+
+
+@case("members in dns: an address survives a change of network, and the manual's resolver a dead node", lasts=20)
+def resolver(clusters):
+    c = new(clusters, 3, networks=2).start().form()
+    page = Path(daemon.REPOSITORY, "docs/dns.md").read_text()
+    settings = re.search(r"(    server=.*\n)(    .*\n)+", page)[0]
+    for i in (1, 2):
+        serve(c, i, "--listen", "127.0.0.1", "--listen", c.network.ip(i))
+        settings = settings.replace(f"192.0.2.1{i}", f"{c.network.ip(i)}#7853")
+    start(c, 3, "/usr/sbin/dnsmasq", "-k", "-C", "/dev/null", "--pid-file=", "--no-resolv", "--port=7853",
+          *(f"--{line}" for line in settings.split()))
+    for i in (1, 2):
+        for asked in (1, 2, 3):
+            await_answer(c, asked, "n3.node", [3])
+        c[i].kill()
+        await_answer(c, i, "n3.node", CLOSED)
+        expect(dig(c, 3, "n3.node") == {c.network.ip(3)}, f"the first query without n{i} is answered")
+        c[i].start()
+
+    c.wait_whole()
+    c.network.unplug(3, 0)
+    wait_for(lambda: c[1].ask("node show", {"name": "n3"})["address"].startswith(c.network.ip(3, net=1)),
+             "n1 reaches n3 by the second network")
+    c.essaim(1, "node", "set", "n3", "--tag", "role=web")
+    await_answer(c, 1, "role.tag", [3])
