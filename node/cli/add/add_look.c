@@ -120,7 +120,10 @@ static int refuse_member(const struct adding *a, const json_t *status, struct fa
 		snprintf(why, sizeof why, "it is a member of this cluster already, as '%.64s'",
 			 json_text(status, "node"));
 		add_refuse(f, why, "");
-		failure_hint(f, "essaim node show %.64s", json_text(status, "node"));
+		if (a->all_packages && a->missing_count > 0)
+			failure_hint(f, "copy the packages that it lacks, such as %s, and install them there with apt", a->missing[0]->name);
+		else
+			failure_hint(f, "essaim node show %.64s", json_text(status, "node"));
 		return CODE_FAILED;
 	}
 	snprintf(why, sizeof why, "it belongs to %s already: cluster %.32s, as '%.64s' (%.30s)",

@@ -73,3 +73,4 @@ def all_packages(clusters):
     there.install("essaim")
     c.added("--all-packages", where=f"root@{far.ip}", env=env)
     expect(received(far) == names[1:], far.was_asked())
+    c.not_added("--all-packages", where=f"root@{far.ip}", env=env, says=("member", "such as essaim-dns", "with apt"))
