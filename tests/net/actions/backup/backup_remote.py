@@ -1,12 +1,14 @@
-"""Repositories on real SFTP and S3 servers, which listen on n1's loopback."""
+"""Repositories on SFTP and S3 servers, which listen on n1's loopback."""
 import json
 import os
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
 import lab
+import object_store
 from backup_site import MIB, Vault
 from case import Skip, case
 from cluster import expect, wait_for
@@ -72,6 +74,17 @@ def s3(clusters: list[Any]) -> None:
     serve(v, 8333, weed, "server", "-s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", f"-dir={v.folder}",
           "-master.volumeSizeLimitMB=64", "-master.telemetry=false",
           "-s3.config=" + local_file(v.s, "s3.json", json.dumps({"identities": [identity]}).encode()))
+    s3_round_trip(v)
+
+
+@case("backup: S3, with a stand-in that checks no signatures", lasts=40)
+def s3_stand_in(clusters: list[Any]) -> None:
+    v = Vault(clusters)
+    serve(v, 8333, sys.executable, object_store.__file__, 8333)
+    s3_round_trip(v)
+
+
+def s3_round_trip(v: Vault) -> None:
     words = ("repository", "add", "vault", "s3:http://127.0.0.1:8333/vault", "--s3-key", "key", "--s3-password-file")
     v.run(*words, local_file(v.s, "secret", b"hush\n"))
     v.sync()

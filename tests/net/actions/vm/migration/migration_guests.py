@@ -215,7 +215,7 @@ def cd(path: str) -> str:
     return f"<disk type='file' device='cdrom'><source file='{path}'/><target dev='sda' bus='sata'/></disk>"
 
 
-@case("migration: a refusal comes before the copy, and its command leads to success", lasts=60, long=True)
+@case("migration: a refusal comes before the copy, and its command leads to success", lasts=60)
 def refusals_help(clusters: list[Any]) -> None:
     s = Site(clusters)
     seed = f"{FOLDER}/seed.img"
@@ -256,7 +256,7 @@ def refusals_help(clusters: list[Any]) -> None:
            "its variables came along")
 
 
-@case("migration: an evacuation adds up the space, names the obstacle and falls back to offline", lasts=40, long=True)
+@case("migration: an evacuation adds up the space, names the obstacle and falls back to offline", lasts=40)
 def evacuation(clusters: list[Any]) -> None:
     s = Site(clusters)
     folder = small_storage(s, (64, 16))
