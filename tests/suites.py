@@ -172,7 +172,7 @@ def arguments() -> argparse.Namespace:
         parser.error("--seed needs --soak=MINUTES")
     named = asked.suites + QUICK * asked.quick + ["lab"] * bool(asked.lab or asked.soak)
     asked.basic = not (named or asked.all or asked.long)
-    chosen = BASIC if asked.basic else named if named and not asked.all else SUITES
+    chosen = BASIC if asked.basic else named or SUITES
     asked.suites = [suite for suite in SUITES if suite in chosen]
     return asked
 

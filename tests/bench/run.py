@@ -292,6 +292,9 @@ def main():
     words += ["peers"] * ("--peers" in sys.argv)
     benches = BENCHES | WORD_ONLY | {"peers": peers}
     unknown = [w for w in words if w not in benches]
+    if "--help" in sys.argv:
+        print(f"{__doc__}\nThe benchmarks: {' '.join(benches)}")
+        return 0
     if unknown:
         sys.exit(f"unknown bench: {' '.join(unknown)}; there are: {' '.join(benches)}")
     if "containers" in (words or BENCHES) and "ESSAIM_LAB" not in os.environ:
