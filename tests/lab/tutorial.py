@@ -1,6 +1,9 @@
 """The commands of docs/tutorial.md on three Debian hosts, then a power cut. The witness also tries docs/dns.md.
 
 The packages are built on this host, with the page's tool. FOR_THE_LAB lists the other changes to the commands.
+The lab also differs from real hosts in these ways: ssh has a key file and knows the host keys; QEMU is installed and
+libvirt has probed it; recommended packages are absent; S3 is a stand-in; the guest is a small writer without
+cloud-init, which everyday_cloud.py of the net suite covers.
 """
 import re
 import shlex
