@@ -179,6 +179,8 @@ def main():
         load(os.path.dirname(os.path.abspath(__file__)))
     chosen = [c for c in CASES if all(w in c.sentence for w in asked.words)
               and (asked.long or asked.words or not c.long)]
+    if asked.basic:  # Old releases take minutes to build, and need more libraries.
+        chosen = [c for c in chosen if "release" not in c.function.__code__.co_names]
     if asked.list:
         print("\n".join(c.sentence for c in chosen))
         return 0
@@ -193,7 +195,7 @@ def main():
         container_template.fetch()
     more = ["--keep"] * asked.keep + ["--long"] * asked.long + ["--basic"] * asked.basic
     until = time.monotonic() + LIMIT_S
-    if any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):
+    if not asked.basic and any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):
         release.build_all()  # first, so that no compiler competes with daemons
     ends = run_all(sorted(chosen, key=lambda c: (not c.alone, -c.lasts)), max(1, asked.jobs), more, until)
     passed, failed, skipped = (ends.count(end) for end in ENDS)
