@@ -25,9 +25,12 @@ def essaim(h, node, *words):
 def die(h, node, *names):
     """The power of that host goes: its hand, its daemon and its guests with it."""
     essaimd = child_of(h.c[node].process.pid)
+    ended = os.pidfd_open(essaimd)
     h.c[node].kill()
     kill_companion(essaimd)
     os.kill(essaimd, signal.SIGKILL)
+    expect(select.select([ended], [], [], 60)[0], "the daemon exits and releases its data folder")
+    os.close(ended)
     for name in names:
         h[node].virsh("destroy", name)
 
