@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/qemu_process.h"
@@ -133,8 +134,17 @@ static int resume(virDomainPtr domain)
 	return virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_RUNNING ? VIRT_DONE : code;
 }
 
+static bool is_starting(virDomainPtr domain)
+{
+	int state, reason;
+	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_STARTING_UP;
+}
+
+/* Waits up to ten seconds for the result of a start. A restarted libvirtd lists a half-started guest, and then ends it. */
 static int show(virDomainPtr domain)
 {
+	for (int polls = 0; polls < 200 && is_starting(domain); polls++)
+		usleep(50000);
 	return VIRT_DONE;
 }
 
