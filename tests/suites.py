@@ -97,6 +97,11 @@ def plan(suites: list[str], asked: argparse.Namespace) -> list[Job]:
     return jobs
 
 
+def print_failure(job: Job, line_count: int) -> None:
+    lines = [line for line in job.output().splitlines() if not re.match(r"ok |\[\d+/\d+\]|\[ +(OK|RUN) ", line)]
+    print("".join(f"   | {line}\n" for line in lines[-line_count:]) + f"   see {job.log}", flush=True)
+
+
 def report_end(job: Job) -> None:
     failed = count_cases(job)[1]
     if not failed and job.suite in ("unit", "fuzz"):  # about 200 programs
@@ -104,8 +109,7 @@ def report_end(job: Job) -> None:
     print(f"{'FAIL' if failed else 'ok':4} {job.seconds:5.0f} s {job.cpu_seconds:5.0f} s CPU  {job.suite}: {job.name}",
           job.problem, flush=True)
     if failed:
-        lines = [line for line in job.output().splitlines() if not re.match(r"ok |\[\d+/\d+\]|\[ +(OK|RUN) ", line)]
-        print("".join(f"   | {line}\n" for line in lines[-300:]) + f"   see {job.log}", flush=True)
+        print_failure(job, 300)
 
 
 def progress(job: Job) -> str:
@@ -190,6 +194,10 @@ def main() -> int:
     run_jobs(jobs, report_end, report_running)
     print_table(jobs)
     print_left_out(jobs, asked)
+    for job in jobs:  # again, because a CI system may keep only the end of the output
+        if job.process and count_cases(job)[1]:
+            print(f"Failed in {job.suite}: {job.name}")
+            print_failure(job, 25)
     passed, failed, skipped = totals([job for job in jobs if job.suite != "build"])
     print(f"{time.monotonic() - started:.0f} s in all\n{passed} passed, {failed} failed, {skipped} skipped")
     return 1 if failed else 0

@@ -200,6 +200,7 @@ def main():
     ends = run_all(sorted(chosen, key=lambda c: (not c.alone, -c.lasts)), max(1, asked.jobs), more, until)
     passed, failed, skipped = (ends.count(end) for end in ENDS)
     print("".join(["\n--- what failed, without the logs:\n"] * bool(FAILED) + FAILED), end="")
+    print("".join(text.partition("\n")[0] + "\n" for text in FAILED), end="")
     print(f"{passed} passed, {failed} failed, {skipped} skipped")
     return 0 if chosen and not failed else 1
 
