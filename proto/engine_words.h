@@ -25,6 +25,8 @@ enum engine_ask {
 	ASK_JOB_RUN = 7, /* now, beside its times; answered as ASK_START is */
 };
 
+#define ENGINE_DEMAND_MAX 2047 /* see migration_demand */
+
 struct engine_request {
 	struct request_id id; /* asked again: attaches, or the answer of the first time */
 	enum engine_ask ask;
@@ -40,6 +42,8 @@ struct engine_request {
 	char job[NAME_MAX_SIZE + 1];
 	instant first_wall; /* JOB_ADD; 0: after `every` */
 	duration every;     /* JOB_ADD; 0: once */
+	duration patience;  /* for answers from hosts; 0: the engine's */
+	char promised[ENGINE_DEMAND_MAX + 1]; /* dry run: the sum of the demands before it */
 };
 
 /* Stored nowhere; the command line's exit code follows from it. */
@@ -54,6 +58,7 @@ enum engine_result {
 	ENGINE_NOT_FOUND = 7, /* no such operation or job */
 	ENGINE_NOT_MASTER = 8, /* ask the master: nothing was taken on by this node */
 	ENGINE_UNAVAILABLE = 9, /* could not be committed now, and was not: try again */
+	ENGINE_CHECKING = 10,   /* only within the engine: it waits for answers from hosts */
 };
 
 /* Why a plan was refused, for programs. On the wire: never renumber. */
@@ -76,6 +81,7 @@ struct engine_answer {
 	enum operation_state state;
 	char text[OPERATION_TEXT_MAX + 1]; /* one sentence or several lines; "" if all is said */
 	enum refusal_cause cause;
+	char demand[ENGINE_DEMAND_MAX + 1]; /* dry run: what it would take on its target */
 };
 
 /* Unknown sizes are 0, unknown times -1. */

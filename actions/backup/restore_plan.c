@@ -8,6 +8,7 @@
 #include "actions/backup/verb_backup.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -407,6 +408,8 @@ static int plan_manifest(struct restorer *r, struct operation_plan *out)
 		status = check_state_volume(r);
 	if (status == 0)
 		status = list_disks(r);
+	if (status == 0 && r->disks.move)
+		status = sources_may_go(r->context, &r->disks, r->why);
 	if (status != 0)
 		return status;
 	out->targets[out->target_count++] = r->place.node.id;

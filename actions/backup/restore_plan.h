@@ -8,7 +8,6 @@
 
 #define OTHER_NAME "restore it under another name with --as"
 #define SETTINGS_TEXT_MAX (VM_TAGS_MAX + VM_GROUP_MAX + VM_NODES_MAX * (NAME_MAX_SIZE + 3) + 128)
-#define NO_SOURCE "/dev/null" /* A device is neither renamed nor kept. */
 
 int restore_plan(const struct plan_context *context, struct operation_plan *out,
                  struct step_why *why);

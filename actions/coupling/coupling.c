@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "proto/text/text.h"
+
 /* ---- life ---- */
 
 size_t coupling_size(const struct coupling_settings *settings)
@@ -164,6 +166,14 @@ void coupling_output(struct coupling *c, uint64_t run, uint64_t done, uint64_t t
 	t->number = run;
 	t->done = done;
 	t->total = total;
+}
+
+void coupling_answered(struct coupling *c, uint64_t number, struct bytes answer, const char *why)
+{
+	bool failed = why[0] != '\0';
+	struct told *t = coupling_tell(c, ENGINE_ANSWERED, (struct bytes){0}, failed ? text_bytes(why) : answer);
+	t->number = number;
+	t->flag = failed;
 }
 
 void coupling_recheck(struct coupling *c)

@@ -59,6 +59,8 @@ void coupling_persisted(struct coupling *c, uint64_t number, bool failed);
 /* A run ended, once; it tells how far it is. */
 void coupling_ended(struct coupling *c, uint64_t run, const struct command_result *result);
 void coupling_output(struct coupling *c, uint64_t run, uint64_t done, uint64_t total);
+/* A host has answered a DO_ASK. `why` is "" unless it could not. */
+void coupling_answered(struct coupling *c, uint64_t number, struct bytes answer, const char *why);
 /* Something has changed that the check of a step may be waiting for. */
 void coupling_recheck(struct coupling *c);
 /* The timer fired. */
@@ -69,7 +71,7 @@ void coupling_tick(struct coupling *c);
 /* One of the two is set; good until the next call with this coupling. */
 struct wish {
 	const struct input *input;          /* a step of the mind */
-	const struct engine_effect *effect; /* DO_RUN, DO_KILL, DO_TRACE */
+	const struct engine_effect *effect; /* DO_RUN, DO_KILL, DO_ASK, DO_TRACE */
 };
 
 /* Lets the engine work off what it was told, up to the next wish. False: there is none. */

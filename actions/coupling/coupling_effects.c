@@ -115,6 +115,7 @@ static bool step_of_mind(struct coupling *c, const struct engine_effect *effect)
 		return wish_progress(c, effect);
 	case DO_RUN:
 	case DO_KILL:
+	case DO_ASK:
 	case DO_TRACE:
 		break;
 	}
@@ -123,7 +124,7 @@ static bool step_of_mind(struct coupling *c, const struct engine_effect *effect)
 
 bool effect_wish(struct coupling *c, const struct engine_effect *effect, struct wish *out)
 {
-	if (effect->kind == DO_RUN || effect->kind == DO_KILL || effect->kind == DO_TRACE) {
+	if (effect->kind == DO_RUN || effect->kind == DO_KILL || effect->kind == DO_ASK || effect->kind == DO_TRACE) {
 		out->effect = effect;
 		return true;
 	}

@@ -106,6 +106,11 @@ bool told_fill(struct coupling *c, const struct told *t, struct engine_input *in
 		return true;
 	case ENGINE_RESULT:
 		return fill_result(c, t, in);
+	case ENGINE_ANSWERED:
+		in->answered.number = t->number;
+		in->answered.failed = t->flag;
+		in->answered.text = value_of(t);
+		return true;
 	case ENGINE_OUTPUT:
 		in->output.run = t->number;
 		in->output.done_bytes = t->done;

@@ -279,6 +279,7 @@ const struct verb verb_drbd_volume_remove = {
     .noun = "volume",
     .verb = "remove",
     DRBD_VARIANT(remove_steps),
+    .destroys = true,
     .plan = plan_remove,
     .leg_rows = mark_removing,
     .rows = remove_rows,

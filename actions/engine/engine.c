@@ -45,8 +45,12 @@ static size_t lay_out(struct engine *e, uint8_t *base, const struct engine_setti
 	PLACE(jobs, s->jobs_max);
 	PLACE(watchers, s->watchers_max);
 	PLACE(executions, s->executing_max);
+	uint32_t checks = 2 + (s->operations_max < 8 * CHECKS_MAX ? s->operations_max / 8 : CHECKS_MAX - 1);
+	PLACE(checks, checks);
+	PLACE(check_memory, checks); /* last: see engine_reset */
 #undef PLACE
 	if (base) {
+		e->check_count = checks;
 		e->table_mask = table - 1;
 		e->audit.capacity = 2 * s->audit_max;
 		e->audit.sorted = true;
@@ -73,8 +77,9 @@ struct engine *engine_reset(void *memory, const struct engine_settings *settings
 	/* The effects and their arena are most of the memory, and are written before they are read. */
 	size_t after = offsetof(struct engine, out.arena) + ARENA_SIZE;
 	memset(memory, 0, offsetof(struct engine, out.list));
-	memset((uint8_t *)memory + after, 0, engine_size(settings) - after);
-	return engine_init(memory, settings);
+	struct engine *e = engine_init(memory, settings);
+	memset((uint8_t *)memory + after, 0, (size_t)((uint8_t *)e->check_memory - (uint8_t *)memory) - after);
+	return e;
 }
 
 static void heard_of_epoch(struct engine *e, uint64_t epoch)
@@ -110,6 +115,7 @@ static void mastership(struct engine *e, bool master, uint64_t epoch)
 	if (e->master) {
 		e->master = false;
 		proposals_forget(e);
+		checks_not_master(e);
 		watchers_not_master(e);
 	}
 	if (master) {
@@ -183,6 +189,9 @@ static void take(struct engine *e, const struct engine_input *input)
 		steps_output(e, input->output.run, input->output.done_bytes,
 		             input->output.total_bytes);
 		return;
+	case ENGINE_ANSWERED:
+		checks_answered(e, input->answered.number, input->answered.failed, input->answered.text);
+		return;
 	}
 }
 
@@ -197,6 +206,7 @@ void engine_step(struct engine *e, const struct now *now, const struct engine_in
 	if (e->started) {
 		executor_turn(e);
 		if (e->master) {
+			checks_turn(e);
 			master_turn(e);
 			jobs_turn(e);
 			watchers_tell(e);

@@ -44,7 +44,7 @@
 
 #include "actions/engine/engine_rules.h"
 #include "actions/engine/engine_weaken.h"
-#include "actions/engine/verb.h"
+#include "actions/engine/preflight.h"
 
 struct engine;
 
@@ -97,6 +97,7 @@ enum engine_input_kind {
 	ENGINE_JOURNALED, /* a DO_JOURNAL is durable, or failed; in the order of their numbers */
 	ENGINE_RESULT,    /* a DO_RUN ended; its process is gone */
 	ENGINE_OUTPUT,    /* a DO_RUN tells how far it is */
+	ENGINE_ANSWERED,  /* a host has answered a DO_ASK, or cannot */
 };
 
 enum proposal_result {
@@ -140,6 +141,11 @@ struct engine_input {
 			uint64_t run;
 			uint64_t done_bytes, total_bytes;
 		} output;
+		struct {
+			uint64_t number;
+			bool failed;
+			struct bytes text; /* the answer, or why there is none */
+		} answered;
 	};
 };
 
@@ -155,6 +161,7 @@ enum engine_effect_kind {
 	DO_ANSWER,   /* to who asked: the last */
 	DO_PROGRESS, /* to who asked; may be lost */
 	DO_TRACE,
+	DO_ASK, /* a question to a host; ENGINE_ANSWERED at most once */
 };
 
 struct engine_trace {
@@ -188,6 +195,10 @@ struct engine_effect {
 		struct {
 			uint64_t run;
 		} kill;
+		struct {
+			uint64_t number;
+			struct host_question question;
+		} ask;
 		struct {
 			node_id to;
 			const struct engine_message *message;

@@ -8,6 +8,7 @@
  *     engine_locks     who may begin       engine_master    slots -> dispatch, reports -> rows
  *     engine_jobs      due or not          engine_executor  dispatch -> records, reports
  *     engine_steps     records -> commands, results -> records
+ *     engine_preflight requests that wait for answers from hosts
  *     engine_output    effects and their memory
  *
  * Everything is judged by level: each turn looks at all that is open and does what its state asks
@@ -21,6 +22,7 @@
 #define EFFECTS_MAX 512
 #define ARENA_SIZE (1024 * 1024)
 #define PROPOSALS_MAX 512
+#define CHECKS_MAX 32 /* requests that wait for hosts at once */
 #define RESEND (SECOND)             /* a dispatch without news is repeated */
 #define PROGRESS_EVERY (SECOND / 2) /* a report because of bytes alone */
 #define WATCHER_PATIENCE (30 * SECOND) /* who waits asks again every 5 s (gossip/ledger/route.c) */
@@ -55,6 +57,8 @@ struct slot {
 	instant propose_at;   /* not before */
 	instant dispatch_at;  /* boot; repeat then */
 	instant unanswered_since; /* the first dispatch of this leg after the last report; 0: none */
+	instant checked_until;    /* for how long the hosts' answers count */
+	uint32_t checked_attempt; /* of a workflow whose child waits for answers: 1, or 2 + the alternative node; else 0 */
 	bool look;            /* whether its target is a member still */
 	bool reported;        /* `report` is about the present leg */
 	uint32_t lock_count;
@@ -155,6 +159,24 @@ struct execution {
 	struct journal_record record;
 };
 
+/* A request that waits for answers from hosts, or has done so. */
+struct check {
+	bool waits, has_request;
+	struct request_id id;
+	instant due, until;
+	enum engine_result result;
+	enum refusal_cause cause;
+};
+
+/* Large, and written before it is read. */
+struct check_memory {
+	struct step_why why; /* its refusal; while it waits, the reason for its last retry */
+	struct lock_list locks;
+	struct engine_request request;
+	uint8_t blob[OPERATION_BLOB_MAX];
+	struct preflight preflight;
+};
+
 /* How many operations run on a node. */
 struct load {
 	node_id node;
@@ -167,7 +189,11 @@ struct engine {
 	bool started, master, more;
 	uint64_t epoch;       /* of this node's mastership, or the highest its ledger knows */
 	uint64_t epoch_heard; /* highest of all */
-	uint64_t runs;
+	uint64_t runs, questions;
+	uint32_t check_count;
+	struct check *checks;
+	struct check_memory *check_memory;
+	const struct preflight *checked; /* of the last check_operation */
 	instant due;
 	enum refusal_cause cause; /* of the last refusal by operation_begin */
 	bool queue_dirty; /* who may begin is to be looked at */
@@ -239,6 +265,8 @@ const struct audit_row *audit_read(struct engine *e, uint64_t number);
 void locks_hash(struct slot *slot);
 /* Who holds a lock that `list` may not wait for? NULL: nobody. */
 struct slot *locks_taken(struct engine *e, const struct verb *verb, const struct lock_list *list, const char **out_name);
+/* Does the slot hold a lock that `list` may not wait for? */
+bool locks_exclude(const struct slot *slot, const struct lock_list *list);
 void locks_say(struct engine *e, const struct slot *holder, const char *name, struct step_why *why);
 /* Calls `begin` for each queued operation that may begin now, in the order of their numbers. */
 void locks_queue(struct engine *e, void (*begin)(struct engine *e, struct slot *slot));
@@ -265,7 +293,22 @@ void proposals_forget(struct engine *e);
 /* Is an operation without steps being committed for that request? */
 bool proposal_is_pending(const struct engine *e, const struct request_id *request);
 
+/* ---- engine_preflight ---- */
+/* ENGINE_DONE: it may begin as e->plan and e->checked say. ENGINE_CHECKING: call again. Otherwise why not. */
+enum engine_result check_operation(struct engine *e, const struct engine_request *request, struct step_why *why);
+/* The same for an operation that leaves the queue. */
+enum engine_result check_queued(struct engine *e, struct slot *slot, struct step_why *why);
+/* After ENGINE_CHECKING: request_resume will be called with a copy of this request. */
+void check_keep_request(struct engine *e, const struct engine_request *request);
+/* True: that request is being checked or was refused, and has been told so. */
+bool check_repeated(struct engine *e, const struct engine_request *request);
+void checks_locks_taken(struct engine *e, struct slot *slot);
+void checks_answered(struct engine *e, uint64_t number, bool failed, struct bytes text);
+void checks_turn(struct engine *e);
+void checks_not_master(struct engine *e);
+
 /* ---- engine_requests ---- */
+void request_resume(struct engine *e, const struct engine_request *request);
 void request_input(struct engine *e, const struct engine_request *request);
 /* Plans and proposes. ENGINE_STARTED: proposed, `out_slot`; else why not. `job`: a run of it. */
 enum engine_result operation_begin(struct engine *e, const struct engine_request *request,
@@ -274,6 +317,7 @@ enum engine_result operation_begin(struct engine *e, const struct engine_request
 /* ---- engine_watchers ---- */
 void answer_now(struct engine *e, const struct request_id *request, enum engine_result result,
                 const struct slot *slot, const char *text);
+void answer_dry_run(struct engine *e, const struct request_id *request);
 void answer_ended(struct engine *e, const struct request_id *request, const struct audit_row *row);
 /* The operation was not committed after all. */
 void watchers_failed(struct engine *e, uint64_t number, enum engine_result result,

@@ -90,6 +90,8 @@ static enum engine_result run(struct engine *e, struct job *job, const struct re
 	if (result == ENGINE_STARTED) {
 		output_trace(e, ENGINE_RULE_JOB_DUE, 0, 0, (int64_t)(job->row.run + 1),
 		             job->row.name);
+	} else if (result == ENGINE_CHECKING) {
+		due_at(e, e->now.boot + CHECK_AGAIN);
 	} else if (result == ENGINE_UNAVAILABLE) {
 		job->propose_at = e->now.boot + PROPOSE_AGAIN;
 		due_at(e, job->propose_at);
@@ -248,6 +250,8 @@ static void job_run(struct engine *e, const struct engine_request *request, stru
 	struct slot *slot = slot_by_id(e, &request->id);
 	if (slot)
 		watcher_add(e, &request->id, slot->row.number, request->detach, false);
+	else if (result == ENGINE_CHECKING)
+		check_keep_request(e, request);
 	else if (result != ENGINE_STARTED && !job->proposal)
 		answer_now(e, &request->id, result, NULL, why.text);
 }

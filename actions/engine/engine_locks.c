@@ -75,6 +75,17 @@ struct slot *locks_taken(struct engine *e, const struct verb *verb, const struct
 	return NULL;
 }
 
+bool locks_exclude(const struct slot *slot, const struct lock_list *list)
+{
+	bool waits;
+	const char *name;
+	for (uint32_t cursor = 0; locks_next(list, &cursor, &waits, &name);) {
+		if (!waits && holds(slot, name))
+			return true;
+	}
+	return false;
+}
+
 /* "12 s", rounded: for sentences. */
 static void say_length(duration length, char out[24])
 {

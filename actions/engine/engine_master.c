@@ -138,11 +138,17 @@ static void begin(struct engine *e, struct slot *slot)
 	}
 	if (!slot->verb)
 		return; /* only a master that knows the verb can write the rows of its first leg */
+	struct step_why why;
+	enum engine_result checked = check_queued(e, slot, &why);
+	if (checked == ENGINE_CHECKING) {
+		e->queue_dirty = true;
+		due_at(e, e->now.boot + CHECK_AGAIN);
+		return;
+	}
 	e->row = slot->row;
 	e->row.state = OPERATION_RUNNING;
 	e->row.started_wall = e->now.wall;
-	struct step_why why;
-	if (!leg_changes(e, slot, &why)) {
+	if (checked != ENGINE_DONE || !leg_changes(e, slot, &why)) {
 		end_from_row(e, slot, OPERATION_UNDONE, why.text);
 		return;
 	}
@@ -519,6 +525,7 @@ void master_gained(struct engine *e)
 		e->slots[i].look = true;
 		e->slots[i].reported = false;
 		e->slots[i].propose_at = 0;
+		e->slots[i].checked_until = e->slots[i].checked_attempt = 0;
 	}
 	e->queue_dirty = true;
 }

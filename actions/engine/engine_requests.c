@@ -1,8 +1,6 @@
 /*
  * engine_requests.c: what people ask of the master: to begin, to wait, to cancel, to give up.
  */
-#include <assert.h>
-#include <errno.h>
 #include <string.h>
 
 #include "actions/engine/engine_inside.h"
@@ -50,58 +48,6 @@ int verb_plan(const struct verb_table *table, const struct verb *verb, const str
 	return verb->plan(context, out, why);
 }
 
-static int plan(struct engine *e, const struct engine_request *request, const struct verb *verb,
-                struct step_why *why)
-{
-	memset(&e->plan, 0, offsetof(struct operation_plan, blob));
-	const struct plan_context context = {
-	    .view = e->settings.view,
-	    .noun = request->noun,
-	    .verb = request->verb,
-	    .arguments = &request->arguments,
-	    .blob = request->blob,
-	    .who = request->who,
-	    .from = request->from,
-	    .now_wall = e->now.wall,
-	};
-	if (view_level(e->settings.view) < verb->level) {
-		verdict_why(why, STEP_FAILED, "not before every member runs this version of essaim: essaim node list");
-		return -EPROTO;
-	}
-	if (verb->level)
-		memo_set(e->plan.memo, MEMO_COMMITTED, "0");
-	int r = verb_plan(e->settings.verbs, verb, &context, &e->plan, why);
-	if (r == 0 && (!locks_legal(&e->plan.locks) ||
-	               (view_level(e->settings.view) < 6 && e->plan.locks.size > OPERATION_LOCKS_SHORT_MAX))) {
-		verdict_why(why, STEP_FAILED,
-		            "it would need more locks than an operation can have");
-		r = -E2BIG;
-	}
-	return r;
-}
-
-/* Every target a member, and none known to be unreachable. */
-static bool targets_there(struct engine *e, const struct verb *verb, struct step_why *why)
-{
-	assert(e->plan.target_count <= OPERATION_TARGETS_MAX);
-	for (uint32_t i = 0; i < e->plan.target_count; i++) {
-		struct engine_member member;
-		if (!view_member_by_id(e->settings.view, e->plan.targets[i], &member)) {
-			verdict_why(why, STEP_FAILED,
-			            "one of its target nodes is no longer a member");
-			return false;
-		}
-		if (member.state == UNREACHABLE && verb->step_count) {
-			verdict_why(why, STEP_FAILED,
-			            "the target node '%s' is unreachable: essaim node show %s says since when and "
-			            "why",
-			            member.name, member.name);
-			return false;
-		}
-	}
-	return true;
-}
-
 static enum engine_result propose_operation(struct engine *e, const struct engine_request *request,
                                             const struct verb *verb, struct job *job,
                                             struct step_why *why)
@@ -122,6 +68,7 @@ static enum engine_result propose_operation(struct engine *e, const struct engin
 	slot->verb = operation_verb(e, &slot->row);
 	slot->row.number = p->audit = audit_number(e);
 	locks_hash(slot);
+	checks_locks_taken(e, slot);
 	change_operation(e, &t, &slot->row, REGISTRY_ABSENT);
 	struct audit_row audit = audit_of(&slot->row);
 	change_audit(e, &t, &audit, true);
@@ -188,58 +135,14 @@ static enum engine_result propose_immediate(struct engine *e, const struct engin
 	return ENGINE_STARTED;
 }
 
-static enum refusal_cause cause_of(int error)
-{
-	switch (-error) {
-	case ENOENT:
-		return CAUSE_NOT_FOUND;
-	case EEXIST:
-		return CAUSE_EXISTS;
-	case ENOSPC:
-		return CAUSE_NO_SPACE;
-	case EHOSTUNREACH:
-		return CAUSE_UNREACHABLE;
-	case EBUSY:
-		return CAUSE_CONFLICT;
-	case EPROTO:
-		return CAUSE_OLD_MEMBERS;
-	default:
-		return CAUSE_OTHER;
-	}
-}
-
 enum engine_result operation_begin(struct engine *e, const struct engine_request *request,
                                    struct job *job, struct step_why *why)
 {
 	const struct verb *verb = verb_find(e->settings.verbs, request->noun, request->verb);
-	why->text[0] = '\0';
-	e->cause = CAUSE_OTHER;
-	if (!verb) {
-		verdict_why(why, STEP_FAILED, "the master does not support '%s %s': essaim help",
-		            request->noun, request->verb);
-		return ENGINE_REFUSED;
-	}
-	if (request->blob.size > OPERATION_BLOB_MAX || !arguments_legal(&request->arguments)) {
-		verdict_why(why, STEP_FAILED, "its arguments are too large or malformed");
-		return ENGINE_REFUSED;
-	}
-	int r = plan(e, request, verb, why);
-	if (r != 0 || !targets_there(e, verb, why)) {
-		e->cause = cause_of(r != 0 ? r : -EHOSTUNREACH);
-		return ENGINE_REFUSED;
-	}
-	const char *name;
-	struct slot *holder = locks_taken(e, verb, &e->plan.locks, &name);
-	if (holder) {
-		locks_say(e, holder, name, why);
-		if (verb->outranks_dead && !request->dry_run)
-			master_abandon_if_dead(e, holder);
-		return ENGINE_LOCKED;
-	}
-	if (request->dry_run) {
-		verdict_why(why, STEP_OK, "%s", e->plan.told);
-		return ENGINE_DONE;
-	}
+	enum engine_result result = check_operation(e, request, why);
+	if (result != ENGINE_DONE || request->dry_run)
+		return result;
+	request = &e->checked->request;
 	if (!verb->step_count)
 		return propose_immediate(e, request, verb, job, why);
 	return propose_operation(e, request, verb, job, why);
@@ -274,6 +177,14 @@ static void start(struct engine *e, const struct engine_request *request)
 {
 	struct step_why why;
 	enum engine_result result = operation_begin(e, request, NULL, &why);
+	if (result == ENGINE_CHECKING) {
+		check_keep_request(e, request);
+		return;
+	}
+	if (result == ENGINE_DONE) {
+		answer_dry_run(e, &request->id);
+		return;
+	}
 	if (result != ENGINE_STARTED) {
 		output_trace(e, ENGINE_RULE_REFUSED, 0, request->from, 0, why.text);
 		answer_now(e, &request->id, result, NULL, why.text);
@@ -319,6 +230,11 @@ static void about_one(struct engine *e, const struct engine_request *request)
 	watchers_committed(e, slot); /* perhaps it is being cancelled already */
 }
 
+void request_resume(struct engine *e, const struct engine_request *request)
+{
+	(request->ask == ASK_START ? start : job_request)(e, request);
+}
+
 void request_input(struct engine *e, const struct engine_request *request)
 {
 	e->cause = CAUSE_OTHER;
@@ -326,6 +242,8 @@ void request_input(struct engine *e, const struct engine_request *request)
 		answer_now(e, &request->id, ENGINE_NOT_MASTER, NULL, "");
 		return;
 	}
+	if (check_repeated(e, request))
+		return;
 	switch (request->ask) {
 	case ASK_START:
 		if (request->dry_run || !repeated(e, request))

@@ -29,6 +29,15 @@ void answer_now(struct engine *e, const struct request_id *request, enum engine_
 	effect->answer = output_copy(e, answer, sizeof(*answer));
 }
 
+void answer_dry_run(struct engine *e, const struct request_id *request)
+{
+	struct engine_answer *answer = &e->answer;
+	*answer = (struct engine_answer){.request = *request, .result = ENGINE_DONE};
+	copy_text(answer->text, sizeof(answer->text), e->plan.told);
+	copy_text(answer->demand, sizeof(answer->demand), e->checked->demand);
+	output_add(e, DO_ANSWER)->answer = output_copy(e, answer, sizeof(*answer));
+}
+
 static enum engine_result result_of(enum operation_state state)
 {
 	switch (state) {

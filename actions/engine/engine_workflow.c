@@ -58,7 +58,16 @@ static void fill_request(const struct engine *e, const struct slot *parent, cons
 	}
 }
 
-static bool start_on_any_node(struct engine *e, const struct slot *slot, const json_t *child)
+/* True: it has started, or waits for answers. */
+static bool try_child(struct engine *e, struct slot *slot, const struct engine_request *request,
+                      uint32_t attempt, struct step_why *why)
+{
+	enum engine_result result = operation_begin(e, request, NULL, why);
+	slot->checked_attempt = result == ENGINE_CHECKING ? attempt : 0;
+	return result == ENGINE_CHECKING || result == ENGINE_STARTED;
+}
+
+static bool start_on_any_node(struct engine *e, struct slot *slot, const json_t *child)
 {
 	const struct engine_view *view = e->settings.view;
 	struct engine_request request;
@@ -67,12 +76,12 @@ static bool start_on_any_node(struct engine *e, const struct slot *slot, const j
 	if (json_object_get(child, "any_node") == NULL)
 		return false;
 	fill_request(e, slot, child, NULL, &request);
-	for (uint32_t i = 0;
+	for (uint32_t i = slot->checked_attempt > 1 ? slot->checked_attempt - 2 : 0;
 	     slot->verb->alternative != NULL ? slot->verb->alternative(view, &request, i, &node)
 	                                     : view->member(view->context, i, &node);
 	     i++) {
 		fill_request(e, slot, child, node.name, &request);
-		if (operation_begin(e, &request, NULL, &ignored) == ENGINE_STARTED)
+		if (try_child(e, slot, &request, i + 2, &ignored))
 			return true;
 	}
 	return false;
@@ -113,14 +122,21 @@ static bool start_child(struct engine *e, struct slot *slot, const json_t *child
 		return true;
 	}
 	/* A start that the ledger refuses comes back here without a reason. */
-	if (has_waited(e, slot, 3 * REFUSAL_PATIENCE))
-		verdict_why(&why, STEP_FAILED, "the ledger did not accept it: essaim doctor");
-	else if ((verdict == STEP_OK &&
-	          operation_begin(e, &request, NULL, &why) == ENGINE_STARTED) ||
-	         !has_waited(e, slot, REFUSAL_PATIENCE) ||
-	         (verdict == STEP_OK && start_on_any_node(e, slot, child)))
+	if (has_waited(e, slot, 3 * REFUSAL_PATIENCE) && slot->checked_attempt == 0) {
+		workflow_advance(children, state, OPERATION_UNDONE,
+		                 "the ledger did not accept it: essaim doctor");
+		return true;
+	}
+	if (slot->checked_attempt <= 1) {
+		if ((verdict == STEP_OK && try_child(e, slot, &request, 1, &why)) ||
+		    !has_waited(e, slot, REFUSAL_PATIENCE))
+			return false;
+		memcpy(slot->report.text, why.text,
+		       sizeof why.text); /* No node reports on a workflow. */
+	}
+	if (verdict == STEP_OK && start_on_any_node(e, slot, child))
 		return false;
-	workflow_advance(children, state, OPERATION_UNDONE, why.text);
+	workflow_advance(children, state, OPERATION_UNDONE, slot->report.text);
 	return true;
 }
 
@@ -189,6 +205,7 @@ void workflow_turn(struct engine *e, struct slot *slot)
 			e->row = slot->row;
 			workflow_state_write(&state, &e->row);
 			master_propose_row(e, slot);
+			slot->checked_attempt = 0;
 			slot->dispatch_at = slot->unanswered_since = 0;
 		}
 		json_decref(list);

@@ -4,11 +4,13 @@ actions_sources += files(
   'engine_jobs.c',
   'engine_legs.c',
   'engine_output.c',
+  'engine_preflight.c',
   'engine_rows.c',
   'engine_rules.c',
   'engine_watchers.c',
   'engine_workflow.c',
   'far_end.c',
+  'preflight.c',
   'workflow.c',
   'verb.c',
 )

@@ -266,6 +266,7 @@ struct plan_context {
 	const char *who;
 	node_id from;
 	instant now_wall;
+	struct preflight *preflight; /* preflight.h. NULL: no host can be asked, and no operation follows */
 };
 
 /* Rows of other tables that change with the outcome, in the same transaction. */
@@ -295,6 +296,9 @@ struct verb {
 	const struct verb_step *steps;
 	uint32_t step_count; /* 0: nothing is run anywhere; plan and rows are one transaction */
 	duration deadline;   /* of the whole; 0: one hour */
+	/* Before the plan: asks the hosts (preflight.h), and may add arguments. 0, -EINPROGRESS, or refused. Variants share it. */
+	int (*preflight)(const struct plan_context *context, struct step_why *why);
+	bool destroys; /* It deletes data for good. After a wait in the queue, or under a new master, the hosts are asked again. */
 	/* At the master. 0, or -errno: refused, for the reason in `why`. */
 	int (*plan)(const struct plan_context *context, struct operation_plan *out,
 	            struct step_why *why);

@@ -17,6 +17,7 @@
 #define DISK_OWNER_SIZE (VOLUME_KEY_MAX + 1)
 #define DISK_LIST_TEXT_MAX 16384
 #define DISK_LIST_GROWTH 1024 /* after the plan, by the tag and the sizes */
+#define NO_SOURCE "/dev/null" /* A device is neither renamed nor kept. */
 
 #define DISK_CHANNEL "disk "          /* and its index: the name of a disk's far end */
 #define DISK_EARLY_CHANNEL "early "   /* the same for a disk that is still written to */

@@ -13,6 +13,8 @@
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_hosts.h"
 #include "actions/storage/volume_resize.h"
+#include "actions/storage/disk_release.h"
+#include "actions/engine/preflight.h"
 
 static const char *given(const struct plan_context *context, const char *name)
 {
@@ -25,6 +27,13 @@ static int inactive_elsewhere(const struct plan_context *context, const struct v
 		return -EBUSY;
 	why->text[0] = '\0'; /* a step waits for reports that are behind */
 	return 0;
+}
+
+/* These verbs were released with the error code `failed` for a volume that is in use. */
+static int may_go(const struct plan_context *context, const struct volume_place *place, struct step_why *why)
+{
+	int r = volume_may_go(context, place, why);
+	return r == -EBUSY ? -ETXTBSY : r;
 }
 
 /* ---- create ---- */
@@ -142,7 +151,7 @@ static int plan_rename(const struct plan_context *context, struct operation_plan
 	if (r == 0)
 		r = volume_name_free(context->view, &place, name, why);
 	if (r == 0)
-		r = volume_unused(context, &place, why);
+		r = may_go(context, &place, why);
 	if (r == 0)
 		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
@@ -200,6 +209,15 @@ static int take_room(const struct plan_context *context, const struct volume_pla
 	return r;
 }
 
+/* The real copy refuses a file that is open. */
+static int rehearse_snapshot(const struct plan_context *context, struct step_why *why)
+{
+	struct volume_place place;
+	if (!context->preflight->request.dry_run || volume_place_of(context, &place, why) != 0 || storage_is_thick(&place.storage))
+		return 0;
+	return volume_closed(context->view, &place, why) == 0 ? 0 : -ETXTBSY;
+}
+
 static int plan_snapshot(const struct plan_context *context, struct operation_plan *out, struct step_why *why)
 {
 	struct volume_place place;
@@ -249,7 +267,7 @@ static int plan_remove(const struct plan_context *context, struct operation_plan
 	struct volume_place place;
 	int r = volume_place_of(context, &place, why);
 	if (r == 0)
-		r = volume_unused(context, &place, why);
+		r = may_go(context, &place, why);
 	if (r == 0)
 		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
@@ -387,10 +405,12 @@ const struct verb verb_volume_rename = {
 
 const struct verb verb_volume_snapshot = {
 	.noun = "volume", .verb = "snapshot", .help = "keep a volume as it is now", PARTS(snapshot), .deadline = DEADLINE,
+	.preflight = rehearse_snapshot,
 };
 
 const struct verb verb_volume_remove = {
 	.noun = "volume", .verb = "remove", .help = "remove a volume and all that is on it", PARTS(remove), .deadline = DEADLINE,
+	.destroys = true,
 };
 
 const struct verb verb_volume_forget = {

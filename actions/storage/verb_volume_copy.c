@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_hosts.h"
@@ -26,7 +27,7 @@ static int find_source(const struct plan_context *context, struct volume_place *
 {
 	int status = volume_place_of(context, out, why);
 	if (status == 0)
-		status = list.move ? volume_unused(context, out, why)
+		status = list.move ? volume_may_go(context, out, why)
 		                   : volume_closed(context->view, out, why);
 	if (status == -EBUSY && list.move)
 		say_more(why->text, sizeof why->text,
@@ -114,10 +115,10 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	if (!memo_is_committed(context->memo))
 		return true;
 	if (disks_of(context, &list) && list.move)
-		verdict_why(
-		    why, STEP_OK,
-		    "the source is kept under another name; to delete it: essaim volume confirm %s",
-		    list.owner);
+		verdict_why(why, STEP_OK,
+		            "the source is kept under another name; to delete it: essaim volume "
+		            "confirm %llu",
+		            (unsigned long long)context->operation->number);
 	return disks_rows(context, out, why);
 }
 

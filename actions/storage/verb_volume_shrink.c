@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "actions/programs.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
 #include "actions/view_names.h"
@@ -143,7 +144,7 @@ static int plan_shrink(const struct plan_context *context, struct operation_plan
 	if (require_local(context->view, &place, &extent, why) < 0)
 		return -EINVAL;
 	size = (size + extent - 1) / extent * extent;
-	int r = volume_unused(context, &place, why);
+	int r = volume_may_go(context, &place, why);
 	if (r == 0)
 		r = volume_plan(&place, NULL, size, out, why);
 	say(out->told, sizeof out->told,
@@ -230,6 +231,7 @@ static const struct verb_argument arguments[] = {
 const struct verb verb_volume_shrink = {
     .noun = "volume",
     .verb = "shrink",
+    .destroys = true,
     .help = "shrink an unmounted ext3 or ext4 file system and its logical volume",
     .arguments = arguments,
     .argument_count = sizeof arguments / sizeof arguments[0],

@@ -28,8 +28,8 @@ struct vm_uuid;
 bool disk_used_by_another(const struct plan_context *context, const struct disk_end *disk,
                           const struct engine_member *node, const struct vm_uuid *owner,
                           struct step_why *out);
-/* False, with the reason: a host that shares one of the sources does not report its machines. */
-bool disks_hosts_report(const struct engine_view *view, const struct disk_list *list,
-                        struct step_why *why);
+/* The same as a refusal: 0 or -EBUSY. `owner` is a UUID or NULL. */
+int disk_unused(const struct plan_context *context, const char *path, const char *storage,
+                node_id node, const char *owner, struct step_why *why);
 
 #endif

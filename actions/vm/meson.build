@@ -1,6 +1,7 @@
 actions_sources += files(
   'definition/disk_image.c',
   'definition/disk_rewrite.c',
+  'disk_release.c',
   'driver.c',
   'edit/verb_vm_attach.c',
   'edit/verb_vm_clone.c',
@@ -52,6 +53,7 @@ actions_sources += files(
   'definition/vm_needs_xml.c',
   'vm_orphan.c',
   'vm_plan.c',
+  'vm_preflight.c',
   'migration/vm_portable.c',
   'vm_ready.c',
   'ha/vm_reconcile.c',

@@ -14,6 +14,7 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/verb_vm_many.h"
+#include "actions/vm/vm_preflight.h"
 
 /* What leaves no trace that a probe could find. */
 #define NUDGE(title, when, how) {.name = title, .check = when, .act = {how, vm_did}, .harmless = true, .timeout = CHANGING}
@@ -194,7 +195,7 @@ static const struct verb undefine_everywhere = {
 	.noun = "vm", .verb = "undefine", LIST(step, undefine_everywhere_steps), .rows = rows_undefine, .silence = vm_silence,
 };
 VERB(undefine, "forget a virtual machine; its disks stay", LIST(argument, name_arguments), .rows = rows_undefine, .silence = vm_silence,
-     .revised = &undefine_everywhere);
+     .revised = &undefine_everywhere, .preflight = vm_preflight_undefine);
 VERB(shutdown, "ask a guest to switch itself off, and wait", LIST(argument, power_arguments),
      .rows = vm_stopped_rows, .silence = vm_stop_silence);
 VERB(stop, "switch a virtual machine off at once", LIST(argument, power_arguments),

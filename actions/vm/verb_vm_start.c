@@ -28,6 +28,7 @@
 #include "actions/vm/vm_ready.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/vm_preflight.h"
 
 #define LOOKED_AT (15 * SECOND) /* a node looks at its folders every 5 s */
 #define RECORDED (45 * SECOND)  /* and at its machines at least every 30 s */
@@ -263,7 +264,7 @@ static const struct verb revised_start = {
 };
 
 const struct verb verb_vm_start = {
-	.revised = &revised_start,
+	.revised = &revised_start, .preflight = vm_preflight_start,
 	.noun = "vm", .verb = "start", .help = "start a virtual machine where it is placed, or place it elsewhere",
 	LIST(argument, start_arguments), LIST(step, start_steps), .plan = plan_start, .rows = rows_start, .leg_rows = start_leg_rows,
 	.silence = vm_silence, .outranks_dead = true, .declinable = true, .needs_no_journal = restarts_in_place,

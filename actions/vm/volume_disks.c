@@ -1,6 +1,6 @@
 /*
  * volume_disks.c: which virtual machines need a volume, by the hosts' reports and the ledger. LVM and the file system
- * cannot tell that of a machine that is off. The hosts are also asked afresh: node/requests/preflight.h.
+ * cannot tell that of a machine that is off. This never permits a deletion: see disk_release.h.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -196,43 +196,36 @@ int volume_unused(const struct plan_context *context, const struct volume_place 
 	return s.use == DISK_UNUSED ? 0 : -EBUSY;
 }
 
+static void search_path(struct search *s, const char *path, const char *storage, node_id node)
+{
+	struct volume_place place = {.node.id = node};
+	if (!storage_find(s->view, storage, &place.storage, NULL))
+		place.storage = (struct storage_row){0}; /* on every node, and not shared */
+	s->place = &place;
+	say(s->path, sizeof s->path, "%s", path);
+	vm_walk(s->view, seen, s);
+	search_ledger(s);
+	s->place = NULL;
+}
+
+int disk_unused(const struct plan_context *context, const char *path, const char *storage, node_id node, const char *owner,
+                struct step_why *why)
+{
+	struct vm_uuid uuid;
+	struct search s = {.view = context->view, .now_wall = context->now_wall, .why = why};
+	s.except = owner != NULL && vm_uuid_parse(owner, &uuid) ? &uuid : NULL;
+	search_path(&s, path, storage, node);
+	return s.use == DISK_UNUSED ? 0 : -EBUSY;
+}
+
 bool disk_used_by_another(const struct plan_context *context, const struct disk_end *disk, const struct engine_member *node,
                           const struct vm_uuid *owner, struct step_why *out)
 {
 	struct step_why ignored;
-	struct volume_place place = {.node = *node};
-	struct search s = {.view = context->view, .place = &place, .now_wall = context->now_wall, .except = owner, .why = &ignored};
-	if (!storage_find(s.view, disk->storage, &place.storage, NULL))
-		place.storage = (struct storage_row){0}; /* on every node, and not shared */
-	say(s.path, sizeof s.path, "%s", disk->path);
-	vm_walk(s.view, seen, &s);
-	search_ledger(&s);
+	struct search s = {.view = context->view, .now_wall = context->now_wall, .except = owner, .why = &ignored};
+	search_path(&s, disk->path, disk->storage, node->id);
 	verdict_why(out, STEP_FAILED, "'%s' %s it", s.user, s.use == DISK_USED ? "uses" : "may use");
 	return s.use != DISK_UNUSED;
-}
-
-static bool is_silent(const struct engine_view *view, const struct engine_member *node)
-{
-	enum inventory_state libvirt = vm_libvirt_of(view, node->id);
-	bool away = libvirt == INVENTORY_SEEN && node->state == UNREACHABLE;
-	return (away || libvirt == INVENTORY_UNKNOWN || libvirt == INVENTORY_STUCK) && !leave_surely_off(view, node->id);
-}
-
-bool disks_hosts_report(const struct engine_view *view, const struct disk_list *list, struct step_why *why)
-{
-	struct engine_member node;
-	struct storage_row storage;
-	for (uint32_t i = 0; view->member(view->context, i, &node); i++) {
-		uint32_t count = is_silent(view, &node) ? list->count : 0;
-		for (const struct disk_copy *disk = list->disks; disk < list->disks + count; disk++) {
-			if (!disk->from.shared || !storage_find(view, disk->from.storage, &storage, NULL) || !storage_on(&storage, node.id))
-				continue;
-			verdict_why(why, STEP_FAILED, "'%s' does not report its machines, and one may use %s: essaim doctor", node.name,
-			            disk->from.path);
-			return false;
-		}
-	}
-	return true;
 }
 
 static bool holds_variables(void *context, const struct engine_member *node, const struct vm_seen *vm)

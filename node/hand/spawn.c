@@ -53,7 +53,7 @@ static bool find_hook(const struct job_places *places, struct spawn_order *order
 /* essaim-lxc answers these for both kinds of guest: it runs essaim-virt itself. */
 static bool is_about_all_guests(const struct hand_run *run)
 {
-	static const char *const words[] = {"watch", "halt", "off", "users", "other-users", "running", "grow"};
+	static const char *const words[] = {"watch", "halt", "off", "users", "other-users", "identify", "running", "grow"};
 	for (size_t i = 0; run->count > 0 && i < sizeof words / sizeof words[0]; i++) {
 		if (strcmp(run->arguments[0], words[i]) == 0)
 			return true;

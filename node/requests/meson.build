@@ -8,7 +8,6 @@ node_sources += files(
   'locate.c',
   'near_names.c',
   'preflight.c',
-  'preflight_checks.c',
   'rekey.c',
   'requests.c',
   'requests_backups.c',

@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "proto/text/arguments.h"
+#include "actions/verbs.h"
+#include "actions/vm/migration/migration_plan.h"
 #include "node/body_clock.h"
+#include "node/runner/engine_body.h"
 #include "proto/codec/codec_registry.h"
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
@@ -36,6 +39,7 @@ static const char *result_name(enum engine_result result)
 	case ENGINE_NOT_FOUND:
 		return "not found";
 	case ENGINE_NOT_MASTER:
+	case ENGINE_CHECKING:
 	case ENGINE_UNAVAILABLE:
 		break;
 	}
@@ -46,6 +50,7 @@ static json_t *render_told(const struct client *client, const struct engine_answ
 {
 	char id[64];
 	views_operation_id(&a->operation, id);
+	json_object_set_new(client->kept, "demand", json_loads(a->demand, 0, NULL));
 	return json_pack("{s:I, s:s, s:O, s:s, s:s, s:s, s:O*}", "operation", (json_int_t)a->number, "id", id,
 	                 "what", json_object_get(client->kept, "what"), "result",
 	                 result_name(a->result), "state",
@@ -124,6 +129,7 @@ static json_t *render_answer(struct client *client, const struct answer *answer)
 		refuse_told(client, &told.answer, code_of_refusal(client, &told.answer), "", " was refused");
 		return NULL;
 	case ENGINE_NOT_MASTER:
+	case ENGINE_CHECKING:
 	case ENGINE_UNAVAILABLE:
 		refuse_told(client, &told.answer, 3, "", " was refused");
 		return NULL;
@@ -178,10 +184,12 @@ void operation_progress(struct client *client, struct bytes bytes)
 
 /* ---- asking ---- */
 
-static void ask(struct client *client, const struct engine_request *request)
+static void ask(struct client *client, struct engine_request *request)
 {
 	static uint8_t bytes[ENGINE_BYTES_MAX];
 	struct command command = {.kind = COMMAND_ENGINE, .if_version = NO_VERSION};
+	/* A refusal because of a silent host must arrive while the client still waits. */
+	request->patience = client->patience - (client->patience < 4 * SECOND ? client->patience / 4 : SECOND);
 	size_t size = engine_request_encode(request, bytes, sizeof bytes);
 	if (size == 0) {
 		client_refuse(client, 2, NULL, "the command is too long", "its arguments exceed the size limit");
@@ -286,6 +294,15 @@ static bool take_blob(struct client *client, const json_t *args, struct bytes *o
 	return usage(client, &error);
 }
 
+static void warn_of_restart(struct client *client, const struct engine_request *r)
+{
+	struct now now;
+	body_clock_read(&now);
+	struct plan_context context = {.view = engine_body_view(client->body->engine, &now), .arguments = &r->arguments, .now_wall = now.wall};
+	if (!r->dry_run && verb_find(&verbs, r->noun, r->verb) == &verb_vm_migrate && migration_restarts_container(&context))
+		client_notice(client, "a container cannot migrate live: it will be shut down and started again");
+}
+
 /* It is committed when this is answered; whoever wants its end asks `op wait`. */
 void verb_op_start(struct client *client, const json_t *args)
 {
@@ -296,8 +313,12 @@ void verb_op_start(struct client *client, const json_t *args)
 	if (!take_verb(client, args, &r) || !take_duration(client, args, "deadline_ms", &r.deadline) ||
 	    !take_blob(client, args, &r.blob))
 		return;
-	json_object_set(client->kept, "promised", json_object_get(args, "promised")); /* see migration_demand */
-	preflight(client, &r, ask);
+	if (json_dumpb(json_object_get(args, "promised"), r.promised, ENGINE_DEMAND_MAX, JSON_COMPACT) > ENGINE_DEMAND_MAX) {
+		client_refuse(client, 1, NULL, "the plan is too large", "the machines' disks lie in too many folders: move some of them first");
+		return;
+	}
+	warn_of_restart(client, &r);
+	preflight_locally(client, &r, ask);
 }
 
 static void name_what(struct client *client, uint64_t number)

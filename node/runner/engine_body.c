@@ -8,6 +8,7 @@
 #include "actions/coupling/coupling.h"
 #include "node/runner/engine_runner.h"
 #include "node/journal.h"
+#include "node/net/tunnel.h"
 #include "actions/programs.h"
 #include "proto/text/text.h"
 #include "actions/verbs.h"
@@ -65,6 +66,18 @@ static void carry_trace(struct engine_body *e, const struct engine_trace *trace)
 	journal_write(&(struct journal_line){level, engine_rule_name(trace->rule), "", node, text});
 }
 
+static void on_answer(struct body *body, uint64_t number, struct tunnel *none, struct bytes answer, const char *why)
+{
+	coupling_answered(body->engine->coupling, number, answer, why);
+	engine_body_turn(body->engine);
+}
+
+static void ask_host(struct engine_body *e, uint64_t number, const struct host_question *question)
+{
+	if (!tunnel_ask(e->body->tunnels, question->node, question->words, question->count, on_answer, number))
+		coupling_answered(e->coupling, number, (struct bytes){0}, "the question is too long, or memory is short");
+}
+
 static void carry(struct engine_body *e, const struct wish *wish)
 {
 	if (wish->input != NULL)
@@ -73,6 +86,8 @@ static void carry(struct engine_body *e, const struct wish *wish)
 		runner_run(e->body, wish->effect->run.run, wish->effect->run.operation, wish->effect->run.command);
 	else if (wish->effect->kind == DO_KILL)
 		runner_kill(e->body, wish->effect->kill.run);
+	else if (wish->effect->kind == DO_ASK)
+		ask_host(e, wish->effect->ask.number, &wish->effect->ask.question);
 	else
 		carry_trace(e, &wish->effect->trace);
 }

@@ -24,6 +24,8 @@ size_t engine_request_encode(const struct engine_request *in, uint8_t *out, size
 	wire.job = put_line(in->job, NAME_MAX_SIZE);
 	wire.first_wall = in->first_wall;
 	wire.every = in->every;
+	wire.patience = in->patience;
+	wire.promised = put_line(in->promised, ENGINE_DEMAND_MAX);
 	return part_pack(&wire.base, out, capacity);
 }
 
@@ -42,9 +44,11 @@ bool engine_request_decode(struct bytes in, struct arena *arena, struct engine_r
 	out->number = wire->number;
 	out->first_wall = take_time(wire->first_wall);
 	out->every = take_time(wire->every);
+	out->patience = take_time(wire->patience);
 	return take_line(&wire->who, OPERATION_WHO_MAX, out->who) &&
 	       take_line(&wire->noun, OPERATION_WORD_MAX, out->noun) &&
 	       take_line(&wire->verb, OPERATION_WORD_MAX, out->verb) &&
+	       take_line(&wire->promised, ENGINE_DEMAND_MAX, out->promised) &&
 	       take_line(&wire->job, NAME_MAX_SIZE, out->job) &&
 	       take_arguments(&wire->arguments, &out->arguments) &&
 	       take_bytes(&wire->blob, OPERATION_BLOB_MAX, &out->blob);
@@ -101,6 +105,7 @@ size_t engine_told_encode(const struct engine_told *in, uint8_t *out, size_t cap
 	wire.number = in->answer.number;
 	wire.state = in->answer.state;
 	wire.cause = in->answer.cause;
+	wire.demand = put_line(in->answer.demand, ENGINE_DEMAND_MAX);
 	wire.text = put_line(in->answer.text, OPERATION_TEXT_MAX);
 	if (in->is_progress)
 		wire.progress = put_progress(&scratch, &in->progress);
@@ -122,6 +127,7 @@ bool engine_told_decode(struct bytes in, struct arena *arena, struct engine_told
 	out->answer.cause = wire->cause < CAUSES ? (enum refusal_cause)wire->cause : CAUSE_OTHER;
 	out->is_progress = wire->progress != NULL;
 	return take_line(&wire->text, OPERATION_TEXT_MAX, out->answer.text) &&
+	       take_line(&wire->demand, ENGINE_DEMAND_MAX, out->answer.demand) &&
 	       take_progress(wire->progress, &out->progress);
 }
 

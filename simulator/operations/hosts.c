@@ -151,6 +151,9 @@ static void carry(struct host *h, const struct engine_effect *effect)
 	case DO_KILL:
 		host_tool_kill(h, effect->kill.run);
 		return;
+	case DO_ASK:
+		host_ask(h, effect);
+		return;
 	case DO_SEND:
 		post(h, effect->send.to, effect->send.message);
 		return;
@@ -509,6 +512,7 @@ static bool of_this_life(const struct hosts *w, const struct event *event)
 	case EVENT_PROPOSED:
 	case EVENT_DURABLE:
 	case EVENT_EFFECT:
+	case EVENT_HOST_ANSWER:
 	case EVENT_RESULT:
 		return w->hosts[event->node].life == event->life;
 	case EVENT_ELECT:
@@ -559,6 +563,9 @@ static void happen(struct hosts *w, struct event *event)
 		return;
 	case EVENT_RESULT:
 		host_tool_result(h, event->number);
+		return;
+	case EVENT_HOST_ANSWER:
+		host_answered(h, event);
 		return;
 	case EVENT_ASK:
 		ask(w, (uint32_t)event->number);

@@ -29,6 +29,7 @@ enum event_kind {
 	EVENT_ASK,     /* client `number` asks the master */
 	EVENT_REQUEST, /* ... and this is its request */
 	EVENT_ANSWER,
+	EVENT_HOST_ANSWER, /* to the question `number` of an engine */
 };
 
 struct event {
@@ -198,6 +199,10 @@ void host_tool_kill(struct host *h, uint64_t run);
 void host_tool_effect(struct host *h, uint64_t run);
 void host_tool_result(struct host *h, uint64_t run);
 uint32_t hosts_steps(const char *verb);
+
+/* hosts_questions.c */
+void host_ask(struct host *h, const struct engine_effect *effect);
+void host_answered(struct host *h, const struct event *event);
 
 /* hosts_wire.c: as another process would read it. */
 void hosts_wire_record(struct journal_record *record);

@@ -28,6 +28,9 @@ struct hosts_model {
 	/* The rest may be NULL. */
 	void (*check)(struct hosts *w); /* after every commit and command */
 	bool (*fact)(struct hosts *w, uint32_t node, struct bytes key, struct fact_view *out);
+	/* Answers a question of a plan. False, also as NULL: the answer agrees with the report. */
+	bool (*answer)(struct host *h, const struct host_question *question, char *out,
+	               size_t size);
 	void (*crashed)(struct host *h);
 };
 

@@ -248,6 +248,19 @@ static void see_journal(struct world *w, struct machine *m, const struct input *
 		observe_order(w, m, operation_key(record.number, record.id.sequence), record.epoch);
 }
 
+/* Only `vm migrate` asks here. Lost and late answers are the subject of simulator/operations/. */
+static void ask_host(struct world *w, struct machine *m, const struct engine_effect *effect)
+{
+	const struct host_question *question = &effect->ask.question;
+	char answer[sizeof m->engine.running[0].out];
+	struct vm_uuid uuid;
+	struct machine *host = world_find(w, question->node);
+	if (host == NULL || host->state != MACHINE_UP || !vm_uuid_parse(question->words[1], &uuid))
+		return;
+	int code = guest_command(w, host, question->words[0], guest_of(&uuid), answer, sizeof answer);
+	coupling_answered(m->engine.coupling, effect->ask.number, text_bytes(answer), code == VIRT_DONE ? "" : "libvirt does not answer");
+}
+
 static void carry(struct world *w, struct machine *m, const struct wish *wish)
 {
 	if (wish->input) {
@@ -257,6 +270,8 @@ static void carry(struct world *w, struct machine *m, const struct wish *wish)
 		run_command(w, m, wish->effect);
 	} else if (wish->effect->kind == DO_KILL) {
 		kill_command(w, m, wish->effect->kill.run);
+	} else if (wish->effect->kind == DO_ASK) {
+		ask_host(w, m, wish->effect);
 	} else {
 		world_engine_traced(w, m, &wish->effect->trace);
 	}

@@ -32,6 +32,7 @@ unit_tests = {
   'engine_outcomes': {'sources': ['actions/engine/test_engine_outcomes.c'], 'deps': [master_fixture, actions]},
   'engine_output': {'sources': ['actions/engine/test_engine_output.c'], 'deps': [target_fixture, actions]},
   'engine_planning': {'sources': ['actions/engine/test_engine_planning.c'], 'deps': [master_fixture, actions]},
+  'engine_preflight': {'sources': ['actions/engine/test_engine_preflight.c'], 'deps': [target_fixture, actions]},
   'engine_proposals': {'sources': ['actions/engine/test_engine_proposals.c'], 'deps': [master_fixture, actions]},
   'engine_queue': {'sources': ['actions/engine/test_engine_queue.c'], 'deps': [master_fixture, actions]},
   'engine_steps': {'sources': ['actions/engine/test_engine_steps.c'], 'deps': [target_fixture, actions]},

@@ -17,6 +17,7 @@
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_activation.h"
+#include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
 #include "proto/text/value.h"
 
@@ -464,7 +465,8 @@ static const struct verb_argument detach_arguments[] = {
 		.arguments = word##_arguments,                                                     \
 		.argument_count = sizeof word##_arguments / sizeof word##_arguments[0],            \
 		.steps = word##_steps, .step_count = sizeof word##_steps / sizeof word##_steps[0], \
-		.plan = vm_device_plan, .rows = (describe), .silence = vm_silence                  \
+		.preflight = vm_preflight_device, .plan = vm_device_plan, .rows = (describe),      \
+		.silence = vm_silence                                                              \
 	}
 
 const struct verb verb_vm_attach =

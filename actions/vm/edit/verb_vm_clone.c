@@ -20,6 +20,7 @@
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_survivor.h"
+#include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
 
 #define REFUSE(why, code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
@@ -336,6 +337,7 @@ const struct verb verb_vm_clone = {
     .noun = "vm",
     .verb = "clone",
     .help = "copy a machine and its disks",
+    .preflight = vm_preflight_clone,
     .level = VM_EDIT_LEVEL,
     .arguments = arguments,
     .argument_count = sizeof arguments / sizeof arguments[0],

@@ -1,11 +1,19 @@
-#include "actions/vm/edit/verb_vm_delete.h"
-
+/*
+ * verb_vm_delete.c: `vm delete` undefines a machine, and makes a record of kept disks (disk_kept.h)
+ * of what it alone uses. The operation renames the files. If the machine has volumes, it is the
+ * first child of a workflow whose other children rename those.
+ *
+ * Invariants
+ *   1. Nothing is deleted here. `volume confirm` does that, and checks again that nothing uses it.
+ *   2. A disk stays if another machine may use it.
+ */
 #include <errno.h>
 #include <string.h>
 
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/verbs.h"
@@ -17,6 +25,7 @@
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
+#include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
@@ -149,17 +158,11 @@ static int choose(struct deletion *d, struct step_why *why)
 			                                 : NULL);
 	}
 	consider_state_volume(d);
-	return disks_hosts_report(d->context->view, &list, why) ? check_machine(d, &vm, why)
-	                                                        : -EHOSTUNREACH;
-}
-
-bool vm_delete_takes(const struct plan_context *context, struct disk_list *out)
-{
-	struct deletion d = {.context = context};
-	struct step_why ignored;
-	bool allowed = choose(&d, &ignored) == 0;
-	*out = list;
-	return allowed;
+	r = check_machine(d, &vm, why);
+	if (r != 0)
+		return r;
+	r = sources_may_go(d->context, &list, why);
+	return r == -EBUSY ? -ETXTBSY : r; /* released with the error code `failed` */
 }
 
 static void describe_plan(const struct deletion *d, struct operation_plan *out)
@@ -262,6 +265,14 @@ static bool find_unmarked(const struct engine_view *view, struct disk_list *out)
 	return false;
 }
 
+static void advise_confirm(uint64_t operation, struct step_why *why)
+{
+	verdict_why(why, STEP_OK,
+	            "its disks are kept until they expire; to free the space now: essaim volume "
+	            "confirm %llu",
+	            (unsigned long long)operation);
+}
+
 static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
@@ -283,11 +294,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 		            "no disk was taken; a copy of its definition is kept until it expires: "
 		            "essaim volume kept");
 	else
-		verdict_why(
-		    why, STEP_OK,
-		    "its disks are kept until they expire; to free the space now: essaim volume "
-		    "confirm %llu",
-		    (unsigned long long)context->operation->number);
+		advise_confirm(context->operation->number, why);
 	return kept_change(out, &list, false) && vm_change(out, row, true, version);
 }
 
@@ -350,11 +357,16 @@ static int plan_workflow(const struct plan_context *context, struct operation_pl
 static enum step_verdict check_workflow(CONTEXT, const struct engine_request *child,
                                         struct step_why *why)
 {
-	if (child == NULL && context->operation->text[0] == '\0')
-		verdict_why(why, STEP_OK,
-		            "its disks are kept until they expire; to free the space now: essaim "
-		            "volume confirm %s",
-		            SHELL_WORD(step_argument(context, "name")));
+	struct request_id first =
+	    workflow_child_id(context->operation->number, &(struct workflow_state){0});
+	struct registry_row row;
+	if (child != NULL || context->operation->text[0] != '\0')
+		return STEP_OK;
+	for (uint32_t cursor = 0;
+	     context->view->next_row(context->view->context, REGISTRY_AUDIT, &cursor, &row);) {
+		if (request_id_equal(&row.audit->id, &first))
+			advise_confirm(row.audit->number, why);
+	}
 	return STEP_OK;
 }
 
@@ -373,6 +385,7 @@ const struct verb verb_vm_delete = {
     .argument_count = sizeof arguments / sizeof arguments[0],
     .steps = steps,
     .step_count = sizeof steps / sizeof steps[0],
+    .preflight = vm_preflight_delete,
     .plan = plan,
     .rows = rows,
     .silence = silence,

@@ -5,6 +5,7 @@
 
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_definition.h"
@@ -12,6 +13,7 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/definition/xml_walk.h"
 #include "actions/vm/ha/placement_rule.h"
+#include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
@@ -58,6 +60,18 @@ bool migration_is_of_container(const struct plan_context *context)
 	const char *name = given(context, "name");
 	return name != NULL && vm_find(context->view, name, &kept, NULL) &&
 	       vm_is_container(&kept.row.uuid);
+}
+
+bool migration_restarts_container(const struct plan_context *context)
+{
+	struct vm_place place;
+	struct vm_seen vm;
+	struct step_why ignored;
+	return given(context, "shutdown") == NULL && migration_is_of_container(context) &&
+	       vm_place_of(context, &place, &ignored) == 0 &&
+	       vm_seen_at_home(context->view, place.row, &vm) &&
+	       vm_state_lately(context->view, &vm, place.node.name, context->now_wall) ==
+	           VM_RUNNING;
 }
 
 bool migration_is_live(const struct plan_context *context)
@@ -187,21 +201,6 @@ static bool disk_discards(struct bytes definition, const char *label)
 	return search.found;
 }
 
-static bool uses_last_disk(void *context, const struct engine_member *node,
-                           const struct vm_seen *other)
-{
-	struct planner *p = context;
-	const struct disk_end *disk = &p->disks.disks[p->disks.count - 1].from;
-	const char *reason = NULL;
-	if (vm_uuid_equal(&other->uuid, &p->vm.uuid) ||
-	    (!disk->shared && node->id != p->disks.source) ||
-	    disk_use_by(other, disk->path, &reason) != DISK_USED)
-		return false;
-	verdict_why(p->why, STEP_FAILED, "'%s' on '%s' needs its disk %s too: essaim vm show %s",
-	            other->name, node->name, disk->path, SHELL_WORD(other->name));
-	return true;
-}
-
 static int copy_disk(struct planner *p, const struct vm_need *need, const char *storage)
 {
 	const struct vm_row *row = p->place.row;
@@ -230,7 +229,7 @@ static int copy_disk(struct planner *p, const struct vm_need *need, const char *
 	               (disk->to.kind != DISK_FILE || !disk_discards(row->definition, need->label));
 	size_t used = strlen(p->labels);
 	say(p->labels + used, sizeof p->labels - used, "%s,", need->label);
-	return vm_walk(p->context->view, uses_last_disk, p) ? -EBUSY : 0;
+	return 0;
 }
 
 /* A local image that has no place of its own on the target. Returns 0 for any other. */
@@ -377,6 +376,8 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 	                             .live = migration_is_live(context)};
 	vm_uuid_text(&row->uuid, p.disks.owner);
 	r = choose_disks(&p);
+	if (r == 0)
+		r = sources_may_go(context, &p.disks, why);
 	if (r == 0)
 		r = vm_plan(&p.place, row->name, &row->uuid, out, why);
 	if (r == 0)

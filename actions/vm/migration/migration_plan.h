@@ -7,6 +7,8 @@
 #include "actions/vm/migration/migration.h"
 
 bool migration_is_of_container(const struct plan_context *context);
+/* Is it a running container, and --offline was not given? */
+bool migration_restarts_container(const struct plan_context *context);
 bool migration_is_live(const struct plan_context *context);
 bool migration_is_local(const struct plan_context *context);
 bool migration_takes_snapshots(const struct plan_context *context);

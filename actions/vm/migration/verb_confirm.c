@@ -9,8 +9,8 @@
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/disk_steps.h"
-#include "actions/storage/volume_disks.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/migration/kept_successor.h"
@@ -119,9 +119,7 @@ static bool may_delete(const struct plan_context *context, const struct engine_m
 		            node->name, node->name);
 		return false;
 	}
-	return (kept.deleted[0] == '\0' || disks_hosts_report(context->view, &kept, why)) &&
-	       !vm_walk(context->view, needs_kept_disk, why) &&
-	       plan_observation(context, plan, why) && add_target(plan, node->id) &&
+	return plan_observation(context, plan, why) && add_target(plan, node->id) &&
 	       disks_lock_groups(&kept, false, &plan->locks);
 }
 
@@ -145,6 +143,17 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 	return true;
 }
 
+/* `choose` deals with a node that is away. A record that is in use refuses the whole command. */
+static int check_unused(const struct plan_context *context, struct step_why *why)
+{
+	struct engine_member node;
+	if (arguments_get(context->arguments, "forget") != NULL ||
+	    !view_member_by_id(context->view, kept.source, &node) || node.state == UNREACHABLE)
+		return 0;
+	int status = kept_may_go(context, &kept, why);
+	return status == -EBUSY ? -ETXTBSY : status; /* released with the error code `failed` */
+}
+
 static int plan_for(const struct plan_context *context, const char *title, const char *subject,
                     struct operation_plan *out, struct step_why *why)
 {
@@ -162,6 +171,9 @@ static int plan_for(const struct plan_context *context, const char *title, const
 			continue;
 		}
 		older++;
+		int status = chosen < RECORDS_MAX ? check_unused(context, why) : 0;
+		if (status != 0)
+			return status;
 		if (chosen < RECORDS_MAX && (chosen > 0 || kept_lock(&kept, &out->locks)) &&
 		    choose(context, out, why))
 			chosen++;
@@ -182,6 +194,28 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	return 0;
 }
 
+/* Lists the choices if several deleted machines had that name. */
+static bool names_several(const struct engine_view *view, const char *title, struct step_why *why)
+{
+	char command[DISK_OWNER_SIZE + 32];
+	json_t *owners = json_object();
+	verdict_why(why, STEP_FAILED, "several deleted machines were called '%.100s'", title);
+	for (uint32_t cursor = 0; title[0] != '\0' && kept_next(view, &cursor, &kept);) {
+		if (strcmp(title, kept_deleted_name(&kept)) != 0)
+			continue;
+		json_object_set_new(owners, kept.owner, json_true());
+		say(command, sizeof command, "essaim volume confirm %llu",
+		    (unsigned long long)kept_operation(&kept));
+		step_why_more(why, command, "disks of the '%.100s' with the UUID %s", title,
+		              kept.owner);
+	}
+	bool several = json_object_size(owners) > 1;
+	json_decref(owners);
+	if (!several)
+		why->text[0] = '\0';
+	return several;
+}
+
 /* The name of a deleted machine can be a number, like that of an operation. */
 static bool is_ambiguous(const struct engine_view *view, const char *title, struct step_why *why)
 {
@@ -193,7 +227,7 @@ static bool is_ambiguous(const struct engine_view *view, const char *title, stru
 			say(of_operation, sizeof of_operation, "%s", kept.tag);
 	}
 	if (of_machine[0] == '\0' || of_operation[0] == '\0')
-		return false;
+		return names_several(view, title, why);
 	verdict_why(why, STEP_FAILED,
 	            "%s is both an operation and a deleted machine: confirm %s for the operation, "
 	            "or %s for the machine",
@@ -413,25 +447,14 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
 	say(title, sizeof title, "%s", title_of(context));
 	if (is_ambiguous(context->view, title, why))
 		return -EINVAL;
-	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
-		if (kept.deleted[0] != '\0' && kept_is_meant(&kept, title) &&
-		    !disks_hosts_report(context->view, &kept, why))
-			return -EHOSTUNREACH;
-	}
 	json_t *children = volume_removals(context, true),
 	       *replaced = volume_removals(context, false);
-	bool deleted = json_array_size(children) > 0;
-	int r = try_removals(context, children, out, why);
-	if (r == 0)
-		r = try_removals(context, replaced, out, why);
 	json_array_append_new(
 	    children, workflow_new_child("its files", "volume", "confirm",
 	                                 json_pack("{s:s, s:s}", "volume", title, "child", "yes")));
 	for (size_t i = 0; i < json_array_size(replaced); i++)
 		json_array_append_new(children, json_incref(json_array_get(replaced, i)));
-	say_more(out->told, sizeof out->told,
-	         deleted ? "delete the files of the deleted machine"
-	                 : "delete its other old disks");
+	int r = try_removals(context, children, out, why);
 	if (r == 0)
 		r = workflow_plan_children(context, "the kept volumes", title, children, out, why);
 	json_decref(children);
@@ -466,7 +489,7 @@ static const struct verb_argument volume_arguments[] = {
 #define CONFIRM(name, table)                                                                       \
 	.noun = (name), .verb = "confirm", .help = "delete the disks that a migration has kept",   \
 	.steps = (table), .step_count = sizeof(table) / sizeof(table)[0], .rows = rows,            \
-	.level = DISKS_LEVEL
+	.level = DISKS_LEVEL, .destroys = true
 
 static const struct verb observing_vm = {CONFIRM("vm", observing_steps)};
 static const struct verb observing_volume = {CONFIRM("volume", observing_steps)};

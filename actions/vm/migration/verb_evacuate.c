@@ -19,6 +19,7 @@
 #include "actions/verbs.h"
 #include "actions/view_names.h"
 #include "actions/vm/migration/vm_choose.h"
+#include "actions/vm/vm_preflight.h"
 
 struct there {
 	node_id node;
@@ -195,7 +196,7 @@ static const struct verb_argument name_arguments[] = {{"name", ARGUMENT_NODE, tr
 const struct verb verb_node_evacuate = {
 	.noun = "node", .verb = "evacuate", .help = "give a node no machines any more",
 	.arguments = name_arguments, .argument_count = 1,
-	.steps = steps, .step_count = 1, .plan = plan_evacuate, .rows = rows_evacuate,
+	.steps = steps, .step_count = 1, .preflight = vm_preflight_evacuate, .plan = plan_evacuate, .rows = rows_evacuate,
 };
 const struct verb verb_node_restore = {
 	.noun = "node", .verb = "restore", .help = "give an evacuated node machines again",

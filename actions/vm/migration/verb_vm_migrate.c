@@ -12,6 +12,7 @@
 #include "actions/vm/migration/vm_move_steps.h"
 #include "actions/vm/verb_vm_many.h"
 #include "actions/vm/vm_activation.h"
+#include "actions/vm/vm_preflight.h"
 
 #define SOURCE MIGRATION_SOURCE
 #define TARGET MIGRATION_TARGET
@@ -160,7 +161,8 @@ static const struct verb_argument arguments[] = {
 	.may_abandon = migration_may_abandon
 /* clang-format on */
 
-const struct verb verb_vm_migrate = {MIGRATE(offline_steps), .far_end = far_end};
+const struct verb verb_vm_migrate = {MIGRATE(offline_steps), .far_end = far_end,
+                                     .preflight = vm_preflight_migrate};
 const struct verb verb_vm_migrate_live = {MIGRATE(live_steps), .variant = "live",
                                           .applies = migration_is_live};
 const struct verb verb_vm_migrate_snapshots = {MIGRATE(snapshot_steps), .variant = "snapshots",

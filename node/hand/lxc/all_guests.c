@@ -235,6 +235,8 @@ int all_guests_perform(int argc, char **argv)
 		return usage(argv);
 	if (argc == 3 && strcmp(word, "running") == 0)
 		return continue_with_machines(container_each(print_if_alive, NULL), argv);
+	if (argc == 3 && strcmp(word, "identify") == 0)
+		return inspect_print_identity(argv[2]);
 	if (argc == 4 && strcmp(word, "users") == 0)
 		return search_one(argv, consider_user);
 	if (argc >= 5 && strcmp(word, "other-users") == 0)

@@ -88,10 +88,11 @@ static int change_name(struct task *t)
 /* The words are LABEL file|block raw|qcow2 PATH. */
 static int repoint(struct task *t)
 {
-	struct disk_changes changes = {
-	    1,
-	    {{CONTAINER_DISK, t->words[3], strcmp(t->words[1], "block") == 0,
-	      strcmp(t->words[2], "raw") != 0}}};
+	struct disk_changes changes = {1,
+	                               {{.label = CONTAINER_DISK,
+	                                 .path = t->words[3],
+	                                 strcmp(t->words[1], "block") == 0,
+	                                 strcmp(t->words[2], "raw") != 0}}};
 	int code = require_state(t, VM_OFF);
 	if (code == VIRT_DONE &&
 	    disk_rewrite(text_bytes(t->container.xml), &changes, t->xml, sizeof t->xml) == 0)

@@ -12,10 +12,12 @@
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "node/hand/virt/host.h"
 #include "proto/records/storage.h"
 
 #define PATIENCE_S 5 /* well below the 15 s after which `watch` gives up */
 #define LINKS_MAX 40 /* as in the kernel */
+#define MAPPING_SIZE 256
 #define BY_NAME "/dev/disk/by-id/dm-name-"
 
 /* Static, because a thread that hangs outlives the call that started it. */
@@ -62,18 +64,25 @@ static void resolve_missing(char path[PATH_MAX])
 	}
 }
 
+static bool read_mapping(const struct stat *device, const char *attribute, char out[MAPPING_SIZE])
+{
+	say(out, MAPPING_SIZE, "/sys/dev/block/%u:%u/dm/%s", major(device->st_rdev),
+	    minor(device->st_rdev), attribute);
+	FILE *in = fopen(out, "re");
+	if (in == NULL)
+		return false;
+	bool found = fgets(out, MAPPING_SIZE, in) != NULL;
+	out[strcspn(out, "\n")] = '\0';
+	fclose(in);
+	return found;
+}
+
 /* The number in /dev/dm-N differs from host to host. */
 static void name_mapped_device(struct inspection *found)
 {
-	char text[256];
-	say(text, sizeof text, "/sys/dev/block/%u:%u/dm/name", major(found->status.st_rdev),
-	    minor(found->status.st_rdev));
-	FILE *in = fopen(text, "re");
-	if (in == NULL)
-		return;
-	if (fgets(text, sizeof text, in) != NULL)
-		say(found->path, PATH_MAX, "/dev/mapper/%.*s", (int)strcspn(text, "\n"), text);
-	fclose(in);
+	char name[MAPPING_SIZE];
+	if (read_mapping(&found->status, "name", name))
+		say(found->path, PATH_MAX, "/dev/mapper/%s", name);
 }
 
 /* A volume of a drbd storage is known by its link, which names the storage. */
@@ -141,6 +150,25 @@ bool inspect_path(const char *path, bool with_header, struct inspection *out)
 	if (!work.hangs)
 		*out = work.result;
 	return !work.hangs;
+}
+
+int inspect_print_identity(const char *path)
+{
+	char uuid[MAPPING_SIZE];
+	struct inspection found;
+	if (!inspect_path(path, false, &found) || (found.error != 0 && found.error != ENOENT))
+		return virt_fail(VIRT_FAILED, "the file system of %s does not answer", path);
+	if (found.error == ENOENT)
+		return VIRT_DONE;
+	/* Whole seconds, because network file systems round times. */
+	if (!S_ISBLK(found.status.st_mode))
+		printf("%llu %lld", (unsigned long long)found.status.st_ino,
+		       (long long)found.status.st_ctim.tv_sec);
+	else if (read_mapping(&found.status, "uuid", uuid))
+		printf("%s %s", uuid, uuid);
+	else
+		return virt_fail(VIRT_REFUSED, "the device %s has no UUID", path);
+	return VIRT_DONE;
 }
 
 /* Hard links, bind mounts and second device nodes do not show in a path. */

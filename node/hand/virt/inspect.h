@@ -28,6 +28,12 @@ bool inspect_path(const char *path, bool with_header, struct inspection *out);
 /* The same inode, or the same block device. */
 bool inspections_match(const struct inspection *a, const struct inspection *b);
 
+/*
+ * Prints two marks that are equal on all hosts that reach the same file or mapped device, or
+ * nothing if the path is missing. Returns an enum virt_exit.
+ */
+int inspect_print_identity(const char *path);
+
 /* As disk_use_by, but by the identity of the file or device. */
 enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspection *wanted,
                                 const char **out_reason);

@@ -115,6 +115,8 @@ int virt_survey(virConnectPtr libvirt, int argc, char **argv)
 {
 	bool users = argc == 4 && strcmp(argv[1], "users") == 0;
 	bool others = argc >= 5 && argc <= 4 + DISKS_MAX && strcmp(argv[1], "other-users") == 0;
+	if (argc == 3 && strcmp(argv[1], "identify") == 0)
+		return inspect_print_identity(argv[2]);
 	if (others && libvirt != NULL)
 		return print_other_user(libvirt, argv + 2, argc - 2);
 	if (!users && !others && (argc != 3 || strcmp(argv[1], "running") != 0))

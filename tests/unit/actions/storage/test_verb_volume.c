@@ -331,10 +331,10 @@ static void a_virtual_machines_disk_is_in_use_even_while_it_is_off(void **state)
 		strcpy(source, paths[i]);
 		memset(&planned, 0, sizeof planned);
 		context_.arguments = &remove;
-		assert_int_equal(verb_volume_remove.plan(&context_, &planned, &why), -EBUSY);
+		assert_int_equal(verb_volume_remove.plan(&context_, &planned, &why), -ETXTBSY);
 		assert_true(said("the virtual machine 'shop' on 'node2' has it as a disk"));
 		context_.arguments = &rename;
-		assert_int_equal(verb_volume_rename.plan(&context_, &planned, &why), -EBUSY);
+		assert_int_equal(verb_volume_rename.plan(&context_, &planned, &why), -ETXTBSY);
 	}
 	strcpy(source, "/dev/vg0/web-10");
 	context_.arguments = &remove;

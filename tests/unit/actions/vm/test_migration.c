@@ -65,13 +65,15 @@ static const char *rewritten(struct disk_change change, size_t room)
 
 static void only_the_named_disk_changes(void **state)
 {
-	assert_string_equal(rewritten((struct disk_change){"vda", "/a'<&", false, false}, 1024),
-	                    DOMAIN(OTHER "<disk type='file' device='disk'><driver type='raw' "
-	                                 "cache='none' io='native'></driver>"
-	                                 "<source file='/a&#39;&#60;&#38;'><seclabel "
-	                                 "relabel='no'/></source><target dev='vda'/></disk>"));
+	assert_string_equal(
+	    rewritten((struct disk_change){.label = "vda", .path = "/a'<&", false, false}, 1024),
+	    DOMAIN(OTHER "<disk type='file' device='disk'><driver type='raw' "
+	                 "cache='none' io='native'></driver>"
+	                 "<source file='/a&#39;&#60;&#38;'><seclabel "
+	                 "relabel='no'/></source><target dev='vda'/></disk>"));
 	assert_non_null(strstr(
-	    rewritten((struct disk_change){"vda", "/dev/essaim/s/v", true, false}, 1024),
+	    rewritten((struct disk_change){.label = "vda", .path = "/dev/essaim/s/v", true, false},
+	              1024),
 	    "<driver type='raw' cache='writethrough'></driver><source dev='/dev/essaim/s/v'>"));
 	assert_string_equal(rewritten((struct disk_change){.label = "vda"}, sizeof DOMAIN(OTHER)),
 	                    DOMAIN(OTHER));

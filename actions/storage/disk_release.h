@@ -1,0 +1,50 @@
+/*
+ * disk_release.h: decides whether disks may be deleted, shrunk or renamed. Every plan that does so
+ * calls disks_may_go (actions/vm/disk_release.c).
+ *
+ * Invariants
+ *   1. The ledger and the hosts' reports can refuse, but not permit. Each host that reaches a disk
+ *      by its storage must answer that no guest needs that file or device under any name, unless
+ *      it was declared dead or has no guests and no hypervisor.
+ *   2. Hosts may share a folder that is no declared storage. The same path on another host counts
+ *      as the same disk unless both hosts show that it is not. There, the last report stands in
+ *      for a host that cannot tell, or one broken host would block every local disk.
+ *   3. The same holds on all hosts for the disks that a guest leaves, so that it can leave a broken
+ *      host. They are only renamed, and are not deleted while a guest misses their former path.
+ */
+#ifndef ESSAIM_DISK_RELEASE_H
+#define ESSAIM_DISK_RELEASE_H
+
+#include "actions/storage/disk_list.h"
+#include "actions/storage/volume_plan.h"
+
+struct disk_release {
+	node_id node; /* that has the disks */
+	const char
+	    *owner; /* the UUID of the guest that gives them up; NULL: no guest may need them */
+	const char *former_owner; /* of kept disks */
+	bool leaves;              /* The owner goes on with other disks: see invariant 3. */
+	uint32_t count;
+	struct released_disk {
+		const char *path, *storage; /* storage "": outside of the declared ones */
+		const char *former_path;    /* of a file that was renamed; or NULL */
+	} disks[DISKS_MAX];
+};
+
+/*
+ * -EBUSY: a guest needs one, or may. -EHOSTUNREACH, -EIO: a host cannot tell. It returns 0 while
+ * answers are outstanding, and the engine then discards the plan (preflight.h).
+ */
+int disks_may_go(const struct plan_context *context, const struct disk_release *release,
+                 struct step_why *why);
+
+int volume_may_go(const struct plan_context *context, const struct volume_place *place,
+                  struct step_why *why);
+/* For the sources of a move, a restore or a deletion, before they are renamed. */
+int sources_may_go(const struct plan_context *context, const struct disk_list *list,
+                   struct step_why *why);
+/* For the renamed disks of a record (disk_kept.h). */
+int kept_may_go(const struct plan_context *context, const struct disk_list *kept,
+                struct step_why *why);
+
+#endif

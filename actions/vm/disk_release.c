@@ -1,0 +1,291 @@
+#include "actions/storage/disk_release.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "actions/storage/volume_disks.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/migration/vm_leave.h"
+#include "actions/vm/vm_preflight.h"
+#include "actions/vm/vm_rows.h"
+#include "proto/text/shell.h"
+#include "proto/text/text.h"
+
+enum reach { REACH_NONE, REACH_POSSIBLE, REACH_CERTAIN };
+
+/* The search on one host. */
+struct host_check {
+	const struct plan_context *context;
+	const struct disk_release *release;
+	struct step_why *why;
+	struct engine_member host;
+	enum reach reach[DISKS_MAX];
+};
+
+static enum reach reach_of(const struct host_check *s, const struct released_disk *disk)
+{
+	struct storage_row storage;
+	if (s->host.id == s->release->node)
+		return REACH_CERTAIN;
+	if (!storage_find(s->context->view, disk->storage, &storage, NULL))
+		return REACH_POSSIBLE;
+	if (!storage.shared)
+		return REACH_NONE;
+	return storage_on(&storage, s->host.id) ? REACH_CERTAIN : REACH_POSSIBLE;
+}
+
+static bool may_have_guests(const struct engine_view *view, node_id host)
+{
+	static struct vm_kept guest; /* too large for the stack */
+	struct vm_head head;
+	if (vm_head_of(view, host, &head) &&
+	    (head.vm_count > 0 || (head.state != INVENTORY_NONE && head.state != INVENTORY_BLIND)))
+		return true;
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &guest);) {
+		if (view_known_as(view, guest.row.node) == host)
+			return true;
+	}
+	return false;
+}
+
+/* Asks about the disks [from, to) that the host may reach. An empty answer means no user. */
+static int ask_users(const struct host_check *s, uint32_t from, uint32_t to, struct bytes *answer)
+{
+	const char *owner = s->release->owner;
+	const char *words[3 + DISKS_MAX] = {"other-users", s->host.name,
+	                                    owner != NULL ? owner : "none"};
+	uint32_t count = 3;
+	for (uint32_t i = from; i < to; i++) {
+		if (s->reach[i] != REACH_NONE)
+			words[count++] = s->release->disks[i].path;
+	}
+	const char *const single[] = {"users", words[3], s->host.name};
+	*answer = text_bytes("");
+	if (count == 4 && owner == NULL)
+		return preflight_ask(s->context, (struct host_question){s->host.id, single, 3},
+		                     answer, s->why);
+	if (count == 3 || view_level(s->context->view) < VM_EDIT_LEVEL)
+		return 0;
+	return preflight_ask(s->context, (struct host_question){s->host.id, words, count}, answer,
+	                     s->why);
+}
+
+/* The answer is two marks, or empty if nothing is at that path. */
+static int identify(const struct host_check *s, node_id node, const char *path,
+                    struct bytes *answer)
+{
+	const char *const words[] = {"identify", path};
+	struct step_why ignored;
+	if (s->context->preflight == NULL || view_level(s->context->view) < PREFLIGHT_LEVEL)
+		return -EPROTO;
+	return preflight_ask(s->context, (struct host_question){node, words, 2}, answer, &ignored);
+}
+
+/* A network file system may change one of the marks, so both must differ. */
+static bool is_another_disk(const struct host_check *s, const char *path)
+{
+	struct bytes ours, theirs;
+	int here = identify(s, s->release->node, path, &ours),
+	    there = identify(s, s->host.id, path, &theirs);
+	if (here != 0 || there != 0)
+		return here == -EINPROGRESS || there == -EINPROGRESS;
+	const char *a = (const char *)ours.data, *b = (const char *)theirs.data,
+		   *second = strchr(b, ' ');
+	size_t first = strcspn(a, " ");
+	return ours.size == 0 ||
+	       (second != NULL && strncmp(a, b, first + 1) != 0 && strcmp(a + first, second) != 0);
+}
+
+struct report_search {
+	const struct host_check *check;
+	const char *path, *except;
+};
+
+static bool names_disk(void *context, const struct engine_member *node, const struct vm_seen *vm)
+{
+	const struct report_search *search = context;
+	char uuid[VM_UUID_TEXT];
+	struct vm_need need;
+	vm_uuid_text(&vm->uuid, uuid);
+	if (search->except != NULL && strcmp(search->except, uuid) == 0)
+		return false;
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need.kind != NEED_DISK ||
+		    disk_hash(need.source, 0) != disk_hash(search->path, 0))
+			continue;
+		verdict_why(search->check->why, STEP_FAILED,
+		            "'%s' on '%s' needs its disk %s too: essaim vm show %s", vm->name,
+		            node->name, search->path, SHELL_WORD(vm->name));
+		return true;
+	}
+	return false;
+}
+
+static bool is_in_report(const struct host_check *s, const char *path, const char *except)
+{
+	return vm_walk_node(s->context->view, &s->host, names_disk,
+	                    &(struct report_search){s, path, except});
+}
+
+static bool has_unknown_disks(void *context, const struct engine_member *node,
+                              const struct vm_seen *vm)
+{
+	return vm->needs.state == NEEDS_PARTIAL || vm_needs_find(&vm->needs, NEED_UNKNOWN, NULL);
+}
+
+static int check_disk(const struct host_check *s, uint32_t index)
+{
+	struct bytes answer;
+	const char *path = s->release->disks[index].path;
+	int status = ask_users(s, index, index + 1, &answer);
+	if (status != 0 || answer.size == 0)
+		return status == -EINPROGRESS ? 0 : status;
+	if (s->reach[index] == REACH_POSSIBLE && is_another_disk(s, path))
+		return 0;
+	if (!is_in_report(s, path, s->release->owner))
+		verdict_why(s->why, STEP_FAILED, "%s", (const char *)answer.data);
+	return -EBUSY;
+}
+
+/* One question covers all disks, unless it finds a user. */
+static int ask_host(const struct host_check *s)
+{
+	struct bytes answer;
+	if (s->context->preflight == NULL)
+		return 0;
+	int status = ask_users(s, 0, s->release->count, &answer);
+	for (uint32_t i = 0; status == 0 && answer.size > 0 && i < s->release->count; i++)
+		status = check_disk(s, i);
+	return status == -EINPROGRESS ? 0 : status;
+}
+
+static bool must_answer(const struct host_check *s, uint32_t index)
+{
+	return s->reach[index] == REACH_CERTAIN && !s->release->leaves;
+}
+
+static int check_without_answer(const struct host_check *s)
+{
+	bool away = s->host.state == UNREACHABLE;
+	for (uint32_t i = 0; i < s->release->count; i++) {
+		const char *path = s->release->disks[i].path;
+		if (must_answer(s, i) && !leave_surely_off(s->context->view, s->host.id)) {
+			verdict_why(
+			    s->why, STEP_FAILED,
+			    "'%s' does not report its machines, and one may use %s%s%s",
+			    s->host.name, path,
+			    away ? ". If you are sure that it is off: essaim node declare-dead "
+				 : ": essaim doctor",
+			    away ? s->host.name : "");
+			return -EHOSTUNREACH;
+		}
+		if (s->reach[i] != REACH_NONE && !must_answer(s, i) &&
+		    is_in_report(s, path, s->release->owner))
+			return -EBUSY;
+	}
+	return 0;
+}
+
+/* A guest that could not be seen when the disk was renamed may have no other copy. */
+static int check_former_paths(const struct host_check *s)
+{
+	struct bytes answer;
+	for (uint32_t i = 0; i < s->release->count; i++) {
+		const struct released_disk *disk = &s->release->disks[i];
+		if (disk->former_path == NULL || s->reach[i] == REACH_NONE ||
+		    !is_in_report(s, disk->former_path, s->release->former_owner))
+			continue;
+		int status =
+		    identify(s, s->host.state != UNREACHABLE ? s->host.id : s->release->node,
+		             disk->former_path, &answer);
+		if (status == -EIO || (status == 0 && answer.size == 0))
+			return -EBUSY;
+	}
+	return 0;
+}
+
+static int check_host(struct host_check *s)
+{
+	const struct engine_view *view = s->context->view;
+	struct vm_head head;
+	bool reaches = false, required = false;
+	for (uint32_t i = 0; i < s->release->count; i++) {
+		s->reach[i] = reach_of(s, &s->release->disks[i]);
+		reaches = reaches || s->reach[i] != REACH_NONE;
+		required = required || must_answer(s, i);
+	}
+	if (!reaches || !may_have_guests(view, s->host.id))
+		return 0;
+	if (vm_head_of(view, s->host.id, &head) && !head.describes)
+		return 0; /* Its release answers no questions. Any guest in its report has refused
+		             already. */
+	bool sound = vm_libvirt_of(view, s->host.id) == INVENTORY_SEEN;
+	bool asks = vm_host_can_be_asked(view, &s->host) &&
+	            (required || (sound && !vm_walk_node(view, &s->host, has_unknown_disks, NULL)));
+	int status = asks ? ask_host(s) : -EIO;
+	if (status == -EIO && !(asks && required && sound))
+		status = check_without_answer(s);
+	return status != 0 ? status : check_former_paths(s);
+}
+
+int disks_may_go(const struct plan_context *context, const struct disk_release *release,
+                 struct step_why *why)
+{
+	struct step_why reason;
+	struct host_check s = {.context = context, .release = release, .why = &reason};
+	int status = 0;
+	for (uint32_t i = 0; status == 0 && !release->leaves && i < release->count; i++)
+		status = disk_unused(context, release->disks[i].path, release->disks[i].storage,
+		                     release->node, release->owner, &reason);
+	for (uint32_t i = 0;
+	     status == 0 && context->view->member(context->view->context, i, &s.host); i++)
+		status = check_host(&s);
+	if (status == 0)
+		return 0;
+	if (context->preflight != NULL)
+		context->preflight->refused = true;
+	*why = reason;
+	return status;
+}
+
+int volume_may_go(const struct plan_context *context, const struct volume_place *place,
+                  struct step_why *why)
+{
+	char path[1024];
+	struct disk_release release = {.node = place->node.id,
+	                               .count = 1,
+	                               .disks = {{.path = path, .storage = place->storage.name}}};
+	if (storage_volume_path(&place->storage, place->volume.name, path, sizeof path))
+		return disks_may_go(context, &release, why);
+	verdict_why(why, STEP_FAILED, "the path of the volume is too long");
+	return -ENAMETOOLONG;
+}
+
+int sources_may_go(const struct plan_context *context, const struct disk_list *list,
+                   struct step_why *why)
+{
+	struct disk_release release = {
+	    .node = list->source, .owner = list->owner, .leaves = list->deleted[0] == '\0'};
+	for (uint32_t i = 0; i < list->count; i++) {
+		const struct disk_end *from = &list->disks[i].from;
+		if (from->kind != DISK_DEVICE ||
+		    from->volume[0] != '\0') /* Other devices stay as they are. */
+			release.disks[release.count++] =
+			    (struct released_disk){.path = from->path, .storage = from->storage};
+	}
+	return disks_may_go(context, &release, why);
+}
+
+int kept_may_go(const struct plan_context *context, const struct disk_list *kept,
+                struct step_why *why)
+{
+	static char paths[DISKS_MAX][DISK_KEPT_PATH_SIZE]; /* too large for the stack */
+	struct disk_release release = {.node = kept->source, .former_owner = kept->owner};
+	for (uint32_t i = 0; i < kept->count; i++) {
+		const struct disk_end *from = &kept->disks[i].from;
+		if (disk_kept_path(kept, i, paths[i]))
+			release.disks[release.count++] = (struct released_disk){
+			    paths[i], from->storage, from->kind == DISK_FILE ? from->path : NULL};
+	}
+	return disks_may_go(context, &release, why);
+}

@@ -1,0 +1,26 @@
+/*
+ * vm_preflight.h: what the verbs of guests ask a host before they are planned. Questions about the
+ * users of disks are in disk_release.h.
+ */
+#ifndef ESSAIM_VM_PREFLIGHT_H
+#define ESSAIM_VM_PREFLIGHT_H
+
+#include "actions/engine/preflight.h"
+
+/* False for a host that is away, has no hypervisor or runs a release that answers no questions. */
+bool vm_host_can_be_asked(const struct engine_view *view, const struct engine_member *node);
+
+/* These wait until the host's report is current, because their plans take the disks from it. */
+int vm_preflight_delete(const struct plan_context *context, struct step_why *why);
+int vm_preflight_clone(const struct plan_context *context, struct step_why *why);
+int vm_preflight_migrate(const struct plan_context *context, struct step_why *why);
+int vm_preflight_evacuate(const struct plan_context *context, struct step_why *why);
+
+/* A dry run asks what the steps would. A real start asks nothing, so a fail-over waits for no host.
+ */
+int vm_preflight_start(const struct plan_context *context, struct step_why *why);
+int vm_preflight_undefine(const struct plan_context *context, struct step_why *why);
+/* Also before a new disk is created. */
+int vm_preflight_device(const struct plan_context *context, struct step_why *why);
+
+#endif

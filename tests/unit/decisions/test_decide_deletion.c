@@ -1,0 +1,312 @@
+/* Each guard of the verbs that delete or rename disks, with hosts that know more than they report.
+ */
+#include <errno.h>
+
+#include "actions/storage/disk_kept.h"
+#include "actions/storage/volume_rows.h"
+#include "actions/verbs.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/driver.h"
+#include "tests/unit/decisions/fixtures/verb_calls.h"
+
+static struct {
+	const char *needed;   /* a guest has this path under another name */
+	const char *identity; /* of any path */
+	bool fails;
+} truth[NODES];
+
+static struct preflight preflight;
+static struct disk_list list;
+static struct vm_row *web;
+static struct {
+	bool failed;
+	char text[DRIVER_LINE_MAX];
+} replies[PREFLIGHT_PARALLEL];
+
+static uint64_t note_reply(void *count, const struct host_question *question)
+{
+	uint32_t index = (*(uint32_t *)count)++;
+	char *text = replies[index].text;
+	const char *needed = truth[question->node].needed,
+		   *identity = truth[question->node].identity;
+	replies[index].failed = truth[question->node].fails;
+	text[0] = '\0';
+	for (uint32_t i = 1; needed != NULL && i < question->count; i++) {
+		if (strcmp(question->words[i], needed) == 0)
+			say(text, DRIVER_LINE_MAX, "it is in use");
+	}
+	if (strcmp(question->words[0], "identify") == 0)
+		say(text, DRIVER_LINE_MAX, "%s", identity != NULL ? identity : "1 1");
+	if (strcmp(question->words[0], "describe") == 0)
+		driver_write(&hosts[question->node].guests[0], text, DRIVER_LINE_MAX);
+	return index + 1;
+}
+
+/* With the arguments of `op`. */
+static bool is_accepted(const char *noun, const char *verb)
+{
+	struct engine_request request = {.from = A, .arguments = op->arguments};
+	const struct preflight_call call = {&verbs, view, &request, w.now.wall, &plan};
+	say(request.noun, sizeof request.noun, "%s", noun);
+	say(request.verb, sizeof request.verb, "%s", verb);
+	preflight_forget(&preflight);
+	for (;;) {
+		uint32_t count = 0;
+		int status = preflight_plan(&preflight, &call, &why);
+		if (status != -EINPROGRESS || preflight.retries)
+			return status == 0;
+		preflight_send(&preflight, &call, note_reply, &count);
+		assert_true(count > 0);
+		for (uint32_t i = 0; i < count; i++)
+			preflight_answer(&preflight, i + 1, replies[i].failed,
+			                 text_bytes(replies[i].text));
+	}
+}
+
+static struct vm_seen *begin(const char *devices)
+{
+	new_world();
+	memset(truth, 0, sizeof truth);
+	op = operation("delete", NULL);
+	web = machine("web", A);
+	web->restart = false;
+	web->armed = 0;
+	equip(web, devices);
+	return guest(A, web, VM_OFF);
+}
+
+static bool deletes_web(void)
+{
+	give("name", "web");
+	give("confirm", is("other-name") ? "db" : "web");
+	return is_accepted("vm", "delete");
+}
+
+/* A guest that only its host knows of. */
+static struct vm_seen *stranger(node_id node, const char *path)
+{
+	struct vm_seen *vm = guest(
+	    node,
+	    &(struct vm_row){.name = "kid", .uuid = {{9}}, .definition = text_bytes("<domain/>")},
+	    VM_OFF);
+	vm_needs_add(&vm->needs, &(struct vm_need){NEED_DISK, NEED_BACKING, "vda", path});
+	report(node);
+	return vm;
+}
+
+static void vm_delete_takes_only_what_is_the_guests_own(void **state)
+{
+	static char long_path[DISK_PATH_SIZE - 1] = "/";
+	static const struct {
+		struct vm_need need;
+		const char *stays; /* the reason; NULL: it is taken */
+	} cases[] = {
+	    {{NEED_DISK, 0, "vda", "/vms/x"}, NULL},
+	    {{NEED_NVRAM, 0, "", "/nvram/x"}, NULL},
+	    {{NEED_TPM, 0, "", VM_TPM_FOLDER "/x"}, NULL},
+	    {{NEED_TPM, 0, "", "/home"}, "outside of libvirt's folder"},
+	    {{NEED_REMOTE_DISK, 0, "vda", "rbd:x"}, "a network disk"},
+	    {{NEED_DISK, NEED_BACKING, "vda", "/vms/x"}, "a backing file"},
+	    {{NEED_DISK, NEED_REMOVABLE, "vda", "/vms/x"}, "a CD image"},
+	    {{NEED_DISK, NEED_READONLY, "vda", "/vms/x"}, "read-only"},
+	    {{NEED_DISK, NEED_SHAREABLE, "vda", "/vms/x"}, "shareable"},
+	    {{NEED_DISK, 0, "filesystem", "/home"}, "from the host"},
+	    {{NEED_DISK, 0, "memory", "/vms/x"}, "from the host"},
+	    {{NEED_DISK, 0, "vda", "/dev/sdb"}, "a device"},
+	    {{NEED_DISK, 0, "vda", long_path}, "too long"},
+	    {{NEED_DISK, 0, "vda", "/vms/base"}, "'kid' uses it"},
+	    {{NEED_DISK, NEED_HISTORY, "vda", "/vms/x"}, ""},
+	    {{NEED_FILE, 0, "", "/vms/kernel"}, ""},
+	};
+	memset(long_path + 1, 'x', sizeof long_path - 2);
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		vm_needs_add(&begin("")->needs, &cases[i].need);
+		report(A);
+		stranger(B, "/vms/base");
+		assert_true(deletes_web());
+		assert_true(disk_list_decode((struct bytes){plan.blob, plan.blob_size}, &list));
+		assert_int_equal(list.count,
+		                 cases[i].stays == NULL ? 2 : 1); /* and its definition */
+		assert_true(cases[i].stays == NULL || strstr(plan.told, cases[i].stays) != NULL);
+	}
+}
+
+static void vm_delete_needs_a_stopped_guest_that_is_fully_known(void **state)
+{
+	FOR_VARIANTS(
+	    "fine other-name partial running snapshot just-started just-edited new-snapshot")
+	{
+		struct vm_seen *vm = begin(DISK("/vms/web")), before = *vm;
+		vm->state = is("running just-started") ? VM_RUNNING : VM_OFF;
+		vm->digest += is("just-edited");
+		if (is("snapshot new-snapshot"))
+			vm_needs_add(&vm->needs, &(struct vm_need){NEED_SNAPSHOT, 0, "", "old"});
+		if (is("partial"))
+			vm->needs.state = NEEDS_PARTIAL;
+		if (is("partial running snapshot")) { /* Only the report says so. */
+			report(A);
+			*vm = before;
+		}
+		assert_only_in("fine", deletes_web());
+	}
+}
+
+static void the_first_step_of_vm_delete_looks_again(void **state)
+{
+	FOR_VARIANTS("fine edited started")
+	{
+		char text[DRIVER_LINE_MAX];
+		struct vm_seen *vm = begin(DISK("/vms/web"));
+		assert_true(deletes_web());
+		memcpy(op->memo, plan.memo, sizeof op->memo);
+		vm->digest += is("edited");
+		vm->state = is("started") ? VM_RUNNING : VM_OFF;
+		driver_write(vm, text, sizeof text);
+		const struct command_result result = {.end = COMMAND_EXITED,
+		                                      .out = text_bytes(text)};
+		assert_only_in(
+		    "fine", verb_vm_delete.steps[0].act.judge(context(), &result, &why) == STEP_OK);
+	}
+}
+
+static void keep_disk(const char *tag, const char *owner)
+{
+	list = (struct disk_list){
+	    .source = A,
+	    .target = A,
+	    .deleted = "old",
+	    .count = 1,
+	    .disks = {{.from = {.path = "/vms/old", .storage = "vms", .shared = true},
+	               .to.path = "/vms/old"}}};
+	say(list.tag, sizeof list.tag, "%s", tag);
+	say(list.owner, sizeof list.owner, "%s", owner);
+	committed(kept_change(&changes, &list, false));
+}
+
+static void disturb_host(const char *path)
+{
+	truth[C].needed = is("alias") ? path : NULL;
+	truth[C].fails = is("fails libvirt-down");
+	if (is("libvirt-down no-hypervisor unreported"))
+		set_libvirt(C, is("libvirt-down") ? INVENTORY_UNKNOWN : INVENTORY_NONE);
+	if (is("unreported"))
+		machine("db", C);
+	if (is("silent dead no-hypervisor"))
+		w.members[C].state = UNREACHABLE;
+	if (is("dead"))
+		store_host((struct host_row){.node = C, .dead = true});
+}
+
+static void each_host_that_reaches_a_disk_must_consent(void **state)
+{
+	static const struct {
+		const char *verb, *volume, *new, *path;
+	} requests[] = {
+	    {"remove", "vms/data", NULL, "/vms/data.raw"},
+	    {"rename", "vms/data", "other", "/vms/data.raw"},
+	    {"confirm", "7", NULL, "/vms/old.kept-7-0"},
+	    {"delete", NULL, NULL, "/vms/web"},
+	};
+	for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+		FOR_VARIANTS("unused alias fails libvirt-down silent unreported dead no-hypervisor")
+		{
+			begin(DISK("/vms/web"));
+			keep_disk("essaim-7-0", "1");
+			const struct volume_row volume = {
+			    .storage = "vms", .name = "data", .size = 512, .tag = "t"};
+			committed(volume_change(&changes, &volume, false, REGISTRY_ANY));
+			disturb_host(requests[i].path);
+			if (requests[i].volume != NULL)
+				give("volume", requests[i].volume);
+			if (requests[i].new != NULL)
+				give("new", requests[i].new);
+			assert_only_in("unused dead no-hypervisor",
+			               requests[i].volume != NULL
+			                   ? is_accepted("volume", requests[i].verb)
+			                   : deletes_web());
+		}
+	}
+}
+
+static void an_undeclared_folder_may_be_shared(void **state)
+{
+	FOR_VARIANTS("same same-inode same-time unmounted another declared-local silent "
+	             "silent-unrelated broken-unrelated")
+	{
+		begin(DISK("/srv/base"));
+		if (is("declared-local"))
+			store_storage((struct storage_row){
+			    .name = "srv", .type = STORAGE_DIR, .path = "/srv"});
+		struct vm_seen *kid =
+		    stranger(B, is("silent-unrelated broken-unrelated") ? "/srv/x" : "/srv/base");
+		kid->needs.state = is("broken-unrelated") ? NEEDS_PARTIAL : NEEDS_RESOLVED;
+		report(B);
+		truth[B].needed = "/srv/base";
+		truth[B].identity = is("another")      ? "2 2"
+		                    : is("same-inode") ? "1 2"
+		                    : is("same-time")  ? "2 1"
+		                    : is("unmounted")  ? ""
+		                                       : NULL;
+		if (is("silent silent-unrelated"))
+			w.members[B].state = UNREACHABLE;
+		assert_only_in("another declared-local silent-unrelated broken-unrelated",
+		               deletes_web());
+	}
+}
+
+static void a_guest_can_leave_a_broken_host_but_not_with_the_disk_of_another(void **state)
+{
+	FOR_VARIANTS("fine alias broken-neighbour")
+	{
+		begin(DISK("/srv/web"));
+		stranger(A, "/srv/x")->needs.state =
+		    is("broken-neighbour") ? NEEDS_PARTIAL : NEEDS_RESOLVED;
+		report(A);
+		truth[A].needed = is("fine") ? NULL : "/srv/web";
+		give("name", "web");
+		give("to", w.members[B].name);
+		assert_only_in("alias", !is_accepted("vm", "migrate"));
+	}
+}
+
+static void a_kept_disk_stays_while_a_guest_has_it_or_misses_it(void **state)
+{
+	FOR_VARIANTS("reported missed replaced")
+	{
+		begin("");
+		keep_disk("essaim-7-0", "1");
+		stranger(B, is("reported") ? "/vms/old.kept-7-0" : "/vms/old");
+		truth[B].identity = is("missed") ? "" : NULL;
+		give("volume", "7");
+		assert_only_in("replaced", is_accepted("volume", "confirm"));
+	}
+}
+
+static void the_name_of_two_deleted_guests_is_refused_with_the_choices(void **state)
+{
+	FOR_VARIANTS("one-guest two-guests by-number")
+	{
+		begin("");
+		keep_disk("essaim-7-0", "1");
+		keep_disk("essaim-8-0", is("one-guest") ? "1" : "2");
+		give("volume", is("by-number") ? "8" : "old");
+		bool accepted = is_accepted("volume", "confirm");
+		assert_only_in("two-guests", !accepted && says("confirm 7") && says("confirm 8"));
+		assert_only_in("one-guest", accepted && strstr(plan.told, "kept-7") != NULL);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(vm_delete_takes_only_what_is_the_guests_own),
+	    cmocka_unit_test(vm_delete_needs_a_stopped_guest_that_is_fully_known),
+	    cmocka_unit_test(the_first_step_of_vm_delete_looks_again),
+	    cmocka_unit_test(each_host_that_reaches_a_disk_must_consent),
+	    cmocka_unit_test(an_undeclared_folder_may_be_shared),
+	    cmocka_unit_test(a_guest_can_leave_a_broken_host_but_not_with_the_disk_of_another),
+	    cmocka_unit_test(a_kept_disk_stays_while_a_guest_has_it_or_misses_it),
+	    cmocka_unit_test(the_name_of_two_deleted_guests_is_refused_with_the_choices),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
