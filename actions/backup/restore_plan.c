@@ -10,6 +10,7 @@
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_release.h"
 #include "actions/storage/volume_disks.h"
+#include "actions/storage/volume_names.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -37,6 +38,7 @@ struct restorer {
 	struct vm_seen present;
 	struct disk_list disks;
 	struct disk_changes changes;
+	char claimed[DISK_LABELS_SIZE]; /* the present disks that are replaced, or stay attached */
 };
 
 static const char *given(const struct restorer *r, const char *name)
@@ -125,34 +127,70 @@ static int place_machine(struct restorer *r)
 
 /* ---- the disks ---- */
 
-static const char *present_path(const struct restorer *r, const char *label)
-{
-	struct vm_need need;
-	for (uint32_t cursor = 0; vm_needs_next(&r->present.needs, &cursor, &need);) {
-		if (need.kind == NEED_DISK && backup_takes_disk(&need) &&
-		    strcmp(need.label, label) == 0)
-			return need.source;
-	}
-	return NULL;
-}
-
-struct format_search {
+struct written_disk {
 	const char *label;
+	char source[VM_PATH_MAX + 1];
 	bool qcow2;
 };
 
-static void note_format(void *context, const struct written_need *written)
+static void note_written(void *context, const struct written_need *written)
 {
-	struct format_search *search = context;
-	if (backup_takes_disk(&written->need) && strcmp(written->need.label, search->label) == 0)
-		search->qcow2 = strcmp(written->format, "qcow2") == 0;
+	struct written_disk *disk = context;
+	if (!backup_takes_disk(&written->need) || strcmp(written->need.label, disk->label) != 0)
+		return;
+	disk->qcow2 = strcmp(written->format, "qcow2") == 0;
+	say(disk->source, sizeof disk->source, "%s", written->need.source);
 }
 
-static bool is_qcow2(const struct restorer *r, const char *label)
+static struct written_disk written_disk(struct bytes definition, const char *label)
 {
-	struct format_search search = {.label = label};
-	vm_needs_walk(r->place.row->definition, note_format, &search);
-	return search.qcow2;
+	struct written_disk disk = {.label = label};
+	vm_needs_walk(definition, note_written, &disk);
+	return disk;
+}
+
+static uint64_t recorded_id(const json_t *saved)
+{
+	json_int_t id = json_integer_value(json_object_get(saved, "id"));
+	return id > 0 && id <= (json_int_t)1 << 52 ? (uint64_t)id : 0;
+}
+
+/* A backup of 0.2.0 has no IDs, so the path in its definition stands in. */
+static uint64_t saved_id(const struct restorer *r, const json_t *saved)
+{
+	struct written_disk written = written_disk(r->xml, backup_text(saved, "target"));
+	return recorded_id(saved) != 0 ? recorded_id(saved) : disk_id_from(written.source);
+}
+
+static bool is_saved_disk(const struct restorer *r, const json_t *saved, const struct vm_need *need)
+{
+	struct disk_copy present = {0};
+	uint64_t id = saved_id(r, saved);
+	disks_describe_source(r->context->view, r->place.row->node, need->source, &present);
+	if (present.id == id || recorded_id(saved) != 0)
+		return present.id == id;
+	struct written_disk written = written_disk(r->place.row->definition, need->label);
+	return disk_id_from(written.source) == id;
+}
+
+static void claim(struct restorer *r, const char *label)
+{
+	size_t used = strlen(r->claimed);
+	say(r->claimed + used, sizeof r->claimed - used, "%s,", label);
+}
+
+/* The present disk that a saved one is an earlier state of, under whatever target name. */
+static bool claim_present(struct restorer *r, const json_t *saved, struct vm_need *out)
+{
+	for (uint32_t cursor = 0;
+	     r->place.row != NULL && vm_needs_next(&r->present.needs, &cursor, out);) {
+		if (out->kind == NEED_DISK && backup_takes_disk(out) &&
+		    !disk_labels_have(r->claimed, out->label) && is_saved_disk(r, saved, out)) {
+			claim(r, out->label);
+			return true;
+		}
+	}
+	return false;
 }
 
 /* NAME or NAME-disk2, and if that is taken NAME-restored, NAME-restored2 and so on. */
@@ -160,7 +198,6 @@ static void choose_name(const struct restorer *r, const struct disk_request *req
                         char out[VOLUME_TITLE_MAX + 1])
 {
 	char disk[16] = "", attempt[24] = "";
-	struct volume_row taken;
 	const char *storage = request->storage != NULL ? request->storage : "",
 		   *file = strrchr(request->path, '/') + 1;
 	if (r->disks.count > 0)
@@ -168,8 +205,7 @@ static void choose_name(const struct restorer *r, const struct disk_request *req
 	for (unsigned i = 1; i <= NAME_ATTEMPTS; i++) {
 		say(out, VOLUME_TITLE_MAX + 1, "%.60s%s%s", r->definition.vm.name, disk, attempt);
 		volume_name_make_legal(out);
-		if (!volume_find(r->context->view, storage, out, r->place.node.id, &taken, NULL) &&
-		    !volume_find(r->context->view, storage, out, 0, &taken, NULL) &&
+		if (!volume_name_is_taken(r->context->view, storage, out) &&
 		    (strncmp(file, out, strlen(out)) != 0 ||
 		     strchr(".", file[strlen(out)]) == NULL))
 			return;
@@ -181,11 +217,14 @@ static int choose_source(struct restorer *r, const json_t *saved, struct storage
                          struct disk_request *request)
 {
 	const char *label = backup_text(saved, "target");
-	const char *path = r->disks.move ? present_path(r, label) : NULL;
+	struct vm_need present;
+	const char *path =
+	    claim_present(r, saved, &present) && r->disks.move ? present.source : NULL;
 	bool known;
 	if (path != NULL) {
 		request->path = path;
-		request->format = is_qcow2(r, label) ? "qcow2" : "raw";
+		request->format =
+		    written_disk(r->place.row->definition, present.label).qcow2 ? "qcow2" : "raw";
 		known = disk_storage_of(r->context->view, r->place.node.id, path, storage);
 	} else {
 		known =
@@ -236,6 +275,7 @@ static int add_disk(struct restorer *r, const json_t *saved)
 	                                     &r->definition.vm.uuid, &user))
 		return REFUSE(-EBUSY, "%s cannot be replaced (%s): " OTHER_NAME, disk->from.path,
 		              user.text);
+	disk->id = given(r, "as") == NULL ? saved_id(r, saved) : 0;
 	disk->size_bytes = (uint64_t)size;
 	disk->data_bytes = (uint64_t)data;
 	struct disk_change *change = &r->changes.list[r->changes.count++];
@@ -249,17 +289,19 @@ static void add_excluded(struct restorer *r, const char *label)
 {
 	if (label == NULL || r->changes.count == VM_DISKS_MAX)
 		return;
-	const char *path = r->place.row != NULL ? present_path(r, label) : NULL;
-	struct storage_row storage;
-	if (path != NULL && r->leaves_dead_host &&
-	    !(disk_storage_of(r->context->view, r->place.node.id, path, &storage) &&
-	      storage.shared))
-		path = NULL;
 	struct disk_change *change = &r->changes.list[r->changes.count++];
-	*change = (struct disk_change){.path = path,
-	                               .block = path != NULL && disk_path_is_device(path),
-	                               .qcow2 = path != NULL && is_qcow2(r, label)};
+	struct vm_need need;
+	bool stays = r->place.row != NULL && !disk_labels_have(r->claimed, label);
+	for (uint32_t cursor = 0;
+	     r->leaves_dead_host && vm_needs_next(&r->present.needs, &cursor, &need);) {
+		if (vm_need_is_disk(&need) && strcmp(need.label, label) == 0)
+			stays = stays && need_is_shared(r->context->view, &need);
+	}
 	say(change->label, sizeof change->label, "%s", label);
+	if (!stays)
+		return;
+	change->element = disk_element(r->place.row->definition, label);
+	claim(r, label);
 }
 
 static int list_disks(struct restorer *r)
@@ -291,13 +333,11 @@ static void describe_omissions(const struct restorer *r, struct step_why *out)
 	for (uint32_t i = r->disks.count; i < r->changes.count; i++) {
 		say(text, sizeof text, "%s was excluded from the backup, and %s",
 		    r->changes.list[i].label,
-		    r->changes.list[i].path != NULL ? "stays as it is" : "is missing");
+		    r->changes.list[i].element.size > 0 ? "stays as it is" : "is missing");
 		say_more(out->text, sizeof out->text, text);
 	}
 	for (uint32_t cursor = 0; vm_needs_next(&r->present.needs, &cursor, &need);) {
-		bool known = !backup_takes_disk(&need);
-		for (uint32_t i = 0; i < r->changes.count; i++)
-			known = known || strcmp(r->changes.list[i].label, need.label) == 0;
+		bool known = !backup_takes_disk(&need) || disk_labels_have(r->claimed, need.label);
 		say(text, sizeof text, "%s is not in the backup, and is detached but not deleted",
 		    need.source);
 		if (!known)
@@ -308,7 +348,7 @@ static void describe_omissions(const struct restorer *r, struct step_why *out)
 /* The memo gets the beginning of the outcome. False: it is full. */
 static bool describe_plan(const struct restorer *r, struct operation_plan *out)
 {
-	char text[DISK_PATH_SIZE + 64], backup[64];
+	char text[2 * DISK_PATH_SIZE + 64], backup[64];
 	struct step_why omissions = {""}, outcome;
 	say(backup, sizeof backup, "the backup %.*s of %.32s", BACKUP_ID_SIZE - 1,
 	    given(r, "backup"), backup_text(r->manifest, "time"));
@@ -316,8 +356,10 @@ static bool describe_plan(const struct restorer *r, struct operation_plan *out)
 	    r->place.row != NULL ? "replace" : "create", r->definition.vm.name, r->place.node.name,
 	    r->place.row != NULL ? "by" : "from", backup);
 	for (uint32_t i = 0; i < r->disks.count; i++) {
-		say(text, sizeof text, "write %s to %s", r->changes.list[i].label,
-		    r->changes.list[i].path);
+		const char *old = r->disks.disks[i].from.path;
+		bool replaces = strcmp(old, NO_SOURCE) != 0;
+		say(text, sizeof text, "write %s to %s%s%s", r->changes.list[i].label,
+		    r->changes.list[i].path, replaces ? " in place of " : "", replaces ? old : "");
 		say_more(out->told, sizeof out->told, text);
 	}
 	describe_omissions(r, &omissions);
@@ -428,6 +470,7 @@ int restore_plan(const struct plan_context *context, struct operation_plan *out,
 	                                                        context->blob.size, 0, NULL);
 	r = (struct restorer){.context = context,
 	                      .why = why,
+	                      .claimed = ",",
 	                      .manifest = manifest,
 	                      .xml = text_bytes(backup_text(manifest, "definition"))};
 	int status = plan_manifest(&r, out);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/storage/disk_steps.h"
 #include "proto/text/text.h"
 
 /* ---- the survey ---- */
@@ -305,12 +306,13 @@ BUILD(drbd_open_new)
 
 /* ---- the outcome ---- */
 
-static bool record_volume(const struct drbd_row *row, struct verb_changes *out)
+static bool record_volume(CONTEXT, const struct drbd_row *row, struct verb_changes *out)
 {
 	struct volume_row volume = {.size = row->size, .operation = row->operation};
 	memcpy(volume.storage, row->storage, sizeof volume.storage);
 	memcpy(volume.name, row->volume, sizeof volume.name);
 	memcpy(volume.tag, row->copies[0].tag, sizeof volume.tag);
+	volume.disk_id = disks_inherited_id(context, &volume);
 	return row->kind != DRBD_PER_DISK || volume_change(out, &volume, false, REGISTRY_ANY);
 }
 
@@ -335,7 +337,8 @@ bool drbd_build_rows(CONTEXT, enum operation_state state, struct verb_changes *o
 		else if (kept && (row.copies[0].missing || row.copies[1].missing))
 			verdict_why(why, STEP_OK, DRBD_ONE_COPY);
 		row.phase = left ? DRBD_REMOVING : DRBD_READY;
-		if (!drbd_change(out, &row, !kept, version) || (kept && !record_volume(&row, out)))
+		if (!drbd_change(out, &row, !kept, version) ||
+		    (kept && !record_volume(context, &row, out)))
 			return false;
 	}
 	return true;

@@ -13,6 +13,7 @@
 #include "actions/programs.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/volume_disks.h"
+#include "actions/storage/volume_names.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/definition/xml_walk.h"
@@ -69,19 +70,17 @@ static int choose_storage(const struct engine_view *view, const json_t *copy,
 
 static int add_disk(const struct engine_view *view, const json_t *copy, struct step_why *why)
 {
-	char name[VM_NAME_MAX + 16], storage[NAME_MAX_SIZE + 1];
+	char name[VOLUME_TITLE_MAX + 1], storage[NAME_MAX_SIZE + 1];
 	uint64_t size = (uint64_t)json_integer_value(json_object_get(copy, "size"));
 	if (list.count == VM_DISKS_MAX || size == 0 || size > DISK_STREAM_MAX)
 		return REFUSE(-EINVAL, "the list of its disks is malformed");
-	if (list.count == 0)
-		say(name, sizeof name, "%s", definition.vm.name);
-	else
-		say(name, sizeof name, "%s-disk%u", definition.vm.name, list.count + 1);
 	struct disk_request request = {
 	    .path = TO_BE_COPIED, .format = "raw", .storage = storage, .name = name};
 	int r = choose_storage(view, copy, storage, why);
-	if (r == 0)
-		r = disks_add(view, &list, &request, why);
+	if (r != 0)
+		return r;
+	volume_name_for_disk(view, storage, definition.vm.name, list.count, name);
+	r = disks_add(view, &list, &request, why);
 	if (r != 0)
 		return r;
 	struct disk_copy *disk = &list.disks[list.count - 1];

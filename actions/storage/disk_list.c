@@ -19,10 +19,12 @@ static json_t *end_json(const struct disk_end *end)
 
 static json_t *disk_json(const struct disk_copy *disk)
 {
-	return json_pack("{s:o, s:o, s:b, s:b, s:I, s:I, s:o*}", "from", end_json(&disk->from),
-	                 "to", end_json(&disk->to), "allocate", disk->allocate, "verbatim",
-	                 disk->verbatim, "size", (json_int_t)disk->size_bytes, "data",
-	                 (json_int_t)disk->data_bytes, "filled", disk->filled ? json_true() : NULL);
+	return json_pack("{s:o, s:o, s:b, s:b, s:I, s:I, s:o*, s:o*}", "from",
+	                 end_json(&disk->from), "to", end_json(&disk->to), "allocate",
+	                 disk->allocate, "verbatim", disk->verbatim, "size",
+	                 (json_int_t)disk->size_bytes, "data", (json_int_t)disk->data_bytes,
+	                 "filled", disk->filled ? json_true() : NULL, "id",
+	                 disk->id != 0 ? json_integer((json_int_t)disk->id) : NULL);
 }
 
 size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity)
@@ -102,6 +104,7 @@ static bool read_disk(const json_t *object, struct disk_copy *out)
 	out->verbatim = read_flag(object, "verbatim");
 	return read_end(json_object_get(object, "from"), &out->from) &&
 	       read_end(json_object_get(object, "to"), &out->to) &&
+	       read_number(object, "id", &out->id) &&
 	       read_number(object, "size", &out->size_bytes) &&
 	       read_number(object, "data", &out->data_bytes);
 }
@@ -133,6 +136,12 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 		legal = read_disk(json_array_get(disks, out->count), &out->disks[out->count]);
 	json_decref(all);
 	return legal;
+}
+
+uint64_t disk_id_from(const char *text)
+{
+	uint64_t hash = text_hash(text, 0);
+	return 1 + (hash ^ hash >> 52) % ((uint64_t)1 << 52); /* exact in every reader of JSON */
 }
 
 /* The first disk has the operation's own tag, like a volume that `volume create` made. */

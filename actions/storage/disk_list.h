@@ -61,6 +61,7 @@ struct disk_end {
 
 struct disk_copy {
 	struct disk_end from, to;
+	uint64_t id;   /* of the source, which the target inherits; 0: the target is a new disk */
 	bool allocate; /* the target file reserves all its space */
 	bool filled;   /* QEMU allocates all of a thin target, also the zeros */
 	/* Known after DISKS_INSPECT. Before that, the sizes are the plan's estimates or 0. */
@@ -93,6 +94,12 @@ struct disk_list {
 size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity);
 /* Reads up to the first NUL. False: malformed. */
 bool disk_list_decode(struct bytes text, struct disk_list *out);
+
+/*
+ * A disk's ID stays the same when its volume is renamed, moved or restored, and a new volume gets a
+ * new one. It is a hash of the first volume's tag, or of the path of a disk that is no volume.
+ */
+uint64_t disk_id_from(const char *text);
 
 /* The tag that marks one target as this operation's. */
 void disk_tag(const struct disk_list *list, uint32_t index, char out[VOLUME_TAG_MAX + 1]);

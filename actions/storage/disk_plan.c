@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "actions/storage/storage_reported.h"
+#include "actions/storage/volume_names.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/view_names.h"
 #include "proto/text/value.h"
@@ -88,6 +89,7 @@ void disks_describe_source(const struct engine_view *view, node_id node, const c
 	struct storage_row storage;
 	struct volume_row volume;
 	const struct lvm_volume *logical = locate(view, node, path, from);
+	disk->id = disk_id_from(from->path);
 	if (logical != NULL && !from->qcow2) {
 		disk->size_bytes = disk->data_bytes = logical->size;
 		if (logical->kind == LV_THIN)
@@ -104,6 +106,7 @@ void disks_describe_source(const struct engine_view *view, node_id node, const c
 		return;
 	COPY_TEXT(from->volume, volume.name);
 	COPY_TEXT(from->tag, volume.tag);
+	disk->id = volume.disk_id != 0 ? volume.disk_id : disk_id_from(volume.tag);
 	if (storage_has_group(storage.type))
 		from->kind = DISK_LVM;
 	disk->allocate = from->kind == DISK_FILE && !from->qcow2 && !volume.sparse;
@@ -329,6 +332,23 @@ static int choose_target(const struct engine_view *view, const struct disk_reque
 	return status;
 }
 
+/* A guest's disk keeps its name, unless another volume has that on the target. */
+static int avoid_clash(const struct engine_view *view, const struct disk_list *list,
+                       struct disk_request request, struct disk_copy *disk, struct step_why *why)
+{
+	char name[VOLUME_TITLE_MAX + 1];
+	struct volume_row other;
+	if (request.name != NULL ||
+	    !volume_find(view, disk->to.storage, disk->to.volume,
+	                 disk->to.shared ? 0 : list->target, &other, NULL) ||
+	    strcmp(other.tag, disk->from.tag) == 0)
+		return 0;
+	volume_name_choose(view, other.storage, other.name, name);
+	request.storage = other.storage;
+	request.name = name;
+	return choose_target(view, &request, disk, why);
+}
+
 int disks_add(const struct engine_view *view, struct disk_list *list,
               const struct disk_request *request, struct step_why *why)
 {
@@ -348,7 +368,10 @@ int disks_add(const struct engine_view *view, struct disk_list *list,
 		return REFUSE(-ENAMETOOLONG,
 		              "'%s' is too long to be kept under another name: rename it first",
 		              disk.from.path);
+	disk.id = list->move ? disk.id : 0;
 	status = choose_target(view, request, &disk, why);
+	if (status == 0)
+		status = avoid_clash(view, list, *request, &disk, why);
 	if (status < 0)
 		return status;
 	if (list->source == list->target && strcmp(disk.from.path, disk.to.path) == 0)

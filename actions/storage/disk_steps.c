@@ -50,6 +50,17 @@ bool disks_of(const struct step_context *context, struct disk_list *out)
 	return !memo_get(context->memo, "disks", sizes, sizeof sizes) || read_sizes(sizes, out);
 }
 
+uint64_t disks_inherited_id(const struct step_context *context, const struct volume_row *volume)
+{
+	uint32_t count = disks_of(context, &list) ? list.count : 0;
+	for (const struct disk_copy *disk = list.disks; disk < list.disks + count; disk++) {
+		if (strcmp(disk->to.storage, volume->storage) == 0 &&
+		    strcmp(disk->to.volume, volume->name) == 0)
+			return disk->id;
+	}
+	return 0;
+}
+
 struct bytes disks_blob_rest(const struct step_context *context)
 {
 	const struct engine_view *view = context->view;
@@ -319,6 +330,7 @@ static bool volume_rows(CONTEXT, uint32_t index, struct verb_changes *out)
 	    .size = disk_whole_sectors(disk->size_bytes),
 	    .sparse = to->kind == DISK_FILE && !disk_is_reserved(disk),
 	    .operation = context->operation->number,
+	    .disk_id = disk->id,
 	};
 	uint64_t version = 0;
 	memcpy(made.storage, to->storage, sizeof made.storage);

@@ -18,6 +18,8 @@
 
 /* The operation's list, with its tag and what INSPECT found. False: the blob is not here yet. */
 bool disks_of(const struct step_context *context, struct disk_list *out);
+/* The ID that a new volume inherits as a target of this operation, or 0. */
+uint64_t disks_inherited_id(const struct step_context *context, const struct volume_row *volume);
 /* The operation's blob without its list, if it has one. Valid as a row of the view is. */
 struct bytes disks_blob_rest(const struct step_context *context);
 /* After DISKS_CREATE: is that target of a live copy thin, and does it read as zeros? */

@@ -64,6 +64,7 @@ static void made_row(const struct step_context *context, struct volume_row *row)
 {
 	row->operation = context->operation->number;
 	volume_tag(context->operation, row->tag);
+	row->disk_id = 0;
 }
 
 bool volume_created_rows(const struct step_context *context, enum operation_state state, struct verb_changes *out,

@@ -65,6 +65,7 @@ actions_sources += files(
   'ha/vm_since_boot.c',
   'ha/vm_wanted.c',
   'volume_disks.c',
+  'volume_names.c',
   'definition/xml_walk.c',
 )
 weakenable_sources += files(

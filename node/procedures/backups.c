@@ -14,6 +14,7 @@
 #include "node/random_bytes.h"
 #include "node/requests/requests_backups.h"
 #include "proto/records/vm.h"
+#include "proto/text/shell.h"
 #include "proto/text/value.h"
 
 #define REPORT_MS 250
@@ -123,13 +124,14 @@ static int list_backups(struct procedure *p, json_t **out)
 		    (uuid == NULL || strcmp(json_text(backup, "uuid"), uuid) != 0))
 			json_array_remove(backups, i);
 	}
-	json_object_del(*out, "uuid");
 	return code;
 }
 
 int procedure_backup_list(struct procedure *p)
 {
-	return list_backups(p, &p->result);
+	int code = list_backups(p, &p->result);
+	json_object_del(p->result, "uuid");
+	return code;
 }
 
 /* ---- backup restore ---- */
@@ -196,6 +198,40 @@ static int start_restore(struct procedure *p, const json_t *backup)
 	return code;
 }
 
+/* Returns the newest matching backup of each machine, by its UUID. The caller owns it. */
+static json_t *newest_of_each(const struct procedure *p, const json_t *backups,
+                              json_int_t latest_ms)
+{
+	json_t *newest = json_object();
+	for (size_t i = 0; i < json_array_size(backups); i++) {
+		json_t *backup = json_array_get(backups, i);
+		if (json_number(backup, "time_ms") <= latest_ms && matches(p, backup, "label") &&
+		    matches(p, backup, "id") &&
+		    json_object_get(newest, json_text(backup, "uuid")) == NULL)
+			json_object_set(newest, json_text(backup, "uuid"), backup);
+	}
+	return newest;
+}
+
+/* A name means the machine that has it now, or else the only one that had it. */
+static int restore_one_of(struct procedure *p, json_t *newest, const char *present)
+{
+	char command[SHELL_WORD_SIZE + 64];
+	struct step_why why = {"several machines had that name, so choose a backup by its ID"};
+	const char *uuid;
+	json_t *backup;
+	json_object_foreach(newest, uuid, backup)
+	{
+		if (json_object_size(newest) == 1 || strcmp(uuid, present) == 0)
+			return start_restore(p, backup);
+		say(command, sizeof command, "essaim backup restore %s --id %s",
+		    SHELL_WORD(json_text(p->args, "name")), json_text(backup, "id"));
+		step_why_more(&why, command, "the machine %.36s, as of %.32s", uuid,
+		              json_text(backup, "time"));
+	}
+	return procedure_refuse(p, ERROR_FAILED, why.text, "essaim backup list");
+}
+
 static int restore_newest(struct procedure *p, const json_t *listed, json_int_t latest_ms)
 {
 	char why[256];
@@ -209,12 +245,12 @@ static int restore_newest(struct procedure *p, const json_t *listed, json_int_t 
 		         json_text(unreadable, "repository"));
 		return procedure_refuse(p, ERROR_FAILED, why, "essaim backup list");
 	}
-	for (size_t i = 0; i < json_array_size(backups); i++) {
-		const json_t *backup = json_array_get(backups, i);
-		if (json_number(backup, "time_ms") <= latest_ms && matches(p, backup, "label") &&
-		    matches(p, backup, "id"))
-			return start_restore(p, backup);
-	}
+	json_t *newest = newest_of_each(p, backups, latest_ms);
+	bool found = json_object_size(newest) > 0;
+	int code = found ? restore_one_of(p, newest, json_text(listed, "uuid")) : CODE_FAILED;
+	json_decref(newest);
+	if (found)
+		return code;
 	snprintf(why, sizeof why,
 	         json_array_size(backups) == 0
 	             ? "there is no backup under the name '%.100s'"

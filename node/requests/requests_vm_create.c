@@ -8,6 +8,7 @@
 
 #include "actions/engine/verb.h"
 #include "actions/storage/disk_kept.h"
+#include "actions/storage/volume_names.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "node/body_clock.h"
@@ -120,14 +121,24 @@ static bool is_replicated(const struct gossip *g, const char *path)
 	return false;
 }
 
+static const struct engine_view *view_of(const struct client *c)
+{
+	struct now now;
+	body_clock_read(&now);
+	return engine_body_view(c->body->engine, &now);
+}
+
 /* Every kernel for guests has a driver for virtio disks, and a disk moves and fails over with its
  * machine. */
 bool vm_take_seed(struct client *c, const char *storage, const char *name, json_t *devices,
                   json_t *result)
 {
-	char title[PATH_SIZE];
+	char title[PATH_SIZE], place[NAME_MAX_SIZE + 2], volume[VOLUME_TITLE_MAX + 1];
 	json_t *paths = json_array();
-	say(title, sizeof title, "%.*s/%s-seed", (int)strcspn(storage, "/"), storage, name);
+	say(place, sizeof place, "%.*s", (int)strcspn(storage, "/"), storage);
+	say(title, sizeof title, "%s-seed", name);
+	volume_name_choose(view_of(c), place, title, volume);
+	say(title, sizeof title, "%s/%s", place, volume);
 	bool taken = take_stored(c, title, false, paths);
 	const char *path = text(json_array_get(paths, 0));
 	if (taken) {
@@ -145,13 +156,13 @@ bool vm_take_seed(struct client *c, const char *storage, const char *name, json_
 static bool take_disk(struct client *c, const char *name, const char *disk,
                       const struct machine_files *out)
 {
-	char volume[PATH_SIZE], suffix[32] = "";
+	char volume[PATH_SIZE], chosen[VOLUME_TITLE_MAX + 1];
 	const char *at = strchr(disk, '@');
 	if (at == NULL || at == disk || at[1] == '\0' || strchr(disk, '/') != NULL)
 		return USAGE(c, "a disk is SIZE@STORAGE, such as 20G@fast, not '%.60s'", disk);
-	if (json_array_size(out->disks) > 0)
-		say(suffix, sizeof suffix, "-disk%zu", json_array_size(out->disks) + 1);
-	say(volume, sizeof volume, "%s/%s%s", at + 1, name, suffix);
+	volume_name_for_disk(view_of(c), at + 1, name, (uint32_t)json_array_size(out->disks),
+	                     chosen);
+	say(volume, sizeof volume, "%s/%s", at + 1, chosen);
 	json_array_append_new(out->volumes, json_pack("{s:s, s:s%}", "volume", volume, "size", disk,
 	                                              (size_t)(at - disk)));
 	return take_stored(c, volume, false, out->disks);

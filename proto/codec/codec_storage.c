@@ -60,6 +60,7 @@ size_t volume_row_encode(const struct volume_row *in, uint8_t *out, size_t capac
 	wire.tag = put_line(in->tag, VOLUME_TAG_MAX);
 	wire.origin = put_line(in->origin, VOLUME_TITLE_MAX);
 	wire.sparse = in->sparse;
+	wire.disk_id = in->disk_id;
 	wire.operation = in->operation;
 	return part_pack(&wire.base, out, capacity);
 }
@@ -75,6 +76,7 @@ bool volume_row_decode(struct bytes in, struct arena *arena, struct volume_row *
 	out->node = wire->node;
 	out->size = wire->size;
 	out->sparse = wire->sparse != 0;
+	out->disk_id = wire->disk_id;
 	out->operation = wire->operation;
 	return take_line(&wire->storage, NAME_MAX_SIZE, out->storage) &&
 	       take_line(&wire->name, VOLUME_TITLE_MAX, out->name) &&

@@ -30,6 +30,7 @@ struct volume_row {
 	char origin[VOLUME_TITLE_MAX + 1]; /* "", or whose snapshot it is */
 	bool sparse;                       /* a file whose room is not taken beforehand */
 	uint64_t operation;                /* that made it: for people */
+	uint64_t disk_id;                  /* inherited by a move or a restore; 0: it follows from the tag (disk_list.h) */
 };
 
 bool volume_name_legal(const char *name);

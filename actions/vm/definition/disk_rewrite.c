@@ -16,6 +16,7 @@ struct rewriter {
 	const struct disk_change *change; /* of the open <disk> */
 	uint32_t depth;                   /* of open elements, from that <disk> on */
 	uint32_t dropped_at;              /* the depth of the element that is left out, or 0 */
+	size_t start, end;                /* of the last changed <disk> in the input */
 	char *out;
 	size_t size, room;
 };
@@ -133,6 +134,12 @@ static void on_start(void *context, const char *element, const char **attributes
 			r->change = &r->changes->list[i];
 	}
 	r->depth += r->change != NULL;
+	if (r->change != NULL && r->depth == 1) {
+		r->start = (size_t)XML_GetCurrentByteIndex(r->parser);
+		if (r->change->element.size > 0)
+			put_bytes(r, (const char *)r->change->element.data,
+			          (int)r->change->element.size);
+	}
 	if (r->change != NULL && r->dropped_at == 0 &&
 	    (r->change->path == NULL || is(element, "backingStore")))
 		r->dropped_at = r->depth;
@@ -162,30 +169,47 @@ static void on_end(void *context, const char *element)
 	}
 	if (r->dropped_at == r->depth)
 		r->dropped_at = 0;
-	if (r->depth > 0 && --r->depth == 0)
+	if (r->depth > 0 && --r->depth == 0) {
 		r->change = NULL;
+		r->end = (size_t)(XML_GetCurrentByteIndex(r->parser) +
+		                  XML_GetCurrentByteCount(r->parser));
+	}
+}
+
+static bool rewrite(struct bytes xml, struct rewriter *r)
+{
+	if (xml_walk(xml, find_disks, r, NULL) != NULL)
+		return false;
+	for (uint32_t i = 0; i < r->changes->count; i++) {
+		if (r->positions[i] == 0)
+			return false;
+	}
+	r->elements = 0;
+	r->parser = XML_ParserCreate("UTF-8");
+	if (r->parser == NULL)
+		return false;
+	XML_SetUserData(r->parser, r);
+	XML_SetElementHandler(r->parser, on_start, on_end);
+	XML_SetDefaultHandler(r->parser, put_bytes);
+	bool parsed =
+	    XML_Parse(r->parser, (const char *)xml.data, (int)xml.size, XML_TRUE) == XML_STATUS_OK;
+	XML_ParserFree(r->parser);
+	return parsed;
+}
+
+struct bytes disk_element(struct bytes xml, const char *label)
+{
+	struct disk_changes removal = {.count = 1};
+	struct rewriter r = {.changes = &removal};
+	snprintf(removal.list[0].label, sizeof removal.list[0].label, "%s", label);
+	bool found = rewrite(xml, &r);
+	return (struct bytes){xml.data + r.start, found ? r.end - r.start : 0};
 }
 
 size_t disk_rewrite(struct bytes xml, const struct disk_changes *changes, char *out, size_t room)
 {
 	struct rewriter r = {.changes = changes, .out = out, .room = room};
-	if (xml_walk(xml, find_disks, &r, NULL) != NULL)
-		return 0;
-	for (uint32_t i = 0; i < changes->count; i++) {
-		if (r.positions[i] == 0)
-			return 0;
-	}
-	r.elements = 0;
-	r.parser = XML_ParserCreate("UTF-8");
-	if (r.parser == NULL)
-		return 0;
-	XML_SetUserData(r.parser, &r);
-	XML_SetElementHandler(r.parser, on_start, on_end);
-	XML_SetDefaultHandler(r.parser, put_bytes);
-	bool parsed =
-	    XML_Parse(r.parser, (const char *)xml.data, (int)xml.size, XML_TRUE) == XML_STATUS_OK;
-	XML_ParserFree(r.parser);
-	if (!parsed || r.size >= room)
+	if (!rewrite(xml, &r) || r.size >= room)
 		return 0;
 	out[r.size] = '\0';
 	return r.size;

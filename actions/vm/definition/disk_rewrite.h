@@ -10,6 +10,7 @@ struct disk_change {
 	char label[VM_TARGET_MAX + 1]; /* "vda" */
 	const char *path;              /* NULL: the disk is removed */
 	bool block, qcow2;
+	struct bytes element; /* without a path: the <disk> that takes its place, if any */
 };
 
 struct disk_changes {
@@ -28,5 +29,7 @@ bool disk_labels_parse(const char *labels, struct disk_changes *out);
  * is malformed, lacks one of the disks or does not fit.
  */
 size_t disk_rewrite(struct bytes xml, const struct disk_changes *changes, char *out, size_t room);
+/* The text of the <disk> with that label; empty if there is none. */
+struct bytes disk_element(struct bytes xml, const char *label);
 
 #endif

@@ -7,6 +7,7 @@
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/volume_disks.h"
+#include "actions/storage/volume_names.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
@@ -56,13 +57,14 @@ static int name_new_disk(const struct plan_context *context, const struct vm_pla
 	if (at == NULL || at == disk || at[1] == '\0' || strchr(disk, '/') != NULL)
 		return REFUSE(-EINVAL, "a disk is SIZE@STORAGE, such as 20G@fast, not '%.60s'",
 		              disk);
-	int r = -EEXIST;
+	int r = REFUSE(-EEXIST, "no name is free for its disk: essaim volume list");
 	for (unsigned number = 2; r == -EEXIST && number < 1000; number++) {
 		char name[VOLUME_TITLE_MAX + 1];
 		say(name, sizeof name - 8, "%s", place->row->name);
 		volume_name_make_legal(name);
 		say(title, sizeof title, "%.*s/%s-disk%u", NAME_MAX_SIZE + 1, at + 1, name, number);
-		r = find_volume(context, place, title, false, out, why);
+		if (!volume_name_is_taken(context->view, at + 1, strchr(title, '/') + 1))
+			r = find_volume(context, place, title, false, out, why);
 	}
 	return r;
 }

@@ -13,6 +13,7 @@
 #include "actions/drbd/drbd_disks.h"
 #include "actions/programs.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/volume_names.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -58,7 +59,7 @@ static bool find_image(const struct vm_seen *vm, const char *label, struct vm_ne
 
 static int copy_disk(struct cloner *c, const struct written_need *written)
 {
-	char name[VM_NAME_MAX + 16];
+	char name[VOLUME_TITLE_MAX + 1];
 	struct storage_row storage;
 	struct vm_need image;
 	if (!find_image(&c->source, written->need.label, &image) ||
@@ -66,10 +67,6 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 		return REFUSE(c->why, -EINVAL,
 		              "%s is not a disk that can be copied: essaim vm show %s",
 		              written->need.source, SHELL_WORD(c->source.name));
-	if (c->disks.count == 0)
-		say(name, sizeof name, "%s", given(c, "new"));
-	else
-		say(name, sizeof name, "%s-disk%u", given(c, "new"), c->disks.count + 1);
 	struct disk_request request = {.path = image.source,
 	                               .format = written->format,
 	                               .storage = given(c, "storage"),
@@ -77,6 +74,8 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 	if (request.storage == NULL &&
 	    disk_storage_of(c->context->view, c->node.id, image.source, &storage))
 		request.storage = storage.name;
+	volume_name_for_disk(c->context->view, request.storage, given(c, "new"), c->disks.count,
+	                     name);
 	int r = disks_add(c->context->view, &c->disks, &request, c->why);
 	if (r < 0)
 		return r;

@@ -15,13 +15,17 @@
 
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/disk_rewrite.h"
+#include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/migration/migration.h"
+#include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/vm_move_steps.h"
+#include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/vm_activation.h"
 #include "proto/text/shell.h"
 
@@ -33,6 +37,12 @@ enum { NEWER, OLDER };
 static struct disk_list kept, reverse; /* large, and used for the length of one call */
 
 /* ---- the older definition ---- */
+
+/* A restore has added this disk without replacing one. It stays attached. */
+static bool was_added(const struct disk_copy *disk)
+{
+	return strcmp(disk->from.path, NO_SOURCE) == 0;
+}
 
 struct label_search {
 	struct disk_changes changes;
@@ -54,11 +64,14 @@ static void find_labels(void *context, const struct written_need *written)
 
 /*
  * The present definition with the kept disks. 0: it no longer has the disks that replaced them.
- * Once a revert within one host has `begun`, that host may have recorded the kept disks itself.
+ * `memo` is NULL until the revert has begun. Within one host, that host may have recorded the kept
+ * disks itself.
  */
-static size_t older_definition(const struct vm_row *row, bool begun, char *out, size_t room)
+static size_t older_definition(const struct vm_row *row, const char *memo, char *out, size_t room)
 {
-	struct label_search s = {.begun = begun};
+	char labels[DISK_LABELS_SIZE];
+	struct disk_changes detached = {0};
+	struct label_search s = {.begun = memo != NULL};
 	struct disk_changes *changes = &s.changes;
 	for (; changes->count < kept.count && changes->count < VM_DISKS_MAX; changes->count++) {
 		const struct disk_end *older = &kept.disks[changes->count].from;
@@ -66,6 +79,16 @@ static size_t older_definition(const struct vm_row *row, bool begun, char *out, 
 		    .path = older->path, .block = older->kind != DISK_FILE, .qcow2 = older->qcow2};
 	}
 	vm_needs_walk(row->definition, find_labels, &s);
+	uint32_t count = 0;
+	for (uint32_t i = 0; i < changes->count; i++) {
+		if (!was_added(&kept.disks[i]))
+			changes->list[count++] = changes->list[i];
+	}
+	if (memo != NULL && memo_get(memo, "detach", labels, sizeof labels))
+		disk_labels_parse(labels, &detached);
+	for (uint32_t i = 0; i < detached.count && count < VM_DISKS_MAX; i++)
+		changes->list[count++] = detached.list[i];
+	changes->count = count;
 	return disk_rewrite(row->definition, changes, out, room);
 }
 
@@ -103,8 +126,8 @@ static int check_disks(const struct engine_view *view, const struct vm_row *row,
 	for (const struct disk_copy *disk = kept.disks; disk < kept.disks + kept.count; disk++) {
 		const struct disk_end *older = &disk->from;
 		uint32_t index = (uint32_t)(disk - kept.disks);
-		if (kept_under_own_name(&kept, index) &&
-		    kept_volume_find(view, &kept, index, &volume))
+		if (was_added(disk) || (kept_under_own_name(&kept, index) &&
+		                        kept_volume_find(view, &kept, index, &volume)))
 			continue;
 		if (older->kind == DISK_DEVICE)
 			return REFUSE(
@@ -122,12 +145,46 @@ static int check_disks(const struct engine_view *view, const struct vm_row *row,
 			    "another volume has taken the name '%s/%s': essaim help volume rename",
 			    older->storage, older->volume);
 	}
-	if (older_definition(row, false, definition, sizeof definition) == 0)
+	if (older_definition(row, NULL, definition, sizeof definition) == 0)
 		return REFUSE(
 		    "its disks have changed since operation %llu kept the old ones: essaim vm "
 		    "show %s",
 		    (unsigned long long)kept_operation(&kept), SHELL_WORD(row->name));
 	return 0;
+}
+
+/* On the older host, the path of any other local disk is missing or another disk's. */
+static int check_other_disks(const struct engine_view *view, const struct vm_place *place,
+                             struct operation_plan *out, struct step_why *why)
+{
+	char labels[DISK_LABELS_SIZE] = ",", text[VM_PATH_MAX + 64];
+	const struct vm_row *row = place->row;
+	struct vm_seen vm;
+	struct vm_need need;
+	struct label_search reverted = {.changes.count =
+	                                    kept.count < VM_DISKS_MAX ? kept.count : VM_DISKS_MAX};
+	vm_needs_walk(row->definition, find_labels, &reverted);
+	vm_described(view, row, &vm);
+	if (vm.digest != vm_digest(row->definition))
+		vm_needs_written(row->definition, &vm.needs);
+	for (uint32_t cursor = 0;
+	     row->node != kept.source && vm_needs_next(&vm.needs, &cursor, &need);) {
+		bool follows = !migration_is_top_image(&need) || need_is_shared(view, &need);
+		for (uint32_t i = 0; i < reverted.changes.count; i++)
+			follows =
+			    follows || (!was_added(&kept.disks[i]) &&
+			                strcmp(reverted.changes.list[i].label, need.label) == 0);
+		if (follows)
+			continue;
+		if (place->leaves == LEAVE_ASKED)
+			return REFUSE("its disk %s was attached later, and is only on its present "
+			              "host: essaim vm detach %s %s",
+			              need.source, SHELL_WORD(row->name), need.label);
+		say(labels + strlen(labels), sizeof labels - strlen(labels), "%s,", need.label);
+		say(text, sizeof text, "detach %s, which only the dead host has", need.source);
+		say_more(out->told, sizeof out->told, text);
+	}
+	return memo_set(out->memo, "detach", labels) ? 0 : REFUSE("it has too many disks");
 }
 
 static int choose_place(const struct plan_context *context, struct vm_place *place,
@@ -169,7 +226,8 @@ static void reverse_list(const struct engine_view *view, const struct vm_place *
 	memcpy(reverse.owner, kept.owner, sizeof reverse.owner);
 	for (uint32_t i = 0; i < kept.count; i++) {
 		reverse.disks[i] = kept.disks[i];
-		reverse.disks[i].from = kept.disks[i].to;
+		reverse.disks[i].from =
+		    was_added(&kept.disks[i]) ? kept.disks[i].from : kept.disks[i].to;
 		reverse.disks[i].to = kept.disks[i].from;
 		if (!kept.reverts)
 			disk_tag(&kept, i, reverse.disks[i].from.tag);
@@ -218,6 +276,11 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 		return r;
 	reverse_list(context->view, &place);
 	describe_plan(context, &place, out);
+	r = check_other_disks(context->view, &place, out, why);
+	if (r == 0 && reverse.move)
+		r = sources_may_go(context, &reverse, why);
+	if (r < 0)
+		return r;
 	size_t size = disk_list_encode(&reverse, (char *)out->blob, DISK_LIST_TEXT_MAX);
 	if (size == 0 || !memo_set(out->memo, "kept", kept.tag) || !kept_lock(&kept, &out->locks) ||
 	    !disks_lock_groups(&reverse, true, &out->locks) ||
@@ -316,7 +379,8 @@ static BUILD(define_older)
 	const struct vm_row *row = vm_row_now(context, NULL, why);
 	if (row == NULL || !find_kept(context, why) || !vm_ask_driver(context, "define", out))
 		return false;
-	out->input_size = (uint32_t)older_definition(row, true, out->input, sizeof out->input);
+	out->input_size =
+	    (uint32_t)older_definition(row, context->memo, out->input, sizeof out->input);
 	verdict_why(why, STEP_FAILED, "its disks were changed meanwhile");
 	return out->input_size > 0;
 }
@@ -369,7 +433,8 @@ static void describe_outcome(const struct vm_row *row, struct step_why *why)
 		say(text, sizeof text,
 		    "the newer disk %s was not changed, and is not listed as kept",
 		    reverse.disks[i].from.path);
-		say_more(why->text, sizeof why->text, text);
+		if (!was_added(&reverse.disks[i]))
+			say_more(why->text, sizeof why->text, text);
 	}
 }
 
@@ -389,7 +454,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	struct vm_row *row = vm_row_now(context, &version, why);
 	if (row == NULL || !find_kept(context, why) || !disks_of(context, &reverse))
 		return false;
-	size_t size = older_definition(row, true, definition, sizeof definition);
+	size_t size = older_definition(row, context->memo, definition, sizeof definition);
 	row->definition = (struct bytes){(const uint8_t *)definition, size};
 	row->node = kept.source;
 	row->home = 0;

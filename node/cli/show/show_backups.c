@@ -49,6 +49,21 @@ static void warn_of_unreadable(const json_t *rows)
 	}
 }
 
+/* Machines of one name are told apart by the end of their UUIDs. */
+static void name_machine(const json_t *rows, const json_t *row, char *out, size_t size)
+{
+	const char *name = json_text(row, "name"), *uuid = json_text(row, "uuid");
+	snprintf(out, size, "%s", name);
+	for (size_t i = 0; strlen(uuid) > 8 && i < json_array_size(rows); i++) {
+		const json_t *other = json_array_get(rows, i);
+		if (strcmp(json_text(other, "name"), name) == 0 &&
+		    strcmp(json_text(other, "uuid"), uuid) != 0) {
+			snprintf(out, size, "%s (%s)", name, uuid + strlen(uuid) - 8);
+			return;
+		}
+	}
+}
+
 void show_backups(const struct invocation *in, const json_t *result)
 {
 	static const struct column columns[] = {
@@ -66,7 +81,8 @@ void show_backups(const struct invocation *in, const json_t *result)
 	struct libscols_table *table = table_begin(columns);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
-		char when[32] = "?", size[HUMAN_SIZE], without[128] = "";
+		char when[32] = "?", size[HUMAN_SIZE], without[128] = "", machine[128];
+		name_machine(rows, row, machine, sizeof machine);
 		const json_t *excluded = json_member(row, "excluded");
 		time_t seconds = json_number(row, "time_ms") / 1000;
 		struct tm date;
@@ -77,8 +93,8 @@ void show_backups(const struct invocation *in, const json_t *result)
 			         "%s%s", j > 0 ? "," : "",
 			         json_string_value(json_array_get(excluded, j)));
 		human_size(json_number(row, "size"), size);
-		table_row(table, (const char *const[]){json_text(row, "id"), json_text(row, "name"),
-		                                       when, size, json_text(row, "repository"),
+		table_row(table, (const char *const[]){json_text(row, "id"), machine, when, size,
+		                                       json_text(row, "repository"),
 		                                       json_text(row, "label"), without});
 	}
 	table_end(table);

@@ -34,13 +34,14 @@ void save_begin(struct saver *s, const char *name, const char *definition)
 		json_object_set_new(s->manifest, "doubtful", json_true());
 }
 
-static const char *storage_of(const struct saver *s, const char *path)
+static const struct disk_copy *planned_disk(const struct saver *s, const char *path)
 {
+	static const struct disk_copy unknown;
 	for (uint32_t i = 0; i < s->list->count; i++) {
 		if (disk_hash(s->list->disks[i].from.path, 0) == disk_hash(path, 0))
-			return s->list->disks[i].from.storage;
+			return &s->list->disks[i];
 	}
-	return "";
+	return &unknown;
 }
 
 struct source *save_add_disk(struct saver *s, const char *target, const char *path)
@@ -49,7 +50,9 @@ struct source *save_add_disk(struct saver *s, const char *target, const char *pa
 		fail("a backup holds at most %d disks, with targets of at most %d characters",
 		     VM_DISKS_MAX, VM_TARGET_MAX);
 	struct source *source = &s->sources[s->count++];
-	json_t *disk = json_pack("{s:s, s:s}", "target", target, "storage", storage_of(s, path));
+	const struct disk_copy *planned = planned_disk(s, path);
+	json_t *disk = json_pack("{s:s, s:s, s:I}", "target", target, "storage",
+	                         planned->from.storage, "id", (json_int_t)planned->id);
 	json_array_append_new(s->disks, disk);
 	say(source->path, sizeof source->path, "%s", path);
 	source->target = backup_text(disk, "target");

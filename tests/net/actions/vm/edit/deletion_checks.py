@@ -33,7 +33,7 @@ def every_way_in(clusters: list[Any]) -> None:
     devices = "".join(disk(f"{alias}/{path.name}", f"vd{letter}") for path, letter in zip(files, "abcd"))
     s.h[2].virsh("define", machine(s.h, "stranger", devices))
 
-    for words in ("volume remove vms/data --yes", "volume rename vms/data other", "vm delete web --confirm web",
+    for words in ("volume remove vms/data", "volume rename vms/data other", "vm delete web --confirm web",
                   "volume migrate vms/data --storage local --to n1", "vm migrate web --storage local",
                   "volume confirm gone", "vm confirm moved"):
         refused(s, *words.split(), says=IN_USE)
