@@ -37,6 +37,16 @@ static int check_options(const struct plan_context *context, struct step_why *wh
 	return 0;
 }
 
+int backup_validate_run(const struct plan_context *context, struct step_why *why)
+{
+	struct repository repository;
+	int r = check_options(context, why);
+	return r != 0
+	           ? r
+	           : repository_find(context->view, arguments_get(context->arguments, "repository"),
+	                             &repository, why);
+}
+
 static int list_disks(const struct plan_context *context, const struct vm_seen *vm,
                       struct step_why *why)
 {

@@ -19,6 +19,7 @@ JUDGE(backup_reported);
 
 int backup_plan_run(const struct plan_context *context, struct operation_plan *out,
                     struct step_why *why);
+int backup_validate_run(const struct plan_context *context, struct step_why *why);
 bool backup_is_of_container(const struct plan_context *context);
 
 #define BACKUP_LONG_STEP(title, ...)                                                               \

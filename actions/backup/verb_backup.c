@@ -254,7 +254,7 @@ static bool rows_run(CONTEXT, enum operation_state state, struct verb_changes *o
 }
 
 static const struct verb_argument run_arguments[] = {
-    {"name", ARGUMENT_TEXT, false, "the machine"},
+    {"name", ARGUMENT_GUEST, false, "the machine"},
     {"tag", ARGUMENT_TEXT, false, "all machines with this tag"},
     {"repository", ARGUMENT_TEXT, false, "where to; default: the only one"},
     {"label", ARGUMENT_TEXT, false, "a name for this backup"},
@@ -271,6 +271,6 @@ static const struct verb_argument run_arguments[] = {
 	LIST(argument, run_arguments), LIST(step, table), .deadline = DISKS_DEADLINE,              \
 	.plan = backup_plan_run, .rows = rows_run, .silence = backup_silence
 
-const struct verb verb_backup_run = {RUN(run_steps)};
+const struct verb verb_backup_run = {RUN(run_steps), .validate = backup_validate_run};
 const struct verb verb_backup_container = {RUN(container_steps), .variant = "container",
                                            .applies = backup_is_of_container};

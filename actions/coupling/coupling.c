@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "proto/text/text.h"
+#include "actions/vm/job_names.h"
 
 /* ---- life ---- */
 
@@ -18,6 +19,7 @@ struct coupling *coupling_init(void *memory, const struct coupling_settings *set
 	c->settings.engine.view = &c->view;
 	c->settings.engine.journal_lost = rollback_journal_lost;
 	c->settings.engine.seized_at = rollback_seized_at;
+	c->settings.engine.bind_job = job_bind_names;
 	c->gossip = settings->gossip;
 	c->arena = (struct arena){c->arena_bytes, sizeof c->arena_bytes, 0};
 	c->view_arena = (struct arena){c->view_bytes, sizeof c->view_bytes, 0};

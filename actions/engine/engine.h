@@ -65,6 +65,8 @@ struct engine_settings {
 	bool (*journal_lost)(void *context, uint64_t operation);
 	/* The index of the last seizure that removed members, or 0. Later changes of older rows may be lost. */
 	uint64_t (*seized_at)(void *context);
+	/* Binds a job's names to IDs, or brings them up to date (actions/vm/job_names.h). NULL: names stay as they are. */
+	int (*bind_job)(const struct engine_view *view, const struct verb *verb, struct job_row *job, struct step_why *why);
 };
 
 size_t engine_size(const struct engine_settings *settings);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "actions/engine/engine_inside.h"
+#include "proto/records/vm.h"
 
 static int by_number(const void *a, const void *b)
 {
@@ -98,6 +99,19 @@ const struct audit_row *audit_read(struct engine *e, uint64_t number)
 	return row.audit;
 }
 
+void operation_guests(const struct operation_row *row, char out[AUDIT_GUESTS_MAX + 1])
+{
+	static const char *const keys[] = {"uuid", "guest", "source"};
+	char text[VM_UUID_TEXT];
+	struct vm_uuid uuid;
+	out[0] = '\0';
+	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+		if (memo_get(row->memo, keys[i], text, sizeof text) && vm_uuid_parse(text, &uuid) &&
+		    !vm_uuid_equal(&uuid, &(struct vm_uuid){0}) && strstr(out, text) == NULL)
+			say(out + strlen(out), AUDIT_GUESTS_MAX + 1 - strlen(out), "%s%s", out[0] != '\0' ? "," : "", text);
+	}
+}
+
 struct audit_row audit_of(const struct operation_row *row)
 {
 	struct audit_row audit = {
@@ -113,5 +127,6 @@ struct audit_row audit_of(const struct operation_row *row)
 	memcpy(audit.verb, row->verb, sizeof(audit.verb));
 	memcpy(audit.subject, row->subject, sizeof(audit.subject));
 	memcpy(audit.who, row->who, sizeof(audit.who));
+	operation_guests(row, audit.guests);
 	return audit;
 }

@@ -93,6 +93,8 @@ struct watcher {
 struct job {
 	bool used;
 	uint64_t version, proposal;
+	uint64_t renaming;   /* the last proposal that only updated its names */
+	uint64_t names_seen; /* names_changed when its row was last found up to date */
 	instant propose_at;
 	struct job_row row;
 };
@@ -190,6 +192,7 @@ struct engine {
 	uint64_t epoch;       /* of this node's mastership, or the highest its ledger knows */
 	uint64_t epoch_heard; /* highest of all */
 	uint64_t runs, questions;
+	uint64_t names_changed; /* counts the changes of jobs, guests and volumes */
 	uint32_t check_count;
 	struct check *checks;
 	struct check_memory *check_memory;
@@ -304,6 +307,7 @@ void check_keep_request(struct engine *e, const struct engine_request *request);
 bool check_repeated(struct engine *e, const struct engine_request *request);
 void checks_locks_taken(struct engine *e, struct slot *slot);
 void checks_answered(struct engine *e, uint64_t number, bool failed, struct bytes text);
+enum refusal_cause cause_of_error(int error);
 void checks_turn(struct engine *e);
 void checks_not_master(struct engine *e);
 

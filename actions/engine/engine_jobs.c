@@ -78,15 +78,55 @@ static void propose_refused(struct engine *e, struct job *job, const struct engi
 	output_trace(e, ENGINE_RULE_JOB_REFUSED, audit.number, 0, (int64_t)row.run, row.name);
 }
 
-/* A manual run takes the ID of its request, so that any master recognises a resend. NULL: it is scheduled. */
-static enum engine_result run(struct engine *e, struct job *job, const struct request_id *manual,
+/* Below IDENTITY_LEVEL the names must exist too, but an older master would drop their IDs. */
+static int bind_names(struct engine *e, struct job_row *row, struct step_why *why)
+{
+	const struct verb *verb = verb_find(e->settings.verbs, row->noun, row->verb);
+	int status = verb && e->settings.bind_job ? e->settings.bind_job(e->settings.view, verb, row, why) : 0;
+	if (view_level(e->settings.view) < IDENTITY_LEVEL)
+		row->id_count = 0;
+	return status;
+}
+
+/* Gives the jobs of an earlier release their IDs, and follows renamed guests. */
+static void update_names(struct engine *e, struct job *job)
+{
+	struct registry_transaction t;
+	struct step_why ignored;
+	if (job->proposal || job->names_seen == e->names_changed || job->propose_at > e->now.boot ||
+	    view_level(e->settings.view) < IDENTITY_LEVEL)
+		return;
+	struct job_row row = job->row;
+	bind_names(e, &row, &ignored);
+	if (row.id_count == job->row.id_count && !memcmp(row.ids, job->row.ids, sizeof row.ids) &&
+	    !memcmp(row.arguments.text, job->row.arguments.text, row.arguments.size)) {
+		job->names_seen = e->names_changed;
+		return;
+	}
+	struct proposal *p = proposal_begin(e, PROPOSE_JOB, &t);
+	if (!p)
+		return;
+	p->job = (uint32_t)(job - e->jobs);
+	change_job(e, &t, &row, job->version);
+	proposal_send(e, p, &t);
+	job->proposal = job->renaming = p->number;
+}
+
+/* A manual run takes the ID and the caller of its request, so that any master recognises a resend. NULL: it is scheduled. */
+static enum engine_result run(struct engine *e, struct job *job, const struct engine_request *manual,
                               struct step_why *why)
 {
 	struct engine_request request;
+	struct job_row bound = job->row;
+	int status = bind_names(e, &bound, why);
 	request_of(e, job, &request);
-	if (manual)
-		request.id = *manual;
-	enum engine_result result = operation_begin(e, &request, job, why);
+	request.arguments = bound.arguments;
+	if (manual) {
+		request.id = manual->id;
+		request.patience = manual->patience;
+		memcpy(request.who, manual->who, sizeof(request.who));
+	}
+	enum engine_result result = status == 0 ? operation_begin(e, &request, job, why) : ENGINE_REFUSED;
 	if (result == ENGINE_STARTED) {
 		output_trace(e, ENGINE_RULE_JOB_DUE, 0, 0, (int64_t)(job->row.run + 1),
 		             job->row.name);
@@ -123,6 +163,8 @@ void jobs_turn(struct engine *e)
 	for (uint32_t i = 0; i < e->settings.jobs_max; i++) {
 		struct job *job = &e->jobs[i];
 		struct step_why why;
+		if (job->used)
+			update_names(e, job);
 		if (!job->used || job->proposal || !job->row.due_wall || still_open(e, job))
 			continue;
 		duration left = job->row.due_wall - e->now.wall;
@@ -135,6 +177,30 @@ void jobs_turn(struct engine *e)
 }
 
 /* ---- asked by people ---- */
+
+static struct job_row job_of(const struct engine_request *request)
+{
+	struct job_row row = {.every = request->every, .from = request->from, .arguments = request->arguments};
+	memcpy(row.name, request->job, sizeof(row.name));
+	memcpy(row.noun, request->noun, sizeof(row.noun));
+	memcpy(row.verb, request->verb, sizeof(row.verb));
+	memcpy(row.who, request->who, sizeof(row.who));
+	return row;
+}
+
+/* The present state of a guest does not count, because it may differ when the job runs. */
+static bool can_run(struct engine *e, const struct engine_request *request, const struct verb *verb, struct step_why *why)
+{
+	const struct plan_context context = {.view = e->settings.view, .arguments = &request->arguments};
+	struct job_row row = job_of(request);
+	int status = verb_arguments_check(verb, context.view, context.arguments, why);
+	if (status == 0)
+		status = bind_names(e, &row, why);
+	if (status == 0 && verb->validate)
+		status = verb->validate(&context, why);
+	e->cause = cause_of_error(status);
+	return status == 0;
+}
 
 static bool fit(struct engine *e, const struct engine_request *request, struct step_why *why)
 {
@@ -155,7 +221,7 @@ static bool fit(struct engine *e, const struct engine_request *request, struct s
 	else if (request->blob.size)
 		verdict_why(why, STEP_FAILED, "a job cannot include a file");
 	else
-		return verb_arguments_check(verb, e->settings.view, &request->arguments, why) == 0;
+		return can_run(e, request, verb, why);
 	return false;
 }
 
@@ -183,15 +249,11 @@ static void job_add(struct engine *e, const struct engine_request *request, stru
                     struct registry_transaction *t)
 {
 	struct audit_row audit = audit_for(e, request, "add");
-	struct job_row row = {.number = audit.number,
-	                      .every = request->every,
-	                      .from = request->from,
-	                      .arguments = request->arguments};
+	struct job_row row = job_of(request);
+	struct step_why ignored;
+	row.number = audit.number;
 	row.due_wall = request->first_wall ? request->first_wall : e->now.wall + request->every;
-	memcpy(row.name, request->job, sizeof(row.name));
-	memcpy(row.noun, request->noun, sizeof(row.noun));
-	memcpy(row.verb, request->verb, sizeof(row.verb));
-	memcpy(row.who, request->who, sizeof(row.who));
+	bind_names(e, &row, &ignored);
 	p->audit = audit.number;
 	change_audit(e, t, &audit, true);
 	change_job(e, t, &row, REGISTRY_ABSENT);
@@ -246,7 +308,7 @@ static void job_run(struct engine *e, const struct engine_request *request, stru
 		answer_now(e, &request->id, ENGINE_LOCKED, NULL, why.text);
 		return;
 	}
-	enum engine_result result = run(e, job, &request->id, &why);
+	enum engine_result result = run(e, job, request, &why);
 	struct slot *slot = slot_by_id(e, &request->id);
 	if (slot)
 		watcher_add(e, &request->id, slot->row.number, request->detach, false);
@@ -260,8 +322,10 @@ void job_request(struct engine *e, const struct engine_request *request)
 {
 	struct step_why why;
 	struct job *job = job_by_name(e, request->job);
+	if (job && job->proposal && job->proposal == job->renaming)
+		return; /* Its sender repeats it. */
 	if (request->ask == ASK_JOB_ADD && !fit(e, request, &why)) {
-		e->cause = job ? CAUSE_EXISTS : CAUSE_OTHER;
+		e->cause = job ? CAUSE_EXISTS : e->cause;
 		answer_now(e, &request->id, ENGINE_REFUSED, NULL, why.text);
 	} else if (request->ask == ASK_JOB_ADD && jobs_count(e) >= e->settings.jobs_max) {
 		answer_now(e, &request->id, ENGINE_REFUSED, NULL,

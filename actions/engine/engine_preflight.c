@@ -60,7 +60,7 @@ static uint64_t send_question(void *context, const struct host_question *questio
 	return effect->ask.number;
 }
 
-static enum refusal_cause cause_of(int error)
+enum refusal_cause cause_of_error(int error)
 {
 	switch (-error) {
 	case ENOENT:
@@ -108,7 +108,7 @@ static enum engine_result judge(struct engine *e, struct preflight *p,
 	int status = preflight_plan(p, call, why);
 	if (p->planned && !targets_answer(e, verb, why))
 		status = -EHOSTUNREACH;
-	e->cause = cause_of(status);
+	e->cause = cause_of_error(status);
 	if (status != 0 && status != -EINPROGRESS)
 		return ENGINE_REFUSED;
 	const char *name = NULL;

@@ -156,6 +156,7 @@ void rows_input(struct engine *e, const struct engine_input *input)
 {
 	const struct registry_row *row = &input->row.row;
 	bool deleted = input->row.deleted;
+	e->names_changed += row->kind == REGISTRY_JOB || row->kind == REGISTRY_MACHINE || row->kind == REGISTRY_VOLUME;
 	switch (row->kind) {
 	case REGISTRY_OPERATION:
 		if (deleted)

@@ -187,6 +187,8 @@ static bool of_kind(const struct verb_argument *argument, const struct engine_vi
 	uint64_t size;
 	switch (argument->kind) {
 	case ARGUMENT_TEXT:
+	case ARGUMENT_GUEST:
+	case ARGUMENT_VOLUME:
 		return true;
 	case ARGUMENT_FLAG:
 		if (!*value || !strcmp(value, "yes"))
@@ -220,7 +222,7 @@ static bool of_kind(const struct verb_argument *argument, const struct engine_vi
 	return false;
 }
 
-static const struct verb_argument *argument_find(const struct verb *verb, const char *name)
+const struct verb_argument *verb_argument_find(const struct verb *verb, const char *name)
 {
 	for (uint32_t i = 0; i < verb->argument_count; i++) {
 		if (!strcmp(verb->arguments[i].name, name))
@@ -235,7 +237,7 @@ int verb_arguments_check(const struct verb *verb, const struct engine_view *view
 	char name[NAME_MAX_SIZE + 1];
 	const char *value;
 	for (uint32_t cursor = 0; arguments_next(arguments, &cursor, name, &value);) {
-		const struct verb_argument *argument = argument_find(verb, name);
+		const struct verb_argument *argument = verb_argument_find(verb, name);
 		if (!argument) {
 			verdict_why(why, STEP_FAILED, "'%s %s' has no argument '%s'", verb->noun,
 			            verb->verb, name);

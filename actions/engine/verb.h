@@ -234,6 +234,8 @@ enum argument_kind {
 	ARGUMENT_SIZE,
 	ARGUMENT_DURATION,
 	ARGUMENT_FLAG,
+	ARGUMENT_GUEST,  /* the name of one that exists; a job is bound to its ID */
+	ARGUMENT_VOLUME, /* likewise */
 };
 
 struct verb_argument {
@@ -296,6 +298,8 @@ struct verb {
 	const struct verb_step *steps;
 	uint32_t step_count; /* 0: nothing is run anywhere; plan and rows are one transaction */
 	duration deadline;   /* of the whole; 0: one hour */
+	/* When a job is added: refuses arguments with which no run could succeed. NULL: their kinds say it all. */
+	int (*validate)(const struct plan_context *context, struct step_why *why);
 	/* Before the plan: asks the hosts (preflight.h), and may add arguments. 0, -EINPROGRESS, or refused. Variants share it. */
 	int (*preflight)(const struct plan_context *context, struct step_why *why);
 	bool destroys; /* It deletes data for good. After a wait in the queue, or under a new master, the hosts are asked again. */
@@ -379,6 +383,11 @@ const char *size_say(uint64_t bytes, bool up, char out[SIZE_SAID]);
 
 /* "20G", "512MiB", "1048576B": of 1024, with a unit; bare numbers, and MB of who knows what, are refused. False: none. */
 bool verb_size(const char *text, uint64_t *out_bytes);
+
+/* NULL: it has none of that name. */
+const struct verb_argument *verb_argument_find(const struct verb *verb, const char *name);
+/* The UUIDs of the guests that it concerns, with commas. A plan notes them in the memo as `uuid`, `guest` or `source`. */
+void operation_guests(const struct operation_row *row, char out[AUDIT_GUESTS_MAX + 1]);
 
 /* Are these the verb's arguments: known, required ones there, each of its kind? 0 or -EINVAL. */
 int verb_arguments_check(const struct verb *verb, const struct engine_view *view,

@@ -355,11 +355,11 @@ static const struct verb_step forget_steps[] = {
 
 /* ---- the verbs ---- */
 
-#define VOLUME {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME"}
+#define VOLUME {"volume", ARGUMENT_VOLUME, true, "STORAGE/NAME"}
 #define NODE {"node", ARGUMENT_NODE, false, "whose; else the only one that has it"}
 
 static const struct verb_argument create_arguments[] = {
-	VOLUME, {"size", ARGUMENT_SIZE, true, "20G, 512M, or bytes as 1048576B"}, NODE,
+	{"volume", ARGUMENT_TEXT, true, "STORAGE/NAME"}, {"size", ARGUMENT_SIZE, true, "20G, 512M, or bytes as 1048576B"}, NODE,
 	{"inactive", ARGUMENT_FLAG, false, "LVM: do not activate it; its old contents stay"},
 	{"sparse", ARGUMENT_FLAG, false, "files: take room only when it is written to"},
 };

@@ -142,7 +142,7 @@ static const struct verb_step migrate_steps[] = {COPY_STEPS, DISKS_KEEP(SOURCE),
                                                  DISKS_RELEASE(TARGET)};
 
 static const struct verb_argument arguments[] = {
-    {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME"},
+    {"volume", ARGUMENT_VOLUME, true, "STORAGE/NAME"},
     {"new", ARGUMENT_TEXT, false, "the new NAME or STORAGE/NAME"},
     {"node", ARGUMENT_NODE, false, "the source node, if several have such a volume"},
     {"to", ARGUMENT_NODE, false, "the target node"},

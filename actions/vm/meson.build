@@ -3,6 +3,7 @@ actions_sources += files(
   'definition/disk_rewrite.c',
   'disk_release.c',
   'driver.c',
+  'job_names.c',
   'edit/verb_vm_attach.c',
   'edit/verb_vm_clone.c',
   'edit/verb_vm_delete.c',

@@ -179,7 +179,7 @@ static const struct verb_argument define_arguments[] = {
 	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
 };
 static const struct verb_argument power_arguments[] = {VM_MANY_ARGUMENTS};
-static const struct verb_argument name_arguments[] = {{"name", ARGUMENT_TEXT, true, "the machine"}};
+static const struct verb_argument name_arguments[] = {{"name", ARGUMENT_GUEST, true, "the machine"}};
 
 #define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
 #define VERB(word, what, ...) \

@@ -13,8 +13,8 @@
 
 /* They replace the required argument "name". */
 #define VM_MANY_ARGUMENTS                                                                          \
-	{"name", ARGUMENT_TEXT, false, "the machine"},                                             \
-	    {"more", ARGUMENT_TEXT, false, "another machine; can be repeated"},                    \
+	{"name", ARGUMENT_GUEST, false, "the machine"},                                            \
+	    {"more", ARGUMENT_GUEST, false, "another machine; can be repeated"},                   \
 	{                                                                                          \
 		"tag", ARGUMENT_TEXT, false, "all machines with this tag"                          \
 	}

@@ -122,13 +122,13 @@ static const struct verb_step arm_steps[] = {{.name = "check that its host guard
 /* ---- the verbs ---- */
 
 static const struct verb_argument rename_arguments[] = {
-	{"name", ARGUMENT_TEXT, true, "the machine"}, {"new", ARGUMENT_TEXT, true, "its new name"},
+	{"name", ARGUMENT_GUEST, true, "the machine"}, {"new", ARGUMENT_TEXT, true, "its new name"},
 };
 
 #define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]
 
 static const struct verb_argument arm_arguments[] = {
-	{"name", ARGUMENT_TEXT, true, "the machine"}, {"arriving", ARGUMENT_FLAG, false, "it is being started on a host that cannot guard it"},
+	{"name", ARGUMENT_GUEST, true, "the machine"}, {"arriving", ARGUMENT_FLAG, false, "it is being started on a host that cannot guard it"},
 };
 const struct verb verb_vm_arm = {
 	.noun = "vm", .verb = "arm", .help = "commit that a machine's host stops it without a permit",

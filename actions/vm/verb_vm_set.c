@@ -298,7 +298,7 @@ static bool rows_keep(CONTEXT, enum operation_state state, struct verb_changes *
 /* ---- the verbs ---- */
 
 static const struct verb_argument set_arguments[] = {
-	{"name", ARGUMENT_TEXT, true, "the machine"},
+	{"name", ARGUMENT_GUEST, true, "the machine"},
 	{"memory", ARGUMENT_SIZE, false, "what it has from its next start on: 2G"},
 	{"cpus", ARGUMENT_TEXT, false, "how many processors, from then on"},
 	{"iso", ARGUMENT_TEXT, false, "what is in its CD drives, or none"},
@@ -318,7 +318,7 @@ const struct verb verb_vm_set = {
 	LIST(argument, set_arguments), LIST(step, set_steps), .plan = plan_set, .rows = rows_set, .silence = vm_silence,
 };
 
-static const struct verb_argument keep_arguments[] = {{"name", ARGUMENT_TEXT, true, "the machine"}};
+static const struct verb_argument keep_arguments[] = {{"name", ARGUMENT_GUEST, true, "the machine"}};
 const struct verb verb_vm_keep = {
 	.noun = "vm", .verb = "keep", .help = "keep a machine's definition as its libvirt has it now",
 	LIST(argument, keep_arguments), LIST(step, keep_steps), .plan = plan_keep, .rows = rows_keep, .silence = vm_silence,

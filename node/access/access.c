@@ -138,8 +138,7 @@ bool access_may_ask(struct client *client, const struct command_row *command, co
 		return true;
 	const char *option = command_admin_option(command, args);
 	if (option != NULL) {
-		error_set(&why, 0, "--%s overrides a safety check, so it needs the role admin",
-		          option);
+		error_set(&why, 0, "--%s needs the role admin", option);
 		return deny(client, command, why.text);
 	}
 	return command->role < ACCESS_OPERATOR || scope_allows(client, command, args, &why) ||

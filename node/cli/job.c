@@ -34,32 +34,20 @@ static const struct command_row *resolve(const json_t *words, struct failure *f)
 	const char *verb = json_string_value(json_array_get(words, 1));
 	const struct command_row *command =
 		noun != NULL && verb != NULL ? command_find(noun, verb) : NULL;
-	if (command != NULL && command->operation)
+	char reason[200];
+	if (command_can_be_job(command, NULL, reason, sizeof reason))
 		return command;
-	cannot_be_job(f, noun, verb,
-		      command != NULL && command->has_procedure && command->writes
-			      ? "it needs answers from the hosts before its operation can be planned"
-			      : "it does not start an operation");
+	cannot_be_job(f, noun, verb, reason);
 	return NULL;
 }
 
-/* The master starts a run from the stored arguments alone, without a client or a procedure. */
+/* The daemon checks this too, but the command must not begin its own work first. */
 static int check_arguments(const struct invocation *in, struct failure *f)
 {
-	const struct command_row *command = in->command;
-	const char *key = command->has_procedure ? operation_procedure_key(in->args) : NULL;
-	/* These have a route of their own in the API, but the operation takes them. */
-	bool selects_several = json_member(in->args, "more") != NULL || json_member(in->args, "tag") != NULL;
-	char reason[200] = "";
-	if (json_truth(in->args, "dry_run"))
-		snprintf(reason, sizeof reason, "nobody would see the result of --dry-run");
-	else if (json_truth(in->args, "without_master"))
-		snprintf(reason, sizeof reason, "the master runs jobs, so --without-master cannot apply");
-	else if (command_has_cli_only(command, in->args) && !selects_several)
-		snprintf(reason, sizeof reason, "it needs a file of the caller");
-	else if (key != NULL)
-		snprintf(reason, sizeof reason, "--%s needs an answer from the machine's host first", key);
-	return *reason ? cannot_be_job(f, command->noun, command->verb, reason) : CODE_DONE;
+	char reason[200];
+	if (command_can_be_job(in->command, in->args, reason, sizeof reason))
+		return CODE_DONE;
+	return cannot_be_job(f, in->command->noun, in->command->verb, reason);
 }
 
 static int parse_inner(const struct invocation *in, const json_t *words, struct invocation *out,

@@ -181,18 +181,6 @@ static int start(const struct invocation *in, const json_t *args, json_t **out_r
 	return code;
 }
 
-const char *operation_procedure_key(const json_t *args)
-{
-	static const char *const keys[] = {"without_master", "memory", "cpus", "iso", "boot", "disk_bus", "card_model", "cpu_model",
-	                                   "localtime", "description"};
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-		const json_t *value = json_member(args, keys[i]);
-		if (value != NULL && !json_is_false(value) && (!json_is_array(value) || json_array_size(value) > 0))
-			return keys[i];
-	}
-	return NULL;
-}
-
 /* Each of the procedure's own requests has the time limit, so the whole has none. */
 static int call_procedure(const struct invocation *in, json_t **out_result, struct failure *f)
 {

@@ -17,8 +17,6 @@ int operation_perform(struct invocation *in, struct failure *f);
 int operation_plan(const struct invocation *in, json_t **out_plan, struct failure *f);
 /* Waits for one that is already open. */
 int operation_follow(const struct invocation *in, json_int_t number, struct failure *f);
-/* The first of these arguments that the operation would ignore without its procedure; NULL if there is none. */
-const char *operation_procedure_key(const json_t *args);
 /* `op wait` */
 int operation_wait_perform(struct invocation *in, struct failure *f);
 /* `op cancel` */

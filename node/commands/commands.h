@@ -118,7 +118,7 @@ struct command_row {
 	bool follows; /* what it prints arrives as events; the final answer is empty */
 
 	enum access_role role; /* the least one that may use it */
-	const char *admin_only; /* the keys of flags that override a safety check: "without_master" */
+	const char *operator_keys; /* in a row for operators, the options that they may pass: "on,shutdown" */
 	bool anonymous;         /* It needs no credential, and decides by itself. */
 	bool websocket;         /* essaim-web may forward it as a frame. */
 	enum command_need needs;
@@ -169,7 +169,11 @@ json_t *parameter_choices(const struct parameter *parameter);
 bool route_has_parameter(const struct route *route, const char *key);
 /* Whether `args` has one of the row's `cli_only` keys. */
 bool command_has_cli_only(const struct command_row *command, const json_t *args);
-/* The name of an option in `args` that is in `admin_only`, or NULL. */
+/* The first of these arguments that the operation would ignore without its procedure; NULL if there is none. */
+const char *operation_procedure_key(const json_t *args);
+/* False, with the reason: the master could not run it from these arguments alone. `command` may be NULL. */
+bool command_can_be_job(const struct command_row *command, const json_t *args, char *reason, size_t size);
+/* The name of an option in `args` that an operator may not pass to a row of that role, or NULL. */
 const char *command_admin_option(const struct command_row *command, const json_t *args);
 /* The arguments of a row as the engine takes them: {"NAME": "VALUE" | ["VALUE", ...]}. The caller owns them. */
 json_t *operation_arguments(const json_t *args);

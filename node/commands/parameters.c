@@ -16,6 +16,12 @@ static bool is_listed(const char *list, const char *key)
 	return false;
 }
 
+static bool is_given(const json_t *value)
+{
+	return value != NULL && !json_is_false(value) &&
+	       (!json_is_array(value) || json_array_size(value) > 0);
+}
+
 static enum parameter_type type_of(enum option_kind kind)
 {
 	switch (kind) {
@@ -118,12 +124,50 @@ bool command_has_cli_only(const struct command_row *command, const json_t *args)
 	return false;
 }
 
+const char *operation_procedure_key(const json_t *args)
+{
+	static const char *const keys[] = {
+	    "without_master", "memory",     "cpus",      "iso",       "boot",
+	    "disk_bus",       "card_model", "cpu_model", "localtime", "description"};
+	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+		if (is_given(json_object_get(args, keys[i])))
+			return keys[i];
+	}
+	return NULL;
+}
+
+bool command_can_be_job(const struct command_row *command, const json_t *args, char *reason,
+                        size_t size)
+{
+	/* These have a route of their own in the API, but the operation takes them. */
+	bool selects_several =
+	    json_object_get(args, "more") != NULL || json_object_get(args, "tag") != NULL;
+	if (command == NULL || !command->operation)
+		snprintf(reason, size, "%s",
+		         command != NULL && command->has_procedure && command->writes
+		             ? "it needs answers from the hosts before its operation can be planned"
+		             : "it does not start an operation");
+	else if (is_given(json_object_get(args, "dry_run")))
+		snprintf(reason, size, "nobody would see the result of --dry-run");
+	else if (is_given(json_object_get(args, "without_master")))
+		snprintf(reason, size, "the master runs jobs, so --without-master cannot apply");
+	else if (command_has_cli_only(command, args) && !selects_several)
+		snprintf(reason, size, "it needs a file of the caller");
+	else if (command->has_procedure && operation_procedure_key(args) != NULL)
+		snprintf(reason, size, "--%s needs an answer from the machine's host first",
+		         operation_procedure_key(args));
+	else
+		return true;
+	return false;
+}
+
 const char *command_admin_option(const struct command_row *command, const json_t *args)
 {
-	for (const struct option *o = command->options; o->name != NULL; o++) {
-		const json_t *value = o->key == NULL ? NULL : json_object_get(args, o->key);
-		if (value != NULL && !json_is_false(value) &&
-		    is_listed(command->admin_only, o->key))
+	for (const struct option *o = command->options;
+	     command->role == ACCESS_OPERATOR && o->name != NULL; o++) {
+		if (o->key != NULL && is_given(json_object_get(args, o->key)) &&
+		    !is_listed("detach,dry_run", o->key) &&
+		    !is_listed(command->operator_keys, o->key))
 			return o->name;
 	}
 	return NULL;

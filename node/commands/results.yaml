@@ -446,6 +446,7 @@ Operation:
     state: {type: string, enum: [open, queued, running, cancelling, done, failed, undone, unknown]},
     asked: {type: string, format: date-time, nullable: true}, arguments: {$ref: '#/components/schemas/Arguments'},
     text: {type: string}, parent: {type: integer},
+    guests: {type: array, items: {type: string}, description: The UUIDs of the guests that it concerns.},
     children: {type: array, items: {$ref: '#/components/schemas/Operation'}},
     ended: {type: string, format: date-time, nullable: true}, lasted_ms: {type: integer, nullable: true},
     started: {type: string, format: date-time, nullable: true},
@@ -463,6 +464,7 @@ AuditEntry:
     state: {type: string, enum: [open, refused, queued, running, cancelling, done, failed, undone, unknown]},
     asked: {type: string, format: date-time, nullable: true}, ended: {type: string, format: date-time, nullable: true},
     lasted_ms: {type: integer, nullable: true}, arguments: {$ref: '#/components/schemas/Arguments'},
+    guests: {type: array, items: {type: string}, description: The UUIDs of the guests that it concerns.},
     text: {type: string}, id: {type: string}, index: {type: integer}, parent: {type: integer}}
 Job:
   type: object
@@ -1121,6 +1123,7 @@ Command:
     path: {type: string}
     writes: {type: boolean}
     operation: {type: boolean, description: It answers with an Outcome.}
+    job: {type: boolean, description: A job can run it.}
     internal: {type: boolean, description: The command line has no such command.}
     parameters:
       type: array

@@ -71,11 +71,11 @@ static json_t *command_json(const struct command_row *c)
 	for (size_t i = 0; i < count; i++)
 		json_array_append_new(parameters, parameter_json(c, &list[i]));
 	command_name(c, name, sizeof name);
-	return json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:s, s:s, s:s, s:b, s:b, s:b, s:o}", "name",
-	                 name, "noun", c->noun, "verb", c->verb, "summary", c->summary, "help",
-	                 c->help, "role", access_role_name(c->role), "method", c->route.method,
-	                 "path", c->route.path, "writes", c->writes, "operation",
-	                 strcmp(c->result, "Outcome") == 0, "internal",
+	return json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:o}",
+	                 "name", name, "noun", c->noun, "verb", c->verb, "summary", c->summary,
+	                 "help", c->help, "role", access_role_name(c->role), "method",
+	                 c->route.method, "path", c->route.path, "writes", c->writes, "operation",
+	                 strcmp(c->result, "Outcome") == 0, "job", c->operation, "internal",
 	                 command_find(c->noun, c->verb) != c, "parameters", parameters);
 }
 

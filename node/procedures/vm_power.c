@@ -161,6 +161,8 @@ int procedure_vm_why(struct procedure *p)
 	     strcmp(state, "crashed") == 0)) {
 		json_t *args = json_pack("{s:s}", "name", json_text(vm, "name")),
 		       *reasons = json_array();
+		p->role = ACCESS_ADMIN; /* The dry run changes nothing, and its answer is the same
+		                           for everybody. */
 		find_obstacles(p, args, reasons, NULL);
 		json_object_set_new(p->result, "reasons", reasons);
 		json_decref(args);

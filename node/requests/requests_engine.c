@@ -359,6 +359,7 @@ void verb_job_add(struct client *client, const json_t *args)
 {
 	static struct engine_request r;
 	duration first = 0;
+	char reason[200];
 	r = (struct engine_request){.ask = ASK_JOB_ADD};
 	client_who(client, r.who);
 	keep_what(client, client->verb);
@@ -367,7 +368,10 @@ void verb_job_add(struct client *client, const json_t *args)
 	    !take_duration(client, args, "first_ms", &first))
 		return;
 	r.first_wall = first;
-	ask(client, &r);
+	if (command_can_be_job(command_find(r.noun, r.verb), json_object_get(args, "arguments"), reason, sizeof reason))
+		ask(client, &r);
+	else
+		client_refuse(client, 1, "essaim help job add", "'job add' was refused", "'%s %s' cannot be a job, because %s", r.noun, r.verb, reason);
 }
 
 static void ask_job(struct client *client, const json_t *args, enum engine_ask what)

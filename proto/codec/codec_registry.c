@@ -149,6 +149,7 @@ size_t audit_row_encode(const struct audit_row *in, uint8_t *out, size_t capacit
 	wire.arguments = put_list(in->arguments.text, in->arguments.size);
 	wire.asked_wall = in->asked_wall;
 	wire.ended_wall = in->ended_wall;
+	wire.guests = put_line(in->guests, AUDIT_GUESTS_MAX);
 	wire.state = in->state;
 	wire.text = put_line(in->text, OPERATION_TEXT_MAX);
 	return part_pack(&wire.base, out, capacity);
@@ -168,7 +169,8 @@ bool audit_row_decode(struct bytes in, struct arena *arena, struct audit_row *ou
 	out->from = wire->from;
 	out->asked_wall = wire->asked_wall;
 	out->ended_wall = wire->ended_wall;
-	return take_state(wire->state, &out->state) &&
+	return take_line(&wire->guests, AUDIT_GUESTS_MAX, out->guests) &&
+	       take_state(wire->state, &out->state) &&
 	       take_line(&wire->noun, OPERATION_WORD_MAX, out->noun) &&
 	       take_line(&wire->verb, OPERATION_WORD_MAX, out->verb) &&
 	       take_line(&wire->subject, OPERATION_SUBJECT_MAX, out->subject) &&
@@ -195,6 +197,8 @@ size_t job_row_encode(const struct job_row *in, uint8_t *out, size_t capacity)
 	wire.run = in->run;
 	wire.last = in->last;
 	wire.previous = in->previous;
+	wire.n_ids = in->id_count;
+	wire.ids = (uint64_t *)in->ids;
 	wire.note = put_line(in->note, OPERATION_TEXT_MAX);
 	return part_pack(&wire.base, out, capacity);
 }
@@ -214,6 +218,10 @@ bool job_row_decode(struct bytes in, struct arena *arena, struct job_row *out)
 	out->run = wire->run;
 	out->last = wire->last;
 	out->previous = wire->previous;
+	if (wire->n_ids > JOB_IDS_MAX)
+		return false;
+	for (; out->id_count < wire->n_ids; out->id_count++)
+		out->ids[out->id_count] = wire->ids[out->id_count];
 	return take_line(&wire->name, NAME_MAX_SIZE, out->name) &&
 	       take_line(&wire->noun, OPERATION_WORD_MAX, out->noun) &&
 	       take_line(&wire->verb, OPERATION_WORD_MAX, out->verb) &&

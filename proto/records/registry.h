@@ -64,6 +64,9 @@ enum registry_kind {
 #define OPERATIONS_MAX 1024        /* open at once */
 #define AUDIT_ROWS_MAX 4096
 #define JOBS_MAX 128
+#define IDENTITY_LEVEL 7           /* Jobs and audit rows have IDs. */
+#define JOB_IDS_MAX 224            /* more names than the arguments hold */
+#define AUDIT_GUESTS_MAX 73        /* two UUIDs and a comma */
 #define JOB_PREVIOUS_LEVEL 6       /* An older master would drop `previous` from the rows that it writes. */
 
 /* NAME=VALUE, each ended by NUL, one after the other; names may repeat. proto/text/arguments.h reads and writes it. */
@@ -135,6 +138,7 @@ struct audit_row {
 	struct arguments arguments;
 	instant asked_wall, ended_wall; /* ended_wall 0: open */
 	enum operation_state state;     /* QUEUED while open: its row in 'o' knows better */
+	char guests[AUDIT_GUESTS_MAX + 1];
 	char text[OPERATION_TEXT_MAX + 1];
 };
 
@@ -151,6 +155,8 @@ struct job_row {
 	uint64_t last;    /* number of the last run's audit row; 0: none */
 	uint64_t previous; /* of the run before, which counts while the last is open; 0 below JOB_PREVIOUS_LEVEL */
 	char note[OPERATION_TEXT_MAX + 1]; /* why the last run was refused; "" */
+	uint32_t id_count;                 /* of the guests and volumes in its arguments; 0 until they are bound */
+	uint64_t ids[JOB_IDS_MAX];         /* hashes (actions/vm/job_names.h); 0: it did not exist */
 };
 
 /* A row as it is read, or proposed (borrowed). The one pointer that its kind names is set. */

@@ -447,7 +447,7 @@ static int plan_new_disk(const struct plan_context *context, struct operation_pl
 }
 
 static const struct verb_argument attach_arguments[] = {
-    {"name", ARGUMENT_TEXT, true, "the machine"},
+    {"name", ARGUMENT_GUEST, true, "the machine"},
     {"disk", ARGUMENT_TEXT, false, "a new volume: SIZE@STORAGE"},
     {"volume", ARGUMENT_TEXT, false, "an existing volume: STORAGE/NAME"},
     {"bus", ARGUMENT_TEXT, false, "of the disk"},
@@ -457,7 +457,7 @@ static const struct verb_argument attach_arguments[] = {
     {"model", ARGUMENT_TEXT, false, "of the card"},
 };
 static const struct verb_argument detach_arguments[] = {
-    {"name", ARGUMENT_TEXT, true, "the machine"},
+    {"name", ARGUMENT_GUEST, true, "the machine"},
     {"device", ARGUMENT_TEXT, true, "a target, a volume or a MAC address"},
 };
 

@@ -371,7 +371,7 @@ static enum step_verdict check_workflow(CONTEXT, const struct engine_request *ch
 }
 
 static const struct verb_argument arguments[] = {
-    {"name", ARGUMENT_TEXT, true, "the machine"},
+    {"name", ARGUMENT_GUEST, true, "the machine"},
     {"confirm", ARGUMENT_TEXT, false, "its name again"},
     {"child", ARGUMENT_FLAG, false, "a workflow renames the volumes"},
 };

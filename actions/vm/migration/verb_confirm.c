@@ -252,6 +252,7 @@ static int plan_vm(const struct plan_context *context, struct operation_plan *ou
 	if (!vm_find(context->view, name, &machine, NULL))
 		return refuse_unknown_vm(context->view, name, why);
 	vm_uuid_text(&machine.row.uuid, uuid);
+	memo_set(out->memo, "guest", uuid);
 	return plan_for(context, uuid, name, out, why);
 }
 
@@ -478,7 +479,7 @@ const struct verb verb_vm_confirm_workflow = {REMOVALS("vm")};
 /* ---- the verbs ---- */
 
 static const struct verb_argument vm_arguments[] = {
-    {"name", ARGUMENT_TEXT, true, "the machine"},
+    {"name", ARGUMENT_GUEST, true, "the machine"},
 };
 static const struct verb_argument volume_arguments[] = {
     {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME, or the number of a migration"},

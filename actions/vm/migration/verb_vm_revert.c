@@ -471,7 +471,7 @@ static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
 }
 
 static const struct verb_argument arguments[] = {
-    {"name", ARGUMENT_TEXT, true, "the machine"},
+    {"name", ARGUMENT_GUEST, true, "the machine"},
     {"confirm", ARGUMENT_TEXT, false, "its name again"},
 };
 

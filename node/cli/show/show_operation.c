@@ -154,9 +154,10 @@ void show_audit(const struct invocation *in, const json_t *result)
 		snprintf(epoch, sizeof epoch, "%lld", (long long)json_number(row, "epoch"));
 		what_of(row, what, sizeof what);
 		local_time(row, "asked", false, asked); /* a row has 80 columns; op show tells the year */
-		const char *who = json_text(row, "who"); /* of a token JSON has the id */
+		const char *who = json_text(row, "who");
+		bool joins = strncmp(who, "token ", 6) == 0 && strcmp(json_text(row, "verb"), "join") == 0; /* JSON has the join token's ID. */
 		table_row(table, (const char *const[]){number, asked, what, json_text(row, "subject"),
-						       strncmp(who, "token ", 6) == 0 ? "token" : who, json_text(row, "from"),
+						       joins ? "token" : who, json_text(row, "from"),
 						       epoch, json_text(row, "state")});
 	}
 	table_end(table);

@@ -95,5 +95,6 @@
 			    {"storage", "FROM=TO", "storage", OPTION_MANY, NULL, "for migrate: where disks are copied to"},
 			    {"offline", NULL, "shutdown", OPTION_FLAG, NULL, "for migrate: shut each down and start it again"},
 			    {"dry-run", NULL, "dry_run", OPTION_FLAG, NULL, "only say what would be done"}},
+		.operator_keys = "action,names,tag,to,shutdown",
 		.route = {"POST", "/v1/vms/bulk", "vmBulk"}, .result = "Outcome",
 	},

@@ -44,7 +44,6 @@
 			"node stays unknown, and nothing is undone there.",
 		.examples = {{"essaim op cancel 12", NULL}},
 		.perform = CLIENT(operation_cancel_perform), .show = CLIENT(show_cancelled),
-		.admin_only = "abandon",
 		.role = ACCESS_OPERATOR, .route = {"POST", "/v1/operations/{operation}/cancel", NULL}, .result = "Outcome",
 		HANDLER(verb_op_cancel),
 	},

@@ -163,6 +163,7 @@
 		.examples = {{"essaim vm console web", "the serial console; Ctrl-] exits"},
 			     {"essaim vm console web --vnc", "for a VNC client on this host"}},
 		.perform = CLIENT(vm_console_perform), .show = CLIENT(show_vm),
+		.operator_keys = "serial,vnc,take_over",
 		.role = ACCESS_OPERATOR, .local = "it takes over the caller's terminal", .websocket = true,
 		.needs = NEEDS_LEDGER, HANDLER(verb_vm_console),
 	},

@@ -11,6 +11,7 @@
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
 #include "proto/text/text.h"
+#include "proto/text/value.h"
 
 static uint8_t memory[ENGINE_ARENA_SIZE]; /* one thread, and each row is done with before the next */
 static struct registry_room room;
@@ -114,6 +115,14 @@ static void add_parent(json_t *out, const struct request_id *id)
 		json_object_set_new(out, "parent", json_integer((json_int_t)workflow_parent(id)));
 }
 
+static json_t *guests_json(const char *guests)
+{
+	json_t *out = json_array();
+	for (struct bytes uuid; list_next(&guests, &uuid);)
+		json_array_append_new(out, json_stringn((const char *)uuid.data, uuid.size));
+	return out;
+}
+
 static json_t *operation_json(const struct gossip *g, const struct operation_row *o)
 {
 	char id[64];
@@ -133,6 +142,9 @@ static json_t *operation_json(const struct gossip *g, const struct operation_row
 	json_object_set_new(out, "left_ms", json_integer(over < 0 ? -over : 0));
 	json_object_set_new(out, "arguments", arguments_json(&o->arguments));
 	json_object_set_new(out, "text", json_string(o->text));
+	char guests[AUDIT_GUESTS_MAX + 1];
+	operation_guests(o, guests);
+	json_object_set_new(out, "guests", guests_json(guests));
 	add_parent(out, &o->id);
 	struct workflow_state workflow = workflow_state_of(o);
 	if (workflow.count > 0) {
@@ -162,6 +174,7 @@ static json_t *audit_json(const struct gossip *g, const struct audit_row *a)
 	                            : json_integer((a->ended_wall - a->asked_wall) / MILLISECOND));
 	json_object_set_new(out, "arguments", arguments_json(&a->arguments));
 	json_object_set_new(out, "text", json_string(a->text));
+	json_object_set_new(out, "guests", guests_json(a->guests));
 	add_parent(out, &a->id);
 	return out;
 }

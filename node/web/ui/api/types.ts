@@ -20,7 +20,8 @@ export interface Parameter {
 }
 export interface Command {
   name: string; noun: string | null; verb: string; summary: string; help: string | null; role: Role;
-  method: string; path: string; writes: boolean; operation: boolean; internal: boolean; parameters: Parameter[];
+  method: string; path: string; writes: boolean; operation: boolean; job: boolean; internal: boolean;
+  parameters: Parameter[];
 }
 
 export interface Status {
@@ -60,7 +61,7 @@ export interface Operation {
   asked: string | null; lasted_ms?: number | null; age_ms?: number; text: string; index?: number;
   arguments: Record<string, string | string[]>; parent?: number; children?: Operation[]; locks?: string[];
   targets?: string[]; undoing?: boolean; progress?: number; phase?: string; waits?: string;
-  done_bytes?: number; total_bytes?: number;
+  done_bytes?: number; total_bytes?: number; guests?: string[];
 }
 export interface Job {
   name: string; noun: string; verb: string; who: string; arguments: Record<string, string | string[]>;

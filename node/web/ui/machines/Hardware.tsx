@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useVolumes } from "../api/cluster";
 import type { Machine } from "../api/types";
+import { useWhyNot } from "../commands/run";
 import { Action } from "../commands/Action";
 import type { Values } from "../commands/values";
 import { commaList, size, sizeWord } from "../shared/format";
@@ -33,6 +34,7 @@ function Pending({ machine, device }: { machine: Machine; device: string }) {
 function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][number] }) {
   const { name, hardware } = machine, { target, removable } = disk;
   const volume = diskVolume(useVolumes().data?.recorded, machine, disk);
+  const notAdmin = useWhyNot("admin", true) ?? undefined;
   const isos = machine.disks.filter((other) => other.removable && other.source).map(({ source }) => source);
   const actions = removable ? <>
     <Edit machine={machine} title="CD images" label="Change" current={{ iso: isos.join("\n") }} />
@@ -44,7 +46,7 @@ function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][num
       current={{ size: sizeWord(volume.size) }} />}
     <Action command="vm migrate" label="Move" look="plain" title={`Move disks of ${name} to another storage`}
       verb="Move" args={{ name }} fields={["storage", isContainer(machine) ? "" : "format", "limit_rate"]}
-      initial={{ storage: `${target}=` }} machines={[machine]} />
+      initial={{ storage: `${target}=` }} machines={[machine]} unless={notAdmin} />
     {!isContainer(machine) && <Detach machine={machine} device={target} />}
   </>;
   return <Fact name={`${removable ? "CD drive" : "Disk"} ${target}`} actions={actions}>

@@ -18,9 +18,10 @@ const TABS = {
   options: "Options", history: "Task history",
 };
 
-function MachineHistory({ name }: { name: string }) {
-  const about = ({ noun, subject, arguments: given }: Operation) =>
-    noun === "vm" && ([given.name, given.new, given.more].flat().includes(name) || subject.startsWith(`${name} `));
+function MachineHistory({ name, uuid }: { name: string; uuid: string }) {
+  // Workflows and the entries of version 0.2.0 have only names.
+  const about = ({ guests, noun, subject, arguments: given }: Operation) => guests?.length ? guests.includes(uuid)
+    : noun === "vm" && ([given.name, given.new, given.more].flat().includes(name) || subject.startsWith(`${name} `));
   return <Await loaded={useRecentOperations(1000)}>{(operations) =>
     <Card><OperationTable name={`history of ${name}`} rows={operations.filter(about)} /></Card>}</Await>;
 }
@@ -46,7 +47,8 @@ function Shown({ guest, tab }: { guest: Guest; tab: string }) {
     {!guest.managed && <Note tone="idle">essaim does not manage this machine. Choose More, then Adopt.</Note>}
     {tab === "console" || tab === "serial" ? <Console key={kind} guest={guest} kind={kind} />
       : tab === "shell" && !screen ? <Shell key={guest.name} guest={guest} />
-        : tab === "history" ? <MachineHistory name={guest.name} /> : <Details guest={guest} tab={tab} />}
+        : tab === "history" ? <MachineHistory name={guest.name} uuid={guest.uuid} />
+        : <Details guest={guest} tab={tab} />}
   </Page>;
 }
 

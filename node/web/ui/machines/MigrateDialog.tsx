@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Command, Machine } from "../api/types";
+import { useWhyNot } from "../commands/run";
 import { CommandDialog } from "../commands/CommandDialog";
 import { Fields, parametersExcept } from "../commands/fields";
 import { argsOf, isComplete, type Values } from "../commands/values";
@@ -12,7 +13,8 @@ export function MigrateDialog({ command, machines }: { command: Command; machine
   const [values, setValues] = useState<Values>({}), [picked, pick] = useState<string>();
   const names = [...new Set(machines.map(({ name }) => name))], bulk = command.name === "vm many";
   const hosts = useHostsByLoad().filter((host) => machines.some(({ node }) => node !== host));
-  const options = parametersExcept(command, ["name", "to", "action", "names", "tag"]);
+  const withheld = useWhyNot("admin", true) ? ["storage", "format"] : [];
+  const options = parametersExcept(command, ["name", "to", "action", "names", "tag", ...withheld]);
   const args = { ...bulk ? { action: "migrate", names } : { name: names[0] }, ...argsOf(options, values) };
   const verdicts = useHostVerdicts(command, args, "to", hosts), to = picked ?? firstPossible(hosts, verdicts);
   const running = machines.filter(isAlive), live = !running.every(isContainer) && !values.shutdown;

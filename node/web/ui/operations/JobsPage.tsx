@@ -24,8 +24,7 @@ function asTexts(args: Args): Args {
 function JobDialog({ command }: { command: Command }) {
   const [own, setOwn] = useState<Values>({}), [values, setValues] = useState<Values>({});
   const [chosen, choose] = useState(""), [first, setFirst] = useState("");
-  const candidates = (useCommands().data ?? []).filter((one) => one.operation && one.noun && hasForm(one) &&
-    one.noun !== "job" && one.noun !== "op");
+  const candidates = (useCommands().data ?? []).filter((one) => one.job && hasForm(one));
   const inner = candidates.find(({ name }) => name === chosen);
   const schedule = parametersNamed(command, ["name", "every_ms"]);
   const parameters = inner ? parametersExcept(inner, []) : [], innerArgs = argsOf(parameters, values);

@@ -181,7 +181,7 @@ def posted(clusters):
     other = c.other(first)
     Path(c.folder, "down").touch()
     add_and_run(c, other, "backup", ("hook", "run", {"node": f"n{other}", "name": "backup"}))
-    add_and_run(c, other, "morning", ("vm", "start", {"name": "web"}))
+    add_and_run(c, other, "morning", ("vm", "start", {"tag": "web"}))
     wait_for(lambda: [len(f["where"]) for f in c.findings(first) if f["code"] == "JOB_FAILED"] == [3, 3],
              "all nodes report both jobs", step=0.3)
     c.found(other, "JOB_FAILED", says=("morning", "refused", "web"))

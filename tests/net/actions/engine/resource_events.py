@@ -34,7 +34,7 @@ def burst(c):
     add_handler(c, 3, "10-slow", "until [ -e go ]; do sleep 0.1; done")
     for name in ("first", "second"):
         c.essaim(1, "event", "send", name)
-    job = {"name": "j", "noun": "vm", "verb": "start", "arguments": {"name": "web"}, "every_ms": 86400000}
+    job = {"name": "j", "noun": "vm", "verb": "start", "arguments": {"tag": "web"}, "every_ms": 86400000}
     for _ in range(HISTORY_RECORDS // 2 + 10):
         c[1].ask("job add", job)
         c[1].ask("job remove", {"name": "j"})

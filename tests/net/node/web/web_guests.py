@@ -7,7 +7,7 @@ from api import check_schemas
 from api_routes import owner_of, routes
 from case import case
 from cluster import expect, wait_for
-from everyday_site import MIB, run, site
+from everyday_site import MIB, result_of, run, site
 from migration_site import FOLDER
 from vms import die
 from web_access import PASSWORD, add_token, add_user
@@ -36,6 +36,9 @@ def operators(s: Any, admin: Client, shop: Client) -> None:
                           ("vms/bulk", {"action": "stop", "names": ["web", "db"]}),
                           ("vms/bulk", {"action": "start", "tag": "shopping"}),
                           ("vms/bulk", {"action": "start", "names": ["web"], "tag": "shopping"}),
+                          ("vms/web/migrate", {"storage": ["vda=local"]}),
+                          ("vms/web/migrate", {"to": "n2", "format": "qcow2"}),
+                          ("vms/bulk", {"action": "migrate", "names": ["web"], "storage": ["local"]}),
                           ("members/n1/evacuate", None), ("vms/web/start", {"without_master": True}),
                           ("vms/web/start", {"on": "n2", "without_state": True}), (f"operations/{other}/cancel", None)):
         shop(f"POST /v1/{request}", body, 403)
@@ -46,6 +49,21 @@ def operators(s: Any, admin: Client, shop: Client) -> None:
     shop(f"POST /v1/operations/{own}/cancel", {"abandon": True}, 403)
     expect(shop.send(f"POST /v1/operations/{own}/cancel").status != 403, "one's own operation may be cancelled")
     shop.run("POST /v1/vms/bulk", {"action": "resume", "tag": "shop"})
+
+
+def jobs_and_reasons(s: Any, admin: Client, shop: Client) -> None:
+    expect(shop("GET /v1/vms/db/why")["reasons"] == admin("GET /v1/vms/db/why")["reasons"] == [], "db can start")
+    job = {"name": "off", "noun": "vm", "verb": "stop", "arguments": {"name": "db"}, "every_ms": 10**8}
+    for wrong, says in (({"verb": "set", "arguments": {"name": "db", "memory": "32M"}}, "--memory"),
+                        ({"noun": "backup", "verb": "run", "arguments": {}}, "or a tag"),
+                        ({"verb": "delete"}, "--confirm")):
+        answer = admin.send("POST /v1/jobs", job | wrong)
+        expect(answer.status >= 400 and says in str(answer), f"a job that can never run is refused: {answer}")
+    admin("POST /v1/jobs", job)
+    number = result_of(s, "job", "run", "off")["operation"]
+    run(s, "op", "wait", number)
+    expect(s.c.essaim(3, "op", "show", number)["who"] == "root", "a manual run names its caller")
+    expect("token ci" in run(s, "audit"), "the audit log names the API token")
 
 
 def consoles(s: Any, admin: Client, shop: Client) -> None:
@@ -106,6 +124,7 @@ def guests(clusters: list[Any]) -> None:
     admin = Client(Web(clusters, s.c, 2), add_token(s.c, "ci", "admin"))
     shop = Client(Web(clusters, s.c, 3)).log_in("shop", PASSWORD)
     operators(s, admin, shop)
+    jobs_and_reasons(s, admin, shop)
     consoles(s, admin, shop)
     upload(s, admin)
     samples = wait_for(lambda: admin("GET /v1/vms/web/history")["samples"], "the host has a sample", 120, 0.5)

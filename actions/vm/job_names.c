@@ -1,0 +1,137 @@
+#include "actions/vm/job_names.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "actions/storage/disk_list.h"
+#include "actions/storage/volume_rows.h"
+#include "actions/vm/vm_rows.h"
+#include "proto/text/text.h"
+
+#define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
+#define GONE                                                                                       \
+	"the %s '%.170s' that the job was added for no longer exists; add the job again after: "   \
+	"essaim job remove %s"
+
+static struct vm_kept guest; /* large, and used for the length of one call */
+
+static uint64_t guest_id(void)
+{
+	return bytes_hash((struct bytes){guest.row.uuid.bytes, sizeof guest.row.uuid.bytes}, 0) | 1;
+}
+
+/* `*name` becomes its present name, which is valid until the next call. */
+static int bind_guest(const struct engine_view *view, const struct job_row *job, const char **name,
+                      uint64_t *id, struct step_why *why)
+{
+	if (vm_find(view, *name, &guest, NULL) && (job->id_count == 0 || *id == guest_id())) {
+		*id = guest_id();
+		return 0;
+	}
+	if (job->id_count == 0)
+		return refuse_unknown_vm(view, *name, why);
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &guest);) {
+		if (*id == guest_id()) {
+			*name = guest.row.name;
+			return 0;
+		}
+	}
+	return REFUSE(-ENOENT, GONE, "machine", *name, job->name);
+}
+
+static bool is_run_of_job(const struct engine_view *view, uint64_t operation)
+{
+	struct registry_row row;
+	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_JOB, &cursor, &row);) {
+		if (operation != 0 &&
+		    (row.job->last == operation || row.job->previous == operation))
+			return true;
+	}
+	return false;
+}
+
+static int bind_volume(const struct engine_view *view, const struct job_row *job, const char *title,
+                       uint64_t *id, struct step_why *why)
+{
+	char other[DISK_OWNER_SIZE];
+	const char *node = arguments_get(&job->arguments, "node");
+	struct engine_member holder = {0};
+	struct volume_row each, found = {0};
+	uint32_t count = 0;
+	if (node != NULL)
+		view_member_by_name(view, node, &holder);
+	for (uint32_t cursor = 0; volume_next(view, &cursor, &each);) {
+		say(other, sizeof other, "%s/%s", each.storage, each.name);
+		if (strcmp(other, title) != 0 ||
+		    (node != NULL && each.node != 0 && view_known_as(view, each.node) != holder.id))
+			continue;
+		found = each;
+		count++;
+	}
+	if (count > 1)
+		return REFUSE(-EINVAL,
+		              "%u nodes have a volume '%.170s': choose one with --node NAME", count,
+		              title);
+	if (count == 0 && job->id_count == 0)
+		return refuse_unknown_volume(view, title, why);
+	if (count == 0 || (job->id_count > 0 && *id != disk_id_from(found.tag) &&
+	                   !is_run_of_job(view, found.operation)))
+		return REFUSE(-ENOENT, GONE, "volume", title, job->name);
+	*id = disk_id_from(found.tag);
+	return 0;
+}
+
+/* A run would be refused for these, whatever the state of the guest. */
+static int check_selection(const struct verb *verb, const struct arguments *arguments,
+                           struct step_why *why)
+{
+	const struct verb_argument *argument = verb_argument_find(verb, "name");
+	const char *name = arguments_get(arguments, "name"),
+		   *typed = arguments_get(arguments, "confirm");
+	if (argument == NULL || argument->kind != ARGUMENT_GUEST)
+		return 0;
+	if (name == NULL && arguments_get(arguments, "more") == NULL &&
+	    arguments_get(arguments, "tag") == NULL)
+		return REFUSE(-EINVAL, "'%s %s' needs the name of a machine, or a tag", verb->noun,
+		              verb->verb);
+	if (name != NULL && verb_argument_find(verb, "confirm") != NULL &&
+	    (typed == NULL || strcmp(typed, name) != 0))
+		return REFUSE(-EINVAL, "--confirm must repeat its name");
+	return 0;
+}
+
+int job_bind_names(const struct engine_view *view, const struct verb *verb, struct job_row *job,
+                   struct step_why *why)
+{
+	char key[NAME_MAX_SIZE + 1], name[VM_NAME_MAX + 1] = "";
+	const char *value = NULL;
+	struct arguments present = {0};
+	uint32_t count = 0;
+	bool fits = true, confirms = verb_argument_find(verb, "name") != NULL &&
+	                             arguments_get(&job->arguments, "confirm") != NULL;
+	int status = check_selection(verb, &job->arguments, why);
+	if (status != 0)
+		return status;
+	for (uint32_t cursor = 0;
+	     count < JOB_IDS_MAX && arguments_next(&job->arguments, &cursor, key, &value);) {
+		const struct verb_argument *argument = verb_argument_find(verb, key);
+		enum argument_kind kind = argument != NULL ? argument->kind : ARGUMENT_TEXT;
+		int bound = kind == ARGUMENT_GUEST
+		                ? bind_guest(view, job, &value, &job->ids[count++], why)
+		            : kind == ARGUMENT_VOLUME
+		                ? bind_volume(view, job, value, &job->ids[count++], why)
+		                : 0;
+		status = bound != 0 ? bound : status;
+		if (kind == ARGUMENT_GUEST)
+			say(name, sizeof name, "%s", value);
+		fits = fits && ((confirms && strcmp(key, "confirm") == 0) ||
+		                arguments_add(&present, key, value));
+	}
+	job->id_count = count;
+	if (count == JOB_IDS_MAX || !fits ||
+	    (confirms && !arguments_add(&present, "confirm", name)))
+		return REFUSE(-E2BIG, "the names of its machines are too long together: use a tag");
+	if (name[0] != '\0')
+		job->arguments = present;
+	return status;
+}
