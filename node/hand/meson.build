@@ -8,6 +8,7 @@ essaim_hand = executable('essaim-hand', 'group_signal.c', 'watchdog_device.c',
   c_args: strict, dependencies: hand,
   install: true, install_dir: libexec)
 # Its helpers: programs of their own, one process a job.
+hand_common = declare_dependency(link_with: static_library('essaim-hand-common', 'common/child.c', c_args: strict))
 files_sources = files(
   'files/folder.c',
   'files/in_use.c',
@@ -29,7 +30,7 @@ lvm_sources = files(
   'lvm/tools.c',
 )
 essaim_lvm = executable('essaim-lvm', lvm_sources,
-  c_args: strict, dependencies: [actions, proto], install: true, install_dir: libexec)
+  c_args: strict, dependencies: [hand_common, actions, proto], install: true, install_dir: libexec)
 drbd_sources = files(
   'drbd/adjust.c',
   'drbd/backing.c',
@@ -69,7 +70,7 @@ drbd_sources = files(
   'drbd/wait.c',
 )
 essaim_drbd = executable('essaim-drbd', drbd_sources, 'lvm/tools.c', '../control/control_frame.c',
-  c_args: strict, dependencies: [actions, proto, jansson], install: true, install_dir: libexec)
+  c_args: strict, dependencies: [hand_common, actions, proto, jansson], install: true, install_dir: libexec)
 channel_sources = files('copy/channel.c', 'copy/forward.c', 'copy/nbd_filter.c', '../net/channel_message.c')
 copy_sources = files(
   'copy/changes.c',
@@ -94,7 +95,7 @@ copy_sources = files(
 )
 subdir('import')
 essaim_copy = executable('essaim-copy', copy_sources, import_sources, '../net/channel_message.c',
-  c_args: strict, dependencies: [import_readers, actions, proto, jansson, libarchive, libnbd, xxhash, threads],
+  c_args: strict, dependencies: [import_readers, hand_common, actions, proto, jansson, libarchive, libnbd, xxhash, threads],
   install: true, install_dir: libexec)
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
@@ -128,7 +129,7 @@ lxc_sources = files(
   '../net/exec_stream.c',
   '../random_bytes.c',
 )
-lxc_dependencies = [actions, proto, jansson, libacl, libarchive, zstd, threads]
+lxc_dependencies = [hand_common, actions, proto, jansson, libacl, libarchive, zstd, threads]
 lxc = declare_dependency(dependencies: lxc_dependencies,
   link_whole: static_library('essaim-lxc', lxc_sources, driver_sources, permit_sources,
     c_args: strict, dependencies: lxc_dependencies))
@@ -205,7 +206,7 @@ backup_sources = files(
   '../random_bytes.c',
   '../runner/restic_agent.c',
 )
-backup_dependencies = [actions, proto, jansson, libarchive, libnbd, xxhash, threads]
+backup_dependencies = [hand_common, actions, proto, jansson, libarchive, libnbd, xxhash, threads]
 backup = declare_dependency(dependencies: backup_dependencies,
   link_whole: static_library('essaim-backup', backup_sources,
     implicit_include_directories: false, # Our spawn.h would hide the system's.
@@ -214,7 +215,7 @@ essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sourc
   c_args: strict, dependencies: backup, install: true, install_dir: libexec)]
 essaim_virt = []
 if libvirt.found()
-  virt_dependencies = [actions, proto, libvirt, libxml, xxhash, threads]
+  virt_dependencies = [hand_common, actions, proto, libvirt, libxml, xxhash, threads]
   virt = declare_dependency(dependencies: virt_dependencies,
     link_whole: static_library('essaim-virt', virt_sources,
       c_args: [strict, '-DESSAIM_COMMON_OBJECT'], dependencies: virt_dependencies))

@@ -33,7 +33,7 @@ fuzz_targets = {
   'container': {'deps': [actions, declare_dependency(sources: files('../../node/hand/lxc/definition.c', '../../node/net/exec_stream.c'))]},
   'kv_txn': {'deps': [proto]},
   'drbd_row': {'deps': [actions]},
-  'split': {'deps': [actions, declare_dependency(sources: files('../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'))]},
+  'split': {'deps': [hand_common, actions, declare_dependency(sources: files('../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'))]},
   'topology': {'deps': [simulator]},
 }
 

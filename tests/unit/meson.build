@@ -19,7 +19,7 @@ unit_tests = {
   'drbd_degraded': {'sources': ['actions/drbd/test_drbd_degraded.c'], 'deps': [actions]},
   'drbd_plans': {'sources': ['actions/drbd/test_drbd_plans.c'], 'deps': [actions]},
   'drbd_reconciler': {'sources': ['actions/drbd/test_drbd_reconciler.c'], 'deps': [actions]},
-  'split': {'sources': ['actions/drbd/test_split.c', '../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'], 'deps': [actions]},
+  'split': {'sources': ['actions/drbd/test_split.c', '../../node/hand/drbd/disk_layout.c', '../../node/hand/drbd/disk_changes.c', '../../node/hand/lvm/tools.c'], 'deps': [hand_common, actions]},
   'coupling': {'sources': ['actions/engine/test_coupling.c'], 'deps': [fixture['alone'], coupling, gossip, actions]},
   'engine': {'sources': ['actions/engine/test_engine.c'], 'deps': [fixture['alone_engine'], actions]},
   'engine_dispatch': {'sources': ['actions/engine/test_engine_dispatch.c'], 'deps': [master_fixture, actions]},

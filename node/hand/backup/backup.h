@@ -36,6 +36,7 @@
 
 #include "actions/backup/verb_backup.h"
 #include "node/hand/backup/thin.h"
+#include "node/hand/common/child.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 
@@ -58,9 +59,6 @@ void print_json(json_t *value);
 
 /* ---- child.c: unlike run_tool, these return after a failure, so a clean-up can use them ---- */
 
-/* Returns its process ID, or -1. The search path is used. */
-pid_t child_start(const char *const *words, int output, int errors);
-bool child_succeeds(pid_t child);
 /* `out` gets the beginning of what it has printed on both outputs, as one line. */
 bool child_run(const char *const *words, char *out, size_t room);
 /* The same for what is in a memory_file, which it closes. */

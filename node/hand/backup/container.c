@@ -133,12 +133,12 @@ void container_snapshot(const char *uuid, const struct disk_list *list)
 	pid_t lvm = child_start(
 	    WORDS(helper_path("essaim-lvm"), "lvcreate", "--yes", "-s", "-n", name, "--addtag",
 	          name, list->disks[0].from.pool[0] != '\0' ? "-kn" : "-l50%FREE", title),
-	    output, output);
+	    CHILD_FILES(-1, output, output));
 	for (int64_t until = clock_ms(CLOCK_MONOTONIC) + FREEZE_MS;
 	     lvm > 0 && !has_ended(lvm) && clock_ms(CLOCK_MONOTONIC) < until;)
 		usleep(POLL_US);
 	left = marks_undo(uuid, FREEZE_MARK, thaw);
-	bool created = child_succeeds(lvm);
+	bool created = child_wait(lvm) == 0;
 	child_output(output, said, sizeof said);
 	if (!created || left != NULL)
 		fail("%s", created ? left : explain("take a snapshot of its volume"));

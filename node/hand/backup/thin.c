@@ -279,13 +279,13 @@ static const char *read_dump(const struct thin_volume *volume, struct allocation
 	say(id, sizeof id, "%llu", (unsigned long long)volume->id);
 	say(metadata, sizeof metadata, "/dev/dm-%u", minor(volume->metadata));
 	pid_t tool = child_start(WORDS("thin_dump", "--metadata-snap", "--dev-id", id, metadata),
-	                         ends[1], errors);
+	                         CHILD_FILES(-1, ends[1], errors));
 	close(ends[1]);
 	thin_dump_begin(&dump, volume->id, volume->size_bytes, volume->chunk_bytes);
 	for (ssize_t size; (size = read(ends[0], piece, sizeof piece)) > 0; progress(0, 0))
 		thin_dump_feed(&dump, (struct bytes){piece, (size_t)size});
 	close(ends[0]);
-	bool whole = thin_dump_end(&dump, out), succeeded = child_succeeds(tool);
+	bool whole = thin_dump_end(&dump, out), succeeded = child_wait(tool) == 0;
 	child_output(errors, said, sizeof said);
 	say(reason, sizeof reason, "thin_dump gave no complete map%s%s",
 	    said[0] != '\0' ? ": " : "", said);

@@ -9,9 +9,9 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "node/hand/common/child.h"
 #include "node/hand/copy/copy.h"
 
 void (*fail_listener)(const char *reason);
@@ -56,20 +56,15 @@ const char *helper_path(const char *name)
 /* Returns a descriptor from which its output can be read. */
 static int run(const char *const *words)
 {
-	union {
-		const char *const *given;
-		char *const *taken; /* execv does not write to them */
-	} argv = {words};
 	char reason[400] = "";
-	int out = memfd_create("out", MFD_CLOEXEC), err = memfd_create("err", MFD_CLOEXEC), status;
-	pid_t child = out < 0 || err < 0 ? -1 : fork();
-	if (child == 0 && dup2(out, STDOUT_FILENO) >= 0 && dup2(err, STDERR_FILENO) >= 0) {
-		fail_listener = NULL;
-		execv(words[0], argv.taken);
-	}
-	if (child <= 0 || waitpid(child, &status, 0) != child)
+	int out = memfd_create("out", MFD_CLOEXEC), err = memfd_create("err", MFD_CLOEXEC);
+	pid_t child =
+	    out < 0 || err < 0
+		? -1
+		: child_start(words, (struct child_files){-1, out, err, .inherits = true});
+	if (child < 0)
 		fail_errno("run", words[0]);
-	if (status != 0)
+	if (child_wait(child) != 0)
 		fail("%s failed: %s", words[1],
 		     pread(err, reason, sizeof reason - 1, 0) > 0 ? reason + strspn(reason, " ")
 		                                                  : "it gave no reason");

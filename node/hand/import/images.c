@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "actions/engine/verb.h"
+#include "node/hand/common/child.h"
 #include "node/hand/import/import.h"
 
 #define DESCRIPTOR_MAX (256 * 1024)
@@ -214,16 +214,13 @@ typedef void take_line(const void *context, const char *line);
 static int run_qemu_img(const char *const *words, char delimiter, take_line *take,
                         const void *context, char said[400])
 {
-	union {
-		const char *const *given;
-		char *const *taken; /* execv does not write to them. */
-	} argv = {words};
 	char *line = NULL;
 	size_t room = 0;
-	int ends[2], errors = memfd_create("errors", MFD_CLOEXEC), status;
-	pid_t child = errors < 0 || pipe2(ends, O_CLOEXEC) < 0 ? -1 : fork();
-	if (child == 0 && dup2(ends[1], STDOUT_FILENO) >= 0 && dup2(errors, STDERR_FILENO) >= 0)
-		execv(words[0], argv.taken);
+	int ends[2], errors = memfd_create("errors", MFD_CLOEXEC);
+	pid_t child =
+	    errors < 0 || pipe2(ends, O_CLOEXEC) < 0
+		? -1
+		: child_start(words, (struct child_files){-1, ends[1], errors, .inherits = true});
 	FILE *in = child > 0 && close(ends[1]) == 0 ? fdopen(ends[0], "r") : NULL;
 	if (in == NULL)
 		fail_errno("run", words[0]);
@@ -233,13 +230,14 @@ static int run_qemu_img(const char *const *words, char delimiter, take_line *tak
 	}
 	free(line);
 	fclose(in);
-	if (waitpid(child, &status, 0) != child || !WIFEXITED(status))
+	int code = child_wait(child);
+	if (code > CHILD_SIGNALED)
 		fail("qemu-img was killed");
 	ssize_t got = pread(errors, said, 399, 0);
 	said[got > 0 ? got : 0] = '\0';
 	said[strcspn(said, "\n")] = '\0';
 	close(errors);
-	return WEXITSTATUS(status);
+	return code;
 }
 
 /* A line is {"length": N, "offset": N, ...}. Only data that is not compressed has an offset. */

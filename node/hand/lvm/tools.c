@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "actions/programs.h"
+#include "node/hand/common/child.h"
 #include "node/hand/lvm/lvm_helper.h"
 
 void refuse(const char *format, ...)
@@ -64,19 +64,16 @@ static char *read_all(int fd)
 
 char *tool_run(const char *const *words, bool *out_succeeded)
 {
-	int ends[2], status;
-	pid_t child = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+	int ends[2];
+	pid_t child = pipe2(ends, O_CLOEXEC) == 0
+	                  ? child_start(words, CHILD_FILES(STDIN_FILENO, ends[1], ends[1]))
+	                  : -1;
 	if (child < 0)
 		refuse("cannot run '%s': %s", words[0], strerror(errno));
-	if (child == 0) {
-		dup2(ends[1], STDOUT_FILENO);
-		dup2(ends[1], STDERR_FILENO);
-		tool_exec(words);
-	}
 	close(ends[1]);
 	char *text = read_all(ends[0]);
 	close(ends[0]);
-	*out_succeeded = waitpid(child, &status, 0) == child && status == 0;
+	*out_succeeded = child_wait(child) == 0;
 	return text;
 }
 

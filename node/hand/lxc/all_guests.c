@@ -91,13 +91,12 @@ static int halt(const char *word)
 	const char *alive = find_alive(containers, stop);
 	bool has_machines = lseek(machines, 0, SEEK_END) > 0 && lseek(machines, 0, SEEK_SET) == 0;
 	virt_find_helper("essaim-virt", helper);
-	pid_t virt = has_machines
-	                 ? tool_start(WORDS(helper, word),
-	                              (struct tool_files){machines, STDOUT_FILENO, STDERR_FILENO})
-	                 : 0;
+	pid_t virt = has_machines ? tool_start(WORDS(helper, word),
+	                                       CHILD_FILES(machines, STDOUT_FILENO, STDERR_FILENO))
+	                          : 0;
 	if (alive != NULL && (stop ? containers_stop(containers) : still_alive(alive)) != VIRT_DONE)
 		code = VIRT_FAILED;
-	if (has_machines && tool_wait(virt) != VIRT_DONE)
+	if (has_machines && child_wait(virt) != VIRT_DONE)
 		code = VIRT_FAILED;
 	json_decref(containers);
 	return code;
@@ -209,11 +208,10 @@ static int usage(char **argv)
 	outputs[0] = memfd_create("machines", MFD_CLOEXEC);
 	outputs[1] = memfd_create("containers", MFD_CLOEXEC);
 	int answer = dup(STDOUT_FILENO);
-	pid_t virt =
-	    tool_start(WORDS(helper, "usage"), (struct tool_files){-1, outputs[0], STDERR_FILENO});
+	pid_t virt = tool_start(WORDS(helper, "usage"), CHILD_FILES(-1, outputs[0], STDERR_FILENO));
 	dup2(outputs[1], STDOUT_FILENO);
 	code = service_call(WORDS("usage"));
-	code = tool_wait(virt) != VIRT_DONE ? VIRT_FAILED : code;
+	code = child_wait(virt) != VIRT_DONE ? VIRT_FAILED : code;
 	json_t *all = json_object();
 	for (int i = 0; i < 2; i++) {
 		lseek(outputs[i], 0, SEEK_SET);

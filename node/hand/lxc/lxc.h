@@ -40,6 +40,7 @@
 #include <stdio.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "node/hand/common/child.h"
 #include "node/hand/lxc/definition.h"
 #include "node/hand/virt/host.h"
 #include "node/hand/virt/inspect.h"
@@ -64,18 +65,11 @@ bool file_write(const char *path, const char *text);
 bool file_replace(const char *path, const char *text, bool sync);
 int64_t clock_ms(void);
 
-/* The standard descriptors of a tool. -1 is /dev/null. */
-struct tool_files {
-	int in, out, error;
-};
-
-/* Prepares this process for a tool, and runs it. The search path is used. */
-_Noreturn void tool_exec(const char *const *words, struct tool_files files);
+/* child_exec with the umask that a guest expects. */
+_Noreturn void tool_exec(const char *const *words, struct child_files files);
 /* The tool is killed when the caller ends. Returns its process ID, or -1. */
-pid_t tool_start(const char *const *words, struct tool_files files);
-/* Its exit code, or 128 plus the signal. */
-int tool_wait(pid_t tool);
-/* Like tool_wait. `out` gets the beginning of what it has printed, on both outputs. */
+pid_t tool_start(const char *const *words, struct child_files files);
+/* Like child_wait. `out` gets the beginning of what it has printed, on both outputs. */
 int tool_run(const char *const *words, char *out, size_t room);
 
 /* ---- container.c: the definitions of this host ---- */

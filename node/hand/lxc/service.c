@@ -197,7 +197,7 @@ static int work_in_child(const char *const *words, int count)
 		if (poll(fds, 1, HANG_UP_MS) == 0)
 			kill(-worker, SIGKILL);
 	}
-	int code = tool_wait(worker);
+	int code = child_wait(worker);
 	while (wait(NULL) > 0)
 		continue;
 	return code <= VIRT_AWAY ? code : virt_fail(VIRT_FAILED, "it was interrupted");

@@ -47,7 +47,7 @@ static int start_on_terminal(struct session *s, const char *const *words, struct
 	s->terminal = true;
 	s->child = forkpty(&master, NULL, NULL, &size);
 	if (s->child == 0)
-		tool_exec(words, (struct tool_files){STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO});
+		tool_exec(words, CHILD_FILES(STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO));
 	if (s->child < 0)
 		return fail_errno(VIRT_FAILED, "start", words[0]);
 	s->input = dup(master);
@@ -65,7 +65,7 @@ static int start_on_pipes(struct session *s, const char *const *words)
 	fchmod(in[0], 0666);
 	fchmod(out[0], 0666);
 	fchmod(errors[0], 0666);
-	s->child = tool_start(words, (struct tool_files){in[0], out[1], errors[1]});
+	s->child = tool_start(words, CHILD_FILES(in[0], out[1], errors[1]));
 	if (s->child < 0)
 		return fail_errno(VIRT_FAILED, "start", words[0]);
 	close(in[0]);
@@ -228,7 +228,7 @@ static int relay(struct session *s)
 		for (int i = 0; i < LAST_READS_MAX && send_all(s) && take_output(s, which); i++)
 			continue;
 	}
-	return send_all(s) ? tool_wait(s->child) : -1;
+	return send_all(s) ? child_wait(s->child) : -1;
 }
 
 /* ---- the commands ---- */

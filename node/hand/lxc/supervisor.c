@@ -144,7 +144,7 @@ static _Noreturn void become_lxc(const struct run *r)
 		_exit(virt_fail(VIRT_FAILED, "it was stopped meanwhile"));
 	tool_exec(WORDS("lxc-start", "--foreground", "--quiet", "-P", RUN_FOLDER, "-n", r->uuid,
 	                "--logfile", run_path(r->uuid, RUN_LOG)),
-	          (struct tool_files){-1, STDERR_FILENO, STDERR_FILENO});
+	          CHILD_FILES(-1, STDERR_FILENO, STDERR_FILENO));
 }
 
 static bool lxc_has_ended(const struct run *r)
@@ -242,7 +242,7 @@ static int wait_for_end(struct run *r, const sigset_t *signals)
 			ask_init(r, "--nokill");
 		}
 	}
-	return tool_wait(r->lxc);
+	return child_wait(r->lxc);
 }
 
 /* A reboot keeps the cards that were attached or detached meanwhile. */

@@ -14,8 +14,6 @@
 
 #include "node/hand/lxc/lxc.h"
 
-#define NOT_RUN 127 /* as in a shell */
-
 int fail_errno(int code, const char *action, const char *object)
 {
 	return virt_fail(code, "cannot %s %s: %s", action, object, strerror(errno));
@@ -91,27 +89,13 @@ bool file_replace(const char *path, const char *text, bool sync)
 
 /* ---- tools ---- */
 
-void tool_exec(const char *const *words, struct tool_files files)
+void tool_exec(const char *const *words, struct child_files files)
 {
-	union {
-		const char *const *given;
-		char *const *taken; /* execvp does not write to them. */
-	} argv = {words};
-	sigset_t none;
-	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	signal(SIGPIPE, SIG_DFL);
 	umask(022);
-	dup2(files.in >= 0 ? files.in : null, STDIN_FILENO);
-	dup2(files.out >= 0 ? files.out : null, STDOUT_FILENO);
-	dup2(files.error >= 0 ? files.error : null, STDERR_FILENO);
-	close_range(STDERR_FILENO + 1, ~0U, 0);
-	execvp(words[0], argv.taken);
-	_exit(fail_errno(NOT_RUN, "run", words[0]));
+	child_exec(words, files);
 }
 
-pid_t tool_start(const char *const *words, struct tool_files files)
+pid_t tool_start(const char *const *words, struct child_files files)
 {
 	pid_t child = fork();
 	if (child != 0)
@@ -120,18 +104,10 @@ pid_t tool_start(const char *const *words, struct tool_files files)
 	tool_exec(words, files);
 }
 
-int tool_wait(pid_t tool)
-{
-	int status = 0;
-	if (tool < 0 || TEMP_FAILURE_RETRY(waitpid(tool, &status, 0)) != tool)
-		return NOT_RUN;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-}
-
 int tool_run(const char *const *words, char *out, size_t room)
 {
 	int output = memfd_create("output", MFD_CLOEXEC);
-	int code = tool_wait(tool_start(words, (struct tool_files){-1, output, output}));
+	int code = child_wait(tool_start(words, CHILD_FILES(-1, output, output)));
 	ssize_t size = pread(output, out, room - 1, 0);
 	while (size > 0 && out[size - 1] == '\n')
 		size--;

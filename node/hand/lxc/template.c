@@ -342,7 +342,7 @@ static int fill_root(const char *uuid, struct template *t, const json_t *setting
 			code = t->imported ? guest_adapt(settings) : guest_setup(uuid, settings);
 		_exit(code);
 	}
-	int code = tool_wait(child);
+	int code = child_wait(child);
 	if (code > VIRT_AWAY)
 		return virt_fail(VIRT_FAILED, "the process that unpacks was ended by signal %d",
 		                 code - 128);

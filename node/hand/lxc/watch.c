@@ -113,7 +113,7 @@ static void end_virt(struct watch *w)
 {
 	if (w->virt > 0) {
 		kill(w->virt, SIGKILL);
-		tool_wait(w->virt);
+		child_wait(w->virt);
 	}
 	if (w->virt_fd >= 0)
 		close(w->virt_fd);
@@ -129,7 +129,7 @@ static void start_virt(struct watch *w, const char *helper)
 {
 	int ends[2] = {-1, -1};
 	if (pipe2(ends, O_CLOEXEC) == 0) {
-		w->virt = tool_start(WORDS(helper, "watch"), (struct tool_files){-1, ends[1], -1});
+		w->virt = tool_start(WORDS(helper, "watch"), CHILD_FILES(-1, ends[1], -1));
 		close(ends[1]);
 	}
 	w->virt_fd = ends[0];

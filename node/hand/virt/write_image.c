@@ -1,6 +1,7 @@
 /*
  * write_image.c: copies a qcow2 or raw image into a new volume, with qemu-img.
  */
+#include "node/hand/common/child.h"
 #include "node/hand/virt/setup.h"
 
 #include <errno.h>
@@ -9,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define QEMU_IMG "/usr/bin/qemu-img"
@@ -64,21 +64,6 @@ static void relay_progress(FILE *in, uint64_t total)
 	free(line);
 }
 
-/* Returns 0 or an errno. */
-static int spawn_with_stdout(const char *const *words, int fd, pid_t *out)
-{
-	union {
-		const char *const *given;
-		char *const *taken; /* execv does not write to them. */
-	} argv = {words};
-	*out = fork();
-	if (*out != 0)
-		return *out < 0 ? errno : 0;
-	if (dup2(fd, STDOUT_FILENO) >= 0)
-		execv(words[0], argv.taken);
-	_exit(VIRT_FAILED);
-}
-
 /*
  * A new file reads as zeros, and skipping them keeps its space allocated. A new logical volume
  * holds old data, so there the image's zeros are written too.
@@ -89,11 +74,11 @@ static int convert(const char *source, const struct disk_image *image, const cha
 	const char *zeros = file ? "--target-is-zero" : NULL;
 	const char *const words[] = {QEMU_IMG, "convert", "-n",   "-p",   "-f",  image->format,
 	                             "-O",     "raw",     source, volume, zeros, NULL};
-	int ends[2], status = 0;
-	pid_t child = 0;
+	int ends[2];
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return virt_fail(VIRT_FAILED, "cannot run qemu-img: %s", strerror(errno));
-	int failed = spawn_with_stdout(words, ends[1], &child);
+	pid_t child = child_start(words, CHILD_FILES(-1, ends[1], STDERR_FILENO));
+	int failed = child < 0 ? errno : 0;
 	close(ends[1]);
 	FILE *in = fdopen(ends[0], "r");
 	if (in != NULL) {
@@ -104,9 +89,10 @@ static int convert(const char *source, const struct disk_image *image, const cha
 	}
 	if (failed != 0)
 		return virt_fail(VIRT_FAILED, "cannot run qemu-img: %s", strerror(failed));
-	if (waitpid(child, &status, 0) != child || !WIFEXITED(status))
+	int code = child_wait(child);
+	if (code > CHILD_SIGNALED)
 		return virt_fail(VIRT_FAILED, "qemu-img was killed");
-	return WEXITSTATUS(status) == 0 ? VIRT_DONE : VIRT_FAILED; /* It has said why. */
+	return code == 0 ? VIRT_DONE : VIRT_FAILED; /* It has said why. */
 }
 
 static int write_opened(const char *source, const char *volume, int fd, bool file)
