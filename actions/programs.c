@@ -4,7 +4,7 @@
 
 const struct program_row *program_row(uint32_t program)
 {
-	return program > PROGRAM_NONE && program < PROGRAM_COUNT ? &program_table[program] : NULL;
+	return program > PROGRAM_NONE && program < PROGRAM_COUNT && program_table[program].name != NULL ? &program_table[program] : NULL;
 }
 
 const char *program_name(uint32_t program)
@@ -208,7 +208,7 @@ static bool check_size(const struct program_row *row, uint32_t count, const char
 static bool check_word(const struct program_row *row, uint32_t count, const char *const *arguments,
                        struct error *error)
 {
-	const char *word = row->word_at < count ? arguments[row->word_at] : "";
+	const char *word = count > 0 ? arguments[0] : "";
 	if (row->words == NULL || listed(row->words, word, strlen(word)))
 		return true;
 	return refuse(error, row, word, "essaim-hand does not allow that command");

@@ -28,19 +28,19 @@ enum program {
 	PROGRAM_LVM_REPORT,     /* lvm fullreport | lvs | vgs | pvs | version | lvmconfig */
 	PROGRAM_LVM_CHANGE,     /* lvm lvcreate | lvextend | lvrename | lvremove | … */
 	PROGRAM_DRBD_STATUS,    /* drbdadm status | dump-xml | get-gi | … */
-	PROGRAM_DRBD_CHANGE,    /* drbdadm up | down | connect | primary | … */
+	PROGRAM_DRBD_CHANGE,    /* retired */
 	PROGRAM_DRBD_SHOW,      /* drbdsetup status | show | show-gi | events2 --now */
 	PROGRAM_DRBD_EVENTS,    /* drbdsetup events2: a stream without end */
-	PROGRAM_DRBD_META,      /* drbdmeta MINOR FORMAT DEVICE INDEX get-gi | show-gi | dstate | dump-md */
+	PROGRAM_DRBD_META,      /* retired */
 	PROGRAM_KERNEL_LOG,     /* helper: what the kernel says of drbd, a stream without end */
-	PROGRAM_DEVICES,        /* dmsetup ls | info | table | status | deps: reads only */
+	PROGRAM_DEVICES,        /* retired */
 	PROGRAM_MOUNTS,         /* findmnt */
 	PROGRAM_SIGNATURES,     /* blkid: what lies on a device */
 	PROGRAM_EXT_HEADER,     /* dumpe2fs -h DEVICE */
 	PROGRAM_EXT_MINIMUM,    /* resize2fs -P DEVICE: how small it could be; changes nothing */
-	PROGRAM_XFS_INFO,       /* xfs_info PATH */
+	PROGRAM_XFS_INFO,       /* retired */
 	PROGRAM_ZPOOL,          /* zpool list | status */
-	PROGRAM_ZFS,            /* zfs list | get */
+	PROGRAM_ZFS,            /* retired */
 	PROGRAM_FILE,           /* helper: a folder's volumes, see below */
 	PROGRAM_HOOK,           /* an executable of the administrator: before.d/NAME, after.d/NAME, run.d/NAME */
 	PROGRAM_VIRT,           /* helper: one word about one virtual machine, see below */
@@ -196,7 +196,6 @@ struct program_row {
 	const char *name;                     /* "lvm": for people, and its argv[0] */
 	const char *paths[PROGRAM_PATHS_MAX]; /* the first that exists; none: a hook */
 	const char *words;                    /* allowed commands, with a blank between; NULL: none needed */
-	uint32_t word_at;                     /* which argument is the command */
 	const char *options; /* allowed; "--size" exactly or with =VALUE, "-L*" whatever follows the L */
 	bool helper;         /* paths[0] is a file beside the hand itself */
 	bool lvm_lock;       /* one such child at a time */

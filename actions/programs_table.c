@@ -40,15 +40,6 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.options = "--statistics --verbose -d",
 		.deadline = 30 * SECOND, .output_max = MEGABYTES(4),
 	},
-	[PROGRAM_DRBD_CHANGE] = {
-		.name = "drbdadm", .paths = SBIN("drbdadm"), .finish = true,
-		.words = "up down connect disconnect primary secondary attach detach adjust create-md wipe-md "
-		         "verify invalidate invalidate-remote resize pause-sync resume-sync "
-		         "new-current-uuid wait-connect net-options disk-options",
-		.options = "--discard-my-data --force --max-peers --clear-bitmap --assume-clean "
-		           "--assume-peer-has-space --size --start --stop --verbose -d --wfc-timeout",
-		.deadline = 2 * MINUTE, .output_max = KILOBYTES(64),
-	},
 	[PROGRAM_DRBD_SHOW] = {
 		.name = "drbdsetup", .paths = SBIN("drbdsetup"),
 		.words = "status show show-gi get-gi role cstate dstate events2",
@@ -59,20 +50,9 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "drbdsetup", .paths = SBIN("drbdsetup"), .stream = true,
 		.words = "events2", .options = "--statistics --timestamps --full",
 	},
-	[PROGRAM_DRBD_META] = {
-		.name = "drbdmeta", .paths = SBIN("drbdmeta"),
-		.words = "get-gi show-gi dstate dump-md", .word_at = 4, .options = "--node-id",
-		.deadline = 30 * SECOND, .output_max = KILOBYTES(256),
-	},
 	[PROGRAM_KERNEL_LOG] = {
 		.name = "kernel-log", .paths = {"essaim-kernel-log"}, .helper = true, .stream = true,
 		.options = "",
-	},
-	[PROGRAM_DEVICES] = {
-		.name = "dmsetup", .paths = SBIN("dmsetup"),
-		.words = "ls info table status deps",
-		.options = "--columns -c --noheadings --options -o* --separator --tree --target --noflush",
-		.deadline = 30 * SECOND, .output_max = MEGABYTES(4),
 	},
 	[PROGRAM_MOUNTS] = {
 		.name = "findmnt", .paths = BIN("findmnt"),
@@ -93,17 +73,9 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 		.name = "resize2fs", .paths = SBIN("resize2fs"), .words = "-P", .options = "-P",
 		.deadline = MINUTE, .output_max = KILOBYTES(64),
 	},
-	[PROGRAM_XFS_INFO] = {
-		.name = "xfs_info", .paths = SBIN("xfs_info"), .options = "",
-		.deadline = 30 * SECOND, .output_max = KILOBYTES(64),
-	},
 	[PROGRAM_ZPOOL] = {
 		.name = "zpool", .paths = SBIN("zpool"), .words = "list status", .options = "-H -p -P -o* -v -L",
 		.deadline = 30 * SECOND, .output_max = MEGABYTES(1),
-	},
-	[PROGRAM_ZFS] = {
-		.name = "zfs", .paths = SBIN("zfs"), .words = "list get", .options = "-H -p -r -o* -t* -d*",
-		.deadline = 30 * SECOND, .output_max = MEGABYTES(4),
 	},
 	/* Not `finish`: each word may be cut off anywhere and begun anew, and a copy can take hours. */
 	[PROGRAM_FILE] = {

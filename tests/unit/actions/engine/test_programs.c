@@ -28,9 +28,13 @@ static bool check(enum program program, const char *const *arguments)
 
 static void every_row_has_a_name_and_ends_or_streams(void **state)
 {
+	int retired = 0;
 	for (uint32_t i = PROGRAM_NONE + 1; i < PROGRAM_COUNT; i++) {
 		const struct program_row *row = program_row(i);
-		assert_non_null(row->name);
+		if (row == NULL) {
+			retired++;
+			continue;
+		}
 		assert_true(row->stream ? row->deadline == 0 : row->deadline > 0 && row->output_max > 0);
 		assert_true(row->deadline <= PROGRAM_DEADLINE_MAX && row->output_max <= PROGRAM_OUTPUT_MAX);
 		for (int k = 0; k < PROGRAM_PATHS_MAX && row->paths[k] != NULL; k++)
@@ -38,13 +42,15 @@ static void every_row_has_a_name_and_ends_or_streams(void **state)
 		/* A tool has a list of options, if an empty one: none is let through by omission. */
 		assert_true(row->paths[0] == NULL || row->options != NULL);
 	}
+	assert_int_equal(retired, 5);
 }
 
 static void what_is_not_in_the_table_is_refused(void **state)
 {
 	const char *none[] = {"x"};
 	struct error error;
-	const uint32_t wrong[] = {PROGRAM_NONE, PROGRAM_COUNT, PROGRAM_COUNT + 1, UINT32_MAX};
+	const uint32_t wrong[] = {PROGRAM_NONE, PROGRAM_COUNT, PROGRAM_COUNT + 1, UINT32_MAX, PROGRAM_DRBD_CHANGE,
+	                          PROGRAM_DRBD_META, PROGRAM_DEVICES, PROGRAM_XFS_INFO, PROGRAM_ZFS};
 	for (uint32_t i = 0; i < COUNT(wrong); i++) {
 		assert_null(program_row(wrong[i]));
 		assert_false(program_check(wrong[i], 1, none, &error));
@@ -59,9 +65,7 @@ static void the_commands_that_volumes_need_are_let_through(void **state)
 	TAKES(PROGRAM_LVM_CHANGE, "lvcreate", "-n", "disk 1", "-L", "4096b", "-Wy", "-Zn", "-an", "vg0");
 	TAKES(PROGRAM_LVM_CHANGE, "lvextend", "--size=+1g", "vg0/a");
 	TAKES(PROGRAM_DRBD_STATUS, "dump-xml");
-	TAKES(PROGRAM_DRBD_CHANGE, "connect", "--discard-my-data", "r0");
 	TAKES(PROGRAM_DRBD_EVENTS, "events2", "--statistics");
-	TAKES(PROGRAM_DRBD_META, "0", "v08", "/dev/vg0/a", "internal", "get-gi");
 	TAKES(PROGRAM_EXT_MINIMUM, "-P", "/dev/vg0/a");
 	TAKES(PROGRAM_WIPE, "--all", "/dev/vg0/a");
 	TAKES(PROGRAM_MOUNTS, "--json", "--bytes", "-o", "TARGET,FSTYPE");
@@ -81,9 +85,6 @@ static void a_command_that_is_not_listed_is_refused(void **state)
 	REFUSES(PROGRAM_LVM_REPORT, "");
 	REFUSES(PROGRAM_LVM_CHANGE, "vgremove", "vg0");
 	REFUSES(PROGRAM_LVM_CHANGE, "lvreduce", "vg0/a");
-	REFUSES(PROGRAM_DEVICES, "remove", "vg0-a");
-	REFUSES(PROGRAM_DRBD_META, "0", "v08", "/dev/vg0/a", "internal", "wipe-md");
-	REFUSES(PROGRAM_DRBD_META, "get-gi");
 	REFUSES(PROGRAM_EXT_MINIMUM, "/dev/vg0/a");
 	REFUSES(PROGRAM_EXT_MINIMUM, "-M", "-P");
 	REFUSES(PROGRAM_ZPOOL, "destroy", "tank");
@@ -92,11 +93,11 @@ static void a_command_that_is_not_listed_is_refused(void **state)
 
 static void an_option_that_executes_or_writes_is_refused_however_it_is_written(void **state)
 {
-	REFUSES(PROGRAM_DRBD_CHANGE, "up", "-c", "/tmp/x.res", "r0");
-	REFUSES(PROGRAM_DRBD_CHANGE, "up", "--config-file=/tmp/x.res", "r0");
-	REFUSES(PROGRAM_DRBD_CHANGE, "up", "--config-f", "/tmp/x.res", "r0");
-	REFUSES(PROGRAM_DRBD_CHANGE, "up", "-dc/tmp/x.res", "r0");
-	REFUSES(PROGRAM_DRBD_CHANGE, "up", "--drbdsetup=/tmp/x", "r0");
+	REFUSES(PROGRAM_DRBD_STATUS, "dump", "-c", "/tmp/x.res", "r0");
+	REFUSES(PROGRAM_DRBD_STATUS, "dump", "--config-file=/tmp/x.res", "r0");
+	REFUSES(PROGRAM_DRBD_STATUS, "dump", "--config-f", "/tmp/x.res", "r0");
+	REFUSES(PROGRAM_DRBD_STATUS, "dump", "-dc/tmp/x.res", "r0");
+	REFUSES(PROGRAM_DRBD_STATUS, "dump", "--drbdsetup=/tmp/x", "r0");
 	REFUSES(PROGRAM_LVM_CHANGE, "lvcreate", "--conf", "global/thin_check_executable=\"/tmp/x\"");
 	REFUSES(PROGRAM_LVM_CHANGE, "lvcreate", "--config", "global/thin_check_executable=\"/tmp/x\"");
 	REFUSES(PROGRAM_LVM_REPORT, "lvs", "--config=log/file=\"/etc/cron.d/x\"");
@@ -170,8 +171,8 @@ static void too_many_arguments_and_too_long_ones_are_refused(void **state)
 static void a_refusal_says_what_and_why(void **state)
 {
 	struct error error;
-	const char *arguments[] = {"up", "-c"};
-	program_check(PROGRAM_DRBD_CHANGE, 2, arguments, &error);
+	const char *arguments[] = {"dump", "-c"};
+	program_check(PROGRAM_DRBD_STATUS, 2, arguments, &error);
 	assert_string_equal(error.text,
 	                    "drbdadm may not be run with '-c': essaim-hand does not allow that option");
 }
