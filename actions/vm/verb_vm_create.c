@@ -7,7 +7,7 @@
  * For a container the image is a template, and the request's blob has a line of JSON after the definition: the settings of
  * `unpack` (node/hand/lxc/lxc.h). They are stored as the part of the blob that disks_blob_rest leaves out.
  *
- * The disk has the machine's name, so the memo's name= is both's.
+ * The memo's name= is the volume's, and machine= the machine's if that differs.
  */
 #include <errno.h>
 #include <string.h>
@@ -22,10 +22,6 @@
 static int fits(const struct vm_definition *definition, const struct volume_place *disk, struct step_why *why)
 {
 	char path[VM_PATH_MAX + 1];
-	if (strcmp(definition->vm.name, disk->volume.name) != 0) {
-		verdict_why(why, STEP_FAILED, "its disk must have the same name as the machine, '%s'", definition->vm.name);
-		return -EINVAL;
-	}
 	if (storage_volume_path(&disk->storage, disk->volume.name, path, sizeof path) && definition->disk_count > 0 &&
 	    strcmp(definition->vm.disks[0].source, path) == 0)
 		return 0;
@@ -86,7 +82,8 @@ static int plan_create(const struct plan_context *asked, struct operation_plan *
 	    template != NULL ? "container" : "virtual machine", definition.vm.name,
 	    place.node.name, disk.storage.name, disk.volume.name, (unsigned long long)size, image != NULL ? ", from " : "",
 	    image != NULL ? image : "");
-	if (disk.node.id == place.node.id && locks_add(&out->locks, false, lock) && memo_set(out->memo, "uuid", uuid))
+	bool named = strcmp(definition.vm.name, disk.volume.name) == 0 || memo_set(out->memo, "machine", definition.vm.name);
+	if (disk.node.id == place.node.id && named && locks_add(&out->locks, false, lock) && memo_set(out->memo, "uuid", uuid))
 		return 0;
 	verdict_why(why, STEP_FAILED, disk.node.id == place.node.id ? "the combined names of the machine and its storage are too long"
 	                                                           : "its disk would be on a different node: choose the node with --node NAME");

@@ -162,7 +162,10 @@ static bool take_disk(struct client *c, const char *name, const char *disk,
 		return USAGE(c, "a disk is SIZE@STORAGE, such as 20G@fast, not '%.60s'", disk);
 	volume_name_for_disk(view_of(c), at + 1, name, (uint32_t)json_array_size(out->disks),
 	                     chosen);
-	say(volume, sizeof volume, "%s/%s", at + 1, chosen);
+	/* An older master insists that the first disk has the machine's name. */
+	bool fixed =
+	    json_array_size(out->disks) == 0 && gossip_level(c->body->gossip) < IDENTITY_LEVEL;
+	say(volume, sizeof volume, "%s/%s", at + 1, fixed ? name : chosen);
 	json_array_append_new(out->volumes, json_pack("{s:s, s:s%}", "volume", volume, "size", disk,
 	                                              (size_t)(at - disk)));
 	return take_stored(c, volume, false, out->disks);

@@ -218,7 +218,8 @@ bool placement_knows(const struct engine_view *view, const char *name)
 	for (uint32_t cursor = 0;
 	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);) {
 		if (is_creation(row.operation) &&
-		    memo_get(row.operation->memo, "name", created, sizeof created) &&
+		    (memo_get(row.operation->memo, "machine", created, sizeof created) ||
+		     memo_get(row.operation->memo, "name", created, sizeof created)) &&
 		    strcmp(created, name) == 0)
 			return true;
 	}

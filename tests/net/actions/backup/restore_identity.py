@@ -9,6 +9,7 @@ from cluster import expect, wait_for
 from everyday_site import MIB, disks, refused, run, site, volumes, xml
 from migration_site import FOLDER, Site
 from vm_needs import LOCAL, define, disk
+from vms import die
 
 NETWORK_DISK = ("<disk type='network'><driver type='raw'/><target dev='vdc'/>"
                 "<source protocol='nbd'><host transport='unix' socket='/run/unused'/></source></disk>")
@@ -92,8 +93,8 @@ def names(clusters: list[Any]) -> None:
         run(s, "volume", "create", "local/data", "1M", "--node", node)
     run(s, "vm", "attach", "old", "--volume", "local/data")
     refused(s, "vm", "revert", "old", "--confirm", "old", says="essaim vm detach old vdb")
-    s.c.essaim(1, "master", "transfer", "n1", check=False)
-    s.c[2].kill()
+    s.lead(3)
+    die(s.h, 2)
     wait_for(lambda: s.c.essaim(3, "node", "declare-dead", "n2", "--confirm", "n2", check=False).returncode == 0,
              "n2 is declared dead", 90, step=1)
     run(s, "vm", "revert", "old", "--confirm", "old")

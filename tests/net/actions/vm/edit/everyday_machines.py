@@ -48,7 +48,8 @@ def clone(clusters: list[Any]) -> None:
     run(s, "vm", "start", "base")
     refused(s, "vm", "clone", "base", "copy", says="essaim vm shutdown base")
     run(s, "vm", "stop", "base")
-    refused(s, "vm", "clone", "base", "x" * 100, says="essaim help vm clone")
+    refused(s, "vm", "clone", "base", "x" * 101, says="essaim help vm clone", code=2)
+    expect("x-2'" in run(s, "vm", "clone", "base", "x" * 100, "--dry-run"), "a volume's name is shortened to fit")
 
     private = local_file(s, "id", b"-----BEGIN OPENSSH PRIVATE KEY-----\n")
     for words, says in ((("--ssh-key", private), "a private key"), (("--ip", "192.0.2.9"), "prefix length"),
