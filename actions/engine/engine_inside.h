@@ -165,7 +165,7 @@ struct execution {
 struct check {
 	bool waits, has_request;
 	struct request_id id;
-	instant due, until;
+	instant due, until, repeated_at;
 	enum engine_result result;
 	enum refusal_cause cause;
 };

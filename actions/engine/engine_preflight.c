@@ -17,6 +17,9 @@
 #define DEFAULT_PATIENCE (45 * SECOND) /* A host reports its machines at least every 30 s. */
 #define LOOK_EVERY SECOND
 #define FORSAKEN_AFTER (2 * SECOND)
+#define CLIENT_SILENCE                                                                             \
+	(12 * SECOND) /* A client that still waits repeats its request every 5 s.                  \
+	               */
 #define ANSWERS_LAST (5 * SECOND)
 
 static struct check_memory *memory_of(const struct engine *e, const struct check *c)
@@ -148,7 +151,7 @@ static void keep_waiting(struct engine *e, struct check *c, const struct preflig
 }
 
 enum engine_result check_operation(struct engine *e, const struct engine_request *request,
-                                 struct step_why *why)
+                                   struct step_why *why)
 {
 	const struct preflight_call call = {e->settings.verbs, e->settings.view, request,
 	                                    e->now.wall, &e->plan};
@@ -167,7 +170,9 @@ enum engine_result check_operation(struct engine *e, const struct engine_request
 		begin_waiting(e, c, request);
 	if (!c->waits)
 		return result;
-	if (result == ENGINE_CHECKING && e->now.boot < c->until) {
+	bool forsaken = c->has_request && request->patience > 0 &&
+	                e->now.boot > c->repeated_at + CLIENT_SILENCE;
+	if (result == ENGINE_CHECKING && e->now.boot < c->until && !forsaken) {
 		keep_waiting(e, c, &call);
 		return result;
 	}
@@ -231,6 +236,7 @@ void check_keep_request(struct engine *e, const struct engine_request *request)
 		return;
 	struct check_memory *m = memory_of(e, c);
 	c->has_request = true;
+	c->repeated_at = e->now.boot;
 	m->request = *request;
 	if (request->blob.size > 0)
 		m->request.blob.data = memcpy(m->blob, request->blob.data, request->blob.size);
@@ -252,6 +258,7 @@ bool check_repeated(struct engine *e, const struct engine_request *request)
 		if (!c->has_request || !request_id_equal(&c->id, &request->id))
 			continue;
 		if (c->waits) {
+			c->repeated_at = e->now.boot;
 			report_waiting(e, &c->id);
 			return true;
 		}

@@ -103,6 +103,24 @@ static void a_repeated_request_is_checked_once_and_stays_refused(void **state)
 	alone_end(&a);
 }
 
+static void the_request_of_a_client_that_has_gone_is_dropped(void **state)
+{
+	FOR_VARIANTS("waiting gone")
+	{
+		alone_begin(&a);
+		struct engine_request request = erase("x");
+		request.patience = 600 * SECOND;
+		for (int i = 0; i < 4; i++) {
+			if (i == 0 || is("waiting"))
+				alone_ask(&a, &request);
+			alone_pass(&a, 5 * SECOND);
+		}
+		answer(1, false, "");
+		assert_only_in("waiting", a.run != 0);
+		alone_end(&a);
+	}
+}
+
 static void a_deletion_that_has_waited_in_the_queue_asks_again(void **state)
 {
 	FOR_VARIANTS("at-once unused used")
@@ -150,6 +168,7 @@ int main(void)
 	    cmocka_unit_test(every_way_in_needs_the_consent_of_the_host),
 	    cmocka_unit_test(an_operation_that_takes_the_lock_is_not_delayed_and_voids_the_answer),
 	    cmocka_unit_test(a_repeated_request_is_checked_once_and_stays_refused),
+	    cmocka_unit_test(the_request_of_a_client_that_has_gone_is_dropped),
 	    cmocka_unit_test(a_deletion_that_has_waited_in_the_queue_asks_again),
 	    cmocka_unit_test(waiting_requests_leave_room_for_others_and_end_with_the_mastership),
 	};
