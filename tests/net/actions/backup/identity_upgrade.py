@@ -1,0 +1,47 @@
+"""The jobs, volumes and backups of version 0.2.0 during and after a rolling upgrade."""
+import os
+from typing import Any
+
+import daemon
+import release
+from backup_site import Repository
+from case import case
+from cluster import expect, wait_for
+from everyday_site import refused, run
+from migration_site import FOLDER, Site
+from vm_needs import disk, machine
+
+
+def upgrade(s: Site, index: int) -> None:
+    s.c[index].terminate()
+    s.c[index].essaimd = daemon.ESSAIMD
+    s.c[index].start()
+    wait_for(s.c.master, "there is a master")
+    s.c.wait_caught_up(index)
+
+
+@case("identity: under a master of 0.2.0 a command still asks the hosts, and its jobs and backups get IDs", lasts=50)
+def from_previous(clusters: list[Any]) -> None:
+    old = release.previous(6)[0]
+    s = Site(clusters, daemons={1: old, 2: old})
+    wait_for(lambda: all(node.status().get("level", 0) == 6 for node in s.c), "the level is 6")
+    v = Repository(s.c, lambda *words: s.run(1, *words)).add()
+    v.attempt("master", "transfer", "n1")
+    v.run("vm", "create", "web", "--disk", "1M@local", "--node", "n1")
+    v.run("backup", "run", "web")
+    v.run("job", "add", "night", "--at", "2037-01-01", "--", "backup", "run", "web")
+    run(s, "volume", "create", "vms/data", "1M")
+    os.link(f"{s.h.shared}/data.raw", f"{s.h.shared}/link")
+    s.h[2].virsh("define", machine(s.h, "stranger", disk(f"{s.h.shared}/link")))
+    refused(s, "volume", "remove", "vms/data", says="'stranger' on 'n2' has it as a disk")
+
+    for index in (2, 1):
+        upgrade(s, index)
+    wait_for(lambda: all(node.status().get("level", 0) >= 7 for node in s.c), "the level is 7")
+    wait_for(lambda: v.attempt("backup", "restore", "web", "--dry-run")[0] == 0, "the hosts report again", 90, step=1)
+    for name in ("web", "web-restored"):
+        plan = v.run("backup", "restore", "web", "--dry-run")
+        expect(f"in place of {FOLDER}/{name}.raw" in plan, f"the old backup recognizes its disk: {plan}")
+        v.run("backup", "restore", "web", "--confirm", "web")
+    run(s, "vm", "rename", "web", "shop")
+    wait_for(lambda: s.c.essaim(3, "job", "show", "night")["arguments"]["name"] == "shop", "the job follows its guest")
