@@ -2358,7 +2358,7 @@ paths:
               properties:
                 "to": {"type": "string", "description": "its new host; without it, --storage moves disks within its host"}
                 "shutdown": {"type": "boolean", "description": "if it runs, shut it down and start it on the target"}
-                "storage": {"type": "array", "items": {"type": "string"}, "description": "copy the disks on FROM (or the disk, such as vda) to the storage TO; TO alone: all local disks"}
+                "storage": {"type": "array", "items": {"type": "string"}, "description": "copy the disks on FROM (or the disk, such as vda) to the storage TO; TO alone: all local disks, or all without --to"}
                 "format": {"type": "string", "enum": ["raw", "qcow2"], "description": "convert the copied disks"}
                 "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
                 "retry_for": {"type": "string", "description": "how long an offline copy waits for its source; default 10m"}
@@ -3704,6 +3704,7 @@ components:
         state: {type: string, enum: [open, queued, running, cancelling, done, failed, undone, unknown]},
         asked: {type: string, format: date-time, nullable: true}, arguments: {$ref: '#/components/schemas/Arguments'},
         text: {type: string}, parent: {type: integer},
+        guests: {type: array, items: {type: string}, description: The UUIDs of the guests that it concerns.},
         children: {type: array, items: {$ref: '#/components/schemas/Operation'}},
         ended: {type: string, format: date-time, nullable: true}, lasted_ms: {type: integer, nullable: true},
         started: {type: string, format: date-time, nullable: true},
@@ -3721,6 +3722,7 @@ components:
         state: {type: string, enum: [open, refused, queued, running, cancelling, done, failed, undone, unknown]},
         asked: {type: string, format: date-time, nullable: true}, ended: {type: string, format: date-time, nullable: true},
         lasted_ms: {type: integer, nullable: true}, arguments: {$ref: '#/components/schemas/Arguments'},
+        guests: {type: array, items: {type: string}, description: The UUIDs of the guests that it concerns.},
         text: {type: string}, id: {type: string}, index: {type: integer}, parent: {type: integer}}
     Job:
       type: object
@@ -4369,6 +4371,7 @@ components:
         path: {type: string}
         writes: {type: boolean}
         operation: {type: boolean, description: It answers with an Outcome.}
+        job: {type: boolean, description: A job can run it.}
         internal: {type: boolean, description: The command line has no such command.}
         parameters:
           type: array

@@ -117,7 +117,7 @@
 		.options = {{"to", "NODE", "to", OPTION_TEXT, NULL, "its new host; without it, --storage moves disks within its host"},
 			    {"offline", NULL, "shutdown", OPTION_FLAG, NULL, "if it runs, shut it down and start it on the target"},
 			    {"storage", "FROM=TO", "storage", OPTION_MANY, NULL,
-			     "copy the disks on FROM (or the disk, such as vda) to the storage TO; TO alone: all local disks"},
+			     "copy the disks on FROM (or the disk, such as vda) to the storage TO; TO alone: all local disks, or all without --to"},
 			    {"format", "raw|qcow2", "format", OPTION_CHOICE, NULL, "convert the copied disks"},
 			    {"limit-rate", "RATE", "limit_rate", OPTION_TEXT, NULL, "bytes per second, such as 50M"},
 			    {"retry-for", "DURATION", "retry_for", OPTION_TEXT, NULL, "how long an offline copy waits for its source; default 10m"},
