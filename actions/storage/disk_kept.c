@@ -102,6 +102,17 @@ bool kept_is_meant(const struct disk_list *kept, const char *title)
 	       (kept->count == 1 && first->volume[0] != '\0' && strcmp(title, source) == 0);
 }
 
+bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
+                       char out[DISK_KEPT_PATH_SIZE])
+{
+	struct volume_row volume;
+	struct storage_row storage;
+	return disk_kept_path(kept, index, out) ||
+	       (kept_volume_find(view, kept, index, &volume) &&
+	        storage_find(view, volume.storage, &storage, NULL) &&
+	        storage_volume_path(&storage, volume.name, out, DISK_KEPT_PATH_SIZE));
+}
+
 bool kept_under_own_name(const struct disk_list *kept, uint32_t index)
 {
 	const struct disk_end *from = &kept->disks[index].from;

@@ -30,6 +30,9 @@ const char *kept_deleted_name(const struct disk_list *kept);
 bool kept_is_of_operation(const struct disk_list *kept, const char *title);
 /* Does `volume confirm TITLE` mean this record? */
 bool kept_is_meant(const struct disk_list *kept, const char *title);
+/* Where that disk is now. False: it is no longer part of the record. */
+bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
+                       char out[DISK_KEPT_PATH_SIZE]);
 /* Is it a DRBD volume that a restore has replaced? */
 bool kept_under_own_name(const struct disk_list *kept, uint32_t index);
 /* False: that disk is neither such a volume nor a deleted machine's. */

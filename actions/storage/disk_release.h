@@ -23,7 +23,9 @@ struct disk_release {
 	const char
 	    *owner; /* the UUID of the guest that gives them up; NULL: no guest may need them */
 	const char *former_owner; /* of kept disks */
-	bool leaves;              /* The owner goes on with other disks: see invariant 3. */
+	bool deleted; /* with their guest: other hosts' hypervisors must run, even if they have no
+	                 guests */
+	bool leaves;  /* The owner goes on with other disks: see invariant 3. */
 	uint32_t count;
 	struct released_disk {
 		const char *path, *storage; /* storage "": outside of the declared ones */

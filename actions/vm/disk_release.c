@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/storage/disk_kept.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/migration/vm_leave.h"
@@ -204,6 +205,17 @@ static int check_former_paths(const struct host_check *s)
 	return 0;
 }
 
+static bool can_tell(const struct host_check *s, bool required)
+{
+	const struct engine_view *view = s->context->view;
+	bool sound = vm_libvirt_of(view, s->host.id) == INVENTORY_SEEN;
+	if (!vm_host_can_be_asked(view, &s->host))
+		return false;
+	if (required) /* Without libvirt, a host can still see that it has no definitions. */
+		return sound || !s->release->deleted || s->host.id == s->release->node;
+	return sound && !vm_walk_node(view, &s->host, has_unknown_disks, NULL);
+}
+
 static int check_host(struct host_check *s)
 {
 	const struct engine_view *view = s->context->view;
@@ -219,11 +231,9 @@ static int check_host(struct host_check *s)
 	if (vm_head_of(view, s->host.id, &head) && !head.describes)
 		return 0; /* Its release answers no questions. Any guest in its report has refused
 		             already. */
-	bool sound = vm_libvirt_of(view, s->host.id) == INVENTORY_SEEN;
-	bool asks = vm_host_can_be_asked(view, &s->host) &&
-	            (required || (sound && !vm_walk_node(view, &s->host, has_unknown_disks, NULL)));
+	bool asks = can_tell(s, required);
 	int status = asks ? ask_host(s) : -EIO;
-	if (status == -EIO && !(asks && required && sound))
+	if (status == -EIO && !(asks && required))
 		status = check_without_answer(s);
 	return status != 0 ? status : check_former_paths(s);
 }
@@ -264,8 +274,10 @@ int volume_may_go(const struct plan_context *context, const struct volume_place 
 int sources_may_go(const struct plan_context *context, const struct disk_list *list,
                    struct step_why *why)
 {
-	struct disk_release release = {
-	    .node = list->source, .owner = list->owner, .leaves = list->deleted[0] == '\0'};
+	struct disk_release release = {.node = list->source,
+	                               .owner = list->owner,
+	                               .leaves = list->deleted[0] == '\0',
+	                               .deleted = list->deleted[0] != '\0'};
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct disk_end *from = &list->disks[i].from;
 		if (from->kind != DISK_DEVICE ||
@@ -280,10 +292,11 @@ int kept_may_go(const struct plan_context *context, const struct disk_list *kept
                 struct step_why *why)
 {
 	static char paths[DISKS_MAX][DISK_KEPT_PATH_SIZE]; /* too large for the stack */
-	struct disk_release release = {.node = kept->source, .former_owner = kept->owner};
+	struct disk_release release = {
+	    .node = kept->source, .former_owner = kept->owner, .deleted = kept->deleted[0] != '\0'};
 	for (uint32_t i = 0; i < kept->count; i++) {
 		const struct disk_end *from = &kept->disks[i].from;
-		if (disk_kept_path(kept, i, paths[i]))
+		if (kept_present_path(context->view, kept, i, paths[i]))
 			release.disks[release.count++] = (struct released_disk){
 			    paths[i], from->storage, from->kind == DISK_FILE ? from->path : NULL};
 	}

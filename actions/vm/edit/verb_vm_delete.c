@@ -29,6 +29,7 @@
 #include "proto/text/shell.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
+#define DIGEST_SIZE 17
 
 static struct disk_list list; /* large, and used for the length of one call */
 
@@ -114,10 +115,21 @@ static void add_definition(void)
 	definition->to = definition->from;
 }
 
+/* The digest covers the UUID and the disks, so a child deletes what its workflow has listed. */
+static void format_digest(const struct vm_row *row, char out[DIGEST_SIZE])
+{
+	say(out, DIGEST_SIZE, "%016llx", (unsigned long long)vm_digest(row->definition));
+}
+
 static int check_machine(const struct deletion *d, const struct vm_seen *vm, struct step_why *why)
 {
 	const struct vm_row *row = d->place.row;
 	const char *typed = arguments_get(d->context->arguments, "confirm");
+	const char *planned = arguments_get(d->context->arguments, "digest");
+	char digest[DIGEST_SIZE];
+	format_digest(row, digest);
+	if (planned != NULL && strcmp(planned, digest) != 0)
+		return REFUSE(-EAGAIN, VM_CHANGED_MEANWHILE);
 	enum vm_state state =
 	    vm_state_lately(d->context->view, vm, d->place.node.name, d->context->now_wall);
 	if (vm_state_alive(state))
@@ -324,17 +336,20 @@ static int plan_workflow(const struct plan_context *context, struct operation_pl
                          struct step_why *why)
 {
 	char title[DISK_OWNER_SIZE], subject[OPERATION_SUBJECT_MAX + 1], name[VOLUME_TITLE_MAX + 1];
-	char remark[2 * DISK_OWNER_SIZE];
+	char remark[2 * DISK_OWNER_SIZE], digest[DIGEST_SIZE];
 	struct deletion d = {.context = context};
 	int r = choose(&d, why);
 	if (r != 0)
 		return r;
 	describe_plan(&d, out);
 	say(subject, sizeof subject, "%s on %s", list.deleted, d.place.node.name);
+	format_digest(d.place.row, digest);
 	json_t *children = json_pack(
-	    "[o]", workflow_new_child(list.deleted, "vm", "delete",
-	                              json_pack("{s:s, s:s, s:s}", "name", list.deleted, "confirm",
-	                                        list.deleted, "child", "yes")));
+	    "[o]", workflow_new_child(
+		       list.deleted, "vm", "delete",
+		       json_pack("{s:s, s:s, s:s, s:s*}", "name", list.deleted, "confirm",
+	                         list.deleted, "child", "yes", "digest",
+	                         view_level(context->view) >= IDENTITY_LEVEL ? digest : NULL)));
 	for (uint32_t i = 0; i < list.count; i++) {
 		if (!kept_volume_name(&list, i, name))
 			continue;
@@ -374,6 +389,7 @@ static const struct verb_argument arguments[] = {
     {"name", ARGUMENT_GUEST, true, "the machine"},
     {"confirm", ARGUMENT_TEXT, false, "its name again"},
     {"child", ARGUMENT_FLAG, false, "a workflow renames the volumes"},
+    {"digest", ARGUMENT_TEXT, false, "of the definition for which that workflow was planned"},
 };
 
 const struct verb verb_vm_delete = {

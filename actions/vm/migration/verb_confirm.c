@@ -194,23 +194,27 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	return 0;
 }
 
-/* Lists the choices if several deleted machines had that name. */
+/* Lists the choices if the records of that name belong to several machines or volumes. */
 static bool names_several(const struct engine_view *view, const char *title, struct step_why *why)
 {
-	char command[DISK_OWNER_SIZE + 32];
-	json_t *owners = json_object();
-	verdict_why(why, STEP_FAILED, "several deleted machines were called '%.100s'", title);
-	for (uint32_t cursor = 0; title[0] != '\0' && kept_next(view, &cursor, &kept);) {
-		if (strcmp(title, kept_deleted_name(&kept)) != 0)
+	char command[64];
+	uint64_t last = 0;
+	bool several = false;
+	struct vm_uuid uuid;
+	verdict_why(why, STEP_FAILED, "several %s were called '%.170s'",
+	            strchr(title, '/') != NULL ? "volumes" : "deleted machines", title);
+	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+		if (!kept_is_meant(&kept, title))
 			continue;
-		json_object_set_new(owners, kept.owner, json_true());
+		bool of_guest = vm_uuid_parse(kept.owner, &uuid);
+		uint64_t id = 1 + (of_guest ? disk_id_from(kept.owner) : kept.disks[0].id);
+		several = several || (last != 0 && last != id);
+		last = id;
 		say(command, sizeof command, "essaim volume confirm %llu",
 		    (unsigned long long)kept_operation(&kept));
-		step_why_more(why, command, "disks of the '%.100s' with the UUID %s", title,
-		              kept.owner);
+		step_why_more(why, command, "old disks of the %s %s",
+		              of_guest ? "machine" : "volume that became", kept.owner);
 	}
-	bool several = json_object_size(owners) > 1;
-	json_decref(owners);
 	if (!several)
 		why->text[0] = '\0';
 	return several;

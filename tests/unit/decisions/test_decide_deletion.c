@@ -9,6 +9,9 @@
 #include "actions/vm/driver.h"
 #include "tests/unit/decisions/fixtures/verb_calls.h"
 
+#define ONE_UUID "11111111-1111-4111-8111-111111111111"
+#define OTHER_UUID "22222222-2222-4222-8222-222222222222"
+
 static struct {
 	const char *needed;   /* a guest has this path under another name */
 	const char *identity; /* of any path */
@@ -133,14 +136,16 @@ static void vm_delete_takes_only_what_is_the_guests_own(void **state)
 
 static void vm_delete_needs_a_stopped_guest_that_is_fully_known(void **state)
 {
-	FOR_VARIANTS(
-	    "fine other-name partial running snapshot just-started just-edited new-snapshot")
+	FOR_VARIANTS("fine other-name partial running snapshot just-started just-edited "
+	             "new-snapshot late-child")
 	{
 		struct vm_seen *vm = begin(DISK("/vms/web")), before = *vm;
 		vm->state = is("running just-started") ? VM_RUNNING : VM_OFF;
 		vm->digest += is("just-edited");
 		if (is("snapshot new-snapshot"))
 			vm_needs_add(&vm->needs, &(struct vm_need){NEED_SNAPSHOT, 0, "", "old"});
+		if (is("late-child"))
+			give("digest", "0");
 		if (is("partial"))
 			vm->needs.state = NEEDS_PARTIAL;
 		if (is("partial running snapshot")) { /* Only the report says so. */
@@ -211,7 +216,7 @@ static void each_host_that_reaches_a_disk_must_consent(void **state)
 		FOR_VARIANTS("unused alias fails libvirt-down silent unreported dead no-hypervisor")
 		{
 			begin(DISK("/vms/web"));
-			keep_disk("essaim-7-0", "1");
+			keep_disk("essaim-7-0", ONE_UUID);
 			const struct volume_row volume = {
 			    .storage = "vms", .name = "data", .size = 512, .tag = "t"};
 			committed(volume_change(&changes, &volume, false, REGISTRY_ANY));
@@ -274,7 +279,7 @@ static void a_kept_disk_stays_while_a_guest_has_it_or_misses_it(void **state)
 	FOR_VARIANTS("reported missed replaced")
 	{
 		begin("");
-		keep_disk("essaim-7-0", "1");
+		keep_disk("essaim-7-0", ONE_UUID);
 		stranger(B, is("reported") ? "/vms/old.kept-7-0" : "/vms/old");
 		truth[B].identity = is("missed") ? "" : NULL;
 		give("volume", "7");
@@ -287,12 +292,27 @@ static void the_name_of_two_deleted_guests_is_refused_with_the_choices(void **st
 	FOR_VARIANTS("one-guest two-guests by-number")
 	{
 		begin("");
-		keep_disk("essaim-7-0", "1");
-		keep_disk("essaim-8-0", is("one-guest") ? "1" : "2");
+		keep_disk("essaim-7-0", ONE_UUID);
+		keep_disk("essaim-8-0", is("one-guest") ? ONE_UUID : OTHER_UUID);
 		give("volume", is("by-number") ? "8" : "old");
 		bool accepted = is_accepted("volume", "confirm");
 		assert_only_in("two-guests", !accepted && says("confirm 7") && says("confirm 8"));
 		assert_only_in("one-guest", accepted && strstr(plan.told, "kept-7") != NULL);
+	}
+}
+
+static void so_is_the_name_of_two_volumes(void **state)
+{
+	FOR_VARIANTS("one-volume two-volumes")
+	{
+		begin("");
+		for (uint64_t i = 0; i < 2; i++) {
+			keep_disk(i == 0 ? "essaim-7-0" : "essaim-8-0", "vms/data");
+			list.disks[0].id = is("one-volume") ? 5 : 5 + i;
+			committed(kept_change(&changes, &list, false));
+		}
+		give("volume", "vms/data");
+		assert_only_in("one-volume", is_accepted("volume", "confirm"));
 	}
 }
 
@@ -307,6 +327,7 @@ int main(void)
 	    cmocka_unit_test(a_guest_can_leave_a_broken_host_but_not_with_the_disk_of_another),
 	    cmocka_unit_test(a_kept_disk_stays_while_a_guest_has_it_or_misses_it),
 	    cmocka_unit_test(the_name_of_two_deleted_guests_is_refused_with_the_choices),
+	    cmocka_unit_test(so_is_the_name_of_two_volumes),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
