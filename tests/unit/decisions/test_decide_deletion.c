@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "actions/storage/disk_kept.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/volume_rows.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -15,7 +16,8 @@
 static struct {
 	const char *needed;   /* a guest has this path under another name */
 	const char *identity; /* of any path */
-	bool fails;
+	const char *user;     /* the UUID of that guest, if it matters */
+	bool fails, cannot_identify, answers_once;
 } truth[NODES];
 
 static struct preflight preflight;
@@ -32,13 +34,20 @@ static uint64_t note_reply(void *count, const struct host_question *question)
 	char *text = replies[index].text;
 	const char *needed = truth[question->node].needed,
 		   *identity = truth[question->node].identity;
-	replies[index].failed = truth[question->node].fails;
+	const char *user = truth[question->node].user;
+	bool identifies = strcmp(question->words[0], "identify") == 0,
+	     excepts = strcmp(question->words[0], "other-users") == 0;
+	replies[index].failed =
+	    truth[question->node].fails || (identifies && truth[question->node].cannot_identify);
 	text[0] = '\0';
+	truth[question->node].fails |= truth[question->node].answers_once;
+	if (excepts && user != NULL && strcmp(question->words[2], user) == 0)
+		needed = NULL;
 	for (uint32_t i = 1; needed != NULL && i < question->count; i++) {
 		if (strcmp(question->words[i], needed) == 0)
 			say(text, DRIVER_LINE_MAX, "it is in use");
 	}
-	if (strcmp(question->words[0], "identify") == 0)
+	if (identifies)
 		say(text, DRIVER_LINE_MAX, "%s", identity != NULL ? identity : "1 1");
 	if (strcmp(question->words[0], "describe") == 0)
 		driver_write(&hosts[question->node].guests[0], text, DRIVER_LINE_MAX);
@@ -46,10 +55,10 @@ static uint64_t note_reply(void *count, const struct host_question *question)
 }
 
 /* With the arguments of `op`. */
-static bool is_accepted(const char *noun, const char *verb)
+static bool is_accepted_by(const struct verb_table *table, const char *noun, const char *verb)
 {
 	struct engine_request request = {.from = A, .arguments = op->arguments};
-	const struct preflight_call call = {&verbs, view, &request, w.now.wall, &plan};
+	const struct preflight_call call = {table, view, &request, w.now.wall, &plan};
 	say(request.noun, sizeof request.noun, "%s", noun);
 	say(request.verb, sizeof request.verb, "%s", verb);
 	preflight_forget(&preflight);
@@ -64,6 +73,11 @@ static bool is_accepted(const char *noun, const char *verb)
 			preflight_answer(&preflight, i + 1, replies[i].failed,
 			                 text_bytes(replies[i].text));
 	}
+}
+
+static bool is_accepted(const char *noun, const char *verb)
+{
+	return is_accepted_by(&verbs, noun, verb);
 }
 
 static struct vm_seen *begin(const char *devices)
@@ -81,7 +95,8 @@ static struct vm_seen *begin(const char *devices)
 static bool deletes_web(void)
 {
 	give("name", "web");
-	give("confirm", is("other-name") ? "db" : "web");
+	if (!is("unconfirmed"))
+		give("confirm", is("other-name") ? "db" : "web");
 	return is_accepted("vm", "delete");
 }
 
@@ -136,8 +151,9 @@ static void vm_delete_takes_only_what_is_the_guests_own(void **state)
 
 static void vm_delete_needs_a_stopped_guest_that_is_fully_known(void **state)
 {
-	FOR_VARIANTS("fine other-name partial running snapshot just-started just-edited "
-	             "new-snapshot late-child")
+	FOR_VARIANTS(
+	    "fine other-name unconfirmed partial running snapshot just-started just-edited "
+	    "new-snapshot late-child")
 	{
 		struct vm_seen *vm = begin(DISK("/vms/web")), before = *vm;
 		vm->state = is("running just-started") ? VM_RUNNING : VM_OFF;
@@ -158,7 +174,7 @@ static void vm_delete_needs_a_stopped_guest_that_is_fully_known(void **state)
 
 static void the_first_step_of_vm_delete_looks_again(void **state)
 {
-	FOR_VARIANTS("fine edited started")
+	FOR_VARIANTS("fine edited started garbled")
 	{
 		char text[DRIVER_LINE_MAX];
 		struct vm_seen *vm = begin(DISK("/vms/web"));
@@ -167,8 +183,8 @@ static void the_first_step_of_vm_delete_looks_again(void **state)
 		vm->digest += is("edited");
 		vm->state = is("started") ? VM_RUNNING : VM_OFF;
 		driver_write(vm, text, sizeof text);
-		const struct command_result result = {.end = COMMAND_EXITED,
-		                                      .out = text_bytes(text)};
+		const struct command_result result = {
+		    .end = COMMAND_EXITED, .out = text_bytes(is("garbled") ? "?" : text)};
 		assert_only_in(
 		    "fine", verb_vm_delete.steps[0].act.judge(context(), &result, &why) == STEP_OK);
 	}
@@ -316,6 +332,169 @@ static void so_is_the_name_of_two_volumes(void **state)
 	}
 }
 
+/* ---- disks_may_go itself ---- */
+
+static struct disk_release release;
+
+static int plan_release(const struct plan_context *context, struct operation_plan *out,
+                        struct step_why *reason)
+{
+	return list.count > 0 ? sources_may_go(context, &list, reason)
+	                      : disks_may_go(context, &release, reason);
+}
+
+static bool is_released(void)
+{
+	static const struct verb verb = {.noun = "disk", .verb = "release", .plan = plan_release};
+	static const struct verb *const table[] = {&verb};
+	return is_accepted_by(&(struct verb_table){table, 1}, "disk", "release");
+}
+
+/* A shared and a local disk of A. The storage "pair" is shared by A and B. */
+static void begin_release(void)
+{
+	begin("");
+	list.count = 0;
+	store_storage((struct storage_row){.name = "srv", .type = STORAGE_DIR, .path = "/srv"});
+	store_storage((struct storage_row){.name = "pair",
+	                                   .type = STORAGE_DIR,
+	                                   .shared = true,
+	                                   .path = "/pair",
+	                                   .node_count = 2,
+	                                   .nodes = {A, B}});
+	release = (struct disk_release){.node = A,
+	                                .count = 2,
+	                                .disks = {{.path = "/pair/x", .storage = "pair"},
+	                                          {.path = "/srv/x", .storage = "srv"}}};
+}
+
+static void each_disk_is_checked_on_the_hosts_that_reach_it(void **state)
+{
+	FOR_VARIANTS(
+	    "unused first second second-elsewhere other-marks owner owner-of-one not-owner")
+	{
+		begin_release();
+		node_id node = is("second") ? A : B;
+		truth[node].needed =
+		    is("unused") ? NULL : release.disks[is("second second-elsewhere")].path;
+		truth[node].identity = is("other-marks") ? "2 2" : NULL;
+		truth[node].user = is("not-owner") ? OTHER_UUID : ONE_UUID;
+		release.owner = is("owner owner-of-one not-owner") ? ONE_UUID : NULL;
+		release.count -= is("owner-of-one");
+		assert_only_in("unused second-elsewhere owner owner-of-one", is_released());
+		assert_only_in("first second other-marks not-owner",
+		               says("in use") && preflight.refused);
+	}
+}
+
+static void only_a_host_with_the_storage_must_answer(void **state)
+{
+	FOR_VARIANTS(
+	    "silent fails blind lxc-only outsider-silent outsider-fails dead-with-local-twin")
+	{
+		begin_release();
+		char advice[NAME_MAX_SIZE + 16];
+		say(advice, sizeof advice, "declare-dead %s", w.members[B].name);
+		node_id node = is("outsider-silent outsider-fails") ? C : B;
+		truth[node].fails = is("fails outsider-fails");
+		hosts[node].libvirt.vm_count = is("lxc-only");
+		if (is("blind lxc-only"))
+			set_libvirt(node, is("blind") ? INVENTORY_BLIND : INVENTORY_NONE);
+		if (is("silent outsider-silent dead-with-local-twin"))
+			w.members[node].state = UNREACHABLE;
+		if (is("dead-with-local-twin")) {
+			stranger(B, "/srv/x");
+			store_host((struct host_row){.node = B, .dead = true});
+		}
+		assert_only_in("silent fails lxc-only", !is_released());
+		assert_only_in("silent", says(advice));
+		assert_only_in("silent lxc-only", says("does not report"));
+	}
+}
+
+static void a_user_counts_on_every_host_that_can_tell(void **state)
+{
+	FOR_VARIANTS("then-fails old-cluster old-cluster-two-disks old-host outsider outsider-down "
+	             "outsider-unsure")
+	{
+		begin_release();
+		node_id node = is("outsider outsider-down outsider-unsure") ? C : B;
+		release.disks[1] = (struct released_disk){.path = "/pair/y", .storage = "pair"};
+		release.count -= is("old-cluster");
+		truth[node].needed = "/pair/x";
+		truth[node].answers_once = is("then-fails");
+		if (is("old-cluster old-cluster-two-disks"))
+			w.status.level = VM_EDIT_LEVEL - 1;
+		if (is("outsider-unsure"))
+			vm_needs_add(&stranger(C, "/x")->needs,
+			             &(struct vm_need){NEED_UNKNOWN, 0, "", "?"});
+		hosts[node].libvirt.describes = !is("old-host");
+		set_libvirt(node, is("outsider-down") ? INVENTORY_UNKNOWN : INVENTORY_SEEN);
+		assert_only_in("then-fails old-cluster outsider", !is_released());
+	}
+}
+
+static void a_deleted_guest_needs_the_hypervisors_of_other_hosts(void **state)
+{
+	FOR_VARIANTS("volume guest own-host")
+	{
+		begin_release();
+		release.deleted = !is("volume");
+		set_libvirt(is("own-host") ? A : B, INVENTORY_UNKNOWN);
+		assert_only_in("guest", !is_released());
+	}
+}
+
+static void equal_paths_are_one_disk_unless_both_hosts_can_tell(void **state)
+{
+	FOR_VARIANTS("both missing-here not-here not-there old-release")
+	{
+		begin_release();
+		release.disks[1] = (struct released_disk){.path = "/mnt/x", .storage = ""};
+		truth[B].needed = "/mnt/x";
+		truth[B].identity = is("missing-here") ? "" : "2 2";
+		truth[A].identity = is("missing-here") ? "" : NULL;
+		truth[A].cannot_identify = is("not-here");
+		truth[B].cannot_identify = is("not-there");
+		if (is("old-release"))
+			w.status.level = PREFLIGHT_LEVEL - 1;
+		assert_only_in("both missing-here", is_released());
+	}
+}
+
+static void a_former_path_counts_as_missing_unless_a_host_sees_it(void **state)
+{
+	FOR_VARIANTS("seen unknown unneeded local-twin seen-by-proxy")
+	{
+		begin_release();
+		release.disks[0].former_path = "/pair/was";
+		release.disks[1].former_path = "/srv/was";
+		stranger(C, is("unneeded")     ? "/pair/y"
+		            : is("local-twin") ? "/srv/was"
+		                               : "/pair/was");
+		truth[C].cannot_identify = !is("seen");
+		if (is("seen-by-proxy"))
+			w.members[C].state = UNREACHABLE;
+		assert_only_in("unknown", !is_released());
+	}
+}
+
+static void a_device_is_checked_only_if_it_is_a_volume(void **state)
+{
+	FOR_VARIANTS("device volume")
+	{
+		begin_release();
+		list = (struct disk_list){
+		    .source = A,
+		    .owner = ONE_UUID,
+		    .count = 1,
+		    .disks = {{.from = {.kind = DISK_DEVICE, .path = "/dev/x"}}}};
+		list.disks[0].from.volume[0] = is("volume") ? 'x' : '\0';
+		truth[A].needed = "/dev/x";
+		assert_only_in("device", is_released());
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -328,6 +507,13 @@ int main(void)
 	    cmocka_unit_test(a_kept_disk_stays_while_a_guest_has_it_or_misses_it),
 	    cmocka_unit_test(the_name_of_two_deleted_guests_is_refused_with_the_choices),
 	    cmocka_unit_test(so_is_the_name_of_two_volumes),
+	    cmocka_unit_test(each_disk_is_checked_on_the_hosts_that_reach_it),
+	    cmocka_unit_test(only_a_host_with_the_storage_must_answer),
+	    cmocka_unit_test(a_user_counts_on_every_host_that_can_tell),
+	    cmocka_unit_test(a_deleted_guest_needs_the_hypervisors_of_other_hosts),
+	    cmocka_unit_test(equal_paths_are_one_disk_unless_both_hosts_can_tell),
+	    cmocka_unit_test(a_former_path_counts_as_missing_unless_a_host_sees_it),
+	    cmocka_unit_test(a_device_is_checked_only_if_it_is_a_volume),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
