@@ -104,7 +104,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT_LINE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
-		.words = "definition check accepts compose serial vnc describe admits users other-users identify running export drives departs receives edit try usage exec",
+		.words = "definition check accepts compose serial vnc describe admits users other-users identify observe running export drives departs receives edit try usage exec",
 	},
 	[PROGRAM_VIRT_MIGRATE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .channel = true, .words = "migrate", .options = "",

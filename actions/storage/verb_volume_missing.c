@@ -5,10 +5,12 @@
 #include <errno.h>
 
 #include "actions/storage/storage_reported.h"
+#include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
 
 #define MISSING_LEVEL 6
+#define NOT_MISSING "it is not missing: essaim volume remove deletes it"
 
 static bool applies(const struct plan_context *context)
 {
@@ -30,6 +32,10 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 		    "--missing does not apply to a storage of type drbd: essaim doctor says "
 		    "how to replace a lost copy");
 		return -EOPNOTSUPP;
+	}
+	if (volume_found_in_dry_run(context, &place)) {
+		verdict_why(why, STEP_FAILED, NOT_MISSING);
+		return -EIO;
 	}
 	say(out->told, sizeof out->told, "forget '%s/%s', if %s confirms that it is missing",
 	    place.storage.name, place.volume.name, place.node.name);
@@ -60,7 +66,7 @@ static JUDGE(is_missing)
 	bool files = files_only(context, why) == STEP_OK;
 	enum step_verdict verdict = (files ? files_is_missing : lvm_is_gone)(context, result, why);
 	if (verdict == STEP_ABSENT)
-		verdict_why(why, STEP_FAILED, "it is not missing: essaim volume remove deletes it");
+		verdict_why(why, STEP_FAILED, NOT_MISSING);
 	return verdict == STEP_THERE ? STEP_OK : STEP_FAILED;
 }
 

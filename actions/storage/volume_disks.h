@@ -32,4 +32,8 @@ bool disk_used_by_another(const struct plan_context *context, const struct disk_
 int disk_unused(const struct plan_context *context, const char *path, const char *storage,
                 node_id node, const char *owner, struct step_why *why);
 
+/* Does its host have something at its path? False outside of a dry run (actions/vm/vm_preflight.c).
+ */
+bool volume_found_in_dry_run(const struct plan_context *context, const struct volume_place *place);
+
 #endif

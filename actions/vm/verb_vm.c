@@ -172,6 +172,12 @@ static const struct verb_step reset_steps[] = {PLACED, LOOK, NUDGE("reset it", v
 static const struct verb_step pause_steps[] = {PLACED, LOOK, CHANGE("pause it", vm_runs, vm_pause, vm_has_paused)};
 static const struct verb_step resume_steps[] = {PLACED, LOOK, CHANGE("resume it", vm_is_paused, vm_resume, vm_has_resumed)};
 
+/* A dry run applies the check that follows PLACED and LOOK. */
+static int preflight_power(const struct plan_context *context, struct step_why *why)
+{
+	return vm_preflight_state(context, &verb_find(&verbs, context->noun, context->verb)->steps[2], why);
+}
+
 /* ---- the verbs ---- */
 
 static const struct verb_argument define_arguments[] = {
@@ -196,11 +202,15 @@ static const struct verb undefine_everywhere = {
 };
 VERB(undefine, "forget a virtual machine; its disks stay", LIST(argument, name_arguments), .rows = rows_undefine, .silence = vm_silence,
      .revised = &undefine_everywhere, .preflight = vm_preflight_undefine);
-VERB(shutdown, "ask a guest to switch itself off, and wait", LIST(argument, power_arguments),
+VERB(shutdown, "ask a guest to switch itself off, and wait", LIST(argument, power_arguments), .preflight = preflight_power,
      .rows = vm_stopped_rows, .silence = vm_stop_silence);
 VERB(stop, "switch a virtual machine off at once", LIST(argument, power_arguments),
      .rows = vm_stopped_rows, .silence = vm_stop_silence);
-VERB(reboot, "ask a guest to reboot", LIST(argument, power_arguments), .silence = vm_silence);
-VERB(reset, "reset a virtual machine at once", LIST(argument, power_arguments), .silence = vm_silence);
-VERB(pause, "stop a virtual machine's processors", LIST(argument, power_arguments), .silence = vm_silence);
-VERB(resume, "let a paused virtual machine go on", LIST(argument, power_arguments), .silence = vm_silence);
+VERB(reboot, "ask a guest to reboot", LIST(argument, power_arguments), .silence = vm_silence,
+     .preflight = preflight_power);
+VERB(reset, "reset a virtual machine at once", LIST(argument, power_arguments), .silence = vm_silence,
+     .preflight = preflight_power);
+VERB(pause, "stop a virtual machine's processors", LIST(argument, power_arguments), .silence = vm_silence,
+     .preflight = preflight_power);
+VERB(resume, "let a paused virtual machine go on", LIST(argument, power_arguments), .silence = vm_silence,
+     .preflight = preflight_power);

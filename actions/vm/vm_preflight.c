@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/storage/volume_disks.h"
 #include "actions/vm/edit/verb_vm_attach.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/migration_plan.h"
@@ -29,6 +30,29 @@ bool vm_host_can_be_asked(const struct engine_view *view, const struct engine_me
 static bool is_dry_run(const struct plan_context *context)
 {
 	return context->preflight->request.dry_run;
+}
+
+int vm_ask_in_dry_run(const struct plan_context *context, struct host_question question,
+                      struct bytes *answer, struct step_why *why)
+{
+	struct engine_member node;
+	if (context->preflight == NULL || !is_dry_run(context) ||
+	    view_level(context->view) < PREFLIGHT_LEVEL ||
+	    !view_member_by_id(context->view, question.node, &node) ||
+	    !vm_host_can_be_asked(context->view, &node))
+		return -ENOTSUP;
+	return preflight_ask(context, question, answer, why);
+}
+
+bool volume_found_in_dry_run(const struct plan_context *context, const struct volume_place *place)
+{
+	char path[1024];
+	const char *const words[] = {"identify", path};
+	const struct host_question question = {place->node.id, words, 2};
+	struct bytes answer;
+	struct step_why ignored;
+	return storage_volume_path(&place->storage, place->volume.name, path, sizeof path) &&
+	       vm_ask_in_dry_run(context, question, &answer, &ignored) == 0 && answer.size > 0;
 }
 
 /* `more` may be NULL. */
@@ -237,6 +261,24 @@ int vm_preflight_clone(const struct plan_context *context, struct step_why *why)
 		              "and then essaim vm shutdown %s",
 		              SHELL_WORD(vm.name));
 	return await_report(context, &vm);
+}
+
+/* ---- vm shutdown, reboot, reset, pause, resume ---- */
+
+int vm_preflight_state(const struct plan_context *context, const struct verb_step *check,
+                       struct step_why *why)
+{
+	char memo[OPERATION_MEMO_MAX + 1] = "";
+	const struct step_context step = {.view = context->view, .memo = memo};
+	struct vm_seen vm;
+	if (!is_dry_run(context) || vm_many_named(context->arguments))
+		return 0;
+	int status = describe(context, &vm, why);
+	if (status != 0)
+		return result_of(status);
+	memo_set(memo, "name", vm.name);
+	memo_set(memo, "state", vm_state_name(vm.state));
+	return check->check(&step, why) == STEP_FAILED ? REFUSED : 0;
 }
 
 /* ---- vm attach, detach ---- */

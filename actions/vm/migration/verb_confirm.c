@@ -15,6 +15,7 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/migration/kept_successor.h"
 #include "actions/vm/migration/migration.h"
+#include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_steps.h"
 #include "proto/text/shell.h"
 
@@ -154,6 +155,44 @@ static int check_unused(const struct plan_context *context, struct step_why *why
 	return status == -EBUSY ? -ETXTBSY : status; /* released with the error code `failed` */
 }
 
+/* A logical volume that is not active has no path, so only the real run checks those. */
+static bool dry_run_misses_successor(const struct plan_context *context, struct step_why *reason)
+{
+	char uuid[VM_UUID_TEXT];
+	const char *words[] = {"observe", uuid};
+	const struct host_question question = {successor.node, words, 2};
+	struct bytes answer;
+	vm_uuid_text(&successor.uuid, uuid);
+	if (successor.machine[0] != '\0')
+		return vm_ask_in_dry_run(context, question, &answer, reason) == -EIO;
+	words[0] = "identify";
+	for (uint32_t i = 0; i < successor.disks.count; i++) {
+		words[1] = successor.disks.disks[i].from.path;
+		if (successor.disks.disks[i].from.kind == DISK_FILE &&
+		    vm_ask_in_dry_run(context, question, &answer, reason) == 0 &&
+		    answer.size == 0) {
+			verdict_why(reason, STEP_FAILED, "%s is missing", words[1]);
+			return true;
+		}
+	}
+	return false;
+}
+
+static int rehearse_observation(const struct plan_context *context, const char *memo,
+                                struct step_why *why)
+{
+	char tag[VOLUME_TAG_MAX + 1];
+	struct step_why reason;
+	if (!memo_get(memo, "observe", tag, sizeof tag) || !kept_find(context->view, tag, &kept))
+		return 0;
+	kept_successor_find(context->view, &kept, &successor);
+	if (!dry_run_misses_successor(context, &reason))
+		return 0;
+	reason.text[strcspn(reason.text, "\t\n")] = '\0';
+	refuse_unobserved(reason.text, why);
+	return -EIO;
+}
+
 static int plan_for(const struct plan_context *context, const char *title, const char *subject,
                     struct operation_plan *out, struct step_why *why)
 {
@@ -191,7 +230,7 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	if (out->target_count == 0)
 		add_target(out, view_anybody(context->view, context->from));
 	why->text[0] = '\0';
-	return 0;
+	return rehearse_observation(context, out->memo, why);
 }
 
 /* Lists the choices if the records of that name belong to several machines or volumes. */
