@@ -101,6 +101,11 @@ bool disk_list_decode(struct bytes text, struct disk_list *out);
  */
 uint64_t disk_id_from(const char *text);
 
+static inline uint64_t disk_id_of(const struct volume_row *volume)
+{
+	return volume->disk_id != 0 ? volume->disk_id : disk_id_from(volume->tag);
+}
+
 /* The tag that marks one target as this operation's. */
 void disk_tag(const struct disk_list *list, uint32_t index, char out[VOLUME_TAG_MAX + 1]);
 /* Where a source is kept after a move. False: it is a device, which keeps its name, or a deleted

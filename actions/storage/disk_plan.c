@@ -106,7 +106,7 @@ void disks_describe_source(const struct engine_view *view, node_id node, const c
 		return;
 	COPY_TEXT(from->volume, volume.name);
 	COPY_TEXT(from->tag, volume.tag);
-	disk->id = volume.disk_id != 0 ? volume.disk_id : disk_id_from(volume.tag);
+	disk->id = disk_id_of(&volume);
 	if (storage_has_group(storage.type))
 		from->kind = DISK_LVM;
 	disk->allocate = from->kind == DISK_FILE && !from->qcow2 && !volume.sparse;

@@ -21,14 +21,14 @@ static uint64_t guest_id(void)
 }
 
 /* `*name` becomes its present name, which is valid until the next call. */
-static int bind_guest(const struct engine_view *view, const struct job_row *job, const char **name,
-                      uint64_t *id, struct step_why *why)
+static int bind_guest(const struct engine_view *view, const struct job_row *job, bool bound,
+                      const char **name, uint64_t *id, struct step_why *why)
 {
-	if (vm_find(view, *name, &guest, NULL) && (job->id_count == 0 || *id == guest_id())) {
+	if (vm_find(view, *name, &guest, NULL) && (!bound || *id == guest_id())) {
 		*id = guest_id();
 		return 0;
 	}
-	if (job->id_count == 0)
+	if (!bound)
 		return refuse_unknown_vm(view, *name, why);
 	for (uint32_t cursor = 0; vm_next(view, &cursor, &guest);) {
 		if (*id == guest_id()) {
@@ -50,8 +50,8 @@ static bool is_run_of_job(const struct engine_view *view, uint64_t operation)
 	return false;
 }
 
-static int bind_volume(const struct engine_view *view, const struct job_row *job, const char *title,
-                       uint64_t *id, struct step_why *why)
+static int bind_volume(const struct engine_view *view, const struct job_row *job, bool bound,
+                       const char *title, uint64_t *id, struct step_why *why)
 {
 	char other[DISK_OWNER_SIZE];
 	const char *node = arguments_get(&job->arguments, "node");
@@ -72,12 +72,12 @@ static int bind_volume(const struct engine_view *view, const struct job_row *job
 		return REFUSE(-EINVAL,
 		              "%u nodes have a volume '%.170s': choose one with --node NAME", count,
 		              title);
-	if (count == 0 && job->id_count == 0)
+	if (count == 0 && !bound)
 		return refuse_unknown_volume(view, title, why);
-	if (count == 0 || (job->id_count > 0 && *id != disk_id_from(found.tag) &&
-	                   !is_run_of_job(view, found.operation)))
+	if (count == 0 ||
+	    (bound && *id != disk_id_of(&found) && !is_run_of_job(view, found.operation)))
 		return REFUSE(-ENOENT, GONE, "volume", title, job->name);
-	*id = disk_id_from(found.tag);
+	*id = disk_id_of(&found);
 	return 0;
 }
 
@@ -116,12 +116,16 @@ int job_bind_names(const struct engine_view *view, const struct verb *verb, stru
 	     count < JOB_IDS_MAX && arguments_next(&job->arguments, &cursor, key, &value);) {
 		const struct verb_argument *argument = verb_argument_find(verb, key);
 		enum argument_kind kind = argument != NULL ? argument->kind : ARGUMENT_TEXT;
-		int bound = kind == ARGUMENT_GUEST
-		                ? bind_guest(view, job, &value, &job->ids[count++], why)
-		            : kind == ARGUMENT_VOLUME
-		                ? bind_volume(view, job, value, &job->ids[count++], why)
-		                : 0;
-		status = bound != 0 ? bound : status;
+		/* A name that meant nothing during the upgrade is bound later, unless the job
+		 * deletes. */
+		bool bound =
+		    job->id_count > 0 && (job->ids[count] != 0 || verb->destroys || confirms);
+		int result = kind == ARGUMENT_GUEST
+		                 ? bind_guest(view, job, bound, &value, &job->ids[count++], why)
+		             : kind == ARGUMENT_VOLUME
+		                 ? bind_volume(view, job, bound, value, &job->ids[count++], why)
+		                 : 0;
+		status = result != 0 ? result : status;
 		if (kind == ARGUMENT_GUEST)
 			say(name, sizeof name, "%s", value);
 		fits = fits && ((confirms && strcmp(key, "confirm") == 0) ||

@@ -42,3 +42,8 @@ def bound(clusters: list[Any]) -> None:
     run(s, "volume", "create", "vms/nightly", "1M")
     refused(s, "job", "run", "drop", says="no longer exists", dry_run=False)
     expect("vms/nightly" in volumes(s), "a volume that a person has made stays")
+
+    run(s, "volume", "create", "local/moving", "1M", "--node", "n1")
+    run(s, "job", "add", "follow", *LATER, "volume", "snapshot", "local/moving", "copy")
+    run(s, "volume", "migrate", "local/moving", "--to", "n2")
+    run_job(s, "follow")
