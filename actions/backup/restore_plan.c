@@ -7,6 +7,7 @@
 #include "actions/backup/restore_plan.h"
 #include "actions/backup/verb_backup.h"
 #include "actions/drbd/drbd_disks.h"
+#include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_release.h"
 #include "actions/storage/volume_disks.h"
@@ -162,6 +163,21 @@ static uint64_t saved_id(const struct restorer *r, const json_t *saved)
 	return recorded_id(saved) != 0 ? recorded_id(saved) : disk_id_from(written.source);
 }
 
+/* Does a kept source of this guest show that the disk once had that path? */
+static bool had_path(const struct restorer *r, const struct disk_copy *disk, uint64_t path_id)
+{
+	static struct disk_list kept; /* too large for the stack */
+	for (uint32_t cursor = 0; kept_next(r->context->view, &cursor, &kept);) {
+		for (uint32_t i = 0; i < kept.count && strcmp(kept.owner, r->disks.owner) == 0;
+		     i++) {
+			if (kept.disks[i].id == disk->id &&
+			    disk_id_from(kept.disks[i].from.path) == path_id)
+				return true;
+		}
+	}
+	return false;
+}
+
 static bool is_saved_disk(const struct restorer *r, const json_t *saved, const struct vm_need *need)
 {
 	struct disk_copy present = {0};
@@ -170,7 +186,7 @@ static bool is_saved_disk(const struct restorer *r, const json_t *saved, const s
 	if (present.id == id || recorded_id(saved) != 0)
 		return present.id == id;
 	struct written_disk written = written_disk(r->place.row->definition, need->label);
-	return disk_id_from(written.source) == id;
+	return disk_id_from(written.source) == id || had_path(r, &present, id);
 }
 
 static void claim(struct restorer *r, const char *label)
@@ -275,7 +291,8 @@ static int add_disk(struct restorer *r, const json_t *saved)
 	                                     &r->definition.vm.uuid, &user))
 		return REFUSE(-EBUSY, "%s cannot be replaced (%s): " OTHER_NAME, disk->from.path,
 		              user.text);
-	disk->id = given(r, "as") == NULL ? saved_id(r, saved) : 0;
+	if (!replaces) /* Otherwise it has the ID of the disk that it replaces. */
+		disk->id = given(r, "as") == NULL ? saved_id(r, saved) : 0;
 	disk->size_bytes = (uint64_t)size;
 	disk->data_bytes = (uint64_t)data;
 	struct disk_change *change = &r->changes.list[r->changes.count++];
