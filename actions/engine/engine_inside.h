@@ -165,7 +165,7 @@ struct execution {
 struct check {
 	bool waits, has_request;
 	struct request_id id;
-	instant due, until, repeated_at;
+	instant began, due, until, repeated_at;
 	enum engine_result result;
 	enum refusal_cause cause;
 };
@@ -307,7 +307,6 @@ void check_keep_request(struct engine *e, const struct engine_request *request);
 bool check_repeated(struct engine *e, const struct engine_request *request);
 void checks_locks_taken(struct engine *e, struct slot *slot);
 void checks_answered(struct engine *e, uint64_t number, bool failed, struct bytes text);
-enum refusal_cause cause_of_error(int error);
 void checks_turn(struct engine *e);
 void checks_not_master(struct engine *e);
 

@@ -131,6 +131,7 @@ static void begin_waiting(struct engine *e, struct check *c, const struct engine
 	*c = (struct check){
 	    .waits = true,
 	    .id = request->id,
+	    .began = e->now.boot,
 	    .until = e->now.boot + (request->patience > 0 ? request->patience : DEFAULT_PATIENCE)};
 	memory_of(e, c)->why.text[0] = '\0';
 	memory_of(e, c)->locks.size = 0;
@@ -164,6 +165,8 @@ enum engine_result check_operation(struct engine *e, const struct engine_request
 	struct check_memory *m = memory_of(e, c);
 	if (!c->waits || m->preflight.retries)
 		preflight_forget(&m->preflight);
+	else
+		m->preflight.hurries = e->now.boot >= c->began + (c->until - c->began) / 2;
 	e->checked = &m->preflight;
 	enum engine_result result = judge(e, &m->preflight, &call, why);
 	if (result == ENGINE_CHECKING && !c->waits && may_wait)

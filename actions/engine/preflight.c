@@ -11,7 +11,7 @@
 void preflight_forget(struct preflight *p)
 {
 	p->count = p->unanswered = p->used = 0;
-	p->retries = false;
+	p->retries = p->hurries = false;
 	p->send = NULL;
 }
 
@@ -68,6 +68,18 @@ int preflight_ask(const struct plan_context *context, struct host_question quest
 		return 0;
 	return REFUSE(-EIO, "'%s' could not be asked about its virtual machines: %s", host.name,
 	              known->size > 0 ? (const char *)answer->data : "its answer is too long");
+}
+
+int preflight_ask_briefly(const struct plan_context *context, struct host_question question,
+                          struct bytes *answer, struct step_why *why)
+{
+	struct preflight *p = context->preflight;
+	bool waited = p->waits;
+	int status = preflight_ask(context, question, answer, why);
+	if (status != -EINPROGRESS || !p->hurries)
+		return status;
+	p->waits = waited;
+	return REFUSE(-EIO, "a host did not answer in time");
 }
 
 int preflight_retry(const struct plan_context *context, const char *reason)

@@ -29,6 +29,9 @@ struct host_question {
 /* 0 with the answer; -EINPROGRESS: it is not there yet; -EIO: the host cannot answer. */
 int preflight_ask(const struct plan_context *context, struct host_question question,
                   struct bytes *answer, struct step_why *why);
+/* The same, but -EIO if it is unanswered when half of the request's time is over. */
+int preflight_ask_briefly(const struct plan_context *context, struct host_question question,
+                          struct bytes *answer, struct step_why *why);
 /* Asks everything again shortly. `reason` is the refusal if the time runs out. Returns
  * -EINPROGRESS. */
 int preflight_retry(const struct plan_context *context, const char *reason);
@@ -39,6 +42,8 @@ int preflight_retry(const struct plan_context *context, const char *reason);
 typedef uint64_t preflight_sender(void *context, const struct host_question *question);
 
 struct preflight {
+	bool hurries; /* Set it when half of the time is over. */
+
 	/* The results of the last preflight_plan. */
 	bool unasked; /* It has questions for preflight_send. */
 	bool retries; /* Call preflight_forget after PREFLIGHT_RETRY. */
@@ -72,6 +77,7 @@ struct preflight_call {
 void preflight_forget(struct preflight *p);
 /* Checks and plans a request. 0; -EINPROGRESS, with what it waits for; or another -errno. */
 int preflight_plan(struct preflight *p, const struct preflight_call *call, struct step_why *why);
+enum refusal_cause cause_of_error(int error);
 /* Sends the new questions of that plan. */
 void preflight_send(struct preflight *p, const struct preflight_call *call, preflight_sender *send,
                     void *context);

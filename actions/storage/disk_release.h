@@ -8,7 +8,8 @@
  *      it was declared dead or has no guests and no hypervisor.
  *   2. Hosts may share a folder that is no declared storage. The same path on another host counts
  *      as the same disk unless both hosts show that it is not. There, the last report stands in
- *      for a host that cannot tell, or one broken host would block every local disk.
+ *      for a host that cannot tell, or one broken host would block every local disk. The report
+ *      of a host that is declared dead does not keep a guest from giving up its disks.
  *   3. The same holds on all hosts for the disks that a guest leaves, so that it can leave a broken
  *      host. They are only renamed, and are not deleted while a guest misses their former path.
  */

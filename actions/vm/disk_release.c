@@ -67,8 +67,8 @@ static int ask_users(const struct host_check *s, uint32_t from, uint32_t to, str
 		                     answer, s->why);
 	if (count == 3 || view_level(s->context->view) < VM_EDIT_LEVEL)
 		return 0;
-	return preflight_ask(s->context, (struct host_question){s->host.id, words, count}, answer,
-	                     s->why);
+	return (s->release->leaves ? preflight_ask_briefly : preflight_ask)(
+	    s->context, (struct host_question){s->host.id, words, count}, answer, s->why);
 }
 
 /* The answer is two marks, or empty if nothing is at that path. */
@@ -88,6 +88,8 @@ static bool is_another_disk(const struct host_check *s, const char *path)
 	struct bytes ours, theirs;
 	int here = identify(s, s->release->node, path, &ours),
 	    there = identify(s, s->host.id, path, &theirs);
+	if (here == -EPROTO) /* Hosts are evacuated during a rolling upgrade. */
+		return s->release->leaves;
 	if (here != 0 || there != 0)
 		return here == -EINPROGRESS || there == -EINPROGRESS;
 	const char *a = (const char *)ours.data, *b = (const char *)theirs.data,
@@ -167,10 +169,11 @@ static bool must_answer(const struct host_check *s, uint32_t index)
 
 static int check_without_answer(const struct host_check *s)
 {
-	bool away = s->host.state == UNREACHABLE;
+	bool away = s->host.state == UNREACHABLE,
+	     off = leave_surely_off(s->context->view, s->host.id);
 	for (uint32_t i = 0; i < s->release->count; i++) {
 		const char *path = s->release->disks[i].path;
-		if (must_answer(s, i) && !leave_surely_off(s->context->view, s->host.id)) {
+		if (must_answer(s, i) && !off) {
 			verdict_why(
 			    s->why, STEP_FAILED,
 			    "'%s' does not report its machines, and one may use %s%s%s",
@@ -180,6 +183,8 @@ static int check_without_answer(const struct host_check *s)
 			    away ? s->host.name : "");
 			return -EHOSTUNREACH;
 		}
+		if (off && s->reach[i] == REACH_POSSIBLE && s->release->owner != NULL)
+			continue; /* The disk is only renamed. */
 		if (s->reach[i] != REACH_NONE && !must_answer(s, i) &&
 		    is_in_report(s, path, s->release->owner))
 			return -EBUSY;
@@ -199,7 +204,9 @@ static int check_former_paths(const struct host_check *s)
 		int status =
 		    identify(s, s->host.state != UNREACHABLE ? s->host.id : s->release->node,
 		             disk->former_path, &answer);
-		if (status == -EIO || (status == 0 && answer.size == 0))
+		if (status == -EIO || (status == 0 && answer.size == 0) ||
+		    (status == -EPROTO && s->reach[i] == REACH_POSSIBLE &&
+		     s->context->preflight != NULL))
 			return -EBUSY;
 	}
 	return 0;

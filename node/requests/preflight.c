@@ -45,15 +45,26 @@ static uint64_t send_question(void *tunnels, const struct host_question *questio
 	           : 0;
 }
 
-/* A refusal by this node's reports is left to the master, which gives it its error code. */
+static bool takes_disks(const struct engine_request *request)
+{
+	const struct verb *verb = verb_find(&verbs, request->noun, request->verb);
+	return verb != NULL &&
+	       (verb->destroys || verb == &verb_volume_rename || verb == &verb_vm_delete);
+}
+
+/* A refusal by this node's reports is left to the master, unless it could then take a disk about
+ * which no host was asked. */
 static void conclude(struct local_check *c, struct client *client, int status, const char *why)
 {
 	char what[64], hint[64];
-	if (status == -EINPROGRESS || (status != 0 && c->preflight.refused)) {
+	if (status == -EINPROGRESS ||
+	    (status != 0 && (c->preflight.refused || takes_disks(&c->request)))) {
+		struct engine_answer answer = {.result = ENGINE_REFUSED,
+		                               .cause = cause_of_error(status)};
+		say(answer.text, sizeof answer.text, "%s", why);
 		say(what, sizeof what, "'%s %s' was refused", c->request.noun, c->request.verb);
 		say(hint, sizeof hint, "essaim help %s %s", c->request.noun, c->request.verb);
-		client_refuse(client, refusal_code(&(struct answer){.text = text_bytes(why)}), hint,
-		              what, "%s", why);
+		client_refuse(client, code_of_refusal(client, &answer), hint, what, "%s", why);
 		return;
 	}
 	duration left = c->until - body_clock_monotonic();
@@ -77,6 +88,7 @@ static bool advance(struct local_check *c, struct client *client)
 	bool late = body_clock_monotonic() >= c->until;
 	if (c->preflight.retries && !late)
 		preflight_forget(&c->preflight);
+	c->preflight.hurries = body_clock_monotonic() >= c->began + (c->until - c->began) / 2;
 	int status = preflight_plan(&c->preflight, &call, &why);
 	if (status == -EINPROGRESS && !late) {
 		preflight_send(&c->preflight, &call, send_question, c->body->tunnels);

@@ -14,4 +14,7 @@ typedef void preflight_passed(struct client *client, struct engine_request *requ
 void preflight_locally(struct client *client, struct engine_request *request,
                        preflight_passed *passed);
 
+/* requests_engine.c */
+enum error_code code_of_refusal(const struct client *client, const struct engine_answer *a);
+
 #endif

@@ -72,7 +72,7 @@ static void refuse_told(struct client *client, const struct engine_answer *a, in
 	client_refuse(client, code, hint, what, "%s", a->text);
 }
 
-static enum error_code code_of_refusal(const struct client *client, const struct engine_answer *a)
+enum error_code code_of_refusal(const struct client *client, const struct engine_answer *a)
 {
 	static const enum error_code by_cause[CAUSES] = {
 		[CAUSE_OTHER] = ERROR_FAILED,          [CAUSE_NOT_FOUND] = ERROR_NOT_FOUND,

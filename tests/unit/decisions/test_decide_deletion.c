@@ -17,14 +17,14 @@ static struct {
 	const char *needed;   /* a guest has this path under another name */
 	const char *identity; /* of any path */
 	const char *user;     /* the UUID of that guest, if it matters */
-	bool fails, cannot_identify, answers_once;
+	bool fails, cannot_identify, answers_once, hangs;
 } truth[NODES];
 
 static struct preflight preflight;
 static struct disk_list list;
 static struct vm_row *web;
 static struct {
-	bool failed;
+	bool failed, never;
 	char text[DRIVER_LINE_MAX];
 } replies[PREFLIGHT_PARALLEL];
 
@@ -39,6 +39,7 @@ static uint64_t note_reply(void *count, const struct host_question *question)
 	     excepts = strcmp(question->words[0], "other-users") == 0;
 	replies[index].failed =
 	    truth[question->node].fails || (identifies && truth[question->node].cannot_identify);
+	replies[index].never = truth[question->node].hangs;
 	text[0] = '\0';
 	truth[question->node].fails |= truth[question->node].answers_once;
 	if (excepts && user != NULL && strcmp(question->words[2], user) == 0)
@@ -51,7 +52,7 @@ static uint64_t note_reply(void *count, const struct host_question *question)
 		say(text, DRIVER_LINE_MAX, "%s", identity != NULL ? identity : "1 1");
 	if (strcmp(question->words[0], "describe") == 0)
 		driver_write(&hosts[question->node].guests[0], text, DRIVER_LINE_MAX);
-	return index + 1;
+	return replies[index].never ? UINT64_MAX : index + 1;
 }
 
 /* With the arguments of `op`. */
@@ -68,7 +69,9 @@ static bool is_accepted_by(const struct verb_table *table, const char *noun, con
 		if (status != -EINPROGRESS || preflight.retries)
 			return status == 0;
 		preflight_send(&preflight, &call, note_reply, &count);
-		assert_true(count > 0);
+		if (count == 0 && preflight.hurries)
+			return false;
+		preflight.hurries = count == 0;
 		for (uint32_t i = 0; i < count; i++)
 			preflight_answer(&preflight, i + 1, replies[i].failed,
 			                 text_bytes(replies[i].text));
@@ -434,6 +437,29 @@ static void a_user_counts_on_every_host_that_can_tell(void **state)
 	}
 }
 
+static void another_host_does_not_keep_a_guest_from_leaving(void **state)
+{
+	FOR_VARIANTS("hangs hangs-deleted upgrading dead dead-deleted dead-shared dead-kept silent")
+	{
+		begin_release();
+		release.owner = is("dead-kept") ? NULL : ONE_UUID;
+		release.leaves = !is("hangs-deleted dead-deleted dead-kept");
+		release.disks[1] = (struct released_disk){.path = "/mnt/x", .storage = ""};
+		truth[C].hangs = is("hangs hangs-deleted");
+		if (!truth[C].hangs) {
+			truth[B].needed = is("dead-shared") ? "/pair/x" : "/mnt/x";
+			stranger(B, truth[B].needed);
+		}
+		if (is("upgrading"))
+			w.status.level = PREFLIGHT_LEVEL - 1;
+		else if (!truth[C].hangs)
+			w.members[B].state = UNREACHABLE;
+		if (is("dead dead-deleted dead-shared dead-kept"))
+			store_host((struct host_row){.node = B, .dead = true});
+		assert_only_in("hangs upgrading dead dead-deleted", is_released());
+	}
+}
+
 static void a_deleted_guest_needs_the_hypervisors_of_other_hosts(void **state)
 {
 	FOR_VARIANTS("volume guest own-host")
@@ -464,18 +490,20 @@ static void equal_paths_are_one_disk_unless_both_hosts_can_tell(void **state)
 
 static void a_former_path_counts_as_missing_unless_a_host_sees_it(void **state)
 {
-	FOR_VARIANTS("seen unknown unneeded local-twin seen-by-proxy")
+	FOR_VARIANTS("seen unknown unneeded local-twin seen-by-proxy upgrading upgrading-shared")
 	{
 		begin_release();
 		release.disks[0].former_path = "/pair/was";
 		release.disks[1].former_path = "/srv/was";
-		stranger(C, is("unneeded")     ? "/pair/y"
-		            : is("local-twin") ? "/srv/was"
-		                               : "/pair/was");
+		if (is("upgrading upgrading-shared"))
+			w.status.level = PREFLIGHT_LEVEL - 1;
+		stranger(is("upgrading-shared") ? B : C, is("unneeded")     ? "/pair/y"
+		                                         : is("local-twin") ? "/srv/was"
+		                                                            : "/pair/was");
 		truth[C].cannot_identify = !is("seen");
 		if (is("seen-by-proxy"))
 			w.members[C].state = UNREACHABLE;
-		assert_only_in("unknown", !is_released());
+		assert_only_in("unknown upgrading", !is_released());
 	}
 }
 
@@ -510,6 +538,7 @@ int main(void)
 	    cmocka_unit_test(each_disk_is_checked_on_the_hosts_that_reach_it),
 	    cmocka_unit_test(only_a_host_with_the_storage_must_answer),
 	    cmocka_unit_test(a_user_counts_on_every_host_that_can_tell),
+	    cmocka_unit_test(another_host_does_not_keep_a_guest_from_leaving),
 	    cmocka_unit_test(a_deleted_guest_needs_the_hypervisors_of_other_hosts),
 	    cmocka_unit_test(equal_paths_are_one_disk_unless_both_hosts_can_tell),
 	    cmocka_unit_test(a_former_path_counts_as_missing_unless_a_host_sees_it),

@@ -1,5 +1,6 @@
 """The jobs, volumes and backups of version 0.2.0 during and after a rolling upgrade."""
 import os
+from pathlib import Path
 from typing import Any
 
 import daemon
@@ -26,22 +27,32 @@ def from_previous(clusters: list[Any]) -> None:
     s = Site(clusters, daemons={1: old, 2: old})
     wait_for(lambda: all(node.status().get("level", 0) == 6 for node in s.c), "the level is 6")
     v = Repository(s.c, lambda *words: s.run(1, *words)).add()
-    v.attempt("master", "transfer", "n1")
+    s.lead(1)
     v.run("vm", "create", "web", "--disk", "1M@local", "--node", "n1")
-    v.run("backup", "run", "web")
+    v.run("backup", "run", "web", "--label", "old")
+    v.run("job", "add", "later", "--at", "2037-01-01", "--", "backup", "run", "db")
     v.run("job", "add", "night", "--at", "2037-01-01", "--", "backup", "run", "web")
     run(s, "volume", "create", "vms/data", "1M")
     os.link(f"{s.h.shared}/data.raw", f"{s.h.shared}/link")
     s.h[2].virsh("define", machine(s.h, "stranger", disk(f"{s.h.shared}/link")))
     refused(s, "volume", "remove", "vms/data", says="'stranger' on 'n2' has it as a disk")
+    for _ in range(2):
+        v.run("vm", "create", "twice", "--disk", "1M@vms", "--node", "n1")
+        v.run("vm", "delete", "twice", "--confirm", "twice")
+    s.c.wait_caught_up(3)
+    refused(s, "volume", "confirm", "twice", says="several deleted machines")
+    expect(len(list(Path(s.h.shared).glob("twice*"))) == 2, "the old master was not asked to delete them")
 
     for index in (2, 1):
         upgrade(s, index)
     wait_for(lambda: all(node.status().get("level", 0) >= 7 for node in s.c), "the level is 7")
     wait_for(lambda: v.attempt("backup", "restore", "web", "--dry-run")[0] == 0, "the hosts report again", 90, step=1)
-    for name in ("web", "web-restored"):
-        plan = v.run("backup", "restore", "web", "--dry-run")
-        expect(f"in place of {FOLDER}/{name}.raw" in plan, f"the old backup recognizes its disk: {plan}")
-        v.run("backup", "restore", "web", "--confirm", "web")
+    v.run("backup", "run", "web", "--label", "new")
+    for label in ("old", "old", "new"):
+        plan = v.run("backup", "restore", "web", "--label", label, "--dry-run")
+        expect(f"in place of {FOLDER}/web" in plan, f"the {label} backup recognizes its disk: {plan}")
+        v.run("backup", "restore", "web", "--label", label, "--confirm", "web")
+    run(s, "vm", "create", "db", "--disk", "1M@local", "--node", "n1")
+    run(s, "job", "run", "later")
     run(s, "vm", "rename", "web", "shop")
     wait_for(lambda: s.c.essaim(3, "job", "show", "night")["arguments"]["name"] == "shop", "the job follows its guest")
