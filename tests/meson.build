@@ -75,6 +75,11 @@ test('daemons on a private network', python, suite: 'net', env: in_build,
   args: files('net/run.py'), depends: [essaimd, essaimd_clock, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, essaim_virt, virt_for_tests, lxc_for_tests, hand_held, hand_for_tests],
   is_parallel: false, timeout: 4800)
 
+test('the walk covers the command table, and its scripts shrink', python, suite: 'purity', args: files('walk/selftest.py'))
+test('random commands on guests, volumes and backups', python, suite: 'walk', env: in_build,
+  args: [files('walk/run.py'), '--commands=100', '--seed=1'], depends: [essaimd, essaim, essaim_virt, hand_held],
+  is_parallel: false, timeout: 1800)
+
 # Builds the sources again, as a package of Debian's.
 test('the packages build, are clean and work', python, suite: 'package',
   args: files('package/run.py'), is_parallel: false, timeout: 2400)

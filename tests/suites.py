@@ -22,14 +22,16 @@ FOLDERS = {"sanitized": "build-sanitized", "optimized": "build"}
 SUITES = {  # name: the build that it runs in, if any. Jobs start in this order.
     "golden": "sanitized", "plays": "sanitized", "unit": "sanitized", "fuzz": "sanitized", "purity": "sanitized",
     "net": "sanitized", "lab": "optimized", "sweep": "sanitized", "model": None, "package": None, "lint": "sanitized",
-    "sim": "optimized",
+    "sim": "optimized", "walk": "optimized",
 }
+ONLY_BY_NAME = {"walk"}  # --all and --long leave these out.
 BACKGROUND = {"sweep", "model", "package", "sim", "lint"}
 QUICK = ["golden", "plays", "unit", "fuzz", "purity"]
 BASIC = [*QUICK, "sweep", "net"]
 NOT_IN_BASIC = ("most tests with real daemons (guests, storage, backups, upgrades, the web interface),\n"
                 "the other simulator tests, the models, the packages, the linters and the lab")
-TARGETS = {"sanitized": ["all"], "optimized": ["programs", "simulator/essaim-sim-blind", "tests/lab-agent"]}
+TARGETS = {"sanitized": ["all"], "optimized": ["programs", "simulator/essaim-sim-blind", "tests/lab-agent",
+                                               "tests/hand/essaim-hand-held"]}
 SKIPPED = 77  # the exit code of a test that cannot run
 SKIP_LINES = re.compile(r"^(?:skip\w*:?|\[  SKIPPED \](?! \d)) +(?:.* s CPU +)?(.*(?:\n     .*)?)", re.M)
 BUILD_LIMIT_S = 3600
@@ -62,7 +64,7 @@ def test_job(suite: str, test: dict, asked: argparse.Namespace) -> Job:
     log = LOGS / (re.sub(r"\W+", "-", f"{suite} {test['name']}") + ".log")
     job = Job(suite, test["name"], test["cmd"], log, test["timeout"], test["env"],
               FOLDERS[SUITES[suite] or "optimized"], background=suite in BACKGROUND,
-              exclusive=suite in ("net", "lab"))
+              exclusive=suite in ("net", "lab", "walk"))
     if asked.basic:
         job.command += ["--basic"] * (suite == "net")
     if asked.long:
@@ -74,7 +76,10 @@ def test_job(suite: str, test: dict, asked: argparse.Namespace) -> Job:
         job.name = "the soak test of DRBD"
         job.command = [sys.executable, str(ROOT / "tests/lab/soak.py"), f"--minutes={asked.soak}"]
         job.command += [f"--seed={asked.seed}"] * (asked.seed is not None)
-    if asked.long or asked.lab or asked.soak:
+    if asked.walk and suite == "walk":
+        job.command = [sys.executable, str(ROOT / "tests/walk/run.py"), f"--commands={asked.walk}",
+                       f"--save={ROOT / LOGS}", *[f"--seed={asked.seed}"] * (asked.seed is not None)]
+    if asked.long or asked.lab or asked.soak or asked.walk:
         job.limit_s = LONG_LIMIT_S + 60 * (asked.long + (asked.soak or 0))
     return job
 
@@ -144,10 +149,11 @@ def print_left_out(jobs: list[Job], asked: argparse.Namespace) -> None:
             print(f"Skipped {skipped} in {job.suite} ({job.log}):")
             for text in dict.fromkeys(SKIP_LINES.findall(job.output())):
                 print(" ", text)
-    absent = ", ".join(suite for suite in SUITES if all(job.suite != suite for job in jobs))
+    absent = ", ".join(suite for suite in SUITES
+                       if suite not in ONLY_BY_NAME and all(job.suite != suite for job in jobs))
     if absent:
         print(f"Left out: {NOT_IN_BASIC if asked.basic else absent}. To run them: tools/test --all")
-    elif options := [f"--{name}" for name in ("long", "lab", "soak") if not getattr(asked, name)]:
+    elif options := [f"--{name}" for name in ("long", "lab", "soak", "walk") if not getattr(asked, name)]:
         print(f"Left out: the tests of {', '.join(options)}. See tools/test --help")
 
 
@@ -163,6 +169,7 @@ def arguments() -> argparse.Namespace:
         parser.add_argument(flag, action="store_true")
     parser.add_argument("--long", type=int, default=0, metavar="MINUTES")
     parser.add_argument("--soak", type=int, metavar="MINUTES")
+    parser.add_argument("--walk", type=int, metavar="COMMANDS")
     parser.add_argument("--seed", type=int, metavar="N")
     parser.add_argument("suites", nargs="*", metavar="SUITE")
     asked = parser.parse_intermixed_args(["--long=30" if word == "--long" else word for word in sys.argv[1:]])
@@ -172,11 +179,13 @@ def arguments() -> argparse.Namespace:
         parser.error("--long takes a number of minutes")
     if asked.soak is not None and (asked.soak < 1 or asked.lab):
         parser.error("--soak takes a positive number of minutes, and cannot be combined with --lab")
-    if asked.seed is not None and not asked.soak:
-        parser.error("--seed needs --soak=MINUTES")
-    named = asked.suites + QUICK * asked.quick + ["lab"] * bool(asked.lab or asked.soak)
+    if asked.walk is not None and asked.walk < 1:
+        parser.error("--walk takes a positive number of commands")
+    if asked.seed is not None and not (asked.soak or asked.walk):
+        parser.error("--seed needs --soak=MINUTES or --walk=COMMANDS")
+    named = asked.suites + QUICK * asked.quick + ["lab"] * bool(asked.lab or asked.soak) + ["walk"] * bool(asked.walk)
     asked.basic = not (named or asked.all or asked.long)
-    chosen = BASIC if asked.basic else named or SUITES
+    chosen = BASIC if asked.basic else named or SUITES.keys() - ONLY_BY_NAME
     asked.suites = [suite for suite in SUITES if suite in chosen]
     return asked
 

@@ -1,0 +1,122 @@
+"""Gives a command to the cluster in one of several ways, and waits for its end."""
+import json
+import re
+import time
+from dataclasses import dataclass, replace
+from typing import Any
+from urllib.parse import quote
+
+from access import Site
+from cluster import expect, wait_for
+from script import Command
+
+USAGE = 2
+READS_FILES = ("vm define", "volume upload")
+
+
+@dataclass(frozen=True)
+class Outcome:
+    result: str  # as in docs/api.md, or "refused"
+    text: str = ""
+    operation: int = 0
+
+    @property
+    def done(self) -> bool:
+        return self.result == "done"
+
+    def advice(self) -> list[tuple[str, ...]]:
+        """The commands that the text suggests."""
+        found = re.findall(r"\bessaim ((?:vm|volume|backup|node) .*?)(?=[;,)\n]|\. | or |$)", self.text)
+        return [tuple(line.split()) for line in dict.fromkeys(found)]
+
+
+def outcome_of(answer: dict[str, Any]) -> Outcome:
+    if error := answer.get("error"):
+        commands = [reason.get("command") for reason in error.get("reasons", [])]
+        return Outcome("refused", "\n".join(filter(None, [error["why"], error.get("hint"), *commands])))
+    return Outcome(answer.get("result", "done"), answer.get("text", ""), answer.get("operation", 0))
+
+
+def last_object(output: str) -> dict[str, Any]:
+    """Reports of progress come before the result."""
+    return json.loads(output[output.rfind("\n{") + 1:] or "{}")
+
+
+class Client:
+    def __init__(self, site: Site) -> None:
+        self.site = site
+        self.rows = {row["name"]: row for row in self.get("commands") if not row["internal"]}
+
+    def get(self, path: str, node: str = "") -> Any:
+        status, answer = self.site.request(node or self.site.hosts[0], "GET", f"/v1/{path}")
+        expect(status == 200, f"GET {path}: {status} {answer}")
+        return answer
+
+    def takes(self, name: str, option: str) -> bool:
+        return any(parameter["option"] == option for parameter in self.rows.get(name, {}).get("parameters", []))
+
+    def essaim(self, node: str, *words: str) -> Outcome:
+        return outcome_of(last_object(self.site.essaim(node, list(words))[1]))
+
+    def wait(self, node: str, outcome: Outcome) -> Outcome:
+        def ended() -> Outcome | None:
+            status, answer = self.site.request(node, "GET", f"/v1/operations/{outcome.operation}/result")
+            return None if status in (503, 504) else outcome_of(answer)
+        return wait_for(ended, f"operation {outcome.operation} ends") if outcome.operation else outcome
+
+    def dry_run(self, command: Command) -> Outcome:
+        way = "http" if command.way == "http" else "cli"
+        return self.give(replace(command, way=way, words=(*command.words, "--dry-run")))
+
+    def give(self, command: Command) -> Outcome:
+        """A command that cannot be given in its way goes through the command line."""
+        ways = {"cli": self.directly, "job": self.as_job, "http": self.over_http,
+                "kill": self.interrupted, "cancel": self.interrupted}
+        return ways[command.way.split(":")[0]](command) or self.directly(command)
+
+    def directly(self, command: Command) -> Outcome:
+        return self.essaim(command.node, *command.words)
+
+    def as_job(self, command: Command) -> Outcome | None:
+        node, name = command.node, f"walk-{command.label}"
+        code, output = self.site.essaim(node, ["job", "add", name, "--at", "2099-01-01T00:00", "--", *command.words])
+        if code:
+            return None if code == USAGE else outcome_of(last_object(output))
+        outcome = self.wait(node, self.essaim(node, "job", "run", name))
+        expect(self.essaim(node, "job", "remove", name).done, f"the job {name} is removed")
+        return outcome
+
+    def over_http(self, command: Command) -> Outcome | None:
+        if command.name in READS_FILES:
+            return None
+        row = self.rows[command.name]
+        keys = [parameter["key"] for parameter in row["parameters"] if parameter["positional"]]
+        if len(command.arguments) > len(keys):
+            return None
+        body: dict[str, Any] = dict(zip(keys, command.arguments), timeout_ms=50000)
+        for parameter in row["parameters"]:
+            if command.has(parameter["option"]):
+                body[parameter["key"]] = api_value(parameter, command.values(parameter["option"]))
+        path = re.sub(r"\{(\w+)\}", lambda key: quote(body.pop(key[1])), row["path"])
+        return self.wait(command.node, outcome_of(self.site.request(command.node, row["method"], path, body)[1]))
+
+    def interrupted(self, command: Command) -> Outcome | None:
+        if command.name == "volume upload":  # It has no --detach.
+            return None
+        way, delay_ms, *victim = command.way.split(":")
+        started = self.essaim(command.node, *command.words, "--detach")
+        if started.operation:
+            time.sleep(int(delay_ms) / 1000)
+            if way == "kill":
+                self.site.crash(*victim)
+            else:
+                self.essaim(command.node, "op", "cancel", str(started.operation))
+        return self.wait(command.node, started)
+
+
+def api_value(parameter: dict[str, Any], values: list[str]) -> Any:
+    if parameter["type"] == "flag":
+        return True
+    if parameter["type"] == "texts":
+        return ",".join(values).split(",")
+    return int(values[0]) if parameter["type"] == "number" else values[0]

@@ -1,0 +1,208 @@
+"""The commands that the walk draws. Each function returns the words after the command's name."""
+from typing import Callable, NamedTuple
+
+from model import EXPIRING, Guest, Model
+from picker import GUEST_NAMES, Picker, require
+from promises import VOLUME_NAMES
+from rules_guests import free_target
+
+DRIVES_MAX = 3
+
+
+class Draw(NamedTuple):
+    weight: float
+    words: Callable[[Picker], str]
+
+
+def is_on(guest: Guest) -> bool:
+    return guest.power != "off"
+
+
+def can_boot(guest: Guest) -> bool:
+    """The stamps in UEFI variables and TPM state are no valid contents."""
+    return not guest.firmware
+
+
+def create(p: Picker) -> str:
+    p.focus, node = p.new_name(), p.host()
+    disks = f"--disk 1M@{p.storage()} " + p.maybe(0.5, f"--disk 1M@{p.storage()}")
+    source = f"--volume {{volume:{p.volume_key(node)}}}" if p.chance(0.1) else p.maybe(0.1, "--image {file}")
+    return f"{p.focus} --memory 16M --node {node} {disks} {source} {p.maybe(0.25, '--firmware uefi --tpm')}"
+
+
+def define(p: Picker) -> str:
+    node = p.host()
+    return f"{{xml:{p.disk(node)}:{p.new_name()}}} --node {node}"
+
+
+def adopt(p: Picker) -> str:
+    guest = p.guest(managed=False)
+    return f"{guest.name} --node {guest.node}"
+
+
+def attach(p: Picker) -> str:
+    guest = p.guest(lambda guest: len(guest.drives) < DRIVES_MAX)
+    disk = f"--disk 1M@{p.storage()}" if p.chance(0.6) else f"--volume {{volume:{p.volume_key(guest.node)}}}"
+    return f"{guest.name} {disk}"
+
+
+def detach(p: Picker) -> str:
+    """A running guest of the walk never releases a device."""
+    guest = p.guest(lambda guest: len(guest.drives) > 1 and not is_on(guest))
+    return f"{guest.name} {p.one(guest.drives)}"
+
+
+def start(p: Picker) -> str:
+    require(not any(map(is_on, p.model.guests.values())))
+    guest = p.guest(can_boot)
+    return f"{guest.name} {p.maybe(0.25, f'--on {p.other_host(guest.node)}')}"
+
+
+def migrate(p: Picker) -> str:
+    guest = p.guest()
+    to, storage = f"--to {p.other_host(guest.node)}", p.maybe(0.5, f"{p.one(guest.drives)}=") + p.storage()
+    if p.chance(0.1):
+        return f"{guest.name} {p.guest(lambda other: other is not guest and other.node == guest.node).name} {to}"
+    where = p.one([to, to, to, f"--storage {storage}", f"{to} --storage {storage}"])
+    return f"{guest.name} {where} {p.maybe(0.1, '--format qcow2')} {p.maybe(0.3 * is_on(guest), '--offline')}"
+
+
+def revert_to(model: Model, key: str) -> str:
+    state = model.states[key]
+    guest = model.guests.get(state.owner, state.guest)
+    assert guest
+    return f"{guest.name} --confirm {guest.name}" + f" --to {{state:{key}}}" * bool(state.id)
+
+
+def revert(p: Picker) -> str:
+    keys = [key for key, state in p.model.states.items() if state.id and state.guest]
+    if keys and p.chance(0.7):
+        return revert_to(p.model, p.one(keys))
+    return "{0} --confirm {0}".format(p.guest(lambda guest: p.model.history(guest.key)).name)
+
+
+def confirm(p: Picker) -> str:
+    key = p.one(p.model.states)
+    names = sorted(title for title in p.model.states[key].titles if title.split("/")[-1] in GUEST_NAMES + VOLUME_NAMES)
+    return f"{p.one([f'{{operation:{key}}}', *names])} {p.maybe(0.1, '--forget')}"
+
+
+def forget(p: Picker) -> str:
+    lost = [f"{name} {node and f'--node {node}'}" for node, name in sorted(p.model.lost_volumes)]
+    return f"{p.one(lost) if lost else p.volume()} --missing"
+
+
+def back_up(p: Picker) -> str:
+    guest = p.guest()
+    if guest.tags and p.chance(0.5):
+        return f"--tag {guest.tags}"
+    exclude = p.maybe(0.25 * (len(guest.drives) > 1), f"--exclude {p.one(guest.drives)}")
+    return f"{guest.name} {exclude} {p.maybe(0.2, '--label good')}"
+
+
+def restore(p: Picker) -> str:
+    focus = p.model.find_guest(p.focus)
+    key = p.prefer(p.model.backups, lambda key: focus and p.model.backups[key].guest.key == focus.key)
+    backup = p.model.backups[key]
+    p.focus = name = p.model.guests.get(backup.guest.key, backup.guest).name
+    which = f"--id {{backup:{key}}}" if p.chance(0.6) else backup.label and f"--label {backup.label}"
+    if p.chance(0.2):
+        where = f"--as {p.new_name()} --node {p.host()}"
+    else:
+        where = f"--confirm {name}" if backup.guest.key in p.model.guests else f"--node {p.host()}"
+    return f"{name} {which} {where} {p.maybe(0.25, f'--storage {p.storage()}')}"
+
+
+def remove_backup(p: Picker) -> str:
+    """The newest stay, so that there is something to restore."""
+    return "{{backup:{0}}} --confirm {{backup:{0}}}".format(p.one(list(p.model.backups)[:-3]))
+
+
+def expire(p: Picker) -> str:
+    require(any(disk.fates == {EXPIRING} for disk in p.model.disks.values()))
+    return ""
+
+
+def outside_image(p: Picker) -> str:
+    """A new image, an overlay, or an existing image by any of its paths."""
+    new = f"{p.prefer(p.site.folders, p.site.folders[-1].__eq__, 0.4)}/image{p.label}.img --new"
+    if p.chance(0.3):
+        return new
+    key = p.disk(p.node)
+    existing = f"{{{p.one(['path', 'mount', 'link'])}:{key}}}"
+    if p.model.disks[key].node:  # An overlay that all hosts see would have another base on each.
+        new = f"{p.site.folders[0]}/image{p.label}.img --new"
+    return p.one([existing, f"{new} --base {existing}"])
+
+
+def outside_define(p: Picker) -> str:
+    return f"{p.one(filter(p.model.name_is_free, (*GUEST_NAMES, 'kid')))} {outside_image(p)}"
+
+
+def outside_attach(p: Picker) -> str:
+    guest = p.guest(lambda guest: len(guest.drives) < DRIVES_MAX and not is_on(guest) and "vda" in guest.drives)
+    p.node = guest.node
+    image = outside_image(p)
+    require(not any(f":{key}}}" in image for key in p.model.needs(guest)))
+    mode = "" if "--base" in image else p.one(["", "", "--mode readonly", "--mode shareable"])
+    return f"{guest.name} {free_target(guest)} {image} {mode}"
+
+
+def outside_undefine(p: Picker) -> str:
+    guest = p.guest(managed=False)
+    p.node = guest.node
+    return guest.name
+
+
+def outside_remove(p: Picker) -> str:
+    bases = {disk.base for disk in p.model.disks.values()}
+    key = p.one(key for key in p.model.disks
+                if p.is_loose(key) and not p.model.states_needing(key) and key not in bases)
+    p.node = p.model.disks[key].node or p.node
+    return f"{{path:{key}}}"
+
+
+DRAWS = {
+    "vm create": Draw(12, create),
+    "vm define": Draw(1, define),
+    "vm import": Draw(1, lambda p: f"{{file}} --name {p.new_name()} --node {p.host()} --storage {p.storage()}"),
+    "vm adopt": Draw(4, adopt),
+    "vm clone": Draw(3, lambda p: f"{p.guest().name} {p.new_name()} {p.maybe(0.3, f'--storage {p.storage()}')}"),
+    "vm attach": Draw(7, attach),
+    "vm detach": Draw(7, detach),
+    "vm set": Draw(2, lambda p: f"{p.guest().name} {p.one([f'--description note{p.label}', '--tags prod'])}"),
+    "vm rename": Draw(3, lambda p: f"{p.guest().name} {p.new_name()}"),
+    "vm undefine": Draw(1, lambda p: p.guest().name),
+    "vm delete": Draw(6, lambda p: "{0} --confirm {0}".format(p.guest().name)),
+    "vm start": Draw(2, start),
+    "vm stop": Draw(8, lambda p: p.guest(is_on).name),
+    "vm shutdown": Draw(4, lambda p: p.guest(is_on).name),
+    "vm reset": Draw(1, lambda p: p.guest(is_on).name),
+    "vm pause": Draw(2, lambda p: p.guest(is_on).name),
+    "vm resume": Draw(10, lambda p: p.guest(lambda guest: guest.power == "paused").name),
+    "vm migrate": Draw(7, migrate),
+    "vm revert": Draw(7, revert),
+    "vm confirm": Draw(2, lambda p: p.guest(lambda guest: p.model.history(guest.key)).name),
+    "node evacuate": Draw(4, lambda p: p.guest(is_on).node),
+    "node restore": Draw(40, lambda p: p.one(sorted(p.model.evacuated))),
+    "volume create": Draw(3, lambda p: f"{p.new_volume()} 1M --node {p.host()} {p.maybe(0.5, '--sparse')}"),
+    "volume upload": Draw(0.5, lambda p: f"{{file}} {p.new_volume()} --node {p.host()}"),
+    "volume download": Draw(0.5, lambda p: f"{{url}} {p.new_volume()} --sha256 {{sha256}} --node {p.host()}"),
+    "volume extend": Draw(1, lambda p: p.volume("+1M")),
+    "volume rename": Draw(2, lambda p: p.volume(p.one(VOLUME_NAMES))),
+    "volume snapshot": Draw(1, lambda p: p.volume(p.one(VOLUME_NAMES))),
+    "volume copy": Draw(1, lambda p: f"{p.volume(p.new_volume())} --to {p.host()}"),
+    "volume migrate": Draw(2, lambda p: f"{p.volume(p.new_volume())} --to {p.host()}"),
+    "volume remove": Draw(7, lambda p: p.volume()),
+    "volume forget": Draw(1, forget),
+    "volume confirm": Draw(4, confirm),
+    "backup run": Draw(5, back_up),
+    "backup restore": Draw(7, restore),
+    "backup remove": Draw(4, remove_backup),
+    "backup check": Draw(0.5, lambda p: "vault"),
+    "walk expire": Draw(1, expire),
+    "outside define": Draw(3, outside_define),
+    "outside attach": Draw(2, outside_attach),
+    "outside undefine": Draw(1, outside_undefine),
+    "outside remove": Draw(0.5, outside_remove),
+}

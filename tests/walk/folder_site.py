@@ -1,0 +1,166 @@
+"""The site on folders: two hosts with libvirt and a third voter, in the namespaces of tests/net."""
+import base64
+import hashlib
+import http.client
+import itertools
+import json
+import os
+import shutil
+import socket
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any
+
+import daemon
+import hosts
+import lab
+import stamps
+from access import Image
+from cluster import wait_for
+from everyday_site import FileServer
+
+LOCAL = "/var/cache/libvirt"  # Each host has its own.
+COMMON = "/run/walk"  # All hosts see it. The path is constant, so that scripts can name it.
+STORAGES = {"ssd": f"{LOCAL}/ssd", "hdd": f"{LOCAL}/hdd", "nas": f"{COMMON}/nas"}
+FOLDERS = STORAGES | {"": f"{COMMON}/undeclared"}
+VAULT = Path(COMMON, "vault")
+# An empty restic repository whose key has the lowest scrypt costs. A usual key takes half a second for each call.
+REPOSITORY = json.loads(Path(__file__).with_name("repository.json").read_text())
+IDENTITY = "trusted.walk"
+LIMIT_S = 180
+
+
+class FolderSite:
+    nodes = ["n1", "n2", "n3"]
+    hosts = ["n1", "n2"]
+    storages = {name: path.startswith(COMMON) for name, path in STORAGES.items()}
+    folders = list(FOLDERS.values())
+    inputs = f"{COMMON}/inputs"
+
+    def __init__(self, clusters: list[Any]) -> None:
+        os.mkdir(COMMON)
+        lab.run("mount", "--bind", tempfile.mkdtemp(), COMMON)
+        hosts.RUN_IN_MEMORY = True
+        self.machines = hosts.Hosts(clusters, len(self.nodes), len(self.hosts), emulated=True, apart=True)
+        self.c = self.machines.c
+        self.serials = itertools.count(1)
+        self.servers: dict[str, FileServer] = {}
+        self.known: dict[tuple[object, ...], Image] = {}
+        self.install_helpers()
+        self.add_storages()
+        self.add_repository()
+        wait_for(lambda: all(map(self.sees_storages, self.c)), "all nodes see the storages")
+
+    def install_helpers(self) -> None:
+        for helper in Path(daemon.HAND).parent.glob("essaim-*"):
+            target = Path(self.machines[1].hand).with_name(helper.name)
+            if helper.is_file() and not target.exists() and "lxc" not in helper.name:
+                shutil.copy(helper, target)
+
+    def add_storages(self) -> None:
+        for node, folder in itertools.product(self.hosts, self.folders):
+            self.run(node, "sh", "-c", 'mkdir -p $0 $0-mount; mount --bind $0 $0-mount; ln -sfnr $0 $0-link', folder)
+        for name, path in STORAGES.items():
+            self.c.essaim(1, "storage", "add", name, "--type", "dir", "--path", path, "--nodes", ",".join(self.hosts),
+                          *["--shared"] * self.storages[name], as_json=False)
+
+    def sees_storages(self, node: daemon.Daemon) -> bool:
+        states = [seen["state"] for storage in node.ask("storage list")["declared"] for seen in storage["seen"]]
+        return states == ["fine"] * len(STORAGES) * len(self.hosts)
+
+    def add_repository(self) -> None:
+        for name in ("data", "index", "keys", "locks", "snapshots"):
+            (VAULT / name).mkdir(parents=True)
+        key = json.dumps(REPOSITORY["key"]).encode()
+        (VAULT / "keys" / hashlib.sha256(key).hexdigest()).write_bytes(key)
+        (VAULT / "config").write_bytes(base64.b64decode(REPOSITORY["config"]))
+        Path(COMMON, "password").write_text(REPOSITORY["password"])
+        self.c.essaim(1, "repository", "add", "vault", VAULT, "--password-file", f"{COMMON}/password", as_json=False)
+
+    def index(self, node: str) -> int:
+        return self.nodes.index(node or self.hosts[0]) + 1
+
+    def file(self, node: str, path: str) -> Path:
+        return Path(f"/proc/{self.machines[self.index(node)].holder.pid}/root{path}")
+
+    def essaim(self, node: str, words: list[str]) -> tuple[int, str]:
+        done = self.c.essaim(self.index(node), "--timeout", "50s", *words, check=False, timeout=LIMIT_S)
+        return done.returncode, done.stdout or done.stderr
+
+    def request(self, node: str, method: str, path: str, body: Any = None) -> tuple[int, Any]:
+        connection = http.client.HTTPConnection("localhost")
+        with socket.socket(socket.AF_UNIX) as connection.sock:
+            connection.sock.settimeout(LIMIT_S)
+            connection.sock.connect(self.c[self.index(node)].socket)
+            connection.request(method, path, json.dumps(body) if body else None)
+            response = connection.getresponse()
+            return response.status, json.loads(response.read() or "{}")
+
+    def crash(self, node: str) -> None:
+        self.c[self.index(node)].crash()
+        self.c[self.index(node)].start()
+        self.c.wait_out_quarantine()
+        wait_for(lambda: all(map(self.sees_storages, self.c)), "all nodes see the storages")
+
+    def run(self, node: str, *words: str) -> bool:
+        command = [*self.machines[self.index(node)].within(), *words]
+        return subprocess.run(command, stdout=subprocess.DEVNULL, timeout=LIMIT_S).returncode == 0
+
+    def read(self, node: str, path: str) -> bytes:
+        try:
+            return self.file(node, path).read_bytes()
+        except FileNotFoundError:
+            return b""
+
+    def write(self, node: str, path: str, data: bytes, offset: int = 0) -> None:
+        file = self.file(node, path)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        with open(os.open(file, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as out:
+            out.seek(offset)
+            out.write(data)
+        self.known = {key: image for key, image in self.known.items() if image.path != path}
+
+    def images(self) -> list[Image]:
+        return [self.image(node, storage, f"{folder}/{name}") for storage, folder in FOLDERS.items()
+                for node in ([""] if folder.startswith(COMMON) else self.hosts)
+                for name in sorted(os.listdir(self.file(node, folder)))
+                if name != ".essaim-storage"]
+
+    def image(self, node: str, storage: str, path: str) -> Image:
+        identity = self.identity(node, path)
+        key = identity, path, self.file(node, path).stat().st_ctime_ns
+        if key not in self.known:
+            data = self.read(node, path)
+            self.known[key] = Image(identity, node, storage, path, stamps.contents(data),
+                                    "qcow2" if stamps.is_qcow2(data) else "raw", stamps.backing_path(data))
+        return self.known[key]
+
+    def identity(self, node: str, path: str) -> str:
+        file = self.file(node, path)
+        if not file.is_file():
+            return ""
+        if IDENTITY not in os.listxattr(file):  # File systems reuse inode numbers.
+            os.setxattr(file, IDENTITY, b"%d" % next(self.serials))
+        return f"{file.stat().st_ino}-{os.getxattr(file, IDENTITY).decode()}"
+
+    def second_path(self, path: str, kind: str) -> str:
+        return f"{os.path.dirname(path)}-{kind}/{os.path.basename(path)}"
+
+    def definitions(self, node: str) -> list[tuple[str, str]]:
+        return [(file.read_text(), self.read(node, f"/run/libvirt/qemu/{file.name}").decode())
+                for file in sorted(self.file(node, "/etc/libvirt/qemu").glob("*.xml"))]
+
+    def url(self, node: str, data: bytes) -> str:
+        if node not in self.servers:
+            self.servers[node] = FileServer(self, self.index(node), data)
+        self.servers[node].data = data
+        return f"{self.servers[node].url}/file"
+
+    def snapshots(self) -> set[str]:
+        return set(os.listdir(VAULT / "snapshots"))
+
+    def dump(self, snapshot: str) -> bytes:
+        done = subprocess.run(["restic", "--no-cache", "--no-lock", "-r", VAULT, "-p", f"{COMMON}/password",
+                               "dump", snapshot, "/machine.tar"], stdout=subprocess.PIPE, timeout=LIMIT_S)
+        return b"" if done.returncode else done.stdout

@@ -1,0 +1,55 @@
+"""What an administrator does without essaim, as `outside VERB` in scripts."""
+import stamps
+from access import Site
+from rules import Event, input_number
+
+DOMAIN = """<domain type='qemu'><name>{}</name><memory unit='MiB'>16</memory>
+<os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features>
+<devices>{}<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
+VIRSH = ("virsh", "-q", "-c", "qemu:///system")
+
+
+def disk_xml(site: Site, node: str, path: str, target: str, mode: str = "") -> str:
+    kind, source = ("block", "dev") if path.startswith("/dev/") else ("file", "file")
+    driver = "qcow2" if stamps.is_qcow2(site.read(node, path)) else "raw"
+    return (f"<disk type='{kind}'><driver name='qemu' type='{driver}' cache='none'/><source {source}='{path}'/>"
+            f"<target dev='{target}'/>{mode and f'<{mode}/>'}</disk>")
+
+
+def definition(site: Site, node: str, name: str, path: str) -> bytes:
+    return DOMAIN.format(name, disk_xml(site, node, path, "vda")).encode()
+
+
+def input_file(site: Site, name: str, data: bytes) -> str:
+    site.write("", f"{site.inputs}/{name}", data)
+    return f"{site.inputs}/{name}"
+
+
+def make_image(site: Site, event: Event, path: str) -> bool:
+    number, base = input_number(event.label), event.value("base")
+    if not base:
+        site.write(event.node, path, stamps.image(number))
+        return True
+    kind = "qcow2" if stamps.is_qcow2(site.read(event.node, base)) else "raw"
+    header = input_file(site, event.key("header"), stamps.header(number))
+    return site.run(event.node, "qemu-img", "create", "-u", "-f", "qcow2", "-b", base, "-F", kind, path, "1M") and \
+        site.run(event.node, "qemu-io", "-c", f"open -o driver=qcow2,backing.driver=null-co {path}",
+                 "-c", f"write -s {header} 0 64k")
+
+
+def perform(site: Site, event: Event) -> bool:
+    node = event.node
+    if event.has("new") and not make_image(site, event, event.arguments[-1]):
+        return False
+    match event.words[1], *event.arguments:
+        case "define", name, path:
+            xml = definition(site, node, name, path)
+            return site.run(node, *VIRSH, "define", input_file(site, event.key("xml"), xml))
+        case "attach", name, target, path:
+            xml = disk_xml(site, node, path, target, event.value("mode")).encode()
+            return site.run(node, *VIRSH, "attach-device", "--config", name, input_file(site, event.key("xml"), xml))
+        case "undefine", name:
+            return site.run(node, *VIRSH, "undefine", name)
+        case "remove", path:
+            return site.run(node, "rm", path)
+    raise ValueError(f"unknown command: {event}")

@@ -1,0 +1,79 @@
+"""The rules of docs/backup.md."""
+from copy import deepcopy
+from dataclasses import replace
+
+from model import Backup, Drive, Fault, Guest, Model
+from rules import Event, add_disk, keep, own_disks, rule
+
+
+@rule("backup run")
+def run(model: Model, event: Event) -> None:
+    guest, disks = model.guest(event.arguments[0]), {}
+    for target, drive in guest.drives.items():
+        if drive.private and target not in event.value("exclude").split(","):
+            contents = model.visible(drive.disk)
+            disks[target] = replace(model.disks[drive.disk], contents=contents)
+    excluded = {model.disks[drive.disk].lineage for target, drive in guest.drives.items()
+                if drive.private and target not in disks and drive.disk in model.disks}
+    model.backups[event.key("backup")] = Backup(deepcopy(guest), disks, excluded, event.value("label"))
+
+
+@rule("backup remove")
+def remove(model: Model, event: Event) -> None:
+    model.backups = {key: backup for key, backup in model.backups.items() if backup.id != event.arguments[0]}
+
+
+@rule("backup check")
+def check(model: Model, event: Event) -> None:
+    """It changes nothing."""
+
+
+def selected(model: Model, event: Event) -> Backup:
+    """The name of an existing guest means that guest. That of several deleted ones is ambiguous."""
+    name, present = event.arguments[0], model.find_guest(event.arguments[0])
+    found = {key: backup for key, backup in model.backups.items()
+             if event.value("id", backup.id) == backup.id and event.value("label", backup.label) == backup.label}
+    own = {key: backup for key, backup in found.items() if present and backup.guest.key == present.key}
+    found = own or {key: backup for key, backup in found.items() if name in (backup.guest.name, backup.guest.uuid)}
+    if len({backup.guest.key for backup in found.values()}) != 1:
+        raise Fault(1, "a restore accepted a name that means no guest or several", name, *found)
+    return list(found.values())[-1]
+
+
+def leave_excluded(model: Model, backup: Backup, present: Guest, restored: Guest) -> None:
+    for target, drive in present.drives.items():
+        if drive.disk in model.disks and model.disks[drive.disk].lineage in backup.excluded:
+            restored.drives.setdefault(target, drive)
+
+
+def keep_replaced(model: Model, event: Event, backup: Backup, present: Guest, restored: Guest) -> None:
+    """Only a disk that the backup has is replaced. Any other is detached and stays."""
+    saved = {disk.lineage for disk in backup.disks.values()}
+    leaving = own_disks(model, present) - restored.disks()
+    replaced = {key for key in leaving if model.disks[key].lineage in saved}
+    keep(model, event, present, replaced, {key for key in replaced if model.disks[key].may_count_as_new})
+    for key in leaving - replaced:
+        model.disks[key].may_count_as_new = True
+
+
+@rule("backup restore")
+def restore(model: Model, event: Event) -> None:
+    backup = selected(model, event)
+    guest = replace(deepcopy(backup.guest), node=event.host, power="off", drives={})
+    if event.has("as"):
+        guest.key, guest.name, guest.uuid = event.key("guest"), event.value("as"), ""
+    if present := model.guests.get(guest.key):
+        guest.name, guest.node = present.name, present.node
+    for target, drive in backup.guest.drives.items():
+        if saved := backup.disks.get(target):
+            key = add_disk(model, event.key(target), saved.contents, guest.node, event.value("storage") or None,
+                           lineage="" if event.has("as") else saved.lineage)
+            model.disks[key].format = "raw"
+            model.disks[key].may_count_as_new = saved.may_count_as_new or not saved.volume
+            guest.drives[target] = Drive(key)
+        elif not drive.private:
+            guest.drives[target] = drive
+    if present:
+        leave_excluded(model, backup, present, guest)
+        keep_replaced(model, event, backup, present, guest)
+    model.guests[guest.key] = guest

@@ -1,0 +1,94 @@
+"""The rules for kept states: confirmation and expiry (docs/copying.md), and `vm revert`."""
+from copy import deepcopy
+from dataclasses import replace
+
+from model import GONE, PLAIN, Drive, Fault, Guest, Model, State
+from rules import Event, keep, own_disks, rule, set_fates
+
+
+def release(model: Model, state: State, fate: str) -> None:
+    """A disk that something else needs may stay, with or without its record."""
+    state.may_go = True
+    for key in state.disks:
+        needed = model.users(key) or any(model.states[other] is not state for other in model.states_needing(key))
+        disk = model.disks[key]
+        set_fates(disk, *disk.fates, fate, *[PLAIN] * bool(needed))
+
+
+def meant(model: Model, event: Event) -> dict[str, State]:
+    """What a revert has kept goes only by its number. Advice is about the guest for which it was printed."""
+    title = event.arguments[0]
+    if exact := {key: state for key, state in model.states.items() if title in (str(state.operation), state.id)}:
+        return exact
+    guest = model.find_guest(title) if event.name == "vm confirm" else None
+    return {key: state for key, state in model.states.items()
+            if (state.owner == guest.key if guest else title in state.titles) and state.cause != "vm revert"
+            and (not event.advised_for or state.owner in event.advised_for)}
+
+
+@rule("vm confirm", "volume confirm")
+def confirm(model: Model, event: Event) -> None:
+    states = meant(model, event)
+    if len({state.owner for state in states.values()}) > 1:
+        raise Fault(2, "an ambiguous name was accepted", f"{event.arguments[0]} means {sorted(states)}", *states)
+    for state in states.values():
+        release(model, state, PLAIN if event.has("forget") else GONE)
+
+
+@rule("walk expire")
+def expire(model: Model, event: Event) -> None:
+    for state in model.states.values():
+        if state.cause != "vm revert":
+            release(model, state, GONE)
+
+
+def chosen_state(model: Model, event: Event) -> str:
+    """The key of the state to which a revert returns. Empty if there is none."""
+    if event.has("to"):
+        return next((key for key, state in model.states.items() if state.id == event.value("to")), "")
+    guest = model.find_guest(event.arguments[0])
+    return next((key for key in reversed(model.history(guest.key if guest else "")) if model.states[key].disks), "")
+
+
+def take_state(model: Model, event: Event) -> tuple[State, Guest]:
+    state = model.states.pop(chosen_state(model, event), None)
+    if not state or not state.guest:
+        raise Fault(1, "a revert succeeded without a whole state", event.arguments[0])
+    return state, replace(deepcopy(state.guest), power="off")
+
+
+def install(model: Model, event: Event, guest: Guest) -> None:
+    returning = guest.disks() & model.disks.keys()
+    if present := model.guests.get(guest.key):
+        guest.name = present.name
+        lineages = {model.disks[key].lineage for key in returning}
+        leaving = own_disks(model, present) - returning
+        keep(model, event, present, leaving,
+             {key for key in leaving if model.disks[key].lineage not in lineages or model.disks[key].may_count_as_new})
+    for key in returning:
+        if model.disks[key].fates != {PLAIN}:
+            set_fates(model.disks[key], PLAIN)
+    model.guests[guest.key] = guest
+
+
+@rule("vm revert")
+def revert_whole(model: Model, event: Event) -> None:
+    _, guest = take_state(model, event)
+    guest.drives = {target: drive._replace(path=None) for target, drive in guest.drives.items()}
+    install(model, event, guest)
+
+
+@rule("vm revert")
+def revert_disks(model: Model, event: Event) -> None:
+    """Without --to, the kept disks may take the places of their successors in the present definition."""
+    if event.has("to"):
+        return revert_whole(model, event)
+    state, old = take_state(model, event)
+    guest = replace(deepcopy(model.guests[old.key]), power="off")
+    if old.node != guest.node:
+        guest.node, guest.firmware = old.node, old.firmware
+    kept = {model.disks[key].lineage: key for key in state.disks}
+    for target, drive in guest.drives.items():
+        if drive.disk in model.disks and (key := kept.pop(model.disks[drive.disk].lineage, "")):
+            guest.drives[target] = Drive(key, None, drive.private)
+    install(model, event, guest)

@@ -1,0 +1,132 @@
+"""What is really there: images and definitions from the hosts, and records from the cluster."""
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+from xml.etree import ElementTree
+
+import stamps
+from access import Image, Site
+from client import Client
+from cluster import wait_for
+
+TPM_FILE = "/var/lib/libvirt/swtpm/{}/tpm2/tpm2-00.permall"
+
+
+class Source(NamedTuple):
+    identity: str
+    path: str
+    format: str
+    private: bool  # It is neither a CD, nor read-only, nor shareable.
+
+
+@dataclass
+class Domain:
+    uuid: str
+    name: str
+    node: str
+    power: str
+    description: str
+    drives: dict[str, Source]
+    firmware_paths: dict[str, str]
+    firmware: dict[str, int]  # the stamps of "nvram" and "tpm"
+
+
+class Kept(NamedTuple):
+    operation: int
+    owner: str
+    path: str
+    identity: str
+    expires: bool
+
+
+@dataclass
+class Survey:
+    images: dict[str, Image]
+    bases: dict[str, str]  # the identity of each overlay's backing file
+    domains: list[Domain]
+    placed: dict[str, dict[str, Any]]  # the managed guests, by UUID
+    volumes: dict[tuple[str, str], str]  # the identity for each node and STORAGE/NAME
+    kept: list[Kept]
+    backups: dict[str, dict[str, Any]]
+    evacuated: set[str]
+
+    def volume_of(self, identity: str) -> str:
+        return next((name for (_, name), other in self.volumes.items() if other == identity), "")
+
+
+def attribute(element: ElementTree.Element, tag: str, name: str) -> str:
+    return next((child.get(name, "") for child in element.findall(tag)), "")
+
+
+def read_domain(site: Site, node: str, definition: str, status: str) -> Domain:
+    root = ElementTree.fromstring(definition)
+    uuid, drives = root.findtext("uuid", ""), {}
+    for disk in root.findall("devices/disk"):
+        path = attribute(disk, "source", "file") or attribute(disk, "source", "dev")
+        private = disk.find("readonly") is None and disk.find("shareable") is None
+        drives[attribute(disk, "target", "dev")] = Source(site.identity(node, path), path,
+                                                          attribute(disk, "driver", "type"), private)
+    paths = {"nvram": nvram.text for nvram in root.findall("os/nvram") if nvram.text}
+    paths |= {"tpm": TPM_FILE.format(uuid) for _ in root.findall("devices/tpm")}
+    return Domain(uuid, root.findtext("name", ""), node,
+                  ElementTree.fromstring(status).attrib["state"] if status else "off",
+                  root.findtext("description", ""), drives, paths,
+                  {kind: stamps.find(stamps.STAMP, site.read(node, path)) for kind, path in paths.items()})
+
+
+class Surveyor:
+    def __init__(self, client: Client) -> None:
+        self.client, self.site = client, client.site
+        self.snapshots: set[str] = set()
+        self.backups: dict[str, dict[str, Any]] = {}
+
+    def domains(self) -> list[Domain]:
+        return [read_domain(self.site, node, *texts) for node in self.site.hosts
+                for texts in self.site.definitions(node)]
+
+    def is_idle(self) -> bool:
+        statuses = [self.client.get("status", node) for node in self.site.nodes]
+        caught_up = min(status["applied"] for status in statuses) >= max(status["commit"] for status in statuses)
+        return caught_up and not self.client.get("operations")
+
+    def reports_are_current(self) -> bool:
+        real = {(domain.uuid, domain.name, domain.node, domain.power, *sorted(domain.drives))
+                for domain in self.domains()}
+        lists = [self.client.get("vms", node) for node in self.site.nodes]
+        views = [{(vm["uuid"], vm["name"], vm["node"], vm["state"], *sorted(disk["target"] for disk in vm["disks"])):
+                  vm["disks"] for vm in listed["vms"] if vm["state"] != "missing"} for listed in lists]
+        if any(vm.get("edited") for listed in lists for vm in listed["vms"]):
+            return False
+        return all(set(view) == real and view == views[0] for view in views) and \
+            all(host["libvirt"] == "seen" for listed in lists for host in listed["nodes"])
+
+    def settle(self) -> None:
+        """Late reports would make a script's result depend on the speed of the machine."""
+        wait_for(self.reports_are_current, "all nodes list the guests as libvirt has them")
+        wait_for(self.is_idle, "no operation is open")
+
+    def list_backups(self) -> dict[str, dict[str, Any]]:
+        if (snapshots := self.site.snapshots()) != self.snapshots:
+            self.snapshots = snapshots
+            self.backups = {backup["id"]: backup for backup in reversed(self.client.get("backups")["backups"])}
+        return self.backups
+
+    def list_kept(self, volumes: dict[tuple[str, str], str]) -> list[Kept]:
+        def identity(node: str, path: str) -> str:
+            if path.startswith("/"):
+                return self.site.identity(node, path)
+            return volumes.get((node, path)) or volumes.get(("", path), "")
+        return [Kept(row["operation"], row["owner"], row["path"], identity(row["node"], row["path"]), row["expires"])
+                for row in self.client.get("kept-disks")["kept"]]
+
+    def survey(self) -> Survey:
+        images = {image.identity: image for image in self.site.images()}
+        bases = {key: self.site.identity(image.node, image.backing) for key, image in images.items() if image.backing}
+        placed = {vm["uuid"]: {key: vm[key] for key in ("name", "placed", "home", "tags")}
+                  for vm in self.client.get("vms")["vms"] if vm["managed"]}
+        volumes = {}
+        for volume in self.client.get("volumes")["recorded"]:
+            node = "" if self.site.storages[volume["storage"]] else volume["node"]
+            volumes[node, f"{volume['storage']}/{volume['name']}"] = self.site.identity(node, volume["path"])
+        evacuated = {member["name"] for member in self.client.get("members") if member.get("mark")}
+        return Survey(images, bases, self.domains(), placed, volumes, self.list_kept(volumes), self.list_backups(),
+                      evacuated)

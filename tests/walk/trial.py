@@ -1,0 +1,73 @@
+"""One walk or replay on a new cluster. run.py starts it in namespaces of its own, and reads its journal."""
+import json
+import os
+import sys
+import time
+import traceback
+from pathlib import Path
+from subprocess import TimeoutExpired
+from typing import Any, Iterable, Iterator
+
+import fixtures_path  # noqa: F401
+import lab
+import script
+from access import Site
+from cluster import Failure
+from folder_site import FolderSite
+from generator import Generator
+from model import Fault
+from script import Step
+from walker import Report, Walker
+
+
+def entry(step: Step, report: Report) -> dict[str, Any]:
+    names = " & ".join(event.name for event, _ in report.given)
+    first = report.faults[0] if report.faults else None
+    return {"step": script.step_text(step), "names": names, "changed": sorted(report.changed),
+            "given": [(" ".join(event.words), outcome.result) for event, outcome in report.given],
+            "kind": f"{first.invariant} {first.kind}" if first else "",
+            "faults": [" ".join(str(fault).split()) for fault in report.faults],
+            "subjects": sorted(report.named.union(*(fault.subjects for fault in report.faults)))}
+
+
+def narrate(step: Step, report: Report, seconds: float) -> None:
+    print(f"{script.step_text(step)}  # {seconds:.1f} s" + ", skipped" * (not report.given))
+    for event, outcome in report.given:
+        resolved = f"{' '.join(event.words)}: " * bool(event.inputs)
+        print(f"    # {resolved}{outcome.result}: {' '.join(outcome.text.split())}")
+    for fault in report.faults:
+        print(f"    # FAULT {' '.join(str(fault).split())}")
+
+
+def walk(site: Site, order: dict[str, Any]) -> Iterator[dict[str, Any]]:
+    walker = Walker(site)
+    steps: Iterable[Step] = script.parse(order["script"]) if "script" in order else \
+        Generator(walker, order["seed"]).steps(order["commands"])
+    for step in steps:
+        started, stuck = time.monotonic(), False
+        try:
+            report = walker.take(step)
+        except (Failure, OSError, TimeoutExpired) as error:
+            traceback.print_exc()
+            report, stuck = Report(faults=[Fault(5, "the cluster is stuck", str(error))]), True
+        narrate(step, report, time.monotonic() - started)
+        yield entry(step, report)
+        if stuck or (report.faults and not order["go_on"]):
+            return
+
+
+def main(folder: Path) -> int:
+    lab.enter(0)
+    os.environ["TMPDIR"] = str(folder)
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    clusters: list[Any] = []
+    with (folder / "journal").open("w") as journal:
+        for line in walk(FolderSite(clusters), json.loads((folder / "order").read_text())):
+            print(json.dumps(line), file=journal, flush=True)
+    problems = clusters[0].close()
+    print(*problems, sep="\n")
+    return int(bool(problems))
+
+
+if __name__ == "__main__":
+    sys.exit(main(Path(sys.argv[1])))

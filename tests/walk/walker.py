@@ -1,0 +1,144 @@
+"""Takes one step after another on a site, and checks the invariants after each."""
+import contextlib
+import itertools
+import re
+from concurrent.futures import ThreadPoolExecutor
+from copy import deepcopy
+from dataclasses import dataclass, field
+from typing import Iterator
+
+import outside
+import stamps
+from access import Site
+from binding import absorb, domain_of
+from client import Client, Outcome
+from cluster import Failure, expect, wait_for
+from explanation import explain
+from model import PLAIN, Fault, Model
+from promises import is_promised
+from recovery import backup_faults
+from references import Resolver, Unresolved
+from rules import Event
+from script import Step
+from survey import Surveyor
+
+EXPIRY_PAUSE_S = 5  # The master looks for one expired state every 3 s.
+
+
+@dataclass
+class Report:
+    given: list[tuple[Event, Outcome]] = field(default_factory=list)
+    faults: list[Fault] = field(default_factory=list)
+    changed: set[str] = field(default_factory=set)
+    named: set[str] = field(default_factory=set)
+
+
+def gist(outcome: Outcome) -> str:
+    """The beginning of the reason for a refusal, without names and numbers."""
+    reason = outcome.text.removeprefix("refused: ").partition("\n")[0]
+    return " ".join(re.findall(r"(?<!\S)[a-z]+(?=[ ,:;]|$)", reason.partition("essaim ")[0])[:8])
+
+
+class Walker:
+    def __init__(self, site: Site) -> None:
+        self.site, self.client, self.resolver = site, Client(site), Resolver(site)
+        self.surveyor = Surveyor(self.client)
+        self.model = Model(site.hosts, site.storages)
+        self.stamps = itertools.count(1)
+        self.surveyor.settle()
+        self.seen = self.surveyor.survey()
+
+    def expire(self, node: str) -> Outcome:
+        """Waits while the master makes attempts. It may refuse to delete some states."""
+        def position() -> int:
+            return self.client.get("status")["applied"]
+        expect(self.client.essaim(node, "cluster", "set", "keep-sources", "1s").done, "keep-sources is shortened")
+        with contextlib.suppress(Failure):
+            for _ in self.model.states:
+                self.surveyor.settle()
+                last = position()
+                if any(row["expires"] for row in self.client.get("kept-disks")["kept"]):
+                    wait_for(lambda: position() > last, "an expiry begins", EXPIRY_PAUSE_S, 0.1)
+        self.surveyor.settle()
+        return self.client.essaim(node, "cluster", "set", "keep-sources", "7d")
+
+    def give(self, event: Event) -> Outcome:
+        if event.words[0] == "outside":
+            return Outcome("done" if outside.perform(self.site, event) else "refused")
+        return self.expire(event.node) if event.name == "walk expire" else self.client.give(event)
+
+    def verdict_faults(self, event: Event, plan: Outcome, outcome: Outcome) -> Iterator[Fault]:
+        refusal = plan if outcome.done else outcome
+        if outcome.done and not plan.done:
+            yield Fault(4, f"only the dry run was refused ({gist(plan)})", plan.text)
+        if outcome.done or (plan.done and event.way.startswith(("kill", "cancel"))):
+            return
+        if is_promised(self.model, event):
+            invariant = 3 if event.name in ("vm revert", "backup restore", "backup check") else 1
+            yield Fault(invariant, f"a valid command was refused ({gist(refusal)})", refusal.text)
+        if plan.done:
+            yield Fault(4, f"only the dry run succeeded ({gist(refusal)})", refusal.text)
+
+    def perform(self, events: list[Event], report: Report) -> None:
+        event = events[0]
+        if len(events) > 1 or event.words[0] in ("outside", "walk"):
+            with ThreadPoolExecutor() as pool:
+                report.given = list(zip(events, pool.map(self.give, events)))
+            return
+        plan = self.client.dry_run(event)
+        if self.surveyor.survey() != self.seen:
+            report.faults.append(Fault(4, "a dry run changed something", plan.text))
+        outcome = self.give(event)
+        report.given = [(event, outcome)]
+        report.faults += self.verdict_faults(event, plan, outcome)
+
+    def check(self, report: Report) -> None:
+        before, self.seen = self.seen, self.surveyor.survey()
+        first = report.given[0][0]
+        if first.words[0] == "outside":
+            self.model = deepcopy(self.model)
+        else:
+            self.model, found = explain(self.model, report.given, self.seen, before)
+            if found and all(outcome.result in ("refused", "undone") for _, outcome in report.given):
+                found.insert(0, Fault(4, f"a refused or undone command had an effect ({found[0].kind})", first.name))
+            report.faults[:0] = found
+        absorb(self.model, self.seen, first.label)
+        pruned = any(event.name == "backup remove" for event, _ in report.given)
+        report.faults += backup_faults(self.site, self.model, self.seen, set() if pruned else set(before.backups))
+
+    def write(self, old: Model) -> None:
+        """Stands in for the guests' own writes, so that a copy, a backup and their source all differ."""
+        model, changed = self.model, self.model.differences(old)
+        changed |= {backup.guest.key for key, backup in model.backups.items() if key in changed}
+        guests = [guest for key, guest in model.guests.items() if key in changed]
+        for guest in guests:
+            changed |= {drive.disk for drive in guest.drives.values() if drive.private}
+            domain = domain_of(guest, self.seen)
+            for path in domain.firmware_paths.values() if domain else ():
+                self.site.write(guest.node, path, stamps.mark(stamps.STAMP, next(self.stamps)))
+        for key, disk in model.disks.items():
+            if key in changed and disk.fates == {PLAIN} and disk.path:
+                for offset, data in stamps.patches(self.site.read(disk.node, disk.path), next(self.stamps)).items():
+                    self.site.write(disk.node, disk.path, data, offset)
+
+    def take(self, step: Step) -> Report:
+        report, old, events = Report(), self.model, []
+        for command in step:
+            with contextlib.suppress(Unresolved):
+                events.append(self.resolver.resolve(old, command))
+        if not events:
+            return report
+        words = {word for event in events for word in event.words}
+        report.named = {key for key, guest in old.guests.items() if guest.name in words}
+        report.named |= {key for event in events for key in event.inputs}
+        self.perform(events, report)
+        self.surveyor.settle()
+        self.check(report)
+        for event, outcome in report.given:
+            self.resolver.note_advice(self.model, event, outcome)
+        report.changed = self.model.differences(old)
+        if report.changed:
+            self.write(old)
+            self.seen = self.surveyor.survey()
+            absorb(self.model, self.seen, step[0].label)
+        return report
