@@ -14,7 +14,7 @@ def fate_of(disk: Disk, seen: Survey) -> str:
 
 
 def listed_states(model: Model, seen: Survey) -> set[str]:
-    operations = {row.operation for row in seen.kept}
+    operations = {row.operation for row in seen.kept} | seen.history.keys()
     return {key for key, state in model.states.items() if state.operation in operations}
 
 
@@ -42,8 +42,11 @@ def bind_states(model: Model, seen: Survey) -> None:
             identities = {model.disks[key].identity for key in state.disks} - {""}
             rows = [row for row in seen.kept if row.operation not in known]
             rows = [row for row in rows if row.identity in identities] or \
-                [row for row in rows if row.owner in state.titles]
-            state.operation = rows[0].operation if rows else 0
+                [row for row in rows if state.guest and row.owner == state.guest.name]
+            numbers = [number for number, (_, uuid) in seen.history.items()
+                       if uuid in state.titles and number not in known]
+            state.operation = min(numbers or [row.operation for row in rows], default=0)
+            state.id, _ = seen.history.get(state.operation, ("", ""))
             if state.guest and state.owner in model.guests:
                 state.successors = model.guests[state.owner].disks() - state.guest.disks()
 
@@ -98,9 +101,10 @@ def absorb_guests(model: Model, seen: Survey, label: str, keys: dict[str, str]) 
 
 
 def absorb_states(model: Model, seen: Survey, label: str, keys: dict[str, str]) -> None:
-    for row in seen.kept:
-        if all(state.operation != row.operation for state in model.states.values()):
-            model.states[f"{label}.kept{row.operation}"] = State("", row.owner, {row.owner}, set(), None, row.operation)
+    owners = {number: uuid for number, (_, uuid) in seen.history.items()}
+    for number, owner in (owners | {row.operation: row.owner for row in seen.kept}).items():
+        if all(state.operation != number for state in model.states.values()):
+            model.states[f"{label}.kept{number}"] = State("", owner, {owner}, set(), None, number)
     listed = listed_states(model, seen)
     model.states = {key: state for key, state in model.states.items() if key in listed}
     for state in model.states.values():

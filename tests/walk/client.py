@@ -24,6 +24,11 @@ class Outcome:
     def done(self) -> bool:
         return self.result == "done"
 
+    def gist(self) -> str:
+        """The beginning of the reason for a refusal, without names and numbers."""
+        reason = " ".join(self.text.removeprefix("refused: ").split())
+        return " ".join(re.findall(r"(?<!\S)[a-z]+(?=[ ,:;]|$)", reason.partition("essaim ")[0])[:8])
+
     def advice(self) -> list[tuple[str, ...]]:
         """The commands that the text suggests."""
         found = re.findall(r"\bessaim ((?:vm|volume|backup|node) .*?)(?=[;,)\n]|\. | or |$)", self.text)
@@ -52,8 +57,13 @@ class Client:
         expect(status == 200, f"GET {path}: {status} {answer}")
         return answer
 
-    def takes(self, name: str, option: str) -> bool:
-        return any(parameter["option"] == option for parameter in self.rows.get(name, {}).get("parameters", []))
+    def history(self, uuid: str) -> list[dict[str, Any]]:
+        """The kept states of a guest, if the command table has `vm history`."""
+        if "vm history" not in self.rows:
+            return []
+        status, answer = self.site.request(self.site.hosts[0], "GET", self.rows["vm history"]["path"].format(name=uuid))
+        expect(status in (200, 404), f"vm history {uuid}: {answer}")
+        return answer["states"] if status == 200 else []
 
     def essaim(self, node: str, *words: str) -> Outcome:
         return outcome_of(last_object(self.site.essaim(node, list(words))[1]))

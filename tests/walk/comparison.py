@@ -72,7 +72,7 @@ def disk_faults(seen: Survey, key: str, disk: Disk) -> Iterator[Fault]:
         yield Fault(1, "a disk has the wrong record", f"{where}: {volume!r}, not {disk.volume!r}", key)
 
 
-def record_faults(model: Model, seen: Survey) -> Iterator[Fault]:
+def record_faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]:
     listed = listed_states(model, seen)
     for key, state in model.states.items():
         if state.operation and key not in listed and not state.may_go:
@@ -80,6 +80,11 @@ def record_faults(model: Model, seen: Survey) -> Iterator[Fault]:
     for key, backup in model.backups.items():
         if backup.id not in seen.backups:
             yield Fault(2, "a backup is not listed", key, key)
+        elif (row := seen.backups[backup.id]) != before.backups.get(backup.id):
+            expected = {**{target: disk.contents for target, disk in backup.disks.items()},
+                        **{kind: stamp for kind, stamp in backup.guest.firmware.items() if stamp}}
+            if row["contents"] != expected:
+                yield Fault(3, "a backup has the wrong data", f"{key}: {row['contents']}, not {expected}", key)
 
 
 def stray_faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]:
@@ -111,5 +116,5 @@ def faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]:
             yield fault
     for key, disk in model.disks.items():
         yield from disk_faults(seen, key, disk)
-    yield from record_faults(model, seen)
+    yield from record_faults(model, seen, before)
     yield from stray_faults(model, seen, before)

@@ -176,7 +176,7 @@ DRAWS = {
     "vm delete": Draw(6, lambda p: "{0} --confirm {0}".format(p.guest().name)),
     "vm start": Draw(2, start),
     "vm stop": Draw(8, lambda p: p.guest(is_on).name),
-    "vm shutdown": Draw(4, lambda p: p.guest(is_on).name),
+    "vm shutdown": Draw(2, lambda p: p.guest(is_on).name),
     "vm reset": Draw(1, lambda p: p.guest(is_on).name),
     "vm pause": Draw(2, lambda p: p.guest(is_on).name),
     "vm resume": Draw(10, lambda p: p.guest(lambda guest: guest.power == "paused").name),

@@ -12,12 +12,13 @@ from binding import bind
 from client import Outcome
 from comparison import faults
 from model import Fault, Model
-from rules import RULES, Event, Rule
+from rules import RULES, Event, Rule, rule
 from survey import Survey
 
 FOR_SEVERAL = ("vm migrate", "vm stop", "vm shutdown", "backup run")
 
 
+@rule("backup check", "walk states")
 def nothing(model: Model, event: Event) -> None:
     pass
 
@@ -44,7 +45,7 @@ def explain(model: Model, given: list[tuple[Event, Outcome]], seen: Survey,
     """Returns the model that fits best, and how the survey differs from it."""
     attempts: list[tuple[Model, list[Fault]]] = []
     impossible = []
-    for order in permutations(given):
+    for order in permutations(sorted(given, key=lambda pair: pair[1].operation)):  # The likely order is first.
         for sequence in product(*(choice for pair in order for choice in choices(model, *pair))):
             expected = deepcopy(model)
             try:

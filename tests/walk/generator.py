@@ -64,6 +64,7 @@ class Generator:
         walker = self.walker
         yield from (f"vm stop {guest.name}" for guest in walker.model.guests.values() if is_on(guest))
         yield from (f"node restore {node}" for node in sorted(walker.model.evacuated))
+        yield "walk states"
         for key, state in walker.model.states.items():
             if key in walker.model.states and can_return(walker.model, key):
                 if state.id or state.owner in walker.model.guests:

@@ -23,11 +23,6 @@ def remove(model: Model, event: Event) -> None:
     model.backups = {key: backup for key, backup in model.backups.items() if backup.id != event.arguments[0]}
 
 
-@rule("backup check")
-def check(model: Model, event: Event) -> None:
-    """It changes nothing."""
-
-
 def selected(model: Model, event: Event) -> Backup:
     """The name of an existing guest means that guest. That of several deleted ones is ambiguous."""
     name, present = event.arguments[0], model.find_guest(event.arguments[0])

@@ -13,7 +13,7 @@ import tempfile
 import time
 from collections import Counter
 from pathlib import Path
-from typing import Any
+from typing import Any, Iterator
 
 import fixtures_path  # noqa: F401
 import lab
@@ -49,6 +49,11 @@ def steps_of(journal: Journal) -> list[Step]:
     return [script.parse_step(line["step"]) for line in journal]
 
 
+def guesses(journal: Journal) -> Iterator[list[Step]]:
+    changed, used = ([set(line[name]) for line in journal] for name in ("changed", "subjects"))
+    return shrinker.guesses(steps_of(journal), changed, used)
+
+
 def shorten(journal: Journal, seconds: float) -> Journal:
     """The journal of the shortest replay that ends with the same kind of fault."""
     best, until = journal, time.monotonic() + seconds
@@ -61,14 +66,11 @@ def shorten(journal: Journal, seconds: float) -> Journal:
             return False
         tried.add(text)
         replay, _ = trial({"script": text, "go_on": True}, quiet=True)
-        if len(replay) == len(steps) and replay[-1]["kind"] == journal[-1]["kind"]:
+        if len(replay) == len(steps) and journal[-1]["kinds"][0] in replay[-1]["kinds"]:
             best = replay
         return best is replay
 
-    steps, changed = steps_of(journal), [set(line["changed"]) for line in journal]
-    guesses = (shrinker.related(steps, changed, subjects)
-               for subjects in (set(journal[-1]["subjects"]), set().union(*changed)))
-    shrinker.shrink(next(filter(fails, guesses), steps), fails)
+    shrinker.shrink(next(filter(fails, guesses(journal)), steps_of(journal)), fails)
     return best
 
 
@@ -81,20 +83,21 @@ def script_of(journal: Journal) -> str:
 
 
 def report_faults(journal: Journal, asked: argparse.Namespace) -> int:
-    """Shrinks and saves the first fault of each kind and command. Returns their number."""
-    firsts: dict[str, int] = {}
-    for index, line in enumerate(journal):
-        if line["kind"]:
-            firsts.setdefault(re.sub(r"\W+", "-", f"{line['names']} {line['kind']}").strip("-"), index)
-    for name, index in firsts.items():
-        text = script_of(shorten(journal[:index + 1], asked.shrink))
+    """Shrinks and saves the simplest fault of each kind and command. Returns their number."""
+    cases: dict[str, list[Journal]] = {}
+    for length, line in enumerate(journal, 1):
+        if line["kinds"]:
+            name = re.sub(r"\W+", "-", f"{line['names']} {line['kinds'][0]}").strip("-")
+            cases.setdefault(name, []).append(journal[:length])
+    for name, alike in cases.items():
+        text = script_of(shorten(min(alike, key=lambda case: len(next(guesses(case)))), asked.shrink))
         print(f"FAIL {name}")
         if asked.shrink:
             print(text)
         if asked.save:
             asked.save.mkdir(parents=True, exist_ok=True)
             (asked.save / f"{name}.walk").write_text(text)
-    return len(firsts)
+    return len(cases)
 
 
 def passes(order: dict[str, Any], asked: argparse.Namespace) -> bool:

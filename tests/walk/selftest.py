@@ -71,10 +71,11 @@ class Shrinker(unittest.TestCase):
         steps = script.parse("1 n1 cli vm delete a\n2 n1 cli vm stop b\n3 n1 cli {advice:1.1}")
         self.assertEqual(shrinker.shrink(steps, lambda steps: True), [steps[0], steps[2]])
 
-    def test_the_first_guess_follows_changes(self) -> None:
+    def test_guesses_follow_changes(self) -> None:
         steps = script.parse("".join(f"{label} n1 cli vm stop web\n" for label in range(4)))
-        chosen = shrinker.related(steps, [{"a"}, {"other"}, {"a", "b"}, set()], {"b"})
-        self.assertEqual(chosen, [steps[0], steps[2], steps[3]])
+        changed, used = [{"a"}, {"other"}, {"a", "b"}, set()], [set(), set(), set(), {"b"}]
+        first, second, *_, last = shrinker.guesses(steps, changed, used)
+        self.assertEqual([first, second, last], [steps[2:], [steps[0], *steps[2:]], steps])
 
 
 if __name__ == "__main__":

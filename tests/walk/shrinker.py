@@ -7,16 +7,25 @@ from script import Step
 Test = Callable[[list[Step]], bool]
 
 
-def related(steps: list[Step], changed: list[set[str]], subjects: set[str]) -> list[Step]:
-    """The last step, and those that changed one of the subjects or something that these depend on."""
-    chosen: list[Step] = []
-    subjects, labels = set(subjects), set[str]()
-    for step, changes in reversed(list(zip(steps, changed))):
-        if not chosen or changes & subjects or any(command.label in labels for command in step):
-            chosen.insert(0, step)
-            subjects |= changes
-            labels = labels.union(*(command.refers_to() for command in step))
-    return chosen
+def guesses(steps: list[Step], changed: list[set[str]], used: list[set[str]]) -> Iterator[list[Step]]:
+    """Ever longer scripts: the steps that changed what the last one used, then what these touched, and so on.
+
+    The sets have keys of the model, which begin with the label of the command that made the thing.
+    """
+    def concerning(things: set[str]) -> list[Step]:
+        chosen: list[Step] = []
+        labels: set[str] = set()
+        for step, changes, uses in reversed(list(zip(steps, changed, used))):
+            if not chosen or changes & things or any(command.label in labels for command in step):
+                chosen.insert(0, step)
+                labels |= {key.partition(".")[0] for key in uses}
+        return chosen
+
+    subjects = used[-1]
+    for _ in range(3):
+        yield (chosen := concerning(subjects))
+        subjects = subjects.union(*(changed[index] | used[index] for index, step in enumerate(steps) if step in chosen))
+    yield concerning(subjects.union(*changed))
 
 
 def without_orphans(steps: list[Step]) -> list[Step]:
@@ -39,7 +48,7 @@ def simpler_forms(step: Step) -> Iterator[list[Step]]:
 
 
 def remove_steps(steps: list[Step], fails: Test) -> list[Step]:
-    size = max(len(steps) // 3, 1)
+    size = max(len(steps) // 4, 1)
     while size:
         end = len(steps) - 1  # The last step shows the fault.
         while end > 0:
@@ -54,7 +63,8 @@ def remove_steps(steps: list[Step], fails: Test) -> list[Step]:
 
 def shrink(steps: list[Step], fails: Test) -> list[Step]:
     """`fails` must hold for the steps, and holds for the result."""
-    steps = remove_steps(steps, fails)
+    plain: list[Step] = [(replace(command, way="cli"),) for step in steps for command in step]
+    steps = remove_steps(plain if plain != steps and fails(plain) else steps, fails)
     for index in reversed(range(len(steps))):
         candidates = (steps[:index] + form + steps[index + 1:] for form in simpler_forms(steps[index]))
         steps = next(filter(fails, candidates), steps)

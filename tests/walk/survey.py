@@ -1,4 +1,6 @@
 """What is really there: images and definitions from the hosts, and records from the cluster."""
+import io
+import tarfile
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 from xml.etree import ElementTree
@@ -9,6 +11,7 @@ from client import Client
 from cluster import wait_for
 
 TPM_FILE = "/var/lib/libvirt/swtpm/{}/tpm2/tpm2-00.permall"
+FIRMWARE_FILES = {"nvram": "nvram", "tpm/tpm2/tpm2-00.permall": "tpm"}
 
 
 class Source(NamedTuple):
@@ -48,6 +51,7 @@ class Survey:
     kept: list[Kept]
     backups: dict[str, dict[str, Any]]
     evacuated: set[str]
+    history: dict[int, tuple[str, str]]  # for each operation, the ID of the state that it kept and the guest's UUID
 
     def volume_of(self, identity: str) -> str:
         return next((name for (_, name), other in self.volumes.items() if other == identity), "")
@@ -73,9 +77,25 @@ def read_domain(site: Site, node: str, definition: str, status: str) -> Domain:
                   {kind: stamps.find(stamps.STAMP, site.read(node, path)) for kind, path in paths.items()})
 
 
+def saved_contents(archive: bytes) -> dict[str, object]:
+    """Reads a backup as the section "Without essaim" of docs/backup.md does."""
+    found: dict[str, object] = {}
+    if not archive:
+        return found
+    with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
+        for member in tar:
+            file = tar.extractfile(member)
+            if file and member.name.endswith(".raw"):
+                found[member.name.removesuffix(".raw")] = stamps.contents(file.read())
+            elif file and member.name in FIRMWARE_FILES:
+                found[FIRMWARE_FILES[member.name]] = stamps.find(stamps.STAMP, file.read())
+    return found
+
+
 class Surveyor:
     def __init__(self, client: Client) -> None:
         self.client, self.site = client, client.site
+        self.with_history: set[str] = set()
         self.snapshots: set[str] = set()
         self.backups: dict[str, dict[str, Any]] = {}
 
@@ -105,9 +125,13 @@ class Surveyor:
         wait_for(self.is_idle, "no operation is open")
 
     def list_backups(self) -> dict[str, dict[str, Any]]:
+        """A backup is read once, and again after each removal."""
         if (snapshots := self.site.snapshots()) != self.snapshots:
-            self.snapshots = snapshots
-            self.backups = {backup["id"]: backup for backup in reversed(self.client.get("backups")["backups"])}
+            known = self.backups if self.snapshots <= snapshots else {}
+            self.snapshots, self.backups = snapshots, {}
+            for row in reversed(self.client.get("backups")["backups"]):
+                self.backups[row["id"]] = known.get(row["id"]) or \
+                    row | {"contents": saved_contents(self.site.dump(row["data"]))}
         return self.backups
 
     def list_kept(self, volumes: dict[tuple[str, str], str]) -> list[Kept]:
@@ -117,6 +141,12 @@ class Surveyor:
             return volumes.get((node, path)) or volumes.get(("", path), "")
         return [Kept(row["operation"], row["owner"], row["path"], identity(row["node"], row["path"]), row["expires"])
                 for row in self.client.get("kept-disks")["kept"]]
+
+    def list_history(self, managed: set[str]) -> dict[int, tuple[str, str]]:
+        history = {state["operation"]: (str(state["id"]), uuid) for uuid in sorted(managed | self.with_history)
+                   for state in self.client.history(uuid)}
+        self.with_history = managed | {uuid for _, uuid in history.values()}
+        return history
 
     def survey(self) -> Survey:
         images = {image.identity: image for image in self.site.images()}
@@ -129,4 +159,4 @@ class Surveyor:
             volumes[node, f"{volume['storage']}/{volume['name']}"] = self.site.identity(node, volume["path"])
         evacuated = {member["name"] for member in self.client.get("members") if member.get("mark")}
         return Survey(images, bases, self.domains(), placed, volumes, self.list_kept(volumes), self.list_backups(),
-                      evacuated)
+                      evacuated, self.list_history(set(placed)))

@@ -22,12 +22,11 @@ from walker import Report, Walker
 
 def entry(step: Step, report: Report) -> dict[str, Any]:
     names = " & ".join(event.name for event, _ in report.given)
-    first = report.faults[0] if report.faults else None
     return {"step": script.step_text(step), "names": names, "changed": sorted(report.changed),
             "given": [(" ".join(event.words), outcome.result) for event, outcome in report.given],
-            "kind": f"{first.invariant} {first.kind}" if first else "",
+            "kinds": [f"{fault.invariant} {fault.kind}" for fault in report.faults],
             "faults": [" ".join(str(fault).split()) for fault in report.faults],
-            "subjects": sorted(report.named.union(*(fault.subjects for fault in report.faults)))}
+            "subjects": sorted(report.subjects)}
 
 
 def narrate(step: Step, report: Report, seconds: float) -> None:

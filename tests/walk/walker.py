@@ -1,7 +1,6 @@
 """Takes one step after another on a site, and checks the invariants after each."""
 import contextlib
 import itertools
-import re
 from concurrent.futures import ThreadPoolExecutor
 from copy import deepcopy
 from dataclasses import dataclass, field
@@ -16,7 +15,7 @@ from cluster import Failure, expect, wait_for
 from explanation import explain
 from model import PLAIN, Fault, Model
 from promises import is_promised
-from recovery import backup_faults
+from recovery import state_faults
 from references import Resolver, Unresolved
 from rules import Event
 from script import Step
@@ -30,13 +29,7 @@ class Report:
     given: list[tuple[Event, Outcome]] = field(default_factory=list)
     faults: list[Fault] = field(default_factory=list)
     changed: set[str] = field(default_factory=set)
-    named: set[str] = field(default_factory=set)
-
-
-def gist(outcome: Outcome) -> str:
-    """The beginning of the reason for a refusal, without names and numbers."""
-    reason = outcome.text.removeprefix("refused: ").partition("\n")[0]
-    return " ".join(re.findall(r"(?<!\S)[a-z]+(?=[ ,:;]|$)", reason.partition("essaim ")[0])[:8])
+    subjects: set[str] = field(default_factory=set)
 
 
 class Walker:
@@ -65,19 +58,20 @@ class Walker:
     def give(self, event: Event) -> Outcome:
         if event.words[0] == "outside":
             return Outcome("done" if outside.perform(self.site, event) else "refused")
+        if event.name == "walk states":
+            return Outcome("done")
         return self.expire(event.node) if event.name == "walk expire" else self.client.give(event)
 
     def verdict_faults(self, event: Event, plan: Outcome, outcome: Outcome) -> Iterator[Fault]:
-        refusal = plan if outcome.done else outcome
         if outcome.done and not plan.done:
-            yield Fault(4, f"only the dry run was refused ({gist(plan)})", plan.text)
+            yield Fault(4, f"only the dry run was refused ({plan.gist()})", plan.text)
         if outcome.done or (plan.done and event.way.startswith(("kill", "cancel"))):
             return
         if is_promised(self.model, event):
             invariant = 3 if event.name in ("vm revert", "backup restore", "backup check") else 1
-            yield Fault(invariant, f"a valid command was refused ({gist(refusal)})", refusal.text)
+            yield Fault(invariant, f"a valid command was refused ({outcome.gist()})", outcome.text)
         if plan.done:
-            yield Fault(4, f"only the dry run succeeded ({gist(refusal)})", refusal.text)
+            yield Fault(4, f"only the dry run succeeded ({outcome.gist()})", outcome.text)
 
     def perform(self, events: list[Event], report: Report) -> None:
         event = events[0]
@@ -103,8 +97,6 @@ class Walker:
                 found.insert(0, Fault(4, f"a refused or undone command had an effect ({found[0].kind})", first.name))
             report.faults[:0] = found
         absorb(self.model, self.seen, first.label)
-        pruned = any(event.name == "backup remove" for event, _ in report.given)
-        report.faults += backup_faults(self.site, self.model, self.seen, set() if pruned else set(before.backups))
 
     def write(self, old: Model) -> None:
         """Stands in for the guests' own writes, so that a copy, a backup and their source all differ."""
@@ -121,6 +113,10 @@ class Walker:
                 for offset, data in stamps.patches(self.site.read(disk.node, disk.path), next(self.stamps)).items():
                     self.site.write(disk.node, disk.path, data, offset)
 
+    def states_to_check(self, event: Event, changed: set[str]) -> list[str]:
+        return [key for key, state in self.model.states.items() if event.name == "walk states"
+                or (state.id and state.guest and changed & {state.owner, *self.model.needs(state.guest)})]
+
     def take(self, step: Step) -> Report:
         report, old, events = Report(), self.model, []
         for command in step:
@@ -129,14 +125,17 @@ class Walker:
         if not events:
             return report
         words = {word for event in events for word in event.words}
-        report.named = {key for key, guest in old.guests.items() if guest.name in words}
-        report.named |= {key for event in events for key in event.inputs}
+        report.subjects = {key for key, guest in old.guests.items() if guest.name in words}
+        report.subjects |= {key for event in events for key in event.inputs}
         self.perform(events, report)
         self.surveyor.settle()
         self.check(report)
         for event, outcome in report.given:
             self.resolver.note_advice(self.model, event, outcome)
         report.changed = self.model.differences(old)
+        report.faults += state_faults(self.client, self.model, self.states_to_check(events[0], report.changed))
+        report.subjects.update(*(fault.subjects for fault in report.faults))
+        report.subjects |= {state.owner for key, state in old.states.items() if key in report.subjects}
         if report.changed:
             self.write(old)
             self.seen = self.surveyor.survey()
