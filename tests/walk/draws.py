@@ -109,7 +109,7 @@ def restore(p: Picker) -> str:
     if p.chance(0.2):
         where = f"--as {p.new_name()} --node {p.host()}"
     else:
-        where = f"--confirm {name}" if backup.guest.key in p.model.guests else f"--node {p.host()}"
+        where = f"--confirm {name}" if p.model.find_guest(name) else f"--node {p.host()}"
     return f"{name} {which} {where} {p.maybe(0.25, f'--storage {p.storage()}')}"
 
 

@@ -31,7 +31,8 @@ class Generator:
         keys = [key for key in list(advice)[-8:] if key not in self.followed]
         key = p.prefer(keys, lambda key: key == keys[-1], 0.7)
         self.followed.add(key)
-        _, verb, name, *_ = advice[key][0]
+        _, verb, name, *options = advice[key][0]
+        require("--ha" not in options)  # The model has no guests that start by themselves.
         if guest := p.model.find_guest(name):
             require(verb != "start" or (can_boot(guest) and not any(map(is_on, p.model.guests.values()))))
             require(verb != "detach" or (len(guest.drives) > 1 and not is_on(guest)))

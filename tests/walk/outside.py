@@ -1,6 +1,7 @@
 """What an administrator does without essaim, as `outside VERB` in scripts."""
 import stamps
 from access import Site
+from cluster import expect
 from rules import Event, input_number
 
 DOMAIN = """<domain type='qemu'><name>{}</name><memory unit='MiB'>16</memory>
@@ -25,22 +26,22 @@ def input_file(site: Site, name: str, data: bytes) -> str:
     return f"{site.inputs}/{name}"
 
 
-def make_image(site: Site, event: Event, path: str) -> bool:
+def make_image(site: Site, event: Event, path: str) -> None:
     number, base = input_number(event.label), event.value("base")
     if not base:
         site.write(event.node, path, stamps.image(number))
-        return True
+        return
     kind = "qcow2" if stamps.is_qcow2(site.read(event.node, base)) else "raw"
     header = input_file(site, event.key("header"), stamps.header(number))
-    return site.run(event.node, "qemu-img", "create", "-u", "-f", "qcow2", "-b", base, "-F", kind, path, "1M") and \
-        site.run(event.node, "qemu-io", "-c", f"open -o driver=qcow2,backing.driver=null-co {path}",
-                 "-c", f"write -s {header} 0 64k")
+    commands = (("qemu-img", "create", "-f", "qcow2", path, "1M"), ("qemu-io", "-c", f"write -s {header} 0 64k", path),
+                ("qemu-img", "rebase", "-u", "-b", base, "-F", kind, path))
+    expect(all(site.run(event.node, *words) for words in commands), f"the overlay {path} is made")
 
 
 def perform(site: Site, event: Event) -> bool:
     node = event.node
-    if event.has("new") and not make_image(site, event, event.arguments[-1]):
-        return False
+    if event.has("new"):
+        make_image(site, event, event.arguments[-1])
     match event.words[1], *event.arguments:
         case "define", name, path:
             xml = definition(site, node, name, path)

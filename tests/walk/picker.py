@@ -60,7 +60,9 @@ class Picker:
         return f"{self.storage()}/{self.one(VOLUME_NAMES)}"
 
     def disk(self, node: str) -> str:
-        return self.one([key for key, disk in self.model.disks.items() if disk.node in ("", node)][-8:])
+        """A recent image on that host. An overlay that has lost its base shows no origin."""
+        return self.one([key for key, disk in self.model.disks.items()
+                         if disk.node in ("", node) and self.model.visible(key).origin][-8:])
 
     def volume_key(self, node: str = "") -> str:
         keys = (key for key, disk in self.model.disks.items() if disk.volume and (not node or disk.node in ("", node)))
