@@ -10,7 +10,7 @@ from access import Site
 from cluster import expect, wait_for
 from script import Command
 
-USAGE = 2
+USAGE, UNKNOWN = 2, 4  # exit codes
 READS_FILES = ("vm define", "volume upload")
 
 
@@ -38,7 +38,9 @@ class Outcome:
 def outcome_of(answer: dict[str, Any]) -> Outcome:
     if error := answer.get("error"):
         commands = [reason.get("command") for reason in error.get("reasons", [])]
-        return Outcome("refused", "\n".join(filter(None, [error["why"], error.get("hint"), *commands])))
+        result = "unknown" if answer.get("code") == UNKNOWN else \
+            "failed" if error["what"].endswith("' failed") else "refused"
+        return Outcome(result, "\n".join(filter(None, [error["why"], error.get("hint"), *commands])))
     return Outcome(answer.get("result", "done"), answer.get("text", ""), answer.get("operation", 0))
 
 

@@ -35,7 +35,7 @@ def children(model: Model, event: Event) -> list[Event]:
 def choices(model: Model, event: Event, outcome: Outcome) -> Iterator[list[tuple[Rule, Event]]]:
     parts = children(model, event)
     uncertain = len(parts) > 1 or outcome.result in ("failed", "unknown")
-    possible = RULES[event.name] if outcome.done else [nothing, *RULES[event.name] * uncertain]
+    possible = RULES[event.name] if outcome.done else [*RULES[event.name] * uncertain, nothing]
     for part in parts:
         yield [(function, part) for function in possible]
 

@@ -148,8 +148,9 @@ class FolderSite:
         return f"{os.path.dirname(path)}-{kind}/{os.path.basename(path)}"
 
     def definitions(self, node: str) -> list[tuple[str, str]]:
-        return [(file.read_text(), self.read(node, f"/run/libvirt/qemu/{file.name}").decode())
-                for file in sorted(self.file(node, "/etc/libvirt/qemu").glob("*.xml"))]
+        return [(definition.decode(), self.read(node, f"/run/libvirt/qemu/{file.name}").decode())
+                for file in sorted(self.file(node, "/etc/libvirt/qemu").glob("*.xml"))
+                if (definition := self.read(node, f"/etc/libvirt/qemu/{file.name}"))]
 
     def url(self, node: str, data: bytes) -> str:
         if node not in self.servers:

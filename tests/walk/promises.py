@@ -26,6 +26,8 @@ def can_return(model: Model, key: str) -> bool:
     if any(drive.private and model.users(drive.disk) - {old.key} for drive in old.drives.values()):
         return False
     present = model.guests.get(old.key)
+    if present and any(drive.private and model.users(drive.disk) - {old.key} for drive in present.drives.values()):
+        return False  # A disk that another guest needs is not renamed.
     return present.managed and present.power == "off" if present else model.name_is_free(old.name)
 
 
@@ -61,6 +63,8 @@ def restore_is_promised(model: Model, event: Event) -> bool:
 
 
 def migration_is_promised(model: Model, event: Event, guest: Guest) -> bool:
+    if any(other.name == guest.name and other is not guest for other in model.guests.values()):
+        return False
     names = {str(model.disks[key].volume).split("/")[1] for key in guest.disks()}
     return event.words[3:-1] == ("--to",) and event.value("to") != guest.node and names.isdisjoint(VOLUME_NAMES)
 

@@ -72,13 +72,6 @@ def install(model: Model, event: Event, guest: Guest) -> None:
 
 
 @rule("vm revert")
-def revert_whole(model: Model, event: Event) -> None:
-    _, guest = take_state(model, event)
-    guest.drives = {target: drive._replace(path=None) for target, drive in guest.drives.items()}
-    install(model, event, guest)
-
-
-@rule("vm revert")
 def revert_disks(model: Model, event: Event) -> None:
     """Without --to, the kept disks may take the places of their successors in the present definition."""
     if event.has("to"):
@@ -91,4 +84,11 @@ def revert_disks(model: Model, event: Event) -> None:
     for target, drive in guest.drives.items():
         if drive.disk in model.disks and (key := kept.pop(model.disks[drive.disk].lineage, "")):
             guest.drives[target] = Drive(key, None, drive.private)
+    install(model, event, guest)
+
+
+@rule("vm revert")
+def revert_whole(model: Model, event: Event) -> None:
+    _, guest = take_state(model, event)
+    guest.drives = {target: drive._replace(path=None) for target, drive in guest.drives.items()}
     install(model, event, guest)
