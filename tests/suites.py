@@ -77,6 +77,7 @@ def test_job(suite: str, test: dict, asked: argparse.Namespace) -> Job:
         job.command = [sys.executable, str(ROOT / "tests/lab/soak.py"), f"--minutes={asked.soak}"]
         job.command += [f"--seed={asked.seed}"] * (asked.seed is not None)
     if asked.walk and suite == "walk":
+        job.name = "random commands on guests, volumes and backups"
         job.command = [sys.executable, str(ROOT / "tests/walk/run.py"), f"--commands={asked.walk}",
                        f"--save={ROOT / LOGS}", *[f"--seed={asked.seed}"] * (asked.seed is not None)]
     if asked.long or asked.lab or asked.soak or asked.walk:

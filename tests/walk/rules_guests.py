@@ -138,7 +138,7 @@ def new_storage(model: Model, event: Event, guest: Guest, target: str) -> str | 
     storage = model.disks[key].storage or ""
     local = any(not model.storages.get(model.disks[layer].storage or "") for layer in model.chain(key))
     wishes = dict(wish.rpartition("=")[::2] for wish in event.values("storage"))
-    wish = wishes.get(target) or wishes.get(storage) or (wishes.get("") if local else None)
+    wish = wishes.get(target) or wishes.get(storage) or (wishes.get("") if local or not event.has("to") else None)
     if local and event.value("to", guest.node) != guest.node:
         return wish or storage
     converts = event.value("format") not in ("", model.disks[key].format)

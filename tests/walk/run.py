@@ -111,7 +111,7 @@ def passes(order: dict[str, Any], asked: argparse.Namespace) -> bool:
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("scripts", nargs="*", type=Path, metavar="SCRIPT", help="replay these instead of a new walk")
+    parser.add_argument("scripts", nargs="*", type=Path, metavar="SCRIPT", help="replay these files or folders")
     parser.add_argument("--commands", type=int, default=100, metavar="N", help="how many to draw (100)")
     parser.add_argument("--seed", type=int, default=random.randrange(10 ** 6), metavar="N")
     parser.add_argument("--go-on", action="store_true", help="continue after a fault")
@@ -130,7 +130,8 @@ def main() -> int:
         settings = [f"{name}={value}" for name, value in os.environ.items() if name.startswith("ESSAIM_")]
         os.execvp("sudo", ["sudo", "-n", "env", *settings, sys.executable, *sys.argv])
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    orders: dict[str, dict[str, Any]] = {str(path): {"script": path.read_text()} for path in asked.scripts}
+    paths = [file for path in asked.scripts for file in sorted(path.glob("*.walk")) or [path]]
+    orders: dict[str, dict[str, Any]] = {str(path): {"script": path.read_text()} for path in paths}
     orders = orders or {f"seed {asked.seed}": {"seed": asked.seed, "commands": asked.commands}}
     results = []
     for title, order in orders.items():
