@@ -73,7 +73,7 @@ def move(site: Site, words: str, source: tuple[str, str], target: tuple[str, str
     result = str(essaim(site, f"op wait {number}"))
     expect(sums[0] == sums[1] and "whole volume" not in result, f"{words}: {sums} {result}")
     await_boot(site, new.name)
-    advice = re.findall(r"essaim (vm confirm mail|volume remove mirror/mail)", result)
+    advice = re.findall(r"essaim (volume confirm \d+|volume remove mirror/mail)", result)
     expect(advice, f"it says how to remove the old disk: {result}")
     essaim(site, advice[0])
 

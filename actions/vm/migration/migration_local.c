@@ -221,7 +221,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	if (!moved)
 		memo_get(context->memo, DISKS_SHORTAGE, why->text, sizeof why->text);
 	else if (!migration_has(context->memo, PARTIAL))
-		migration_say_kept(context, step_argument(context, "name"), why);
+		migration_say_kept(context, why);
 	return !moved || disks_rows(context, out, why);
 }
 

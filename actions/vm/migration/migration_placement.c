@@ -77,7 +77,7 @@ bool migration_rows(CONTEXT, enum operation_state state, struct verb_changes *ou
 		return true;
 	size_t size = migration_definition(context, row, definition, sizeof definition);
 	row->definition = (struct bytes){(const uint8_t *)definition, size};
-	migration_say_kept(context, row->name, why);
+	migration_say_kept(context, why);
 	/* Without a result the definition was edited meanwhile, and the target records its own. */
 	return size == 0 || vm_change(out, row, false, version);
 }

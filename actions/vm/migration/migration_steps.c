@@ -64,7 +64,7 @@ size_t migration_definition(CONTEXT, const struct vm_row *row, char *out, size_t
 }
 
 /* A device is not renamed, so `vm confirm` does not know it. */
-void migration_say_kept(CONTEXT, const char *name, struct step_why *why)
+void migration_say_kept(CONTEXT, struct step_why *why)
 {
 	char title[DISK_OWNER_SIZE];
 	struct step_why line, devices = {""};
@@ -86,8 +86,9 @@ void migration_say_kept(CONTEXT, const char *name, struct step_why *why)
 	why->text[0] = '\0';
 	if (renamed)
 		verdict_why(why, STEP_OK,
-		            "the old disks are kept%s; to remove them: essaim vm confirm %s",
-		            list.source != list.target ? " on the source" : "", SHELL_WORD(name));
+		            "the old disks are kept%s; to remove them: essaim volume confirm %llu",
+		            list.source != list.target ? " on the source" : "",
+		            (unsigned long long)context->operation->number);
 	say_more(why->text, sizeof why->text, devices.text);
 }
 

@@ -21,7 +21,7 @@ bool migration_disk_words(CONTEXT, bool old, struct command_line *out);
 size_t migration_definition(CONTEXT, const struct vm_row *row, char *out, size_t room);
 
 /* After a move: what has become of the old disks, and the commands that remove them. */
-void migration_say_kept(CONTEXT, const char *name, struct step_why *why);
+void migration_say_kept(CONTEXT, struct step_why *why);
 
 CHECK(migration_ledger_follows);
 BUILD(migration_ask_source);

@@ -123,7 +123,7 @@ static void the_definition_names_the_new_disks_only_after_the_move(void **state)
 		    "undefined no-plan",
 		    !committed(migration_rows(context(), OPERATION_DONE, &changes, &why)));
 		assert_only_in("moved", !is("undefined") && names_the_new_disk());
-		assert_only_in("moved edited", says("essaim vm confirm web"));
+		assert_only_in("moved edited", says("essaim volume confirm"));
 		assert_only_in("stayed", says("no space"));
 		assert_false(changes.more);
 	}
