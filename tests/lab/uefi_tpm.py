@@ -14,7 +14,7 @@ from machines_real import prepare
 from site_of import expect, wait_for
 
 NEEDS_WHOLE_IMAGE = True
-VARIABLES = "/var/lib/libvirt/qemu/nvram/win_VARS.fd"
+VARIABLES = "$(ls /var/lib/libvirt/qemu/nvram/win_VARS.*.fd || echo missing)"
 UNUSED_BLOCK = 64  # In OVMF's variable file the firmware leaves this block of 4 KiB, the event log, alone.
 TPM_STARTUP = bytes.fromhex("8001 0000000c 00000144 0000")
 TPM_READ_ENDORSEMENT_KEY = bytes.fromhex("8001 0000000e 00000173 81010001")

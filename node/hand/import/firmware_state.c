@@ -59,10 +59,9 @@ static void choose_uefi(json_t *guest)
 	if (state != NULL && json_number(state, "size_bytes") <
 	                         (is_small(state) ? SMALL_VARIABLES : LARGE_VARIABLES))
 		fail("efidisk0 is too small for its efitype");
-	say(path, sizeof path, VM_NVRAM_PATH, json_text(guest, "name"));
-	for (unsigned number = 2; path_exists(path); number++)
-		say(path, sizeof path, VM_NVRAM_FOLDER "/%s_VARS.%u.fd", json_text(guest, "name"),
-		    number);
+	do
+		say(path, sizeof path, VM_NEW_NVRAM_PATH, json_text(guest, "name"), arc4random());
+	while (path_exists(path));
 	json_object_set_new(guest, "uefi",
 	                    json_pack("{s:s, s:s, s:s, s:b}", "code", code, "template",
 	                              is_small(state) ? OVMF "VARS.fd" : OVMF "VARS_4M.fd",

@@ -240,9 +240,9 @@ static int write_devices(xmlTextWriterPtr w, const struct host *host, char **wor
 /* Left to libvirt, the path would change with `virsh domrename`, and could be the file of an earlier machine of that name. */
 void virt_new_nvram_path(const char *name, char out[PATH_MAX])
 {
-	snprintf(out, PATH_MAX, VM_NVRAM_PATH, name);
-	for (unsigned number = 2; access(out, F_OK) == 0; number++)
-		snprintf(out, PATH_MAX, VM_NVRAM_FOLDER "/%s_VARS.%u.fd", name, number);
+	do
+		snprintf(out, PATH_MAX, VM_NEW_NVRAM_PATH, name, arc4random());
+	while (access(out, F_OK) == 0);
 }
 
 static void write_nvram(xmlTextWriterPtr w, const char *name)

@@ -75,7 +75,8 @@ def succeeds(h, node, *words):
 
 def state_files(h, node, name, uuid):
     folder = Path(h[node].folder, "lib")
-    return folder / f"qemu/nvram/{name}_VARS.fd", folder / f"swtpm/{uuid}/tpm2/tpm2-00.permall"
+    generated = [file.name for file in Path(h[1].folder).glob(f"lib/qemu/nvram/{name}_VARS.*.fd")]
+    return folder / "qemu/nvram" / min(generated, default=f"{name}_VARS.fd"), folder / f"swtpm/{uuid}/tpm2/tpm2-00.permall"
 
 
 def before_start(h, node, command):
@@ -345,7 +346,8 @@ def other_files(clusters):
     refused_both_ways(h, "volume", "snapshot", "vms/k", "copy", says=["in use"])
     essaim(h, 2, "stop", "k")
     h[1].virsh("domrename", "k", "other")
-    expect("k_VARS.2.fd" in h[1].virsh("dumpxml", "other").stdout, "it keeps its own variables under another name")
+    own, = earlier.parent.glob("k_VARS.*.fd")
+    expect(own.name in h[1].virsh("dumpxml", "other").stdout, "it keeps its own variables under another name")
     expect(earlier.read_text() == "of an earlier machine", "the earlier file is untouched")
 
     essaim(h, 2, "create", "j", "--memory", "64M", "--disk", "1M@vms", "--firmware", "uefi", "--node", "n1")
