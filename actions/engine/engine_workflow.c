@@ -111,6 +111,11 @@ static bool start_child(struct engine *e, struct slot *slot, const json_t *child
 	const json_t *child = workflow_request(children, state);
 	struct engine_request request;
 	struct step_why why = {""};
+	if (!workflow_follow_guest(e->settings.view, child)) {
+		workflow_advance(children, state, OPERATION_UNDONE,
+		                 "the machine was deleted meanwhile");
+		return true;
+	}
 	fill_request(e, slot, child, NULL, &request);
 	if (workflow_applies(&(struct plan_context){.blob = request.blob})) {
 		workflow_advance(children, state, OPERATION_UNDONE, "workflows cannot be nested");

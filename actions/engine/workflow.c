@@ -3,6 +3,9 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/engine/preflight.h"
+#include "proto/records/vm.h"
+#include "proto/text/text.h"
 #include "proto/text/value.h"
 
 /* The IDs of a job's runs have the same form, but count from 1. */
@@ -188,6 +191,62 @@ bool workflow_applies(const struct plan_context *context)
 	return context->blob.size > 0 && context->blob.data[0] == '{';
 }
 
+/* Valid until the next call. NULL: malformed. */
+static const struct vm_row *guest_of(const struct registry_row *row, json_int_t *id)
+{
+	static _Alignas(16) uint8_t memory[VM_ROW_ARENA];
+	static struct vm_row guest;
+	if (!vm_row_decode(row->bytes, &(struct arena){memory, sizeof memory, 0}, &guest))
+		return NULL;
+	*id =
+	    (json_int_t)(bytes_hash((struct bytes){guest.uuid.bytes, sizeof guest.uuid.bytes}, 0) >>
+	                 12);
+	return &guest;
+}
+
+/* False: the list has become too long. */
+static bool bind_guests(const struct engine_view *view, json_t *list, struct operation_plan *out)
+{
+	const json_t *children = json_object_get(list, "children");
+	struct registry_row row;
+	json_int_t id;
+	bool any = false;
+	for (size_t i = 0; i < json_array_size(children); i++) {
+		json_t *child = json_array_get(children, i);
+		const char *noun = text_of(child, "noun"),
+			   *name = text_of(json_object_get(child, "arguments"), "name");
+		if ((strcmp(noun, "vm") == 0 || strcmp(noun, "backup") == 0) &&
+		    view->row(view->context, REGISTRY_MACHINE, text_bytes(name), &row) &&
+		    guest_of(&row, &id) != NULL)
+			any |= json_object_set_new(child, "id", json_integer(id)) == 0;
+	}
+	if (any)
+		out->blob_size =
+		    (uint32_t)json_dumpb(list, (char *)out->blob, sizeof out->blob, JSON_COMPACT);
+	return out->blob_size <= sizeof out->blob;
+}
+
+bool workflow_follow_guest(const struct engine_view *view, const json_t *child)
+{
+	const json_t *wanted = json_object_get(child, "id");
+	struct registry_row row;
+	json_int_t id;
+	for (uint32_t cursor = 0;
+	     wanted != NULL && view->next_row(view->context, REGISTRY_MACHINE, &cursor, &row);) {
+		const struct vm_row *guest = guest_of(&row, &id);
+		if (guest != NULL && id == json_integer_value(wanted))
+			return json_object_set_new(json_object_get(child, "arguments"), "name",
+			                           json_string(guest->name)) == 0;
+	}
+	return wanted == NULL;
+}
+
+static int refuse_length(struct step_why *why)
+{
+	verdict_why(why, STEP_FAILED, "the list of its operations exceeds the limit of 56 KiB");
+	return -E2BIG;
+}
+
 int workflow_plan(const struct plan_context *context, const char *kind, struct operation_plan *out,
                   struct step_why *why)
 {
@@ -196,7 +255,10 @@ int workflow_plan(const struct plan_context *context, const char *kind, struct o
 	struct workflow_state state = {
 	    .count = (uint32_t)json_array_size(json_object_get(list, "children"))};
 	say(out->subject, sizeof out->subject, "%s", text_of(list, "subject"));
+	bool fits = bind_guests(context->view, list, out);
 	json_decref(list);
+	if (!fits)
+		return refuse_length(why);
 	say(lock, sizeof lock, "%s of %s", kind, out->subject);
 	out->deadline = DEADLINE;
 	if (view_level(context->view) >= WORKFLOW_LEVEL && state.count > 0 &&
@@ -205,6 +267,12 @@ int workflow_plan(const struct plan_context *context, const char *kind, struct o
 	verdict_why(why, STEP_FAILED,
 	            "the list of its operations is malformed, or a member runs essaim 0.1.0");
 	return -EINVAL;
+}
+
+enum step_verdict workflow_allow_child(const struct step_context *context,
+                                       const struct engine_request *child, struct step_why *why)
+{
+	return STEP_OK;
 }
 
 json_t *workflow_new_child(const char *title, const char *noun, const char *verb, json_t *arguments)
@@ -228,8 +296,13 @@ int workflow_try_child(const struct verb_table *table, const struct plan_context
 	context.arguments = &arguments;
 	context.blob = (struct bytes){NULL, 0};
 	memset(&plan, 0, offsetof(struct operation_plan, blob));
-	int r =
-	    verb_plan(table, verb_find(table, context.noun, context.verb), &context, &plan, why);
+	const struct verb *verb = verb_find(table, context.noun, context.verb);
+	bool rehearses = context.preflight != NULL && context.preflight->request.dry_run &&
+	                 verb->preflight != NULL;
+	why->text[0] = '\0';
+	int r = rehearses ? verb->preflight(&context, why) : 0;
+	if (r == 0 || r == -EINPROGRESS)
+		r = verb_plan(table, verb, &context, &plan, why);
 	if (r == 0)
 		say_more(told, OPERATION_TEXT_MAX + 1, plan.told);
 	return r;
@@ -249,11 +322,8 @@ int workflow_plan_children(const struct plan_context *context, const char *kind,
 		    "not before every member runs this version of essaim: essaim node list");
 		return -EPROTO;
 	}
-	if (size > sizeof out->blob) {
-		verdict_why(why, STEP_FAILED,
-		            "the list of its operations exceeds the limit of 56 KiB");
-		return -E2BIG;
-	}
+	if (size > sizeof out->blob)
+		return refuse_length(why);
 	out->blob_size = (uint32_t)size;
 	listed.blob = (struct bytes){out->blob, size};
 	return workflow_plan(&listed, kind, out, why);

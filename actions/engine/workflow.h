@@ -9,6 +9,7 @@
  *                 Without a group, a failure ends the workflow
  *     optional    a failure is only reported
  *     any_node    the argument in which other members are tried if the request is refused
+ *     id          of the guest that had its `name` at the beginning; workflow_plan adds it
  *     undo        a request that reverts it, after a cancel or a failure without a group
  *
  * The master runs the list (engine_workflow.c). Below WORKFLOW_LEVEL the daemon that was asked
@@ -38,6 +39,8 @@ struct workflow_state {
 
 /* The next request, or NULL at the end. */
 const json_t *workflow_request(const json_t *children, const struct workflow_state *state);
+/* Gives a request the present name of its guest. False: that guest no longer exists. */
+bool workflow_follow_guest(const struct engine_view *view, const json_t *child);
 /* Records how that request ended: OPERATION_UNDONE also stands for a refusal. */
 void workflow_advance(const json_t *children, struct workflow_state *state,
                       enum operation_state end, const char *text);
@@ -57,6 +60,9 @@ uint64_t workflow_parent(const struct request_id *id);
 bool workflow_applies(const struct plan_context *context);
 int workflow_plan(const struct plan_context *context, const char *kind, struct operation_plan *out,
                   struct step_why *why);
+/* For the `workflow` of a variant that has no conditions. */
+enum step_verdict workflow_allow_child(const struct step_context *context,
+                                       const struct engine_request *child, struct step_why *why);
 extern const struct verb_step workflow_steps[1];
 
 #define WORKFLOW_OF(when)                                                                          \

@@ -11,6 +11,7 @@
 #include "proto/text/text.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/vm_preflight.h"
 
 static const char *given(const struct plan_context *context, const char *name)
 {
@@ -69,6 +70,11 @@ static const struct verb_step rename_steps[] = {
 	{.name = "rename it on its host", .check = vm_defined, .act = {vm_rename, vm_did}, .probe = {vm_show, vm_is_renamed},
 	 .undo = {vm_rename_back, vm_did}, .timeout = CHANGING},
 };
+
+static int preflight_rename(const struct plan_context *context, struct step_why *why)
+{
+	return vm_preflight_state(context, &(struct verb_step){.check = vm_must_be_off}, why);
+}
 
 /* ---- arm ---- */
 
@@ -137,5 +143,5 @@ const struct verb verb_vm_arm = {
 
 const struct verb verb_vm_rename = {
 	.noun = "vm", .verb = "rename", .help = "give a virtual machine another name",
-	LIST(argument, rename_arguments), LIST(step, rename_steps), .plan = plan_rename, .rows = rows_rename, .silence = vm_silence,
+	LIST(argument, rename_arguments), LIST(step, rename_steps), .preflight = preflight_rename, .plan = plan_rename, .rows = rows_rename, .silence = vm_silence,
 };
