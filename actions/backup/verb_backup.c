@@ -22,6 +22,7 @@
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
+#include "proto/text/value.h"
 
 #define CLEAN_ATTEMPTS_MAX 120 /* a second apart, for a libvirtd that restarts */
 
@@ -131,6 +132,19 @@ static json_t *settings_of(const struct engine_view *view, const struct vm_row *
 	                 placement_nodes_json(view, row, true), "apart", row->placement.apart);
 }
 
+static json_t *excluded_ids(CONTEXT, const struct vm_row *row)
+{
+	char label[VM_TARGET_MAX + 1];
+	const char *labels = step_argument(context, "exclude");
+	json_t *ids = json_object();
+	for (struct bytes item; labels != NULL && list_next(&labels, &item);) {
+		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
+		json_object_set_new(
+		    ids, label, json_integer((json_int_t)vm_volume_id(context->view, row, label)));
+	}
+	return ids;
+}
+
 static BUILD(save)
 {
 	const struct vm_row *row = guest_row(context);
@@ -142,6 +156,7 @@ static BUILD(save)
 	                                          step_argument(context, "label"), "exclude",
 	                                          step_argument(context, "exclude"), "settings",
 	                                          settings_of(context->view, row)));
+	json_object_set_new(request, "excluded_ids", excluded_ids(context, row));
 	if (vm_is_container(&row->uuid) || host_is_dead(context))
 		json_object_update_new(request,
 		                       json_pack("{s:s, s:s%}", "name", row->name, "definition",

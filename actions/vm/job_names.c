@@ -5,8 +5,12 @@
 
 #include "actions/storage/disk_list.h"
 #include "actions/storage/volume_rows.h"
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/verb_vm_many.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
+#include "proto/text/value.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define GONE                                                                                       \
@@ -81,6 +85,34 @@ static int bind_volume(const struct engine_view *view, const struct job_row *job
 	return 0;
 }
 
+/* An excluded volume is followed to another drive. A new one in its drive is not excluded. */
+static bool bind_excluded(const struct engine_view *view, struct job_row *job, uint32_t *count,
+                          struct arguments *present)
+{
+	char label[VM_TARGET_MAX + 1], labels[OPERATION_ARGUMENTS_MAX] = "";
+	const char *given = arguments_get(&job->arguments, "exclude");
+	struct vm_needs needs;
+	struct vm_need need;
+	vm_needs_written(guest.row.definition, &needs);
+	uint32_t read = *count;
+	for (struct bytes item; read < JOB_IDS_MAX && list_next(&given, &item); read++) {
+		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
+		uint64_t there = vm_volume_id(view, &guest.row, label),
+			 id = read < job->id_count ? job->ids[read] : there;
+		const char *found = id == there ? label : NULL;
+		for (uint32_t cursor = 0;
+		     found == NULL && id != 0 && vm_needs_next(&needs, &cursor, &need);)
+			found =
+			    id == vm_volume_id(view, &guest.row, need.label) ? need.label : NULL;
+		if (found == NULL)
+			continue;
+		job->ids[(*count)++] = id;
+		say(labels + strlen(labels), sizeof labels - strlen(labels), "%s%s",
+		    labels[0] != '\0' ? "," : "", found);
+	}
+	return labels[0] == '\0' || arguments_add(present, "exclude", labels);
+}
+
 /* A run would be refused for these, whatever the state of the guest. */
 static int check_selection(const struct verb *verb, const struct arguments *arguments,
                            struct step_why *why)
@@ -109,6 +141,8 @@ int job_bind_names(const struct engine_view *view, const struct verb *verb, stru
 	uint32_t count = 0;
 	bool fits = true, confirms = verb_argument_find(verb, "name") != NULL &&
 	                             arguments_get(&job->arguments, "confirm") != NULL;
+	bool excludes =
+	    arguments_get(&job->arguments, "exclude") != NULL && !vm_many_named(&job->arguments);
 	int status = check_selection(verb, &job->arguments, why);
 	if (status != 0)
 		return status;
@@ -129,9 +163,15 @@ int job_bind_names(const struct engine_view *view, const struct verb *verb, stru
 		if (kind == ARGUMENT_GUEST)
 			say(name, sizeof name, "%s", value);
 		fits = fits && ((confirms && strcmp(key, "confirm") == 0) ||
+		                (excludes && strcmp(key, "exclude") == 0) ||
 		                arguments_add(&present, key, value));
 	}
-	job->id_count = count;
+	if (excludes)
+		fits = fits &&
+		       (status == 0 ? bind_excluded(view, job, &count, &present)
+		                    : arguments_add(&present, "exclude",
+		                                    arguments_get(&job->arguments, "exclude")));
+	job->id_count = status == 0 || count > job->id_count ? count : job->id_count;
 	if (count == JOB_IDS_MAX || !fits ||
 	    (confirms && !arguments_add(&present, "confirm", name)))
 		return REFUSE(-E2BIG, "the names of its machines are too long together: use a tag");

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "actions/storage/disk_kept.h"
+#include "actions/storage/disk_plan.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/migration/vm_leave.h"
@@ -28,6 +29,28 @@ void vm_described(const struct engine_view *view, const struct vm_row *row, stru
 		vm_needs_written(row->definition, &out->needs);
 	else if (out->needs.state == NEEDS_PARTIAL)
 		vm_needs_walk(row->definition, add_written, &out->needs);
+}
+
+void vm_described_as_recorded(const struct engine_view *view, const struct vm_row *row,
+                              struct vm_seen *out)
+{
+	vm_described(view, row, out);
+	if (out->digest != vm_digest(row->definition))
+		vm_needs_written(row->definition, &out->needs);
+}
+
+uint64_t vm_volume_id(const struct engine_view *view, const struct vm_row *row, const char *label)
+{
+	struct vm_seen vm;
+	struct vm_need need;
+	struct disk_copy disk = {0};
+	vm_described_as_recorded(view, row, &vm);
+	for (uint32_t cursor = 0; vm_needs_next(&vm.needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK && !(need.flags & NEED_BACKING) &&
+		    vm_need_at_next_start(&need) && strcmp(need.label, label) == 0)
+			disks_describe_source(view, row->node, need.source, &disk);
+	}
+	return disk.from.volume[0] != '\0' ? disk.id : 0;
 }
 
 static bool holds_guest_data(const struct vm_need *need)

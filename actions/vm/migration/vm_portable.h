@@ -27,6 +27,11 @@ enum portable_check {
 
 /* The machine as its host last described it, or else as the ledger's definition is written. */
 void vm_described(const struct engine_view *view, const struct vm_row *row, struct vm_seen *out);
+/* The same, but a report of another definition does not count. */
+void vm_described_as_recorded(const struct engine_view *view, const struct vm_row *row,
+                              struct vm_seen *out);
+/* The disk ID of the volume in that drive; 0: it has none. */
+uint64_t vm_volume_id(const struct engine_view *view, const struct vm_row *row, const char *label);
 
 void vm_object_to_local(const struct engine_view *view, const struct vm_seen *vm, unsigned checks,
                         struct step_why *why);

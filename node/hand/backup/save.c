@@ -30,6 +30,7 @@ void save_begin(struct saver *s, const char *name, const char *definition)
 	    "definition", definition, "disks", s->disks, "excluded", "state");
 	if (s->manifest == NULL)
 		fail("its name or definition is not UTF-8");
+	json_object_set(s->manifest, "excluded_ids", json_object_get(s->request, "excluded_ids"));
 	if (json_is_true(json_object_get(s->request, "doubtful")))
 		json_object_set_new(s->manifest, "doubtful", json_true());
 }
