@@ -5,10 +5,11 @@
 #include "actions/drbd/verb_drbd.h"
 #include "actions/import/verb_vm_import.h"
 #include "actions/vm/edit/verb_vm_attach.h"
-#include "actions/vm/migration/kept_successor.h"
+#include "actions/vm/history/kept_successor.h"
 #include "actions/vm/verb_vm_many.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/history/revert.h"
 
 static const struct verb *const list[] = {
 	&verb_hook_run,
@@ -75,6 +76,8 @@ static const struct verb *const list[] = {
 	&verb_volume_confirm,
 	&verb_vm_confirm,
 	&verb_vm_revert,
+	&verb_revert_workflow,
+	&verb_revert_state,
 	&verb_evacuate_workflow,
 	&verb_restore_workflow,
 	&verb_create_workflow,

@@ -2396,10 +2396,24 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/vms/{name}/states:
+    get:
+      operationId: vmHistory
+      summary: "list the kept states of a machine"
+      x-command: vm history
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/KeptStates"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/vms/{name}/revert:
     post:
       operationId: vmRevert
-      summary: "return a migrated machine to its old disks"
+      summary: "return a machine to a kept state"
       x-command: vm revert
       x-role: admin
       parameters:
@@ -2412,6 +2426,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
+                "to": {"type": "string", "description": "a state that 'vm history' lists"}
                 "confirm": {"type": "string", "description": "for scripts: the machine's name again"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
@@ -3209,9 +3224,9 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /v1/vms/{name}/history:
     get:
-      operationId: vmHistory
+      operationId: vmSamples
       summary: "show a machine's resource use during the last hour"
-      x-command: vm history
+      x-command: vm samples
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
@@ -4081,6 +4096,34 @@ components:
             properties: {
               operation: {type: integer}, owner: {type: string}, node: {type: string}, path: {type: string},
               size: {type: integer}, expires: {type: boolean}, expires_in_ms: {type: integer}}
+    KeptStates:
+      type: object
+      required: [name, uuid, deleted, states, namesakes]
+      properties:
+        name: {type: string}
+        uuid: {type: string}
+        deleted: {type: boolean}
+        namesakes: {type: array, items: {type: string}, description: The UUIDs of former guests of that name with kept states}
+        states:
+          type: array
+          items:
+            type: object
+            required: [id, operation, command, node, whole, age_ms, expires, expires_in_ms, disks]
+            properties:
+              id: {type: string}
+              operation: {type: integer}
+              command: {type: string}
+              node: {type: string}
+              whole: {type: boolean, description: False if only disks are kept}
+              age_ms: {type: integer}
+              expires: {type: boolean}
+              expires_in_ms: {type: integer}
+              disks:
+                type: array
+                items:
+                  type: object
+                  required: [target, path, contents]
+                  properties: {target: {type: string}, path: {type: string}, contents: {type: string, enum: [kept, later, present, lost]}}
     DrbdResources:
       type: object
       required: [resources]

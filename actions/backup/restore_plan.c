@@ -18,6 +18,7 @@
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
@@ -301,6 +302,15 @@ static int add_disk(struct restorer *r, const json_t *saved)
 	return 0;
 }
 
+/* A backup of 0.2.0 knows an excluded disk only by its target name. */
+static bool is_excluded_disk(const struct restorer *r, const struct vm_need *need)
+{
+	const json_t *id =
+	    json_object_get(json_object_get(r->manifest, "excluded_ids"), need->label);
+	return id == NULL || (uint64_t)json_integer_value(id) ==
+	                         vm_volume_id(r->context->view, r->place.row, need->label);
+}
+
 /* In place, an excluded disk stays as it is. A new machine must not write to the original's. */
 static void add_excluded(struct restorer *r, const char *label)
 {
@@ -309,10 +319,10 @@ static void add_excluded(struct restorer *r, const char *label)
 	struct disk_change *change = &r->changes.list[r->changes.count++];
 	struct vm_need need;
 	bool stays = r->place.row != NULL && !disk_labels_have(r->claimed, label);
-	for (uint32_t cursor = 0;
-	     r->leaves_dead_host && vm_needs_next(&r->present.needs, &cursor, &need);) {
+	for (uint32_t cursor = 0; stays && vm_needs_next(&r->present.needs, &cursor, &need);) {
 		if (vm_need_is_disk(&need) && strcmp(need.label, label) == 0)
-			stays = stays && need_is_shared(r->context->view, &need);
+			stays = is_excluded_disk(r, &need) &&
+			        (!r->leaves_dead_host || need_is_shared(r->context->view, &need));
 	}
 	say(change->label, sizeof change->label, "%s", label);
 	if (!stays)
@@ -475,7 +485,11 @@ static int plan_manifest(struct restorer *r, struct operation_plan *out)
 	status = disks_plan(r->context, &r->disks, out, r->why);
 	if (status == 0)
 		status = drbd_disks_plan(r->context, out, r->why);
-	return status != 0 ? status : store(r, out);
+	if (status == 0)
+		status = store(r, out);
+	if (status == 0 && r->disks.move)
+		state_plan(r->context, r->place.row, out);
+	return status;
 }
 
 int restore_plan(const struct plan_context *context, struct operation_plan *out,

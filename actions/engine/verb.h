@@ -269,6 +269,7 @@ struct plan_context {
 	node_id from;
 	instant now_wall;
 	struct preflight *preflight; /* preflight.h. NULL: no host can be asked, and no operation follows */
+	const char *confirmed; /* a memo whose keys are the kept states that this command deletes; or NULL */
 };
 
 /* Rows of other tables that change with the outcome, in the same transaction. */
@@ -303,6 +304,7 @@ struct verb {
 	/* Before the plan: asks the hosts (preflight.h), and may add arguments. 0, -EINPROGRESS, or refused. Variants share it. */
 	int (*preflight)(const struct plan_context *context, struct step_why *why);
 	bool destroys; /* It deletes data for good. After a wait in the queue, or under a new master, the hosts are asked again. */
+	bool renames_disks; /* Like `destroys`, it must not run unless the hosts were asked. */
 	/* At the master. 0, or -errno: refused, for the reason in `why`. */
 	int (*plan)(const struct plan_context *context, struct operation_plan *out,
 	            struct step_why *why);

@@ -8,23 +8,67 @@
 #include "proto/text/text.h"
 #include "proto/text/value.h"
 
+static bool decode(const struct engine_view *view, struct bytes value, struct disk_list *out)
+{
+	if (!disk_list_decode(value, out))
+		return false;
+	out->source = view_known_as(view, out->source);
+	out->target = view_known_as(view, out->target);
+	return true;
+}
+
 bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out)
 {
 	struct registry_row row;
 	while (view->next_row(view->context, REGISTRY_KEPT, cursor, &row)) {
-		if (!disk_list_decode(row.bytes, out))
-			continue;
-		out->source = view_known_as(view, out->source);
-		out->target = view_known_as(view, out->target);
-		return true;
+		if (decode(view, row.bytes, out))
+			return true;
 	}
 	return false;
 }
 
+static uint64_t number_in(const char *tag)
+{
+	const char *digits = tag + strcspn(tag, "0123456789");
+	uint64_t number;
+	return decimal_scan(&digits, &number) ? number : 0;
+}
+
+static bool is_older(const char *a, const char *b)
+{
+	return number_in(a) != number_in(b) ? number_in(a) < number_in(b) : strcmp(a, b) < 0;
+}
+
+bool kept_next_in_order(const struct engine_view *view, struct disk_list *out)
+{
+	char last[VOLUME_TAG_MAX + 1], next[VOLUME_TAG_MAX + 1], tag[VOLUME_TAG_MAX + 1];
+	struct registry_row row;
+	memcpy(next, out->tag, sizeof next);
+	do {
+		memcpy(last, next, sizeof last);
+		next[0] = '\0';
+		for (uint32_t cursor = 0;
+		     view->next_row(view->context, REGISTRY_KEPT, &cursor, &row);) {
+			say(tag, sizeof tag, "%.*s", (int)row.name.size,
+			    (const char *)row.name.data);
+			if (is_older(last, tag) && (next[0] == '\0' || is_older(tag, next)))
+				memcpy(next, tag, sizeof next);
+		}
+	} while (next[0] != '\0' && !(kept_find(view, next, out) && strcmp(out->tag, next) == 0));
+	return next[0] != '\0';
+}
+
 bool kept_find(const struct engine_view *view, const char *tag, struct disk_list *out)
 {
-	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
-		if (strcmp(out->tag, tag) == 0)
+	struct registry_row row;
+	return view->row(view->context, REGISTRY_KEPT, text_bytes(tag), &row) &&
+	       decode(view, row.bytes, out);
+}
+
+static bool has_disks(const struct disk_list *kept)
+{
+	for (uint32_t i = 0; i < kept->count; i++) {
+		if (strcmp(kept->disks[i].from.path, NO_SOURCE) != 0)
 			return true;
 	}
 	return false;
@@ -35,7 +79,8 @@ bool kept_latest(const struct engine_view *view, const char *owner, struct disk_
 	char tag[VOLUME_TAG_MAX + 1] = "";
 	uint64_t latest = 0;
 	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
-		if (strcmp(out->owner, owner) != 0 || kept_operation(out) < latest)
+		if (strcmp(out->owner, owner) != 0 || kept_operation(out) < latest ||
+		    !has_disks(out))
 			continue;
 		latest = kept_operation(out);
 		memcpy(tag, out->tag, sizeof tag);
@@ -56,27 +101,55 @@ bool kept_exists(const struct engine_view *view, const char *tag)
 	return view->row(view->context, REGISTRY_KEPT, text_bytes(tag), &row);
 }
 
-bool kept_change(struct verb_changes *changes, const struct disk_list *kept, bool deleted)
+struct bytes kept_state(const struct engine_view *view, const char *tag)
 {
-	char text[DISK_LIST_TEXT_MAX];
+	struct registry_row row;
+	if (!view->row(view->context, REGISTRY_KEPT, text_bytes(tag), &row) || row.bytes.size == 0)
+		return text_bytes("");
+	size_t start = strnlen((const char *)row.bytes.data, row.bytes.size) + 1;
+	return start < row.bytes.size
+	           ? (struct bytes){row.bytes.data + start, row.bytes.size - start}
+	           : text_bytes("");
+}
+
+/* An empty value removes the row. */
+static bool change_row(struct verb_changes *changes, const char *tag, struct bytes value)
+{
 	struct registry_row row = {.kind = REGISTRY_KEPT,
-	                           .name = changes_keep(changes, text_bytes(kept->tag))};
-	if (!deleted)
-		row.bytes = changes_keep(changes,
-		                         (struct bytes){(const uint8_t *)text,
-		                                        disk_list_encode(kept, text, sizeof text)});
-	if (row.name.data == NULL || (!deleted && row.bytes.size == 0) ||
+	                           .name = changes_keep(changes, text_bytes(tag))};
+	if (value.size > 0)
+		row.bytes = changes_keep(changes, value);
+	if (row.name.data == NULL || (value.size > 0 && row.bytes.data == NULL) ||
 	    changes->count == VERB_CHANGES_MAX)
 		return false;
-	changes->list[changes->count++] = (struct registry_change){row, deleted, REGISTRY_ANY};
+	changes->list[changes->count++] =
+	    (struct registry_change){row, value.size == 0, REGISTRY_ANY};
 	return true;
+}
+
+bool kept_store(struct verb_changes *changes, const struct disk_list *kept, struct bytes state)
+{
+	static uint8_t
+	    value[DISK_LIST_TEXT_MAX + 1 + OPERATION_BLOB_MAX]; /* too large for the stack */
+	size_t size = disk_list_encode(kept, (char *)value, DISK_LIST_TEXT_MAX);
+	if (size == 0 || state.size > OPERATION_BLOB_MAX)
+		return false;
+	if (state.size > 0) {
+		value[size++] = '\0';
+		memcpy(value + size, state.data, state.size);
+	}
+	return change_row(changes, kept->tag, (struct bytes){value, size + state.size});
+}
+
+bool kept_change(struct verb_changes *changes, const struct disk_list *kept, bool deleted)
+{
+	return deleted ? change_row(changes, kept->tag, text_bytes(""))
+	               : kept_store(changes, kept, text_bytes(""));
 }
 
 uint64_t kept_operation(const struct disk_list *kept)
 {
-	const char *digits = kept->tag + strcspn(kept->tag, "0123456789");
-	uint64_t number;
-	return decimal_scan(&digits, &number) ? number : 0;
+	return number_in(kept->tag);
 }
 
 const char *kept_deleted_name(const struct disk_list *kept)

@@ -1,6 +1,7 @@
 /*
  * disk_kept.h: the ledger's record of the sources that migrations have left behind. Each row of
  * table 'k' is one operation's list of disks, under that operation's tag.
+ * For a guest, a NUL and its state (actions/vm/history/guest_state.h) may follow.
  *
  * `vm delete` writes such a row too. The machine's volumes stay volumes, and are part of the record
  * only while they have the name that kept_volume_name gives. Renaming one recovers it. The same
@@ -14,13 +15,19 @@
 
 /* Start with *cursor = 0. The nodes have their present IDs. */
 bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_list *out);
+/* The same from the oldest to the newest. Start with `out->tag` empty. */
+bool kept_next_in_order(const struct engine_view *view, struct disk_list *out);
 bool kept_find(const struct engine_view *view, const char *tag, struct disk_list *out);
-/* The record of that owner's latest migration. `owner` must not point into `out`. */
+/* That owner's latest record with disks. `owner` must not point into `out`. */
 bool kept_latest(const struct engine_view *view, const char *owner, struct disk_list *out);
 /* Keeps operations on one owner's kept disks apart. False: no room. */
 bool kept_lock(const struct disk_list *kept, struct lock_list *locks);
 bool kept_exists(const struct engine_view *view, const char *tag);
+/* The encoded state of that record, valid as a row of the view is. Empty: it has none. */
+struct bytes kept_state(const struct engine_view *view, const char *tag);
 /* False: there is no room for the change. */
+bool kept_store(struct verb_changes *changes, const struct disk_list *kept, struct bytes state);
+/* The same without a state, or its removal. */
 bool kept_change(struct verb_changes *changes, const struct disk_list *kept, bool deleted);
 /* The number of the migration. */
 uint64_t kept_operation(const struct disk_list *kept);

@@ -9,7 +9,9 @@
 
 #define NUMBER_MAX ((json_int_t)1 << 60)
 
-static json_t *end_json(const struct disk_end *end)
+static const char *const firmware_keys[FIRMWARE_MAX] = {"nvram", "tpm"};
+
+json_t *disk_end_json(const struct disk_end *end)
 {
 	return json_pack("{s:i, s:b, s:b, s:s, s:s, s:s, s:s, s:s}", "kind", (int)end->kind,
 	                 "qcow2", end->qcow2, "shared", end->shared, "path", end->path, "pool",
@@ -20,7 +22,7 @@ static json_t *end_json(const struct disk_end *end)
 static json_t *disk_json(const struct disk_copy *disk)
 {
 	return json_pack("{s:o, s:o, s:b, s:b, s:I, s:I, s:o*, s:o*}", "from",
-	                 end_json(&disk->from), "to", end_json(&disk->to), "allocate",
+	                 disk_end_json(&disk->from), "to", disk_end_json(&disk->to), "allocate",
 	                 disk->allocate, "verbatim", disk->verbatim, "size",
 	                 (json_int_t)disk->size_bytes, "data", (json_int_t)disk->data_bytes,
 	                 "filled", disk->filled ? json_true() : NULL, "id",
@@ -41,12 +43,21 @@ size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity
 	              list->tag, "kept_at", (json_int_t)list->kept_at_seconds, "disks", disks);
 	if (list->reverts)
 		json_object_set_new(all, "reverts", json_true());
+	if (list->whole)
+		json_object_set_new(all, "whole", json_true());
 	if (list->keeps_volumes)
 		json_object_set_new(all, "keeps_volumes", json_true());
 	if (list->deleted[0] != '\0')
 		json_object_set_new(all, "deleted", json_string(list->deleted));
 	if (list->deleted_since[0] != '\0')
 		json_object_set_new(all, "deleted_since", json_string(list->deleted_since));
+	for (size_t i = 0; i < FIRMWARE_MAX; i++) {
+		if (list->firmware[i][0] != '\0')
+			whole &= json_object_set_new(all, firmware_keys[i],
+			                             json_string(list->firmware[i])) == 0;
+	}
+	if (list->origin[0] != '\0')
+		json_object_set_new(all, "origin", json_string(list->origin));
 	if (list->stream_bytes > 0)
 		json_object_update_new(all, json_pack("{s:I, s:s}", "stream",
 		                                      (json_int_t)list->stream_bytes, "sha256",
@@ -81,7 +92,7 @@ static bool read_name(const json_t *object, const char *key, char *out, size_t c
 	       (out[0] == '\0' || program_volume_name(out));
 }
 
-static bool read_end(const json_t *object, struct disk_end *out)
+bool disk_end_read(const json_t *object, struct disk_end *out)
 {
 	uint64_t kind;
 	if (!read_number(object, "kind", &kind) || kind >= DISK_KINDS)
@@ -102,8 +113,8 @@ static bool read_disk(const json_t *object, struct disk_copy *out)
 	out->allocate = read_flag(object, "allocate");
 	out->filled = read_flag(object, "filled");
 	out->verbatim = read_flag(object, "verbatim");
-	return read_end(json_object_get(object, "from"), &out->from) &&
-	       read_end(json_object_get(object, "to"), &out->to) &&
+	return disk_end_read(json_object_get(object, "from"), &out->from) &&
+	       disk_end_read(json_object_get(object, "to"), &out->to) &&
 	       read_number(object, "id", &out->id) &&
 	       read_number(object, "size", &out->size_bytes) &&
 	       read_number(object, "data", &out->data_bytes);
@@ -120,11 +131,13 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 	out->move = read_flag(all, "move");
 	out->live = read_flag(all, "live");
 	out->reverts = read_flag(all, "reverts");
+	out->whole = read_flag(all, "whole");
 	out->keeps_volumes = read_flag(all, "keeps_volumes");
 	bool legal =
 	    json_is_array(disks) && json_array_size(disks) <= DISKS_MAX &&
 	    read_text(all, "owner", out->owner, sizeof out->owner) &&
 	    read_name(all, "tag", out->tag, sizeof out->tag) &&
+	    read_name(all, "origin", out->origin, sizeof out->origin) &&
 	    read_text(all, "deleted", out->deleted, sizeof out->deleted) &&
 	    read_text(all, "deleted_since", out->deleted_since, sizeof out->deleted_since) &&
 	    read_number(all, "stream", &out->stream_bytes) &&
@@ -132,6 +145,11 @@ bool disk_list_decode(struct bytes text, struct disk_list *out)
 	    read_number(all, "rate", &out->rate_bytes) &&
 	    read_number(all, "retry", &out->retry_seconds) &&
 	    read_number(all, "kept_at", &out->kept_at_seconds);
+	for (size_t i = 0; legal && i < FIRMWARE_MAX; i++) {
+		char *path = out->firmware[i];
+		legal = read_text(all, firmware_keys[i], path, DISK_PATH_SIZE) &&
+		        (path[0] == '\0' || path[0] == '/');
+	}
 	for (; legal && out->count < json_array_size(disks); out->count++)
 		legal = read_disk(json_array_get(disks, out->count), &out->disks[out->count]);
 	json_decref(all);
@@ -153,11 +171,16 @@ void disk_tag(const struct disk_list *list, uint32_t index, char out[VOLUME_TAG_
 		say(out, VOLUME_TAG_MAX + 1, "%s.%u", list->tag, index);
 }
 
+void disk_kept_name(const char *path, const char *tag, char out[DISK_KEPT_PATH_SIZE])
+{
+	const char *unique = strchr(tag, '-'); /* "essaim-NUMBER-HASH" */
+	say(out, DISK_KEPT_PATH_SIZE, "%s.kept%.*s", path, DISK_KEPT_SUFFIX_MAX - 5,
+	    unique == NULL ? tag : unique);
+}
+
 bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE])
 {
-	const char *unique = strchr(list->tag, '-'); /* "essaim-NUMBER-HASH" */
-	say(out, DISK_KEPT_PATH_SIZE, "%s.kept%.*s", list->disks[index].from.path,
-	    DISK_KEPT_SUFFIX_MAX - 5, unique == NULL ? list->tag : unique);
+	disk_kept_name(list->disks[index].from.path, list->tag, out);
 	return list->disks[index].from.kind != DISK_DEVICE &&
 	       (list->deleted[0] == '\0' || list->disks[index].from.volume[0] == '\0');
 }

@@ -7,10 +7,13 @@
 #ifndef ESSAIM_DISK_LIST_H
 #define ESSAIM_DISK_LIST_H
 
+#include <jansson.h>
+
 #include "proto/records/volume.h"
 
 #define DISKS_LEVEL 5
-#define DISKS_MAX 28 /* a machine's drives, its state and its definition */
+#define DISKS_MAX 28   /* a machine's drives, its state and its definition */
+#define FIRMWARE_MAX 2 /* UEFI variables and TPM state */
 #define DISK_KEPT_SUFFIX_MAX 20
 #define DISK_PATH_SIZE 256
 #define DISK_KEPT_PATH_SIZE (DISK_PATH_SIZE + VOLUME_TAG_MAX + 8)
@@ -75,6 +78,7 @@ struct disk_list {
 	bool move;                   /* the sources are given up */
 	bool live;                   /* the sources are in use, and QEMU fills the targets */
 	bool reverts;                /* the targets are older disks, and the sources never expire */
+	bool whole;                  /* That revert has replaced the definition too. */
 	bool keeps_volumes;  /* after a move, volumes that are devices are kept under their names */
 	uint64_t rate_bytes; /* per second; 0: no limit */
 	uint64_t retry_seconds;       /* how long to wait for a source that is away */
@@ -86,12 +90,19 @@ struct disk_list {
 	char deleted_since[VOLUME_TITLE_MAX + 1];
 	uint64_t stream_bytes; /* not 0: the only source is a stream of this length */
 	char sha256[65];       /* of that stream, or "" */
+	/* `keep` copies these files and folders, and `recover` takes the copies of the record
+	 * `origin`. */
+	char firmware[FIRMWARE_MAX][DISK_PATH_SIZE]; /* "": none */
+	char origin[VOLUME_TAG_MAX + 1];
 	uint32_t count;
 	struct disk_copy disks[DISKS_MAX];
 };
 
 /* One line without its end. Returns its size, or 0 if it does not fit or a path is not UTF-8. */
 size_t disk_list_encode(const struct disk_list *list, char *out, size_t capacity);
+/* The caller owns the object. NULL: a path is not UTF-8. */
+json_t *disk_end_json(const struct disk_end *end);
+bool disk_end_read(const json_t *object, struct disk_end *out);
 /* Reads up to the first NUL. False: malformed. */
 bool disk_list_decode(struct bytes text, struct disk_list *out);
 
@@ -108,6 +119,8 @@ static inline uint64_t disk_id_of(const struct volume_row *volume)
 
 /* The tag that marks one target as this operation's. */
 void disk_tag(const struct disk_list *list, uint32_t index, char out[VOLUME_TAG_MAX + 1]);
+/* The name that the operation with that tag gives to what it keeps of `path`. */
+void disk_kept_name(const char *path, const char *tag, char out[DISK_KEPT_PATH_SIZE]);
 /* Where a source is kept after a move. False: it is a device, which keeps its name, or a deleted
  * machine's volume, which stays a volume (disk_kept.h). */
 bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE]);

@@ -12,6 +12,8 @@
  *      of a host that is declared dead does not keep a guest from giving up its disks.
  *   3. The same holds on all hosts for the disks that a guest leaves, so that it can leave a broken
  *      host. They are only renamed, and are not deleted while a guest misses their former path.
+ *   4. A disk that a kept state needs is not deleted. It is renamed only if that state can follow
+ * it.
  */
 #ifndef ESSAIM_DISK_RELEASE_H
 #define ESSAIM_DISK_RELEASE_H
@@ -19,8 +21,12 @@
 #include "actions/storage/disk_list.h"
 #include "actions/storage/volume_plan.h"
 
+enum disk_fate { DISK_IS_DELETED, DISK_IS_RENAMED, DISK_IS_ATTACHED, DISK_IS_FORGOTTEN };
+
 struct disk_release {
-	node_id node; /* that has the disks */
+	enum disk_fate fate;
+	const char *record; /* the tag of the record that keeps them; or NULL */
+	node_id node;       /* that has the disks */
 	const char
 	    *owner; /* the UUID of the guest that gives them up; NULL: no guest may need them */
 	const char *former_owner; /* of kept disks */
@@ -31,6 +37,7 @@ struct disk_release {
 	struct released_disk {
 		const char *path, *storage; /* storage "": outside of the declared ones */
 		const char *former_path;    /* of a file that was renamed; or NULL */
+		const char *tag;            /* by which kept states know it; or NULL */
 	} disks[DISKS_MAX];
 };
 
@@ -42,12 +49,12 @@ int disks_may_go(const struct plan_context *context, const struct disk_release *
                  struct step_why *why);
 
 int volume_may_go(const struct plan_context *context, const struct volume_place *place,
-                  struct step_why *why);
+                  enum disk_fate fate, struct step_why *why);
 /* For the sources of a move, a restore or a deletion, before they are renamed. */
 int sources_may_go(const struct plan_context *context, const struct disk_list *list,
                    struct step_why *why);
 /* For the renamed disks of a record (disk_kept.h). */
 int kept_may_go(const struct plan_context *context, const struct disk_list *kept,
-                struct step_why *why);
+                enum disk_fate fate, struct step_why *why);
 
 #endif

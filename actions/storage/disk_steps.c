@@ -10,6 +10,7 @@
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/storage_reported.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "proto/text/value.h"
 
 #define SIZES_TEXT_MAX (DISKS_MAX * 44 + 1)
@@ -61,19 +62,40 @@ uint64_t disks_inherited_id(const struct step_context *context, const struct vol
 	return 0;
 }
 
-struct bytes disks_blob_rest(const struct step_context *context)
+/* Returns the blob up to the state. */
+static struct bytes split_blob(CONTEXT, struct bytes *state)
 {
 	const struct engine_view *view = context->view;
+	char text[24];
+	uint64_t size = 0;
+	if (memo_get(context->operation->memo, DISKS_STATE_SIZE, text, sizeof text))
+		decimal_parse(text, OPERATION_BLOB_MAX, &size);
 	uint8_t name[OPERATION_NAME_SIZE];
 	struct registry_row row;
 	operation_name(&context->operation->id, name);
-	if (!view->row(view->context, REGISTRY_BLOB, (struct bytes){name, sizeof name}, &row))
+	*state = text_bytes("");
+	if (!view->row(view->context, REGISTRY_BLOB, (struct bytes){name, sizeof name}, &row) ||
+	    row.bytes.size <= size)
 		return (struct bytes){NULL, 0};
-	const uint8_t *end =
-	    row.bytes.size == 0 ? NULL : memchr(row.bytes.data, '\0', row.bytes.size);
-	return end == NULL || row.bytes.data[0] != '{'
-	           ? row.bytes
-	           : (struct bytes){end + 1, row.bytes.size - (size_t)(end + 1 - row.bytes.data)};
+	row.bytes.size -= size;
+	*state = (struct bytes){row.bytes.data + row.bytes.size, size};
+	return row.bytes;
+}
+
+struct bytes disks_blob_state(const struct step_context *context)
+{
+	struct bytes state;
+	split_blob(context, &state);
+	return state;
+}
+
+struct bytes disks_blob_rest(const struct step_context *context)
+{
+	struct bytes state, blob = split_blob(context, &state);
+	const uint8_t *end = blob.size == 0 ? NULL : memchr(blob.data, '\0', blob.size);
+	return end == NULL || blob.data[0] != '{'
+	           ? blob
+	           : (struct bytes){end + 1, blob.size - (size_t)(end + 1 - blob.data)};
 }
 
 bool disks_call(const struct disk_list *disks, const char *word, struct command_line *out)
@@ -352,15 +374,18 @@ static bool volume_rows(CONTEXT, uint32_t index, struct verb_changes *out)
 
 bool disks_rows(const struct step_context *context, struct verb_changes *out, struct step_why *why)
 {
-	bool done = disks_of(context, &list), keeps = false;
+	bool done = disks_of(context, &list), has_state = disks_blob_state(context).size > 0;
+	bool keeps = list.move && has_state;
 	for (uint32_t i = 0; done && i < list.count; i++) {
 		done = volume_rows(context, i, out);
 		keeps = keeps || (list.move && (list.disks[i].from.kind != DISK_DEVICE ||
 		                                kept_under_own_name(&list, i)));
 	}
 	list.kept_at_seconds = (uint64_t)(context->now_wall / SECOND);
-	if (done && keeps && !kept_exists(context->view, list.tag) && has_room(out, 1))
-		done = kept_change(out, &list, false);
+	if (done && keeps && !kept_exists(context->view, list.tag) && has_room(out, 1)) {
+		done = kept_store(out, &list, disks_blob_state(context));
+		out->more = has_state; /* Two definitions may not fit one transaction. */
+	}
 	if (!done)
 		verdict_why(why, STEP_FAILED,
 		            "the disks were copied, but could not be recorded: essaim volume list");

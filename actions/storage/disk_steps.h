@@ -20,7 +20,10 @@
 bool disks_of(const struct step_context *context, struct disk_list *out);
 /* The ID that a new volume inherits as a target of this operation, or 0. */
 uint64_t disks_inherited_id(const struct step_context *context, const struct volume_row *volume);
-/* The operation's blob without its list, if it has one. Valid as a row of the view is. */
+/* The guest's former state, which ends the blob; the memo has its size. Empty: there is none. */
+struct bytes disks_blob_state(const struct step_context *context);
+#define DISKS_STATE_SIZE "state_size"
+/* The operation's blob without its list and that state. Valid as a row of the view is. */
 struct bytes disks_blob_rest(const struct step_context *context);
 /* After DISKS_CREATE: is that target of a live copy thin, and does it read as zeros? */
 bool disks_is_empty(const struct step_context *context, const struct disk_list *disks,

@@ -30,9 +30,9 @@ static int inactive_elsewhere(const struct plan_context *context, const struct v
 }
 
 /* These verbs were released with the error code `failed` for a volume that is in use. */
-static int may_go(const struct plan_context *context, const struct volume_place *place, struct step_why *why)
+static int may_go(const struct plan_context *context, const struct volume_place *place, enum disk_fate fate, struct step_why *why)
 {
-	int r = volume_may_go(context, place, why);
+	int r = volume_may_go(context, place, fate, why);
 	return r == -EBUSY ? -ETXTBSY : r;
 }
 
@@ -152,7 +152,7 @@ static int plan_rename(const struct plan_context *context, struct operation_plan
 	if (r == 0)
 		r = volume_name_free(context->view, &place, name, why);
 	if (r == 0)
-		r = may_go(context, &place, why);
+		r = may_go(context, &place, DISK_IS_RENAMED, why);
 	if (r == 0)
 		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
@@ -268,7 +268,7 @@ static int plan_remove(const struct plan_context *context, struct operation_plan
 	struct volume_place place;
 	int r = volume_place_of(context, &place, why);
 	if (r == 0)
-		r = may_go(context, &place, why);
+		r = may_go(context, &place, DISK_IS_DELETED, why);
 	if (r == 0)
 		r = inactive_elsewhere(context, &place, why);
 	if (r < 0)
@@ -402,6 +402,7 @@ const struct verb verb_volume_extend = {
 
 const struct verb verb_volume_rename = {
 	.noun = "volume", .verb = "rename", .help = "give a volume another name", PARTS(rename), .deadline = DEADLINE,
+	.renames_disks = true,
 };
 
 const struct verb verb_volume_snapshot = {

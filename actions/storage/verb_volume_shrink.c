@@ -144,7 +144,7 @@ static int plan_shrink(const struct plan_context *context, struct operation_plan
 	if (require_local(context->view, &place, &extent, why) < 0)
 		return -EINVAL;
 	size = (size + extent - 1) / extent * extent;
-	int r = volume_may_go(context, &place, why);
+	int r = volume_may_go(context, &place, DISK_IS_DELETED, why);
 	if (r == 0)
 		r = volume_plan(&place, NULL, size, out, why);
 	say(out->told, sizeof out->told,

@@ -6,6 +6,7 @@
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_rows.h"
@@ -83,11 +84,11 @@ static int identify(const struct host_check *s, node_id node, const char *path,
 }
 
 /* A network file system may change one of the marks, so both must differ. */
-static bool is_another_disk(const struct host_check *s, const char *path)
+static bool is_another_disk(const struct host_check *s, const char *path, const char *their_path)
 {
 	struct bytes ours, theirs;
 	int here = identify(s, s->release->node, path, &ours),
-	    there = identify(s, s->host.id, path, &theirs);
+	    there = identify(s, s->host.id, their_path, &theirs);
 	if (here == -EPROTO) /* Hosts are evacuated during a rolling upgrade. */
 		return s->release->leaves;
 	if (here != 0 || there != 0)
@@ -143,7 +144,7 @@ static int check_disk(const struct host_check *s, uint32_t index)
 	int status = ask_users(s, index, index + 1, &answer);
 	if (status != 0 || answer.size == 0)
 		return status == -EINPROGRESS ? 0 : status;
-	if (s->reach[index] == REACH_POSSIBLE && is_another_disk(s, path))
+	if (s->reach[index] == REACH_POSSIBLE && is_another_disk(s, path, path))
 		return 0;
 	if (!is_in_report(s, path, s->release->owner))
 		verdict_why(s->why, STEP_FAILED, "%s", (const char *)answer.data);
@@ -245,18 +246,135 @@ static int check_host(struct host_check *s)
 	return status != 0 ? status : check_former_paths(s);
 }
 
+/* ---- kept states ---- */
+
+static const char *file_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	return slash != NULL ? slash + 1 : path;
+}
+
+/* The host of the search is the state's. A second mount of a folder has the same file names. */
+static bool state_loses(const struct host_check *s, const struct state_disk *needed,
+                        const struct released_disk *disk)
+{
+	const struct disk_release *release = s->release;
+	bool follows = release->fate == DISK_IS_RENAMED &&
+	               (release->leaves || !(needed->flags & NEED_BACKING));
+	struct disk_location at;
+	if (disk->tag != NULL && strcmp(disk->tag, needed->end.tag) == 0)
+		return !follows;
+	if ((needed->end.volume[0] == '\0'
+	         ? strcmp(file_name(state_disk_path(needed)), file_name(disk->path)) != 0
+	         : disk->storage[0] != '\0') ||
+	    !state_locate(s->context->view, needed, &at) ||
+	    strcmp(file_name(at.path), file_name(disk->path)) != 0)
+		return false;
+	if (strcmp(at.path, disk->path) == 0 && (needed->end.shared || s->host.id == release->node))
+		return !follows || (disk->tag != NULL && disk->tag[0] != '\0');
+	if (needed->end.storage[0] != '\0' && disk->storage[0] != '\0')
+		return false;
+	return s->host.state == UNREACHABLE ? !release->leaves
+	                                    : !is_another_disk(s, disk->path, at.path);
+}
+
+static bool is_deleted_too(const struct host_check *s, const struct disk_list *record)
+{
+	char fate[16];
+	return (s->release->record != NULL && strcmp(s->release->record, record->tag) == 0) ||
+	       (s->context->confirmed != NULL &&
+	        memo_get(s->context->confirmed, record->tag, fate, sizeof fate));
+}
+
+static int check_states(struct host_check *s, const char *except_owner)
+{
+	static struct disk_list record; /* Both are too large for the stack. */
+	static struct guest_state state;
+	const struct engine_view *view = s->context->view;
+	for (record.tag[0] = '\0'; kept_next_in_order(view, &record);) {
+		if (is_deleted_too(s, &record) || strcmp(record.owner, except_owner) == 0 ||
+		    !state_of_record(view, &record, &state))
+			continue;
+		if (!view_member_by_id(view, record.source, &s->host))
+			s->host = (struct engine_member){.id = record.source, .state = UNREACHABLE};
+		for (uint32_t i = 0; i < state.count * s->release->count; i++) {
+			const struct released_disk *disk = &s->release->disks[i / state.count];
+			unsigned long long id = kept_operation(&record);
+			if (!state_loses(s, &state.disks[i % state.count], disk))
+				continue;
+			verdict_why(s->why, STEP_FAILED,
+			            "the kept state %llu of '%s' needs %s; to delete that state "
+			            "with its old disks: essaim volume confirm %llu",
+			            id, state.guest.row.name, disk->path, id);
+			return -EBUSY;
+		}
+	}
+	return 0;
+}
+
+bool state_of_another_needs(const struct plan_context *context, const struct disk_end *disk,
+                            node_id node, const char *owner)
+{
+	const struct disk_release release = {
+	    .node = node,
+	    .count = 1,
+	    .disks = {{.path = disk->path, .storage = disk->storage, .tag = disk->tag}}};
+	struct step_why ignored;
+	return check_states(
+		   &(struct host_check){.context = context, .release = &release, .why = &ignored},
+		   owner) != 0;
+}
+
+/* A volume that is renamed as a plain file would leave its record without data. */
+static int check_second_mounts(struct host_check *s)
+{
+	const struct engine_view *view = s->context->view;
+	char path[DISK_PATH_SIZE];
+	struct volume_row volume;
+	struct storage_row storage;
+	struct bytes ours, theirs;
+	for (const struct released_disk *disk = s->release->disks;
+	     disk < s->release->disks + s->release->count; disk++) {
+		for (uint32_t cursor = 0;
+		     disk->storage[0] == '\0' && volume_next(view, &cursor, &volume);) {
+			if (strncmp(file_name(disk->path), volume.name, strlen(volume.name)) != 0 ||
+			    (volume.node != 0 && volume.node != s->release->node) ||
+			    !storage_find(view, volume.storage, &storage, NULL) ||
+			    !storage_volume_path(&storage, volume.name, path, sizeof path) ||
+			    strcmp(file_name(path), file_name(disk->path)) != 0 ||
+			    identify(s, s->release->node, disk->path, &ours) != 0 ||
+			    identify(s, s->release->node, path, &theirs) != 0 || ours.size == 0 ||
+			    strcmp((const char *)ours.data, (const char *)theirs.data) != 0)
+				continue;
+			verdict_why(s->why, STEP_FAILED,
+			            "%s is the volume %s/%s under another path: detach it, and "
+			            "attach the volume by its name",
+			            disk->path, volume.storage, volume.name);
+			return -EBUSY;
+		}
+	}
+	return 0;
+}
+
+/* ---- the decision ---- */
+
 int disks_may_go(const struct plan_context *context, const struct disk_release *release,
                  struct step_why *why)
 {
 	struct step_why reason;
 	struct host_check s = {.context = context, .release = release, .why = &reason};
+	bool asks = release->fate != DISK_IS_FORGOTTEN; /* Guests do not need the record. */
 	int status = 0;
-	for (uint32_t i = 0; status == 0 && !release->leaves && i < release->count; i++)
+	for (uint32_t i = 0; asks && status == 0 && !release->leaves && i < release->count; i++)
 		status = disk_unused(context, release->disks[i].path, release->disks[i].storage,
 		                     release->node, release->owner, &reason);
 	for (uint32_t i = 0;
-	     status == 0 && context->view->member(context->view->context, i, &s.host); i++)
+	     asks && status == 0 && context->view->member(context->view->context, i, &s.host); i++)
 		status = check_host(&s);
+	if (status == 0 && release->fate != DISK_IS_ATTACHED)
+		status = check_states(&s, "");
+	if (status == 0 && release->fate == DISK_IS_RENAMED)
+		status = check_second_mounts(&s);
 	if (status == 0)
 		return 0;
 	if (context->preflight != NULL)
@@ -266,12 +384,14 @@ int disks_may_go(const struct plan_context *context, const struct disk_release *
 }
 
 int volume_may_go(const struct plan_context *context, const struct volume_place *place,
-                  struct step_why *why)
+                  enum disk_fate fate, struct step_why *why)
 {
 	char path[1024];
-	struct disk_release release = {.node = place->node.id,
-	                               .count = 1,
-	                               .disks = {{.path = path, .storage = place->storage.name}}};
+	struct disk_release release = {
+	    .fate = fate,
+	    .node = place->node.id,
+	    .count = 1,
+	    .disks = {{.path = path, .storage = place->storage.name, .tag = place->volume.tag}}};
 	if (storage_volume_path(&place->storage, place->volume.name, path, sizeof path))
 		return disks_may_go(context, &release, why);
 	verdict_why(why, STEP_FAILED, "the path of the volume is too long");
@@ -281,7 +401,8 @@ int volume_may_go(const struct plan_context *context, const struct volume_place 
 int sources_may_go(const struct plan_context *context, const struct disk_list *list,
                    struct step_why *why)
 {
-	struct disk_release release = {.node = list->source,
+	struct disk_release release = {.fate = DISK_IS_RENAMED,
+	                               .node = list->source,
 	                               .owner = list->owner,
 	                               .leaves = list->deleted[0] == '\0',
 	                               .deleted = list->deleted[0] != '\0'};
@@ -289,23 +410,29 @@ int sources_may_go(const struct plan_context *context, const struct disk_list *l
 		const struct disk_end *from = &list->disks[i].from;
 		if (from->kind != DISK_DEVICE ||
 		    from->volume[0] != '\0') /* Other devices stay as they are. */
-			release.disks[release.count++] =
-			    (struct released_disk){.path = from->path, .storage = from->storage};
+			release.disks[release.count++] = (struct released_disk){
+			    .path = from->path, .storage = from->storage, .tag = from->tag};
 	}
 	return disks_may_go(context, &release, why);
 }
 
 int kept_may_go(const struct plan_context *context, const struct disk_list *kept,
-                struct step_why *why)
+                enum disk_fate fate, struct step_why *why)
 {
 	static char paths[DISKS_MAX][DISK_KEPT_PATH_SIZE]; /* too large for the stack */
-	struct disk_release release = {
-	    .node = kept->source, .former_owner = kept->owner, .deleted = kept->deleted[0] != '\0'};
+	char tags[DISKS_MAX][VOLUME_TAG_MAX + 1];
+	struct disk_release release = {.fate = fate,
+	                               .record = kept->tag,
+	                               .node = kept->source,
+	                               .former_owner = kept->owner,
+	                               .deleted = kept->deleted[0] != '\0'};
 	for (uint32_t i = 0; i < kept->count; i++) {
 		const struct disk_end *from = &kept->disks[i].from;
+		say(tags[i], sizeof tags[i], "%s", state_tag_of(context->view, kept, i));
 		if (kept_present_path(context->view, kept, i, paths[i]))
 			release.disks[release.count++] = (struct released_disk){
-			    paths[i], from->storage, from->kind == DISK_FILE ? from->path : NULL};
+			    paths[i], from->storage, from->kind == DISK_FILE ? from->path : NULL,
+			    tags[i]};
 	}
 	return disks_may_go(context, &release, why);
 }

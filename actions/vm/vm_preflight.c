@@ -250,6 +250,13 @@ int vm_preflight_delete(const struct plan_context *context, struct step_why *why
 	return status != 0 ? result_of(status) : await_report(context, &vm);
 }
 
+int vm_preflight_revert(const struct plan_context *context, struct step_why *why)
+{
+	struct vm_seen vm;
+	int status = describe(context, &vm, why);
+	return status != 0 ? result_of(status) : await_report(context, &vm);
+}
+
 int vm_preflight_clone(const struct plan_context *context, struct step_why *why)
 {
 	struct vm_seen vm;

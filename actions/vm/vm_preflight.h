@@ -17,6 +17,7 @@ int vm_ask_in_dry_run(const struct plan_context *context, struct host_question q
 
 /* These wait until the host's report is current, because their plans take the disks from it. */
 int vm_preflight_delete(const struct plan_context *context, struct step_why *why);
+int vm_preflight_revert(const struct plan_context *context, struct step_why *why);
 int vm_preflight_clone(const struct plan_context *context, struct step_why *why);
 int vm_preflight_migrate(const struct plan_context *context, struct step_why *why);
 int vm_preflight_evacuate(const struct plan_context *context, struct step_why *why);

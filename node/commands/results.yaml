@@ -829,6 +829,34 @@ KeptDisks:
         properties: {
           operation: {type: integer}, owner: {type: string}, node: {type: string}, path: {type: string},
           size: {type: integer}, expires: {type: boolean}, expires_in_ms: {type: integer}}
+KeptStates:
+  type: object
+  required: [name, uuid, deleted, states, namesakes]
+  properties:
+    name: {type: string}
+    uuid: {type: string}
+    deleted: {type: boolean}
+    namesakes: {type: array, items: {type: string}, description: The UUIDs of former guests of that name with kept states}
+    states:
+      type: array
+      items:
+        type: object
+        required: [id, operation, command, node, whole, age_ms, expires, expires_in_ms, disks]
+        properties:
+          id: {type: string}
+          operation: {type: integer}
+          command: {type: string}
+          node: {type: string}
+          whole: {type: boolean, description: False if only disks are kept}
+          age_ms: {type: integer}
+          expires: {type: boolean}
+          expires_in_ms: {type: integer}
+          disks:
+            type: array
+            items:
+              type: object
+              required: [target, path, contents]
+              properties: {target: {type: string}, path: {type: string}, contents: {type: string, enum: [kept, later, present, lost]}}
 DrbdResources:
   type: object
   required: [resources]

@@ -14,7 +14,7 @@ typedef void verb_run(struct client *client, const json_t *args);
 /* views_json.c, views_node.c, views_cluster.c: what this node sees; the mind is only asked, never stepped */
 verb_run verb_clock, verb_dns; /* views_facts.c */
 verb_run verb_storage_show; /* views_storages.c */
-verb_run verb_volume_kept; /* views_kept.c */
+verb_run verb_volume_kept, verb_vm_history; /* views_kept.c */
 verb_run verb_volume_show; /* views_volumes.c */
 verb_run verb_vm_list, verb_vm_show; /* views_vms.c */
 /* The rows of `vm show`: each place where one of that name or uuid is, on one node or (NULL) on all. NULL: no memory. */
@@ -22,7 +22,7 @@ json_t *vms_called(struct body *body, const char *node, const char *name);
 void vm_refuse_unknown(struct client *client, const char *name);
 /* requests_vms.c: what only the libvirt of a machine's own node can answer */
 verb_run verb_vm_choose, verb_vm_targets;
-verb_run verb_command_list, verb_vm_history;
+verb_run verb_command_list, verb_vm_samples;
 verb_run verb_vm_definition, verb_vm_resize, verb_vm_compose, verb_vm_check, verb_vm_console, verb_ct_exec, verb_vm_why;
 verb_run verb_vm_draft; /* requests_vm_clone.c */
 verb_run verb_vm_examine; /* node/requests/requests_vm_import.c */

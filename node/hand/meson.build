@@ -76,6 +76,7 @@ copy_sources = files(
   'copy/changes.c',
   'copy/channel.c',
   'copy/feed.c',
+  'copy/firmware.c',
   'copy/forward.c',
   'copy/holders.c',
   'copy/image.c',

@@ -48,8 +48,7 @@ static uint64_t send_question(void *tunnels, const struct host_question *questio
 static bool takes_disks(const struct engine_request *request)
 {
 	const struct verb *verb = verb_find(&verbs, request->noun, request->verb);
-	return verb != NULL &&
-	       (verb->destroys || verb == &verb_volume_rename || verb == &verb_vm_delete);
+	return verb != NULL && (verb->destroys || verb->renames_disks);
 }
 
 /* A refusal by this node's reports is left to the master, unless it could then take a disk about

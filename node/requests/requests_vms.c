@@ -341,7 +341,7 @@ static bool host_answers(struct client *c)
 	return host.state != UNREACHABLE;
 }
 
-void verb_vm_history(struct client *c, const json_t *args)
+void verb_vm_samples(struct client *c, const json_t *args)
 {
 	c->kept = has_level(c, USAGE_LEVEL) ? vm_take_machine(c, args) : NULL;
 	if (c->kept == NULL)

@@ -53,7 +53,7 @@ static uint32_t look(void *context)
 	if (!status.self_master)
 		return LOOK_EVERY_MS;
 	const struct engine_view *view = engine_body_view(body->engine, &now);
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+	for (kept.tag[0] = '\0'; kept_next_in_order(view, &kept);) {
 		if (kept_has_expired(view, &kept, kept_expiry_time(body), now.wall) &&
 		    may_attempt(kept.tag, now.boot)) {
 			struct arguments arguments = {0};

@@ -2,6 +2,12 @@
 from cases import STARTED, case, done, ended
 
 RUNS = {"op start": done(STARTED), "op wait": ended("done")}
+UUID = "11111111-1111-4111-8111-111111111111"
+HISTORY = {"name": "web", "uuid": UUID, "deleted": False, "states": [], "namesakes": []}
+STATE = {"id": "57", "operation": 57, "command": "vm migrate", "node": "n1", "whole": True, "age_ms": 7200000,
+         "expires": True, "expires_in_ms": 597600000,
+         "disks": [{"target": "vda", "path": "/srv/web.raw.kept-57-0", "contents": "kept"},
+                   {"target": "vdb", "path": "/nas/data.raw", "contents": "present"}]}
 KEPT = {"operation": 57, "owner": "web", "node": "n1", "path": "/dev/vg0/web.kept-57-1f2e3d4c5b6",
         "size": 20 << 30, "expires_in_ms": 500000000}
 
@@ -13,5 +19,11 @@ CASES = [
     case("vm-confirm", "the old disks of a machine are deleted", "vm confirm web", RUNS),
     case("volume-kept", "kept disks are listed with their expiry", "volume kept",
          {"volume kept": done({"kept": [KEPT, KEPT | {"node": "n2", "expires_in_ms": 0}]})}),
+    case("vm-history", "a guest's states are listed with their contents", "vm history web",
+         {"vm history": done(HISTORY | {"deleted": True, "namesakes": [UUID], "states": [
+             STATE, STATE | {"id": "58", "command": "vm revert", "whole": False, "expires": False,
+                             "expires_in_ms": 0}]})}),
+    case("vm-history-none", "an empty history is said in words", "vm history web", {"vm history": done(HISTORY)}),
+    case("vm-revert-to", "a revert names its state", "vm revert web --to 57 --confirm web", RUNS),
     case("volume-kept-none", "an empty list is said in words", "volume kept", {"volume kept": done({"kept": []})}),
 ]

@@ -18,6 +18,10 @@ def listed_states(model: Model, seen: Survey) -> set[str]:
     return {key for key, state in model.states.items() if state.operation in operations}
 
 
+def whole_states(model: Model, seen: Survey) -> set[str]:
+    return {key for key in listed_states(model, seen) if model.states[key].operation not in seen.partial}
+
+
 def bind_disks(model: Model, seen: Survey) -> None:
     """A new disk is found by its drive, or else by its name, or else by its contents."""
     known = {disk.identity for disk in model.disks.values()}
@@ -109,6 +113,7 @@ def absorb_states(model: Model, seen: Survey, label: str, keys: dict[str, str]) 
     model.states = {key: state for key, state in model.states.items() if key in listed}
     for state in model.states.values():
         state.may_go = False
+        state.guest = None if state.operation in seen.partial else state.guest
         state.disks = {keys[row.identity] for row in seen.kept
                        if row.operation == state.operation and row.identity in keys}
 

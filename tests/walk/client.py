@@ -60,9 +60,6 @@ class Client:
         return answer
 
     def history(self, uuid: str) -> list[dict[str, Any]]:
-        """The kept states of a guest, if the command table has `vm history`."""
-        if "vm history" not in self.rows:
-            return []
         status, answer = self.site.request(self.site.hosts[0], "GET", self.rows["vm history"]["path"].format(name=uuid))
         expect(status in (200, 404), f"vm history {uuid}: {answer}")
         return answer["states"] if status == 200 else []
@@ -92,6 +89,8 @@ class Client:
     def as_job(self, command: Command) -> Outcome | None:
         node, name = command.node, f"walk-{command.label}"
         code, output = self.site.essaim(node, ["job", "add", name, "--at", "2099-01-01T00:00", "--", *command.words])
+        if code and command.name == "vm revert" and '"vm_not_found"' in output:  # A job's guest must exist.
+            return None
         if code:
             return None if code == USAGE else outcome_of(last_object(output))
         outcome = self.wait(node, self.essaim(node, "job", "run", name))

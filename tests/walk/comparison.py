@@ -1,13 +1,13 @@
 """Compares the model with a survey. `bind` must have run first."""
 from typing import Iterator
 
-from binding import domain_of, fate_of, listed_states
+from binding import domain_of, fate_of, listed_states, whole_states
 from model import EXPIRING, GENERATED, GONE, Disk, Fault, Guest, Model
 from survey import Domain, Survey
 
 
 def loss_faults(model: Model, seen: Survey) -> Iterator[Fault]:
-    listed = listed_states(model, seen)
+    listed = whole_states(model, seen)
     for key, disk in model.disks.items():
         if not disk.identity or disk.identity in seen.images:
             continue
@@ -77,6 +77,8 @@ def record_faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]
     for key, state in model.states.items():
         if state.operation and key not in listed and not state.may_go:
             yield Fault(2, "a kept state is gone that no command named", key, key)
+        elif state.operation in seen.partial - before.partial and not state.may_go:
+            yield Fault(3, "a kept state is not whole", key, key)
     for key, backup in model.backups.items():
         if backup.id not in seen.backups:
             yield Fault(2, "a backup is not listed", key, key)

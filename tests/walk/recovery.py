@@ -18,5 +18,5 @@ def state_faults(client: Client, model: Model, keys: Iterable[str]) -> Iterator[
             if not plan.done:
                 yield Fault(3, f"a kept state cannot be brought back ({plan.gist()})", f"{key}: {plan.text}",
                             key, state.owner)
-        elif state.owner not in model.guests or state.cause == "vm delete" or key != model.history(state.owner)[-1]:
+        else:
             yield Fault(3, "no revert leads to a kept state", f"{key}, of {state.cause}", key, state.owner)

@@ -52,6 +52,7 @@ class Survey:
     backups: dict[str, dict[str, Any]]
     evacuated: set[str]
     history: dict[int, tuple[str, str]]  # for each operation, the ID of the state that it kept and the guest's UUID
+    partial: set[int]  # the operations of the states that are not listed as whole
 
     def volume_of(self, identity: str) -> str:
         return next((name for (_, name), other in self.volumes.items() if other == identity), "")
@@ -142,11 +143,11 @@ class Surveyor:
         return [Kept(row["operation"], row["owner"], row["path"], identity(row["node"], row["path"]), row["expires"])
                 for row in self.client.get("kept-disks")["kept"]]
 
-    def list_history(self, managed: set[str]) -> dict[int, tuple[str, str]]:
-        history = {state["operation"]: (str(state["id"]), uuid) for uuid in sorted(managed | self.with_history)
-                   for state in self.client.history(uuid)}
-        self.with_history = managed | {uuid for _, uuid in history.values()}
-        return history
+    def list_history(self, managed: set[str]) -> tuple[dict[int, tuple[str, str]], set[int]]:
+        states = [(state, uuid) for uuid in sorted(managed | self.with_history) for state in self.client.history(uuid)]
+        self.with_history = managed | {uuid for _, uuid in states}
+        return ({state["operation"]: (state["id"], uuid) for state, uuid in states},
+                {state["operation"] for state, _ in states if not state["whole"]})
 
     def survey(self) -> Survey:
         images = {image.identity: image for image in self.site.images()}
@@ -159,4 +160,4 @@ class Surveyor:
             volumes[node, f"{volume['storage']}/{volume['name']}"] = self.site.identity(node, volume["path"])
         evacuated = {member["name"] for member in self.client.get("members") if member.get("mark")}
         return Survey(images, bases, self.domains(), placed, volumes, self.list_kept(volumes), self.list_backups(),
-                      evacuated, self.list_history(set(placed)))
+                      evacuated, *self.list_history(set(placed)))

@@ -21,6 +21,7 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/migration/vm_portable.h"
@@ -48,25 +49,6 @@ static void name_in(struct step_why *names, const char *name, const char *reason
 	    reason[0] != '\0' ? " (" : "", reason, reason[0] != '\0' ? ")" : "");
 }
 
-static const char *reason_to_keep(const struct vm_need *need)
-{
-	if (need->kind == NEED_REMOTE_DISK)
-		return "a network disk";
-	if (need->flags & NEED_BACKING)
-		return "a backing file";
-	if (need->flags & NEED_REMOVABLE)
-		return "a CD image";
-	if (need->flags & (NEED_READONLY | NEED_SHAREABLE))
-		return "read-only or shareable";
-	if (strcmp(need->label, "filesystem") == 0 || strcmp(need->label, "memory") == 0)
-		return "attached from the host";
-	if (need->kind == NEED_TPM && !disk_path_is_below(need->source, VM_TPM_FOLDER))
-		return "outside of libvirt's folder";
-	return strlen(need->source) + DISK_KEPT_SUFFIX_MAX >= DISK_PATH_SIZE
-	           ? "its path is too long"
-	           : NULL;
-}
-
 static void consider(struct deletion *d, const char *path, const char *reason, const char *title)
 {
 	char volume[DISK_OWNER_SIZE];
@@ -80,6 +62,8 @@ static void consider(struct deletion *d, const char *path, const char *reason, c
 		else if (disk_used_by_another(d->context, &disk.from, &d->place.node,
 		                              &d->place.row->uuid, &user))
 			reason = user.text;
+		else if (state_of_another_needs(d->context, &disk.from, list.source, list.owner))
+			reason = "a kept state of another machine needs it";
 		else if (list.count == DISKS_MAX)
 			reason = "too many disks";
 	}
@@ -110,8 +94,7 @@ static void add_definition(void)
 		return;
 	struct disk_copy *definition = &list.disks[list.count++];
 	*definition = (struct disk_copy){0};
-	say(definition->from.path, DISK_PATH_SIZE,
-	    vm_names_container(list.owner) ? CONTAINER_ARCHIVE_PATH : VM_ARCHIVE_PATH, list.owner);
+	state_archive_path(list.owner, definition->from.path);
 	definition->to = definition->from;
 }
 
@@ -164,7 +147,7 @@ static int choose(struct deletion *d, struct step_why *why)
 	for (uint32_t cursor = 0; vm_needs_next(&vm.needs, &cursor, &need);) {
 		if (vm_need_at_next_start(&need) &&
 		    (vm_need_is_disk(&need) || vm_need_is_state(&need)))
-			consider(d, need.source, reason_to_keep(&need),
+			consider(d, need.source, need_is_not_own(&need),
 			         need.kind == NEED_NVRAM ? "its UEFI variables"
 			         : need.kind == NEED_TPM ? "its TPM state"
 			                                 : NULL);
@@ -207,6 +190,7 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 	for (const struct disk_copy *disk = list.disks; disk < list.disks + list.count; disk++)
 		fits = fits &&
 		       disk_lock(disk->from.path, disk->from.shared ? 0 : list.source, &out->locks);
+	state_plan(context, d.place.row, out);
 	return fits ? 0 : REFUSE(-ENAMETOOLONG, "the combined names of its disks are too long");
 }
 
@@ -271,7 +255,8 @@ static const struct verb_step steps[] = {
 static bool find_unmarked(const struct engine_view *view, struct disk_list *out)
 {
 	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
-		if (strcmp(out->owner, list.owner) == 0 && kept_deleted_name(out)[0] == '\0')
+		if (strcmp(out->owner, list.owner) == 0 && out->deleted[0] == '\0' &&
+		    strcmp(out->deleted_since, list.deleted) != 0)
 			return true;
 	}
 	return false;
@@ -298,7 +283,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	if (find_unmarked(context->view, &earlier)) {
 		memcpy(earlier.deleted_since, list.deleted, sizeof earlier.deleted_since);
 		out->more = true;
-		return kept_change(out, &earlier, false);
+		return kept_store(out, &earlier, kept_state(context->view, earlier.tag));
 	}
 	list.kept_at_seconds = (uint64_t)(context->now_wall / SECOND);
 	if (list.count == 1)
@@ -307,7 +292,8 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 		            "essaim volume kept");
 	else
 		advise_confirm(context->operation->number, why);
-	return kept_change(out, &list, false) && vm_change(out, row, true, version);
+	return kept_store(out, &list, disks_blob_state(context)) &&
+	       vm_change(out, row, true, version);
 }
 
 static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
@@ -402,6 +388,7 @@ const struct verb verb_vm_delete = {
     .steps = steps,
     .step_count = sizeof steps / sizeof steps[0],
     .preflight = vm_preflight_delete,
+    .renames_disks = true,
     .plan = plan,
     .rows = rows,
     .silence = silence,

@@ -14,6 +14,7 @@
 #include "actions/vm/definition/xml_walk.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
@@ -358,6 +359,15 @@ static void describe_plan(const struct planner *p, bool active, struct operation
 	}
 }
 
+static bool renames_any(const struct disk_list *list)
+{
+	for (uint32_t i = 0; i < list->count; i++) {
+		if (list->disks[i].from.kind != DISK_DEVICE)
+			return true;
+	}
+	return false;
+}
+
 int migration_plan(const struct plan_context *context, struct operation_plan *out,
                    struct step_why *why)
 {
@@ -401,6 +411,8 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 	    (active && !memo_set(out->memo, MIGRATION_ACTIVE, "yes")))
 		return REFUSE(why, "the combined names of its disks are too long");
 	describe_plan(&p, active, out);
+	if (renames_any(&p.disks))
+		state_plan(context, row, out);
 	if (p.local)
 		return 0;
 	placement_warn(context->view, row, p.place.node.id, out);

@@ -38,6 +38,7 @@ void show_put(const struct invocation *in, const json_t *result);
 void show_storage(const struct invocation *in, const json_t *result);
 void show_volume(const struct invocation *in, const json_t *result);
 void show_storages(const struct invocation *in, const json_t *result);
+void show_history(const struct invocation *in, const json_t *result);
 void show_kept_disks(const struct invocation *in, const json_t *result);
 void show_volumes(const struct invocation *in, const json_t *result);
 void show_vms(const struct invocation *in, const json_t *result);

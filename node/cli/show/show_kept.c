@@ -1,10 +1,21 @@
 /*
- * show_kept.c: the table of `volume kept`.
+ * show_kept.c: the tables of `volume kept` and `vm history`.
  */
+#include <string.h>
+
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/human.h"
 #include "node/cli/terminal/table.h"
 #include "node/commands/json.h"
+#include "proto/text/shell.h"
+
+static void format_expiry(const json_t *row, char out[HUMAN_SIZE])
+{
+	snprintf(out, HUMAN_SIZE, "%s",
+	         json_is_false(json_member(row, "expires")) ? "never" : "due");
+	if (json_number(row, "expires_in_ms") > 0)
+		human_duration(json_number(row, "expires_in_ms"), out);
+}
 
 void show_kept_disks(const struct invocation *in, const json_t *result)
 {
@@ -25,17 +36,69 @@ void show_kept_disks(const struct invocation *in, const json_t *result)
 	struct libscols_table *table = table_begin(columns);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
-		char operation[HUMAN_SIZE], size[HUMAN_SIZE], left[HUMAN_SIZE] = "due";
+		char operation[HUMAN_SIZE], size[HUMAN_SIZE], left[HUMAN_SIZE];
 		snprintf(operation, sizeof operation, "%lld",
 		         (long long)json_number(row, "operation"));
 		human_size(json_number(row, "size"), size);
-		if (json_number(row, "expires_in_ms") > 0)
-			human_duration(json_number(row, "expires_in_ms"), left);
-		if (json_is_false(json_member(row, "expires")))
-			snprintf(left, sizeof left, "never");
+		format_expiry(row, left);
 		table_row(table, (const char *const[]){operation, json_text(row, "owner"),
 		                                       json_text(row, "node"), size, left,
 		                                       json_text(row, "path")});
 	}
 	table_end(table);
+}
+
+static void format_disks(const json_t *state, char *out, size_t size)
+{
+	const json_t *disks = json_member(state, "disks");
+	bool whole = json_truth(state, "whole");
+	snprintf(out, size, "%s", whole ? "definition" : "only disks");
+	for (size_t i = 0; whole && i < json_array_size(disks); i++) {
+		const char *contents = json_text(json_array_get(disks, i), "contents");
+		bool kept = strcmp(contents, "kept") == 0;
+		snprintf(out + strlen(out), size - strlen(out), ", %s%s%s%s",
+		         json_text(json_array_get(disks, i), "target"), kept ? "" : " (",
+		         kept ? "" : contents, kept ? "" : ")");
+	}
+}
+
+static void show_states(const json_t *rows)
+{
+	static const struct column columns[] = {
+	    {"ID", COLUMN_NUMBER},
+	    {"BEFORE", COLUMN_WORD},
+	    {"AGE", COLUMN_WORD},
+	    {"NODE", COLUMN_WORD},
+	    {"EXPIRES IN", COLUMN_WORD},
+	    {"CONTENTS", COLUMN_WORD},
+	    {0},
+	};
+	struct libscols_table *table = table_begin(columns);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		char age[HUMAN_SIZE], left[HUMAN_SIZE], disks[1024];
+		human_duration(json_number(row, "age_ms"), age);
+		format_expiry(row, left);
+		format_disks(row, disks, sizeof disks);
+		table_row(table,
+		          (const char *const[]){json_text(row, "id"), json_text(row, "command"),
+		                                age, json_text(row, "node"), left, disks});
+	}
+	table_end(table);
+}
+
+void show_history(const struct invocation *in, const json_t *result)
+{
+	const json_t *namesakes = json_member(result, "namesakes");
+	if (json_array_size(json_member(result, "states")) == 0)
+		printf("No earlier state is kept.\n");
+	else
+		show_states(json_member(result, "states"));
+	if (json_truth(result, "deleted"))
+		show_notice(
+		    "the machine no longer exists; to bring it back: essaim vm revert %s --to ID",
+		    SHELL_WORD(json_text(result, "name")));
+	for (size_t i = 0; i < json_array_size(namesakes); i++)
+		show_notice("a deleted machine had that name too: essaim vm history %s",
+		            json_string_value(json_array_get(namesakes, i)));
 }

@@ -34,7 +34,7 @@
 		.route = {"GET", "/v1/commands", NULL}, .result = "Command[]",
 	},
 	{
-		.noun = "vm", .verb = "history", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_vm_history),
+		.noun = "vm", .verb = "samples", .role = ACCESS_VIEWER, .needs = NEEDS_LEDGER, HANDLER(verb_vm_samples),
 		.summary = "show a machine's resource use during the last hour",
 		.arguments = {VM_NAME},
 		.api_only = {API_TEXT("host", "ask this former host instead of the present one")},

@@ -14,16 +14,31 @@
 		.operation = true,
 	},
 	{
+		.noun = "vm", .verb = "history",
+		.arguments = {VM_NAME},
+		.summary = "list the kept states of a machine",
+		.help = "A migration, restore, revert or deletion keeps the definition, disks, UEFI\n"
+			"variables and TPM state that it replaces. 'vm revert --to ID' returns to a\n"
+			"state, and 'volume confirm ID' deletes it. NAME can be that of a deleted\n"
+			"machine, or a UUID.",
+		.examples = {{"essaim vm history web", NULL}},
+		.show = CLIENT(show_history),
+		.role = ACCESS_VIEWER, .route = {"GET", "/v1/vms/{name}/states", NULL}, .result = "KeptStates",
+		.needs = NEEDS_LEDGER, HANDLER(verb_vm_history),
+	},
+	{
 		.noun = "vm", .verb = "revert", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
-		.options = {{"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the machine's name again"},
+		.options = {{"to", "ID", "to", OPTION_TEXT, NULL, "a state that 'vm history' lists"},
+			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the machine's name again"},
 			    DETACH, DRY_RUN},
-		.summary = "return a migrated machine to its old disks",
-		.help = "Places the machine on the host that has kept its disks from the last migration.\n"
-			"They lack everything that was written since; the command states their age. The\n"
-			"guest must be off, or its host declared dead. The newer disks are not deleted,\n"
-			"and the machine stays off.",
-		.examples = {{"essaim vm revert web", "asks you to type web"}},
+		.summary = "return a machine to a kept state",
+		.help = "With --to, the machine gets the definition, disks, UEFI variables and TPM state\n"
+			"of that state, even if it was deleted. Without it, only the disks of its last\n"
+			"migration or restore return. They lack everything that was written since; the\n"
+			"command states their age. The guest must be off, or its host declared dead. The\n"
+			"present state is kept and never expires, and the machine stays off.",
+		.examples = {{"essaim vm revert web", "asks you to type web"}, {"essaim vm revert web --to 57", NULL}},
 		.perform = CLIENT(revert_perform), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms/{name}/revert", NULL}, .result = "Outcome",
 		.operation = true,

@@ -10,6 +10,7 @@
  *     publish       on the target: gives the disk of a stream its final name
  *     release       on the target: drops the proof that the files are this operation's
  *     keep          on the source: renames the sources; `restore` undoes it
+ *     recover       gives kept disks their names again; `unrecover` undoes it
  *     delete        on the source: deletes the kept sources
  *     observe       fails unless every source exists
  *     forward PATH [disks]
@@ -105,6 +106,22 @@ void sources_inspect(const struct disk_list *list);
 void sources_keep(const struct disk_list *list);
 void sources_restore(const struct disk_list *list);
 void sources_delete(const struct disk_list *list);
+void sources_recover(const struct disk_list *list);
+void sources_unrecover(const struct disk_list *list);
+/* It never replaces anything. */
+void disk_rename(enum disk_kind kind, const char *path, const char *new_path);
+
+/* ---- firmware.c ---- */
+
+/* Only a TPM's state is a folder. */
+bool is_state_folder(const char *path);
+/* Deletes a file or such a folder, if it exists. */
+void file_delete(const char *path);
+void firmware_keep(const struct disk_list *list);
+void firmware_delete(const struct disk_list *list);
+/* What is replaced becomes this operation's copy, unless it has one. */
+void firmware_recover(const struct disk_list *list);
+void firmware_unrecover(const struct disk_list *list);
 
 /* ---- targets.c ---- */
 

@@ -3,13 +3,11 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 #include "node/hand/copy/secondary.h"
@@ -136,7 +134,7 @@ void sources_observe(const struct disk_list *list)
 	}
 }
 
-static void rename_disk(enum disk_kind kind, const char *path, const char *new_path)
+void disk_rename(enum disk_kind kind, const char *path, const char *new_path)
 {
 	if (kind == DISK_LVM) {
 		logical_rename(path, new_path);
@@ -148,14 +146,6 @@ static void rename_disk(enum disk_kind kind, const char *path, const char *new_p
 	if (status < 0)
 		fail_errno("rename", path);
 	sync_folder_of(path);
-}
-
-/* Only a TPM's state is a folder. */
-static bool is_state_folder(const char *path)
-{
-	struct stat file;
-	return disk_path_is_below(path, VM_TPM_FOLDER) && lstat(path, &file) == 0 &&
-	       S_ISDIR(file.st_mode);
 }
 
 /* A deleted machine has no state if it never ran, and may have lost a disk. */
@@ -171,11 +161,12 @@ void sources_keep(const struct disk_list *list)
 				continue;
 			if (access(from->path, F_OK) == 0 && !is_state_folder(from->path))
 				require_no_writer(from->path);
-			rename_disk(from->kind, from->path, kept);
+			disk_rename(from->kind, from->path, kept);
 		}
 		if (from->kind == DISK_LVM && from->shared)
 			logical_deactivate(kept);
 	}
+	firmware_keep(list);
 }
 
 void sources_restore(const struct disk_list *list)
@@ -184,41 +175,58 @@ void sources_restore(const struct disk_list *list)
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct disk_end *from = &list->disks[i].from;
 		if (disk_kept_path(list, i, kept) && exists(from->kind, kept))
-			rename_disk(from->kind, kept, from->path);
+			disk_rename(from->kind, kept, from->path);
+	}
+	firmware_delete(list);
+}
+
+void sources_recover(const struct disk_list *list)
+{
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
+		if (strcmp(disk->from.path, disk->to.path) != 0 &&
+		    (exists(disk->from.kind, disk->from.path) ||
+		     !exists(disk->to.kind, disk->to.path)))
+			disk_rename(disk->from.kind, disk->from.path, disk->to.path);
+	}
+	firmware_recover(list);
+}
+
+void sources_unrecover(const struct disk_list *list)
+{
+	firmware_unrecover(list);
+	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
+		if (!exists(disk->from.kind, disk->from.path) &&
+		    exists(disk->to.kind, disk->to.path))
+			disk_rename(disk->from.kind, disk->to.path, disk->from.path);
 	}
 }
 
-static void delete_logical(const char *path)
+/* Returns whether it exists. */
+static bool require_deletable(enum disk_kind kind, const char *path)
 {
+	if (kind != DISK_LVM) {
+		if (path_exists(path) && !is_state_folder(path))
+			require_no_user(path);
+		return path_exists(path);
+	}
 	struct logical_volume volume = logical_look(path, "");
 	if (volume.has_snapshots)
 		fail("'%s' has snapshots, which would be deleted with it: lvs lists them", path);
-	if (volume.exists)
-		logical_remove(path);
+	return volume.exists;
 }
 
-static int delete_entry(const char *path, const struct stat *file, int type, struct FTW *position)
-{
-	return remove(path);
-}
-
+/* All are checked first, so that a refusal leaves the state whole. */
 void sources_delete(const struct disk_list *list)
 {
-	char kept[DISK_KEPT_PATH_SIZE];
+	char kept[DISKS_MAX][DISK_KEPT_PATH_SIZE];
+	bool found[DISKS_MAX] = {0};
+	for (uint32_t i = 0; i < list->count; i++)
+		found[i] = disk_kept_path(list, i, kept[i]) &&
+		           require_deletable(list->disks[i].from.kind, kept[i]);
 	for (uint32_t i = 0; i < list->count; i++) {
-		if (!disk_kept_path(list, i, kept))
-			continue;
-		if (list->disks[i].from.kind == DISK_LVM) {
-			delete_logical(kept);
-		} else if (is_state_folder(kept)) {
-			if (nftw(kept, delete_entry, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0)
-				fail_errno("delete", kept);
-			sync_folder_of(kept);
-		} else if (path_exists(kept)) {
-			require_no_user(kept);
-			if (unlink(kept) < 0)
-				fail_errno("delete", kept);
-			sync_folder_of(kept);
-		}
+		if (found[i])
+			(list->disks[i].from.kind == DISK_LVM ? logical_remove
+			                                      : file_delete)(kept[i]);
 	}
+	firmware_delete(list);
 }

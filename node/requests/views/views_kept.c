@@ -1,11 +1,15 @@
 /*
- * views_kept.c: `volume kept`, the disks that migrations and deletions have left behind.
+ * views_kept.c: `volume kept` and `vm history`, which list the records of
+ * actions/storage/disk_kept.h.
  */
+#include <errno.h>
 #include <string.h>
 
 #include "actions/storage/disk_kept.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
+#include "node/commands/json.h"
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
 #include "node/upkeep/kept_expiry.h"
@@ -20,35 +24,122 @@ static const char *owner_name(const struct engine_view *view, const struct disk_
 	return kept_deleted_name(kept)[0] != '\0' ? kept_deleted_name(kept) : kept->owner;
 }
 
+static json_t *record_json(const struct client *client, const struct engine_view *view,
+                           const struct disk_list *kept, instant now_wall)
+{
+	struct engine_member node;
+	json_int_t left = (json_int_t)kept->kept_at_seconds +
+	                  (kept_expiry_time(client->body) - now_wall) / SECOND;
+	return json_pack(
+	    "{s:I, s:s, s:I, s:b}", "operation", (json_int_t)kept_operation(kept), "node",
+	    view_member_by_id(view, kept->source, &node) ? node.name : "a node that left",
+	    "expires_in_ms", left > 0 && !kept->reverts ? left * 1000 : 0, "expires",
+	    !kept->reverts);
+}
+
 void verb_volume_kept(struct client *client, const json_t *args)
 {
 	static struct disk_list kept;
 	char path[DISK_KEPT_PATH_SIZE];
-	struct engine_member node;
 	struct now now;
 	json_t *rows = json_array();
 	body_clock_read(&now);
 	const struct engine_view *view = engine_body_view(client->body->engine, &now);
 	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
-		json_int_t left = (json_int_t)kept.kept_at_seconds +
-		                  (kept_expiry_time(client->body) - now.wall) / SECOND;
-		const char *holder =
-		    view_member_by_id(view, kept.source, &node) ? node.name : "a node that left";
 		for (uint32_t i = 0; i < kept.count; i++) {
 			struct volume_row volume;
 			if (kept_volume_find(view, &kept, i, &volume))
 				say(path, sizeof path, "%s/%s", volume.storage, volume.name);
 			else if (!disk_kept_path(&kept, i, path))
 				continue;
-			json_t *row =
-			    json_pack("{s:I, s:s, s:s, s:s, s:I, s:I}", "operation",
-			              (json_int_t)kept_operation(&kept), "owner",
-			              owner_name(view, &kept), "node", holder, "path", path, "size",
-			              (json_int_t)kept.disks[i].size_bytes, "expires_in_ms",
-			              left > 0 && !kept.reverts ? left * 1000 : 0);
-			json_object_set_new(row, "expires", json_boolean(!kept.reverts));
+			json_t *row = record_json(client, view, &kept, now.wall);
+			json_object_update_new(
+			    row,
+			    json_pack("{s:s, s:s, s:I}", "owner", owner_name(view, &kept), "path",
+			              path, "size", (json_int_t)kept.disks[i].size_bytes));
 			json_array_append_new(rows, row);
 		}
 	}
 	client_done(client, json_pack("{s:o}", "kept", rows));
+}
+
+static json_t *state_json(const struct engine_view *view, const struct disk_list *kept,
+                          instant now_wall)
+{
+	static struct guest_state state; /* too large for the stack */
+	struct disk_location at;
+	json_t *disks = json_array();
+	json_int_t age = now_wall / SECOND - (json_int_t)kept->kept_at_seconds;
+	bool whole = state_of_record(view, kept, &state);
+	for (const struct state_disk *disk = state.disks; whole && disk < state.disks + state.count;
+	     disk++) {
+		const char *contents = !state_locate(view, disk, &at)      ? "lost"
+		                       : at.record[0] == '\0'              ? "present"
+		                       : strcmp(at.record, kept->tag) == 0 ? "kept"
+		                                                           : "later";
+		if (!(disk->flags & NEED_BACKING))
+			json_array_append_new(disks,
+			                      json_pack("{s:s, s:s, s:s}", "target", disk->label,
+			                                "path", at.path, "contents", contents));
+	}
+	for (uint32_t i = 0; !whole && i < kept->count; i++) {
+		if (kept_present_path(view, kept, i, at.path))
+			json_array_append_new(disks,
+			                      json_pack("{s:s, s:s, s:s}", "target", "", "path",
+			                                at.path, "contents", "kept"));
+	}
+	const char *command = kept->deleted[0] != '\0' ? "vm delete"
+	                      : kept->reverts          ? "vm revert"
+	                      : kept->keeps_volumes    ? "backup restore"
+	                                               : "vm migrate";
+	return json_pack("{s:o, s:s, s:b, s:I, s:o}", "id",
+	                 json_sprintf("%llu", (unsigned long long)kept_operation(kept)), "command",
+	                 command, "whole", whole, "age_ms", age > 0 ? age * 1000 : 0, "disks",
+	                 disks);
+}
+
+static void add_once(json_t *list, const char *text)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		if (strcmp(json_string_value(json_array_get(list, i)), text) == 0)
+			return;
+	}
+	json_array_append_new(list, json_string(text));
+}
+
+void verb_vm_history(struct client *client, const json_t *args)
+{
+	static struct disk_list kept; /* Both are too large for the stack. */
+	static struct vm_kept guest;
+	char owner[VM_UUID_TEXT];
+	struct vm_uuid uuid;
+	struct step_why why;
+	struct now now;
+	body_clock_read(&now);
+	const struct engine_view *view = engine_body_view(client->body->engine, &now);
+	const char *name = json_text(args, "name");
+	int status = state_find_guest(view, name, owner, &why);
+	if (status != 0) {
+		client_refuse(client, status == -ENOENT ? ERROR_VM_NOT_FOUND : ERROR_STATE_CONFLICT,
+		              NULL,
+		              status == -ENOENT ? "no such machine"
+		                                : "several deleted machines had that name",
+		              "%s", why.text);
+		return;
+	}
+	json_t *states = json_array(), *namesakes = json_array();
+	bool exists = vm_uuid_parse(owner, &uuid) && vm_find_by_uuid(view, &uuid, &guest);
+	for (kept.tag[0] = '\0'; kept_next_in_order(view, &kept);) {
+		if (strcmp(kept.owner, owner) == 0) {
+			json_t *row = state_json(view, &kept, now.wall);
+			json_object_update_new(row, record_json(client, view, &kept, now.wall));
+			json_array_append_new(states, row);
+			state_guest_name(view, &kept, guest.row.name);
+		} else if (strcmp(kept_deleted_name(&kept), name) == 0) {
+			add_once(namesakes, kept.owner);
+		}
+	}
+	client_done(client,
+	            json_pack("{s:s, s:s, s:b, s:o, s:o}", "name", guest.row.name, "uuid", owner,
+	                      "deleted", !exists, "states", states, "namesakes", namesakes));
 }

@@ -30,7 +30,8 @@ OWNERS = (
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
     ("import", r"/v1/vms/import"),  # importing.py
     ("backups", r"/v1/(repositories|backups)"),  # backups.py
-    ("migration", r"/v1/(kept-disks|vms/{name}/(migrate|confirm|revert)|volumes/{volume}/(copy|migrate|confirm))"),
+    ("migration",
+     r"/v1/(kept-disks|vms/{name}/(migrate|confirm|revert|states)|volumes/{volume}/(copy|migrate|confirm))"),
     ("machines", r"/v1/(vms|storages|volumes|drbd|members/{name}/(evacuate|restore))"),
     ("operations", r"/v1/(operations|jobs|hooks|audit)"),
     ("identity", r"/v1/(node/(rejoin|moved)|master/seize)"),
@@ -426,6 +427,7 @@ def migration(clusters):
     call.run(3, "POST /v1/vms/web/migrate", {"to": "n2"})
     s.h.become(3, "web", {"n2": "off"})
     call.run(3, "POST /v1/vms/web/revert", {"confirm": "web"})
+    expect(not call(3, "GET /v1/vms/web/states")["states"][-1]["expires"], "the replaced state is kept for good")
     call.run(3, "POST /v1/vms/web/migrate", {"to": "n2"})
     call.run(3, "POST /v1/vms/web/confirm")
     call.check("migration")

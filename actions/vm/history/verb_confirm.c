@@ -1,19 +1,20 @@
 /*
  * verb_confirm.c: `vm confirm` and `volume confirm` delete the sources that migrations have kept.
- * The memo maps the tag of each chosen record to "due" or "gone". `observe` names the record
- * whose successor (kept_successor.h) the first target must see before anything is deleted.
+ * The memo maps the tag of each chosen record to "due", "gone" or "broken", which only drops its
+ * state. `observe` names the record whose successor (kept_successor.h) the first target must see
+ * before anything is deleted.
  */
 #include <errno.h>
 #include <string.h>
 
-#include "actions/engine/workflow.h"
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_release.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
-#include "actions/vm/migration/kept_successor.h"
+#include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/kept_successor.h"
 #include "actions/vm/migration/migration.h"
 #include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_steps.h"
@@ -131,6 +132,9 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 	struct engine_member node;
 	bool member = view_member_by_id(context->view, kept.source, &node);
 	bool deletes = member && arguments_get(context->arguments, "forget") == NULL;
+	if (arguments_get(context->arguments, "begin") != NULL)
+		return memo_set(plan->memo, kept.tag,
+		                kept_deleted_name(&kept)[0] != '\0' ? "broken" : "later");
 	if ((deletes && !may_delete(context, &node, plan, why)) ||
 	    !memo_set(plan->memo, kept.tag, deletes ? "due" : "gone"))
 		return false;
@@ -141,17 +145,25 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 		    member ? node.name : "a node that left");
 		say_more(plan->told, sizeof plan->told, text);
 	}
+	say(text, sizeof text, "drop the state %llu", (unsigned long long)kept_operation(&kept));
+	if (kept_state(context->view, kept.tag).size > 0)
+		say_more(plan->told, sizeof plan->told, text);
 	return true;
 }
 
 /* `choose` deals with a node that is away. A record that is in use refuses the whole command. */
-static int check_unused(const struct plan_context *context, struct step_why *why)
+static int check_unused(const struct plan_context *context, const char *chosen,
+                        struct step_why *why)
 {
 	struct engine_member node;
-	if (arguments_get(context->arguments, "forget") != NULL ||
-	    !view_member_by_id(context->view, kept.source, &node) || node.state == UNREACHABLE)
+	struct plan_context with_chosen = *context;
+	bool forgets = arguments_get(context->arguments, "forget") != NULL ||
+	               !view_member_by_id(context->view, kept.source, &node);
+	if (!forgets && node.state == UNREACHABLE)
 		return 0;
-	int status = kept_may_go(context, &kept, why);
+	with_chosen.confirmed = chosen;
+	int status =
+	    kept_may_go(&with_chosen, &kept, forgets ? DISK_IS_FORGOTTEN : DISK_IS_DELETED, why);
 	return status == -EBUSY ? -ETXTBSY : status; /* released with the error code `failed` */
 }
 
@@ -202,7 +214,8 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	            "no old disks of '%.170s' are kept: essaim volume kept lists all that are",
 	            subject);
 	say(out->subject, sizeof out->subject, "%s", subject);
-	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+	/* A state needs only disks that it or a later one owns. */
+	for (kept.tag[0] = '\0'; kept_next_in_order(context->view, &kept);) {
 		if (!kept_is_meant(&kept, title))
 			continue;
 		if (kept.reverts && !kept_is_of_operation(&kept, title)) {
@@ -210,7 +223,7 @@ static int plan_for(const struct plan_context *context, const char *title, const
 			continue;
 		}
 		older++;
-		int status = chosen < RECORDS_MAX ? check_unused(context, why) : 0;
+		int status = chosen < RECORDS_MAX ? check_unused(context, out->memo, why) : 0;
 		if (status != 0)
 			return status;
 		if (chosen < RECORDS_MAX && (chosen > 0 || kept_lock(&kept, &out->locks)) &&
@@ -233,57 +246,13 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	return rehearse_observation(context, out->memo, why);
 }
 
-/* Lists the choices if the records of that name belong to several machines or volumes. */
-static bool names_several(const struct engine_view *view, const char *title, struct step_why *why)
-{
-	char command[64];
-	uint64_t last = 0;
-	bool several = false;
-	struct vm_uuid uuid;
-	verdict_why(why, STEP_FAILED, "several %s were called '%.170s'",
-	            strchr(title, '/') != NULL ? "volumes" : "deleted machines", title);
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
-		if (!kept_is_meant(&kept, title))
-			continue;
-		bool of_guest = vm_uuid_parse(kept.owner, &uuid);
-		uint64_t id = 1 + (of_guest ? disk_id_from(kept.owner) : kept.disks[0].id);
-		several = several || (last != 0 && last != id);
-		last = id;
-		say(command, sizeof command, "essaim volume confirm %llu",
-		    (unsigned long long)kept_operation(&kept));
-		step_why_more(why, command, "old disks of the %s %s",
-		              of_guest ? "machine" : "volume that became", kept.owner);
-	}
-	if (!several)
-		why->text[0] = '\0';
-	return several;
-}
-
-/* The name of a deleted machine can be a number, like that of an operation. */
-static bool is_ambiguous(const struct engine_view *view, const char *title, struct step_why *why)
-{
-	char of_machine[DISK_OWNER_SIZE] = "", of_operation[VOLUME_TAG_MAX + 1] = "";
-	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
-		if (strcmp(title, kept_deleted_name(&kept)) == 0)
-			say(of_machine, sizeof of_machine, "%s", kept.owner);
-		else if (kept_is_of_operation(&kept, title))
-			say(of_operation, sizeof of_operation, "%s", kept.tag);
-	}
-	if (of_machine[0] == '\0' || of_operation[0] == '\0')
-		return names_several(view, title, why);
-	verdict_why(why, STEP_FAILED,
-	            "%s is both an operation and a deleted machine: confirm %s for the operation, "
-	            "or %s for the machine",
-	            title, of_operation, of_machine);
-	return true;
-}
-
 static int plan_volume(const struct plan_context *context, struct operation_plan *out,
                        struct step_why *why)
 {
 	const char *title = arguments_get(context->arguments, "volume");
-	return is_ambiguous(context->view, title, why) ? -EINVAL
-	                                               : plan_for(context, title, title, out, why);
+	return kept_title_is_ambiguous(context->view, title, why)
+	           ? -EINVAL
+	           : plan_for(context, title, title, out, why);
 }
 
 static int plan_vm(const struct plan_context *context, struct operation_plan *out,
@@ -396,6 +365,10 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	     !out->more && state != OPERATION_UNDONE && kept_next(context->view, &cursor, &kept);) {
 		if (volume_memo_is(context, kept.tag, "gone"))
 			out->more = !kept_change(out, &kept, true);
+		else if (kept_state(context->view, kept.tag).size > 0 &&
+		         (volume_memo_is(context, kept.tag, "broken") ||
+		          volume_memo_is(context, kept.tag, "due")))
+			out->more = !state_drop(context->view, &kept, out);
 	}
 	if (volume_memo_is(context, "more", "yes"))
 		verdict_why(why, STEP_OK, "some old disks remain: run the command again");
@@ -419,106 +392,6 @@ static const struct verb_step observing_steps[] = {{.name = "check the new disks
                                                    DELETE_ON(2),
                                                    DELETE_ON(3)};
 
-/* ---- kept disks that are still volumes ---- */
-
-/* What kept_is_meant takes. Valid until the next call. */
-static const char *title_of(const struct plan_context *context)
-{
-	static struct vm_kept machine;
-	static char uuid[VM_UUID_TEXT];
-	if (strcmp(context->noun, "volume") == 0)
-		return arguments_get(context->arguments, "volume");
-	uuid[0] = '\0';
-	if (vm_find(context->view, arguments_get(context->arguments, "name"), &machine, NULL))
-		vm_uuid_text(&machine.row.uuid, uuid);
-	return uuid;
-}
-
-/* Those of deleted machines, or else those that restores replaced. The caller owns the list. */
-static json_t *volume_removals(const struct plan_context *context, bool deleted)
-{
-	char title[DISK_OWNER_SIZE];
-	const char *meant = title_of(context);
-	struct volume_row volume;
-	struct engine_member node;
-	json_t *children = json_array();
-	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
-		if (!kept_is_meant(&kept, meant) || (kept.deleted[0] != '\0') != deleted ||
-		    (kept.reverts && !kept_is_of_operation(&kept, meant)))
-			continue;
-		for (uint32_t i = 0; i < kept.count; i++) {
-			if (!kept_volume_find(context->view, &kept, i, &volume) ||
-			    (volume.node != 0 &&
-			     !view_member_by_id(context->view, volume.node, &node)))
-				continue;
-			say(title, sizeof title, "%s/%s", volume.storage, volume.name);
-			json_array_append_new(
-			    children,
-			    workflow_new_child(title, "volume", "remove",
-			                       json_pack("{s:s, s:s*}", "volume", title, "node",
-			                                 volume.node == 0 ? NULL : node.name)));
-		}
-	}
-	return children;
-}
-
-static bool has_volumes(const struct plan_context *context)
-{
-	json_t *deleted = volume_removals(context, true),
-	       *replaced = volume_removals(context, false);
-	bool any = json_array_size(deleted) + json_array_size(replaced) > 0;
-	json_decref(deleted);
-	json_decref(replaced);
-	return any && arguments_get(context->arguments, "forget") == NULL &&
-	       arguments_get(context->arguments, "child") == NULL;
-}
-
-static int try_removals(const struct plan_context *context, const json_t *removals,
-                        struct operation_plan *out, struct step_why *why)
-{
-	int r = 0;
-	for (size_t i = 0; r == 0 && i < json_array_size(removals); i++)
-		r = workflow_try_child(&verbs, context, json_array_get(removals, i), out->told,
-		                       why);
-	return r;
-}
-
-/* A replaced volume goes last, since the child for the files first checks the new disks. */
-static int plan_removals(const struct plan_context *context, struct operation_plan *out,
-                         struct step_why *why)
-{
-	char title[OPERATION_SUBJECT_MAX + 1];
-	say(title, sizeof title, "%s", title_of(context));
-	if (is_ambiguous(context->view, title, why))
-		return -EINVAL;
-	json_t *children = volume_removals(context, true),
-	       *replaced = volume_removals(context, false);
-	json_array_append_new(
-	    children, workflow_new_child("its files", "volume", "confirm",
-	                                 json_pack("{s:s, s:s}", "volume", title, "child", "yes")));
-	for (size_t i = 0; i < json_array_size(replaced); i++)
-		json_array_append_new(children, json_incref(json_array_get(replaced, i)));
-	int r = try_removals(context, children, out, why);
-	if (r == 0)
-		r = workflow_plan_children(context, "the kept volumes", title, children, out, why);
-	json_decref(children);
-	json_decref(replaced);
-	return r;
-}
-
-static enum step_verdict allow_child(CONTEXT, const struct engine_request *child,
-                                     struct step_why *why)
-{
-	return STEP_OK;
-}
-
-#define REMOVALS(name)                                                                             \
-	.noun = (name), .verb = "confirm", WORKFLOW_OF(has_volumes), .plan = plan_removals,        \
-	.workflow = allow_child
-
-const struct verb verb_confirm_workflow = {REMOVALS("volume")};
-const struct verb verb_vm_confirm_workflow = {REMOVALS("vm")};
-
 /* ---- the verbs ---- */
 
 static const struct verb_argument vm_arguments[] = {
@@ -528,6 +401,7 @@ static const struct verb_argument volume_arguments[] = {
     {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME, or the number of a migration"},
     {"forget", ARGUMENT_FLAG, false, "drop the record, and leave the disks where they are"},
     {"child", ARGUMENT_FLAG, false, "a workflow removes the volumes"},
+    {"begin", ARGUMENT_FLAG, false, "before that: the states of a deleted machine are dropped"},
 };
 
 #define CONFIRM(name, table)                                                                       \
@@ -542,5 +416,5 @@ const struct verb verb_vm_confirm = {CONFIRM("vm", steps), .revised = &observing
                                      .arguments = vm_arguments, .argument_count = 1,
                                      .plan = plan_vm};
 const struct verb verb_volume_confirm = {CONFIRM("volume", steps), .revised = &observing_volume,
-                                         .arguments = volume_arguments, .argument_count = 3,
+                                         .arguments = volume_arguments, .argument_count = 4,
                                          .plan = plan_volume};

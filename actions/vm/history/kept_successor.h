@@ -21,6 +21,6 @@ struct kept_successor {
 void kept_successor_find(const struct engine_view *view, const struct disk_list *kept,
                          struct kept_successor *out);
 
-extern const struct verb verb_vm_confirm_workflow; /* verb_confirm.c */
+extern const struct verb verb_vm_confirm_workflow; /* confirm_volumes.c */
 
 #endif

@@ -1,4 +1,4 @@
-#include "actions/vm/migration/kept_successor.h"
+#include "actions/vm/history/kept_successor.h"
 
 #include <string.h>
 

@@ -1,14 +1,9 @@
 /*
- * verb_vm_revert.c: `vm revert` returns a machine to the disks that its last migration has kept.
+ * verb_revert_level6.c: `vm revert` in a cluster below HISTORY_LEVEL, whose records have only
+ * disks. revert.h describes the present one.
  *
- * The blob is that migration's list in reverse, and `kept` in the memo is the tag of its record.
- *
- * Invariants
- *   1. The guest is off: its host has undefined it, or is proven to be off (vm_leave.h).
- *   2. No disk is deleted. If their host sees them all, the newer disks become a record that
- *      never expires.
- *   3. The placement and the definition change together, at the end. Until the commit, all is
- *      undone.
+ * The blob is the last migration's list in reverse, and `kept` in the memo is the tag of its
+ * record.
  */
 #include <errno.h>
 #include <string.h>
@@ -22,11 +17,13 @@
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/history/revert.h"
 #include "actions/vm/migration/migration.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/vm_move_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/vm_activation.h"
+#include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
 
 #define REFUSE(...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), -EINVAL)
@@ -164,9 +161,7 @@ static int check_other_disks(const struct engine_view *view, const struct vm_pla
 	struct label_search reverted = {.changes.count =
 	                                    kept.count < VM_DISKS_MAX ? kept.count : VM_DISKS_MAX};
 	vm_needs_walk(row->definition, find_labels, &reverted);
-	vm_described(view, row, &vm);
-	if (vm.digest != vm_digest(row->definition))
-		vm_needs_written(row->definition, &vm.needs);
+	vm_described_as_recorded(view, row, &vm);
 	for (uint32_t cursor = 0;
 	     row->node != kept.source && vm_needs_next(&vm.needs, &cursor, &need);) {
 		bool follows = !migration_is_top_image(&need) || need_is_shared(view, &need);
@@ -187,6 +182,20 @@ static int check_other_disks(const struct engine_view *view, const struct vm_pla
 	return memo_set(out->memo, "detach", labels) ? 0 : REFUSE("it has too many disks");
 }
 
+int revert_place_at(const struct plan_context *context, const struct engine_member *older,
+                    struct vm_place *place, struct step_why *why)
+{
+	int r = vm_place_at(context, older, place, why);
+	if (r == 0 && leave_is_sure(place->leaves) &&
+	    !leave_surely_off(context->view, place->row->node))
+		return REFUSE(
+		    "its host does not answer, and it is about to fail over: essaim vm why %s",
+		    SHELL_WORD(place->row->name));
+	if (place->leaves == LEAVE_NOT) /* both sets of disks are reached from one host */
+		place->leaves = LEAVE_ASKED;
+	return r;
+}
+
 static int choose_place(const struct plan_context *context, struct vm_place *place,
                         struct step_why *why)
 {
@@ -203,15 +212,7 @@ static int choose_place(const struct plan_context *context, struct vm_place *pla
 	if (!view_member_by_id(context->view, kept.source, &older))
 		return REFUSE(
 		    "the node that has its old disks is no longer a member: essaim volume kept");
-	r = vm_place_at(context, &older, place, why);
-	if (r == 0 && leave_is_sure(place->leaves) &&
-	    !leave_surely_off(context->view, place->row->node))
-		return REFUSE(
-		    "its host does not answer, and it is about to fail over: essaim vm why %s",
-		    SHELL_WORD(place->row->name));
-	if (place->leaves == LEAVE_NOT) /* both sets of disks are reached from one host */
-		place->leaves = LEAVE_ASKED;
-	return r;
+	return revert_place_at(context, &older, place, why);
 }
 
 static void reverse_list(const struct engine_view *view, const struct vm_place *place)
@@ -238,44 +239,61 @@ static void reverse_list(const struct engine_view *view, const struct vm_place *
 	}
 }
 
-static void describe_plan(const struct plan_context *context, const struct vm_place *place,
-                          struct operation_plan *out)
+const char *revert_age(const struct plan_context *context, const struct disk_list *record)
 {
-	int64_t seconds = context->now_wall / SECOND - (int64_t)kept.kept_at_seconds;
+	static char text[32];
+	int64_t seconds = context->now_wall / SECOND - (int64_t)record->kept_at_seconds;
 	int64_t minutes = seconds > 0 ? seconds / 60 : 0, hours = minutes / 60;
-	say(out->told, sizeof out->told,
-	    "return '%s' to its disks on %s, which are %lld %s old and lack everything that was "
-	    "written since; the present disks are not deleted",
-	    place->row->name, place->node.name,
-	    (long long)(hours < 2    ? minutes
-	                : hours < 48 ? hours
-	                             : hours / 24),
-	    hours < 2    ? "min"
-	    : hours < 48 ? "h"
-	                 : "days");
+	if (hours < 2)
+		say(text, sizeof text, "%lld min", (long long)minutes);
+	else
+		say(text, sizeof text, "%lld %s", (long long)(hours < 48 ? hours : hours / 24),
+		    hours < 48 ? "h" : "days");
+	return text;
+}
+
+int revert_check_guest(const struct plan_context *context, const struct vm_row *row,
+                       struct step_why *why)
+{
+	const char *typed = arguments_get(context->arguments, "confirm"),
+		   *name = arguments_get(context->arguments, "name");
+	const char *id = arguments_get(context->arguments, "to");
+	if (vm_walk(context->view, runs_there, &(struct sighting){context, row, why}))
+		return -EBUSY;
+	if (typed == NULL || (strcmp(typed, name) != 0 && strcmp(typed, row->name) != 0))
+		return REFUSE(
+		    "--confirm must repeat its name: essaim vm revert %s%s%s --confirm %s",
+		    SHELL_WORD(name), id != NULL ? " --to " : "", id != NULL ? SHELL_WORD(id) : "",
+		    SHELL_WORD(name));
+	return 0;
 }
 
 static int plan(const struct plan_context *context, struct operation_plan *out,
                 struct step_why *why)
 {
 	struct vm_place place;
+	if (arguments_get(context->arguments, "to") != NULL) {
+		verdict_why(
+		    why, STEP_FAILED,
+		    "--to needs every member to run this version of essaim: essaim node list");
+		return -EPROTO;
+	}
 	int r = choose_place(context, &place, why);
 	if (r == 0)
 		r = check_disks(context->view, place.row, why);
 	if (r < 0)
 		return r;
 	const struct vm_row *row = place.row;
-	const char *typed = arguments_get(context->arguments, "confirm");
-	if (vm_walk(context->view, runs_there, &(struct sighting){context, row, why}))
-		return -EBUSY;
-	if (typed == NULL || strcmp(typed, row->name) != 0)
-		return REFUSE("--confirm must repeat its name: essaim vm revert %s --confirm %s",
-		              SHELL_WORD(row->name), SHELL_WORD(row->name));
-	r = vm_plan(&place, row->name, &row->uuid, out, why);
+	r = revert_check_guest(context, row, why);
+	if (r == 0)
+		r = vm_plan(&place, row->name, &row->uuid, out, why);
 	if (r < 0)
 		return r;
 	reverse_list(context->view, &place);
-	describe_plan(context, &place, out);
+	say(out->told, sizeof out->told,
+	    "return '%s' to its disks on %s, which are %s old and lack everything that was "
+	    "written since; the present disks are not deleted",
+	    row->name, place.node.name, revert_age(context, &kept));
 	r = check_other_disks(context->view, &place, out, why);
 	if (r == 0 && reverse.move)
 		r = sources_may_go(context, &reverse, why);
@@ -303,12 +321,12 @@ static bool find_kept(CONTEXT, struct step_why *why)
 	return false;
 }
 
-static BUILD(describe)
+BUILD(revert_describe)
 {
 	return vm_ask_driver(context, "describe", out);
 }
 
-static JUDGE(judge_off)
+JUDGE(revert_judge_off)
 {
 	struct vm_seen vm;
 	const struct vm_row *row = vm_row_now(context, NULL, why);
@@ -319,14 +337,14 @@ static JUDGE(judge_off)
 	return vm_must_be_off(context, why);
 }
 
-static BUILD(observe_newer)
+BUILD(revert_observe_newer)
 {
 	verdict_why(why, STEP_FAILED, "this node's ledger is behind");
 	return disks_of(context, &reverse) && disks_call(&reverse, "observe", out);
 }
 
 /* Lost disks are a reason to revert, so they do not stop it. */
-static JUDGE(judge_newer)
+JUDGE(revert_judge_newer)
 {
 	if (result->end == COMMAND_EXITED && result->code == COPY_DONE)
 		return STEP_OK;
@@ -385,7 +403,7 @@ static BUILD(define_older)
 	return out->input_size > 0;
 }
 
-static CHECK(is_still_off)
+CHECK(revert_is_still_off)
 {
 	const struct vm_row *row = vm_row_now(context, NULL, why);
 	enum leave_proof proof = leave_read(context->memo).proof;
@@ -401,9 +419,9 @@ static CHECK(is_still_off)
 #define LOOKS .repeatable = true, .harmless = true, .cancellable = true
 
 static const struct verb_step steps[] = {
-	STEP("check that it is off", NEWER, .check = vm_leaves, .act = {describe, judge_off}, LOOKS),
+	STEP("check that it is off", NEWER, .check = vm_leaves, .act = {revert_describe, revert_judge_off}, LOOKS),
 	STEP("wait until its definition is recorded", NEWER, .check = vm_edits_are_recorded, LOOKS),
-	STEP("find the newer disks", NEWER, .check = disks_moved, .act = {observe_newer, judge_newer}, LOOKS),
+	STEP("find the newer disks", NEWER, .check = disks_moved, .act = {revert_observe_newer, revert_judge_newer}, LOOKS),
 	DEACTIVATE_VOLUMES(NEWER),
 	STEP("undefine it on its host", NEWER, .check = vm_leaves, .act = {vm_release, vm_forgotten},
 	     .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}),
@@ -413,7 +431,7 @@ static const struct verb_step steps[] = {
 	STEP("remove an earlier definition", OLDER, .act = {vm_forget, vm_forgotten}, LOOKS),
 	STEP("define it with the old disks", OLDER, .act = {define_older, vm_did}, .probe = {vm_show, vm_is_made},
 	     .undo = {vm_forget, vm_forgotten}),
-	STEP("commit", OLDER, .check = is_still_off, .pivot = true, .harmless = true, .cancellable = true),
+	STEP("commit", OLDER, .check = revert_is_still_off, .pivot = true, .harmless = true, .cancellable = true),
 	STEP("rename the newer disks", NEWER, .check = disks_moved, .act = {disks_keep, disks_done}, .resumable = true,
 	     .optional = true),
 };
@@ -462,7 +480,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	return size > 0 && kept_change(out, &kept, true) && vm_change(out, row, false, version);
 }
 
-static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
+enum silence_action revert_silence(CONTEXT, node_id node, struct step_why *why)
 {
 	if (!leave_surely_off(context->view, node))
 		return SILENCE_WAIT;
@@ -473,18 +491,21 @@ static enum silence_action silence(CONTEXT, node_id node, struct step_why *why)
 static const struct verb_argument arguments[] = {
     {"name", ARGUMENT_GUEST, true, "the machine"},
     {"confirm", ARGUMENT_TEXT, false, "its name again"},
+    {"to", ARGUMENT_TEXT, false, "the ID of a kept state"},
+    {"child", ARGUMENT_FLAG, false, "a workflow has renamed the volumes"},
 };
 
 const struct verb verb_vm_revert = {
     .noun = "vm",
     .verb = "revert",
-    .help = "return a machine to the disks that its last migration has kept",
+    .help = "return a machine to a kept state",
     .level = MIGRATION_CHECKS_LEVEL,
     .arguments = arguments,
     .argument_count = sizeof arguments / sizeof arguments[0],
     .steps = steps,
     .step_count = sizeof steps / sizeof steps[0],
+    .preflight = vm_preflight_revert,
     .plan = plan,
     .rows = rows,
-    .silence = silence,
+    .silence = revert_silence,
 };

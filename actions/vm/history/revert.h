@@ -1,0 +1,76 @@
+/*
+ * revert.h: `vm revert` returns a guest to a kept state (guest_state.h), and keeps the present one.
+ *
+ * A whole revert takes the state's definition, disks and firmware. Without --to, only the disks
+ * that the state's record owns take the places of their successors.
+ *
+ * The blob has the list of the disks that leave, a NUL, the list of those that return, a NUL, and
+ * the present state. A returning disk goes `from` its present path `to` its own. In the memo,
+ * `labels` has the drives that change: first one for each of the first returning disks, `repointed`
+ * in all, and then those that are detached.
+ *
+ * Invariants
+ *   1. The guest is off: its host has undefined it, or is proven to be off (vm_leave.h).
+ *   2. No disk is deleted or replaced. The present state never expires.
+ *   3. The placement and the definition change together, at the end. Until the commit, all is
+ * undone.
+ */
+#ifndef ESSAIM_REVERT_H
+#define ESSAIM_REVERT_H
+
+#include "actions/vm/definition/disk_rewrite.h"
+#include "actions/vm/history/guest_state.h"
+#include "actions/vm/vm_steps.h"
+
+struct revert {
+	const struct plan_context *context;
+	struct step_why *why;
+	struct disk_list record;
+	struct guest_state state;
+	bool has_state, whole;
+	struct vm_place place; /* without a row if the guest was deleted */
+	struct vm_seen present;
+	struct disk_list leaving, returning;
+	uint32_t repointed;
+	char labels[DISK_LABELS_SIZE], detached[DISK_LABELS_SIZE];
+	struct step_why remarks;
+	struct lock_list *locks;
+};
+
+/* ---- revert_disks.c ---- */
+
+/* Fills the lists, the labels and the remarks. 0 or -errno. */
+int revert_choose_disks(struct revert *r);
+/* A name for a volume of that state, whose own name is taken. */
+void revert_other_name(const struct revert *r, const struct disk_end *end,
+                       char out[VOLUME_TITLE_MAX + 1]);
+
+/* ---- revert_plan.c ---- */
+
+int revert_plan(const struct plan_context *context, struct operation_plan *out,
+                struct step_why *why);
+/* `row` with the name and the drives of the memo. Valid until the next call. NULL: it does not fit.
+ */
+struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *returning,
+                              const char *memo);
+
+extern const struct verb verb_revert_workflow, verb_revert_state;
+
+/* ---- verb_revert_level6.c, for both ---- */
+
+/* Refuses a guest that runs, or whose name was not confirmed. */
+int revert_check_guest(const struct plan_context *context, const struct vm_row *row,
+                       struct step_why *why);
+/* Moves `place` to the host of the old disks. */
+int revert_place_at(const struct plan_context *context, const struct engine_member *older,
+                    struct vm_place *place, struct step_why *why);
+/* Such as "3 days". Valid until the next call. */
+const char *revert_age(const struct plan_context *context, const struct disk_list *record);
+BUILD(revert_describe);
+JUDGE(revert_judge_off);
+BUILD(revert_observe_newer);
+JUDGE(revert_judge_newer);
+CHECK(revert_is_still_off);
+enum silence_action revert_silence(CONTEXT, node_id node, struct step_why *why);
+
+#endif

@@ -1,0 +1,376 @@
+/*
+ * revert_plan.c: chooses the state and the host of a revert.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/drbd/drbd_access.h"
+#include "actions/drbd/verb_drbd.h"
+#include "actions/engine/workflow.h"
+#include "actions/storage/disk_plan.h"
+#include "actions/verbs.h"
+#include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/history/revert.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/replicas/vm_replicas.h"
+#include "proto/text/shell.h"
+
+#define REFUSE(code, ...) (verdict_why(r->why, STEP_FAILED, __VA_ARGS__), (code))
+
+static struct revert revert; /* Both are large, and used for the length of one plan. */
+static struct vm_kept guest;
+
+/* ---- the state ---- */
+
+static int find_latest(struct revert *r, const char *name)
+{
+	const struct engine_view *view = r->context->view;
+	char uuid[VM_UUID_TEXT];
+	struct vm_uuid id;
+	int status = state_find_guest(view, name, uuid, r->why);
+	if (status == -ENOENT)
+		return status;
+	if (status != 0 || !vm_uuid_parse(uuid, &id) || !vm_find_by_uuid(view, &id, &guest)) {
+		struct step_why hint;
+		status = refuse_unknown_vm(view, name, r->why);
+		verdict_why(
+		    &hint, STEP_OK,
+		    "to bring back a deleted one, choose a state for --to: essaim vm history %s",
+		    SHELL_WORD(name));
+		say_more(r->why->text, sizeof r->why->text, hint.text);
+		return status;
+	}
+	if (!kept_latest(view, uuid, &r->record) || r->record.deleted[0] != '\0')
+		return REFUSE(-EINVAL, "no old disks of '%s' are kept: essaim vm history %s", name,
+		              SHELL_WORD(name));
+	return 0;
+}
+
+static int choose_state(const struct plan_context *context, struct step_why *why)
+{
+	const char *name = arguments_get(context->arguments, "name"),
+		   *id = arguments_get(context->arguments, "to");
+	struct revert *r = memset(&revert, 0, sizeof revert);
+	r->context = context;
+	r->why = why;
+	r->labels[0] = ',';
+	int status = id != NULL ? state_find(context->view, name, id, &r->record, why)
+	                        : find_latest(r, name);
+	r->has_state = status == 0 && state_of_record(context->view, &r->record, &r->state);
+	r->whole = r->has_state && (id != NULL || r->record.whole);
+	return status;
+}
+
+/* ---- the host ---- */
+
+static bool needs_its_host(const struct revert *r)
+{
+	bool local = !r->whole;
+	for (size_t i = 0; i < FIRMWARE_MAX; i++)
+		local |= r->record.firmware[i][0] != '\0' &&
+		         !disk_is_shared(r->context->view, r->record.firmware[i]);
+	for (uint32_t i = 0; i < r->state.count; i++)
+		local |= !disk_is_shared(r->context->view, r->state.disks[i].end.path);
+	return local;
+}
+
+static int choose_host(const struct revert *r, struct engine_member *out)
+{
+	const struct engine_view *view = r->context->view;
+	const node_id choices[] = {r->record.source, r->place.node.id, r->context->from};
+	for (size_t i = 0; i < sizeof choices / sizeof choices[0] && !needs_its_host(r); i++) {
+		if (view_member_by_id(view, choices[i], out) && out->state != UNREACHABLE)
+			return 0;
+	}
+	if (view_member_by_id(view, r->record.source, out))
+		return 0;
+	return REFUSE(-EINVAL,
+	              "the node that has its old disks is no longer a member: essaim volume kept");
+}
+
+static int place_present(struct revert *r)
+{
+	struct arguments by_name = {0};
+	struct plan_context context = *r->context;
+	struct engine_member host;
+	arguments_add(&by_name, "name", guest.row.name);
+	context.arguments = &by_name;
+	int status = vm_place_kept(&context, &r->place, r->why);
+	if (status == 0)
+		status = choose_host(r, &host);
+	if (status == 0)
+		status = revert_place_at(&context, &host, &r->place, r->why);
+	if (status != 0)
+		return status;
+	vm_described_as_recorded(context.view, r->place.row, &r->present);
+	r->why->text[0] = '\0';
+	if (r->place.leaves == LEAVE_ASKED)
+		vm_object_to_history(&r->present, r->why);
+	return r->why->text[0] == '\0' ? 0 : -EINVAL;
+}
+
+static int place_deleted(struct revert *r)
+{
+	const struct vm_row *row = &r->state.guest.row;
+	struct engine_member host;
+	if (vm_find(r->context->view, row->name, &guest, NULL))
+		return REFUSE(-EEXIST,
+		              "another machine is called '%s' now: essaim vm rename %s NEW",
+		              row->name, SHELL_WORD(row->name));
+	int status = choose_host(r, &host);
+	if (status == 0)
+		status = vm_host_named(r->context, host.name, &row->uuid, &r->place.node, r->why);
+	return status != 0
+	           ? status
+	           : vm_name_unused(r->context, &(struct vm_place){.node = host, .row = row},
+	                            row->name, r->why);
+}
+
+static int choose_place(struct revert *r)
+{
+	struct vm_uuid uuid;
+	bool exists = vm_uuid_parse(r->record.owner, &uuid) &&
+	              vm_find_by_uuid(r->context->view, &uuid, &guest);
+	if (!r->whole && (!exists || r->record.deleted[0] != '\0' || r->record.whole))
+		return REFUSE(-EINVAL,
+		              "only disks are left of the state %llu, so define the machine by "
+		              "hand: essaim volume kept",
+		              (unsigned long long)kept_operation(&r->record));
+	return exists ? place_present(r) : place_deleted(r);
+}
+
+/* ---- the plan ---- */
+
+struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *returning,
+                              const char *memo)
+{
+	static char renamed[VM_DEFINITION_MAX], xml[VM_DEFINITION_MAX];
+	static struct vm_row result;
+	char labels[DISK_LABELS_SIZE];
+	struct disk_changes changes;
+	result = *row;
+	if (!memo_get(memo, "name", result.name, sizeof result.name) ||
+	    !memo_get(memo, "labels", labels, sizeof labels) ||
+	    !disk_labels_parse(labels, &changes))
+		return NULL;
+	for (uint32_t i = 0; i < changes.count && i < memo_get_hex(memo, "repointed"); i++) {
+		const struct disk_end *end = &returning->disks[i].to;
+		changes.list[i].path = end->path;
+		changes.list[i].block = end->kind != DISK_FILE;
+		changes.list[i].qcow2 = end->qcow2;
+	}
+	if (strcmp(result.name, row->name) != 0)
+		result.definition = (struct bytes){
+		    (const uint8_t *)renamed,
+		    vm_definition_renamed(row->definition, result.name, renamed, sizeof renamed)};
+	result.definition = (struct bytes){
+	    (const uint8_t *)xml, disk_rewrite(result.definition, &changes, xml, sizeof xml)};
+	result.node = returning->target;
+	return result.definition.size > 0 ? &result : NULL;
+}
+
+/* Without --to, the firmware's state goes back only with the host. */
+static void begin_lists(struct revert *r)
+{
+	node_id host = r->place.node.id;
+	r->leaving = (struct disk_list){.source = r->place.row != NULL ? r->place.row->node : host,
+	                                .target = host,
+	                                .move = r->place.leaves == LEAVE_ASKED,
+	                                .reverts = true,
+	                                .whole = r->whole,
+	                                .keeps_volumes = r->whole || r->record.keeps_volumes};
+	r->returning = (struct disk_list){.source = host, .target = host, .whole = r->whole};
+	memcpy(r->leaving.owner, r->record.owner, sizeof r->leaving.owner);
+	memcpy(r->returning.origin, r->record.tag, sizeof r->returning.origin);
+	for (size_t i = 0; i < FIRMWARE_MAX; i++) {
+		if (r->whole || (r->leaving.source != host &&
+		                 !disk_is_shared(r->context->view, r->record.firmware[i])))
+			memcpy(r->returning.firmware[i], r->record.firmware[i], DISK_PATH_SIZE);
+	}
+}
+
+static bool store_list(const struct disk_list *list, struct operation_plan *out)
+{
+	size_t size = disk_list_encode(list, (char *)out->blob + out->blob_size,
+	                               DISK_LIST_TEXT_MAX - DISK_LIST_GROWTH);
+	out->blob_size += (uint32_t)size;
+	out->blob[out->blob_size++] = '\0';
+	return size > 0 && disks_lock_groups(list, false, &out->locks);
+}
+
+static bool store(struct revert *r, struct operation_plan *out)
+{
+	char labels[2 * DISK_LABELS_SIZE];
+	say(labels, sizeof labels, "%s%s", r->labels, r->detached);
+	for (const struct disk_copy *disk = r->returning.disks;
+	     disk < r->returning.disks + r->returning.count; disk++) {
+		if (!disk_lock(disk->to.path, disk->to.shared ? 0 : r->place.node.id, &out->locks))
+			return false;
+	}
+	return store_list(&r->leaving, out) && store_list(&r->returning, out) &&
+	       kept_lock(&r->record, &out->locks) &&
+	       disks_lock(r->context->view, &r->present, r->leaving.source, &out->locks) &&
+	       memo_set(out->memo, "labels", labels) &&
+	       memo_set_hex(out->memo, "repointed", r->repointed) &&
+	       (r->place.row == NULL ||
+	        memo_set_hex(out->memo, "digest", vm_digest(r->place.row->definition)));
+}
+
+/* Otherwise the next start or fail-over would load the newer state from that volume. */
+static int plan_state_volume(const struct revert *r, const struct vm_row *reverted,
+                             struct operation_plan *out)
+{
+	const struct engine_view *view = r->context->view;
+	const struct vm_replicas *replicas = vm_replicas_of(view, reverted);
+	const struct drbd_use use = {DRBD_TO_WRITE, .node = r->place.node.id};
+	if ((r->returning.firmware[0][0] == '\0' && r->returning.firmware[1][0] == '\0') ||
+	    !replicas->has_state || drbd_side_of(view, &replicas->state, r->place.node.id) < 0)
+		return 0;
+	if (!memo_set(out->memo, "state_volume", replicas->state.name) ||
+	    !drbd_lock(out, replicas->state.name))
+		return REFUSE(-EINVAL, "the combined names of its disks are too long");
+	struct drbd_access access = drbd_access_of(view, &replicas->state, &use);
+	return drbd_require_access(&access, r->why);
+}
+
+static void describe_plan(const struct revert *r, const char *name, struct operation_plan *out)
+{
+	const char *age = revert_age(r->context, &r->record), *host = r->place.node.name;
+	unsigned long long id = kept_operation(&r->record);
+	if (r->place.row == NULL)
+		say(out->told, sizeof out->told,
+		    "bring back '%s' on %s in the state %llu, which is %s old", name, host, id,
+		    age);
+	else if (r->whole)
+		say(out->told, sizeof out->told,
+		    "return '%s' to the state %llu on %s, which is %s old and lacks everything "
+		    "that was "
+		    "written since; keep the present state",
+		    name, id, host, age);
+	else
+		say(out->told, sizeof out->told,
+		    "return '%s' to its disks on %s, which are %s old and lack everything that was "
+		    "written since; the present disks are not deleted",
+		    name, host, age);
+	if (r->has_state && !r->whole)
+		say(out->told + strlen(out->told), sizeof out->told - strlen(out->told),
+		    "; drop the old definition, which --to %llu would bring back too", id);
+	say_more(out->told, sizeof out->told, r->remarks.text);
+}
+
+int revert_plan(const struct plan_context *context, struct operation_plan *out,
+                struct step_why *why)
+{
+	struct revert *r = &revert;
+	int status = choose_state(context, why);
+	if (status == 0)
+		status = choose_place(r);
+	if (status != 0)
+		return status;
+	const struct vm_row *row = r->place.row != NULL ? r->place.row : &r->state.guest.row;
+	r->locks = &out->locks;
+	begin_lists(r);
+	status = vm_plan(&r->place, row->name, &row->uuid, out, why);
+	if (status == 0)
+		status = revert_choose_disks(r);
+	if (status == 0)
+		status = revert_check_guest(context, row, why);
+	if (status != 0)
+		return status;
+	describe_plan(r, row->name, out);
+	const struct vm_row *reverted =
+	    store(r, out)
+		? revert_rewrite(r->whole ? &r->state.guest.row : row, &r->returning, out->memo)
+		: NULL;
+	if (reverted == NULL || (r->place.row != NULL && !state_plan(context, row, out)))
+		return REFUSE(-EFBIG, "its definition and the names of its disks exceed the limit "
+		                      "of 56 KiB: essaim help vm detach");
+	why->text[0] = '\0';
+	return plan_state_volume(r, reverted, out);
+}
+
+/* ---- volumes that `vm delete` has renamed ---- */
+
+static json_t *new_rename(const struct volume_row *volume, const char *from, const char *to)
+{
+	char title[DISK_OWNER_SIZE];
+	struct engine_member node;
+	bool local = view_member_by_id(revert.context->view, volume->node, &node);
+	say(title, sizeof title, "%s/%s", volume->storage, from);
+	return workflow_new_child(title, "volume", "rename",
+	                          json_pack("{s:s, s:s, s:s*}", "volume", title, "new", to, "node",
+	                                    local ? node.name : NULL));
+}
+
+static bool is_needed(const struct revert *r, const struct disk_list *record,
+                      const struct volume_row *volume)
+{
+	bool needed = strcmp(record->tag, r->record.tag) == 0;
+	for (uint32_t i = 0; i < r->state.count; i++)
+		needed |= strcmp(r->state.disks[i].end.tag, volume->tag) == 0;
+	return needed;
+}
+
+/* The caller owns the list. */
+static json_t *list_renames(const struct plan_context *context)
+{
+	static struct disk_list record; /* too large for the stack */
+	char name[VOLUME_TITLE_MAX + 1];
+	struct volume_row volume, other;
+	struct step_why ignored;
+	json_t *children = json_array();
+	bool whole = choose_state(context, &ignored) == 0 && revert.whole;
+	revert.why = NULL;
+	for (uint32_t cursor = 0; whole && kept_next(context->view, &cursor, &record);) {
+		for (uint32_t i = 0; record.deleted[0] != '\0' && i < record.count; i++) {
+			if (!kept_volume_find(context->view, &record, i, &volume) ||
+			    !is_needed(&revert, &record, &volume))
+				continue;
+			memcpy(name, record.disks[i].from.volume, sizeof name);
+			if (volume_find(context->view, volume.storage, name, volume.node, &other,
+			                NULL))
+				revert_other_name(&revert, &record.disks[i].from, name);
+			json_t *child = new_rename(&volume, volume.name, name);
+			json_object_set_new(child, "undo", new_rename(&volume, name, volume.name));
+			json_array_append_new(children, child);
+		}
+	}
+	return children;
+}
+
+static bool has_renames(const struct plan_context *context)
+{
+	json_t *children =
+	    arguments_get(context->arguments, "child") == NULL ? list_renames(context) : NULL;
+	size_t count = json_array_size(children);
+	json_decref(children);
+	return count > 0;
+}
+
+static int plan_workflow(const struct plan_context *context, struct operation_plan *out,
+                         struct step_why *why)
+{
+	const char *name = arguments_get(context->arguments, "name");
+	json_t *children = list_renames(context);
+	json_array_append_new(
+	    children, workflow_new_child(name, "vm", "revert",
+	                                 json_pack("{s:s, s:s*, s:s, s:s}", "name", name, "confirm",
+	                                           arguments_get(context->arguments, "confirm"),
+	                                           "to", revert.record.tag, "child", "yes")));
+	memo_set(out->memo, "guest", revert.record.owner);
+	int status = 0;
+	for (size_t i = json_array_size(children); status == 0 && i > 0; i--)
+		status = workflow_try_child(&verbs, context, json_array_get(children, i - 1),
+		                            out->told, why);
+	if (status == 0)
+		status =
+		    workflow_plan_children(context, "the kept volumes", name, children, out, why);
+	json_decref(children);
+	return status;
+}
+
+const struct verb verb_revert_workflow = {.noun = "vm",
+                                          .verb = "revert",
+                                          WORKFLOW_OF(has_renames),
+                                          .plan = plan_workflow,
+                                          .workflow = workflow_allow_child};

@@ -1,0 +1,119 @@
+/*
+ * firmware.c: the copies of UEFI variables and TPM state that belong to a kept state.
+ *
+ * A guest that has never run has no such files. The copies belong to root; libvirt gives them to
+ * QEMU and swtpm when it starts the guest.
+ */
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "actions/vm/definition/vm_needs_xml.h"
+#include "node/hand/copy/copy.h"
+
+#define OPEN_FOLDERS 4
+
+bool is_state_folder(const char *path)
+{
+	struct stat file;
+	return disk_path_is_below(path, VM_TPM_FOLDER) && lstat(path, &file) == 0 &&
+	       S_ISDIR(file.st_mode);
+}
+
+static int delete_entry(const char *path, const struct stat *file, int type, struct FTW *position)
+{
+	return remove(path);
+}
+
+void file_delete(const char *path)
+{
+	if (!path_exists(path))
+		return;
+	if ((is_state_folder(path)
+	         ? nftw(path, delete_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS | FTW_MOUNT)
+	         : unlink(path)) != 0)
+		fail_errno("delete", path);
+	sync_folder_of(path);
+}
+
+static int sync_entry(const char *path, const struct stat *file, int type, struct FTW *position)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0 || fsync(fd) != 0)
+		fail_errno("write", path);
+	return close(fd);
+}
+
+struct names {
+	const char *path;
+	char kept[DISK_KEPT_PATH_SIZE], origin[DISK_KEPT_PATH_SIZE], pending[DISK_KEPT_PATH_SIZE];
+};
+
+static bool next(const struct disk_list *list, size_t *index, struct names *out)
+{
+	while (*index < FIRMWARE_MAX && list->firmware[*index][0] == '\0')
+		++*index;
+	if (*index == FIRMWARE_MAX)
+		return false;
+	out->path = list->firmware[(*index)++];
+	disk_kept_name(out->path, list->tag, out->kept);
+	disk_kept_name(out->path, list->origin, out->origin);
+	disk_kept_name(out->path, "-new", out->pending);
+	return true;
+}
+
+static void copy_to_pending(const char *from, const struct names *names)
+{
+	file_delete(names->pending);
+	run_tool(WORDS("/bin/cp", is_state_folder(from) ? "-RLT" : "-LT", "--preserve=mode", from,
+	               names->pending));
+	if (nftw(names->pending, sync_entry, OPEN_FOLDERS, FTW_PHYS) != 0)
+		fail_errno("write", names->pending);
+}
+
+void firmware_keep(const struct disk_list *list)
+{
+	struct names names;
+	for (size_t i = 0; next(list, &i, &names);) {
+		if (path_exists(names.kept) || !path_exists(names.path))
+			continue;
+		copy_to_pending(names.path, &names);
+		disk_rename(DISK_FILE, names.pending, names.kept);
+	}
+}
+
+void firmware_delete(const struct disk_list *list)
+{
+	struct names names;
+	for (size_t i = 0; next(list, &i, &names);)
+		file_delete(names.kept);
+}
+
+void firmware_recover(const struct disk_list *list)
+{
+	struct names names;
+	for (size_t i = 0; next(list, &i, &names);) {
+		if (!path_exists(names.origin))
+			continue;
+		copy_to_pending(names.origin, &names);
+		if (path_exists(names.kept))
+			file_delete(names.path);
+		else if (path_exists(names.path))
+			disk_rename(DISK_FILE, names.path, names.kept);
+		disk_rename(DISK_FILE, names.pending, names.path);
+	}
+}
+
+void firmware_unrecover(const struct disk_list *list)
+{
+	struct names names;
+	for (size_t i = 0; next(list, &i, &names);) {
+		file_delete(names.pending);
+		if (!path_exists(names.kept))
+			continue;
+		file_delete(names.path);
+		disk_rename(DISK_FILE, names.kept, names.path);
+	}
+}
