@@ -205,6 +205,7 @@ struct program_row {
 	bool line;           /* stdin and stdout are a socket that the daemon gives */
 	bool channel;        /* descriptor 3 is a socket on which it gets channels (node/net/channel_message.h) */
 	duration deadline;   /* if none is asked for; 0: stream */
+	duration cleanup;    /* more time to end after SIGTERM */
 	uint32_t output_max; /* of stdout, if none is asked for; stderr always has PROGRAM_ERROR_MAX */
 };
 

@@ -145,12 +145,12 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_BACKUP] = {
 		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "",
-		.words = "open reach list describe clean expire remove check fill state",
+		.words = "open reach list describe clean expire remove check fill state", .cleanup = 5 * SECOND,
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_BACKUP_SAVE] = {
 		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "",
-		.words = "save", .finish = true, .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
+		.words = "save", .cleanup = 5 * SECOND, .finish = true, .deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_BACKUP_LVM] = {
 		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .options = "", .lvm_lock = true, .finish = true,

@@ -28,6 +28,8 @@ static int plan_on_host(const struct plan_context *context, struct operation_pla
 		return REFUSE(-EINVAL, "'%.40s' is not the ID of a backup: essaim backup list", id);
 	if (id != NULL && (typed == NULL || strcmp(typed, id) != 0))
 		return REFUSE(-EINVAL, "--confirm must repeat the backup's ID");
+	if (id != NULL && view_level(context->view) >= IDENTITY_LEVEL)
+		plan_revised(context, out);
 	out->targets[out->target_count++] = node.id;
 	say(out->subject, sizeof out->subject, "%s on %s", repository.name, node.name);
 	if (id != NULL)
@@ -68,10 +70,36 @@ static bool check_rows(CONTEXT, enum operation_state state, struct verb_changes 
 	                         repository_json(&repository));
 }
 
+static bool call_remove(CONTEXT, const char *mode, struct command_line *out, struct step_why *why)
+{
+	return backup_call(
+	    context, "remove",
+	    json_pack("{s:s, s:b}", "backup", step_argument(context, "backup"), mode, true), NULL,
+	    out, why);
+}
+
+static BUILD(find_backup)
+{
+	return call_remove(context, "only_find", out, why);
+}
+
+/* An interrupted attempt may have deleted it already. */
+static BUILD(remove_found)
+{
+	return call_remove(context, "found", out, why);
+}
+
 static const struct verb_step check_steps[] = {
     BACKUP_LONG_STEP("read all data", .act = {maintain, checked})};
 static const struct verb_step remove_steps[] = {
     BACKUP_LONG_STEP("delete the backup", .act = {maintain, backup_reported})};
+static const struct verb_step revised_steps[] = {
+    BACKUP_LONG_STEP("find the backup", .act = {find_backup, backup_reported}),
+    {.name = "delete the backup",
+     .act = {remove_found, backup_reported},
+     .repeatable = true,
+     .cancellable = true,
+     .timeout = DISKS_COPY_TIMEOUT}};
 
 static const struct verb_argument maintenance_arguments[] = {
     {"repository", ARGUMENT_TEXT, false, "default: the only one"},
@@ -80,7 +108,14 @@ static const struct verb_argument maintenance_arguments[] = {
     {"confirm", ARGUMENT_TEXT, false, "the ID again"},
 };
 
-#define MAINTENANCE(word, count, text, changes)                                                    \
+static const struct verb revised_remove = {.noun = "backup",
+                                           .verb = "remove",
+                                           .level = BACKUP_LEVEL,
+                                           LIST(step, revised_steps),
+                                           .deadline = DISKS_DEADLINE,
+                                           .silence = backup_silence};
+
+#define MAINTENANCE(word, count, text, ...)                                                        \
 	const struct verb verb_backup_##word = {.noun = "backup",                                  \
 	                                        .verb = #word,                                     \
 	                                        .help = (text),                                    \
@@ -90,8 +125,8 @@ static const struct verb_argument maintenance_arguments[] = {
 	                                        LIST(step, word##_steps),                          \
 	                                        .deadline = DISKS_DEADLINE,                        \
 	                                        .plan = plan_on_host,                              \
-	                                        .rows = (changes),                                 \
+	                                        __VA_ARGS__,                                       \
 	                                        .silence = backup_silence}
 
-MAINTENANCE(check, 2, "read and verify a repository", check_rows);
-MAINTENANCE(remove, 4, "delete one backup", NULL);
+MAINTENANCE(check, 2, "read and verify a repository", .rows = check_rows);
+MAINTENANCE(remove, 4, "delete one backup", .revised = &revised_remove);

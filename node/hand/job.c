@@ -85,7 +85,7 @@ void job_end(struct job *job, const struct job_places *places, enum hand_outcome
 		return;
 	job->ending = why;
 	job->blow = BLOW_TERM;
-	job->next_blow = now + JOB_TERM_PATIENCE;
+	job->next_blow = now + JOB_TERM_PATIENCE + job->row->cleanup;
 	group_signal(places->cgroup, job->id, job->pid, SIGTERM);
 }
 

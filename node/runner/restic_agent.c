@@ -17,6 +17,7 @@
 #define REQUEST_MAX 65536
 #define STRINGS_MAX 512
 #define INTERRUPT_PATIENCE_MS 10000
+#define UNLOCK_PATIENCE_MS 5000
 #define NOT_RUN 127
 
 struct agent {
@@ -117,13 +118,13 @@ static void expose_to_oom_killer(pid_t pid)
 	close(fd);
 }
 
-static int wait_for_restic(int helper, pid_t pid)
+static int wait_for_restic(int helper, pid_t pid, int limit_ms)
 {
 	int status = 0;
 	struct pollfd watched[] = {{.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN},
 	                           {.fd = helper, .events = POLLIN}};
 	if (watched[0].fd >= 0)
-		poll(watched, 2, -1);
+		poll(watched, 2, limit_ms);
 	if (watched[0].revents == 0 && kill(pid, SIGINT) == 0 &&
 	    poll(watched, 1, INTERRUPT_PATIENCE_MS) <= 0)
 		kill(pid, SIGKILL);
@@ -137,6 +138,20 @@ static void close_streams(const int streams[RESTIC_STREAMS])
 {
 	for (int i = 0; i < RESTIC_STREAMS; i++)
 		close(streams[i]);
+}
+
+/* Only this host can tell that the lock of an interrupted restic is stale. */
+static void remove_stale_lock(const json_t *request)
+{
+	pid_t pid;
+	int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
+	json_t *unlock = json_pack("{s:[s, s, s], s:O}", "words", "restic", "--no-cache", "unlock",
+	                           "environment", json_object_get(request, "environment"));
+	if (spawn(unlock, (const int[]){nothing, nothing, nothing}, &pid) == 0)
+		wait_for_restic(-1, pid, UNLOCK_PATIENCE_MS);
+	json_decref(unlock);
+	if (nothing >= 0)
+		close(nothing);
 }
 
 static int perform(const struct agent *agent, const json_t *request,
@@ -156,7 +171,10 @@ static int perform(const struct agent *agent, const json_t *request,
 	if (code != 0)
 		return NOT_RUN;
 	expose_to_oom_killer(pid);
-	return wait_for_restic(agent->fd, pid);
+	code = wait_for_restic(agent->fd, pid, -1);
+	if (code > 128 || poll(&(struct pollfd){.fd = agent->fd, .events = POLLIN}, 1, 0) > 0)
+		remove_stale_lock(request);
+	return code;
 }
 
 static void *serve(void *context)

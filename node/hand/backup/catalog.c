@@ -382,9 +382,12 @@ void catalog_remove(const json_t *request)
 		if (strcmp(backup_text(backup, "id"), id) == 0)
 			ids = json_pack("[s, s]", id, backup_text(backup, "data"));
 	}
-	if (ids == NULL)
+	if (ids == NULL && !json_is_true(json_object_get(request, "found")))
 		fail("'%s' has no backup %s: essaim backup list", restic_repository(), id);
-	forget(ids);
+	if (ids == NULL)
+		restic_run(WORDS("prune"), "delete old backups from");
+	else if (!json_is_true(json_object_get(request, "only_find")))
+		forget(ids);
 	json_decref(ids);
 	json_decref(backups);
 	json_decref(snapshots);

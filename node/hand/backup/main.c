@@ -67,8 +67,8 @@ static void on_failure(const char *reason)
 	alarm(RELEASE_PATIENCE_S);
 	if (guest_uuid[0] != '\0')
 		machine_release(guest_uuid); /* The operation tries again. */
-	restic_interrupt();
 	thin_release();
+	restic_interrupt();
 	fprintf(stderr, "%s\n", reason);
 }
 

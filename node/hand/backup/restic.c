@@ -16,7 +16,8 @@
 #include "node/net/channel_message.h"
 #include "node/runner/restic_agent.h"
 
-#define INTERRUPT_PATIENCE_MS 1000 /* The hand kills us two seconds after its SIGTERM. */
+#define INTERRUPT_PATIENCE_MS 5000 /* within the `cleanup` of actions/programs_table.c */
+#define POLL_MS 50
 #define ERRORS_MAX 4096
 #define REASON_MAX 260
 
@@ -97,8 +98,12 @@ bool restic_wait(void)
 void restic_interrupt(void)
 {
 	struct pollfd answer = {.fd = busy_agent, .events = POLLIN};
-	if (answer.fd >= 0 && send(answer.fd, "", 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1)
-		poll(&answer, 1, INTERRUPT_PATIENCE_MS);
+	if (answer.fd < 0 || send(answer.fd, "", 1, MSG_NOSIGNAL | MSG_DONTWAIT) != 1)
+		return;
+	/* The main thread may take the answer. */
+	for (int waited = 0;
+	     waited < INTERRUPT_PATIENCE_MS && busy_agent >= 0 && poll(&answer, 1, POLL_MS) == 0;)
+		waited += POLL_MS;
 }
 
 const char *restic_errors(void)
