@@ -76,8 +76,9 @@ test('daemons on a private network', python, suite: 'net', env: in_build,
   is_parallel: false, timeout: 4800)
 
 test('the walk covers the command table, and its scripts shrink', python, suite: 'purity', args: files('walk/selftest.py'))
-test('the scripts of faults that the walk has found', python, suite: 'walk', env: in_build,
-  args: [files('walk/run.py'), meson.current_source_dir() / 'walk/fixed'], depends: [essaimd, essaim, essaim_virt, hand_held],
+test('a short random walk, and the scripts of the faults that walks have found', python, suite: 'walk', env: in_build,
+  args: [files('walk/run.py'), meson.current_source_dir() / 'walk/fixed', '--commands=150', '--seed=1'],
+  depends: [essaimd, essaim, essaim_virt, hand_held],
   is_parallel: false, timeout: 1800)
 
 # Builds the sources again, as a package of Debian's.

@@ -24,7 +24,6 @@ SUITES = {  # name: the build that it runs in, if any. Jobs start in this order.
     "net": "sanitized", "lab": "optimized", "sweep": "sanitized", "model": None, "package": None, "lint": "sanitized",
     "sim": "optimized", "walk": "optimized",
 }
-ONLY_BY_NAME = {"walk"}  # --all and --long leave these out.
 BACKGROUND = {"sweep", "model", "package", "sim", "lint"}
 QUICK = ["golden", "plays", "unit", "fuzz", "purity"]
 BASIC = [*QUICK, "sweep", "net"]
@@ -186,7 +185,7 @@ def arguments() -> argparse.Namespace:
         parser.error("--seed needs --soak=MINUTES or --walk=COMMANDS")
     named = asked.suites + QUICK * asked.quick + ["lab"] * bool(asked.lab or asked.soak) + ["walk"] * bool(asked.walk)
     asked.basic = not (named or asked.all or asked.long)
-    chosen = BASIC if asked.basic else named or SUITES.keys() - ONLY_BY_NAME
+    chosen = BASIC if asked.basic else named or SUITES
     asked.suites = [suite for suite in SUITES if suite in chosen]
     return asked
 

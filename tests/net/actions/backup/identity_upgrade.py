@@ -8,7 +8,7 @@ import release
 from backup_site import Repository
 from case import case
 from cluster import expect, wait_for
-from everyday_site import refused, run
+from everyday_site import disks, refused, run
 from migration_site import FOLDER, Site
 from vm_needs import disk, machine
 
@@ -42,11 +42,20 @@ def from_previous(clusters: list[Any]) -> None:
     s.c.wait_caught_up(3)
     refused(s, "volume", "confirm", "twice", says="several deleted machines")
     expect(len(list(Path(s.h.shared).glob("twice*"))) == 2, "the old master was not asked to delete them")
+    v.run("vm", "create", "moved", "--disk", "1M@local", "--node", "n1")
+    v.run("vm", "migrate", "moved", "--storage", "vms")
+    s.lead(3)
+    refused(s, "vm", "revert", "moved", "--to", "1", "--confirm", "moved", says="every member")
+    run(s, "vm", "revert", "moved", "--confirm", "moved")
 
     for index in (2, 1):
         upgrade(s, index)
     wait_for(lambda: all(node.status().get("level", 0) >= 7 for node in s.c), "the level is 7")
     wait_for(lambda: v.attempt("backup", "restore", "web", "--dry-run")[0] == 0, "the hosts report again", 90, step=1)
+    for whole, path in ((False, f"{s.h.shared}/moved.raw"), (True, f"{FOLDER}/moved.raw")):
+        state, = s.c.essaim(3, "vm", "history", "moved")["states"]
+        run(s, "vm", "revert", "moved", "--to", state["id"], "--confirm", "moved")
+        expect(state["whole"] == whole and disks(s, "moved") == [path], f"it returns to {state}")
     v.run("backup", "run", "web", "--label", "new")
     for label in ("old", "old", "new"):
         plan = v.run("backup", "restore", "web", "--label", label, "--dry-run")
