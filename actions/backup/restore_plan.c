@@ -40,6 +40,7 @@ struct restorer {
 	struct vm_seen present;
 	struct disk_list disks;
 	struct disk_changes changes;
+	struct step_why unsaved;
 	char claimed[DISK_LABELS_SIZE]; /* the present disks that are replaced, or stay attached */
 };
 
@@ -307,8 +308,8 @@ static bool is_excluded_disk(const struct restorer *r, const struct vm_need *nee
 {
 	const json_t *id =
 	    json_object_get(json_object_get(r->manifest, "excluded_ids"), need->label);
-	return id == NULL || (uint64_t)json_integer_value(id) ==
-	                         vm_volume_id(r->context->view, r->place.row, need->label);
+	return id == NULL || vm_drive_has(r->context->view, r->place.row, need->label,
+	                                  (uint64_t)json_integer_value(id));
 }
 
 /* In place, an excluded disk stays as it is. A new machine must not write to the original's. */
@@ -331,6 +332,34 @@ static void add_excluded(struct restorer *r, const char *label)
 	claim(r, label);
 }
 
+static bool is_unsaved(const struct vm_need *need)
+{
+	return need->kind == NEED_DISK && (need->flags & (NEED_READONLY | NEED_SHAREABLE)) &&
+	       !(need->flags & (NEED_BACKING | NEED_REMOVABLE));
+}
+
+/* No backup has a read-only or shareable disk. One that is still attached may have moved since. */
+static void add_unsaved(struct restorer *r)
+{
+	struct vm_needs saved;
+	struct vm_need need, present;
+	struct step_why text;
+	vm_needs_written(r->xml, &saved);
+	for (uint32_t cursor = 0; vm_needs_next(&saved, &cursor, &need);) {
+		bool attached = false;
+		if (!is_unsaved(&need) || disk_element(r->xml, need.label).size == 0)
+			continue;
+		for (uint32_t other = 0; vm_needs_next(&r->present.needs, &other, &present);)
+			attached |= is_unsaved(&present) && strcmp(present.label, need.label) == 0;
+		verdict_why(&text, STEP_OK, "%s is not in the backup, and is whatever is at %s now",
+		            need.label, need.source);
+		if (attached)
+			add_excluded(r, need.label);
+		else
+			say_more(r->unsaved.text, sizeof r->unsaved.text, text.text);
+	}
+}
+
 static int list_disks(struct restorer *r)
 {
 	const json_t *disks = json_object_get(r->manifest, "disks"),
@@ -344,6 +373,7 @@ static int list_disks(struct restorer *r)
 		status = add_disk(r, json_array_get(disks, i));
 	for (size_t i = 0; status == 0 && i < json_array_size(excluded); i++)
 		add_excluded(r, json_string_value(json_array_get(excluded, i)));
+	add_unsaved(r);
 	return status;
 }
 
@@ -357,6 +387,7 @@ static void describe_omissions(const struct restorer *r, struct step_why *out)
 	if (json_is_true(json_object_get(r->manifest, "doubtful")))
 		say_more(out->text, sizeof out->text,
 		         "the backup was read from one of two DRBD copies that may have differed");
+	say_more(out->text, sizeof out->text, r->unsaved.text);
 	for (uint32_t i = r->disks.count; i < r->changes.count; i++) {
 		say(text, sizeof text, "%s was excluded from the backup, and %s",
 		    r->changes.list[i].label,

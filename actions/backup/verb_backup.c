@@ -140,7 +140,7 @@ static json_t *excluded_ids(CONTEXT, const struct vm_row *row)
 	for (struct bytes item; labels != NULL && list_next(&labels, &item);) {
 		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
 		json_object_set_new(
-		    ids, label, json_integer((json_int_t)vm_volume_id(context->view, row, label)));
+		    ids, label, json_integer((json_int_t)vm_drive_id(context->view, row, label)));
 	}
 	return ids;
 }

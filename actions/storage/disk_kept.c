@@ -65,7 +65,7 @@ bool kept_find(const struct engine_view *view, const char *tag, struct disk_list
 	       decode(view, row.bytes, out);
 }
 
-static bool has_disks(const struct disk_list *kept)
+bool kept_has_disks(const struct disk_list *kept)
 {
 	for (uint32_t i = 0; i < kept->count; i++) {
 		if (strcmp(kept->disks[i].from.path, NO_SOURCE) != 0)
@@ -80,7 +80,7 @@ bool kept_latest(const struct engine_view *view, const char *owner, struct disk_
 	uint64_t latest = 0;
 	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
 		if (strcmp(out->owner, owner) != 0 || kept_operation(out) < latest ||
-		    !has_disks(out))
+		    out->remnant || !kept_has_disks(out))
 			continue;
 		latest = kept_operation(out);
 		memcpy(tag, out->tag, sizeof tag);

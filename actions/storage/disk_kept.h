@@ -22,6 +22,7 @@ bool kept_find(const struct engine_view *view, const char *tag, struct disk_list
 bool kept_latest(const struct engine_view *view, const char *owner, struct disk_list *out);
 /* Keeps operations on one owner's kept disks apart. False: no room. */
 bool kept_lock(const struct disk_list *kept, struct lock_list *locks);
+bool kept_has_disks(const struct disk_list *kept);
 bool kept_exists(const struct engine_view *view, const char *tag);
 /* The encoded state of that record, valid as a row of the view is. Empty: it has none. */
 struct bytes kept_state(const struct engine_view *view, const char *tag);

@@ -79,6 +79,7 @@ struct disk_list {
 	bool live;                   /* the sources are in use, and QEMU fills the targets */
 	bool reverts;                /* the targets are older disks, and the sources never expire */
 	bool whole;                  /* That revert has replaced the definition too. */
+	bool remnant;        /* a confirmed record, with the disks that other states still need */
 	bool keeps_volumes;  /* after a move, volumes that are devices are kept under their names */
 	uint64_t rate_bytes; /* per second; 0: no limit */
 	uint64_t retry_seconds;       /* how long to wait for a source that is away */

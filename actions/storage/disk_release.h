@@ -21,7 +21,7 @@
 #include "actions/storage/disk_list.h"
 #include "actions/storage/volume_plan.h"
 
-enum disk_fate { DISK_IS_DELETED, DISK_IS_RENAMED, DISK_IS_ATTACHED, DISK_IS_FORGOTTEN };
+enum disk_fate { DISK_IS_DELETED, DISK_IS_RENAMED, DISK_IS_ATTACHED };
 
 struct disk_release {
 	enum disk_fate fate;
@@ -37,7 +37,8 @@ struct disk_release {
 	struct released_disk {
 		const char *path, *storage; /* storage "": outside of the declared ones */
 		const char *former_path;    /* of a file that was renamed; or NULL */
-		const char *tag;            /* by which kept states know it; or NULL */
+		const char
+		    *tag; /* by which kept states know it, or ""; NULL: it stays where it is */
 	} disks[DISKS_MAX];
 };
 
@@ -55,6 +56,6 @@ int sources_may_go(const struct plan_context *context, const struct disk_list *l
                    struct step_why *why);
 /* For the renamed disks of a record (disk_kept.h). */
 int kept_may_go(const struct plan_context *context, const struct disk_list *kept,
-                enum disk_fate fate, struct step_why *why);
+                struct step_why *why);
 
 #endif

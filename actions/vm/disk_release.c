@@ -254,24 +254,34 @@ static const char *file_name(const char *path)
 	return slash != NULL ? slash + 1 : path;
 }
 
+/* It saves locating every disk of every state. A guest may have been given a kept disk by hand. */
+static bool may_be_same(const struct state_disk *needed, const struct released_disk *disk)
+{
+	if (strstr(file_name(disk->path), ".kept-") != NULL &&
+	    (disk->tag[0] == '\0' || disk->storage[0] == '\0'))
+		return true;
+	return needed->end.volume[0] == '\0'
+	           ? strcmp(file_name(state_disk_path(needed)), file_name(disk->path)) == 0
+	           : disk->storage[0] == '\0';
+}
+
 /* The host of the search is the state's. A second mount of a folder has the same file names. */
 static bool state_loses(const struct host_check *s, const struct state_disk *needed,
                         const struct released_disk *disk)
 {
 	const struct disk_release *release = s->release;
-	bool follows = release->fate == DISK_IS_RENAMED &&
-	               (release->leaves || !(needed->flags & NEED_BACKING));
+	bool follows = release->leaves ||
+	               (release->fate == DISK_IS_RENAMED && !(needed->flags & NEED_BACKING));
 	struct disk_location at;
-	if (disk->tag != NULL && strcmp(disk->tag, needed->end.tag) == 0)
+	if (disk->tag == NULL)
+		return false;
+	if (strcmp(disk->tag, needed->end.tag) == 0)
 		return !follows;
-	if ((needed->end.volume[0] == '\0'
-	         ? strcmp(file_name(state_disk_path(needed)), file_name(disk->path)) != 0
-	         : disk->storage[0] != '\0') ||
-	    !state_locate(s->context->view, needed, &at) ||
+	if (!may_be_same(needed, disk) || !state_locate(s->context->view, needed, &at) ||
 	    strcmp(file_name(at.path), file_name(disk->path)) != 0)
 		return false;
 	if (strcmp(at.path, disk->path) == 0 && (needed->end.shared || s->host.id == release->node))
-		return !follows || (disk->tag != NULL && disk->tag[0] != '\0');
+		return !follows || disk->tag[0] != '\0' || at.record[0] != '\0';
 	if (needed->end.storage[0] != '\0' && disk->storage[0] != '\0')
 		return false;
 	return s->host.state == UNREACHABLE ? !release->leaves
@@ -325,6 +335,22 @@ bool state_of_another_needs(const struct plan_context *context, const struct dis
 		   owner) != 0;
 }
 
+bool kept_disk_is_needed(const struct plan_context *context, const struct disk_list *kept,
+                         uint32_t index, struct step_why *why)
+{
+	char path[DISK_KEPT_PATH_SIZE], tag[VOLUME_TAG_MAX + 1];
+	const struct disk_release release = {
+	    .record = kept->tag,
+	    .node = kept->source,
+	    .count = 1,
+	    .disks = {{.path = path, .storage = kept->disks[index].from.storage, .tag = tag}}};
+	say(tag, sizeof tag, "%s", state_tag_of(context->view, kept, index));
+	return kept_present_path(context->view, kept, index, path) &&
+	       check_states(
+		   &(struct host_check){.context = context, .release = &release, .why = why}, "") !=
+	           0;
+}
+
 /* A volume that is renamed as a plain file would leave its record without data. */
 static int check_second_mounts(struct host_check *s)
 {
@@ -363,15 +389,14 @@ int disks_may_go(const struct plan_context *context, const struct disk_release *
 {
 	struct step_why reason;
 	struct host_check s = {.context = context, .release = release, .why = &reason};
-	bool asks = release->fate != DISK_IS_FORGOTTEN; /* Guests do not need the record. */
 	int status = 0;
-	for (uint32_t i = 0; asks && status == 0 && !release->leaves && i < release->count; i++)
+	for (uint32_t i = 0; status == 0 && !release->leaves && i < release->count; i++)
 		status = disk_unused(context, release->disks[i].path, release->disks[i].storage,
 		                     release->node, release->owner, &reason);
 	for (uint32_t i = 0;
-	     asks && status == 0 && context->view->member(context->view->context, i, &s.host); i++)
+	     status == 0 && context->view->member(context->view->context, i, &s.host); i++)
 		status = check_host(&s);
-	if (status == 0 && release->fate != DISK_IS_ATTACHED)
+	if (status == 0)
 		status = check_states(&s, "");
 	if (status == 0 && release->fate == DISK_IS_RENAMED)
 		status = check_second_mounts(&s);
@@ -417,12 +442,11 @@ int sources_may_go(const struct plan_context *context, const struct disk_list *l
 }
 
 int kept_may_go(const struct plan_context *context, const struct disk_list *kept,
-                enum disk_fate fate, struct step_why *why)
+                struct step_why *why)
 {
 	static char paths[DISKS_MAX][DISK_KEPT_PATH_SIZE]; /* too large for the stack */
 	char tags[DISKS_MAX][VOLUME_TAG_MAX + 1];
-	struct disk_release release = {.fate = fate,
-	                               .record = kept->tag,
+	struct disk_release release = {.record = kept->tag,
 	                               .node = kept->source,
 	                               .former_owner = kept->owner,
 	                               .deleted = kept->deleted[0] != '\0'};

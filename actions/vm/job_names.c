@@ -85,7 +85,7 @@ static int bind_volume(const struct engine_view *view, const struct job_row *job
 	return 0;
 }
 
-/* An excluded volume is followed to another drive. A new one in its drive is not excluded. */
+/* An excluded disk is followed to another drive. A new one in its drive is not excluded. */
 static bool bind_excluded(const struct engine_view *view, struct job_row *job, uint32_t *count,
                           struct arguments *present)
 {
@@ -97,13 +97,12 @@ static bool bind_excluded(const struct engine_view *view, struct job_row *job, u
 	uint32_t read = *count;
 	for (struct bytes item; read < JOB_IDS_MAX && list_next(&given, &item); read++) {
 		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
-		uint64_t there = vm_volume_id(view, &guest.row, label),
-			 id = read < job->id_count ? job->ids[read] : there;
-		const char *found = id == there ? label : NULL;
-		for (uint32_t cursor = 0;
-		     found == NULL && id != 0 && vm_needs_next(&needs, &cursor, &need);)
-			found =
-			    id == vm_volume_id(view, &guest.row, need.label) ? need.label : NULL;
+		uint64_t id =
+		    read < job->id_count ? job->ids[read] : vm_drive_id(view, &guest.row, label);
+		const char *found =
+		    id == 0 || vm_drive_has(view, &guest.row, label, id) ? label : NULL;
+		for (uint32_t cursor = 0; found == NULL && vm_needs_next(&needs, &cursor, &need);)
+			found = vm_drive_has(view, &guest.row, need.label, id) ? need.label : NULL;
 		if (found == NULL)
 			continue;
 		job->ids[(*count)++] = id;

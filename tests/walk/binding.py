@@ -123,6 +123,8 @@ def absorb(model: Model, seen: Survey, label: str) -> None:
     keys = absorb_disks(model, seen, label)
     absorb_guests(model, seen, label, keys)
     absorb_states(model, seen, label, keys)
+    for key, disk in model.disks.items():
+        disk.pinned = disk.fates != {PLAIN} and (disk.pinned or bool(model.users(key)))
     model.backups = {key: backup for key, backup in model.backups.items() if backup.id in seen.backups}
     model.unknown_backups = seen.backups.keys() - {backup.id for backup in model.backups.values()}
     model.evacuated = seen.evacuated

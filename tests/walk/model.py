@@ -33,6 +33,7 @@ class Disk:
     format: str | None = None
     base: str = ""
     may_count_as_new: bool = False  # for a restore: it was detached once, or has moved while it was no volume
+    pinned: bool = False  # A definition was given its kept name by hand.
 
 
 class Drive(NamedTuple):
@@ -77,7 +78,7 @@ class State:
 class Backup:
     guest: Guest
     disks: dict[str, Disk]  # by target
-    excluded: set[str]  # lineages
+    excluded: dict[str, str]  # the lineage for each target
     label: str
     id: str = ""
 

@@ -26,8 +26,8 @@ def can_return(model: Model, key: str) -> bool:
     if any(drive.private and model.users(drive.disk) - {old.key} for drive in old.drives.values()):
         return False
     present = model.guests.get(old.key)
-    if present and any(drive.private and model.users(drive.disk) - {old.key} for drive in present.drives.values()):
-        return False  # A disk that another guest needs is not renamed.
+    if any(model.disks[disk].pinned for guest in (old, present) if guest for disk in model.needs(guest)):
+        return False
     return present.managed and present.power == "off" if present else model.name_is_free(old.name)
 
 
@@ -41,6 +41,8 @@ def revert_is_promised(model: Model, event: Event) -> bool:
         return any(guest and event.arguments[0] in (guest.name, guest.uuid) for guest in [present or state.guest])
     if not present or not state.guest or state.cause == "vm delete" or not state.successors <= present.disks():
         return False
+    if not is_ordinary(model, present):
+        return False  # A disk that something else needs is not renamed.
     later = present.disks() - state.successors
     return present.node == state.guest.node or all(key and model.storages.get(str(model.disks[key].storage))
                                                    for key in later)

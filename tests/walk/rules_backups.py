@@ -13,7 +13,7 @@ def run(model: Model, event: Event) -> None:
         if drive.private and target not in event.value("exclude").split(","):
             contents = model.visible(drive.disk)
             disks[target] = replace(model.disks[drive.disk], contents=contents)
-    excluded = {model.disks[drive.disk].lineage for target, drive in guest.drives.items()
+    excluded = {target: model.disks[drive.disk].lineage for target, drive in guest.drives.items()
                 if drive.private and target not in disks and drive.disk in model.disks}
     model.backups[event.key("backup")] = Backup(deepcopy(guest), disks, excluded, event.value("label"))
 
@@ -35,10 +35,13 @@ def selected(model: Model, event: Event) -> Backup:
     return list(found.values())[-1]
 
 
-def leave_excluded(model: Model, backup: Backup, present: Guest, restored: Guest) -> None:
+def leave_excluded(model: Model, backup: Backup, present: Guest, restored: Guest, recognizes: bool) -> None:
     for target, drive in present.drives.items():
-        if drive.disk in model.disks and model.disks[drive.disk].lineage in backup.excluded:
-            restored.drives.setdefault(target, drive)
+        disk = model.disks.get(drive.disk)
+        if disk and disk.lineage == backup.excluded.get(target) and (recognizes or not disk.may_count_as_new):
+            restored.drives[target] = drive
+        elif not drive.private and not restored.drives.get(target, Drive("")).private:
+            restored.drives[target] = drive
 
 
 def keep_replaced(model: Model, event: Event, backup: Backup, present: Guest, restored: Guest) -> None:
@@ -52,7 +55,7 @@ def keep_replaced(model: Model, event: Event, backup: Backup, present: Guest, re
 
 
 @rule("backup restore")
-def restore(model: Model, event: Event) -> None:
+def restore(model: Model, event: Event, recognizes: bool = True) -> None:
     backup = selected(model, event)
     guest = replace(deepcopy(backup.guest), node=event.host, power="off", drives={})
     if event.has("as"):
@@ -67,8 +70,14 @@ def restore(model: Model, event: Event) -> None:
             model.disks[key].may_count_as_new = saved.may_count_as_new or not saved.volume
             guest.drives[target] = Drive(key)
         elif not drive.private:
-            guest.drives[target] = drive
+            guest.drives[target] = drive._replace(disk="")
     if present:
-        leave_excluded(model, backup, present, guest)
+        leave_excluded(model, backup, present, guest, recognizes)
         keep_replaced(model, event, backup, present, guest)
     model.guests[guest.key] = guest
+
+
+@rule("backup restore")
+def restore_after_move(model: Model, event: Event) -> None:
+    """An excluded disk that is no volume is known by its path."""
+    restore(model, event, recognizes=False)

@@ -47,7 +47,8 @@ def chosen_state(model: Model, event: Event) -> str:
     if event.has("to"):
         return next((key for key, state in model.states.items() if state.id == event.value("to")), "")
     guest = model.find_guest(event.arguments[0])
-    return next((key for key in reversed(model.history(guest.key if guest else "")) if model.states[key].disks), "")
+    return next((key for key in reversed(model.history(guest.key if guest else ""))
+                 if model.states[key].disks and model.states[key].guest), "")
 
 
 def take_state(model: Model, event: Event) -> tuple[State, Guest]:
@@ -63,11 +64,16 @@ def install(model: Model, event: Event, guest: Guest) -> None:
         guest.name = present.name
         lineages = {model.disks[key].lineage for key in returning}
         leaving = own_disks(model, present) - returning
+        indirect = {drive.disk for owner in [present, *(state.guest for state in model.states.values())] if owner
+                    for drive in owner.drives.values() if "-mount/" in str(drive.path)}
         keep(model, event, present, leaving,
-             {key for key in leaving if model.disks[key].lineage not in lineages or model.disks[key].may_count_as_new})
-    for key in returning:
-        if model.disks[key].fates != {PLAIN}:
-            set_fates(model.disks[key], PLAIN)
+             {key for key in leaving if model.disks[key].lineage not in lineages or model.disks[key].may_count_as_new
+              or key in indirect or model.states_needing(key) - {*model.history(guest.key)}})
+    for disk in map(model.disks.__getitem__, model.needs(guest)):
+        if disk.fates != {PLAIN}:
+            set_fates(disk, PLAIN, *(disk.fates if disk.pinned else []))
+    for state in model.states.values():
+        state.may_go |= not state.guest and state.disks <= model.needs(guest)
     model.guests[guest.key] = guest
 
 

@@ -98,10 +98,12 @@ static void add_definition(void)
 	definition->to = definition->from;
 }
 
-/* The digest covers the UUID and the disks, so a child deletes what its workflow has listed. */
+/* The digest covers the UUID, the host and the disks, so a child deletes what its workflow has
+ * listed. */
 static void format_digest(const struct vm_row *row, char out[DIGEST_SIZE])
 {
-	say(out, DIGEST_SIZE, "%016llx", (unsigned long long)vm_digest(row->definition));
+	say(out, DIGEST_SIZE, "%016llx",
+	    (unsigned long long)(vm_digest(row->definition) ^ row->node));
 }
 
 static int check_machine(const struct deletion *d, const struct vm_seen *vm, struct step_why *why)

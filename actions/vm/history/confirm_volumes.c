@@ -30,11 +30,28 @@ static bool is_confirmed(const char *title)
 	return kept_is_meant(&kept, title) && (!kept.reverts || kept_is_of_operation(&kept, title));
 }
 
+/* Valid until the next call. */
+static struct plan_context with_confirmed(const struct plan_context *context)
+{
+	static char confirmed[OPERATION_MEMO_MAX + 1];
+	struct plan_context result = *context;
+	const char *title = title_of(context);
+	confirmed[0] = '\0';
+	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+		if (is_confirmed(title))
+			memo_set(confirmed, kept.tag, "due");
+	}
+	result.confirmed = confirmed;
+	return result;
+}
+
 /* Those of deleted machines, or else those that restores replaced. The caller owns the list. */
 static json_t *volume_removals(const struct plan_context *context, bool deleted)
 {
 	char title[DISK_OWNER_SIZE];
+	const struct plan_context confirming = with_confirmed(context);
 	const char *meant = title_of(context);
+	struct step_why ignored;
 	struct volume_row volume;
 	struct engine_member node;
 	json_t *children = json_array();
@@ -43,6 +60,7 @@ static json_t *volume_removals(const struct plan_context *context, bool deleted)
 			continue;
 		for (uint32_t i = 0; i < kept.count; i++) {
 			if (!kept_volume_find(context->view, &kept, i, &volume) ||
+			    kept_disk_is_needed(&confirming, &kept, i, &ignored) ||
 			    (volume.node != 0 &&
 			     !view_member_by_id(context->view, volume.node, &node)))
 				continue;
@@ -71,17 +89,11 @@ static bool has_volumes(const struct plan_context *context)
 static int try_removals(const struct plan_context *context, const json_t *removals,
                         struct operation_plan *out, struct step_why *why)
 {
-	char confirmed[OPERATION_MEMO_MAX + 1] = "";
-	struct plan_context with_confirmed = *context;
-	with_confirmed.confirmed = confirmed;
-	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
-		if (is_confirmed(title_of(context)))
-			memo_set(confirmed, kept.tag, "due");
-	}
+	const struct plan_context confirming = with_confirmed(context);
 	int r = 0;
 	for (size_t i = 0; r == 0 && i < json_array_size(removals); i++)
-		r = workflow_try_child(&verbs, &with_confirmed, json_array_get(removals, i),
-		                       out->told, why);
+		r = workflow_try_child(&verbs, &confirming, json_array_get(removals, i), out->told,
+		                       why);
 	return r;
 }
 

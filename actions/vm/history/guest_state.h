@@ -84,6 +84,9 @@ const char *need_is_not_own(const struct vm_need *need);
 /* Would the kept state of a guest other than `owner` lose that disk of `node`? */
 bool state_of_another_needs(const struct plan_context *context, const struct disk_end *disk,
                             node_id node, const char *owner);
+/* Does a state that is not being deleted need that disk of the record? `why` says which. */
+bool kept_disk_is_needed(const struct plan_context *context, const struct disk_list *kept,
+                         uint32_t index, struct step_why *why);
 
 /* ---- state_names.c ---- */
 

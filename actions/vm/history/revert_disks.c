@@ -7,7 +7,6 @@
 #include "actions/engine/preflight.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_release.h"
-#include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_names.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -147,19 +146,25 @@ static const struct drive *predecessor(const struct revert *r, const struct driv
 	return NULL;
 }
 
+static bool can_be_kept(const struct revert *r, const struct drive *drive)
+{
+	static struct disk_list single; /* too large for the stack */
+	struct step_why ignored;
+	single = r->leaving;
+	single.disks[single.count++].from = drive->disk.end;
+	return drive->own &&
+	       (drive->disk.end.kind != DISK_DEVICE || drive->disk.end.volume[0] != '\0') &&
+	       (!single.move || sources_may_go(r->context, &single, &ignored) == 0);
+}
+
 static void choose_leaving(struct revert *r)
 {
-	const struct engine_member host = {.id = r->leaving.source};
-	struct step_why user;
 	for (struct drive *drive = present.list; drive < present.list + present.count; drive++) {
 		if (stays(r, drive))
 			continue;
-		if (drive->own &&
-		    (drive->disk.end.kind != DISK_DEVICE || drive->disk.end.volume[0] != '\0') &&
-		    !disk_used_by_another(r->context, &drive->disk.end, &host, &r->place.row->uuid,
-		                          &user))
+		if (predecessor(r, drive) != NULL && can_be_kept(r, drive))
 			drive->replacement = predecessor(r, drive);
-		if (drive->replacement == NULL && drive->disk.end.kind != DISK_DEVICE)
+		else if (drive->disk.end.kind != DISK_DEVICE || drive->disk.end.volume[0] != '\0')
 			remark(r, "detach", drive->disk.end.path, "which is not deleted");
 	}
 }
@@ -367,7 +372,9 @@ static int check_other_guests(const struct revert *r)
 		    (is_renamed(drive) ||
 		     (need_is_not_own(&need) == NULL && !is_attached(r, drive))))
 			release.disks[release.count++] = (struct released_disk){
-			    .path = drive->location.path, .storage = drive->disk.end.storage};
+			    .path = drive->location.path,
+			    .storage = drive->disk.end.storage,
+			    .tag = is_renamed(drive) ? drive->disk.end.tag : NULL};
 	}
 	return disks_may_go(r->context, &release, r->why);
 }
@@ -398,7 +405,7 @@ int revert_choose_disks(struct revert *r)
 		status = add_returning(r, true);
 	if (status == 0)
 		status = add_returning(r, false);
-	if (status == 0 && r->leaving.move)
+	if (status == 0 && r->leaving.move && !r->whole)
 		status = sources_may_go(r->context, &r->leaving, r->why);
 	return status != 0 ? status : check_other_guests(r);
 }

@@ -131,7 +131,8 @@ static int choose_place(struct revert *r)
 	struct vm_uuid uuid;
 	bool exists = vm_uuid_parse(r->record.owner, &uuid) &&
 	              vm_find_by_uuid(r->context->view, &uuid, &guest);
-	if (!r->whole && (!exists || r->record.deleted[0] != '\0' || r->record.whole))
+	if (!r->whole &&
+	    (!exists || r->record.deleted[0] != '\0' || r->record.whole || r->record.remnant))
 		return REFUSE(-EINVAL,
 		              "only disks are left of the state %llu, so define the machine by "
 		              "hand: essaim volume kept",
@@ -307,7 +308,8 @@ static bool is_needed(const struct revert *r, const struct disk_list *record,
 {
 	bool needed = strcmp(record->tag, r->record.tag) == 0;
 	for (uint32_t i = 0; i < r->state.count; i++)
-		needed |= strcmp(r->state.disks[i].end.tag, volume->tag) == 0;
+		needed |= strcmp(r->state.disks[i].end.tag, volume->tag) == 0 &&
+		          strcmp(r->state.disks[i].end.volume, volume->name) != 0;
 	return needed;
 }
 

@@ -44,6 +44,23 @@ static enum step_verdict refuse_unobserved(const char *reason, struct step_why *
 	return STEP_FAILED;
 }
 
+/* The memo has the disks of a record that other states need, as bits. */
+static const char *spared_key(void)
+{
+	static char key[VOLUME_TAG_MAX + 16];
+	say(key, sizeof key, "spared-%s", kept.tag);
+	return key;
+}
+
+static void leave_out(uint64_t disks)
+{
+	for (uint32_t i = 0; i < kept.count; i++) {
+		if (disks >> i & 1)
+			kept.disks[i].from =
+			    (struct disk_end){.kind = DISK_DEVICE, .path = NO_SOURCE};
+	}
+}
+
 /* An administrator may have gone back to a kept disk by editing a definition. */
 static bool needs_kept_disk(void *why, const struct engine_member *node, const struct vm_seen *vm)
 {
@@ -151,19 +168,41 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 	return true;
 }
 
+/* Takes them out of `kept`. Returns false, with the reason, if nothing is left to delete. */
+static bool spare_needed(const struct plan_context *context, struct operation_plan *plan,
+                         struct step_why *why)
+{
+	char path[DISK_KEPT_PATH_SIZE];
+	uint64_t spared = 0;
+	bool any_other = !kept.remnant;
+	for (uint32_t i = 0; i < kept.count; i++) {
+		if (kept_disk_is_needed(context, &kept, i, why))
+			spared |= (uint64_t)1 << i;
+		else
+			any_other |= kept_present_path(context->view, &kept, i, path);
+	}
+	if (spared == 0)
+		return true;
+	say_more(plan->told, sizeof plan->told, why->text);
+	if (memo_set_hex(plan->memo, spared_key(), spared))
+		leave_out(spared);
+	return any_other;
+}
+
 /* `choose` deals with a node that is away. A record that is in use refuses the whole command. */
-static int check_unused(const struct plan_context *context, const char *chosen,
-                        struct step_why *why)
+static int check_unused(const struct plan_context *context, const char *title,
+                        struct operation_plan *plan, struct step_why *why)
 {
 	struct engine_member node;
 	struct plan_context with_chosen = *context;
-	bool forgets = arguments_get(context->arguments, "forget") != NULL ||
-	               !view_member_by_id(context->view, kept.source, &node);
-	if (!forgets && node.state == UNREACHABLE)
+	with_chosen.confirmed = plan->memo;
+	if (!spare_needed(&with_chosen, plan, why) && kept_is_of_operation(&kept, title) &&
+	    arguments_get(context->arguments, "child") == NULL)
+		return -ETXTBSY;
+	if (arguments_get(context->arguments, "forget") != NULL ||
+	    !view_member_by_id(context->view, kept.source, &node) || node.state == UNREACHABLE)
 		return 0;
-	with_chosen.confirmed = chosen;
-	int status =
-	    kept_may_go(&with_chosen, &kept, forgets ? DISK_IS_FORGOTTEN : DISK_IS_DELETED, why);
+	int status = kept_may_go(&with_chosen, &kept, why);
 	return status == -EBUSY ? -ETXTBSY : status; /* released with the error code `failed` */
 }
 
@@ -223,7 +262,7 @@ static int plan_for(const struct plan_context *context, const char *title, const
 			continue;
 		}
 		older++;
-		int status = chosen < RECORDS_MAX ? check_unused(context, out->memo, why) : 0;
+		int status = chosen < RECORDS_MAX ? check_unused(context, title, out, why) : 0;
 		if (status != 0)
 			return status;
 		if (chosen < RECORDS_MAX && (chosen > 0 || kept_lock(&kept, &out->locks)) &&
@@ -330,6 +369,7 @@ static CHECK(any_due)
 		return STEP_WAIT;
 	if (!next_due(context))
 		return STEP_SKIP;
+	leave_out(memo_get_hex(context->memo, spared_key()));
 	if (vm_walk(context->view, needs_kept_disk, why))
 		return STEP_FAILED;
 	memo_set(context->memo, "deleting", kept.tag);
@@ -340,6 +380,7 @@ static BUILD(delete_next)
 {
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
 		char tag[VOLUME_TAG_MAX + 1];
+		leave_out(memo_get_hex(context->memo, spared_key()));
 		if (memo_get(context->memo, "deleting", tag, sizeof tag) &&
 		    strcmp(tag, kept.tag) == 0)
 			return disks_call(&kept, "delete", out);
@@ -358,13 +399,30 @@ static JUDGE(deleted)
 	return STEP_AGAIN;
 }
 
+/* False: there is no room for the change. */
+static bool drop_record(CONTEXT, struct verb_changes *out, struct step_why *why)
+{
+	uint64_t spared = memo_get_hex(context->memo, spared_key());
+	bool changes = !kept.remnant;
+	if (spared == 0)
+		return kept_change(out, &kept, true);
+	for (uint32_t i = 0; i < kept.count; i++)
+		changes |= !(spared >> i & 1) && strcmp(kept.disks[i].from.path, NO_SOURCE) != 0;
+	verdict_why(why, STEP_OK,
+	            "the disks that another kept state needs remain: essaim volume kept");
+	leave_out(~spared);
+	kept.remnant = true;
+	memset(kept.firmware, 0, sizeof kept.firmware);
+	return !changes || state_drop(context->view, &kept, out);
+}
+
 static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
 	for (uint32_t cursor = 0;
 	     !out->more && state != OPERATION_UNDONE && kept_next(context->view, &cursor, &kept);) {
 		if (volume_memo_is(context, kept.tag, "gone"))
-			out->more = !kept_change(out, &kept, true);
+			out->more = !drop_record(context, out, why);
 		else if (kept_state(context->view, kept.tag).size > 0 &&
 		         (volume_memo_is(context, kept.tag, "broken") ||
 		          volume_memo_is(context, kept.tag, "due")))

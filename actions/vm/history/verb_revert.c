@@ -320,6 +320,8 @@ static bool update_other_record(const struct engine_view *view, struct verb_chan
 		for (uint32_t i = 0; i < returning.count && strcmp(other.tag, record.tag) != 0; i++)
 			changed |= returning.disks[i].to.tag[0] != '\0' &&
 			           follow_disk(view, &returning.disks[i].to, &other);
+		if (changed && !has_state && !kept_has_disks(&other))
+			return kept_change(out, &other, true);
 		if (changed) {
 			kept_store(out, &other,
 			           has_state ? state_encode(&kept) : kept_state(view, other.tag));

@@ -39,18 +39,33 @@ void vm_described_as_recorded(const struct engine_view *view, const struct vm_ro
 		vm_needs_written(row->definition, &out->needs);
 }
 
-uint64_t vm_volume_id(const struct engine_view *view, const struct vm_row *row, const char *label)
+static uint64_t drive_id(const struct engine_view *view, node_id node, const struct vm_needs *needs,
+                         const char *label)
 {
-	struct vm_seen vm;
 	struct vm_need need;
 	struct disk_copy disk = {0};
-	vm_described_as_recorded(view, row, &vm);
-	for (uint32_t cursor = 0; vm_needs_next(&vm.needs, &cursor, &need);) {
+	for (uint32_t cursor = 0; vm_needs_next(needs, &cursor, &need);) {
 		if (need.kind == NEED_DISK && !(need.flags & NEED_BACKING) &&
 		    vm_need_at_next_start(&need) && strcmp(need.label, label) == 0)
-			disks_describe_source(view, row->node, need.source, &disk);
+			disks_describe_source(view, node, need.source, &disk);
 	}
-	return disk.from.volume[0] != '\0' ? disk.id : 0;
+	return disk.id;
+}
+
+uint64_t vm_drive_id(const struct engine_view *view, const struct vm_row *row, const char *label)
+{
+	struct vm_seen vm;
+	vm_described_as_recorded(view, row, &vm);
+	return drive_id(view, row->node, &vm.needs, label);
+}
+
+bool vm_drive_has(const struct engine_view *view, const struct vm_row *row, const char *label,
+                  uint64_t id)
+{
+	struct vm_needs written;
+	vm_needs_written(row->definition, &written);
+	return id == drive_id(view, row->node, &written, label) ||
+	       id == vm_drive_id(view, row, label);
 }
 
 static bool holds_guest_data(const struct vm_need *need)

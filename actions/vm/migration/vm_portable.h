@@ -30,8 +30,11 @@ void vm_described(const struct engine_view *view, const struct vm_row *row, stru
 /* The same, but a report of another definition does not count. */
 void vm_described_as_recorded(const struct engine_view *view, const struct vm_row *row,
                               struct vm_seen *out);
-/* The disk ID of the volume in that drive; 0: it has none. */
-uint64_t vm_volume_id(const struct engine_view *view, const struct vm_row *row, const char *label);
+/* The ID of the disk in that drive; 0: it has no file or device. */
+uint64_t vm_drive_id(const struct engine_view *view, const struct vm_row *row, const char *label);
+/* The ID may be of the path as it is written, from before the host had resolved that. */
+bool vm_drive_has(const struct engine_view *view, const struct vm_row *row, const char *label,
+                  uint64_t id);
 
 void vm_object_to_local(const struct engine_view *view, const struct vm_seen *vm, unsigned checks,
                         struct step_why *why);

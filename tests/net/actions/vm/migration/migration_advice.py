@@ -293,16 +293,14 @@ def revert_refusals(clusters: list[Any]) -> None:
     essaim(h, 3, "set", "web", "--ha", "restart")
     follow(s, advice(s, *revert, says="could not fail over"))
     s.c.essaim(3, "volume", "create", "local/web", "1M", "--node", "n1", as_json=False)
-    follow(s, advice(s, *revert, says="has taken the name"))
     for viewer in (1, 2, 3):
         h.become(viewer, "web", {"n2": "running"})
-    s.c.essaim(3, "volume", "rename", "local/web", "spare", "--node", "n1", as_json=False)
     follow(s, advice(s, *revert, says="it is running"))
     said = s.c.refused(3, *revert[:-1], "db", says=["must repeat"])
     follow(s, re.findall(r"essaim vm revert web --confirm \w+", said)[0])
     essaim(h, 3, "start", "web")
     s.counts_on(1, boots=2)
-    expect(row_of(h, 3, "web")["placed"] == "n1", "it is back on n1")
+    expect(row_of(h, 3, "web")["placed"] == "n1", "it is back on n1, although a volume has taken its disk's name")
     follow(s, advice(s, "vm", "confirm", "web", says="it was reverted"))
     expect(s.c.essaim(3, "volume", "kept")["kept"] == [], "the newer disk is deleted by its number")
 
