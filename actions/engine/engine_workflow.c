@@ -161,6 +161,18 @@ static void finish(struct engine *e, struct slot *slot, struct workflow_state *s
 	master_propose_end(e, slot, workflow_result(state), workflow_text(state).text);
 }
 
+static bool is_cancelled(const struct engine *e, const struct slot *slot,
+                         const struct workflow_state *state)
+{
+	if (slot->row.state != OPERATION_CANCELLING || state->undoing)
+		return false;
+	json_t *list = load_list(e, slot);
+	bool late = json_is_true(
+	    json_object_get(workflow_request(json_object_get(list, "children"), state), "final"));
+	json_decref(list);
+	return !late;
+}
+
 /* Returns whether the state has changed. */
 static bool take_step(struct engine *e, struct slot *slot, const json_t *children,
                       struct workflow_state *state)
@@ -178,7 +190,7 @@ static bool take_step(struct engine *e, struct slot *slot, const json_t *childre
 		finish(e, slot, state);
 		return false;
 	}
-	if (slot->row.state == OPERATION_CANCELLING && !state->undoing) {
+	if (is_cancelled(e, slot, state)) {
 		workflow_cancel(children, state);
 		return true;
 	}
@@ -192,7 +204,7 @@ void workflow_turn(struct engine *e, struct slot *slot)
 	if (child != NULL) {
 		if (child->version != 0)
 			slot->dispatch_at = slot->unanswered_since = 0;
-		if (slot->row.state == OPERATION_CANCELLING && !state.undoing && !child->cancel) {
+		if (!child->cancel && is_cancelled(e, slot, &state)) {
 			child->cancel = true;
 			say(child->wish, sizeof child->wish, "cancelled with operation %llu",
 			    (unsigned long long)slot->row.number);

@@ -8,6 +8,7 @@
  *     group       after a failure, the rest of its group is skipped and the workflow goes on.
  *                 Without a group, a failure ends the workflow
  *     optional    a failure is only reported
+ *     final       once it is this child's turn, it is too late to cancel
  *     any_node    the argument in which other members are tried if the request is refused
  *     id          of the guest that had its `name` at the beginning; workflow_plan adds it
  *     undo        a request that reverts it, after a cancel or a failure without a group

@@ -80,7 +80,7 @@ bool kept_latest(const struct engine_view *view, const char *owner, struct disk_
 	uint64_t latest = 0;
 	for (uint32_t cursor = 0; kept_next(view, &cursor, out);) {
 		if (strcmp(out->owner, owner) != 0 || kept_operation(out) < latest ||
-		    out->remnant || !kept_has_disks(out))
+		    out->remnant || !(out->whole || kept_has_disks(out)))
 			continue;
 		latest = kept_operation(out);
 		memcpy(tag, out->tag, sizeof tag);
@@ -173,6 +173,11 @@ bool kept_is_meant(const struct disk_list *kept, const char *title)
 	       (title[0] != '\0' && strcmp(title, kept_deleted_name(kept)) == 0) ||
 	       kept_is_of_operation(kept, title) ||
 	       (kept->count == 1 && first->volume[0] != '\0' && strcmp(title, source) == 0);
+}
+
+bool kept_is_confirmed(const struct disk_list *kept, const char *title)
+{
+	return kept_is_meant(kept, title) && (!kept->reverts || kept_is_of_operation(kept, title));
 }
 
 bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,

@@ -18,7 +18,8 @@ bool kept_next(const struct engine_view *view, uint32_t *cursor, struct disk_lis
 /* The same from the oldest to the newest. Start with `out->tag` empty. */
 bool kept_next_in_order(const struct engine_view *view, struct disk_list *out);
 bool kept_find(const struct engine_view *view, const char *tag, struct disk_list *out);
-/* That owner's latest record with disks. `owner` must not point into `out`. */
+/* That owner's latest record with disks, or of a whole revert. `owner` must not point into `out`.
+ */
 bool kept_latest(const struct engine_view *view, const char *owner, struct disk_list *out);
 /* Keeps operations on one owner's kept disks apart. False: no room. */
 bool kept_lock(const struct disk_list *kept, struct lock_list *locks);
@@ -38,6 +39,8 @@ const char *kept_deleted_name(const struct disk_list *kept);
 bool kept_is_of_operation(const struct disk_list *kept, const char *title);
 /* Does `volume confirm TITLE` mean this record? */
 bool kept_is_meant(const struct disk_list *kept, const char *title);
+/* Does it also delete it? What a revert has kept goes only by its number. */
+bool kept_is_confirmed(const struct disk_list *kept, const char *title);
 /* Where that disk is now. False: it is no longer part of the record. */
 bool kept_present_path(const struct engine_view *view, const struct disk_list *kept, uint32_t index,
                        char out[DISK_KEPT_PATH_SIZE]);

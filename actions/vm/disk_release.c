@@ -291,7 +291,9 @@ static bool state_loses(const struct host_check *s, const struct state_disk *nee
 static bool is_deleted_too(const struct host_check *s, const struct disk_list *record)
 {
 	char fate[16];
-	return (s->release->record != NULL && strcmp(s->release->record, record->tag) == 0) ||
+	const char *title = arguments_get(s->context->arguments, "confirms");
+	return (title != NULL && kept_is_confirmed(record, title)) ||
+	       (s->release->record != NULL && strcmp(s->release->record, record->tag) == 0) ||
 	       (s->context->confirmed != NULL &&
 	        memo_get(s->context->confirmed, record->tag, fate, sizeof fate));
 }

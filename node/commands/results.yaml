@@ -847,7 +847,7 @@ KeptStates:
           operation: {type: integer}
           command: {type: string}
           node: {type: string}
-          whole: {type: boolean, description: False if only disks are kept}
+          whole: {type: boolean, description: False if a disk or the definition is missing}
           age_ms: {type: integer}
           expires: {type: boolean}
           expires_in_ms: {type: integer}

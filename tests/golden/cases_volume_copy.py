@@ -22,7 +22,7 @@ CASES = [
     case("vm-history", "a guest's states are listed with their contents", "vm history web",
          {"vm history": done(HISTORY | {"deleted": True, "namesakes": [UUID], "states": [
              STATE, STATE | {"id": "58", "command": "vm revert", "whole": False, "expires": False,
-                             "expires_in_ms": 0}]})}),
+                             "expires_in_ms": 0, "disks": []}]})}),
     case("vm-history-none", "an empty history is said in words", "vm history web", {"vm history": done(HISTORY)}),
     case("vm-revert-to", "a revert names its state", "vm revert web --to 57 --confirm web", RUNS),
     case("volume-kept-none", "an empty list is said in words", "volume kept", {"volume kept": done({"kept": []})}),

@@ -71,6 +71,7 @@ class State:
     operation: int = 0
     id: str = ""
     may_go: bool = False
+    undoable: bool = False  # A revert with --to has kept it.
     successors: set[str] = field(default_factory=set)  # the disks that the guest got instead
 
 

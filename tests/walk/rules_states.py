@@ -2,7 +2,7 @@
 from copy import deepcopy
 from dataclasses import replace
 
-from model import GONE, PLAIN, Drive, Fault, Guest, Model, State
+from model import GONE, LASTING, PLAIN, Drive, Fault, Guest, Model, State
 from rules import Event, keep, own_disks, rule, set_fates
 
 
@@ -48,7 +48,7 @@ def chosen_state(model: Model, event: Event) -> str:
         return next((key for key, state in model.states.items() if state.id == event.value("to")), "")
     guest = model.find_guest(event.arguments[0])
     return next((key for key in reversed(model.history(guest.key if guest else ""))
-                 if model.states[key].disks and model.states[key].guest), "")
+                 if (model.states[key].disks or model.states[key].undoable) and model.states[key].guest), "")
 
 
 def take_state(model: Model, event: Event) -> tuple[State, Guest]:
@@ -80,7 +80,8 @@ def install(model: Model, event: Event, guest: Guest) -> None:
 @rule("vm revert")
 def revert_disks(model: Model, event: Event) -> None:
     """Without --to, the kept disks may take the places of their successors in the present definition."""
-    if event.has("to"):
+    if event.has("to") or any(state.undoable for key, state in model.states.items()
+                              if key == chosen_state(model, event)):
         return revert_whole(model, event)
     state, old = take_state(model, event)
     guest = replace(deepcopy(model.guests[old.key]), power="off")
@@ -93,8 +94,33 @@ def revert_disks(model: Model, event: Event) -> None:
     install(model, event, guest)
 
 
-@rule("vm revert")
-def revert_whole(model: Model, event: Event) -> None:
-    _, guest = take_state(model, event)
-    guest.drives = {target: drive._replace(path=None) for target, drive in guest.drives.items()}
+def present_copy(model: Model, state: State, guest: Guest, key: str, recognizes: bool) -> str:
+    """A disk that the state did not copy stays as the guest has it, if the state's host reaches that."""
+    old, present = model.disks.get(key), model.guests.get(guest.key)
+    if not old or not present or key in state.disks or old.fates == {PLAIN}:
+        return key
+    return next((other for other in sorted(present.disks() - guest.disks())
+                 if (disk := model.disks.get(other)) and disk.lineage == old.lineage
+                 and (present.node == guest.node or model.storages.get(disk.storage or ""))
+                 and (recognizes or not disk.may_count_as_new)), key)
+
+
+def revert_whole(model: Model, event: Event, recognizes: bool = True) -> None:
+    state, guest = take_state(model, event)
+    guest.drives = {target: Drive(present_copy(model, state, guest, drive.disk, recognizes), None, drive.private)
+                    for target, drive in guest.drives.items()}
+    for later in map(model.states.__getitem__, model.history(guest.key)):
+        if guest.key not in model.guests and later.cause == "vm delete" and later.guest and \
+                later.operation > state.operation:
+            later.cause, later.undoable = "vm revert", True
+            for key in later.disks:
+                set_fates(model.disks[key], LASTING)
     install(model, event, guest)
+    if replaced := model.states.get(event.key("state")):
+        replaced.undoable = True
+
+
+@rule("vm revert")
+def revert_after_move(model: Model, event: Event) -> None:
+    """A disk that is no volume is known by its path."""
+    revert_whole(model, event, recognizes=False)

@@ -350,6 +350,7 @@ static int plan_workflow(const struct plan_context *context, struct operation_pl
 		    json_pack("{s:s, s:s, s:s*}", "volume", title, "new", name, "node",
 		              list.disks[i].from.shared ? NULL : d.place.node.name));
 		json_object_set_new(child, "optional", json_true());
+		json_object_set_new(child, "final", json_true());
 		json_array_append_new(children, child);
 	}
 	r = workflow_plan_children(context, "the deletion", subject, children, out, why);

@@ -25,11 +25,6 @@ static const char *title_of(const struct plan_context *context)
 	return uuid;
 }
 
-static bool is_confirmed(const char *title)
-{
-	return kept_is_meant(&kept, title) && (!kept.reverts || kept_is_of_operation(&kept, title));
-}
-
 /* Valid until the next call. */
 static struct plan_context with_confirmed(const struct plan_context *context)
 {
@@ -38,7 +33,7 @@ static struct plan_context with_confirmed(const struct plan_context *context)
 	const char *title = title_of(context);
 	confirmed[0] = '\0';
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
-		if (is_confirmed(title))
+		if (kept_is_confirmed(&kept, title))
 			memo_set(confirmed, kept.tag, "due");
 	}
 	result.confirmed = confirmed;
@@ -56,7 +51,7 @@ static json_t *volume_removals(const struct plan_context *context, bool deleted)
 	struct engine_member node;
 	json_t *children = json_array();
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
-		if (!is_confirmed(meant) || (kept.deleted[0] != '\0') != deleted)
+		if (!kept_is_confirmed(&kept, meant) || (kept.deleted[0] != '\0') != deleted)
 			continue;
 		for (uint32_t i = 0; i < kept.count; i++) {
 			if (!kept_volume_find(context->view, &kept, i, &volume) ||
@@ -67,9 +62,11 @@ static json_t *volume_removals(const struct plan_context *context, bool deleted)
 			say(title, sizeof title, "%s/%s", volume.storage, volume.name);
 			json_array_append_new(
 			    children,
-			    workflow_new_child(title, "volume", "remove",
-			                       json_pack("{s:s, s:s*}", "volume", title, "node",
-			                                 volume.node == 0 ? NULL : node.name)));
+			    workflow_new_child(
+				title, "volume", "remove",
+				json_pack("{s:s, s:s*, s:s*}", "volume", title, "confirms",
+			                  view_level(context->view) >= HISTORY_LEVEL ? meant : NULL,
+			                  "node", volume.node == 0 ? NULL : node.name)));
 		}
 	}
 	return children;
@@ -89,10 +86,9 @@ static bool has_volumes(const struct plan_context *context)
 static int try_removals(const struct plan_context *context, const json_t *removals,
                         struct operation_plan *out, struct step_why *why)
 {
-	const struct plan_context confirming = with_confirmed(context);
 	int r = 0;
 	for (size_t i = 0; r == 0 && i < json_array_size(removals); i++)
-		r = workflow_try_child(&verbs, &confirming, json_array_get(removals, i), out->told,
+		r = workflow_try_child(&verbs, context, json_array_get(removals, i), out->told,
 		                       why);
 	return r;
 }
@@ -107,12 +103,6 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
 		return -EINVAL;
 	json_t *children = volume_removals(context, true),
 	       *replaced = volume_removals(context, false);
-	if (json_array_size(children) > 0 && view_level(context->view) >= HISTORY_LEVEL)
-		json_array_insert_new(
-		    children, 0,
-		    workflow_new_child("its states", "volume", "confirm",
-		                       json_pack("{s:s, s:s, s:s}", "volume", title, "child", "yes",
-		                                 "begin", "yes")));
 	json_array_append_new(
 	    children, workflow_new_child("its files", "volume", "confirm",
 	                                 json_pack("{s:s, s:s}", "volume", title, "child", "yes")));

@@ -8,7 +8,7 @@
  * Invariants
  *   1. A tag stands for one copy of a disk, wherever that is now. A volume has its own tag. Any
  * other disk gets one from the first state that names it.
- *   2. At most one record owns a disk.
+ *   2. A disk outlives its record while a state names it.
  */
 #ifndef ESSAIM_GUEST_STATE_H
 #define ESSAIM_GUEST_STATE_H

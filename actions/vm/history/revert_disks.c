@@ -13,6 +13,7 @@
 #include "actions/vm/history/revert.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define REFUSE(...) (verdict_why(r->why, STEP_FAILED, __VA_ARGS__), -EINVAL)
 
@@ -89,15 +90,55 @@ static void list_present(const struct revert *r)
 
 /* ---- a whole state ---- */
 
-static int list_state(struct revert *r)
+/* The guest's present copy of that disk, if the older host reaches it and the state has it only
+ * once. */
+static const struct drive *present_copy(const struct revert *r, const struct state_disk *disk)
+{
+	for (const struct state_disk *other = r->state.disks;
+	     other < r->state.disks + r->state.count; other++) {
+		if (other->id == disk->id && (other != disk || (disk->flags & NEED_BACKING)))
+			return NULL;
+	}
+	for (struct drive *drive = present.list; drive < present.list + present.count; drive++) {
+		if (drive->disk.id == disk->id && is_at(r, drive, drive->disk.end.path))
+			return drive;
+	}
+	return NULL;
+}
+
+/* The guest is going to write to the disk, so a later state gives up its copy only if there is no
+ * other. */
+static int borrow(struct revert *r, struct drive *drive)
 {
 	static struct disk_list owner; /* too large for the stack */
-	for (const struct state_disk *disk = r->state.disks; disk < r->state.disks + r->state.count;
-	     disk++) {
+	struct step_why text;
+	if (strcmp(drive->location.record, r->record.tag) == 0 ||
+	    !kept_find(r->context->view, drive->location.record, &owner))
+		return 0;
+	const struct drive *copy = present_copy(r, state_disk_at(&r->state, drive->disk.end.path));
+	if (copy != NULL) {
+		drive->location = (struct disk_location){.end = copy->disk.end};
+		memcpy(drive->location.path, copy->disk.end.path, sizeof copy->disk.end.path);
+		remark(r, "leave", drive->disk.label, "which the state did not copy, as it is");
+		return 0;
+	}
+	verdict_why(&text, STEP_OK, "which the state %llu then no longer keeps unchanged",
+	            (unsigned long long)kept_operation(&owner));
+	remark(r, "take", drive->location.path, text.text);
+	return kept_lock(&owner, r->locks) ? 0
+	                                   : REFUSE("the combined names of its disks are too long");
+}
+
+static int list_state(struct revert *r)
+{
+	int status = 0;
+	for (const struct state_disk *disk = r->state.disks;
+	     status == 0 && disk < r->state.disks + r->state.count; disk++) {
 		struct drive *drive = &older.list[older.count];
 		*drive = (struct drive){.disk = *disk};
 		if (state_locate(r->context->view, disk, &drive->location)) {
 			older.count++;
+			status = borrow(r, drive);
 		} else if (disk->flags & NEED_BACKING) {
 			return REFUSE(
 			    "its backing file %s is no longer a volume: essaim volume list",
@@ -106,12 +147,8 @@ static int list_state(struct revert *r)
 			add_label(r->detached, disk->label);
 			remark(r, "leave out", disk->end.path, "which is no longer a volume");
 		}
-		if (drive->location.record[0] != '\0' &&
-		    kept_find(r->context->view, drive->location.record, &owner) &&
-		    strcmp(owner.owner, r->record.owner) != 0 && !kept_lock(&owner, r->locks))
-			return REFUSE("the combined names of its disks are too long");
 	}
-	return 0;
+	return status;
 }
 
 static bool stays(const struct revert *r, const struct drive *drive)
@@ -164,7 +201,8 @@ static void choose_leaving(struct revert *r)
 			continue;
 		if (predecessor(r, drive) != NULL && can_be_kept(r, drive))
 			drive->replacement = predecessor(r, drive);
-		else if (drive->disk.end.kind != DISK_DEVICE || drive->disk.end.volume[0] != '\0')
+		else if (drive->disk.end.kind != DISK_DEVICE || drive->disk.end.volume[0] != '\0' ||
+		         disk_element(r->state.guest.row.definition, drive->disk.label).size == 0)
 			remark(r, "detach", drive->disk.end.path, "which is not deleted");
 	}
 }
@@ -250,15 +288,15 @@ static int list_record(struct revert *r)
 
 /* 1 or 0; negative if it is not known. An inactive logical volume has no path, so only the steps
  * look for those. */
-static int file_exists(const struct revert *r, const struct drive *drive, const char *path)
+static int file_exists(const struct revert *r, node_id node, const char *path)
 {
 	const char *const words[] = {"identify", path};
 	struct bytes answer;
 	struct step_why ignored;
-	if (drive->disk.end.kind != DISK_FILE || r->context->preflight == NULL)
+	if (disk_path_is_device(path) || r->context->preflight == NULL)
 		return -ENOTSUP;
-	int status = preflight_ask(r->context, (struct host_question){r->place.node.id, words, 2},
-	                           &answer, &ignored);
+	int status =
+	    preflight_ask(r->context, (struct host_question){node, words, 2}, &answer, &ignored);
 	return status != 0 ? status : answer.size > 0;
 }
 
@@ -278,7 +316,7 @@ static bool is_taken(const struct revert *r, const struct drive *drive)
 	return (end->volume[0] != '\0' &&
 	        volume_find(r->context->view, end->storage, end->volume,
 	                    end->shared ? 0 : r->place.node.id, &volume, NULL)) ||
-	       file_exists(r, drive, end->path) == 1;
+	       file_exists(r, r->place.node.id, end->path) == 1;
 }
 
 void revert_other_name(const struct revert *r, const struct disk_end *end,
@@ -310,9 +348,12 @@ static int check_drive(struct revert *r, struct drive *drive)
 	if (r->place.row != NULL && r->place.row->restart && !is_everywhere(end))
 		return REFUSE("on a local storage it could not fail over: essaim vm set %s --ha no",
 		              SHELL_WORD(r->place.row->name));
-	if (file_exists(r, drive, drive->location.path) == 0)
-		return REFUSE("%s is missing on %s; if the disk was renamed, restore its name",
-		              drive->location.path, r->place.node.name);
+	if (file_exists(r, r->place.node.id, drive->location.path) == 0)
+		return REFUSE("%s is missing on %s; if the disk was renamed, restore its name%s",
+		              drive->location.path, r->place.node.name,
+		              end->volume[0] != '\0' && !is_renamed(drive)
+		                  ? "; to go on without it: essaim help volume forget"
+		                  : "");
 	if (is_renamed(drive) && is_taken(r, drive)) {
 		choose_other_path(r, end);
 		remark(r, "use the path", end->path, "because the former one is taken");
@@ -338,7 +379,7 @@ static struct disk_copy *append(struct disk_list *list, const struct drive *driv
 static int add_returning(struct revert *r, bool repointed)
 {
 	for (struct drive *drive = older.list; drive < older.list + older.count; drive++) {
-		if (repointed != (!r->whole ||
+		if (repointed != (!r->whole || drive->location.end.qcow2 != drive->disk.end.qcow2 ||
 		                  strcmp(drive->location.end.path, drive->disk.end.path) != 0) ||
 		    ((drive->disk.flags & NEED_BACKING) && drive->location.record[0] == '\0'))
 			continue;
@@ -352,6 +393,16 @@ static int add_returning(struct revert *r, bool repointed)
 		r->repointed += repointed;
 	}
 	return 0;
+}
+
+/* A plain device is not among the disks of a state. */
+static bool has_drive(const char *label)
+{
+	for (struct drive *drive = older.list; drive < older.list + older.count; drive++) {
+		if (strcmp(drive->disk.label, label) == 0)
+			return true;
+	}
+	return false;
 }
 
 /* Another guest may have got one of the disks or paths meanwhile. */
@@ -376,6 +427,16 @@ static int check_other_guests(const struct revert *r)
 			    .storage = drive->disk.end.storage,
 			    .tag = is_renamed(drive) ? drive->disk.end.tag : NULL};
 	}
+	struct vm_needs written;
+	struct vm_need need;
+	vm_needs_written(r->whole ? r->state.guest.row.definition : text_bytes(""), &written);
+	for (uint32_t cursor = 0;
+	     release.count < DISKS_MAX && vm_needs_next(&written, &cursor, &need);) {
+		if (need.kind == NEED_DISK && disk_path_is_device(need.source) &&
+		    need_is_not_own(&need) == NULL && !has_drive(need.label))
+			release.disks[release.count++] =
+			    (struct released_disk){.path = need.source, .storage = ""};
+	}
 	return disks_may_go(r->context, &release, r->why);
 }
 
@@ -395,6 +456,10 @@ int revert_choose_disks(struct revert *r)
 	int status = r->whole ? list_state(r) : list_record(r);
 	if (status == 0 && r->whole)
 		choose_leaving(r);
+	for (struct drive *drive = present.list;
+	     r->leaving.move && drive < present.list + present.count; drive++)
+		r->leaving.move = drive->replacement == NULL ||
+		                  file_exists(r, r->leaving.source, drive->disk.end.path) != 0;
 	for (struct drive *drive = older.list; drive < older.list + older.count; drive++)
 		status = status != 0 ? status : check_drive(r, drive);
 	for (struct drive *drive = present.list; drive < present.list + present.count; drive++) {

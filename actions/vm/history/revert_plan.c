@@ -8,8 +8,10 @@
 #include "actions/drbd/verb_drbd.h"
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/revert.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
@@ -40,7 +42,8 @@ static int find_latest(struct revert *r, const char *name)
 		say_more(r->why->text, sizeof r->why->text, hint.text);
 		return status;
 	}
-	if (!kept_latest(view, uuid, &r->record) || r->record.deleted[0] != '\0')
+	if (!kept_latest(view, uuid, &r->record) ||
+	    (r->record.deleted[0] != '\0' && !r->record.whole))
 		return REFUSE(-EINVAL, "no old disks of '%s' are kept: essaim vm history %s", name,
 		              SHELL_WORD(name));
 	return 0;
@@ -65,21 +68,48 @@ static int choose_state(const struct plan_context *context, struct step_why *why
 
 static bool needs_its_host(const struct revert *r)
 {
-	bool local = !r->whole;
+	bool local = false;
 	for (size_t i = 0; i < FIRMWARE_MAX; i++)
 		local |= r->record.firmware[i][0] != '\0' &&
 		         !disk_is_shared(r->context->view, r->record.firmware[i]);
 	for (uint32_t i = 0; i < r->state.count; i++)
 		local |= !disk_is_shared(r->context->view, r->state.disks[i].end.path);
+	struct vm_needs written;
+	struct vm_need need;
+	vm_needs_written(r->state.guest.row.definition, &written);
+	for (uint32_t cursor = 0; vm_needs_next(&written, &cursor, &need);)
+		local |= need.kind == NEED_HOST_DEVICE || need.kind == NEED_UNKNOWN ||
+		         (vm_need_is_disk(&need) && !(need.flags & NEED_REMOVABLE) &&
+		          !need_is_shared(r->context->view, &need));
 	return local;
+}
+
+static bool can_serve(const struct revert *r, const struct engine_member *host)
+{
+	struct engine_member found;
+	struct storage_row storage;
+	struct step_why ignored;
+	for (uint32_t i = 0; i < r->state.count; i++) {
+		if (!storage_find(r->context->view, r->state.disks[i].end.storage, &storage,
+		                  NULL) ||
+		    !storage_on(&storage, host->id))
+			return false;
+	}
+	return vm_host_named(r->context, host->name, &r->state.guest.row.uuid, &found, &ignored) ==
+	       0;
 }
 
 static int choose_host(const struct revert *r, struct engine_member *out)
 {
 	const struct engine_view *view = r->context->view;
-	const node_id choices[] = {r->record.source, r->place.node.id, r->context->from};
-	for (size_t i = 0; i < sizeof choices / sizeof choices[0] && !needs_its_host(r); i++) {
-		if (view_member_by_id(view, choices[i], out) && out->state != UNREACHABLE)
+	const node_id preferred[] = {r->record.source, r->place.node.id};
+	bool portable = r->whole && !needs_its_host(r);
+	for (size_t i = 0; portable && i < sizeof preferred / sizeof preferred[0]; i++) {
+		if (view_member_by_id(view, preferred[i], out) && can_serve(r, out))
+			return 0;
+	}
+	for (uint32_t i = 0; portable && view->member(view->context, i, out); i++) {
+		if (can_serve(r, out))
 			return 0;
 	}
 	if (view_member_by_id(view, r->record.source, out))

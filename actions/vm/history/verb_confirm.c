@@ -1,8 +1,7 @@
 /*
  * verb_confirm.c: `vm confirm` and `volume confirm` delete the sources that migrations have kept.
- * The memo maps the tag of each chosen record to "due", "gone" or "broken", which only drops its
- * state. `observe` names the record whose successor (kept_successor.h) the first target must see
- * before anything is deleted.
+ * The memo maps the tag of each chosen record to "due" or "gone". `observe` names the record whose
+ * successor (kept_successor.h) the first target must see before anything is deleted.
  */
 #include <errno.h>
 #include <string.h>
@@ -149,9 +148,6 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 	struct engine_member node;
 	bool member = view_member_by_id(context->view, kept.source, &node);
 	bool deletes = member && arguments_get(context->arguments, "forget") == NULL;
-	if (arguments_get(context->arguments, "begin") != NULL)
-		return memo_set(plan->memo, kept.tag,
-		                kept_deleted_name(&kept)[0] != '\0' ? "broken" : "later");
 	if ((deletes && !may_delete(context, &node, plan, why)) ||
 	    !memo_set(plan->memo, kept.tag, deletes ? "due" : "gone"))
 		return false;
@@ -257,7 +253,7 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	for (kept.tag[0] = '\0'; kept_next_in_order(context->view, &kept);) {
 		if (!kept_is_meant(&kept, title))
 			continue;
-		if (kept.reverts && !kept_is_of_operation(&kept, title)) {
+		if (!kept_is_confirmed(&kept, title)) {
 			newer = kept_operation(&kept);
 			continue;
 		}
@@ -424,8 +420,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 		if (volume_memo_is(context, kept.tag, "gone"))
 			out->more = !drop_record(context, out, why);
 		else if (kept_state(context->view, kept.tag).size > 0 &&
-		         (volume_memo_is(context, kept.tag, "broken") ||
-		          volume_memo_is(context, kept.tag, "due")))
+		         volume_memo_is(context, kept.tag, "due"))
 			out->more = !state_drop(context->view, &kept, out);
 	}
 	if (volume_memo_is(context, "more", "yes"))
@@ -459,7 +454,6 @@ static const struct verb_argument volume_arguments[] = {
     {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME, or the number of a migration"},
     {"forget", ARGUMENT_FLAG, false, "drop the record, and leave the disks where they are"},
     {"child", ARGUMENT_FLAG, false, "a workflow removes the volumes"},
-    {"begin", ARGUMENT_FLAG, false, "before that: the states of a deleted machine are dropped"},
 };
 
 #define CONFIRM(name, table)                                                                       \
@@ -474,5 +468,5 @@ const struct verb verb_vm_confirm = {CONFIRM("vm", steps), .revised = &observing
                                      .arguments = vm_arguments, .argument_count = 1,
                                      .plan = plan_vm};
 const struct verb verb_volume_confirm = {CONFIRM("volume", steps), .revised = &observing_volume,
-                                         .arguments = volume_arguments, .argument_count = 4,
+                                         .arguments = volume_arguments, .argument_count = 3,
                                          .plan = plan_volume};

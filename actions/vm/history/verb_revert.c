@@ -311,11 +311,24 @@ static bool follow_disk(const struct engine_view *view, const struct disk_end *e
 	return changed;
 }
 
-static bool update_other_record(const struct engine_view *view, struct verb_changes *out)
+/* If the guest was deleted, the state that the revert replaces is that of the deletion. */
+static bool keep_for_good(CONTEXT, struct disk_list *other)
 {
+	if (!was_deleted(context) || other->reverts || other->deleted[0] == '\0' ||
+	    strcmp(other->owner, record.owner) != 0 ||
+	    kept_operation(other) <= kept_operation(&record))
+		return false;
+	other->reverts = other->whole = true;
+	return true;
+}
+
+static bool update_other_record(CONTEXT, struct verb_changes *out)
+{
+	const struct engine_view *view = context->view;
 	static struct disk_list other; /* too large for the stack */
 	for (uint32_t cursor = 0; kept_next(view, &cursor, &other);) {
-		bool has_state = state_of_record(view, &other, &kept), changed = false;
+		bool has_state = state_of_record(view, &other, &kept),
+		     changed = has_state && keep_for_good(context, &other);
 		kept.count = has_state ? kept.count : 0;
 		for (uint32_t i = 0; i < returning.count && strcmp(other.tag, record.tag) != 0; i++)
 			changed |= returning.disks[i].to.tag[0] != '\0' &&
@@ -378,7 +391,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	if (!load(context, why))
 		return false;
 	out->more = store_state(context, out) || drop_volumes(context, out) ||
-	            add_volumes(context, out) || update_other_record(context->view, out);
+	            add_volumes(context, out) || update_other_record(context, out);
 	if (!out->more)
 		return place_guest(context, out, why);
 	verdict_why(why, STEP_FAILED,

@@ -51,9 +51,10 @@ void show_kept_disks(const struct invocation *in, const json_t *result)
 static void format_disks(const json_t *state, char *out, size_t size)
 {
 	const json_t *disks = json_member(state, "disks");
-	bool whole = json_truth(state, "whole");
-	snprintf(out, size, "%s", whole ? "definition" : "only disks");
-	for (size_t i = 0; whole && i < json_array_size(disks); i++) {
+	bool defined =
+	    json_truth(state, "whole") || json_text(json_array_get(disks, 0), "target")[0] != '\0';
+	snprintf(out, size, "%s", defined ? "definition" : "only disks");
+	for (size_t i = 0; defined && i < json_array_size(disks); i++) {
 		const char *contents = json_text(json_array_get(disks, i), "contents");
 		bool kept = strcmp(contents, "kept") == 0;
 		snprintf(out + strlen(out), size - strlen(out), ", %s%s%s%s",

@@ -70,13 +70,14 @@ static json_t *state_json(const struct engine_view *view, const struct disk_list
 	struct disk_location at;
 	json_t *disks = json_array();
 	json_int_t age = now_wall / SECOND - (json_int_t)kept->kept_at_seconds;
-	bool whole = state_of_record(view, kept, &state);
+	bool whole = state_of_record(view, kept, &state), complete = true;
 	for (const struct state_disk *disk = state.disks; whole && disk < state.disks + state.count;
 	     disk++) {
 		const char *contents = !state_locate(view, disk, &at)      ? "lost"
 		                       : at.record[0] == '\0'              ? "present"
 		                       : strcmp(at.record, kept->tag) == 0 ? "kept"
 		                                                           : "later";
+		complete &= strcmp(contents, "lost") != 0;
 		if (!(disk->flags & NEED_BACKING))
 			json_array_append_new(disks,
 			                      json_pack("{s:s, s:s, s:s}", "target", disk->label,
@@ -94,8 +95,8 @@ static json_t *state_json(const struct engine_view *view, const struct disk_list
 	                                               : "vm migrate";
 	return json_pack("{s:o, s:s, s:b, s:I, s:o}", "id",
 	                 json_sprintf("%llu", (unsigned long long)kept_operation(kept)), "command",
-	                 command, "whole", whole, "age_ms", age > 0 ? age * 1000 : 0, "disks",
-	                 disks);
+	                 command, "whole", whole && complete, "age_ms", age > 0 ? age * 1000 : 0,
+	                 "disks", disks);
 }
 
 static void add_once(json_t *list, const char *text)

@@ -1,4 +1,5 @@
 """`vm history` and `vm revert --to` where the random walk does not go: real firmware, settings and dead hosts."""
+import fcntl
 from pathlib import Path
 from typing import Any
 
@@ -8,7 +9,7 @@ from cluster import expect, wait_for
 from everyday_site import disks, refused, run, site, volumes
 from migration_site import Site
 from restore_identity import stamp, stamps
-from vm_needs import shown, state_files
+from vm_needs import define, shown, state_files
 from vms import die
 
 
@@ -76,3 +77,29 @@ def dead_host(clusters: list[Any]) -> None:
     kept, = states(s, "web")
     expect((kept["node"], kept["whole"], kept["expires"], kept["disks"][0]["contents"]) ==
            ("n2", True, False, "present"), f"the replaced state is kept: {kept}")
+
+
+@case("history: a lost disk and a failed confirmation block no revert, but another guest's device does", lasts=30)
+def obstacles(clusters: list[Any]) -> None:
+    s = site(clusters)
+    run(s, "vm", "create", "web", "--disk", "1M@local", "--disk", "1M@local", "--node", "n1")
+    stamp(s, "web", "a", "b")
+    for storage in ("vms", "local"):
+        run(s, "vm", "migrate", "web", "--storage", storage)
+    s.file(1, disks(s, "web")[1]).unlink()
+    revert(s, "web", states(s, "web")[0])
+    expect(stamps(s, "web") == ["a", "b"], "both disks are back")
+
+    run(s, "vm", "create", "db", "--disk", "1M@vms", "--node", "n1")
+    run(s, "vm", "delete", "db", "--confirm", "db")
+    state, = states(s, "db")
+    with open(state["disks"][0]["path"], "r+b") as held:
+        fcntl.lockf(held, fcntl.LOCK_SH)
+        s.c.refused(3, "volume", "confirm", state["id"], says=["in use"])
+    revert(s, "db", state)
+
+    device = "<disk type='block'><source dev='/dev/essaim-test-disk'/><target dev='vda'/></disk>"
+    define(s.h, "first", device)
+    run(s, "vm", "delete", "first", "--confirm", "first")
+    define(s.h, "second", device)
+    refused(s, "vm", "revert", "first", "--to", states(s, "first")[0]["id"], "--confirm", "first", says="'second'")
