@@ -13,6 +13,31 @@ const char *program_name(uint32_t program)
 	return row != NULL ? row->name : "?";
 }
 
+/* ---- the commands of essaim-virt and essaim-lxc ---- */
+
+#define STEP (1ull << PROGRAM_VIRT)
+#define LINE (1ull << PROGRAM_VIRT_LINE)
+#define WATCH (1ull << PROGRAM_VIRT_WATCH)
+#define IMAGE (1ull << PROGRAM_VIRT_IMAGE)
+#define IMPORT (1ull << PROGRAM_VIRT_IMPORT)
+#define MIGRATE (1ull << PROGRAM_VIRT_MIGRATE)
+
+static const struct guest_word guest_words[] = {
+#define WORD(word, allowed, count, virt, lxc) {.line = __LINE__, .name = word, .programs = allowed, .arguments = count, lxc},
+#define CT(flags, function)
+#define ALL(call) .all_guests = true
+#include "actions/guest_words.inc"
+};
+
+const struct guest_word *guest_word_find(const char *name, uint32_t arguments)
+{
+	for (size_t i = 0; i < sizeof guest_words / sizeof guest_words[0]; i++) {
+		if (strcmp(guest_words[i].name, name) == 0 && arguments >= guest_words[i].arguments)
+			return &guest_words[i];
+	}
+	return NULL;
+}
+
 /* ---- lists with blanks ---- */
 
 /* The next word of a list: its length, 0 at the end. */
@@ -205,12 +230,17 @@ static bool check_size(const struct program_row *row, uint32_t count, const char
 	return false;
 }
 
-static bool check_word(const struct program_row *row, uint32_t count, const char *const *arguments,
-                       struct error *error)
+static bool check_word(uint32_t program, uint32_t count, const char *const *arguments, struct error *error)
 {
+	const struct program_row *row = program_row(program);
 	const char *word = count > 0 ? arguments[0] : "";
-	if (row->words == NULL || listed(row->words, word, strlen(word)))
+	if (row->guest_words) {
+		const struct guest_word *found = count > 0 ? guest_word_find(word, count - 1) : NULL;
+		if (found != NULL && (found->programs & 1ull << program))
+			return true;
+	} else if (row->words == NULL || listed(row->words, word, strlen(word))) {
 		return true;
+	}
 	return refuse(error, row, word, "essaim-hand does not allow that command");
 }
 
@@ -220,7 +250,7 @@ bool program_check(uint32_t program, uint32_t count, const char *const *argument
 	const struct program_row *row = program_row(program);
 	if (row == NULL)
 		return error_set(error, 0, "essaim-hand does not know program %u", program) != 0;
-	if (!check_size(row, count, arguments, error) || !check_word(row, count, arguments, error))
+	if (!check_size(row, count, arguments, error) || !check_word(program, count, arguments, error))
 		return false;
 	if (program == PROGRAM_HOOK && (count == 0 || !program_hook_path(arguments[0])))
 		return refuse(error, row, count == 0 ? "" : arguments[0],

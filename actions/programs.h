@@ -169,7 +169,7 @@ enum file_exit {
  *     running all          the uuids of the machines that are not off, one a line
  *     export UUID          '+', then its definition, UEFI variables and TPM state
  *
- * For a container's uuid the hand runs essaim-lxc instead, which has the same words and some more: node/hand/lxc/lxc.h.
+ * For a container's uuid the hand runs essaim-lxc instead, and guest_words.inc lists the words of both.
  *
  * PROGRAM_VIRT_IMPORT has one word, `import UUID NODE`. The daemon connects its stdin to `export UUID` on that node.
  */
@@ -197,6 +197,7 @@ struct program_row {
 	const char *paths[PROGRAM_PATHS_MAX]; /* the first that exists; none: a hook */
 	const char *words;                    /* allowed commands, with a blank between; NULL: none needed */
 	const char *options; /* allowed; "--size" exactly or with =VALUE, "-L*" whatever follows the L */
+	bool guest_words;    /* its commands are in guest_words.inc, and not in `words` */
 	bool helper;         /* paths[0] is a file beside the hand itself */
 	bool lvm_lock;       /* one such child at a time */
 	bool finish;         /* cut off, it would leave harm: let it end by itself when the daemon dies */
@@ -215,6 +216,18 @@ extern const struct program_row program_table[PROGRAM_COUNT];
 /* NULL: not in the table. */
 const struct program_row *program_row(uint32_t program);
 const char *program_name(uint32_t program); /* "?" if it is not in the table */
+
+/* A row of guest_words.inc. */
+struct guest_word {
+	int line;
+	const char *name;
+	uint64_t programs; /* one bit for each enum program */
+	uint32_t arguments;
+	bool all_guests;
+};
+
+/* The row for that command with so many arguments after it, or NULL. */
+const struct guest_word *guest_word_find(const char *name, uint32_t arguments);
 
 /* May it be run with these arguments? If not, a sentence says why. */
 bool program_check(uint32_t program, uint32_t count, const char *const *arguments,

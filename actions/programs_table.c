@@ -88,14 +88,11 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .finish = true, .input = true, .options = "",
-		.words = "attach-state detach-state drop-state "
-		         "show define accept undefine start shutdown stop reboot reset pause resume manual automatic rename halt off "
-		         "describe release media grow departs track receives sent received thaw yield proceed discard vacate observe "
-		         "try attach detach plug unplug archive switch unmirror repoint park unpark variables",
+		.guest_words = true,
 		.deadline = MINUTE, .output_max = KILOBYTES(64),
 	},
 	[PROGRAM_VIRT_WATCH] = {
-		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .words = "watch watch-state", .options = "",
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .guest_words = true, .options = "",
 	},
 	/* Never --force: without it the device is opened for itself alone. */
 	[PROGRAM_WIPE] = {
@@ -104,18 +101,18 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_VIRT_LINE] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
-		.words = "definition check accepts compose serial vnc describe admits users other-users identify observe running export drives departs receives edit try usage exec",
+		.guest_words = true,
 	},
 	[PROGRAM_VIRT_MIGRATE] = {
-		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .channel = true, .words = "migrate", .options = "",
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .channel = true, .guest_words = true, .options = "",
 		.deadline = PROGRAM_DEADLINE_MAX, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_VIRT_IMPORT] = {
 		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .stream = true, .line = true, .options = "",
-		.words = "import",
+		.guest_words = true,
 	},
 	[PROGRAM_VIRT_IMAGE] = {
-		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .input = true, .words = "image mirror unpack personalize", .options = "",
+		.name = "virt", .paths = {"essaim-virt"}, .helper = true, .input = true, .guest_words = true, .options = "",
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
 	},
 	/* The helper checks its own words. */

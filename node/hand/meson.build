@@ -166,7 +166,6 @@ virt_sources = files(
   'virt/question.c',
   'virt/ready.c',
   'virt/screens.c',
-  'virt/setup.c',
   'virt/state/state.c',
   'virt/state/state_mirror.c',
   'virt/state/state_slots.c',

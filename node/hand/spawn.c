@@ -50,26 +50,17 @@ static bool find_hook(const struct job_places *places, struct spawn_order *order
 	                 order->path) != 0;
 }
 
-/* essaim-lxc answers these for both kinds of guest: it runs essaim-virt itself. */
-static bool is_about_all_guests(const struct hand_run *run)
-{
-	static const char *const words[] = {"watch", "halt", "off", "users", "other-users", "identify", "running", "grow"};
-	for (size_t i = 0; run->count > 0 && i < sizeof words / sizeof words[0]; i++) {
-		if (strcmp(run->arguments[0], words[i]) == 0)
-			return true;
-	}
-	return run->count == 1 && strcmp(run->arguments[0], "usage") == 0;
-}
-
 bool spawn_find(const struct job_places *places, struct spawn_order *order, struct error *error)
 {
 	const struct program_row *row = order->row;
 	if (row->paths[0] == NULL)
 		return find_hook(places, order, error);
-	if (strcmp(row->paths[0], "essaim-virt") == 0) {
+	if (row->guest_words) {
+		/* Callers pass only words of the table. */
+		const struct guest_word *word = guest_word_find(order->run->arguments[0], order->run->count - 1);
 		bool container = order->run->count > 1 && vm_names_container(order->run->arguments[1]);
 		snprintf(order->path, sizeof order->path, "%s/essaim-lxc", places->helpers);
-		if ((container || is_about_all_guests(order->run)) && access(order->path, X_OK) == 0)
+		if ((container || word->all_guests) && access(order->path, X_OK) == 0)
 			return true;
 		if (container)
 			return error_set(error, 0, "this host runs no containers: apt install essaim-lxc") != 0;

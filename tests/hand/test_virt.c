@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "proto/text/text.h"
-#include "node/hand/virt/virt.h"
+#include "node/hand/virt/words.h"
 #include "actions/vm/definition/vm_definition.h"
 
 #include <cmocka.h>
@@ -50,9 +50,12 @@ static int captured(int (*act)(const char *word, const char *xml), const char *w
 
 static int perform(const char *word, const char *xml)
 {
-	struct vm_uuid uuid;
-	assert_true(vm_uuid_parse(UUID, &uuid));
-	return virt_perform(libvirt, word, &uuid, text_bytes(xml));
+	FILE *input = tmpfile();
+	fputs(xml, input);
+	rewind(input);
+	dup2(fileno(input), STDIN_FILENO);
+	fclose(input);
+	return virt_perform(libvirt, guest_word_find(word, 1), (char *[]){(char[]){UUID}, NULL});
 }
 
 /* Done, and then the machine is in that state. */
@@ -100,9 +103,7 @@ static void a_machine_lives_and_is_forgotten(void **state)
 
 static int rename_to(const char *word, const char *name)
 {
-	struct vm_uuid uuid;
-	assert_true(vm_uuid_parse(UUID, &uuid));
-	return virt_rename(libvirt, &uuid, name);
+	return virt_perform(libvirt, guest_word_find("rename", 2), (char *[]){(char[]){UUID}, (char *)(uintptr_t)name, NULL});
 }
 
 static void it_gets_another_name_only_while_it_is_off(void **state)
@@ -271,7 +272,7 @@ static void what_is_no_definition_of_that_machine_is_refused(void **state)
 	refuses("define", "<domain>", VIRT_USAGE);
 	refuses("define", "<domain type='test'><name>a</name></domain>", VIRT_USAGE);
 	refuses("define", "<domain type='test'><uuid>" UUID "</uuid></domain>", VIRT_REFUSED); /* libvirt wants a name */
-	refuses("fly", "", VIRT_USAGE);
+	refuses("watch", "", VIRT_USAGE); /* It takes no argument. */
 }
 
 static char *before;

@@ -75,12 +75,11 @@ static bool split_kinds(char *lines, json_t *containers, int machines)
 	return written;
 }
 
-static int halt(const char *word)
+static int halt(const char *word, bool stop)
 {
 	static char lines[PROGRAM_INPUT_MAX + 1];
 	char helper[PATH_MAX] = "essaim-virt";
 	size_t size = 0;
-	bool stop = strcmp(word, "halt") == 0;
 	if (!virt_read_input(lines, sizeof lines, &size))
 		return virt_fail(VIRT_USAGE, "too many machines");
 	json_t *containers = json_array();
@@ -109,6 +108,11 @@ static int print_if_alive(void *context, const char *uuid, const struct containe
 	if (run_state(uuid) != VM_OFF)
 		puts(uuid);
 	return VIRT_DONE;
+}
+
+static int running(char **argv)
+{
+	return continue_with_machines(container_each(print_if_alive, NULL), argv);
 }
 
 struct search {
@@ -222,22 +226,15 @@ static int usage(char **argv)
 	return code;
 }
 
-int all_guests_perform(int argc, char **argv)
+int all_guests_perform(const struct guest_word *word, char **argv)
 {
-	const char *word = argc > 1 ? argv[1] : "";
-	if (argc == 2 && (strcmp(word, "halt") == 0 || strcmp(word, "off") == 0))
-		return halt(word);
-	if (argc == 2 && strcmp(word, "watch") == 0)
-		return all_guests_watch();
-	if (argc == 2 && strcmp(word, "usage") == 0)
-		return usage(argv);
-	if (argc == 3 && strcmp(word, "running") == 0)
-		return continue_with_machines(container_each(print_if_alive, NULL), argv);
-	if (argc == 3 && strcmp(word, "identify") == 0)
-		return inspect_print_identity(argv[2]);
-	if (argc == 4 && strcmp(word, "users") == 0)
-		return search_one(argv, consider_user);
-	if (argc >= 5 && strcmp(word, "other-users") == 0)
-		return search_others(argv);
-	return argc == 4 && strcmp(word, "grow") == 0 ? search_one(argv, grow_if_user) : -1;
+	switch (word->line) {
+#define WORD(name, programs, count, virt, lxc) lxc
+#define CT(flags, function)
+#define ALL(call)                                                                                  \
+	case __LINE__:                                                                             \
+		return call;
+#include "actions/guest_words.inc"
+	}
+	return VIRT_USAGE;
 }

@@ -146,11 +146,10 @@ pid_t run_init(const char *uuid);
 /* ---- words.c, all_guests.c, watch.c ---- */
 
 /* `words` follow the UUID, and end with NULL. */
-int container_perform(const char *word, const char *uuid, char **words);
+int container_perform(const struct guest_word *word, const char *uuid, char **words);
 /* Kills them again and again until all are off, or time runs out. `uuids` is an array. */
 int containers_stop(const json_t *uuids);
-/* -1: `argv` is not a command about all guests. */
-int all_guests_perform(int argc, char **argv);
+int all_guests_perform(const struct guest_word *word, char **argv);
 int all_guests_watch(void);
 
 /* ---- edit.c: the words of node/hand/virt/edit/edit.h. They change `container`, not its file ----

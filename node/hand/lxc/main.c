@@ -11,15 +11,16 @@ static int perform(int argc, char **argv)
 	struct vm_uuid uuid;
 	if (argc == 2 && strcmp(argv[1], "serve") == 0)
 		return service_serve();
-	int code = all_guests_perform(argc, argv);
-	if (code >= 0)
-		return code;
-	if (argc < 3 || !vm_uuid_parse(argv[2], &uuid) || !vm_is_container(&uuid))
+	const struct guest_word *word =
+	    argc > 1 ? guest_word_find(argv[1], (uint32_t)argc - 2) : NULL;
+	if (word != NULL && word->all_guests)
+		return all_guests_perform(word, argv);
+	if (word == NULL || argc < 3 || !vm_uuid_parse(argv[2], &uuid) || !vm_is_container(&uuid))
 		return virt_fail(
 		    VIRT_USAGE,
 		    "usage: essaim-lxc WORD UUID: a helper of essaim-hand, see essaim-hand(8)");
 	vm_uuid_text(&uuid, text);
-	return container_perform(argv[1], text, argv + 3);
+	return container_perform(word, text, argv + 3);
 }
 
 int main(int argc, char **argv)

@@ -331,60 +331,12 @@ static int refuse_screen(struct task *t)
 	return virt_fail(VIRT_REFUSED, "a container has no screen: omit --vnc");
 }
 
-/* ---- the table ---- */
+/* ---- dispatch ---- */
 
 enum {
 	EXISTING = 1,  /* this host must have the container */
 	SHOWN = 2,     /* the command ends as `show` does */
 	OBJECTIONS = 4 /* its reasons are the answer, and it succeeds with them */
-};
-
-static const struct word {
-	const char *word;
-	int arguments; /* at least, after the UUID */
-	unsigned flags;
-	int (*perform)(struct task *t);
-} table[] = {
-    {"show", 0, SHOWN, show},
-    {"describe", 0, 0, word_describe},
-    {"define", 0, SHOWN, define},
-    {"undefine", 0, SHOWN, word_undefine},
-    {"release", 1, SHOWN, release},
-    {"rename", 1, EXISTING | SHOWN, change_name},
-    {"repoint", 4, EXISTING | SHOWN, repoint},
-    {"archive", 0, EXISTING, archive},
-    {"definition", 0, EXISTING, print_definition},
-    {"compose", 1, 0, compose},
-    {"unpack", 2, 0, unpack},
-    {"import", 2, 0, import},
-    {"personalize", 1, 0, personalize},
-    {"start", 0, EXISTING | SHOWN, start},
-    {"stop", 0, EXISTING | SHOWN, word_stop},
-    {"shutdown", 0, EXISTING | SHOWN, shut_down},
-    {"reboot", 0, EXISTING | SHOWN, ask_reboot},
-    {"reset", 0, EXISTING | SHOWN, reset},
-    {"pause", 0, EXISTING | SHOWN, freeze},
-    {"resume", 0, EXISTING | SHOWN, thaw},
-    {"observe", 0, EXISTING | SHOWN, word_observe},
-    {"check", 0, EXISTING | OBJECTIONS, word_check},
-    {"accept", 0, 0, word_admits},
-    {"accepts", 0, OBJECTIONS, word_accepts},
-    {"admits", 0, OBJECTIONS, word_admits},
-    {"departs", 2, OBJECTIONS, word_departs},
-    {"receives", 2, OBJECTIONS, word_receives},
-    {"track", 2, EXISTING, word_track},
-    {"discard", 1, SHOWN, word_discard},
-    {"serial", 0, EXISTING, console},
-    {"exec", 1, EXISTING, execute},
-    {"usage", 0, EXISTING, usage},
-    {"vnc", 0, 0, refuse_screen},
-    {"try", 1, EXISTING | OBJECTIONS, try_change},
-    {"attach", 1, EXISTING, attach},
-    {"detach", 1, EXISTING, detach},
-    {"plug", 1, EXISTING, plug},
-    {"unplug", 1, EXISTING, unplug},
-    {"edit", 1, EXISTING, edit},
-    {"drives", 0, 0, refuse_drives},
 };
 
 static int print_state(struct task *t)
@@ -397,33 +349,34 @@ static int print_state(struct task *t)
 	return virt_print(&vm);
 }
 
-static int perform(const struct word *word, struct task *t)
+static int perform(unsigned flags, int (*function)(struct task *), struct task *t)
 {
 	int code = container_load(t->uuid, &t->container);
 	t->defined = code == VIRT_DONE;
-	if (code == VIRT_MISSING && (word->flags & EXISTING))
+	if (code == VIRT_MISSING && (flags & EXISTING))
 		return virt_fail(VIRT_MISSING, "its host does not have the container");
-	if (code != VIRT_DONE && code != VIRT_MISSING && word->perform != define)
+	if (code != VIRT_DONE && code != VIRT_MISSING && function != define)
 		return code;
-	if (word->flags & OBJECTIONS)
+	if (flags & OBJECTIONS)
 		dup2(STDOUT_FILENO, STDERR_FILENO);
-	code = word->perform(t);
-	if (word->flags & OBJECTIONS)
+	code = function(t);
+	if (flags & OBJECTIONS)
 		return VIRT_DONE;
-	return code == VIRT_DONE && (word->flags & SHOWN) ? print_state(t) : code;
+	return code == VIRT_DONE && (flags & SHOWN) ? print_state(t) : code;
 }
 
-int container_perform(const char *word, const char *uuid, char **words)
+int container_perform(const struct guest_word *word, const char *uuid, char **words)
 {
 	static struct task task; /* too large for the stack */
-	int count = 0;
-	while (words[count] != NULL)
-		count++;
 	task.uuid = uuid;
 	task.words = words;
-	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
-		if (strcmp(table[i].word, word) == 0 && count >= table[i].arguments)
-			return perform(&table[i], &task);
+	switch (word->line) {
+#define WORD(name, programs, count, virt, lxc) lxc
+#define CT(flags, function)                                                                        \
+	case __LINE__:                                                                             \
+		return perform(flags, function, &task);
+#define ALL(call)
+#include "actions/guest_words.inc"
 	}
-	return virt_fail(VIRT_REFUSED, "'%s' is not available for containers", word);
+	return virt_fail(VIRT_REFUSED, "'%s' is not available for containers", word->name);
 }

@@ -327,3 +327,13 @@ int virt_compose_more(virConnectPtr libvirt, char **words, const json_t *more)
 	xmlBufferFree(out);
 	return whole || code != VIRT_DONE ? code : virt_fail(VIRT_FAILED, "the definition cannot be written");
 }
+
+int virt_compose_json(virConnectPtr libvirt, char **words)
+{
+	json_t *more = json_loads(words[6], 0, NULL);
+	int code = json_is_object(more)
+	               ? virt_compose_more(libvirt, words, more)
+	               : virt_fail(VIRT_USAGE, "the options are not a JSON object");
+	json_decref(more);
+	return code;
+}

@@ -22,12 +22,11 @@
 #include "actions/vm/definition/disk_image.h"
 #include "node/hand/virt/virt.h"
 
-/* Runs the command in argv[1]. Returns an exit code, or -1 if it is not one of these. */
-int virt_setup(virConnectPtr libvirt, int argc, char **argv);
-
 /* The functions below return an exit code, and explain a failure on stderr. */
 
 int virt_compose_more(virConnectPtr libvirt, char **words, const json_t *more);
+/* The same with MORE as text in words[6]. */
+int virt_compose_json(virConnectPtr libvirt, char **words);
 /* `paths` ends with NULL. */
 int virt_drives(virDomainPtr domain, char **paths);
 int cd_drives_load(xmlDocPtr document, const char *const *paths, bool running);

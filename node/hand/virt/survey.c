@@ -111,21 +111,31 @@ static bool matches_nothing(const char *pattern)
 	return result == GLOB_NOMATCH;
 }
 
-int virt_survey(virConnectPtr libvirt, int argc, char **argv)
+static int without_libvirt(void)
 {
-	bool users = argc == 4 && strcmp(argv[1], "users") == 0;
-	bool others = argc >= 5 && argc <= 4 + DISKS_MAX && strcmp(argv[1], "other-users") == 0;
-	if (argc == 3 && strcmp(argv[1], "identify") == 0)
-		return inspect_print_identity(argv[2]);
-	if (others && libvirt != NULL)
-		return print_other_user(libvirt, argv + 2, argc - 2);
-	if (!users && !others && (argc != 3 || strcmp(argv[1], "running") != 0))
-		return -1;
-	if (libvirt != NULL)
-		return users ? print_user(libvirt, argv[2], argv[3]) : print_running(libvirt);
 	/* A storage server may have this helper, but neither libvirtd nor any machine. */
 	if (matches_nothing(VIRT_DEFINITIONS "/*.xml") && matches_nothing(VIRT_NOTES "/*.xml"))
 		return VIRT_DONE;
 	return virt_fail(VIRT_AWAY,
 	                 "libvirt does not answer: run 'systemctl status libvirtd' on that host");
+}
+
+int survey_users(virConnectPtr libvirt, char **words)
+{
+	return libvirt == NULL ? without_libvirt() : print_user(libvirt, words[0], words[1]);
+}
+
+int survey_other_users(virConnectPtr libvirt, char **words)
+{
+	int count = 0;
+	while (words[count] != NULL)
+		count++;
+	if (count < 3 || count > 2 + DISKS_MAX)
+		return virt_fail(VIRT_USAGE, "it takes 1 to %d paths", DISKS_MAX);
+	return libvirt == NULL ? without_libvirt() : print_other_user(libvirt, words, count);
+}
+
+int survey_running(virConnectPtr libvirt)
+{
+	return libvirt == NULL ? without_libvirt() : print_running(libvirt);
 }

@@ -17,9 +17,11 @@ int survey_path(virConnectPtr libvirt, const char *path, const struct vm_uuid *e
                 struct path_user *out);
 
 /*
- * The words `users PATH NODE`, `other-users NODE UUID|none PATH...`, `identify PATH` and `running
- * all`; -1 for any other. `libvirt` is NULL if it does not answer.
+ * The words `users PATH NODE`, `other-users NODE UUID|none PATH...` and `running all`. `libvirt` is
+ * NULL if it does not answer.
  */
-int virt_survey(virConnectPtr libvirt, int argc, char **argv);
+int survey_users(virConnectPtr libvirt, char **words);
+int survey_other_users(virConnectPtr libvirt, char **words);
+int survey_running(virConnectPtr libvirt);
 
 #endif

@@ -55,8 +55,10 @@ int virt_has_disks(virConnectPtr libvirt, const char *xml);
 /* Would its arrival leave alone what this host has: other machines, and an earlier copy of it? Else VIRT_REFUSED. */
 int virt_can_replace(virConnectPtr libvirt, const struct vm_seen *vm);
 
-/* All the words but `watch`. `definition` may be empty, and is followed by a NUL. An exit code; stdout has the line. */
-int virt_perform(virConnectPtr libvirt, const char *word, const struct vm_uuid *uuid, struct bytes definition);
+/* The words `describe`, `undefine` and `accept`, with their answers. `media` may be NULL. */
+int virt_describe(virConnectPtr libvirt, const struct vm_uuid *uuid);
+int virt_undefine(virConnectPtr libvirt, const struct vm_uuid *uuid);
+int virt_admit(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml, const char *media);
 
 /* As the word `define`, without its answer. */
 int virt_define(virConnectPtr libvirt, const struct vm_uuid *uuid, struct bytes xml);
@@ -65,12 +67,11 @@ bool virt_would_start(virConnectPtr libvirt, const char *xml);
 
 /* Are all of these off (a uuid a line)? `stop`: they are switched off first, side by side. */
 int virt_halt(virConnectPtr libvirt, char *uuids, bool stop);
+/* The same for the UUIDs on stdin. `libvirt` is NULL if it does not answer. */
+int virt_halt_listed(virConnectPtr libvirt, bool stop);
 
 /* Are they off, by what libvirt has noted in that folder? For when it does not answer. */
 int virt_noted_off(const char *folder, const char *uuids);
-
-int virt_release(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *digest);
-int virt_rename(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *name);
 
 /* ---- what is asked from afar: programs.h; stdin and stdout are a line to whoever asked ---- */
 

@@ -7,8 +7,16 @@
 #include <unistd.h>
 
 #include "node/hand/virt/describe.h"
+#include "node/hand/virt/edit/edit.h"
+#include "node/hand/virt/inspect.h"
+#include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/qemu_process.h"
+#include "node/hand/virt/setup.h"
 #include "node/hand/virt/state/state.h"
+#include "node/hand/virt/state/state_mirror.h"
+#include "node/hand/virt/survey.h"
+#include "node/hand/virt/volumes.h"
+#include "node/hand/virt/words.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/vm/definition/vm_definition.h"
@@ -93,16 +101,10 @@ int virt_define(virConnectPtr libvirt, const struct vm_uuid *uuid, struct bytes 
 
 /* ---- the words ---- */
 
-#define ONE_CALL(name, call)                                     \
-	static int name(virDomainPtr domain)                     \
-	{                                                        \
-		return (call) < 0 ? virt_failed() : VIRT_DONE;   \
-	}
-ONE_CALL(stop, virDomainDestroy(domain))
-ONE_CALL(ask_reboot, virDomainReboot(domain, 0))
-ONE_CALL(reset, virDomainReset(domain, 0))
-ONE_CALL(make_manual, virDomainSetAutostart(domain, 0))
-ONE_CALL(make_automatic, virDomainSetAutostart(domain, 1))
+static int checked(int result)
+{
+	return result < 0 ? virt_failed() : VIRT_DONE;
+}
 
 /* A guest that was asked before may have gone off just now. */
 static int ask_shutdown(virDomainPtr domain)
@@ -156,15 +158,6 @@ static int disks_are_present(virDomainPtr domain)
 	return code;
 }
 
-static const struct {
-	const char *word;
-	int (*perform)(virDomainPtr domain);
-} words[] = {
-	{"show", show},       {"undefine", undefine},     {"start", start}, {"shutdown", ask_shutdown}, {"stop", stop},
-	{"reboot", ask_reboot}, {"reset", reset},         {"pause", pause_it}, {"resume", resume},      {"manual", make_manual},
-	{"automatic", make_automatic}, {"observe", disks_are_present},
-};
-
 /* The machine as it is now. */
 static int tell(virConnectPtr libvirt, const struct vm_uuid *uuid, bool (*see)(virDomainPtr domain, struct vm_seen *out))
 {
@@ -177,72 +170,131 @@ static int tell(virConnectPtr libvirt, const struct vm_uuid *uuid, bool (*see)(v
 	return code;
 }
 
-static int change(virConnectPtr libvirt, const char *word, const struct vm_uuid *uuid)
+int virt_describe(virConnectPtr libvirt, const struct vm_uuid *uuid)
 {
-	bool none_is_fine = strcmp(word, "show") == 0 || strcmp(word, "undefine") == 0;
-	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-		if (strcmp(words[i].word, word) != 0)
-			continue;
-		virDomainPtr domain = virDomainLookupByUUID(libvirt, uuid->bytes);
-		if (domain == NULL)
-			return none_is_fine && virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? VIRT_DONE : virt_failed();
-		int code = words[i].perform(domain);
-		virDomainFree(domain);
-		return code;
-	}
-	return virt_fail(VIRT_USAGE, "'%s' is not a command of essaim-virt: see essaim-hand(8)", word);
+	return tell(libvirt, uuid, describe_domain);
 }
 
-int virt_release(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *digest)
+int virt_undefine(virConnectPtr libvirt, const struct vm_uuid *uuid)
+{
+	virDomainPtr domain = virDomainLookupByUUID(libvirt, uuid->bytes);
+	if (domain == NULL)
+		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? virt_print(NULL) : virt_failed();
+	int code = undefine(domain);
+	virDomainFree(domain);
+	return code == VIRT_DONE ? tell(libvirt, uuid, domain_see) : code;
+}
+
+static int release(virDomainPtr domain, const char *digest)
 {
 	uint64_t expected;
 	if (!node_id_parse(digest, &expected))
 		return virt_fail(VIRT_USAGE, "a digest has 16 hexadecimal digits");
-	virDomainPtr domain = virDomainLookupByUUID(libvirt, uuid->bytes);
 	if (domain == NULL)
-		return tell(libvirt, uuid, domain_see);
+		return VIRT_DONE;
 	char *xml = virt_whole_xml(domain);
 	int code = xml == NULL ? virt_failed() : VIRT_DONE;
 	if (xml != NULL)
 		code = vm_digest(text_bytes(xml)) == expected ? undefine(domain) : virt_fail(VIRT_REFUSED, "it was edited just now: try again");
 	free(xml);
-	virDomainFree(domain);
-	return code == VIRT_DONE ? tell(libvirt, uuid, domain_see) : code;
+	return code;
 }
 
 static int rename_to(virDomainPtr domain, const char *name)
 {
+	if (strcmp(virDomainGetName(domain), name) == 0)
+		return VIRT_DONE;
 	int code = virt_is_off(domain);
 	if (code == VIRT_DONE)
 		code = state_follow_rename(domain, name);
 	return code == VIRT_DONE && virDomainRename(domain, name, 0) < 0 ? virt_failed() : code;
 }
 
-int virt_rename(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *name)
-{
-	virDomainPtr domain = virDomainLookupByUUID(libvirt, uuid->bytes);
-	if (domain == NULL)
-		return virt_failed();
-	int code = strcmp(virDomainGetName(domain), name) == 0 ? VIRT_DONE : rename_to(domain, name);
-	virDomainFree(domain);
-	return code == VIRT_DONE ? tell(libvirt, uuid, domain_see) : code;
-}
-
-static int accept_definition(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml)
+static int accepts(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml)
 {
 	struct vm_definition resolved;
-	int code = virt_accept(libvirt, uuid, xml, &resolved);
+	return virt_accept(libvirt, uuid, xml, &resolved);
+}
+
+int virt_admit(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *xml, const char *media)
+{
+	struct vm_definition resolved;
+	int code = media == NULL ? VIRT_DONE : virt_has_media(media, xml);
+	if (code == VIRT_DONE)
+		code = virt_accept(libvirt, uuid, xml, &resolved);
 	if (code == VIRT_DONE)
 		code = virt_can_replace(libvirt, &resolved.vm);
 	return code == VIRT_DONE ? virt_print(&resolved.vm) : code;
 }
 
-int virt_perform(virConnectPtr libvirt, const char *word, const struct vm_uuid *uuid, struct bytes definition)
+static int define_with_media(virDomainPtr domain, const struct vm_uuid *uuid, const char *xml)
 {
-	if (strcmp(word, "describe") == 0)
-		return tell(libvirt, uuid, describe_domain);
-	if (strcmp(word, "accept") == 0)
-		return accept_definition(libvirt, uuid, (const char *)definition.data);
-	int code = strcmp(word, "define") == 0 ? virt_define(libvirt, uuid, definition) : change(libvirt, word, uuid);
-	return code == VIRT_DONE ? tell(libvirt, uuid, domain_see) : code;
+	int code = virt_change_media(domain, xml);
+	return code == VIRT_DONE ? virt_define(virDomainGetConnect(domain), uuid, text_bytes(xml)) : code;
+}
+
+static int departs(virDomainPtr domain, char **words)
+{
+	return domain == NULL ? virt_print(NULL) : virt_departs(domain, words);
+}
+
+static int unpark(virDomainPtr domain, const struct vm_uuid *uuid, char **words)
+{
+	char text[VM_UUID_TEXT];
+	vm_uuid_text(uuid, text);
+	if (strcmp(words[1], "drop") == 0)
+		return snapshots_drop(text); /* The machine has left this host. */
+	return domain == NULL ? virt_failed() : edit_unpark(domain, words);
+}
+
+/* ---- dispatch ---- */
+
+unsigned virt_word_flags(const struct guest_word *word)
+{
+	switch (word->line) {
+#define WORD(name, programs, count, virt, lxc) virt
+#define VM(flags, call) case __LINE__: return flags;
+#include "actions/guest_words.inc"
+	}
+	return 0;
+}
+
+static int dispatch(const struct guest_word *word, virConnectPtr libvirt, const struct vm_uuid *uuid, virDomainPtr domain,
+                    const char *xml, char **words)
+{
+	switch (word->line) {
+#define WORD(name, programs, count, virt, lxc) virt
+#define VM(flags, call) case __LINE__: return call;
+#define SETTLE(function) migrate_settle(function, libvirt, uuid, domain, words)
+#include "actions/guest_words.inc"
+	}
+	return virt_fail(VIRT_USAGE, "'%s' is not a command of essaim-virt: see essaim-hand(8)", word->name);
+}
+
+int virt_perform(virConnectPtr libvirt, const struct guest_word *word, char **words)
+{
+	static char xml[VM_DEFINITION_MAX + 1];
+	struct vm_uuid uuid = {0};
+	virDomainPtr domain = NULL;
+	size_t size;
+	unsigned flags = virt_word_flags(word);
+	if (!(flags & MORE) && words[word->arguments] != NULL)
+		return virt_fail(VIRT_USAGE, "'%s' has too many arguments", word->name);
+	if ((flags & (BY_UUID | OPTIONAL | EXISTING)) && !vm_uuid_parse(*words++, &uuid))
+		return virt_fail(VIRT_USAGE, "'%s' takes a UUID", word->name);
+	if ((flags & READS_XML) && !virt_read_input(xml, sizeof xml, &size))
+		return virt_fail(VIRT_USAGE, "the definition is longer than %d bytes", VM_DEFINITION_MAX);
+	if (flags & (OPTIONAL | EXISTING)) {
+		domain = virDomainLookupByUUID(libvirt, uuid.bytes);
+		if (domain == NULL && ((flags & EXISTING) || virGetLastErrorCode() != VIR_ERR_NO_DOMAIN))
+			return virt_failed();
+	}
+	if (flags & OBJECTIONS)
+		dup2(STDOUT_FILENO, STDERR_FILENO);
+	int code = dispatch(word, libvirt, &uuid, domain, xml, words);
+	if (domain != NULL)
+		virDomainFree(domain);
+	if (flags & OBJECTIONS)
+		return VIRT_DONE;
+	return code == VIRT_DONE && (flags & SHOWN) ? tell(libvirt, &uuid, domain_see) : code;
 }

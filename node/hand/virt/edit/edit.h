@@ -42,8 +42,7 @@
 #include "actions/vm/definition/disk_rewrite.h"
 #include "node/hand/virt/edit/nodes.h"
 
-/* Runs the command in argv[1]. Returns an exit code, or -1 if it is not one of these. */
-int virt_edit(virConnectPtr libvirt, int argc, char **argv);
+int edit_archive(virDomainPtr domain);
 
 /* The other functions return an exit code and explain a failure on stderr. `words` follow UUID. */
 

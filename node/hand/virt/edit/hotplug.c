@@ -233,9 +233,7 @@ static int save_and_describe(const struct machine *m, bool changed)
 	int code = changed ? definition_save(m->domain, m->next) : VIRT_DONE;
 	if (code == VIRT_DONE && virDomainGetUUID(m->domain, uuid.bytes) < 0)
 		return virt_failed();
-	return code != VIRT_DONE ? code
-	                         : virt_perform(virDomainGetConnect(m->domain), "describe", &uuid,
-	                                        (struct bytes){NULL, 0});
+	return code != VIRT_DONE ? code : virt_describe(virDomainGetConnect(m->domain), &uuid);
 }
 
 static int attach(struct machine *m)

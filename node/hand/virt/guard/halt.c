@@ -79,3 +79,16 @@ int virt_halt(virConnectPtr libvirt, char *uuids, bool stop)
 		pthread_join(helpers[--count], NULL);
 	return h.worst;
 }
+
+int virt_halt_listed(virConnectPtr libvirt, bool stop)
+{
+	static char uuids[VM_DEFINITION_MAX + 1], again[VM_DEFINITION_MAX + 1];
+	size_t size = 0;
+	if (!virt_read_input(uuids, sizeof uuids, &size))
+		return virt_fail(VIRT_USAGE, "too many machines");
+	uuids[size] = '\0';
+	memcpy(again, uuids, size + 1); /* virt_halt takes its list apart */
+	int code = libvirt == NULL ? VIRT_AWAY : virt_halt(libvirt, uuids, stop);
+	/* It may be stopped while it is asked. */
+	return code != VIRT_DONE && (libvirt == NULL || virConnectIsAlive(libvirt) != 1) ? virt_noted_off(VIRT_NOTES, again) : code;
+}

@@ -36,11 +36,6 @@ static int read_state(struct guest *r)
 	                         : outcome(virDomainGetState(r->domain, &r->state, &r->reason, 0));
 }
 
-static int undefine(const struct guest *r)
-{
-	return virt_perform(r->libvirt, "undefine", &r->uuid, (struct bytes){NULL, 0});
-}
-
 /* ---- the source ---- */
 
 static enum source_state source_state(const struct guest *r)
@@ -75,7 +70,7 @@ static int end_migration(struct guest *r)
 	return read_state(r);
 }
 
-static int sent(struct guest *r)
+int migrate_sent(struct guest *r)
 {
 	int code = end_migration(r);
 	migrate_remove_sockets(r->domain);
@@ -93,12 +88,12 @@ static int sent(struct guest *r)
 	return VIRT_DONE;
 }
 
-static int thaw(struct guest *r)
+int migrate_thaw(struct guest *r)
 {
 	return source_state(r) == SOURCE_FROZEN ? outcome(virDomainResume(r->domain)) : VIRT_DONE;
 }
 
-static int yield(struct guest *r)
+int migrate_yield(struct guest *r)
 {
 	if (source_state(r) == SOURCE_RUNNING)
 		return virt_fail(VIRT_REFUSED, "it was resumed outside of essaim, and stays on the "
@@ -106,7 +101,7 @@ static int yield(struct guest *r)
 	return source_state(r) == SOURCE_FROZEN ? outcome(virDomainDestroy(r->domain)) : VIRT_DONE;
 }
 
-static int vacate(struct guest *r)
+int migrate_vacate(struct guest *r)
 {
 	uint64_t digest;
 	handover_forget(&r->uuid);
@@ -116,7 +111,7 @@ static int vacate(struct guest *r)
 		                 "it was edited on the source during the hand-over, and the target "
 		                 "lacks that change; to see it, on the source: virsh dumpxml %s",
 		                 SHELL_WORD(virDomainGetName(r->domain)));
-	return undefine(r);
+	return virt_undefine(r->libvirt, &r->uuid);
 }
 
 /* ---- the target ---- */
@@ -137,22 +132,22 @@ static enum target_state target_state(const struct guest *r)
 	}
 }
 
-static int received(struct guest *r)
+int migrate_received(struct guest *r)
 {
 	puts(target_state_name(target_state(r)));
 	return VIRT_DONE;
 }
 
-static int proceed(struct guest *r)
+int migrate_proceed(struct guest *r)
 {
 	bool waits = r->state == VIR_DOMAIN_PAUSED && target_state(r) != TARGET_RUNNING;
 	int code = waits ? outcome(virDomainResume(r->domain)) : VIRT_DONE;
 	if (code == VIRT_DONE)
 		code = read_state(r);
-	return code == VIRT_DONE ? received(r) : code;
+	return code == VIRT_DONE ? migrate_received(r) : code;
 }
 
-static int discard(struct guest *r)
+int migrate_discard(struct guest *r)
 {
 	if (target_state(r) == TARGET_RUNNING && strcmp(r->words[0], "any") != 0)
 		return virt_fail(VIRT_REFUSED, "it was started on the target outside of essaim, "
@@ -160,66 +155,13 @@ static int discard(struct guest *r)
 	migrate_remove_sockets(r->domain);
 	int code =
 	    target_state(r) == TARGET_ABSENT ? VIRT_DONE : outcome(virDomainDestroy(r->domain));
-	return code == VIRT_DONE ? undefine(r) : code;
+	return code == VIRT_DONE ? virt_undefine(r->libvirt, &r->uuid) : code;
 }
 
-/* ---- the words ---- */
-
-static int departs(struct guest *r)
+int migrate_settle(migrate_word *word, virConnectPtr libvirt, const struct vm_uuid *uuid,
+                   virDomainPtr domain, char **words)
 {
-	dup2(STDOUT_FILENO, STDERR_FILENO);
-	if (r->domain == NULL)
-		return virt_print(NULL);
-	virt_departs(r->domain, r->words);
-	return VIRT_DONE;
-}
-
-static int receives(struct guest *r)
-{
-	dup2(STDOUT_FILENO, STDERR_FILENO);
-	virt_receives(r->libvirt, &r->uuid, r->words);
-	return VIRT_DONE;
-}
-
-static int transfer(struct guest *r)
-{
-	return r->domain == NULL ? virt_failed() : virt_transfer(r->domain, r->words);
-}
-
-static const struct {
-	const char *word;
-	int arguments; /* at least, after the UUID */
-	int (*perform)(struct guest *r);
-} words[] = {
-    {"departs", 2, departs}, {"receives", 2, receives}, {"migrate", 6, transfer},
-    {"sent", 1, sent},       {"received", 0, received}, {"thaw", 0, thaw},
-    {"yield", 0, yield},     {"proceed", 0, proceed},   {"discard", 1, discard},
-    {"vacate", 1, vacate},
-};
-
-static int perform(struct guest *r, int (*word)(struct guest *r))
-{
-	r->domain = virDomainLookupByUUID(r->libvirt, r->uuid.bytes);
-	if (r->domain == NULL && virGetLastErrorCode() != VIR_ERR_NO_DOMAIN)
-		return virt_failed();
-	int code = read_state(r);
-	if (code == VIRT_DONE)
-		code = word(r);
-	if (r->domain != NULL)
-		virDomainFree(r->domain);
-	return code;
-}
-
-int virt_migration(virConnectPtr libvirt, int argc, char **argv)
-{
-	for (size_t i = 0; argc >= 3 && i < sizeof words / sizeof words[0]; i++) {
-		struct guest r = {.libvirt = libvirt, .words = argv + 3};
-		if (strcmp(argv[1], words[i].word) != 0)
-			continue;
-		if (argc < 3 + words[i].arguments || !vm_uuid_parse(argv[2], &r.uuid))
-			return virt_fail(VIRT_USAGE, "'%s' takes a UUID and %d more arguments",
-			                 argv[1], words[i].arguments);
-		return perform(&r, words[i].perform);
-	}
-	return -1;
+	struct guest r = {.libvirt = libvirt, .uuid = *uuid, .domain = domain, .words = words};
+	int code = read_state(&r);
+	return code == VIRT_DONE ? word(&r) : code;
 }

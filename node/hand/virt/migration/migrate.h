@@ -32,8 +32,14 @@
 #include "actions/vm/migration/migration.h"
 #include "node/hand/virt/virt.h"
 
-/* -1: it is none of these words. */
-int virt_migration(virConnectPtr libvirt, int argc, char **argv);
+/* migrate.c */
+struct guest;
+typedef int migrate_word(struct guest *r);
+migrate_word migrate_sent, migrate_thaw, migrate_yield, migrate_vacate, migrate_received,
+    migrate_proceed, migrate_discard;
+/* Reads the guest's state, and runs one of these words. `domain` may be NULL. */
+int migrate_settle(migrate_word *word, virConnectPtr libvirt, const struct vm_uuid *uuid,
+                   virDomainPtr domain, char **words);
 
 /* migrate_check.c */
 int virt_departs(virDomainPtr domain, char **words);

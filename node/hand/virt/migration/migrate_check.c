@@ -463,5 +463,5 @@ int virt_receives(virConnectPtr libvirt, const struct vm_uuid *uuid, char **word
 			code = VIRT_REFUSED;
 	}
 	xmlFreeDoc(document);
-	return code == VIRT_DONE ? virt_perform(libvirt, "accept", uuid, text_bytes(xml)) : code;
+	return code == VIRT_DONE ? virt_admit(libvirt, uuid, xml, NULL) : code;
 }

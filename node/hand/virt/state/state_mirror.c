@@ -293,7 +293,7 @@ static void add_machine(struct watched list[DRBD_RESOURCES_MAX], const char *uui
 		say(unused->uuid, sizeof unused->uuid, "%s", uuid);
 }
 
-static _Noreturn void watch(void)
+int state_mirror_watch(void)
 {
 	static struct watched list[DRBD_RESOURCES_MAX];
 	for (;; usleep(POLL_US)) {
@@ -312,21 +312,15 @@ static _Noreturn void watch(void)
 	}
 }
 
-int state_mirror_main(int argc, char **argv)
+int state_mirror_change(enum state_change change, char **words)
 {
 	struct mirror m = {0};
-	bool attaches = argc == 5 && strcmp(argv[1], "attach-state") == 0;
-	bool drops = argc == 3 && strcmp(argv[1], "drop-state") == 0;
-	if (argc == 2 && strcmp(argv[1], "watch-state") == 0)
-		watch();
-	if (!attaches && !drops && (argc != 3 || strcmp(argv[1], "detach-state") != 0))
-		return -1;
-	int code = mirror_lock(argv[2], &m);
-	if (code == VIRT_DONE && attaches) {
-		code = attach(&m, argv[3], argv[4]);
+	int code = mirror_lock(words[0], &m);
+	if (code == VIRT_DONE && change == STATE_ATTACH) {
+		code = attach(&m, words[1], words[2]);
 	} else if (code == VIRT_DONE) {
 		unlink(m.note_path);
-		code = drops ? VIRT_DONE : save_attached(&m, wall_now());
+		code = change == STATE_DROP ? VIRT_DONE : save_attached(&m, wall_now());
 	}
 	json_decref(m.note);
 	json_decref(m.record);

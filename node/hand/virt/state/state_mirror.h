@@ -21,7 +21,10 @@
 #ifndef ESSAIM_STATE_MIRROR_H
 #define ESSAIM_STATE_MIRROR_H
 
-/* Returns an enum virt_exit, or -1 if the word is none of these. */
-int state_mirror_main(int argc, char **argv);
+enum state_change { STATE_ATTACH, STATE_DETACH, STATE_DROP };
+
+/* `words` begin with the UUID. Returns an enum virt_exit. */
+int state_mirror_change(enum state_change change, char **words);
+_Noreturn int state_mirror_watch(void);
 
 #endif

@@ -177,6 +177,22 @@ static void a_refusal_says_what_and_why(void **state)
 	                    "drbdadm may not be run with '-c': essaim-hand does not allow that option");
 }
 
+static void the_table_of_guest_words_allows_and_routes(void **state)
+{
+	char sent_by_0_2_0[] = "definition check accepts compose serial vnc describe admits users other-users identify observe "
+	                       "running export drives departs receives edit try usage exec";
+	for (char *word = strtok(sent_by_0_2_0, " "); word != NULL; word = strtok(NULL, " "))
+		TAKES(PROGRAM_VIRT_LINE, word, "a", "b", "c");
+	TAKES(PROGRAM_VIRT, "stop", "a");
+	REFUSES(PROGRAM_VIRT_LINE, "stop", "a");
+	REFUSES(PROGRAM_VIRT, "stop");
+	REFUSES(PROGRAM_VIRT, "serve");
+	assert_false(program_check(PROGRAM_VIRT, 0, NULL, NULL));
+	assert_true(guest_word_find("halt", 0)->all_guests);
+	assert_true(guest_word_find("usage", 0)->all_guests);
+	assert_false(guest_word_find("usage", 1)->all_guests);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -188,6 +204,7 @@ int main(void)
 		cmocka_unit_test(settings_of_lvm_are_let_through_one_by_one),
 		cmocka_unit_test(names_of_hooks_and_volumes_stay_in_their_folder),
 		cmocka_unit_test(too_many_arguments_and_too_long_ones_are_refused),
+		cmocka_unit_test(the_table_of_guest_words_allows_and_routes),
 		cmocka_unit_test(a_refusal_says_what_and_why),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
