@@ -21,6 +21,7 @@ WORD("show", STEP, 1, VM(OPTIONAL | SHOWN, domain == NULL ? VIRT_DONE : show(dom
 WORD("describe", STEP | LINE, 2, VM(BY_UUID, virt_describe_with_media(libvirt, uuid)), CT(0, word_describe))
 WORD("describe", STEP | LINE, 1, VM(BY_UUID, virt_describe(libvirt, uuid)), CT(0, word_describe))
 WORD("definition", LINE, 1, VM(EXISTING, virt_definition(libvirt, domain)), CT(EXISTING, print_definition))
+WORD("define", STEP, 2, VM(OPTIONAL | READS_XML, define_anew(libvirt, uuid, domain, xml)), NONE)
 WORD("define", STEP, 1, VM(BY_UUID | READS_XML | SHOWN, virt_define(libvirt, uuid, text_bytes(xml))), CT(SHOWN, define))
 WORD("undefine", STEP, 1, VM(BY_UUID, virt_undefine(libvirt, uuid)), CT(SHOWN, word_undefine))
 WORD("release", STEP, 2, VM(OPTIONAL | SHOWN, release(domain, words[0])), CT(SHOWN, release))

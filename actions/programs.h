@@ -136,6 +136,7 @@ enum file_exit {
  *     release UUID DIGEST  as `undefine`, but refused if its definition has another digest
  *     define UUID          its definition is on stdin, and has that uuid; what is there of that uuid is replaced
  *     accept UUID          could that definition, on stdin, be started here? VIRT_REFUSED as of `start`; nothing is changed
+ *     define UUID anew     `undefine`, `define` and `describe` in one call
  *     undefine UUID        not while it runs; none is fine
  *     start UUID           one that runs is fine. VIRT_REFUSED if it is paused, or if this host has not what it
  *                          needs (disks, bridges, memory): a line for each that is missing

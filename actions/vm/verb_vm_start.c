@@ -185,9 +185,9 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 	{.name = "start it", .where = NEW, .check = vm_stays, .act = {vm_start, vm_started}, .probe = {vm_show, vm_has_started}, \
 	 .timeout = CHANGING}, \
 	DEFINE_IF_MISSING(NEW), \
-	{.name = "remove an earlier definition", .where = NEW, .check = vm_arrives, .act = {vm_forget, vm_forgotten}, \
+	{.name = "remove an earlier definition", .where = NEW, .check = vm_may_have_earlier, .act = {vm_forget, vm_forgotten}, \
 	 .probe = {vm_show, vm_is_gone}, .harmless = true, .timeout = CHANGING}, \
-	{.name = "define it on the new host", .where = NEW, .check = vm_arrives, .act = {vm_define_kept, vm_did}, \
+	{.name = "define it on the new host", .where = NEW, .check = vm_arrives, .act = {vm_define_anew, vm_defined_anew}, \
 	 .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_forgotten}, .timeout = CHANGING}
 #define START_DEFINED \
 	{.name = "start it with the new definition", .where = NEW, .check = vm_is_new, .act = {vm_start, vm_did}, \
@@ -225,7 +225,7 @@ static const struct verb_step revised_steps[] = {
 	ACTIVATE_VOLUMES(NEW),
 	ATTACH_STATE(NEW),
 	START_OR_DEFINE,
-	QUESTION("check that it has the same disks here", NEW, vm_arrives, vm_describe, vm_judge_arrival),
+	QUESTION("check that it has the same disks here", NEW, vm_arrival_is_unchecked, vm_check_arrival, vm_judge_arrival),
 	START_DEFINED,
 };
 

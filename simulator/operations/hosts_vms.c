@@ -252,7 +252,8 @@ void host_vm_effect(struct host *h, struct process *p)
 		if (strcmp(words[i].word, p->words[0]))
 			continue;
 		bool ran = vm_state_alive(h->vm.state);
-		p->code = words[i].run(h);
+		p->code = !strcmp(p->words[0], "define") && !strcmp(p->words[2], "anew") ? undefine(h) : VIRT_DONE;
+		p->code = p->code == VIRT_DONE ? words[i].run(h) : p->code;
 		if (!strcmp(p->words[0], "define"))
 			h->vm.memory = p->memory;
 		if (!ran && h->vm.state == VM_RUNNING && p->behaviour != TOOL_WORKS)

@@ -101,6 +101,49 @@ JUDGE(vm_judge_arrival)
 	           : STEP_FAILED;
 }
 
+static bool defines_anew(CONTEXT)
+{
+	struct vm_uuid uuid;
+	return operation_is_revised(context->operation) && vm_memo_uuid(context, &uuid) &&
+	       !vm_is_container(&uuid);
+}
+
+CHECK(vm_may_have_earlier)
+{
+	struct vm_row here = {.node = context->self};
+	struct vm_seen vm;
+	bool unlikely = defines_anew(context) && vm_memo_uuid(context, &here.uuid) &&
+	                !vm_seen_at_home(context->view, &here, &vm);
+	return unlikely ? STEP_SKIP : vm_arrives(context, why);
+}
+
+BUILD(vm_define_anew)
+{
+	bool built = vm_define_kept(context, out, why);
+	if (defines_anew(context))
+		command_word(out, "anew");
+	return built;
+}
+
+JUDGE(vm_defined_anew)
+{
+	struct step_why ignored;
+	if (defines_anew(context) && vm_judge_arrival(context, result, &ignored) == STEP_OK)
+		memo_set(context->memo, "checked", "yes");
+	return vm_did(context, result, why);
+}
+
+CHECK(vm_arrival_is_unchecked)
+{
+	return migration_has(context->memo, "checked") ? STEP_SKIP : vm_arrives(context, why);
+}
+
+/* After an interruption, the probe may have taken an earlier definition for the new one. */
+BUILD(vm_check_arrival)
+{
+	return (defines_anew(context) ? vm_define_anew : vm_describe)(context, out, why);
+}
+
 CHECK(vm_edits_are_recorded)
 {
 	enum step_verdict verdict = vm_leaves(context, why);

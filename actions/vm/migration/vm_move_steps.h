@@ -28,6 +28,15 @@ CHECK(vm_edits_are_recorded); /* waits for node/upkeep/definition_sync.c */
 /* Probe and undo of the shutdown. A start that libvirt broke off leaves the machine paused. */
 JUDGE(vm_is_halted);
 BUILD(vm_run_again);
+/*
+ * Each call of essaim-virt loads libvirt, which limits the speed of a fail-over. So one call
+ * replaces and describes a machine's definition, and the steps around it are usually skipped.
+ */
+CHECK(vm_may_have_earlier);
+BUILD(vm_define_anew);
+JUDGE(vm_defined_anew);
+CHECK(vm_arrival_is_unchecked);
+BUILD(vm_check_arrival);
 CHECK(vm_has_state);
 BUILD(vm_import_state);
 BUILD(vm_release);

@@ -233,6 +233,16 @@ static int define_with_media(virDomainPtr domain, const struct vm_uuid *uuid, co
 	return code == VIRT_DONE ? virt_define(virDomainGetConnect(domain), uuid, text_bytes(xml)) : code;
 }
 
+static int define_anew(virConnectPtr libvirt, const struct vm_uuid *uuid, virDomainPtr earlier, const char *xml)
+{
+	int code = earlier == NULL ? VIRT_DONE : undefine(earlier);
+	if (code == VIRT_DONE)
+		code = virt_define(libvirt, uuid, text_bytes(xml));
+	if (code == VIRT_DONE)
+		virt_describe(libvirt, uuid); /* It is defined, even if the description is missing. */
+	return code;
+}
+
 static int departs(virDomainPtr domain, char **words)
 {
 	return domain == NULL ? virt_print(NULL) : virt_departs(domain, words);
