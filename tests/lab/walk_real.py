@@ -1,0 +1,36 @@
+"""The random walk of tests/walk on thin LVM and DRBD. Its output is a script that replays it.
+
+ESSAIM_WALK_SEED, ESSAIM_WALK_COMMANDS  choose the walk
+ESSAIM_WALK_SCRIPT                      names a script to replay instead
+ESSAIM_WALK_GO_ON=1                     continues after a fault
+"""
+import os
+import sys
+from pathlib import Path
+from typing import Any
+
+import walk_hosts
+from case import case
+from site_of import expect
+
+NEEDS_WHOLE_IMAGE = True
+
+
+def chosen_walk() -> dict[str, Any]:
+    order = {"go_on": os.environ.get("ESSAIM_WALK_GO_ON") == "1"}
+    if path := os.environ.get("ESSAIM_WALK_SCRIPT"):
+        return order | {"script": Path(path).read_text()}
+    return order | {"seed": int(os.environ.get("ESSAIM_WALK_SEED", 1)),
+                    "commands": int(os.environ.get("ESSAIM_WALK_COMMANDS", 12))}
+
+
+@case("walk: random commands on thin LVM and DRBD", lasts=900)
+def random_walk(new_site: Any) -> None:
+    sys.path.append(str(walk_hosts.ROOT / "tests/walk"))  # Other scenarios must not see these modules.
+    from lab_site import LabSite
+    from trial import walk
+    order = chosen_walk()
+    journal = list(walk(LabSite(walk_hosts.start(new_site)), order))
+    faults = [f"{line['step']}: {fault}" for line in journal for fault in line["faults"]]
+    expect(not faults, "\n".join(faults))
+    expect(any(line["given"] for line in journal), "the walk gave a command")
