@@ -45,7 +45,8 @@ GROUPS = {
         ["coupling", "decide", "drbd_", "exit_notice", "guard", "migration", "relay", "replicas", "verb_host", "vm"],
         ["fencing", "model migration"],
         0.9),
-    "deletion": Group(["actions/vm/disk_release.c"], ["decide_deletion"], ["model deletion"], 0.9),
+    "deletion": Group(["actions/vm/disk_release.c"], ["decide_confirm", "decide_deletion", "decide_release"],
+                      ["model deletion"], 0.9),
 }
 LIBRARIES = ["actions/coupling/libessaim-coupling.a", "gossip/libessaim-gossip-weakened.a",
              "actions/libessaim-actions-weakened.a", "proto/libessaim-proto.a", "proto/libessaim-wire.a"]

@@ -1,0 +1,203 @@
+/* The invariants of disk_release.h. */
+#include "tests/unit/decisions/fixtures/deletion.h"
+
+static struct disk_release release;
+
+static int plan_release(const struct plan_context *context, struct operation_plan *out,
+                        struct step_why *reason)
+{
+	return list.count > 0 ? sources_may_go(context, &list, reason)
+	                      : disks_may_go(context, &release, reason);
+}
+
+static bool is_released(void)
+{
+	static const struct verb verb = {.noun = "disk", .verb = "release", .plan = plan_release};
+	static const struct verb *const table[] = {&verb};
+	return is_accepted_by(&(struct verb_table){table, 1}, "disk", "release");
+}
+
+/* A shared and a local disk of A. The storage "pair" is shared by A and B. */
+static void begin_release(void)
+{
+	begin("");
+	list.count = 0;
+	store_storage((struct storage_row){.name = "srv", .type = STORAGE_DIR, .path = "/srv"});
+	store_storage((struct storage_row){.name = "pair",
+	                                   .type = STORAGE_DIR,
+	                                   .shared = true,
+	                                   .path = "/pair",
+	                                   .node_count = 2,
+	                                   .nodes = {A, B}});
+	release = (struct disk_release){.node = A,
+	                                .count = 2,
+	                                .disks = {{.path = "/pair/x", .storage = "pair"},
+	                                          {.path = "/srv/x", .storage = "srv"}}};
+}
+
+static void each_disk_is_checked_on_the_hosts_that_reach_it(void **state)
+{
+	FOR_VARIANTS(
+	    "unused first second second-elsewhere other-marks owner owner-of-one not-owner")
+	{
+		begin_release();
+		node_id node = is("second") ? A : B;
+		truth[node].needed =
+		    is("unused") ? NULL : release.disks[is("second second-elsewhere")].path;
+		truth[node].identity = is("other-marks") ? "2 2" : NULL;
+		truth[node].user = is("not-owner") ? OTHER_UUID : ONE_UUID;
+		release.owner = is("owner owner-of-one not-owner") ? ONE_UUID : NULL;
+		release.count -= is("owner-of-one");
+		assert_only_in("unused second-elsewhere owner owner-of-one", is_released());
+		assert_only_in("first second other-marks not-owner",
+		               says("in use") && preflight.refused);
+	}
+}
+
+static void only_a_host_with_the_storage_must_answer(void **state)
+{
+	FOR_VARIANTS(
+	    "silent fails blind lxc-only outsider-silent outsider-fails dead-with-local-twin")
+	{
+		begin_release();
+		char advice[NAME_MAX_SIZE + 16];
+		say(advice, sizeof advice, "declare-dead %s", w.members[B].name);
+		node_id node = is("outsider-silent outsider-fails") ? C : B;
+		truth[node].fails = is("fails outsider-fails");
+		hosts[node].libvirt.vm_count = is("lxc-only");
+		if (is("blind lxc-only"))
+			set_libvirt(node, is("blind") ? INVENTORY_BLIND : INVENTORY_NONE);
+		if (is("silent outsider-silent dead-with-local-twin"))
+			w.members[node].state = UNREACHABLE;
+		if (is("dead-with-local-twin")) {
+			stranger(B, "/srv/x");
+			store_host((struct host_row){.node = B, .dead = true});
+		}
+		assert_only_in("silent fails lxc-only", !is_released());
+		assert_only_in("silent", says(advice));
+		assert_only_in("silent lxc-only", says("does not report"));
+	}
+}
+
+static void a_user_counts_on_every_host_that_can_tell(void **state)
+{
+	FOR_VARIANTS("then-fails old-cluster old-cluster-two-disks old-host outsider outsider-down "
+	             "outsider-unsure")
+	{
+		begin_release();
+		node_id node = is("outsider outsider-down outsider-unsure") ? C : B;
+		release.disks[1] = (struct released_disk){.path = "/pair/y", .storage = "pair"};
+		release.count -= is("old-cluster");
+		truth[node].needed = "/pair/x";
+		truth[node].answers_once = is("then-fails");
+		if (is("old-cluster old-cluster-two-disks"))
+			w.status.level = VM_EDIT_LEVEL - 1;
+		if (is("outsider-unsure"))
+			vm_needs_add(&stranger(C, "/x")->needs,
+			             &(struct vm_need){NEED_UNKNOWN, 0, "", "?"});
+		hosts[node].libvirt.describes = !is("old-host");
+		set_libvirt(node, is("outsider-down") ? INVENTORY_UNKNOWN : INVENTORY_SEEN);
+		assert_only_in("then-fails old-cluster outsider", !is_released());
+	}
+}
+
+static void another_host_does_not_keep_a_guest_from_leaving(void **state)
+{
+	FOR_VARIANTS("hangs hangs-deleted upgrading dead dead-deleted dead-shared dead-kept silent")
+	{
+		begin_release();
+		release.owner = is("dead-kept") ? NULL : ONE_UUID;
+		release.leaves = !is("hangs-deleted dead-deleted dead-kept");
+		release.disks[1] = (struct released_disk){.path = "/mnt/x", .storage = ""};
+		truth[C].hangs = is("hangs hangs-deleted");
+		if (!truth[C].hangs) {
+			truth[B].needed = is("dead-shared") ? "/pair/x" : "/mnt/x";
+			stranger(B, truth[B].needed);
+		}
+		if (is("upgrading"))
+			w.status.level = PREFLIGHT_LEVEL - 1;
+		else if (!truth[C].hangs)
+			w.members[B].state = UNREACHABLE;
+		if (is("dead dead-deleted dead-shared dead-kept"))
+			store_host((struct host_row){.node = B, .dead = true});
+		assert_only_in("hangs upgrading dead dead-deleted", is_released());
+	}
+}
+
+static void a_deleted_guest_needs_the_hypervisors_of_other_hosts(void **state)
+{
+	FOR_VARIANTS("volume guest own-host")
+	{
+		begin_release();
+		release.deleted = !is("volume");
+		set_libvirt(is("own-host") ? A : B, INVENTORY_UNKNOWN);
+		assert_only_in("guest", !is_released());
+	}
+}
+
+static void equal_paths_are_one_disk_unless_both_hosts_can_tell(void **state)
+{
+	FOR_VARIANTS("both missing-here not-here not-there old-release")
+	{
+		begin_release();
+		release.disks[1] = (struct released_disk){.path = "/mnt/x", .storage = ""};
+		truth[B].needed = "/mnt/x";
+		truth[B].identity = is("missing-here") ? "" : "2 2";
+		truth[A].identity = is("missing-here") ? "" : NULL;
+		truth[A].cannot_identify = is("not-here");
+		truth[B].cannot_identify = is("not-there");
+		if (is("old-release"))
+			w.status.level = PREFLIGHT_LEVEL - 1;
+		assert_only_in("both missing-here", is_released());
+	}
+}
+
+static void a_former_path_counts_as_missing_unless_a_host_sees_it(void **state)
+{
+	FOR_VARIANTS("seen unknown unneeded local-twin seen-by-proxy upgrading upgrading-shared")
+	{
+		begin_release();
+		release.disks[0].former_path = "/pair/was";
+		release.disks[1].former_path = "/srv/was";
+		if (is("upgrading upgrading-shared"))
+			w.status.level = PREFLIGHT_LEVEL - 1;
+		stranger(is("upgrading-shared") ? B : C, is("unneeded")     ? "/pair/y"
+		                                         : is("local-twin") ? "/srv/was"
+		                                                            : "/pair/was");
+		truth[C].cannot_identify = !is("seen");
+		if (is("seen-by-proxy"))
+			w.members[C].state = UNREACHABLE;
+		assert_only_in("unknown upgrading", !is_released());
+	}
+}
+
+static void a_device_is_checked_only_if_it_is_a_volume(void **state)
+{
+	FOR_VARIANTS("device volume")
+	{
+		begin_release();
+		list = (struct disk_list){
+		    .source = A,
+		    .owner = ONE_UUID,
+		    .count = 1,
+		    .disks = {{.from = {.kind = DISK_DEVICE, .path = "/dev/x"}}}};
+		list.disks[0].from.volume[0] = is("volume") ? 'x' : '\0';
+		truth[A].needed = "/dev/x";
+		assert_only_in("device", is_released());
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(each_disk_is_checked_on_the_hosts_that_reach_it),
+	    cmocka_unit_test(only_a_host_with_the_storage_must_answer),
+	    cmocka_unit_test(a_user_counts_on_every_host_that_can_tell),
+	    cmocka_unit_test(another_host_does_not_keep_a_guest_from_leaving),
+	    cmocka_unit_test(a_deleted_guest_needs_the_hypervisors_of_other_hosts),
+	    cmocka_unit_test(equal_paths_are_one_disk_unless_both_hosts_can_tell),
+	    cmocka_unit_test(a_former_path_counts_as_missing_unless_a_host_sees_it),
+	    cmocka_unit_test(a_device_is_checked_only_if_it_is_a_volume),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
