@@ -50,7 +50,7 @@ static void vm_delete_needs_a_stopped_guest_that_is_fully_known(void **state)
 {
 	FOR_VARIANTS(
 	    "fine other-name unconfirmed partial running snapshot just-started just-edited "
-	    "new-snapshot late-child")
+	    "new-snapshot late-child silent")
 	{
 		struct vm_seen *vm = begin(DISK("/vms/web")), before = *vm;
 		vm->state = is("running just-started") ? VM_RUNNING : VM_OFF;
@@ -59,6 +59,8 @@ static void vm_delete_needs_a_stopped_guest_that_is_fully_known(void **state)
 			vm_needs_add(&vm->needs, &(struct vm_need){NEED_SNAPSHOT, 0, "", "old"});
 		if (is("late-child"))
 			give("digest", "0");
+		if (is("silent"))
+			silence(A, true);
 		if (is("partial"))
 			vm->needs.state = NEEDS_PARTIAL;
 		if (is("partial running snapshot")) { /* Only the report says so. */
@@ -69,21 +71,33 @@ static void vm_delete_needs_a_stopped_guest_that_is_fully_known(void **state)
 	}
 }
 
-static void the_first_step_of_vm_delete_looks_again(void **state)
+static void the_steps_of_vm_delete_look_again(void **state)
 {
-	FOR_VARIANTS("fine edited started garbled")
+	FOR_VARIANTS("fine edited started garbled unmounted")
 	{
-		char text[DRIVER_LINE_MAX];
-		struct vm_seen *vm = begin(DISK("/vms/web"));
+		begin(DISK("/vms/web"));
 		assert_true(deletes_web());
-		memcpy(op->memo, plan.memo, sizeof op->memo);
-		vm->digest += is("edited");
-		vm->state = is("started") ? VM_RUNNING : VM_OFF;
-		driver_write(vm, text, sizeof text);
-		const struct command_result result = {
-		    .end = COMMAND_EXITED, .out = text_bytes(is("garbled") ? "?" : text)};
-		assert_only_in(
-		    "fine", verb_vm_delete.steps[0].act.judge(context(), &result, &why) == STEP_OK);
+		assert_false(may_begin(&verb_vm_delete, "check its storages"));
+		launch();
+		set_folder(A, is("unmounted") ? INVENTORY_UNKNOWN : INVENTORY_SEEN);
+		assert_only_in("fine", accepts_guest(&verb_vm_delete, "check that it is off") &&
+		                           may_begin(&verb_vm_delete, "check its storages"));
+		assert_true(end_as(&verb_vm_delete, OPERATION_UNDONE));
+		assert_int_equal(stored("web")->node, A);
+	}
+}
+
+static void vm_delete_leaves_a_disk_that_another_guests_state_needs(void **state)
+{
+	FOR_VARIANTS("own foreign unrelated")
+	{
+		begin(DISK("/vms/web"));
+		if (is("own"))
+			keep_state("essaim-5-0", web, NULL, NULL);
+		else
+			keep_foreign_state(B, is("foreign") ? DISK("/vms/web") : DISK("/vms/db"));
+		assert_true(deletes_web());
+		assert_only_in("foreign", !takes("/vms/web"));
 	}
 }
 
@@ -108,6 +122,7 @@ static void each_host_that_reaches_a_disk_must_consent(void **state)
 	} requests[] = {
 	    {"remove", "vms/data", NULL, "/vms/data.raw"},
 	    {"rename", "vms/data", "other", "/vms/data.raw"},
+	    {"migrate", "vms/data", "other", "/vms/data.raw"},
 	    {"confirm", "7", NULL, "/vms/old.kept-7-0"},
 	    {"delete", NULL, NULL, "/vms/web"},
 	};
@@ -116,9 +131,7 @@ static void each_host_that_reaches_a_disk_must_consent(void **state)
 		{
 			begin(DISK("/vms/web"));
 			keep_disk("essaim-7-0", ONE_UUID);
-			const struct volume_row volume = {
-			    .storage = "vms", .name = "data", .size = 512, .tag = "t"};
-			committed(volume_change(&changes, &volume, false, REGISTRY_ANY));
+			add_volume("vms", "data", 0, "t");
 			disturb_host(requests[i].path);
 			if (requests[i].volume != NULL)
 				give("volume", requests[i].volume);
@@ -178,7 +191,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(vm_delete_takes_only_what_is_the_guests_own),
 	    cmocka_unit_test(vm_delete_needs_a_stopped_guest_that_is_fully_known),
-	    cmocka_unit_test(the_first_step_of_vm_delete_looks_again),
+	    cmocka_unit_test(the_steps_of_vm_delete_look_again),
+	    cmocka_unit_test(vm_delete_leaves_a_disk_that_another_guests_state_needs),
 	    cmocka_unit_test(each_host_that_reaches_a_disk_must_consent),
 	    cmocka_unit_test(an_undeclared_folder_may_be_shared),
 	    cmocka_unit_test(a_guest_can_leave_a_broken_host_but_not_with_the_disk_of_another),

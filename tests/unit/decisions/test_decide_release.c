@@ -187,6 +187,90 @@ static void a_device_is_checked_only_if_it_is_a_volume(void **state)
 	}
 }
 
+static void a_disk_of_a_kept_state_is_only_renamed_and_only_if_the_state_follows(void **state)
+{
+	for (int tagged = 0; tagged < 2; tagged++) {
+		FOR_VARIANTS(
+		    "deleted forgotten renamed attached backing backing-left with-state with-other")
+		{
+			begin_release();
+			if (tagged)
+				add_volume("vms", "x", 0, "tag-x");
+			keep_foreign_state(B, is("backing backing-left")
+			                          ? DRIVE("vda", "/vms/top", BACKING("/vms/x.raw"))
+			                          : DISK("/vms/x.raw"));
+			release.disks[1] = (struct released_disk){"/vms/x.raw", "vms",
+			                                          .tag = tagged ? "tag-x" : ""};
+			release.fate = is("renamed backing backing-left") ? DISK_IS_RENAMED
+			               : is("forgotten")                  ? DISK_IS_FORGOTTEN
+			               : is("attached")                   ? DISK_IS_ATTACHED
+			                                                  : DISK_IS_DELETED;
+			release.leaves = is("backing-left");
+			release.record = is("with-state")   ? "essaim-5-0"
+			                 : is("with-other") ? "essaim-6-0"
+			                                    : NULL;
+			assert_only_in("renamed attached backing-left with-state", is_released());
+			assert_only_in("deleted forgotten backing with-other",
+			               says("volume confirm 5"));
+		}
+	}
+}
+
+static void a_kept_state_may_know_a_disk_under_another_path(void **state)
+{
+	static const struct {
+		const char *devices;
+		struct released_disk disk;
+		node_id node;
+		const char *released; /* in these variants; NULL: in all */
+	} cases[] = {
+	    {DISK("/srv/x"), {"/srv/x", "srv", .tag = ""}, A, "renamed"},
+	    {DISK("/srv/x"), {"/srv/x", "srv", .tag = "adopted"}, A, ""},
+	    {DISK("/srv/x"), {"/srv/x", "srv", .tag = ""}, B, NULL},
+	    {DISK("/vms/x"), {"/srv/x", "srv", .tag = ""}, B, NULL},
+	    {DISK("/mnt/y"), {"/srv/x", "srv", .tag = ""}, B, NULL},
+	    {DISK("/mnt/x"), {"/srv/x", "srv", .tag = ""}, B, "another"},
+	    {DISK("/mnt/x"), {"/srv/x", "srv", .tag = ""}, GONE, ""},
+	    {DISK("/vms/v.raw"), {"/mnt/v.raw", "", .tag = ""}, B, "another"},
+	    {DISK("/vms/v.raw"), {"/mnt/x", "", .tag = ""}, B, NULL},
+	    {DISK("/vms/v.raw"), {"/vms/v.raw", "vms", .tag = "newer"}, B, NULL},
+	};
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		FOR_VARIANTS("same another renamed silent")
+		{
+			begin_release();
+			add_volume("vms", "v", 0, "tag-v");
+			keep_foreign_state(cases[i].node, cases[i].devices);
+			release.disks[1] = cases[i].disk;
+			release.fate = is("renamed") ? DISK_IS_RENAMED : DISK_IS_DELETED;
+			truth[A].identity = is("another silent") ? "2 2" : NULL;
+			if (is("silent"))
+				silence(B, true);
+			assert_int_equal(is_released(),
+			                 cases[i].released == NULL || is(cases[i].released));
+		}
+	}
+}
+
+static void a_volume_is_not_renamed_through_a_second_mount(void **state)
+{
+	FOR_VARIANTS("shared local elsewhere other-name other-file no-file")
+	{
+		begin_release();
+		add_volume(is("shared") ? "vms" : "srv", "v",
+		           is("shared")      ? 0
+		           : is("elsewhere") ? B
+		                             : A,
+		           "tag-v");
+		release.fate = DISK_IS_RENAMED;
+		release.disks[1] = (struct released_disk){
+		    .path = is("other-name") ? "/mnt/v2.raw" : "/mnt/v.raw", .storage = ""};
+		truth[A].missing = is("other-file") ? "/srv/v.raw" : NULL;
+		truth[A].identity = is("no-file") ? "" : NULL;
+		assert_only_in("shared local", !is_released());
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -198,6 +282,9 @@ int main(void)
 	    cmocka_unit_test(equal_paths_are_one_disk_unless_both_hosts_can_tell),
 	    cmocka_unit_test(a_former_path_counts_as_missing_unless_a_host_sees_it),
 	    cmocka_unit_test(a_device_is_checked_only_if_it_is_a_volume),
+	    cmocka_unit_test(a_disk_of_a_kept_state_is_only_renamed_and_only_if_the_state_follows),
+	    cmocka_unit_test(a_kept_state_may_know_a_disk_under_another_path),
+	    cmocka_unit_test(a_volume_is_not_renamed_through_a_second_mount),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

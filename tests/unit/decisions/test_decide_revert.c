@@ -1,0 +1,433 @@
+/* The guards of `vm revert`, and the invariants of revert.h. */
+#include "actions/vm/history/revert.h"
+#include "tests/unit/decisions/fixtures/deletion.h"
+
+enum form { WHOLE, ONLY_DISKS, LEVEL_6, FORMS };
+
+static const struct verb *const verb = &verb_revert_state;
+
+/* The operation 7 has replaced the disk `from` of that host by /vms/new of A. */
+static struct vm_seen *migrate(node_id node, const char *from, const char *older, const char *newer)
+{
+	web->node = node;
+	equip(web, older);
+	keep_state("essaim-7-0", web, from, "/vms/new");
+	truth[node].missing = from;
+	web->node = A;
+	equip(web, newer);
+	return guest(A, web, VM_OFF);
+}
+
+static struct vm_seen *begin_migrated(node_id node, const char *newer)
+{
+	begin("");
+	return migrate(node, "/srv/old", DISK("/srv/old"), newer);
+}
+
+static void delete_web(void)
+{
+	committed(vm_change(&changes, web, true, REGISTRY_ANY));
+	hosts[A].guest_count = 0;
+	report(A);
+}
+
+static bool reverts(enum form form)
+{
+	give("name", "web");
+	if (!is("unconfirmed"))
+		give("confirm", is("other-name") ? "db" : "web");
+	if (form == WHOLE)
+		give("to", is("foreign") ? "5" : is("unknown") ? "8" : "7");
+	if (form == LEVEL_6)
+		w.status.level = HISTORY_LEVEL - 1;
+	return is_accepted("vm", "revert");
+}
+
+static void a_revert_needs_a_guest_that_is_surely_off(void **state)
+{
+	for (enum form form = WHOLE; form < FORMS; form++) {
+		FOR_VARIANTS("fine unconfirmed other-name running just-stopped runs-elsewhere "
+		             "silent dead failing-over older-silent older-left")
+		{
+			begin("");
+			migrate(is("older-left") ? GONE : B,
+			        is("failing-over") ? "/vms/old" : "/srv/old",
+			        is("failing-over") ? DISK("/vms/old") : DISK("/srv/old"),
+			        DISK("/vms/new"));
+			guest(C, machine("db", C), VM_RUNNING);
+			if (is("running just-stopped runs-elsewhere dead"))
+				guest(is("runs-elsewhere") ? C : A, web, VM_RUNNING);
+			if (is("just-stopped runs-elsewhere"))
+				store_audit(audit("stop", "web", is("just-stopped") ? "a" : "c"));
+			if (is("silent dead failing-over older-silent"))
+				silence(is("older-silent") ? B : A, is("dead"));
+			if (is("failing-over")) {
+				web->restart = true;
+				web->armed = A;
+				w.permit_wait[A] = 0;
+				store(web);
+			}
+			assert_only_in("fine just-stopped dead", reverts(form));
+			assert_only_in("older-left", says("no longer a member"));
+			assert_true(!is("fine") || plan.target_count == 2);
+		}
+	}
+}
+
+static void a_revert_needs_disks_that_fit_the_guest(void **state)
+{
+	static const char *const accepted[] = {
+	    [WHOLE] = "fine shared-added local-added restore-added changed",
+	    [ONLY_DISKS] = "fine shared-added",
+	    [LEVEL_6] = "fine shared-added"};
+	for (enum form form = WHOLE; form < FORMS; form++) {
+		FOR_VARIANTS(
+		    "fine shared-added local-added restore-added changed ha device alias confirmed")
+		{
+			begin_migrated(B, is("changed") ? DISK("/vms/x")
+			                  : is("local-added restore-added")
+			                      ? DISK("/vms/new") DRIVE("vdb", "/srv/x", "")
+			                  : is("shared-added") ? DISK("/vms/new")
+			                                             DRIVE("vdb", "/vms/x", "")
+			                                       : DISK("/vms/new"));
+			web->restart = is("ha");
+			store(web);
+			if (is("restore-added"))
+				list.disks[list.count++] = (struct disk_copy){
+				    .from = {DISK_DEVICE, .path = NO_SOURCE}, .to.path = "/srv/x"};
+			if (is("device"))
+				list.disks[0].from =
+				    (struct disk_end){.kind = DISK_DEVICE, .path = "/dev/sdb"};
+			truth[B].missing = NULL;
+			update_record();
+			if (is("confirmed"))
+				committed(kept_change(&changes, &list, true));
+			truth[C].needed = is("alias") ? "/vms/new" : NULL;
+			assert_only_in(accepted[form], reverts(form));
+		}
+	}
+}
+
+static void the_state_of_another_guest_is_never_chosen(void **state)
+{
+	FOR_VARIANTS("own-uuid other-uuid latest")
+	{
+		const char *name = is("own-uuid") ? WEB_UUID : is("latest") ? "db" : OTHER_UUID;
+		begin_migrated(B, DISK("/vms/new"));
+		guest(C, machine("db", C), VM_OFF);
+		give("name", name);
+		give("confirm", name);
+		if (!is("latest"))
+			give("to", "7");
+		assert_only_in("own-uuid", is_accepted("vm", "revert"));
+	}
+}
+
+static void a_replaced_drbd_volume_must_still_be_the_same(void **state)
+{
+	for (enum form form = ONLY_DISKS; form < FORMS; form++) {
+		FOR_VARIANTS("same replaced")
+		{
+			begin_migrated(A, DISK("/vms/new"));
+			mirror(machine("db", C), DRBD_PER_DISK);
+			add_volume("mirror", "old", 0, is("same") ? "tag-old" : "newer");
+			list.keeps_volumes = true;
+			list.disks[0].from = (struct disk_end){
+			    DISK_DEVICE, .path = "/dev/essaim/mirror/old", .storage = "mirror",
+			    .volume = "old", .tag = "tag-old"};
+			update_record();
+			assert_only_in("same", reverts(form));
+			assert_only_in("replaced", says("was not kept"));
+		}
+	}
+}
+
+static void a_disk_from_another_guests_record_must_be_unused_and_is_locked(void **state)
+{
+	FOR_VARIANTS("fine used")
+	{
+		begin("");
+		migrate(B, "/srv/old", DISK("/srv/old") DRIVE("vdb", "/vms/x", "<readonly/>"), "");
+		struct vm_row *db = machine("x", B);
+		keep_state("essaim-9-0", db, "/vms/x", "/vms/y");
+		truth[B].needed = is("used") ? "/vms/x.kept-9-0" : NULL;
+		assert_only_in("fine", reverts(WHOLE));
+		assert_non_null(
+		    memmem(&plan.locks, sizeof plan.locks, list.owner, strlen(list.owner)));
+	}
+}
+
+static void two_old_disks_never_return_to_one_path(void **state)
+{
+	begin("");
+	struct volume_row first = add_volume("vms", "a", 0, "tag-a"),
+			  second = add_volume("vms", "b", 0, "tag-b");
+	migrate(B, "/vms/a.raw", DISK("/vms/a.raw") DRIVE("vdb", "/vms/b.raw", ""), "");
+	committed(volume_change(&changes, &second, true, REGISTRY_ANY));
+	add_volume("vms", "a", 0, "tag-b");
+	keep_state("essaim-9-0", web, "/vms/a.raw", "/vms/new");
+	committed(volume_change(&changes, &first, true, REGISTRY_ANY));
+	assert_true(reverts(WHOLE) && announces("/vms/a-7.raw"));
+}
+
+static void a_revert_is_refused_if_the_present_state_cannot_be_kept(void **state)
+{
+	FOR_VARIANTS("fits too-many")
+	{
+		struct vm_seen *vm = begin_migrated(B, DISK("/vms/new"));
+		for (int i = is("fits"); i < STATE_DISKS_MAX; i++) {
+			char path[8];
+			say(path, sizeof path, "/%d", i);
+			vm_needs_add(&vm->needs,
+			             &(struct vm_need){NEED_DISK, NEED_BACKING, "vda", path});
+		}
+		report(A);
+		assert_only_in("fits", reverts(WHOLE));
+	}
+}
+
+static void the_state_must_be_the_guests_own_and_complete(void **state)
+{
+	FOR_VARIANTS("fine unknown foreign old-cluster snapshot missing old-used detached-used "
+	             "variables-used base-used base-lost base-renamed")
+	{
+		begin("");
+		struct volume_row base = add_volume("vms", "base", 0, "tag-base");
+		keep_foreign_state(B, DISK("/vms/db"));
+		struct vm_seen *vm = migrate(B, "/srv/old",
+		                             DRIVE("vda", "/srv/old", BACKING("/vms/base.raw"))
+		                                 DRIVE("vdb", "/vms/x", ""),
+		                             DISK("/vms/new"));
+		say(list.firmware[0], DISK_PATH_SIZE, "/nvram/web");
+		update_record();
+		if (is("snapshot"))
+			vm_needs_add(&vm->needs, &(struct vm_need){NEED_SNAPSHOT, 0, "", "old"});
+		report(A);
+		if (is("missing"))
+			truth[B].missing = "/srv/old.kept-7-0";
+		truth[B].needed = is("old-used")         ? "/srv/old.kept-7-0"
+		                  : is("detached-used")  ? "/vms/x"
+		                  : is("variables-used") ? "/nvram/web"
+		                  : is("base-used")      ? "/vms/base.raw"
+		                                         : NULL;
+		if (is("base-lost base-renamed"))
+			committed(volume_change(&changes, &base, true, REGISTRY_ANY));
+		if (is("base-renamed"))
+			add_volume("vms", "next", 0, "tag-base");
+		if (is("old-cluster"))
+			w.status.level = HISTORY_LEVEL - 1;
+		assert_only_in("fine base-used", reverts(WHOLE));
+	}
+}
+
+static void only_the_guests_own_successor_is_renamed(void **state)
+{
+	FOR_VARIANTS("own shareable used in-state device")
+	{
+		begin("");
+		migrate(B, "/srv/old",
+		        is("in-state") ? DISK("/srv/old") DRIVE("vdb", "/vms/new", "")
+		                       : DISK("/srv/old"),
+		        is("shareable") ? DRIVE("vda", "/vms/new", "<shareable/>")
+		        : is("device")  ? DISK("/dev/sdb")
+		                        : DISK("/vms/new"));
+		if (is("used"))
+			stranger(C, "/vms/new");
+		assert_true(reverts(WHOLE));
+		assert_only_in("own", takes("/vms/new") || takes("/dev/sdb"));
+		assert_true(list.reverts);
+		launch();
+		assert_true(disks_blob_state(context()).size > 0);
+	}
+}
+
+static void a_new_volume_with_the_successors_name_is_not_its_successor(void **state)
+{
+	FOR_VARIANTS("same replaced")
+	{
+		begin_migrated(B, DISK("/vms/new.raw"));
+		add_volume("vms", "new", 0, is("same") ? "/srv/old" : "newer");
+		list.disks[0].to = (struct disk_end){.path = "/vms/new.raw", .volume = "new"};
+		update_record();
+		assert_only_in("same", reverts(ONLY_DISKS));
+	}
+}
+
+static void a_local_volume_of_the_same_host_is_left_alone(void **state)
+{
+	FOR_VARIANTS("whole old-cluster")
+	{
+		begin("");
+		store_storage(
+		    (struct storage_row){.name = "srv", .type = STORAGE_DIR, .path = "/srv"});
+		add_volume("srv", "old", A, "tag-old");
+		migrate(A, "/srv/old.raw", DISK("/srv/old.raw") DRIVE("vdb", "/srv/x", ""),
+		        DISK("/vms/new") DRIVE("vdb", "/srv/x", ""));
+		add_volume("srv", "old", A, "newer");
+		assert_only_in("whole", reverts(is("whole") ? WHOLE : LEVEL_6));
+		assert_only_in("whole", announces("/srv/old-7.raw") && !takes("/srv/x"));
+	}
+}
+
+static void an_old_disk_never_replaces_another(void **state)
+{
+	FOR_VARIANTS("free file volume attached successor dead-hosts-successor old-cluster")
+	{
+		begin("");
+		struct volume_row old = add_volume("vms", "old", 0, "tag-old");
+		migrate(B, "/vms/old.raw", DISK("/vms/old.raw"),
+		        is("attached")                         ? DRIVE("vdb", "/vms/old.raw", "")
+		        : is("successor dead-hosts-successor") ? DISK("/vms/old.raw")
+		                                               : DISK("/vms/new"));
+		committed(volume_change(&changes, &old, true, REGISTRY_ANY));
+		if (is("volume old-cluster"))
+			add_volume("vms", "old", 0, "newer");
+		if (is("file successor"))
+			truth[B].missing = NULL;
+		if (is("dead-hosts-successor"))
+			silence(A, true);
+		assert_only_in("old-cluster", !reverts(is("old-cluster") ? LEVEL_6 : WHOLE));
+		assert_only_in("file volume attached dead-hosts-successor",
+		               announces("/vms/old-7.raw"));
+	}
+}
+
+static void a_deleted_guest_returns_only_whole_and_to_a_free_name(void **state)
+{
+	FOR_VARIANTS("fine no-id only-disks name-taken unmanaged-namesake silent left")
+	{
+		begin_migrated(is("left") ? GONE : B, "");
+		delete_web();
+		say(list.deleted_since, sizeof list.deleted_since, "web");
+		if (is("only-disks"))
+			committed(kept_change(&changes, &list, false));
+		if (is("name-taken"))
+			guest(C, machine("web", C), VM_OFF);
+		if (is("unmanaged-namesake"))
+			say(stranger(B, "/x")->name, VM_NAME_MAX, "web");
+		report(B);
+		if (is("silent"))
+			silence(B, true);
+		assert_only_in("fine", reverts(is("no-id") ? ONLY_DISKS : WHOLE));
+		assert_only_in("no-id", says("--to"));
+		assert_only_in("only-disks", says("only disks are left"));
+		assert_only_in("name-taken", says("vm rename"));
+	}
+}
+
+static void the_disks_of_a_deletion_or_whole_revert_do_not_return_alone(void **state)
+{
+	FOR_VARIANTS("migration deletion revert")
+	{
+		begin_migrated(B, DISK("/vms/new"));
+		list.deleted[0] = is("deletion") ? 'x' : '\0';
+		list.whole = is("revert");
+		committed(kept_change(&changes, &list, false));
+		assert_only_in("migration", reverts(WHOLE));
+	}
+}
+
+static void the_state_volume_must_be_current(void **state)
+{
+	for (size_t i = 0; i < FIRMWARE_MAX; i++) {
+		FOR_VARIANTS("current outdated")
+		{
+			begin("");
+			replicate_web();
+			keep_state("essaim-7-0", web, NULL, NULL);
+			say(list.firmware[i], DISK_PATH_SIZE, "/firmware/web");
+			update_record();
+			assert_only_in("current", reverts(WHOLE));
+		}
+	}
+}
+
+static void the_steps_look_again(void **state)
+{
+	FOR_VARIANTS("fine undefined edited started garbled behind unmounted confirmed")
+	{
+		begin("");
+		migrate(A, "/vms/old", DISK("/vms/old"), DISK("/vms/new"));
+		assert_true(reverts(WHOLE));
+		launch();
+		if (is("behind"))
+			end_operations();
+		if (is("confirmed"))
+			committed(kept_change(&changes, &list, true));
+		set_folder(A, is("unmounted") ? INVENTORY_UNKNOWN : INVENTORY_SEEN);
+		assert_only_in("behind unmounted confirmed",
+		               !may_begin(verb, "find the old disks"));
+		assert_only_in("fine undefined unmounted confirmed",
+		               may_begin(verb, "check that it is off") &&
+		                   accepts_guest(verb, "check that it is off") &&
+		                   may_begin(verb, "commit"));
+	}
+	FOR_VARIANTS("undefined defined garbled")
+	{
+		begin_migrated(A, "");
+		delete_web();
+		assert_true(reverts(WHOLE));
+		launch();
+		assert_true(may_begin(verb, "check that it is not defined") &&
+		            may_begin(verb, "commit"));
+		assert_only_in("undefined", accepts_guest(verb, "check that it is not defined"));
+	}
+}
+
+static void a_dead_host_must_stay_dead_until_the_commit(void **state)
+{
+	begin_migrated(B, DISK("/vms/new"));
+	silence(A, true);
+	assert_true(reverts(WHOLE));
+	launch();
+	assert_true(may_begin(verb, "commit"));
+	w.members[A].state = REACHABLE;
+	assert_false(may_begin(verb, "commit"));
+}
+
+static uint32_t disks_given_to(const char *name)
+{
+	static struct command_line command;
+	memset(&command, 0, sizeof command);
+	assert_true(step_of(verb, name)->act.build(context(), &command, &why));
+	assert_true(disk_list_decode(text_bytes(command.input), &list));
+	return list.count;
+}
+
+static void the_steps_rename_only_what_they_found_and_delete_no_disk(void **state)
+{
+	FOR_VARIANTS("found unseen")
+	{
+		begin_migrated(B, DISK("/vms/new"));
+		assert_true(reverts(WHOLE));
+		launch();
+		assert_int_equal(judge(verb, "find the newer disks", is("unseen"), ""), STEP_OK);
+		assert_int_equal(disks_given_to("keep the present state"), is("found"));
+		assert_int_equal(disks_given_to("delete the spare copies"), 0);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(a_revert_needs_a_guest_that_is_surely_off),
+	    cmocka_unit_test(a_revert_needs_disks_that_fit_the_guest),
+	    cmocka_unit_test(the_state_of_another_guest_is_never_chosen),
+	    cmocka_unit_test(a_replaced_drbd_volume_must_still_be_the_same),
+	    cmocka_unit_test(a_disk_from_another_guests_record_must_be_unused_and_is_locked),
+	    cmocka_unit_test(two_old_disks_never_return_to_one_path),
+	    cmocka_unit_test(a_revert_is_refused_if_the_present_state_cannot_be_kept),
+	    cmocka_unit_test(the_state_must_be_the_guests_own_and_complete),
+	    cmocka_unit_test(only_the_guests_own_successor_is_renamed),
+	    cmocka_unit_test(a_new_volume_with_the_successors_name_is_not_its_successor),
+	    cmocka_unit_test(a_local_volume_of_the_same_host_is_left_alone),
+	    cmocka_unit_test(an_old_disk_never_replaces_another),
+	    cmocka_unit_test(a_deleted_guest_returns_only_whole_and_to_a_free_name),
+	    cmocka_unit_test(the_disks_of_a_deletion_or_whole_revert_do_not_return_alone),
+	    cmocka_unit_test(the_state_volume_must_be_current),
+	    cmocka_unit_test(the_steps_look_again),
+	    cmocka_unit_test(a_dead_host_must_stay_dead_until_the_commit),
+	    cmocka_unit_test(the_steps_rename_only_what_they_found_and_delete_no_disk),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
