@@ -39,6 +39,8 @@ class Source:
                 if not stack:
                     is_body = word == "{" and self.words[at - 1] == ")"
                     function = self.words[self.partner[at - 1] - 1] if is_body else None
+                    if function in ("BUILD", "CHECK", "JUDGE"):
+                        function = self.words[at - 2]
                 stack.append(at)
             elif word in CLOSING:
                 self.partner[at] = stack.pop()

@@ -27,6 +27,30 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 # `units` are prefixes of test_*.c, and `operations` are arguments of `essaim-sim ops`.
 Group = collections.namedtuple("Group", "files units operations wanted")
+# In these files, only the functions that refuse a request or spare a disk are changed.
+GUARDS = {
+    "confirm_volumes.c": "is_confirmed volume_removals has_volumes try_removals plan_removals",
+    "disk_kept.c": "kept_is_of_operation kept_is_meant kept_volume_find answers kept_has_expired",
+    "guest_state.c": "need_is_not_own",
+    "restore_plan.c": "check_off place_present place_machine had_path is_saved_disk claim_present add_disk "
+                      "is_excluded_disk check_state_volume plan_manifest",
+    "revert_disks.c": "is_at list_state stays choose_leaving add_kept_disk check_other_disks list_record is_taken "
+                      "check_drive check_other_guests revert_choose_disks",
+    "revert_plan.c": "find_latest choose_host place_present place_deleted choose_place plan_state_volume revert_plan",
+    "state_names.c": "is_of state_find names_several kept_title_is_ambiguous",
+    "verb_confirm.c": "needs_kept_disk successor_answers plan_observation may_delete choose check_unused plan_for "
+                      "plan_volume plan_vm next_due find_successor observe observed any_due delete_next deleted",
+    "verb_maintenance.c": "plan_on_host",
+    "verb_restore.c": "is_still_placed has_room can_observe observed",
+    "verb_revert.c": "is_as_planned call_newer folders_ready if_deleted is_undefined may_commit delete_copies",
+    "verb_revert_level6.c": "runs_there check_disks check_other_disks revert_place_at revert_check_guest plan "
+                            "revert_judge_off revert_judge_newer revert_is_still_off",
+    "verb_vm_delete.c": "consider check_machine choose is_as_planned folders_ready",
+    "verb_volume.c": "inactive_elsewhere plan_rename plan_remove plan_forget still_lost",
+    "verb_volume_copy.c": "find_source",
+    "verb_volume_missing.c": "plan storage_is_fine is_missing",
+    "verb_volume_shrink.c": "prefer_declared require_local plan_shrink helper_done",
+}
 GROUPS = {
     "core": Group(
         ["gossip/lease/*.c", "gossip/ledger/*.c", "actions/engine/*.c"],
@@ -45,8 +69,11 @@ GROUPS = {
         ["coupling", "decide", "drbd_", "exit_notice", "guard", "migration", "relay", "replicas", "verb_host", "vm"],
         ["fencing", "model migration"],
         0.9),
-    "deletion": Group(["actions/vm/disk_release.c"], ["decide_confirm", "decide_deletion", "decide_release"],
-                      ["model deletion"], 0.9),
+    "deletion": Group(
+        [f"actions/**/{name}" for name in ("disk_release.c", *GUARDS)],
+        [f"decide_{name}" for name in ("confirm", "deletion", "release", "restore", "revert", "volumes")],
+        ["model deletion"],
+        0.8),
 }
 LIBRARIES = ["actions/coupling/libessaim-coupling.a", "gossip/libessaim-gossip-weakened.a",
              "actions/libessaim-actions-weakened.a", "proto/libessaim-proto.a", "proto/libessaim-wire.a"]
@@ -81,6 +108,15 @@ def unit_sources(build, group):
             yield name, [source for part in parts for source in targets[part]["target_sources"][0]["sources"]]
 
 
+def only_guards(mutants):
+    """Applies GUARDS, and fails if it names a function that was renamed or moved."""
+    functions = collections.defaultdict(dict)
+    for mutant in mutants:
+        functions[os.path.basename(mutant.path)].setdefault(mutant.function, []).append(mutant)
+    return [mutant for file, found in functions.items()
+            for name in GUARDS.get(file, "").split() or found for mutant in found[name]]
+
+
 def build_programs(build, group, simulates):
     """Links the rewritten files ahead of the ordinary libraries. Returns the mutants and the programs."""
     names = LIBRARIES + [SIMULATOR_LIBRARY] * simulates
@@ -101,7 +137,7 @@ def build_programs(build, group, simulates):
         subprocess.run(["cc", "-o", build / "mutation" / name, *own, *objects,
                         "-Wl,--allow-multiple-definition,--as-needed,--start-group", *libraries, "-Wl,--end-group",
                         *system], check=True)
-    return mutants, list(programs)
+    return only_guards(mutants), list(programs)
 
 
 def commands(units, group):
