@@ -1,5 +1,6 @@
 /*
- * The parsers of a disk copy: the list of disks, the request for a channel, and extents.
+ * The parsers of a disk copy: the list of disks, a guest's kept state, the request for a channel,
+ * and extents.
  */
 #include "tests/fuzz/fuzz.h"
 
@@ -7,6 +8,7 @@
 #include <string.h>
 
 #include "actions/storage/disk_list.h"
+#include "actions/vm/history/guest_state.h"
 #include "node/net/channel_message.h"
 #include "proto/records/extent.h"
 
@@ -24,6 +26,24 @@ static void check_list(struct bytes input)
 	       memcmp(first, second, size) == 0);
 }
 
+static void check_state(struct bytes input)
+{
+	static struct guest_state state;
+	static uint8_t first[OPERATION_BLOB_MAX];
+	if (!state_decode(input, &state))
+		return;
+	for (uint32_t i = 0; i < state.count; i++)
+		assert(state_disk_path(&state.disks[i])[0] == '/');
+	struct bytes encoded = state_encode(&state);
+	size_t size = encoded.size;
+	if (size == 0)
+		return;
+	memcpy(first, encoded.data, size);
+	assert(state_decode((struct bytes){first, size}, &state));
+	encoded = state_encode(&state);
+	assert(encoded.size == size && memcmp(first, encoded.data, size) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const uint64_t rest = 8;
@@ -32,6 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct extent extent;
 	uint8_t header[EXTENT_HEADER_SIZE];
 	check_list(input);
+	check_state(input);
 	if (channel_request_decode(input, &request))
 		assert(strnlen(request.name, sizeof request.name) < sizeof request.name);
 	if (extent_decode(input, rest, &extent)) {
