@@ -19,6 +19,7 @@ simulator_sources += files(
   'model_deletion.c',
   'model_drbd_migration.c',
   'model_drbd_volumes.c',
+  'model_guest_disks.c',
   'model_list.c',
   'model_recover.c',
   'model_stack.c',
