@@ -53,6 +53,8 @@ static const struct disk_case {
 	{"attach", "vm", "attach", {"disk", "1M@local"}, "", "AB", "AB0", ""},
 	{"detach", "vm", "detach", {"device", "vdb"}, "", "AB", "A", ""},
 	{"clone", "vm", "clone", {"new", "twin"}, DOMAIN("<name>twin</name>", VDB), "AB", "ABab", ""},
+	{"restore", "backup", "restore", {"repository", "safe", "backup", "0123abcd", "confirm", "web"},
+	 "{\"definition\":\"" WEB("") "\",\"disks\":[{\"target\":\"vda\",\"size\":4096}]}", "AB", "r", "AB"},
 	{"revert-away", REVERT, "ABXY", "XY", "AB"},
 	{"revert-here", REVERT, "ABXY", "XY", "AB"},
 	{"revert-deleted", REVERT, "XY", "XY", ""},
@@ -542,8 +544,8 @@ static bool try_mishaps(const struct hosts_plan *plan, bool chosen, struct hosts
 
 static void enumerate(const struct hosts_plan *base, struct hosts_tally *tally)
 {
-	static const char *const stale[] = {"attach-replaced", "clone-running",
-
+	static const char *const stale[] = {"attach-replaced",     "clone-running",
+	                                    "restore-running",     "restore-used",
 	                                    "revert-away-running", "revert-here-used"};
 	const size_t count = sizeof cases / sizeof cases[0];
 	for (size_t i = 0; i < count + sizeof stale / sizeof stale[0]; i++) {
