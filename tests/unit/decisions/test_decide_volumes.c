@@ -75,8 +75,9 @@ static void a_volume_must_be_recorded_unused_and_inactive_elsewhere(void **state
 
 static void only_an_unused_volume_of_one_host_is_shrunk(void **state)
 {
-	FOR_VARIANTS("fine by-group no-name other-name no-size used shared "
-	             "shared-by-group thin seen-twice no-group silent old-cluster")
+	FOR_VARIANTS(
+	    "fine by-group no-name other-name no-size used in-state in-state-by-group shared "
+	    "shared-by-group thin seen-twice no-group silent old-cluster")
 	{
 		const char *title = is("by-group in-state-by-group shared-by-group") ? "vg/data"
 		                    : is("no-name")                                  ? "lv/.."
