@@ -140,16 +140,32 @@ static bool is_lost(CONTEXT, uint32_t index)
 	return (memo_get_hex(context->memo, "lost_disks") >> index & 1) != 0;
 }
 
-static BUILD(keep)
+/* If the disks stay, the firmware's state is still copied. */
+static CHECK(has_something_to_keep)
+{
+	return disks_blob_state(context).size > 0 ? STEP_OK : disks_moved(context, why);
+}
+
+static bool call_for_kept(CONTEXT, const char *word, struct command_line *out)
 {
 	if (!disks_of(context, &list))
 		return false;
 	for (uint32_t i = 0; i < list.count; i++) {
-		if (is_lost(context, i))
+		if (is_lost(context, i) || !list.move)
 			list.disks[i].from =
 			    (struct disk_end){.kind = DISK_DEVICE, .path = NO_SOURCE};
 	}
-	return disks_call(&list, "keep", out);
+	return disks_call(&list, word, out);
+}
+
+static BUILD(keep)
+{
+	return call_for_kept(context, "keep", out);
+}
+
+static BUILD(restore_kept)
+{
+	return call_for_kept(context, "restore", out);
 }
 
 static BUILD(fill)
@@ -229,8 +245,8 @@ static const struct verb_step steps[] = {
 	     .undo = {vm_forget, vm_did}),
 	STEP("replace its definition", .check = replaces_definition, .act = {vm_define_given, vm_did},
 	     .undo = {vm_define_kept, vm_did}, .repeatable = true),
-	DISKS_STEP("rename the old disks", TARGET, .check = disks_moved, .act = {keep, disks_done},
-	           .undo = {disks_restore, disks_done}, .timeout = LVM_TIMEOUT),
+	DISKS_STEP("rename the old disks", TARGET, .check = has_something_to_keep, .act = {keep, disks_done},
+	           .undo = {restore_kept, disks_done}, .timeout = LVM_TIMEOUT),
 	{.name = "write its UEFI variables and TPM state", .where = TARGET, .check = may_have_state, .act = {write_state, disks_done},
 	 .repeatable = true, .harmless = true, .pivot = true, .timeout = STATE_TIMEOUT},
 	DISKS_RELEASE(TARGET),

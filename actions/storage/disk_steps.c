@@ -375,12 +375,15 @@ static bool volume_rows(CONTEXT, uint32_t index, struct verb_changes *out)
 bool disks_rows(const struct step_context *context, struct verb_changes *out, struct step_why *why)
 {
 	bool done = disks_of(context, &list), has_state = disks_blob_state(context).size > 0;
-	bool keeps = list.move && has_state;
+	bool keeps =
+	    has_state &&
+	    (list.move || list.keeps_volumes); /* A restore always replaces the definition. */
 	for (uint32_t i = 0; done && i < list.count; i++) {
 		done = volume_rows(context, i, out);
 		keeps = keeps || (list.move && (list.disks[i].from.kind != DISK_DEVICE ||
 		                                kept_under_own_name(&list, i)));
 	}
+	list.count = list.move ? list.count : 0;
 	list.kept_at_seconds = (uint64_t)(context->now_wall / SECOND);
 	if (done && keeps && !kept_exists(context->view, list.tag) && has_room(out, 1)) {
 		done = kept_store(out, &list, disks_blob_state(context));

@@ -144,6 +144,10 @@ static int plan_shrink(const struct plan_context *context, struct operation_plan
 	if (require_local(context->view, &place, &extent, why) < 0)
 		return -EINVAL;
 	size = (size + extent - 1) / extent * extent;
+	struct volume_row recorded;
+	if (volume_find(context->view, place.storage.name, place.volume.name, place.node.id,
+	                &recorded, NULL))
+		memcpy(place.volume.tag, recorded.tag, sizeof recorded.tag);
 	int r = volume_may_go(context, &place, DISK_IS_DELETED, why);
 	if (r == 0)
 		r = volume_plan(&place, NULL, size, out, why);

@@ -14,13 +14,24 @@ from case import case
 from site_of import expect
 
 NEEDS_WHOLE_IMAGE = True
+# The lab is too slow for a random walk to reach these states.
+OPENING = """
+901 n1 cli vm create web --memory 16M --node n1 --disk 1M@ssd --disk 1M@nas --firmware uefi --tpm
+902 n1 cli backup run web
+903 n1 cli backup restore web --confirm web
+904 n1 cli vm migrate web --to n2
+905 n2 cli vm revert web --to {state:903.state} --confirm web
+906 n1 cli vm delete web --confirm web
+907 n1 cli vm revert web --to {state:906.state} --confirm web
+908 n1 cli volume confirm {operation:905.state}
+"""
 
 
 def chosen_walk() -> dict[str, Any]:
     order = {"go_on": os.environ.get("ESSAIM_WALK_GO_ON") == "1"}
     if path := os.environ.get("ESSAIM_WALK_SCRIPT"):
         return order | {"script": Path(path).read_text()}
-    return order | {"seed": int(os.environ.get("ESSAIM_WALK_SEED", 1)),
+    return order | {"script": OPENING, "seed": int(os.environ.get("ESSAIM_WALK_SEED", 1)),
                     "commands": int(os.environ.get("ESSAIM_WALK_COMMANDS", 12))}
 
 

@@ -29,17 +29,18 @@ ROOT = HERE.parents[1]
 Group = collections.namedtuple("Group", "files units operations wanted")
 # In these files, only the functions that refuse a request or spare a disk are changed.
 GUARDS = {
-    "confirm_volumes.c": "is_confirmed volume_removals has_volumes try_removals plan_removals",
-    "disk_kept.c": "kept_is_of_operation kept_is_meant kept_volume_find answers kept_has_expired",
+    "confirm_volumes.c": "volume_removals has_volumes try_removals plan_removals",
+    "disk_kept.c": "kept_is_of_operation kept_is_meant kept_is_confirmed kept_volume_find answers kept_has_expired",
     "guest_state.c": "need_is_not_own",
     "restore_plan.c": "check_off place_present place_machine had_path is_saved_disk claim_present add_disk "
                       "is_excluded_disk check_state_volume plan_manifest",
     "revert_disks.c": "is_at list_state stays choose_leaving add_kept_disk check_other_disks list_record is_taken "
-                      "check_drive check_other_guests revert_choose_disks",
+                      "can_be_kept check_drive check_other_guests revert_choose_disks",
     "revert_plan.c": "find_latest choose_host place_present place_deleted choose_place plan_state_volume revert_plan",
     "state_names.c": "is_of state_find names_several kept_title_is_ambiguous",
     "verb_confirm.c": "needs_kept_disk successor_answers plan_observation may_delete choose check_unused plan_for "
-                      "plan_volume plan_vm next_due find_successor observe observed any_due delete_next deleted",
+                      "plan_volume plan_vm next_due find_successor observe observed any_due delete_next deleted "
+                      "spare_needed",
     "verb_maintenance.c": "plan_on_host",
     "verb_restore.c": "is_still_placed has_room can_observe observed",
     "verb_revert.c": "is_as_planned call_newer folders_ready if_deleted is_undefined may_commit delete_copies",

@@ -19,7 +19,7 @@ REPOSITORY = json.loads((HERE / "repository.json").read_text())
 PROBE, VAULT = "/run/walk", f"{COMMON}/vault"
 THIN, MIRROR = "/dev/vg0/", "/dev/essaim/nas/"
 # A daemon creates these in the background, for UEFI variables and TPM state. The model has no rule for them.
-STATE_VOLUME = MIRROR + r"state-[-0-9a-f]{36}"
+STATE_VOLUME = MIRROR + r"state-[-0-9a-f]{36}.*"
 LIMIT_S = 600
 
 

@@ -35,6 +35,10 @@ class Disk:
     may_count_as_new: bool = False  # for a restore: it was detached once, or has moved while it was no volume
     pinned: bool = False  # A definition was given its kept name by hand.
 
+    def is_replicated(self) -> bool:
+        """A migration leaves such a source as it is."""
+        return str(self.path).startswith("/dev/essaim/")
+
 
 class Drive(NamedTuple):
     disk: str  # Empty if its file is missing.

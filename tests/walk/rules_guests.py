@@ -158,7 +158,8 @@ def migrate(model: Model, event: Event) -> None:
             new.may_count_as_new = old.may_count_as_new or not old.volume or new.format == "qcow2"
             drives[target] = Drive(key, None, drive.private)
     copied = guest.disks() - {drive.disk for drive in drives.values()}
-    keep(model, event, guest, {key for key in copied if model.users(key) == {guest.key}}, set())
+    kept = {key for key in copied if model.users(key) == {guest.key} and not model.disks[key].is_replicated()}
+    keep(model, event, guest, kept, set())
     guest.node, guest.drives = node, drives
 
 

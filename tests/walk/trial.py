@@ -1,4 +1,5 @@
 """One walk or replay on a new cluster. run.py starts it in namespaces of its own, and reads its journal."""
+import itertools
 import json
 import os
 import sys
@@ -40,8 +41,9 @@ def narrate(step: Step, report: Report, seconds: float) -> None:
 
 def walk(site: Site, order: dict[str, Any]) -> Iterator[dict[str, Any]]:
     walker = Walker(site)
-    steps: Iterable[Step] = script.parse(order["script"]) if "script" in order else \
-        Generator(walker, order["seed"]).steps(order["commands"])
+    steps: Iterable[Step] = script.parse(order.get("script", ""))
+    if "seed" in order:
+        steps = itertools.chain(steps, Generator(walker, order["seed"]).steps(order["commands"]))
     for step in steps:
         started, stuck = time.monotonic(), False
         try:

@@ -7,6 +7,7 @@
 #include "actions/engine/preflight.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_release.h"
+#include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_names.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -191,6 +192,9 @@ static bool can_be_kept(const struct revert *r, const struct drive *drive)
 	single.disks[single.count++].from = drive->disk.end;
 	return drive->own &&
 	       (drive->disk.end.kind != DISK_DEVICE || drive->disk.end.volume[0] != '\0') &&
+	       !disk_used_by_another(r->context, &drive->disk.end,
+	                             &(struct engine_member){.id = single.source},
+	                             &r->place.row->uuid, &ignored) &&
 	       (!single.move || sources_may_go(r->context, &single, &ignored) == 0);
 }
 

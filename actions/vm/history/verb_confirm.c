@@ -147,7 +147,8 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 	char path[DISK_KEPT_PATH_SIZE], text[2 * DISK_KEPT_PATH_SIZE];
 	struct engine_member node;
 	bool member = view_member_by_id(context->view, kept.source, &node);
-	bool deletes = member && arguments_get(context->arguments, "forget") == NULL;
+	bool deletes = member && arguments_get(context->arguments, "forget") == NULL &&
+	               (node.state != UNREACHABLE || kept_has_disks(&kept));
 	if ((deletes && !may_delete(context, &node, plan, why)) ||
 	    !memo_set(plan->memo, kept.tag, deletes ? "due" : "gone"))
 		return false;

@@ -142,7 +142,7 @@ static void one_check_does_not_cover_another_successor(void **state)
 	}
 }
 
-static void a_state_goes_only_with_the_earlier_ones_that_need_its_disks(void **state)
+static void a_disk_goes_only_with_the_earlier_states_that_need_it(void **state)
 {
 	FOR_VARIANTS("both earlier later forget forget-silent")
 	{
@@ -154,23 +154,24 @@ static void a_state_goes_only_with_the_earlier_ones_that_need_its_disks(void **s
 			give("forget", "yes");
 		if (is("forget-silent"))
 			silence(A, false);
-		assert_only_in("both earlier", is_accepted("volume", "confirm"));
-	}
-}
-
-static void only_a_deleted_guests_state_is_dropped_before_its_disks(void **state)
-{
-	FOR_VARIANTS("exists deleted")
-	{
-		migrate_to(A);
-		list.deleted_since[0] = is("deleted") ? 'x' : '\0';
-		update_record();
-		give("volume", "7");
-		give("begin", "yes");
 		assert_true(is_accepted("volume", "confirm"));
+		assert_only_in("both",
+		               announces("delete /srv/old") || announces("forget /srv/old"));
+		if (is("both earlier"))
+			continue;
 		launch();
+		if (is("later")) {
+			static struct command_line command;
+			assert_true(may_begin(&verb_volume_confirm, "delete the old disks"));
+			assert_true(
+			    verb_volume_confirm.steps[0].act.build(context(), &command, &why));
+			assert_null(strstr(command.input, "/srv/old"));
+			judge(&verb_volume_confirm, "delete the old disks", 0, "");
+		}
 		assert_true(end_as(&verb_volume_confirm, OPERATION_DONE));
-		assert_only_in("exists", kept_state(view, "essaim-7-0").size > 0);
+		assert_true(kept_find(view, "essaim-7-0", &list) && list.remnant &&
+		            kept_has_disks(&list));
+		assert_true(!is_accepted("volume", "confirm") && says("volume confirm 6"));
 	}
 }
 
@@ -205,7 +206,7 @@ static void a_host_deletes_only_its_chosen_and_unused_disks(void **state)
 {
 	static struct command_line command;
 	const struct verb *verb = &verb_volume_confirm;
-	FOR_VARIANTS("fine fails forget begin elsewhere left behind unmounted used-here "
+	FOR_VARIANTS("fine fails forget elsewhere left behind unmounted used-here "
 	             "used-shared local-twin")
 	{
 		begin("");
@@ -215,8 +216,8 @@ static void a_host_deletes_only_its_chosen_and_unused_disks(void **state)
 		list.disks[0].from.shared = is("used-shared");
 		update_record();
 		give("volume", "7");
-		if (is("forget begin"))
-			give(is("forget") ? "forget" : "begin", "yes");
+		if (is("forget"))
+			give("forget", "yes");
 		assert_true(is_accepted("volume", "confirm"));
 		launch();
 		if (is("behind"))
@@ -253,11 +254,17 @@ static void keep_volume(const char *record, const char *owner, const char *name,
 
 static void only_the_volumes_of_the_record_are_removed(void **state)
 {
-	FOR_VARIANTS("fine recovered replaced forget child reverted ambiguous silent")
+	FOR_VARIANTS("fine recovered replaced forget child reverted ambiguous silent in-state")
 	{
 		begin("");
 		keep_volume("essaim-6-0", OTHER_UUID, "other", "other");
 		keep_volume("essaim-7-0", ONE_UUID, "data", is("replaced") ? "newer" : "data");
+		if (is("in-state")) {
+			char path[DISK_KEPT_PATH_SIZE], devices[2 * sizeof path];
+			kept_present_path(view, &list, 0, path);
+			say(devices, sizeof devices, DISK("%s"), path);
+			keep_foreign_state(B, devices);
+		}
 		if (is("reverted"))
 			keep_disk("essaim-8-0", ONE_UUID);
 		if (is("silent"))
@@ -271,7 +278,7 @@ static void only_the_volumes_of_the_record_are_removed(void **state)
 	}
 }
 
-static void a_volume_goes_after_its_state_or_the_check_of_its_successor(void **state)
+static void a_replaced_volume_goes_after_the_check_of_its_successor(void **state)
 {
 	FOR_VARIANTS("deleted restored")
 	{
@@ -289,8 +296,8 @@ static void a_volume_goes_after_its_state_or_the_check_of_its_successor(void **s
 		assert_true(is_accepted("volume", "confirm"));
 		plan.blob[plan.blob_size] = '\0';
 		const char *children = (const char *)plan.blob,
-			   *before = strstr(children, is("deleted") ? "its states" : "its files");
-		assert_true(before != NULL && before < strstr(children, "remove"));
+			   *before = strstr(children, "its files");
+		assert_only_in("restored", before != NULL && before < strstr(children, "remove"));
 	}
 }
 
@@ -304,12 +311,11 @@ int main(void)
 	    cmocka_unit_test(a_record_expires_in_time_and_while_both_hosts_answer),
 	    cmocka_unit_test(old_disks_go_only_if_the_new_ones_can_be_checked),
 	    cmocka_unit_test(one_check_does_not_cover_another_successor),
-	    cmocka_unit_test(a_state_goes_only_with_the_earlier_ones_that_need_its_disks),
-	    cmocka_unit_test(only_a_deleted_guests_state_is_dropped_before_its_disks),
+	    cmocka_unit_test(a_disk_goes_only_with_the_earlier_states_that_need_it),
 	    cmocka_unit_test(the_first_step_must_see_the_new_disks),
 	    cmocka_unit_test(a_host_deletes_only_its_chosen_and_unused_disks),
 	    cmocka_unit_test(only_the_volumes_of_the_record_are_removed),
-	    cmocka_unit_test(a_volume_goes_after_its_state_or_the_check_of_its_successor),
+	    cmocka_unit_test(a_replaced_volume_goes_after_the_check_of_its_successor),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

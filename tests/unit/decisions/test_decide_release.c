@@ -190,8 +190,7 @@ static void a_device_is_checked_only_if_it_is_a_volume(void **state)
 static void a_disk_of_a_kept_state_is_only_renamed_and_only_if_the_state_follows(void **state)
 {
 	for (int tagged = 0; tagged < 2; tagged++) {
-		FOR_VARIANTS(
-		    "deleted forgotten renamed attached backing backing-left with-state with-other")
+		FOR_VARIANTS("deleted renamed attached backing backing-left with-state with-other")
 		{
 			begin_release();
 			if (tagged)
@@ -202,16 +201,14 @@ static void a_disk_of_a_kept_state_is_only_renamed_and_only_if_the_state_follows
 			release.disks[1] = (struct released_disk){"/vms/x.raw", "vms",
 			                                          .tag = tagged ? "tag-x" : ""};
 			release.fate = is("renamed backing backing-left") ? DISK_IS_RENAMED
-			               : is("forgotten")                  ? DISK_IS_FORGOTTEN
 			               : is("attached")                   ? DISK_IS_ATTACHED
 			                                                  : DISK_IS_DELETED;
-			release.leaves = is("backing-left");
+			release.leaves = is("backing-left attached");
 			release.record = is("with-state")   ? "essaim-5-0"
 			                 : is("with-other") ? "essaim-6-0"
 			                                    : NULL;
 			assert_only_in("renamed attached backing-left with-state", is_released());
-			assert_only_in("deleted forgotten backing with-other",
-			               says("volume confirm 5"));
+			assert_only_in("deleted backing with-other", says("volume confirm 5"));
 		}
 	}
 }

@@ -160,8 +160,12 @@ static void disks_that_cannot_be_examined_stay(void **state)
 			assert_int_equal(judge(&verb_backup_restore, name, is("lost fails"),
 			                       is("lost") ? "/vms/web is missing" : ""),
 			                 STEP_OK);
-		assert_only_in("found lost",
-		               may_begin(&verb_backup_restore, "rename the old disks"));
+		static struct command_line command;
+		memset(&command, 0, sizeof command);
+		assert_true(may_begin(&verb_backup_restore, "rename the old disks"));
+		assert_true(step_of(&verb_backup_restore, "rename the old disks")
+		                ->act.build(context(), &command, &why));
+		assert_only_in("found", strstr(command.input, "\"/vms/web\"") != NULL);
 	}
 }
 

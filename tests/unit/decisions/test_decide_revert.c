@@ -77,7 +77,7 @@ static void a_revert_needs_a_guest_that_is_surely_off(void **state)
 static void a_revert_needs_disks_that_fit_the_guest(void **state)
 {
 	static const char *const accepted[] = {
-	    [WHOLE] = "fine shared-added local-added restore-added changed",
+	    [WHOLE] = "fine shared-added local-added restore-added changed alias",
 	    [ONLY_DISKS] = "fine shared-added",
 	    [LEVEL_6] = "fine shared-added"};
 	for (enum form form = WHOLE; form < FORMS; form++) {
@@ -104,6 +104,7 @@ static void a_revert_needs_disks_that_fit_the_guest(void **state)
 				committed(kept_change(&changes, &list, true));
 			truth[C].needed = is("alias") ? "/vms/new" : NULL;
 			assert_only_in(accepted[form], reverts(form));
+			assert_true(form != WHOLE || !is("alias") || !takes("/vms/new"));
 		}
 	}
 }
@@ -154,6 +155,45 @@ static void a_disk_from_another_guests_record_must_be_unused_and_is_locked(void 
 		assert_only_in("fine", reverts(WHOLE));
 		assert_non_null(
 		    memmem(&plan.locks, sizeof plan.locks, list.owner, strlen(list.owner)));
+	}
+}
+
+static void a_later_state_gives_up_its_disk_only_if_the_guest_has_no_copy(void **state)
+{
+	FOR_VARIANTS("shared local other-disk")
+	{
+		begin("");
+		migrate(B, "/srv/old", DISK("/srv/old") DRIVE("vdb", "/vms/x", ""),
+		        DRIVE("vdb", "/vms/x", ""));
+		keep_state("essaim-9-0", web, "/vms/x", "/vms/y.raw");
+		store_storage(
+		    (struct storage_row){.name = "srv", .type = STORAGE_DIR, .path = "/srv"});
+		add_volume(is("local") ? "srv" : "vms", "y", is("local") ? A : 0,
+		           is("other-disk") ? "newer" : "/vms/x");
+		equip(web, is("local") ? DRIVE("vdb", "/srv/y.raw", "")
+		                       : DRIVE("vdb", "/vms/y.raw", ""));
+		guest(A, web, VM_OFF);
+		assert_true(reverts(WHOLE));
+		assert_only_in("local other-disk",
+		               announces("take /vms/x.kept-9-0, which the state 9"));
+	}
+}
+
+static void a_state_changes_its_host_only_if_all_of_it_is_shared(void **state)
+{
+	FOR_VARIANTS("shared device firmware only-disks device-used")
+	{
+		begin("");
+		migrate(B, "/vms/old",
+		        is("device device-used") ? DISK("/vms/old") DRIVE("vdb", "/dev/sdb", "")
+		                                 : DISK("/vms/old"),
+		        DISK("/vms/new"));
+		say(list.firmware[0], DISK_PATH_SIZE, "%s", is("firmware") ? "/nvram/web" : "");
+		update_record();
+		truth[B].needed = "/dev/sdb";
+		if (!is("device-used"))
+			silence(B, true);
+		assert_only_in("shared", reverts(is("only-disks") ? ONLY_DISKS : WHOLE));
 	}
 }
 
@@ -317,11 +357,12 @@ static void a_deleted_guest_returns_only_whole_and_to_a_free_name(void **state)
 
 static void the_disks_of_a_deletion_or_whole_revert_do_not_return_alone(void **state)
 {
-	FOR_VARIANTS("migration deletion revert")
+	FOR_VARIANTS("migration deletion revert remnant")
 	{
 		begin_migrated(B, DISK("/vms/new"));
 		list.deleted[0] = is("deletion") ? 'x' : '\0';
 		list.whole = is("revert");
+		list.remnant = is("remnant");
 		committed(kept_change(&changes, &list, false));
 		assert_only_in("migration", reverts(WHOLE));
 	}
@@ -415,6 +456,8 @@ int main(void)
 	    cmocka_unit_test(the_state_of_another_guest_is_never_chosen),
 	    cmocka_unit_test(a_replaced_drbd_volume_must_still_be_the_same),
 	    cmocka_unit_test(a_disk_from_another_guests_record_must_be_unused_and_is_locked),
+	    cmocka_unit_test(a_later_state_gives_up_its_disk_only_if_the_guest_has_no_copy),
+	    cmocka_unit_test(a_state_changes_its_host_only_if_all_of_it_is_shared),
 	    cmocka_unit_test(two_old_disks_never_return_to_one_path),
 	    cmocka_unit_test(a_revert_is_refused_if_the_present_state_cannot_be_kept),
 	    cmocka_unit_test(the_state_must_be_the_guests_own_and_complete),

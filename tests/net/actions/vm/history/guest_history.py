@@ -77,6 +77,8 @@ def dead_host(clusters: list[Any]) -> None:
     kept, = states(s, "web")
     expect((kept["node"], kept["whole"], kept["expires"], kept["disks"][0]["contents"]) ==
            ("n2", True, False, "present"), f"the replaced state is kept: {kept}")
+    run(s, "volume", "confirm", kept["id"])
+    expect(newer.exists() and not states(s, "web"), "a state without disks of its own goes without its host")
 
 
 @case("history: a lost disk and a failed confirmation block no revert, but another guest's device does", lasts=30)
