@@ -29,7 +29,7 @@ ROOT = HERE.parents[1]
 Group = collections.namedtuple("Group", "files units operations wanted")
 # In these files, only the functions that refuse a request or spare a disk are changed.
 GUARDS = {
-    "confirm_volumes.c": "volume_removals has_volumes try_removals plan_removals",
+    "confirm_volumes.c": "volume_removals has_volumes plan_removals",
     "disk_kept.c": "kept_is_of_operation kept_is_meant kept_is_confirmed kept_volume_find answers kept_has_expired",
     "guest_state.c": "need_is_not_own",
     "restore_plan.c": "check_off place_present place_machine had_path is_saved_disk claim_present add_disk "

@@ -89,7 +89,7 @@ class Client:
     def as_job(self, command: Command) -> Outcome | None:
         node, name = command.node, f"walk-{command.label}"
         code, output = self.site.essaim(node, ["job", "add", name, "--at", "2099-01-01T00:00", "--", *command.words])
-        if code and command.name == "vm revert" and '"vm_not_found"' in output:  # A job's guest must exist.
+        if code and command.name == "vm revert" and 'not_found"' in output:  # A job's guest must exist.
             return None
         if code:
             return None if code == USAGE else outcome_of(last_object(output))

@@ -249,6 +249,37 @@ static void a_kept_state_may_know_a_disk_under_another_path(void **state)
 	}
 }
 
+static void a_kept_disk_that_was_attached_by_hand_keeps_its_name(void **state)
+{
+	FOR_VARIANTS("same second-mount another")
+	{
+		begin_release();
+		equip(web, DISK("/vms/x"));
+		keep_state("essaim-7-0", web, "/vms/x", "/vms/y");
+		list.count = 0;
+		release.fate = DISK_IS_RENAMED;
+		release.disks[1] =
+		    is("second-mount")
+			? (struct released_disk){"/mnt/x.kept-7-0", "", .tag = "file"}
+			: (struct released_disk){is("same") ? "/vms/x.kept-7-0" : "/vms/x.kept-8-0",
+		                                 "vms", .tag = ""};
+		assert_only_in("another", is_released());
+	}
+}
+
+static void a_confirmation_releases_only_its_own_states_disks(void **state)
+{
+	FOR_VARIANTS("own other")
+	{
+		begin("");
+		add_volume("vms", "x", 0, "tag-x");
+		keep_foreign_state(B, DISK("/vms/x.raw"));
+		give("volume", "vms/x");
+		give("confirms", is("own") ? "5" : "6");
+		assert_only_in("own", is_accepted("volume", "remove"));
+	}
+}
+
 static void a_volume_is_not_renamed_through_a_second_mount(void **state)
 {
 	FOR_VARIANTS("shared local elsewhere other-name other-file no-file")
@@ -281,6 +312,8 @@ int main(void)
 	    cmocka_unit_test(a_device_is_checked_only_if_it_is_a_volume),
 	    cmocka_unit_test(a_disk_of_a_kept_state_is_only_renamed_and_only_if_the_state_follows),
 	    cmocka_unit_test(a_kept_state_may_know_a_disk_under_another_path),
+	    cmocka_unit_test(a_kept_disk_that_was_attached_by_hand_keeps_its_name),
+	    cmocka_unit_test(a_confirmation_releases_only_its_own_states_disks),
 	    cmocka_unit_test(a_volume_is_not_renamed_through_a_second_mount),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

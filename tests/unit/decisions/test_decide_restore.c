@@ -165,6 +165,7 @@ static void disks_that_cannot_be_examined_stay(void **state)
 		assert_true(may_begin(&verb_backup_restore, "rename the old disks"));
 		assert_true(step_of(&verb_backup_restore, "rename the old disks")
 		                ->act.build(context(), &command, &why));
+		assert_only_in("found lost", disks_of(context(), &list) && list.move);
 		assert_only_in("found", strstr(command.input, "\"/vms/web\"") != NULL);
 	}
 }

@@ -229,11 +229,11 @@ static void a_revert_is_refused_if_the_present_state_cannot_be_kept(void **state
 static void the_state_must_be_the_guests_own_and_complete(void **state)
 {
 	FOR_VARIANTS("fine unknown foreign old-cluster snapshot missing old-used detached-used "
-	             "variables-used base-used base-lost base-renamed")
+	             "variables-used base-used base-lost base-renamed pinned")
 	{
 		begin("");
 		struct volume_row base = add_volume("vms", "base", 0, "tag-base");
-		keep_foreign_state(B, DISK("/vms/db"));
+		keep_foreign_state(B, is("pinned") ? DISK("/srv/old.kept-7-0") : DISK("/vms/db"));
 		struct vm_seen *vm = migrate(B, "/srv/old",
 		                             DRIVE("vda", "/srv/old", BACKING("/vms/base.raw"))
 		                                 DRIVE("vdb", "/vms/x", ""),
@@ -262,7 +262,7 @@ static void the_state_must_be_the_guests_own_and_complete(void **state)
 
 static void only_the_guests_own_successor_is_renamed(void **state)
 {
-	FOR_VARIANTS("own shareable used in-state device")
+	FOR_VARIANTS("own shareable used in-state device lost")
 	{
 		begin("");
 		migrate(B, "/srv/old",
@@ -273,6 +273,7 @@ static void only_the_guests_own_successor_is_renamed(void **state)
 		                        : DISK("/vms/new"));
 		if (is("used"))
 			stranger(C, "/vms/new");
+		truth[A].missing = is("lost") ? "/vms/new" : NULL;
 		assert_true(reverts(WHOLE));
 		assert_only_in("own", takes("/vms/new") || takes("/dev/sdb"));
 		assert_true(list.reverts);
