@@ -21,7 +21,7 @@ endif
 # Generated code is built without these: it is not ours to mend.
 strict = cc.get_supported_arguments('-Wshadow', '-Wconversion', '-Wstrict-prototypes',
   '-Wmissing-prototypes', '-Wvla', '-Wundef', '-Wwrite-strings', '-Wimplicit-fallthrough',
-  '-Wformat=2', '-Wno-unused-parameter')
+  '-Wformat=2', '-Wno-unused-parameter', '-Wno-missing-field-initializers')
 
 sodium = dependency('libsodium')
 protobuf_c = dependency('libprotobuf-c')

@@ -21,7 +21,7 @@ static int plan(const struct plan_context *context, struct operation_plan *out, 
 		return -EINVAL;
 	}
 	if (!view_member_by_name(context->view, node, &member)) {
-		verdict_why(why, STEP_FAILED, "no member is called '%s': essaim node list shows them", node);
+		verdict_cause(why, STEP_FAILED, CAUSE_NO_NODE, "no member is called '%s': essaim node list shows them", node);
 		return -ENOENT;
 	}
 	if (member.role == ROLE_WITNESS) {

@@ -74,6 +74,12 @@ enum program {
  */
 #define LVM_NOT_RUN 100
 
+/* Does this exit status of essaim-lvm or essaim-drbd mean that nothing was changed? */
+static inline bool helper_refused(int status)
+{
+	return status == LVM_NOT_RUN || cause_of_exit(status) != CAUSE_OTHER;
+}
+
 /*
  * The words of PROGRAM_FILE (node/hand/files/). FOLDER is absolute and reached without a symbolic link; the
  * volume NAME is the regular file NAME.raw in it. No other file is ever touched, but the marker
@@ -178,7 +184,7 @@ enum virt_exit {
 	VIRT_FAILED = 1,  /* libvirt said no, or did not say; whether something changed has to be looked at */
 	VIRT_USAGE = 2,
 	VIRT_MISSING = 3, /* there is no such machine */
-	VIRT_REFUSED = 4, /* libvirt refused, and nothing has changed */
+	VIRT_REFUSED = 4, /* libvirt refused, and nothing has changed; likewise CAUSE_EXIT (proto/cause.h) */
 	VIRT_AWAY = 5     /* libvirt does not answer: nothing was asked of it */
 };
 

@@ -63,11 +63,11 @@ void names_near_say(const struct names_near *near, char *out, size_t size)
 	}
 }
 
-static int refuse(const struct names_near *near, const char *what, const char *command, struct step_why *why)
+static int refuse(const struct names_near *near, enum refusal_cause cause, const char *what, const char *command, struct step_why *why)
 {
 	char meant[NAMES_NEAR_MAX * (NAME_MAX_SIZE + 8) + 24];
 	names_near_say(near, meant, sizeof meant);
-	verdict_why(why, STEP_FAILED, "%s'%.130s'%s: %s shows them", what, near->wanted, meant,
+	verdict_cause(why, STEP_FAILED, cause, "no %s is called '%.130s'%s: %s shows them", what, near->wanted, meant,
 	            command);
 	return -ENOENT;
 }
@@ -78,7 +78,7 @@ int refuse_unknown_node(const struct engine_view *view, const char *name, struct
 	struct engine_member member;
 	for (uint32_t i = 0; view->member(view->context, i, &member); i++)
 		names_near_offer(&near, member.name);
-	return refuse(&near, NO_SUCH_NODE, "essaim node list", why);
+	return refuse(&near, CAUSE_NO_NODE, "member", "essaim node list", why);
 }
 
 int refuse_unknown_storage(const struct engine_view *view, const char *name, struct step_why *why)
@@ -93,9 +93,9 @@ int refuse_unknown_storage(const struct engine_view *view, const char *name, str
 		names_near_offer(&near, text);
 	}
 	if (near.offered == 0) {
-		verdict_why(why, STEP_FAILED, NO_SUCH_STORAGE "'%.130s'; no storage is declared yet: essaim storage add",
+		verdict_cause(why, STEP_FAILED, CAUSE_NO_STORAGE, "no storage is called '%.130s'; no storage is declared yet: essaim storage add",
 		            name);
 		return -ENOENT;
 	}
-	return refuse(&near, NO_SUCH_STORAGE, "essaim storage list", why);
+	return refuse(&near, CAUSE_NO_STORAGE, "storage", "essaim storage list", why);
 }

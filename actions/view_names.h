@@ -25,10 +25,4 @@ int refuse_unknown_node(const struct engine_view *view, const char *name, struct
 /* The same of storages, by the names of the rows 's'. */
 int refuse_unknown_storage(const struct engine_view *view, const char *name, struct step_why *why);
 
-/* The beginnings of these refusals, by which a daemon finds their error codes. */
-#define NO_SUCH_NODE "no member is called "
-#define NO_SUCH_STORAGE "no storage is called "
-#define NO_SUCH_VOLUME "no managed volume is called "
-#define NO_SUCH_VM "no managed virtual machine is called "
-
 #endif

@@ -3285,6 +3285,7 @@ components:
                      check_failed, vm_not_found, storage_not_found, volume_not_found, operation_not_found, job_not_found,
                      not_found, already_exists, operation_conflict, state_conflict, no_space, node_unreachable,
                      precondition_failed, unauthenticated, console_in_use, length_required]
+            cause: {$ref: '#/components/schemas/Cause'}
             what: {type: string}
             why: {type: string}
             hint: {type: string}
@@ -3292,6 +3293,10 @@ components:
               type: array
               items: {$ref: '#/components/schemas/Reason'}
               description: 'The parts of `why`, if it is a list.'
+    Cause:
+      type: string
+      description: 'The most precise reason that is known: an error code, or one of running, not_running, in_use, missing, changed,
+        timed_out, has_cluster, not_confirmed and unknown_command. Later releases may add values.'
     Reason:
       type: object
       required: [why, command]
@@ -3665,6 +3670,7 @@ components:
         operation: {type: integer, description: '0 if none was started.'}
         result: {type: string, enum: [done, started, refused, locked, failed, undone, unknown, not found, unavailable]}
         text: {type: string}
+        cause: {$ref: '#/components/schemas/Cause'}
         id: {type: string}
         backup: {type: string, description: 'In the dry run of a restore, the ID of the chosen backup.'}
         what: {type: string}

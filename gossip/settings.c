@@ -38,9 +38,9 @@ int settings_check(struct gossip *g, const struct command *command, struct error
 	enum setting setting;
 	int code = setting_find(command->key, &setting, error);
 	if (code == 0 && setting_is_ha_time(setting) && level_of(g) < PERMIT_TIMES_LEVEL)
-		return error_set(error, -1, "%s", level_missing(g, PERMIT_TIMES_LEVEL));
+		return level_error(g, PERMIT_TIMES_LEVEL, error);
 	if (code == 0 && setting == SETTING_FORGET_AFTER && level_of(g) < TURNOVER_LEVEL)
-		return error_set(error, -1, "%s", level_missing(g, TURNOVER_LEVEL));
+		return level_error(g, TURNOVER_LEVEL, error);
 	return code < 0 ? code : setting_check(setting, command->value, error);
 }
 

@@ -61,18 +61,6 @@ enum engine_result {
 	ENGINE_CHECKING = 10,   /* only within the engine: it waits for answers from hosts */
 };
 
-/* Why a plan was refused, for programs. On the wire: never renumber. */
-enum refusal_cause {
-	CAUSE_OTHER = 0, /* also from a master of release 0.1.0 */
-	CAUSE_NOT_FOUND = 1,
-	CAUSE_EXISTS = 2,
-	CAUSE_NO_SPACE = 3,
-	CAUSE_UNREACHABLE = 4,
-	CAUSE_CONFLICT = 5, /* the present state does not allow it */
-	CAUSE_OLD_MEMBERS = 6,
-	CAUSES
-};
-
 struct engine_answer {
 	struct request_id request;
 	enum engine_result result;
@@ -81,6 +69,7 @@ struct engine_answer {
 	enum operation_state state;
 	char text[OPERATION_TEXT_MAX + 1]; /* one sentence or several lines; "" if all is said */
 	enum refusal_cause cause;
+	enum refusal_cause category; /* of a refusal, from the plan's errno; it stands in for the cause */
 	char demand[ENGINE_DEMAND_MAX + 1]; /* dry run: what it would take on its target */
 };
 
@@ -125,6 +114,7 @@ struct engine_report {
 	struct engine_progress progress;
 	char memo[OPERATION_MEMO_MAX + 1];
 	char text[OPERATION_TEXT_MAX + 1];
+	enum refusal_cause cause;
 };
 
 struct engine_message {
@@ -166,6 +156,7 @@ struct journal_record {
 	char memo[OPERATION_MEMO_MAX + 1];
 	char text[OPERATION_TEXT_MAX + 1]; /* why it failed, and what could not be undone */
 	struct operation_row operation;
+	enum refusal_cause cause;
 };
 
 #endif

@@ -18,6 +18,7 @@
 #ifndef ESSAIM_MESSAGE_H
 #define ESSAIM_MESSAGE_H
 
+#include "proto/cause.h"
 #include "proto/words.h"
 
 enum message_kind {
@@ -410,6 +411,7 @@ struct answer {
 	bool found;
 	struct bytes value;
 	struct bytes text; /* one sentence */
+	enum refusal_cause cause;
 };
 
 enum command_kind {

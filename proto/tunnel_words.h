@@ -9,6 +9,7 @@
 #ifndef ESSAIM_TUNNEL_WORDS_H
 #define ESSAIM_TUNNEL_WORDS_H
 
+#include "proto/cause.h"
 #include "proto/codec/codec.h"
 
 #define TUNNEL_PIECE_MAX 16384
@@ -23,6 +24,7 @@ struct tunnel_message {
 	uint64_t order;  /* counts what this end says, from 1: a gap means that something was lost */
 	uint64_t taken;  /* bytes that have left this end of the tunnel so far */
 	struct bytes bytes; /* OPEN: words, each ended by NUL; PIECE: what goes through; CLOSED: a sentence, or nothing */
+	enum refusal_cause cause;
 };
 
 size_t tunnel_message_encode(const struct tunnel_message *in, uint8_t *out, size_t capacity);

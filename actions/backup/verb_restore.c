@@ -124,7 +124,7 @@ static JUDGE(observed)
 	uint64_t index = memo_get_hex(context->memo, "observed"),
 		 lost = memo_get_hex(context->memo, "lost_disks");
 	bool found = disks_done(context, result, why) == STEP_OK;
-	if (!found && strstr(why->text, " is missing") == NULL)
+	if (!found && why->cause != CAUSE_MISSING)
 		return memo_set(context->memo, DISKS_SOURCES_STAY, "yes") ? STEP_OK : STEP_FAILED;
 	why->text[0] = '\0';
 	if (!disks_of(context, &list) ||

@@ -146,7 +146,7 @@ void proposal_ended(struct coupling *c, const struct effect *effect)
 		return;
 	case ANSWER_REFUSED:
 		if (effect->proposed.full) {
-			end(c, p, PROPOSAL_TOO_LARGE, effect->proposed.text);
+			end(c, p, PROPOSAL_FULL, effect->proposed.text);
 			return;
 		}
 		end(c, p, effect->proposed.conflict ? PROPOSAL_CONFLICT : PROPOSAL_REFUSED,

@@ -71,8 +71,8 @@ static enum step_verdict quote_helper(const struct step_context *context,
 	if (size == 0)
 		return verdict_why(why, verdict, "on %s, essaim-drbd exited with %d", node,
 		                   result->code);
-	return verdict_why(why, verdict, "on %s, %.*s", node, (int)size,
-	                   (const char *)result->err.data);
+	return verdict_cause(why, verdict, cause_of_exit(result->code), "on %s, %.*s", node,
+	                     (int)size, (const char *)result->err.data);
 }
 
 enum step_verdict drbd_call_done(const struct step_context *context,
@@ -81,7 +81,7 @@ enum step_verdict drbd_call_done(const struct step_context *context,
 	if (result->code == DRBD_EXIT_DONE)
 		return STEP_OK;
 	return quote_helper(context, result, why,
-	                    result->code == DRBD_EXIT_REFUSED ? STEP_FAILED : STEP_UNCERTAIN);
+	                    helper_refused(result->code) ? STEP_FAILED : STEP_UNCERTAIN);
 }
 
 enum step_verdict drbd_call_probed(const struct step_context *context,

@@ -107,7 +107,8 @@ enum proposal_result {
 	PROPOSAL_CONFLICT = 2, /* a version differed: nothing was applied */
 	PROPOSAL_REFUSED = 3,  /* the ledger is busy, or the level too low: nothing was applied */
 	PROPOSAL_UNKNOWN = 4,  /* mastership ended: ENGINE_MASTERSHIP comes too */
-	PROPOSAL_TOO_LARGE = 5, /* the ledger has no room for it: nothing was applied */
+	PROPOSAL_TOO_LARGE = 5, /* for one transaction: nothing was applied */
+	PROPOSAL_FULL = 6,      /* the ledger has no room for it: nothing was applied */
 };
 
 struct engine_input {

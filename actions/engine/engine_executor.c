@@ -88,6 +88,7 @@ void execution_report(struct engine *e, struct execution *x)
 	bool ended = r->phase == JOURNAL_ENDED && x->state == EXECUTION_RESTING;
 	body.state = ended ? r->outcome : LEG_RUNNING;
 	body.cancelled = r->cancelled;
+	body.cause = r->cause;
 	execution_progress(e, x, &body.progress);
 	memcpy(body.memo, r->memo, sizeof(body.memo));
 	memcpy(body.text, r->text, sizeof(body.text));

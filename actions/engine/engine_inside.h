@@ -159,6 +159,7 @@ struct execution {
 	char waits[OPERATION_SUBJECT_MAX + 1];
 	struct step_why why; /* of the act whose probe is asked */
 	struct journal_record record;
+	enum refusal_cause cause; /* of the present step's last check or act */
 };
 
 /* A request that waits for answers from hosts, or has done so. */
@@ -167,7 +168,7 @@ struct check {
 	struct request_id id;
 	instant began, due, until, repeated_at;
 	enum engine_result result;
-	enum refusal_cause cause;
+	enum refusal_cause category;
 };
 
 /* Large, and written before it is read. */
@@ -198,7 +199,7 @@ struct engine {
 	struct check_memory *check_memory;
 	const struct preflight *checked; /* of the last check_operation */
 	instant due;
-	enum refusal_cause cause; /* of the last refusal by operation_begin */
+	enum refusal_cause category; /* of the last refusal by operation_begin */
 	bool queue_dirty; /* who may begin is to be looked at */
 	uint32_t slot_count, ordered_count;
 	struct slot *slots;
@@ -320,6 +321,7 @@ enum engine_result operation_begin(struct engine *e, const struct engine_request
 /* ---- engine_watchers ---- */
 void answer_now(struct engine *e, const struct request_id *request, enum engine_result result,
                 const struct slot *slot, const char *text);
+void answer_why(struct engine *e, const struct request_id *request, enum engine_result result, const struct step_why *why);
 void answer_dry_run(struct engine *e, const struct request_id *request);
 void answer_ended(struct engine *e, const struct request_id *request, const struct audit_row *row);
 /* The operation was not committed after all. */
@@ -344,6 +346,8 @@ void master_progress(const struct engine *e, const struct slot *slot, struct eng
 /* Propose e->row in place of the slot's row, or its end. */
 void master_propose_row(struct engine *e, struct slot *slot);
 void master_propose_end(struct engine *e, struct slot *slot, enum operation_state state, const char *text);
+/* The cause of its first failure, as a row may store it. */
+enum refusal_cause master_first_cause(const struct engine *e, const struct slot *slot);
 
 /* ---- engine_workflow ---- */
 void workflow_turn(struct engine *e, struct slot *slot);

@@ -198,7 +198,7 @@ static bool can_run(struct engine *e, const struct engine_request *request, cons
 		status = bind_names(e, &row, why);
 	if (status == 0 && verb->validate)
 		status = verb->validate(&context, why);
-	e->cause = cause_of_error(status);
+	e->category = cause_of_error(status);
 	return status == 0;
 }
 
@@ -315,7 +315,7 @@ static void job_run(struct engine *e, const struct engine_request *request, stru
 	else if (result == ENGINE_CHECKING)
 		check_keep_request(e, request);
 	else if (result != ENGINE_STARTED && !job->proposal)
-		answer_now(e, &request->id, result, NULL, why.text);
+		answer_why(e, &request->id, result, &why);
 }
 
 void job_request(struct engine *e, const struct engine_request *request)
@@ -325,8 +325,8 @@ void job_request(struct engine *e, const struct engine_request *request)
 	if (job && job->proposal && job->proposal == job->renaming)
 		return; /* Its sender repeats it. */
 	if (request->ask == ASK_JOB_ADD && !fit(e, request, &why)) {
-		e->cause = job ? CAUSE_EXISTS : e->cause;
-		answer_now(e, &request->id, ENGINE_REFUSED, NULL, why.text);
+		e->category = job ? CAUSE_EXISTS : e->category;
+		answer_why(e, &request->id, ENGINE_REFUSED, &why);
 	} else if (request->ask == ASK_JOB_ADD && jobs_count(e) >= e->settings.jobs_max) {
 		answer_now(e, &request->id, ENGINE_REFUSED, NULL,
 		           "the maximum number of jobs has been reached: essaim job list");

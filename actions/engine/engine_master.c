@@ -60,6 +60,13 @@ static enum operation_state disallowed(const struct verb *verb)
 	return OPERATION_UNDONE;
 }
 
+enum refusal_cause master_first_cause(const struct engine *e, const struct slot *slot)
+{
+	if (view_level(e->settings.view) < CAUSE_LEVEL)
+		return CAUSE_OTHER;
+	return slot->row.cause != CAUSE_OTHER ? slot->row.cause : slot->report.cause;
+}
+
 /* Ends it: the row goes, the audit row says how, and the verb's own rows change with them. */
 static void propose_end(struct engine *e, struct slot *slot, enum operation_state state,
                         const char *memo, const char *text)
@@ -87,6 +94,7 @@ static void propose_end(struct engine *e, struct slot *slot, enum operation_stat
 	p->slot = (uint32_t)(slot - e->slots);
 	struct audit_row audit = audit_of(row);
 	audit.state = state;
+	audit.cause = state == OPERATION_DONE ? CAUSE_OTHER : master_first_cause(e, slot);
 	audit.ended_wall = e->now.wall > 0 ? e->now.wall : 1;
 	say(audit.text, sizeof(audit.text), "%s", text);
 	say_more(audit.text, sizeof(audit.text), why.text);
@@ -138,7 +146,7 @@ static void begin(struct engine *e, struct slot *slot)
 	}
 	if (!slot->verb)
 		return; /* only a master that knows the verb can write the rows of its first leg */
-	struct step_why why;
+	struct step_why why = {""};
 	enum engine_result checked = check_queued(e, slot, &why);
 	if (checked == ENGINE_CHECKING) {
 		e->queue_dirty = true;
@@ -149,6 +157,7 @@ static void begin(struct engine *e, struct slot *slot)
 	e->row.state = OPERATION_RUNNING;
 	e->row.started_wall = e->now.wall;
 	if (checked != ENGINE_DONE || !leg_changes(e, slot, &why)) {
+		slot->report.cause = why.cause; /* No node has reported yet. */
 		end_from_row(e, slot, OPERATION_UNDONE, why.text);
 		return;
 	}
@@ -224,6 +233,7 @@ static void gone_back(struct engine *e, struct slot *slot, const struct leg *leg
 	say_more(e->row.text, sizeof(e->row.text), report->text);
 	if (slot->verb->level)
 		memcpy(e->row.memo, report->memo, sizeof(e->row.memo));
+	e->row.cause = master_first_cause(e, slot);
 	e->row.left = e->row.left || report->state == LEG_FAILED;
 	e->row.undoing = true;
 	e->row.step = leg->from;

@@ -76,6 +76,8 @@ enum refusal_cause cause_of_error(int error)
 		return CAUSE_UNREACHABLE;
 	case EBUSY:
 		return CAUSE_CONFLICT;
+	case EAGAIN:
+		return CAUSE_CHANGED;
 	case EPROTO:
 		return CAUSE_OLD_MEMBERS;
 	default:
@@ -111,7 +113,7 @@ static enum engine_result judge(struct engine *e, struct preflight *p,
 	int status = preflight_plan(p, call, why);
 	if (p->planned && !targets_answer(e, verb, why))
 		status = -EHOSTUNREACH;
-	e->cause = cause_of_error(status);
+	e->category = cause_of_error(status);
 	if (status != 0 && status != -EINPROGRESS)
 		return ENGINE_REFUSED;
 	const char *name = NULL;
@@ -183,7 +185,7 @@ enum engine_result check_operation(struct engine *e, const struct engine_request
 		*why = m->why;
 	c->waits = false;
 	c->result = result == ENGINE_CHECKING ? ENGINE_REFUSED : result;
-	c->cause = e->cause;
+	c->category = e->category;
 	m->why = *why;
 	return c->result;
 }
@@ -266,8 +268,8 @@ bool check_repeated(struct engine *e, const struct engine_request *request)
 			return true;
 		}
 		if (c->result != ENGINE_DONE && request->ask == ASK_START) {
-			e->cause = c->cause;
-			answer_now(e, &c->id, c->result, NULL, memory_of(e, c)->why.text);
+			e->category = c->category;
+			answer_why(e, &c->id, c->result, &memory_of(e, c)->why);
 			return true;
 		}
 	}

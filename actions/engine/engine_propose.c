@@ -146,6 +146,7 @@ static void answer_proposal(struct engine *e, const struct proposal *p, enum pro
 		answer_now(e, &p->request, ENGINE_UNAVAILABLE, NULL, text);
 		return;
 	case PROPOSAL_TOO_LARGE:
+	case PROPOSAL_FULL:
 		answer_now(e, &p->request, ENGINE_REFUSED, NULL, text);
 		return;
 	case PROPOSAL_UNKNOWN:
@@ -164,7 +165,7 @@ static void start_failed(struct engine *e, const struct proposal *p, enum propos
 	slot_drop(e, slot);
 	if (result == PROPOSAL_UNKNOWN)
 		watchers_failed(e, p->audit, ENGINE_NOT_MASTER, "");
-	else if (result == PROPOSAL_TOO_LARGE)
+	else if (result == PROPOSAL_TOO_LARGE || result == PROPOSAL_FULL)
 		watchers_failed(e, p->audit, ENGINE_REFUSED, text);
 	else
 		watchers_failed(e, p->audit, ENGINE_UNAVAILABLE,
@@ -201,7 +202,7 @@ static void settle(struct engine *e, const struct proposal *p, enum proposal_res
 	if (!slot->used || slot->proposal != p->number)
 		return;
 	slot->proposal = 0;
-	slot->propose_at = result == PROPOSAL_REFUSED || result == PROPOSAL_TOO_LARGE ? e->now.boot + PROPOSE_AGAIN : 0;
+	slot->propose_at = result == PROPOSAL_REFUSED || result == PROPOSAL_TOO_LARGE || result == PROPOSAL_FULL ? e->now.boot + PROPOSE_AGAIN : 0;
 	if (result == PROPOSAL_CONFLICT)
 		output_trace(e, ENGINE_RULE_CONFLICT, slot->row.number, 0, 0, NULL);
 }
@@ -210,7 +211,7 @@ void proposed_input(struct engine *e, uint64_t number, enum proposal_result resu
                     const char *text)
 {
 	e->queue_dirty = true;
-	e->cause = CAUSE_OTHER;
+	e->category = result == PROPOSAL_FULL ? CAUSE_LEDGER_FULL : CAUSE_OTHER;
 	for (uint32_t i = 0; i < PROPOSALS_MAX; i++) {
 		struct proposal settled = e->proposals[i];
 		if (!number || settled.number != number)

@@ -187,8 +187,8 @@ static void start(struct engine *e, const struct engine_request *request)
 	}
 	if (result != ENGINE_STARTED) {
 		output_trace(e, ENGINE_RULE_REFUSED, 0, request->from, 0, why.text);
-		answer_now(e, &request->id, result, NULL, why.text);
-		e->cause = CAUSE_OTHER;
+		answer_why(e, &request->id, result, &why);
+		e->category = CAUSE_OTHER;
 		return;
 	}
 	struct slot *slot = slot_by_id(e, &request->id);
@@ -237,7 +237,7 @@ void request_resume(struct engine *e, const struct engine_request *request)
 
 void request_input(struct engine *e, const struct engine_request *request)
 {
-	e->cause = CAUSE_OTHER;
+	e->category = CAUSE_OTHER;
 	if (!e->master) {
 		answer_now(e, &request->id, ENGINE_NOT_MASTER, NULL, "");
 		return;

@@ -122,11 +122,13 @@ static void fail(struct engine *e, struct execution *x, const char *why, bool al
 	if (step_of(e, x)->optional || index_of(x) > execution_verb(e, x)->step_count) {
 		x->record.skipped |= also ? 0 : 1ull << x->record.step;
 		next_step(x);
-	} else if (committed) {
-		end_leg(e, x, LEG_FAILED);
-	} else {
-		turn_back(x, also);
+		return;
 	}
+	x->record.cause = x->cause;
+	if (committed)
+		end_leg(e, x, LEG_FAILED);
+	else
+		turn_back(x, also);
 }
 
 static void halt(struct engine *e, struct execution *x, const char *why)
@@ -227,6 +229,7 @@ static void consider(struct engine *e, struct execution *x, const struct verb_st
 	struct step_why why = {""};
 	struct step_context context = context_of(e, x);
 	enum step_verdict verdict = step->check ? step->check(&context, &why) : STEP_OK;
+	x->cause = why.cause;
 	switch (verdict) {
 	case STEP_OK:
 		if (step->act.build && !is_cancelled(e, x)) {
@@ -620,6 +623,8 @@ void steps_result(struct engine *e, uint64_t run, const struct command_result *r
 	struct step_why why = {""};
 	enum execution_task task = x->task;
 	enum step_verdict verdict = judge(e, x, result, &why);
+	if (task == TASK_ACT)
+		x->cause = why.cause;
 	x->run = 0;
 	x->state = EXECUTION_DECIDING; /* the turn goes on from here */
 	if (!x->orphan)

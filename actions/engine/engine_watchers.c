@@ -18,7 +18,7 @@ void answer_now(struct engine *e, const struct request_id *request, enum engine_
 	memset(answer, 0, sizeof(*answer));
 	answer->request = *request;
 	answer->result = result;
-	answer->cause = result == ENGINE_REFUSED ? e->cause : CAUSE_OTHER;
+	answer->category = result == ENGINE_REFUSED ? e->category : CAUSE_OTHER;
 	if (slot) {
 		answer->operation = slot->row.id;
 		answer->number = slot->row.number;
@@ -27,6 +27,15 @@ void answer_now(struct engine *e, const struct request_id *request, enum engine_
 	copy_text(answer->text, sizeof(answer->text), text);
 	struct engine_effect *effect = output_add(e, DO_ANSWER);
 	effect->answer = output_copy(e, answer, sizeof(*answer));
+}
+
+void answer_why(struct engine *e, const struct request_id *request, enum engine_result result, const struct step_why *why)
+{
+	struct engine_answer *answer = &e->answer;
+	*answer = (struct engine_answer){.request = *request, .result = result, .cause = why->cause};
+	answer->category = result == ENGINE_REFUSED ? e->category : CAUSE_OTHER;
+	copy_text(answer->text, sizeof(answer->text), why->text);
+	output_add(e, DO_ANSWER)->answer = output_copy(e, answer, sizeof(*answer));
 }
 
 void answer_dry_run(struct engine *e, const struct request_id *request)
@@ -66,6 +75,7 @@ void answer_ended(struct engine *e, const struct request_id *request, const stru
 	answer->operation = row->id;
 	answer->number = row->number;
 	answer->state = row->state;
+	answer->cause = row->cause;
 	copy_text(answer->text, sizeof(answer->text), row->text);
 	struct engine_effect *effect = output_add(e, DO_ANSWER);
 	effect->answer = output_copy(e, answer, sizeof(*answer));

@@ -133,6 +133,7 @@ static bool start_child(struct engine *e, struct slot *slot, const json_t *child
 			return false;
 		memcpy(slot->report.text, why.text,
 		       sizeof why.text); /* No node reports on a workflow. */
+		slot->report.cause = why.cause;
 	}
 	if (verdict == STEP_OK && start_on_any_node(e, slot, child))
 		return false;
@@ -164,6 +165,7 @@ static bool take_step(struct engine *e, struct slot *slot, const json_t *childre
 	const struct audited *started = audit_by_id(e, &id);
 	const struct audit_row *row = started == NULL ? NULL : audit_read(e, started->number);
 	if (row != NULL && row->ended_wall != 0) {
+		slot->report.cause = row->cause;
 		workflow_advance(children, state, row->state, row->text);
 		return true;
 	}
@@ -203,6 +205,8 @@ void workflow_turn(struct engine *e, struct slot *slot)
 			                   "the list of its operations cannot be read");
 		} else if (take_step(e, slot, json_object_get(list, "children"), &state)) {
 			e->row = slot->row;
+			if (state.failed)
+				e->row.cause = master_first_cause(e, slot);
 			workflow_state_write(&state, &e->row);
 			master_propose_row(e, slot);
 			slot->checked_attempt = 0;

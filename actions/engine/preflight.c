@@ -129,6 +129,7 @@ static int make_plan(const struct preflight_call *call, const struct verb *verb,
 {
 	struct operation_plan *plan = call->plan;
 	why->text[0] = '\0';
+	why->cause = CAUSE_OTHER;
 	memset(plan, 0, offsetof(struct operation_plan, blob));
 	if (verb->level != 0)
 		memo_set(plan->memo, MEMO_COMMITTED, "0");
@@ -155,6 +156,7 @@ int preflight_plan(struct preflight *p, const struct preflight_call *call, struc
 	                                     .preflight = p};
 	p->unasked = p->retries = p->planned = p->refused = p->waits = false;
 	p->demand[0] = why->text[0] = '\0';
+	why->cause = CAUSE_OTHER;
 	p->request = *request;
 	if (verb == NULL)
 		return REFUSE(-EINVAL, "the master does not support '%s %s': essaim help",

@@ -71,6 +71,18 @@ enum step_verdict verdict_why(struct step_why *why, enum step_verdict verdict, c
 	va_start(list, format);
 	vsnprintf(why->text, sizeof(why->text), format, list);
 	va_end(list);
+	why->cause = CAUSE_OTHER;
+	return verdict;
+}
+
+enum step_verdict verdict_cause(struct step_why *why, enum step_verdict verdict, enum refusal_cause cause,
+                                const char *format, ...)
+{
+	va_list list;
+	va_start(list, format);
+	vsnprintf(why->text, sizeof(why->text), format, list);
+	va_end(list);
+	why->cause = cause;
 	return verdict;
 }
 
@@ -92,6 +104,8 @@ void say_more(char *out, size_t size, const char *more)
 void step_why_more(struct step_why *why, const char *command, const char *format, ...)
 {
 	size_t used = strlen(why->text);
+	if (used == 0)
+		why->cause = CAUSE_OTHER;
 	va_list list;
 	va_start(list, format);
 	if (used < sizeof(why->text) - 2) {

@@ -154,6 +154,7 @@ enum step_verdict {
 
 struct step_why {
 	char text[OPERATION_TEXT_MAX + 1];
+	enum refusal_cause cause;
 };
 
 /*
@@ -162,9 +163,13 @@ struct step_why {
  */
 void step_why_more(struct step_why *why, const char *command, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* Writes (printf form) and returns `verdict`. */
+/* Writes (printf form), clears the cause, and returns `verdict`. */
 enum step_verdict verdict_why(struct step_why *why, enum step_verdict verdict, const char *format,
                               ...) __attribute__((format(printf, 3, 4)));
+
+/* The same with a cause. */
+enum step_verdict verdict_cause(struct step_why *why, enum step_verdict verdict, enum refusal_cause cause,
+                                const char *format, ...) __attribute__((format(printf, 4, 5)));
 
 /* Writes (printf form); what does not fit is cut. */
 void say(char *out, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));

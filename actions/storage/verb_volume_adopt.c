@@ -51,8 +51,8 @@ static int plan_adopt(const struct plan_context *context, struct operation_plan 
 	struct volume_place place;
 	char id[17], lock[OPERATION_SUBJECT_MAX + 1];
 	if (view_level(context->view) < 5) {
-		verdict_why(why, STEP_FAILED,
-		            "not before every member runs this version of essaim");
+		verdict_cause(why, STEP_FAILED, CAUSE_OLD_MEMBERS,
+		              "not before every member runs this version of essaim");
 		return -EOPNOTSUPP;
 	}
 	int r = volume_place_new(context, &place, why);

@@ -132,8 +132,11 @@ static int plan_shrink(const struct plan_context *context, struct operation_plan
 	struct volume_place place = {0};
 	uint64_t size, extent = 1;
 	char text[SIZE_SAID];
-	if (view_level(context->view) < 5)
-		return REFUSE("not before every member runs this version of essaim");
+	if (view_level(context->view) < 5) {
+		verdict_why(why, STEP_FAILED,
+		            "not before every member runs this version of essaim");
+		return -EPROTO;
+	}
 	if (strcmp(title, arguments_get(context->arguments, "confirm")) != 0)
 		return REFUSE("--confirm must repeat the volume's name, '%.170s'", title);
 	if (volume_size(arguments_get(context->arguments, "size"), 0, &size, why) < 0 ||
@@ -186,7 +189,7 @@ static JUDGE(helper_done)
 	if (result->code == 0)
 		return STEP_OK;
 	return volume_failed(result, why,
-	                     result->code == LVM_NOT_RUN ? STEP_FAILED : STEP_UNCERTAIN);
+	                     helper_refused(result->code) ? STEP_FAILED : STEP_UNCERTAIN);
 }
 
 static bool rows_shrink(CONTEXT, enum operation_state state, struct verb_changes *out,

@@ -100,7 +100,7 @@ enum step_verdict volume_failed(const struct command_result *result, struct step
 		end--;
 	if (from == end)
 		return verdict_why(why, verdict, "the command exited with status %d and no error message", result->code);
-	return verdict_why(why, verdict, "%.*s", (int)(end - from < 400 ? end - from : 400), text + from);
+	return verdict_cause(why, verdict, cause_of_exit(result->code), "%.*s", (int)(end - from < 400 ? end - from : 400), text + from);
 }
 
 /* ---- words ---- */
@@ -143,6 +143,8 @@ static const char *made(CONTEXT)
 
 JUDGE(files_done)
 {
+	static const enum refusal_cause causes[] = {[FILE_EXISTS] = CAUSE_EXISTS, [FILE_MISSING] = CAUSE_MISSING,
+	                                            [FILE_IN_USE] = CAUSE_IN_USE, [FILE_NO_ROOM] = CAUSE_NO_SPACE};
 	if (result->end != COMMAND_EXITED)
 		return volume_failed(result, why, STEP_UNCERTAIN);
 	switch ((enum file_exit)result->code) {
@@ -152,10 +154,11 @@ JUDGE(files_done)
 	case FILE_EXISTS:
 	case FILE_MISSING:
 	case FILE_IN_USE:
-		return volume_failed(result, why, STEP_FAILED);
 	case FILE_NO_ROOM:
 		volume_failed(result, why, STEP_FAILED);
-		files_say_room(context, result, why);
+		why->cause = causes[result->code];
+		if (result->code == FILE_NO_ROOM)
+			files_say_room(context, result, why);
 		return STEP_FAILED;
 	case FILE_FAILED:
 	case FILE_STALE:
@@ -221,7 +224,7 @@ JUDGE(files_looked)
 	if (!read_state(result, &seen))
 		return volume_failed(result, why, STEP_FAILED);
 	if (!seen.there)
-		return verdict_why(why, STEP_FAILED, "the volume's file is missing: it was removed or renamed outside essaim. " FORGET_ADVICE);
+		return verdict_cause(why, STEP_FAILED, CAUSE_MISSING, "the volume's file is missing: it was removed or renamed outside essaim. " FORGET_ADVICE);
 	snprintf(text, sizeof text, "%llu", (unsigned long long)seen.inode);
 	memo_set(context->memo, "inode", text);
 	return STEP_OK;

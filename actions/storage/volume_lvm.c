@@ -180,7 +180,7 @@ static bool failed_early(const struct command_result *result, struct step_why *w
 	if (end != NULL)
 		verdict_why(why, STEP_FAILED, "%.*s\" not found. If it is on DRBD, the resource must be up, Primary and not "
 		            "suspended on this node: essaim storage list; essaim drbd list", (int)(end - group), group);
-	return result->end == COMMAND_EXITED && (result->code == LVM_NOT_RUN || end != NULL);
+	return result->end == COMMAND_EXITED && (helper_refused(result->code) || end != NULL);
 }
 
 /* ---- looking ---- */
@@ -252,11 +252,11 @@ CHECK(lvm_unused)
 	if (lvm_only(context, why) == STEP_SKIP || !device_path(context, path, sizeof path))
 		return STEP_SKIP;
 	if (below_drbd(context, path, resource))
-		return verdict_why(why, STEP_FAILED, "it is in use as the backing device of the DRBD resource '%s': essaim drbd show %s", resource,
+		return verdict_cause(why, STEP_FAILED, CAUSE_IN_USE, "it is in use as the backing device of the DRBD resource '%s': essaim drbd show %s", resource,
 		                   resource);
 	bool own = volume_memo_is(context, "kind", "lvm"); /* those of a thin pool stand by themselves */
 	if (own && memo_get(context->memo, "snapshots", snapshots, sizeof snapshots))
-		return verdict_why(why, STEP_FAILED, "it is in use: it has snapshots (%s): remove them first", snapshots);
+		return verdict_cause(why, STEP_FAILED, CAUSE_IN_USE, "it is in use: it has snapshots (%s): remove them first", snapshots);
 	return volume_memo_is(context, "open", "yes") ? STEP_OK : STEP_SKIP;
 }
 
@@ -279,8 +279,8 @@ JUDGE(lvm_mounted)
 	const char *where = result->out.size > 0 ? (const char *)result->out.data : "";
 	device_path(context, path, sizeof path);
 	if (result->code == 0 && where[0] == '/')
-		return verdict_why(why, STEP_FAILED, "it is in use: mounted at %.*s", (int)strcspn(where, "\n"), where);
-	return verdict_why(why, STEP_FAILED, "it is in use: a process or another device has it open: fuser -v %s; lsblk %s", path,
+		return verdict_cause(why, STEP_FAILED, CAUSE_IN_USE, "it is in use: mounted at %.*s", (int)strcspn(where, "\n"), where);
+	return verdict_cause(why, STEP_FAILED, CAUSE_IN_USE, "it is in use: a process or another device has it open: fuser -v %s; lsblk %s", path,
 	                   path);
 }
 

@@ -63,7 +63,7 @@ int refuse_unknown_volume(const struct engine_view *view, const char *title, str
 		names_near_offer(&near, other);
 	}
 	names_near_say(&near, meant, sizeof meant);
-	verdict_why(why, STEP_FAILED, NO_SUCH_VOLUME "'%.170s'%s: essaim volume list shows them", title,
+	verdict_cause(why, STEP_FAILED, CAUSE_NO_VOLUME, "no managed volume is called '%.170s'%s: essaim volume list shows them", title,
 	            meant);
 	return -ENOENT;
 }

@@ -27,8 +27,8 @@ static int find_orphan(const struct plan_context *context, struct vm_place *out,
 		verdict_why(why, STEP_FAILED, "it is placed on '%s', which is a member",
 		            out->node.name);
 	else if (view_level(context->view) < 5)
-		verdict_why(why, STEP_FAILED,
-		            "not before every member runs this version of essaim");
+		verdict_cause(why, STEP_FAILED, CAUSE_OLD_MEMBERS,
+		              "not before every member runs this version of essaim");
 	else
 		return 0;
 	return -EINVAL;

@@ -204,9 +204,11 @@ static int describe_stopped(const struct plan_context *context, struct vm_seen *
                             struct step_why *why)
 {
 	int status = describe(context, out, why);
-	if (status == 0 && vm_state_alive(out->state))
-		return REFUSE("it is %s: essaim vm shutdown %s", vm_state_name(out->state),
-		              SHELL_WORD(out->name));
+	if (status == 0 && vm_state_alive(out->state)) {
+		verdict_cause(why, STEP_FAILED, CAUSE_RUNNING, "it is %s: essaim vm shutdown %s",
+		              vm_state_name(out->state), SHELL_WORD(out->name));
+		return REFUSED;
+	}
 	return status;
 }
 

@@ -179,6 +179,7 @@ static void object_to_disks(struct objections *o, const struct engine_member *no
 		return;
 	snprintf(command, sizeof command, "essaim vm show %s", SHELL_WORD(other->name));
 	step_why_more(o->why, command, "its disk %.200s is in use by '%s' on '%s'", disk, other->name, node->name);
+	o->why->cause = CAUSE_IN_USE;
 }
 
 static bool has_disk(const struct vm_seen *vm, const struct vm_disk *wanted)
@@ -235,9 +236,11 @@ static bool consider(void *context, const struct engine_member *node, const stru
 	} else if (node->id == o->placed && node->id != o->node.id) {
 		snprintf(command, sizeof command, "essaim vm shutdown %s", SHELL_WORD(vm->name));
 		step_why_more(o->why, command, "it is %s on '%s'", vm_state_name(vm->state), node->name);
+		o->why->cause = CAUSE_RUNNING;
 	} else if (node->id != o->placed) {
 		snprintf(command, sizeof command, "on %s: virsh shutdown %s", node->name, SHELL_WORD(vm->name));
 		step_why_more(o->why, command, "it is %s on '%s', where it is not placed", vm_state_name(vm->state), node->name);
+		o->why->cause = CAUSE_RUNNING;
 	}
 	return false;
 }

@@ -70,7 +70,7 @@ int refuse_unknown_vm(const struct engine_view *view, const char *name, struct s
 	for (uint32_t cursor = 0; vm_next(view, &cursor, &kept);)
 		names_near_offer(&near, kept.row.name);
 	names_near_say(&near, meant, sizeof meant);
-	verdict_why(why, STEP_FAILED, NO_SUCH_VM "'%.100s'%s: essaim vm list shows them", name, meant);
+	verdict_cause(why, STEP_FAILED, CAUSE_NO_VM, "no managed virtual machine is called '%.100s'%s: essaim vm list shows them", name, meant);
 	if (vm_walk(view, has_name, &name))
 		verdict_why(why, STEP_FAILED, "'%s' is defined in libvirt, but essaim does not manage it: essaim vm adopt %s", name,
 		            SHELL_WORD(name));

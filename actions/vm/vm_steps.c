@@ -225,13 +225,15 @@ static enum step_verdict said(const struct command_result *result, enum step_ver
 	if (size == 0)
 		return verdict_why(why, verdict, "essaim-virt exited with code %d and no message", result->code);
 	bool list = memchr(result->err.data, '\n', size) != NULL || memchr(result->err.data, '\t', size) != NULL;
-	return verdict_why(why, verdict, "%s%.*s", list ? "\n" : "", (int)size, (const char *)result->err.data);
+	return verdict_cause(why, verdict, cause_of_exit(result->code), "%s%.*s", list ? "\n" : "", (int)size, (const char *)result->err.data);
 }
 
 JUDGE(vm_did)
 {
 	if (result->end != COMMAND_EXITED)
 		return said(result, STEP_UNCERTAIN, why);
+	if (cause_of_exit(result->code) != CAUSE_OTHER)
+		return said(result, STEP_FAILED, why);
 	switch ((enum virt_exit)result->code) {
 	case VIRT_DONE:
 		return STEP_OK;
@@ -439,12 +441,12 @@ CHECK(vm_starts_itself)
 
 /* ---- what state it is in ---- */
 
-static enum step_verdict refuse(CONTEXT, struct step_why *why, const char *verb)
+static enum step_verdict refuse(CONTEXT, struct step_why *why, enum refusal_cause cause, const char *verb)
 {
 	char name[VM_NAME_MAX + 1] = "";
 	enum vm_state state = state_of(context);
 	memo_get(context->memo, "name", name, sizeof name);
-	return verdict_why(why, STEP_FAILED, "it is %s: essaim vm %s %s", state == VM_STATES ? "off" : vm_state_name(state), verb, SHELL_WORD(name));
+	return verdict_cause(why, STEP_FAILED, cause, "it is %s: essaim vm %s %s", state == VM_STATES ? "off" : vm_state_name(state), verb, SHELL_WORD(name));
 }
 
 static bool alive(CONTEXT)
@@ -460,17 +462,17 @@ CHECK(vm_alive)
 
 CHECK(vm_hears)
 {
-	return state_of(context) == VM_PAUSED ? refuse(context, why, "resume") : vm_alive(context, why);
+	return state_of(context) == VM_PAUSED ? refuse(context, why, CAUSE_NOT_RUNNING, "resume") : vm_alive(context, why);
 }
 
 CHECK(vm_must_be_off)
 {
-	return alive(context) ? refuse(context, why, "shutdown") : STEP_OK;
+	return alive(context) ? refuse(context, why, CAUSE_RUNNING, "shutdown") : STEP_OK;
 }
 
 CHECK(vm_must_run)
 {
-	return state_of(context) == VM_RUNNING ? STEP_OK : refuse(context, why, alive(context) ? "resume" : "start");
+	return state_of(context) == VM_RUNNING ? STEP_OK : refuse(context, why, CAUSE_NOT_RUNNING, alive(context) ? "resume" : "start");
 }
 
 CHECK(vm_runs)
@@ -482,7 +484,7 @@ CHECK(vm_is_paused)
 {
 	if (state_of(context) == VM_RUNNING)
 		return STEP_SKIP;
-	return alive(context) ? STEP_OK : refuse(context, why, "start");
+	return alive(context) ? STEP_OK : refuse(context, why, CAUSE_NOT_RUNNING, "start");
 }
 
 /* By what this node tells of its machines. */

@@ -251,7 +251,7 @@ static bool holds_open(void *context, const struct engine_member *node, const st
 	if (!reaches(s, node->id) || !vm_state_alive(vm->state) || leave_surely_off(s->view, node->id) ||
 	    disk_use_by(vm, s->path, &reason) != DISK_USED)
 		return false;
-	verdict_why(s->why, STEP_FAILED, "it is in use by '%s' on '%s': essaim vm shutdown %s", vm->name, node->name,
+	verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE, "it is in use by '%s' on '%s': essaim vm shutdown %s", vm->name, node->name,
 	            SHELL_WORD(vm->name));
 	return true;
 }

@@ -234,8 +234,10 @@ static const char *log_unfit(struct gossip *g)
 			return "the last entries of the ledger remove this node from the cluster: seize "
 			       "on another member";
 	}
-	if (room > g->rows.capacity - g->rows.live)
+	if (room > g->rows.capacity - g->rows.live) {
+		g->seize.cause = CAUSE_LEDGER_FULL;
 		return "the ledger is full: raise ledger_size in [limits] and restart essaimd";
+	}
 	return log_fits(&g->log, SEIZED_STATEMENT_MAX) ? NULL : "the log is full";
 }
 

@@ -137,6 +137,8 @@ static void answer_client(struct gossip *g, enum answer_code code, const char *t
 {
 	struct effect *effect = effects_add(&g->out, EFFECT_ANSWER);
 	struct answer answer = {.code = code, .index = code == ANSWER_DONE ? g->log.applied : 0};
+	answer.cause = g->seize.cause;
+	g->seize.cause = CAUSE_OTHER;
 	answer.text = effects_copy(&g->out, text_bytes(text));
 	struct bytes copy = effects_copy(&g->out, (struct bytes){(uint8_t *)&answer, sizeof answer});
 	effect->answer.client = g->seize.client;

@@ -66,6 +66,7 @@ struct seize {
 	uint64_t answer_persist; /* the answer waits for this write; 0: none waits */
 	uint64_t commit_asked;   /* of the last survey: what it wants is above */
 	instant remind_at;       /* ask the seizer again what became of it */
+	enum refusal_cause cause; /* of the refusal in `why` */
 };
 
 void seize_init(struct gossip *g, struct carve *memory);

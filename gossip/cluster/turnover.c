@@ -192,7 +192,7 @@ bool turnover_admits(struct gossip *g, const struct command *c, struct error *ou
 	if (old == 0)
 		return true;
 	if (level_of(g) < TURNOVER_LEVEL)
-		error_set(out_why, 0, "%s", level_missing(g, TURNOVER_LEVEL));
+		level_error(g, TURNOVER_LEVEL, out_why);
 	else if (!member_active(g, old))
 		error_set(out_why, 0, "'%s' is no longer a member: join with an ordinary token",
 		          name);

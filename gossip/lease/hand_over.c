@@ -304,6 +304,9 @@ void hand_over_ask(struct gossip *g, const struct command *c)
 	const char *why = why_not(g, c->subject);
 	if (happened_already(g, c)) {
 		answer(g, &c->request, ANSWER_DONE, "");
+	} else if (c->subject != 0 && !member_active(g, c->subject)) {
+		struct answer unknown = {.code = ANSWER_REFUSED, .cause = CAUSE_NO_NODE, .text = text_bytes(why)};
+		route_deliver(g, &c->request, &unknown);
 	} else if (why != NULL) {
 		answer(g, &c->request, ANSWER_REFUSED, why);
 	} else if (h->wanted && !nobody_asked(h)) {

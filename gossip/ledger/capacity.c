@@ -268,6 +268,7 @@ static bool bytes_admit(const struct gossip *g, const struct agreement *agreemen
 	    "delete keys with 'essaim kv delete', or raise ledger_size " HOW_TO_RAISE "%s%s",
 	    g->rows.stored / KIB, size / KIB, limit / KIB,
 	    agreement->smallest == 0 ? "" : "; smallest: ", gossip_name(g, agreement->smallest));
+	error_cause(out_why, CAUSE_LEDGER_FULL);
 	return false;
 }
 
@@ -295,6 +296,7 @@ bool capacity_admits(struct gossip *g, const struct command *c, struct error *ou
 	}
 	if (c->kind == COMMAND_TOKEN_CREATE && ledger_tokens_full(g, g->now.wall)) {
 		error_set(out_why, 0, "%s", outcome_text(LEDGER_FULL));
+		error_cause(out_why, CAUSE_LIMIT);
 		return false;
 	}
 	if (rows != 0 && demand.bytes > 0 &&
@@ -305,6 +307,7 @@ bool capacity_admits(struct gossip *g, const struct command *c, struct error *ou
 		    "runs an older "
 		    "essaim; delete keys with 'essaim kv delete', or upgrade every member",
 		    g->rows.count, rows);
+		error_cause(out_why, CAUSE_LEDGER_FULL);
 		return false;
 	}
 	return bytes_admit(g, &agreement, demand, out_why);

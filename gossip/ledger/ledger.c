@@ -51,6 +51,28 @@ const char *outcome_text(enum outcome outcome)
 	return texts[outcome];
 }
 
+enum refusal_cause outcome_cause(enum outcome outcome)
+{
+	static const enum refusal_cause causes[LEDGER_OUTCOMES] = {
+		[LEDGER_VERSION] = CAUSE_VERSION,
+		[LEDGER_NOT_FOUND] = CAUSE_NO_KEY,
+		[LEDGER_MEMBER_UNKNOWN] = CAUSE_NO_NODE,
+		[LEDGER_TOKEN_UNKNOWN] = CAUSE_NOT_FOUND,
+		[LEDGER_NAME_TAKEN] = CAUSE_EXISTS,
+		[LEDGER_FULL] = CAUSE_LIMIT,
+		[LEDGER_TAGS_FULL] = CAUSE_TOO_LARGE,
+		[LEDGER_LOCK_HELD] = CAUSE_LOCK_HELD,
+		[LEDGER_LOCK_LOST] = CAUSE_LOCK_LOST,
+		[LEDGER_WAITERS_FULL] = CAUSE_LIMIT,
+		[LEDGER_LOCKS_FULL] = CAUSE_LIMIT,
+		[LEDGER_ACCOUNT_EXISTS] = CAUSE_EXISTS,
+		[LEDGER_ACCOUNT_UNKNOWN] = CAUSE_NOT_FOUND,
+		[LEDGER_ACCOUNT_CHANGED] = CAUSE_CONFLICT,
+		[LEDGER_ACCOUNTS_FULL] = CAUSE_LIMIT,
+	};
+	return causes[outcome];
+}
+
 struct bytes row_key(uint8_t *out, char table, struct bytes key)
 {
 	assert(key.size <= KEY_MAX_SIZE);

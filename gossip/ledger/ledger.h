@@ -111,6 +111,7 @@ struct ledger {
 
 /* One sentence for a person; "" for LEDGER_DONE. */
 const char *outcome_text(enum outcome outcome);
+enum refusal_cause outcome_cause(enum outcome outcome);
 
 void ledger_init(struct gossip *g, struct carve *memory);
 /* After loading: tells membership every member row. */

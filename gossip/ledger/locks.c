@@ -254,6 +254,7 @@ static bool propose(struct gossip *g, enum command_kind kind, const struct lock_
 void locks_renew(struct gossip *g, const struct command *c)
 {
 	struct answer answer = {.code = ANSWER_REFUSED,
+	                        .cause = CAUSE_LOCK_LOST,
 	                        .text = text_bytes(outcome_text(LEDGER_LOCK_LOST))};
 	struct ticket *t = find_ticket(g->ledger.locks, c->token);
 	take_over_timers(g);

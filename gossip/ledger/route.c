@@ -53,6 +53,11 @@ static void answer_code(struct gossip *g, struct pending *p, enum answer_code co
 	answer_user(g, p, &answer);
 }
 
+static void answer_refused(struct gossip *g, struct pending *p, enum refusal_cause cause, const char *text)
+{
+	answer_user(g, p, &(struct answer){.code = ANSWER_REFUSED, .cause = cause, .text = text_bytes(text)});
+}
+
 static void from_result(const struct gossip *g, const struct result *result, struct answer *out)
 {
 	*out = (struct answer){.code = ANSWER_DONE,
@@ -64,6 +69,7 @@ static void from_result(const struct gossip *g, const struct result *result, str
 		return;
 	out->code = result->outcome == LEDGER_FORGOTTEN ? ANSWER_UNKNOWN : ANSWER_REFUSED;
 	out->text = text_bytes(outcome_text(result->outcome));
+	out->cause = outcome_cause(result->outcome);
 }
 
 void route_deliver(struct gossip *g, const struct request_id *id, struct answer *answer)
@@ -138,9 +144,9 @@ static const char *refusal(struct gossip *g, const struct command *c, struct err
 	return capacity_admits(g, c, why) ? NULL : why->text;
 }
 
-static void refuse(struct gossip *g, const struct request_id *id, const char *text)
+static void refuse(struct gossip *g, const struct request_id *id, enum refusal_cause cause, const char *text)
 {
-	struct answer answer = {.code = ANSWER_REFUSED, .text = text_bytes(text)};
+	struct answer answer = {.code = ANSWER_REFUSED, .cause = cause, .text = text_bytes(text)};
 	route_deliver(g, id, &answer);
 }
 
@@ -149,7 +155,7 @@ static void propose(struct gossip *g, const struct command *asked)
 	struct command c = *asked;
 	struct result result = {LEDGER_FULL, 0, 0};
 	struct answer answer = {.code = ANSWER_BUSY};
-	struct error why;
+	struct error why = {0};
 	if (ledger_replied(g, &c.request, &result) && !WEAKENED(g, WEAK_APPLY_ONCE)) {
 		from_result(g, &result, &answer);
 		route_deliver(g, &c.request, &answer);
@@ -158,13 +164,13 @@ static void propose(struct gossip *g, const struct command *asked)
 	if (in_flight(g, &c.request))
 		return;
 	if (!level_allows(g, c.kind)) {
-		answer = (struct answer){.code = ANSWER_REFUSED, .text = level_refusal(g, c.kind)};
+		answer = (struct answer){.code = ANSWER_REFUSED, .cause = CAUSE_OLD_MEMBERS, .text = level_refusal(g, c.kind)};
 		route_deliver(g, &c.request, &answer);
 		return;
 	}
 	const char *refused = refusal(g, &c, &why);
 	if (refused != NULL) {
-		refuse(g, &c.request, refused);
+		refuse(g, &c.request, why.cause, refused);
 		return;
 	}
 	c.judged_wall = g->now.wall;
@@ -175,7 +181,7 @@ static void propose(struct gossip *g, const struct command *asked)
 	uint64_t expected = g->log.last + 1;
 	enum voters_going going = may_go(g, &c, &why);
 	if (going == VOTERS_STAYS)
-		refuse(g, &c.request, why.text);
+		refuse(g, &c.request, why.cause, why.text);
 	else if (going == VOTERS_GOING ||
 	         (c.kind == COMMAND_KV_TXN && g->log.last - g->log.applied >= TXN_BACKLOG_MAX) ||
 	         master_propose(g, &c) == 0)
@@ -310,9 +316,9 @@ static void refuse_user(struct gossip *g, uint64_t client)
 	if (g->standing == STANDING_STARTING || g->standing == STANDING_JOINING)
 		answer_code(g, &nobody, ANSWER_NO_MASTER, "this node is still starting");
 	else if (life_member(g))
-		answer_code(g, &nobody, ANSWER_REFUSED, "this node has too many requests waiting");
+		answer_refused(g, &nobody, CAUSE_LIMIT, "this node has too many requests waiting");
 	else
-		answer_code(g, &nobody, ANSWER_REFUSED, "this node is not a member of a cluster");
+		answer_refused(g, &nobody, CAUSE_NOT_MEMBER, "this node is not a member of a cluster");
 }
 
 void route_request(struct gossip *g, uint64_t client, uint64_t stream, const struct command *command,
@@ -341,7 +347,7 @@ void route_request(struct gossip *g, uint64_t client, uint64_t stream, const str
 		return;
 	}
 	if (!level_allows(g, c.kind)) { /* nor would an older master understand it */
-		struct answer answer = {.code = ANSWER_REFUSED, .text = level_refusal(g, c.kind)};
+		struct answer answer = {.code = ANSWER_REFUSED, .cause = CAUSE_OLD_MEMBERS, .text = level_refusal(g, c.kind)};
 		answer_user(g, p, &answer);
 		return;
 	}

@@ -63,7 +63,7 @@ static size_t put_text(char *out, size_t used, size_t size, const char *text)
 	return used;
 }
 
-const char *level_missing(struct gossip *g, uint32_t level)
+static const char *level_missing(struct gossip *g, uint32_t level)
 {
 	static const char waits[] = "not before every member runs this version of essaim: ";
 	char *out = g->level.why;
@@ -77,6 +77,13 @@ const char *level_missing(struct gossip *g, uint32_t level)
 	used = put_text(out, used, size, gossip_name(g, old));
 	put_text(out, used, size, "' first");
 	return out;
+}
+
+int level_error(struct gossip *g, uint32_t level, struct error *error)
+{
+	error_set(error, 0, "%s", level_missing(g, level));
+	error_cause(error, CAUSE_OLD_MEMBERS);
+	return -1;
 }
 
 struct bytes level_refusal(struct gossip *g, enum command_kind kind)

@@ -18,6 +18,7 @@
 #define ESSAIM_LEVEL_H
 
 #include "gossip/gossip.h"
+#include "proto/error.h"
 
 struct level {
 	uint32_t now;    /* as applied; 0 while blank */
@@ -32,8 +33,8 @@ uint32_t level_of(const struct gossip *g);
 bool level_allows(const struct gossip *g, enum command_kind kind);
 /* Why not: one sentence that names an older member, if this node knows one. Valid until the next. */
 struct bytes level_refusal(struct gossip *g, enum command_kind kind);
-/* The same for anything else that needs this level. */
-const char *level_missing(struct gossip *g, uint32_t level);
+/* The same as an error, for anything else that needs that level. Returns -1. */
+int level_error(struct gossip *g, uint32_t level, struct error *error);
 /* The version to write to that member: what it is known to speak, else what everybody does. */
 uint32_t level_spoken(const struct gossip *g, node_id to);
 

@@ -232,7 +232,7 @@ int join_perform(struct invocation *in, struct failure *f)
 		code = request_run(in, f);
 	if (code == CODE_DONE || code == CODE_USAGE || json_member(in->args, "token") == NULL)
 		return code;
-	if (!in->globals->json && strcmp(f->what, "this node already has a cluster") == 0)
+	if (!in->globals->json && f->cause == CAUSE_HAS_CLUSTER)
 		return code; /* The error has the cause and the remedy; the checks would only distract. */
 	json_t *result = ask_doors(in, &ignored);
 	if (result == NULL)

@@ -194,10 +194,10 @@ static int finish(const struct exchange *x, const json_t *frame, json_t **out_re
 	    json_integer_value(code) > CODE_UNKNOWN)
 		return lost_by(x, -EPROTO, f);
 	const json_t *error = json_object_get(frame, "error");
-	if (strcmp(json_text(error, "what"), "unknown command") == 0)
-		return daemon_is_older(error, f);
-	if (json_integer_value(code) != CODE_DONE)
-		return failure_from_json(f, (int)json_integer_value(code), error);
+	if (json_integer_value(code) != CODE_DONE) {
+		failure_from_json(f, (int)json_integer_value(code), error);
+		return f->cause == CAUSE_UNKNOWN_COMMAND ? daemon_is_older(error, f) : f->code;
+	}
 	*out_result = json_incref(json_object_get(frame, "result"));
 	if (*out_result == NULL)
 		*out_result = json_object();

@@ -33,6 +33,7 @@ static int let_type(struct invocation *in, struct failure *f)
 	}
 	failure_set(f, CODE_FAILED, "'node declare-dead' was not confirmed; nothing was changed",
 		    "make sure that the host is off, then confirm with its name");
+	f->cause = CAUSE_NOT_CONFIRMED;
 	failure_hint(f, "essaim node declare-dead %s --confirm %s", name, name);
 	return CODE_FAILED;
 }

@@ -138,7 +138,7 @@ int job_add_perform(struct invocation *in, struct failure *f)
 	int code = parse_inner(in, json_member(in->args, "command"), &inner, f);
 	if (code == CODE_DONE)
 		code = (inner.command->perform != NULL ? inner.command->perform : operation_perform)(&inner, f);
-	if (code != CODE_DONE && strstr(f->hint, "--confirm") != NULL) /* The command's own hint would run it now. */
+	if (code != CODE_DONE && f->cause == CAUSE_NOT_CONFIRMED) /* The command's own hint would run it now. */
 		failure_hint(f, "repeat 'essaim job add' with --confirm and the name at its end");
 	json_decref(inner.args);
 	return code;

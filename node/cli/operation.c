@@ -125,6 +125,7 @@ static int judge(const struct invocation *in, json_t *result, struct failure *f)
 	else
 		snprintf(what, sizeof what, "'%.60s' failed", verb);
 	failure_set(f, unknown ? CODE_UNKNOWN : CODE_FAILED, what, json_text(result, "text"));
+	f->cause = cause_named(json_text(result, "cause"));
 	failure_hint(f, "essaim op show %lld", (long long)json_number(result, "operation"));
 	return f->code;
 }

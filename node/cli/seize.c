@@ -76,6 +76,7 @@ static int not_confirmed(struct failure *f, const char *why, const json_t *plan)
 			break;
 	}
 	failure_set(f, CODE_FAILED, "'master seize' was not confirmed; nothing was changed", why);
+	f->cause = CAUSE_NOT_CONFIRMED;
 	if (dead[0] == '\0')
 		failure_hint(f, "essaim master seize --confirm nobody");
 	else

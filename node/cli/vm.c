@@ -104,6 +104,7 @@ static int let_type(struct invocation *in, struct failure *f)
 	}
 	failure_set(f, CODE_FAILED, "'vm start --without-master' was not confirmed; nothing was started",
 		    "make sure that the machine runs nowhere else, then confirm with its name");
+	f->cause = CAUSE_NOT_CONFIRMED;
 	failure_hint(f, "essaim vm start %s --without-master --confirm %s", SHELL_WORD(name), SHELL_WORD(name));
 	return CODE_FAILED;
 }

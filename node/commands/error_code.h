@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#include "proto/cause.h"
+
 /* The first four have the value of their exit code, and stand for any error without a row of its
  * own. */
 enum error_code {
@@ -106,6 +108,19 @@ static inline enum error_code error_code_named(const char *name)
 			return code;
 	}
 	return ERROR_FAILED;
+}
+
+/* `otherwise` is the result for CAUSE_OTHER. */
+static inline const char *cause_name(enum refusal_cause cause, const char *otherwise)
+{
+#define CAUSE_NAME(constant, name) name,
+	static const char *const names[] = {CAUSE_TABLE(CAUSE_NAME)};
+	return cause == CAUSE_OTHER ? otherwise : names[cause];
+}
+
+static inline enum error_code error_code_of(enum refusal_cause cause)
+{
+	return error_code_named(cause_name(cause, NULL));
 }
 
 #endif

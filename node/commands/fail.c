@@ -11,6 +11,7 @@ int failure_set(struct failure *f, int code, const char *what, const char *why)
 	f->code = code;
 	snprintf(f->what, sizeof f->what, "%s", what);
 	snprintf(f->why, sizeof f->why, "%s", why);
+	f->cause = CAUSE_OTHER;
 	f->name[0] = '\0';
 	f->hint[0] = '\0';
 	return code;
@@ -35,12 +36,22 @@ void failure_hint(struct failure *f, const char *format, ...)
 	va_end(arguments);
 }
 
+enum refusal_cause cause_named(const char *name)
+{
+	for (enum refusal_cause cause = CAUSE_OTHER; cause < CAUSES; cause++) {
+		if (strcmp(cause_name(cause, ""), name) == 0)
+			return cause;
+	}
+	return CAUSE_OTHER;
+}
+
 int failure_from_json(struct failure *f, int code, const json_t *error)
 {
-	const char *what = json_text(error, "what");
+	const char *what = json_text(error, "what"), *cause = json_text(error, "cause");
 	failure_set(f, code, *what ? what : "the daemon refused", json_text(error, "why"));
 	failure_hint(f, "%s", json_text(error, "hint"));
 	snprintf(f->name, sizeof f->name, "%s", json_text(error, "code"));
+	f->cause = *cause ? cause_named(cause) : cause_of_old_sentence(what, strlen(what));
 	f->answered = true;
 	return code;
 }

@@ -12,6 +12,7 @@
 struct failure {
 	int code;
 	char name[32]; /* of error_code.h; empty: the general one for the exit code */
+	enum refusal_cause cause;
 	char what[256];
 	char why[1280]; /* may be a list: reasons.h */
 	char hint[256]; /* empty: no command helps */
@@ -29,7 +30,11 @@ void failure_hint(struct failure *f, const char *format, ...) __attribute__((for
 int failure_name(struct failure *f, enum error_code code);
 bool failure_is(const struct failure *f, enum error_code code);
 
-/* From a final frame's {"code","what","why","hint"}; all of them may be missing. */
+/* Both return CAUSE_OTHER for an unknown one. See old_sentences.c. */
+enum refusal_cause cause_named(const char *name);
+enum refusal_cause cause_of_old_sentence(const char *text, size_t size);
+
+/* From a final frame's {"code","cause","what","why","hint"}; all of them may be missing. */
 int failure_from_json(struct failure *f, int code, const json_t *error);
 
 /* Is `why` a list, with "\nREASON\tCOMMAND" for each reason? */

@@ -342,7 +342,7 @@ void api_connection_time_out(struct api_connection *api)
 {
 	if (api->has_served && api->phase == API_IDLE)
 		return;
-	json_t *frame = error_frame(ERROR_INVALID_REQUEST, "the request was refused",
+	json_t *frame = error_frame(ERROR_INVALID_REQUEST, CAUSE_OTHER, "the request was refused",
 	                            "it was not complete within the limit of 5 s", "");
 	api_refuse_connection(api->client->fd, frame);
 	json_decref(frame);

@@ -58,14 +58,14 @@ static bool finished(const struct client *client)
 	return client->state == CLIENT_FINISHING;
 }
 
-json_t *error_frame(int code, const char *what, const char *why, const char *hint)
+json_t *error_frame(int code, enum refusal_cause cause, const char *what, const char *why, const char *hint)
 {
 	struct error_code_info info = error_code_info((enum error_code)code);
 	json_t *reason = json_string(why);
 	if (reason == NULL) /* a peer's sentence need not be UTF-8 */
 		reason = json_string("the reason is not readable");
-	return json_pack("{s:i, s:{s:s, s:s, s:o, s:s}}", "code", info.exit_code, "error", "code", info.name, "what",
-	                 what, "why", reason, "hint", hint);
+	return json_pack("{s:i, s:{s:s, s:s, s:s, s:o, s:s}}", "code", info.exit_code, "error", "code", info.name,
+	                 "cause", cause_name(cause, info.name), "what", what, "why", reason, "hint", hint);
 }
 
 json_t *control_view(struct body *body, void (*verb)(struct client *, const json_t *), json_t *args)
@@ -86,7 +86,7 @@ static void finish(struct client *client, json_t *frame)
 		return;
 	}
 	if (!queue_frame(client, frame))
-		queue_frame(client, error_frame(ERROR_LIMIT_REACHED, "the answer is too long",
+		queue_frame(client, error_frame(ERROR_LIMIT_REACHED, CAUSE_OTHER, "the answer is too long",
 		                                "it exceeds the size limit of a response", "essaim kv list PREFIX"));
 	client->state = CLIENT_FINISHING;
 	client->abandon = false;
@@ -122,7 +122,7 @@ static void refuse_surplus(evutil_socket_t fd, short what, void *context)
 	snprintf(why, sizeof why, "the limit of %d connections (%d for accounts that may only read) is reached",
 	         CLIENTS_MAX, READERS_MAX);
 	control_log_limit(control, why);
-	json_t *frame = error_frame(ERROR_LIMIT_REACHED, "the daemon is busy and did nothing", why, CLIENTS_HINT);
+	json_t *frame = error_frame(ERROR_LIMIT_REACHED, CAUSE_OTHER, "the daemon is busy and did nothing", why, CLIENTS_HINT);
 	bool http = recv(fd, request, sizeof request, MSG_DONTWAIT) > 0 && api_is_first_byte(request[0]);
 	char *text = http ? NULL : json_dumps(frame, JSON_COMPACT);
 	if (http)
@@ -154,7 +154,7 @@ void client_refuse(struct client *client, int code, const char *hint, const char
 	va_start(arguments, why);
 	vsnprintf(text, sizeof text, why, arguments);
 	va_end(arguments);
-	finish(client, error_frame(code, what, text, hint != NULL ? hint : ""));
+	finish(client, error_frame(code, client->cause, what, text, hint != NULL ? hint : ""));
 }
 
 void client_invalid(struct client *client, int status, const struct error *error)

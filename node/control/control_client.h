@@ -117,6 +117,7 @@ struct client {
 	char *prefix; /* FOLLOW_KV; owned */
 	size_t prefix_size;
 	struct evbuffer *out;
+	enum refusal_cause cause; /* for client_refuse; CAUSE_OTHER repeats the error code */
 };
 
 TAILQ_HEAD(client_list, client);
@@ -158,7 +159,7 @@ void control_log_limit(struct control *control, const char *why);
 /* Tells a connection beyond the limits why it is refused, in its own protocol, and closes it. */
 void control_turn_away(struct control *control, int fd);
 
-json_t *error_frame(int code, const char *what, const char *why, const char *hint);
+json_t *error_frame(int code, enum refusal_cause cause, const char *what, const char *why, const char *hint);
 /* The final frame. Takes `result` over; NULL means {}. */
 void client_done(struct client *client, json_t *result);
 /* `code` is an exit code or an enum error_code. */
@@ -168,7 +169,9 @@ void client_refuse(struct client *client, int code, const char *hint, const char
 void client_invalid(struct client *client, int status, const struct error *error);
 /* control_refusal.c: for an answer other than ANSWER_DONE. */
 void client_refuse_answer(struct client *client, const struct answer *answer);
-enum error_code refusal_code(const struct answer *answer);
+/* The cause of a member's refusal. During an upgrade, that may have only its sentence. */
+enum refusal_cause member_cause(const struct client *client, enum refusal_cause sent, struct bytes text);
+enum error_code refusal_code(const struct client *client, const struct answer *answer);
 
 /* An intermediate frame {"event": …}; takes `event` over. A follower that is too slow gets an error. */
 void client_event(struct client *client, json_t *event);

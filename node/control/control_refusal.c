@@ -4,54 +4,22 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/view_names.h"
-#include "gossip/ledger/ledger.h"
 #include "node/body_clock.h"
+#include "node/commands/fail.h"
 #include "node/control/control_client.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
-static bool begins_with(struct bytes text, const char *prefix)
+enum refusal_cause member_cause(const struct client *c, enum refusal_cause sent, struct bytes text)
 {
-	return text.size >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
+	if (sent != CAUSE_OTHER || gossip_level(c->body->gossip) >= CAUSE_LEVEL)
+		return sent;
+	return cause_of_old_sentence((const char *)text.data, text.size);
 }
 
-/* An answer carries only a sentence. These sentences are the same in every release. */
-enum error_code refusal_code(const struct answer *answer)
+enum error_code refusal_code(const struct client *c, const struct answer *answer)
 {
-	const struct {
-		const char *text;
-		enum error_code code;
-	} known[] = {
-	    {outcome_text(LEDGER_VERSION), ERROR_VERSION_MISMATCH},
-	    {outcome_text(LEDGER_NOT_FOUND), ERROR_KEY_NOT_FOUND},
-	    {outcome_text(LEDGER_MEMBER_UNKNOWN), ERROR_NODE_NOT_FOUND},
-	    {outcome_text(LEDGER_TOKEN_UNKNOWN), ERROR_NOT_FOUND},
-	    {outcome_text(LEDGER_NAME_TAKEN), ERROR_ALREADY_EXISTS},
-	    {outcome_text(LEDGER_FULL), ERROR_LIMIT_REACHED},
-	    {outcome_text(LEDGER_TAGS_FULL), ERROR_TOO_LARGE},
-	    {outcome_text(LEDGER_LOCK_HELD), ERROR_LOCK_HELD},
-	    {outcome_text(LEDGER_LOCK_LOST), ERROR_LOCK_LOST},
-	    {outcome_text(LEDGER_WAITERS_FULL), ERROR_LIMIT_REACHED},
-	    {outcome_text(LEDGER_LOCKS_FULL), ERROR_LIMIT_REACHED},
-	    {outcome_text(LEDGER_ACCOUNT_EXISTS), ERROR_ALREADY_EXISTS},
-	    {outcome_text(LEDGER_ACCOUNT_UNKNOWN), ERROR_NOT_FOUND},
-	    {outcome_text(LEDGER_ACCOUNT_CHANGED), ERROR_STATE_CONFLICT},
-	    {outcome_text(LEDGER_ACCOUNTS_FULL), ERROR_LIMIT_REACHED},
-	    {"this node has too many requests", ERROR_LIMIT_REACHED},
-	    {"this node is not a member", ERROR_NOT_MEMBER},
-	    {NO_SUCH_NODE, ERROR_NODE_NOT_FOUND},
-	    {NO_SUCH_STORAGE, ERROR_STORAGE_NOT_FOUND},
-	    {NO_SUCH_VOLUME, ERROR_VOLUME_NOT_FOUND},
-	    {NO_SUCH_VM, ERROR_VM_NOT_FOUND},
-	    {"the ledger is full", ERROR_LEDGER_FULL},
-	    {"not before every member runs", ERROR_UPGRADE_REQUIRED},
-	};
-	for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-		if (begins_with(answer->text, known[i].text))
-			return known[i].code;
-	}
-	return ERROR_FAILED;
+	return error_code_of(member_cause(c, answer->cause, answer->text));
 }
 
 /* How far we are from a master: how many voters answer us, and how many it takes. */
@@ -129,9 +97,9 @@ void client_refuse_answer(struct client *c, const struct answer *answer)
 		break;
 	}
 	snprintf(what, sizeof what, "'%s' was refused", c->verb);
-	enum error_code code = refusal_code(answer);
+	enum error_code code = refusal_code(c, answer);
 	if ((code == ERROR_KEY_NOT_FOUND || code == ERROR_VERSION_MISMATCH) && c->key[0] != '\0' &&
-	    begins_with(text_bytes(c->verb), "kv "))
+	    strncmp(c->verb, "kv ", 3) == 0)
 		refuse_key(c, code, what);
 	else
 		client_refuse(c, code, hint_of(c->verb), what, "%.*s", length, text);

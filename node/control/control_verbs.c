@@ -91,6 +91,7 @@ static void run_verb(struct client *client, const struct control_request *reques
 	const struct command_row *command = command_of_request(request->verb, request->procedure);
 	if (command == NULL || (command->handler == NULL && !command->operation && !command->has_procedure) ||
 	    (request->forwarded && !command->websocket)) {
+		client->cause = CAUSE_UNKNOWN_COMMAND;
 		client_refuse(client, 2, "essaim help", "unknown command",
 		              "this daemon does not know '%s'", request->verb);
 		return;

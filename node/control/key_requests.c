@@ -327,7 +327,7 @@ static void on_transaction(struct client *client, const struct answer *answer)
 	client_status(client, &status);
 	if (answer->code == ANSWER_DONE)
 		client_done(client, json_pack("{s:I}", "version", (json_int_t)answer->version));
-	else if (refusal_code(answer) == ERROR_VERSION_MISMATCH)
+	else if (refusal_code(client, answer) == ERROR_VERSION_MISMATCH)
 		client_catch_up(client, ledger_position(status.generation.number, answer->index),
 		                explain_mismatch);
 	else

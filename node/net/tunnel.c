@@ -16,7 +16,7 @@ void tunnel_say(struct tunnel *t, enum tunnel_step step, struct bytes bytes)
 {
 	t->taken_said = t->taken;
 	tunnels_put(t->all, t->peer, &(struct tunnel_message){.number = t->number, .opener = t->opener, .step = step,
-	                                                      .order = ++t->order, .taken = t->taken, .bytes = bytes});
+	                                                      .order = ++t->order, .taken = t->taken, .bytes = bytes, .cause = t->cause});
 }
 
 void tunnel_say_closed(struct tunnel *t, const char *why)
@@ -32,7 +32,13 @@ static void tell(struct tunnel *t, struct tunnel *open, const char *why)
 	size_t size = evbuffer_get_length(t->said);
 	struct bytes said = {size > 0 ? evbuffer_pullup(t->said, -1) : (const uint8_t *)"", size};
 	t->told = NULL;
+	t->all->told_cause = t->cause;
 	told(t->all->body, t->client, open, said, why);
+}
+
+enum refusal_cause tunnels_told_cause(const struct tunnels *ts)
+{
+	return ts->told_cause;
 }
 
 static void end_helper(struct tunnel *t)
@@ -194,6 +200,7 @@ void tunnel_hear(struct tunnel *t, const struct tunnel_message *m)
 	t->heard_at = tunnel_now();
 	/* Without a reason it means success, which needs every piece before it. */
 	if (m->step == TUNNEL_CLOSED && (m->bytes.size > 0 || m->order == t->heard + 1)) {
+		t->cause = m->cause;
 		take_closed(t, m->bytes);
 		return;
 	}

@@ -38,6 +38,8 @@ void tunnels_message(struct tunnels *tunnels, node_id from, struct bytes bytes);
  * it now); or it is NULL, and `why` says why it never was. `client`: as given. Called from the loop, once.
  */
 typedef void tunnel_told(struct body *body, uint64_t client, struct tunnel *tunnel, struct bytes said, const char *why);
+/* During that call: the cause that belongs to `why`. */
+enum refusal_cause tunnels_told_cause(const struct tunnels *tunnels);
 
 #define TUNNEL_SAID_MAX (512 * 1024) /* the usage of VMS_MAX guests */
 
@@ -51,8 +53,6 @@ bool tunnel_open(struct tunnels *tunnels, node_id to, const char *const *words, 
 void tunnel_attach(struct tunnel *tunnel, int fd, bool text);
 void tunnel_drop(struct tunnel *tunnel);
 
-/* The beginning of the refusal of a console that another client has. */
-#define CONSOLE_IN_USE "the console is in use"
 /* As the third word for a console: its present client is disconnected. */
 #define CONSOLE_TAKE_OVER "take-over"
 

@@ -32,6 +32,7 @@ static void on_helper_ended(void *context, const struct hand_result *r)
 	struct tunnel *t = context;
 	size_t size = r->error.size;
 	t->job_ended = true;
+	t->cause = cause_of_exit(r->code);
 	while (size > 0 && r->error.data[size - 1] == '\n')
 		size--;
 	if (r->sentence != NULL && r->sentence[0] != '\0')
@@ -88,7 +89,8 @@ static const char *taken(struct tunnel *t, const char *word, const char *uuid, b
 			tunnel_end(other, "another client has taken the console over");
 			return NULL;
 		}
-		snprintf(why, sizeof why, CONSOLE_IN_USE " from '%s', and allows only one client at a time",
+		t->cause = CAUSE_CONSOLE_IN_USE;
+		snprintf(why, sizeof why, "the console is in use from '%s', and allows only one client at a time",
 		         gossip_name(t->all->body->gossip, other->peer));
 		return why;
 	}

@@ -32,6 +32,7 @@ struct tunnel {
 	instant began, heard_at, used_at;
 	bool over; /* the other end is closed: what is left here is ended */
 	char why[ERROR_TEXT_SIZE];
+	enum refusal_cause cause;
 	/* its opener's */
 	tunnel_told *told; /* NULL: it was */
 	uint64_t client;
@@ -50,6 +51,7 @@ struct tunnels {
 	TAILQ_HEAD(, tunnel) list;
 	STAILQ_HEAD(, piece) queue; /* not taken yet */
 	uint64_t last;
+	enum refusal_cause told_cause;
 };
 
 /* tunnels.c */

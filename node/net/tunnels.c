@@ -128,6 +128,7 @@ static bool still_good(struct tunnel *t, instant now)
 		snprintf(why, sizeof why, "closed after %lld s of inactivity", (long long)(idle / SECOND));
 	if (why[0] == '\0')
 		return true;
+	t->cause = now - t->heard_at > SILENT ? CAUSE_UNREACHABLE : CAUSE_TIMED_OUT;
 	tunnel_end(t, why);
 	return false;
 }

@@ -167,9 +167,8 @@ static bool matches(const struct procedure *p, const json_t *backup, const char 
 static int start_when_reported(struct procedure *p, json_t *args)
 {
 	int code = procedure_finish(p, "restore", json_incref(args));
-	for (int i = 0; i < REPORT_TRIES && code == CODE_FAILED &&
-	                strcmp(p->failure.why, VM_CHANGED_MEANWHILE) == 0;
-	     i++) {
+	for (int i = 0;
+	     i < REPORT_TRIES && code == CODE_FAILED && p->failure.cause == CAUSE_CHANGED; i++) {
 		poll(NULL, 0, REPORT_MS);
 		code = procedure_finish(p, "restore", json_incref(args));
 	}

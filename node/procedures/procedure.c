@@ -192,7 +192,7 @@ static void *run(void *context)
 		tell_client(p, json_pack("{s:O?}", "result", p->result));
 	else
 		tell_client(p,
-		            json_pack("{s:i, s:o, s:o, s:o}", "code",
+		            json_pack("{s:i, s:i, s:o, s:o, s:o}", "cause", (int)f->cause, "code",
 		                      f->name[0] != '\0' ? (int)error_code_named(f->name) : code,
 		                      "what", whole_characters(f->what), "why",
 		                      whole_characters(f->why), "hint", whole_characters(f->hint)));
@@ -226,6 +226,7 @@ void procedure_link_free(struct procedure_link *link)
 
 static void pass_on(struct client *c, const json_t *message)
 {
+	c->cause = cause_of_number((uint32_t)json_number(message, "cause"));
 	if (json_member(message, "progress") != NULL)
 		client_progress(c, json_text(message, "progress"));
 	else if (json_member(message, "notice") != NULL)

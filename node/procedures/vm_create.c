@@ -117,9 +117,8 @@ static int set_once(struct procedure *p)
 static int until_unchanged(struct procedure *p, int (*attempt)(struct procedure *))
 {
 	int code = attempt(p);
-	for (int i = 0; i < REPORT_TRIES && code == CODE_FAILED &&
-	                strcmp(p->failure.why, VM_CHANGED_MEANWHILE) == 0;
-	     i++) {
+	for (int i = 0;
+	     i < REPORT_TRIES && code == CODE_FAILED && p->failure.cause == CAUSE_CHANGED; i++) {
 		poll(NULL, 0, REPORT_MS);
 		code = attempt(p);
 	}
@@ -320,7 +319,7 @@ static int create_container(struct procedure *p)
 	             json_member(p->args, "bridge") != NULL);
 	json_object_set(args, "autostart", json_member(p->args, "autostart"));
 	code = procedure_finish(p, "create", args);
-	if (strcmp(p->failure.what, "'vm create' was refused") == 0) /* That is its operation. */
+	if (code == CODE_FAILED && p->failure.answered) /* The refusal names 'vm create'. */
 		snprintf(p->failure.what, sizeof p->failure.what, "'ct create' was refused");
 	return code;
 }

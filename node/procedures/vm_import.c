@@ -108,6 +108,7 @@ static int require_confirmation(struct procedure *p, const char *name)
 	         SHELL_WORD(name));
 	failure_set(&p->failure, CODE_FAILED,
 	            "'vm import --in-place' was not confirmed; nothing was changed", why);
+	p->failure.cause = CAUSE_NOT_CONFIRMED;
 	failure_hint(&p->failure, "essaim help vm import");
 	return CODE_FAILED;
 }

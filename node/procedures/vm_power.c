@@ -58,7 +58,9 @@ static int rehearse_start(struct procedure *p)
 	if (code <= CODE_FAILED && json_array_size(reasons) > 0) {
 		enum error_code name =
 		    code == CODE_DONE ? ERROR_STATE_CONFLICT : error_code_named(f->name);
+		enum refusal_cause cause = f->cause;
 		failure_set(f, CODE_FAILED, "'vm start' would be refused", "");
+		f->cause = cause;
 		code = failure_name(f, name);
 	}
 	for (size_t i = 0; code == CODE_FAILED && i < json_array_size(reasons); i++) {

@@ -80,6 +80,7 @@ bool client_may_form(struct client *client)
 	}
 	if (status.standing == STANDING_BLANK)
 		return true;
+	client->cause = CAUSE_HAS_CLUSTER;
 	client_refuse(client, ERROR_STATE_CONFLICT, status_way_out(&status), "this node already has a cluster",
 	              "its name there is '%s' and its state is '%s'; it must give up that cluster first", status.name,
 	              standing_name(status.standing));
@@ -100,6 +101,7 @@ static bool name_matches(struct client *client, const struct status_view *status
 	if (strcmp(name, status->name) == 0)
 		return true;
 	snprintf(hint, sizeof hint, "essaim node rename %s %s", status->name, name);
+	client->cause = CAUSE_HAS_CLUSTER;
 	client_refuse(client, 1, hint, "this node already has a cluster", "its name there is '%s', not '%s'",
 	              status->name, name);
 	return false;
@@ -147,6 +149,7 @@ static void repeat_init(struct client *client, const json_t *args, const struct 
 		return;
 	}
 	snprintf(hint, sizeof hint, "essaim cluster set profile %s", profile_name(input->init.profile));
+	client->cause = CAUSE_HAS_CLUSTER;
 	client_refuse(client, 1, hint, "this node already has a cluster", "its profile is '%s'",
 	              profile_name((enum profile)status->config.profile));
 }
@@ -214,6 +217,7 @@ static bool role_matches(struct client *client, const struct status_view *status
 	body_clock_read(&now);
 	if (!gossip_member(client->body->gossip, &now, status->self, &self) || self.role == role)
 		return true;
+	client->cause = CAUSE_HAS_CLUSTER;
 	client_refuse(client, 1, status_way_out(status), "this node already has a cluster",
 	              "it joined as a %s; to become a %s it must leave and join again", role_name(self.role),
 	              role_name(role));

@@ -54,17 +54,19 @@ static bool takes_disks(const struct engine_request *request)
 
 /* A refusal by this node's reports is left to the master, unless it could then take a disk about
  * which no host was asked. */
-static void conclude(struct local_check *c, struct client *client, int status, const char *why)
+static void conclude(struct local_check *c, struct client *client, int status,
+                     const struct step_why *why)
 {
 	char what[64], hint[64];
 	if (status == -EINPROGRESS ||
 	    (status != 0 && (c->preflight.refused || takes_disks(&c->request)))) {
 		struct engine_answer answer = {.result = ENGINE_REFUSED,
-		                               .cause = cause_of_error(status)};
-		say(answer.text, sizeof answer.text, "%s", why);
+		                               .cause = why->cause,
+		                               .category = cause_of_error(status)};
 		say(what, sizeof what, "'%s %s' was refused", c->request.noun, c->request.verb);
 		say(hint, sizeof hint, "essaim help %s %s", c->request.noun, c->request.verb);
-		client_refuse(client, code_of_refusal(client, &answer), hint, what, "%s", why);
+		client_refuse(client, code_of_refusal(client, &answer), hint, what, "%s",
+		              why->text);
 		return;
 	}
 	duration left = c->until - body_clock_monotonic();
@@ -94,7 +96,7 @@ static bool advance(struct local_check *c, struct client *client)
 		preflight_send(&c->preflight, &call, send_question, c->body->tunnels);
 		return false;
 	}
-	conclude(c, client, status, why.text);
+	conclude(c, client, status, &why);
 	return true;
 }
 

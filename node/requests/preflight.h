@@ -15,6 +15,7 @@ void preflight_locally(struct client *client, struct engine_request *request,
                        preflight_passed *passed);
 
 /* requests_engine.c */
-enum error_code code_of_refusal(const struct client *client, const struct engine_answer *a);
+/* It also sets the client's cause. */
+enum error_code code_of_refusal(struct client *client, const struct engine_answer *a);
 
 #endif

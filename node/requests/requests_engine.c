@@ -51,11 +51,11 @@ static json_t *render_told(const struct client *client, const struct engine_answ
 	char id[64];
 	views_operation_id(&a->operation, id);
 	json_object_set_new(client->kept, "demand", json_loads(a->demand, 0, NULL));
-	return json_pack("{s:I, s:s, s:O, s:s, s:s, s:s, s:O*}", "operation", (json_int_t)a->number, "id", id,
+	return json_pack("{s:I, s:s, s:O, s:s, s:s, s:s, s:s*, s:O*}", "operation", (json_int_t)a->number, "id", id,
 	                 "what", json_object_get(client->kept, "what"), "result",
 	                 result_name(a->result), "state",
 	                 a->number == 0 ? "" : operation_state_name(a->state), "text", a->text,
-	                 "demand", json_object_get(client->kept, "demand"));
+	                 "cause", cause_name(a->cause, NULL), "demand", json_object_get(client->kept, "demand"));
 }
 
 /* `before` and `after` stand around the words that were typed. */
@@ -67,25 +67,20 @@ static void refuse_told(struct client *client, const struct engine_answer *a, in
 	snprintf(what, sizeof what, "%s'%.60s'%s", before, asked, after);
 	if (a->number != 0)
 		snprintf(hint, sizeof hint, "essaim op show %llu", (unsigned long long)a->number);
-	else if (strncmp(asked, "op", 2) != 0 && strstr(a->text, "operation") == NULL) /* nobody is in the way */
+	else if (strncmp(asked, "op", 2) != 0 && (a->result == ENGINE_REFUSED || a->result == ENGINE_NOT_FOUND)) /* nobody is in the way */
 		snprintf(hint, sizeof hint, "essaim help %.60s", asked);
 	client_refuse(client, code, hint, what, "%s", a->text);
 }
 
-enum error_code code_of_refusal(const struct client *client, const struct engine_answer *a)
+enum error_code code_of_refusal(struct client *client, const struct engine_answer *a)
 {
-	static const enum error_code by_cause[CAUSES] = {
-		[CAUSE_OTHER] = ERROR_FAILED,          [CAUSE_NOT_FOUND] = ERROR_NOT_FOUND,
-		[CAUSE_EXISTS] = ERROR_ALREADY_EXISTS, [CAUSE_NO_SPACE] = ERROR_NO_SPACE,
-		[CAUSE_UNREACHABLE] = ERROR_NODE_UNREACHABLE, [CAUSE_CONFLICT] = ERROR_STATE_CONFLICT,
-		[CAUSE_OLD_MEMBERS] = ERROR_UPGRADE_REQUIRED,
-	};
 	if (a->result == ENGINE_LOCKED)
 		return ERROR_OPERATION_CONFLICT;
 	if (a->result == ENGINE_NOT_FOUND)
 		return strncmp(client->verb, "job", 3) == 0 ? ERROR_JOB_NOT_FOUND : ERROR_OPERATION_NOT_FOUND;
-	enum error_code code = refusal_code(&(struct answer){.text = text_bytes(a->text)});
-	return code != ERROR_FAILED ? code : by_cause[a->cause];
+	enum refusal_cause cause = member_cause(client, a->cause, text_bytes(a->text));
+	client->cause = cause != CAUSE_OTHER ? cause : a->category;
+	return error_code_of(error_code_of(cause) != ERROR_FAILED ? cause : a->category);
 }
 
 /* What is asked here next must find it so (control.h). 0: nothing was begun. */
@@ -119,6 +114,7 @@ static json_t *render_answer(struct client *client, const struct answer *answer)
 		return render_told(client, &told.answer); /* the wait itself went well */
 	if (told.answer.result == ENGINE_UNDONE && strcmp(client->verb, "op cancel") == 0)
 		return render_told(client, &told.answer); /* That is what was asked for. */
+	client->cause = told.answer.cause;
 	switch (told.answer.result) {
 	case ENGINE_DONE:
 	case ENGINE_STARTED:

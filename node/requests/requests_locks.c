@@ -139,11 +139,11 @@ static void on_failure(struct client *client, const struct answer *answer, bool 
 {
 	struct lock_wait *wait = client->lock_wait;
 	bool refused_entry = !wait->queued && answer->code == ANSWER_REFUSED;
-	if (refused_entry || refusal_code(answer) == ERROR_LOCK_LOST) {
+	if (refused_entry || refusal_code(client, answer) == ERROR_LOCK_LOST) {
 		wait->ticket = 0;
 		wait->queued = false;
 	}
-	if (refusal_code(answer) == ERROR_LOCK_HELD)
+	if (refusal_code(client, answer) == ERROR_LOCK_HELD)
 		refuse_held(client);
 	else if (refused_entry || !wait->was_queued || !time_left)
 		client_refuse_answer(client, answer);

@@ -51,7 +51,7 @@ static void refuse_told(struct client *c, const char *why)
 	char what[80];
 	size_t reason = strcspn(why, "\t");
 	snprintf(what, sizeof what, "'%s' failed", typed(c->verb));
-	if (strncmp(why, CONSOLE_IN_USE, strlen(CONSOLE_IN_USE)) == 0)
+	if (c->cause == CAUSE_CONSOLE_IN_USE)
 		client_refuse(c, ERROR_CONSOLE_IN_USE, "repeat the command with --take-over", what, "%s", why);
 	else if (why[reason] == '\t' && strchr(why, '\n') == NULL) /* "REASON\tCOMMAND" */
 		client_refuse(c, 1, why + reason + 1, what, "%.*s", (int)reason, why);
@@ -64,6 +64,7 @@ static struct client *still_there(struct body *body, uint64_t client, const char
 {
 	struct client *c = control_client(body->control, client);
 	if (c != NULL && why[0] != '\0') {
+		c->cause = member_cause(c, tunnels_told_cause(body->tunnels), text_bytes(why));
 		refuse_told(c, why);
 		return NULL;
 	}

@@ -157,7 +157,7 @@ static void on_report(struct body *body, uint64_t number, struct tunnel *none, s
 		p = LIST_NEXT(p, link);
 	if (p == NULL)
 		return;
-	if (strstr(why, "libvirt") != NULL) /* A tunnel blames its usual helper for a timeout. */
+	if (tunnels_told_cause(body->tunnels) == CAUSE_TIMED_OUT) /* Its sentence blames libvirt. */
 		why = "DRBD or its disk did not answer in time";
 	if (why[0] != '\0' || !split_report_read(text, &p->reports[number % 2]))
 		verdict_why(&p->failure, STEP_FAILED, "'%s' could not examine its copy: %s",

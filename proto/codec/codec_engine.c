@@ -105,6 +105,7 @@ size_t engine_told_encode(const struct engine_told *in, uint8_t *out, size_t cap
 	wire.number = in->answer.number;
 	wire.state = in->answer.state;
 	wire.cause = in->answer.cause;
+	wire.category = in->answer.category;
 	wire.demand = put_line(in->answer.demand, ENGINE_DEMAND_MAX);
 	wire.text = put_line(in->answer.text, OPERATION_TEXT_MAX);
 	if (in->is_progress)
@@ -124,7 +125,8 @@ bool engine_told_decode(struct bytes in, struct arena *arena, struct engine_told
 	take_request_id(wire->operation, &out->answer.operation);
 	out->answer.number = wire->number;
 	out->answer.state = (enum operation_state)wire->state;
-	out->answer.cause = wire->cause < CAUSES ? (enum refusal_cause)wire->cause : CAUSE_OTHER;
+	out->answer.cause = cause_of_number(wire->cause);
+	out->answer.category = cause_of_number(wire->category);
 	out->is_progress = wire->progress != NULL;
 	return take_line(&wire->text, OPERATION_TEXT_MAX, out->answer.text) &&
 	       take_line(&wire->demand, ENGINE_DEMAND_MAX, out->answer.demand) &&
@@ -163,6 +165,7 @@ static Essaim__Registry__Report *put_report(struct arena *scratch, const struct 
 	out->undoing = in->undoing;
 	out->state = in->state;
 	out->cancelled = in->cancelled;
+	out->cause = in->cause;
 	out->progress = put_progress(scratch, &in->progress);
 	out->memo = put_line(in->memo, OPERATION_MEMO_MAX);
 	out->text = put_line(in->text, OPERATION_TEXT_MAX);
@@ -178,6 +181,7 @@ static bool take_report(const Essaim__Registry__Report *in, struct engine_report
 	out->undoing = in->undoing != 0;
 	out->state = (enum leg_state)in->state;
 	out->cancelled = in->cancelled != 0;
+	out->cause = cause_of_number(in->cause);
 	return in->state <= LEG_OLD_EPOCH && take_progress(in->progress, &out->progress) &&
 	       take_line(&in->memo, OPERATION_MEMO_MAX, out->memo) &&
 	       take_line(&in->text, OPERATION_TEXT_MAX, out->text);

@@ -78,6 +78,7 @@ Essaim__Registry__Operation *put_operation(struct arena *scratch, const struct o
 	out->started_wall = in->started_wall;
 	out->deadline_wall = in->deadline_wall;
 	out->memo = put_line(in->memo, OPERATION_MEMO_MAX);
+	out->cause = in->cause;
 	out->text = put_line(in->text, OPERATION_TEXT_MAX);
 	return out;
 }
@@ -109,6 +110,7 @@ bool take_operation(const Essaim__Registry__Operation *in, struct operation_row 
 	out->blob_size = in->blob_size;
 	out->undoing = in->undoing != 0;
 	out->left = in->left != 0;
+	out->cause = cause_of_number(in->cause);
 	out->step = in->step;
 	out->asked_wall = in->asked_wall;
 	out->started_wall = in->started_wall;
@@ -151,6 +153,7 @@ size_t audit_row_encode(const struct audit_row *in, uint8_t *out, size_t capacit
 	wire.ended_wall = in->ended_wall;
 	wire.guests = put_line(in->guests, AUDIT_GUESTS_MAX);
 	wire.state = in->state;
+	wire.cause = in->cause;
 	wire.text = put_line(in->text, OPERATION_TEXT_MAX);
 	return part_pack(&wire.base, out, capacity);
 }
@@ -169,6 +172,7 @@ bool audit_row_decode(struct bytes in, struct arena *arena, struct audit_row *ou
 	out->from = wire->from;
 	out->asked_wall = wire->asked_wall;
 	out->ended_wall = wire->ended_wall;
+	out->cause = cause_of_number(wire->cause);
 	return take_line(&wire->guests, AUDIT_GUESTS_MAX, out->guests) &&
 	       take_state(wire->state, &out->state) &&
 	       take_line(&wire->noun, OPERATION_WORD_MAX, out->noun) &&
@@ -254,6 +258,7 @@ size_t journal_record_encode(const struct journal_record *in, uint8_t *out, size
 	wire.skipped = in->skipped;
 	wire.left = in->left;
 	wire.memo = put_line(in->memo, OPERATION_MEMO_MAX);
+	wire.cause = in->cause;
 	wire.text = put_line(in->text, OPERATION_TEXT_MAX);
 	wire.operation = put_operation(&scratch, &in->operation);
 	return part_pack(&wire.base, out, capacity);
@@ -283,6 +288,7 @@ bool journal_record_decode(struct bytes in, struct arena *arena, struct journal_
 	out->cancelled = wire->cancelled != 0;
 	out->skipped = wire->skipped;
 	out->left = wire->left != 0;
+	out->cause = cause_of_number(wire->cause);
 	return take_line(&wire->memo, OPERATION_MEMO_MAX, out->memo) &&
 	       take_line(&wire->text, OPERATION_TEXT_MAX, out->text) &&
 	       take_operation(wire->operation, &out->operation);

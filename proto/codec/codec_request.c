@@ -221,6 +221,7 @@ void *put_answer(struct arena *scratch, const struct envelope *in)
 	out->epoch = m->epoch;
 	out->master = m->master;
 	out->found = m->found;
+	out->cause = m->cause;
 	out->value = put_bytes(&m->value);
 	out->text = put_bytes(&m->text);
 	return out;
@@ -237,6 +238,7 @@ bool take_answer(const void *message, struct arena *arena, struct envelope *out)
 	m->epoch = in->epoch;
 	m->master = in->master;
 	m->found = in->found != 0;
+	m->cause = cause_of_number(in->cause);
 	return take_code(in->code, &m->code) &&
 	       take_bytes(&in->value, VALUE_MAX_SIZE, &m->value) &&
 	       take_bytes(&in->text, ANSWER_TEXT_MAX, &m->text);

@@ -125,6 +125,7 @@ struct operation_row {
 	instant asked_wall, started_wall, deadline_wall;
 	char memo[OPERATION_MEMO_MAX + 1]; /* what finished steps found out, for those after them: NAME=VALUE\n */
 	char text[OPERATION_TEXT_MAX + 1]; /* why it is being cancelled or undone */
+	enum refusal_cause cause;
 };
 
 struct audit_row {
@@ -140,6 +141,7 @@ struct audit_row {
 	enum operation_state state;     /* QUEUED while open: its row in 'o' knows better */
 	char guests[AUDIT_GUESTS_MAX + 1];
 	char text[OPERATION_TEXT_MAX + 1];
+	enum refusal_cause cause;
 };
 
 struct job_row {

@@ -197,19 +197,6 @@ static bool no_such_key(const struct answer *answer)
 	       memcmp(answer->text.data, text, answer->text.size) == 0;
 }
 
-static bool ledger_full(const struct answer *answer)
-{
-	static const char text[] = "the ledger is full";
-	return answer->text.size >= sizeof(text) - 1 && memcmp(answer->text.data, text, sizeof(text) - 1) == 0;
-}
-
-static bool other_version(const struct answer *answer)
-{
-	static const char text[] = "the row has another version";
-	return answer->text.size == sizeof(text) - 1 &&
-	       memcmp(answer->text.data, text, answer->text.size) == 0;
-}
-
 /*
  * A refusal of a repeat says nothing about the first try: it may have been applied and forgotten.
  * A "not found" of a get is an answer: the row is not there.
@@ -225,9 +212,9 @@ static void refused(struct world *w, struct client *client, const struct answer 
 		return;
 	}
 	writes_of(w)->refused++;
-	if (ledger_full(answer))
+	if (answer->cause == CAUSE_LEDGER_FULL)
 		sometimes_met(&w->observe.sometimes, SOMETIMES_LEDGER_FULL);
-	if (client->phase == CLIENT_PUTS && other_version(answer)) {
+	if (client->phase == CLIENT_PUTS && answer->cause == CAUSE_VERSION) {
 		record(w, client, LINEAR_CONFLICT, true, 0, 0);
 		sometimes_met(&w->observe.sometimes, SOMETIMES_CONFLICT);
 	}
@@ -412,8 +399,7 @@ bool clients_last_look(struct world *w, struct machine *m)
 		uint64_t floor = writes_begin(writes_of(w), key), begun = ++w->observe.stamp;
 		const struct asked *asked = world_ask(w, m, &command, PATIENCE);
 		const struct answer *answer = &asked->answer;
-		bool missing = answer->code == ANSWER_REFUSED &&
-		               !strcmp(asked->text, "there is no such key");
+		bool missing = answer->cause == CAUSE_NO_KEY;
 		if (!asked->answered || (answer->code != ANSWER_DONE && !missing))
 			return false;
 		uint64_t value = answer->found ? parse_value(answer->value) : 0;

@@ -81,7 +81,7 @@ static void a_machine_lives_and_is_forgotten(void **state)
 	does("define", web, VM_OFF); /* again: replaced */
 	does("start", "", VM_RUNNING);
 	does("start", "", VM_RUNNING);
-	refuses("undefine", "", VIRT_REFUSED);
+	refuses("undefine", "", CAUSE_EXIT(CAUSE_RUNNING));
 	does("pause", "", VM_PAUSED);
 	refuses("start", "", VIRT_REFUSED);
 	does("resume", "", VM_RUNNING);
@@ -115,7 +115,7 @@ static void it_gets_another_name_only_while_it_is_off(void **state)
 		assert_string_equal(vm.name, "shop");
 	}
 	does("start", "", VM_RUNNING);
-	assert_int_equal(captured(rename_to, "", "web"), VIRT_REFUSED);
+	assert_int_equal(captured(rename_to, "", "web"), CAUSE_EXIT(CAUSE_RUNNING));
 	does("stop", "", VM_OFF);
 	assert_int_equal(captured(perform, "undefine", ""), VIRT_DONE);
 }
@@ -252,13 +252,13 @@ static const char lacking[] = "<domain type='test'><name>web</name><uuid>" UUID 
 static void one_that_lacks_a_disk_and_a_bridge_is_not_started(void **state)
 {
 	does("define", lacking, VM_OFF);
-	refuses("start", "", VIRT_REFUSED);
+	refuses("start", "", CAUSE_EXIT(CAUSE_MISSING));
 	assert_int_equal(captured(perform, "undefine", ""), VIRT_DONE);
 }
 
 static void whether_one_could_start_here_is_known_before_libvirt_has_it(void **state)
 {
-	refuses("accept", lacking, VIRT_REFUSED);
+	refuses("accept", lacking, CAUSE_EXIT(CAUSE_MISSING));
 	refuses("accept", "<domain type='test'><name>a</name></domain>", VIRT_USAGE);
 	does("accept", web, VM_OFF);
 	assert_int_equal(vm.needs.state, NEEDS_RESOLVED);

@@ -158,7 +158,7 @@ enum disk_use disk_use_by(const struct vm_seen *vm, const char *path, const char
 void disk_use_say(enum disk_use use, const char *machine, const char *node, const char *reason, struct step_why *why)
 {
 	if (use == DISK_USED)
-		verdict_why(why, STEP_FAILED, "it is in use: the virtual machine '%s' on '%s' has it as a disk, even while it is off: "
+		verdict_cause(why, STEP_FAILED, CAUSE_IN_USE, "it is in use: the virtual machine '%s' on '%s' has it as a disk, even while it is off: "
 		            "essaim vm show %s", machine, node, SHELL_WORD(machine));
 	else
 		verdict_why(why, STEP_FAILED, "it may be in use by the virtual machine '%s' on '%s' (%s): essaim vm show %s", machine, node,

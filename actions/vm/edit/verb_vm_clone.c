@@ -226,8 +226,9 @@ static JUDGE(source_is_off)
 		return STEP_OK;
 	if (vm_did(context, result, why) != STEP_OK)
 		return STEP_FAILED;
-	return verdict_why(why, STEP_FAILED, "it is running: essaim vm shutdown %s",
-	                   SHELL_WORD(step_argument(context, "name")));
+	return verdict_cause(why, STEP_FAILED, CAUSE_RUNNING,
+	                     "it is running: essaim vm shutdown %s",
+	                     SHELL_WORD(step_argument(context, "name")));
 }
 
 /* Without the boot entries in them, an installed system may not start. */

@@ -167,17 +167,29 @@ static _Noreturn void feed(const struct upload *u, pid_t parent)
 /* ---- the parent ---- */
 
 /* An interrupted upload keeps the volume's name, and only its own file can resume it. */
-static void advise_cancel(struct failure *f)
+static void advise_cancel(const struct invocation *in, struct failure *f)
 {
-	static const char locked[] = "is locked by operation ";
-	const char *at = strstr(f->why, locked), *digits = at == NULL ? "" : at + strlen(locked);
-	uint64_t number;
-	if (!decimal_scan(&digits, &number) || strstr(digits, " (volume upload)") != digits)
-		return;
-	size_t used = strlen(f->why);
-	snprintf(f->why + used, sizeof f->why - used,
-	         ". If the file has changed since, cancel that upload");
-	failure_hint(f, "essaim op cancel %llu", (unsigned long long)number);
+	struct failure ignored = {0};
+	json_t *args = json_object(), *open = NULL;
+	request_exchange(in, &(struct exchange){.verb = "op list", .args = args}, &open, &ignored);
+	for (size_t i = 0; i < json_array_size(open); i++) {
+		const json_t *other = json_array_get(open, i),
+			     *given = json_member(other, "arguments");
+		const char *node = json_text(in->args, "node"),
+			   *its_node = json_text(given, "node");
+		if (strcmp(json_text(other, "verb"), "upload") != 0 ||
+		    strcmp(json_text(given, "volume"), json_text(in->args, "volume")) != 0 ||
+		    strcmp(node, its_node) != 0)
+			continue;
+		size_t used = strlen(f->why);
+		snprintf(f->why + used, sizeof f->why - used,
+		         ". If the file has changed since, cancel that upload");
+		failure_hint(f, "essaim op cancel %lld",
+		             (long long)json_number(other, "operation"));
+		break;
+	}
+	json_decref(open);
+	json_decref(args);
 }
 
 static int run(const struct upload *u, struct invocation *in, struct failure *f)
@@ -206,8 +218,8 @@ int upload_perform(struct invocation *in, struct failure *f)
 		json_object_set_new(in->args, "size", json_sprintf("%lldB", (long long)u.size));
 		json_object_set_new(in->args, "stamp", json_string(u.stamp));
 		code = run(&u, in, f);
-		if (code == CODE_FAILED)
-			advise_cancel(f);
+		if (code == CODE_FAILED && failure_is(f, ERROR_OPERATION_CONFLICT))
+			advise_cancel(in, f);
 	}
 	if (u.fd >= 0)
 		close(u.fd);

@@ -34,6 +34,7 @@ int confirm_by_name(struct invocation *in, const char *warning, struct failure *
 	command_name(in->command, verb, sizeof verb);
 	snprintf(what, sizeof what, "'%s' was not confirmed; nothing was changed", verb);
 	failure_set(f, CODE_FAILED, what, warning);
+	f->cause = CAUSE_NOT_CONFIRMED;
 	failure_hint(f, "repeat the command with --confirm %s", SHELL_WORD(name));
 	return CODE_FAILED;
 }

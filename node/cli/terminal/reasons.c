@@ -45,7 +45,7 @@ static void print_json(const struct failure *f)
 {
 	char *why = reasons_line(f->why);
 	const char *name = *f->name ? f->name : error_code_info((enum error_code)f->code).name;
-	json_t *error = json_pack("{s:s, s:s, s:s}", "code", name, "what", f->what, "why", why);
+	json_t *error = json_pack("{s:s, s:s, s:s, s:s}", "code", name, "cause", cause_name(f->cause, name), "what", f->what, "why", why);
 	free(why);
 	if (reasons_listed(f->why))
 		json_object_set_new(error, "reasons", reasons_json(f->why));

@@ -34,7 +34,8 @@
 
 /* ---- system.c ---- */
 
-_Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+_Noreturn void fail_with(int status, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define fail(...) fail_with(COPY_FAILED, __VA_ARGS__)
 /* "cannot ACTION 'PATH': " and errno's text. */
 _Noreturn void fail_errno(const char *action, const char *path);
 extern void (*fail_listener)(const char *reason);

@@ -57,7 +57,8 @@ static void require_free(const char *path, bool of_readers)
 {
 	for (int attempt = 1; is_held(path, of_readers); attempt++) {
 		if (attempt == ATTEMPTS)
-			fail("'%s' is in use: check with fuser and lsblk on its node", path);
+			fail_with(CAUSE_EXIT(CAUSE_IN_USE),
+			          "'%s' is in use: check with fuser and lsblk on its node", path);
 		usleep(ATTEMPT_US);
 	}
 }

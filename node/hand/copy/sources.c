@@ -23,7 +23,9 @@ static void inspect_logical(const struct disk_list *list, struct disk_copy *disk
 	if (volume.open && !list->live) {
 		sleep(1); /* udev opens a volume briefly after each change */
 		if (logical_look(from->path, from->tag).open)
-			fail("'%s' is in use: check with fuser and lsblk on its node", from->path);
+			fail_with(CAUSE_EXIT(CAUSE_IN_USE),
+			          "'%s' is in use: check with fuser and lsblk on its node",
+			          from->path);
 	}
 	if (from->tag[0] != '\0' && !volume.tagged)
 		fail("'%s' is not the recorded volume, since it lacks the tag %s", from->path,
@@ -132,7 +134,7 @@ void sources_observe(const struct disk_list *list)
 {
 	for (const struct disk_copy *disk = list->disks; disk < list->disks + list->count; disk++) {
 		if (!exists(disk->from.kind, disk->from.path))
-			fail("%s is missing", disk->from.path);
+			fail_with(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", disk->from.path);
 	}
 }
 

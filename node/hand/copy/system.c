@@ -16,7 +16,7 @@
 
 void (*fail_listener)(const char *reason);
 
-void fail(const char *format, ...)
+void fail_with(int status, const char *format, ...)
 {
 	char text[1024];
 	va_list list;
@@ -28,7 +28,7 @@ void fail(const char *format, ...)
 	fprintf(stderr, "%s\n", text);
 	if (fail_listener != NULL)
 		fail_listener(text);
-	_exit(COPY_FAILED);
+	_exit(status);
 }
 
 void fail_errno(const char *action, const char *path)

@@ -132,7 +132,8 @@ static int make_primary(const struct resource *resource, char **arguments)
 void require_unused(const struct resource *resource)
 {
 	if (resource_state(resource->row.name).primary && !try_demote(resource))
-		refuse(
+		fail_with(
+		    CAUSE_EXIT(CAUSE_IN_USE),
 		    "it is in use: %s is open or mounted; stop or move what uses it: fuser -v %s",
 		    resource->device, resource->device);
 }
@@ -188,7 +189,8 @@ static int may_serve(const struct resource *resource, char **arguments)
 		refuse("the copy that would stay is %s: essaim drbd show %s",
 		       resource->own->outdated != 0 ? "outdated" : state.disk, name);
 	if (state.peer_primary)
-		refuse("the other copy is still in use as Primary: essaim drbd show %s", name);
+		fail_with(CAUSE_EXIT(CAUSE_IN_USE),
+		          "the other copy is still in use as Primary: essaim drbd show %s", name);
 	bad_sector_refuse_resync(resource);
 	printf("allocated=%llu\n", (unsigned long long)thin_allocated(resource));
 	return DRBD_EXIT_DONE;

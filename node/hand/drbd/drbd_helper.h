@@ -51,7 +51,7 @@ extern const struct helper_word saved_words[];
 /* ---- run.c ---- */
 
 /* Prints one line on stderr and exits with DRBD_EXIT_FAILED. Use refuse if nothing has changed. */
-_Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+#define fail(...) fail_with(DRBD_EXIT_FAILED, __VA_ARGS__)
 /*
  * Runs a system tool, as in WORDS("drbdadm", "up", name); "lvm" and "virt" are our helpers. Returns
  * stdout and stderr together, valid until the next tool runs.

@@ -444,7 +444,8 @@ void resource_down(const struct resource *resource)
 	if (resource_state(resource->row.name).exists)
 		reason = run_try(WORDS("drbdsetup", "down", resource->row.name), &succeeded);
 	if (!succeeded && strstr(reason, "held open") != NULL)
-		refuse("%s is in use: fuser -v %s", resource->device, resource->device);
+		fail_with(CAUSE_EXIT(CAUSE_IN_USE), "%s is in use: fuser -v %s", resource->device,
+		          resource->device);
 	if (!succeeded)
 		fail("'drbdsetup down %s' failed: %s", resource->row.name, reason);
 	remove_links(resource);

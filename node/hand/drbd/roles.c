@@ -200,8 +200,9 @@ static int demote(const struct resource *resource, char **arguments)
 		if (strstr(said, "held open") == NULL)
 			fail("'drbdadm secondary %s' failed: %s", resource->row.name, said);
 		if (monotonic_now() > until)
-			refuse("%s stays Primary because it is in use: fuser -v %s",
-			       resource->row.name, resource->device);
+			fail_with(CAUSE_EXIT(CAUSE_IN_USE),
+			          "%s stays Primary because it is in use: fuser -v %s",
+			          resource->row.name, resource->device);
 		sleep_ms(POLL_MS);
 	}
 	reattach(resource);

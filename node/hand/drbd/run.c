@@ -14,19 +14,6 @@
 
 #include "node/hand/drbd/drbd_helper.h"
 
-void fail(const char *format, ...)
-{
-	char text[1024];
-	va_list list;
-	va_start(list, format);
-	vsnprintf(text, sizeof text, format, list);
-	va_end(list);
-	for (char *at = text; (at = strchr(at, '\n')) != NULL;)
-		*at = ' ';
-	fprintf(stderr, "%s\n", text);
-	_exit(DRBD_EXIT_FAILED);
-}
-
 const char *helper_folder(void)
 {
 	static char path[PATH_MAX];

@@ -341,6 +341,7 @@ void require_idle(const json_t *disk, bool readers)
 	if (path[0] == '\0' || json_truth(disk, "folder"))
 		return;
 	if (json_truth(disk, "logical") && logical_look(path, "").open)
-		fail("'%s' is in use: shut its guest down first", path);
+		fail_with(CAUSE_EXIT(CAUSE_IN_USE), "'%s' is in use: shut its guest down first",
+		          path);
 	(readers ? require_no_user : require_no_writer)(path);
 }

@@ -18,12 +18,15 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "actions/programs.h"
+
 /* ---- tools.c ---- */
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* Prints one line on stderr and exits with LVM_NOT_RUN. */
-_Noreturn void refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Prints one line on stderr and exits. */
+_Noreturn void fail_with(int status, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define refuse(...) fail_with(LVM_NOT_RUN, __VA_ARGS__)
 /* Returns `memory`, or refuses if it is NULL. */
 void *allocated(void *memory);
 /* The path of a program of the hand's table; NULL if it is not installed. */

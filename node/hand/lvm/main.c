@@ -41,7 +41,8 @@ static void refuse_backing_disks(struct lvm_call *call, const struct hidden_devi
 	    selection));
 	for (char *rest = text, *path; (path = strsep(&rest, " \n")) != NULL;) {
 		if (path[0] == '/' && hidden_devices_have(hidden, path))
-			refuse(
+			fail_with(
+			    CAUSE_EXIT(CAUSE_IN_USE),
 			    "it is in use: %s is the backing disk of a DRBD resource: drbdadm dump",
 			    path);
 	}

@@ -85,7 +85,8 @@ static void wait_until_unused(struct shrink *s)
 			return;
 		usleep(500 * 1000);
 	}
-	refuse("%s is mounted or otherwise in use: umount %s", s->path, s->path);
+	fail_with(CAUSE_EXIT(CAUSE_IN_USE), "%s is mounted or otherwise in use: umount %s", s->path,
+	          s->path);
 }
 
 /* blkid reports DRBD or RAID metadata at the volume's end in place of the file system. */

@@ -13,7 +13,7 @@
 #include "node/hand/common/child.h"
 #include "node/hand/lvm/lvm_helper.h"
 
-void refuse(const char *format, ...)
+void fail_with(int status, const char *format, ...)
 {
 	char text[1024];
 	va_list list;
@@ -23,7 +23,7 @@ void refuse(const char *format, ...)
 	for (char *at = text; (at = strchr(at, '\n')) != NULL;)
 		*at = ' ';
 	fprintf(stderr, "%s\n", text);
-	_exit(LVM_NOT_RUN);
+	_exit(status);
 }
 
 void *allocated(void *memory)

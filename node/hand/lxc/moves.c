@@ -24,7 +24,7 @@ int word_observe(struct task *t)
 	const char *disk = t->container.definition.disk;
 	return access(disk, F_OK) == 0 || virt_volume_is_inactive(disk)
 	           ? VIRT_DONE
-	           : virt_fail(VIRT_REFUSED, "%s is missing", disk);
+	           : virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", disk);
 }
 
 int word_check(struct task *t)

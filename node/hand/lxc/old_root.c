@@ -53,7 +53,8 @@ static int mount_source(const char *path, const char *place)
 		           ? VIRT_DONE
 		           : virt_fail(VIRT_REFUSED, "cannot mount %s: %s", path, said);
 	if (is_root_of_a_process(&file))
-		return virt_fail(VIRT_REFUSED, "%s is in use: shut its container down first", path);
+		return virt_fail(CAUSE_EXIT(CAUSE_IN_USE),
+		                 "%s is in use: shut its container down first", path);
 	if (mount(path, place, NULL, MS_BIND, NULL) < 0 ||
 	    mount(NULL, place, NULL,
 	          MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NODEV | MS_NOEXEC | MS_NOSUID, NULL) < 0)

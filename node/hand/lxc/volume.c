@@ -103,7 +103,8 @@ int volume_attach(const char *path, struct run_record *record, int *out_fd)
 	     (fd = open_unused(path)) < 0 && errno == EBUSY && clock_ms() < end;)
 		usleep(POLL_US);
 	if (fd < 0 && errno == EBUSY)
-		return virt_fail(VIRT_REFUSED, "its volume %s is in use\tessaim vm list", path);
+		return virt_fail(CAUSE_EXIT(CAUSE_IN_USE),
+		                 "its volume %s is in use\tessaim vm list", path);
 	if (fd < 0 || fstat(fd, &file) < 0)
 		return fail_errno(VIRT_REFUSED, "open", path);
 	say(record->volume, sizeof record->volume, "%s", path);

@@ -93,7 +93,8 @@ int virt_has_file(const struct vm_need *disk, bool starting)
 	if (!starting && access(disk->source, F_OK) < 0 && virt_volume_is_inactive(disk->source))
 		return VIRT_DONE;
 	if (stat(disk->source, &file) < 0)
-		return virt_fail(VIRT_REFUSED, "its %s %s cannot be used: %s\tessaim volume list",
+		return virt_fail(errno == ENOENT ? CAUSE_EXIT(CAUSE_MISSING) : VIRT_REFUSED,
+		                 "its %s %s cannot be used: %s\tessaim volume list",
 		                 vm_need_kind_name(disk->kind), disk->source, strerror(errno));
 	if (!S_ISBLK(file.st_mode) ||
 	    (disk->flags & (NEED_REMOVABLE | NEED_READONLY | NEED_SHAREABLE)))
@@ -103,8 +104,9 @@ int virt_has_file(const struct vm_need *disk, bool starting)
 	    !starting) /* a DRBD Secondary, which a start promotes */
 		return VIRT_DONE;
 	if (fd < 0)
-		return virt_fail(VIRT_REFUSED, "its disk %s cannot be used: %s%s", disk->source,
-		                 strerror(errno), errno == EBUSY ? "\tlsblk" : "");
+		return virt_fail(errno == EBUSY ? CAUSE_EXIT(CAUSE_IN_USE) : VIRT_REFUSED,
+		                 "its disk %s cannot be used: %s%s", disk->source, strerror(errno),
+		                 errno == EBUSY ? "\tlsblk" : "");
 	close(fd);
 	return VIRT_DONE;
 }

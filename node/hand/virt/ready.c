@@ -18,7 +18,7 @@ static int look_at_medium(const struct vm_need *medium, const char *machine, boo
 {
 	if (access(medium->source, F_OK) == 0 || errno != ENOENT || virt_volume_is_inactive(medium->source))
 		return virt_has_file(medium, starting);
-	return virt_fail(VIRT_REFUSED, "its CD image %s is missing: copy the file, or eject it\tessaim vm set %s --iso none", medium->source,
+	return virt_fail(CAUSE_EXIT(CAUSE_MISSING), "its CD image %s is missing: copy the file, or eject it\tessaim vm set %s --iso none", medium->source,
 	                 SHELL_WORD(machine));
 }
 
@@ -121,9 +121,11 @@ int virt_ready(virConnectPtr libvirt, const char *xml, bool starting, struct vm_
 	int code = out->huge_pages ? VIRT_DONE : virt_has_memory(out->current_memory != 0 ? out->current_memory : out->vm.memory, 0);
 	for (uint32_t cursor = 0; vm_needs_next(&out->vm.needs, &cursor, &need);) {
 		bool medium = need.kind == NEED_DISK && (need.flags & NEED_REMOVABLE);
-		if (!(need.flags & NEED_OPTIONAL) &&
-		    (medium ? look_at_medium(&need, out->vm.name, starting) : look_at(libvirt, &need, starting)) != VIRT_DONE)
-			code = VIRT_REFUSED;
+		if (need.flags & NEED_OPTIONAL)
+			continue;
+		int status = medium ? look_at_medium(&need, out->vm.name, starting) : look_at(libvirt, &need, starting);
+		if (status != VIRT_DONE && code == VIRT_DONE)
+			code = cause_of_exit(status) != CAUSE_OTHER ? status : VIRT_REFUSED;
 	}
 	return code;
 }
@@ -138,7 +140,7 @@ int virt_has_disks(virConnectPtr libvirt, const char *xml)
 	for (uint32_t cursor = 0; vm_needs_next(&needs, &cursor, &need);) {
 		if (need.kind == NEED_DISK && !(need.flags & NEED_REMOVABLE) && access(need.source, F_OK) < 0 &&
 		    !virt_volume_is_inactive(need.source))
-			return virt_fail(VIRT_REFUSED, "%s is missing", need.source);
+			return virt_fail(CAUSE_EXIT(CAUSE_MISSING), "%s is missing", need.source);
 	}
 	return VIRT_DONE;
 }

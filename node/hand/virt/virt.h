@@ -43,14 +43,14 @@ int virt_failed(void);
 /* False: libvirt does not say; its last error says why. */
 bool domain_see(virDomainPtr domain, struct vm_seen *out);
 bool domain_see_xml(virDomainPtr domain, const char *xml, struct vm_seen *out); /* with its present XML at hand */
-int virt_is_off(virDomainPtr domain); /* else VIRT_REFUSED */
+int virt_is_off(virDomainPtr domain); /* else CAUSE_RUNNING */
 
-/* Has this host what it needs? Else VIRT_REFUSED, and "REASON\tCOMMAND" on stderr for each thing that is missing. */
+/* Has this host what it needs? Else it refuses, and "REASON\tCOMMAND" on stderr for each thing that is missing. */
 /* `starting`: else a logical volume may still be inactive. *out is the resolved definition. */
 int virt_ready(virConnectPtr libvirt, const char *xml, bool starting, struct vm_definition *out);
 /* The same for one thing. */
 int virt_has_need(virConnectPtr libvirt, const struct vm_need *need);
-/* Does every disk of that definition exist on this host? Else VIRT_REFUSED. */
+/* Does every disk of that definition exist on this host? Else it refuses. */
 int virt_has_disks(virConnectPtr libvirt, const char *xml);
 /* Would its arrival leave alone what this host has: other machines, and an earlier copy of it? Else VIRT_REFUSED. */
 int virt_can_replace(virConnectPtr libvirt, const struct vm_seen *vm);

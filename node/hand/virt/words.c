@@ -27,7 +27,7 @@ int virt_is_off(virDomainPtr domain)
 {
 	int active = virDomainIsActive(domain);
 	if (active == 1)
-		return virt_fail(VIRT_REFUSED, "'%s' is running", virDomainGetName(domain));
+		return virt_fail(CAUSE_EXIT(CAUSE_RUNNING), "'%s' is running", virDomainGetName(domain));
 	return active < 0 ? virt_failed() : VIRT_DONE;
 }
 

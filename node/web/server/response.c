@@ -37,8 +37,8 @@ char *error_text(enum error_code code, const char *why)
 {
 	struct error_code_info info = error_code_info(code);
 	json_t *error = json_pack(
-	    "{s:i, s:{s:s, s:s, s:s, s:s}}", "code", info.exit_code, "error", "code", info.name,
-	    "what",
+	    "{s:i, s:{s:s, s:s, s:s, s:s, s:s}}", "code", info.exit_code, "error", "code",
+	    info.name, "cause", info.name, "what",
 	    code == ERROR_OUTCOME_UNKNOWN ? "the outcome is unknown" : "the request was refused",
 	    "why", why, "hint", code == ERROR_DAEMON_UNAVAILABLE ? "systemctl status essaimd" : "");
 	char *text = json_dumps(error, JSON_COMPACT);

@@ -157,7 +157,7 @@ static void a_refusal_keeps_its_cause(void **state)
 		answer(2, ANSWER_REFUSED);
 		assert_true(told() == ENGINE_PROPOSED && in.proposed.number == 2);
 		assert_only_in("conflict", in.proposed.result == PROPOSAL_CONFLICT);
-		assert_only_in("full", in.proposed.result == PROPOSAL_TOO_LARGE);
+		assert_only_in("full", in.proposed.result == PROPOSAL_FULL);
 	}
 }
 

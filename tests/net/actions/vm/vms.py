@@ -77,6 +77,9 @@ def from_anywhere(clusters):
         essaim(h, 3, "start", "web")
     expect(h[2].running() == {"web"}, "it runs on n2")
     c.refused(1, "vm", "undefine", "web", says=["it is running: essaim vm shutdown web"])
+    for node in (1, 2, 3):
+        c.caused(node, "failed", "running", "vm", "undefine", "web")
+        c.caused(node, "vm_not_found", "vm_not_found", "vm", "resume", "wbe")
     c.refused(1, "vm", "resume", "wbe", says=["did you mean 'web'"])
     for _ in range(2):
         essaim(h, 1, "pause", "web")
@@ -151,6 +154,7 @@ def refused_starts(clusters):
     h.become(2, "one", {"n1": "running"})
     for node in (1, 2):
         c.refused(node, "vm", "start", "other", says=["one.raw is in use by 'one' on 'n1'"])
+        c.caused(node, "state_conflict", "in_use", "vm", "start", "other", "--dry-run")
         c.refused(node, "vm", "start", "other", "--dry-run", says=["one.raw is in use by 'one' on 'n1'"])
     expect(h[2].running() == set(), "it was not started")
     essaim(h, 2, "stop", "one")
@@ -746,7 +750,7 @@ def console(clusters):
     first.hears(b"count")
     first.child.stdin.write(b"q")
     first.hears(b"q")
-    h.c.refused(2, "vm", "console", "web", says=["the console is in use from 'n3'"])
+    h.c.refused(2, "vm", "console", "web", says=["the console is in use from 'n3'", "--take-over"])
     first.end()
     second = Console(h, 2, "web")
     wait_for(lambda: second.hears(b"count", fails=False) or second.again(), "the next one has it")

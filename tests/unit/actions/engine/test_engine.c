@@ -188,6 +188,7 @@ static void what_fails_is_undone(void **state)
 	alone_finish(a, COMMAND_EXITED, 0, "");
 	assert_int_equal(last()->result, ENGINE_UNDONE);
 	assert_string_equal(last()->text, "second step: it said no");
+	assert_int_equal(last()->cause, CAUSE_IN_USE);
 }
 
 static void a_lost_result_is_asked_for(void **state)

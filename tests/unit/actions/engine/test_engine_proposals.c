@@ -10,7 +10,8 @@ static void a_failed_start_is_answered_with_its_cause(void **state)
 		const char *reason, *text;
 	} cases[] = {
 	    {PROPOSAL_UNKNOWN, ENGINE_NOT_MASTER, NULL, ""},
-	    {PROPOSAL_TOO_LARGE, ENGINE_REFUSED, "full", "full"},
+	    {PROPOSAL_TOO_LARGE, ENGINE_REFUSED, "large", "large"},
+	    {PROPOSAL_FULL, ENGINE_REFUSED, "full", "full"},
 	    {PROPOSAL_REFUSED, ENGINE_UNAVAILABLE, NULL, ""},
 	    {PROPOSAL_CONFLICT, ENGINE_UNAVAILABLE, NULL,
 	     "the cluster's state changed while the request was processed: try again"},

@@ -534,6 +534,8 @@ static void lvm_is_not_run_while_nobody_knows_what_lies_below_drbd(void **state)
 	assert_int_equal(command.program, PROGRAM_LVM_WRITE);
 	assert_int_equal(judged(act, LVM_NOT_RUN, "", "apt install drbd-utils\n"), STEP_FAILED);
 	assert_true(said("apt install drbd-utils"));
+	assert_int_equal(judged(act, CAUSE_EXIT(CAUSE_IN_USE), "", "any words\n"), STEP_FAILED);
+	assert_int_equal(why.cause, CAUSE_IN_USE);
 	assert_int_equal(judged(act, 5, "", "  Volume group \"vg0\" not found\n  Cannot process volume group vg0\n"), STEP_FAILED);
 	assert_true(said("the resource must be up"));
 }

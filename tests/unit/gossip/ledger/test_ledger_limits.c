@@ -105,6 +105,7 @@ static void a_full_ledger_refuses_locks_and_tags_until_a_key_is_deleted(void **s
 		uint64_t last = g->log.last;
 		assert_int_equal(ask(c), ANSWER_REFUSED);
 		assert_non_null(strstr(a->text, "the ledger is full"));
+		assert_int_equal(a->answer.cause, CAUSE_LEDGER_FULL);
 		assert_non_null(strstr(a->text, "raise ledger_size"));
 		assert_int_equal(g->log.last, last);
 		assert_null(gossip_lock_at(g, 1));
