@@ -75,6 +75,7 @@ test('daemons on a private network', python, suite: 'net', env: in_build,
   args: files('net/run.py'), depends: [essaimd, essaimd_clock, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, essaim_virt, virt_for_tests, lxc_for_tests, hand_held, hand_for_tests],
   is_parallel: false, timeout: 4800)
 
+test('no code matches our own sentences', python, suite: 'purity', args: [files('purity/sentences.py'), root])
 test('the walk covers the command table, and its scripts shrink', python, suite: 'purity', args: files('walk/selftest.py'))
 test('the scripts of faults that the walk has found', python, suite: 'walk', env: in_build,
   args: [files('walk/run.py'), meson.current_source_dir() / 'walk/fixed'], depends: [essaimd, essaim, essaim_virt, hand_held],
