@@ -55,9 +55,11 @@ static int check_off(struct restorer *r)
 {
 	const struct vm_row *row = r->place.row;
 	if (vm_state_alive(vm_state_lately(r->context->view, &r->present, r->place.node.name,
-	                                   r->context->now_wall)))
-		return REFUSE(-EBUSY, "it is running: essaim vm shutdown %s",
-		              SHELL_WORD(row->name));
+	                                   r->context->now_wall))) {
+		verdict_cause(r->why, STEP_FAILED, CAUSE_RUNNING,
+		              "it is running: essaim vm shutdown %s", SHELL_WORD(row->name));
+		return -EBUSY;
+	}
 	if (r->present.digest != 0 && r->present.digest != vm_digest(row->definition))
 		return REFUSE(-EAGAIN, VM_CHANGED_MEANWHILE);
 	r->why->text[0] = '\0';

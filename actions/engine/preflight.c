@@ -55,10 +55,11 @@ int preflight_ask(const struct plan_context *context, struct host_question quest
 		send_question(p, &question);
 	if (is_new || known->number != 0) {
 		if (!p->waits)
-			verdict_why(&p->waits_for, STEP_WAIT,
-			            "'%s' did not answer in time about its virtual machines: try a "
-			            "longer --timeout",
-			            host.name);
+			verdict_cause(
+			    &p->waits_for, STEP_WAIT, CAUSE_TIMED_OUT,
+			    "'%s' did not answer in time about its virtual machines: try a "
+			    "longer --timeout",
+			    host.name);
 		p->waits = true;
 		return -EINPROGRESS;
 	}
@@ -85,7 +86,7 @@ int preflight_ask_briefly(const struct plan_context *context, struct host_questi
 int preflight_retry(const struct plan_context *context, const char *reason)
 {
 	struct preflight *p = context->preflight;
-	verdict_why(&p->waits_for, STEP_WAIT, "%s", reason);
+	verdict_cause(&p->waits_for, STEP_WAIT, CAUSE_TIMED_OUT, "%s", reason);
 	p->waits = p->retries = true;
 	return -EINPROGRESS;
 }

@@ -117,9 +117,9 @@ static bool names_disk(void *context, const struct engine_member *node, const st
 		if (need.kind != NEED_DISK ||
 		    disk_hash(need.source, 0) != disk_hash(search->path, 0))
 			continue;
-		verdict_why(search->check->why, STEP_FAILED,
-		            "'%s' on '%s' needs its disk %s too: essaim vm show %s", vm->name,
-		            node->name, search->path, SHELL_WORD(vm->name));
+		verdict_cause(search->check->why, STEP_FAILED, CAUSE_IN_USE,
+		              "'%s' on '%s' needs its disk %s too: essaim vm show %s", vm->name,
+		              node->name, search->path, SHELL_WORD(vm->name));
 		return true;
 	}
 	return false;
@@ -147,7 +147,7 @@ static int check_disk(const struct host_check *s, uint32_t index)
 	if (s->reach[index] == REACH_POSSIBLE && is_another_disk(s, path, path))
 		return 0;
 	if (!is_in_report(s, path, s->release->owner))
-		verdict_why(s->why, STEP_FAILED, "%s", (const char *)answer.data);
+		verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE, "%s", (const char *)answer.data);
 	return -EBUSY;
 }
 
@@ -314,10 +314,10 @@ static int check_states(struct host_check *s, const char *except_owner)
 			unsigned long long id = kept_operation(&record);
 			if (!state_loses(s, &state.disks[i % state.count], disk))
 				continue;
-			verdict_why(s->why, STEP_FAILED,
-			            "the kept state %llu of '%s' needs %s; to delete that state "
-			            "with its old disks: essaim volume confirm %llu",
-			            id, state.guest.row.name, disk->path, id);
+			verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE,
+			              "the kept state %llu of '%s' needs %s; to delete that state "
+			              "with its old disks: essaim volume confirm %llu",
+			              id, state.guest.row.name, disk->path, id);
 			return -EBUSY;
 		}
 	}

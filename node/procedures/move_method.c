@@ -67,7 +67,8 @@ static int try_hosts(const struct search *s, const char *verb, json_t *arguments
 			promise(s->plan->promised, host, json_member(plan, "demand"));
 			json_object_set_new(s->plan->targets, json_text(s->vm, "name"),
 			                    json_string(host));
-		} else if (f->code == CODE_DONE || code > CODE_FAILED) {
+		} else if (f->code == CODE_DONE || code > CODE_FAILED ||
+		           refusal.cause == CAUSE_TIMED_OUT) {
 			*f = refusal;
 		}
 		json_decref(plan);
@@ -119,6 +120,8 @@ static int try_methods(const struct search *s, struct move_method *out, struct f
 {
 	bool offline = json_truth(s->p->args, "offline") || is(s->vm, "kind", "container");
 	int code = offline ? CODE_FAILED : try_migration(s, true, out, f);
+	if (!offline && code != CODE_DONE && f->cause == CAUSE_TIMED_OUT)
+		return code; /* A slow host is no reason to shut the guest down. */
 	if (code == CODE_FAILED && (offline || !is(s->vm, "state", "paused")))
 		code = try_migration(s, false, out, f);
 	if (code == CODE_FAILED &&

@@ -192,9 +192,7 @@ static void unknown(struct world *w, struct client *client, const struct answer 
 /* Of all refusals of a get, the one that tells something about the row. */
 static bool no_such_key(const struct answer *answer)
 {
-	static const char text[] = "there is no such key";
-	return answer->code == ANSWER_REFUSED && answer->text.size == sizeof(text) - 1 &&
-	       memcmp(answer->text.data, text, answer->text.size) == 0;
+	return answer->code == ANSWER_REFUSED && answer->cause == CAUSE_NO_KEY;
 }
 
 /*
@@ -399,7 +397,7 @@ bool clients_last_look(struct world *w, struct machine *m)
 		uint64_t floor = writes_begin(writes_of(w), key), begun = ++w->observe.stamp;
 		const struct asked *asked = world_ask(w, m, &command, PATIENCE);
 		const struct answer *answer = &asked->answer;
-		bool missing = answer->cause == CAUSE_NO_KEY;
+		bool missing = no_such_key(answer);
 		if (!asked->answered || (answer->code != ANSWER_DONE && !missing))
 			return false;
 		uint64_t value = answer->found ? parse_value(answer->value) : 0;

@@ -4,6 +4,7 @@ from cases import STARTED, VM_OFF, case, done, ended, refused
 PLAN = {**STARTED, "operation": 0, "text": "evacuate n1"}
 NO_NETWORK = refused(1, "'vm migrate' was refused", "\nlibvirt has no network 'lan'\tvirsh net-list --all")
 NOT_LIVE = refused(1, "'vm migrate' was refused", "\nit cannot migrate live: it has a transient disk\tessaim help")
+SLOW = [{"code": 1, "error": {"what": "'vm migrate' was refused", "why": "'n2' did not answer", "cause": "timed_out"}}]
 
 TO_N2 = done({"hosts": ["n2"], "grouped": False})
 EITHER = done({"hosts": ["n2", "n3"], "grouped": True})
@@ -21,6 +22,8 @@ CASES = [
              "op wait": ended("done") * 2 + ended("undone", text="its guest does not obey")}, level=5),
     case("evacuate-no-host", "every host is tried before the command is refused", "node evacuate n1", {
         "op start": done(PLAN) * 2 + NO_NETWORK * 2, "vm list": running("web"), "vm targets": TO_N2}),
+    case("evacuate-slow-host", "a check that times out is no reason to shut a machine down", "node evacuate n1", {
+        "op start": done(PLAN) * 2 + SLOW, "vm list": running("web"), "vm targets": TO_N2}),
     case("evacuate-old-cluster", "a cluster that cannot migrate restarts its machines",
          "node evacuate n1 --dry-run --offline", {
              "op start": done(PLAN) + NOT_LIVE + done(PLAN), "vm list": running("web"), "vm targets": TO_N2}, level=4),

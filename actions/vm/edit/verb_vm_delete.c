@@ -117,9 +117,11 @@ static int check_machine(const struct deletion *d, const struct vm_seen *vm, str
 		return REFUSE(-EAGAIN, VM_CHANGED_MEANWHILE);
 	enum vm_state state =
 	    vm_state_lately(d->context->view, vm, d->place.node.name, d->context->now_wall);
-	if (vm_state_alive(state))
-		return REFUSE(-EBUSY, "it is %s: essaim vm shutdown %s", vm_state_name(state),
-		              SHELL_WORD(row->name));
+	if (vm_state_alive(state)) {
+		verdict_cause(why, STEP_FAILED, CAUSE_RUNNING, "it is %s: essaim vm shutdown %s",
+		              vm_state_name(state), SHELL_WORD(row->name));
+		return -EBUSY;
+	}
 	if (vm->needs.state == NEEDS_PARTIAL)
 		return REFUSE(-EBUSY, "its disks are not fully known: " VM_PARTIAL_REASON);
 	why->text[0] = '\0';

@@ -352,12 +352,15 @@ static int check_drive(struct revert *r, struct drive *drive)
 	if (r->place.row != NULL && r->place.row->restart && !is_everywhere(end))
 		return REFUSE("on a local storage it could not fail over: essaim vm set %s --ha no",
 		              SHELL_WORD(r->place.row->name));
-	if (file_exists(r, r->place.node.id, drive->location.path) == 0)
-		return REFUSE("%s is missing on %s; if the disk was renamed, restore its name%s",
+	if (file_exists(r, r->place.node.id, drive->location.path) == 0) {
+		verdict_cause(r->why, STEP_FAILED, CAUSE_MISSING,
+		              "%s is missing on %s; if the disk was renamed, restore its name%s",
 		              drive->location.path, r->place.node.name,
 		              end->volume[0] != '\0' && !is_renamed(drive)
 		                  ? "; to go on without it: essaim help volume forget"
 		                  : "");
+		return -EINVAL;
+	}
 	if (is_renamed(drive) && is_taken(r, drive)) {
 		choose_other_path(r, end);
 		remark(r, "use the path", end->path, "because the former one is taken");

@@ -109,9 +109,9 @@ static bool runs_there(void *context, const struct engine_member *node, const st
 	if (node->id == s->row->node &&
 	    (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0))
 		return false;
-	verdict_why(s->why, STEP_FAILED, "it is %s on '%s': essaim vm %s %s",
-	            vm_state_name(vm->state), node->name,
-	            vm->state == VM_RUNNING ? "shutdown" : "stop", SHELL_WORD(vm->name));
+	verdict_cause(s->why, STEP_FAILED, CAUSE_RUNNING, "it is %s on '%s': essaim vm %s %s",
+	              vm_state_name(vm->state), node->name,
+	              vm->state == VM_RUNNING ? "shutdown" : "stop", SHELL_WORD(vm->name));
 	return true;
 }
 

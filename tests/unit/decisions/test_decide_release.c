@@ -50,7 +50,7 @@ static void each_disk_is_checked_on_the_hosts_that_reach_it(void **state)
 		release.count -= is("owner-of-one");
 		assert_only_in("unused second-elsewhere owner owner-of-one", is_released());
 		assert_only_in("first second other-marks not-owner",
-		               says("in use") && preflight.refused);
+		               why.cause == CAUSE_IN_USE && preflight.refused);
 	}
 }
 

@@ -157,8 +157,9 @@ static void disks_that_cannot_be_examined_stay(void **state)
 		launch();
 		set_folder(A, is("unmounted") ? INVENTORY_UNKNOWN : INVENTORY_SEEN);
 		if (may_begin(&verb_backup_restore, name))
-			assert_int_equal(judge(&verb_backup_restore, name, is("lost fails"),
-			                       is("lost") ? "/vms/web is missing" : ""),
+			assert_int_equal(judge(&verb_backup_restore, name,
+			                       is("lost") ? CAUSE_EXIT(CAUSE_MISSING) : is("fails"),
+			                       "a reason"),
 			                 STEP_OK);
 		static struct command_line command;
 		memset(&command, 0, sizeof command);
