@@ -5,6 +5,7 @@
 
 #include "actions/coupling/coupling_inside.h"
 #include "proto/text/text.h"
+#include "proto/records/setting.h"
 
 static uint64_t applied(void *context)
 {
@@ -116,6 +117,13 @@ static node_id known_as(void *context, node_id id)
 	return gossip_known_as(c->gossip, id);
 }
 
+static duration keep_sources(void *context)
+{
+	struct coupling *c = context;
+	struct setting_view setting;
+	return gossip_setting_at(c->gossip, SETTING_KEEP_SOURCES, &setting) ? setting_value(SETTING_KEEP_SOURCES, setting.value) : NEVER;
+}
+
 static uint32_t level(void *context)
 {
 	struct coupling *c = context;
@@ -125,5 +133,5 @@ static uint32_t level(void *context)
 void view_fill(struct coupling *c)
 {
 	c->view = (struct engine_view){c, applied, row, next_row, member, fact, hooked, fence, guarded, permit_wait, known_as,
-	                               c->settings.engine.weakened, level};
+	                               c->settings.engine.weakened, level, keep_sources};
 }

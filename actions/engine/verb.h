@@ -81,6 +81,8 @@ struct engine_view {
 	uint32_t weakened; /* simulator's own build: rules switched off (engine_weaken.h) */
 	/* See view_level. NULL: every member runs this release. */
 	uint32_t (*level)(void *context);
+	/* The cluster setting keep-sources. NULL: nothing expires. */
+	duration (*keep_sources)(void *context);
 };
 
 /* The wire version that every member understands, as this node has applied it. It never falls. */

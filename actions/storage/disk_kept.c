@@ -250,6 +250,11 @@ static bool answers(const struct engine_view *view, node_id node)
 	return view_member_by_id(view, node, &member) && member.state != UNREACHABLE;
 }
 
+duration kept_lifetime(const struct engine_view *view)
+{
+	return view->keep_sources != NULL ? view->keep_sources(view->context) : NEVER;
+}
+
 bool kept_has_expired(const struct engine_view *view, const struct disk_list *kept, duration keep,
                       instant now_wall)
 {

@@ -54,6 +54,8 @@ bool kept_volume_find(const struct engine_view *view, const struct disk_list *ke
 /* Returns -EBUSY with the reason if that volume is going to expire, and otherwise 0. */
 int kept_volume_refuse(const struct engine_view *view, const struct volume_row *volume,
                        struct step_why *why);
+/* How long a record is kept. */
+duration kept_lifetime(const struct engine_view *view);
 /* Is its time over? While the new disks' node is away, the old ones may be all that is left. */
 bool kept_has_expired(const struct engine_view *view, const struct disk_list *kept, duration keep,
                       instant now_wall);

@@ -63,7 +63,7 @@ static int ask_users(const struct host_check *s, uint32_t from, uint32_t to, str
 	}
 	const char *const single[] = {"users", words[3], s->host.name};
 	*answer = text_bytes("");
-	if (count == 4 && owner == NULL)
+	if (count == 4 && owner == NULL && !s->release->leaves)
 		return preflight_ask(s->context, (struct host_question){s->host.id, single, 3},
 		                     answer, s->why);
 	if (count == 3 || view_level(s->context->view) < VM_EDIT_LEVEL)

@@ -7,7 +7,6 @@
 #include "node/rounds.h"
 #include "node/runner/engine_body.h"
 #include "node/upkeep/vm_ask.h"
-#include "proto/records/setting.h"
 
 #define LOOK_EVERY_MS 3000
 #define RETRY_AFTER (3600 * SECOND) /* each failed attempt is an entry of the audit log */
@@ -34,14 +33,6 @@ static bool may_attempt(const char *tag, instant now)
 	return true;
 }
 
-duration kept_expiry_time(const struct body *body)
-{
-	struct setting_view setting;
-	return gossip_setting_at(body->gossip, SETTING_KEEP_SOURCES, &setting)
-	           ? setting_value(SETTING_KEEP_SOURCES, setting.value)
-	           : NEVER;
-}
-
 static uint32_t look(void *context)
 {
 	static struct disk_list kept;
@@ -54,10 +45,11 @@ static uint32_t look(void *context)
 		return LOOK_EVERY_MS;
 	const struct engine_view *view = engine_body_view(body->engine, &now);
 	for (kept.tag[0] = '\0'; kept_next_in_order(view, &kept);) {
-		if (kept_has_expired(view, &kept, kept_expiry_time(body), now.wall) &&
+		if (kept_has_expired(view, &kept, kept_lifetime(view), now.wall) &&
 		    may_attempt(kept.tag, now.boot)) {
 			struct arguments arguments = {0};
 			arguments_add(&arguments, "volume", kept.tag);
+			arguments_add(&arguments, "expired", "yes");
 			vm_ask_operation(body, "volume", "confirm", &arguments,
 			                 LOOK_EVERY_MS * MILLISECOND);
 			break;

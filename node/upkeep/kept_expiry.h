@@ -8,7 +8,5 @@
 
 /* False: out of memory. */
 bool kept_expiry_start(struct body *body);
-/* The setting keep-sources. */
-duration kept_expiry_time(const struct body *body);
 
 #endif

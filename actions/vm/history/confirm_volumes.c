@@ -99,7 +99,8 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
 {
 	char title[OPERATION_SUBJECT_MAX + 1];
 	say(title, sizeof title, "%s", title_of(context));
-	if (kept_title_is_ambiguous(context->view, title, why))
+	if (kept_title_is_ambiguous(context->view, title, why) ||
+	    kept_is_no_longer_due(context, title, why))
 		return -EINVAL;
 	json_t *children = volume_removals(context, true),
 	       *replaced = volume_removals(context, false);

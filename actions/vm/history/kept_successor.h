@@ -21,6 +21,10 @@ struct kept_successor {
 void kept_successor_find(const struct engine_view *view, const struct disk_list *kept,
                          struct kept_successor *out);
 
+/* For an expiry: keep-sources or the record may have changed while the hosts were asked. */
+bool kept_is_no_longer_due(const struct plan_context *context, const char *tag,
+                           struct step_why *why);
+
 extern const struct verb verb_vm_confirm_workflow; /* confirm_volumes.c */
 
 #endif

@@ -419,6 +419,9 @@ static int check_other_guests(const struct revert *r)
 	                               .node = r->place.node.id,
 	                               .owner = r->record.owner,
 	                               .leaves = true};
+	struct disk_release renamed = release;
+	renamed.owner =
+	    NULL; /* The present state would lose a disk that it has under its kept name. */
 	for (size_t i = 0; i < FIRMWARE_MAX; i++) {
 		if (r->returning.firmware[i][0] != '\0')
 			release.disks[release.count++] =
@@ -426,10 +429,11 @@ static int check_other_guests(const struct revert *r)
 	}
 	for (struct drive *drive = older.list; drive < older.list + older.count; drive++) {
 		const struct vm_need need = {NEED_DISK, drive->disk.flags, drive->disk.label, ""};
-		if (release.count < DISKS_MAX &&
+		struct disk_release *list = is_renamed(drive) ? &renamed : &release;
+		if (list->count < DISKS_MAX &&
 		    (is_renamed(drive) ||
 		     (need_is_not_own(&need) == NULL && !is_attached(r, drive))))
-			release.disks[release.count++] = (struct released_disk){
+			list->disks[list->count++] = (struct released_disk){
 			    .path = drive->location.path,
 			    .storage = drive->disk.end.storage,
 			    .tag = is_renamed(drive) ? drive->disk.end.tag : NULL};
@@ -444,7 +448,8 @@ static int check_other_guests(const struct revert *r)
 			release.disks[release.count++] =
 			    (struct released_disk){.path = need.source, .storage = ""};
 	}
-	return disks_may_go(r->context, &release, r->why);
+	int status = disks_may_go(r->context, &renamed, r->why);
+	return status != 0 ? status : disks_may_go(r->context, &release, r->why);
 }
 
 int revert_choose_disks(struct revert *r)

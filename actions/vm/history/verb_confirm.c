@@ -282,11 +282,23 @@ static int plan_for(const struct plan_context *context, const char *title, const
 	return rehearse_observation(context, out->memo, why);
 }
 
+bool kept_is_no_longer_due(const struct plan_context *context, const char *tag,
+                           struct step_why *why)
+{
+	if (arguments_get(context->arguments, "expired") == NULL ||
+	    !kept_find(context->view, tag, &kept) ||
+	    kept_has_expired(context->view, &kept, kept_lifetime(context->view), context->now_wall))
+		return false;
+	verdict_why(why, STEP_FAILED, "it is no longer due to expire");
+	return true;
+}
+
 static int plan_volume(const struct plan_context *context, struct operation_plan *out,
                        struct step_why *why)
 {
 	const char *title = arguments_get(context->arguments, "volume");
-	return kept_title_is_ambiguous(context->view, title, why)
+	return kept_is_no_longer_due(context, title, why) ||
+	               kept_title_is_ambiguous(context->view, title, why)
 	           ? -EINVAL
 	           : plan_for(context, title, title, out, why);
 }
@@ -455,6 +467,7 @@ static const struct verb_argument volume_arguments[] = {
     {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME, or the number of a migration"},
     {"forget", ARGUMENT_FLAG, false, "drop the record, and leave the disks where they are"},
     {"child", ARGUMENT_FLAG, false, "a workflow removes the volumes"},
+    {"expired", ARGUMENT_FLAG, false, "only if its time is still over"},
 };
 
 #define CONFIRM(name, table)                                                                       \
@@ -469,5 +482,5 @@ const struct verb verb_vm_confirm = {CONFIRM("vm", steps), .revised = &observing
                                      .arguments = vm_arguments, .argument_count = 1,
                                      .plan = plan_vm};
 const struct verb verb_volume_confirm = {CONFIRM("volume", steps), .revised = &observing_volume,
-                                         .arguments = volume_arguments, .argument_count = 3,
+                                         .arguments = volume_arguments, .argument_count = 4,
                                          .plan = plan_volume};

@@ -12,7 +12,6 @@
 #include "node/commands/json.h"
 #include "node/control/control_verbs.h"
 #include "node/runner/engine_body.h"
-#include "node/upkeep/kept_expiry.h"
 
 static const char *owner_name(const struct engine_view *view, const struct disk_list *kept)
 {
@@ -24,12 +23,12 @@ static const char *owner_name(const struct engine_view *view, const struct disk_
 	return kept_deleted_name(kept)[0] != '\0' ? kept_deleted_name(kept) : kept->owner;
 }
 
-static json_t *record_json(const struct client *client, const struct engine_view *view,
-                           const struct disk_list *kept, instant now_wall)
+static json_t *record_json(const struct engine_view *view, const struct disk_list *kept,
+                           instant now_wall)
 {
 	struct engine_member node;
-	json_int_t left = (json_int_t)kept->kept_at_seconds +
-	                  (kept_expiry_time(client->body) - now_wall) / SECOND;
+	json_int_t left =
+	    (json_int_t)kept->kept_at_seconds + (kept_lifetime(view) - now_wall) / SECOND;
 	return json_pack(
 	    "{s:I, s:s, s:I, s:b}", "operation", (json_int_t)kept_operation(kept), "node",
 	    view_member_by_id(view, kept->source, &node) ? node.name : "a node that left",
@@ -52,7 +51,7 @@ void verb_volume_kept(struct client *client, const json_t *args)
 				say(path, sizeof path, "%s/%s", volume.storage, volume.name);
 			else if (!disk_kept_path(&kept, i, path))
 				continue;
-			json_t *row = record_json(client, view, &kept, now.wall);
+			json_t *row = record_json(view, &kept, now.wall);
 			json_object_update_new(
 			    row,
 			    json_pack("{s:s, s:s, s:I}", "owner", owner_name(view, &kept), "path",
@@ -133,7 +132,7 @@ void verb_vm_history(struct client *client, const json_t *args)
 	for (kept.tag[0] = '\0'; kept_next_in_order(view, &kept);) {
 		if (strcmp(kept.owner, owner) == 0) {
 			json_t *row = state_json(view, &kept, now.wall);
-			json_object_update_new(row, record_json(client, view, &kept, now.wall));
+			json_object_update_new(row, record_json(view, &kept, now.wall));
 			json_array_append_new(states, row);
 			state_guest_name(view, &kept, guest.row.name);
 		} else if (strcmp(kept_deleted_name(&kept), name) == 0) {

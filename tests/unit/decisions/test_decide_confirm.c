@@ -100,6 +100,17 @@ static void a_record_expires_in_time_and_while_both_hosts_answer(void **state)
 	}
 }
 
+static void an_expiry_checks_the_time_again(void **state)
+{
+	migrate_to(B);
+	list.kept_at_seconds = (uint64_t)(w.now.wall / SECOND);
+	update_record();
+	give("volume", list.tag);
+	assert_true(is_accepted("volume", "confirm"));
+	give("expired", "yes");
+	assert_false(is_accepted("volume", "confirm"));
+}
+
 static void old_disks_go_only_if_the_new_ones_can_be_checked(void **state)
 {
 	FOR_VARIANTS("fine unknown source-silent silent left once-deleted undefined deleted "
@@ -254,7 +265,8 @@ static void keep_volume(const char *record, const char *owner, const char *name,
 
 static void only_the_volumes_of_the_record_are_removed(void **state)
 {
-	FOR_VARIANTS("fine recovered replaced forget child reverted ambiguous silent in-state")
+	FOR_VARIANTS(
+	    "fine recovered replaced forget child reverted ambiguous silent in-state not-due")
 	{
 		begin("");
 		keep_volume("essaim-6-0", OTHER_UUID, "other", "other");
@@ -271,8 +283,13 @@ static void only_the_volumes_of_the_record_are_removed(void **state)
 			silence(C, false);
 		if (is("forget child"))
 			give(is("forget") ? "forget" : "child", "yes");
-		give("volume", is("ambiguous") ? "old" : ONE_UUID);
-		assert_only_in("ambiguous silent", !is_accepted("volume", "confirm"));
+		if (is("not-due")) {
+			list.kept_at_seconds = (uint64_t)(w.now.wall / SECOND);
+			update_record();
+			give("expired", "yes");
+		}
+		give("volume", is("ambiguous") ? "old" : is("not-due") ? "essaim-7-0" : ONE_UUID);
+		assert_only_in("ambiguous silent not-due", !is_accepted("volume", "confirm"));
 		assert_only_in("fine", announces("remove 'vms/data"));
 		assert_false(announces("other"));
 	}
@@ -309,6 +326,7 @@ int main(void)
 	    cmocka_unit_test(so_is_the_name_of_two_volumes),
 	    cmocka_unit_test(a_title_means_only_its_own_records),
 	    cmocka_unit_test(a_record_expires_in_time_and_while_both_hosts_answer),
+	    cmocka_unit_test(an_expiry_checks_the_time_again),
 	    cmocka_unit_test(old_disks_go_only_if_the_new_ones_can_be_checked),
 	    cmocka_unit_test(one_check_does_not_cover_another_successor),
 	    cmocka_unit_test(a_disk_goes_only_with_the_earlier_states_that_need_it),
