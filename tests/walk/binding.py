@@ -125,6 +125,7 @@ def absorb(model: Model, seen: Survey, label: str) -> None:
     absorb_states(model, seen, label, keys)
     for key, disk in model.disks.items():
         disk.pinned = disk.fates != {PLAIN} and (disk.pinned or bool(model.users(key)))
+        disk.own_path = str(disk.path) if disk.fates == {PLAIN} else disk.own_path
         disk.may_count_as_new |= disk.pinned
     model.backups = {key: backup for key, backup in model.backups.items() if backup.id in seen.backups}
     model.unknown_backups = seen.backups.keys() - {backup.id for backup in model.backups.values()}

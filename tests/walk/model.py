@@ -33,6 +33,7 @@ class Disk:
     format: str | None = None
     base: str = ""
     may_count_as_new: bool = False  # for a restore: it was detached once, or has moved while it was no volume
+    own_path: str = ""  # from before it was kept
     pinned: bool = False  # A definition was given its kept name by hand.
 
     def is_replicated(self) -> bool:

@@ -25,6 +25,9 @@ def can_return(model: Model, key: str) -> bool:
         return False
     if any(drive.private and model.users(drive.disk) - {old.key} for drive in old.drives.values()):
         return False
+    if any(other is not base and (other.node, other.path) == (base.node, base.own_path)
+           for base in map(model.disks.__getitem__, model.needs(old) - old.disks()) for other in model.disks.values()):
+        return False  # A backing file can return only to its own path.
     present = model.guests.get(old.key)
     if any(model.disks[disk].pinned for guest in (old, present) if guest for disk in model.needs(guest)):
         return False

@@ -3,7 +3,7 @@ import contextlib
 import itertools
 from concurrent.futures import ThreadPoolExecutor
 from copy import deepcopy
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Iterator
 
 import outside
@@ -83,6 +83,9 @@ class Walker:
         if self.surveyor.survey() != self.seen:
             report.faults.append(Fault(4, "a dry run changed something", plan.text))
         outcome = self.give(event)
+        if "may still do so" in outcome.text:  # A cancel cannot take back the request to shut down.
+            outcome = self.client.essaim(event.node, "vm", "shutdown", event.arguments[0])
+            event = replace(event, words=("vm", "shutdown", event.arguments[0]))
         report.given = [(event, outcome)]
         report.faults += self.verdict_faults(event, plan, outcome)
 

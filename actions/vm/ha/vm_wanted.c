@@ -54,6 +54,10 @@ bool vm_want_rows(CONTEXT, enum vm_wanted wanted, struct verb_changes *out)
 bool vm_stopped_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                      struct step_why *why)
 {
+	char asked[24];
+	if (state == OPERATION_UNDONE && context->operation->state == OPERATION_CANCELLING &&
+	    memo_get(context->memo, "again", asked, sizeof asked))
+		verdict_why(why, STEP_OK, "the guest was asked to shut down, and may still do so");
 	return state != OPERATION_DONE || vm_want_rows(context, VM_WANTED_OFF, out);
 }
 
