@@ -3,7 +3,7 @@
 Without these, a cluster that refuses everything would pass.
 """
 from model import PLAIN, Fault, Guest, Model
-from rules import Event, own_disks
+from rules import Event, may_be_needed, own_disks
 from rules_backups import selected
 from rules_states import chosen_state
 
@@ -15,7 +15,7 @@ def is_ordinary(model: Model, guest: Guest) -> bool:
     if guest.power != "off" or len(own_disks(model, guest)) != len(guest.drives):
         return False
     return all((disk := model.disks[drive.disk]).volume and disk.path == drive.path and disk.fates == {PLAIN}
-               and model.states_needing(drive.disk) <= {*model.history(guest.key)} for drive in guest.drives.values())
+               and not may_be_needed(model, guest, drive.disk) for drive in guest.drives.values())
 
 
 def can_return(model: Model, key: str) -> bool:
@@ -59,7 +59,8 @@ def restore_is_promised(model: Model, event: Event) -> bool:
     present = model.guests.get(backup.guest.key)
     if model.find_guest(event.arguments[0]) is not present and not event.has("id"):
         return False
-    if not event.has("storage") and not all(disk.volume for disk in backup.disks.values()):
+    if not event.has("storage") and not all(disk.volume and disk.path == backup.guest.drives[target].path
+                                            for target, disk in backup.disks.items()):
         return False
     if event.has("as") or not present:
         return model.name_is_free(event.value("as", backup.guest.name))

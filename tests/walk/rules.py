@@ -67,6 +67,14 @@ def keep(model: Model, event: Event, guest: Guest, disks: set[str], perhaps: set
     model.states[event.key("state")] = State(event.name, guest.key, {guest.uuid}, disks | perhaps, deepcopy(guest))
 
 
+def may_be_needed(model: Model, guest: Guest, key: str) -> bool:
+    """Another guest's state needs it, or misses a file of that name, whose folder may just not be mounted."""
+    name = str(model.disks[key].path).rpartition("/")[2]
+    return bool(model.states_needing(key) - {*model.history(guest.key)}) or \
+        any(drive.disk not in model.disks and str(drive.path).endswith(f"/{name}")
+            for state in model.states.values() if state.guest for drive in state.guest.drives.values())
+
+
 def own_disks(model: Model, guest: Guest) -> set[str]:
     """The disks that the guest writes to and that no other guest uses."""
     return {drive.disk for drive in guest.drives.values() if drive.private and model.users(drive.disk) == {guest.key}}

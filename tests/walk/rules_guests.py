@@ -3,7 +3,7 @@ from dataclasses import replace
 from string import ascii_lowercase
 
 from model import Drive, Fault, Guest, Model
-from rules import Event, add_disk, input_contents, keep, own_disks, rule, size_of
+from rules import Event, add_disk, input_contents, keep, may_be_needed, own_disks, rule, size_of
 from stamps import Contents
 
 POWER = {"vm shutdown": "off", "vm stop": "off", "vm pause": "paused", "vm resume": "running"}
@@ -111,7 +111,7 @@ def delete(model: Model, event: Event) -> None:
     if guest.power != "off":
         raise Fault(1, "a running guest was deleted", guest.name, guest.key)
     disks = own_disks(model, guest)
-    keep(model, event, guest, disks, {key for key in disks if model.states_needing(key) - {*model.history(guest.key)}})
+    keep(model, event, guest, disks, {key for key in disks if may_be_needed(model, guest, key)})
     for key in model.history(guest.key):
         model.states[key].titles.add(guest.name)
     del model.guests[guest.key]

@@ -3,7 +3,7 @@ from copy import deepcopy
 from dataclasses import replace
 
 from model import GONE, LASTING, PLAIN, Drive, Fault, Guest, Model, State
-from rules import Event, keep, own_disks, rule, set_fates
+from rules import Event, keep, may_be_needed, own_disks, rule, set_fates
 
 
 def release(model: Model, state: State, fate: str) -> None:
@@ -68,7 +68,7 @@ def install(model: Model, event: Event, guest: Guest) -> None:
                     for drive in owner.drives.values() if "-mount/" in str(drive.path)}
         keep(model, event, present, leaving,
              {key for key in leaving if model.disks[key].lineage not in lineages or model.disks[key].may_count_as_new
-              or key in indirect or model.states_needing(key) - {*model.history(guest.key)}})
+              or key in indirect or may_be_needed(model, guest, key)})
     for disk in map(model.disks.__getitem__, model.needs(guest)):
         if disk.fates != {PLAIN}:
             set_fates(disk, PLAIN, *(disk.fates if disk.pinned else []))

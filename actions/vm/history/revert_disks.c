@@ -465,7 +465,7 @@ int revert_choose_disks(struct revert *r)
 	}
 	if (r->place.row != NULL)
 		list_present(r);
-	int status = r->whole ? list_state(r) : list_record(r);
+	int status = r->whole || r->place.row == NULL ? list_state(r) : list_record(r);
 	if (status == 0 && r->whole)
 		choose_leaving(r);
 	for (struct drive *drive = present.list;

@@ -76,7 +76,8 @@ def succeeds(h, node, *words):
 def state_files(h, node, name, uuid):
     folder = Path(h[node].folder, "lib")
     generated = [file.name for file in Path(h[1].folder).glob(f"lib/qemu/nvram/{name}_VARS.*.fd")]
-    return folder / "qemu/nvram" / min(generated, default=f"{name}_VARS.fd"), folder / f"swtpm/{uuid}/tpm2/tpm2-00.permall"
+    variables = min(generated, default=f"{name}_VARS.fd")
+    return folder / "qemu/nvram" / variables, folder / f"swtpm/{uuid}/tpm2/tpm2-00.permall"
 
 
 def before_start(h, node, command):
