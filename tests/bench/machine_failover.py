@@ -46,4 +46,4 @@ def measure(h: Any) -> None:
     turns = [order[row["subject"].split()[0]] for row in sorted(starts(), key=lambda row: row["operation"])]
     expect(turns == sorted(turns), f"in their order: {turns}")
     figure("machine_failover", 3, "default", f"{MACHINES} machines in {ORDERS} orders run elsewhere after the wait, s",
-           [took], 3, 2)
+           [took], 2, 2)
