@@ -280,7 +280,7 @@ static int add_disk(struct restorer *r, const json_t *saved)
 	if (status != 0)
 		return status;
 	choose_name(r, &request, name);
-	status = disks_add(r->context->view, &r->disks, &request, r->why);
+	status = disks_add_free(r->context, &r->disks, &request, r->why);
 	if (status != 0)
 		return status;
 	struct disk_copy *disk = &r->disks.disks[r->disks.count - 1];

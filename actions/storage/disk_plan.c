@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/engine/preflight.h"
 #include "actions/storage/storage_reported.h"
 #include "actions/storage/volume_names.h"
 #include "actions/storage/volume_steps.h"
@@ -13,6 +14,7 @@
 #define COPY_TEXT(field, text) say(field, sizeof(field), "%s", text)
 
 #define RATE_MIN ((uint64_t)64 * 1024) /* one message every four seconds */
+#define NAME_ATTEMPTS 20
 #define RATE_MAX ((uint64_t)1 << 40)
 #define RETRY_DEFAULT (600 * SECOND) /* a server's reboot */
 #define LVM_NAMES_MAX 124            /* of a group and a volume together */
@@ -384,6 +386,36 @@ int disks_add(const struct engine_view *view, struct disk_list *list,
 	}
 	list->disks[list->count++] = disk;
 	return 0;
+}
+
+static bool last_target_exists(const struct plan_context *context, const struct disk_list *list)
+{
+	const struct disk_end *to = &list->disks[list->count - 1].to;
+	const char *const words[] = {"identify", to->path};
+	struct bytes answer;
+	struct step_why ignored;
+	return to->storage[0] == '\0' && context->preflight != NULL &&
+	       view_level(context->view) >= PREFLIGHT_LEVEL &&
+	       preflight_ask(context, (struct host_question){list->target, words, 2}, &answer,
+	                     &ignored) == 0 &&
+	       answer.size > 0;
+}
+
+int disks_add_free(const struct plan_context *context, struct disk_list *list,
+                   const struct disk_request *request, struct step_why *why)
+{
+	char name[VOLUME_TITLE_MAX + 1];
+	struct disk_request numbered = *request;
+	numbered.name = name;
+	int status = disks_add(context->view, list, request, why);
+	for (unsigned number = 2;
+	     status == 0 && number <= NAME_ATTEMPTS && last_target_exists(context, list);
+	     number++) {
+		list->count--;
+		say(name, sizeof name, "%s-%u", request->name, number);
+		status = disks_add(context->view, list, &numbered, why);
+	}
+	return status;
 }
 
 /* ---- the plan ---- */

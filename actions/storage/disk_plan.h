@@ -36,6 +36,10 @@ void disks_describe_source(const struct engine_view *view, node_id node, const c
                            struct disk_copy *disk);
 int disks_add(const struct engine_view *view, struct disk_list *list,
               const struct disk_request *request, struct step_why *why);
+/* The same for a generated name. Outside of the declared storages, only the host knows whether that
+ * is free. */
+int disks_add_free(const struct plan_context *context, struct disk_list *list,
+                   const struct disk_request *request, struct step_why *why);
 /*
  * The space that the targets take, as a new JSON object from storages to bytes. A file outside of
  * the declared storages counts for its folder, whose name begins with '/'.

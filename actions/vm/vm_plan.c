@@ -183,6 +183,13 @@ static int free_there(const struct plan_context *context, const struct engine_me
 	return -EEXIST;
 }
 
+int vm_name_free_on(const struct plan_context *context, const struct engine_member *node, const struct vm_row *row, struct step_why *why)
+{
+	struct vm_seen wanted = {.uuid = row->uuid};
+	memcpy(wanted.name, row->name, sizeof wanted.name);
+	return free_there(context, node, &wanted, why);
+}
+
 /* Where it is already, where it was said, or where the command was given. */
 static int take_node(const struct plan_context *context, const struct search *there, bool is_there, struct engine_member *out,
                      struct step_why *why)

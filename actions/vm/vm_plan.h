@@ -29,6 +29,8 @@ int vm_place_kept(const struct plan_context *context, struct vm_place *out, stru
 int vm_name_free(const struct plan_context *context, const struct vm_place *place, const char *name, struct step_why *why);
 /* The same for a name that libvirt has already given it, which may contain more characters. */
 int vm_name_unused(const struct plan_context *context, const struct vm_place *place, const char *name, struct step_why *why);
+/* Refuses a host that has another machine with this one's name. */
+int vm_name_free_on(const struct plan_context *context, const struct engine_member *node, const struct vm_row *row, struct step_why *why);
 /* The member of that name, if it can be given machines. */
 int vm_host_named(const struct plan_context *context, const char *name, const struct vm_uuid *guest, struct engine_member *out, struct step_why *why);
 /* The one that "name" means, on the node that "on" names, if that is given. */

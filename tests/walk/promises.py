@@ -31,6 +31,9 @@ def can_return(model: Model, key: str) -> bool:
     present = model.guests.get(old.key)
     if any(model.disks[disk].pinned for guest in (old, present) if guest for disk in model.needs(guest)):
         return False
+    if present and any((other.name, other.node) == (present.name, old.node) and other is not present
+                       for other in model.guests.values()):
+        return False
     return present.managed and present.power == "off" if present else model.name_is_free(old.name)
 
 

@@ -57,22 +57,6 @@ static bool find_image(const struct vm_seen *vm, const char *label, struct vm_ne
 	return false;
 }
 
-#define NAME_ATTEMPTS 20
-
-/* No record tells which names are free outside of the declared storages. */
-static bool last_target_exists(const struct cloner *c)
-{
-	const struct disk_end *to = &c->disks.disks[c->disks.count - 1].to;
-	const char *const words[] = {"identify", to->path};
-	struct bytes answer;
-	struct step_why ignored;
-	return to->storage[0] == '\0' && c->context->preflight != NULL &&
-	       view_level(c->context->view) >= PREFLIGHT_LEVEL &&
-	       preflight_ask(c->context, (struct host_question){c->node.id, words, 2}, &answer,
-	                     &ignored) == 0 &&
-	       answer.size > 0;
-}
-
 static int copy_disk(struct cloner *c, const struct written_need *written)
 {
 	char name[VOLUME_TITLE_MAX + 1];
@@ -92,14 +76,7 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 		request.storage = storage.name;
 	volume_name_for_disk(c->context->view, request.storage, given(c, "new"), c->disks.count,
 	                     name);
-	int r = disks_add(c->context->view, &c->disks, &request, c->why);
-	size_t length = strlen(name);
-	for (unsigned number = 2; r == 0 && number <= NAME_ATTEMPTS && last_target_exists(c);
-	     number++) {
-		c->disks.count--;
-		say(name + length, sizeof name - length, "-%u", number);
-		r = disks_add(c->context->view, &c->disks, &request, c->why);
-	}
+	int r = disks_add_free(c->context, &c->disks, &request, c->why);
 	if (r < 0)
 		return r;
 	const struct disk_end *to = &c->disks.disks[c->disks.count - 1].to;

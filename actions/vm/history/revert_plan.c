@@ -130,6 +130,9 @@ static int place_present(struct revert *r)
 		status = choose_host(r, &host);
 	if (status == 0)
 		status = revert_place_at(&context, &host, &r->place, r->why);
+	if (status == 0 && host.id != r->place.row->node &&
+	    vm_name_free_on(&context, &host, r->place.row, r->why) != 0)
+		return -EINVAL; /* released with the error code `failed` */
 	if (status != 0)
 		return status;
 	vm_described_as_recorded(context.view, r->place.row, &r->present);
@@ -150,10 +153,7 @@ static int place_deleted(struct revert *r)
 	int status = choose_host(r, &host);
 	if (status == 0)
 		status = vm_host_named(r->context, host.name, &row->uuid, &r->place.node, r->why);
-	return status != 0
-	           ? status
-	           : vm_name_unused(r->context, &(struct vm_place){.node = host, .row = row},
-	                            row->name, r->why);
+	return status != 0 ? status : vm_name_free_on(r->context, &host, row, r->why);
 }
 
 static int choose_place(struct revert *r)
@@ -337,21 +337,24 @@ static bool is_needed(const struct revert *r, const struct disk_list *record,
                       const struct volume_row *volume)
 {
 	bool needed = strcmp(record->tag, r->record.tag) == 0;
-	for (uint32_t i = 0; i < r->state.count; i++)
-		needed |= strcmp(r->state.disks[i].end.tag, volume->tag) == 0 &&
-		          strcmp(r->state.disks[i].end.volume, volume->name) != 0;
+	for (uint32_t i = 0; i < r->repointed; i++)
+		needed |= strcmp(r->returning.disks[i].to.tag, volume->tag) == 0;
 	return needed;
 }
 
 /* The caller owns the list. */
 static json_t *list_renames(const struct plan_context *context)
 {
-	static struct disk_list record; /* too large for the stack */
+	static struct disk_list record; /* Both are too large for the stack. */
+	static struct operation_plan trial;
 	char name[VOLUME_TITLE_MAX + 1];
 	struct volume_row volume, other;
 	struct step_why ignored;
 	json_t *children = json_array();
-	bool whole = choose_state(context, &ignored) == 0 && revert.whole;
+	memset(&trial, 0, offsetof(struct operation_plan, blob));
+	memo_set(trial.memo, MEMO_COMMITTED, "0");
+	bool whole = view_level(context->view) >= HISTORY_LEVEL &&
+	             revert_plan(context, &trial, &ignored) == 0 && revert.whole;
 	revert.why = NULL;
 	for (uint32_t cursor = 0; whole && kept_next(context->view, &cursor, &record);) {
 		for (uint32_t i = 0; record.deleted[0] != '\0' && i < record.count; i++) {

@@ -292,7 +292,6 @@ def revert_refusals(clusters: list[Any]) -> None:
     s.migrate(2, "--storage", "vms")
     essaim(h, 3, "set", "web", "--ha", "restart")
     follow(s, advice(s, *revert, says="could not fail over"))
-    s.c.essaim(3, "volume", "create", "local/web", "1M", "--node", "n1", as_json=False)
     for viewer in (1, 2, 3):
         h.become(viewer, "web", {"n2": "running"})
     follow(s, advice(s, *revert, says="it is running"))
@@ -300,7 +299,7 @@ def revert_refusals(clusters: list[Any]) -> None:
     follow(s, re.findall(r"essaim vm revert web --confirm \w+", said)[0])
     essaim(h, 3, "start", "web")
     s.counts_on(1, boots=2)
-    expect(row_of(h, 3, "web")["placed"] == "n1", "it is back on n1, although a volume has taken its disk's name")
+    expect(row_of(h, 3, "web")["placed"] == "n1", "it is back on n1")
     follow(s, advice(s, "vm", "confirm", "web", says="it was reverted"))
     expect(s.c.essaim(3, "volume", "kept")["kept"] == [], "the newer disk is deleted by its number")
 
