@@ -193,24 +193,49 @@ static bool is_saved_disk(const struct restorer *r, const json_t *saved, const s
 	return disk_id_from(written.source) == id || had_path(r, &present, id);
 }
 
+/* Did the backup exclude another copy of that disk? */
+static bool was_excluded(const struct restorer *r, const json_t *saved)
+{
+	const char *label;
+	json_t *id;
+	json_object_foreach(json_object_get(r->manifest, "excluded_ids"), label, id)
+	{
+		if ((uint64_t)json_integer_value(id) == saved_id(r, saved))
+			return true;
+	}
+	return false;
+}
+
 static void claim(struct restorer *r, const char *label)
 {
 	size_t used = strlen(r->claimed);
 	say(r->claimed + used, sizeof r->claimed - used, "%s,", label);
 }
 
-/* The present disk that a saved one is an earlier state of, under whatever target name. */
+/*
+ * The present disk that a saved one is an earlier state of, under whatever target name. A restored
+ * disk and its original have one ID, so only the target name can choose between them.
+ */
 static bool claim_present(struct restorer *r, const json_t *saved, struct vm_need *out)
 {
-	for (uint32_t cursor = 0;
-	     r->place.row != NULL && vm_needs_next(&r->present.needs, &cursor, out);) {
-		if (out->kind == NEED_DISK && backup_takes_disk(out) &&
-		    !disk_labels_have(r->claimed, out->label) && is_saved_disk(r, saved, out)) {
-			claim(r, out->label);
-			return true;
-		}
+	struct vm_need need;
+	uint32_t count = 0;
+	bool same_target = false;
+	for (uint32_t cursor = 0; r->place.row != NULL && !same_target &&
+	                          vm_needs_next(&r->present.needs, &cursor, &need);) {
+		if (need.kind != NEED_DISK || !backup_takes_disk(&need) ||
+		    !is_saved_disk(r, saved, &need))
+			continue;
+		same_target = strcmp(need.label, backup_text(saved, "target")) == 0;
+		count++;
+		*out = need;
 	}
-	return false;
+	if (!same_target && (count != 1 || was_excluded(r, saved)))
+		return false;
+	bool unclaimed = !disk_labels_have(r->claimed, out->label);
+	if (unclaimed)
+		claim(r, out->label);
+	return unclaimed;
 }
 
 /* NAME or NAME-disk2, and if that is taken NAME-restored, NAME-restored2 and so on. */

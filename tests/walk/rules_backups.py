@@ -49,6 +49,12 @@ def keep_replaced(model: Model, event: Event, backup: Backup, present: Guest, re
     saved = {disk.lineage for disk in backup.disks.values()}
     leaving = own_disks(model, present) - restored.disks()
     replaced = {key for key in leaving if model.disks[key].lineage in saved}
+    lineages = [model.disks[key].lineage for key in present.disks() if key in model.disks]
+    twins = {lineage for lineage in lineages if lineages.count(lineage) > 1} | {*backup.excluded.values()}
+    replaced -= {drive.disk for target, drive in present.drives.items()
+                 if drive.disk in replaced and (lineage := model.disks[drive.disk].lineage) in twins
+                 and (target not in backup.disks or backup.disks[target].lineage != lineage)
+                 and not model.disks[drive.disk].may_count_as_new}
     keep(model, event, present, replaced, {key for key in replaced if model.disks[key].may_count_as_new})
     for key in leaving - replaced:
         model.disks[key].may_count_as_new = True

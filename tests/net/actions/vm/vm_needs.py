@@ -351,7 +351,9 @@ def other_files(clusters):
     expect(own.name in h[1].virsh("dumpxml", "other").stdout, "it keeps its own variables under another name")
     expect(earlier.read_text() == "of an earlier machine", "the earlier file is untouched")
 
-    essaim(h, 2, "create", "j", "--memory", "64M", "--disk", "1M@vms", "--firmware", "uefi", "--node", "n1")
+    essaim(h, 2, "define", xml_file(h, """<domain type='qemu'><name>j</name><memory>65536</memory>
+        <features><acpi/></features><os firmware='efi'><type arch='x86_64' machine='q35'>hvm</type>
+        <nvram>/var/lib/libvirt/qemu/nvram/j_VARS.fd</nvram></os></domain>"""), "--node", "n1")
     essaim(h, 2, "rename", "j", "former")
     wait_for(lambda: not row_of(h, 1, "j") and not row_of(h, 2, "j"), "the name is free")
     define(h, "j", "", node=2, firmware=" firmware='efi'")
