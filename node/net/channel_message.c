@@ -54,7 +54,7 @@ bool channel_grant(int helper, int fd, const struct stream_keys *keys)
 void channel_deny(int helper, const char *why)
 {
 	struct channel_grant grant = {0};
-	error_set(&grant.why, 0, "%s", why);
+	snprintf(grant.why, sizeof grant.why, "%s", why);
 	send(helper, &grant, sizeof grant, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
@@ -71,10 +71,11 @@ int channel_await_grant(int daemon, struct channel_grant *out)
 	int fd = -1;
 	if (head != NULL && head->cmsg_level == SOL_SOCKET && head->cmsg_type == SCM_RIGHTS)
 		memcpy(&fd, CMSG_DATA(head), sizeof fd);
-	out->why.text[sizeof out->why.text - 1] = '\0';
+	out->why[sizeof out->why - 1] = '\0';
 	if (got == sizeof *out)
 		return fd;
 	if (fd >= 0)
 		close(fd);
-	return error_set(&out->why, -1, "the local daemon does not answer");
+	snprintf(out->why, sizeof out->why, "the local daemon does not answer");
+	return -1;
 }

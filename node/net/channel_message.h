@@ -23,11 +23,12 @@ struct channel_wish {
 	char name[CHANNEL_NAME_SIZE];
 };
 
-/* Comes with the socket, or else with the reason why there is none. */
+/* Comes with the socket, or else with the reason why there is none. Its layout must not change:
+ * during an upgrade, a new helper meets the old daemon. */
 struct channel_grant {
 	uint8_t local;
 	struct stream_keys keys;
-	struct error why;
+	char why[ERROR_TEXT_SIZE];
 };
 
 struct channel_request {

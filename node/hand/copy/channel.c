@@ -176,7 +176,7 @@ int channel_take(struct channel *out, struct error *error)
 	*out = (struct channel){.fd = fd, .local = grant.local != 0, .keys = grant.keys};
 	bytes_wipe(&grant.keys, sizeof grant.keys);
 	if (fd < 0) {
-		error_set(error, -ENOTCONN, "%s", grant.why.text);
+		error_set(error, -ENOTCONN, "%s", grant.why);
 		return -ENOTCONN;
 	}
 	out->sealed_out = malloc(SEALED_MAX);

@@ -20,7 +20,7 @@ static int take_descriptor(void)
 	struct channel_grant grant;
 	int fd = channel_await_grant(CHANNEL_DAEMON_FD, &grant);
 	if (fd < 0)
-		fail("%s", grant.why.text);
+		fail("%s", grant.why);
 	return fd;
 }
 
