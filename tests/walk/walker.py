@@ -70,7 +70,8 @@ class Walker:
         if is_promised(self.model, event):
             invariant = 3 if event.name in ("vm revert", "backup restore", "backup check") else 1
             yield Fault(invariant, f"a valid command was refused ({outcome.gist()})", outcome.text)
-        if plan.done and "would be refused" not in plan.text:  # It says so of one of several guests.
+        announced = "would be refused" in plan.text or "cannot move" in plan.text  # of one of several guests
+        if plan.done and not announced:
             yield Fault(4, f"only the dry run succeeded ({outcome.gist()})", outcome.text)
 
     def perform(self, events: list[Event], report: Report) -> None:

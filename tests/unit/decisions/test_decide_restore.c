@@ -131,6 +131,27 @@ static void a_new_volume_is_not_mistaken_for_the_disk_that_had_its_place(void **
 	}
 }
 
+static void of_two_disks_with_one_id_only_that_in_the_saved_drive_is_replaced(void **state)
+{
+	FOR_VARIANTS("in-place both-moved excluded-twin")
+	{
+		const char *tag = is("excluded-twin") ? "swap" : "twin";
+		begin(is("in-place")     ? DRIVE("vdb", "/vms/b.raw", "") DISK("/vms/a.raw")
+		      : is("both-moved") ? DRIVE("vdb", "/vms/b.raw", "")
+		                               DRIVE("vdd", "/vms/a.raw", "")
+		                         : DRIVE("vdb", "/vms/b.raw", ""));
+		struct volume_row first = add_volume("vms", "a", 0, tag);
+		first.sparse = true;
+		committed(volume_change(&changes, &first, false, REGISTRY_ANY));
+		add_volume("vms", "b", 0, tag);
+		assert_true(restores(disk_id_from(tag)));
+		assert_only_in("in-place", takes("/vms/a.raw"));
+		assert_false(takes("/vms/b.raw"));
+		assert_only_in("in-place",
+		               !announces("a.raw is not in the backup") && !is("excluded-twin"));
+	}
+}
+
 static void the_steps_look_at_the_guest_again(void **state)
 {
 	FOR_VARIANTS("fine undefined edited started garbled unmanaged")
@@ -202,6 +223,7 @@ int main(void)
 	    cmocka_unit_test(a_guest_leaves_only_a_dead_host_and_its_disks_stay),
 	    cmocka_unit_test(only_a_disk_that_is_in_the_backup_expires),
 	    cmocka_unit_test(a_new_volume_is_not_mistaken_for_the_disk_that_had_its_place),
+	    cmocka_unit_test(of_two_disks_with_one_id_only_that_in_the_saved_drive_is_replaced),
 	    cmocka_unit_test(the_steps_look_at_the_guest_again),
 	    cmocka_unit_test(disks_that_cannot_be_examined_stay),
 	    cmocka_unit_test(each_present_disk_is_examined),

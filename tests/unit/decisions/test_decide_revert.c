@@ -229,7 +229,7 @@ static void a_revert_is_refused_if_the_present_state_cannot_be_kept(void **state
 static void the_state_must_be_the_guests_own_and_complete(void **state)
 {
 	FOR_VARIANTS("fine unknown foreign old-cluster snapshot missing old-used detached-used "
-	             "variables-used base-used base-lost base-renamed pinned")
+	             "variables-used base-used base-lost base-renamed pinned self-used namesake")
 	{
 		begin("");
 		struct volume_row base = add_volume("vms", "base", 0, "tag-base");
@@ -245,11 +245,15 @@ static void the_state_must_be_the_guests_own_and_complete(void **state)
 		report(A);
 		if (is("missing"))
 			truth[B].missing = "/srv/old.kept-7-0";
-		truth[B].needed = is("old-used")         ? "/srv/old.kept-7-0"
-		                  : is("detached-used")  ? "/vms/x"
-		                  : is("variables-used") ? "/nvram/web"
-		                  : is("base-used")      ? "/vms/base.raw"
-		                                         : NULL;
+		truth[B].needed = is("old-used self-used") ? "/srv/old.kept-7-0"
+		                  : is("detached-used")    ? "/vms/x"
+		                  : is("variables-used")   ? "/nvram/web"
+		                  : is("base-used")        ? "/vms/base.raw"
+		                                           : NULL;
+		truth[B].user = is("self-used") ? WEB_UUID : NULL;
+		if (is("namesake"))
+			say(stranger(B, "/x")->name, VM_NAME_MAX, "web");
+		report(B);
 		if (is("base-lost base-renamed"))
 			committed(volume_change(&changes, &base, true, REGISTRY_ANY));
 		if (is("base-renamed"))

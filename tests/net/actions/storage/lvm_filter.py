@@ -11,6 +11,7 @@ from inventory import Disks
 
 HELPER = os.path.join(os.path.dirname(daemon.HAND), "essaim-lvm")
 NOT_RUN = 100
+IN_USE = 214  # CAUSE_EXIT(CAUSE_IN_USE)
 # A private /dev with only the test's loop devices, each with a link as udev would make it.
 SETUP = """set -e
 cd "$1"; devices=$2; shift 2
@@ -56,7 +57,8 @@ class Host:
 
     def expect_refusal(self, text, *words):
         done = self.run(HELPER, *words)
-        expect(done.returncode == NOT_RUN and text in done.stderr, f"{words}: {done}")
+        status = IN_USE if "backing disk" in text else NOT_RUN
+        expect(done.returncode == status and text in done.stderr, f"{words}: {done}")
 
 
 def adds_to_the_administrators_filters(host):
