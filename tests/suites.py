@@ -149,8 +149,7 @@ def print_left_out(jobs: list[Job], asked: argparse.Namespace) -> None:
             print(f"Skipped {skipped} in {job.suite} ({job.log}):")
             for text in dict.fromkeys(SKIP_LINES.findall(job.output())):
                 print(" ", text)
-    absent = ", ".join(suite for suite in SUITES
-                       if suite not in ONLY_BY_NAME and all(job.suite != suite for job in jobs))
+    absent = ", ".join(suite for suite in SUITES if all(job.suite != suite for job in jobs))
     if absent:
         print(f"Left out: {NOT_IN_BASIC if asked.basic else absent}. To run them: tools/test --all")
     elif options := [f"--{name}" for name in ("long", "lab", "soak", "walk") if not getattr(asked, name)]:
