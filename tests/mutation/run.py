@@ -74,7 +74,7 @@ GROUPS = {
         [f"actions/**/{name}" for name in ("disk_release.c", *GUARDS)],
         [f"decide_{name}" for name in ("confirm", "deletion", "release", "restore", "revert", "volumes")],
         ["model deletion"],
-        0.8),
+        0.9),
 }
 LIBRARIES = ["actions/coupling/libessaim-coupling.a", "gossip/libessaim-gossip-weakened.a",
              "actions/libessaim-actions-weakened.a", "proto/libessaim-proto.a", "proto/libessaim-wire.a"]
