@@ -393,8 +393,11 @@ static bool run_copy(struct hosts *w, struct host_files *host, const char *word,
 	const char *from = list.disks[index].from.path, *to = list.disks[index].to.path;
 	const struct file *source = find(host, from), *target = find(host, to);
 	bool keeps = disk_kept_path(&list, index, kept);
-	if ((is(w, "running") || is(w, "used")) && (equal(word, "keep") || equal(word, "pull")))
-		hosts_wrong(w, "'%s' takes a disk that is in use", word);
+	/* A revert detaches the disk that another guest needs; a restore is refused altogether. */
+	bool forbidden =
+	    is(w, "running") || (is(w, "used") && (!is(w, "revert") || equal(from, SYSTEM)));
+	if (forbidden && (equal(word, "keep") || equal(word, "pull")))
+		hosts_wrong(w, "'%s' must not take %s", word, from);
 	if (equal(word, "observe") || equal(word, "inspect"))
 		return source != NULL;
 	if (equal(word, "keep"))
@@ -456,6 +459,9 @@ static void check(struct hosts *w)
 		if (!found)
 			hosts_wrong(w, "the data %c is lost", *data);
 	}
+	const struct file *used = find(files_of(w, host_id(HOME)), SYSTEM);
+	if (model->test != NULL && is(w, "used") && (used == NULL || used->data != 'A'))
+		hosts_wrong(w, "the disk that another guest needs was moved or changed");
 }
 
 /* The data that the ledger leads to. */
