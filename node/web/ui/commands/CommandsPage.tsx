@@ -19,7 +19,8 @@ export function hasForm(command: Command): boolean {
 
 /** Labels for commands whose verb alone says too little. */
 const LABELS: Record<string, string> = {
-  "vm undefine": "Remove, but keep the disks", "vm confirm": "Delete the old disks", "vm revert": "Revert to a kept state",
+  "vm undefine": "Remove, but keep the disks", "vm confirm": "Delete the old disks",
+  "vm revert": "Revert to a kept state",
   "node replace": "Replace with a new host", "drbd use-copy": "Use an outdated copy", "drbd undo": "Undo a repair",
 };
 
