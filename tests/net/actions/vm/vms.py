@@ -14,7 +14,7 @@ import lab
 from case import case
 from cluster import expect, wait_for
 from daemon import kill_companion
-from hand import child_of
+from hand import child_of, kill_daemon
 from hosts import Hosts
 
 
@@ -25,12 +25,9 @@ def essaim(h, node, *words):
 def die(h, node, *names):
     """The power of that host goes: its hand, its daemon and its guests with it."""
     essaimd = child_of(h.c[node].process.pid)
-    ended = os.pidfd_open(essaimd)
     h.c[node].kill()
     kill_companion(essaimd)
-    os.kill(essaimd, signal.SIGKILL)
-    expect(select.select([ended], [], [], 60)[0], "the daemon exits and releases its data folder")
-    os.close(ended)
+    kill_daemon(essaimd)
     for name in names:
         h[node].virsh("destroy", name)
 

@@ -1,6 +1,7 @@
 """The hand beside real daemons: who may what, and who goes on when one of the two dies."""
 import os
 import pwd
+import select
 import shutil
 import signal
 import subprocess
@@ -32,6 +33,14 @@ def with_hand(c, i, user=None, hand=daemon.HAND):
 def child_of(pid):
     with open(f"/proc/{pid}/task/{pid}/children") as children:
         return int(children.read().split()[0])
+
+
+def kill_daemon(pid):
+    """A killed process keeps the lock on its data folder until it has exited."""
+    ended = os.pidfd_open(pid)
+    os.kill(pid, signal.SIGKILL)
+    expect(select.select([ended], [], [], 60)[0], "the daemon exits and releases its data folder")
+    os.close(ended)
 
 
 def status_of(pid):

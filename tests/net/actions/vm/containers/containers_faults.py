@@ -12,7 +12,7 @@ from cluster import expect, wait_for
 from container_site import LOCAL, ContainerHost, Site, site
 from container_template import busybox
 from ha_wanted import shows
-from hand import child_of
+from hand import child_of, kill_daemon
 
 
 @contextlib.contextmanager
@@ -50,7 +50,7 @@ def crash(host: ContainerHost) -> None:
     essaimd = child_of(host.node.process.pid)
     os.kill(essaimd, signal.SIGSTOP)
     host.node.kill()
-    os.kill(essaimd, signal.SIGKILL)
+    kill_daemon(essaimd)
 
 
 def creation_is_interrupted(s: Site) -> None:
