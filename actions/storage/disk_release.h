@@ -7,13 +7,13 @@
  *      by its storage must answer that no guest needs that file or device under any name, unless
  *      it was declared dead or has no guests and no hypervisor.
  *   2. Hosts may share a folder that is no declared storage. The same path on another host counts
- *      as the same disk unless both hosts show that it is not. There, the last report stands in
- *      for a host that cannot tell, or one broken host would block every local disk. The report
- *      of a host that is declared dead does not keep a guest from giving up its disks.
- *   3. The same holds on all hosts for the disks that a guest leaves, so that it can leave a broken
- *      host. They are only renamed, and are not deleted while a guest misses their former path.
- *   4. A disk that a kept state needs is not deleted. It is renamed only if that state can follow
- * it.
+ *      as the same disk unless both hosts show that it is not. Every host must answer before such
+ *      a disk is deleted.
+ *   3. Such a disk, and any disk that a guest leaves, is renamed on the last report of a host that
+ *      cannot tell, so that a guest can leave a broken host. A renamed disk is not deleted while a
+ *      guest misses its former path.
+ *   4. A disk that a kept state needs is not deleted. It is renamed only if that state can
+ *      follow it.
  */
 #ifndef ESSAIM_DISK_RELEASE_H
 #define ESSAIM_DISK_RELEASE_H

@@ -6,6 +6,7 @@
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/vm_preflight.h"
@@ -163,8 +164,18 @@ static int ask_host(const struct host_check *s)
 	return status == -EINPROGRESS ? 0 : status;
 }
 
+/* The hypervisors' folders for definitions and firmware state hold no disks of other hosts. */
+static bool is_undeclared_disk(const struct released_disk *disk)
+{
+	return disk->storage[0] == '\0' && !disk_path_is_below(disk->path, VM_QEMU_FOLDER) &&
+	       !disk_path_is_below(disk->path, VM_TPM_FOLDER) &&
+	       !disk_path_is_below(disk->path, CONTAINER_FOLDER);
+}
+
 static bool must_answer(const struct host_check *s, uint32_t index)
 {
+	if (s->release->fate == DISK_IS_DELETED && is_undeclared_disk(&s->release->disks[index]))
+		return true;
 	return s->reach[index] == REACH_CERTAIN && !s->release->leaves;
 }
 
@@ -186,21 +197,40 @@ static int check_without_answer(const struct host_check *s)
 		}
 		if (off && s->reach[i] == REACH_POSSIBLE && s->release->owner != NULL)
 			continue; /* The disk is only renamed. */
-		if (s->reach[i] != REACH_NONE && !must_answer(s, i) &&
+		if ((s->reach[i] == REACH_POSSIBLE ||
+		     (s->reach[i] == REACH_CERTAIN && s->release->leaves)) &&
 		    is_in_report(s, path, s->release->owner))
 			return -EBUSY;
 	}
 	return 0;
 }
 
+static bool may_need_former_path(const struct host_check *s, uint32_t index, bool asks)
+{
+	const char *path = s->release->disks[index].former_path, *owner = s->release->former_owner;
+	const char *const words[] = {"other-users", s->host.name, owner != NULL ? owner : "none",
+	                             path};
+	struct bytes answer;
+	if (is_in_report(s, path, owner))
+		return true;
+	if (!asks || s->context->preflight == NULL || view_level(s->context->view) < VM_EDIT_LEVEL)
+		return false;
+	int status = preflight_ask(s->context, (struct host_question){s->host.id, words, 4},
+	                           &answer, s->why);
+	if (status != 0 || answer.size == 0)
+		return status == -EIO && must_answer(s, index);
+	verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE, "%s", (const char *)answer.data);
+	return true;
+}
+
 /* A guest that could not be seen when the disk was renamed may have no other copy. */
-static int check_former_paths(const struct host_check *s)
+static int check_former_paths(const struct host_check *s, bool asks)
 {
 	struct bytes answer;
 	for (uint32_t i = 0; i < s->release->count; i++) {
 		const struct released_disk *disk = &s->release->disks[i];
 		if (disk->former_path == NULL || s->reach[i] == REACH_NONE ||
-		    !is_in_report(s, disk->former_path, s->release->former_owner))
+		    !may_need_former_path(s, i, asks))
 			continue;
 		int status =
 		    identify(s, s->host.state != UNREACHABLE ? s->host.id : s->release->node,
@@ -243,7 +273,7 @@ static int check_host(struct host_check *s)
 	int status = asks ? ask_host(s) : -EIO;
 	if (status == -EIO && !(asks && required))
 		status = check_without_answer(s);
-	return status != 0 ? status : check_former_paths(s);
+	return status != 0 ? status : check_former_paths(s, asks);
 }
 
 /* ---- kept states ---- */

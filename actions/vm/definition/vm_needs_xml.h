@@ -7,13 +7,14 @@
 #include "proto/records/vm_needs.h"
 
 /* Where libvirt keeps state if the definition names no path. */
-#define VM_NVRAM_FOLDER "/var/lib/libvirt/qemu/nvram"
+#define VM_QEMU_FOLDER "/var/lib/libvirt/qemu"
+#define VM_NVRAM_FOLDER VM_QEMU_FOLDER "/nvram"
 #define VM_NVRAM_PATH VM_NVRAM_FOLDER "/%s_VARS.fd"
 /* Of a new machine, with a random number: another host, or a kept state, may have a namesake. */
 #define VM_NEW_NVRAM_PATH VM_NVRAM_FOLDER "/%s_VARS.%08x.fd"
 #define VM_TPM_FOLDER "/var/lib/libvirt/swtpm"
 /* Files of ours, by UUID: a deleted machine's definition, and snapshots during a migration. */
-#define VM_ARCHIVE_PATH "/var/lib/libvirt/qemu/essaim-definition-%s.xml"
+#define VM_ARCHIVE_PATH VM_QEMU_FOLDER "/essaim-definition-%s.xml"
 #define CONTAINER_FOLDER "/var/lib/essaim-lxc"
 #define CONTAINER_ARCHIVE_PATH CONTAINER_FOLDER "/essaim-definition-%s.xml"
 #define VM_PARKED_PATH "/var/lib/libvirt/qemu/essaim-snapshots-%s.json"

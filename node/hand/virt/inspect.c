@@ -122,6 +122,8 @@ static void *inspect(void *unused)
 	if (realpath(found->path, real) == NULL || stat(real, &found->status) < 0) {
 		found->error = errno;
 		resolve_missing(found->path);
+		if (found->error == ENOENT && path_beside(found->path, ".", real))
+			stat(real, &found->folder);
 		return NULL;
 	}
 	say(found->path, PATH_MAX, "%s", real);
@@ -171,6 +173,13 @@ int inspect_print_identity(const char *path)
 	return VIRT_DONE;
 }
 
+static bool is_same_missing_file(const struct inspection *a, const struct inspection *b)
+{
+	return S_ISDIR(a->folder.st_mode) && a->folder.st_dev == b->folder.st_dev &&
+	       a->folder.st_ino == b->folder.st_ino &&
+	       strcmp(basename(a->path), basename(b->path)) == 0;
+}
+
 /* Hard links, bind mounts and second device nodes do not show in a path. */
 enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspection *wanted,
                                 const char **out_reason)
@@ -185,7 +194,7 @@ enum disk_use inspection_use_by(const struct vm_seen *vm, const struct inspectio
 			*out_reason = VM_PARTIAL_REASON;
 			return DISK_USE_UNKNOWN;
 		}
-		if (inspections_match(&found, wanted))
+		if (inspections_match(&found, wanted) || is_same_missing_file(&found, wanted))
 			use = DISK_USED;
 	}
 	return use;

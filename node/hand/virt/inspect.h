@@ -15,6 +15,7 @@ struct inspection {
 	char path[PATH_MAX];
 	int error; /* of stat, or of reading the header */
 	struct stat status;
+	struct stat folder; /* in which the path is missing; otherwise zero */
 	enum qcow2_result format;
 	struct qcow2_header header;
 };

@@ -78,6 +78,7 @@ static void a_title_means_only_its_own_records(void **state)
 static void migrate_to(node_id node)
 {
 	begin(DISK("/srv/old"));
+	store_storage((struct storage_row){.name = "srv", .type = STORAGE_DIR, .path = "/srv"});
 	keep_state("essaim-7-0", web, "/srv/old", "/srv/new");
 	hosts[A].guest_count = 0;
 	report(A);

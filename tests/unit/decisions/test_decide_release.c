@@ -107,6 +107,7 @@ static void another_host_does_not_keep_a_guest_from_leaving(void **state)
 	{
 		begin_release();
 		release.owner = is("dead-kept") ? NULL : ONE_UUID;
+		release.fate = is("dead-kept") ? DISK_IS_DELETED : DISK_IS_RENAMED;
 		release.leaves = !is("hangs-deleted dead-deleted dead-kept");
 		release.disks[1] = (struct released_disk){.path = "/mnt/x", .storage = ""};
 		truth[C].hangs = is("hangs hangs-deleted");
@@ -168,6 +169,44 @@ static void a_former_path_counts_as_missing_unless_a_host_sees_it(void **state)
 		if (is("seen-by-proxy"))
 			w.members[C].state = UNREACHABLE;
 		assert_only_in("unknown upgrading", !is_released());
+	}
+}
+
+static void no_report_permits_a_deletion_outside_the_storages(void **state)
+{
+	FOR_VARIANTS("answers silent fails dead silent-renamed")
+	{
+		begin_release();
+		release.disks[1] = (struct released_disk){.path = "/mnt/x", .storage = ""};
+		release.fate = is("silent-renamed") ? DISK_IS_RENAMED : DISK_IS_DELETED;
+		truth[C].fails = is("fails");
+		if (is("silent dead silent-renamed"))
+			w.members[C].state = UNREACHABLE;
+		if (is("dead"))
+			store_host((struct host_row){.node = C, .dead = true});
+		assert_only_in("silent fails", !is_released());
+		const char *const own[] = {VM_NVRAM_FOLDER "/x", VM_TPM_FOLDER "/x",
+		                           CONTAINER_FOLDER "/x"};
+		for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
+			release.disks[1].path = own[i];
+			assert_true(is_released());
+		}
+	}
+}
+
+static void the_hosts_are_asked_who_misses_a_former_path(void **state)
+{
+	FOR_VARIANTS("missed replaced by-its-owner unanswered")
+	{
+		begin_release();
+		release.disks[0].former_path = "/pair/was";
+		release.former_owner = ONE_UUID;
+		truth[B].needed = is("unanswered") ? NULL : "/pair/was";
+		truth[B].missing = is("replaced") ? NULL : "/pair/was";
+		truth[B].user = is("by-its-owner") ? ONE_UUID : NULL;
+		truth[B].answers_once = is("unanswered");
+		assert_only_in("missed unanswered", !is_released());
+		assert_only_in("missed", why.cause == CAUSE_IN_USE);
 	}
 }
 
@@ -309,6 +348,8 @@ int main(void)
 	    cmocka_unit_test(a_deleted_guest_needs_the_hypervisors_of_other_hosts),
 	    cmocka_unit_test(equal_paths_are_one_disk_unless_both_hosts_can_tell),
 	    cmocka_unit_test(a_former_path_counts_as_missing_unless_a_host_sees_it),
+	    cmocka_unit_test(no_report_permits_a_deletion_outside_the_storages),
+	    cmocka_unit_test(the_hosts_are_asked_who_misses_a_former_path),
 	    cmocka_unit_test(a_device_is_checked_only_if_it_is_a_volume),
 	    cmocka_unit_test(a_disk_of_a_kept_state_is_only_renamed_and_only_if_the_state_follows),
 	    cmocka_unit_test(a_kept_state_may_know_a_disk_under_another_path),
