@@ -262,7 +262,7 @@ static int choose_source(struct restorer *r, const json_t *saved, struct storage
                          struct disk_request *request)
 {
 	const char *label = backup_text(saved, "target");
-	struct vm_need present;
+	struct vm_need present = {0};
 	const char *path =
 	    claim_present(r, saved, &present) && r->disks.move ? present.source : NULL;
 	bool known;
