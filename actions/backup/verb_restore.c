@@ -10,6 +10,8 @@
  *   1. Nothing is deleted, and the present disks are not written to.
  *   2. A disk counts as lost only if its storage is in order. If that cannot be examined, or the
  *      host is dead, all present disks stay as they are, with their records.
+ *   3. A state volume is loaded before it is overwritten. After a power failure it may have the
+ * only intact copy of the present UEFI variables and TPM state.
  */
 #include <string.h>
 
@@ -24,6 +26,7 @@
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
@@ -229,30 +232,38 @@ static BUILD(replicate_state)
 #define STEP(title, ...) {.name = (title), .where = TARGET, .timeout = CHANGING, __VA_ARGS__}
 #define LOOKS .repeatable = true, .harmless = true, .cancellable = true
 
+#define PREPARE \
+	STEP("assign a UUID", .check = vm_gets_uuid, .harmless = true), \
+	STEP("check the machine", .act = {describe, has_room}, LOOKS), \
+	STEP("check its present disks", .check = can_observe, .act = {observe, observed}, .resumable = true, LOOKS), \
+	DRBD_CREATE_TARGETS(TARGET), \
+	DISKS_CREATE(TARGET), \
+	{.name = "write and verify the disks", .where = TARGET, .check = disks_storages_ready, .act = {fill, disks_done}, \
+	 .timeout = DISKS_COPY_TIMEOUT, LOOKS}, \
+	DRBD_CLOSE_STEP(TARGET), \
+	STEP("check the machine again", .act = {describe, has_room}, LOOKS), \
+	STEP("promote its state volume", .check = has_state_volume, .act = {promote_state, drbd_call_done}, \
+	     .undo = {demote_state, vm_replicas_released}, .repeatable = true)
+#define REPLACE \
+	STEP("define it", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, \
+	     .undo = {vm_forget, vm_did}), \
+	STEP("replace its definition", .check = replaces_definition, .act = {vm_define_given, vm_did}, \
+	     .undo = {vm_define_kept, vm_did}, .repeatable = true), \
+	DISKS_STEP("rename the old disks", TARGET, .check = has_something_to_keep, .act = {keep, disks_done}, \
+	           .undo = {restore_kept, disks_done}, .timeout = LVM_TIMEOUT), \
+	{.name = "write its UEFI variables and TPM state", .where = TARGET, .check = may_have_state, .act = {write_state, disks_done}, \
+	 .repeatable = true, .harmless = true, .pivot = true, .timeout = STATE_TIMEOUT}, \
+	DISKS_RELEASE(TARGET), \
+	STEP("replicate its state", .check = has_state_volume, .act = {replicate_state, migration_retry}, .resumable = true), \
+	STEP("close its state volume", .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS), \
+	STEP("demote its state volume", .check = has_state_volume, .act = {demote_state, vm_replicas_released}, LOOKS)
+
+static const struct verb_step level6_steps[] = {PREPARE, REPLACE};
 static const struct verb_step steps[] = {
-	STEP("assign a UUID", .check = vm_gets_uuid, .harmless = true),
-	STEP("check the machine", .act = {describe, has_room}, LOOKS),
-	STEP("check its present disks", .check = can_observe, .act = {observe, observed}, .resumable = true, LOOKS),
-	DRBD_CREATE_TARGETS(TARGET),
-	DISKS_CREATE(TARGET),
-	{.name = "write and verify the disks", .where = TARGET, .check = disks_storages_ready, .act = {fill, disks_done},
-	 .timeout = DISKS_COPY_TIMEOUT, LOOKS},
-	DRBD_CLOSE_STEP(TARGET),
-	STEP("check the machine again", .act = {describe, has_room}, LOOKS),
-	STEP("promote its state volume", .check = has_state_volume, .act = {promote_state, drbd_call_done},
-	     .undo = {demote_state, vm_replicas_released}, .repeatable = true),
-	STEP("define it", .check = vm_undefined, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made},
-	     .undo = {vm_forget, vm_did}),
-	STEP("replace its definition", .check = replaces_definition, .act = {vm_define_given, vm_did},
-	     .undo = {vm_define_kept, vm_did}, .repeatable = true),
-	DISKS_STEP("rename the old disks", TARGET, .check = has_something_to_keep, .act = {keep, disks_done},
-	           .undo = {restore_kept, disks_done}, .timeout = LVM_TIMEOUT),
-	{.name = "write its UEFI variables and TPM state", .where = TARGET, .check = may_have_state, .act = {write_state, disks_done},
-	 .repeatable = true, .harmless = true, .pivot = true, .timeout = STATE_TIMEOUT},
-	DISKS_RELEASE(TARGET),
-	STEP("replicate its state", .check = has_state_volume, .act = {replicate_state, migration_retry}, .resumable = true),
-	STEP("close its state volume", .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS),
-	STEP("demote its state volume", .check = has_state_volume, .act = {demote_state, vm_replicas_released}, LOOKS),
+	PREPARE,
+	STEP("load its UEFI variables and TPM state", .check = has_state_volume, .act = {vm_attach_state, vm_did},
+	     .undo = {vm_detach_state, vm_replicas_released}, .repeatable = true),
+	REPLACE,
 };
 /* clang-format on */
 
@@ -401,6 +412,26 @@ const struct verb verb_backup_restore = {
     .level = BACKUP_LEVEL,
     .arguments = arguments,
     .argument_count = sizeof arguments / sizeof arguments[0],
+    .steps = level6_steps,
+    .step_count = sizeof level6_steps / sizeof level6_steps[0],
+    .deadline = DISKS_DEADLINE,
+    .plan = restore_plan,
+    .leg_rows = drbd_disks_reserve,
+    .rows = rows,
+    .silence = silence,
+};
+
+static bool keeps_history(const struct plan_context *context)
+{
+	return view_level(context->view) >= HISTORY_LEVEL;
+}
+
+const struct verb verb_restore_state = {
+    .noun = "backup",
+    .verb = "restore",
+    .variant = "state",
+    .applies = keeps_history,
+    .level = HISTORY_LEVEL,
     .steps = steps,
     .step_count = sizeof steps / sizeof steps[0],
     .deadline = DISKS_DEADLINE,

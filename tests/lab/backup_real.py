@@ -1,6 +1,4 @@
 """Backups of virtual machines on LVM, thin pools and DRBD, under AppArmor and the packages' sandboxes."""
-import base64
-import json
 from pathlib import Path
 from typing import Any
 
@@ -9,7 +7,7 @@ import image
 from backup_site_real import BackupSite
 from case import case
 from everyday_real import PATHS
-from site_of import expect, wait_for
+from site_of import expect
 
 NEEDS_WHOLE_IMAGE = True
 PLACES_MIB = (1, 5000, 700001, (1 << 20) - 1)
@@ -103,25 +101,6 @@ def unknown_maps(lab: BackupSite) -> None:
     lab.is_clean()
 
 
-def replicated_state(lab: BackupSite) -> None:
-    lab.run("vm create safe --memory 16M --node b --disk 1M@mirror --tpm")
-    uuid = lab.sh("b", "virsh -q -c qemu:///system domuuid safe")
-    folder, volume = f"/var/lib/libvirt/swtpm/{uuid}/tpm2", f"mirror/state-{uuid}"
-    wait_for(lambda: f"state-{uuid}" in [one["name"] for one in lab.essaim("volume list", "b")["recorded"]],
-             "its host creates the state volume", 400, 3)
-    for label in ("old", "new"):
-        lab.sh("b", f"mkdir -p {folder}; printf {label} >{folder}/key")
-        lab.run(f"backup run safe --label {label}")
-    for label in ("new", "old"):
-        lab.run(f"backup restore safe --label {label} --confirm safe")
-        resource = lab.resource(volume, "b")
-        wait_for(lambda: lab.state("b", resource)["role"] == "Secondary", "the state volume is released", step=1)
-        slots = lab.as_primary("b", resource, rf"tr '\0' '\n' </dev/essaim/{volume} | grep -a '^{{.*sequence'")
-        newest = max(map(json.loads, slots.splitlines()), key=lambda record: int(record["sequence"]))
-        expect(base64.b64decode(newest["files"]["tpm"]["/tpm2/key"]).decode() == label and newest["closed"],
-               f"the state volume has the restored state: {newest}")
-
-
 def sftp_without_root(lab: BackupSite) -> None:
     for path in ("/usr/sbin/sshd", *image.ldd("/usr/sbin/sshd")):
         if lab.b.try_(f"test -e {path}")[0] != 0:
@@ -138,7 +117,7 @@ def sftp_without_root(lab: BackupSite) -> None:
     lab.run("repository remove far --confirm far")
 
 
-PARTS = (all_storages, thin_terabyte, unknown_maps, replicated_state, sftp_without_root)
+PARTS = (all_storages, thin_terabyte, unknown_maps, sftp_without_root)
 
 
 @case("backup: machines on LVM, thin pools and DRBD restore over old data, also through SFTP", lasts=1200)

@@ -247,6 +247,18 @@ static bool store(struct revert *r, struct operation_plan *out)
 	        memo_set_hex(out->memo, "digest", vm_digest(r->place.row->definition)));
 }
 
+static bool was_kept_with_state(const struct revert *r, const struct drbd_row *resource)
+{
+	struct volume_row volume;
+	bool kept = false;
+	if (r->place.row != NULL ||
+	    !volume_find(r->context->view, resource->storage, resource->volume, 0, &volume, NULL))
+		return false;
+	for (uint32_t i = 0; i < r->record.count; i++)
+		kept |= strcmp(r->record.disks[i].from.tag, volume.tag) == 0;
+	return kept;
+}
+
 /* Otherwise the next start or fail-over would load the newer state from that volume. */
 static int plan_state_volume(const struct revert *r, const struct vm_row *reverted,
                              struct operation_plan *out)
@@ -255,7 +267,8 @@ static int plan_state_volume(const struct revert *r, const struct vm_row *revert
 	const struct vm_replicas *replicas = vm_replicas_of(view, reverted);
 	const struct drbd_use use = {DRBD_TO_WRITE, .node = r->place.node.id};
 	if ((r->returning.firmware[0][0] == '\0' && r->returning.firmware[1][0] == '\0') ||
-	    !replicas->has_state || drbd_side_of(view, &replicas->state, r->place.node.id) < 0)
+	    !replicas->has_state || drbd_side_of(view, &replicas->state, r->place.node.id) < 0 ||
+	    was_kept_with_state(r, &replicas->state))
 		return 0;
 	if (!memo_set(out->memo, "state_volume", replicas->state.name) ||
 	    !drbd_lock(out, replicas->state.name))

@@ -138,6 +138,14 @@ static CHECK(has_state_volume)
 	return find_state_volume(context, &volume) ? STEP_OK : STEP_SKIP;
 }
 
+/* After a power failure, the volume may have the only intact copy of the state that is to be kept.
+ */
+static CHECK(overwrites_state_volume)
+{
+	return has_state_volume(context, why) == STEP_OK ? vm_must_detach_state(context, why)
+	                                                 : STEP_SKIP;
+}
+
 static BUILD(promote_state)
 {
 	struct drbd_row volume;
@@ -204,6 +212,10 @@ static const struct verb_step steps[] = {
 	STEP("check that it is not defined", OLDER, .check = if_deleted, .act = {vm_show, is_undefined}, LOOKS),
 	STEP("check that it is off", NEWER, .check = vm_leaves, .act = {revert_describe, is_as_planned}, LOOKS),
 	STEP("find the newer disks", NEWER, .check = disks_moved, .act = {revert_observe_newer, revert_judge_newer}, LOOKS),
+	STEP("promote its present state volume", NEWER, .check = overwrites_state_volume, .act = {vm_promote_state, drbd_call_done},
+	     .undo = {vm_demote, vm_replicas_released}, .repeatable = true),
+	STEP("load its present UEFI variables and TPM state", NEWER, .check = overwrites_state_volume, .act = {vm_attach_state, vm_did},
+	     .undo = {vm_detach_state, vm_replicas_released}, .repeatable = true),
 	DEACTIVATE_VOLUMES(NEWER),
 	STEP("undefine it on its host", NEWER, .check = vm_leaves, .act = {vm_release, vm_forgotten},
 	     .probe = {vm_show, vm_is_gone}, .undo = {vm_define_kept, vm_did}),
