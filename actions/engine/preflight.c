@@ -83,6 +83,25 @@ int preflight_ask_briefly(const struct plan_context *context, struct host_questi
 	return REFUSE(-EIO, "a host did not answer in time");
 }
 
+int preflight_identify(const struct plan_context *context, node_id node, const char *path,
+                       struct bytes *answer)
+{
+	const char *const words[] = {"identify", path};
+	struct step_why ignored;
+	if (context->preflight == NULL || view_level(context->view) < PREFLIGHT_LEVEL)
+		return -EPROTO;
+	return preflight_ask(context, (struct host_question){node, words, 2}, answer, &ignored);
+}
+
+bool preflight_same_file(const struct plan_context *context, node_id node, const char *a,
+                         const char *b)
+{
+	struct bytes first, second;
+	return preflight_identify(context, node, a, &first) == 0 && first.size > 0 &&
+	       preflight_identify(context, node, b, &second) == 0 &&
+	       strcmp((const char *)first.data, (const char *)second.data) == 0;
+}
+
 int preflight_retry(const struct plan_context *context, const char *reason)
 {
 	struct preflight *p = context->preflight;

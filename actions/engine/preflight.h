@@ -32,6 +32,15 @@ int preflight_ask(const struct plan_context *context, struct host_question quest
 /* The same, but -EIO if it is unanswered when half of the request's time is over. */
 int preflight_ask_briefly(const struct plan_context *context, struct host_question question,
                           struct bytes *answer, struct step_why *why);
+/*
+ * The answer is two marks of the file or device, or empty if nothing is at that path. As
+ * preflight_ask, or -EPROTO if the hosts are not asked for this plan.
+ */
+int preflight_identify(const struct plan_context *context, node_id node, const char *path,
+                       struct bytes *answer);
+/* True only if that host has answered that both paths lead to one file. */
+bool preflight_same_file(const struct plan_context *context, node_id node, const char *a,
+                         const char *b);
 /* Asks everything again shortly. `reason` is the refusal if the time runs out. Returns
  * -EINPROGRESS. */
 int preflight_retry(const struct plan_context *context, const char *reason);

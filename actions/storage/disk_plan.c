@@ -391,14 +391,9 @@ int disks_add(const struct engine_view *view, struct disk_list *list,
 static bool last_target_exists(const struct plan_context *context, const struct disk_list *list)
 {
 	const struct disk_end *to = &list->disks[list->count - 1].to;
-	const char *const words[] = {"identify", to->path};
 	struct bytes answer;
-	struct step_why ignored;
-	return to->storage[0] == '\0' && context->preflight != NULL &&
-	       view_level(context->view) >= PREFLIGHT_LEVEL &&
-	       preflight_ask(context, (struct host_question){list->target, words, 2}, &answer,
-	                     &ignored) == 0 &&
-	       answer.size > 0;
+	return to->storage[0] == '\0' &&
+	       preflight_identify(context, list->target, to->path, &answer) == 0 && answer.size > 0;
 }
 
 int disks_add_free(const struct plan_context *context, struct disk_list *list,
@@ -409,9 +404,10 @@ int disks_add_free(const struct plan_context *context, struct disk_list *list,
 	numbered.name = name;
 	int status = disks_add(context->view, list, request, why);
 	for (unsigned number = 2;
-	     status == 0 && number <= NAME_ATTEMPTS && last_target_exists(context, list);
+	     number <= NAME_ATTEMPTS &&
+	     (status == -EEXIST || (status == 0 && last_target_exists(context, list)));
 	     number++) {
-		list->count--;
+		list->count -= status == 0;
 		say(name, sizeof name, "%s-%u", request->name, number);
 		status = disks_add(context->view, list, &numbered, why);
 	}

@@ -73,23 +73,12 @@ static int ask_users(const struct host_check *s, uint32_t from, uint32_t to, str
 	    s->context, (struct host_question){s->host.id, words, count}, answer, s->why);
 }
 
-/* The answer is two marks, or empty if nothing is at that path. */
-static int identify(const struct host_check *s, node_id node, const char *path,
-                    struct bytes *answer)
-{
-	const char *const words[] = {"identify", path};
-	struct step_why ignored;
-	if (s->context->preflight == NULL || view_level(s->context->view) < PREFLIGHT_LEVEL)
-		return -EPROTO;
-	return preflight_ask(s->context, (struct host_question){node, words, 2}, answer, &ignored);
-}
-
 /* A network file system may change one of the marks, so both must differ. */
 static bool is_another_disk(const struct host_check *s, const char *path, const char *their_path)
 {
 	struct bytes ours, theirs;
-	int here = identify(s, s->release->node, path, &ours),
-	    there = identify(s, s->host.id, their_path, &theirs);
+	int here = preflight_identify(s->context, s->release->node, path, &ours),
+	    there = preflight_identify(s->context, s->host.id, their_path, &theirs);
 	if (here == -EPROTO) /* Hosts are evacuated during a rolling upgrade. */
 		return s->release->leaves;
 	if (here != 0 || there != 0)
@@ -232,9 +221,9 @@ static int check_former_paths(const struct host_check *s, bool asks)
 		if (disk->former_path == NULL || s->reach[i] == REACH_NONE ||
 		    !may_need_former_path(s, i, asks))
 			continue;
-		int status =
-		    identify(s, s->host.state != UNREACHABLE ? s->host.id : s->release->node,
-		             disk->former_path, &answer);
+		int status = preflight_identify(
+		    s->context, s->host.state != UNREACHABLE ? s->host.id : s->release->node,
+		    disk->former_path, &answer);
 		if (status == -EIO || (status == 0 && answer.size == 0) ||
 		    (status == -EPROTO && s->reach[i] == REACH_POSSIBLE &&
 		     s->context->preflight != NULL))
@@ -390,7 +379,6 @@ static int check_second_mounts(struct host_check *s)
 	char path[DISK_PATH_SIZE];
 	struct volume_row volume;
 	struct storage_row storage;
-	struct bytes ours, theirs;
 	for (const struct released_disk *disk = s->release->disks;
 	     disk < s->release->disks + s->release->count; disk++) {
 		for (uint32_t cursor = 0;
@@ -400,9 +388,7 @@ static int check_second_mounts(struct host_check *s)
 			    !storage_find(view, volume.storage, &storage, NULL) ||
 			    !storage_volume_path(&storage, volume.name, path, sizeof path) ||
 			    strcmp(file_name(path), file_name(disk->path)) != 0 ||
-			    identify(s, s->release->node, disk->path, &ours) != 0 ||
-			    identify(s, s->release->node, path, &theirs) != 0 || ours.size == 0 ||
-			    strcmp((const char *)ours.data, (const char *)theirs.data) != 0)
+			    !preflight_same_file(s->context, s->release->node, disk->path, path))
 				continue;
 			verdict_why(s->why, STEP_FAILED,
 			            "%s is the volume %s/%s under another path: detach it, and "

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "actions/drbd/drbd_disks.h"
+#include "actions/engine/preflight.h"
 #include "actions/programs.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/volume_names.h"
@@ -57,6 +58,22 @@ static bool find_image(const struct vm_seen *vm, const char *label, struct vm_ne
 	return false;
 }
 
+/* A copy that is made through a second mount of a storage would be a stray file there. */
+static bool find_storage(const struct cloner *c, const char *image, struct storage_row *out)
+{
+	char path[DISK_PATH_SIZE];
+	const char *file = strrchr(image, '/');
+	if (disk_storage_of(c->context->view, c->node.id, image, out))
+		return true;
+	for (uint32_t cursor = 0; file != NULL && storage_next(c->context->view, &cursor, out);) {
+		say(path, sizeof path, "%s%s", out->path, file);
+		if (storage_has_path(out->type) && storage_on(out, c->node.id) &&
+		    preflight_same_file(c->context, c->node.id, image, path))
+			return true;
+	}
+	return false;
+}
+
 static int copy_disk(struct cloner *c, const struct written_need *written)
 {
 	char name[VOLUME_TITLE_MAX + 1];
@@ -71,8 +88,7 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 	                               .format = written->format,
 	                               .storage = given(c, "storage"),
 	                               .name = name};
-	if (request.storage == NULL &&
-	    disk_storage_of(c->context->view, c->node.id, image.source, &storage))
+	if (request.storage == NULL && find_storage(c, image.source, &storage))
 		request.storage = storage.name;
 	volume_name_for_disk(c->context->view, request.storage, given(c, "new"), c->disks.count,
 	                     name);

@@ -294,13 +294,10 @@ static int list_record(struct revert *r)
  * look for those. */
 static int file_exists(const struct revert *r, node_id node, const char *path)
 {
-	const char *const words[] = {"identify", path};
 	struct bytes answer;
-	struct step_why ignored;
-	if (disk_path_is_device(path) || r->context->preflight == NULL)
-		return -ENOTSUP;
-	int status =
-	    preflight_ask(r->context, (struct host_question){node, words, 2}, &answer, &ignored);
+	int status = disk_path_is_device(path)
+	                 ? -ENOTSUP
+	                 : preflight_identify(r->context, node, path, &answer);
 	return status != 0 ? status : answer.size > 0;
 }
 
