@@ -13,6 +13,7 @@
  *   3. A state volume is loaded before it is overwritten. After a power failure it may have the
  * only intact copy of the present UEFI variables and TPM state.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "actions/backup/restore_plan.h"
@@ -38,6 +39,8 @@
 enum { SOURCE, TARGET }; /* Both are the machine's host. */
 
 /* ---- the steps ---- */
+
+#define FIRST_CHECK (15 * SECOND) /* of a folder, after the daemon has started */
 
 static struct disk_list list; /* large, and used for the length of one call */
 
@@ -101,6 +104,20 @@ static bool call(CONTEXT, const char *word, struct command_line *out, struct ste
 	                   &list, out, why);
 }
 
+/* A daemon that has just started does not know yet whether a storage is away. */
+static bool has_unchecked_folder(CONTEXT)
+{
+	for (const struct disk_copy *disk = list.disks; disk < list.disks + list.count; disk++) {
+		if (disk->from.kind != DISK_FILE || disk->from.storage[0] == '\0')
+			continue;
+		const struct dir_seen *folder = files_folder(context, disk->from.storage);
+		if (folder == NULL || (folder->state == INVENTORY_UNKNOWN &&
+		                       llabs(context->now_wall - folder->since_wall) < FIRST_CHECK))
+			return true;
+	}
+	return false;
+}
+
 /* The present disks are looked for one by one. The memo has their number, and `lost` as bits. */
 static CHECK(can_observe)
 {
@@ -108,6 +125,8 @@ static CHECK(can_observe)
 	if (verdict != STEP_OK || !disks_of(context, &list) ||
 	    disks_folders_ready(context, &list, false, why) == STEP_OK)
 		return verdict;
+	if (has_unchecked_folder(context))
+		return STEP_WAIT;
 	return memo_set(context->memo, DISKS_SOURCES_STAY, "yes") ? STEP_SKIP : STEP_FAILED;
 }
 
