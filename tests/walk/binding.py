@@ -80,7 +80,9 @@ def absorb_disks(model: Model, seen: Survey, label: str) -> dict[str, str]:
         image = seen.images[identity]
         disk = model.disks.setdefault(key, Disk(image.contents, "", "", "", key, identity=identity))
         disk.contents, disk.node, disk.storage, disk.path = image.contents, image.node, image.storage, image.path
-        disk.format, disk.base = image.format, keys.get(seen.bases.get(identity, ""), "")
+        disk.format = image.format
+        if disk.base not in model.disks or model.users(key) or not model.states_needing(key):
+            disk.base = keys.get(seen.bases.get(identity, ""), "")  # That of a kept state may be renamed meanwhile.
         disk.volume, disk.fates = seen.volume_of(identity), frozenset([fate_of(disk, seen)])
     model.lost_volumes = {name for name, identity in seen.volumes.items() if not identity}
     return keys

@@ -130,25 +130,29 @@ static int borrow(struct revert *r, struct drive *drive)
 	                                   : REFUSE("the combined names of its disks are too long");
 }
 
+static int add_state_disk(struct revert *r, const struct state_disk *disk)
+{
+	if (older.count == STATE_DISKS_MAX)
+		return REFUSE("a state has at most %d disks and backing files", STATE_DISKS_MAX);
+	struct drive *drive = &older.list[older.count];
+	*drive = (struct drive){.disk = *disk};
+	if (state_locate(r->context->view, disk, &drive->location)) {
+		older.count++;
+		return borrow(r, drive);
+	}
+	if (disk->flags & NEED_BACKING)
+		return REFUSE("its backing file %s is no longer a volume: essaim volume list",
+		              disk->end.path);
+	add_label(r->detached, disk->label);
+	remark(r, "leave out", disk->end.path, "which is no longer a volume");
+	return 0;
+}
+
 static int list_state(struct revert *r)
 {
 	int status = 0;
-	for (const struct state_disk *disk = r->state.disks;
-	     status == 0 && disk < r->state.disks + r->state.count; disk++) {
-		struct drive *drive = &older.list[older.count];
-		*drive = (struct drive){.disk = *disk};
-		if (state_locate(r->context->view, disk, &drive->location)) {
-			older.count++;
-			status = borrow(r, drive);
-		} else if (disk->flags & NEED_BACKING) {
-			return REFUSE(
-			    "its backing file %s is no longer a volume: essaim volume list",
-			    disk->end.path);
-		} else {
-			add_label(r->detached, disk->label);
-			remark(r, "leave out", disk->end.path, "which is no longer a volume");
-		}
-	}
+	for (uint32_t i = 0; status == 0 && i < r->state.count; i++)
+		status = add_state_disk(r, &r->state.disks[i]);
 	return status;
 }
 
@@ -278,12 +282,27 @@ static int check_other_disks(struct revert *r)
 	return 0;
 }
 
+static bool backs_kept_disk(const struct revert *r, const struct state_disk *disk)
+{
+	for (uint32_t i = 0; (disk->flags & NEED_BACKING) && i < r->record.count; i++) {
+		const struct state_disk *top =
+		    state_disk_at(&r->state, r->record.disks[i].from.path);
+		if (top != NULL && strcmp(top->label, disk->label) == 0)
+			return true;
+	}
+	return false;
+}
+
 static int list_record(struct revert *r)
 {
 	int status = 0;
 	for (uint32_t i = 0; status == 0 && i < r->record.count; i++) {
 		if (strcmp(r->record.disks[i].from.path, NO_SOURCE) != 0)
 			status = add_kept_disk(r, i);
+	}
+	for (uint32_t i = 0; status == 0 && r->has_state && i < r->state.count; i++) {
+		if (backs_kept_disk(r, &r->state.disks[i]))
+			status = add_state_disk(r, &r->state.disks[i]);
 	}
 	return status != 0 ? status : check_other_disks(r);
 }
@@ -383,9 +402,11 @@ static struct disk_copy *append(struct disk_list *list, const struct drive *driv
 static int add_returning(struct revert *r, bool repointed)
 {
 	for (struct drive *drive = older.list; drive < older.list + older.count; drive++) {
-		if (repointed != (!r->whole || drive->location.end.qcow2 != drive->disk.end.qcow2 ||
+		bool backing = drive->disk.flags & NEED_BACKING;
+		if (repointed != ((!r->whole && !backing) ||
+		                  drive->location.end.qcow2 != drive->disk.end.qcow2 ||
 		                  strcmp(drive->location.end.path, drive->disk.end.path) != 0) ||
-		    ((drive->disk.flags & NEED_BACKING) && drive->location.record[0] == '\0'))
+		    (backing && drive->location.record[0] == '\0'))
 			continue;
 		if (r->returning.count == DISKS_MAX)
 			return REFUSE("one operation moves at most %d disks", DISKS_MAX);
