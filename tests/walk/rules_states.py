@@ -58,12 +58,12 @@ def take_state(model: Model, event: Event) -> tuple[State, Guest]:
     return state, replace(deepcopy(state.guest), power="off")
 
 
-def install(model: Model, event: Event, guest: Guest) -> None:
+def install(model: Model, event: Event, guest: Guest, successors: frozenset[str] = frozenset()) -> None:
     returning = guest.disks() & model.disks.keys()
     if present := model.guests.get(guest.key):
         guest.name = present.name
         lineages = {model.disks[key].lineage for key in returning if not model.disks[key].may_count_as_new}
-        leaving = own_disks(model, present) - returning
+        leaving = (own_disks(model, present) | (successors & present.disks() & model.disks.keys())) - returning
         indirect = {drive.disk for owner in [present, *(state.guest for state in model.states.values())] if owner
                     for drive in owner.drives.values() if "-mount/" in str(drive.path)}
         keep(model, event, present, leaving,
@@ -91,7 +91,7 @@ def revert_disks(model: Model, event: Event) -> None:
     for target, drive in guest.drives.items():
         if drive.disk in model.disks and (key := kept.pop(model.disks[drive.disk].lineage, "")):
             guest.drives[target] = Drive(key, None, drive.private)
-    install(model, event, guest)
+    install(model, event, guest, frozenset(state.successors))
 
 
 def present_copy(model: Model, state: State, guest: Guest, key: str, recognizes: bool) -> str:
