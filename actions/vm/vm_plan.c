@@ -163,6 +163,7 @@ static bool same_uuid(void *context, const struct engine_member *node, const str
 static bool same_name(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct search *s = context;
+	s->found.uuid = vm->uuid;
 	return node->id == s->only && strcmp(vm->name, s->wanted->name) == 0 && !vm_uuid_equal(&vm->uuid, &s->wanted->uuid);
 }
 
@@ -174,9 +175,9 @@ static int free_there(const struct plan_context *context, const struct engine_me
 	char last[OPERATION_WORD_MAX + 1];
 	if (!vm_walk(context->view, same_name, &search))
 		return 0;
-	vm_done_lately(context->view, wanted->name, node->name, context->now_wall, last);
+	vm_done_lately(context->view, wanted->name, &search.found.uuid, node->name, context->now_wall, last);
 	if (strcmp(last, "undefine") == 0 || strcmp(last, "delete") == 0 || strcmp(last, "rename") == 0 ||
-	    vm_undone_lately(context->view, wanted->name, node->name, context->now_wall))
+	    vm_undone_lately(context->view, wanted->name, &search.found.uuid, node->name, context->now_wall))
 		return 0;
 	verdict_why(why, STEP_FAILED, "'%s' has another machine called '%s'; on that node: virsh domrename %s NEW", node->name, wanted->name,
 	            SHELL_WORD(wanted->name));

@@ -155,10 +155,10 @@ static void object_to_bridges(struct objections *o)
 }
 
 /* Was one of these two done with that machine a moment ago? */
-static bool was_just(const struct objections *o, const struct engine_member *node, const char *name, const char *verb, const char *other)
+static bool was_just(const struct objections *o, const struct engine_member *node, const struct vm_seen *vm, const char *verb, const char *other)
 {
 	char last[OPERATION_WORD_MAX + 1];
-	vm_done_lately(o->view, name, node->name, o->now_wall, last);
+	vm_done_lately(o->view, vm->name, &vm->uuid, node->name, o->now_wall, last);
 	return strcmp(last, verb) == 0 || strcmp(last, other) == 0;
 }
 
@@ -175,7 +175,7 @@ static void object_to_disks(struct objections *o, const struct engine_member *no
 	char command[SHELL_WORD_SIZE + 32];
 	const char *disk = disk_in_common(o->view, &o->vm, other, node->id == o->node.id);
 	if (disk == NULL || is_outdated(o, node, other) || /* whatever it said last */
-	    (!vm_state_alive(other->state) && !was_just(o, node, other->name, "start", "resume")))
+	    (!vm_state_alive(other->state) && !was_just(o, node, other, "start", "resume")))
 		return;
 	snprintf(command, sizeof command, "essaim vm show %s", SHELL_WORD(other->name));
 	step_why_more(o->why, command, "its disk %.200s is in use by '%s' on '%s'", disk, other->name, node->name);
@@ -231,7 +231,7 @@ static bool consider(void *context, const struct engine_member *node, const stru
 		return false;
 	} else if (is_outdated(o, node, vm) || (node->id == o->placed && o->left)) {
 		return false;
-	} else if (node->id == o->placed && node->id != o->node.id && (o->shuts_down || was_just(o, node, vm->name, "shutdown", "stop"))) {
+	} else if (node->id == o->placed && node->id != o->node.id && (o->shuts_down || was_just(o, node, vm, "shutdown", "stop"))) {
 		return false; /* that host is asked, and refuses if it runs */
 	} else if (node->id == o->placed && node->id != o->node.id) {
 		snprintf(command, sizeof command, "essaim vm shutdown %s", SHELL_WORD(vm->name));

@@ -103,7 +103,7 @@ static bool seen(void *context, const struct engine_member *node, const struct v
 		use = DISK_USE_UNKNOWN;
 	if (use <= s->use)
 		return false;
-	vm_done_lately(s->view, vm->name, node->name, s->now_wall, last);
+	vm_done_lately(s->view, vm->name, &vm->uuid, node->name, s->now_wall, last);
 	if (strcmp(last, "undefine") != 0 && strcmp(last, "delete") != 0) /* else that node has not told yet */
 		found(s, use, vm->name, node, reason);
 	return s->use == DISK_USED;

@@ -37,13 +37,17 @@ bool vm_started_since_boot(const struct engine_view *view, const char *who, cons
 }
 
 /* What is only kept of a machine leaves it as it is. */
-static bool is_about(const struct audit_row *row, const char *subject)
+static bool is_about(const struct audit_row *row, const char *subject, const struct vm_uuid *uuid)
 {
+	char text[VM_UUID_TEXT];
 	bool leaves_it = strcmp(row->verb, "set") == 0 || strcmp(row->verb, "keep") == 0 || strcmp(row->verb, "arm") == 0;
-	return strcmp(row->noun, "vm") == 0 && !leaves_it && strcmp(row->subject, subject) == 0;
+	if (strcmp(row->noun, "vm") != 0 || leaves_it || strcmp(row->subject, subject) != 0)
+		return false;
+	vm_uuid_text(uuid, text);
+	return row->guests[0] == '\0' || strstr(row->guests, text) != NULL; /* Another guest may have the same name. */
 }
 
-void vm_done_lately(const struct engine_view *view, const char *name, const char *node, instant now_wall, char out[OPERATION_WORD_MAX + 1])
+void vm_done_lately(const struct engine_view *view, const char *name, const struct vm_uuid *uuid, const char *node, instant now_wall, char out[OPERATION_WORD_MAX + 1])
 {
 	char subject[OPERATION_SUBJECT_MAX + 1]; /* as vm_plan.c has it */
 	struct registry_row row;
@@ -51,20 +55,20 @@ void vm_done_lately(const struct engine_view *view, const char *name, const char
 	out[0] = '\0';
 	say(subject, sizeof subject, "%s on %s", name, node);
 	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_AUDIT, &cursor, &row);) {
-		if (row.audit->number <= last || row.audit->state != OPERATION_DONE || !is_about(row.audit, subject))
+		if (row.audit->number <= last || row.audit->state != OPERATION_DONE || !is_about(row.audit, subject, uuid))
 			continue;
 		last = row.audit->number;
 		say(out, OPERATION_WORD_MAX + 1, "%s", row.audit->ended_wall + LATELY > now_wall ? row.audit->verb : "");
 	}
 }
 
-bool vm_undone_lately(const struct engine_view *view, const char *name, const char *node, instant now_wall)
+bool vm_undone_lately(const struct engine_view *view, const char *name, const struct vm_uuid *uuid, const char *node, instant now_wall)
 {
 	char subject[OPERATION_SUBJECT_MAX + 1];
 	struct registry_row row;
 	say(subject, sizeof subject, "%s on %s", name, node);
 	for (uint32_t cursor = 0; view->next_row(view->context, REGISTRY_AUDIT, &cursor, &row);) {
-		if (row.audit->state == OPERATION_UNDONE && is_about(row.audit, subject) && row.audit->ended_wall + LATELY > now_wall)
+		if (row.audit->state == OPERATION_UNDONE && is_about(row.audit, subject, uuid) && row.audit->ended_wall + LATELY > now_wall)
 			return true;
 	}
 	return false;
@@ -73,7 +77,7 @@ bool vm_undone_lately(const struct engine_view *view, const char *name, const ch
 enum vm_state vm_state_lately(const struct engine_view *view, const struct vm_seen *vm, const char *node, instant now_wall)
 {
 	char last[OPERATION_WORD_MAX + 1];
-	vm_done_lately(view, vm->name, node, now_wall, last);
+	vm_done_lately(view, vm->name, &vm->uuid, node, now_wall, last);
 	if (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0)
 		return VM_OFF;
 	return strcmp(last, "start") == 0 ? VM_RUNNING : vm->state;

@@ -27,9 +27,9 @@ bool vm_started_since_boot(const struct engine_view *view, const char *who, cons
  * What was done with that machine on that node last ("start", "stop" …), if that was a moment ago: the node's own word may not
  * have come yet. "": nothing. Walks the whole audit.
  */
-void vm_done_lately(const struct engine_view *view, const char *name, const char *node, instant now_wall, char out[OPERATION_WORD_MAX + 1]);
+void vm_done_lately(const struct engine_view *view, const char *name, const struct vm_uuid *uuid, const char *node, instant now_wall, char out[OPERATION_WORD_MAX + 1]);
 /* Was an operation on it rolled back a moment ago? The node's report may still show what that had defined. */
-bool vm_undone_lately(const struct engine_view *view, const char *name, const char *node, instant now_wall);
+bool vm_undone_lately(const struct engine_view *view, const char *name, const struct vm_uuid *uuid, const char *node, instant now_wall);
 
 /* The state that the node reported, corrected by a start or stop that it may not have reported yet. */
 enum vm_state vm_state_lately(const struct engine_view *view, const struct vm_seen *vm, const char *node, instant now_wall);

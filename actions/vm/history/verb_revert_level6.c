@@ -105,7 +105,8 @@ static bool runs_there(void *context, const struct engine_member *node, const st
 	if (!vm_uuid_equal(&vm->uuid, &s->row->uuid) || !vm_state_alive(vm->state) ||
 	    leave_surely_off(s->context->view, node->id))
 		return false;
-	vm_done_lately(s->context->view, vm->name, node->name, s->context->now_wall, last);
+	vm_done_lately(s->context->view, vm->name, &vm->uuid, node->name, s->context->now_wall,
+	               last);
 	if (node->id == s->row->node &&
 	    (strcmp(last, "stop") == 0 || strcmp(last, "shutdown") == 0))
 		return false;

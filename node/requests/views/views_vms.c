@@ -309,7 +309,7 @@ static const char *see_unseen(struct gathering *a, const char *node, const struc
 	if (kept != NULL)
 		*out = *kept;
 	if (a->unseen++ < UNSEEN_MAX)
-		vm_done_lately(engine_body_view(a->body->engine, &a->now), ours->row.name, node, a->now.wall, last);
+		vm_done_lately(engine_body_view(a->body->engine, &a->now), ours->row.name, &ours->row.uuid, node, a->now.wall, last);
 	if (last[0] == '\0')
 		return "missing";
 	*age = 0;

@@ -138,7 +138,7 @@ static void only_the_last_finished_command_on_a_machine_counts(void **state)
 		row->number = is("older") ? 1 : row->number;
 		say(row->noun, sizeof row->noun, is("volume") ? "volume" : "vm");
 		store_audit(row);
-		vm_done_lately(view, "web", "a", w.now.wall, last);
+		vm_done_lately(view, "web", &(struct vm_uuid){{1}}, "a", w.now.wall, last);
 		assert_string_equal(last, is("stop") ? "stop" : "start");
 	}
 }
