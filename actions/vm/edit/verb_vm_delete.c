@@ -28,6 +28,7 @@
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define DIGEST_SIZE 17
@@ -102,8 +103,10 @@ static void add_definition(void)
  * listed. */
 static void format_digest(const struct vm_row *row, char out[DIGEST_SIZE])
 {
-	say(out, DIGEST_SIZE, "%016llx",
-	    (unsigned long long)(vm_digest(row->definition) ^ row->node));
+	uint64_t digest = vm_digest(row->definition) ^ row->node;
+	for (uint32_t i = 0; i < list.count; i++)
+		digest = text_hash(list.disks[i].from.path, digest);
+	say(out, DIGEST_SIZE, "%016llx", (unsigned long long)digest);
 }
 
 static int check_machine(const struct deletion *d, const struct vm_seen *vm, struct step_why *why)
@@ -113,7 +116,8 @@ static int check_machine(const struct deletion *d, const struct vm_seen *vm, str
 	const char *planned = arguments_get(d->context->arguments, "digest");
 	char digest[DIGEST_SIZE];
 	format_digest(row, digest);
-	if (planned != NULL && strcmp(planned, digest) != 0)
+	bool awaits_answers = d->context->preflight != NULL && d->context->preflight->waits;
+	if (planned != NULL && !awaits_answers && strcmp(planned, digest) != 0)
 		return REFUSE(-EAGAIN, VM_CHANGED_MEANWHILE);
 	enum vm_state state =
 	    vm_state_lately(d->context->view, vm, d->place.node.name, d->context->now_wall);
