@@ -372,7 +372,7 @@ static void links_pipes_folders_and_devices_are_no_volumes(void **state)
 {
 	put("target", "secret");
 	assert_int_equal(symlink("target", in("link.raw")), 0);
-	assert_int_equal(symlink("/etc/hostname", in("far.raw")), 0);
+	assert_int_equal(symlink(in("target"), in("far.raw")), 0);
 	assert_int_equal(mkfifo(in("pipe.raw"), 0600), 0);
 	assert_int_equal(mkdir(in("folder.raw"), 0700), 0);
 	static const char *const names[] = {"link", "far", "pipe", "folder"};
@@ -418,7 +418,8 @@ static void a_folder_behind_a_link_is_refused(void **state)
 	assert_non_null(strstr(err, "symbolic link"));
 	REFUSED(FILE_USAGE, "create", path, "disk", "512", "7");
 	REFUSED(FILE_MISSING, "probe", in("nothing"));
-	REFUSED(FILE_FAILED, "probe", "/etc/hostname");
+	put("file", "bytes");
+	REFUSED(FILE_FAILED, "probe", in("file"));
 	REFUSED(FILE_USAGE, "probe", "tmp");
 	DO("probe", in("real/sub"));
 }
