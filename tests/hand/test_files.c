@@ -404,6 +404,10 @@ static void a_file_with_another_name_elsewhere_is_left_alone(void **state)
 	assert_int_equal(link(in("target"), in("disk.raw")), 0);
 	REFUSED(FILE_FAILED, "extend", folder, "disk", MEGABYTE);
 	REFUSED(FILE_FAILED, "remove", folder, "disk");
+	put("taken.raw", "other");
+	REFUSED(FILE_FAILED, "rename", folder, "disk", "taken");
+	assert_int_equal(link(in("target"), in("third.raw")), 0);
+	REFUSED(FILE_FAILED, "rename", folder, "disk", "third");
 	assert_true(holds("target", "secret"));
 }
 
