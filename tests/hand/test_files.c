@@ -319,6 +319,7 @@ static void a_name_is_never_taken_from_another(void **state)
 	put("a.raw", "a");
 	put("b.raw", "b");
 	REFUSED(FILE_EXISTS, "rename", folder, "a", "b");
+	REFUSED(FILE_EXISTS, "rename", folder, "a", "a"); /* like "A" on a file system that ignores case */
 	assert_true(holds("a.raw", "a") && holds("b.raw", "b"));
 	DO("rename", folder, "a", "c");
 	assert_true(holds("c.raw", "a") && !is_there("a.raw"));

@@ -159,9 +159,9 @@ static int by_link(const struct folder *folder, const char *from, const char *to
 	struct stat one, other;
 	bool linked = linkat(folder->fd, from, folder->fd, to, 0) == 0;
 	int error = errno;
-	/* An earlier attempt came as far as the link. */
+	/* An earlier attempt came as far as the link. With one link, both names are one entry: SMB ignores case. */
 	if (!linked && error == EEXIST && folder_stat(folder, from, &one) && folder_stat(folder, to, &other))
-		linked = one.st_ino == other.st_ino && one.st_dev == other.st_dev;
+		linked = one.st_ino == other.st_ino && one.st_dev == other.st_dev && one.st_nlink > 1;
 	if (!linked)
 		return -error;
 	return unlinkat(folder->fd, from, 0) == 0 || errno == ENOENT ? 0 : -errno;
