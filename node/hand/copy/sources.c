@@ -13,18 +13,26 @@
 #include "node/hand/copy/secondary.h"
 #include "proto/text/shell.h"
 
+#define CLOSE_WAIT_S 5 /* about as long as lvremove waits */
+
+/* udev opens a logical volume briefly after each change. */
+static void require_closed(const char *path)
+{
+	for (int waited = 0; logical_look(path, "").open; waited++) {
+		if (waited == CLOSE_WAIT_S)
+			fail_with(CAUSE_EXIT(CAUSE_IN_USE),
+			          "'%s' is in use: check with fuser and lsblk on its node", path);
+		sleep(1);
+	}
+}
+
 static void inspect_logical(const struct disk_list *list, struct disk_copy *disk)
 {
 	const struct disk_end *from = &disk->from;
 	logical_activate(from, from->shared && !list->live);
 	struct logical_volume volume = logical_look(from->path, from->tag);
-	if (volume.open && !list->live) {
-		sleep(1); /* udev opens a volume briefly after each change */
-		if (logical_look(from->path, from->tag).open)
-			fail_with(CAUSE_EXIT(CAUSE_IN_USE),
-			          "'%s' is in use: check with fuser and lsblk on its node",
-			          from->path);
-	}
+	if (volume.open && !list->live)
+		require_closed(from->path);
 	if (from->tag[0] != '\0' && !volume.tagged)
 		fail("'%s' is not the recorded volume, since it lacks the tag %s", from->path,
 		     from->tag);
@@ -214,6 +222,8 @@ static bool require_deletable(enum disk_kind kind, const char *path)
 	struct logical_volume volume = logical_look(path, "");
 	if (volume.has_snapshots)
 		fail("'%s' has snapshots, which would be deleted with it: lvs lists them", path);
+	if (volume.open)
+		require_closed(path);
 	return volume.exists;
 }
 

@@ -50,6 +50,7 @@ COPY_ROWS = [
     ("remove", [volume("new-a", "other,essaim-7")], "", ["lvremove vg/new-a"]),
     ("delete", [volume("a"), volume("a.kept-3"), volume("b.kept-7")], "", ["lvremove vg/b.kept-7"]),
     ("delete", [volume("a.kept-7"), volume("b.kept-7"), volume("monday", origin="b.kept-7")], "has snapshots", []),
+    ("delete", [volume("a.kept-7"), volume("b.kept-7", attributes=OPEN)], IN_USE, []),
 ]
 
 
