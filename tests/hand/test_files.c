@@ -409,6 +409,8 @@ static void a_file_with_another_name_elsewhere_is_left_alone(void **state)
 	REFUSED(FILE_FAILED, "rename", folder, "disk", "taken");
 	assert_int_equal(link(in("target"), in("third.raw")), 0);
 	REFUSED(FILE_FAILED, "rename", folder, "disk", "third");
+	assert_int_equal(link(in("target"), in(".essaim-7-taken.raw")), 0);
+	REFUSED(FILE_EXISTS, "place", folder, "taken", "7");
 	assert_true(holds("target", "secret"));
 }
 
