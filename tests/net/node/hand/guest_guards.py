@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+import daemon
 import hosts
 from case import Skip, case
 from cluster import expect, new
@@ -163,6 +164,7 @@ def without_libvirt(clusters: list[Any]) -> None:
 def hanging_file_system(clusters: list[Any]) -> None:
     if not os.path.exists("/dev/fuse"):
         raise Skip("the kernel has no FUSE")
+    daemon.SANITIZED["ASAN_OPTIONS"] += ":detect_leaks=0"  # The leak check would wait for the thread that hangs.
     make_disks()
     disk = private_folder(f"{ROOT}/hangs") / "disk"
     with open("/dev/fuse", "r+b", buffering=0) as server:  # It never answers.
