@@ -34,23 +34,34 @@ GUARDS = {
     "guest_state.c": "need_is_not_own",
     "restore_plan.c": "check_off place_present place_machine had_path is_saved_disk claim_present add_disk "
                       "is_excluded_disk check_state_volume plan_manifest",
-    "revert_disks.c": "is_at list_state stays choose_leaving add_kept_disk check_other_disks list_record is_taken "
-                      "can_be_kept check_drive check_other_guests revert_choose_disks",
-    "revert_plan.c": "find_latest choose_host place_present place_deleted choose_place plan_state_volume revert_plan",
+    "revert_disks.c": "is_at borrow add_state_disk stays choose_leaving add_kept_disk check_other_disks "
+                      "backs_kept_disk list_record is_taken can_be_kept check_drive check_other_guests "
+                      "revert_choose_disks",
+    "revert_plan.c": "find_latest choose_host place_present place_deleted choose_place plan_state_volume revert_plan "
+                     "was_kept_with_state",
     "state_names.c": "is_of state_find names_several kept_title_is_ambiguous",
     "verb_confirm.c": "needs_kept_disk successor_answers plan_observation may_delete choose check_unused plan_for "
                       "plan_volume plan_vm next_due find_successor observe observed any_due delete_next deleted "
-                      "spare_needed",
+                      "spare_needed leave_out kept_is_no_longer_due drop_record rows",
+    "verb_drbd_volume.c": "drbd_volume_plan drbd_volume_resource plan_rename renamed rename_rows plan_remove "
+                          "mark_removing skipped_copy keep_rest remove_rows",
     "verb_maintenance.c": "plan_on_host",
     "verb_restore.c": "is_still_placed has_room can_observe observed",
-    "verb_revert.c": "is_as_planned call_newer folders_ready if_deleted is_undefined may_commit delete_copies",
+    "verb_revert.c": "is_as_planned call_newer folders_ready if_deleted is_undefined may_commit delete_copies "
+                     "keeps_state store_state is_recorded drop_volumes follow_disk keep_for_good "
+                     "update_other_record rows overwrites_state_volume",
     "verb_revert_level6.c": "runs_there check_disks check_other_disks revert_place_at revert_check_guest plan "
-                            "revert_judge_off revert_judge_newer revert_is_still_off",
-    "verb_vm_delete.c": "consider check_machine choose is_as_planned folders_ready",
-    "verb_volume.c": "inactive_elsewhere plan_rename plan_remove plan_forget still_lost",
+                            "revert_judge_off revert_judge_newer revert_is_still_off rows",
+    "verb_vm_delete.c": "consider check_machine choose is_as_planned folders_ready find_unmarked rows",
+    "verb_volume.c": "inactive_elsewhere plan_rename plan_remove plan_forget still_lost rows_rename rows_remove "
+                     "rows_forget",
     "verb_volume_copy.c": "find_source",
-    "verb_volume_missing.c": "plan storage_is_fine is_missing",
+    "verb_volume_missing.c": "plan storage_is_fine is_missing rows",
     "verb_volume_shrink.c": "prefer_declared require_local plan_shrink helper_done",
+    "volume_files.c": "volume_storage files_only begin read_state files_looked files_is_missing files_is_renamed "
+                      "files_taken files_is_taken files_is_gone",
+    "volume_lvm.c": "lvm_exclusive read_words lvm_only tagged take_row read_seen lvm_looked below_drbd lvm_unused "
+                    "lvm_mounted see_old lvm_is_renamed lvm_remove lvm_is_gone",
 }
 GROUPS = {
     "core": Group(
@@ -72,7 +83,7 @@ GROUPS = {
         0.9),
     "deletion": Group(
         [f"actions/**/{name}" for name in ("disk_release.c", *GUARDS)],
-        [f"decide_{name}" for name in ("confirm", "deletion", "release", "restore", "revert", "volumes")],
+        [f"decide_{name}" for name in ("confirm", "deletion", "release", "restore", "revert", "volume")],
         ["model deletion"],
         0.9),
 }

@@ -25,6 +25,8 @@ static void the_name_of_two_deleted_guests_is_refused_with_the_choices(void **st
 		give("volume", is("by-number") ? "8" : "old");
 		bool accepted = is_accepted("volume", "confirm");
 		assert_only_in("two-guests", !accepted && says("confirm 7") && says("confirm 8"));
+		assert_only_in("two-guests", says("several deleted machines") &&
+		                                 says("of the machine " ONE_UUID));
 		assert_only_in("one-guest", accepted && strstr(plan.told, "kept-7") != NULL);
 	}
 }
@@ -41,6 +43,8 @@ static void so_is_the_name_of_two_volumes(void **state)
 		}
 		give("volume", "vms/data");
 		assert_only_in("one-volume", is_accepted("volume", "confirm"));
+		assert_only_in("two-volumes",
+		               says("several volumes") && says("volume that became vms/data"));
 	}
 }
 
@@ -101,6 +105,11 @@ static void a_record_expires_in_time_and_while_both_hosts_answer(void **state)
 	}
 }
 
+static duration one_minute(void *context)
+{
+	return 60 * SECOND;
+}
+
 static void an_expiry_checks_the_time_again(void **state)
 {
 	migrate_to(B);
@@ -110,6 +119,16 @@ static void an_expiry_checks_the_time_again(void **state)
 	assert_true(is_accepted("volume", "confirm"));
 	give("expired", "yes");
 	assert_false(is_accepted("volume", "confirm"));
+	static struct engine_view expiring;
+	advance(61 * SECOND);
+	expiring = *view;
+	expiring.keep_sources = one_minute;
+	view = &expiring;
+	assert_true(is_accepted("volume", "confirm"));
+	committed(kept_change(&changes, &list, true));
+	keep_disk("essaim-8-0", ONE_UUID);
+	view = coupling_view(coupling, &w.now);
+	assert_true(!is_accepted("volume", "confirm") && says("no old disks"));
 }
 
 static void old_disks_go_only_if_the_new_ones_can_be_checked(void **state)
@@ -130,6 +149,7 @@ static void old_disks_go_only_if_the_new_ones_can_be_checked(void **state)
 		assert_only_in("fine deleted by-number",
 		               is_accepted(by_number ? "volume" : "vm", "confirm"));
 		assert_only_in("silent left once-deleted undefined", says("may be the only copy"));
+		assert_only_in("left", says("has left the cluster"));
 		assert_only_in("reverted", says("delete them: essaim volume confirm 7"));
 		launch();
 		assert_only_in("fine by-number", operation_is_revised(op) && plan.targets[0] == B);
@@ -190,7 +210,7 @@ static void a_disk_goes_only_with_the_earlier_states_that_need_it(void **state)
 static void the_first_step_must_see_the_new_disks(void **state)
 {
 	static struct command_line command;
-	FOR_VARIANTS("fine moved missing dropped unmanaged")
+	FOR_VARIANTS("fine moved missing killed dropped no-memo unmanaged")
 	{
 		const struct verb *verb = verb_vm_confirm.revised;
 		migrate_to(A);
@@ -201,14 +221,17 @@ static void the_first_step_must_see_the_new_disks(void **state)
 		store(web);
 		if (is("unmanaged"))
 			committed(vm_change(&changes, web, true, REGISTRY_ANY));
+		if (is("no-memo"))
+			drop_from_memo("observe");
 		if (is("dropped"))
 			committed(kept_change(&changes, &list, true));
 		memset(&command, 0, sizeof command);
 		assert_only_in("fine unmanaged",
 		               verb->steps[0].act.build(context(), &command, &why) &&
-		                   judge(verb, "check the new disks", is("missing"), "") ==
-		                       STEP_OK);
-		assert_only_in("fine missing",
+		                   judge(verb, "check the new disks", is("missing"),
+		                         is("missing") ? "no such file" : "") == STEP_OK);
+		assert_only_in("missing", says("no such file") && says("essaim vm revert web"));
+		assert_only_in("fine missing killed",
 		               command.word_count == 2 && strcmp(command.words[1], WEB_UUID) == 0);
 		assert_only_in("unmanaged", strstr(command.input, "/srv/new") != NULL);
 	}
@@ -319,6 +342,233 @@ static void a_replaced_volume_goes_after_the_check_of_its_successor(void **state
 	}
 }
 
+static void the_plan_says_whether_a_disk_is_deleted_or_forgotten(void **state)
+{
+	FOR_VARIANTS("fine old-cluster no-state forget left silent silent-diskless")
+	{
+		migrate_to(B);
+		list.source = is("left") ? GONE : C;
+		list.disks[0].from.storage[0] = '\0';
+		list.disks[is("silent-diskless") ? 0 : list.count++] = (struct disk_copy){
+		    .from = {DISK_DEVICE, .path = NO_SOURCE}, .to.path = "/srv/x"};
+		update_record();
+		if (is("no-state"))
+			committed(kept_change(&changes, &list, false));
+		if (is("old-cluster"))
+			w.status.level = DISKS_LEVEL;
+		if (is("forget left silent")) {
+			stranger(B, "/srv/old.kept-7-0");
+			truth[B].needed = "/srv/old.kept-7-0";
+		}
+		if (is("silent silent-diskless"))
+			silence(C, false);
+		if (is("forget"))
+			give("forget", "yes");
+		give("volume", "7");
+		assert_only_in("silent", !is_accepted("volume", "confirm"));
+		assert_only_in("silent", says("'c' has the old disks and does not answer"));
+		assert_only_in("fine old-cluster no-state",
+		               announces("delete /srv/old.kept-7-0 on c"));
+		assert_only_in("forget", announces("forget /srv/old.kept-7-0 on c"));
+		assert_only_in("left", announces("forget /srv/old.kept-7-0 on a node that left"));
+		assert_only_in("no-state silent", !announces("drop the state 7"));
+		assert_false(announces(NO_SOURCE) || announces("no old disks"));
+		assert_int_equal(plan.target_count, is("fine no-state") ? 2 : !is("silent"));
+	}
+}
+
+static void a_refusal_does_not_advise_deleting_an_unrelated_state(void **state)
+{
+	FOR_VARIANTS("other-guest silent")
+	{
+		migrate_to(B);
+		keep_state("essaim-9-0", web, NULL, NULL);
+		list.reverts = true;
+		update_record();
+		silence(B, false);
+		give("volume", is("silent") ? WEB_UUID : OTHER_UUID);
+		assert_false(is_accepted("volume", "confirm") || says("it was reverted"));
+	}
+}
+
+static void a_confirmation_needs_its_whole_memo_and_all_locks(void **state)
+{
+	FOR_VARIANTS("file shared-lvm unmanaged")
+	{
+		migrate_to(B);
+		if (is("unmanaged"))
+			delete_web();
+		say(list.disks[0].to.path, DISK_PATH_SIZE, "/srv/longer-than-the-rest-of-the-memo");
+		if (is("shared-lvm"))
+			list.disks[0].from = (struct disk_end){
+			    DISK_LVM, .shared = true, .path = "/dev/vg/old", .storage = "lv"};
+		update_record();
+		give("volume", "7");
+		assert_plan_is_never_partial(&verb_volume_confirm);
+	}
+}
+
+static void a_needed_disk_is_not_deleted_for_lack_of_room_in_the_memo(void **state)
+{
+	begin(DISK("/srv/old"));
+	keep_state("essaim-6-0", web, NULL, NULL);
+	keep_state("essaim-7-0", web, "/srv/old", "/srv/new");
+	say(list.deleted, sizeof list.deleted, "web");
+	update_record();
+	give("volume", "7");
+	assert_plan_is_never_partial(&verb_volume_confirm);
+}
+
+static void records_beyond_the_limits_of_one_operation_remain(void **state)
+{
+	FOR_VARIANTS("few many last-is-used many-hosts")
+	{
+		char tag[VOLUME_TAG_MAX + 1];
+		int count = is("few") ? 12 : is("many-hosts") ? OPERATION_TARGETS_MAX + 1 : 13;
+		begin("");
+		w.members[GONE].state = REACHABLE;
+		for (int i = 1; i <= count; i++) {
+			say(tag, sizeof tag, "essaim-%d-0", i);
+			keep_disk(tag, ONE_UUID);
+			list.source = is("many-hosts") ? (node_id)i : A;
+			update_record();
+		}
+		truth[B].needed = is("last-is-used") ? "/vms/old.kept-13-0" : NULL;
+		give("volume", "old");
+		assert_true(is_accepted("volume", "confirm"));
+		launch();
+		for (int i = 0;
+		     i < count && may_begin(&verb_volume_confirm, "delete the old disks"); i++)
+			judge(&verb_volume_confirm, "delete the old disks", 0, "");
+		assert_true(finish(&verb_volume_confirm) && !kept_exists(view, "essaim-1-0"));
+		assert_only_in("few", !kept_exists(view, tag));
+		assert_only_in("few", !says("run the command again"));
+	}
+}
+
+static void a_record_outlives_an_unfinished_deletion_without_its_state(void **state)
+{
+	const struct verb *verb = &verb_volume_confirm;
+	const char *step = "delete the old disks";
+	FOR_VARIANTS("undone no-memo full-memo")
+	{
+		begin(DISK("/vms/old"));
+		keep_state("essaim-7-0", web, "/vms/old", "/vms/new");
+		keep_foreign_state(B, "");
+		give("volume", "7");
+		assert_true(is_accepted("volume", "confirm"));
+		launch();
+		assert_true(may_begin(verb, step) && builds(verb, step));
+		if (is("no-memo"))
+			drop_from_memo("deleting");
+		if (is("full-memo"))
+			fill_memo(op->memo, 0);
+		assert_only_in("no-memo", !builds(verb, step));
+		if (!is("undone"))
+			assert_int_equal(judge(verb, step, 0, ""), STEP_FAILED);
+		assert_true(finish(verb) && kept_exists(view, "essaim-7-0"));
+		assert_only_in("undone", kept_state(view, "essaim-7-0").size > 0);
+		assert_true(kept_state(view, "essaim-5-0").size > 0);
+		uint64_t applied = w.status.applied;
+		assert_true(finish(verb) && w.status.applied == applied);
+	}
+}
+
+static void a_remnant_shrinks_to_the_disks_that_are_still_needed(void **state)
+{
+	const struct verb *verb = &verb_volume_confirm;
+	begin(DISK("/srv/old"));
+	keep_state("essaim-6-0", web, NULL, NULL);
+	keep_state("essaim-7-0", web, "/srv/old", "/srv/new");
+	list.disks[list.count++] = (struct disk_copy){.from.path = "/srv/x", .to.path = "/srv/y"};
+	list.remnant = true;
+	say(list.deleted, sizeof list.deleted, "old");
+	committed(state_drop(view, &list, &changes));
+	FOR_VARIANTS("first child by-name")
+	{
+		op = operation("confirm", NULL);
+		give("volume", is("by-name") ? "old" : "7");
+		if (is("child"))
+			give("child", "yes");
+		assert_true(is_accepted("volume", "confirm"));
+		launch();
+		assert_true(may_begin(verb, "delete the old disks"));
+		judge(verb, "delete the old disks", 0, "");
+		uint64_t applied = w.status.applied;
+		assert_true(finish(verb) && kept_find(view, "essaim-7-0", &list));
+		assert_only_in("first", w.status.applied != applied);
+		assert_string_equal(list.disks[0].from.path, "/srv/old");
+		assert_string_equal(list.disks[1].from.path, NO_SOURCE);
+	}
+}
+
+static void a_local_volume_is_removed_only_on_the_host_of_its_record(void **state)
+{
+	FOR_VARIANTS("member old-cluster left")
+	{
+		char name[VOLUME_TITLE_MAX + 1];
+		begin("");
+		add_local_storage();
+		keep_disk("essaim-7-0", ONE_UUID);
+		list.source = is("left") ? GONE : B;
+		list.disks[0].from = (struct disk_end){
+		    .path = "/srv/data.raw", .storage = "srv", .volume = "data", .tag = "t"};
+		update_record();
+		assert_true(kept_volume_name(&list, 0, name));
+		add_volume("srv", name, A, "t");
+		add_volume("srv", name, list.source, "t");
+		if (is("old-cluster"))
+			w.status.level = HISTORY_LEVEL - 1;
+		give("volume", "7");
+		assert_true(is_accepted("volume", "confirm"));
+		assert_only_in("member old-cluster", announces("on b, with all its data"));
+		assert_only_in("member", memmem(plan.blob, plan.blob_size, "confirms",
+		                                strlen("confirms")) != NULL);
+	}
+}
+
+static void the_name_of_a_deleted_guest_leaves_other_records_alone(void **state)
+{
+	migrate_to(B);
+	keep_disk("essaim-8-0", ONE_UUID);
+	give("volume", "old");
+	assert_true(is_accepted("volume", "confirm") && announces("kept-8") &&
+	            !announces("kept-7"));
+}
+
+static void a_recovered_volume_does_not_hold_up_its_former_record(void **state)
+{
+	begin(DISK("/vms/data.raw"));
+	add_volume("vms", "data", 0, "data");
+	keep_foreign_state(B, DISK("/vms/data.raw"));
+	keep_disk("essaim-7-0", WEB_UUID);
+	disks_describe_source(view, A, "/vms/data.raw", &list.disks[0]);
+	update_record();
+	give("volume", "7");
+	assert_true(is_accepted("volume", "confirm") && !announces("data"));
+	launch();
+	assert_false(operation_is_revised(op));
+	stranger(B, "/x")->needs.state = NEEDS_PARTIAL;
+	report(B);
+	assert_true(may_begin(&verb_volume_confirm, "delete the old disks"));
+	judge(&verb_volume_confirm, "delete the old disks", 0, "");
+	assert_true(finish(&verb_volume_confirm) && !kept_exists(view, "essaim-7-0") &&
+	            has_volume("vms", "data", 0));
+}
+
+static void a_record_owns_a_volume_only_after_a_deletion_and_under_its_kept_name(void **state)
+{
+	FOR_VARIANTS("deletion migration recovered")
+	{
+		struct volume_row volume = {.tag = "data"};
+		begin("");
+		keep_volume("essaim-7-0", ONE_UUID, "data", "data");
+		if (is("migration"))
+			list.deleted[0] = '\0';
+		assert_only_in("deletion", kept_volume_find(view, &list, 0, &volume));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -335,6 +585,17 @@ int main(void)
 	    cmocka_unit_test(a_host_deletes_only_its_chosen_and_unused_disks),
 	    cmocka_unit_test(only_the_volumes_of_the_record_are_removed),
 	    cmocka_unit_test(a_replaced_volume_goes_after_the_check_of_its_successor),
+	    cmocka_unit_test(the_plan_says_whether_a_disk_is_deleted_or_forgotten),
+	    cmocka_unit_test(a_refusal_does_not_advise_deleting_an_unrelated_state),
+	    cmocka_unit_test(a_confirmation_needs_its_whole_memo_and_all_locks),
+	    cmocka_unit_test(a_needed_disk_is_not_deleted_for_lack_of_room_in_the_memo),
+	    cmocka_unit_test(records_beyond_the_limits_of_one_operation_remain),
+	    cmocka_unit_test(a_record_outlives_an_unfinished_deletion_without_its_state),
+	    cmocka_unit_test(a_remnant_shrinks_to_the_disks_that_are_still_needed),
+	    cmocka_unit_test(a_local_volume_is_removed_only_on_the_host_of_its_record),
+	    cmocka_unit_test(the_name_of_a_deleted_guest_leaves_other_records_alone),
+	    cmocka_unit_test(a_recovered_volume_does_not_hold_up_its_former_record),
+	    cmocka_unit_test(a_record_owns_a_volume_only_after_a_deletion_and_under_its_kept_name),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

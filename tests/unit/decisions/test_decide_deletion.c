@@ -73,15 +73,16 @@ static void vm_delete_needs_a_stopped_guest_that_is_fully_known(void **state)
 
 static void the_steps_of_vm_delete_look_again(void **state)
 {
-	FOR_VARIANTS("fine edited started garbled unmounted")
+	FOR_VARIANTS("fine undefined edited started garbled unmounted")
 	{
 		begin(DISK("/vms/web"));
 		assert_true(deletes_web());
 		assert_false(may_begin(&verb_vm_delete, "check its storages"));
 		launch();
 		set_folder(A, is("unmounted") ? INVENTORY_UNKNOWN : INVENTORY_SEEN);
-		assert_only_in("fine", accepts_guest(&verb_vm_delete, "check that it is off") &&
-		                           may_begin(&verb_vm_delete, "check its storages"));
+		assert_only_in("fine undefined",
+		               accepts_guest(&verb_vm_delete, "check that it is off") &&
+		                   may_begin(&verb_vm_delete, "check its storages"));
 		assert_true(end_as(&verb_vm_delete, OPERATION_UNDONE));
 		assert_int_equal(stored("web")->node, A);
 	}
@@ -141,6 +142,9 @@ static void each_host_that_reaches_a_disk_must_consent(void **state)
 			               requests[i].volume != NULL
 			                   ? is_accepted("volume", requests[i].verb)
 			                   : deletes_web());
+			assert_only_in("silent", says("essaim node declare-dead c"));
+			if (is("alias") && strcmp(requests[i].verb, "migrate") != 0)
+				assert_int_equal(plan_status, -ETXTBSY);
 		}
 	}
 }
@@ -152,8 +156,7 @@ static void an_undeclared_folder_may_be_shared(void **state)
 	{
 		begin(DISK("/srv/base"));
 		if (is("declared-local"))
-			store_storage((struct storage_row){
-			    .name = "srv", .type = STORAGE_DIR, .path = "/srv"});
+			add_local_storage();
 		struct vm_seen *kid =
 		    stranger(B, is("silent-unrelated broken-unrelated") ? "/srv/x" : "/srv/base");
 		kid->needs.state = is("broken-unrelated") ? NEEDS_PARTIAL : NEEDS_RESOLVED;
@@ -186,6 +189,90 @@ static void a_guest_can_leave_a_broken_host_but_not_with_the_disk_of_another(voi
 	}
 }
 
+static void the_plan_of_vm_delete_names_each_disk_once(void **state)
+{
+	struct vm_seen *vm = begin(DISK("/vms/web") DRIVE("vdb", "/vms/web", "") DRIVE(
+	    "vdc", "/vms/data.raw", "") DRIVE("vdd", "/dev/sdb", "<readonly/>"));
+	add_volume("vms", "data", 0, "t");
+	vm_needs_add(&vm->needs, &(struct vm_need){NEED_NVRAM, 0, "", "/nvram/web"});
+	vm_needs_add(&vm->needs, &(struct vm_need){NEED_TPM, 0, "", VM_TPM_FOLDER "/web"});
+	report(A);
+	assert_true(deletes_web());
+	assert_true(announces("with /vms/web, vms/data, its UEFI variables, its TPM state,"));
+	assert_true(announces("leave /dev/sdb (read-only"));
+}
+
+static void vm_delete_leaves_the_disks_that_its_record_cannot_hold(void **state)
+{
+	struct vm_seen *vm = begin("");
+	char path[16];
+	for (int i = 0; i <= DISKS_MAX; i++) {
+		say(path, sizeof path, "/vms/%d", i);
+		vm_needs_add(&vm->needs, &(struct vm_need){NEED_DISK, 0, "vda", path});
+	}
+	report(A);
+	assert_true(deletes_web() && takes("/vms/0") && !takes(path) &&
+	            announces("too many disks"));
+}
+
+static void a_deleted_guest_is_replaced_by_a_record_that_expires_from_now(void **state)
+{
+	FOR_VARIANTS("undone unmanaged no-list diskless done")
+	{
+		static struct vm_kept found;
+		char tag[VOLUME_TAG_MAX + 1];
+		begin(is("diskless") ? "" : DISK("/vms/web"));
+		keep_foreign_state(B, "");
+		keep_disk("essaim-6-0", WEB_UUID);
+		keep_state("essaim-7-0", web, NULL, NULL);
+		assert_true(deletes_web());
+		launch();
+		volume_tag(op, tag);
+		if (is("unmanaged"))
+			delete_web();
+		if (is("no-list"))
+			drop_blob();
+		assert_only_in("undone diskless done", finish(&verb_vm_delete));
+		assert_only_in("done", says("essaim volume confirm"));
+		assert_only_in("undone no-list", vm_find(view, "web", &found, NULL));
+		assert_only_in("diskless done",
+		               kept_find(view, tag, &list) &&
+		                   list.kept_at_seconds == (uint64_t)(w.now.wall / SECOND) &&
+		                   kept_state(view, tag).size > 0);
+		assert_true(kept_find(view, "essaim-7-0", &list) &&
+		            kept_state(view, list.tag).size > 0);
+		assert_only_in("diskless done", strcmp(list.deleted_since, "web") == 0);
+		assert_true(kept_find(view, "essaim-5-0", &list) && list.deleted_since[0] == '\0');
+		assert_true(kept_find(view, "essaim-6-0", &list) && list.deleted_since[0] == '\0');
+	}
+}
+
+static void the_child_of_a_workflow_takes_exactly_the_disks_that_were_planned(void **state)
+{
+	FOR_VARIANTS("one-more same")
+	{
+		const char key[] = "\"digest\":\"";
+		char digest[17];
+		begin("");
+		mirror(web, DRBD_PER_DISK);
+		add_volume("mirror", "disk", 0, "t");
+		equip(web, DISK("/dev/essaim/mirror/disk") DRIVE("vdb", "/srv/x", ""));
+		guest(A, web, VM_OFF);
+		keep_foreign_state(B,
+		                   DISK("/mnt/x")); /* Only the hosts know that this is /srv/x. */
+		assert_true(deletes_web());
+		const char *planned = memmem(plan.blob, plan.blob_size, key, strlen(key));
+		say(digest, sizeof digest, "%.16s", planned != NULL ? planned + strlen(key) : "");
+		give("child", "yes");
+		give("digest", digest);
+		if (is("one-more"))
+			committed(kept_change(&changes, &list, true));
+		assert_only_in("same", is_accepted("vm", "delete"));
+		assert_true(!is("same") || (takes("/dev/essaim/mirror/disk") && !takes("/srv/x")));
+		assert_only_in("one-more", plan_of(&verb_vm_delete) == -EAGAIN);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -196,6 +283,10 @@ int main(void)
 	    cmocka_unit_test(each_host_that_reaches_a_disk_must_consent),
 	    cmocka_unit_test(an_undeclared_folder_may_be_shared),
 	    cmocka_unit_test(a_guest_can_leave_a_broken_host_but_not_with_the_disk_of_another),
+	    cmocka_unit_test(the_plan_of_vm_delete_names_each_disk_once),
+	    cmocka_unit_test(vm_delete_leaves_the_disks_that_its_record_cannot_hold),
+	    cmocka_unit_test(a_deleted_guest_is_replaced_by_a_record_that_expires_from_now),
+	    cmocka_unit_test(the_child_of_a_workflow_takes_exactly_the_disks_that_were_planned),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,6 +76,8 @@ static void only_a_host_with_the_storage_must_answer(void **state)
 		assert_only_in("silent fails lxc-only", !is_released());
 		assert_only_in("silent", says(advice));
 		assert_only_in("silent lxc-only", says("does not report"));
+		assert_true(!is("lxc-only") ||
+		            strcmp(strrchr(why.text, ':'), ": essaim doctor") == 0);
 	}
 }
 
@@ -338,6 +340,67 @@ static void a_volume_is_not_renamed_through_a_second_mount(void **state)
 	}
 }
 
+static void a_report_counts_only_for_a_disk_that_its_host_reaches(void **state)
+{
+	FOR_VARIANTS("answers silent dead local-twin")
+	{
+		begin_release();
+		release.leaves = !is("dead");
+		release.fate = DISK_IS_RENAMED;
+		truth[B].needed = is("local-twin") ? "/srv/x" : "/pair/x";
+		stranger(B, truth[B].needed);
+		if (!is("answers"))
+			silence(B, is("dead"));
+		assert_only_in("local-twin", is_released());
+		assert_only_in("local-twin", !says("'kid'"));
+	}
+}
+
+static void a_host_that_need_not_answer_is_not_awaited(void **state)
+{
+	FOR_VARIANTS("dead old-cluster outsider-fails one-disk-leaves")
+	{
+		node_id node = is("outsider-fails") ? C : B;
+		begin_release();
+		release.disks[1] = (struct released_disk){.path = "/pair/y", .storage = "pair"};
+		release.leaves = is("one-disk-leaves");
+		release.count -= release.leaves;
+		release.disks[0].former_path = release.leaves ? NULL : "/pair/was";
+		truth[node].fails = is("outsider-fails");
+		truth[node].hangs = !truth[node].fails;
+		if (is("dead"))
+			silence(B, true);
+		if (is("old-cluster"))
+			w.status.level = VM_EDIT_LEVEL - 1;
+		assert_true(is_released());
+	}
+}
+
+static void a_forgotten_volume_and_a_record_without_a_state_hold_no_disk(void **state)
+{
+	begin_release();
+	add_volume("vms", "v", 0, "tag-v");
+	keep_foreign_state(B, DISK("/srv/x") DRIVE("vdb", "/vms/v.raw", ""));
+	drop_volume("vms", "v", 0);
+	keep_disk("essaim-6-0", ONE_UUID);
+	list.count = 0;
+	release.disks[0] = (struct released_disk){"/mnt/v.raw", "", .tag = ""};
+	release.disks[1].tag = "";
+	assert_true(is_released());
+}
+
+static void a_host_without_any_report_must_answer_only_if_it_has_guests(void **state)
+{
+	FOR_VARIANTS("empty with-guest")
+	{
+		begin_release();
+		set_fact(B, FACT_KEY_VM, (struct bytes){0});
+		if (is("with-guest"))
+			machine("db", B);
+		assert_only_in("empty", is_released());
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -356,6 +419,10 @@ int main(void)
 	    cmocka_unit_test(a_kept_disk_that_was_attached_by_hand_keeps_its_name),
 	    cmocka_unit_test(a_confirmation_releases_only_its_own_states_disks),
 	    cmocka_unit_test(a_volume_is_not_renamed_through_a_second_mount),
+	    cmocka_unit_test(a_report_counts_only_for_a_disk_that_its_host_reaches),
+	    cmocka_unit_test(a_host_that_need_not_answer_is_not_awaited),
+	    cmocka_unit_test(a_forgotten_volume_and_a_record_without_a_state_hold_no_disk),
+	    cmocka_unit_test(a_host_without_any_report_must_answer_only_if_it_has_guests),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

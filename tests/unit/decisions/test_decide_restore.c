@@ -1,6 +1,18 @@
 /* The guards of `backup restore` in place. */
 #include "actions/backup/verb_backup.h"
+#include "actions/vm/migration/vm_leave.h"
 #include "tests/unit/decisions/fixtures/deletion.h"
+
+/* The manifest is in `sent`. */
+static bool restores_blob(void)
+{
+	add_repository();
+	give("name", "web");
+	give("backup", "0123abcd");
+	if (!is("unconfirmed"))
+		give("confirm", is("other-name") ? "db" : "web");
+	return is_accepted("backup", "restore");
+}
 
 /* The backup has the disk /vms/web as vda, with that ID; 0: it is a backup of 0.2.0. It excludes
  * vdc. */
@@ -22,14 +34,8 @@ static bool restores(uint64_t id)
 	    is("undeclared") ? "lost" : "vms", size, data, (unsigned long long)id,
 	    (unsigned long long)disk_id_from("swap"));
 	sent.blob = text_bytes(manifest);
-	add_repository();
-	give("name", "web");
-	give("backup", "0123abcd");
-	if (!is("unconfirmed"))
-		give("confirm", is("other-name") ? "db" : "web");
-	return is_accepted("backup", "restore");
+	return restores_blob();
 }
-
 static void only_the_stopped_guest_of_the_backup_is_replaced(void **state)
 {
 	FOR_VARIANTS(
@@ -81,6 +87,7 @@ static void a_guest_leaves_only_a_dead_host_and_its_disks_stay(void **state)
 		store(web);
 		hosts[B].libvirt.lacks_virt = is("no-libvirt");
 		report(B);
+		guest(A, web, is("dead") ? VM_RUNNING : VM_OFF);
 		if (!is("alive"))
 			silence(A, !is("silent"));
 		if (is("target-silent"))
@@ -88,12 +95,18 @@ static void a_guest_leaves_only_a_dead_host_and_its_disks_stay(void **state)
 		if (!is("no-node"))
 			give("node", "b");
 		assert_only_in("dead", restores(0));
+		assert_only_in("silent no-node", says("declare-dead a,"));
 		if (!is("dead"))
 			continue;
 		assert_false(takes("/vms/web"));
 		launch();
+		assert_true(accepts_guest(&verb_backup_restore, "check the machine"));
+		assert_int_equal(disks_blob_state(context()).size, 0);
 		assert_true(may_begin(&verb_backup_restore, commit));
 		w.members[A].state = REACHABLE;
+		assert_false(may_begin(&verb_backup_restore, commit));
+		silence(A, true);
+		delete_web();
 		assert_false(may_begin(&verb_backup_restore, commit));
 	}
 }
@@ -177,7 +190,9 @@ static void disks_that_cannot_be_examined_stay(void **state)
 		assert_true(restores(0));
 		launch();
 		set_folder(A, is("unmounted") ? INVENTORY_UNKNOWN : INVENTORY_SEEN);
-		if (may_begin(&verb_backup_restore, name))
+		assert_int_equal(check_of(&verb_backup_restore, name),
+		                 is("unmounted") ? STEP_SKIP : STEP_OK);
+		if (!is("unmounted"))
 			assert_int_equal(judge(&verb_backup_restore, name,
 			                       is("lost") ? CAUSE_EXIT(CAUSE_MISSING) : is("fails"),
 			                       "a reason"),
@@ -215,6 +230,127 @@ static void the_drbd_volumes_must_be_writable(void **state)
 	}
 }
 
+static void the_host_of_a_restore_is_its_own_or_the_surviving_drbd_peer(void **state)
+{
+	FOR_VARIANTS("own unreported rekeyed left survivor chosen")
+	{
+		begin(DISK("/vms/web"));
+		if (is("survivor chosen")) {
+			mirror(web, DRBD_PER_DISK);
+			silence(A, true);
+		}
+		if (is("own chosen rekeyed"))
+			give("node", is("own") ? "a" : "c");
+		web->node = is("left rekeyed") ? GONE : A;
+		store(web);
+		w.members[GONE].successor = is("rekeyed") ? B : 0;
+		hosts[A].guest_count = is("own");
+		report(A);
+		assert_only_in("rekeyed left", !restores(0));
+		assert_only_in("left", says("declare-dead 0"));
+		assert_only_in("survivor", announces("'web' on b"));
+		assert_only_in("chosen", announces("'web' on c"));
+		if (is("own")) {
+			launch();
+			assert_true(may_begin(&verb_backup_restore,
+			                      "write its UEFI variables and TPM state"));
+		}
+	}
+}
+
+static void a_new_guest_replaces_nothing(void **state)
+{
+	FOR_VARIANTS("undefined defined as")
+	{
+		begin("");
+		delete_web();
+		give("node", "a");
+		if (is("as"))
+			give("as", "web");
+		assert_true(restores(42) && !takes("/vms/web"));
+		assert_int_equal(list.disks[0].id, is("as") ? 0 : 42);
+		launch();
+		assert_only_in("undefined",
+		               accepts_guest(&verb_backup_restore, "check the machine"));
+		assert_only_in("defined as", says("adopt it"));
+	}
+}
+
+/* A backup of 0.2.0 with that many copies of the disk /vms/web.raw. It excludes sda. */
+static bool restores_copies(int count)
+{
+	static char manifest[8192];
+	char drives[4096] = "", disks[2048] = "";
+	for (int i = 0; i < count; i++) {
+		say(drives + strlen(drives), sizeof drives - strlen(drives),
+		    DRIVE("vd%c", "/vms/web.raw", ""), 'a' + i);
+		say(disks + strlen(disks), sizeof disks - strlen(disks),
+		    "%s{\"target\":\"vd%c\",\"storage\":\"vms\",\"size\":512}", i > 0 ? "," : "",
+		    'a' + i);
+	}
+	say(manifest, sizeof manifest,
+	    "{\"definition\":\"<domain "
+	    "type='kvm'><name>web</name><uuid>%s</uuid><devices>%s%s</devices></"
+	    "domain>\",\"disks\":[%s],\"excluded\":[\"sda\"]}",
+	    WEB_UUID, count < VM_DISKS_MAX ? drives : "", DRIVE("sda", "/vms/swap", ""), disks);
+	sent.blob = text_bytes(manifest);
+	return restores_blob();
+}
+
+static void a_present_disk_is_replaced_once_and_passes_on_its_id(void **state)
+{
+	begin(DISK("/vms/web.raw") DRIVE("sda", "/vms/swap", ""));
+	add_volume("vms", "web", 0, "tag-web");
+	assert_true(restores_copies(2) && takes("/vms/web.raw") && announces("stays as it is"));
+	assert_int_equal(list.disks[0].id, disk_id_from("tag-web"));
+	assert_string_equal(list.disks[1].from.path, NO_SOURCE);
+}
+
+static void a_backup_with_too_many_disks_is_refused(void **state)
+{
+	begin("");
+	assert_true(!restores_copies(VM_DISKS_MAX + 1) && says("malformed"));
+}
+
+static void a_network_disk_is_never_taken(void **state)
+{
+	vm_needs_add(&begin("")->needs, &(struct vm_need){NEED_REMOTE_DISK, 0, "vda", "/vms/web"});
+	report(A);
+	assert_true(restores(0) && !takes("/vms/web"));
+}
+
+static void a_restore_stops_if_it_cannot_record_which_disks_stay(void **state)
+{
+	const char *name = "check its present disks";
+	FOR_VARIANTS("unmounted fails lost second-disk no-list")
+	{
+		begin(DISK("/vms/web"));
+		assert_true(is("second-disk") ? restores_copies(2) : restores(0));
+		launch();
+		if (is("second-disk"))
+			memo_set_hex(op->memo, "lost_disks", 0);
+		if (is("no-list"))
+			drop_blob();
+		else
+			fill_memo(op->memo, 0);
+		set_folder(A, is("unmounted") ? INVENTORY_UNKNOWN : INVENTORY_SEEN);
+		int code = is("lost") ? CAUSE_EXIT(CAUSE_MISSING) : is("fails");
+		assert_int_equal(is("unmounted")
+		                     ? check_of(&verb_backup_restore, name)
+		                     : judge(&verb_backup_restore, name, code, "a reason"),
+		                 STEP_FAILED);
+	}
+}
+
+static void a_restore_waits_for_the_first_check_of_a_folder(void **state)
+{
+	begin(DISK("/vms/web"));
+	assert_true(restores(0));
+	launch();
+	set_fact(A, FACT_KEY_DIRS, (struct bytes){0});
+	assert_int_equal(check_of(&verb_backup_restore, "check its present disks"), STEP_WAIT);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -228,6 +364,13 @@ int main(void)
 	    cmocka_unit_test(disks_that_cannot_be_examined_stay),
 	    cmocka_unit_test(each_present_disk_is_examined),
 	    cmocka_unit_test(the_drbd_volumes_must_be_writable),
+	    cmocka_unit_test(the_host_of_a_restore_is_its_own_or_the_surviving_drbd_peer),
+	    cmocka_unit_test(a_new_guest_replaces_nothing),
+	    cmocka_unit_test(a_present_disk_is_replaced_once_and_passes_on_its_id),
+	    cmocka_unit_test(a_backup_with_too_many_disks_is_refused),
+	    cmocka_unit_test(a_network_disk_is_never_taken),
+	    cmocka_unit_test(a_restore_stops_if_it_cannot_record_which_disks_stay),
+	    cmocka_unit_test(a_restore_waits_for_the_first_check_of_a_folder),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

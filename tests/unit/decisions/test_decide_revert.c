@@ -1,46 +1,13 @@
 /* The guards of `vm revert`, and the invariants of revert.h. */
-#include "actions/vm/history/revert.h"
-#include "tests/unit/decisions/fixtures/deletion.h"
-
-enum form { WHOLE, ONLY_DISKS, LEVEL_6, FORMS };
+#include "tests/unit/decisions/fixtures/migrated_guest.h"
 
 static const struct verb *const verb = &verb_revert_state;
 
-/* The operation 7 has replaced the disk `from` of that host by /vms/new of A. */
-static struct vm_seen *migrate(node_id node, const char *from, const char *older, const char *newer)
+/* Launches the plan, and reads the disks that return into `list`. */
+static void read_returning(void)
 {
-	web->node = node;
-	equip(web, older);
-	keep_state("essaim-7-0", web, from, "/vms/new");
-	truth[node].missing = from;
-	web->node = A;
-	equip(web, newer);
-	return guest(A, web, VM_OFF);
-}
-
-static struct vm_seen *begin_migrated(node_id node, const char *newer)
-{
-	begin("");
-	return migrate(node, "/srv/old", DISK("/srv/old"), newer);
-}
-
-static void delete_web(void)
-{
-	committed(vm_change(&changes, web, true, REGISTRY_ANY));
-	hosts[A].guest_count = 0;
-	report(A);
-}
-
-static bool reverts(enum form form)
-{
-	give("name", "web");
-	if (!is("unconfirmed"))
-		give("confirm", is("other-name") ? "db" : "web");
-	if (form == WHOLE)
-		give("to", is("foreign") ? "5" : is("unknown") ? "8" : "7");
-	if (form == LEVEL_6)
-		w.status.level = HISTORY_LEVEL - 1;
-	return is_accepted("vm", "revert");
+	launch();
+	assert_true(disk_list_decode(disks_blob_rest(context()), &list));
 }
 
 static void a_revert_needs_a_guest_that_is_surely_off(void **state)
@@ -69,6 +36,9 @@ static void a_revert_needs_a_guest_that_is_surely_off(void **state)
 			}
 			assert_only_in("fine just-stopped dead", reverts(form));
 			assert_only_in("older-left", says("no longer a member"));
+			assert_only_in("unconfirmed other-name",
+			               says(form == WHOLE ? "revert web --to 7 --confirm web"
+			                                  : "revert web --confirm web"));
 			assert_true(!is("fine") || plan.target_count == 2);
 		}
 	}
@@ -155,6 +125,7 @@ static void a_disk_from_another_guests_record_must_be_unused_and_is_locked(void 
 		assert_only_in("fine", reverts(WHOLE));
 		assert_non_null(
 		    memmem(&plan.locks, sizeof plan.locks, list.owner, strlen(list.owner)));
+		assert_plan_is_never_partial(verb);
 	}
 }
 
@@ -166,8 +137,7 @@ static void a_later_state_gives_up_its_disk_only_if_the_guest_has_no_copy(void *
 		migrate(B, "/srv/old", DISK("/srv/old") DRIVE("vdb", "/vms/x", ""),
 		        DRIVE("vdb", "/vms/x", ""));
 		keep_state("essaim-9-0", web, "/vms/x", "/vms/y.raw");
-		store_storage(
-		    (struct storage_row){.name = "srv", .type = STORAGE_DIR, .path = "/srv"});
+		add_local_storage();
 		add_volume(is("local") ? "srv" : "vms", "y", is("local") ? A : 0,
 		           is("other-disk") ? "newer" : "/vms/x");
 		equip(web, is("local") ? DRIVE("vdb", "/srv/y.raw", "")
@@ -208,6 +178,9 @@ static void two_old_disks_never_return_to_one_path(void **state)
 	keep_state("essaim-9-0", web, "/vms/a.raw", "/vms/new");
 	committed(volume_change(&changes, &first, true, REGISTRY_ANY));
 	assert_true(reverts(WHOLE) && announces("/vms/a-7.raw"));
+	read_returning();
+	assert_string_equal(list.disks[0].from.path, "/vms/a.raw.kept-9-0");
+	assert_string_equal(list.disks[0].to.path, "/vms/a-7.raw");
 }
 
 static void a_revert_is_refused_if_the_present_state_cannot_be_kept(void **state)
@@ -261,6 +234,7 @@ static void the_state_must_be_the_guests_own_and_complete(void **state)
 		if (is("old-cluster"))
 			w.status.level = HISTORY_LEVEL - 1;
 		assert_only_in("fine base-used", reverts(WHOLE));
+		assert_only_in("unknown foreign", says("has no kept state"));
 	}
 }
 
@@ -303,8 +277,7 @@ static void a_local_volume_of_the_same_host_is_left_alone(void **state)
 	FOR_VARIANTS("whole old-cluster")
 	{
 		begin("");
-		store_storage(
-		    (struct storage_row){.name = "srv", .type = STORAGE_DIR, .path = "/srv"});
+		add_local_storage();
 		add_volume("srv", "old", A, "tag-old");
 		migrate(A, "/srv/old.raw", DISK("/srv/old.raw") DRIVE("vdb", "/srv/x", ""),
 		        DISK("/vms/new") DRIVE("vdb", "/srv/x", ""));
@@ -384,6 +357,8 @@ static void the_state_volume_must_be_current(void **state)
 			say(list.firmware[i], DISK_PATH_SIZE, "/firmware/web");
 			update_record();
 			assert_only_in("current", reverts(WHOLE));
+			if (is("current"))
+				assert_plan_is_never_partial(verb);
 		}
 	}
 }
@@ -417,6 +392,7 @@ static void the_steps_look_again(void **state)
 		assert_true(may_begin(verb, "check that it is not defined") &&
 		            may_begin(verb, "commit"));
 		assert_only_in("undefined", accepts_guest(verb, "check that it is not defined"));
+		assert_only_in("defined", says("vm adopt"));
 	}
 }
 
@@ -429,20 +405,18 @@ static void a_dead_host_must_stay_dead_until_the_commit(void **state)
 	assert_true(may_begin(verb, "commit"));
 	w.members[A].state = REACHABLE;
 	assert_false(may_begin(verb, "commit"));
+	assert_false(may_begin(verb, "check that it is not defined"));
 }
 
 static uint32_t disks_given_to(const char *name)
 {
-	static struct command_line command;
-	memset(&command, 0, sizeof command);
-	assert_true(step_of(verb, name)->act.build(context(), &command, &why));
-	assert_true(disk_list_decode(text_bytes(command.input), &list));
+	assert_true(builds(verb, name) && disk_list_decode(text_bytes(built.input), &list));
 	return list.count;
 }
 
 static void the_steps_rename_only_what_they_found_and_delete_no_disk(void **state)
 {
-	FOR_VARIANTS("found unseen")
+	FOR_VARIANTS("killed unseen found")
 	{
 		begin_migrated(B, DISK("/vms/new"));
 		assert_true(reverts(WHOLE));
@@ -451,6 +425,363 @@ static void the_steps_rename_only_what_they_found_and_delete_no_disk(void **stat
 		assert_int_equal(disks_given_to("keep the present state"), is("found"));
 		assert_int_equal(disks_given_to("delete the spare copies"), 0);
 	}
+}
+
+static void a_running_guest_is_refused_with_the_command_that_stops_it(void **state)
+{
+	FOR_VARIANTS("running paused just-shut-down")
+	{
+		begin_migrated(B, DISK("/vms/new"));
+		guest(A, web, is("paused") ? VM_PAUSED : VM_RUNNING);
+		if (is("just-shut-down"))
+			store_audit(audit("shutdown", "web", "a"));
+		assert_only_in("just-shut-down", reverts(WHOLE));
+		assert_only_in("running", says("essaim vm shutdown web"));
+		assert_only_in("paused", says("essaim vm stop web"));
+	}
+}
+
+static void a_state_is_found_by_the_names_of_its_guest(void **state)
+{
+	static const struct {
+		const char *name, *to, *refusal;
+	} cases[] = {
+	    {WEB_UUID, "7", NULL},         {"former", "7", NULL},
+	    {"db", "7", "essaim vm list"}, {"db", NULL, "essaim vm list"},
+	    {"", "6", "essaim vm list"},   {"old", "8", "essaim vm list"},
+	};
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		begin_migrated(B, DISK("/vms/new"));
+		say(list.deleted_since, sizeof list.deleted_since, "former");
+		update_record();
+		keep_state("essaim-6-0", web, NULL, NULL);
+		keep_disk("essaim-8-0", "vms/data");
+		give("name", cases[i].name);
+		give("confirm", "web");
+		if (cases[i].to != NULL)
+			give("to", cases[i].to);
+		assert_int_equal(plan_of(verb), cases[i].refusal == NULL ? 0 : -ENOENT);
+		assert_true(cases[i].refusal == NULL || says(cases[i].refusal));
+		assert_false(says("essaim vm history"));
+	}
+}
+
+static void the_state_of_a_deletion_is_the_default_only_after_a_revert(void **state)
+{
+	FOR_VARIANTS("deletion reverted")
+	{
+		begin_migrated(B, DISK("/vms/new"));
+		say(list.deleted, sizeof list.deleted, "web");
+		list.whole = list.reverts = is("reverted");
+		update_record();
+		assert_only_in("reverted", reverts(ONLY_DISKS));
+		assert_only_in("deletion", says("no old disks"));
+	}
+}
+
+static void a_former_name_of_two_guests_is_refused(void **state)
+{
+	begin_migrated(B, DISK("/vms/new"));
+	say(list.deleted_since, sizeof list.deleted_since, "old");
+	update_record();
+	keep_disk("essaim-6-0", ONE_UUID);
+	give("name", "old");
+	give("confirm", "old");
+	assert_true(!is_accepted("vm", "revert") && says("essaim vm history old"));
+}
+
+static void a_shared_state_goes_to_any_host_that_answers(void **state)
+{
+	begin("");
+	migrate(GONE, "/vms/old", DISK("/vms/old"), DISK("/vms/new"));
+	silence(A, true);
+	assert_true(reverts(WHOLE));
+	assert_int_equal(plan.targets[0], B);
+}
+
+static void the_disks_of_a_dead_host_are_left_alone(void **state)
+{
+	for (enum form form = WHOLE; form < FORMS; form++) {
+		struct vm_seen *vm = begin_migrated(B, DISK("/vms/new") DRIVE("vdb", "/srv/x", "")
+		                                           DRIVE("vdc", "/srv/y", ""));
+		vm_needs_add(&vm->needs, &(struct vm_need){NEED_SNAPSHOT, 0, "", "old"});
+		report(A);
+		truth[C].needed = "/vms/new";
+		silence(A, true);
+		assert_true(reverts(form) && announces("detach /srv/x"));
+		assert_false(takes("/vms/new") || announces("detach /vms/new"));
+		assert_plan_is_never_partial(form == LEVEL_6 ? &verb_vm_revert : verb);
+	}
+}
+
+static void disks_that_fit_the_guest_return_in_every_form(void **state)
+{
+	for (enum form form = WHOLE; form < FORMS; form++) {
+		FOR_VARIANTS("local-successor restore-added shared-with-ha no-state second-revert")
+		{
+			begin("");
+			add_volume("vms", "old", 0, "tag-old");
+			migrate(B, "/vms/old.raw", DISK("/vms/old.raw"),
+			        DISK("/srv/new") "<disk type='file' device='cdrom'><source "
+			                         "file='/srv/cd'/><target dev='sda'/></disk>");
+			drop_volume("vms", "old", 0);
+			list.disks[0].to = (struct disk_end){.path = "/srv/new"};
+			if (is("no-state second-revert"))
+				say(list.disks[0].to.volume, VOLUME_TITLE_MAX, "new");
+			if (is("restore-added"))
+				list.disks[list.count++] = (struct disk_copy){
+				    .from = {DISK_DEVICE, .path = NO_SOURCE}, .to.path = "/vms/x"};
+			list.reverts = is("second-revert");
+			update_record();
+			if (is("no-state"))
+				committed(kept_change(&changes, &list, false));
+			web->restart = is("shared-with-ha");
+			store(web);
+			assert_true(reverts(form));
+			assert_true(takes("/srv/new"));
+			if (form == LEVEL_6)
+				continue;
+			read_returning();
+			assert_string_equal(list.disks[0].to.path, "/vms/old.raw");
+		}
+	}
+}
+
+static void a_disk_that_was_attached_since_is_detached_and_keeps_its_name(void **state)
+{
+	static const struct {
+		const char *drive;
+		bool is_detached;
+	} cases[] = {
+	    {DRIVE("vdb", "/vms/x", ""), true},
+	    {DRIVE("vdb", "/dev/essaim/mirror/x", ""), true},
+	    {DRIVE("vdc", "/dev/sdc", ""), true},
+	    {DRIVE("vdb", "/dev/sdb", ""), false},
+	};
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		begin("");
+		mirror(web, DRBD_PER_DISK);
+		add_volume("mirror", "x", 0, "t");
+		migrate(A, "/srv/old", DISK("/srv/old") DRIVE("vdb", "/dev/sdb", ""),
+		        cases[i].drive);
+		assert_true(reverts(WHOLE));
+		assert_int_equal(announces("detach"), cases[i].is_detached);
+		launch();
+		assert_int_equal(disks_given_to("keep the present state"), 0);
+	}
+}
+
+static void a_missing_volume_must_be_forgotten_before_it_is_left_out(void **state)
+{
+	FOR_VARIANTS("volume file kept-volume forgotten")
+	{
+		begin("");
+		add_volume("vms", "old", 0, "tag-old");
+		add_volume("vms", "x", 0, "tag-x");
+		migrate(B, "/vms/old.raw",
+		        DISK("/vms/old.raw") DRIVE("vdb", "/vms/x.raw", "")
+		            DRIVE("vdc", "/vms/y", ""),
+		        "");
+		truth[B].missing = is("file")          ? "/vms/y"
+		                   : is("kept-volume") ? "/vms/old.raw.kept-7-0"
+		                                       : "/vms/x.raw";
+		if (is("forgotten"))
+			drop_volume("vms", "x", 0);
+		assert_only_in("forgotten", reverts(WHOLE));
+		assert_only_in("forgotten", announces("leave out /vms/x.raw"));
+		assert_only_in("volume", says("essaim help volume forget"));
+	}
+}
+
+static void a_disk_that_the_revert_does_not_claim_may_have_other_users(void **state)
+{
+	static const struct {
+		enum form form;
+		const char *older, *newer, *used;
+	} cases[] = {
+	    {WHOLE, DRIVE("vdb", "/vms/x", ""), DRIVE("vdb", "/vms/x", ""), "/vms/x"},
+	    {WHOLE, DRIVE("vdb", "/dev/sdb", "<shareable/>"), "", "/dev/sdb"},
+	    {WHOLE, DRIVE("vdb", "/dev/essaim/mirror/x", ""),
+	     DRIVE("vdb", "/dev/essaim/mirror/x", ""), "/dev/essaim/mirror/x"},
+	    {ONLY_DISKS, DRIVE("vdb", "/dev/sdb", ""), DRIVE("vdc", "/vms/y", ""), "/dev/sdb"},
+	};
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		char older[512], newer[512];
+		say(older, sizeof older, "%s" DISK("/srv/old"), cases[i].older);
+		say(newer, sizeof newer, "%s" DISK("/vms/new"), cases[i].newer);
+		begin("");
+		mirror(web, DRBD_PER_DISK);
+		add_volume("mirror", "x", 0, "t");
+		migrate(B, "/srv/old", older, newer);
+		truth[B].needed = cases[i].used;
+		truth[A].missing = "/vms/y";
+		assert_true(reverts(cases[i].form) && takes("/vms/new"));
+		assert_false(announces("detach") || announces("use the path"));
+	}
+}
+
+/* The definition names the UEFI variables, so they are known without a report. */
+static void begin_replicated(void)
+{
+	begin("");
+	replicate_web();
+	web->definition =
+	    text_bytes("<domain><name>web</name><os><nvram>/nvram/web</nvram></os><devices>" DISK(
+		"/dev/essaim/mirror/disk") "</devices></domain>");
+	store(web);
+	guest(A, web, VM_OFF);
+}
+
+static void the_state_volume_is_left_alone_unless_firmware_returns_to_it(void **state)
+{
+	FOR_VARIANTS("returns no-firmware third-host unfinished")
+	{
+		struct drbd_row volume;
+		begin_replicated();
+		assert_true(drbd_find(view, "r1", &volume, NULL));
+		volume.phase = is("unfinished") ? DRBD_BUILDING : DRBD_READY;
+		store_resource(&volume);
+		keep_state("essaim-7-0", web, NULL, NULL);
+		list.source = is("third-host") ? C : A;
+		say(list.firmware[0], DISK_PATH_SIZE, "%s", is("no-firmware") ? "" : "/nvram/web");
+		update_record();
+		assert_true(reverts(WHOLE));
+		launch();
+		assert_only_in("returns", may_begin(verb, "promote its state volume"));
+		assert_only_in("returns",
+		               may_begin(verb, "load its present UEFI variables and TPM state"));
+	}
+}
+
+static void a_revert_needs_its_whole_memo_and_all_locks(void **state)
+{
+	FOR_VARIANTS("deleted older-lvm newer-lvm")
+	{
+		const struct disk_end logical = {DISK_LVM, .shared = true, .path = "/dev/vg/x",
+		                                 .storage = "lv"};
+		begin_migrated(B, is("newer-lvm") ? DISK("/dev/vg/x") : DISK("/vms/new"));
+		if (is("deleted"))
+			delete_web();
+		else
+			*(is("older-lvm") ? &list.disks[0].from : &list.disks[0].to) = logical;
+		update_record();
+		assert_true(reverts(is("deleted") ? WHOLE : LEVEL_6));
+		assert_plan_is_never_partial(is("deleted") ? verb : &verb_vm_revert);
+	}
+}
+
+static void the_steps_stop_without_their_rows_or_room_in_the_memo(void **state)
+{
+	begin_migrated(B, DISK("/vms/new"));
+	assert_true(reverts(WHOLE));
+	launch();
+	committed(kept_change(&changes, &list, true));
+	assert_false(builds(verb, "keep the present state") ||
+	             builds(verb, "delete the spare copies"));
+	delete_web();
+	assert_false(accepts_guest(verb, "check that it is off") || may_begin(verb, "commit"));
+	fill_memo(op->memo, 0);
+	assert_int_equal(judge(verb, "find the newer disks", 1, ""), STEP_FAILED);
+}
+
+static void of_a_deleted_guest_only_the_copy_of_the_definition_is_deleted(void **state)
+{
+	struct disk_copy archive = {0};
+	begin_migrated(A, "");
+	state_archive_path(WEB_UUID, archive.from.path);
+	archive.to = archive.from;
+	list.disks[list.count++] = archive;
+	update_record();
+	delete_web();
+	assert_true(reverts(WHOLE));
+	launch();
+	assert_int_equal(disks_given_to("delete the spare copies"), 1);
+	assert_string_equal(list.disks[0].from.path, archive.from.path);
+}
+
+static void a_deleted_guest_returns_with_the_contents_of_its_own_state_volume(void **state)
+{
+	FOR_VARIANTS("kept replaced guest-exists")
+	{
+		begin_replicated();
+		add_volume("mirror", VM_STATE_VOLUME_PREFIX WEB_UUID, 0, "tag-state");
+		keep_state("essaim-7-0", web, "/dev/essaim/mirror/" VM_STATE_VOLUME_PREFIX WEB_UUID,
+		           NO_SOURCE);
+		say(list.firmware[0], DISK_PATH_SIZE, "/nvram/web");
+		update_record();
+		if (is("replaced"))
+			add_volume("mirror", VM_STATE_VOLUME_PREFIX WEB_UUID, 0, "newer");
+		if (!is("guest-exists"))
+			delete_web();
+		assert_true(reverts(WHOLE));
+		launch();
+		assert_only_in("kept",
+		               !may_begin(verb, "replicate its UEFI variables and TPM state"));
+	}
+}
+
+static void a_revert_waits_until_the_rows_follow_a_new_host_key(void **state)
+{
+	begin_migrated(B, DISK("/vms/new"));
+	web->node = GONE;
+	store(web);
+	w.members[GONE].successor = A;
+	assert_true(!reverts(WHOLE) && says("key"));
+}
+
+static void a_disk_returns_only_with_its_own_backing_files(void **state)
+{
+	FOR_VARIANTS("complete own-lost other-lost")
+	{
+		begin("");
+		add_volume("vms", "own", 0, "tag-own");
+		add_volume("vms", "other", 0, "tag-other");
+		migrate(B, "/srv/old",
+		        DRIVE("vda", "/srv/old", BACKING("/vms/own.raw"))
+		            DRIVE("vdb", "/vms/x", BACKING("/vms/other.raw")),
+		        DISK("/vms/new"));
+		list.disks[list.count++] = (struct disk_copy){
+		    .from = {DISK_DEVICE, .path = NO_SOURCE}, .to.path = "/vms/y"};
+		update_record();
+		if (!is("complete"))
+			drop_volume("vms", is("own-lost") ? "own" : "other", 0);
+		assert_only_in("own-lost", !reverts(ONLY_DISKS));
+		assert_only_in("own-lost", says("backing file /vms/own.raw"));
+	}
+}
+
+static void an_old_cluster_refuses_a_list_of_disks_that_is_too_long(void **state)
+{
+	FOR_VARIANTS("short-names long-names")
+	{
+		struct disk_copy added = {.from = {DISK_DEVICE, .path = NO_SOURCE},
+		                          .to.path = "/vms/x"};
+		if (is("long-names")) {
+			memset(added.from.pool, 'x', VOLUME_NAME_MAX);
+			memset(added.from.volume, 'x', VOLUME_TITLE_MAX);
+		}
+		begin_migrated(B, DISK("/vms/new"));
+		while (list.count < DISKS_MAX)
+			list.disks[list.count++] = added;
+		update_record();
+		assert_only_in("short-names", reverts(LEVEL_6));
+		assert_only_in("long-names", says("too long"));
+	}
+}
+
+static void more_disks_and_backing_files_than_a_state_holds_are_refused(void **state)
+{
+	struct vm_seen *vm = begin(DISK("/srv/old"));
+	for (int i = 1; i < STATE_DISKS_MAX; i++) {
+		char path[8];
+		say(path, sizeof path, "/%d", i);
+		vm_needs_add(&vm->needs, &(struct vm_need){NEED_DISK, NEED_BACKING, "vda", path});
+	}
+	report(A);
+	migrate(A, "/srv/old", DISK("/srv/old"), DISK("/vms/new") DRIVE("vdb", "/vms/y", ""));
+	list.disks[list.count++] = (struct disk_copy){.from.path = "/vms/x", .to.path = "/vms/y"};
+	update_record();
+	assert_true(!reverts(ONLY_DISKS) && says("at most 64 disks and backing files"));
 }
 
 int main(void)
@@ -476,6 +807,25 @@ int main(void)
 	    cmocka_unit_test(the_steps_look_again),
 	    cmocka_unit_test(a_dead_host_must_stay_dead_until_the_commit),
 	    cmocka_unit_test(the_steps_rename_only_what_they_found_and_delete_no_disk),
+	    cmocka_unit_test(a_running_guest_is_refused_with_the_command_that_stops_it),
+	    cmocka_unit_test(a_state_is_found_by_the_names_of_its_guest),
+	    cmocka_unit_test(the_state_of_a_deletion_is_the_default_only_after_a_revert),
+	    cmocka_unit_test(a_former_name_of_two_guests_is_refused),
+	    cmocka_unit_test(a_shared_state_goes_to_any_host_that_answers),
+	    cmocka_unit_test(the_disks_of_a_dead_host_are_left_alone),
+	    cmocka_unit_test(disks_that_fit_the_guest_return_in_every_form),
+	    cmocka_unit_test(a_disk_that_was_attached_since_is_detached_and_keeps_its_name),
+	    cmocka_unit_test(a_missing_volume_must_be_forgotten_before_it_is_left_out),
+	    cmocka_unit_test(a_disk_that_the_revert_does_not_claim_may_have_other_users),
+	    cmocka_unit_test(the_state_volume_is_left_alone_unless_firmware_returns_to_it),
+	    cmocka_unit_test(a_revert_needs_its_whole_memo_and_all_locks),
+	    cmocka_unit_test(the_steps_stop_without_their_rows_or_room_in_the_memo),
+	    cmocka_unit_test(of_a_deleted_guest_only_the_copy_of_the_definition_is_deleted),
+	    cmocka_unit_test(a_deleted_guest_returns_with_the_contents_of_its_own_state_volume),
+	    cmocka_unit_test(a_revert_waits_until_the_rows_follow_a_new_host_key),
+	    cmocka_unit_test(a_disk_returns_only_with_its_own_backing_files),
+	    cmocka_unit_test(an_old_cluster_refuses_a_list_of_disks_that_is_too_long),
+	    cmocka_unit_test(more_disks_and_backing_files_than_a_state_holds_are_refused),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,54 +1,7 @@
 /* The guards of `volume remove`, `rename`, `migrate`, `shrink` and `forget`, and of `backup
  * remove`. */
-#include "tests/unit/decisions/fixtures/deletion.h"
-
-/* That host sees vg/data. Equal marks stand for one volume group. */
-static void report_group(node_id node, char mark, bool active)
-{
-	static _Alignas(16) uint8_t scratch[INVENTORY_SCRATCH];
-	static struct lvm_head head = {
-	    .state = INVENTORY_SEEN,
-	    .page_count = 1,
-	    .group_count = 1,
-	    .groups = {{.name = "vg", .size = 64 * MIB, .free = 32 * MIB, .extent = MIB}}};
-	static struct lvm_page page = {.group_count = 1,
-	                               .volume_count = 1,
-	                               .groups = {{.name = "vg"}},
-	                               .volumes = {{.name = "data", .size = 8 * MIB}}};
-	struct arena arena = {scratch, sizeof scratch, 0};
-	uint8_t value[1024];
-	memset(&head.groups[0].uuid, mark, LVM_UUID_SIZE);
-	page.groups[0].uuid = page.volumes[0].uuid = head.groups[0].uuid;
-	page.volumes[0].active = active;
-	set_fact(node, FACT_KEY_LVM,
-	         (struct bytes){value, lvm_head_encode(&head, &arena, value, sizeof value)});
-	set_fact(node, FACT_KEY_LVM "/0",
-	         (struct bytes){value, lvm_page_encode(&page, &arena, value, sizeof value)});
-}
-
-/* The volume lv/data, as A has it. */
-static void begin_group(bool shared)
-{
-	struct storage_row storage = {.name = "lv",
-	                              .type = STORAGE_LVM,
-	                              .shared = shared,
-	                              .group = "vg",
-	                              .node_count = 2,
-	                              .nodes = {A, B}};
-	begin("");
-	if (is("thin")) {
-		storage.type = STORAGE_LVM_THIN;
-		storage.pool[0] = 'p';
-	}
-	store_storage(storage);
-	add_volume("lv", "data", shared ? 0 : A, "tag-data");
-	if (!is("no-group"))
-		report_group(A, 'a', true);
-	if (is("in-state in-state-by-group"))
-		keep_foreign_state(A, DISK("/dev/vg/data"));
-	truth[A].needed = is("used") ? "/dev/vg/data" : NULL;
-	give("node", "a");
-}
+#include "actions/programs.h"
+#include "tests/unit/decisions/fixtures/volume_group.h"
 
 static void a_volume_must_be_recorded_unused_and_inactive_elsewhere(void **state)
 {
@@ -77,7 +30,7 @@ static void only_an_unused_volume_of_one_host_is_shrunk(void **state)
 {
 	FOR_VARIANTS(
 	    "fine by-group no-name other-name no-size used in-state in-state-by-group shared "
-	    "shared-by-group thin seen-twice no-group silent old-cluster")
+	    "shared-by-group thin seen-twice no-group no-extent silent old-cluster")
 	{
 		const char *title = is("by-group in-state-by-group shared-by-group") ? "vg/data"
 		                    : is("no-name")                                  ? "lv/.."
@@ -95,7 +48,10 @@ static void only_an_unused_volume_of_one_host_is_shrunk(void **state)
 		assert_only_in("no-name", says("is not a volume"));
 	}
 	assert_int_equal(judge(&verb_volume_shrink, "shrink the file system", 0, ""), STEP_OK);
-	assert_int_not_equal(judge(&verb_volume_shrink, "shrink the file system", 1, ""), STEP_OK);
+	assert_int_equal(judge(&verb_volume_shrink, "shrink the file system", 1, ""),
+	                 STEP_UNCERTAIN);
+	assert_int_equal(judge(&verb_volume_shrink, "shrink the file system", LVM_NOT_RUN, ""),
+	                 STEP_FAILED);
 }
 
 static void only_the_volume_of_a_former_member_is_forgotten(void **state)
@@ -110,6 +66,8 @@ static void only_the_volume_of_a_former_member_is_forgotten(void **state)
 		assert_only_in("left", is_accepted("volume", "forget"));
 		assert_only_in("member",
 		               !may_begin(&verb_volume_forget, "check that its node has left"));
+		if (is("left"))
+			assert_plan_is_never_partial(&verb_volume_forget);
 	}
 }
 
@@ -134,6 +92,8 @@ static void a_volume_counts_as_missing_only_if_its_host_shows_that(void **state)
 		assert_only_in("fine", may_begin(verb, "check its storage") &&
 		                           judge(verb, "check that it is missing", is("fails"),
 		                                 is("there") ? "volume 512" : "") == STEP_OK);
+		assert_only_in("there", says("essaim volume remove"));
+		assert_true(!is("undeclared") || says("no longer declared"));
 	}
 }
 
@@ -150,7 +110,7 @@ static void an_unreadable_answer_of_lvm_is_no_proof_of_a_missing_volume(void **s
 
 static void a_backup_is_removed_only_by_its_confirmed_id(void **state)
 {
-	FOR_VARIANTS("fine no-repository no-id unconfirmed other-id")
+	FOR_VARIANTS("fine old-cluster no-repository no-id unconfirmed other-id")
 	{
 		const char *id = is("no-id") ? "latest" : "0123abcd";
 		begin("");
@@ -159,7 +119,94 @@ static void a_backup_is_removed_only_by_its_confirmed_id(void **state)
 		give("backup", id);
 		if (!is("unconfirmed"))
 			give("confirm", is("other-id") ? "0123abce" : id);
-		assert_only_in("fine", is_accepted("backup", "remove"));
+		if (is("old-cluster"))
+			w.status.level = IDENTITY_LEVEL - 1;
+		assert_only_in("fine old-cluster", is_accepted("backup", "remove"));
+		assert_only_in("fine old-cluster", announces("delete the backup 0123abcd"));
+		launch();
+		assert_only_in("fine", operation_is_revised(op));
+	}
+}
+
+static void a_backup_check_deletes_nothing_and_needs_a_member(void **state)
+{
+	FOR_VARIANTS("member former-member")
+	{
+		begin("");
+		add_repository();
+		give("node", w.members[is("member") ? B : GONE].name);
+		assert_only_in("member", plan_of(verb_find(&verbs, "backup", "check")) == 0);
+		assert_only_in("member", announces("verify all data of 'safe' on b"));
+		assert_false(operation_is_revised(op));
+	}
+}
+
+static void the_disk_of_a_stopped_guest_can_be_copied_but_not_migrated(void **state)
+{
+	FOR_VARIANTS("copy copy-running migrate migrate-unrecorded")
+	{
+		begin(DISK("/vms/data.raw"));
+		guest(A, web, is("copy-running") ? VM_RUNNING : VM_OFF);
+		add_volume("vms", "data", 0, "t");
+		give("volume", is("migrate-unrecorded") ? "vms/x" : "vms/data");
+		give("new", "next");
+		assert_only_in("copy",
+		               is_accepted("volume", is("copy copy-running") ? "copy" : "migrate"));
+		assert_only_in("migrate", says("essaim help vm migrate"));
+	}
+}
+
+static void shrink_ignores_other_storages_with_the_same_group_name(void **state)
+{
+	FOR_VARIANTS("shared-elsewhere without-the-volume")
+	{
+		begin_group(false);
+		store_storage((struct storage_row){.name = "other",
+		                                   .type = STORAGE_LVM,
+		                                   .shared = is("shared-elsewhere"),
+		                                   .group = "vg",
+		                                   .node_count = 2,
+		                                   .nodes = {is("shared-elsewhere") ? B : A, C}});
+		give("volume", "vg/data");
+		give("confirm", "vg/data");
+		give("size", "4M");
+		assert_true(is_accepted("volume", "shrink") && announces("lv/data on a"));
+	}
+}
+
+static void a_volume_loses_its_record_only_when_the_operation_is_done(void **state)
+{
+	static const struct {
+		const struct verb *verb;
+		node_id node;
+		const char *option, *ends;
+	} requests[] = {
+	    {&verb_volume_remove, A, NULL, "done undone"},
+	    {&verb_volume_rename, A, "new", "done undone"},
+	    {&verb_volume_forget, GONE, NULL, "done undone"},
+	    {&verb_volume_forget_missing, A, "missing", "done undone unrecorded"},
+	};
+	for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+		FOR_VARIANTS("done undone unrecorded")
+		{
+			node_id node = requests[i].node;
+			begin("");
+			add_local_storage();
+			add_volume("srv", "data", node, "t");
+			add_volume("srv", "other", node, "u");
+			give("volume", "srv/data");
+			if (requests[i].option != NULL)
+				give(requests[i].option, "yes");
+			assert_true(is_accepted("volume", requests[i].verb->verb));
+			launch();
+			if (is("unrecorded"))
+				drop_volume("srv", "data", node);
+			uint64_t applied = w.status.applied;
+			assert_only_in(requests[i].ends, finish(requests[i].verb));
+			assert_only_in("done", w.status.applied != applied);
+			assert_only_in("undone", has_volume("srv", "data", node));
+			assert_true(has_volume("srv", "other", node));
+		}
 	}
 }
 
@@ -172,6 +219,10 @@ int main(void)
 	    cmocka_unit_test(a_volume_counts_as_missing_only_if_its_host_shows_that),
 	    cmocka_unit_test(an_unreadable_answer_of_lvm_is_no_proof_of_a_missing_volume),
 	    cmocka_unit_test(a_backup_is_removed_only_by_its_confirmed_id),
+	    cmocka_unit_test(a_backup_check_deletes_nothing_and_needs_a_member),
+	    cmocka_unit_test(the_disk_of_a_stopped_guest_can_be_copied_but_not_migrated),
+	    cmocka_unit_test(shrink_ignores_other_storages_with_the_same_group_name),
+	    cmocka_unit_test(a_volume_loses_its_record_only_when_the_operation_is_done),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
