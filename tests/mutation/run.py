@@ -32,11 +32,12 @@ GUARDS = {
     "confirm_volumes.c": "volume_removals has_volumes plan_removals",
     "disk_kept.c": "kept_is_of_operation kept_is_meant kept_is_confirmed kept_volume_find answers kept_has_expired",
     "guest_state.c": "need_is_not_own",
+    "preflight.c": "preflight_identify preflight_same_file",
     "restore_plan.c": "check_off place_present place_machine had_path is_saved_disk claim_present add_disk "
                       "is_excluded_disk check_state_volume plan_manifest",
     "revert_disks.c": "is_at borrow add_state_disk stays choose_leaving add_kept_disk check_other_disks "
                       "backs_kept_disk list_record is_taken can_be_kept check_drive check_other_guests "
-                      "revert_choose_disks",
+                      "revert_choose_disks present_copy predecessor",
     "revert_plan.c": "find_latest choose_host place_present place_deleted choose_place plan_state_volume revert_plan "
                      "was_kept_with_state",
     "state_names.c": "is_of state_find names_several kept_title_is_ambiguous",
@@ -46,7 +47,7 @@ GUARDS = {
     "verb_drbd_volume.c": "drbd_volume_plan drbd_volume_resource plan_rename renamed rename_rows plan_remove "
                           "mark_removing skipped_copy keep_rest remove_rows",
     "verb_maintenance.c": "plan_on_host",
-    "verb_restore.c": "is_still_placed has_room can_observe observed",
+    "verb_restore.c": "is_still_placed has_room can_observe observed has_unchecked_folder",
     "verb_revert.c": "is_as_planned call_newer folders_ready if_deleted is_undefined may_commit delete_copies "
                      "keeps_state store_state is_recorded drop_volumes follow_disk keep_for_good "
                      "update_other_record rows overwrites_state_volume",

@@ -326,11 +326,12 @@ static bool follow_disk(const struct engine_view *view, const struct disk_end *e
 /* If the guest was deleted, the state that the revert replaces is that of the deletion. */
 static bool keep_for_good(CONTEXT, struct disk_list *other)
 {
-	if (!was_deleted(context) || other->reverts || other->deleted[0] == '\0' ||
-	    strcmp(other->owner, record.owner) != 0 ||
+	if (!was_deleted(context) || other->reverts || other->remnant ||
+	    other->deleted[0] == '\0' || strcmp(other->owner, record.owner) != 0 ||
 	    kept_operation(other) <= kept_operation(&record))
 		return false;
-	other->reverts = other->whole = true;
+	other->reverts = true;
+	other->whole = kept_state(context->view, other->tag).size > 0;
 	return true;
 }
 
@@ -340,7 +341,7 @@ static bool update_other_record(CONTEXT, struct verb_changes *out)
 	static struct disk_list other; /* too large for the stack */
 	for (uint32_t cursor = 0; kept_next(view, &cursor, &other);) {
 		bool has_state = state_of_record(view, &other, &kept),
-		     changed = has_state && keep_for_good(context, &other);
+		     changed = keep_for_good(context, &other);
 		kept.count = has_state ? kept.count : 0;
 		for (uint32_t i = 0; i < returning.count && strcmp(other.tag, record.tag) != 0; i++)
 			changed |= returning.disks[i].to.tag[0] != '\0' &&

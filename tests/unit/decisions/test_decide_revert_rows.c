@@ -100,7 +100,7 @@ static void only_a_renamed_volume_loses_its_record(void **state)
 
 static void a_deletion_stops_expiring_if_its_guest_returns_in_an_older_state(void **state)
 {
-	FOR_VARIANTS("later earlier other-guest migration guest-exists remnant")
+	FOR_VARIANTS("later earlier other-guest migration guest-exists remnant only-disks")
 	{
 		const char *tag = is("earlier") ? "essaim-6-0" : "essaim-9-0";
 		begin_migrated(B, DISK("/vms/new"));
@@ -108,14 +108,15 @@ static void a_deletion_stops_expiring_if_its_guest_returns_in_an_older_state(voi
 		say(list.deleted, sizeof list.deleted, "%s", is("migration") ? "" : "web");
 		list.remnant = is("remnant");
 		update_record();
-		if (is("remnant"))
+		if (is("remnant only-disks"))
 			committed(state_drop(view, &list, &changes));
 		if (!is("guest-exists"))
 			delete_web();
 		start(WHOLE);
 		assert_true(finish(&verb_revert_state) && kept_find(view, tag, &list) &&
 		            kept_has_disks(&list));
-		assert_only_in("later", !kept_has_expired(view, &list, 0, w.now.wall));
+		assert_only_in("later", list.whole);
+		assert_only_in("later only-disks", !kept_has_expired(view, &list, 0, w.now.wall));
 		assert_only_in("guest-exists", has_new_record());
 	}
 }
