@@ -388,12 +388,14 @@ int disks_add(const struct engine_view *view, struct disk_list *list,
 	return 0;
 }
 
-static bool last_target_exists(const struct plan_context *context, const struct disk_list *list)
+static bool last_target_is_taken(const struct plan_context *context, const struct disk_list *list)
 {
 	const struct disk_end *to = &list->disks[list->count - 1].to;
 	struct bytes answer;
 	return to->storage[0] == '\0' &&
-	       preflight_identify(context, list->target, to->path, &answer) == 0 && answer.size > 0;
+	       (path_is_mentioned(context->view, to->path) ||
+	        (preflight_identify(context, list->target, to->path, &answer) == 0 &&
+	         answer.size > 0));
 }
 
 int disks_add_free(const struct plan_context *context, struct disk_list *list,
@@ -405,7 +407,7 @@ int disks_add_free(const struct plan_context *context, struct disk_list *list,
 	int status = disks_add(context->view, list, request, why);
 	for (unsigned number = 2;
 	     number <= NAME_ATTEMPTS &&
-	     (status == -EEXIST || (status == 0 && last_target_exists(context, list)));
+	     (status == -EEXIST || (status == 0 && last_target_is_taken(context, list)));
 	     number++) {
 		list->count -= status == 0;
 		say(name, sizeof name, "%s-%u", request->name, number);

@@ -5,7 +5,7 @@
  * Invariants
  *   1. The ledger and the hosts' reports can refuse, but not permit. Each host that reaches a disk
  *      by its storage must answer that no guest needs that file or device under any name, unless
- *      it was declared dead or has no guests and no hypervisor.
+ *      it was declared dead or reports that it has no guests and no hypervisor.
  *   2. Hosts may share a folder that is no declared storage. The same path on another host counts
  *      as the same disk unless both hosts show that it is not. Every host must answer before such
  *      a disk is deleted.

@@ -7,6 +7,8 @@
 
 #include "actions/storage/volume_rows.h"
 
+/* Does a guest's definition have that path, or would a kept disk get it back? */
+bool path_is_mentioned(const struct engine_view *view, const char *path);
 /*
  * Does a volume or a guest's file have that name on any node of the storage, or would a kept disk
  * get it back? A name that is free only on one node would block a later migration.

@@ -11,6 +11,7 @@
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_rows.h"
+#include "proto/records/facts.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -37,6 +38,19 @@ static enum reach reach_of(const struct host_check *s, const struct released_dis
 	return storage_on(&storage, s->host.id) ? REACH_CERTAIN : REACH_POSSIBLE;
 }
 
+/* Reports are lost when all other daemons restart at once, so a missing one proves nothing. */
+static bool lacks_report(const struct engine_view *view, node_id node)
+{
+	_Alignas(16) uint8_t memory[2 * FACT_VALUE_ROOM];
+	struct arena arena = {memory, sizeof memory, 0};
+	struct fact_view fact;
+	struct host_fact host = {.observes = true};
+	struct vm_head head;
+	if (view->fact(view->context, node, text_bytes(FACT_KEY_HOST), &fact))
+		host_fact_decode(fact.value, &arena, &host);
+	return host.observes && !vm_head_of(view, node, &head);
+}
+
 static bool may_have_guests(const struct engine_view *view, node_id host)
 {
 	static struct vm_kept guest; /* too large for the stack */
@@ -48,7 +62,7 @@ static bool may_have_guests(const struct engine_view *view, node_id host)
 		if (view_known_as(view, guest.row.node) == host)
 			return true;
 	}
-	return false;
+	return lacks_report(view, host);
 }
 
 /* Asks about the disks [from, to) that the host may reach. An empty answer means no user. */
@@ -115,10 +129,24 @@ static bool names_disk(void *context, const struct engine_member *node, const st
 	return false;
 }
 
+/* Without a report, the ledger's definitions stand in for it. */
 static bool is_in_report(const struct host_check *s, const char *path, const char *except)
 {
-	return vm_walk_node(s->context->view, &s->host, names_disk,
-	                    &(struct report_search){s, path, except});
+	static struct vm_kept guest; /* Both are too large for the stack. */
+	static struct vm_seen written;
+	const struct engine_view *view = s->context->view;
+	struct report_search search = {s, path, except};
+	if (!lacks_report(view, s->host.id))
+		return vm_walk_node(view, &s->host, names_disk, &search);
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &guest);) {
+		written.uuid = guest.row.uuid;
+		memcpy(written.name, guest.row.name, sizeof written.name);
+		vm_needs_written(guest.row.definition, &written.needs);
+		if (view_known_as(view, guest.row.node) == s->host.id &&
+		    names_disk(&search, &s->host, &written))
+			return true;
+	}
+	return false;
 }
 
 static bool has_unknown_disks(void *context, const struct engine_member *node,
@@ -156,7 +184,9 @@ static int ask_host(const struct host_check *s)
 /* The hypervisors' folders for definitions and firmware state hold no disks of other hosts. */
 static bool is_undeclared_disk(const struct released_disk *disk)
 {
-	return disk->storage[0] == '\0' && !disk_path_is_below(disk->path, VM_QEMU_FOLDER) &&
+	return disk->storage[0] == '\0' &&
+	       strncmp(disk->path, VM_ARCHIVE_PREFIX, strlen(VM_ARCHIVE_PREFIX)) != 0 &&
+	       !disk_path_is_below(disk->path, VM_NVRAM_FOLDER) &&
 	       !disk_path_is_below(disk->path, VM_TPM_FOLDER) &&
 	       !disk_path_is_below(disk->path, CONTAINER_FOLDER);
 }
@@ -184,12 +214,19 @@ static int check_without_answer(const struct host_check *s)
 			    away ? s->host.name : "");
 			return -EHOSTUNREACH;
 		}
-		if (off && s->reach[i] == REACH_POSSIBLE && s->release->owner != NULL)
-			continue; /* The disk is only renamed. */
+		if (must_answer(s, i) && s->reach[i] == REACH_POSSIBLE &&
+		    disk_unused(s->context, path, "", s->host.id, s->release->former_owner,
+		                s->why) != 0)
+			return -EBUSY;
 		if ((s->reach[i] == REACH_POSSIBLE ||
 		     (s->reach[i] == REACH_CERTAIN && s->release->leaves)) &&
-		    is_in_report(s, path, s->release->owner))
+		    is_in_report(s, path, s->release->owner)) {
+			if (s->release->disks[i].storage[0] == '\0')
+				say_more(s->why->text, sizeof s->why->text,
+				         "if the hosts do not share that folder, declare it: "
+				         "essaim help storage add");
 			return -EBUSY;
+		}
 	}
 	return 0;
 }
@@ -258,6 +295,13 @@ static int check_host(struct host_check *s)
 	if (vm_head_of(view, s->host.id, &head) && !head.describes)
 		return 0; /* Its release answers no questions. Any guest in its report has refused
 		             already. */
+	if (required && s->host.state != UNREACHABLE && s->context->preflight != NULL &&
+	    lacks_report(view, s->host.id)) {
+		verdict_why(s->why, STEP_FAILED,
+		            "'%s' has not reported its machines: essaim doctor", s->host.name);
+		preflight_retry(s->context, s->why->text);
+		return 0;
+	}
 	bool asks = can_tell(s, required);
 	int status = asks ? ask_host(s) : -EIO;
 	if (status == -EIO && !(asks && required))

@@ -9,7 +9,7 @@
 #define SUFFIX_ROOM 8
 
 /* Any mention counts, because passing over a free name does no harm. */
-static bool is_mentioned(const struct engine_view *view, const char *path)
+bool path_is_mentioned(const struct engine_view *view, const char *path)
 {
 	static struct vm_kept guest; /* Both are too large for the stack. */
 	static struct disk_list kept;
@@ -24,8 +24,10 @@ static bool is_mentioned(const struct engine_view *view, const char *path)
 		}
 	}
 	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
-		for (uint32_t i = 0; kept_deleted_name(&kept)[0] == '\0' && i < kept.count; i++) {
-			if (strcmp(kept.disks[i].from.path, path) == 0)
+		for (uint32_t i = 0; i < kept.count; i++) {
+			const struct disk_end *from = &kept.disks[i].from;
+			if (strcmp(from->path, path) == 0 &&
+			    (kept_deleted_name(&kept)[0] == '\0' || from->storage[0] == '\0'))
 				return true;
 		}
 	}
@@ -44,10 +46,10 @@ bool volume_name_is_taken(const struct engine_view *view, const char *storage, c
 	if (!storage_find(view, storage, &row, NULL) ||
 	    !storage_volume_path(&row, name, path, sizeof path - 2))
 		return false;
-	if (is_mentioned(view, path))
+	if (path_is_mentioned(view, path))
 		return true;
 	say(path, sizeof path, "%s/%s.qcow2", row.path, name);
-	return storage_has_path(row.type) && is_mentioned(view, path);
+	return storage_has_path(row.type) && path_is_mentioned(view, path);
 }
 
 void volume_name_choose(const struct engine_view *view, const char *storage, const char *wanted,

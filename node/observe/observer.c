@@ -67,6 +67,7 @@ static void introduce(struct observer *o)
 	uint8_t value[FACT_VALUE_ROOM];
 	struct host_fact host;
 	host_observe(&host);
+	host.observes = o->body->config.observe != OBSERVE_NO;
 	publish(o->body, "version", (const uint8_t *)ESSAIM_VERSION, strlen(ESSAIM_VERSION));
 	publish(o->body, FACT_KEY_HOST, value, host_fact_encode(&host, value, sizeof value));
 	o->introduced = true;

@@ -44,6 +44,7 @@ size_t host_fact_encode(const struct host_fact *in, uint8_t *out, size_t capacit
 	wire.virtualisation = put_text(in->virtualisation);
 	wire.distribution = put_text(in->distribution);
 	wire.cpus = in->cpus;
+	wire.observes = in->observes;
 	wire.memory_mib = in->memory_mib;
 	wire.booted_wall = in->booted_wall;
 	if (in->has_ssh_key)
@@ -59,6 +60,7 @@ bool host_fact_decode(struct bytes in, struct arena *arena, struct host_fact *ou
 	if (w == NULL || (w->ssh_key.len != 0 && w->ssh_key.len != sizeof out->ssh_key))
 		return false;
 	*out = (struct host_fact){.cpus = w->cpus,
+		.observes = w->observes,
 		.memory_mib = w->memory_mib,
 		.booted_wall = take_time(w->booted_wall),
 		.has_ssh_key = w->ssh_key.len != 0};

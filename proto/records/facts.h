@@ -45,6 +45,7 @@ struct host_fact {
 	uint32_t cpus;
 	uint64_t memory_mib;
 	instant booted_wall;
+	bool observes; /* It reports its storage and guests, or is about to. */
 	bool has_ssh_key;
 	uint8_t ssh_key[32];
 };

@@ -8,6 +8,7 @@
 
 #include "simulator/operations/model.h"
 #include "proto/records/inventory.h"
+#include "proto/records/facts.h"
 #include "proto/text/text.h"
 
 node_id host_id(uint32_t index)
@@ -326,6 +327,10 @@ static bool view_fact(void *context, node_id owner, struct bytes key, struct fac
 	const struct hosts_model *model = w->plan->model;
 	if (model && model->fact && owner - host_id(0) < HOSTS_MAX && model->fact(w, (uint32_t)(owner - host_id(0)), key, out))
 		return true;
+	if (bytes_are(key, FACT_KEY_HOST)) {
+		*out = (struct fact_view){.owner = owner, .value = {value, host_fact_encode(&(struct host_fact){.cpus = 1}, value, sizeof(value))}};
+		return true;
+	}
 	if (!bytes_are(key, FACT_KEY_DRBD))
 		return false;
 	*out = (struct fact_view){.owner = owner, .value = {value, drbd_head_encode(&none, &arena, value, sizeof(value))}};

@@ -14,7 +14,8 @@
 #define VM_NEW_NVRAM_PATH VM_NVRAM_FOLDER "/%s_VARS.%08x.fd"
 #define VM_TPM_FOLDER "/var/lib/libvirt/swtpm"
 /* Files of ours, by UUID: a deleted machine's definition, and snapshots during a migration. */
-#define VM_ARCHIVE_PATH VM_QEMU_FOLDER "/essaim-definition-%s.xml"
+#define VM_ARCHIVE_PREFIX VM_QEMU_FOLDER "/essaim-definition-"
+#define VM_ARCHIVE_PATH VM_ARCHIVE_PREFIX "%s.xml"
 #define CONTAINER_FOLDER "/var/lib/essaim-lxc"
 #define CONTAINER_ARCHIVE_PATH CONTAINER_FOLDER "/essaim-definition-%s.xml"
 #define VM_PARKED_PATH "/var/lib/libvirt/qemu/essaim-snapshots-%s.json"

@@ -28,7 +28,9 @@ static void note_blind(const json_t *nodes)
 	json_array_foreach(nodes, i, row)
 	{
 		const char *state = json_text(row, "libvirt");
-		if (strcmp(state, "unknown") == 0 || strcmp(state, "stuck") == 0)
+		if (strcmp(state, "unknown") == 0 && json_number(row, "age_ms") < 0)
+			show_notice("%s has not reported its machines", json_text(row, "node"));
+		else if (strcmp(state, "unknown") == 0 || strcmp(state, "stuck") == 0)
 			show_notice("%s: its libvirt has not answered for %s", json_text(row, "node"), show_duration(row, "age_ms"));
 		else if (strcmp(state, "blind") == 0)
 			show_notice("%s cannot list its machines: its essaimd runs without essaim-hand", json_text(row, "node"));

@@ -427,6 +427,7 @@ static void records_beyond_the_limits_of_one_operation_remain(void **state)
 		int count = is("few") ? 12 : is("many-hosts") ? OPERATION_TARGETS_MAX + 1 : 13;
 		begin("");
 		w.members[GONE].state = REACHABLE;
+		set_memory(GONE, 1024);
 		for (int i = 1; i <= count; i++) {
 			say(tag, sizeof tag, "essaim-%d-0", i);
 			keep_disk(tag, ONE_UUID);

@@ -1,4 +1,5 @@
 /* The invariants of disk_release.h. */
+#include "proto/records/facts.h"
 #include "tests/unit/decisions/fixtures/deletion.h"
 
 static struct disk_release release;
@@ -103,7 +104,7 @@ static void a_user_counts_on_every_host_that_can_tell(void **state)
 	}
 }
 
-static void another_host_does_not_keep_a_guest_from_leaving(void **state)
+static void only_a_known_user_keeps_a_guest_from_leaving(void **state)
 {
 	FOR_VARIANTS("hangs hangs-deleted upgrading dead dead-deleted dead-shared dead-kept silent")
 	{
@@ -123,7 +124,8 @@ static void another_host_does_not_keep_a_guest_from_leaving(void **state)
 			w.members[B].state = UNREACHABLE;
 		if (is("dead dead-deleted dead-shared dead-kept"))
 			store_host((struct host_row){.node = B, .dead = true});
-		assert_only_in("hangs upgrading dead dead-deleted", is_released());
+		assert_only_in("hangs upgrading", is_released());
+		assert_only_in("dead dead-deleted silent", says("essaim help storage add"));
 	}
 }
 
@@ -187,8 +189,8 @@ static void no_report_permits_a_deletion_outside_the_storages(void **state)
 		if (is("dead"))
 			store_host((struct host_row){.node = C, .dead = true});
 		assert_only_in("silent fails", !is_released());
-		const char *const own[] = {VM_NVRAM_FOLDER "/x", VM_TPM_FOLDER "/x",
-		                           CONTAINER_FOLDER "/x"};
+		const char *const own[] = {VM_ARCHIVE_PREFIX "x", VM_NVRAM_FOLDER "/x",
+		                           VM_TPM_FOLDER "/x", CONTAINER_FOLDER "/x"};
 		for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
 			release.disks[1].path = own[i];
 			assert_true(is_released());
@@ -389,7 +391,7 @@ static void a_forgotten_volume_and_a_record_without_a_state_hold_no_disk(void **
 	assert_true(is_released());
 }
 
-static void a_host_without_any_report_must_answer_only_if_it_has_guests(void **state)
+static void a_host_that_observes_nothing_must_answer_only_if_it_has_guests(void **state)
 {
 	FOR_VARIANTS("empty with-guest")
 	{
@@ -401,13 +403,78 @@ static void a_host_without_any_report_must_answer_only_if_it_has_guests(void **s
 	}
 }
 
+static void lose_reports(node_id node)
+{
+	set_fact(node, FACT_KEY_VM, (struct bytes){0});
+	set_fact(node, FACT_KEY_HOST, (struct bytes){0});
+}
+
+static void a_missing_report_permits_no_deletion(void **state)
+{
+	FOR_VARIANTS("silent starting dead leaves")
+	{
+		uint8_t value[FACT_VALUE_ROOM];
+		begin_release();
+		release.leaves = is("leaves");
+		lose_reports(B);
+		if (is("starting"))
+			set_fact(B, FACT_KEY_HOST,
+			         (struct bytes){
+				     value, host_fact_encode(&(struct host_fact){.observes = true},
+			                                     value, sizeof value)});
+		if (is("silent dead"))
+			silence(B, is("dead"));
+		assert_only_in("dead leaves", is_released());
+		assert_only_in("starting", preflight.retries);
+		assert_only_in("silent", says("declare-dead b"));
+		assert_only_in("dead leaves", disks_may_go(&(struct plan_context){.view = view},
+		                                           &release, &why) == 0);
+	}
+}
+
+static void the_ledger_stands_in_for_the_lost_report_of_a_dead_host(void **state)
+{
+	for (int deletes = 0; deletes < 2; deletes++) {
+		FOR_VARIANTS("user overlay unrelated elsewhere")
+		{
+			begin_release();
+			release.fate = deletes ? DISK_IS_DELETED : DISK_IS_RENAMED;
+			release.disks[0] = deletes
+			                       ? (struct released_disk){"/mnt/x.kept", "", "/mnt/x"}
+			                       : (struct released_disk){"/mnt/x", ""};
+			truth[A].missing = "/mnt/x";
+			equip(machine("db", is("elsewhere") ? C : B),
+			      is("unrelated") ? DISK("/mnt/y")
+			      : is("overlay") ? DRIVE("vda", "/mnt/y", "<driver type='qcow2'/>")
+			                      : DISK("/mnt/x"));
+			lose_reports(B);
+			silence(B, true);
+			assert_only_in(deletes ? "user overlay" : "user", !is_released());
+		}
+	}
+}
+
+static void a_generated_file_name_avoids_the_source_and_former_paths(void **state)
+{
+	begin("");
+	keep_state("essaim-7-0", web, "/mnt/db.raw", "/mnt/db.raw");
+	say(list.deleted, sizeof list.deleted, "db");
+	update_record();
+	list = (struct disk_list){.source = A, .target = A};
+	const struct disk_request request = {
+	    .path = "/mnt/db-2.raw", .format = "raw", .name = "db"};
+	assert_int_equal(
+	    disks_add_free(&(struct plan_context){.view = view}, &list, &request, &why), 0);
+	assert_string_equal(list.disks[0].to.path, "/mnt/db-3.raw");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(each_disk_is_checked_on_the_hosts_that_reach_it),
 	    cmocka_unit_test(only_a_host_with_the_storage_must_answer),
 	    cmocka_unit_test(a_user_counts_on_every_host_that_can_tell),
-	    cmocka_unit_test(another_host_does_not_keep_a_guest_from_leaving),
+	    cmocka_unit_test(only_a_known_user_keeps_a_guest_from_leaving),
 	    cmocka_unit_test(a_deleted_guest_needs_the_hypervisors_of_other_hosts),
 	    cmocka_unit_test(equal_paths_are_one_disk_unless_both_hosts_can_tell),
 	    cmocka_unit_test(a_former_path_counts_as_missing_unless_a_host_sees_it),
@@ -422,7 +489,10 @@ int main(void)
 	    cmocka_unit_test(a_report_counts_only_for_a_disk_that_its_host_reaches),
 	    cmocka_unit_test(a_host_that_need_not_answer_is_not_awaited),
 	    cmocka_unit_test(a_forgotten_volume_and_a_record_without_a_state_hold_no_disk),
-	    cmocka_unit_test(a_host_without_any_report_must_answer_only_if_it_has_guests),
+	    cmocka_unit_test(a_host_that_observes_nothing_must_answer_only_if_it_has_guests),
+	    cmocka_unit_test(a_missing_report_permits_no_deletion),
+	    cmocka_unit_test(the_ledger_stands_in_for_the_lost_report_of_a_dead_host),
+	    cmocka_unit_test(a_generated_file_name_avoids_the_source_and_former_paths),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

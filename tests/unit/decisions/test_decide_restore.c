@@ -347,6 +347,9 @@ static void a_restore_waits_for_the_first_check_of_a_folder(void **state)
 	begin(DISK("/vms/web"));
 	assert_true(restores(0));
 	launch();
+	set_folder(A, INVENTORY_UNKNOWN);
+	w.now.wall = SECOND;
+	assert_int_equal(check_of(&verb_backup_restore, "check its present disks"), STEP_WAIT);
 	set_fact(A, FACT_KEY_DIRS, (struct bytes){0});
 	assert_int_equal(check_of(&verb_backup_restore, "check its present disks"), STEP_WAIT);
 }

@@ -9,6 +9,7 @@ from cluster import expect, wait_for
 from everyday_site import MIB, refused, run, site
 from migration_site import Site
 from vm_needs import LOCAL, define, disk, machine, qcow2
+from vms import die
 
 IN_USE = "'stranger' on 'n2' has it as a disk"
 
@@ -95,3 +96,17 @@ def advice(clusters: list[Any]) -> None:
     refused(s, "volume", "confirm", "web", says="several deleted machines")
     run(s, *said.rpartition("essaim ")[2].split())
     expect(kept(s) == lists[0] != lists[1], f"the first machine's disks are still kept: {kept(s)}")
+
+
+@case("deletion: a host that is down still counts after all other daemons have restarted", lasts=20)
+def lost_report(clusters: list[Any]) -> None:
+    s = site(clusters)
+    run(s, "volume", "create", "vms/data", "1M")
+    s.h[2].virsh("define", machine(s.h, "stranger", disk(f"{s.h.shared}/data.raw")))
+    for node in (2, 1):
+        die(s.h, node)
+    s.c[3].terminate()
+    for node in (1, 3):
+        s.c[node].start()
+    wait_for(lambda: "declare-dead n2" in " ".join(str(s.c.refused(1, "volume", "remove", "vms/data")).split()),
+             "the removal is refused for n2", 120, step=1)
