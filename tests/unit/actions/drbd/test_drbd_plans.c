@@ -10,6 +10,7 @@
 #include "actions/verbs.h"
 #include "actions/vm/ha/host_rows.h"
 #include "actions/vm/replicas/verb_drbd_fence.h"
+#include "proto/records/facts.h"
 #include "proto/text/text.h"
 
 enum { A = 1, B, C, WITNESS };
@@ -76,6 +77,11 @@ static bool fact(void *context, node_id owner, struct bytes key, struct fact_vie
 		                       .volume_count = 1,
 		                       .volumes = {{.replication = "Off", .disk = "DUnknown"}}};
 	*out = (struct fact_view){.value = {value, 0}};
+	if (bytes_are(key, FACT_KEY_HOST)) { /* It reports that it observes no guests. */
+		out->value.size =
+		    host_fact_encode(&(struct host_fact){.cpus = 1}, value, sizeof value);
+		return true;
+	}
 	if (bytes_are(key, FACT_KEY_DRBD))
 		out->value.size = drbd_head_encode(&head, &arena, value, sizeof value);
 	if (bytes_are(key, FACT_KEY_DRBD "/0"))

@@ -14,6 +14,7 @@
 #include "actions/programs.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "proto/records/facts.h"
 #include "proto/records/vm.h"
 #include "actions/storage/volume_steps.h"
 
@@ -93,6 +94,10 @@ static bool own_fact(void *context, node_id owner, struct bytes key, struct fact
 		return folders_fact(owner, out);
 	static uint8_t memory[1024], value[256];
 	struct arena arena = {memory, sizeof memory, 0};
+	if (key.size == 4 && memcmp(key.data, FACT_KEY_HOST, 4) == 0) { /* It reports that it observes no guests. */
+		*out = (struct fact_view){.owner = owner, .value = {value, host_fact_encode(&(struct host_fact){.cpus = 1}, value, sizeof value)}};
+		return true;
+	}
 	if (key.size != 4 || memcmp(key.data, "drbd", 4) != 0)
 		return false;
 	*out = (struct fact_view){.owner = owner, .value = {value, drbd_head_encode(&drbd, &arena, value, sizeof value)}};
