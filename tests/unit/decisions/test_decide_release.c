@@ -411,24 +411,27 @@ static void lose_reports(node_id node)
 
 static void a_missing_report_permits_no_deletion(void **state)
 {
-	FOR_VARIANTS("silent starting dead leaves")
+	FOR_VARIANTS("silent starting started dead leaves")
 	{
 		uint8_t value[FACT_VALUE_ROOM];
 		begin_release();
 		release.leaves = is("leaves");
 		lose_reports(B);
-		if (is("starting"))
+		if (is("starting started"))
 			set_fact(B, FACT_KEY_HOST,
 			         (struct bytes){
 				     value, host_fact_encode(&(struct host_fact){.observes = true},
 			                                     value, sizeof value)});
+		if (is("started"))
+			report(B);
 		if (is("silent dead"))
 			silence(B, is("dead"));
-		assert_only_in("dead leaves", is_released());
+		assert_only_in("started dead leaves", is_released());
 		assert_only_in("starting", preflight.retries);
 		assert_only_in("silent", says("declare-dead b"));
-		assert_only_in("dead leaves", disks_may_go(&(struct plan_context){.view = view},
-		                                           &release, &why) == 0);
+		assert_only_in("started dead leaves",
+		               disks_may_go(&(struct plan_context){.view = view}, &release, &why) ==
+		                   0);
 	}
 }
 

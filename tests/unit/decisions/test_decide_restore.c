@@ -346,12 +346,19 @@ static void a_restore_waits_for_the_first_check_of_a_folder(void **state)
 {
 	begin(DISK("/vms/web"));
 	assert_true(restores(0));
+	assert_true(takes("/vms/web"));
+	list.disks[list.count++] = (struct disk_copy){.from.path = "/mnt/x", .to.path = "/mnt/y"};
+	list.disks[list.count++] = (struct disk_copy){
+	    .from = {DISK_LVM, .path = "/dev/vg/x", .storage = "lv"}, .to.path = "/mnt/z"};
+	plan.blob_size = (uint32_t)disk_list_encode(&list, (char *)plan.blob, sizeof plan.blob);
 	launch();
 	set_folder(A, INVENTORY_UNKNOWN);
 	w.now.wall = SECOND;
 	assert_int_equal(check_of(&verb_backup_restore, "check its present disks"), STEP_WAIT);
 	set_fact(A, FACT_KEY_DIRS, (struct bytes){0});
 	assert_int_equal(check_of(&verb_backup_restore, "check its present disks"), STEP_WAIT);
+	set_folder(A, INVENTORY_STUCK);
+	assert_int_equal(check_of(&verb_backup_restore, "check its present disks"), STEP_SKIP);
 }
 
 int main(void)

@@ -784,6 +784,42 @@ static void more_disks_and_backing_files_than_a_state_holds_are_refused(void **s
 	assert_true(!reverts(ONLY_DISKS) && says("at most 64 disks and backing files"));
 }
 
+static void the_present_copy_serves_neither_as_a_backing_file_nor_for_two_drives(void **state)
+{
+	FOR_VARIANTS("backing twins")
+	{
+		begin("");
+		add_volume("vms", "twin", 0, "/vms/x");
+		migrate(A, "/srv/old",
+		        is("backing") ? DRIVE("vda", "/srv/old", BACKING("/vms/x"))
+		                      : DISK("/srv/old") DRIVE("vdb", "/vms/x", "")
+		                            DRIVE("vdc", "/vms/twin.raw", ""),
+		        DRIVE("vdb", "/vms/x", ""));
+		keep_state("essaim-9-0", web, "/vms/x", "/vms/twin.raw");
+		truth[A].missing = "/vms/x";
+		equip(web, DRIVE("vdb", "/vms/twin.raw", ""));
+		guest(A, web, VM_OFF);
+		assert_true(reverts(WHOLE) && announces("take /vms/x.kept-9-0"));
+	}
+}
+
+static void a_present_disk_is_renamed_only_if_its_predecessor_returns(void **state)
+{
+	FOR_VARIANTS("old-file new-file other-volume still-attached")
+	{
+		begin("");
+		if (is("new-file other-volume"))
+			add_volume("vms", "old", 0, "tag-old");
+		if (!is("new-file"))
+			add_volume("vms", "new", 0, "tag-new");
+		migrate(A, NULL, DISK("/vms/old.raw"),
+		        is("still-attached") ? DISK("/vms/new.raw") DRIVE("vdb", "/vms/old.raw", "")
+		                             : DISK("/vms/new.raw"));
+		assert_true(reverts(WHOLE));
+		assert_only_in("old-file new-file", takes("/vms/new.raw"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -826,6 +862,8 @@ int main(void)
 	    cmocka_unit_test(a_disk_returns_only_with_its_own_backing_files),
 	    cmocka_unit_test(an_old_cluster_refuses_a_list_of_disks_that_is_too_long),
 	    cmocka_unit_test(more_disks_and_backing_files_than_a_state_holds_are_refused),
+	    cmocka_unit_test(the_present_copy_serves_neither_as_a_backing_file_nor_for_two_drives),
+	    cmocka_unit_test(a_present_disk_is_renamed_only_if_its_predecessor_returns),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
