@@ -26,6 +26,7 @@ void client_limit(struct client *client, duration in)
 {
 	struct timeval after;
 	duration_timeval(in, &after);
+	event_base_update_cache_time(client->body->base); /* Otherwise the time that a long answer took counts against its reader. */
 	event_add(client->limit, &after);
 }
 
