@@ -1467,6 +1467,7 @@ paths:
         - $ref: '#/components/parameters/Timeout'
         - {"name": "volume", "in": "path", "required": true, "schema": {"type": "string"}}
         - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "the node; required if the name is not unique"}}
+        - {"name": "assume_unused", "in": "query", "required": false, "schema": {"type": "boolean", "description": "go on although a host could not be asked whether a guest needs the data"}}
         - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
       responses:
         '200':
@@ -1523,6 +1524,7 @@ paths:
                 "size": {"type": "string"}
                 "node": {"type": "string", "description": "the node that has it; default: the storage's only node, or this one"}
                 "confirm": {"type": "string", "description": "for scripts: the volume's name again"}
+                "assume_unused": {"type": "boolean", "description": "go on although a host could not be asked whether a guest needs the data"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["size"]
       responses:
@@ -1699,6 +1701,7 @@ paths:
                 "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
                 "retry_for": {"type": "string", "description": "how long to wait for an unreachable source; default 10m"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "assume_unused": {"type": "boolean", "description": "go on although a host could not be asked whether a guest needs the data"}
       responses:
         '200':
           description: Done.
@@ -1737,6 +1740,7 @@ paths:
               additionalProperties: false
               properties:
                 "forget": {"type": "boolean", "description": "drop the record, and leave the disks where they are"}
+                "assume_unused": {"type": "boolean", "description": "go on although a host could not be asked whether a guest needs the data"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
@@ -2387,6 +2391,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
+                "assume_unused": {"type": "boolean", "description": "go on although a host could not be asked whether a guest needs the data"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':

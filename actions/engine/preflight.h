@@ -54,10 +54,11 @@ struct preflight {
 	bool hurries; /* Set it when half of the time is over. */
 
 	/* The results of the last preflight_plan. */
-	bool unasked; /* It has questions for preflight_send. */
-	bool retries; /* Call preflight_forget after PREFLIGHT_RETRY. */
-	bool planned; /* The plan has its locks, even if it waits for answers. */
-	bool refused; /* The refusal follows from an answer, and not only from reports. */
+	bool unasked;    /* It has questions for preflight_send. */
+	bool retries;    /* Call preflight_forget after PREFLIGHT_RETRY. */
+	bool planned;    /* The plan has its locks, even if it waits for answers. */
+	bool refused;    /* The refusal follows from an answer, and not only from reports. */
+	bool incomplete; /* The plan did without the answer of a host. */
 	bool waits;
 	struct step_why waits_for;
 	struct engine_request request; /* with the arguments that the verb has added */

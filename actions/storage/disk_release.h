@@ -5,13 +5,14 @@
  * Invariants
  *   1. The ledger and the hosts' reports can refuse, but not permit. Each host that reaches a disk
  *      by its storage must answer that no guest needs that file or device under any name, unless
- *      it was declared dead or reports that it has no guests and no hypervisor.
+ *      it reports that it has no guests and no hypervisor. Without the answer of a dead host, a
+ *      disk can be renamed, but is deleted only with --assume-unused or if it is a DRBD volume.
  *   2. Hosts may share a folder that is no declared storage. The same path on another host counts
  *      as the same disk unless both hosts show that it is not. Every host must answer before such
  *      a disk is deleted.
  *   3. Such a disk, and any disk that a guest leaves, is renamed on the last report of a host that
  *      cannot tell, so that a guest can leave a broken host. A renamed disk is not deleted while a
- *      guest misses its former path.
+ *      guest misses its former path, or has that path and may have been overlooked.
  *   4. A disk that a kept state needs is not deleted. It is renamed only if that state can
  *      follow it.
  */
@@ -20,6 +21,13 @@
 
 #include "actions/storage/disk_list.h"
 #include "actions/storage/volume_plan.h"
+
+#define ASSUME_UNUSED_KEY "assume_unused"
+#define ASSUME_UNUSED_ARGUMENT                                                                     \
+	{                                                                                          \
+		ASSUME_UNUSED_KEY, ARGUMENT_FLAG, false,                                           \
+		    "go on where it cannot be proved that no guest needs it"                       \
+	}
 
 enum disk_fate { DISK_IS_DELETED, DISK_IS_RENAMED, DISK_IS_ATTACHED };
 
@@ -30,9 +38,10 @@ struct disk_release {
 	const char
 	    *owner; /* the UUID of the guest that gives them up; NULL: no guest may need them */
 	const char *former_owner; /* of kept disks */
-	bool deleted; /* with their guest: other hosts' hypervisors must run, even if they have no
-	                 guests */
-	bool leaves;  /* The owner goes on with other disks: see invariant 3. */
+	bool deleted;   /* with their guest: other hosts' hypervisors must run, even if they have no
+	                   guests */
+	bool leaves;    /* The owner goes on with other disks: see invariant 3. */
+	bool unchecked; /* Kept disks: not every host answered when they were renamed. */
 	uint32_t count;
 	struct released_disk {
 		const char *path, *storage; /* storage "": outside of the declared ones */
@@ -49,13 +58,20 @@ struct disk_release {
 int disks_may_go(const struct plan_context *context, const struct disk_release *release,
                  struct step_why *why);
 
+/* Have all hosts answered in this plan's calls so far? */
+bool disks_were_checked(const struct plan_context *context);
+
 int volume_may_go(const struct plan_context *context, const struct volume_place *place,
                   enum disk_fate fate, struct step_why *why);
-/* For the sources of a move, a restore or a deletion, before they are renamed. */
-int sources_may_go(const struct plan_context *context, const struct disk_list *list,
+/* For the sources of a move, a restore or a deletion, before they are renamed. It sets `checked`.
+ */
+int sources_may_go(const struct plan_context *context, struct disk_list *list,
                    struct step_why *why);
 /* For the renamed disks of a record (disk_kept.h). */
 int kept_may_go(const struct plan_context *context, const struct disk_list *kept,
                 struct step_why *why);
+
+/* The arguments of the `volume remove` that undoes a creation. No dead host can need its data. */
+json_t *new_volume_removal(uint32_t level, const char *title, const char *node);
 
 #endif

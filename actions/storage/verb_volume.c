@@ -377,7 +377,7 @@ static const struct verb_argument snapshot_arguments[] = {
 	{"room", ARGUMENT_SIZE, false, "lvm: how much may change before it is lost"},
 };
 
-static const struct verb_argument remove_arguments[] = {VOLUME, NODE,
+static const struct verb_argument remove_arguments[] = {VOLUME, NODE, ASSUME_UNUSED_ARGUMENT,
 	{"confirms", ARGUMENT_TEXT, false, "it is a child of the `volume confirm` with this argument"}};
 static const struct verb_argument forget_arguments[] = {
 	VOLUME, NODE, {"missing", ARGUMENT_FLAG, false, "its node is a member, but no longer has it"},

@@ -29,6 +29,7 @@ static int find_source(const struct plan_context *context, struct volume_place *
 	if (status == 0)
 		status = list.move ? volume_may_go(context, out, DISK_IS_DELETED, why)
 		                   : volume_closed(context->view, out, why);
+	list.checked = list.move && disks_were_checked(context);
 	if (status == -EBUSY && list.move)
 		say_more(why->text, sizeof why->text,
 		         "a machine's disks move with it: essaim help vm migrate");
@@ -148,6 +149,7 @@ static const struct verb_argument arguments[] = {
     {"to", ARGUMENT_NODE, false, "the target node"},
     {"storage", ARGUMENT_TEXT, false, "the target storage"},
     DISKS_ARGUMENTS,
+    ASSUME_UNUSED_ARGUMENT,
 };
 
 #define VOLUME_VERB(name, text, table)                                                             \

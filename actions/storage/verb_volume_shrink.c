@@ -233,6 +233,7 @@ static const struct verb_argument arguments[] = {
     {"size", ARGUMENT_SIZE, true, "its new size"},
     {"confirm", ARGUMENT_TEXT, true, "the volume's name again"},
     {"node", ARGUMENT_NODE, false, "the node that has it"},
+    ASSUME_UNUSED_ARGUMENT,
 };
 
 const struct verb verb_volume_shrink = {

@@ -2,6 +2,7 @@ actions_sources += files(
   'definition/disk_image.c',
   'definition/disk_rewrite.c',
   'disk_release.c',
+  'disk_release_hosts.c',
   'driver.c',
   'job_names.c',
   'edit/verb_vm_attach.c',

@@ -22,6 +22,8 @@
 #define JOB_NAME {.word = "NAME", .key = "name"}
 #define DETACH {"detach", NULL, "detach", OPTION_FLAG, NULL, \
 		"print the operation's number and do not wait for it to finish"}
+#define ASSUME_UNUSED {"assume-unused", NULL, "assume_unused", OPTION_FLAG, NULL, \
+		"go on although a host could not be asked whether a guest needs the data"}
 #define DRY_RUN {"dry-run", NULL, "dry_run", OPTION_FLAG, NULL, \
 		 "only show what would be done, or why it would be refused"}
 #define STORAGE_NAME {.word = "NAME", .key = "name"}

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/storage/disk_release.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_rows.h"
 #include "node/procedures/cloud_init.h"
@@ -134,13 +135,14 @@ int procedure_vm_set(struct procedure *p)
 /* ---- vm create, vm clone ---- */
 
 /* Takes `args`, which name the volume. */
-static json_t *volume_child(const char *verb, json_t *args, const char *node)
+static json_t *volume_child(const struct procedure *p, const char *verb, json_t *args,
+                            const char *node)
 {
 	char text[300];
 	const char *title = json_text(args, "volume");
 	snprintf(text, sizeof text, "the new volume %s remains", title);
-	json_t *undo = workflow_child(text, "volume", "remove",
-	                              json_pack("{s:s, s:s}", "volume", title, "node", node));
+	json_t *undo =
+	    workflow_child(text, "volume", "remove", new_volume_removal(p->level, title, node));
 	snprintf(text, sizeof text, "the volume %s", title);
 	json_object_set_new(args, "node", json_string(node));
 	json_t *child = workflow_child(text, "volume", verb, args);
@@ -157,13 +159,14 @@ static int list_volumes(struct procedure *p, const char *name, const json_t *ans
 	json_t *seed = NULL;
 	for (size_t i = 0; i < json_array_size(volumes); i++)
 		json_array_append_new(
-		    children, volume_child("create", json_copy(json_array_get(volumes, i)), node));
+		    children,
+		    volume_child(p, "create", json_copy(json_array_get(volumes, i)), node));
 	if (json_member(answer, "seed") == NULL)
 		return CODE_DONE;
 	int code = cloud_init_seed(p, name, json_text(answer, "definition"), &seed);
 	if (code == CODE_DONE) {
 		json_object_set(seed, "volume", json_member(answer, "seed"));
-		json_array_append_new(children, volume_child("seed", seed, node));
+		json_array_append_new(children, volume_child(p, "seed", seed, node));
 	}
 	return code;
 }

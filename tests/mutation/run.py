@@ -83,7 +83,7 @@ GROUPS = {
         ["fencing", "model migration"],
         0.9),
     "deletion": Group(
-        [f"actions/**/{name}" for name in ("disk_release.c", *GUARDS)],
+        [f"actions/**/{name}" for name in ("disk_release.c", "disk_release_hosts.c", *GUARDS)],
         [f"decide_{name}" for name in ("confirm", "deletion", "release", "restore", "revert", "volume")],
         ["model deletion"],
         0.9),

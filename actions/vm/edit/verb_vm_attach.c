@@ -6,6 +6,7 @@
 #include "actions/drbd/drbd_disks.h"
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_kept.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_names.h"
 #include "actions/storage/volume_plan.h"
@@ -431,7 +432,7 @@ static int plan_new_disk(const struct plan_context *context, struct operation_pl
 	json_object_set_new(
 	    create, "undo",
 	    workflow_new_child(title, "volume", "remove",
-	                       json_pack("{s:s, s:s}", "volume", title, "node", node.name)));
+	                       new_volume_removal(view_level(context->view), title, node.name)));
 	json_t *children = json_pack(
 	    "[o, o]", create,
 	    workflow_new_child(given(context, "name"), "vm", "attach",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "actions/engine/workflow.h"
+#include "actions/storage/disk_release.h"
 #include "actions/storage/volume_rows.h"
 #include "actions/verbs.h"
 #include "actions/vm/history/guest_state.h"
@@ -40,6 +41,11 @@ static struct plan_context with_confirmed(const struct plan_context *context)
 	return result;
 }
 
+static const char *assumption(const struct plan_context *context)
+{
+	return arguments_get(context->arguments, ASSUME_UNUSED_KEY);
+}
+
 /* Those of deleted machines, or else those that restores replaced. The caller owns the list. */
 static json_t *volume_removals(const struct plan_context *context, bool deleted)
 {
@@ -64,7 +70,8 @@ static json_t *volume_removals(const struct plan_context *context, bool deleted)
 			    children,
 			    workflow_new_child(
 				title, "volume", "remove",
-				json_pack("{s:s, s:s*, s:s*}", "volume", title, "confirms",
+				json_pack("{s:s, s:s*, s:s*, s:s*}", "volume", title,
+			                  ASSUME_UNUSED_KEY, assumption(context), "confirms",
 			                  view_level(context->view) >= HISTORY_LEVEL ? meant : NULL,
 			                  "node", volume.node == 0 ? NULL : node.name)));
 		}
@@ -106,7 +113,8 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
 	       *replaced = volume_removals(context, false);
 	json_array_append_new(
 	    children, workflow_new_child("its files", "volume", "confirm",
-	                                 json_pack("{s:s, s:s}", "volume", title, "child", "yes")));
+	                                 json_pack("{s:s, s:s, s:s*}", "volume", title, "child",
+	                                           "yes", ASSUME_UNUSED_KEY, assumption(context))));
 	for (size_t i = 0; i < json_array_size(replaced); i++)
 		json_array_append_new(children, json_incref(json_array_get(replaced, i)));
 	int r = try_removals(context, children, out, why);

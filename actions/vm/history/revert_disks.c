@@ -502,5 +502,6 @@ int revert_choose_disks(struct revert *r)
 		status = add_returning(r, false);
 	if (status == 0 && r->leaving.move && !r->whole)
 		status = sources_may_go(r->context, &r->leaving, r->why);
+	r->leaving.checked = disks_were_checked(r->context);
 	return status != 0 ? status : check_other_guests(r);
 }

@@ -462,12 +462,14 @@ static const struct verb_step observing_steps[] = {{.name = "check the new disks
 
 static const struct verb_argument vm_arguments[] = {
     {"name", ARGUMENT_GUEST, true, "the machine"},
+    ASSUME_UNUSED_ARGUMENT,
 };
 static const struct verb_argument volume_arguments[] = {
     {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME, or the number of a migration"},
     {"forget", ARGUMENT_FLAG, false, "drop the record, and leave the disks where they are"},
     {"child", ARGUMENT_FLAG, false, "a workflow removes the volumes"},
     {"expired", ARGUMENT_FLAG, false, "only if its time is still over"},
+    ASSUME_UNUSED_ARGUMENT,
 };
 
 #define CONFIRM(name, table)                                                                       \
@@ -479,8 +481,8 @@ static const struct verb observing_vm = {CONFIRM("vm", observing_steps)};
 static const struct verb observing_volume = {CONFIRM("volume", observing_steps)};
 
 const struct verb verb_vm_confirm = {CONFIRM("vm", steps), .revised = &observing_vm,
-                                     .arguments = vm_arguments, .argument_count = 1,
+                                     .arguments = vm_arguments, .argument_count = 2,
                                      .plan = plan_vm};
 const struct verb verb_volume_confirm = {CONFIRM("volume", steps), .revised = &observing_volume,
-                                         .arguments = volume_arguments, .argument_count = 4,
+                                         .arguments = volume_arguments, .argument_count = 5,
                                          .plan = plan_volume};

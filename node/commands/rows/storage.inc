@@ -164,7 +164,7 @@
 		.arguments = {VOLUME_NAME, {.word = "SIZE", .key = "size"}},
 		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "the node that has it; default: the storage's only node, or this one"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the volume's name again"},
-			    DETACH, DRY_RUN},
+			    ASSUME_UNUSED, DETACH, DRY_RUN},
 		.summary = "shrink an unmounted ext3 or ext4 file system and its volume",
 		.help = "Frees space in a volume group: checks the file system, shrinks it, then shrinks\n"
 			"the logical volume. SIZE is the new size, rounded up to whole extents. A volume\n"
@@ -207,7 +207,7 @@
 	{
 		.noun = "volume", .verb = "remove", .writes = true, .verify = "essaim volume list",
 		.arguments = {VOLUME_NAME},
-		.options = {VOLUME_NODE, DETACH, DRY_RUN},
+		.options = {VOLUME_NODE, ASSUME_UNUSED, DETACH, DRY_RUN},
 		.summary = "delete a volume and its data",
 		.help = "Refused while the volume is mounted, is open, is the backing device of a DRBD\n"
 			"resource or has snapshots; the error says which. Only volumes that essaim\n"

@@ -2,7 +2,7 @@
 	{
 		.noun = "vm", .verb = "confirm", .writes = true, .verify = "essaim volume kept",
 		.arguments = {VM_NAME},
-		.options = {DETACH, DRY_RUN},
+		.options = {ASSUME_UNUSED, DETACH, DRY_RUN},
 		.summary = "delete the old disks of a migrated machine",
 		.help = "Run it once the machine works on its new host. Otherwise the old disks are\n"
 			"deleted after the cluster setting keep-sources. 'volume kept' lists them. A disk\n"

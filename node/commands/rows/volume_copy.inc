@@ -1,15 +1,15 @@
 /* Copies of volumes, and the sources that migrations keep: rows of the table in node/commands/commands.c. */
 #define COPY_ARGUMENTS {VOLUME_NAME, {.word = "NEW", .key = "new", .count = ARGUMENT_OPTIONAL}}
-#define COPY_OPTIONS { \
+#define COPY_OPTIONS \
 	{"to", "NODE", "to", OPTION_TEXT, NULL, "the target node"}, \
 	{"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the target storage"}, \
 	{"node", "NAME", "node", OPTION_TEXT, NULL, "the source node, if several have a volume of that name"}, \
 	{"limit-rate", "RATE", "limit_rate", OPTION_TEXT, NULL, "bytes per second, such as 50M"}, \
 	{"retry-for", "DURATION", "retry_for", OPTION_TEXT, NULL, "how long to wait for an unreachable source; default 10m"}, \
-	DETACH, DRY_RUN}
+	DETACH, DRY_RUN
 	{
 		.noun = "volume", .verb = "copy", .writes = true, .verify = "essaim volume list",
-		.arguments = COPY_ARGUMENTS, .options = COPY_OPTIONS,
+		.arguments = COPY_ARGUMENTS, .options = {COPY_OPTIONS},
 		.summary = "copy a volume to another node, storage or name",
 		.help = "NEW is a name or STORAGE/NAME. The node, the storage and the name stay the same\n"
 			"unless you give another. Nothing may write to the volume meanwhile.\n"
@@ -25,7 +25,7 @@
 	},
 	{
 		.noun = "volume", .verb = "migrate", .writes = true, .verify = "essaim volume list",
-		.arguments = COPY_ARGUMENTS, .options = COPY_OPTIONS,
+		.arguments = COPY_ARGUMENTS, .options = {COPY_OPTIONS, ASSUME_UNUSED},
 		.summary = "move a volume to another node or storage",
 		.help = "Copies the volume as 'volume copy' does, then renames the source. The source is\n"
 			"deleted by 'volume confirm', or after the cluster setting keep-sources.\n"
@@ -52,7 +52,7 @@
 		.noun = "volume", .verb = "confirm", .writes = true, .verify = "essaim volume kept",
 		.arguments = {VOLUME_NAME},
 		.options = {{"forget", NULL, "forget", OPTION_FLAG, NULL, "drop the record, and leave the disks where they are"},
-			    DETACH, DRY_RUN},
+			    ASSUME_UNUSED, DETACH, DRY_RUN},
 		.summary = "delete the old copies of a migrated volume",
 		.help = "Instead of a volume you can give the number of one migration, as 'volume kept'\n"
 			"shows it. A disk that is in use is not deleted, and none is unless the new copy\n"

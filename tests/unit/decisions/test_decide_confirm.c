@@ -7,6 +7,8 @@ static void a_kept_disk_stays_while_a_guest_has_it_or_misses_it(void **state)
 	{
 		begin("");
 		keep_disk("essaim-7-0", ONE_UUID);
+		list.checked = true;
+		update_record();
 		stranger(B, is("reported") ? "/vms/old.kept-7-0" : "/vms/old");
 		truth[B].identity = is("missed") ? "" : NULL;
 		give("volume", "7");

@@ -138,10 +138,11 @@ static void each_host_that_reaches_a_disk_must_consent(void **state)
 				give("volume", requests[i].volume);
 			if (requests[i].new != NULL)
 				give("new", requests[i].new);
-			assert_only_in("unused dead no-hypervisor",
-			               requests[i].volume != NULL
-			                   ? is_accepted("volume", requests[i].verb)
-			                   : deletes_web());
+			bool renames = strstr("rename delete", requests[i].verb) != NULL;
+			assert_only_in(
+			    renames ? "unused dead no-hypervisor" : "unused no-hypervisor",
+			    requests[i].volume != NULL ? is_accepted("volume", requests[i].verb)
+						       : deletes_web());
 			assert_only_in("silent", says("essaim node declare-dead c"));
 			if (is("alias") && strcmp(requests[i].verb, "migrate") != 0)
 				assert_int_equal(plan_status, -ETXTBSY);

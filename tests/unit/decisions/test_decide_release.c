@@ -13,7 +13,12 @@ static int plan_release(const struct plan_context *context, struct operation_pla
 
 static bool is_released(void)
 {
-	static const struct verb verb = {.noun = "disk", .verb = "release", .plan = plan_release};
+	static const struct verb_argument argument = ASSUME_UNUSED_ARGUMENT;
+	static const struct verb verb = {.noun = "disk",
+	                                 .verb = "release",
+	                                 .arguments = &argument,
+	                                 .argument_count = 1,
+	                                 .plan = plan_release};
 	static const struct verb *const table[] = {&verb};
 	return is_accepted_by(&(struct verb_table){table, 1}, "disk", "release");
 }
@@ -72,6 +77,7 @@ static void only_a_host_with_the_storage_must_answer(void **state)
 			w.members[node].state = UNREACHABLE;
 		if (is("dead-with-local-twin")) {
 			stranger(B, "/srv/x");
+			give(ASSUME_UNUSED_KEY, "yes");
 			store_host((struct host_row){.node = B, .dead = true});
 		}
 		assert_only_in("silent fails lxc-only", !is_released());
@@ -112,6 +118,7 @@ static void only_a_known_user_keeps_a_guest_from_leaving(void **state)
 		release.owner = is("dead-kept") ? NULL : ONE_UUID;
 		release.fate = is("dead-kept") ? DISK_IS_DELETED : DISK_IS_RENAMED;
 		release.leaves = !is("hangs-deleted dead-deleted dead-kept");
+		give(ASSUME_UNUSED_KEY, "yes");
 		release.disks[1] = (struct released_disk){.path = "/mnt/x", .storage = ""};
 		truth[C].hangs = is("hangs hangs-deleted");
 		if (!truth[C].hangs) {
@@ -188,7 +195,7 @@ static void no_report_permits_a_deletion_outside_the_storages(void **state)
 			w.members[C].state = UNREACHABLE;
 		if (is("dead"))
 			store_host((struct host_row){.node = C, .dead = true});
-		assert_only_in("silent fails", !is_released());
+		assert_only_in("silent fails dead", !is_released());
 		const char *const own[] = {VM_ARCHIVE_PREFIX "x", VM_NVRAM_FOLDER "/x",
 		                           VM_TPM_FOLDER "/x", CONTAINER_FOLDER "/x"};
 		for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
@@ -284,6 +291,7 @@ static void a_kept_state_may_know_a_disk_under_another_path(void **state)
 			release.disks[1] = cases[i].disk;
 			release.fate = is("renamed") ? DISK_IS_RENAMED : DISK_IS_DELETED;
 			truth[A].identity = is("another silent") ? "2 2" : NULL;
+			give(ASSUME_UNUSED_KEY, "yes");
 			if (is("silent"))
 				silence(B, true);
 			assert_int_equal(is_released(),
@@ -370,6 +378,7 @@ static void a_host_that_need_not_answer_is_not_awaited(void **state)
 		release.disks[0].former_path = release.leaves ? NULL : "/pair/was";
 		truth[node].fails = is("outsider-fails");
 		truth[node].hangs = !truth[node].fails;
+		give(ASSUME_UNUSED_KEY, "yes");
 		if (is("dead"))
 			silence(B, true);
 		if (is("old-cluster"))
@@ -426,12 +435,11 @@ static void a_missing_report_permits_no_deletion(void **state)
 			report(B);
 		if (is("silent dead"))
 			silence(B, is("dead"));
-		assert_only_in("started dead leaves", is_released());
+		assert_only_in("started leaves", is_released());
 		assert_only_in("starting", preflight.retries);
 		assert_only_in("silent", says("declare-dead b"));
-		assert_only_in("started dead leaves",
-		               disks_may_go(&(struct plan_context){.view = view}, &release, &why) ==
-		                   0);
+		assert_only_in("started leaves", disks_may_go(&(struct plan_context){.view = view},
+		                                              &release, &why) == 0);
 	}
 }
 
@@ -452,6 +460,7 @@ static void the_ledger_stands_in_for_the_lost_report_of_a_dead_host(void **state
 			                      : DISK("/mnt/x"));
 			lose_reports(B);
 			silence(B, true);
+			give(ASSUME_UNUSED_KEY, "yes");
 			assert_only_in(deletes ? "user overlay" : "user", !is_released());
 		}
 	}
@@ -469,6 +478,101 @@ static void a_generated_file_name_avoids_the_source_and_former_paths(void **stat
 	assert_int_equal(
 	    disks_add_free(&(struct plan_context){.view = view}, &list, &request, &why), 0);
 	assert_string_equal(list.disks[0].to.path, "/mnt/db-3.raw");
+}
+
+static void a_deletion_without_a_dead_hosts_answer_needs_consent(void **state)
+{
+	FOR_VARIANTS("plain assumed renamed drbd outsider assumed-silent assumed-used")
+	{
+		begin_release();
+		release.fate = is("renamed") ? DISK_IS_RENAMED : DISK_IS_DELETED;
+		if (is("drbd"))
+			release.disks[0].path = STORAGE_DRBD_LINKS "/pair/x";
+		if (is("assumed assumed-silent assumed-used"))
+			give(ASSUME_UNUSED_KEY, "yes");
+		if (is("assumed-used"))
+			stranger(B, "/pair/x");
+		silence(is("outsider") ? C : B, !is("assumed-silent"));
+		assert_only_in("assumed renamed drbd outsider", is_released());
+		assert_only_in("plain", says("--assume-unused"));
+	}
+}
+
+static void a_record_says_whether_every_host_answered(void **state)
+{
+	FOR_VARIANTS("silent answers fails upgrading")
+	{
+		begin_release();
+		list = (struct disk_list){
+		    .source = A, .owner = ONE_UUID, .count = 1, .disks = {{.from.path = "/mnt/x"}}};
+		truth[B].fails = is("fails");
+		if (is("silent"))
+			silence(B, false);
+		if (is("upgrading"))
+			w.status.level = PREFLIGHT_LEVEL - 1;
+		assert_true(is_released());
+		assert_only_in("answers", list.checked);
+		sources_may_go(&(struct plan_context){.view = view}, &list, &why);
+		assert_false(list.checked);
+	}
+}
+
+static void a_new_disk_at_a_former_path_frees_only_a_disk_that_was_checked(void **state)
+{
+	FOR_VARIANTS("unchecked checked assumed own-host own-host-deleted deleted outsider "
+	             "outsider-with-twin outsider-silent outsider-fails device device-checked")
+	{
+		begin_release();
+		node_id node = is("own-host own-host-deleted") ? A
+		               : is("outsider outsider-with-twin outsider-silent outsider-fails")
+		                   ? C
+		                   : B;
+		const char *former = is("device device-checked") ? "/dev/pair/was" : "/pair/was";
+		release.disks[0].former_path = former;
+		release.unchecked = !is("checked device-checked");
+		release.deleted = is("own-host-deleted deleted");
+		stranger(node, former);
+		truth[node].missing = is("outsider")                ? NULL
+		                      : is("device device-checked") ? former
+		                                                    : "/pair/x";
+		if (is("assumed"))
+			give(ASSUME_UNUSED_KEY, "yes");
+		if (is("outsider-silent"))
+			silence(C, false);
+		truth[node].unidentifiable = is("outsider-fails") ? "/pair/x" : NULL;
+		assert_only_in("checked assumed own-host-deleted outsider-with-twin device-checked",
+		               is_released());
+	}
+}
+
+static void a_confirmation_looks_at_the_former_paths_of_its_record(void **state)
+{
+	FOR_VARIANTS("file file-checked file-checked-missing device device-checked")
+	{
+		begin("");
+		keep_disk("essaim-6-0", ONE_UUID);
+		struct disk_end *from = &list.disks[0].from;
+		if (is("device device-checked")) {
+			from->kind = DISK_LVM;
+			say(from->path, sizeof from->path, "/dev/vg/old");
+		}
+		list.checked = !is("file device");
+		update_record();
+		stranger(B, from->path);
+		truth[B].missing = is("file-checked-missing") ? "/vms/old" : NULL;
+		give("volume", "6");
+		assert_only_in("file-checked device-checked", is_accepted("volume", "confirm"));
+	}
+}
+
+static void only_an_upgraded_cluster_gets_the_consent_in_an_undo(void **state)
+{
+	for (uint32_t level = PREFLIGHT_LEVEL - 1; level <= PREFLIGHT_LEVEL; level++) {
+		json_t *removal = new_volume_removal(level, "vms/x", "a");
+		assert_int_equal(json_object_get(removal, ASSUME_UNUSED_KEY) != NULL,
+		                 level == PREFLIGHT_LEVEL);
+		json_decref(removal);
+	}
 }
 
 int main(void)
@@ -496,6 +600,11 @@ int main(void)
 	    cmocka_unit_test(a_missing_report_permits_no_deletion),
 	    cmocka_unit_test(the_ledger_stands_in_for_the_lost_report_of_a_dead_host),
 	    cmocka_unit_test(a_generated_file_name_avoids_the_source_and_former_paths),
+	    cmocka_unit_test(a_deletion_without_a_dead_hosts_answer_needs_consent),
+	    cmocka_unit_test(a_record_says_whether_every_host_answered),
+	    cmocka_unit_test(a_new_disk_at_a_former_path_frees_only_a_disk_that_was_checked),
+	    cmocka_unit_test(a_confirmation_looks_at_the_former_paths_of_its_record),
+	    cmocka_unit_test(only_an_upgraded_cluster_gets_the_consent_in_an_undo),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,7 +8,7 @@ from case import case
 from cluster import expect, wait_for
 from everyday_site import MIB, refused, run, site
 from migration_site import Site
-from vm_needs import LOCAL, define, disk, machine, qcow2
+from vm_needs import LOCAL, define, disk, machine, qcow2, succeeds
 from vms import die
 
 IN_USE = "'stranger' on 'n2' has it as a disk"
@@ -110,3 +110,17 @@ def lost_report(clusters: list[Any]) -> None:
         s.c[node].start()
     wait_for(lambda: "declare-dead n2" in " ".join(str(s.c.refused(1, "volume", "remove", "vms/data")).split()),
              "the removal is refused for n2", 120, step=1)
+    wait_for(lambda: succeeds(s.h, 1, "node", "declare-dead", "n2", "--confirm", "n2"), "n2 is dead", 120, step=1)
+    refused(s, "volume", "remove", "vms/data", says="--assume-unused")
+    run(s, "vm", "create", "web", "--disk", "1M@vms", "--node", "n1")
+    run(s, "vm", "delete", "web", "--confirm", "web")
+    refused(s, "volume", "confirm", "web", says="--assume-unused")
+    run(s, "volume", "confirm", "web", "--assume-unused")
+    expect(not kept(s), "the consent reaches the children of a confirmation")
+
+    run(s, "vm", "create", "db", "--volume", "vms/data", "--node", "n1")
+    run(s, "vm", "delete", "db", "--confirm", "db")
+    run(s, "volume", "create", "vms/data", "1M")
+    s.c[2].start()
+    wait_for(lambda: "the former path" in " ".join(str(s.c.refused(1, "volume", "confirm", "db")).split()),
+             "a new file does not free the disk of the guest that was overlooked", 120, step=1)
