@@ -8,6 +8,7 @@
 #include "actions/backup/container_steps.h"
 #include "actions/backup/retention.h"
 #include "actions/drbd/drbd_disks.h"
+#include "actions/engine/preflight.h"
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -18,6 +19,7 @@
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_steps.h"
+#include "proto/text/shell.h"
 #include "proto/text/value.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
@@ -157,6 +159,49 @@ static int check_replicated(const struct engine_view *view, struct step_why *why
 	return replicated ? 0 : vm_refuse_stranded(view, run.place.row, why);
 }
 
+struct writer_search {
+	const struct plan_context *context;
+	struct step_why *why;
+};
+
+static bool writes_to_a_disk(void *context, const struct engine_member *node,
+                             const struct vm_seen *vm)
+{
+	const struct writer_search *s = context;
+	struct vm_need need;
+	if (!vm_state_alive(
+		vm_state_lately(s->context->view, vm, node->name, s->context->now_wall)))
+		return false;
+	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need.kind != NEED_DISK || (need.flags & (NEED_BACKING | NEED_READONLY)))
+			continue;
+		for (const struct disk_copy *disk = list.disks; disk < list.disks + list.count;
+		     disk++) {
+			if (node->id == list.source
+			        ? !preflight_same_file(s->context, node->id, need.source,
+			                               disk->from.path)
+			        : !disk->from.shared || strcmp(need.source, disk->from.path) != 0)
+				continue;
+			verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE,
+			              "%s is in use by '%s' on '%s': essaim vm shutdown %s",
+			              disk->from.path, vm->name, node->name, SHELL_WORD(vm->name));
+			return true;
+		}
+	}
+	return false;
+}
+
+/* The real run looks at the disks themselves, so an outdated report cannot prevent a backup. */
+static int rehearse_reading(const struct plan_context *context, struct step_why *why)
+{
+	bool rehearses =
+	    context->preflight != NULL && context->preflight->request.dry_run && !run.host_is_dead;
+	return rehearses && vm_walk(context->view, writes_to_a_disk,
+	                            &(struct writer_search){context, why})
+	           ? -EBUSY
+	           : 0;
+}
+
 /* Fills `run` and `list`. */
 static int choose_method(const struct plan_context *context, struct step_why *why)
 {
@@ -183,6 +228,8 @@ static int choose_method(const struct plan_context *context, struct step_why *wh
 		r = check_replicated(context->view, why);
 	if (r == 0 && run.method == READ_STOPPED)
 		r = drbd_require_sources(context->view, &list, DRBD_TO_BACK_UP, why);
+	if (r == 0 && run.method == READ_STOPPED)
+		r = rehearse_reading(context, why);
 	return r == 0 && vm_is_container(&row->uuid) ? choose_for_container(context, why) : r;
 }
 

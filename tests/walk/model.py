@@ -75,6 +75,7 @@ class State:
     guest: Guest | None = None  # None if it is of a volume, or if the user has taken one of its disks
     operation: int = 0
     id: str = ""
+    remaining: set[str] = field(default_factory=set)  # what its guest needed when the user took one of its disks
     may_go: bool = False
     undoable: bool = False  # A revert with --to has kept it.
     successors: set[str] = field(default_factory=set)  # the disks that the guest got instead

@@ -38,6 +38,7 @@ def rename(model: Model, event: Event) -> None:
     for state in model.states.values():
         if key in state.disks:
             state.disks.remove(key)
+            state.remaining |= model.needs(state.guest) if state.guest else set()
             state.guest, state.may_go = None, not state.disks
 
 
