@@ -10,8 +10,8 @@ import copy_formats
 import lab
 from case import case
 from cluster import expect, wait_for
-from guard_site import (HELPERS, IN_USE, OTHER_USER, WITHOUT_LEASES, call, claimed, contents, finish, loop_device,
-                        private_devices, private_folder, put, start)
+from guard_site import (HELPERS, IN_USE, INJECTED, OTHER_USER, WITHOUT_LEASES, call, claimed, contents, finish,
+                        loop_device, private_devices, private_folder, put, start, with_fault)
 
 COPY, FILES = HELPERS / "essaim-copy", HELPERS / "essaim-files"
 TAG, HIDDEN = "essaim-7", ".essaim-7.copy"
@@ -197,3 +197,26 @@ def file_volumes(clusters: list[Any]) -> None:
         # Only the lease reveals a process that /proc does not show.
         call("unshare", "--pid", "--fork", "--mount-proc", FILES, "withdraw", root, "leased", "7", refusal=IN_USE)
     expect(contents(root) == before, "nothing has changed")
+
+
+@case("guards: without RENAME_NOREPLACE, a rename still replaces no file")
+def rename_without_flags(clusters: list[Any]) -> None:
+    root, fault = private_folder("/run/guards"), with_fault("renameat2")
+    for words, old, new, refusal in (((COPY, "recover"), "old", "new", "cannot rename"),
+                                     ((FILES, "rename", root, "a", "b"), "a.raw", "b.raw", "exists")):
+        source, target = make(root, old), make(root, new)
+        before, given = contents(root), listing(source)
+        call(*fault, *words, given=given, refusal=refusal)
+        expect(contents(root) == before, f"{words} changes nothing: {contents(root)}")
+        target.unlink()
+        expect(INJECTED in call(*fault, *words, given=given), "the flag is refused")
+        expect(target.read_text() == old and not source.exists(), "a free name is taken")
+
+
+@case("guards: essaim-files refuses a file that is swapped while it is being opened")
+def swapped_file(clusters: list[Any]) -> None:
+    root = private_folder("/run/guards")
+    for name in ("a.raw", "other"):
+        make(root, name)
+    call(*with_fault("openat64", 1), FILES, "remove", root, "a", refusal="temporarily unavailable")
+    expect(contents(root) == {"a.raw": "other", "other": "a.raw"}, "both files remain")

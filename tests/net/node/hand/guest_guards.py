@@ -1,6 +1,7 @@
 """How essaim-virt and essaim-lxc find the users of a disk, and their last checks before they remove a guest."""
 import base64
 import fcntl
+import itertools
 import json
 import os
 import shutil
@@ -13,7 +14,8 @@ import daemon
 import hosts
 from case import Skip, case
 from cluster import expect, new
-from guard_site import HELPERS, IN_USE, call, contents, finish, loop_device, private_folder, put, start
+from guard_site import (HELPERS, IN_USE, INJECTED, call, contents, finish, loop_device, private_folder, put, start,
+                        with_fault)
 
 ROOT = Path("/run/guards")
 DISK, FREE = ROOT / "disk", ROOT / "free"
@@ -180,3 +182,48 @@ def hanging_file_system(clusters: list[Any]) -> None:
             finish(helper, HANGS)
         for helper in unsure:
             expect(MAYBE in finish(helper), "the disk that cannot be examined may be the same one")
+
+
+def expect_never_unused(guests: Guests, path: Path, function: str) -> None:
+    """Each call of the function fails in turn."""
+    *prefix, program = guests.helper
+    for words in (("users", path, "n1"), ("other-users", "n1", "none", path)):
+        for number in itertools.count(1):
+            helper = start(*prefix, *with_fault(function, number), program, *words)
+            output = helper.communicate(timeout=120)[0]
+            if INJECTED not in output:
+                break
+            expect(helper.returncode > 0 or MAYBE in output or IN_USE in output,
+                   f"{words} fails or names a user if call {number} of {function} fails: {output}")
+        expect(number > 1, f"{words} calls {function}: {output}")
+
+
+@case("guards: a disk does not count as unused if any one inspection hangs")
+def hanging_inspection(clusters: list[Any]) -> None:
+    make_disks()
+    os.link(DISK, ROOT / "link")
+    for guests in (machines(clusters)[0], containers()):
+        guests.define(DISK)
+        expect_never_unused(guests, ROOT / "link", "pthread_clockjoin_np")
+
+
+@case("guards: a disk does not count as unused if a call to libvirt fails")
+def failing_libvirt(clusters: list[Any]) -> None:
+    make_disks()
+    guests, host = machines(clusters)
+    guests.define(DISK)
+    host.virsh("snapshot-create-as", WEB, "earlier")
+    in_pool = guests.xml(DISK).replace(f"file='{DISK}'", "pool='default-pool' volume='disk'")
+    guests("define", WEB, given=in_pool.replace("'file'", "'volume'"))
+    guests.expect_use(DISK, IN_USE)
+    expect_never_unused(guests, DISK, "virConnectListAllDomains")
+
+    subprocess.run(["qemu-img", "create", "-qf", "qcow2", ROOT / "image", "1M"], check=True)  # for the checkpoint
+    guests("define", OTHER, given=guests.xml(ROOT / "image", OTHER).replace("'raw'", "'qcow2'"))
+    for command in ("start", "checkpoint-create-as", "managedsave"):
+        host.virsh(command, OTHER)
+    guests.expect_use(FREE, "")
+    for function in ("virDomainGetXMLDesc", "virDomainListAllSnapshots", "virDomainSnapshotGetXMLDesc",
+                     "virDomainListAllCheckpoints", "virDomainHasManagedSaveImage", "virDomainManagedSaveGetXMLDesc",
+                     "virStoragePoolGetXMLDesc"):
+        expect_never_unused(guests, FREE, function)
