@@ -114,6 +114,7 @@ unit_tests = {
   'replay': {'sources': ['gossip/membership/test_replay.c'], 'deps': [gossip]},
   'usage_update': {'sources': ['gossip/membership/test_usage_update.c'], 'deps': [node]},
   'add_words': {'sources': ['node/test_add_words.c'], 'deps': [add_words]},
+  'client_limit': {'sources': ['node/test_client_limit.c'], 'deps': [node]},
   'config': {'sources': ['node/test_config.c'], 'deps': [node]},
   'control': {'sources': ['node/test_control.c'], 'deps': [node]},
   'findings_told': {'sources': ['node/test_findings_told.c'], 'deps': [fixture['swarm'], node]},
