@@ -21,7 +21,7 @@ import subprocess
 import sys
 import tempfile
 
-from mutants import instrument, name_of
+from mutants import Mutant, instrument, name_of
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -88,12 +88,26 @@ GROUPS = {
         ["model deletion"],
         0.9),
 }
+# These mutants read the output of a failed look-up. Its value depends on the build, so Valgrind runs the named test.
+UNINITIALIZED = {
+    "disk_kept.c kept_is_of_operation true decimal_parse(": "test_decide_confirm",
+    "revert_plan.c was_kept_with_state false !volume_find(": "test_decide_revert_steps",
+    "state_names.c is_of true vm_uuid_parse(name,": "test_decide_revert_steps",
+    "verb_confirm.c delete_next true memo_get(": "test_decide_confirm",
+    "verb_confirm.c find_successor false !memo_get(": "test_decide_confirm",
+    "verb_volume_shrink.c plan_shrink true volume_find(": "test_decide_volumes",
+    "volume_files.c volume_storage false !memo_get(": "test_decide_volume_steps",
+    "volume_lvm.c lvm_exclusive true volume_place_here(": "test_decide_volume_steps",
+}
 LIBRARIES = ["actions/coupling/libessaim-coupling.a", "gossip/libessaim-gossip-weakened.a",
              "actions/libessaim-actions-weakened.a", "proto/libessaim-proto.a", "proto/libessaim-wire.a"]
 SIMULATOR_MAIN, SIMULATOR_LIBRARY = "simulator/essaim-sim.p/main.c.o", "simulator/libessaim-simulator.a"
 PACKAGES = ["libsodium", "libprotobuf-c", "jansson", "expat", "inih", "smartcols", "cmocka"]
 SEEDS = 80  # the first seeds of the sweep in tests/sim/situations.txt
 MUTANTS_MAX = 32768  # as in select.h
+# An index beyond its array ends the program. Variables share no stack slots, so Valgrind knows which are uninitialized.
+MUTANT_OPTIONS = ["-O1", "-DESSAIM_WEAKEN", "-fsanitize=bounds-strict", "-fsanitize-undefined-trap-on-error",
+                  "-fstack-reuse=none"]
 
 Test = collections.namedtuple("Test", "name command seconds reached")
 
@@ -138,7 +152,7 @@ def build_programs(build, group, simulates):
     for path in sorted(path for pattern in group.files for path in ROOT.glob(pattern)):
         copy = build / "mutation" / path.name
         copy.write_text(instrument(str(path.relative_to(ROOT)), path.read_text(), mutants))
-        objects.append(compile_file(build, copy, "-O1", "-DESSAIM_WEAKEN", "-include", HERE / "select.h"))
+        objects.append(compile_file(build, copy, *MUTANT_OPTIONS, "-include", HERE / "select.h"))
     assert len(mutants) < MUTANTS_MAX
     programs = {"essaim-sim": [build / SIMULATOR_MAIN]} if simulates else {}
     for name, sources in unit_sources(build, group):
@@ -232,6 +246,23 @@ def hunt(mutant, tests, journal, catches, budget):
     return caught
 
 
+@functools.cache
+def passes_valgrind(program: pathlib.Path, number: int = -1) -> bool:
+    valgrind = shutil.which("valgrind") or sys.exit("these mutants need Valgrind: apt install valgrind")
+    command = [valgrind, "--error-exitcode=1", "--exit-on-first-error=yes", program]
+    return execute(command, 600, ESSAIM_MUTANT=str(number))[0]
+
+
+def hunt_uninitialized(mutant: Mutant, folder: pathlib.Path) -> str | None:
+    """Returns the mutant's test in UNINITIALIZED, if it fails under Valgrind."""
+    test = next((test for start, test in UNINITIALIZED.items() if name_of(mutant).startswith(start)), None)
+    if test is None or passes_valgrind(folder / test, mutant.number):
+        return None
+    if not passes_valgrind(folder / test):
+        sys.exit(f"`valgrind {test}` fails without a mutant")
+    return test
+
+
 def explained():
     """The names in survivors/*.txt, where each group of names is followed by an indented explanation."""
     lines = [line for path in HERE.glob("survivors/*.txt") for line in path.read_text().splitlines()]
@@ -281,7 +312,8 @@ def main():
         lines = units if options.units else commands(units, group)
         tests = list(pool.map(lambda line: measure(folder, journal, versions, line), lines))
         print(f"{len(mutants)} of {len(everything)} mutants, {len(tests)} tests", flush=True)
-        for caught in pool.map(lambda mutant: hunt(mutant, tests, journal, catches, options.budget), mutants):
+        for caught in pool.map(lambda mutant: hunt(mutant, tests, journal, catches, options.budget) or
+                               hunt_uninitialized(mutant, folder), mutants):
             results.append(caught)
             if len(results) % 100 == 0:
                 print(f"{len(results)} tried, {results.count(None)} survived", file=sys.stderr)

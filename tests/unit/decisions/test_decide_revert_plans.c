@@ -598,6 +598,17 @@ static void an_old_cluster_refuses_a_list_of_disks_that_is_too_long(void **state
 	}
 }
 
+static void an_old_cluster_finds_a_later_disk_beside_a_full_record(void **state)
+{
+	begin_migrated(B, DISK("/vms/new") DRIVE("vdb", "/srv/x", ""));
+	while (list.count < DISKS_MAX - 1)
+		list.disks[list.count++] = (struct disk_copy){
+		    .from = {DISK_DEVICE, .path = NO_SOURCE}, .to.path = "/vms/x"};
+	list.disks[list.count++] = list.disks[0];
+	update_record();
+	assert_true(!reverts(LEVEL_6) && says("/srv/x was attached later"));
+}
+
 static void more_disks_and_backing_files_than_a_state_holds_are_refused(void **state)
 {
 	struct vm_seen *vm = begin(DISK("/srv/old"));
@@ -682,6 +693,7 @@ int main(void)
 	    cmocka_unit_test(a_revert_waits_until_the_rows_follow_a_new_host_key),
 	    cmocka_unit_test(a_disk_returns_only_with_its_own_backing_files),
 	    cmocka_unit_test(an_old_cluster_refuses_a_list_of_disks_that_is_too_long),
+	    cmocka_unit_test(an_old_cluster_finds_a_later_disk_beside_a_full_record),
 	    cmocka_unit_test(more_disks_and_backing_files_than_a_state_holds_are_refused),
 	    cmocka_unit_test(the_present_copy_serves_neither_as_a_backing_file_nor_for_two_drives),
 	    cmocka_unit_test(a_present_disk_is_renamed_only_if_its_predecessor_returns),

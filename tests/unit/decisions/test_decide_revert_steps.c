@@ -138,6 +138,15 @@ static void the_steps_stop_without_their_rows_or_room_in_the_memo(void **state)
 	assert_int_equal(judge(verb, "find the newer disks", 1, ""), STEP_FAILED);
 }
 
+static void a_state_without_disks_has_no_spare_copy(void **state)
+{
+	begin("");
+	migrate(A, NULL, "", "");
+	assert_true(reverts(WHOLE));
+	launch();
+	assert_int_equal(disks_given_to("delete the spare copies"), 0);
+}
+
 static void of_a_deleted_guest_only_the_copy_of_the_definition_is_deleted(void **state)
 {
 	struct disk_copy archive = {0};
@@ -155,7 +164,7 @@ static void of_a_deleted_guest_only_the_copy_of_the_definition_is_deleted(void *
 
 static void a_deleted_guest_returns_with_the_contents_of_its_own_state_volume(void **state)
 {
-	FOR_VARIANTS("kept replaced guest-exists")
+	FOR_VARIANTS("kept replaced forgotten guest-exists")
 	{
 		begin_replicated();
 		add_volume("mirror", VM_STATE_VOLUME_PREFIX WEB_UUID, 0, "tag-state");
@@ -165,6 +174,8 @@ static void a_deleted_guest_returns_with_the_contents_of_its_own_state_volume(vo
 		update_record();
 		if (is("replaced"))
 			add_volume("mirror", VM_STATE_VOLUME_PREFIX WEB_UUID, 0, "newer");
+		if (is("forgotten"))
+			drop_volume("mirror", VM_STATE_VOLUME_PREFIX WEB_UUID, 0);
 		if (!is("guest-exists"))
 			delete_web();
 		assert_true(reverts(WHOLE));
@@ -183,6 +194,7 @@ int main(void)
 	    cmocka_unit_test(a_disk_that_was_attached_since_is_detached_and_keeps_its_name),
 	    cmocka_unit_test(the_state_volume_is_left_alone_unless_firmware_returns_to_it),
 	    cmocka_unit_test(the_steps_stop_without_their_rows_or_room_in_the_memo),
+	    cmocka_unit_test(a_state_without_disks_has_no_spare_copy),
 	    cmocka_unit_test(of_a_deleted_guest_only_the_copy_of_the_definition_is_deleted),
 	    cmocka_unit_test(a_deleted_guest_returns_with_the_contents_of_its_own_state_volume),
 	};

@@ -28,15 +28,18 @@ static void start(const struct verb *verb, const char *title)
 
 static void the_storage_and_the_other_hosts_are_checked_again(void **state)
 {
-	FOR_VARIANTS("folder unmounted undeclared lvm activated")
+	FOR_VARIANTS("folder unmounted undeclared unnamed lvm activated")
 	{
 		start(removal, is("lvm activated") ? "lv/data" : "vms/data");
 		set_folder(A, is("unmounted") ? INVENTORY_NONE : INVENTORY_SEEN);
 		report_group(B, 'a', is("activated"));
 		if (is("undeclared"))
 			store_row(REGISTRY_STORAGE, text_bytes("vms"), (struct bytes){0});
-		assert_only_in("unmounted undeclared", !may_begin(removal, "check the storage"));
-		assert_only_in("undeclared", says("no longer declared"));
+		if (is("unnamed"))
+			drop_from_memo("storage");
+		assert_only_in("unmounted undeclared unnamed",
+		               !may_begin(removal, "check the storage"));
+		assert_only_in("undeclared unnamed", says("no longer declared"));
 		assert_int_equal(check_of(removal, "check the other hosts"),
 		                 is("activated") ? STEP_FAILED : STEP_SKIP);
 		assert_only_in("lvm activated", may_begin(removal, "remove the volume"));

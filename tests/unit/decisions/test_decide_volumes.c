@@ -30,12 +30,15 @@ static void only_an_unused_volume_of_one_host_is_shrunk(void **state)
 {
 	FOR_VARIANTS(
 	    "fine by-group no-name other-name no-size used in-state in-state-by-group shared "
-	    "shared-by-group thin seen-twice no-group no-extent silent old-cluster")
+	    "shared-by-group thin seen-twice no-group no-extent silent old-cluster unrecorded")
 	{
-		const char *title = is("by-group in-state-by-group shared-by-group") ? "vg/data"
-		                    : is("no-name")                                  ? "lv/.."
-		                                                                     : "lv/data";
+		const char *title = is("by-group in-state-by-group shared-by-group unrecorded")
+		                        ? "vg/data"
+		                    : is("no-name") ? "lv/.."
+		                                    : "lv/data";
 		begin_group(is("shared shared-by-group"));
+		if (is("unrecorded"))
+			drop_volume("lv", "data", A);
 		report_group(B, is("seen-twice") ? 'a' : 'b', false);
 		if (is("silent"))
 			silence(A, true);
@@ -44,7 +47,7 @@ static void only_an_unused_volume_of_one_host_is_shrunk(void **state)
 		give("volume", title);
 		give("confirm", is("other-name") ? "lv/root" : title);
 		give("size", is("no-size") ? "0M" : "4M");
-		assert_only_in("fine by-group", is_accepted("volume", "shrink"));
+		assert_only_in("fine by-group unrecorded", is_accepted("volume", "shrink"));
 		assert_only_in("no-name", says("is not a volume"));
 	}
 	assert_int_equal(judge(&verb_volume_shrink, "shrink the file system", 0, ""), STEP_OK);
