@@ -91,6 +91,7 @@ GROUPS = {
 # These mutants read the output of a failed look-up. Its value depends on the build, so Valgrind runs the named test.
 UNINITIALIZED = {
     "disk_kept.c kept_is_of_operation true decimal_parse(": "test_decide_confirm",
+    "disk_release.c check_second_mounts false !storage_find(": "test_decide_release",
     "revert_plan.c was_kept_with_state false !volume_find(": "test_decide_revert_steps",
     "state_names.c is_of true vm_uuid_parse(name,": "test_decide_revert_steps",
     "verb_confirm.c delete_next true memo_get(": "test_decide_confirm",

@@ -42,10 +42,10 @@ def choices(model: Model, event: Event, outcome: Outcome) -> Iterator[list[tuple
 
 def explain(model: Model, given: list[tuple[Event, Outcome]], seen: Survey,
             before: Survey) -> tuple[Model, list[Fault]]:
-    """Returns the model that fits best, and how the survey differs from it."""
+    """Returns the model that fits best, and how the survey differs from it. `given` has the likely order."""
     attempts: list[tuple[Model, list[Fault]]] = []
     impossible = []
-    for order in permutations(sorted(given, key=lambda pair: pair[1].operation)):  # The likely order is first.
+    for order in permutations(given):
         for sequence in product(*(choice for pair in order for choice in choices(model, *pair))):
             expected = deepcopy(model)
             try:

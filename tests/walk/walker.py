@@ -90,13 +90,20 @@ class Walker:
         report.given = [(event, outcome)]
         report.faults += self.verdict_faults(event, plan, outcome)
 
+    def last_operation(self, given: tuple[Event, Outcome]) -> int:
+        """A workflow changes its guest in its last child, and another command may come before that."""
+        event, outcome = given
+        _, shown = self.site.request(event.node, "GET", f"/v1/operations/{outcome.operation}")
+        return max([outcome.operation, *(child["operation"] for child in shown.get("children", []))])
+
     def check(self, report: Report) -> None:
         before, self.seen = self.seen, self.surveyor.survey()
         first = report.given[0][0]
         if first.words[0] == "outside":
             self.model = deepcopy(self.model)
         else:
-            self.model, found = explain(self.model, report.given, self.seen, before)
+            given = sorted(report.given, key=self.last_operation) if len(report.given) > 1 else report.given
+            self.model, found = explain(self.model, given, self.seen, before)
             if found and all(outcome.result in ("refused", "undone") for _, outcome in report.given):
                 found.insert(0, Fault(4, f"a refused or undone command had an effect ({found[0].kind})", first.name))
             report.faults[:0] = found

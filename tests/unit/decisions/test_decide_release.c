@@ -275,6 +275,7 @@ static void a_kept_state_may_know_a_disk_under_another_path(void **state)
 	    {DISK("/srv/x"), {"/srv/x", "srv", .tag = "adopted"}, A, ""},
 	    {DISK("/srv/x"), {"/srv/x", "srv", .tag = ""}, B, NULL},
 	    {DISK("/vms/x"), {"/srv/x", "srv", .tag = ""}, B, NULL},
+	    {DISK("/mnt/y"), {"x", "", .tag = ""}, B, NULL},
 	    {DISK("/mnt/y"), {"/srv/x", "srv", .tag = ""}, B, NULL},
 	    {DISK("/mnt/x"), {"/srv/x", "srv", .tag = ""}, B, "another"},
 	    {DISK("/mnt/x"), {"/srv/x", "srv", .tag = ""}, GONE, ""},
@@ -333,10 +334,13 @@ static void a_confirmation_releases_only_its_own_states_disks(void **state)
 
 static void a_volume_is_not_renamed_through_a_second_mount(void **state)
 {
-	FOR_VARIANTS("shared local elsewhere other-name other-file no-file")
+	FOR_VARIANTS("shared local elsewhere other-name other-file no-file no-storage")
 	{
 		begin_release();
-		add_volume(is("shared") ? "vms" : "srv", "v",
+		add_volume(is("shared")       ? "vms"
+		           : is("no-storage") ? "gone"
+		                              : "srv",
+		           "v",
 		           is("shared")      ? 0
 		           : is("elsewhere") ? B
 		                             : A,

@@ -49,6 +49,7 @@ static void only_an_unused_volume_of_one_host_is_shrunk(void **state)
 		give("size", is("no-size") ? "0M" : "4M");
 		assert_only_in("fine by-group unrecorded", is_accepted("volume", "shrink"));
 		assert_only_in("no-name", says("is not a volume"));
+		assert_only_in("silent", says("is unreachable"));
 	}
 	assert_int_equal(judge(&verb_volume_shrink, "shrink the file system", 0, ""), STEP_OK);
 	assert_int_equal(judge(&verb_volume_shrink, "shrink the file system", 1, ""),
@@ -159,6 +160,23 @@ static void the_disk_of_a_stopped_guest_can_be_copied_but_not_migrated(void **st
 	}
 }
 
+static void a_moved_volume_counts_as_checked_only_if_every_host_answered(void **state)
+{
+	FOR_VARIANTS("copy migrate dead")
+	{
+		begin("");
+		add_volume("vms", "data", 0, "t");
+		give("volume", "vms/data");
+		give("new", "next");
+		give(ASSUME_UNUSED_KEY, "yes");
+		if (is("dead"))
+			silence(C, true);
+		assert_true(is_accepted("volume", is("copy") ? "copy" : "migrate"));
+		assert_true(disk_list_decode((struct bytes){plan.blob, plan.blob_size}, &list));
+		assert_only_in("migrate", list.checked);
+	}
+}
+
 static void shrink_ignores_other_storages_with_the_same_group_name(void **state)
 {
 	FOR_VARIANTS("shared-elsewhere without-the-volume")
@@ -226,6 +244,7 @@ int main(void)
 	    cmocka_unit_test(the_disk_of_a_stopped_guest_can_be_copied_but_not_migrated),
 	    cmocka_unit_test(shrink_ignores_other_storages_with_the_same_group_name),
 	    cmocka_unit_test(a_volume_loses_its_record_only_when_the_operation_is_done),
+	    cmocka_unit_test(a_moved_volume_counts_as_checked_only_if_every_host_answered),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
