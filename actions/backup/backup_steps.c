@@ -5,6 +5,7 @@
 
 #include "actions/programs.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "proto/text/text.h"
 #include "proto/text/value.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
@@ -66,6 +67,9 @@ bool backup_call(CONTEXT, const char *word, json_t *request, const struct disk_l
 		json_decref(request);
 		return false;
 	}
+	char node[17];
+	node_id_format(context->self, node);
+	json_object_set_new(request, "node", json_string(node));
 	return backup_call_plain(strcmp(word, "save") == 0 ? PROGRAM_BACKUP_SAVE : PROGRAM_BACKUP,
 	                         word, request, disks, out);
 }

@@ -185,6 +185,7 @@ backup_sources = files(
   'backup/catalog.c',
   'backup/child.c',
   'backup/container.c',
+  'backup/describe.c',
   'backup/disk_map.c',
   'backup/main.c',
   'backup/marks.c',
@@ -222,7 +223,8 @@ if libvirt.found()
   essaim_virt = executable('essaim-virt', virt_uri_sources, virt_main,
     c_args: strict, dependencies: virt,
     install: true, install_dir: libexec)
-  essaim_backup += executable('essaim-virt-backup', 'backup/guest.c', 'backup/machine.c', virt_uri_sources,
+  essaim_backup += executable('essaim-virt-backup', 'backup/guest.c', 'backup/machine.c',
+    'backup/machine_restore.c', virt_uri_sources,
     c_args: strict, dependencies: [virt, backup],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.

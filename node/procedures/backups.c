@@ -1,28 +1,10 @@
-/*
- * backups.c: `repository add`, `backup list` and `backup restore`, which first read a repository on
- * this node.
- */
-#include <poll.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include "node/procedures/backups.h"
+
 #include <string.h>
-#include <time.h>
 
-#include "actions/backup/verb_backup.h"
-#include "actions/vm/vm_rows.h"
-#include "node/procedures/procedure.h"
-#include "node/random_bytes.h"
 #include "node/requests/requests_backups.h"
-#include "proto/records/vm.h"
-#include "proto/text/shell.h"
-#include "proto/text/value.h"
 
-#define REPORT_MS 250
-#define REPORT_TRIES 120
-#define PASSWORD_LENGTH 35 /* six groups of five characters, which makes 150 bits */
-
-/* restic may take longer than a request usually has. */
-static int ask_slowly(struct procedure *p, const char *verb, json_t *args, json_t **out)
+int backups_ask(struct procedure *p, const char *verb, json_t *args, json_t **out)
 {
 	int usual_ms = p->timeout_ms;
 	p->timeout_ms = (BACKUP_QUERY_SECONDS + 10) * 1000;
@@ -31,91 +13,14 @@ static int ask_slowly(struct procedure *p, const char *verb, json_t *args, json_
 	return code;
 }
 
-/* ---- repository add ---- */
-
-static json_t *new_password(void)
-{
-	static const char letters[] = "abcdefghijkmnpqrstuvwxyz23456789";
-	unsigned char text[PASSWORD_LENGTH];
-	random_bytes(text, sizeof text);
-	for (size_t i = 0; i < sizeof text; i++)
-		text[i] =
-		    (unsigned char)(i % 6 == 5 ? '-' : letters[text[i] % (sizeof letters - 1)]);
-	return json_stringn((const char *)text, sizeof text);
-}
-
-static int record_repository(struct procedure *p, const json_t *args)
-{
-	json_t *started = NULL, *ended = NULL;
-	int code = procedure_change(p, "op start", operation_request("repository", "add", args),
-	                            &started, &p->failure);
-	if (code == CODE_DONE)
-		code = procedure_wait(p, json_number(started, "operation"), &ended, &p->failure);
-	if (code == CODE_DONE && strcmp(json_text(ended, "result"), "done") != 0)
-		code = procedure_refuse(p, ERROR_FAILED, json_text(ended, "text"), NULL);
-	json_decref(started);
-	json_decref(ended);
-	return code;
-}
-
-static int add_repository(struct procedure *p, json_t *record, bool given)
-{
-	char *text = json_dumps(record, JSON_COMPACT);
-	json_t *args =
-	    json_pack("{s:s, s:s?}", "name", json_text(record, "name"), "definition", text);
-	json_t *plan = NULL, *opened = NULL;
-	free(text);
-	int code = procedure_plan(p, "repository", "add", args, &plan, &p->failure);
-	if (code == CODE_DONE)
-		code =
-		    ask_slowly(p, "backup helper",
-		               json_pack("{s:O, s:b, s:b}", "repository", record, "password_given",
-		                         given, "create", json_truth(p->args, "create")),
-		               &opened);
-	if (code == CODE_DONE)
-		code = record_repository(p, args);
-	if (code == CODE_DONE)
-		p->result = json_pack("{s:s, s:s, s:b, s:s*}", "name", json_text(record, "name"),
-		                      "location", json_text(record, "location"), "created",
-		                      json_truth(opened, "created"), "password",
-		                      given ? NULL : json_text(record, "password"));
-	else if (!given && json_truth(opened, "created"))
-		say_more(p->failure.why, sizeof p->failure.why,
-		         "the new repository is empty, and its password was not shown: remove it "
-		         "from the list if it is there, delete its files, and try again");
-	json_decref(opened);
-	json_decref(plan);
-	json_decref(args);
-	return code;
-}
-
-int procedure_repository_add(struct procedure *p)
-{
-	struct repository repository;
-	bool given = json_member(p->args, "password") != NULL;
-	if (!given)
-		json_object_set_new(p->args, "password", new_password());
-	const char *wrong = repository_read(p->args, &repository);
-	if (wrong != NULL)
-		return procedure_refuse(p, ERROR_INVALID_REQUEST, wrong, NULL);
-	if (repository_is_folder(&repository))
-		path_normalize(repository.location);
-	json_t *record = repository_json(&repository);
-	int code = add_repository(p, record, given);
-	json_decref(record);
-	return code;
-}
-
-/* ---- backup list ---- */
-
 /* A machine's backups are those with its name, and those from before it was renamed. */
-static int list_backups(struct procedure *p, json_t **out)
+int backups_list(struct procedure *p, json_t **out)
 {
 	const char *name = json_string_value(json_member(p->args, "name"));
-	int code = ask_slowly(p, "backup catalog",
-	                      json_pack("{s:s*, s:O*}", "name", name, "repository",
-	                                json_member(p->args, "repository")),
-	                      out);
+	int code = backups_ask(p, "backup catalog",
+	                       json_pack("{s:s*, s:O*}", "name", name, "repository",
+	                                 json_member(p->args, "repository")),
+	                       out);
 	json_t *backups = json_member(*out, "backups");
 	const char *uuid = json_string_value(json_member(*out, "uuid"));
 	for (size_t i = json_array_size(backups); name != NULL && i-- > 0;) {
@@ -129,151 +34,7 @@ static int list_backups(struct procedure *p, json_t **out)
 
 int procedure_backup_list(struct procedure *p)
 {
-	int code = list_backups(p, &p->result);
+	int code = backups_list(p, &p->result);
 	json_object_del(p->result, "uuid");
-	return code;
-}
-
-/* ---- backup restore ---- */
-
-/* The end of the day, minute or second that --at names. False: it is no date. */
-static bool latest_time(const char *text, json_int_t *out_ms)
-{
-	struct calendar_time t;
-	if (calendar_parse(text, &t, NULL) < 0 || !t.has_date)
-		return false;
-	bool whole_day = strchr(text, ':') == NULL;
-	struct tm date = {.tm_year = t.year - 1900,
-	                  .tm_mon = t.month - 1,
-	                  .tm_mday = t.day,
-	                  .tm_hour = whole_day ? 23 : t.hour,
-	                  .tm_min = whole_day ? 59 : t.minute,
-	                  .tm_sec =
-	                      whole_day || strchr(text, ':') == strrchr(text, ':') ? 59 : t.second,
-	                  .tm_isdst = -1};
-	*out_ms =
-	    (json_int_t)(t.has_zone ? timegm(&date) - t.offset_seconds : mktime(&date)) * 1000 +
-	    999;
-	return true;
-}
-
-static bool matches(const struct procedure *p, const json_t *backup, const char *key)
-{
-	return json_member(p->args, key) == NULL ||
-	       strcmp(json_text(p->args, key), json_text(backup, key)) == 0;
-}
-
-/* Just after a change of the machine, its host's report is older than its record. */
-static int start_when_reported(struct procedure *p, json_t *args)
-{
-	int code = procedure_finish(p, "restore", json_incref(args));
-	for (int i = 0;
-	     i < REPORT_TRIES && code == CODE_FAILED && p->failure.cause == CAUSE_CHANGED; i++) {
-		poll(NULL, 0, REPORT_MS);
-		code = procedure_finish(p, "restore", json_incref(args));
-	}
-	return code;
-}
-
-static int start_restore(struct procedure *p, const json_t *backup)
-{
-	json_t *manifest = NULL;
-	json_t *args = json_pack("{s:s, s:s, s:s, s:O*}", "name", json_text(p->args, "name"),
-	                         "repository", json_text(backup, "repository"), "backup",
-	                         json_text(backup, "id"), "as", json_member(p->args, "as"));
-	int code = ask_slowly(p, "backup helper", json_copy(args), &manifest);
-	char *text = json_dumps(manifest, JSON_COMPACT);
-	json_object_update_new(
-	    args, json_pack("{s:O*, s:O*, s:O*, s:s*}", "node", json_member(p->args, "node"),
-	                    "storage", json_member(p->args, "storage"), "confirm",
-	                    json_member(p->args, "confirm"), "definition", text));
-	if (code == CODE_DONE)
-		code = start_when_reported(p, args);
-	if (code == CODE_DONE && json_truth(p->args, "dry_run"))
-		json_object_set(p->result, "backup", json_member(backup, "id"));
-	free(text);
-	json_decref(manifest);
-	json_decref(args);
-	return code;
-}
-
-/* Returns the newest matching backup of each machine, by its UUID. The caller owns it. */
-static json_t *newest_of_each(const struct procedure *p, const json_t *backups,
-                              json_int_t latest_ms)
-{
-	json_t *newest = json_object();
-	for (size_t i = 0; i < json_array_size(backups); i++) {
-		json_t *backup = json_array_get(backups, i);
-		if (json_number(backup, "time_ms") <= latest_ms && matches(p, backup, "label") &&
-		    matches(p, backup, "id") &&
-		    json_object_get(newest, json_text(backup, "uuid")) == NULL)
-			json_object_set(newest, json_text(backup, "uuid"), backup);
-	}
-	return newest;
-}
-
-/* A name means the machine that has it now, or else the only one that had it. */
-static int restore_one_of(struct procedure *p, json_t *newest, const char *present)
-{
-	char command[SHELL_WORD_SIZE + 64];
-	struct step_why why = {"several machines had that name, so choose a backup by its ID"};
-	const char *uuid;
-	json_t *backup;
-	json_object_foreach(newest, uuid, backup)
-	{
-		if (json_object_size(newest) == 1 || strcmp(uuid, present) == 0)
-			return start_restore(p, backup);
-		say(command, sizeof command, "essaim backup restore %s --id %s",
-		    SHELL_WORD(json_text(p->args, "name")), json_text(backup, "id"));
-		step_why_more(&why, command, "the machine %.36s, as of %.32s", uuid,
-		              json_text(backup, "time"));
-	}
-	return procedure_refuse(p, ERROR_FAILED, why.text, "essaim backup list");
-}
-
-static int restore_newest(struct procedure *p, const json_t *listed, json_int_t latest_ms)
-{
-	char why[256];
-	const json_t *backups = json_member(listed, "backups");
-	const json_t *unreadable = json_array_get(json_member(listed, "unreadable"), 0);
-	if (unreadable != NULL && json_member(p->args, "repository") == NULL &&
-	    json_member(p->args, "id") == NULL) {
-		snprintf(why, sizeof why,
-		         "'%s' cannot be read completely, and may hold a newer backup: choose one "
-		         "with --from or --id",
-		         json_text(unreadable, "repository"));
-		return procedure_refuse(p, ERROR_FAILED, why, "essaim backup list");
-	}
-	json_t *newest = newest_of_each(p, backups, latest_ms);
-	bool found = json_object_size(newest) > 0;
-	int code = found ? restore_one_of(p, newest, json_text(listed, "uuid")) : CODE_FAILED;
-	json_decref(newest);
-	if (found)
-		return code;
-	snprintf(why, sizeof why,
-	         json_array_size(backups) == 0
-	             ? "there is no backup under the name '%.100s'"
-	             : "there is no such backup of '%.100s': none has that time, label or ID",
-	         json_text(p->args, "name"));
-	return procedure_refuse(p, ERROR_NOT_FOUND, why, "essaim backup list");
-}
-
-int procedure_backup_restore(struct procedure *p)
-{
-	json_int_t latest_ms = INT64_MAX;
-	json_t *listed = NULL;
-	if (json_member(p->args, "at") != NULL &&
-	    !latest_time(json_text(p->args, "at"), &latest_ms))
-		return procedure_refuse(
-		    p, ERROR_INVALID_REQUEST,
-		    "--at takes a date, and optionally a time: '2027-03-01 14:30'", NULL);
-	if (json_member(p->args, "as") != NULL && !vm_name_legal(json_text(p->args, "as")))
-		return procedure_refuse(p, ERROR_INVALID_REQUEST,
-		                        "--as takes a name of letters, digits and + _ . -", NULL);
-	procedure_progress(p, "reading the repository");
-	int code = list_backups(p, &listed);
-	if (code == CODE_DONE)
-		code = restore_newest(p, listed, latest_ms);
-	json_decref(listed);
 	return code;
 }

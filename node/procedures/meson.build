@@ -1,6 +1,8 @@
 node_sources += files(
   'auto_node.c',
+  'backup_restore.c',
   'backups.c',
+  'repository_add.c',
   'cloud_init.c',
   'drbd_recover.c',
   'evacuate.c',

@@ -136,7 +136,7 @@ struct disk_map {
  */
 struct disk_map disk_map_of(const struct image *image, const struct allocation *allocation);
 
-/* ---- machine.c and guest.c, or no_libvirt.c ---- */
+/* ---- machine_restore.c and guest.c, or no_libvirt.c ---- */
 
 json_t *machine_with_new_identity(const char *xml, const char *name);
 void machine_restore_state(const json_t *request);
@@ -154,7 +154,7 @@ const char *container_release(const char *uuid);
 /* Fails before a snapshot fills its thin pool. Any thread may call it. */
 void container_watch_pool(void);
 
-/* ---- restore.c ---- */
+/* ---- describe.c and restore.c ---- */
 
 void restore_describe(const json_t *request);
 void restore_fill(const json_t *request, const struct disk_list *list);

@@ -1,5 +1,5 @@
 /*
- * machine.c: the parts of a backup and a restore that are particular to a virtual machine.
+ * machine.c: the parts of a backup that are particular to a virtual machine.
  */
 #include <libxml/parser.h>
 #include <stdlib.h>
@@ -216,41 +216,4 @@ void machine_save(struct saver *s)
 	save_write(s);
 	release(uuid, RELEASE_PATIENCE_MS);
 	save_commit(s);
-}
-
-/* ---- a restore ---- */
-
-json_t *machine_with_new_identity(const char *xml, const char *name)
-{
-	xmlDocPtr document = parse(xml);
-	if (document == NULL)
-		fail(DAMAGED "its definition is not XML");
-	edit_identity(document, name, true);
-	char *text = node_text(xmlDocGetRootElement(document));
-	json_t *changed = json_string(text);
-	free(text);
-	xmlFreeDoc(document);
-	return changed;
-}
-
-void machine_restore_state(const json_t *request)
-{
-	static struct vm_seen vm; /* too large for the stack */
-	struct vm_need need;
-	virDomainPtr domain = guest_find(backup_text(request, "uuid"));
-	if (!describe_domain(domain, &vm) || vm.needs.state != NEEDS_RESOLVED)
-		fail("cannot locate the machine's state");
-	if (!vm_needs_find(&vm.needs, NEED_NVRAM, NULL) &&
-	    !vm_needs_find(&vm.needs, NEED_TPM, NULL))
-		return;
-	const json_t *state =
-	    json_object_get(catalog_manifest(backup_text(request, "backup")), "state");
-	int code = state_place_is_free(virDomainGetConnect(domain), &vm);
-	for (uint32_t cursor = 0; code == VIRT_DONE && vm_needs_next(&vm.needs, &cursor, &need);) {
-		json_t *files = json_object_get(state, need.kind == NEED_TPM ? "tpm" : "nvram");
-		if (vm_need_is_state(&need) && files != NULL)
-			code = write_state(need.source, files);
-	}
-	if (code != VIRT_DONE)
-		_exit(COPY_FAILED); /* The reason is printed. */
 }

@@ -10,34 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "actions/vm/definition/vm_definition.h"
 #include "node/hand/backup/backup.h"
 #include "node/hand/copy/verify.h"
 #include "proto/text/text.h"
-
-/* ---- the definition ---- */
-
-void restore_describe(const json_t *request)
-{
-	static char renamed[VM_DEFINITION_MAX];
-	json_t *manifest = catalog_manifest(backup_text(request, "backup"));
-	const char *xml = backup_text(manifest, "definition"), *as = backup_text(request, "as"),
-		   *name = backup_text(request, "name");
-	if (as[0] != '\0')
-		json_object_set_new(manifest, "definition",
-		                    vm_names_container(backup_text(manifest, "uuid"))
-		                        ? container_with_new_identity(xml, as)
-		                        : machine_with_new_identity(xml, as));
-	else if (strcmp(name, backup_text(manifest, "name")) != 0)
-		json_object_set_new(
-		    manifest, "definition",
-		    json_stringn(renamed, vm_definition_renamed(text_bytes(xml), name, renamed,
-		                                                sizeof renamed)));
-	json_object_del(manifest, "state");
-	print_json(manifest);
-}
-
-/* ---- the disks ---- */
 
 struct filler {
 	const struct disk_list *list;
@@ -195,7 +170,12 @@ void restore_fill(const json_t *request, const struct disk_list *list)
 	char checksum[CHECKSUM_SIZE];
 	const void *rest;
 	json_t *manifest = catalog_manifest(backup_text(request, "backup"));
-	const json_t *disks = json_object_get(manifest, "disks");
+	json_t *disks = json_object_get(manifest, "disks");
+	const char *only = backup_text(request, "disk");
+	for (size_t i = json_array_size(disks); only[0] != '\0' && i-- > 0;) {
+		if (strcmp(backup_text(json_array_get(disks, i), "target"), only) != 0)
+			json_array_remove(disks, i);
+	}
 	if (json_array_size(disks) != list->count)
 		fail("the operation was planned for another backup");
 	f.list = list;
