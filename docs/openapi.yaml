@@ -2575,6 +2575,8 @@ paths:
               properties:
                 "name": {"type": "string"}
                 "tag": {"type": "string", "description": "all machines with this tag, one after the other"}
+                "all": {"type": "boolean", "description": "all machines that essaim manages when it runs"}
+                "job": {"type": "string", "description": "count it with the backups of this job"}
                 "repository": {"type": "string", "description": "required if there are several"}
                 "label": {"type": "string", "description": "a name for this backup, which then never expires"}
                 "keep": {"type": "string", "description": "afterwards, keep only these backups of the machine: 3,7d,4w,6m,1y"}
@@ -2681,6 +2683,36 @@ paths:
                 "repository": {"type": "string", "description": "required if there are several"}
                 "node": {"type": "string", "description": "the host that does the work; default: this node"}
                 "confirm": {"type": "string", "description": "for scripts: the ID again"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/backups/adopt:
+    post:
+      operationId: backupAdopt
+      summary: "let --keep expire backups that this cluster did not write"
+      x-command: backup adopt
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "name": {"type": "string"}
+                "job": {"type": "string", "description": "count them with the backups of this job"}
+                "owner": {"type": "string", "description": "those of this former cluster, as 'backup list' shows it"}
+                "id": {"type": "string", "description": "only this backup"}
+                "repository": {"type": "string", "description": "required if there are several"}
+                "node": {"type": "string", "description": "the host that does the work; default: this node"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
@@ -3693,6 +3725,7 @@ components:
         cause: {$ref: '#/components/schemas/Cause'}
         id: {type: string}
         backup: {type: string, description: 'In the dry run of a restore, the ID of the chosen backup.'}
+        affected: {type: array, items: {type: string}, description: 'In a dry run, the backups that would expire or be adopted.'}
         what: {type: string}
         state: {type: string, enum: ['', queued, running, cancelling, done, failed, undone, unknown]}
         demand:
@@ -4079,7 +4112,19 @@ components:
               time_ms: {type: integer}, label: {type: string}, size: {type: integer},
               excluded: {type: array, items: {type: string}},
               doubtful: {type: boolean, description: 'It was read from one of two DRBD copies that may have differed.'},
-              data: {type: string, description: 'The snapshot of restic that holds the tar.'}}
+              disks: {type: array, description: 'Absent in a backup of 0.2.0.',
+                      items: {type: object, properties: {target: {type: string}, id: {type: integer}}}},
+              omitted: {type: array, items: {type: string}, description: 'The disks that it lacks without --exclude.'},
+              consistency: {type: string, description: 'One of stopped, frozen, unfrozen, freeze_failed and unknown.'},
+              owner: {type: string, description: 'The cluster that wrote or adopted it; empty if that is unknown.'},
+              foreign: {type: boolean, description: 'Its owner is another or a former cluster.'},
+              own: {type: boolean, description: 'This cluster wrote or adopted it in this repository, so it can expire.'},
+              adopted: {type: boolean}, job: {type: string}, run: {type: integer},
+              data: {type: string, description: 'The snapshot of restic that holds the disks.'}}
+        incomplete:
+          type: array
+          description: 'The snapshots that look like parts of backups, but belong to none.'
+          items: {type: object, properties: {repository: {type: string}, snapshot: {type: string}, uuid: {type: string}}}
         unreadable:
           type: array
           items: {type: object, required: [repository, why], properties: {repository: {type: string}, why: {type: string}}}
@@ -4094,7 +4139,8 @@ components:
             required: [name, failed, overdue]
             properties: {
               name: {type: string}, failed: {type: boolean}, overdue: {type: boolean}, operation: {type: integer},
-              repository: {type: string}, age_seconds: {type: integer}}
+              repository: {type: string}, age_seconds: {type: integer},
+              consistency: {type: string}, omits_disks: {type: boolean}}
     KeptDisks:
       type: object
       required: [kept]

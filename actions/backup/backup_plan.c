@@ -6,6 +6,7 @@
 
 #include "actions/backup/backup_steps.h"
 #include "actions/backup/container_steps.h"
+#include "actions/backup/open_backups.h"
 #include "actions/backup/retention.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/engine/preflight.h"
@@ -20,12 +21,24 @@
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_steps.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 #include "proto/text/value.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define LABEL_MAX 63
 
 static struct disk_list list; /* large, and used for the length of one call */
+
+int backup_check_job(const struct plan_context *context, struct step_why *why)
+{
+	const char *job = arguments_get(context->arguments, "job");
+	struct registry_row row;
+	return job == NULL || (context->view->row(context->view->context, REGISTRY_JOB,
+	                                          text_bytes(job), &row) &&
+	                       strcmp(row.job->noun, "backup") == 0)
+	           ? 0
+	           : REFUSE(-ENOENT, "no backup job is called '%s': essaim job list", job);
+}
 
 static int check_options(const struct plan_context *context, struct step_why *why)
 {
@@ -36,7 +49,20 @@ static int check_options(const struct plan_context *context, struct step_why *wh
 		return REFUSE(-EINVAL, RETENTION_FORM);
 	if (label != NULL && (!vm_name_legal(label) || strlen(label) > LABEL_MAX))
 		return REFUSE(-EINVAL, "a label is " VM_GROUP_FORM);
-	return 0;
+	static const char *const newer[] = {"all", "job", "incremental"};
+	for (size_t i = 0; i < sizeof newer / sizeof newer[0]; i++) {
+		if (view_level(context->view) < BACKUP_OWNER_LEVEL &&
+		    arguments_get(context->arguments, newer[i]) != NULL)
+			return REFUSE(-EPROTO,
+			              "--%s needs every member to run this version of essaim: "
+			              "essaim node list",
+			              newer[i]);
+	}
+	if (arguments_get(context->arguments, "all") != NULL &&
+	    (arguments_get(context->arguments, "name") != NULL ||
+	     arguments_get(context->arguments, "tag") != NULL))
+		return REFUSE(-EINVAL, "--all takes neither a name nor --tag");
+	return backup_check_job(context, why);
 }
 
 int backup_validate_run(const struct plan_context *context, struct step_why *why)
@@ -266,6 +292,7 @@ static int plan_destination(const struct plan_context *context, struct operation
 	struct repository repository;
 	const char *keep = arguments_get(context->arguments, "keep");
 	int r = backup_plan_repository(context, &repository, out, why);
+	backup_note_job(context, out);
 	if (r == 0)
 		say(out->told, sizeof out->told, "back up '%s' on %s with %u disk%s to '%s'%s%s%s",
 		    run.place.row->name, run.place.node.name, list.count,
@@ -284,19 +311,49 @@ int backup_plan_run(const struct plan_context *context, struct operation_plan *o
 	int r = choose_method(context, why);
 	if (r == 0)
 		r = plan_guest(context, out, why);
+	if (view_level(context->view) >= BACKUP_OWNER_LEVEL)
+		plan_revised(context, out);
 	return r == 0 ? plan_destination(context, out, why) : r;
 }
 
-/* ---- a container that is stopped for it ---- */
-
-static bool stops_guest(const struct plan_context *context)
+json_t *backup_planned_entry(const struct plan_context *context)
 {
 	struct step_why ignored;
-	return arguments_get(context->arguments, "child") == NULL &&
-	       choose_method(context, &ignored) == 0 && run.method == STOP_AND_READ;
+	const char *labels = arguments_get(context->arguments, "exclude");
+	char label[VM_TARGET_MAX + 2];
+	if (choose_method(context, &ignored) != 0)
+		return NULL;
+	json_t *disks = json_array(), *excluded = json_array();
+	for (uint32_t i = 0; i < list.count; i++)
+		json_array_append_new(disks,
+		                      json_pack("{s:I}", "id", (json_int_t)list.disks[i].id));
+	for (struct bytes item; labels != NULL && list_next(&labels, &item);) {
+		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
+		if (count_disks(label, NULL) > 0)
+			json_array_append_new(excluded, json_string(label));
+	}
+	return json_pack("{s:s, s:o, s:o}", "uuid", list.owner, "disks", disks, "excluded",
+	                 excluded);
 }
 
-/* A workflow waits for the repository, so the running container is not locked meanwhile. */
+/* ---- a run that waits for its turn ---- */
+
+/* A second run for one guest is refused by the guest's lock instead. */
+static bool waits_unlocked(const struct plan_context *context)
+{
+	struct step_why ignored;
+	struct repository repository;
+	if (arguments_get(context->arguments, "child") != NULL ||
+	    choose_method(context, &ignored) != 0)
+		return false;
+	return run.method == STOP_AND_READ ||
+	       (repository_find(context->view, arguments_get(context->arguments, "repository"),
+	                        &repository, &ignored) == 0 &&
+	        backup_repository_is_busy(context->view, repository.name) &&
+	        backup_refuse_guest(context->view, list.owner, &ignored) == 0);
+}
+
+/* A workflow waits for the repository. Only its child chooses a method and locks the guest. */
 static int plan_in_turn(const struct plan_context *context, struct operation_plan *out,
                         struct step_why *why)
 {
@@ -327,7 +384,7 @@ static enum step_verdict allow_child(CONTEXT, const struct engine_request *child
 const struct verb verb_backup_in_turn = {.noun = "backup",
                                          .verb = "run",
                                          .variant = "in turn",
-                                         .applies = stops_guest,
+                                         .applies = waits_unlocked,
                                          .level = WORKFLOW_LEVEL,
                                          .steps = workflow_steps,
                                          .step_count = 1,

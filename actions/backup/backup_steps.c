@@ -58,6 +58,14 @@ bool backup_repository_of(CONTEXT, struct repository *out, struct step_why *why)
 	return repository_find(context->view, name, out, why) == 0;
 }
 
+json_t *backup_owner(const struct engine_view *view)
+{
+	return view->generation_id == NULL
+	           ? json_string("")
+	           : json_sprintf("%016llx",
+	                          (unsigned long long)view->generation_id(view->context));
+}
+
 bool backup_call(CONTEXT, const char *word, json_t *request, const struct disk_list *disks,
                  struct command_line *out, struct step_why *why)
 {
@@ -70,6 +78,8 @@ bool backup_call(CONTEXT, const char *word, json_t *request, const struct disk_l
 	char node[17];
 	node_id_format(context->self, node);
 	json_object_set_new(request, "node", json_string(node));
+	if (json_object_get(request, "owner") == NULL)
+		json_object_set_new(request, "owner", backup_owner(context->view));
 	return backup_call_plain(strcmp(word, "save") == 0 ? PROGRAM_BACKUP_SAVE : PROGRAM_BACKUP,
 	                         word, request, disks, out);
 }

@@ -20,7 +20,32 @@ JUDGE(backup_reported);
 int backup_plan_run(const struct plan_context *context, struct operation_plan *out,
                     struct step_why *why);
 int backup_validate_run(const struct plan_context *context, struct step_why *why);
+/* The argument `job`, if it is given, must name a backup job. 0 or -ENOENT. */
+int backup_check_job(const struct plan_context *context, struct step_why *why);
 bool backup_is_of_container(const struct plan_context *context);
+
+/* ---- verb_maintenance.c ---- */
+
+/* Notes in the memo whether a check has found damage, and backup_damage_rows records that. */
+JUDGE(backup_checked);
+bool backup_damage_rows(CONTEXT, struct verb_changes *out);
+
+/* ---- verb_expire.c ---- */
+
+CHECK(backup_repository_is_intact);
+/* STEP_SKIP while a restore reads the repository. backup_expiry_rows then says so. */
+CHECK(backup_is_not_restored);
+BUILD(backup_verify);
+JUDGE(backup_verified);
+/* Takes `request`, which says which backups are new. */
+bool backup_call_expire(CONTEXT, json_t *request, struct command_line *out, struct step_why *why);
+bool backup_expiry_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                        struct step_why *why);
+/* For a run of several guests: takes `keep` from their options, and returns the last child or NULL.
+ */
+json_t *backup_expiry_child(const struct engine_view *view, json_t *options);
+/* Adds to the outcome of such a run what its backups lack. */
+void backup_summarize_run(CONTEXT, struct step_why *outcome);
 
 #define BACKUP_LONG_STEP(title, ...)                                                               \
 	{                                                                                          \

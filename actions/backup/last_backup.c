@@ -32,7 +32,7 @@ static int64_t saved_of(const json_t *run)
 }
 
 /* `only` may be NULL. */
-static struct last_backup last_in(const struct engine_view *view, const struct vm_uuid *uuid,
+struct last_backup last_backup_in(const struct engine_view *view, const struct vm_uuid *uuid,
                                   const char *only)
 {
 	struct last_backup last = {0};
@@ -44,10 +44,15 @@ static struct last_backup last_in(const struct engine_view *view, const struct v
 		if (only != NULL && strcmp(only, repository) != 0)
 			continue;
 		last.failed = failed > last.failed ? failed : last.failed;
+		last.unsure = (uint64_t)json_integer_value(json_object_get(run, "unsure"));
 		if (saved_of(run) <= last.saved_seconds)
 			continue;
 		last.saved_seconds = saved_of(run);
 		say(last.repository, sizeof last.repository, "%s", repository);
+		say(last.consistency, sizeof last.consistency, "%s",
+		    backup_text(run, "consistency"));
+		last.omits = json_is_true(json_object_get(run, "omits"));
+		last.run = (uint64_t)json_integer_value(json_object_get(run, "run"));
 	}
 	json_decref(runs);
 	return last;
@@ -55,7 +60,7 @@ static struct last_backup last_in(const struct engine_view *view, const struct v
 
 struct last_backup last_backup_of(const struct engine_view *view, const struct vm_uuid *uuid)
 {
-	return last_in(view, uuid, NULL);
+	return last_backup_in(view, uuid, NULL);
 }
 
 bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uuid,
@@ -63,13 +68,17 @@ bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uu
 {
 	char name[VM_UUID_TEXT];
 	json_t *runs = runs_of(view, uuid);
-	json_int_t saved = last->saved_seconds != 0
-	                       ? last->saved_seconds
-	                       : saved_of(json_object_get(runs, last->repository));
+	json_t *run = json_pack("{s:I}", "failed", (json_int_t)last->failed);
+	if (last->saved_seconds != 0)
+		json_object_update_new(run, json_pack("{s:I, s:I, s:s, s:b}", "saved",
+		                                      (json_int_t)last->saved_seconds, "run",
+		                                      (json_int_t)last->run, "consistency",
+		                                      last->consistency, "omits", last->omits));
+	if (last->unsure != 0)
+		json_object_set_new(run, "unsure", json_integer((json_int_t)last->unsure));
+	json_object_update_missing(run, json_object_get(runs, last->repository));
+	json_object_set_new(runs, last->repository, run);
 	vm_uuid_text(uuid, name);
-	json_object_set_new(
-	    runs, last->repository,
-	    json_pack("{s:I, s:I}", "saved", saved, "failed", (json_int_t)last->failed));
 	return backup_row_change(out, REGISTRY_LAST_BACKUP, name, runs);
 }
 
@@ -119,7 +128,8 @@ bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row 
 		duration every = job->every; /* The next call of the view invalidates the row. */
 		say(repository, sizeof repository, "%s", named != NULL ? named : "");
 		int64_t saved =
-		    last_in(view, &machine->uuid, named != NULL ? repository : NULL).saved_seconds;
+		    last_backup_in(view, &machine->uuid, named != NULL ? repository : NULL)
+			.saved_seconds;
 		if ((now_wall - saved * SECOND) / 2 > every)
 			return true;
 	}

@@ -13,10 +13,18 @@ struct last_backup {
 	int64_t saved_seconds; /* wall time of the last complete backup; 0: there was none */
 	uint64_t failed;       /* the number of the last run, if it has failed; otherwise 0 */
 	char repository[NAME_MAX_SIZE + 1]; /* of the last complete backup */
+	/* Also of that backup: */
+	uint64_t run;         /* see open_backups.h */
+	char consistency[16]; /* as in a listing; "": unknown */
+	bool omits;           /* It lacks a disk that was not excluded. */
+	uint64_t unsure;      /* the latest run that failed or was in doubt; later ones leave it */
 };
 
 /* The newest backup and failure among the present repositories. All zero if there is none. */
 struct last_backup last_backup_of(const struct engine_view *view, const struct vm_uuid *uuid);
+/* The same for one repository. */
+struct last_backup last_backup_in(const struct engine_view *view, const struct vm_uuid *uuid,
+                                  const char *only);
 /* Records a run to `last->repository`. A `saved_seconds` of 0 leaves the earlier one. */
 bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uuid,
                         const struct last_backup *last, struct verb_changes *out);

@@ -15,6 +15,7 @@
 #include "actions/backup/backup_steps.h"
 #include "actions/backup/container_steps.h"
 #include "actions/backup/last_backup.h"
+#include "actions/backup/open_backups.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/programs.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -149,13 +150,18 @@ static BUILD(save)
 {
 	const struct vm_row *row = guest_row(context);
 	uint64_t snapshot_ms = memo_get_hex(context->memo, "snapshot_at");
-	if (row == NULL || !disks_of(context, &list))
+	struct backup_run run;
+	if (row == NULL || !disks_of(context, &list) || !backup_run_of(context, &run))
 		return false;
 	json_t *request = backup_guest_request(context);
+	json_object_update_new(
+	    request, json_pack("{s:s, s:I}", "job", run.job, "run", (json_int_t)run.number));
 	json_object_update_new(request, json_pack("{s:s*, s:s*, s:o}", "label",
 	                                          step_argument(context, "label"), "exclude",
 	                                          step_argument(context, "exclude"), "settings",
 	                                          settings_of(context->view, row)));
+	if (!run.knows_job)
+		json_object_set_new(request, "owner", json_string(""));
 	json_object_set_new(request, "excluded_ids", excluded_ids(context, row));
 	if (vm_is_container(&row->uuid) || host_is_dead(context))
 		json_object_update_new(request,
@@ -181,35 +187,30 @@ static JUDGE(saved)
 	say(id, sizeof id, "%s", said);
 	memo_set(context->memo, "backup", id);
 	backup_report(said + sizeof id, why);
+	json_t *facts = json_loads(said + strcspn(said, "\n"), 0, NULL);
+	memo_set(context->memo, "consistency", backup_text(facts, "consistency"));
+	memo_set(context->memo, "omits",
+	         json_is_true(json_object_get(facts, "omits")) ? "yes" : "no");
+	json_decref(facts);
 	if (memo_get(context->memo, "remark", remark.text, sizeof remark.text))
 		say_more(why->text, sizeof why->text, remark.text);
 	return STEP_OK;
 }
 
-/* restic does not store again what it believes it has, so the new backup may share the damage. */
 static CHECK(may_expire)
 {
-	struct repository repository;
-	if (backup_repository_of(context, &repository, why) && repository.damaged != 0)
-		return verdict_why(why, STEP_FAILED,
-		                   "a check has found '%s' damaged (essaim op show %llu), so this "
-		                   "backup may be damaged too, and nothing expires. Use another "
-		                   "repository, or repair it and run essaim backup check %s",
-		                   repository.name, (unsigned long long)repository.damaged,
-		                   repository.name);
-	why->text[0] = '\0';
-	return !is_in_doubt(context) && step_argument(context, "keep") != NULL ? STEP_OK
-	                                                                       : STEP_SKIP;
+	if (backup_repository_is_intact(context, why) != STEP_OK)
+		return STEP_FAILED;
+	return !is_in_doubt(context) && step_argument(context, "keep") != NULL
+	           ? backup_is_not_restored(context, why)
+	           : STEP_SKIP;
 }
 
 static BUILD(expire)
 {
 	char id[BACKUP_ID_SIZE] = "";
-	json_t *request = backup_guest_request(context);
 	memo_get(context->memo, "backup", id, sizeof id);
-	json_object_update_new(
-	    request, json_pack("{s:s, s:s}", "keep", step_argument(context, "keep"), "backup", id));
-	return backup_call(context, "expire", request, NULL, out, why);
+	return backup_call_expire(context, json_pack("{s:s}", "backup", id), out, why);
 }
 
 /* clang-format off */
@@ -220,29 +221,33 @@ static BUILD(expire)
 	{.name = "check its DRBD disks", .check = has_stopped_replicas, .act = {drbd_open_sources, drbd_call_done}, \
 	 .resumable = true, .harmless = true, .timeout = LVM_TIMEOUT}
 #define SAVE BACKUP_LONG_STEP("back it up", .check = is_as_planned, .act = {save, saved}, .pivot = true)
-#define EXPIRE BACKUP_LONG_STEP("expire old backups", .check = may_expire, .act = {expire, backup_reported})
+#define EXPIRE BACKUP_LONG_STEP("expire old backups", .check = may_expire, .act = {expire, backup_checked})
+/* As a step of its own, it lets the expiry notice a restore that has begun meanwhile. */
+#define VERIFY BACKUP_LONG_STEP("verify the backup", .check = may_expire, .act = {backup_verify, backup_verified})
 #define LOOKS .repeatable = true, .harmless = true, .cancellable = true
 
 static const struct verb_step run_steps[] = {RELEASE, CHECK_REPLICAS, SAVE, EXPIRE};
+static const struct verb_step verified_steps[] = {RELEASE, CHECK_REPLICAS, SAVE, VERIFY, EXPIRE};
 
-static const struct verb_step container_steps[] = {
-	RELEASE,
-	{.name = "open the repository", .check = is_as_planned, .act = {reach, disks_done}, LOOKS, .timeout = LVM_TIMEOUT},
-	{.name = "read its state", .check = container_is_locked, .act = {vm_show, vm_looked}, LOOKS},
-	{.name = "ask it to shut down", .check = container_must_stop, .act = {vm_shutdown, vm_was_asked_again},
-	 .undo = {vm_start, migration_retry}, .resumable = true, .timeout = CHANGING},
-	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING},
-	CHECK_REPLICAS,
-	{.name = "freeze it and take a snapshot", .check = container_has_snapshot,
-	 .act = {container_take_snapshot, container_snapshot_taken}, .undo = {container_drop_snapshot, disks_done},
-	 .resumable = true, .timeout = LVM_TIMEOUT},
-	SAVE,
-	{.name = "remove the snapshot", .check = container_has_snapshot, .act = {container_drop_snapshot, disks_done},
-	 .resumable = true, .timeout = LVM_TIMEOUT},
-	{.name = "start it again", .check = container_was_stopped, .act = {vm_start, container_restarted}, .resumable = true,
-	 .timeout = CHANGING},
-	EXPIRE,
-};
+#define SAVE_CONTAINER \
+	RELEASE, \
+	{.name = "open the repository", .check = is_as_planned, .act = {reach, disks_done}, LOOKS, .timeout = DISKS_COPY_TIMEOUT}, \
+	{.name = "read its state", .check = container_is_locked, .act = {vm_show, vm_looked}, LOOKS}, \
+	{.name = "ask it to shut down", .check = container_must_stop, .act = {vm_shutdown, vm_was_asked_again}, \
+	 .undo = {vm_start, migration_retry}, .resumable = true, .timeout = CHANGING}, \
+	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING}, \
+	CHECK_REPLICAS, \
+	{.name = "freeze it and take a snapshot", .check = container_has_snapshot, \
+	 .act = {container_take_snapshot, container_snapshot_taken}, .undo = {container_drop_snapshot, disks_done}, \
+	 .resumable = true, .timeout = LVM_TIMEOUT}, \
+	SAVE, \
+	{.name = "remove the snapshot", .check = container_has_snapshot, .act = {container_drop_snapshot, disks_done}, \
+	 .resumable = true, .timeout = LVM_TIMEOUT}, \
+	{.name = "start it again", .check = container_was_stopped, .act = {vm_start, container_restarted}, .resumable = true, \
+	 .timeout = CHANGING}
+
+static const struct verb_step container_steps[] = {SAVE_CONTAINER, EXPIRE};
+static const struct verb_step verified_container_steps[] = {SAVE_CONTAINER, VERIFY, EXPIRE};
 /* clang-format on */
 
 static bool rows_run(CONTEXT, enum operation_state state, struct verb_changes *out,
@@ -251,8 +256,11 @@ static bool rows_run(CONTEXT, enum operation_state state, struct verb_changes *o
 	const struct operation_row *operation = context->operation;
 	const struct vm_row *row = guest_row(context);
 	struct step_why doubt;
-	if (memo_is_committed(context->memo) &&
-	    memo_get(context->memo, "doubt", doubt.text, sizeof doubt.text))
+	struct backup_run run = {0};
+	bool doubtful = memo_get(context->memo, "doubt", doubt.text, sizeof doubt.text);
+	if (!backup_expiry_rows(context, state, out, why))
+		return false;
+	if (memo_is_committed(context->memo) && doubtful)
 		verdict_why(
 		    why, STEP_OK,
 		    "it may not hold the right data, and no older backup has expired, because %s",
@@ -264,6 +272,11 @@ static bool rows_run(CONTEXT, enum operation_state state, struct verb_changes *o
 	                                                ? operation->started_wall / SECOND
 	                                                : 0};
 	memo_get(context->memo, "repository", last.repository, sizeof last.repository);
+	memo_get(context->memo, "consistency", last.consistency, sizeof last.consistency);
+	backup_run_of(context, &run);
+	last.run = run.number;
+	last.omits = volume_memo_is(context, "omits", "yes");
+	last.unsure = doubtful ? operation->number : last.failed;
 	return last_backup_change(context->view, &row->uuid, &last, out) &&
 	       last_backup_drop_orphans(context->view, out);
 }
@@ -271,6 +284,8 @@ static bool rows_run(CONTEXT, enum operation_state state, struct verb_changes *o
 static const struct verb_argument run_arguments[] = {
     {"name", ARGUMENT_GUEST, false, "the machine"},
     {"tag", ARGUMENT_TEXT, false, "all machines with this tag"},
+    {"all", ARGUMENT_FLAG, false, "all machines"},
+    {"job", ARGUMENT_NAME, false, "count it with the backups of this job"},
     {"repository", ARGUMENT_TEXT, false, "where to; default: the only one"},
     {"label", ARGUMENT_TEXT, false, "a name for this backup"},
     {"keep", ARGUMENT_TEXT, false, "which backups stay afterwards: 7d,4w,6m"},
@@ -286,6 +301,15 @@ static const struct verb_argument run_arguments[] = {
 	LIST(argument, run_arguments), LIST(step, table), .deadline = DISKS_DEADLINE,              \
 	.plan = backup_plan_run, .rows = rows_run, .silence = backup_silence
 
-const struct verb verb_backup_run = {RUN(run_steps), .validate = backup_validate_run};
+static bool verifies_container(const struct plan_context *context)
+{
+	return view_level(context->view) >= BACKUP_OWNER_LEVEL && backup_is_of_container(context);
+}
+
+static const struct verb verified_run = {RUN(verified_steps)};
+const struct verb verb_backup_run = {RUN(run_steps), .validate = backup_validate_run,
+                                     .revised = &verified_run};
+const struct verb verb_backup_container_verified = {
+    RUN(verified_container_steps), .variant = "container 7", .applies = verifies_container};
 const struct verb verb_backup_container = {RUN(container_steps), .variant = "container",
                                            .applies = backup_is_of_container};

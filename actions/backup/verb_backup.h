@@ -12,6 +12,8 @@
 #define BACKUP_FORMAT 1       /* of a manifest */
 #define BACKUP_ID_SIZE 9      /* restic's short ID of a snapshot, and a NUL */
 #define BACKUP_SAVED "saved " /* begins the output of `save`; the ID and remarks follow */
+#define BACKUP_OWNER_LEVEL 7
+#define BACKUP_LOCK_MINUTES 31 /* A backup waits until the lock of a dead restic has expired. */
 /* The output of a `check` that has found errors. */
 #define BACKUP_DAMAGED "damaged\n"
 
@@ -22,7 +24,8 @@ extern const struct verb verb_repository_add, verb_repository_remove;
 extern const struct verb verb_backup_run, verb_backup_check, verb_backup_remove;
 extern const struct verb verb_backup_restore, verb_restore_state;
 /* Variants of `backup run`, in the order in which the table of verbs must list them. */
-extern const struct verb verb_backup_in_turn, verb_backup_container;
+extern const struct verb verb_backup_in_turn, verb_backup_container_verified, verb_backup_container;
+extern const struct verb verb_backup_expire, verb_backup_adopt;
 
 /* Does a backup hold this disk, unless it is excluded? */
 bool backup_takes_disk(const struct vm_need *need);
@@ -41,5 +44,10 @@ bool backup_call_plain(uint32_t program, const char *word, json_t *request,
                        const struct disk_list *disks, struct command_line *out);
 /* A new request that names the guest of a `backup run`. */
 json_t *backup_guest_request(CONTEXT);
+/* This cluster as the owner of backups, as a new string. */
+json_t *backup_owner(const struct engine_view *view);
+/* The members of a listing's entry that expiry compares, for a backup made now. NULL: it is
+ * refused. */
+json_t *backup_planned_entry(const struct plan_context *context);
 
 #endif

@@ -1,13 +1,27 @@
 /*
- * verb_maintenance.c: `backup check` and `backup remove`.
+ * verb_maintenance.c: `backup check`, `remove` and `adopt`.
  */
 #include <errno.h>
 #include <string.h>
 
 #include "actions/backup/backup_steps.h"
+#include "actions/backup/open_backups.h"
+#include "actions/vm/vm_rows.h"
+#include "actions/vm/vm_steps.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define LIST(field, list) .field##s = (list), .field##_count = sizeof(list) / sizeof((list)[0])
+
+static int refuse_pinned(const struct engine_view *view, const char *repository, const char *id,
+                         struct step_why *why)
+{
+	unsigned long long restore = id != NULL ? backup_open_restore(view, repository, id) : 0;
+	if (restore == 0)
+		return 0;
+	verdict_cause(why, STEP_FAILED, CAUSE_IN_USE,
+	              "the backup is being restored: essaim op wait %llu", restore);
+	return -EBUSY;
+}
 
 static int plan_on_host(const struct plan_context *context, struct operation_plan *out,
                         struct step_why *why)
@@ -28,6 +42,8 @@ static int plan_on_host(const struct plan_context *context, struct operation_pla
 		return REFUSE(-EINVAL, "'%.40s' is not the ID of a backup: essaim backup list", id);
 	if (id != NULL && (typed == NULL || strcmp(typed, id) != 0))
 		return REFUSE(-EINVAL, "--confirm must repeat the backup's ID");
+	if (refuse_pinned(context->view, repository.name, id, why) != 0)
+		return -EBUSY;
 	if (id != NULL && view_level(context->view) >= IDENTITY_LEVEL)
 		plan_revised(context, out);
 	out->targets[out->target_count++] = node.id;
@@ -49,25 +65,50 @@ static BUILD(maintain)
 	                   out, why);
 }
 
-static JUDGE(checked)
+JUDGE(backup_checked)
 {
 	if (result->out.size > 0 && strcmp((const char *)result->out.data, BACKUP_DAMAGED) == 0)
 		memo_set(context->memo, "damaged", "yes");
 	return backup_reported(context, result, why);
 }
 
-static bool check_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
-                       struct step_why *why)
+static bool record_damage(CONTEXT, uint64_t found_by, struct verb_changes *out)
 {
 	struct repository repository;
 	struct step_why ignored;
-	bool damaged = volume_memo_is(context, "damaged", "yes");
-	if (!backup_repository_of(context, &repository, &ignored) ||
-	    (!damaged && (state != OPERATION_DONE || repository.damaged == 0)))
+	if (!backup_repository_of(context, &repository, &ignored) || repository.damaged == found_by)
 		return true;
-	repository.damaged = damaged ? context->operation->number : 0;
+	repository.damaged = found_by;
 	return backup_row_change(out, REGISTRY_REPOSITORY, repository.name,
 	                         repository_json(&repository));
+}
+
+bool backup_damage_rows(CONTEXT, struct verb_changes *out)
+{
+	return !volume_memo_is(context, "damaged", "yes") ||
+	       record_damage(context, context->operation->number, out);
+}
+
+static bool check_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                       struct step_why *why)
+{
+	return state == OPERATION_DONE ? record_damage(context, 0, out)
+	                               : backup_damage_rows(context, out);
+}
+
+/* A prune moves data, and new tags change IDs. */
+static CHECK(awaits_restores)
+{
+	struct repository repository;
+	if (!backup_repository_of(context, &repository, why) ||
+	    refuse_pinned(context->view, repository.name, step_argument(context, "backup"), why) !=
+	        0)
+		return STEP_FAILED;
+	unsigned long long restore = backup_open_restore(context->view, repository.name, NULL);
+	return restore == 0
+	           ? STEP_OK
+	           : verdict_why(why, STEP_WAIT, "operation %llu is restoring from the repository",
+	                         restore);
 }
 
 static bool call_remove(CONTEXT, const char *mode, struct command_line *out, struct step_why *why)
@@ -90,12 +131,13 @@ static BUILD(remove_found)
 }
 
 static const struct verb_step check_steps[] = {
-    BACKUP_LONG_STEP("read all data", .act = {maintain, checked})};
-static const struct verb_step remove_steps[] = {
-    BACKUP_LONG_STEP("delete the backup", .act = {maintain, backup_reported})};
+    BACKUP_LONG_STEP("read all data", .act = {maintain, backup_checked})};
+static const struct verb_step remove_steps[] = {BACKUP_LONG_STEP(
+    "delete the backup", .check = awaits_restores, .act = {maintain, backup_reported})};
 static const struct verb_step revised_steps[] = {
     BACKUP_LONG_STEP("find the backup", .act = {find_backup, backup_reported}),
     {.name = "delete the backup",
+     .check = awaits_restores,
      .act = {remove_found, backup_reported},
      .repeatable = true,
      .cancellable = true,
@@ -130,3 +172,68 @@ static const struct verb revised_remove = {.noun = "backup",
 
 MAINTENANCE(check, 2, "read and verify a repository", .rows = check_rows);
 MAINTENANCE(remove, 4, "delete one backup", .revised = &revised_remove);
+
+/* ---- adopt ---- */
+
+static int plan_adopt(const struct plan_context *context, struct operation_plan *out,
+                      struct step_why *why)
+{
+	static struct vm_kept guest; /* too large for the stack */
+	char uuid[VM_UUID_TEXT];
+	const char *name = arguments_get(context->arguments, "name"),
+		   *id = arguments_get(context->arguments, "id"),
+		   *owner = arguments_get(context->arguments, "owner");
+	if (id != NULL && !backup_is_id(id))
+		return REFUSE(-EINVAL, "'%.40s' is not the ID of a backup: essaim backup list", id);
+	if (owner != NULL && (strlen(owner) != 16 || strspn(owner, "0123456789abcdef") != 16))
+		return REFUSE(-EINVAL,
+		              "--owner takes the 16 characters that essaim backup list shows");
+	if (name != NULL && !vm_find(context->view, name, &guest, NULL))
+		return refuse_unknown_vm(context->view, name, why);
+	if (name != NULL) {
+		vm_uuid_text(&guest.row.uuid, uuid);
+		memo_set(out->memo, "guest", uuid);
+	}
+	int r = backup_check_job(context, why);
+	if (r == 0)
+		r = plan_on_host(context, out, why);
+	say(out->told, sizeof out->told, "adopt backups in %s, so that --keep can delete them",
+	    out->subject);
+	return r;
+}
+
+static BUILD(adopt)
+{
+	json_t *request = backup_guest_request(context);
+	json_object_update_new(request, json_pack("{s:s*, s:s*, s:s*}", "former",
+	                                          step_argument(context, "owner"), "backup",
+	                                          step_argument(context, "id"), "job",
+	                                          step_argument(context, "job")));
+	return backup_call(context, "adopt", request, NULL, out, why);
+}
+
+static const struct verb_step adopt_steps[] = {{.name = "change the tags",
+                                                .check = awaits_restores,
+                                                .act = {adopt, backup_reported},
+                                                .repeatable = true,
+                                                .cancellable = true,
+                                                .timeout = DISKS_COPY_TIMEOUT}};
+
+static const struct verb_argument adopt_arguments[] = {
+    {"name", ARGUMENT_GUEST, false, "only the backups of this machine"},
+    {"id", ARGUMENT_TEXT, false, "only this backup"},
+    {"owner", ARGUMENT_TEXT, false, "the cluster that wrote them"},
+    {"job", ARGUMENT_NAME, false, "count them with the backups of this job"},
+    {"repository", ARGUMENT_TEXT, false, "default: the only one"},
+    {"node", ARGUMENT_NODE, false, "the host that does the work"},
+};
+
+const struct verb verb_backup_adopt = {.noun = "backup",
+                                       .verb = "adopt",
+                                       .help = "let backups of another owner expire",
+                                       .level = BACKUP_OWNER_LEVEL,
+                                       LIST(argument, adopt_arguments),
+                                       LIST(step, adopt_steps),
+                                       .deadline = DISKS_DEADLINE,
+                                       .plan = plan_adopt,
+                                       .silence = backup_silence};

@@ -124,6 +124,15 @@ static duration keep_sources(void *context)
 	return gossip_setting_at(c->gossip, SETTING_KEEP_SOURCES, &setting) ? setting_value(SETTING_KEEP_SOURCES, setting.value) : NEVER;
 }
 
+static uint64_t generation_id(void *context)
+{
+	struct coupling *c = context;
+	struct status_view status;
+	gossip_status(c->gossip, &c->now, &status);
+	return bytes_hash((struct bytes){status.generation.hash.bytes, sizeof status.generation.hash.bytes},
+	                  bytes_hash((struct bytes){status.cluster.bytes, sizeof status.cluster.bytes}, 0));
+}
+
 static uint32_t level(void *context)
 {
 	struct coupling *c = context;
@@ -133,5 +142,5 @@ static uint32_t level(void *context)
 void view_fill(struct coupling *c)
 {
 	c->view = (struct engine_view){c, applied, row, next_row, member, fact, hooked, fence, guarded, permit_wait, known_as,
-	                               c->settings.engine.weakened, level, keep_sources};
+	                               c->settings.engine.weakened, level, keep_sources, generation_id};
 }

@@ -83,6 +83,8 @@ struct engine_view {
 	uint32_t (*level)(void *context);
 	/* The cluster setting keep-sources. NULL: nothing expires. */
 	duration (*keep_sources)(void *context);
+	/* Identifies the cluster and its generation, so `cluster restore` and `master seize` change it. NULL: unknown. */
+	uint64_t (*generation_id)(void *context);
 };
 
 /* The wire version that every member understands, as this node has applied it. It never falls. */

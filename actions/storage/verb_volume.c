@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/backup/open_backups.h"
 #include "actions/verbs.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_hosts.h"
@@ -100,6 +101,8 @@ static int plan_extend(const struct plan_context *context, struct operation_plan
 	}
 	if (r == 0)
 		r = volume_may_grow(context->view, &place, why);
+	if (r == 0)
+		r = backup_refuse_volume(context->view, place.volume.tag, why);
 	if (r == 0)
 		r = volume_size(given(context, "size"), place.volume.size, &size, why);
 	if (r < 0)

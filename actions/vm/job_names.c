@@ -122,7 +122,7 @@ static int check_selection(const struct verb *verb, const struct arguments *argu
 	if (argument == NULL || argument->kind != ARGUMENT_GUEST)
 		return 0;
 	if (name == NULL && arguments_get(arguments, "more") == NULL &&
-	    arguments_get(arguments, "tag") == NULL)
+	    arguments_get(arguments, "tag") == NULL && arguments_get(arguments, "all") == NULL)
 		return REFUSE(-EINVAL, "'%s %s' needs the name of a machine, or a tag", verb->noun,
 		              verb->verb);
 	if (name != NULL && verb_argument_find(verb, "confirm") != NULL &&

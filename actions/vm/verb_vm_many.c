@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/backup/backup_steps.h"
+#include "actions/backup/open_backups.h"
 #include "actions/engine/workflow.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
@@ -83,7 +85,7 @@ static int read_arguments(const struct plan_context *context, json_t *machines, 
 			return refuse_unknown_vm(context->view, value, why);
 		if (names && !is_listed(machines, value))
 			json_array_append_new(machines, json_pack("{s:s}", "name", value));
-		else if (!names && strcmp(key, "tag") != 0)
+		else if (!names && strcmp(key, "tag") != 0 && strcmp(key, "all") != 0)
 			json_object_set_new(
 			    options, key,
 			    json_pack("s++", before, before[0] != '\0' ? "," : "", value));
@@ -97,13 +99,16 @@ static int find_machines(const struct plan_context *context, json_t *machines, j
 	const char *tag = arguments_get(context->arguments, "tag");
 	int r = read_arguments(context, machines, options, why);
 	size_t named = json_array_size(machines);
-	bool tagged = false;
+	bool tagged = false, all = arguments_get(context->arguments, "all") != NULL;
 	for (uint32_t cursor = 0;
-	     r == 0 && tag != NULL && vm_next(context->view, &cursor, &kept);) {
-		tagged = tagged || has_tag(kept.row.tags, tag);
-		if (has_tag(kept.row.tags, tag) && !is_listed(machines, kept.row.name))
+	     r == 0 && (all || tag != NULL) && vm_next(context->view, &cursor, &kept);) {
+		bool chosen = all || has_tag(kept.row.tags, tag);
+		tagged = tagged || chosen;
+		if (chosen && !is_listed(machines, kept.row.name))
 			insert_tagged(context, machines, named);
 	}
+	if (r == 0 && all && !tagged)
+		return REFUSE(-ENOENT, "essaim manages no machine: essaim vm list");
 	if (r == 0 && tag != NULL && !tagged)
 		return REFUSE(-ENOENT, "no machine has the tag '%.100s': essaim help vm set", tag);
 	if (r == 0 && json_array_size(machines) == 0)
@@ -168,9 +173,13 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 {
 	char title[VM_NAME_MAX + 3], subject[OPERATION_SUBJECT_MAX + 1] = "", kind[32];
 	const char *tag = arguments_get(context->arguments, "tag");
-	json_t *children = json_array();
+	json_t *children = json_array(), *expiry = backup_expiry_child(context->view, options);
 	if (tag != NULL)
 		say(subject, sizeof subject, "the tag %s", tag);
+	if (arguments_get(context->arguments, "all") != NULL)
+		say(subject, sizeof subject, "all machines%s%s",
+		    json_object_get(options, "repository") != NULL ? " to " : "",
+		    text_of(options, "repository"));
 	for (size_t i = 0; i < json_array_size(machines); i++) {
 		const json_t *machine = json_array_get(machines, i);
 		json_t *arguments = json_copy(options);
@@ -189,6 +198,8 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 			add_signals(machines, i, children);
 		json_array_append_new(children, child);
 	}
+	if (expiry != NULL)
+		json_array_append_new(children, expiry);
 	memo_set_hex(out->memo, "machines", json_array_size(machines));
 	say(kind, sizeof kind, "%s %s", context->noun, context->verb);
 	int r = workflow_plan_children(context, kind, subject, children, out, why);
@@ -251,8 +262,32 @@ MANY(pause);
 MANY(resume);
 MANY(migrate);
 
-const struct verb verb_many_backup = {
-    .noun = "backup", .verb = "run", WORKFLOW_OF(applies), .plan = plan, .workflow = check};
+static int plan_backups(const struct plan_context *context, struct operation_plan *out,
+                        struct step_why *why)
+{
+	int r = backup_validate_run(context, why);
+	backup_note_job(context, out);
+	return r != 0 ? r : plan(context, out, why);
+}
+
+static enum step_verdict check_backup(const struct step_context *context,
+                                      const struct engine_request *child, struct step_why *why)
+{
+	if (child != NULL)
+		return strcmp(child->verb, "expire") == 0 &&
+		               workflow_state_of(context->operation).done == 0
+		           ? STEP_SKIP
+		           : STEP_OK;
+	check(context, NULL, why);
+	backup_summarize_run(context, why);
+	return STEP_OK;
+}
+
+const struct verb verb_many_backup = {.noun = "backup",
+                                      .verb = "run",
+                                      WORKFLOW_OF(applies),
+                                      .plan = plan_backups,
+                                      .workflow = check_backup};
 
 /* ---- vm signal ---- */
 

@@ -415,6 +415,7 @@ Outcome:
     cause: {$ref: '#/components/schemas/Cause'}
     id: {type: string}
     backup: {type: string, description: 'In the dry run of a restore, the ID of the chosen backup.'}
+    affected: {type: array, items: {type: string}, description: 'In a dry run, the backups that would expire or be adopted.'}
     what: {type: string}
     state: {type: string, enum: ['', queued, running, cancelling, done, failed, undone, unknown]}
     demand:
@@ -807,7 +808,19 @@ Backups:
           time_ms: {type: integer}, label: {type: string}, size: {type: integer},
           excluded: {type: array, items: {type: string}},
           doubtful: {type: boolean, description: 'It was read from one of two DRBD copies that may have differed.'},
-          data: {type: string, description: 'The snapshot of restic that holds the tar.'}}
+          disks: {type: array, description: 'Absent in a backup of 0.2.0.',
+                  items: {type: object, properties: {target: {type: string}, id: {type: integer}}}},
+          omitted: {type: array, items: {type: string}, description: 'The disks that it lacks without --exclude.'},
+          consistency: {type: string, description: 'One of stopped, frozen, unfrozen, freeze_failed and unknown.'},
+          owner: {type: string, description: 'The cluster that wrote or adopted it; empty if that is unknown.'},
+          foreign: {type: boolean, description: 'Its owner is another or a former cluster.'},
+          own: {type: boolean, description: 'This cluster wrote or adopted it in this repository, so it can expire.'},
+          adopted: {type: boolean}, job: {type: string}, run: {type: integer},
+          data: {type: string, description: 'The snapshot of restic that holds the disks.'}}
+    incomplete:
+      type: array
+      description: 'The snapshots that look like parts of backups, but belong to none.'
+      items: {type: object, properties: {repository: {type: string}, snapshot: {type: string}, uuid: {type: string}}}
     unreadable:
       type: array
       items: {type: object, required: [repository, why], properties: {repository: {type: string}, why: {type: string}}}
@@ -822,7 +835,8 @@ BackupStatus:
         required: [name, failed, overdue]
         properties: {
           name: {type: string}, failed: {type: boolean}, overdue: {type: boolean}, operation: {type: integer},
-          repository: {type: string}, age_seconds: {type: integer}}
+          repository: {type: string}, age_seconds: {type: integer},
+          consistency: {type: string}, omits_disks: {type: boolean}}
 KeptDisks:
   type: object
   required: [kept]

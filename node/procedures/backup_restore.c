@@ -78,36 +78,76 @@ static int start_restore(struct procedure *p, const json_t *backup)
 	return code;
 }
 
-/* Returns the newest matching backup of each machine, by its UUID. The caller owns it. */
-static json_t *newest_of_each(const struct procedure *p, const json_t *backups,
-                              json_int_t latest_ms)
+/* Returns the matching backups of each machine, by its UUID. The caller owns it. */
+static json_t *matches_of_each(const struct procedure *p, const json_t *backups,
+                               json_int_t latest_ms)
 {
-	json_t *newest = json_object();
+	json_t *found = json_object();
 	for (size_t i = 0; i < json_array_size(backups); i++) {
 		json_t *backup = json_array_get(backups, i);
-		if (json_number(backup, "time_ms") <= latest_ms && matches(p, backup, "label") &&
-		    matches(p, backup, "id") &&
-		    json_object_get(newest, json_text(backup, "uuid")) == NULL)
-			json_object_set(newest, json_text(backup, "uuid"), backup);
+		const char *uuid = json_text(backup, "uuid");
+		if (json_number(backup, "time_ms") > latest_ms || !matches(p, backup, "label") ||
+		    !matches(p, backup, "id"))
+			continue;
+		if (json_object_get(found, uuid) == NULL)
+			json_object_set_new(found, uuid, json_array());
+		json_array_append(json_object_get(found, uuid), backup);
 	}
-	return newest;
+	return found;
+}
+
+static void add_choice(const struct procedure *p, const json_t *backup, const char *key,
+                       struct step_why *why)
+{
+	char command[SHELL_WORD_SIZE + 64];
+	say(command, sizeof command, "essaim backup restore %s --id %s",
+	    SHELL_WORD(json_text(p->args, "name")), json_text(backup, "id"));
+	step_why_more(why, command, "the newest with the %s %.36s", key, json_text(backup, key));
+}
+
+/* Another cluster may have restored the machine as a drill, and backed up that copy. */
+static int restore_from_one_owner(struct procedure *p, const json_t *backups)
+{
+	struct step_why why = {
+	    "several other clusters have backed it up, so choose a backup by its ID"};
+	json_t *owners = json_object(), *backup, *local = NULL;
+	bool has_own = false;
+	size_t i;
+	json_array_foreach(backups, i, backup)
+	{
+		const char *owner = json_text(backup, "owner");
+		if (!json_truth(backup, "foreign")) {
+			local = local != NULL ? local : backup;
+			has_own |= owner[0] != '\0';
+		} else if (json_object_get(owners, owner) == NULL) {
+			json_object_set(owners, owner, backup);
+			add_choice(p, backup, "owner", &why);
+		}
+	}
+	bool ambiguous =
+	    !has_own && json_object_size(owners) > 1 && json_member(p->args, "id") == NULL;
+	json_decref(owners);
+	if (ambiguous)
+		return procedure_refuse(p, ERROR_FAILED, why.text, "essaim backup list");
+	backup = json_array_get(backups, 0);
+	if (json_truth(backup, "foreign"))
+		procedure_notice(p, "the backup %s was made by another or a former cluster%s",
+		                 json_text(backup, "id"),
+		                 has_own ? ", so an older one of this cluster is used" : "");
+	return start_restore(p, has_own ? local : backup);
 }
 
 /* A name means the machine that has it now, or else the only one that had it. */
-static int restore_one_of(struct procedure *p, json_t *newest, const char *present)
+static int restore_one_of(struct procedure *p, json_t *found, const char *present)
 {
-	char command[SHELL_WORD_SIZE + 64];
 	struct step_why why = {"several machines had that name, so choose a backup by its ID"};
 	const char *uuid;
-	json_t *backup;
-	json_object_foreach(newest, uuid, backup)
+	json_t *backups;
+	json_object_foreach(found, uuid, backups)
 	{
-		if (json_object_size(newest) == 1 || strcmp(uuid, present) == 0)
-			return start_restore(p, backup);
-		say(command, sizeof command, "essaim backup restore %s --id %s",
-		    SHELL_WORD(json_text(p->args, "name")), json_text(backup, "id"));
-		step_why_more(&why, command, "the machine %.36s, as of %.32s", uuid,
-		              json_text(backup, "time"));
+		if (json_object_size(found) == 1 || strcmp(uuid, present) == 0)
+			return restore_from_one_owner(p, backups);
+		add_choice(p, json_array_get(backups, 0), "uuid", &why);
 	}
 	return procedure_refuse(p, ERROR_FAILED, why.text, "essaim backup list");
 }
@@ -125,7 +165,7 @@ static int restore_newest(struct procedure *p, const json_t *listed, json_int_t 
 		         json_text(unreadable, "repository"));
 		return procedure_refuse(p, ERROR_FAILED, why, "essaim backup list");
 	}
-	json_t *newest = newest_of_each(p, backups, latest_ms);
+	json_t *newest = matches_of_each(p, backups, latest_ms);
 	bool found = json_object_size(newest) > 0;
 	int code = found ? restore_one_of(p, newest, json_text(listed, "uuid")) : CODE_FAILED;
 	json_decref(newest);

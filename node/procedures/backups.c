@@ -1,7 +1,9 @@
 #include "node/procedures/backups.h"
 
 #include <string.h>
+#include <time.h>
 
+#include "actions/backup/verb_backup.h"
 #include "node/requests/requests_backups.h"
 
 int backups_ask(struct procedure *p, const char *verb, json_t *args, json_t **out)
@@ -36,5 +38,68 @@ int procedure_backup_list(struct procedure *p)
 {
 	int code = backups_list(p, &p->result);
 	json_object_del(p->result, "uuid");
+	return code;
+}
+
+/* ---- dry runs ---- */
+
+#define NAMED_MAX 40 /* backups in the text; the field `affected` has all */
+
+/* Adds to the result the backups that have `mark` in a listing for this command. */
+static void add_affected(struct procedure *p, const char *mark, const char *action)
+{
+	char text[OPERATION_TEXT_MAX + NAMED_MAX * (VM_NAME_MAX + 48)],
+	    part[sizeof p->failure.why + 96];
+	json_t *listed = NULL, *affected = json_array(), *backup;
+	size_t i;
+	int code = backups_ask(p, "backup catalog",
+	                       json_pack("{s:O*, s:O*, s:O}", "name", json_member(p->args, "name"),
+	                                 "repository", json_member(p->args, "repository"),
+	                                 p->command->verb, p->args),
+	                       &listed);
+	const json_t *unreadable = json_array_get(json_member(listed, "unreadable"), 0);
+	say(text, sizeof text, "%s", json_text(p->result, "text"));
+	json_array_foreach(json_member(listed, "backups"), i, backup)
+	{
+		char when[32] = "";
+		struct tm date;
+		if (!json_truth(backup, mark) ||
+		    json_array_append(affected, json_member(backup, "id")) != 0 ||
+		    json_array_size(affected) > NAMED_MAX)
+			continue;
+		if (localtime_r(&(time_t){json_number(backup, "time_ms") / 1000}, &date) != NULL)
+			strftime(when, sizeof when, "%Y-%m-%d %H:%M", &date);
+		say(part, sizeof part, "%s %s of '%s' from %s", action, json_text(backup, "id"),
+		    json_text(backup, "name"), when);
+		say_more(text, sizeof text, part);
+	}
+	if (code != CODE_DONE || unreadable != NULL) {
+		say(part, sizeof part, "this node cannot tell which backups it would %s: %s",
+		    action, unreadable != NULL ? json_text(unreadable, "why") : p->failure.why);
+	} else {
+		say(part, sizeof part, "%s %zu in all", action, json_array_size(affected));
+		json_object_set(p->result, "affected", affected);
+	}
+	say_more(text, sizeof text, part);
+	json_object_set_new(p->result, "text", json_string(text));
+	p->failure = (struct failure){0};
+	json_decref(affected);
+	json_decref(listed);
+}
+
+int procedure_backup_run(struct procedure *p)
+{
+	int code = procedure_finish(p, "run", json_incref(p->args));
+	if (code == CODE_DONE && json_truth(p->args, "dry_run") &&
+	    json_member(p->args, "keep") != NULL)
+		add_affected(p, "expires", "expire");
+	return code;
+}
+
+int procedure_backup_adopt(struct procedure *p)
+{
+	int code = procedure_finish(p, "adopt", json_incref(p->args));
+	if (code == CODE_DONE && json_truth(p->args, "dry_run"))
+		add_affected(p, "adopts", "adopt");
 	return code;
 }

@@ -85,6 +85,8 @@ int vm_keep_defined(struct procedure *p, int code, const char *name);
 
 int procedure_repository_add(struct procedure *p);
 int procedure_backup_list(struct procedure *p);
+int procedure_backup_run(struct procedure *p);
+int procedure_backup_adopt(struct procedure *p);
 int procedure_backup_restore(struct procedure *p);
 int procedure_node_evacuate(struct procedure *p);
 int procedure_node_restore(struct procedure *p);

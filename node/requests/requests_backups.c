@@ -72,6 +72,10 @@ void verb_backup_status(struct client *client, const json_t *args)
 			    row,
 			    json_pack("{s:s, s:I}", "repository", last.repository, "age_seconds",
 			              (json_int_t)(now.wall / SECOND - last.saved_seconds)));
+		if (last.consistency[0] != '\0')
+			json_object_update_new(row, json_pack("{s:s, s:b}", "consistency",
+			                                      last.consistency, "omits_disks",
+			                                      last.omits));
 		insert_by_name(rows, row);
 	}
 	client_done(client, json_pack("{s:o}", "machines", rows));
@@ -150,6 +154,34 @@ static bool find_repository(struct client *client, const char *name, struct repo
 	return false;
 }
 
+/* The backups that `backup run` would make with these arguments. */
+static json_t *plan_of_run(const struct engine_view *view, const json_t *args, instant now_wall)
+{
+	json_t *planned = json_array();
+	for (uint32_t cursor = 0; vm_next(view, &cursor, &machine);) {
+		struct arguments arguments = {0};
+		if (!json_truth(args, "all") &&
+		    strcmp(json_text(args, "name"), machine.row.name) != 0 &&
+		    (json_member(args, "tag") == NULL ||
+		     !backup_list_has(machine.row.tags, json_text(args, "tag"))))
+			continue;
+		arguments_add(&arguments, "name", machine.row.name);
+		if (json_member(args, "exclude") != NULL)
+			arguments_add(&arguments, "exclude", json_text(args, "exclude"));
+		if (json_truth(args, "stop"))
+			arguments_add(&arguments, "stop", "yes");
+		json_array_append_new(
+		    planned, backup_planned_entry(&(struct plan_context){.view = view,
+		                                                         .noun = "backup",
+		                                                         .verb = "run",
+		                                                         .arguments = &arguments,
+		                                                         .now_wall = now_wall}));
+	}
+	return json_pack("{s:o, s:s, s:{s:b, s:s, s:s}}", "planned", planned, "keep",
+	                 json_text(args, "keep"), "common", "own", true, "job",
+	                 json_text(args, "job"), "label", json_text(args, "label"));
+}
+
 void verb_backup_catalog(struct client *client, const json_t *args)
 {
 	char uuid[VM_UUID_TEXT];
@@ -172,7 +204,17 @@ void verb_backup_catalog(struct client *client, const json_t *args)
 		vm_uuid_text(&machine.row.uuid, uuid);
 		client->kept = json_pack("{s:s}", "uuid", uuid);
 	}
-	run_helper(client, "list", json_pack("{s:o}", "repositories", records));
+	json_t *request =
+	    json_pack("{s:o, s:o}", "repositories", records, "owner", backup_owner(view));
+	const json_t *run = json_member(args, "run"), *adopt = json_member(args, "adopt");
+	if (run != NULL)
+		json_object_update_new(request, plan_of_run(view, run, now.wall));
+	if (adopt != NULL)
+		json_object_set_new(
+		    request, "adoption",
+		    json_pack("{s:s, s:s, s:s}", "uuid", json_text(client->kept, "uuid"), "former",
+		              json_text(adopt, "owner"), "backup", json_text(adopt, "id")));
+	run_helper(client, "list", request);
 }
 
 void verb_backup_helper(struct client *client, const json_t *args)

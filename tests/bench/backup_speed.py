@@ -58,7 +58,7 @@ def restic_alone(v: Vault, path: Path) -> None:
 
 def backup() -> None:
     with closing_clusters() as clusters:
-        v = Vault(clusters).add()
+        v = Vault(clusters).add(usual_key=True)
         dense, sparse = (v.s.file(1, f"{FOLDER}/{name}.img") for name in ("dense", "sparse"))
         with open(dense, "wb") as first, open(sparse, "wb") as second:
             for index in range(DATA_MIB):

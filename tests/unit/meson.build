@@ -10,6 +10,7 @@ target_fixture = [fixture['target_engine'], fixture['alone_engine']]
 
 # One line a test: its sources and what it links. A test is a plain program (cmocka).
 unit_tests = {
+  'expiry': {'sources': ['actions/backup/test_expiry.c'], 'deps': [actions]},
   'retention': {'sources': ['actions/backup/test_retention.c'], 'deps': [actions]},
   'doctor': {'sources': ['actions/doctor/test_doctor.c'], 'deps': [actions]},
   'doctor_auth': {'sources': ['actions/doctor/test_doctor_auth.c'], 'deps': [actions]},

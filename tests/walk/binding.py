@@ -130,5 +130,7 @@ def absorb(model: Model, seen: Survey, label: str) -> None:
         disk.own_path = str(disk.path) if disk.fates == {PLAIN} else disk.own_path
         disk.may_count_as_new |= disk.pinned
     model.backups = {key: backup for key, backup in model.backups.items() if backup.id in seen.backups}
+    for backup in model.backups.values():
+        backup.may_go = False
     model.unknown_backups = seen.backups.keys() - {backup.id for backup in model.backups.values()}
     model.evacuated = seen.evacuated

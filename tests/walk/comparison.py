@@ -81,7 +81,10 @@ def record_faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]
             yield Fault(3, "a kept state is not whole", key, key)
     for key, backup in model.backups.items():
         if backup.id not in seen.backups:
-            yield Fault(2, "a backup is not listed", key, key)
+            if not backup.may_go:
+                yield Fault(2, "a backup is not listed", key, key)
+        elif seen.backups[backup.id]["own"] != backup.owned:
+            yield Fault(2, "a backup has the wrong owner", key, key)
         elif (row := seen.backups[backup.id]) != before.backups.get(backup.id):
             expected = {**{target: disk.contents for target, disk in backup.disks.items()},
                         **{kind: stamp for kind, stamp in backup.guest.firmware.items() if stamp}}

@@ -93,11 +93,11 @@ def forget(p: Picker) -> str:
 
 
 def back_up(p: Picker) -> str:
-    guest = p.guest()
+    guest, keep = p.guest(), p.maybe(0.5, f"--keep {p.one('112')}")
     if guest.tags and p.chance(0.5):
-        return f"--tag {guest.tags}"
+        return f"--tag {guest.tags} {keep}"
     exclude = p.maybe(0.25 * (len(guest.drives) > 1), f"--exclude {p.one(guest.drives)}")
-    return f"{guest.name} {exclude} {p.maybe(0.2, '--label good')}"
+    return f"{guest.name} {exclude} {keep} {p.maybe(0.2, '--label good')}"
 
 
 def restore(p: Picker) -> str:
@@ -196,7 +196,11 @@ DRAWS = {
     "volume remove": Draw(7, lambda p: p.volume()),
     "volume forget": Draw(1, forget),
     "volume confirm": Draw(4, confirm),
-    "backup run": Draw(5, back_up),
+    "backup run": Draw(9, back_up),
+    "backup adopt": Draw(2, lambda p: "--id {{backup:{}}}".format(
+        p.one(key for key, backup in p.model.backups.items() if not backup.owned))),
+    "walk copy": Draw(0.3, lambda p: ""),
+    "walk untag": Draw(0.5, lambda p: p.guest().name),
     "backup restore": Draw(7, restore),
     "backup remove": Draw(4, remove_backup),
     "backup check": Draw(0.5, lambda p: "vault"),

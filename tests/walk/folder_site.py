@@ -1,6 +1,4 @@
 """The site on folders: two hosts with libvirt and a third voter, in the namespaces of tests/net."""
-import base64
-import hashlib
 import http.client
 import itertools
 import json
@@ -15,6 +13,7 @@ from typing import Any
 import daemon
 import hosts
 import lab
+import quick_repository
 import stamps
 from access import Image
 from cluster import wait_for
@@ -25,8 +24,6 @@ COMMON = "/run/walk"  # All hosts see it. The path is constant, so that scripts 
 STORAGES = {"ssd": f"{LOCAL}/ssd", "hdd": f"{LOCAL}/hdd", "nas": f"{COMMON}/nas"}
 FOLDERS = STORAGES | {"": f"{COMMON}/undeclared"}
 VAULT = Path(COMMON, "vault")
-# An empty restic repository whose key has the lowest scrypt costs. A usual key takes half a second for each call.
-REPOSITORY = json.loads(Path(__file__).with_name("repository.json").read_text())
 IDENTITY = "trusted.walk"
 LIMIT_S = 180
 
@@ -70,12 +67,7 @@ class FolderSite:
         return states == ["fine"] * len(STORAGES) * len(self.hosts)
 
     def add_repository(self) -> None:
-        for name in ("data", "index", "keys", "locks", "snapshots"):
-            (VAULT / name).mkdir(parents=True)
-        key = json.dumps(REPOSITORY["key"]).encode()
-        (VAULT / "keys" / hashlib.sha256(key).hexdigest()).write_bytes(key)
-        (VAULT / "config").write_bytes(base64.b64decode(REPOSITORY["config"]))
-        Path(COMMON, "password").write_text(REPOSITORY["password"])
+        Path(COMMON, "password").write_text(quick_repository.create(VAULT))
         self.c.essaim(1, "repository", "add", "vault", VAULT, "--password-file", f"{COMMON}/password", as_json=False)
 
     def index(self, node: str) -> int:

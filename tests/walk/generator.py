@@ -45,7 +45,7 @@ class Generator:
             p.node, (name,) = p.host(), p.random.choices(list(DRAWS), self.weights)
             with contextlib.suppress(Unsuitable):
                 words = self.advice() if p.chance(0.05) else f"{name} {DRAWS[name].words(p)}"
-                require(not (in_pair and words.startswith(ALONE)))
+                require(not (in_pair and (words.startswith(ALONE) or "--keep" in words)))  # A restore would pin.
                 return self.command(words, p.one(["cli", "cli", "job", "http"]))
 
     def step(self) -> Step:

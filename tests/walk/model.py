@@ -88,6 +88,10 @@ class Backup:
     excluded: dict[str, str]  # the lineage for each target
     label: str
     id: str = ""
+    job: str = ""
+    owned: bool = True
+    adopted: bool = False
+    may_go: bool = False
 
 
 @dataclass

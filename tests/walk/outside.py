@@ -1,4 +1,6 @@
 """What an administrator does without essaim, as `outside VERB` in scripts."""
+import os
+
 import stamps
 from access import Site
 from cluster import expect
@@ -8,6 +10,12 @@ DOMAIN = """<domain type='qemu'><name>{}</name><memory unit='MiB'>16</memory>
 <os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features>
 <devices>{}<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
 VIRSH = ("virsh", "-q", "-c", "qemu:///system")
+REPOSITORY_CHANGES = {
+    "walk copy": "mkdir copy; cd vault; cp -r config keys ../copy; cd ../copy; mkdir data index locks snapshots; "
+                 "cd ..; $restic -r copy copy --from-repo vault --from-password-file password; "
+                 "rm -r vault; mv copy vault",
+    "walk untag": '$restic -r vault tag --host "$1" --set other',
+}
 
 
 def disk_xml(site: Site, node: str, path: str, target: str, mode: str = "") -> str:
@@ -36,6 +44,11 @@ def make_image(site: Site, event: Event, path: str) -> None:
     commands = (("qemu-img", "create", "-f", "qcow2", path, "1M"), ("qemu-io", "-c", f"write -s {header} 0 64k", path),
                 ("qemu-img", "rebase", "-u", "-b", base, "-F", kind, path))
     expect(all(site.run(event.node, *words) for words in commands), f"the overlay {path} is made")
+
+
+def change_repository(site: Site, event: Event, uuids: list[str]) -> bool:
+    script = f"cd {os.path.dirname(site.inputs)}; restic='restic --no-cache -p password'; {REPOSITORY_CHANGES[event.name]}"
+    return site.run(event.node, "sh", "-euc", script, "sh", *uuids)
 
 
 def perform(site: Site, event: Event) -> bool:

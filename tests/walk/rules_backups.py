@@ -15,7 +15,44 @@ def run(model: Model, event: Event) -> None:
             disks[target] = replace(model.disks[drive.disk], contents=contents)
     excluded = {target: model.disks[drive.disk].lineage for target, drive in guest.drives.items()
                 if drive.private and target not in disks and drive.disk in model.disks}
-    model.backups[event.key("backup")] = Backup(deepcopy(guest), disks, excluded, event.value("label"))
+    job = event.label * (event.way == "job")
+    model.backups[event.key("backup")] = new = Backup(deepcopy(guest), disks, excluded, event.value("label"), job=job)
+    if event.has("keep"):
+        expire(model, new, int(event.value("keep")), event.way.startswith(("kill", "cancel")))
+
+
+def expire(model: Model, new: Backup, count: int, interrupted: bool) -> None:
+    """A disk that is known only by its path may count as another one, and then its backups stay."""
+    lineages = {disk.lineage for disk in new.disks.values()}
+    group = {key: old for key, old in model.backups.items()
+             if old.owned and not old.label and (old.guest.key, old.job) == (new.guest.key, new.job)
+             and old.excluded.keys() == new.excluded.keys()
+             and (old.adopted or {disk.lineage for disk in old.disks.values()} <= lineages)}
+    certain = all(disk.volume and not disk.may_count_as_new and disk.path == backup.guest.drives[target].path
+                  for backup in (new, *group.values()) for target, disk in backup.disks.items())
+    for key in list(group)[:-count]:
+        group[key].may_go = True
+        if certain and not interrupted:
+            del model.backups[key]
+
+
+@rule("walk copy")
+def copy(model: Model, event: Event) -> None:
+    """Every snapshot has a new ID, and the list is the same."""
+
+
+@rule("walk untag")
+def untag(model: Model, event: Event) -> None:
+    for backup in list(model.backups.values()):
+        if backup.guest.key == model.guest(event.arguments[0]).key:
+            backup.owned, backup.adopted, backup.job = False, False, ""
+
+
+@rule("backup adopt")
+def adopt(model: Model, event: Event) -> None:
+    for backup in model.backups.values():
+        if backup.id == event.value("id"):
+            backup.owned = backup.adopted = True
 
 
 @rule("backup remove")

@@ -58,6 +58,9 @@ class Walker:
     def give(self, event: Event) -> Outcome:
         if event.words[0] == "outside":
             return Outcome("done" if outside.perform(self.site, event) else "refused")
+        if event.name in outside.REPOSITORY_CHANGES:
+            uuids = [guest.uuid for name in event.arguments if (guest := self.model.find_guest(name))]
+            return Outcome("done" if outside.change_repository(self.site, event, uuids) else "refused")
         if event.name == "walk states":
             return Outcome("done")
         return self.expire(event.node) if event.name == "walk expire" else self.client.give(event)

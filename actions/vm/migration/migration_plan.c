@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/backup/open_backups.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_release.h"
@@ -385,7 +386,11 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 	                             .move = true,
 	                             .live = migration_is_live(context)};
 	vm_uuid_text(&row->uuid, p.disks.owner);
-	r = choose_disks(&p);
+	/* A backup prevents only a live migration, so the guest would be shut down instead. */
+	if (given(context, "evacuates") != NULL || given(context, "restores") != NULL)
+		r = backup_refuse_guest(context->view, p.disks.owner, why);
+	if (r == 0)
+		r = choose_disks(&p);
 	if (r == 0)
 		r = sources_may_go(context, &p.disks, why);
 	if (r == 0)

@@ -64,16 +64,43 @@ static void name_machine(const json_t *rows, const json_t *row, char *out, size_
 	}
 }
 
+#define TARGETS_SIZE 256
+
+static void add_targets(const json_t *disks, char out[TARGETS_SIZE])
+{
+	for (size_t i = 0; i < json_array_size(disks); i++) {
+		const json_t *disk = json_array_get(disks, i);
+		snprintf(out + strlen(out), TARGETS_SIZE - strlen(out), "%s%s",
+		         out[0] != '\0' ? "," : "",
+		         json_is_string(disk) ? json_string_value(disk)
+		                              : json_text(disk, "target"));
+	}
+}
+
+static const char *owner_of(const json_t *row)
+{
+	if (json_truth(row, "foreign"))
+		return json_text(row, "owner");
+	return json_truth(row, "own")               ? "this"
+	       : json_text(row, "owner")[0] != '\0' ? "copy"
+	                                            : "unknown";
+}
+
 void show_backups(const struct invocation *in, const json_t *result)
 {
 	static const struct column columns[] = {
-	    {"ID", COLUMN_WORD},         {"MACHINE", COLUMN_WORD},
-	    {"TIME", COLUMN_WORD},       {"DATA", COLUMN_NUMBER},
-	    {"REPOSITORY", COLUMN_WORD}, {"LABEL", COLUMN_WORD},
-	    {"WITHOUT", COLUMN_WORD},    {0},
+	    {"ID", COLUMN_WORD},      {"MACHINE", COLUMN_WORD},    {"TIME", COLUMN_WORD},
+	    {"DATA", COLUMN_NUMBER},  {"REPOSITORY", COLUMN_WORD}, {"LABEL", COLUMN_WORD},
+	    {"WITHOUT", COLUMN_WORD}, {"DISKS", COLUMN_WORD},      {"STATE", COLUMN_WORD},
+	    {"JOB", COLUMN_WORD},     {"OWNER", COLUMN_WORD},      {0},
 	};
 	const json_t *rows = json_member(result, "backups");
 	warn_of_unreadable(json_member(result, "unreadable"));
+	if (json_array_size(json_member(result, "incomplete")) > 0)
+		fprintf(
+		    stderr,
+		    "essaim: snapshots that belong to no complete backup: %zu; --json lists them\n",
+		    json_array_size(json_member(result, "incomplete")));
 	if (json_array_size(rows) == 0) {
 		printf("No backups were found in the repositories of: essaim repository list\n");
 		return;
@@ -81,21 +108,23 @@ void show_backups(const struct invocation *in, const json_t *result)
 	struct libscols_table *table = table_begin(columns);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
-		char when[32] = "?", size[HUMAN_SIZE], without[128] = "", machine[128];
+		char when[32] = "?", size[HUMAN_SIZE], without[TARGETS_SIZE] = "",
+		     disks[TARGETS_SIZE] = "", machine[128];
 		name_machine(rows, row, machine, sizeof machine);
-		const json_t *excluded = json_member(row, "excluded");
 		time_t seconds = json_number(row, "time_ms") / 1000;
 		struct tm date;
 		if (localtime_r(&seconds, &date) != NULL)
 			strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &date);
-		for (size_t j = 0; json_is_string(json_array_get(excluded, j)); j++)
-			snprintf(without + strlen(without), sizeof without - strlen(without),
-			         "%s%s", j > 0 ? "," : "",
-			         json_string_value(json_array_get(excluded, j)));
+		add_targets(json_member(row, "excluded"), without);
+		add_targets(json_member(row, "omitted"), without);
+		add_targets(json_member(row, "disks"), disks);
 		human_size(json_number(row, "size"), size);
-		table_row(table, (const char *const[]){json_text(row, "id"), machine, when, size,
-		                                       json_text(row, "repository"),
-		                                       json_text(row, "label"), without});
+		table_row(table,
+		          (const char *const[]){
+			      json_text(row, "id"), machine, when, size,
+			      json_text(row, "repository"), json_text(row, "label"), without,
+			      json_member(row, "disks") != NULL ? disks : "unknown",
+			      json_text(row, "consistency"), json_text(row, "job"), owner_of(row)});
 	}
 	table_end(table);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -104,6 +133,16 @@ void show_backups(const struct invocation *in, const json_t *result)
 			printf("%s was read from one of two DRBD copies that may have differed.\n",
 			       json_text(row, "id"));
 	}
+}
+
+static const char *flaw_of(const json_t *row)
+{
+	const char *consistency = json_text(row, "consistency");
+	if (json_truth(row, "omits_disks"))
+		return "a disk is left out";
+	if (strcmp(consistency, "freeze_failed") == 0)
+		return "its agent did not freeze it";
+	return strcmp(consistency, "unfrozen") == 0 ? "not frozen" : "";
 }
 
 void show_backup_status(const struct invocation *in, const json_t *result)
@@ -127,6 +166,8 @@ void show_backup_status(const struct invocation *in, const json_t *result)
 			         (long long)json_number(row, "operation"));
 		else if (json_truth(row, "overdue"))
 			snprintf(problem, sizeof problem, "overdue");
+		if (problem[0] == '\0')
+			snprintf(problem, sizeof problem, "%s", flaw_of(row));
 		table_row(table, (const char *const[]){json_text(row, "name"), age,
 		                                       json_text(row, "repository"), problem});
 	}

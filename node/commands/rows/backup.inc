@@ -70,6 +70,8 @@
 		.noun = "backup", .verb = "run", .writes = true, .verify = "essaim backup list",
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
 		.options = {{"tag", "WORD", "tag", OPTION_TEXT, NULL, "all machines with this tag, one after the other"},
+			    {"all", NULL, "all", OPTION_FLAG, NULL, "all machines that essaim manages when it runs"},
+			    {"job", "NAME", "job", OPTION_TEXT, NULL, "count it with the backups of this job"},
 			    {"to", "REPOSITORY", "repository", OPTION_TEXT, NULL, "required if there are several"},
 			    {"label", "WORD", "label", OPTION_TEXT, NULL, "a name for this backup, which then never expires"},
 			    {"keep", "RULES", "keep", OPTION_TEXT, NULL, "afterwards, keep only these backups of the machine: 3,7d,4w,6m,1y"},
@@ -86,12 +88,14 @@
 			"snapshot. On other storages it needs --stop, and is off until the backup ends.\n"
 			"\n"
 			"--keep 3,7d,4w keeps the last 3 backups, and the newest of each of the last 7\n"
-			"days and 4 weeks that have one. Nothing expires after a failed backup.",
+			"days and 4 weeks that have one. It counts only this cluster's backups with the\n"
+			"same job and disks, and --dry-run lists those that would expire. Nothing expires\n"
+			"after a failed backup.",
 		.examples = {{"essaim backup run web --to vault --label before-upgrade", NULL},
 			     {"essaim backup run --tag prod --to vault --keep 7d,4w,6m", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/backups", NULL}, .result = "Outcome",
-		.operation = true,
+		.operation = true, PROCEDURE(procedure_backup_run),
 	},
 	{
 		.noun = "backup", .verb = "restore", .writes = true, .verify = "essaim vm list",
@@ -143,4 +147,24 @@
 		.perform = CLIENT(revert_perform), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/backups/{backup}/remove", NULL}, .result = "Outcome",
 		.operation = true,
+	},
+	{
+		.noun = "backup", .verb = "adopt", .writes = true, .verify = "essaim backup list",
+		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
+		.options = {{"job", "NAME", "job", OPTION_TEXT, NULL, "count them with the backups of this job"},
+			    {"owner", "ID", "owner", OPTION_TEXT, NULL, "those of this former cluster, as 'backup list' shows it"},
+			    {"id", "ID", "id", OPTION_TEXT, NULL, "only this backup"},
+			    REPOSITORY_FROM("required if there are several"), BACKUP_HOST, DETACH, DRY_RUN},
+		.summary = "let --keep expire backups that this cluster did not write",
+		.help = "Without --owner, it adopts the backups of essaim 0.2.0, and those that were\n"
+			"copied from another of this cluster's repositories. With NAME, it adopts only\n"
+			"that machine's. Nothing is deleted until the next run with --keep.\n"
+			"\n"
+			"Without --job, a backup keeps its job. Backups of 0.2.0 have none, and then\n"
+			"count with those that you make by hand.",
+		.examples = {{"essaim backup adopt --job nightly --dry-run", "after an upgrade"},
+			     {"essaim backup adopt --owner 5d1c09e27a4b83f6", "after 'cluster restore'"}},
+		.show = CLIENT(show_done),
+		.role = ACCESS_ADMIN, .route = {"POST", "/v1/backups/adopt", NULL}, .result = "Outcome",
+		PROCEDURE(procedure_backup_adopt),
 	},

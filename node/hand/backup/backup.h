@@ -6,13 +6,14 @@
  *     open        creates or opens a repository
  *     list        prints the complete backups of several repositories as JSON
  *     describe    prints a backup's manifest, with the definition that a restore needs
- *     reach       removes stale locks, which proves that the repository is there
+ *     reach       waits until the repository can be written to
  *     snapshot    freezes a container and takes an LVM snapshot; `drop` undoes both
  *     save        backs up a guest
  *     clean       thaws a machine, ends its backup job and resumes it
  *     sweep       undoes what backups have left on this host; none may be running
  *     expire      deletes what --keep does not keep; `remove` deletes one backup
- *     check       reads all data of a repository
+ *     adopt       gives backups this cluster's tags
+ *     check       reads all data of a repository; `verify` only looks for missing data
  *     fill        writes and verifies the disks of a restore; `state` writes UEFI and TPM state
  *
  * A backup is two snapshots of restic, both with the machine's UUID as their host: a sparse tar
@@ -34,16 +35,13 @@
 #include <time.h>
 #include <xxhash.h>
 
-#include "actions/backup/verb_backup.h"
+#include "actions/backup/listing.h"
 #include "node/hand/backup/thin.h"
 #include "node/hand/common/child.h"
 #include "node/hand/copy/copy.h"
 #include "node/hand/copy/image.h"
 
-#define DATA_TAG "essaim-data"
 #define DATA_FILE "/machine.tar"
-#define MANIFEST_TAG "essaim-backup"
-#define MANIFEST_FILE "/manifest.json"
 #define CHECKSUM_SIZE 33
 #define DAMAGED "the backup is damaged, so choose another one (essaim backup list): "
 #define STREAM_BUFFER ((size_t)1 << 20)
@@ -106,7 +104,7 @@ int ledger_fetch(void);
 int memory_file(void);
 void checksum_text(const XXH3_state_t *state, char out[CHECKSUM_SIZE]);
 
-/* ---- catalog.c ---- */
+/* ---- catalog.c, repository_access.c and upkeep.c ---- */
 
 void catalog_open(const json_t *request);
 void catalog_reach(const json_t *request);
@@ -114,8 +112,13 @@ void catalog_list(const json_t *request);
 void catalog_expire(const json_t *request);
 void catalog_remove(const json_t *request);
 void catalog_check(const json_t *request);
+void catalog_verify(const json_t *request);
+void catalog_adopt(const json_t *request);
+/* The two results are valid until the next call. `restic copy` and `restic tag` change an ID. */
+const char *catalog_data_tags(const json_t *request);
+const char *catalog_present_id(const char *id);
 /* Makes the backup count. */
-void catalog_commit(const json_t *manifest, char out_id[BACKUP_ID_SIZE]);
+void catalog_commit(const json_t *request, const json_t *manifest, char out_id[BACKUP_ID_SIZE]);
 json_t *catalog_manifest(const char *id);
 
 /* ---- disk_map.c ---- */

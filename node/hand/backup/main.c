@@ -180,6 +180,8 @@ static const struct {
     {"expire", catalog_expire, false},
     {"remove", catalog_remove, false},
     {"check", catalog_check, false},
+    {"verify", catalog_verify, false},
+    {"adopt", catalog_adopt, false},
     {"fill", fill, false},
     {"state", machine_restore_state, false},
 };

@@ -181,7 +181,7 @@ void restore_fill(const json_t *request, const struct disk_list *list)
 	f.list = list;
 	f.guard = (struct space_guard){.disks = list->disks, .count = list->count};
 	f.total_bytes = (uint64_t)json_integer_value(json_object_get(manifest, "size"));
-	begin_reading(&f, backup_text(manifest, "data"));
+	begin_reading(&f, catalog_present_id(backup_text(manifest, "data")));
 	for (uint32_t i = 0; i < list->count; i++) {
 		find_member(&f, backup_text(json_array_get(disks, i), "target"),
 		            list->disks[i].size_bytes);

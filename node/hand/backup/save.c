@@ -256,7 +256,8 @@ static void map_source(struct saver *s, struct source *source)
 
 void save_write(struct saver *s)
 {
-	s->pipe = snapshot_begin(DATA_FILE, backup_text(s->request, "uuid"), DATA_TAG);
+	s->pipe = snapshot_begin(DATA_FILE, backup_text(s->request, "uuid"),
+	                         catalog_data_tags(s->request));
 	for (size_t i = 0; i < s->count; i++)
 		map_source(s, &s->sources[i]);
 	write_tar(s);
@@ -275,8 +276,11 @@ void save_commit(struct saver *s)
 	checksum_text(s->checksum, checksum);
 	json_object_update_new(s->manifest,
 	                       json_pack("{s:s, s:s}", "data", id, "xxh128", checksum));
-	catalog_commit(s->manifest, id);
+	catalog_commit(s->request, s->manifest, id);
 	size_say((uint64_t)json_integer_value(json_object_get(s->manifest, "size")), false, size);
 	printf(BACKUP_SAVED "%s the backup %s is complete, with %s of data%s%s\n", id, id, size,
 	       s->remarks.text[0] != '\0' ? "; " : "", s->remarks.text);
+	print_json(json_pack("{s:s, s:b}", "consistency", backup_text(s->manifest, "consistency"),
+	                     "omits",
+	                     json_array_size(json_object_get(s->manifest, "omitted")) > 0));
 }

@@ -11,7 +11,7 @@ import { Table } from "../shared/Table";
 interface Repository { name: string; location: string; damaged?: boolean }
 interface Backup {
   id: string; repository: string; name: string; time_ms: number; label: string; size: number; excluded?: string[];
-  doubtful?: boolean;
+  doubtful?: boolean; omitted?: string[]; consistency?: string; foreign?: boolean;
 }
 interface Catalog { backups: Backup[]; unreadable: { repository: string; why: string }[] }
 interface LastBackup { name: string; failed: boolean; overdue: boolean; operation?: number; age_seconds?: number }
@@ -80,11 +80,15 @@ function Backups() {
     {backups.filter(({ doubtful }) => doubtful).map(({ id, name, time_ms }) =>
       <Note key={id} tone="warn">The backup of {name} from {time(new Date(time_ms).toISOString())} was read from one of
         two DRBD copies that may have differed.</Note>)}
-    <Table name="backups" rows={backups} keyOf={({ id }) => id} empty="No backups were found." columns={[
+    <Table name="backups" rows={backups} keyOf={({ id, repository }) => `${repository} ${id}`}
+      empty="No backups were found." columns={[
       { title: "Machine", value: ({ name }) => name },
       { title: "Time", value: ({ time_ms }) => time_ms, cell: ({ time_ms }) => time(new Date(time_ms).toISOString()) },
       { title: "Label", value: ({ label }) => label },
-      { title: "Without", value: ({ excluded }) => excluded?.join(", ") ?? "", style: "wide" },
+      { title: "Without", value: ({ excluded = [], omitted = [] }) => [...excluded, ...omitted].join(", "),
+        style: "wide" },
+      { title: "State", style: "wide", value: ({ consistency = "unknown", foreign }) =>
+        consistency.replace("_", " ") + (foreign ? ", of another cluster" : "") },
       { title: "Data", value: (backup) => backup.size, cell: (backup) => size(backup.size), style: "number wide" },
       { title: "Repository", value: ({ repository }) => repository, style: "wide" },
       { title: "", style: "end", cell: (backup) => <BackupActions backup={backup} /> },

@@ -156,9 +156,8 @@ def failover(clusters: list[Any]) -> None:
     s.c[1].start()
     s.outcome(first)
     code, said = s.outcome(second)
-    expect(code == 1 and "moved" in said and v.listed("web") == good, f"the waiting one fails: {said}")
-    v.run("backup", "run", "web")
-    wait_for(lambda: metric(v, "failed") == 0, "the next one succeeds on the new host")
+    expect(code == 0 and v.listed("web") != good, f"the waiting one runs on the new host: {said}")
+    wait_for(lambda: metric(v, "failed") == 0, "the metric shows it")
     s.counts_on(2, 3)
 
 

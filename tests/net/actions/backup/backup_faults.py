@@ -161,6 +161,7 @@ def status(v: Vault) -> dict[str, Any]:
 def plant_from_the_future(v: Vault, model: dict[str, Any]) -> None:
     """A manifest as a host with a wrong clock writes it."""
     tags = f"essaim-backup,name=db,data={model['data']},time={model['time_ms'] + 10 ** 11}"
+    tags += f",owner={model['owner']},repository=vault,essaim-adopted"
     planted = v.restic("backup", "--stdin", "--host", model["uuid"], "--tag", tags, stdin=subprocess.PIPE,
                        stdout=subprocess.DEVNULL)
     planted.communicate(b"{}")
@@ -179,13 +180,15 @@ def careful_expiry(clusters: list[Any]) -> None:
     expect("vdb was excluded" in v.run("backup", "restore", "db", "--as", "part"), "a restore says what it lacks")
     plant_from_the_future(v, v.listed()[1])
     v.run(*run, "--keep", "2")
-    expect([backup["excluded"] for backup in v.listed()] == [[], [], ["vdb"]], "the future takes no other one's place")
+    expect([backup["excluded"] for backup in v.listed()] == [[], [], ["vdb"], []],
+           "the future takes no other one's place")
 
     broken = v.folder / "snapshots" / ("0" * 64)
     broken.touch()
-    v.fails(*run, "--keep", "1", says="cannot list all backups")
+    v.fails(*run, "--keep", "1", says="nothing expires")
     v.fails("backup", "restore", "db", "--as", "unsure", says="cannot be read completely")
     broken.unlink()
+    v.run("backup", "check")
 
     small, secret = v.folder.with_name("small"), local_file(s, "secret", b"mine \n")
     small.mkdir()

@@ -50,6 +50,7 @@ def routes(clusters: list[Any]) -> None:
     kept, = call(3, "GET /v1/kept-disks")["kept"]
     expect(s.file(1, kept["path"]).read_bytes() == latest, "its old disk is kept")
 
+    call.run(1, "POST /v1/backups/adopt", {"id": backup["id"]})
     call.run(1, "POST /v1/backups/check", {})
     call.run(1, f"POST /v1/backups/{backup['id']}/remove", {"confirm": backup["id"]})
     expect(not list((v.folder / "snapshots").iterdir()), "both of its snapshots are gone")
