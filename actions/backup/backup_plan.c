@@ -6,12 +6,12 @@
 
 #include "actions/backup/backup_steps.h"
 #include "actions/backup/container_steps.h"
-#include "actions/backup/open_backups.h"
 #include "actions/backup/retention.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/engine/preflight.h"
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/storage/open_backups.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/placement_rule.h"

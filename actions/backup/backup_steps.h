@@ -41,11 +41,6 @@ JUDGE(backup_verified);
 bool backup_call_expire(CONTEXT, json_t *request, struct command_line *out, struct step_why *why);
 bool backup_expiry_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                         struct step_why *why);
-/* For a run of several guests: takes `keep` from their options, and returns the last child or NULL.
- */
-json_t *backup_expiry_child(const struct engine_view *view, json_t *options);
-/* Adds to the outcome of such a run what its backups lack. */
-void backup_summarize_run(CONTEXT, struct step_why *outcome);
 
 #define BACKUP_LONG_STEP(title, ...)                                                               \
 	{                                                                                          \

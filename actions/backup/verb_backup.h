@@ -24,7 +24,8 @@ extern const struct verb verb_repository_add, verb_repository_remove;
 extern const struct verb verb_backup_run, verb_backup_check, verb_backup_remove;
 extern const struct verb verb_backup_restore, verb_restore_state;
 /* Variants of `backup run`, in the order in which the table of verbs must list them. */
-extern const struct verb verb_backup_in_turn, verb_backup_container_verified, verb_backup_container;
+extern const struct verb verb_many_backup, verb_backup_in_turn, verb_backup_container_verified,
+    verb_backup_container;
 extern const struct verb verb_backup_expire, verb_backup_adopt;
 
 /* Does a backup hold this disk, unless it is excluded? */

@@ -7,8 +7,7 @@
 
 #include "actions/backup/backup_steps.h"
 #include "actions/backup/last_backup.h"
-#include "actions/backup/open_backups.h"
-#include "actions/engine/workflow.h"
+#include "actions/storage/open_backups.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_rows.h"
@@ -75,43 +74,7 @@ bool backup_expiry_rows(CONTEXT, enum operation_state state, struct verb_changes
 	return backup_damage_rows(context, out);
 }
 
-/* ---- a run of several guests ---- */
-
-json_t *backup_expiry_child(const struct engine_view *view, json_t *options)
-{
-	if (view_level(view) < BACKUP_OWNER_LEVEL || json_object_get(options, "keep") == NULL)
-		return NULL;
-	json_t *arguments = json_pack("{s:O, s:O*}", "keep", json_object_get(options, "keep"),
-	                              "repository", json_object_get(options, "repository"));
-	json_object_del(options, "keep");
-	return workflow_new_child("the expiry", "backup", "expire", arguments);
-}
-
-void backup_summarize_run(CONTEXT, struct step_why *outcome)
-{
-	static const char *const flaws[] = {"not frozen", "with a disk left out",
-	                                    "from a DRBD copy in doubt"};
-	unsigned counts[3] = {0};
-	char text[96];
-	for (uint32_t cursor = 0; vm_next(context->view, &cursor, &guest);) {
-		struct last_backup last = last_backup_in(context->view, &guest.row.uuid,
-		                                         step_argument(context, "repository"));
-		if (last.run != context->operation->number)
-			continue;
-		counts[0] += strcmp(last.consistency, "unfrozen") == 0 ||
-		             strcmp(last.consistency, "freeze_failed") == 0;
-		counts[1] += last.omits;
-		counts[2] += last.unsure >= last.run;
-	}
-	for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++) {
-		say(text, sizeof text, "%u %s (essaim backup list)", counts[i], flaws[i]);
-		if (counts[i] > 0)
-			say_more(outcome->text, sizeof outcome->text, text);
-	}
-	if (step_argument(context, "keep") != NULL &&
-	    view_level(context->view) >= BACKUP_OWNER_LEVEL)
-		say_more(outcome->text, sizeof outcome->text, context->operation->text);
-}
+/* ---- backup expire ---- */
 
 /* The host that has written the latest backup is known to reach the repository. */
 static int plan(const struct plan_context *context, struct operation_plan *out,

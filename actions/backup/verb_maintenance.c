@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "actions/backup/backup_steps.h"
-#include "actions/backup/open_backups.h"
+#include "actions/storage/open_backups.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/vm/vm_steps.h"
 

@@ -7,6 +7,7 @@ actions_sources += files(
   'files_room.c',
   'lvm_calls.c',
   'lvm_report.c',
+  'open_backups.c',
   'storage_mark.c',
   'storage_mirror.c',
   'storage_reported.c',

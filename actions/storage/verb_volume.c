@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/backup/open_backups.h"
+#include "actions/storage/open_backups.h"
 #include "actions/verbs.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_hosts.h"

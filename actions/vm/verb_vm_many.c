@@ -3,8 +3,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "actions/backup/backup_steps.h"
-#include "actions/backup/open_backups.h"
 #include "actions/engine/workflow.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
@@ -25,7 +23,7 @@ bool vm_many_named(const struct arguments *arguments)
 	       arguments_get(arguments, "more") != NULL || arguments_get(arguments, "tag") != NULL;
 }
 
-static bool applies(const struct plan_context *context)
+bool vm_many_applies(const struct plan_context *context)
 {
 	return vm_many_named(context->arguments);
 }
@@ -169,11 +167,13 @@ static void add_signals(const json_t *machines, size_t first, json_t *children)
 }
 
 static int plan_children(const struct plan_context *context, const json_t *machines,
-                         json_t *options, struct operation_plan *out, struct step_why *why)
+                         json_t *options, vm_many_finisher *finisher, struct operation_plan *out,
+                         struct step_why *why)
 {
 	char title[VM_NAME_MAX + 3], subject[OPERATION_SUBJECT_MAX + 1] = "", kind[32];
 	const char *tag = arguments_get(context->arguments, "tag");
-	json_t *children = json_array(), *expiry = backup_expiry_child(context->view, options);
+	json_t *children = json_array(),
+	       *last = finisher != NULL ? finisher(context->view, options) : NULL;
 	if (tag != NULL)
 		say(subject, sizeof subject, "the tag %s", tag);
 	if (arguments_get(context->arguments, "all") != NULL)
@@ -198,8 +198,8 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 			add_signals(machines, i, children);
 		json_array_append_new(children, child);
 	}
-	if (expiry != NULL)
-		json_array_append_new(children, expiry);
+	if (last != NULL)
+		json_array_append_new(children, last);
 	memo_set_hex(out->memo, "machines", json_array_size(machines));
 	say(kind, sizeof kind, "%s %s", context->noun, context->verb);
 	int r = workflow_plan_children(context, kind, subject, children, out, why);
@@ -207,16 +207,22 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 	return r;
 }
 
-static int plan(const struct plan_context *context, struct operation_plan *out,
-                struct step_why *why)
+int vm_many_plan(const struct plan_context *context, vm_many_finisher *finisher,
+                 struct operation_plan *out, struct step_why *why)
 {
 	json_t *machines = json_array(), *options = json_object();
 	int r = find_machines(context, machines, options, why);
 	if (r == 0)
-		r = plan_children(context, machines, options, out, why);
+		r = plan_children(context, machines, options, finisher, out, why);
 	json_decref(machines);
 	json_decref(options);
 	return r;
+}
+
+static int plan(const struct plan_context *context, struct operation_plan *out,
+                struct step_why *why)
+{
+	return vm_many_plan(context, NULL, out, why);
 }
 
 /* Whatever speaks against it, the machine's own shutdown reports. */
@@ -232,8 +238,8 @@ static bool needs_signal(const struct step_context *context, const struct engine
 	           VM_RUNNING;
 }
 
-static enum step_verdict check(const struct step_context *context,
-                               const struct engine_request *child, struct step_why *why)
+enum step_verdict vm_many_check(const struct step_context *context,
+                                const struct engine_request *child, struct step_why *why)
 {
 	if (child == NULL) {
 		uint32_t count = (uint32_t)memo_get_hex(context->operation->memo, "machines");
@@ -250,8 +256,11 @@ static enum step_verdict check(const struct step_context *context,
 }
 
 #define MANY(word)                                                                                 \
-	const struct verb verb_many_##word = {                                                     \
-	    .noun = "vm", .verb = #word, WORKFLOW_OF(applies), .plan = plan, .workflow = check}
+	const struct verb verb_many_##word = {.noun = "vm",                                        \
+	                                      .verb = #word,                                       \
+	                                      WORKFLOW_OF(vm_many_applies),                        \
+	                                      .plan = plan,                                        \
+	                                      .workflow = vm_many_check}
 
 MANY(start);
 MANY(shutdown);
@@ -261,33 +270,6 @@ MANY(reset);
 MANY(pause);
 MANY(resume);
 MANY(migrate);
-
-static int plan_backups(const struct plan_context *context, struct operation_plan *out,
-                        struct step_why *why)
-{
-	int r = backup_validate_run(context, why);
-	backup_note_job(context, out);
-	return r != 0 ? r : plan(context, out, why);
-}
-
-static enum step_verdict check_backup(const struct step_context *context,
-                                      const struct engine_request *child, struct step_why *why)
-{
-	if (child != NULL)
-		return strcmp(child->verb, "expire") == 0 &&
-		               workflow_state_of(context->operation).done == 0
-		           ? STEP_SKIP
-		           : STEP_OK;
-	check(context, NULL, why);
-	backup_summarize_run(context, why);
-	return STEP_OK;
-}
-
-const struct verb verb_many_backup = {.noun = "backup",
-                                      .verb = "run",
-                                      WORKFLOW_OF(applies),
-                                      .plan = plan_backups,
-                                      .workflow = check_backup};
 
 /* ---- vm signal ---- */
 

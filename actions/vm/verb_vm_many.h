@@ -9,6 +9,8 @@
 #ifndef ESSAIM_VERB_VM_MANY_H
 #define ESSAIM_VERB_VM_MANY_H
 
+#include <jansson.h>
+
 #include "actions/engine/verb.h"
 
 /* They replace the required argument "name". */
@@ -22,9 +24,18 @@
 /* The table of verbs lists these variants before any other of their verb. */
 extern const struct verb verb_many_start, verb_many_shutdown, verb_many_stop, verb_many_reboot,
     verb_many_reset, verb_many_pause, verb_many_resume, verb_many_migrate;
-extern const struct verb verb_many_backup, verb_vm_signal;
+extern const struct verb verb_vm_signal;
 
 /* False if the arguments name exactly one machine. */
 bool vm_many_named(const struct arguments *arguments);
+
+/* For a variant of another noun. A finisher may take options from the children, and returns a last
+ * child or NULL. */
+typedef json_t *vm_many_finisher(const struct engine_view *view, json_t *options);
+bool vm_many_applies(const struct plan_context *context);
+int vm_many_plan(const struct plan_context *context, vm_many_finisher *finisher,
+                 struct operation_plan *out, struct step_why *why);
+enum step_verdict vm_many_check(const struct step_context *context,
+                                const struct engine_request *child, struct step_why *why);
 
 #endif

@@ -17,6 +17,10 @@ CASES = [
     case("repository-add-relative", "a relative path is refused", "repository add vault backup", OPERATION),
     case("repository-remove", "a script repeats the name", "repository remove vault --confirm vault", OPERATION),
     case("backup-list", "an unreadable repository is not taken for an empty one", "backup list", PARTIAL),
+    case("backup-list-wide", "it says what a backup has and lacks", "backup list --wide",
+         {"backup catalog": done({"unreadable": [], "backups": [
+             {**BACKUP, "disks": [{"target": "vda", "id": 1}], "omitted": ["vdb"], "consistency": "unfrozen",
+              "job": "nightly", "owner": "5d1c09e27a4b83f6", "foreign": True}]})}, wide=True),
     case("backup-status", "failures are named", "backup status", {"backup status": done({"machines": [
         {"name": "db", "failed": True, "overdue": True, "operation": 7},
         {"name": "web", "failed": False, "overdue": False, "repository": "vault", "age_seconds": 7200}]})}),

@@ -3,10 +3,10 @@
 #include <errno.h>
 #include <string.h>
 
-#include "actions/backup/open_backups.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_release.h"
+#include "actions/storage/open_backups.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_definition.h"

@@ -77,22 +77,68 @@ static void add_targets(const json_t *disks, char out[TARGETS_SIZE])
 	}
 }
 
-static const char *owner_of(const json_t *row)
+static const char *owner_note(const json_t *row)
 {
+	if (json_truth(row, "own") || json_truth(row, "foreign"))
+		return "";
+	return json_text(row, "owner")[0] != '\0' ? "copy" : "no owner";
+}
+
+static const char *flaw_of(const json_t *row)
+{
+	const char *consistency = json_text(row, "consistency");
+	if (json_truth(row, "omits_disks"))
+		return "a disk is left out";
+	if (strcmp(consistency, "freeze_failed") == 0)
+		return "its agent did not freeze it";
+	return strcmp(consistency, "unfrozen") == 0 ? "not frozen" : "";
+}
+
+static void add_note(char out[TARGETS_SIZE], const char *title, const char *text)
+{
+	if (text[0] != '\0')
+		snprintf(out + strlen(out), TARGETS_SIZE - strlen(out), "%s%s%.100s",
+		         out[0] != '\0' ? ", " : "", title, text);
+}
+
+static void add_backup(struct libscols_table *table, const json_t *row, const char *machine)
+{
+	char when[32] = "?", size[HUMAN_SIZE], without[TARGETS_SIZE] = "", disks[TARGETS_SIZE] = "",
+	     notes[TARGETS_SIZE] = "";
+	time_t seconds = json_number(row, "time_ms") / 1000;
+	struct tm date;
+	if (localtime_r(&seconds, &date) != NULL)
+		strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &date);
+	add_targets(json_member(row, "excluded"), without);
+	add_targets(json_member(row, "omitted"), without);
+	add_targets(json_member(row, "disks"), disks);
+	add_note(notes, "without ", without);
+	add_note(notes, "", flaw_of(row));
+	add_note(notes, "", owner_note(row));
 	if (json_truth(row, "foreign"))
-		return json_text(row, "owner");
-	return json_truth(row, "own")               ? "this"
-	       : json_text(row, "owner")[0] != '\0' ? "copy"
-	                                            : "unknown";
+		add_note(notes, "owner ", json_text(row, "owner"));
+	human_size(json_number(row, "size"), size);
+	table_row(table, (const char *const[]){
+			     json_text(row, "id"), machine, when, size,
+			     json_text(row, "repository"), json_text(row, "label"), notes,
+			     json_member(row, "disks") != NULL ? disks : "unknown",
+			     json_text(row, "consistency"), json_text(row, "job")});
 }
 
 void show_backups(const struct invocation *in, const json_t *result)
 {
-	static const struct column columns[] = {
-	    {"ID", COLUMN_WORD},      {"MACHINE", COLUMN_WORD},    {"TIME", COLUMN_WORD},
-	    {"DATA", COLUMN_NUMBER},  {"REPOSITORY", COLUMN_WORD}, {"LABEL", COLUMN_WORD},
-	    {"WITHOUT", COLUMN_WORD}, {"DISKS", COLUMN_WORD},      {"STATE", COLUMN_WORD},
-	    {"JOB", COLUMN_WORD},     {"OWNER", COLUMN_WORD},      {0},
+	const struct column columns[] = {
+	    {"ID", COLUMN_WORD},
+	    {"MACHINE", COLUMN_WORD},
+	    {"TIME", COLUMN_WORD},
+	    {"DATA", COLUMN_NUMBER},
+	    {"REPOSITORY", COLUMN_WORD},
+	    {"LABEL", COLUMN_WORD},
+	    {"NOTES", COLUMN_WORD},
+	    {json_truth(in->args, "wide") ? "DISKS" : NULL, COLUMN_WORD},
+	    {"STATE", COLUMN_WORD},
+	    {"JOB", COLUMN_WORD},
+	    {0},
 	};
 	const json_t *rows = json_member(result, "backups");
 	warn_of_unreadable(json_member(result, "unreadable"));
@@ -108,23 +154,9 @@ void show_backups(const struct invocation *in, const json_t *result)
 	struct libscols_table *table = table_begin(columns);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
-		char when[32] = "?", size[HUMAN_SIZE], without[TARGETS_SIZE] = "",
-		     disks[TARGETS_SIZE] = "", machine[128];
+		char machine[128];
 		name_machine(rows, row, machine, sizeof machine);
-		time_t seconds = json_number(row, "time_ms") / 1000;
-		struct tm date;
-		if (localtime_r(&seconds, &date) != NULL)
-			strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &date);
-		add_targets(json_member(row, "excluded"), without);
-		add_targets(json_member(row, "omitted"), without);
-		add_targets(json_member(row, "disks"), disks);
-		human_size(json_number(row, "size"), size);
-		table_row(table,
-		          (const char *const[]){
-			      json_text(row, "id"), machine, when, size,
-			      json_text(row, "repository"), json_text(row, "label"), without,
-			      json_member(row, "disks") != NULL ? disks : "unknown",
-			      json_text(row, "consistency"), json_text(row, "job"), owner_of(row)});
+		add_backup(table, row, machine);
 	}
 	table_end(table);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -133,16 +165,6 @@ void show_backups(const struct invocation *in, const json_t *result)
 			printf("%s was read from one of two DRBD copies that may have differed.\n",
 			       json_text(row, "id"));
 	}
-}
-
-static const char *flaw_of(const json_t *row)
-{
-	const char *consistency = json_text(row, "consistency");
-	if (json_truth(row, "omits_disks"))
-		return "a disk is left out";
-	if (strcmp(consistency, "freeze_failed") == 0)
-		return "its agent did not freeze it";
-	return strcmp(consistency, "unfrozen") == 0 ? "not frozen" : "";
 }
 
 void show_backup_status(const struct invocation *in, const json_t *result)

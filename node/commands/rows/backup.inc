@@ -46,7 +46,8 @@
 	{
 		.noun = "backup", .verb = "list", .bare = true,
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
-		.options = {REPOSITORY_FROM("only this repository")},
+		.options = {REPOSITORY_FROM("only this repository"),
+			    {"wide", NULL, "wide", OPTION_FLAG, NULL, "also show the disks, the state of the guest and the job"}},
 		.summary = "list the complete backups, the newest first",
 		.help = "This node reads the repositories, so it needs restic and access. With NAME,\n"
 			"only that machine's backups are listed. DATA is the size without zeros, before\n"
@@ -54,6 +55,7 @@
 		.examples = {{"essaim backup list", NULL}, {"essaim backup list web", NULL}},
 		.show = CLIENT(show_backups),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/backups", NULL}, .result = "Backups",
+		.cli_only = "wide",
 		.needs = NEEDS_LEDGER, PROCEDURE(procedure_backup_list),
 	},
 	{

@@ -1,4 +1,4 @@
-#include "actions/backup/open_backups.h"
+#include "actions/storage/open_backups.h"
 
 #include <errno.h>
 #include <string.h>
