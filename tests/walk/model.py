@@ -72,10 +72,9 @@ class State:
     owner: str  # the key of a guest, or the lineage of a volume
     titles: set[str]  # the names by which `volume confirm` finds it
     disks: set[str]
-    guest: Guest | None = None  # None if it is of a volume, or if the user has taken one of its disks
+    guest: Guest | None = None  # None if it is of a volume, or is not whole
     operation: int = 0
     id: str = ""
-    remaining: set[str] = field(default_factory=set)  # what its guest needed when the user took one of its disks
     may_go: bool = False
     undoable: bool = False  # A revert with --to has kept it.
     successors: set[str] = field(default_factory=set)  # the disks that the guest got instead

@@ -47,8 +47,8 @@ def make_image(site: Site, event: Event, path: str) -> None:
 
 
 def change_repository(site: Site, event: Event, uuids: list[str]) -> bool:
-    script = f"cd {os.path.dirname(site.inputs)}; restic='restic --no-cache -p password'; {REPOSITORY_CHANGES[event.name]}"
-    return site.run(event.node, "sh", "-euc", script, "sh", *uuids)
+    script = f"cd {os.path.dirname(site.inputs)}; restic='restic --no-cache -p password'; "
+    return site.run(event.node, "sh", "-euc", script + REPOSITORY_CHANGES[event.name], "sh", *uuids)
 
 
 def perform(site: Site, event: Event) -> bool:

@@ -71,7 +71,6 @@ def may_be_needed(model: Model, guest: Guest, key: str) -> bool:
     """Another guest's state needs it, or misses a file of that name, whose folder may just not be mounted."""
     name = str(model.disks[key].path).rpartition("/")[2]
     return bool(model.states_needing(key) - {*model.history(guest.key)}) or \
-        any(key in state.remaining and state.owner != guest.key for state in model.states.values()) or \
         any(drive.disk not in model.disks and str(drive.path).endswith(f"/{name}")
             for state in model.states.values() if state.guest for drive in state.guest.drives.values())
 

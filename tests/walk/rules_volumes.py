@@ -30,16 +30,13 @@ def extend(model: Model, event: Event) -> None:
 
 @rule("volume rename")
 def rename(model: Model, event: Event) -> None:
-    """This also recovers a kept volume, whose state is then no longer whole."""
+    """This also recovers a kept volume, which its state still needs but no longer owns."""
     key = named(model, event)
     disk = model.disks[key]
     set_fates(disk, PLAIN)
     disk.volume = f"{disk.storage}/{event.arguments[1]}"
     for state in model.states.values():
-        if key in state.disks:
-            state.disks.remove(key)
-            state.remaining |= model.needs(state.guest) if state.guest else set()
-            state.guest, state.may_go = None, not state.disks
+        state.disks.discard(key)
 
 
 @rule("volume snapshot", "volume copy")
