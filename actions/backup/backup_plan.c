@@ -338,7 +338,16 @@ json_t *backup_planned_entry(const struct plan_context *context)
 
 /* ---- a run that waits for its turn ---- */
 
-/* A second run for one guest is refused by the guest's lock instead. */
+/* Tells the runs of different jobs and workflows apart. 0: it was given by hand. */
+static uint64_t requester(const struct plan_context *context)
+{
+	if (context->preflight == NULL)
+		return 0;
+	const struct engine_request *request = &context->preflight->request;
+	return request->job[0] != '\0' ? text_hash(request->job, 0) : workflow_parent(&request->id);
+}
+
+/* A second run by hand for one guest is refused by the guest's lock instead. */
 static bool waits_unlocked(const struct plan_context *context)
 {
 	struct step_why ignored;
@@ -350,7 +359,8 @@ static bool waits_unlocked(const struct plan_context *context)
 	       (repository_find(context->view, arguments_get(context->arguments, "repository"),
 	                        &repository, &ignored) == 0 &&
 	        backup_repository_is_busy(context->view, repository.name) &&
-	        backup_refuse_guest(context->view, list.owner, &ignored) == 0);
+	        (requester(context) != 0 ||
+	         backup_refuse_guest(context->view, list.owner, &ignored) == 0));
 }
 
 /* A workflow waits for the repository. Only its child chooses a method and locks the guest. */
@@ -370,7 +380,9 @@ static int plan_in_turn(const struct plan_context *context, struct operation_pla
 	say(subject, sizeof subject, "%s on %s", run.place.row->name, run.place.node.name);
 	json_t *children =
 	    json_pack("[o]", workflow_new_child(run.place.row->name, "backup", "run", arguments));
-	r = workflow_plan_children(context, "the backup", subject, children, out, why);
+	say(key, sizeof key, "the backup%s%.0llx", requester(context) != 0 ? " " : "",
+	    (unsigned long long)requester(context));
+	r = workflow_plan_children(context, key, subject, children, out, why);
 	json_decref(children);
 	return r;
 }
@@ -389,6 +401,7 @@ const struct verb verb_backup_in_turn = {.noun = "backup",
                                          .steps = workflow_steps,
                                          .step_count = 1,
                                          .plan = plan_in_turn,
+                                         .rows = backup_workflow_rows,
                                          .workflow = allow_child};
 
 bool backup_is_of_container(const struct plan_context *context)

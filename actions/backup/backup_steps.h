@@ -30,6 +30,12 @@ bool backup_is_of_container(const struct plan_context *context);
 JUDGE(backup_checked);
 bool backup_damage_rows(CONTEXT, struct verb_changes *out);
 
+/* ---- verb_backup_many.c ---- */
+
+/* A child that is refused records nothing, so its workflow records the failure. */
+bool backup_workflow_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                          struct step_why *why);
+
 /* ---- verb_expire.c ---- */
 
 CHECK(backup_repository_is_intact);

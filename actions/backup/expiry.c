@@ -39,11 +39,19 @@ static bool is_in_group(struct expiry *expiry, const json_t *older, const json_t
 		expiry->unowned++;
 		return false;
 	}
-	if (!agree(older, newest, "job") || !is_subset(theirs, ours, NULL) ||
-	    !is_subset(ours, theirs, NULL))
+	const char *job = backup_text(older, "job");
+	if (!agree(older, newest, "job")) {
+		expiry->jobless += job[0] != '\0' && json_object_get(expiry->jobs, job) == NULL;
 		return false;
-	bool replaced = older == newest || is_set(older, "adopted") ||
-	                (disks != NULL && is_subset(disks, json_object_get(newest, "disks"), "id"));
+	}
+	if (!is_subset(theirs, ours, NULL) || !is_subset(ours, theirs, NULL)) {
+		expiry->other_disks += job[0] != '\0';
+		return false;
+	}
+	bool has_ids = disks != NULL && is_subset(disks, disks, "id"); /* not in 0.2.0 */
+	bool replaced =
+	    older == newest || (has_ids ? is_subset(disks, json_object_get(newest, "disks"), "id")
+	                                : is_set(older, "adopted"));
 	expiry->other_disks += !replaced;
 	return replaced;
 }
@@ -61,14 +69,18 @@ void expiry_mark(struct expiry *expiry, const json_t *backups, const json_t *new
 		json_t *backup = json_array_get(backups, i);
 		struct backup_date date;
 		reached |= backup == newest;
+		expiry->later += !reached && is_set(backup, "own") &&
+		                 agree(backup, newest, "uuid") && agree(backup, newest, "job");
 		if (!reached || !agree(backup, newest, "uuid") ||
 		    backup_text(backup, "label")[0] != '\0' ||
 		    !is_in_group(expiry, backup, newest) ||
 		    !expiry->date_of(json_integer_value(json_object_get(backup, "time_ms")), &date))
 			continue;
-		/* A doubtful backup ages like any other, but takes no other's place. */
+		/* A doubtful or unproven backup ages like any other, but takes no other's place. */
 		struct retention copy = rules;
-		if (retention_keeps(is_set(backup, "doubtful") ? &copy : &rules, date))
+		if (retention_keeps(
+			is_set(backup, "doubtful") || is_set(backup, "unproven") ? &copy : &rules,
+			date))
 			continue;
 		json_object_set(backup, "expires", json_true());
 		expiry->expired++;
@@ -112,7 +124,7 @@ size_t expiry_add_leftovers(const json_t *strays, const char *uuid, struct reade
 		understood &= json_object_get(stray, "original") == NULL &&
 		              (snapshot_tag(stray, DATA_TAG, NULL) != NULL ||
 		               snapshot_tag(stray, "data=", NULL) != NULL);
-		if (snapshot_is_own(stray, reader))
+		if (snapshot_is_own(stray, reader) && snapshot_tag(stray, "label=", NULL) == NULL)
 			json_array_append(own, json_object_get(stray, "id"));
 	}
 	if (understood && json_array_extend(ids, own) == 0)
@@ -127,7 +139,11 @@ bool expiry_is_adopted(const json_t *request, const json_t *backup)
 	if ((backup_text(request, "uuid")[0] != '\0' && !agree(request, backup, "uuid")) ||
 	    (id[0] != '\0' && strcmp(id, backup_text(backup, "id")) != 0))
 		return false;
+	const char *job = backup_text(request, "from_job");
+	if (job[0] != '\0' && strcmp(job, backup_text(backup, "job")) != 0)
+		return false;
 	if (former[0] != '\0')
 		return strcmp(former, backup_text(backup, "owner")) == 0;
-	return !is_set(backup, "foreign") && (id[0] != '\0' || !is_set(backup, "own"));
+	return !is_set(backup, "foreign") &&
+	       (id[0] != '\0' || job[0] != '\0' || !is_set(backup, "own"));
 }

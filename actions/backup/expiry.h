@@ -4,8 +4,8 @@
  * Invariants
  *   1. A backup expires only for a newer one of the same cluster, repository, guest and job, which
  *      excludes the same drives and has all of its disks.
- *   2. A snapshot that is part of no backup is deleted only if this cluster wrote it here, and
- *      every such snapshot of its guest is unchanged and has essaim's tags.
+ *   2. A snapshot that is part of no backup and has no label is deleted only if this cluster wrote
+ * it here, and every such snapshot of its guest is unchanged and has essaim's tags.
  */
 #ifndef ESSAIM_BACKUP_EXPIRY_H
 #define ESSAIM_BACKUP_EXPIRY_H
@@ -16,8 +16,11 @@
 struct expiry {
 	struct retention rules;
 	bool (*date_of)(int64_t time_ms, struct backup_date *out); /* in local time */
+	const json_t *jobs; /* Its keys are the backup jobs that exist. */
 	/* The sums of all calls: */
 	size_t expired;
+	size_t jobless;     /* of a job that was removed */
+	size_t later;       /* of the group, but dated after the new backup */
 	size_t unowned;     /* of the guest, but not provably ours */
 	size_t other_disks; /* of the group, but with a disk that the new backup lacks */
 };
@@ -29,7 +32,8 @@ json_t *expiry_snapshots(const json_t *backups);
 /* Appends the IDs of what the guest's failed runs have left. Returns how many strays stay. */
 size_t expiry_add_leftovers(const json_t *strays, const char *uuid, struct reader reader,
                             json_t *ids);
-/* Does `backup adopt` mean this entry? The request may have `former`, `uuid` and `backup`. */
+/* Does `backup adopt` mean this entry? The request may have `former`, `from_job`, `uuid` and
+ * `backup`. */
 bool expiry_is_adopted(const json_t *request, const json_t *backup);
 
 #endif

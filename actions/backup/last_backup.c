@@ -82,6 +82,29 @@ bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uu
 	return backup_row_change(out, REGISTRY_LAST_BACKUP, name, runs);
 }
 
+bool last_backup_fail_each(CONTEXT,
+                           bool (*concerns)(CONTEXT, const struct vm_row *guest,
+                                            const struct last_backup *last),
+                           struct verb_changes *out)
+{
+	static struct vm_kept guest; /* too large for the stack */
+	struct last_backup failure = {.failed = context->operation->number};
+	struct repository repository;
+	struct step_why ignored;
+	if (repository_find(context->view, step_argument(context, "repository"), &repository,
+	                    &ignored) != 0)
+		return true;
+	memcpy(failure.repository, repository.name, sizeof failure.repository);
+	for (uint32_t cursor = 0; !out->more && vm_next(context->view, &cursor, &guest);) {
+		struct last_backup last =
+		    last_backup_in(context->view, &guest.row.uuid, repository.name);
+		if (last.failed < failure.failed && concerns(context, &guest.row, &last))
+			out->more =
+			    !last_backup_change(context->view, &guest.row.uuid, &failure, out);
+	}
+	return !out->more || out->count > 0;
+}
+
 bool last_backup_drop_orphans(const struct engine_view *view, struct verb_changes *out)
 {
 	static struct vm_kept kept; /* too large for the stack */

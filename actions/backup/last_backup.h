@@ -28,6 +28,13 @@ struct last_backup last_backup_in(const struct engine_view *view, const struct v
 /* Records a run to `last->repository`. A `saved_seconds` of 0 leaves the earlier one. */
 bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uuid,
                         const struct last_backup *last, struct verb_changes *out);
+/* Records this operation as a failed run for the guests that it `concerns`, over several
+ * transactions if needed. */
+bool last_backup_fail_each(const struct step_context *context,
+                           bool (*concerns)(const struct step_context *context,
+                                            const struct vm_row *guest,
+                                            const struct last_backup *last),
+                           struct verb_changes *out);
 /* Deletes the rows of machines that are gone, as many as fit into `out`. */
 bool last_backup_drop_orphans(const struct engine_view *view, struct verb_changes *out);
 /* Has a job that includes the machine come due twice since its last complete backup? */

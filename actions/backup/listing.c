@@ -49,6 +49,7 @@ json_t *listing_manifest_tags(const json_t *manifest)
 	                         json_sprintf("size=%lld", number_of(manifest, "size")));
 	if (json_is_true(json_object_get(manifest, "doubtful")))
 		add_tag(tags, "", DOUBTFUL);
+	add_tag(tags, "tree=", backup_text(manifest, "tree"));
 	add_tag(tags, "label=", backup_text(manifest, "label"));
 	add_tag(tags, "consistency=", backup_text(manifest, "consistency"));
 	add_each(tags, "without=", json_object_get(manifest, "excluded"));
@@ -230,6 +231,8 @@ static json_t *entry_of(const json_t *s, const json_t *data, struct reader reade
 	if (has_tag(s, "disk=") || has_tag(s, "consistency="))
 		json_object_update_new(entry, json_pack("{s:o, s:o}", "disks", disks_in(s),
 		                                        "omitted", values_of(s, "omitted=")));
+	if (!has_tag(s, "tree=") && json_object_get(data, "original") != NULL)
+		json_object_set(entry, "unproven", json_true());
 	return entry;
 }
 
@@ -266,7 +269,10 @@ json_t *listing_backups(const json_t *snapshots, struct reader reader)
 		const json_t *named =
 		    json_object_get(data, key_of(s, snapshot_tag(s, "data=", "-"), key));
 		snapshot_first_id(s, id);
-		if (named != NULL && is_tagged_manifest(s))
+		/* `restic repair` and `rewrite` also note the original, but change the contents. */
+		const char *tree = backup_text(named, "tree");
+		if (named != NULL && is_tagged_manifest(s) &&
+		    strcmp(snapshot_tag(s, "tree=", tree), tree) == 0)
 			add_backup(found, key_of(s, id, key), entry_of(s, named, reader));
 	}
 	json_object_foreach(found, ignored, s) listing_insert(backups, s);

@@ -1,10 +1,10 @@
 /*
  * listing.h: turns restic's snapshots into the entries of `backup list`, and a manifest into tags.
  *
- * A manifest's tags repeat what a listing needs: data=ID, name=, label=, time= in milliseconds,
- * size= in bytes, consistency=, disk=TARGET:ID for each saved disk, without= for each excluded one
- * and omitted= for each other one that is missing. restic splits tags at commas, so a name is
- * stored with %XX for all but the usual characters.
+ * A manifest's tags repeat what a listing needs: data=ID, its tree=, name=, label=, time= in
+ * milliseconds, size= in bytes, consistency=, disk=TARGET:ID for each saved disk, without= for each
+ * excluded one and omitted= for each other one that is missing. restic splits tags at commas, so a
+ * name is stored with %XX for all but the usual characters.
  *
  * Both snapshots also say who wrote them: owner= (a cluster), repository= (its name in that
  * cluster), job= and run= (an operation's number).

@@ -70,8 +70,25 @@ static enum step_verdict check_backup(const struct step_context *context,
 	return STEP_OK;
 }
 
+static bool was_missed(CONTEXT, const struct vm_row *row, const struct last_backup *last)
+{
+	const char *name = step_argument(context, "name"), *tag = step_argument(context, "tag");
+	return last->run != context->operation->number &&
+	       last->saved_seconds <= context->operation->started_wall / SECOND &&
+	       (step_argument(context, "all") != NULL ||
+	        (name != NULL && strcmp(name, row->name) == 0) ||
+	        (tag != NULL && backup_list_has(row->tags, tag)));
+}
+
+bool backup_workflow_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                          struct step_why *why)
+{
+	return state == OPERATION_DONE || last_backup_fail_each(context, was_missed, out);
+}
+
 const struct verb verb_many_backup = {.noun = "backup",
                                       .verb = "run",
                                       WORKFLOW_OF(vm_many_applies),
                                       .plan = plan_backups,
+                                      .rows = backup_workflow_rows,
                                       .workflow = check_backup};

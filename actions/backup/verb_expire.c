@@ -7,6 +7,7 @@
 
 #include "actions/backup/backup_steps.h"
 #include "actions/backup/last_backup.h"
+#include "actions/engine/workflow.h"
 #include "actions/storage/open_backups.h"
 #include "actions/vm/migration/vm_leave.h"
 #include "actions/vm/replicas/vm_survivor.h"
@@ -36,7 +37,7 @@ CHECK(backup_is_not_restored)
 {
 	char repository[NAME_MAX_SIZE + 1] = "";
 	memo_get(context->memo, "repository", repository, sizeof repository);
-	uint64_t restore = backup_open_restore(context->view, repository, NULL);
+	uint64_t restore = backup_open_restore(context->view, repository);
 	if (restore != 0)
 		memo_set_hex(context->memo, "restore", restore);
 	return restore != 0 || memo_get_hex(context->memo, "restore") != 0 ? STEP_SKIP : STEP_OK;
@@ -59,6 +60,14 @@ bool backup_call_expire(CONTEXT, json_t *request, struct command_line *out, stru
 	json_object_update_new(request,
 	                       json_pack("{s:s, s:b}", "keep", step_argument(context, "keep"),
 	                                 "verified", volume_memo_is(context, "verified", "yes")));
+	json_t *jobs = json_object();
+	struct registry_row row;
+	for (uint32_t cursor = 0;
+	     context->view->next_row(context->view->context, REGISTRY_JOB, &cursor, &row);) {
+		if (strcmp(row.job->noun, "backup") == 0)
+			json_object_set(jobs, row.job->name, json_true());
+	}
+	json_object_set_new(request, "jobs", jobs);
 	return backup_call(context, "expire", request, NULL, out, why);
 }
 
@@ -137,6 +146,18 @@ static BUILD(expire)
 	    why);
 }
 
+static bool was_saved(CONTEXT, const struct vm_row *row, const struct last_backup *last)
+{
+	return last->run != 0 && last->run == workflow_parent(&context->operation->id);
+}
+
+static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                 struct step_why *why)
+{
+	return backup_expiry_rows(context, state, out, why) &&
+	       (state == OPERATION_DONE || last_backup_fail_each(context, was_saved, out));
+}
+
 static const struct verb_step steps[] = {BACKUP_LONG_STEP("verify the backups", .check = may_expire,
                                                           .act = {backup_verify, backup_verified}),
                                          {.name = "expire old backups",
@@ -162,6 +183,6 @@ const struct verb verb_backup_expire = {
     .step_count = sizeof steps / sizeof steps[0],
     .deadline = DISKS_DEADLINE,
     .plan = plan,
-    .rows = backup_expiry_rows,
+    .rows = rows,
     .silence = backup_silence,
 };

@@ -12,14 +12,17 @@
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define LIST(field, list) .field##s = (list), .field##_count = sizeof(list) / sizeof((list)[0])
 
-static int refuse_pinned(const struct engine_view *view, const char *repository, const char *id,
-                         struct step_why *why)
+/* A prune moves data, and new tags change IDs. To wait with the repository's lock would stop all
+ * backups. */
+static int refuse_restored(const struct engine_view *view, const char *repository,
+                           struct step_why *why)
 {
-	unsigned long long restore = id != NULL ? backup_open_restore(view, repository, id) : 0;
+	unsigned long long restore = backup_open_restore(view, repository);
 	if (restore == 0)
 		return 0;
 	verdict_cause(why, STEP_FAILED, CAUSE_IN_USE,
-	              "the backup is being restored: essaim op wait %llu", restore);
+	              "a backup is being restored from '%s': essaim op wait %llu", repository,
+	              restore);
 	return -EBUSY;
 }
 
@@ -42,7 +45,8 @@ static int plan_on_host(const struct plan_context *context, struct operation_pla
 		return REFUSE(-EINVAL, "'%.40s' is not the ID of a backup: essaim backup list", id);
 	if (id != NULL && (typed == NULL || strcmp(typed, id) != 0))
 		return REFUSE(-EINVAL, "--confirm must repeat the backup's ID");
-	if (refuse_pinned(context->view, repository.name, id, why) != 0)
+	if (strcmp(context->verb, "check") != 0 &&
+	    refuse_restored(context->view, repository.name, why) != 0)
 		return -EBUSY;
 	if (id != NULL && view_level(context->view) >= IDENTITY_LEVEL)
 		plan_revised(context, out);
@@ -96,19 +100,13 @@ static bool check_rows(CONTEXT, enum operation_state state, struct verb_changes 
 	                               : backup_damage_rows(context, out);
 }
 
-/* A prune moves data, and new tags change IDs. */
-static CHECK(awaits_restores)
+static CHECK(has_no_restore)
 {
 	struct repository repository;
-	if (!backup_repository_of(context, &repository, why) ||
-	    refuse_pinned(context->view, repository.name, step_argument(context, "backup"), why) !=
-	        0)
-		return STEP_FAILED;
-	unsigned long long restore = backup_open_restore(context->view, repository.name, NULL);
-	return restore == 0
+	return backup_repository_of(context, &repository, why) &&
+	               refuse_restored(context->view, repository.name, why) == 0
 	           ? STEP_OK
-	           : verdict_why(why, STEP_WAIT, "operation %llu is restoring from the repository",
-	                         restore);
+	           : STEP_FAILED;
 }
 
 static bool call_remove(CONTEXT, const char *mode, struct command_line *out, struct step_why *why)
@@ -133,11 +131,11 @@ static BUILD(remove_found)
 static const struct verb_step check_steps[] = {
     BACKUP_LONG_STEP("read all data", .act = {maintain, backup_checked})};
 static const struct verb_step remove_steps[] = {BACKUP_LONG_STEP(
-    "delete the backup", .check = awaits_restores, .act = {maintain, backup_reported})};
+    "delete the backup", .check = has_no_restore, .act = {maintain, backup_reported})};
 static const struct verb_step revised_steps[] = {
     BACKUP_LONG_STEP("find the backup", .act = {find_backup, backup_reported}),
     {.name = "delete the backup",
-     .check = awaits_restores,
+     .check = has_no_restore,
      .act = {remove_found, backup_reported},
      .repeatable = true,
      .cancellable = true,
@@ -188,6 +186,9 @@ static int plan_adopt(const struct plan_context *context, struct operation_plan 
 	if (owner != NULL && (strlen(owner) != 16 || strspn(owner, "0123456789abcdef") != 16))
 		return REFUSE(-EINVAL,
 		              "--owner takes the 16 characters that essaim backup list shows");
+	if (arguments_get(context->arguments, "from_job") != NULL && owner == NULL &&
+	    arguments_get(context->arguments, "job") == NULL)
+		return REFUSE(-EINVAL, "--from-job needs --job, the job that takes them over");
 	if (name != NULL && !vm_find(context->view, name, &guest, NULL))
 		return refuse_unknown_vm(context->view, name, why);
 	if (name != NULL) {
@@ -205,7 +206,8 @@ static int plan_adopt(const struct plan_context *context, struct operation_plan 
 static BUILD(adopt)
 {
 	json_t *request = backup_guest_request(context);
-	json_object_update_new(request, json_pack("{s:s*, s:s*, s:s*}", "former",
+	json_object_update_new(request, json_pack("{s:s*, s:s*, s:s*, s:s*}", "from_job",
+	                                          step_argument(context, "from_job"), "former",
 	                                          step_argument(context, "owner"), "backup",
 	                                          step_argument(context, "id"), "job",
 	                                          step_argument(context, "job")));
@@ -213,7 +215,7 @@ static BUILD(adopt)
 }
 
 static const struct verb_step adopt_steps[] = {{.name = "change the tags",
-                                                .check = awaits_restores,
+                                                .check = has_no_restore,
                                                 .act = {adopt, backup_reported},
                                                 .repeatable = true,
                                                 .cancellable = true,
@@ -222,6 +224,7 @@ static const struct verb_step adopt_steps[] = {{.name = "change the tags",
 static const struct verb_argument adopt_arguments[] = {
     {"name", ARGUMENT_GUEST, false, "only the backups of this machine"},
     {"id", ARGUMENT_TEXT, false, "only this backup"},
+    {"from_job", ARGUMENT_NAME, false, "only the backups of this job"},
     {"owner", ARGUMENT_TEXT, false, "the cluster that wrote them"},
     {"job", ARGUMENT_NAME, false, "count them with the backups of this job"},
     {"repository", ARGUMENT_TEXT, false, "default: the only one"},

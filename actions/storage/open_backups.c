@@ -59,14 +59,11 @@ bool backup_run_of(const struct step_context *context, struct backup_run *out)
 	return true;
 }
 
-uint64_t backup_open_restore(const struct engine_view *view, const char *repository,
-                             const char *backup)
+uint64_t backup_open_restore(const struct engine_view *view, const char *repository)
 {
 	uint32_t cursor = 0;
 	for (const struct operation_row *row; (row = next_backup(view, &cursor)) != NULL;) {
-		const char *id = arguments_get(&row->arguments, "backup");
-		if (is_restore(row) && memo_has(row, "repository", repository) &&
-		    (backup == NULL || id == NULL || strcmp(id, backup) == 0))
+		if (is_restore(row) && memo_has(row, "repository", repository))
 			return row->number;
 	}
 	return 0;

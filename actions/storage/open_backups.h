@@ -17,9 +17,8 @@ struct backup_run {
 void backup_note_job(const struct plan_context *context, struct operation_plan *out);
 /* False: this node's ledger lacks a parent. */
 bool backup_run_of(const struct step_context *context, struct backup_run *out);
-/* The number of a restore from that repository, and of that backup unless it is NULL; or 0. */
-uint64_t backup_open_restore(const struct engine_view *view, const char *repository,
-                             const char *backup);
+/* The number of a restore from that repository, or 0. */
+uint64_t backup_open_restore(const struct engine_view *view, const char *repository);
 /* Would a backup have to wait for that repository? */
 bool backup_repository_is_busy(const struct engine_view *view, const char *repository);
 /* Both return -EBUSY with advice while it is being backed up, and otherwise 0. */

@@ -10,6 +10,7 @@
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/vm/vm_steps.h"
+#include "proto/text/text.h"
 #include "proto/text/value.h"
 
 #define MACHINES_MAX 200 /* Their list must fit the operation's blob. */
@@ -202,6 +203,10 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 		json_array_append_new(children, last);
 	memo_set_hex(out->memo, "machines", json_array_size(machines));
 	say(kind, sizeof kind, "%s %s", context->noun, context->verb);
+	char job[NAME_MAX_SIZE + 1];
+	if (memo_get(out->memo, "job", job, sizeof job)) /* Two backup jobs may run at once. */
+		say(kind + strlen(kind), sizeof kind - strlen(kind), " %08x",
+		    (unsigned)text_hash(job, 0));
 	int r = workflow_plan_children(context, kind, subject, children, out, why);
 	json_decref(children);
 	return r;

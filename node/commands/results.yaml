@@ -815,6 +815,7 @@ Backups:
           owner: {type: string, description: 'The cluster that wrote or adopted it; empty if that is unknown.'},
           foreign: {type: boolean, description: 'Its owner is another or a former cluster.'},
           own: {type: boolean, description: 'This cluster wrote or adopted it in this repository, so it can expire.'},
+          unproven: {type: boolean, description: 'It is of 0.2.0, and restic has copied or changed its data since.'},
           adopted: {type: boolean}, job: {type: string}, run: {type: integer},
           data: {type: string, description: 'The snapshot of restic that holds the disks.'}}
     incomplete:

@@ -105,11 +105,24 @@ static void add_choice(const struct procedure *p, const json_t *backup, const ch
 	step_why_more(why, command, "the newest with the %s %.36s", key, json_text(backup, key));
 }
 
+static bool is_misdated(const json_t *backups, const json_t *newest)
+{
+	for (size_t i = 0;
+	     json_number(newest, "time_ms") / 1000 > time(NULL) && i < json_array_size(backups);
+	     i++) {
+		const json_t *other = json_array_get(backups, i);
+		if (json_truth(other, "own") && !json_truth(other, "adopted") &&
+		    json_number(other, "run") > json_number(newest, "run"))
+			return true;
+	}
+	return false;
+}
+
 /* Another cluster may have restored the machine as a drill, and backed up that copy. */
 static int restore_from_one_owner(struct procedure *p, const json_t *backups)
 {
 	struct step_why why = {
-	    "several other clusters have backed it up, so choose a backup by its ID"};
+	    "several other clusters or versions have backed it up, so choose a backup by its ID"};
 	json_t *owners = json_object(), *backup, *local = NULL;
 	bool has_own = false;
 	size_t i;
@@ -124,11 +137,18 @@ static int restore_from_one_owner(struct procedure *p, const json_t *backups)
 			add_choice(p, backup, "owner", &why);
 		}
 	}
-	bool ambiguous =
-	    !has_own && json_object_size(owners) > 1 && json_member(p->args, "id") == NULL;
+	bool ambiguous = !has_own && json_object_size(owners) + (local != NULL) > 1 &&
+	                 json_member(p->args, "id") == NULL;
 	json_decref(owners);
+	if (local != NULL)
+		add_choice(p, local, "id", &why);
 	if (ambiguous)
 		return procedure_refuse(p, ERROR_FAILED, why.text, "essaim backup list");
+	if (has_own && is_misdated(backups, local))
+		return procedure_refuse(p, ERROR_FAILED,
+		                        "a backup is dated in the future, but is not the latest: "
+		                        "choose one with --id or --at",
+		                        "essaim backup list");
 	backup = json_array_get(backups, 0);
 	if (json_truth(backup, "foreign"))
 		procedure_notice(p, "the backup %s was made by another or a former cluster%s",

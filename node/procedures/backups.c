@@ -81,6 +81,10 @@ static void add_affected(struct procedure *p, const char *mark, const char *acti
 		json_object_set(p->result, "affected", affected);
 	}
 	say_more(text, sizeof text, part);
+	if (json_member(p->args, "keep") != NULL &&
+	    json_array_size(json_member(listed, "incomplete")) > 0)
+		say_more(text, sizeof text,
+		         "delete this cluster's incomplete backups of these guests");
 	json_object_set_new(p->result, "text", json_string(text));
 	p->failure = (struct failure){0};
 	json_decref(affected);

@@ -7,6 +7,7 @@
 #include "actions/backup/last_backup.h"
 #include "actions/backup/verb_backup.h"
 #include "actions/programs.h"
+#include "actions/storage/open_backups.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
@@ -207,12 +208,14 @@ void verb_backup_catalog(struct client *client, const json_t *args)
 	json_t *request =
 	    json_pack("{s:o, s:o}", "repositories", records, "owner", backup_owner(view));
 	const json_t *run = json_member(args, "run"), *adopt = json_member(args, "adopt");
-	if (run != NULL)
+	if (run != NULL && repository_find(view, only, &each, &(struct step_why){0}) == 0 &&
+	    each.damaged == 0 && backup_open_restore(view, each.name) == 0)
 		json_object_update_new(request, plan_of_run(view, run, now.wall));
 	if (adopt != NULL)
 		json_object_set_new(
 		    request, "adoption",
-		    json_pack("{s:s, s:s, s:s}", "uuid", json_text(client->kept, "uuid"), "former",
+		    json_pack("{s:s, s:s, s:s, s:s}", "from_job", json_text(adopt, "from_job"),
+		              "uuid", json_text(client->kept, "uuid"), "former",
 		              json_text(adopt, "owner"), "backup", json_text(adopt, "id")));
 	run_helper(client, "list", request);
 }

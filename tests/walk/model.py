@@ -89,7 +89,6 @@ class Backup:
     id: str = ""
     job: str = ""
     owned: bool = True
-    adopted: bool = False
     may_go: bool = False
 
 

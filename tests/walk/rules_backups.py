@@ -27,7 +27,7 @@ def expire(model: Model, new: Backup, count: int, interrupted: bool) -> None:
     group = {key: old for key, old in model.backups.items()
              if old.owned and not old.label and (old.guest.key, old.job) == (new.guest.key, new.job)
              and old.excluded.keys() == new.excluded.keys()
-             and (old.adopted or {disk.lineage for disk in old.disks.values()} <= lineages)}
+             and {disk.lineage for disk in old.disks.values()} <= lineages}
     certain = all(disk.volume and not disk.may_count_as_new and disk.path == backup.guest.drives[target].path
                   for backup in (new, *group.values()) for target, disk in backup.disks.items())
     for key in list(group)[:-count]:
@@ -45,14 +45,14 @@ def copy(model: Model, event: Event) -> None:
 def untag(model: Model, event: Event) -> None:
     for backup in list(model.backups.values()):
         if backup.guest.key == model.guest(event.arguments[0]).key:
-            backup.owned, backup.adopted, backup.job = False, False, ""
+            backup.owned, backup.job = False, ""
 
 
 @rule("backup adopt")
 def adopt(model: Model, event: Event) -> None:
     for backup in model.backups.values():
         if backup.id == event.value("id"):
-            backup.owned = backup.adopted = True
+            backup.owned = True
 
 
 @rule("backup remove")

@@ -154,6 +154,7 @@
 		.noun = "backup", .verb = "adopt", .writes = true, .verify = "essaim backup list",
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
 		.options = {{"job", "NAME", "job", OPTION_TEXT, NULL, "count them with the backups of this job"},
+			    {"from-job", "NAME", "from_job", OPTION_TEXT, NULL, "those of this job, such as a removed one"},
 			    {"owner", "ID", "owner", OPTION_TEXT, NULL, "those of this former cluster, as 'backup list' shows it"},
 			    {"id", "ID", "id", OPTION_TEXT, NULL, "only this backup"},
 			    REPOSITORY_FROM("required if there are several"), BACKUP_HOST, DETACH, DRY_RUN},
@@ -162,8 +163,8 @@
 			"copied from another of this cluster's repositories. With NAME, it adopts only\n"
 			"that machine's. Nothing is deleted until the next run with --keep.\n"
 			"\n"
-			"Without --job, a backup keeps its job. Backups of 0.2.0 have none, and then\n"
-			"count with those that you make by hand.",
+			"--job applies to backups without an owner, which otherwise count with those that\n"
+			"you make by hand. Others keep their job, unless --id or --from-job names them.",
 		.examples = {{"essaim backup adopt --job nightly --dry-run", "after an upgrade"},
 			     {"essaim backup adopt --owner 5d1c09e27a4b83f6", "after 'cluster restore'"}},
 		.show = CLIENT(show_done),

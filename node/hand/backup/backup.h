@@ -118,7 +118,7 @@ void catalog_adopt(const json_t *request);
 const char *catalog_data_tags(const json_t *request);
 const char *catalog_present_id(const char *id);
 /* Makes the backup count. */
-void catalog_commit(const json_t *request, const json_t *manifest, char out_id[BACKUP_ID_SIZE]);
+void catalog_commit(const json_t *request, json_t *manifest, char out_id[BACKUP_ID_SIZE]);
 json_t *catalog_manifest(const char *id);
 
 /* ---- disk_map.c ---- */

@@ -39,11 +39,19 @@ static const char *with_owner(json_t *tags, const json_t *request)
 
 const char *catalog_data_tags(const json_t *request)
 {
-	return with_owner(json_pack("[s]", DATA_TAG), request);
+	const char *label = backup_text(request, "label");
+	return with_owner(json_pack("[s, o*]", DATA_TAG,
+	                            label[0] != '\0' ? json_pack("s+", "label=", label) : NULL),
+	                  request);
 }
 
-void catalog_commit(const json_t *request, const json_t *manifest, char out_id[BACKUP_ID_SIZE])
+void catalog_commit(const json_t *request, json_t *manifest, char out_id[BACKUP_ID_SIZE])
 {
+	json_t *data =
+	    restic_json(WORDS("--no-lock", "cat", "snapshot", backup_text(manifest, "data")));
+	if (json_object_set(manifest, "tree", json_object_get(data, "tree")) != 0)
+		restic_fail("read the new snapshot from");
+	json_decref(data);
 	char *text = json_dumps(manifest, JSON_INDENT(1));
 	if (text == NULL)
 		fail("out of memory");

@@ -99,7 +99,8 @@ static bool has_found_damage(void)
 	if (errors_mention(WORDS("verification failed", "ID does not match", "invalid data",
 	                         "unexpected pack id", "too short")))
 		return true;
-	return errors_mention(WORDS("does not exist", "not found", "unexpected file size")) &&
+	return errors_mention(
+		   WORDS("does not exist", "not found", "no such file", "unexpected file size")) &&
 	       !errors_mention(WORDS("connection", "ssh command", "timeout", "broken pipe",
 	                             "input/output", "permission denied")) &&
 	       errors_mention(WORDS("contains errors")) &&

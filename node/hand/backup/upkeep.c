@@ -77,7 +77,7 @@ static bool local_date(int64_t time_ms, struct backup_date *out)
 
 static struct expiry expiry_of(const json_t *request)
 {
-	struct expiry expiry = {.date_of = local_date};
+	struct expiry expiry = {.date_of = local_date, .jobs = json_object_get(request, "jobs")};
 	if (!retention_parse(backup_text(request, "keep"), &expiry.rules))
 		fail(RETENTION_FORM);
 	return expiry;
@@ -132,11 +132,17 @@ void catalog_expire(const json_t *request)
 	size_t unknown = 0;
 	json_object_foreach(fresh, uuid, backup) expiry_mark(&expiry, backups, backup);
 	json_t *ids = expiry_snapshots(backups);
+	size_t of_backups = json_array_size(ids);
 	json_object_foreach(fresh, uuid, backup) unknown +=
 	    expiry_add_leftovers(strays, uuid, catalog_reader(request), ids);
+	add_count(&outcome, json_array_size(ids) - of_backups, "snapshot",
+	          "of incomplete backups deleted");
 	delete_snapshots(ids);
 	add_count(&outcome, expiry.expired, "older backup", "expired");
 	add_count(&outcome, expiry.other_disks, "backup", "with other disks will not expire");
+	add_count(&outcome, expiry.jobless, "backup",
+	          "of a removed job will not expire without backup adopt --from-job");
+	add_count(&outcome, expiry.later, "backup", "dated after the new one will not expire yet");
 	add_count(&outcome, unknown, "snapshot", "outside of any backup will not be deleted");
 	add_count(&outcome, expiry.unowned, "backup",
 	          "from another cluster, repository or version will not expire: essaim help backup "
@@ -177,8 +183,13 @@ static void plan_retagging(const json_t *request, const json_t *snapshot, json_t
 {
 	static const char *const prefixes[] = {"owner=", "repository=", "job="};
 	char key[2 * OPERATION_TEXT_MAX];
-	json_t *wanted =
-		   json_pack("{s:o}", "tags", listing_owner_tags(request, restic_repository())),
+	/* A backup whose job is known changes it only if the request names that backup or job. */
+	bool keeps_job = snapshot_tag(snapshot, "owner=", NULL) != NULL &&
+	                 json_object_get(request, "backup") == NULL &&
+	                 json_object_get(request, "from_job") == NULL;
+	json_t *owner = json_pack("{s:s, s:s}", "owner", backup_text(request, "owner"), "job",
+	                          keeps_job ? "" : backup_text(request, "job"));
+	json_t *wanted = json_pack("{s:o}", "tags", listing_owner_tags(owner, restic_repository())),
 	       *dropped = json_pack("[s]", "owner=");
 	json_t *added = json_object_get(wanted, "tags");
 	bool changes = snapshot_tag(snapshot, ADOPTED_TAG, NULL) == NULL;
@@ -199,7 +210,7 @@ static void plan_retagging(const json_t *request, const json_t *snapshot, json_t
 	if (changes)
 		json_array_append(json_array_get(json_object_get(groups, key), 2),
 		                  json_object_get(snapshot, "id"));
-	json_decref(json_pack("[o, o, o]", remove, add, wanted));
+	json_decref(json_pack("[o, o, o, o]", remove, add, wanted, owner));
 }
 
 void catalog_adopt(const json_t *request)
@@ -216,6 +227,11 @@ void catalog_adopt(const json_t *request)
 			json_object_set(chosen, backup_text(item, "id"),
 			                json_object_get(item, "uuid"));
 	}
+	if (json_object_size(chosen) == 0 && (json_object_get(request, "backup") != NULL ||
+	                                      json_object_get(request, "former") != NULL ||
+	                                      json_object_get(request, "from_job") != NULL))
+		fail("'%s' has no such backup, or it needs --owner: essaim backup list --wide",
+		     restic_repository());
 	json_array_foreach(snapshots, i, item)
 	{
 		snapshot_first_id(item, id);

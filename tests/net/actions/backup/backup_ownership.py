@@ -153,6 +153,8 @@ def order(clusters: list[Any]) -> None:
     gate.unlink()
     v.fails("op", "wait", number, says="is damaged, so nothing expires")
     v.c.found(3, "BACKUP_DAMAGED", says=("vault",))
+    v.sync()
+    expect(not v.c.essaim(1, "backup", "run", "web", "--keep", "1", "--dry-run")["affected"], "a dry run agrees")
     v.run("backup", "restore", "web", "--id", good, "--as", "copy")
     expect(contents(v, "copy") == saved, "the older backup is whole")
 
@@ -191,3 +193,54 @@ def collisions(clusters: list[Any]) -> None:
     wait_for(lambda: calls(v, "config") > 2, "it waits for another restic's exclusive lock")
     gate.unlink()
     v.run("op", "wait", number)
+
+
+def failed(v: Vault) -> set[str]:
+    v.sync()
+    return {row["name"] for row in v.c.essaim(1, "backup", "status")["machines"] if row["failed"]}
+
+
+@case("backup owners: overlapping jobs both run and keep their histories, and the status shows failures", lasts=50)
+def two_jobs(clusters: list[Any]) -> None:
+    v = with_guest(clusters)
+    gate = pause_at(v, "*machine.tar*")
+    for job in ("night", "month"):
+        v.run("job", "add", job, "--at", "2037-01-01", "--", "backup", "run", "--all", "--keep", "1")
+        v.run("job", "run", job)
+    wait_for(lambda: len(v.c.essaim(1, "op", "list")) == 4, "the second job's backup waits", step=0.3)
+    gate.unlink()
+    wait_for(lambda: not v.c.essaim(1, "op", "list"), "both end", step=0.3)
+    restic(v, "tag", "--remove", "repository=vault", "--add", "repository=former")
+    v.run("backup", "adopt", "--job", "night")
+    expect({(row["job"], row["own"]) for row in v.listed()} == {("night", True), ("month", True)}, "each has its own")
+    v.run("job", "remove", "month")
+    run = ("backup", "run", "--all", "--keep", "1", "--job", "night")
+    expect("of a removed job" in v.run(*run), "what no job expires is reported")
+    v.fails("backup", "adopt", "--from-job", "week", "--job", "night", says="no such backup")
+    v.run("backup", "adopt", "--from-job", "month", "--job", "night")
+    expect("2 older backups expired" in v.run(*run), "another job can take it over")
+
+    others = set("abcde")  # One transaction holds fewer rows.
+    for name in others:
+        v.run("vm", "create", name, "--node", "n1", "--disk", "1M@local", "--memory", "16M")
+    intercept(v, "*prune*) exit 1;;")
+    v.fails(*run, says="the expiry")
+    expect(failed(v) == {"web", *others}, "a failed expiry concerns each guest")
+    v.run("backup", "run", "--all")
+    for name in ("web", "a"):
+        v.run("vm", "set", name, "--tags", "prod")
+    v.fails("backup", "run", "--tag", "prod", "--exclude", "vda", says="leaves none")
+    expect(failed(v) == {"a"}, "a refusal concerns only its guest")
+
+
+@case("backup owners: a restore does not guess between a wrong date or an unknown owner and the others", lasts=15)
+def unclear(clusters: list[Any]) -> None:
+    v = with_guest(clusters)
+    for _ in range(2):
+        v.run("backup", "run", "web")
+    new, old = v.listed()
+    restic(v, "tag", "--remove", f"time={old['time_ms']}", "--add", f"time={old['time_ms'] * 2}", old["id"])
+    v.fails("backup", "restore", "web", "--as", "copy", says="dated in the future")
+    restic(v, "tag", "--add", "owner=0123456789abcdef", new["id"])
+    restic(v, "tag", "--remove", f"owner={old['owner']}")
+    v.fails("backup", "restore", "web", "--as", "copy", says=f"--id {old['id']}")

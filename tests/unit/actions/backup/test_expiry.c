@@ -54,6 +54,7 @@ static void only_a_backup_of_the_same_group_expires(void **state)
 	    {OWN ",disk=vda:1,job=x,without=vdb", OWN ",disk=vda:1,job=x,without=vdb", 2},
 	    {OWN "," ADOPTED_TAG, OWN ",disk=vda:1", 2},
 	    {OWN ",disk=vda:1,data=d2", OWN ",disk=vda:1", 1},
+	    {OWN ",disk=vdb:2," ADOPTED_TAG, OWN ",disk=vda:1", 0},
 	    {OWN, OWN ",disk=vda:1", 0},
 	    {"disk=vda:1", OWN ",disk=vda:1", 0},
 	    {"owner=b," OWN ",disk=vda:1", OWN ",disk=vda:1", 0},
@@ -92,6 +93,7 @@ static void a_leftover_goes_only_if_nothing_unknown_may_need_it(void **state)
 		size_t forgotten;
 	} cases[] = {{DATA_TAG "," OWN, false, 2},
 	             {DATA_TAG, false, 1},
+	             {DATA_TAG ",label=x," OWN, false, 1},
 	             {DATA_TAG, true, 0},
 	             {"mine", false, 0}};
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -121,12 +123,32 @@ static void a_half_adopted_backup_is_listed_once_and_is_not_ours(void **state)
 	json_decref(json_pack("[o, o]", backups, snapshots));
 }
 
+static void a_repaired_backup_takes_no_other_ones_place(void **state)
+{
+	for (size_t has_tree = 0; has_tree < 2; has_tree++) {
+		struct expiry expiry = {.date_of = same_day};
+		json_t *snapshots = json_array();
+		add_backup(snapshots, 2, has_tree ? OWN ",disk=vda:1,tree=a" : OWN ",disk=vda:1");
+		json_object_update_new(json_array_get(snapshots, 0),
+		                       json_pack("{s:s, s:s}", "original", "d2", "tree", "b"));
+		add_backup(snapshots, 1, OWN ",disk=vda:1");
+		add_backup(snapshots, 3, OWN ",disk=vda:1");
+		json_t *backups = listing_backups(snapshots, reader);
+		assert_int_equal(json_array_size(backups), 3 - has_tree);
+		assert_true(retention_parse("2", &expiry.rules));
+		expiry_mark(&expiry, backups, json_array_get(backups, 0));
+		assert_int_equal(expiry.expired, 0);
+		json_decref(json_pack("[o, o]", backups, snapshots));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(only_a_backup_of_the_same_group_expires),
 	    cmocka_unit_test(a_leftover_goes_only_if_nothing_unknown_may_need_it),
 	    cmocka_unit_test(a_half_adopted_backup_is_listed_once_and_is_not_ours),
+	    cmocka_unit_test(a_repaired_backup_takes_no_other_ones_place),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
