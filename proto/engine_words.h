@@ -20,9 +20,10 @@ enum engine_ask {
 	ASK_WAIT = 2,   /* progress of `number`, then its outcome */
 	ASK_CANCEL = 3, /* stop `number` where it can be stopped, and undo it */
 	ASK_ABANDON = 4, /* end `number` as UNKNOWN: its target will not answer; its locks are freed */
-	ASK_JOB_ADD = 5, /* job, noun, verb, arguments, first_wall, every */
+	ASK_JOB_ADD = 5, /* job, noun, verb, arguments, first_wall, every, days */
 	ASK_JOB_REMOVE = 6,
 	ASK_JOB_RUN = 7, /* now, beside its times; answered as ASK_START is */
+	ASK_JOB_SET = 8, /* as ASK_JOB_ADD, with disable or enable; an empty field changes nothing */
 };
 
 #define ENGINE_DEMAND_MAX 2047 /* see migration_demand */
@@ -31,7 +32,7 @@ struct engine_request {
 	struct request_id id; /* asked again: attaches, or the answer of the first time */
 	enum engine_ask ask;
 	bool detach;  /* START, JOB_RUN: answer as soon as it is committed */
-	bool dry_run; /* START: only say what would be done, or why not */
+	bool dry_run; /* START, JOB_SET: only say what would be done, or why not */
 	char who[OPERATION_WHO_MAX + 1];
 	node_id from;
 	char noun[OPERATION_WORD_MAX + 1], verb[OPERATION_WORD_MAX + 1];
@@ -42,6 +43,8 @@ struct engine_request {
 	char job[NAME_MAX_SIZE + 1];
 	instant first_wall; /* JOB_ADD; 0: after `every` */
 	duration every;     /* JOB_ADD; 0: once */
+	struct job_days days;
+	bool disable, enable;
 	duration patience;  /* for answers from hosts; 0: the engine's */
 	char promised[ENGINE_DEMAND_MAX + 1]; /* dry run: the sum of the demands before it */
 };

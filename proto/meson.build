@@ -52,6 +52,7 @@ proto_sources = files(
   'text/text_file.c',
   'crypto/token.c',
   'text/value.c',
+  'text/weekdays.c',
   'records/view.c',
   'records/vm.c',
   'records/vm_needs.c',

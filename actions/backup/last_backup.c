@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "actions/backup/verb_backup.h"
+#include "actions/engine/job_times.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 
@@ -113,14 +114,16 @@ bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row 
 		const struct job_row *job = row.job;
 		/* A new job gets time for its first run, unless that hangs. */
 		bool established = job->run >= 2 || (job->run == 1 && now_wall - job->due_wall > 0);
-		if (job->every <= 0 || !established || !includes(job, machine))
+		if (job->every <= 0 || job->disabled || !established || !includes(job, machine))
 			continue;
 		const char *named = arguments_get(&job->arguments, "repository");
-		duration every = job->every; /* The next call of the view invalidates the row. */
+		const struct job_row times =
+		    *job; /* The next call of the view invalidates the row. */
 		say(repository, sizeof repository, "%s", named != NULL ? named : "");
 		int64_t saved =
 		    last_in(view, &machine->uuid, named != NULL ? repository : NULL).saved_seconds;
-		if ((now_wall - saved * SECOND) / 2 > every)
+		if ((now_wall - saved * SECOND) / 2 > times.every &&
+		    now_wall > job_time_after(&times, job_time_after(&times, saved * SECOND)))
 			return true;
 	}
 	return false;

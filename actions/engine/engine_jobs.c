@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "actions/engine/engine_inside.h"
+#include "actions/engine/job_times.h"
 #include "proto/text/text.h"
 
 static instant next_due(const struct job_row *row, instant now_wall)
@@ -15,8 +16,7 @@ static instant next_due(const struct job_row *row, instant now_wall)
 		return 0;
 	if (row->due_wall > now_wall)
 		return row->due_wall; /* it was run by hand, before its time */
-	instant late = now_wall - row->due_wall;
-	return row->due_wall + (late / row->every + 1) * row->every;
+	return job_time_after(row, now_wall);
 }
 
 void job_ran(struct job_row *row, uint64_t audit, instant now_wall, const char *note)
@@ -165,7 +165,7 @@ void jobs_turn(struct engine *e)
 		struct step_why why;
 		if (job->used)
 			update_names(e, job);
-		if (!job->used || job->proposal || !job->row.due_wall || still_open(e, job))
+		if (!job->used || job->proposal || !job->row.due_wall || job->row.disabled || still_open(e, job))
 			continue;
 		duration left = job->row.due_wall - e->now.wall;
 		if (left > 0 || job->propose_at > e->now.boot)
@@ -178,24 +178,31 @@ void jobs_turn(struct engine *e)
 
 /* ---- asked by people ---- */
 
-static struct job_row job_of(const struct engine_request *request)
+/* The row after a `job add` or `job set`. Only a new command is bound to its guests and node anew. */
+static struct job_row job_of(struct engine *e, const struct engine_request *request)
 {
-	struct job_row row = {.every = request->every, .from = request->from, .arguments = request->arguments};
+	struct job_row row = request->ask == ASK_JOB_SET ? job_by_name(e, request->job)->row : (struct job_row){0};
 	memcpy(row.name, request->job, sizeof(row.name));
+	memcpy(row.who, request->who, sizeof(row.who));
+	job_reschedule(&row, request, e->now.wall);
+	if (!request->noun[0])
+		return row;
 	memcpy(row.noun, request->noun, sizeof(row.noun));
 	memcpy(row.verb, request->verb, sizeof(row.verb));
-	memcpy(row.who, request->who, sizeof(row.who));
+	memset(row.ids, 0, sizeof(row.ids));
+	row.id_count = 0;
+	row.from = request->from;
+	row.arguments = request->arguments;
 	return row;
 }
 
 /* The present state of a guest does not count, because it may differ when the job runs. */
-static bool can_run(struct engine *e, const struct engine_request *request, const struct verb *verb, struct step_why *why)
+static bool can_run(struct engine *e, struct job_row *row, const struct verb *verb, struct step_why *why)
 {
-	const struct plan_context context = {.view = e->settings.view, .arguments = &request->arguments};
-	struct job_row row = job_of(request);
+	const struct plan_context context = {.view = e->settings.view, .arguments = &row->arguments};
 	int status = verb_arguments_check(verb, context.view, context.arguments, why);
 	if (status == 0)
-		status = bind_names(e, &row, why);
+		status = bind_names(e, row, why);
 	if (status == 0 && verb->validate)
 		status = verb->validate(&context, why);
 	e->category = cause_of_error(status);
@@ -205,23 +212,29 @@ static bool can_run(struct engine *e, const struct engine_request *request, cons
 static bool fit(struct engine *e, const struct engine_request *request, struct step_why *why)
 {
 	struct error error;
-	const struct verb *verb = verb_find(e->settings.verbs, request->noun, request->verb);
+	struct job_row row = job_of(e, request);
+	const struct verb *verb = verb_find(e->settings.verbs, row.noun, row.verb);
+	bool adds = request->ask == ASK_JOB_ADD;
 	if (name_check(request->job, &error))
 		verdict_why(why, STEP_FAILED, "%s", error.text);
-	else if (job_by_name(e, request->job))
+	else if ((!adds || request->days.mask) && view_level(e->settings.view) < JOB_SET_LEVEL)
+		verdict_why(why, STEP_FAILED, "it needs every member to run this version of essaim: essaim node list");
+	else if (adds && job_by_name(e, request->job))
 		verdict_why(why, STEP_FAILED, "job '%s' already exists: essaim job show %s",
 		            request->job, request->job);
 	else if (!verb)
 		verdict_why(why, STEP_FAILED, "the master does not support '%s %s': essaim help",
-		            request->noun, request->verb);
+		            row.noun, row.verb);
 	else if (request->every && request->every < JOB_EVERY_MIN)
 		verdict_why(why, STEP_FAILED, "the interval of a job must be at least 10 s");
-	else if (!request->every && request->first_wall <= e->now.wall)
+	else if (row.days.mask && row.every > JOB_DAY)
+		verdict_why(why, STEP_FAILED, "a job with weekdays needs an interval of at most a day: give --every 1d, or --days all");
+	else if (!row.every && row.due_wall <= e->now.wall && (adds || request->first_wall || request->enable))
 		verdict_why(why, STEP_FAILED, "a job needs --every, or an --at time in the future");
 	else if (request->blob.size)
 		verdict_why(why, STEP_FAILED, "a job cannot include a file");
-	else
-		return can_run(e, request, verb, why);
+	else /* A job whose guest is gone can still be disabled. */
+		return (row.disabled && !request->noun[0]) || can_run(e, &row, verb, why);
 	return false;
 }
 
@@ -249,15 +262,36 @@ static void job_add(struct engine *e, const struct engine_request *request, stru
                     struct registry_transaction *t)
 {
 	struct audit_row audit = audit_for(e, request, "add");
-	struct job_row row = job_of(request);
+	struct job_row row = job_of(e, request);
 	struct step_why ignored;
 	row.number = audit.number;
-	row.due_wall = request->first_wall ? request->first_wall : e->now.wall + request->every;
 	bind_names(e, &row, &ignored);
 	p->audit = audit.number;
 	change_audit(e, t, &audit, true);
 	change_job(e, t, &row, REGISTRY_ABSENT);
 	p->adds_job = true;
+}
+
+static void describe(const struct engine *e, const struct job_row *row, const char *is, char out[OPERATION_TEXT_MAX + 1])
+{
+	char state[64];
+	long long minutes = row->due_wall > e->now.wall ? (row->due_wall - e->now.wall) / (60 * SECOND) : 0;
+	say(state, sizeof state, "due in %lld h %lld min", minutes / 60, minutes % 60);
+	say(out, OPERATION_TEXT_MAX + 1, "job '%s' (%s %s) %s %s", row->name, row->noun, row->verb, is,
+	    row->disabled ? "disabled" : row->due_wall ? state : "without a next run");
+}
+
+static void job_set(struct engine *e, const struct engine_request *request,
+                    const struct job *job, struct proposal *p, struct registry_transaction *t)
+{
+	struct audit_row audit = audit_for(e, request, "set");
+	struct job_row row = job_of(e, request);
+	struct step_why ignored;
+	bind_names(e, &row, &ignored);
+	describe(e, &row, "is", audit.text);
+	p->audit = audit.number;
+	change_audit(e, t, &audit, true);
+	change_job(e, t, &row, job->version);
 }
 
 static void job_remove(struct engine *e, const struct engine_request *request,
@@ -294,6 +328,8 @@ static void job_change(struct engine *e, const struct engine_request *request,
 	p->request = request->id;
 	if (request->ask == ASK_JOB_ADD)
 		job_add(e, request, p, &t);
+	else if (request->ask == ASK_JOB_SET)
+		job_set(e, request, job, p, &t);
 	else
 		job_remove(e, request, job, p, &t);
 	proposal_send(e, p, &t);
@@ -322,7 +358,7 @@ void job_request(struct engine *e, const struct engine_request *request)
 {
 	struct step_why why;
 	struct job *job = job_by_name(e, request->job);
-	if (job && job->proposal && job->proposal == job->renaming)
+	if (job && job->proposal && (job->proposal == job->renaming || request->ask == ASK_JOB_SET))
 		return; /* Its sender repeats it. */
 	if (request->ask == ASK_JOB_ADD && !fit(e, request, &why)) {
 		e->category = job ? CAUSE_EXISTS : e->category;
@@ -334,6 +370,12 @@ void job_request(struct engine *e, const struct engine_request *request)
 		verdict_why(&why, STEP_FAILED, "there is no job '%s': essaim job list",
 		            request->job);
 		answer_now(e, &request->id, ENGINE_NOT_FOUND, NULL, why.text);
+	} else if (request->ask == ASK_JOB_SET && !fit(e, request, &why)) {
+		answer_why(e, &request->id, ENGINE_REFUSED, &why);
+	} else if (request->ask == ASK_JOB_SET && request->dry_run) {
+		struct job_row row = job_of(e, request);
+		describe(e, &row, "would be", why.text);
+		answer_now(e, &request->id, ENGINE_DONE, NULL, why.text);
 	} else if (request->ask == ASK_JOB_RUN) {
 		job_run(e, request, job);
 	} else {

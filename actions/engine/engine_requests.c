@@ -255,6 +255,7 @@ void request_input(struct engine *e, const struct engine_request *request)
 		about_one(e, request);
 		return;
 	case ASK_JOB_ADD:
+	case ASK_JOB_SET:
 	case ASK_JOB_REMOVE:
 	case ASK_JOB_RUN:
 		if (!repeated(e, request))

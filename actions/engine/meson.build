@@ -10,6 +10,7 @@ actions_sources += files(
   'engine_watchers.c',
   'engine_workflow.c',
   'far_end.c',
+  'job_times.c',
   'preflight.c',
   'workflow.c',
   'verb.c',

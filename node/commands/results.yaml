@@ -479,7 +479,8 @@ Job:
     name: {type: string}, noun: {type: string}, verb: {type: string}, who: {type: string}, from: {type: string},
     arguments: {$ref: '#/components/schemas/Arguments'}, every_ms: {type: integer, description: '0 if it runs once.'},
     due: {type: string, format: date-time, nullable: true}, runs: {type: integer},
-    last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}}
+    last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}, disabled: {type: boolean},
+    days: {type: string, description: 'Such as sat,sun. Empty for all days.'}, utc_offset_seconds: {type: integer}}
 
 # ---- keys and locks ----
 Keys: {anyOf: [{type: array, items: {$ref: '#/components/schemas/KeyInfo'}}, {$ref: '#/components/schemas/Values'}]}

@@ -2,6 +2,7 @@
  * requests_engine.c: what users ask of the operation engine: op, job, and every verb that is an operation.
  */
 #include <string.h>
+#include <time.h>
 
 #include "proto/text/arguments.h"
 #include "actions/verbs.h"
@@ -12,6 +13,7 @@
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "proto/text/text.h"
+#include "proto/text/weekdays.h"
 #include "node/requests/preflight.h"
 #include "node/requests/views/views_engine.h"
 
@@ -351,23 +353,69 @@ void verb_op_cancel(struct client *client, const json_t *args)
 
 /* ---- jobs ---- */
 
+static const struct engine_view *view_of(const struct client *client)
+{
+	struct now now;
+	body_clock_read(&now);
+	return engine_body_view(client->body->engine, &now);
+}
+
+static bool take_days(struct client *client, const json_t *args, struct engine_request *r)
+{
+	struct error error;
+	struct tm local;
+	const char *days = NULL;
+	time_t first = r->first_wall != 0 ? r->first_wall / SECOND : time(NULL);
+	int64_t offset = localtime_r(&first, &local) != NULL ? local.tm_gmtoff : 0;
+	if (args_text_optional(args, "days", &days, &error) < 0 ||
+	    args_number_optional(args, "utc_offset_seconds", -86400, 86400, &offset, &error) < 0)
+		return usage(client, &error);
+	r->days.offset_seconds = (int32_t)offset;
+	if (days == NULL || weekdays_parse(days, &r->days.mask))
+		return true;
+	error_set(&error, 0, "--days takes weekdays such as mon-fri or sat,sun, or the word all");
+	return usage(client, &error);
+}
+
+static void write_job(struct client *client, const json_t *args, struct engine_request *r)
+{
+	char reason[200];
+	bool adds = r->ask == ASK_JOB_ADD;
+	bool has_command = adds || json_object_get(args, "noun") || json_object_get(args, "verb") || json_object_get(args, "arguments");
+	const char *help = adds ? "essaim help job add" : "essaim help job set", *what = adds ? "'job add' was refused" : "'job set' was refused";
+	client_who(client, r->who);
+	keep_what(client, client->verb);
+	if (!take_word(client, args, "name", NAME_MAX_SIZE, r->job) || (has_command && !take_verb(client, args, r)) ||
+	    !take_duration(client, args, "every_ms", &r->every) ||
+	    !take_duration(client, args, "first_ms", &r->first_wall) || !take_days(client, args, r))
+		return;
+	if (r->disable && r->enable)
+		client_refuse(client, 2, help, what, "give either --disable or --enable");
+	else if (!adds && !r->every && json_object_get(args, "every_ms"))
+		client_refuse(client, 2, help, what, "--every cannot be 0: to stop the job, give --disable");
+	else if (!has_command && !r->every && !r->first_wall && !r->days.mask && !r->disable && !r->enable)
+		client_refuse(client, 2, help, what, "give --every, --at, --days, --disable, --enable or a command");
+	else if ((!adds || r->days.mask) && view_level(view_of(client)) < JOB_SET_LEVEL) /* An older master would ignore the days. */
+		client_refuse(client, ERROR_UPGRADE_REQUIRED, "essaim node list", what, "%s needs every member to run this version of essaim", adds ? "--days" : "it");
+	else if (has_command && !command_can_be_job(command_find(r->noun, r->verb), json_object_get(args, "arguments"), reason, sizeof reason))
+		client_refuse(client, 1, help, what, "'%s %s' cannot be a job, because %s", r->noun, r->verb, reason);
+	else
+		ask(client, r);
+}
+
 void verb_job_add(struct client *client, const json_t *args)
 {
 	static struct engine_request r;
-	duration first = 0;
-	char reason[200];
 	r = (struct engine_request){.ask = ASK_JOB_ADD};
-	client_who(client, r.who);
-	keep_what(client, client->verb);
-	if (!take_word(client, args, "name", NAME_MAX_SIZE, r.job) || !take_verb(client, args, &r) ||
-	    !take_duration(client, args, "every_ms", &r.every) ||
-	    !take_duration(client, args, "first_ms", &first))
-		return;
-	r.first_wall = first;
-	if (command_can_be_job(command_find(r.noun, r.verb), json_object_get(args, "arguments"), reason, sizeof reason))
-		ask(client, &r);
-	else
-		client_refuse(client, 1, "essaim help job add", "'job add' was refused", "'%s %s' cannot be a job, because %s", r.noun, r.verb, reason);
+	write_job(client, args, &r);
+}
+
+void verb_job_set(struct client *client, const json_t *args)
+{
+	static struct engine_request r;
+	r = (struct engine_request){.ask = ASK_JOB_SET, .dry_run = args_flag(args, "dry_run"),
+		.disable = args_flag(args, "disable"), .enable = args_flag(args, "enable")};
+	write_job(client, args, &r);
 }
 
 static void ask_job(struct client *client, const json_t *args, enum engine_ask what)

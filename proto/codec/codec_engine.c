@@ -24,6 +24,10 @@ size_t engine_request_encode(const struct engine_request *in, uint8_t *out, size
 	wire.job = put_line(in->job, NAME_MAX_SIZE);
 	wire.first_wall = in->first_wall;
 	wire.every = in->every;
+	wire.days = in->days.mask;
+	wire.days_offset = in->days.offset_seconds;
+	wire.disable = in->disable;
+	wire.enable = in->enable;
 	wire.patience = in->patience;
 	wire.promised = put_line(in->promised, ENGINE_DEMAND_MAX);
 	return part_pack(&wire.base, out, capacity);
@@ -35,7 +39,7 @@ bool engine_request_decode(struct bytes in, struct arena *arena, struct engine_r
 		arena_unpack(arena, &essaim__registry__ask__descriptor, in.data, in.size);
 
 	memset(out, 0, sizeof *out);
-	if (wire == NULL || wire->ask < ASK_START || wire->ask > ASK_JOB_RUN)
+	if (wire == NULL || wire->ask < ASK_START || wire->ask > ASK_JOB_SET)
 		return false;
 	out->ask = (enum engine_ask)wire->ask;
 	out->detach = wire->detach != 0;
@@ -44,6 +48,9 @@ bool engine_request_decode(struct bytes in, struct arena *arena, struct engine_r
 	out->number = wire->number;
 	out->first_wall = take_time(wire->first_wall);
 	out->every = take_time(wire->every);
+	out->days = (struct job_days){wire->days, wire->days_offset};
+	out->disable = wire->disable != 0;
+	out->enable = wire->enable != 0;
 	out->patience = take_time(wire->patience);
 	return take_line(&wire->who, OPERATION_WHO_MAX, out->who) &&
 	       take_line(&wire->noun, OPERATION_WORD_MAX, out->noun) &&

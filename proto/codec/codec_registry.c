@@ -197,6 +197,9 @@ size_t job_row_encode(const struct job_row *in, uint8_t *out, size_t capacity)
 	wire.from = in->from;
 	wire.arguments = put_list(in->arguments.text, in->arguments.size);
 	wire.every = in->every;
+	wire.days = in->days.mask;
+	wire.days_offset = in->days.offset_seconds;
+	wire.disabled = in->disabled;
 	wire.due_wall = in->due_wall;
 	wire.run = in->run;
 	wire.last = in->last;
@@ -218,6 +221,8 @@ bool job_row_decode(struct bytes in, struct arena *arena, struct job_row *out)
 	out->number = wire->number;
 	out->from = wire->from;
 	out->every = wire->every;
+	out->days = (struct job_days){wire->days, wire->days_offset};
+	out->disabled = wire->disabled != 0;
 	out->due_wall = wire->due_wall;
 	out->run = wire->run;
 	out->last = wire->last;

@@ -144,6 +144,13 @@ struct audit_row {
 	enum refusal_cause cause;
 };
 
+#define JOB_SET_LEVEL 7 /* `job set`, and weekdays */
+
+struct job_days {
+	uint32_t mask;          /* proto/text/weekdays.h; 0: no restriction */
+	int32_t offset_seconds; /* east of UTC, of the zone in which the days begin */
+};
+
 struct job_row {
 	char name[NAME_MAX_SIZE + 1];
 	uint64_t number; /* of the audit row that made it: no two jobs have had the same */
@@ -159,6 +166,8 @@ struct job_row {
 	char note[OPERATION_TEXT_MAX + 1]; /* why the last run was refused; "" */
 	uint32_t id_count;                 /* of the guests and volumes in its arguments; 0 until they are bound */
 	uint64_t ids[JOB_IDS_MAX];         /* hashes (actions/vm/job_names.h); 0: it did not exist */
+	struct job_days days;
+	bool disabled; /* It runs only by hand. */
 };
 
 /* A row as it is read, or proposed (borrowed). The one pointer that its kind names is set. */

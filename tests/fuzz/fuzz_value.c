@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "proto/text/value.h"
+#include "proto/text/weekdays.h"
 
 static void check_quantities(const char *text)
 {
@@ -40,6 +41,16 @@ static void check_calendar(const char *text)
 	assert(tm.tm_mon == t.month - 1 && tm.tm_mday == t.day);
 }
 
+static void check_weekdays(const char *text)
+{
+	char canonical[WEEKDAYS_TEXT_SIZE];
+	uint32_t masks[2];
+	if (!weekdays_parse(text, &masks[0]))
+		return;
+	weekdays_format(masks[0], canonical);
+	assert(weekdays_parse(canonical, &masks[1]) && masks[0] == masks[1]);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes item;
@@ -48,6 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(text != NULL);
 	check_quantities(text);
 	check_calendar(text);
+	check_weekdays(text);
 	if (choice_parse("no|yes|warning", text, &position, NULL) == 0)
 		assert(position < 3);
 	for (const char *at = text; list_next(&at, &item);)

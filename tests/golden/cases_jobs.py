@@ -3,8 +3,13 @@ from cases import STARTED, case, done
 
 ADD = "job add nightly --every 24h -- "
 ADDED = {"job add": done(STARTED)}
+CHANGED = {"job set": done({**STARTED, "text": "job 'nightly' (vm start) is disabled"})}
 
 CASES = [
+    case("job-set", "only the given settings are sent", "job set nightly --disable", CHANGED),
+    case("job-set-command", "the weekdays are in the zone of --at",
+         "job set nightly --at 2027-03-01T00:30+02:00 --days mon-fri -- vm start web", CHANGED),
+    case("job-set-unconfirmed", "a new command needs its confirmation", "job set nightly -- node declare-dead n2"),
     case("job-add-procedure", "an operation with a procedure can be a job", ADD + "vm start web --on n2", ADDED),
     case("job-add-confirmed", "a job carries its confirmation", ADD + "vm revert web --confirm web", ADDED),
     case("job-add-unconfirmed", "a job needs its command's confirmation", ADD + "node declare-dead n2"),

@@ -180,15 +180,16 @@ void show_jobs(const struct invocation *in, const json_t *result)
 	struct libscols_table *table = table_begin(columns);
 	json_array_foreach(result, i, row)
 	{
-		char what[64], due[24], runs[24], last[24] = "-";
+		char what[64], due[24], runs[24], last[24] = "-", every[80];
+		snprintf(every, sizeof every, "%s%s%s", show_duration(row, "every_ms"), *json_text(row, "days") ? " on " : "", json_text(row, "days"));
 		what_of(row, what, sizeof what);
 		short_time(row, "due", due);
 		snprintf(runs, sizeof runs, "%lld", (long long)json_number(row, "runs"));
 		if (json_number(row, "last") > 0)
 			snprintf(last, sizeof last, "%lld", (long long)json_number(row, "last"));
 		table_row(table, (const char *const[]){json_text(row, "name"), what,
-						       json_number(row, "every_ms") > 0 ? show_duration(row, "every_ms") : "once",
-						       due, runs, last, json_text(row, "who")});
+						       json_number(row, "every_ms") > 0 ? every : "once",
+						       json_truth(row, "disabled") ? "disabled" : due, runs, last, json_text(row, "who")});
 	}
 	table_end(table);
 }
@@ -200,9 +201,11 @@ void show_job(const struct invocation *in, const json_t *row)
 	short_time(row, "due", due);
 	show_field("job", "%s: %s", json_text(row, "name"), what);
 	show_arguments(row);
-	show_field("next", "%s", due);
+	show_field("next", "%s", json_truth(row, "disabled") ? "disabled" : due);
 	if (json_number(row, "every_ms") > 0)
 		show_field("every", "%s", show_duration(row, "every_ms"));
+	if (*json_text(row, "days"))
+		show_field("days", "%s (UTC%+g)", json_text(row, "days"), (double)json_number(row, "utc_offset_seconds") / 3600);
 	if (json_number(row, "runs") > 0)
 		show_field("ran", "%lld times; last as operation %lld", (long long)json_number(row, "runs"),
 			   (long long)json_number(row, "last"));

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/text/weekdays.h"
 #include "proto/text/arguments.h"
 #include "actions/engine/workflow.h"
 #include "node/body_clock.h"
@@ -181,11 +182,14 @@ static json_t *audit_json(const struct gossip *g, const struct audit_row *a)
 
 static json_t *job_json(const struct gossip *g, const struct job_row *j)
 {
-	return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:I, s:o, s:I, s:I, s:s}", "name", j->name, "noun",
+	char days[WEEKDAYS_TEXT_SIZE];
+	weekdays_format(j->days.mask, days);
+	return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:I, s:o, s:I, s:I, s:s, s:b, s:s, s:i}", "name", j->name, "noun",
 	                 j->noun, "verb", j->verb, "who", j->who, "from", views_name(g, j->from),
 	                 "arguments", arguments_json(&j->arguments), "every_ms",
-	                 (json_int_t)(j->every / MILLISECOND), "due", wall_json(j->due_wall), "runs",
-	                 (json_int_t)j->run, "last", (json_int_t)j->last, "note", j->note);
+	                 (json_int_t)(j->every / MILLISECOND), "due", wall_json(j->disabled ? 0 : j->due_wall), "runs",
+	                 (json_int_t)j->run, "last", (json_int_t)j->last, "note", j->note,
+	                 "disabled", j->disabled, "days", days, "utc_offset_seconds", j->days.offset_seconds);
 }
 
 static json_t *row_json(const struct gossip *g, const struct registry_row *row)

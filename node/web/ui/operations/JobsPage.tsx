@@ -26,7 +26,7 @@ function JobDialog({ command }: { command: Command }) {
   const [chosen, choose] = useState(""), [first, setFirst] = useState("");
   const candidates = (useCommands().data ?? []).filter((one) => one.job && hasForm(one));
   const inner = candidates.find(({ name }) => name === chosen);
-  const schedule = parametersNamed(command, ["name", "every_ms"]);
+  const schedule = parametersNamed(command, ["name", "every_ms", "days"]);
   const parameters = inner ? parametersExcept(inner, []) : [], innerArgs = argsOf(parameters, values);
   const dangerous = inner !== undefined && nameToType(inner, innerArgs, "") !== null;
   const outer = argsOf(schedule, own);
@@ -35,7 +35,8 @@ function JobDialog({ command }: { command: Command }) {
   return <CommandDialog command={command} title="Add a job" line={line}
     ready={inner !== undefined && !dangerous && isComplete(schedule, own) && isComplete(parameters, values)}
     args={{ ...outer, noun: inner?.noun, verb: inner?.verb, arguments: asTexts(innerArgs),
-      first_ms: first ? new Date(first).getTime() : undefined }}>
+      first_ms: first ? new Date(first).getTime() : undefined,
+      utc_offset_seconds: outer.days ? -60 * new Date(first || Date.now()).getTimezoneOffset() : undefined }}>
     <Fields command={command} parameters={schedule} values={own} setValues={setOwn} />
     <Field label="First run" help="In your browser's time zone.">
       <TextInput name="first" type="datetime-local" value={first} set={setFirst} />
@@ -64,8 +65,9 @@ export function JobsPage() {
             cell: (job) => <><code>{commandText(job)}</code>
               {job.note && <div><State tone="warn">{job.note}</State></div>}</> },
           { title: "Every", value: (job) => job.every_ms, style: "wide",
-            cell: ({ every_ms }) => every_ms ? durationWord(every_ms) : "once" },
-          { title: "Next run", value: ({ due }) => due ?? "", cell: ({ due }) => time(due) },
+            cell: ({ every_ms, days }) => every_ms ? durationWord(every_ms) + (days ? ` on ${days}` : "") : "once" },
+          { title: "Next run", value: ({ due }) => due ?? "",
+            cell: ({ due, disabled }) => disabled ? "disabled" : time(due) },
           { title: "Runs", value: ({ runs }) => runs, style: "number wide" },
           { title: "Last run", style: "wide",
             cell: ({ last }) => last ? <a href={link("operations", last)}>operation {last}</a> : NONE },

@@ -234,6 +234,7 @@ def operations(clusters):
            "arguments": {"node": "n1", "name": "quick"}}
     call(1, "POST /v1/jobs", job)
     call.fails(409, "already_exists", 1, "POST /v1/jobs", job)
+    call(1, "PATCH /v1/jobs/daily", {"days": "mon-fri", "disable": True})
     call.run(1, "POST /v1/jobs/daily/run")
     expect([row["name"] for row in call(1, "GET /v1/jobs")] == [call(1, "GET /v1/jobs/daily")["name"]], "one job")
     call(1, "DELETE /v1/jobs/daily")

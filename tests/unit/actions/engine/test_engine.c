@@ -730,6 +730,62 @@ static void a_job_is_run_by_hand_beside_its_times(void **state)
 	assert_int_equal(alone_job(a, "nightly")->due_wall, due);
 }
 
+static struct engine_request job_set(void)
+{
+	struct engine_request request = alone_request(a, ASK_JOB_SET);
+	memcpy(request.job, "x", 2);
+	request.noun[0] = '\0';
+	return request;
+}
+
+static void a_disabled_job_skips_its_runs(void **state)
+{
+	struct engine_request add = job_add("x", 60 * SECOND, 0), off = job_set(), on = job_set();
+	off.disable = on.enable = true;
+	memcpy(on.who, "bob", 4);
+	alone_ask(a, &add);
+	assert_int_equal(alone_ask(a, &off)->result, ENGINE_DONE);
+	alone_pass(a, 130 * SECOND);
+	assert_int_equal(alone_ask(a, &on)->result, ENGINE_DONE);
+	alone_pass(a, 49 * SECOND);
+	assert_int_equal(alone_job(a, "x")->run, 0);
+	alone_pass(a, SECOND);
+	assert_int_equal(alone_job(a, "x")->run, 1);
+	assert_string_equal(alone_audit(a, alone_job(a, "x")->last)->who, "bob");
+}
+
+static void weekdays_are_in_the_zone_of_the_job(void **state)
+{
+	const duration day = 86400 * SECOND;
+	const instant friday = 1893969000 * SECOND + 4 * day; /* 2030-01-11T00:30+02:00 */
+	a->now.wall = friday - SECOND;
+	struct engine_request add = job_add("x", 0, friday), sunday = job_set();
+	add.days = (struct job_days){0x1f, 7200};
+	sunday.days = (struct job_days){0x40, 7200};
+	alone_ask(a, &add);
+	alone_pass(a, 2 * SECOND);
+	assert_int_equal(alone_job(a, "x")->run, 1);
+	assert_int_equal(alone_job(a, "x")->due_wall, friday + 3 * day);
+	alone_ask(a, &sunday);
+	assert_int_equal(alone_job(a, "x")->due_wall, friday + 2 * day);
+}
+
+static uint32_t level_before_job_set(void *context)
+{
+	return JOB_SET_LEVEL - 1;
+}
+
+static void an_older_member_prevents_job_set_and_weekdays(void **state)
+{
+	struct engine_request add = job_add("x", 60 * SECOND, 0), days = job_add("y", 60 * SECOND, 0), off = job_set();
+	a->view.level = level_before_job_set;
+	days.days.mask = 1;
+	off.disable = true;
+	assert_int_equal(alone_ask(a, &add)->result, ENGINE_DONE);
+	assert_int_equal(alone_ask(a, &days)->result, ENGINE_REFUSED);
+	assert_int_equal(alone_ask(a, &off)->result, ENGINE_REFUSED);
+}
+
 static void bad_jobs_are_refused(void **state)
 {
 	struct engine_request add = job_add("x", SECOND, 0);
@@ -797,6 +853,9 @@ int main(void)
 	    TEST(a_job_at_a_time_runs_once),
 	    TEST(a_refused_run_is_written_down_and_not_tried_again),
 	    TEST(a_job_is_run_by_hand_beside_its_times),
+	    TEST(a_disabled_job_skips_its_runs),
+	    TEST(weekdays_are_in_the_zone_of_the_job),
+	    TEST(an_older_member_prevents_job_set_and_weekdays),
 	    TEST(bad_jobs_are_refused),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
