@@ -15,6 +15,7 @@ static const struct verb *const list[] = {
 	&verb_hook_run,
 	&verb_repository_add,
 	&verb_repository_remove,
+	&verb_repository_password,
 	&verb_backup_run,
 	&verb_many_backup,
 	&verb_backup_in_turn,

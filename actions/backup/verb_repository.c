@@ -1,6 +1,6 @@
 /*
- * verb_repository.c: `repository add` and `remove`, which only change the ledger. The request of
- * `add` brings the record as its blob.
+ * verb_repository.c: `repository add`, `remove` and `password`, which only change the ledger. The
+ * request of `add` brings the record as its blob.
  */
 #include <errno.h>
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "actions/backup/verb_backup.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
+#define PASSWORD_LEVEL 7
 
 static int plan_row(const struct repository *repository, struct operation_plan *out,
                     struct step_why *why)
@@ -121,4 +122,24 @@ const struct verb verb_repository_remove = {
     .step_count = 1,
     .plan = plan_remove,
     .rows = rows_remove,
+};
+
+static int plan_password(const struct plan_context *context, struct operation_plan *out,
+                         struct step_why *why)
+{
+	struct repository repository;
+	const char *name = arguments_get(context->arguments, "name");
+	say(out->subject, sizeof out->subject, "%s", name);
+	return repository_find(context->view, name, &repository, why);
+}
+
+/* This only writes the audit entry. The node that was asked then reads its own ledger. */
+const struct verb verb_repository_password = {
+    .noun = "repository",
+    .verb = "password",
+    .help = "record that a repository's password is shown",
+    .level = PASSWORD_LEVEL,
+    .arguments = arguments,
+    .argument_count = 1,
+    .plan = plan_password,
 };

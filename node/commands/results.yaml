@@ -793,7 +793,11 @@ RepositoryAdded:
     name: {type: string}
     location: {type: string}
     created: {type: boolean}
-    password: {type: string, description: 'Only if the request gave none. It is never shown again.'}
+    password: {type: string, description: 'Only if the request gave none.'}
+RepositoryPassword:
+  type: object
+  required: [name, password]
+  properties: {name: {type: string}, password: {type: string}}
 Backups:
   type: object
   required: [backups, unreadable]

@@ -60,8 +60,8 @@ static int add_repository(struct procedure *p, json_t *record, bool given)
 		                      given ? NULL : json_text(record, "password"));
 	else if (!given && json_truth(opened, "created"))
 		say_more(p->failure.why, sizeof p->failure.why,
-		         "the new repository is empty, and its password was not shown: remove it "
-		         "from the list if it is there, delete its files, and try again");
+		         "if the new repository is listed, 'essaim repository password' shows its "
+		         "password; otherwise delete its files, and try again");
 	json_decref(opened);
 	json_decref(plan);
 	json_decref(args);

@@ -15,6 +15,8 @@ CASES = [
     case("repository-add", "an existing one is opened", "repository add vault /mnt/backup/ --password-file FOLDER/b",
          {**OPERATION, "backup helper": done({"created": False}), "op start": done(STARTED) * 2}, file=b"saved\n"),
     case("repository-add-relative", "a relative path is refused", "repository add vault backup", OPERATION),
+    case("repository-password", "the output suits --password-file", "repository password vault",
+         {"repository password": done({"name": "vault", "password": "saved"})}),
     case("repository-remove", "a script repeats the name", "repository remove vault --confirm vault", OPERATION),
     case("backup-list", "an unreadable repository is not taken for an empty one", "backup list", PARTIAL),
     case("backup-status", "failures are named", "backup status", {"backup status": done({"machines": [

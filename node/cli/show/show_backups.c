@@ -13,10 +13,15 @@ void show_repository_added(const struct invocation *in, const json_t *result)
 	       json_truth(result, "created") ? "created" : "opened");
 	if (json_member(result, "password") != NULL)
 		printf(
-		    "Its password is shown only this once:\n\n    %s\n\n"
+		    "Its password is:\n\n    %s\n\n"
 		    "Keep it outside the cluster. Without it, no backup can be restored after the\n"
 		    "cluster is lost.\n",
 		    json_text(result, "password"));
+}
+
+void show_repository_password(const struct invocation *in, const json_t *result)
+{
+	puts(json_text(result, "password"));
 }
 
 void show_repositories(const struct invocation *in, const json_t *result)

@@ -4,7 +4,7 @@
 	{
 		.noun = "repository", .verb = "list", .bare = true,
 		.summary = "list the repositories for backups",
-		.help = "Passwords and keys are never shown.",
+		.help = "Passwords and keys are not listed. See 'essaim help repository password'.",
 		.examples = {{"essaim repository list", NULL}},
 		.show = CLIENT(show_repositories),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/repositories", NULL}, .result = "Repositories",
@@ -21,8 +21,8 @@
 		.help = "LOCATION is a folder that every host has mounted, sftp:USER@HOST:PATH or\n"
 			"s3:https://HOST/BUCKET. Run the command on a host with restic.\n"
 			"\n"
-			"Without --password-file, a new repository is created and its password is shown\n"
-			"once. Keep it outside the cluster: no backup can be restored without it.",
+			"Without --password-file, a new repository is created and its password is shown.\n"
+			"Keep it outside the cluster: no backup can be restored without it.",
 		.examples = {{"essaim repository add vault /mnt/backup", NULL},
 			     {"essaim repository add vault /mnt/backup --password-file saved", "open an existing one"}},
 		.prepare = CLIENT(prepare_repository_passwords), .show = CLIENT(show_repository_added),
@@ -30,6 +30,17 @@
 		.cli_only = "password_file,s3_password_file",
 		.api_only = {API_TEXT("password", "its password; default: a new one"), API_TEXT("s3_password", "the secret of the S3 key")},
 		PROCEDURE(procedure_repository_add),
+	},
+	{
+		.noun = "repository", .verb = "password", .writes = true, .verify = "essaim audit",
+		.arguments = {{.word = "NAME", .key = "name"}},
+		.summary = "show the password of a repository",
+		.help = "The request is first recorded in the audit log, so it needs a master. Keep the\n"
+			"password outside the cluster: no backup can be restored without it.",
+		.examples = {{"essaim repository password vault", NULL}},
+		.show = CLIENT(show_repository_password),
+		.role = ACCESS_ADMIN, .route = {"POST", "/v1/repositories/{name}/password", NULL}, .result = "RepositoryPassword",
+		.needs = NEEDS_LEDGER, HANDLER(verb_show_repository_password),
 	},
 	{
 		.noun = "repository", .verb = "remove", .writes = true, .verify = "essaim repository list",

@@ -1,6 +1,6 @@
 // The dialog around every command: its verdict, its confirmation, its command line and its answer.
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { refusalOf, session } from "../api/request";
 import type { Args, Command, Refusal } from "../api/types";
 import { Copyable } from "../shared/Copyable";
@@ -60,18 +60,24 @@ export function CommandDialog({ command, args, ready, check, line, wide, childre
   const verdict = useDryRun(command, checks ? confirmed : null);
   const shownLine = line ?? commandLine(command, args), asked = JSON.stringify(args);
   const allowed = ready && !busy && !denied && (name === null || typed === name);
+  const open = useRef(true);
+  useLayoutEffect(() => () => { open.current = false; }, []);
 
+  const fail = (refusal: Refusal) => {
+    if (open.current) setFailure({ asked, refusal });
+    else toast("bad", `${options.title}: failed`, <Problem refusal={refusal} />);
+  };
   const finish = (result: unknown) => {
-    if (options.showAnswer) return setAnswer(options.showAnswer(result, args));
+    if (options.showAnswer && open.current) return setAnswer(options.showAnswer(result, args));
     if (!command.operation) toast("good", `${options.title}: done`, <Copyable text={shownLine} />);
-    closeDialog();
+    if (open.current) closeDialog();
   };
   const submit = () => {
     if (!allowed) return;
     setBusy(true);
     setFailure(undefined);
     run(command, confirmed, { ...options, line: shownLine })
-      .then(finish, (error) => setFailure({ asked, refusal: refusalOf(error) })).finally(() => setBusy(false));
+      .then(finish, (error) => fail(refusalOf(error))).finally(() => setBusy(false));
   };
 
   if (answer && command.method !== "GET") {
@@ -79,8 +85,9 @@ export function CommandDialog({ command, args, ready, check, line, wide, childre
   }
   return <Dialog title={options.title} wide={wide || Boolean(answer)} onSubmit={submit} footer={<>
     {failure?.asked === asked && <Problem refusal={failure.refusal} />}
+    {busy && command.writes && <Note tone="idle">The command goes on if you close this dialog.</Note>}
     <Copyable text={shownLine} />
-    <CancelButton label={answer ? "Close" : undefined} />
+    <CancelButton label={answer || busy ? "Close" : undefined} />
     <button type="submit" class={options.danger || name !== null ? "danger" : "primary"} disabled={!allowed}>
       {busy ? "Working…" : options.verb ?? capital(command.verb.replaceAll("-", " "))}
     </button>

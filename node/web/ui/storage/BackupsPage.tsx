@@ -23,7 +23,7 @@ function Added({ password }: { password?: string }) {
   return password ? <>
     <Copyable text={password} />
     <Note tone="warn">
-      The password is shown only now. Keep it outside the cluster: no backup can be restored without it.
+      Keep the password outside the cluster: no backup can be restored without it.
     </Note>
   </> : <>The repository was added.</>;
 }
@@ -38,6 +38,8 @@ function Repositories({ rows }: { rows: Repository[] }) {
         { title: "Problem", cell: ({ damaged }) => damaged ? <State tone="bad">damaged</State> : NONE },
         { title: "", style: "end", cell: ({ name }) => <Menu label={`Actions for ${name}`}>
           <Action command="backup check" label="Check…" title={`Check ${name}`} args={{ repository: name }} />
+          <Action command="repository password" label="Password…" title={`Password of ${name}`} verb="Show"
+            args={{ name }} showAnswer={(answer) => <Added {...answer as { password: string }} />} />
           <Action command="repository remove" label="Remove…" title={`Remove ${name}`} args={{ name }} />
         </Menu> },
       ]} />

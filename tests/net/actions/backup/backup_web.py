@@ -10,6 +10,8 @@ from web_pages_browser import Browser
 from web_site import Web
 
 ROW_MENU = ".card:last-child .menu > button"
+HOLD_PASSWORD = """const usual = window.fetch, held = new Promise((resolve) => window.release = resolve);
+window.fetch = (...all) => String(all[0]).includes("/password") ? held.then(() => usual(...all)) : usual(...all);"""
 
 
 @case("backup: the browser adds a repository, backs up, restores a copy and in place", lasts=60)
@@ -23,9 +25,20 @@ def in_the_browser(clusters: list[Any]) -> None:
     b.click("Add repository")
     b.fill(name="vault", location=str(v.folder))
     b.click("Add", "dialog footer")
-    b.sees("shown only now", within="dialog")
+    b.sees("Keep the password outside", within="dialog")
     b.click("Close", "dialog")
     b.sees("never")
+    for waits in (False, True):
+        b.press("[aria-label='Actions for vault']")
+        b.click("Password…")
+        b.run(HOLD_PASSWORD)
+        b.click("Show", "dialog footer")
+        b.sees("goes on if you close", within="dialog")
+        if not waits:
+            b.click("Close", "dialog footer")
+        b.run("release()")
+        b.sees(v.run("repository", "password", "vault") if waits else "Password of vault: done")
+    b.click("Close", "dialog")
     b.click("Back up…")
     b.fill(label="monday")
     b.submit("Run")
