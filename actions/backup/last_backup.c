@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/backup/coverage.h"
 #include "actions/backup/verb_backup.h"
 #include "actions/engine/job_times.h"
 #include "actions/vm/vm_rows.h"
@@ -96,15 +97,6 @@ bool last_backup_drop_orphans(const struct engine_view *view, struct verb_change
 	return good;
 }
 
-static bool includes(const struct job_row *job, const struct vm_row *machine)
-{
-	const char *name = arguments_get(&job->arguments, "name"),
-		   *tag = arguments_get(&job->arguments, "tag");
-	return strcmp(job->noun, "backup") == 0 && strcmp(job->verb, "run") == 0 &&
-	       ((name != NULL && strcmp(name, machine->name) == 0) ||
-	        (tag != NULL && backup_list_has(machine->tags, tag)));
-}
-
 bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row *machine,
                             instant now_wall)
 {
@@ -114,7 +106,7 @@ bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row 
 		const struct job_row *job = row.job;
 		/* A new job gets time for its first run, unless that hangs. */
 		bool established = job->run >= 2 || (job->run == 1 && now_wall - job->due_wall > 0);
-		if (job->every <= 0 || job->disabled || !established || !includes(job, machine))
+		if (!established || !backup_job_covers(job, machine))
 			continue;
 		const char *named = arguments_get(&job->arguments, "repository");
 		const struct job_row times =

@@ -2,6 +2,7 @@ actions_sources += files(
   'backup_plan.c',
   'backup_steps.c',
   'container_steps.c',
+  'coverage.c',
   'last_backup.c',
   'repository.c',
   'restore_plan.c',

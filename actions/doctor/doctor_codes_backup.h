@@ -12,7 +12,10 @@
 	     "essaim backup status   # then: essaim job list") \
 	CODE(165, BACKUP_DAMAGED, HOST, ERROR, "a check has found the repository {detail} damaged", \
 	     "Some of its backups cannot be restored, and new ones may reuse the damaged data. Nothing expires until a check passes.", \
-	     "essaim op show {1}   # then: essaim help repository add")
+	     "essaim op show {1}   # then: essaim help repository add") \
+	CODE(166, BACKUP_UNCOVERED, HOST, WARNING, "no job backs up {detail}", \
+	     "No enabled, repeating backup job includes it. If it needs no backup, add no-backup to its tags.", \
+	     "essaim backup status   # then: essaim help job set")
 /* clang-format on */
 
 #endif

@@ -19,9 +19,23 @@
 
 static struct vm_kept guest; /* large, and used for the length of one call */
 
+static uint64_t id_of(const struct vm_uuid *uuid)
+{
+	return bytes_hash((struct bytes){uuid->bytes, sizeof uuid->bytes}, 0) | 1;
+}
+
 static uint64_t guest_id(void)
 {
-	return bytes_hash((struct bytes){guest.row.uuid.bytes, sizeof guest.row.uuid.bytes}, 0) | 1;
+	return id_of(&guest.row.uuid);
+}
+
+bool job_may_mean(const struct job_row *job, const struct vm_uuid *uuid)
+{
+	for (uint32_t i = 0; i < job->id_count; i++) {
+		if (job->ids[i] == id_of(uuid))
+			return true;
+	}
+	return job->id_count == 0;
 }
 
 /* `*name` becomes its present name, which is valid until the next call. */

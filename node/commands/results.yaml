@@ -827,7 +827,8 @@ BackupStatus:
         required: [name, failed, overdue]
         properties: {
           name: {type: string}, failed: {type: boolean}, overdue: {type: boolean}, operation: {type: integer},
-          repository: {type: string}, age_seconds: {type: integer}}
+          repository: {type: string}, age_seconds: {type: integer},
+          uncovered: {type: boolean, description: 'Backup jobs exist, none includes it, and it lacks the tag no-backup.'}}
 KeptDisks:
   type: object
   required: [kept]

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/backup/coverage.h"
 #include "actions/backup/last_backup.h"
 #include "actions/backup/repository.h"
 #include "actions/doctor/doctor_inside.h"
@@ -138,7 +139,7 @@ static void examine_backups(struct exam *exam, const struct body *body)
 {
 	static struct vm_kept machine; /* too large for the stack */
 	struct now now;
-	bool failed = false, overdue = false;
+	bool failed = false, overdue = false, uncovered = false;
 	body_clock_read(&now);
 	const struct engine_view *view = engine_body_view(body->engine, &now);
 	struct repository repository;
@@ -154,6 +155,9 @@ static void examine_backups(struct exam *exam, const struct body *body)
 		uint64_t run = last_backup_of(view, &machine.row.uuid).failed;
 		if (!failed && (failed = run != 0))
 			exam_find(exam, DOCTOR_BACKUP_FAILED, SEVERITY_WARNING, 0, (int64_t)run, 0,
+			          machine.row.name);
+		if (!uncovered && (uncovered = backup_is_uncovered(view, &machine.row)))
+			exam_find(exam, DOCTOR_BACKUP_UNCOVERED, SEVERITY_WARNING, 0, 0, 0,
 			          machine.row.name);
 		if (!overdue && (overdue = last_backup_is_overdue(view, &machine.row, now.wall)))
 			exam_find(exam, DOCTOR_BACKUP_OVERDUE, SEVERITY_WARNING, 0, 0, 0,

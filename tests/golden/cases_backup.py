@@ -21,6 +21,7 @@ CASES = [
     case("backup-list", "an unreadable repository is not taken for an empty one", "backup list", PARTIAL),
     case("backup-status", "failures are named", "backup status", {"backup status": done({"machines": [
         {"name": "db", "failed": True, "overdue": True, "operation": 7},
+        {"name": "new", "failed": False, "overdue": False, "uncovered": True},
         {"name": "web", "failed": False, "overdue": False, "repository": "vault", "age_seconds": 7200}]})}),
     case("backup-run", "a tag and rules", "backup run --tag prod --to vault --keep 7d,4w --exclude vdb", OPERATION),
     case("backup-restore", "a replacement is confirmed first", "backup restore web",

@@ -132,6 +132,8 @@ void show_backup_status(const struct invocation *in, const json_t *result)
 			         (long long)json_number(row, "operation"));
 		else if (json_truth(row, "overdue"))
 			snprintf(problem, sizeof problem, "overdue");
+		else if (json_truth(row, "uncovered"))
+			snprintf(problem, sizeof problem, "no job backs it up");
 		table_row(table, (const char *const[]){json_text(row, "name"), age,
 		                                       json_text(row, "repository"), problem});
 	}

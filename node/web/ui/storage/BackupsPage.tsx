@@ -14,7 +14,9 @@ interface Backup {
   doubtful?: boolean;
 }
 interface Catalog { backups: Backup[]; unreadable: { repository: string; why: string }[] }
-interface LastBackup { name: string; failed: boolean; overdue: boolean; operation?: number; age_seconds?: number }
+interface LastBackup {
+  name: string; failed: boolean; overdue: boolean; uncovered?: boolean; operation?: number; age_seconds?: number;
+}
 
 const CHANGES = /^operation-end (backup|repository)/;
 const CATALOG_MS = 300_000; // Each fetch runs restic on the node.
@@ -46,8 +48,9 @@ function Repositories({ rows }: { rows: Repository[] }) {
   </Card>;
 }
 
-function problemOf({ failed, overdue, operation }: LastBackup) {
+function problemOf({ failed, overdue, uncovered, operation }: LastBackup) {
   if (failed) return <State tone="bad"><a href={link("operations", operation ?? "")}>failed</a></State>;
+  if (uncovered) return <State tone="warn">no job backs it up</State>;
   return overdue ? <State tone="warn">overdue</State> : NONE;
 }
 

@@ -1,0 +1,17 @@
+/*
+ * coverage.h: which guests the backup jobs include.
+ */
+#ifndef ESSAIM_BACKUP_COVERAGE_H
+#define ESSAIM_BACKUP_COVERAGE_H
+
+#include "actions/engine/verb.h"
+#include "proto/records/vm.h"
+
+#define BACKUP_WAIVER_TAG "no-backup"
+
+/* Is it an enabled, repeating `backup run` that includes the guest? */
+bool backup_job_covers(const struct job_row *job, const struct vm_row *guest);
+/* True if backup jobs exist, none covers the guest, and it lacks BACKUP_WAIVER_TAG. */
+bool backup_is_uncovered(const struct engine_view *view, const struct vm_row *guest);
+
+#endif
