@@ -11,4 +11,5 @@ actions_sources += files(
   'verb_maintenance.c',
   'verb_repository.c',
   'verb_restore.c',
+  'verb_restore_disk.c',
 )

@@ -421,6 +421,7 @@ static const struct verb_argument arguments[] = {
     {"as", ARGUMENT_TEXT, false, "the name of a new machine"},
     {"node", ARGUMENT_NODE, false, "the host of a new machine"},
     {"storage", ARGUMENT_TEXT, false, "of the new disks"},
+    {"disk", ARGUMENT_TEXT, false, "the only disk to restore, as a new volume"},
     {"confirm", ARGUMENT_TEXT, false, "the name again, to replace the machine"},
 };
 

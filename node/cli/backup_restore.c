@@ -31,7 +31,8 @@ static int confirm_plan(struct invocation *in, struct failure *f)
 int backup_restore_perform(struct invocation *in, struct failure *f)
 {
 	int code = CODE_DONE;
-	if (json_member(in->args, "as") == NULL && json_member(in->args, "confirm") == NULL)
+	if (json_member(in->args, "as") == NULL && json_member(in->args, "disk") == NULL &&
+	    json_member(in->args, "confirm") == NULL)
 		code = json_truth(in->args, "dry_run") ? confirm_by_name(in, "", f)
 		                                       : confirm_plan(in, f);
 	return code == CODE_DONE ? operation_perform(in, f) : code;

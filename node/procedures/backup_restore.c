@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "actions/backup/verb_backup.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/vm_rows.h"
 #include "node/procedures/backups.h"
 #include "proto/records/vm.h"
@@ -63,6 +64,8 @@ static int start_restore(struct procedure *p, const json_t *backup)
 	                         "repository", json_text(backup, "repository"), "backup",
 	                         json_text(backup, "id"), "as", json_member(p->args, "as"));
 	int code = backups_ask(p, "backup helper", json_copy(args), &manifest);
+	if (json_object_set(args, "disk", json_member(p->args, "disk")) == 0)
+		json_object_del(manifest, "definition");
 	char *text = json_dumps(manifest, JSON_COMPACT);
 	json_object_update_new(
 	    args, json_pack("{s:O*, s:O*, s:O*, s:s*}", "node", json_member(p->args, "node"),
@@ -151,6 +154,14 @@ int procedure_backup_restore(struct procedure *p)
 	if (json_member(p->args, "as") != NULL && !vm_name_legal(json_text(p->args, "as")))
 		return procedure_refuse(p, ERROR_INVALID_REQUEST,
 		                        "--as takes a name of letters, digits and + _ . -", NULL);
+	if (json_member(p->args, "disk") != NULL && json_member(p->args, "as") != NULL)
+		return procedure_refuse(
+		    p, ERROR_INVALID_REQUEST,
+		    "--disk makes a volume and --as a guest: give only one of them", NULL);
+	if (json_member(p->args, "disk") != NULL && p->level < HISTORY_LEVEL)
+		return procedure_refuse(p, ERROR_UPGRADE_REQUIRED,
+		                        "--disk needs every member to run this version of essaim",
+		                        "essaim node list");
 	procedure_progress(p, "reading the repository");
 	int code = backups_list(p, &listed);
 	if (code == CODE_DONE)

@@ -112,7 +112,8 @@
 			    {"id", "ID", "id", OPTION_TEXT, NULL, "the backup with this ID"},
 			    REPOSITORY_FROM("look only in this repository"),
 			    {"as", "NEW", "as", OPTION_TEXT, NULL, "make a new machine of this name"},
-			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine, or in place of a dead one"},
+			    {"disk", "TARGET", "disk", OPTION_TEXT, NULL, "restore only this disk, such as vdb, as a new volume"},
+			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine or volume, or in place of a dead one"},
 			    {"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the storage of the disks; default: the one they had"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the name again, to replace the machine"},
 			    DETACH, DRY_RUN},
@@ -123,6 +124,8 @@
 			"name. 'volume kept' then lists its old disks. If it does not exist, it is\n"
 			"created with its old UUID, MAC addresses and settings. With --as, a new machine\n"
 			"gets a new UUID and new MAC addresses, and no HA.\n"
+			"\n"
+			"With --disk, the machine is not changed, and may be running or gone.\n"
 			"\n"
 			"If its host is dead, declare it so and choose another one with --node.",
 		.examples = {{"essaim backup restore web --label before-upgrade", NULL},

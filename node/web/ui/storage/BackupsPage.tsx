@@ -71,7 +71,7 @@ function LastBackups() {
 function BackupActions({ backup: { id, name, repository } }: { backup: Backup }) {
   return <Menu label={`Actions for the backup ${id}`}>
     <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={{ name, id, repository }}
-      fields={["as", "node", "storage"]} />
+      fields={["as", "disk", "node", "storage"]} />
     <Action command="backup remove" label="Delete…" title={`Delete the backup ${id}`} args={{ backup: id, repository }}
       fields={[]} />
   </Menu>;
