@@ -23,6 +23,7 @@ WORD("describe", STEP | LINE, 1, VM(BY_UUID, virt_describe(libvirt, uuid)), CT(0
 WORD("definition", LINE, 1, VM(EXISTING, virt_definition(libvirt, domain)), CT(EXISTING, print_definition))
 WORD("define", STEP, 2, VM(OPTIONAL | READS_XML, define_anew(libvirt, uuid, domain, xml)), NONE)
 WORD("define", STEP, 1, VM(BY_UUID | READS_XML | SHOWN, virt_define(libvirt, uuid, text_bytes(xml))), CT(SHOWN, define))
+WORD("validate", STEP, 1, VM(BY_UUID | READS_XML, validate(libvirt, xml)), NONE)
 WORD("undefine", STEP, 1, VM(BY_UUID, virt_undefine(libvirt, uuid)), CT(SHOWN, word_undefine))
 WORD("release", STEP, 2, VM(OPTIONAL | SHOWN, release(domain, words[0])), CT(SHOWN, release))
 WORD("rename", STEP, 2, VM(EXISTING | SHOWN, rename_to(domain, words[0])), CT(EXISTING | SHOWN, change_name))

@@ -93,6 +93,28 @@ static JUDGE(has_room)
 	                         "the host still has this machine: adopt it, or " OTHER_NAME);
 }
 
+static CHECK(is_machine)
+{
+	struct vm_uuid uuid;
+	return vm_memo_uuid(context, &uuid) && vm_is_container(&uuid) ? STEP_SKIP : STEP_OK;
+}
+
+static BUILD(validate)
+{
+	static struct vm_definition read; /* too large for the stack */
+	out->input_size =
+	    (uint32_t)vm_given_definition(context, &read, out->input, sizeof out->input);
+	return out->input_size > 0 && vm_ask_driver(context, "validate", out);
+}
+
+static JUDGE(validated)
+{
+	if (vm_did(context, result, why) == STEP_OK)
+		return STEP_OK;
+	say_more(why->text, sizeof why->text, "--disk restores a disk without the definition");
+	return STEP_FAILED;
+}
+
 static bool call(CONTEXT, const char *word, struct command_line *out, struct step_why *why)
 {
 	char uuid[VM_UUID_TEXT] = "";
@@ -251,9 +273,10 @@ static BUILD(replicate_state)
 #define STEP(title, ...) {.name = (title), .where = TARGET, .timeout = CHANGING, __VA_ARGS__}
 #define LOOKS .repeatable = true, .harmless = true, .cancellable = true
 
-#define PREPARE \
+#define IDENTIFY \
 	STEP("assign a UUID", .check = vm_gets_uuid, .harmless = true), \
-	STEP("check the machine", .act = {describe, has_room}, LOOKS), \
+	STEP("check the machine", .act = {describe, has_room}, LOOKS)
+#define PREPARE \
 	STEP("check its present disks", .check = can_observe, .act = {observe, observed}, .resumable = true, LOOKS), \
 	DRBD_CREATE_TARGETS(TARGET), \
 	DISKS_CREATE(TARGET), \
@@ -277,8 +300,10 @@ static BUILD(replicate_state)
 	STEP("close its state volume", .check = has_state_volume, .act = {vm_detach_state, vm_replicas_released}, LOOKS), \
 	STEP("demote its state volume", .check = has_state_volume, .act = {demote_state, vm_replicas_released}, LOOKS)
 
-static const struct verb_step level6_steps[] = {PREPARE, REPLACE};
+static const struct verb_step level6_steps[] = {IDENTIFY, PREPARE, REPLACE};
 static const struct verb_step steps[] = {
+	IDENTIFY,
+	STEP("try its definition", .check = is_machine, .act = {validate, validated}, LOOKS),
 	PREPARE,
 	STEP("load its UEFI variables and TPM state", .check = has_state_volume, .act = {vm_attach_state, vm_did},
 	     .undo = {vm_detach_state, vm_replicas_released}, .repeatable = true),

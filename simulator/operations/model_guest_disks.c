@@ -343,7 +343,8 @@ static void run_virt(struct hosts *w, struct host_files *host, struct process *p
 {
 	const char *const *words = p->command->words;
 	char *xml = host->definitions[equal(words[1], UUID) ? ORIGINAL : CLONE];
-	if (equal(words[0], "try") || equal(words[0], "plug") || equal(words[0], "unplug"))
+	if (equal(words[0], "validate") || equal(words[0], "try") || equal(words[0], "plug") ||
+	    equal(words[0], "unplug"))
 		return;
 	if (equal(words[0], "define")) {
 		say(xml, XML_SIZE, "%.*s", (int)p->command->input_size, p->command->input);

@@ -7,6 +7,9 @@
 #include "actions/vm/definition/xml_walk.h"
 
 #define REPLICATED_PREFIX "/dev/essaim/"
+/* libvirt rejects these on a raw disk. */
+#define QCOW2_ATTRIBUTES "discard_no_unref,"
+#define QCOW2_ELEMENTS ",metadata_cache,dataStore,"
 
 struct rewriter {
 	XML_Parser parser;
@@ -97,10 +100,10 @@ static const char *put_new_attributes(struct rewriter *r, const char *element)
 	}
 	put_attribute(r, "type", change->qcow2 ? "qcow2" : "raw");
 	if (strncmp(change->path, REPLICATED_PREFIX, strlen(REPLICATED_PREFIX)) != 0)
-		return ",type,";
+		return change->qcow2 ? ",type," : ",type," QCOW2_ATTRIBUTES;
 	/* With direct I/O a guest can change a page between DRBD's two reads of it. */
 	put_attribute(r, "cache", "writethrough");
-	return ",type,cache,io,";
+	return ",type,cache,io," QCOW2_ATTRIBUTES;
 }
 
 /* ---- the two passes ---- */
@@ -141,7 +144,8 @@ static void on_start(void *context, const char *element, const char **attributes
 			          (int)r->change->element.size);
 	}
 	if (r->change != NULL && r->dropped_at == 0 &&
-	    (r->change->path == NULL || is(element, "backingStore")))
+	    (r->change->path == NULL || is(element, "backingStore") ||
+	     (!r->change->qcow2 && is_listed(QCOW2_ELEMENTS, element))))
 		r->dropped_at = r->depth;
 	if (r->change == NULL || !is_rewritten(r, element)) {
 		XML_DefaultCurrent(r->parser);

@@ -25,8 +25,8 @@ bool disk_labels_have(const char *labels, const char *label);
 bool disk_labels_parse(const char *labels, struct disk_changes *out);
 
 /*
- * A changed disk loses its <backingStore>. Returns the size without the final NUL, or 0 if the XML
- * is malformed, lacks one of the disks or does not fit.
+ * A changed disk loses its <backingStore>, and a raw one the settings of qcow2. Returns the size
+ * without the final NUL, or 0 if the XML is malformed, lacks one of the disks or does not fit.
  */
 size_t disk_rewrite(struct bytes xml, const struct disk_changes *changes, char *out, size_t room);
 /* The text of the <disk> with that label; empty if there is none. */

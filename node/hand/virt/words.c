@@ -101,6 +101,28 @@ int virt_define(virConnectPtr libvirt, const struct vm_uuid *uuid, struct bytes 
 
 /* ---- the words ---- */
 
+/*
+ * libvirt has no dry run, and virt_would_start also refuses definitions that it would store. But it validates a definition
+ * before it rejects a newline in the name, with VIR_ERR_XML_DETAIL. Any unclear answer is left to the real `define`.
+ */
+static int validate(virConnectPtr libvirt, const char *xml)
+{
+	char *trial;
+	const char *end = strstr(xml, "</name>");
+	if (end == NULL || asprintf(&trial, "%.*s&#10;trial%s", (int)(end - xml), xml, end) < 0)
+		return VIRT_DONE;
+	virDomainPtr domain = virDomainDefineXML(libvirt, trial);
+	free(trial);
+	if (domain != NULL) {
+		int code = undefine(domain);
+		virDomainFree(domain);
+		return code;
+	}
+	int error = virGetLastErrorCode();
+	return error == VIR_ERR_CONFIG_UNSUPPORTED || error == VIR_ERR_XML_ERROR || error == VIR_ERR_INVALID_ARG ||
+	       error == VIR_ERR_SYSTEM_ERROR ? not_defined() : VIRT_DONE;
+}
+
 static int checked(int result)
 {
 	return result < 0 ? virt_failed() : VIRT_DONE;

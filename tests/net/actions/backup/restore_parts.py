@@ -6,8 +6,9 @@ from typing import Any
 from backup_site import MIB, Vault
 from case import case
 from cluster import expect
-from everyday_site import disks, volumes
+from everyday_site import disks, volumes, xml
 from migration_site import FOLDER
+from vm_needs import define
 
 
 @case("backup: one disk is restored while its guest runs, and when that is gone", lasts=50)
@@ -33,3 +34,23 @@ def one_disk(clusters: list[Any]) -> None:
     v.run("backup", "restore", "db", "--disk", "vdb", "--storage", "vms")
     expect(Path(s.h.shared, "db-vdb-restored.raw").read_bytes() == data, "so has one on another storage")
     expect(volumes(s) == {"local/db-vdb-restored", "vms/db-vdb-restored"}, volumes(s))
+
+
+@case("backup: a restored definition is tried first, loses the settings of qcow2 and gets a new genid", lasts=50)
+def definition(clusters: list[Any]) -> None:
+    v = Vault(clusters).add()
+    s, image, emulator = v.s, f"{FOLDER}/dc.qcow2", f"{FOLDER}/qemu"
+    s.run(1, "qemu-img", "create", "-f", "qcow2", image, "1M")
+    s.run(1, "ln", "-s", "/usr/bin/qemu-system-x86_64", emulator)
+    define(s.h, "dc", f"<emulator>{emulator}</emulator><disk type='file'><driver type='qcow2'><metadata_cache>"
+           f"<max_size>1048576</max_size></metadata_cache></driver><source file='{image}'/><target dev='vda'/></disk>",
+           sizes="<memory unit='MiB'>64</memory><genid/>")
+    before = xml(s, "dc").findtext("genid")
+    v.run("backup", "run", "dc")
+    v.run("backup", "restore", "dc", "--confirm", "dc")
+    expect(before and xml(s, "dc").findtext("genid") not in (before, "", None), "it has a new generation ID")
+
+    v.fails("backup", "restore", "dc", "--as", "twin", "--node", "n2", says="--disk restores")
+    expect(not s.files(2), "a host without its emulator gets no disk")
+    v.run("backup", "restore", "dc", "--disk", "vda", "--node", "n2")
+    expect(s.files(2) == ["dc-vda-restored.raw"], s.files(2))
