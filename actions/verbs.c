@@ -24,6 +24,7 @@ static const struct verb *const list[] = {
 	&verb_backup_remove,
 	&verb_backup_restore,
 	&verb_restore_disk,
+	&verb_restore_seeded,
 	&verb_restore_state,
 	&verb_storage_add,
 	&verb_storage_set,

@@ -12,4 +12,5 @@ actions_sources += files(
   'verb_repository.c',
   'verb_restore.c',
   'verb_restore_disk.c',
+  'verb_restore_seeded.c',
 )

@@ -387,6 +387,20 @@ static void add_unsaved(struct restorer *r)
 	}
 }
 
+int restore_seed_position(const json_t *manifest)
+{
+	static const char mark[] = "<serial>" VM_SEED_SERIAL "</serial>";
+	const json_t *disks = json_object_get(manifest, "disks");
+	for (size_t i = 0; i < json_array_size(disks) && i < VM_DISKS_MAX; i++) {
+		struct bytes element =
+		    disk_element(text_bytes(backup_text(manifest, "definition")),
+		                 backup_text(json_array_get(disks, i), "target"));
+		if (memmem(element.data, element.size, mark, sizeof mark - 1) != NULL)
+			return (int)i;
+	}
+	return -1;
+}
+
 static int list_disks(struct restorer *r)
 {
 	const json_t *disks = json_object_get(r->manifest, "disks"),
@@ -401,6 +415,9 @@ static int list_disks(struct restorer *r)
 	for (size_t i = 0; status == 0 && i < json_array_size(excluded); i++)
 		add_excluded(r, json_string_value(json_array_get(excluded, i)));
 	add_unsaved(r);
+	int seed = given(r, "seed") != NULL ? restore_seed_position(r->manifest) : -1;
+	if (seed >= 0)
+		r->changes.list[seed].path = given(r, "seed");
 	return status;
 }
 
@@ -550,19 +567,25 @@ static int plan_manifest(struct restorer *r, struct operation_plan *out)
 	return status;
 }
 
+static struct restorer planned; /* too large for the stack */
+
+const struct disk_list *restore_planned_disks(void)
+{
+	return &planned.disks;
+}
+
 int restore_plan(const struct plan_context *context, struct operation_plan *out,
                  struct step_why *why)
 {
-	static struct restorer r; /* too large for the stack */
 	json_t *manifest = context->blob.size == 0 ? NULL
 	                                           : json_loadb((const char *)context->blob.data,
 	                                                        context->blob.size, 0, NULL);
-	r = (struct restorer){.context = context,
-	                      .why = why,
-	                      .claimed = ",",
-	                      .manifest = manifest,
-	                      .xml = text_bytes(backup_text(manifest, "definition"))};
-	int status = plan_manifest(&r, out);
+	planned = (struct restorer){.context = context,
+	                            .why = why,
+	                            .claimed = ",",
+	                            .manifest = manifest,
+	                            .xml = text_bytes(backup_text(manifest, "definition"))};
+	int status = plan_manifest(&planned, out);
 	json_decref(manifest);
 	return status;
 }

@@ -20,7 +20,8 @@
 
 extern const struct verb verb_repository_add, verb_repository_remove, verb_repository_password;
 extern const struct verb verb_backup_run, verb_backup_check, verb_backup_remove;
-extern const struct verb verb_backup_restore, verb_restore_disk, verb_restore_state;
+extern const struct verb verb_backup_restore, verb_restore_disk, verb_restore_seeded,
+    verb_restore_state;
 /* Variants of `backup run`, in the order in which the table of verbs must list them. */
 extern const struct verb verb_backup_in_turn, verb_backup_container;
 

@@ -447,6 +447,8 @@ static const struct verb_argument arguments[] = {
     {"node", ARGUMENT_NODE, false, "the host of a new machine"},
     {"storage", ARGUMENT_TEXT, false, "of the new disks"},
     {"disk", ARGUMENT_TEXT, false, "the only disk to restore, as a new volume"},
+    {"new_seed", ARGUMENT_FLAG, false, "the manifest has the files of a cloud-init disk"},
+    {"seed", ARGUMENT_TEXT, false, "the path of the cloud-init disk that replaces the saved one"},
     {"confirm", ARGUMENT_TEXT, false, "the name again, to replace the machine"},
 };
 

@@ -35,6 +35,8 @@
 #define CLOUD_INIT_OPTIONS \
 	{"cloud-init", "FILE", "cloud_init", OPTION_TEXT, NULL, "cloud-init's user data, at most 16 KiB"}, \
 	{"ssh-key", "FILE", "ssh_key", OPTION_MANY, NULL, "public keys for the guest's default user; can be repeated"}, \
+	ADDRESS_OPTIONS
+#define ADDRESS_OPTIONS \
 	{"ip", "CIDR", "ip", OPTION_TEXT, NULL, "a static address for the first card: 192.0.2.10/24"}, \
 	{"gateway", "ADDRESS", "gateway", OPTION_TEXT, NULL, "with --ip: the default gateway"}, \
 	{"dns", "A,B", "dns", OPTION_TEXT, NULL, "with --ip: the name servers"}

@@ -7,10 +7,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "actions/backup/restore_plan.h"
 #include "actions/backup/verb_backup.h"
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/vm_rows.h"
 #include "node/procedures/backups.h"
+#include "node/procedures/cloud_init.h"
 #include "proto/records/vm.h"
 #include "proto/text/shell.h"
 #include "proto/text/value.h"
@@ -57,6 +59,23 @@ static int start_when_reported(struct procedure *p, json_t *args)
 	return code;
 }
 
+static int add_seed(struct procedure *p, json_t *manifest, json_t *args)
+{
+	json_t *seed = NULL;
+	if (json_member(args, "as") == NULL || p->level < HISTORY_LEVEL ||
+	    restore_seed_position(manifest) < 0)
+		return cloud_init_wanted(p->args)
+		           ? procedure_refuse(
+				 p, ERROR_INVALID_REQUEST,
+				 "--ip needs --as, and a backup with a cloud-init disk", NULL)
+		           : CODE_DONE;
+	int code =
+	    cloud_init_seed(p, json_text(args, "as"), json_text(manifest, "definition"), &seed);
+	json_object_set_new(manifest, "seed", seed);
+	json_object_set_new(args, "new_seed", json_true());
+	return code;
+}
+
 static int start_restore(struct procedure *p, const json_t *backup)
 {
 	json_t *manifest = NULL;
@@ -64,6 +83,8 @@ static int start_restore(struct procedure *p, const json_t *backup)
 	                         "repository", json_text(backup, "repository"), "backup",
 	                         json_text(backup, "id"), "as", json_member(p->args, "as"));
 	int code = backups_ask(p, "backup helper", json_copy(args), &manifest);
+	if (code == CODE_DONE)
+		code = add_seed(p, manifest, args);
 	if (json_object_set(args, "disk", json_member(p->args, "disk")) == 0)
 		json_object_del(manifest, "definition");
 	char *text = json_dumps(manifest, JSON_COMPACT);
@@ -158,12 +179,16 @@ int procedure_backup_restore(struct procedure *p)
 		return procedure_refuse(
 		    p, ERROR_INVALID_REQUEST,
 		    "--disk makes a volume and --as a guest: give only one of them", NULL);
-	if (json_member(p->args, "disk") != NULL && p->level < HISTORY_LEVEL)
-		return procedure_refuse(p, ERROR_UPGRADE_REQUIRED,
-		                        "--disk needs every member to run this version of essaim",
-		                        "essaim node list");
+	if ((json_member(p->args, "disk") != NULL || cloud_init_wanted(p->args)) &&
+	    p->level < HISTORY_LEVEL)
+		return procedure_refuse(
+		    p, ERROR_UPGRADE_REQUIRED,
+		    "--disk and --ip need every member to run this version of essaim",
+		    "essaim node list");
 	procedure_progress(p, "reading the repository");
-	int code = backups_list(p, &listed);
+	int code = cloud_init_check(p);
+	if (code == CODE_DONE)
+		code = backups_list(p, &listed);
 	if (code == CODE_DONE)
 		code = restore_newest(p, listed, latest_ms);
 	json_decref(listed);

@@ -116,14 +116,15 @@
 			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine or volume, or in place of a dead one"},
 			    {"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the storage of the disks; default: the one they had"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the name again, to replace the machine"},
-			    DETACH, DRY_RUN},
+			    ADDRESS_OPTIONS, DETACH, DRY_RUN},
 		.summary = "restore a guest from its newest or another backup",
 		.help = "The disks are written to new raw volumes and verified. The machine stays off.\n"
 			"\n"
 			"If the machine exists, it must be off, and is replaced after you have typed its\n"
 			"name. 'volume kept' then lists its old disks. If it does not exist, it is\n"
 			"created with its old UUID, MAC addresses and settings. With --as, a new machine\n"
-			"gets a new UUID and new MAC addresses, and no HA.\n"
+			"gets a new UUID and new MAC addresses, and no HA. If it has a cloud-init disk,\n"
+			"it gets a new one, with the address of --ip or else with DHCP.\n"
 			"\n"
 			"With --disk, the machine is not changed, and may be running or gone.\n"
 			"\n"
