@@ -900,10 +900,12 @@ paths:
               properties:
                 "name": {"type": "string"}
                 "every_ms": {"type": "integer", "description": "repeat at this interval"}
+                "days": {"type": "string", "description": "only on these weekdays: mon-fri, sat,sun or all"}
                 "noun": {"type": "string", "description": "the first word of the operation, such as vm"}
                 "verb": {"type": "string", "description": "its second word, such as start"}
                 "arguments": {"type": "object", "description": "its parameters as strings; a flag is \"yes\""}
                 "first_ms": {"type": "integer", "description": "the time of the first run, in milliseconds since 1970"}
+                "utc_offset_seconds": {"type": "integer", "description": "the time zone of the weekdays, east of UTC; default: this node's"}
               required: ["name", "noun", "verb"]
       responses:
         '200':
@@ -926,6 +928,39 @@ paths:
         '200':
           description: Done.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Job"}}}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      operationId: jobSet
+      summary: "change, disable or enable a job"
+      x-command: job set
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "every_ms": {"type": "integer", "description": "repeat at this interval"}
+                "days": {"type": "string", "description": "only on these weekdays: mon-fri, sat,sun or all"}
+                "disable": {"type": "boolean", "description": "stop running it on its schedule"}
+                "enable": {"type": "boolean", "description": "resume its schedule, without the missed runs"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+                "noun": {"type": "string", "description": "the first word of a new operation, such as vm"}
+                "verb": {"type": "string", "description": "its second word, such as start"}
+                "arguments": {"type": "object", "description": "its parameters as strings; a flag is \"yes\""}
+                "first_ms": {"type": "integer", "description": "the time of the next run, in milliseconds since 1970"}
+                "utc_offset_seconds": {"type": "integer", "description": "the time zone of the weekdays, east of UTC; default: this node's"}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: jobRemove
@@ -2518,6 +2553,20 @@ paths:
           description: Done.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/RepositoryAdded"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/repositories/{name}/password:
+    post:
+      operationId: repositoryPassword
+      summary: "show the password of a repository"
+      x-command: repository password
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/RepositoryPassword"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/repositories/{name}/remove:
     post:
       operationId: repositoryRemove
@@ -2623,9 +2672,13 @@ paths:
                 "id": {"type": "string", "description": "the backup with this ID"}
                 "repository": {"type": "string", "description": "look only in this repository"}
                 "as": {"type": "string", "description": "make a new machine of this name"}
-                "node": {"type": "string", "description": "the host of a new machine, or in place of a dead one"}
+                "disk": {"type": "string", "description": "restore only this disk, such as vdb, as a new volume"}
+                "node": {"type": "string", "description": "the host of a new machine or volume, or in place of a dead one"}
                 "storage": {"type": "string", "description": "the storage of the disks; default: the one they had"}
                 "confirm": {"type": "string", "description": "for scripts: the name again, to replace the machine"}
+                "ip": {"type": "string", "description": "a static address for the first card: 192.0.2.10/24"}
+                "gateway": {"type": "string", "description": "with --ip: the default gateway"}
+                "dns": {"type": "string", "description": "with --ip: the name servers"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["name"]
       responses:
@@ -3757,7 +3810,8 @@ components:
         name: {type: string}, noun: {type: string}, verb: {type: string}, who: {type: string}, from: {type: string},
         arguments: {$ref: '#/components/schemas/Arguments'}, every_ms: {type: integer, description: '0 if it runs once.'},
         due: {type: string, format: date-time, nullable: true}, runs: {type: integer},
-        last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}}
+        last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}, disabled: {type: boolean},
+        days: {type: string, description: 'Such as sat,sun. Empty for all days.'}, utc_offset_seconds: {type: integer}}
     Keys: {anyOf: [{type: array, items: {$ref: '#/components/schemas/KeyInfo'}}, {$ref: '#/components/schemas/Values'}]}
     KeyInfo:
       type: object
@@ -4064,7 +4118,11 @@ components:
         name: {type: string}
         location: {type: string}
         created: {type: boolean}
-        password: {type: string, description: 'Only if the request gave none. It is never shown again.'}
+        password: {type: string, description: 'Only if the request gave none.'}
+    RepositoryPassword:
+      type: object
+      required: [name, password]
+      properties: {name: {type: string}, password: {type: string}}
     Backups:
       type: object
       required: [backups, unreadable]
@@ -4094,7 +4152,8 @@ components:
             required: [name, failed, overdue]
             properties: {
               name: {type: string}, failed: {type: boolean}, overdue: {type: boolean}, operation: {type: integer},
-              repository: {type: string}, age_seconds: {type: integer}}
+              repository: {type: string}, age_seconds: {type: integer},
+              uncovered: {type: boolean, description: 'Backup jobs exist, none includes it, and it lacks the tag no-backup.'}}
     KeptDisks:
       type: object
       required: [kept]
