@@ -2,6 +2,7 @@ actions_sources += files(
   'backup_plan.c',
   'backup_steps.c',
   'container_steps.c',
+  'coverage.c',
   'expiry.c',
   'last_backup.c',
   'listing.c',
@@ -14,4 +15,6 @@ actions_sources += files(
   'verb_maintenance.c',
   'verb_repository.c',
   'verb_restore.c',
+  'verb_restore_disk.c',
+  'verb_restore_seeded.c',
 )

@@ -480,7 +480,8 @@ Job:
     name: {type: string}, noun: {type: string}, verb: {type: string}, who: {type: string}, from: {type: string},
     arguments: {$ref: '#/components/schemas/Arguments'}, every_ms: {type: integer, description: '0 if it runs once.'},
     due: {type: string, format: date-time, nullable: true}, runs: {type: integer},
-    last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}}
+    last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}, disabled: {type: boolean},
+    days: {type: string, description: 'Such as sat,sun. Empty for all days.'}, utc_offset_seconds: {type: integer}}
 
 # ---- keys and locks ----
 Keys: {anyOf: [{type: array, items: {$ref: '#/components/schemas/KeyInfo'}}, {$ref: '#/components/schemas/Values'}]}
@@ -793,7 +794,11 @@ RepositoryAdded:
     name: {type: string}
     location: {type: string}
     created: {type: boolean}
-    password: {type: string, description: 'Only if the request gave none. It is never shown again.'}
+    password: {type: string, description: 'Only if the request gave none.'}
+RepositoryPassword:
+  type: object
+  required: [name, password]
+  properties: {name: {type: string}, password: {type: string}}
 Backups:
   type: object
   required: [backups, unreadable]
@@ -837,7 +842,8 @@ BackupStatus:
         properties: {
           name: {type: string}, failed: {type: boolean}, overdue: {type: boolean}, operation: {type: integer},
           repository: {type: string}, age_seconds: {type: integer},
-          consistency: {type: string}, omits_disks: {type: boolean}}
+          consistency: {type: string}, omits_disks: {type: boolean},
+          uncovered: {type: boolean, description: 'Backup jobs exist, none includes it, and it lacks the tag no-backup.'}}
 KeptDisks:
   type: object
   required: [kept]

@@ -20,6 +20,8 @@
 #define WITNESS(help) {"witness", NULL, "role", OPTION_WORD, "node", help}
 #define OPERATION {.word = "OP", .key = "operation", .is_number = true}
 #define JOB_NAME {.word = "NAME", .key = "name"}
+#define JOB_DAYS {"days", "DAYS", "days", OPTION_TEXT, NULL, "only on these weekdays: mon-fri, sat,sun or all"}
+#define JOB_ZONE API_NUMBER("utc_offset_seconds", "the time zone of the weekdays, east of UTC; default: this node's")
 #define DETACH {"detach", NULL, "detach", OPTION_FLAG, NULL, \
 		"print the operation's number and do not wait for it to finish"}
 #define ASSUME_UNUSED {"assume-unused", NULL, "assume_unused", OPTION_FLAG, NULL, \
@@ -33,6 +35,8 @@
 #define CLOUD_INIT_OPTIONS \
 	{"cloud-init", "FILE", "cloud_init", OPTION_TEXT, NULL, "cloud-init's user data, at most 16 KiB"}, \
 	{"ssh-key", "FILE", "ssh_key", OPTION_MANY, NULL, "public keys for the guest's default user; can be repeated"}, \
+	ADDRESS_OPTIONS
+#define ADDRESS_OPTIONS \
 	{"ip", "CIDR", "ip", OPTION_TEXT, NULL, "a static address for the first card: 192.0.2.10/24"}, \
 	{"gateway", "ADDRESS", "gateway", OPTION_TEXT, NULL, "with --ip: the default gateway"}, \
 	{"dns", "A,B", "dns", OPTION_TEXT, NULL, "with --ip: the name servers"}

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "actions/backup/coverage.h"
 #include "actions/backup/last_backup.h"
 #include "actions/backup/verb_backup.h"
 #include "actions/programs.h"
@@ -65,6 +66,8 @@ void verb_backup_status(struct client *client, const json_t *args)
 		json_t *row = json_pack("{s:s, s:b, s:b}", "name", machine.row.name, "failed",
 		                        last.failed != 0, "overdue",
 		                        last_backup_is_overdue(view, &machine.row, now.wall));
+		json_object_set_new(row, "uncovered",
+		                    json_boolean(backup_is_uncovered(view, &machine.row)));
 		if (last.failed != 0)
 			json_object_set_new(row, "operation",
 			                    json_integer((json_int_t)last.failed));

@@ -106,7 +106,9 @@ def restore(p: Picker) -> str:
     backup = p.model.backups[key]
     p.focus = name = p.model.guests.get(backup.guest.key, backup.guest).name
     which = f"--id {{backup:{key}}}" if p.chance(0.6) else backup.label and f"--label {backup.label}"
-    if p.chance(0.2):
+    if p.chance(0.1):
+        which, where = f"--id {{backup:{key}}}", f"--disk {p.one(backup.disks)} --node {p.host()}"
+    elif p.chance(0.2):
         where = f"--as {p.new_name()} --node {p.host()}"
     else:
         where = f"--confirm {name}" if p.model.find_guest(name) else f"--node {p.host()}"

@@ -100,6 +100,10 @@ def keep_replaced(model: Model, event: Event, backup: Backup, present: Guest, re
 @rule("backup restore")
 def restore(model: Model, event: Event, recognizes: bool = True) -> None:
     backup = selected(model, event)
+    if event.has("disk"):
+        add_disk(model, event.key("volume"), backup.disks[event.value("disk")].contents, event.host,
+                 event.value("storage") or None)
+        return
     guest = replace(deepcopy(backup.guest), node=event.host, power="off", drives={})
     if event.has("as"):
         guest.key, guest.name, guest.uuid = event.key("guest"), event.value("as"), ""

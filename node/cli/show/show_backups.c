@@ -13,10 +13,15 @@ void show_repository_added(const struct invocation *in, const json_t *result)
 	       json_truth(result, "created") ? "created" : "opened");
 	if (json_member(result, "password") != NULL)
 		printf(
-		    "Its password is shown only this once:\n\n    %s\n\n"
+		    "Its password is:\n\n    %s\n\n"
 		    "Keep it outside the cluster. Without it, no backup can be restored after the\n"
 		    "cluster is lost.\n",
 		    json_text(result, "password"));
+}
+
+void show_repository_password(const struct invocation *in, const json_t *result)
+{
+	puts(json_text(result, "password"));
 }
 
 void show_repositories(const struct invocation *in, const json_t *result)
@@ -188,7 +193,9 @@ void show_backup_status(const struct invocation *in, const json_t *result)
 			         (long long)json_number(row, "operation"));
 		else if (json_truth(row, "overdue"))
 			snprintf(problem, sizeof problem, "overdue");
-		if (problem[0] == '\0')
+		else if (json_truth(row, "uncovered"))
+			snprintf(problem, sizeof problem, "no job backs it up");
+		else
 			snprintf(problem, sizeof problem, "%s", flaw_of(row));
 		table_row(table, (const char *const[]){json_text(row, "name"), age,
 		                                       json_text(row, "repository"), problem});

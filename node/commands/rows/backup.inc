@@ -4,7 +4,7 @@
 	{
 		.noun = "repository", .verb = "list", .bare = true,
 		.summary = "list the repositories for backups",
-		.help = "Passwords and keys are never shown.",
+		.help = "Passwords and keys are not listed. See 'essaim help repository password'.",
 		.examples = {{"essaim repository list", NULL}},
 		.show = CLIENT(show_repositories),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/repositories", NULL}, .result = "Repositories",
@@ -21,8 +21,8 @@
 		.help = "LOCATION is a folder that every host has mounted, sftp:USER@HOST:PATH or\n"
 			"s3:https://HOST/BUCKET. Run the command on a host with restic.\n"
 			"\n"
-			"Without --password-file, a new repository is created and its password is shown\n"
-			"once. Keep it outside the cluster: no backup can be restored without it.",
+			"Without --password-file, a new repository is created and its password is shown.\n"
+			"Keep it outside the cluster: no backup can be restored without it.",
 		.examples = {{"essaim repository add vault /mnt/backup", NULL},
 			     {"essaim repository add vault /mnt/backup --password-file saved", "open an existing one"}},
 		.prepare = CLIENT(prepare_repository_passwords), .show = CLIENT(show_repository_added),
@@ -30,6 +30,17 @@
 		.cli_only = "password_file,s3_password_file",
 		.api_only = {API_TEXT("password", "its password; default: a new one"), API_TEXT("s3_password", "the secret of the S3 key")},
 		PROCEDURE(procedure_repository_add),
+	},
+	{
+		.noun = "repository", .verb = "password", .writes = true, .verify = "essaim audit",
+		.arguments = {{.word = "NAME", .key = "name"}},
+		.summary = "show the password of a repository",
+		.help = "The request is first recorded in the audit log, so it needs a master. Keep the\n"
+			"password outside the cluster: no backup can be restored without it.",
+		.examples = {{"essaim repository password vault", NULL}},
+		.show = CLIENT(show_repository_password),
+		.role = ACCESS_ADMIN, .route = {"POST", "/v1/repositories/{name}/password", NULL}, .result = "RepositoryPassword",
+		.needs = NEEDS_LEDGER, HANDLER(verb_show_repository_password),
 	},
 	{
 		.noun = "repository", .verb = "remove", .writes = true, .verify = "essaim repository list",
@@ -107,17 +118,21 @@
 			    {"id", "ID", "id", OPTION_TEXT, NULL, "the backup with this ID"},
 			    REPOSITORY_FROM("look only in this repository"),
 			    {"as", "NEW", "as", OPTION_TEXT, NULL, "make a new machine of this name"},
-			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine, or in place of a dead one"},
+			    {"disk", "TARGET", "disk", OPTION_TEXT, NULL, "restore only this disk, such as vdb, as a new volume"},
+			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine or volume, or in place of a dead one"},
 			    {"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the storage of the disks; default: the one they had"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the name again, to replace the machine"},
-			    DETACH, DRY_RUN},
+			    ADDRESS_OPTIONS, DETACH, DRY_RUN},
 		.summary = "restore a guest from its newest or another backup",
 		.help = "The disks are written to new raw volumes and verified. The machine stays off.\n"
 			"\n"
 			"If the machine exists, it must be off, and is replaced after you have typed its\n"
 			"name. 'volume kept' then lists its old disks. If it does not exist, it is\n"
 			"created with its old UUID, MAC addresses and settings. With --as, a new machine\n"
-			"gets a new UUID and new MAC addresses, and no HA.\n"
+			"gets a new UUID and new MAC addresses, and no HA. If it has a cloud-init disk,\n"
+			"it gets a new one, with the address of --ip or else with DHCP.\n"
+			"\n"
+			"With --disk, the machine is not changed, and may be running or gone.\n"
 			"\n"
 			"If its host is dead, declare it so and choose another one with --node.",
 		.examples = {{"essaim backup restore web --label before-upgrade", NULL},

@@ -14,7 +14,9 @@ interface Backup {
   doubtful?: boolean; omitted?: string[]; consistency?: string; foreign?: boolean;
 }
 interface Catalog { backups: Backup[]; unreadable: { repository: string; why: string }[] }
-interface LastBackup { name: string; failed: boolean; overdue: boolean; operation?: number; age_seconds?: number }
+interface LastBackup {
+  name: string; failed: boolean; overdue: boolean; uncovered?: boolean; operation?: number; age_seconds?: number;
+}
 
 const CHANGES = /^operation-end (backup|repository)/;
 const CATALOG_MS = 300_000; // Each fetch runs restic on the node.
@@ -23,7 +25,7 @@ function Added({ password }: { password?: string }) {
   return password ? <>
     <Copyable text={password} />
     <Note tone="warn">
-      The password is shown only now. Keep it outside the cluster: no backup can be restored without it.
+      Keep the password outside the cluster: no backup can be restored without it.
     </Note>
   </> : <>The repository was added.</>;
 }
@@ -38,14 +40,17 @@ function Repositories({ rows }: { rows: Repository[] }) {
         { title: "Problem", cell: ({ damaged }) => damaged ? <State tone="bad">damaged</State> : NONE },
         { title: "", style: "end", cell: ({ name }) => <Menu label={`Actions for ${name}`}>
           <Action command="backup check" label="Check…" title={`Check ${name}`} args={{ repository: name }} />
+          <Action command="repository password" label="Password…" title={`Password of ${name}`} verb="Show"
+            args={{ name }} showAnswer={(answer) => <Added {...answer as { password: string }} />} />
           <Action command="repository remove" label="Remove…" title={`Remove ${name}`} args={{ name }} />
         </Menu> },
       ]} />
   </Card>;
 }
 
-function problemOf({ failed, overdue, operation }: LastBackup) {
+function problemOf({ failed, overdue, uncovered, operation }: LastBackup) {
   if (failed) return <State tone="bad"><a href={link("operations", operation ?? "")}>failed</a></State>;
+  if (uncovered) return <State tone="warn">no job backs it up</State>;
   return overdue ? <State tone="warn">overdue</State> : NONE;
 }
 
@@ -66,7 +71,7 @@ function LastBackups() {
 function BackupActions({ backup: { id, name, repository } }: { backup: Backup }) {
   return <Menu label={`Actions for the backup ${id}`}>
     <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={{ name, id, repository }}
-      fields={["as", "node", "storage"]} />
+      fields={["as", "disk", "node", "storage"]} />
     <Action command="backup remove" label="Delete…" title={`Delete the backup ${id}`} args={{ backup: id, repository }}
       fields={[]} />
   </Menu>;
