@@ -164,6 +164,8 @@ static BUILD(save)
 	struct step_why doubt;
 	if (memo_get(context->memo, "doubt", doubt.text, sizeof doubt.text))
 		json_object_set_new(request, "doubtful", json_true());
+	if (step_argument(context, "incremental") != NULL)
+		json_object_set_new(request, "incremental", json_true());
 	if (snapshot_ms != 0)
 		json_object_set_new(request, "snapshot_ms", json_integer((json_int_t)snapshot_ms));
 	return backup_call(context, "save", request, &list, out, why);
@@ -276,6 +278,7 @@ static const struct verb_argument run_arguments[] = {
     {"keep", ARGUMENT_TEXT, false, "which backups stay afterwards: 7d,4w,6m"},
     {"exclude", ARGUMENT_TEXT, false, "disks to leave out: vdb,vdc"},
     {"stop", ARGUMENT_FLAG, false, "shut down a container whose storage has no snapshots"},
+    {"incremental", ARGUMENT_FLAG, false, "read only the blocks that have changed"},
     {"child", ARGUMENT_FLAG, false, "a workflow holds the repository's lock"},
 };
 

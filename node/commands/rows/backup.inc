@@ -74,6 +74,7 @@
 			    {"label", "WORD", "label", OPTION_TEXT, NULL, "a name for this backup, which then never expires"},
 			    {"keep", "RULES", "keep", OPTION_TEXT, NULL, "afterwards, keep only these backups of the machine: 3,7d,4w,6m,1y"},
 			    {"exclude", "A,B", "exclude", OPTION_TEXT, NULL, "disks to leave out, such as vdb"},
+			    {"incremental", NULL, "incremental", OPTION_FLAG, NULL, "read only what a running machine has changed since its last backup"},
 			    {"stop", NULL, "stop", OPTION_FLAG, NULL, "shut down a running container if its storage has no snapshots"},
 			    DETACH, DRY_RUN},
 		.summary = "back up a virtual machine or a container, running or not",
