@@ -205,7 +205,7 @@ backup_sources = files(
   'copy/verify.c',
   'lxc/definition.c',
   '../random_bytes.c',
-  '../runner/restic_agent.c',
+  '../runner/stream_request.c',
 )
 backup_dependencies = [hand_common, actions, proto, jansson, libarchive, libnbd, xxhash, threads]
 backup = declare_dependency(dependencies: backup_dependencies,
@@ -214,6 +214,8 @@ backup = declare_dependency(dependencies: backup_dependencies,
     c_args: strict, dependencies: backup_dependencies))
 essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sources,
   c_args: strict, dependencies: backup, install: true, install_dir: libexec)]
+essaim_backup += executable('essaim-restic', 'restic/confine.c', 'restic/main.c', '../runner/stream_request.c',
+  c_args: strict, dependencies: [hand_common, jansson], install: true, install_dir: libexec)
 essaim_virt = []
 if libvirt.found()
   virt_dependencies = [hand_common, actions, proto, libvirt, libxml, xxhash, threads]

@@ -13,7 +13,7 @@
 #include "node/control/control_client.h"
 #include "node/runner/engine_body.h"
 #include "node/runner/hand_client.h"
-#include "node/runner/restic_agent.h"
+#include "node/runner/ledger_export.h"
 #include "proto/text/text.h"
 
 #define QUERIES_MAX 4 /* Each takes a job of the hand, and restic's memory. */
@@ -120,7 +120,7 @@ static void run_helper(struct client *client, const char *word, json_t *request)
 		client_refuse(client, CODE_FAILED, "systemctl status essaim-hand", FAILED,
 		              "essaim-hand is not running here: run the command on a host");
 	} else if (query == queries + QUERIES_MAX || input == NULL ||
-	           (agent = restic_agent_start(NULL, "")) < 0) {
+	           (agent = ledger_export_start(client->body->config.socket)) < 0) {
 		client_refuse(client, ERROR_LIMIT_REACHED, "essaim repository list", FAILED,
 		              "a node reads repositories for at most %d commands at once",
 		              QUERIES_MAX);

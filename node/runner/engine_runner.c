@@ -38,7 +38,6 @@
 #include "node/runner/channel_broker.h"
 #include "node/runner/hand_client.h"
 #include "node/runner/ledger_export.h"
-#include "node/runner/restic_agent.h"
 #include "node/journal.h"
 #include "node/net/tunnel.h"
 #include "actions/programs.h"
@@ -504,7 +503,7 @@ static void begin_import(struct run *r)
 static void begin_with_channels(struct run *r)
 {
 	if (r->command.program == PROGRAM_BACKUP || r->command.program == PROGRAM_BACKUP_SAVE)
-		r->follows = (r->line = restic_agent_start(ledger_export, r->body->config.socket)) >= 0;
+		r->follows = (r->line = ledger_export_start(r->body->config.socket)) >= 0;
 	else
 		r->follows = (r->broker = channel_broker_open(r->body, r->operation, &r->line)) != NULL;
 	if (!r->follows) {

@@ -1,5 +1,7 @@
 #include "node/runner/ledger_export.h"
 
+#include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -9,8 +11,14 @@
 #include "node/commands/json.h"
 #include "node/control/control_frame.h"
 #include "node/requests/backup_lines.h"
+#include "node/runner/stream_request.h"
 
 #define PATIENCE_MS 30000
+
+struct exporter {
+	int helper;
+	struct sockaddr_un address;
+};
 
 static bool write_line(int fd, const json_t *value)
 {
@@ -41,11 +49,9 @@ static bool copy_frames(int daemon, int fd)
 	return good && ended;
 }
 
-bool ledger_export(const char *socket_path, int fd)
+static bool write_ledger(struct sockaddr_un address, int fd)
 {
 	static const char request[] = "{\"verb\":\"cluster backup\",\"args\":{}}";
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	snprintf(address.sun_path, sizeof address.sun_path, "%s", socket_path);
 	int daemon = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (daemon < 0)
 		return false;
@@ -54,4 +60,47 @@ bool ledger_export(const char *socket_path, int fd)
 	               copy_frames(daemon, fd);
 	close(daemon);
 	return written;
+}
+
+static void *serve(void *context)
+{
+	struct exporter *exporter = context;
+	int streams[REQUEST_STREAMS];
+	json_t *request = NULL;
+	while (stream_request_receive(exporter->helper, &request, streams)) {
+		bool written = json_member(request, "ledger") != NULL &&
+		               write_ledger(exporter->address, streams[STDOUT_FILENO]);
+		json_decref(request);
+		stream_request_close(streams);
+		stream_request_answer(exporter->helper, written ? 0 : 1);
+	}
+	close(exporter->helper);
+	free(exporter);
+	return NULL;
+}
+
+int ledger_export_start(const char *socket_path)
+{
+	pthread_t thread;
+	sigset_t all, before;
+	int pair[2];
+	struct exporter *exporter = malloc(sizeof *exporter);
+	if (exporter == NULL || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0) {
+		free(exporter);
+		return -1;
+	}
+	*exporter = (struct exporter){.helper = pair[0], .address.sun_family = AF_UNIX};
+	snprintf(exporter->address.sun_path, sizeof exporter->address.sun_path, "%s", socket_path);
+	sigfillset(&all); /* Signals are for the main thread. */
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	bool started = pthread_create(&thread, NULL, serve, exporter) == 0;
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	if (started) {
+		pthread_detach(thread);
+		return pair[1];
+	}
+	close(pair[0]);
+	close(pair[1]);
+	free(exporter);
+	return -1;
 }

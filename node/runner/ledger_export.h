@@ -5,9 +5,10 @@
 #ifndef ESSAIM_LEDGER_EXPORT_H
 #define ESSAIM_LEDGER_EXPORT_H
 
-#include <stdbool.h>
-
-/* False: the file is incomplete. */
-bool ledger_export(const char *socket_path, int fd);
+/*
+ * Starts the thread for one helper, and returns the helper's end of a socket, or -1. The stream
+ * request {"ledger": true} writes the file to its stdout. The thread ends with the socket.
+ */
+int ledger_export_start(const char *socket_path);
 
 #endif

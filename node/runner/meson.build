@@ -6,6 +6,6 @@ node_sources += files(
   'hand_client.c',
   'hand_message.c',
   'ledger_export.c',
-  'restic_agent.c',
+  'stream_request.c',
   'stream_source.c',
 )

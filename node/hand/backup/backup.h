@@ -22,7 +22,7 @@
  *   1. restic also saves a stream that was cut off. So the manifest is written only after both
  *      sides agree on the length, and only a pair of snapshots counts as a backup.
  *   2. A restore succeeds only if the whole tar has the manifest's checksum.
- *   3. Only stale locks are ever removed from a repository.
+ *   3. Only expired locks, and those of this node's ended runs, are removed from a repository.
  *
  * Functions here do not return on failure: see fail() in node/hand/copy/copy.h.
  */
@@ -82,6 +82,11 @@ void mark_remove(const char *name, const char *kind);
 
 /* ---- restic.c ---- */
 
+/*
+ * `node` owns restic's locks; if it is "", this process does. If a user waits, a command fails
+ * within seconds when its repository does not answer.
+ */
+void restic_configure(const char *node, bool user_waits);
 void restic_use(const json_t *repository);
 const char *restic_repository(void);
 /* `input` and `output` may be -1. They stay the caller's. */
@@ -101,7 +106,7 @@ void restic_interrupt(void);
 int snapshot_begin(const char *file, const char *host, const char *tags);
 void snapshot_write(int pipe, const void *data, size_t size);
 void snapshot_end(int pipe, uint64_t size_bytes, char out_id[BACKUP_ID_SIZE]);
-/* Returns a file with the ledger's backup, or -1. It would interrupt a running restic. */
+/* Returns a file with the ledger's backup, or -1. */
 int ledger_fetch(void);
 int memory_file(void);
 void checksum_text(const XXH3_state_t *state, char out[CHECKSUM_SIZE]);

@@ -20,6 +20,7 @@
 #define WATCH_MS 100
 #define STALL_MINUTES 10
 #define RELEASE_PATIENCE_S 30
+#define QUERIES "open,list,describe" /* the words that a user waits for */
 
 static _Atomic int64_t progress_ms;   /* 0: none is expected */
 static char guest_uuid[VM_UUID_TEXT]; /* of the machine that a failure must release */
@@ -194,6 +195,7 @@ int main(int argc, char **argv)
 		signal(SIGPIPE, SIG_IGN);
 		if (!words[i].runs_lvm)
 			start_watching();
+		restic_configure(backup_text(request, "node"), backup_list_has(QUERIES, argv[1]));
 		if (json_object_get(request, "repository") != NULL)
 			restic_use(json_object_get(request, "repository"));
 		words[i].run(request);

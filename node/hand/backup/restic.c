@@ -1,5 +1,5 @@
 /*
- * restic.c: runs restic through an agent (node/runner/restic_agent.h), and reads its answers.
+ * restic.c: runs restic through its launcher (node/hand/restic/launcher.h), and reads its answers.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -10,20 +10,27 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "node/hand/backup/backup.h"
+#include "node/hand/restic/launcher.h"
 #include "node/net/channel_message.h"
-#include "node/runner/restic_agent.h"
+#include "node/random_bytes.h"
+#include "node/runner/stream_request.h"
 
 #define INTERRUPT_PATIENCE_MS 5000 /* within the `cleanup` of actions/programs_table.c */
 #define POLL_MS 50
 #define ERRORS_MAX 4096
 #define REASON_MAX 260
+#define PROBE_AFTER_MS 3000
+#define PROBE_IDLE_MS 10000 /* A resolver tries its second server after 5 s. */
 
 static struct repository repository;
-static int agent = -1, errors = -1, summary = -1;
-static _Atomic int busy_agent = -1;
+static char owner[17];
+static bool impatient, silent;
+static int errors = -1, summary = -1;
+static _Atomic int launcher = -1; /* of the command that runs */
 
 int memory_file(void)
 {
@@ -33,17 +40,25 @@ int memory_file(void)
 	return fd;
 }
 
+void restic_configure(const char *node, bool user_waits)
+{
+	unsigned long long random;
+	random_bytes(&random, sizeof random);
+	if (node[0] != '\0')
+		say(owner, sizeof owner, "%s", node);
+	else
+		say(owner, sizeof owner, "%016llx", random);
+	impatient = user_waits;
+}
+
 void restic_use(const json_t *record)
 {
-	static int own_agent = -1;
 	const char *wrong = repository_read(record, &repository);
 	if (wrong != NULL)
 		fail("%s", wrong);
 	if (access(RESTIC_PATH, X_OK) != 0)
 		fail("this node has no restic: apt install restic");
-	if (repository_is_folder(&repository) && own_agent < 0)
-		own_agent = restic_agent_start(NULL, "");
-	agent = repository_is_folder(&repository) ? own_agent : CHANNEL_DAEMON_FD;
+	silent = false;
 }
 
 const char *restic_repository(void)
@@ -53,74 +68,133 @@ const char *restic_repository(void)
 
 static json_t *environment(void)
 {
-	return json_pack(
-	    "[s, s+, s+, s+, s+]", "PATH=/usr/bin:/bin", "RESTIC_REPOSITORY=", repository.location,
-	    "RESTIC_PASSWORD=", repository.password, "AWS_ACCESS_KEY_ID=", repository.s3_key,
-	    "AWS_SECRET_ACCESS_KEY=", repository.s3_password);
+	return json_pack("{s:s, s:s, s:s, s:s, s:s}", "PATH", "/usr/bin:/bin", "RESTIC_REPOSITORY",
+	                 repository.location, "RESTIC_PASSWORD", repository.password,
+	                 "AWS_ACCESS_KEY_ID", repository.s3_key, "AWS_SECRET_ACCESS_KEY",
+	                 repository.s3_password);
+}
+
+/* Takes `options`, which are further members of the request, or NULL. Returns the connection. */
+static int launch(const char *const *words, json_t *options, struct child_files files)
+{
+	const struct sockaddr_un address = {AF_UNIX, RESTIC_SOCKET};
+	json_t *list = json_pack("[s]", "--no-cache");
+	for (; *words != NULL; words++)
+		json_array_append_new(list, json_string(*words));
+	json_t *request =
+	    json_pack("{s:o, s:o, s:s, s:b}", "words", list, "environment", environment(), "owner",
+	              owner, "network", !repository_is_folder(&repository));
+	json_object_update_new(request, options);
+	int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
+	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	const int streams[] = {files.in >= 0 ? files.in : nothing,
+	                       files.out >= 0 ? files.out : nothing,
+	                       files.error >= 0 ? files.error : nothing};
+	if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof address) < 0 ||
+	    !stream_request_send(fd, request, streams))
+		fail("cannot start restic (%s): systemctl status essaim-restic.socket",
+		     strerror(errno));
+	close(nothing);
+	json_decref(request);
+	return fd;
+}
+
+static int renew_errors(void)
+{
+	if (errors >= 0)
+		close(errors);
+	errors = memory_file();
+	return errors;
 }
 
 void restic_start(const char *const *words, int input, int output)
 {
-	json_t *list = json_pack("[s, s]", "restic", "--no-cache");
-	for (; *words != NULL; words++)
-		json_array_append_new(list, json_string(*words));
-	json_t *request = json_pack("{s:o, s:o}", "words", list, "environment", environment());
-	int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
-	if (errors >= 0)
-		close(errors);
-	errors = memory_file();
-	const int streams[] = {input >= 0 ? input : nothing, output >= 0 ? output : nothing,
-	                       errors};
-	if (!restic_agent_send(agent, request, streams))
-		fail("cannot start restic: %s", strerror(errno));
-	busy_agent = agent;
-	close(nothing);
-	json_decref(request);
+	if (silent)
+		restic_fail("open");
+	launcher = launch(words, NULL, CHILD_FILES(input, output, renew_errors()));
 }
 
-static bool succeeds(int fd)
+static int exit_code(int fd)
 {
 	int code;
 	if (recv(fd, &code, sizeof code, 0) != sizeof code)
-		fail("it was interrupted");
-	if (code > 128)
-		dprintf(errors, "\nFatal: restic was ended by signal %d", code - 128);
-	return code == 0;
+		fail("it was interrupted%s",
+		     fd == CHANNEL_DAEMON_FD ? "" : ": journalctl -u 'essaim-restic@*'");
+	return code;
+}
+
+/*
+ * A command may take any time while a second restic gets answers from the repository. That probe
+ * needs a few round trips, whatever the size of the repository.
+ */
+static bool repository_falls_silent(void)
+{
+	struct pollfd ends[] = {{.fd = launcher, .events = POLLIN}, {.events = POLLIN}};
+	bool idle = false;
+	while (!idle && poll(ends, 1, PROBE_AFTER_MS) == 0) {
+		ends[1].fd =
+		    launch(WORDS("--no-lock", "cat", "config"),
+		           json_pack("{s:i}", "idle_ms", PROBE_IDLE_MS), CHILD_FILES(-1, -1, -1));
+		idle = poll(ends, 2, -1) > 0 && ends[0].revents == 0 &&
+		       exit_code(ends[1].fd) == RESTIC_IDLE;
+		close(ends[1].fd);
+	}
+	return idle;
+}
+
+static size_t read_errors(char out[ERRORS_MAX + 1])
+{
+	off_t size = lseek(errors, 0, SEEK_END);
+	ssize_t got = pread(errors, out, ERRORS_MAX, size > ERRORS_MAX ? size - ERRORS_MAX : 0);
+	size_t end = got > 0 ? (size_t)got : 0;
+	while (end > 0 && (unsigned char)out[end - 1] <= ' ')
+		end--;
+	out[end] = '\0';
+	return end;
+}
+
+static void keep_last_complaint(void)
+{
+	char text[ERRORS_MAX + 1];
+	size_t size = read_errors(text);
+	const char *last = strrchr(text, '\n');
+	dprintf(renew_errors(), "it does not answer%s%s", size > 0 ? ": " : "",
+	        last != NULL ? last + 1 : text);
 }
 
 bool restic_wait(void)
 {
-	bool good = succeeds(agent);
-	busy_agent = -1;
-	return good;
+	silent = impatient && repository_falls_silent();
+	int code = silent ? RESTIC_IDLE : exit_code(launcher);
+	if (silent)
+		keep_last_complaint();
+	if (code > CHILD_SIGNALED)
+		dprintf(errors, "\nFatal: restic was ended by signal %d", code - CHILD_SIGNALED);
+	close(atomic_exchange(&launcher, -1));
+	return code == 0;
 }
 
 void restic_interrupt(void)
 {
-	struct pollfd answer = {.fd = busy_agent, .events = POLLIN};
+	struct pollfd answer = {.fd = launcher, .events = POLLIN};
 	if (answer.fd < 0 || send(answer.fd, "", 1, MSG_NOSIGNAL | MSG_DONTWAIT) != 1)
 		return;
 	/* The main thread may take the answer. */
 	for (int waited = 0;
-	     waited < INTERRUPT_PATIENCE_MS && busy_agent >= 0 && poll(&answer, 1, POLL_MS) == 0;)
+	     waited < INTERRUPT_PATIENCE_MS && launcher >= 0 && poll(&answer, 1, POLL_MS) == 0;)
 		waited += POLL_MS;
 }
 
 const char *restic_errors(void)
 {
 	static char text[ERRORS_MAX + 1];
-	off_t size = lseek(errors, 0, SEEK_END);
-	ssize_t got = pread(errors, text, ERRORS_MAX, size > ERRORS_MAX ? size - ERRORS_MAX : 0);
-	size_t end = got > 0 ? (size_t)got : 0;
+	size_t end = read_errors(text);
 	for (size_t i = 0; i < end; i++) {
 		if ((unsigned char)text[i] > '~')
 			text[i] = '?';
 		else if (text[i] < ' ')
 			text[i] = ' ';
 	}
-	while (end > 0 && text[end - 1] == ' ')
-		end--;
-	text[end] = '\0';
 	return text;
 }
 
@@ -182,8 +256,8 @@ int ledger_fetch(void)
 {
 	int fd = memory_file();
 	json_t *request = json_pack("{s:b}", "ledger", true);
-	bool good = restic_agent_send(CHANNEL_DAEMON_FD, request, (const int[]){fd, fd, fd}) &&
-	            succeeds(CHANNEL_DAEMON_FD);
+	bool good = stream_request_send(CHANNEL_DAEMON_FD, request, (const int[]){fd, fd, fd}) &&
+	            exit_code(CHANNEL_DAEMON_FD) == 0;
 	json_decref(request);
 	if (good)
 		return fd;

@@ -28,7 +28,7 @@ def serve(v: Vault, port: int, *command: object) -> Any:
 def round_trip(v: Vault) -> None:
     v.s.create(FOLDER, ballast_mib=8)
     with v.held("--keep", "1") as number:
-        expect(v.parent_of(v.stopped) in v.processes("essaimd"), "restic is a child of the daemon")
+        expect(v.parent_of(v.stopped) in v.processes("essaim-restic"), "restic is a child of its launcher")
     expect(v.s.outcome(number)[0] == 0, "the backup succeeds")
     expect("1 older backup expired" in v.run("backup", "run", "web", "--keep", "1"), "the next one replaces it")
     v.run("backup", "check")
@@ -37,7 +37,7 @@ def round_trip(v: Vault) -> None:
            "the copy has the data")
 
 
-@case("backup: over SFTP the daemon runs restic, and a server that is gone is an error", lasts=60)
+@case("backup: SFTP works, and a server that is gone is an error", lasts=60)
 def sftp(clusters: list[Any]) -> None:
     if not os.path.exists("/usr/sbin/sshd"):
         raise Skip("openssh-server is not installed: tools/install-deps")

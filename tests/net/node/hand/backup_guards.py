@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import lab
+import restic_service
 from case import Skip, case
 from cluster import expect
 from file_guards import COPY, listing
@@ -60,6 +61,7 @@ def damaged_backup(clusters: list[Any]) -> None:
     private_folder(str(ROOT))
     script = put(ROOT / "restic", f'#!/bin/sh\nfor last; do :; done\nexec cat "{ROOT}$last"\n', 0o755)
     lab.run("mount", "--bind", str(script), RESTIC)
+    restic_service.start()
     good = archive("vda.raw", DATA)
     restore(good)
     for damaged in (archive("vda.raw", b"y" + DATA[1:]), good[:-1] + b"y", good[:-1]):

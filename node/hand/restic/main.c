@@ -1,0 +1,152 @@
+/*
+ * main.c: essaim-restic (launcher.h) starts restic and watches it.
+ */
+#include <errno.h>
+#include <glob.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "node/hand/common/child.h"
+#include "node/hand/restic/launcher.h"
+#include "node/runner/stream_request.h"
+
+#define HELPER STDIN_FILENO
+#define WORDS_MAX 512
+#define SAMPLE_MS 100
+#define INTERRUPT_PATIENCE_MS 10000
+#define UNLOCK_IDLE_MS 5000
+
+struct command {
+	const char *words[WORDS_MAX];
+	json_t *environment;
+	const char *owner;
+	int network, mount, idle_ms;
+	bool locks;
+};
+
+static bool read_command(json_t *request, struct command *out)
+{
+	json_t *words;
+	*out = (struct command){.words = {RESTIC_PATH}, .locks = true};
+	if (json_unpack(request, "{s:o, s:o, s:s, s:b, s?b, s?i}", "words", &words, "environment",
+	                &out->environment, "owner", &out->owner, "network", &out->network, "mount",
+	                &out->mount, "idle_ms", &out->idle_ms) < 0 ||
+	    json_array_size(words) + 2 > WORDS_MAX)
+		return false;
+	for (size_t i = 0; i < json_array_size(words); i++) {
+		const char *word = json_string_value(json_array_get(words, i));
+		if (word == NULL)
+			return false;
+		out->words[i + 1] = word;
+		out->locks = out->locks && strcmp(word, "--no-lock") != 0;
+	}
+	return true;
+}
+
+static bool set_environment(json_t *variables)
+{
+	const char *name;
+	json_t *value;
+	clearenv();
+	json_object_foreach(variables, name, value)
+	{
+		if (!json_is_string(value) || setenv(name, json_string_value(value), 1) < 0)
+			return false;
+	}
+	return true;
+}
+
+/* True if one of its threads runs, or waits for a CPU. */
+static bool is_runnable(pid_t pid)
+{
+	char text[64];
+	glob_t threads;
+	bool runnable = false;
+	snprintf(text, sizeof text, "/proc/%d/task/*/stat", (int)pid);
+	if (glob(text, GLOB_NOSORT, NULL, &threads) != 0)
+		return false;
+	for (size_t i = 0; !runnable && i < threads.gl_pathc; i++) {
+		FILE *file = fopen(threads.gl_pathv[i], "re");
+		if (file == NULL)
+			continue;
+		runnable = fgets(text, sizeof text, file) != NULL && strstr(text, ") R ") != NULL;
+		fclose(file);
+	}
+	globfree(&threads);
+	return runnable;
+}
+
+/* An idle restic is not waited for: it may hang in a dead file system. */
+static int wait_for_restic(pid_t pid, int helper, int idle_ms)
+{
+	if (pid < 0)
+		return CHILD_NOT_RUN;
+	struct pollfd watched[] = {{.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN},
+	                           {.fd = helper, .events = POLLIN}};
+	while (watched[0].fd >= 0 && poll(watched, 2, idle_ms > 0 ? SAMPLE_MS : -1) == 0) {
+		idle_ms -= is_runnable(pid) ? 0 : SAMPLE_MS;
+		if (idle_ms <= 0) {
+			kill(pid, SIGKILL);
+			return RESTIC_IDLE;
+		}
+	}
+	if (watched[0].revents == 0 && kill(pid, SIGINT) == 0 &&
+	    poll(watched, 1, INTERRUPT_PATIENCE_MS) <= 0)
+		kill(pid, SIGKILL);
+	return child_wait(pid);
+}
+
+static const char *prepare(const struct command *command, const char *user, int input)
+{
+	const char *failed = confine(&(struct confinement){.user = command->network ? user : NULL,
+	                                                   .owner = command->owner,
+	                                                   .fuse = command->mount ? input : -1});
+	if (failed != NULL)
+		return failed;
+	return set_environment(command->environment) ? NULL : "set its environment";
+}
+
+static int run(const struct command *command, int streams[REQUEST_STREAMS])
+{
+	static const char *const unlock[] = {RESTIC_PATH, "--no-cache", "unlock", NULL};
+	if (command->mount) {
+		close(streams[0]); /* Otherwise, readers would hang after the helper's end. */
+		streams[0] = -1;
+		stream_request_answer(HELPER, 0);
+	}
+	if (chdir(command->mount ? RESTIC_FOLDER : "/") < 0)
+		return CHILD_NOT_RUN;
+	pid_t pid = child_start(command->words, CHILD_FILES(streams[0], streams[1], streams[2]));
+	stream_request_close(streams);
+	int code = wait_for_restic(pid, HELPER, command->idle_ms);
+	bool interrupted = code > CHILD_SIGNALED ||
+	                   poll(&(struct pollfd){.fd = HELPER, .events = POLLIN}, 1, 0) > 0;
+	/* Only this host can tell that the lock of an interrupted restic is stale. */
+	if (interrupted && command->locks && chdir("/") == 0)
+		wait_for_restic(child_start(unlock, CHILD_FILES(-1, -1, -1)), -1, UNLOCK_IDLE_MS);
+	return code;
+}
+
+int main(int argc, char **argv)
+{
+	struct command command;
+	int streams[REQUEST_STREAMS];
+	json_t *request = NULL;
+	if (argc != 2 || !stream_request_receive(HELPER, &request, streams) ||
+	    !read_command(request, &command)) {
+		fputs("usage: essaim-restic USER: a service for backups, see essaim-hand(8)\n",
+		      stderr);
+		json_decref(request);
+		return 2;
+	}
+	const char *failed = prepare(&command, argv[1], streams[0]);
+	if (failed != NULL)
+		dprintf(streams[2], "essaim-restic cannot %s: %s\n", failed, strerror(errno));
+	stream_request_answer(HELPER, failed != NULL ? CHILD_NOT_RUN : run(&command, streams));
+	_exit(0); /* LeakSanitizer cannot inspect a process that has changed its user. */
+}
