@@ -44,6 +44,7 @@
 #define DATA_FILE "/machine.tar"
 #define MANIFEST_TAG "essaim-backup"
 #define MANIFEST_FILE "/manifest.json"
+#define FREEZE_PATIENCE_S 60 /* A guest agent first runs its hooks, or VSS. */
 #define CHECKSUM_SIZE 33
 #define DAMAGED "the backup is damaged, so choose another one (essaim backup list): "
 #define STREAM_BUFFER ((size_t)1 << 20)

@@ -27,7 +27,8 @@
 #define JOB_MARK "essaim-backup"
 #define FREEZE_MARK "essaim-frozen"
 
-#define FREEZE_S 2
+#define FROZEN_S 2 /* from the agent's answer to the thaw */
+#define THAW_PATIENCE_S 5
 #define ABORT_PATIENCE_MS 10000
 #define POLL_US 10000
 #define JOB_XML_MAX 16384
@@ -121,6 +122,7 @@ static bool thaw(virDomainPtr domain, const char *place)
 	char mark[PATH_MAX];
 	if (access(within(place, FREEZE_MARK, mark), F_OK) != 0)
 		return true;
+	virDomainAgentSetResponseTimeout(domain, THAW_PATIENCE_S, 0);
 	if (virDomainFSThaw(domain, NULL, 0, 0) < 0) {
 		const char *why = virGetLastErrorMessage();
 		if (strstr(why, "has been disabled") == NULL &&
@@ -144,27 +146,28 @@ static void *thaw_in_time(void *domain)
 }
 
 /* The agent of a guest that somebody else has frozen does not tell the time. */
-static bool freeze(virDomainPtr domain)
+static enum consistency freeze(virDomainPtr domain)
 {
 	long long seconds;
 	unsigned nanoseconds;
 	pthread_t thread;
 	int state = 0;
 	if (virDomainGetState(domain, &state, NULL, 0) < 0 || state != VIR_DOMAIN_RUNNING ||
-	    virDomainAgentSetResponseTimeout(domain, FREEZE_S, 0) < 0)
-		return false;
+	    virDomainAgentSetResponseTimeout(domain, FREEZE_PATIENCE_S, 0) < 0)
+		return DISKS_UNFROZEN;
 	if (virDomainGetTime(domain, &seconds, &nanoseconds, 0) < 0) {
+		bool refused = strstr(virGetLastErrorMessage(), "unable to execute") != NULL;
 		virDomainAgentSetResponseTimeout(domain, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK,
 		                                 0);
-		return false;
+		return refused ? DISKS_FREEZE_FAILED : DISKS_UNFROZEN;
 	}
 	set_mark(FREEZE_MARK);
-	thaw_at_ms = clock_ms(CLOCK_MONOTONIC) + (int64_t)FREEZE_S * 1000;
 	bool frozen = virDomainFSFreeze(domain, NULL, 0, 0) > 0;
+	thaw_at_ms = clock_ms(CLOCK_MONOTONIC) + (int64_t)FROZEN_S * 1000;
 	virDomainRef(domain);
 	if (pthread_create(&thread, NULL, thaw_in_time, domain) != 0)
 		fail("cannot start a thread");
-	return frozen;
+	return frozen ? DISKS_FROZEN : DISKS_FREEZE_FAILED;
 }
 
 /* ---- the job ---- */
@@ -182,15 +185,15 @@ void machine_watch_scratch(void)
 		     size_say(free_bytes, false, left));
 }
 
-static void describe_job(const json_t *disks, char out[JOB_XML_MAX])
+static void describe_job(const struct saver *s, char out[JOB_XML_MAX])
 {
 	if (strpbrk(folder, "\"<&") != NULL)
 		fail("a running machine cannot be backed up with \", < or & in its name");
 	say(out, JOB_XML_MAX,
 	    "<domainbackup mode='pull'><server transport='unix' socket=\"%s/" SOCKET "\"/><disks>",
 	    folder);
-	for (size_t i = 0; i < json_array_size(disks); i++) {
-		const char *target = backup_text(json_array_get(disks, i), "target");
+	for (size_t i = 0; i < s->count; i++) {
+		const char *target = s->sources[i].live_target;
 		size_t used = strlen(out);
 		say(out + used, JOB_XML_MAX - used,
 		    "<disk name='%s' backup='yes' type='file'><scratch file=\"%s/" SCRATCH
@@ -200,20 +203,21 @@ static void describe_job(const json_t *disks, char out[JOB_XML_MAX])
 	say(out + strlen(out), JOB_XML_MAX - strlen(out), "</disks></domainbackup>");
 }
 
-bool guest_begin(virDomainPtr domain, const json_t *disks)
+enum consistency guest_begin(virDomainPtr domain, const struct saver *s)
 {
 	char xml[JOB_XML_MAX];
 	if (!find_folder(domain, folder))
 		fail("the machine was stopped just now: try again");
-	describe_job(disks, xml);
+	describe_job(s, xml);
 	has_job = true;
 	machine_watch_scratch();
 	set_mark(JOB_MARK);
-	bool frozen = freeze(domain);
+	enum consistency result = freeze(domain);
 	if (virDomainBackupBegin(domain, xml, NULL, 0) < 0)
 		guest_fail("begin the backup");
 	has_begun = true;
-	return frozen && !thawed_early && clock_ms(CLOCK_MONOTONIC) < thaw_at_ms;
+	bool late = thawed_early || clock_ms(CLOCK_MONOTONIC) >= thaw_at_ms;
+	return result == DISKS_FROZEN && late ? DISKS_FREEZE_FAILED : result;
 }
 
 void guest_open_disk(const char *target, struct image *out)

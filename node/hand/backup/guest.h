@@ -6,14 +6,14 @@
 
 #include <libvirt/libvirt.h>
 
-#include "node/hand/backup/backup.h"
+#include "node/hand/backup/save.h"
 
 /* NULL: libvirt does not answer. */
 virConnectPtr guest_connect(void);
 virDomainPtr guest_find(const char *uuid);
 _Noreturn void guest_fail(const char *action);
-/* Starts libvirt's job for these disks. True: the guest's file systems were frozen for it. */
-bool guest_begin(virDomainPtr domain, const json_t *disks);
+/* Starts libvirt's job for the saver's disks. */
+enum consistency guest_begin(virDomainPtr domain, const struct saver *s);
 void guest_open_disk(const char *target, struct image *out);
 
 #endif

@@ -17,6 +17,9 @@
 #include "proto/text/text.h"
 
 #define RELEASE_PATIENCE_MS 120000 /* A slow libvirt must not waste hours of reading. */
+#define NOT_RUNNING_WITH                                                                           \
+	"the running guest does not have the disk %s of its definition: shut it down and start "   \
+	"it, or add --exclude %s"
 
 static struct vm_needs needs;
 
@@ -52,8 +55,13 @@ static void note_omission(struct saver *s, const struct vm_need *need)
 	            (need->kind == NEED_HOST_DEVICE && strcmp(need->source, "nvme") == 0);
 	if (need->kind == NEED_UNKNOWN)
 		save_remark(s, need->source);
-	else if (disk && !(need->flags & (NEED_BACKING | NEED_REMOVABLE)))
-		leave_out(s, need->label, "read-only, shareable or part of the host");
+	if (!disk || (need->flags & (NEED_BACKING | NEED_REMOVABLE)))
+		return;
+	leave_out(s, need->label, "read-only, shareable or part of the host");
+	if (!backup_list_has("filesystem,memory", need->label) &&
+	    !backup_list_has(backup_text(s->request, "exclude"), need->label))
+		json_array_append_new(json_object_get(s->manifest, "omitted"),
+		                      json_string(need->label));
 }
 
 static void consider(void *context, const struct written_need *written)
@@ -88,15 +96,6 @@ static void describe_disks(struct saver *s, virConnectPtr libvirt, const char *n
 	vm_needs_walk(text_bytes(xml), consider, s);
 }
 
-static void describe_machine(struct saver *s, virDomainPtr domain)
-{
-	char *xml = virt_whole_xml(domain);
-	if (xml == NULL)
-		guest_fail("show the machine");
-	describe_disks(s, virDomainGetConnect(domain), virDomainGetName(domain), xml);
-	free(xml);
-}
-
 /* A restore makes plain raw volumes, which such a definition would misread. */
 static void require_plain(xmlNodePtr disk, const char *target)
 {
@@ -107,22 +106,62 @@ static void require_plain(xmlNodePtr disk, const char *target)
 		     target, target);
 }
 
+/* The disk with the same source in another definition of the machine, or NULL. */
+static xmlNodePtr same_disk(xmlDocPtr other, xmlNodePtr disk)
+{
+	xmlNodePtr found = device_find(other, device_name(disk));
+	if (found == NULL || strcmp(disk_source(found), disk_source(disk)) != 0)
+		found = device_find(other, disk_source(disk));
+	return found != NULL && node_is(node_child(found, "source"), "pool",
+	                                node_get(node_child(disk, "source"), "pool"))
+	           ? found
+	           : NULL;
+}
+
+/* Adds the disks that only the running guest has. Returns whether there are any. */
+static bool add_plugged_disks(const struct saver *s, xmlDocPtr live, xmlDocPtr next)
+{
+	static const char *const transient[] = {"address", "alias", "backingStore", "boot"};
+	bool added = false;
+	for (xmlNodePtr disk = NULL; (disk = node_next(devices_of(live), "disk", disk)) != NULL;) {
+		const char *target = device_name(disk);
+		if (backup_list_has("cdrom,floppy", node_get(disk, "device")) ||
+		    same_disk(next, disk) != NULL ||
+		    backup_list_has(backup_text(s->request, "exclude"), target))
+			continue;
+		if (device_find(next, target) != NULL)
+			fail(NOT_RUNNING_WITH, target, target);
+		xmlNodePtr copy = xmlAddChild(devices_of(next), xmlDocCopyNode(disk, next, 1));
+		if (copy == NULL)
+			fail("out of memory");
+		for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++)
+			node_remove_children(copy, transient[i]);
+		node_set(node_child(copy, "source"), "index", NULL);
+		added = true;
+	}
+	return added;
+}
+
 /* The backup has the definition for the next start, and QEMU serves the disks of this one. */
-static void check_disks(const struct saver *s, virDomainPtr domain, bool running)
+static void describe_machine(struct saver *s, virDomainPtr domain, bool running)
 {
 	xmlDocPtr live = definition_read(domain, running), next = definition_read(domain, false);
 	if (live == NULL || next == NULL)
 		guest_fail("show the machine");
-	for (size_t i = 0; i < s->count; i++) {
-		const char *target = s->sources[i].target;
-		xmlNodePtr present = device_find(live, target), defined = device_find(next, target);
-		require_plain(defined, target);
-		if (present == NULL || strcmp(disk_source(present), disk_source(defined)) != 0)
-			fail("the running guest does not have the disk %s of its definition: shut "
-			     "it "
-			     "down and start it, or add --exclude %s",
-			     target, target);
+	char *xml = add_plugged_disks(s, live, next) ? node_text(xmlDocGetRootElement(next))
+	                                             : virt_whole_xml(domain);
+	if (xml == NULL)
+		guest_fail("show the machine");
+	describe_disks(s, virDomainGetConnect(domain), virDomainGetName(domain), xml);
+	for (struct source *source = s->sources; source < s->sources + s->count; source++) {
+		xmlNodePtr defined = device_find(next, source->target);
+		xmlNodePtr present = defined != NULL ? same_disk(live, defined) : NULL;
+		require_plain(defined, source->target);
+		if (present == NULL)
+			fail(NOT_RUNNING_WITH, source->target, source->target);
+		say(source->live_target, sizeof source->live_target, "%s", device_name(present));
 	}
+	free(xml);
 	xmlFreeDoc(live);
 	xmlFreeDoc(next);
 }
@@ -136,12 +175,18 @@ static void open_running(struct saver *s, virDomainPtr domain)
 		    thin_find(source->path, &source->thin))
 			thin_expect_changes(&source->thin);
 	}
-	if (s->count > 0 && !guest_begin(domain, s->disks))
+	if (s->count == 0)
+		return;
+	s->consistency = guest_begin(domain, s);
+	if (s->consistency == DISKS_FREEZE_FAILED)
+		save_remark(s, "its guest agent answered, but the freeze failed or was not in "
+		               "time, so the disks are as after a power cut");
+	if (s->consistency == DISKS_UNFROZEN)
 		save_remark(
 		    s,
 		    "no guest agent froze its file systems, so the disks are as after a power cut");
 	for (size_t i = 0; i < s->count; i++)
-		guest_open_disk(s->sources[i].target, &s->sources[i].image);
+		guest_open_disk(s->sources[i].live_target, &s->sources[i].image);
 }
 
 static void note_state(struct saver *s)
@@ -193,10 +238,11 @@ static void open_defined(struct saver *s, const char *uuid)
 	bool running = virDomainGetID(domain) != UINT_MAX;
 	for (uint32_t i = 0; !running && i < s->list->count; i++)
 		logical_activate(&s->list->disks[i].from, s->list->disks[i].from.shared);
-	describe_machine(s, domain);
-	check_disks(s, domain, running);
+	describe_machine(s, domain, running);
 	if (running)
 		open_running(s, domain);
+	else
+		s->consistency = DISKS_STOPPED;
 	for (size_t i = 0; !running && i < s->count; i++)
 		save_open_idle(&s->sources[i]);
 }

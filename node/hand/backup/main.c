@@ -65,7 +65,8 @@ static void on_failure(const char *reason)
 {
 	static pthread_mutex_t first = PTHREAD_MUTEX_INITIALIZER;
 	pthread_mutex_lock(&first);
-	alarm(RELEASE_PATIENCE_S);
+	alarm(FREEZE_PATIENCE_S +
+	      RELEASE_PATIENCE_S); /* A thaw waits for a freeze that is under way. */
 	if (guest_uuid[0] != '\0')
 		machine_release(guest_uuid); /* The operation tries again. */
 	thin_release();

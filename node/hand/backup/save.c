@@ -24,10 +24,10 @@ void save_begin(struct saver *s, const char *name, const char *definition)
 	s->ledger = ledger_fetch();
 	s->disks = json_array();
 	s->manifest = json_pack(
-	    "{s:i, s:s, s:s, s:s, s:O?, s:s, s:o, s:[], s:{}}", "format", BACKUP_FORMAT, "name",
-	    name, "uuid", backup_text(s->request, "uuid"), "label",
+	    "{s:i, s:s, s:s, s:s, s:O?, s:s, s:o, s:[], s:[], s:{}}", "format", BACKUP_FORMAT,
+	    "name", name, "uuid", backup_text(s->request, "uuid"), "label",
 	    backup_text(s->request, "label"), "settings", json_object_get(s->request, "settings"),
-	    "definition", definition, "disks", s->disks, "excluded", "state");
+	    "definition", definition, "disks", s->disks, "excluded", "omitted", "state");
 	if (s->manifest == NULL)
 		fail("its name or definition is not UTF-8");
 	json_object_set(s->manifest, "excluded_ids", json_object_get(s->request, "excluded_ids"));
@@ -37,12 +37,11 @@ void save_begin(struct saver *s, const char *name, const char *definition)
 
 static const struct disk_copy *planned_disk(const struct saver *s, const char *path)
 {
-	static const struct disk_copy unknown;
 	for (uint32_t i = 0; i < s->list->count; i++) {
 		if (disk_hash(s->list->disks[i].from.path, 0) == disk_hash(path, 0))
 			return &s->list->disks[i];
 	}
-	return &unknown;
+	return NULL;
 }
 
 struct source *save_add_disk(struct saver *s, const char *target, const char *path)
@@ -53,7 +52,8 @@ struct source *save_add_disk(struct saver *s, const char *target, const char *pa
 	struct source *source = &s->sources[s->count++];
 	const struct disk_copy *planned = planned_disk(s, path);
 	json_t *disk = json_pack("{s:s, s:s, s:I}", "target", target, "storage",
-	                         planned->from.storage, "id", (json_int_t)planned->id);
+	                         planned != NULL ? planned->from.storage : "", "id",
+	                         (json_int_t)(planned != NULL ? planned->id : disk_id_from(path)));
 	json_array_append_new(s->disks, disk);
 	say(source->path, sizeof source->path, "%s", path);
 	source->target = backup_text(disk, "target");
@@ -81,12 +81,17 @@ void save_open_idle(struct source *source)
 
 void save_note_time(struct saver *s, int64_t wall_ms)
 {
+	static const char *const names[] = {[DISKS_UNFROZEN] = "unfrozen",
+	                                    [DISKS_FREEZE_FAILED] = "freeze_failed",
+	                                    [DISKS_FROZEN] = "frozen",
+	                                    [DISKS_STOPPED] = "stopped"};
 	char text[32];
 	struct tm date;
 	time_t seconds = wall_ms / 1000;
 	strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S UTC", gmtime_r(&seconds, &date));
-	json_object_update_new(
-	    s->manifest, json_pack("{s:s, s:I}", "time", text, "time_ms", (json_int_t)wall_ms));
+	json_object_update_new(s->manifest, json_pack("{s:s, s:I, s:s}", "time", text, "time_ms",
+	                                              (json_int_t)wall_ms, "consistency",
+	                                              names[s->consistency]));
 }
 
 /* ---- the tar ---- */

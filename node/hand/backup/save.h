@@ -11,10 +11,18 @@
 
 #include "node/hand/backup/backup.h"
 
+enum consistency {
+	DISKS_UNFROZEN, /* no agent has answered, or the guest's host is dead */
+	DISKS_FREEZE_FAILED,
+	DISKS_FROZEN,
+	DISKS_STOPPED,
+};
+
 struct source {
 	char path[VM_NEED_TEXT_MAX + 1];
 	const char *target;
-	const char *format; /* "raw", "qcow2", or NULL for another one */
+	char live_target[VM_TARGET_MAX + 1]; /* differs while a new bus awaits the next start */
+	const char *format;                  /* "raw", "qcow2", or NULL for another one */
 	struct image image;
 	struct thin_volume thin;
 	struct disk_map map;
@@ -28,6 +36,7 @@ struct saver {
 	json_t *manifest, *disks; /* `disks` is part of the manifest, and parallel to `sources` */
 	struct source sources[VM_DISKS_MAX];
 	size_t count;
+	enum consistency consistency;
 	struct step_why remarks;
 	struct archive *tar;
 	int pipe, ledger;
@@ -40,6 +49,7 @@ struct source *save_add_disk(struct saver *s, const char *target, const char *pa
 void save_remark(struct saver *s, const char *text);
 /* For a disk that nothing uses. The caller opens the image of any other disk. */
 void save_open_idle(struct source *source);
+/* Also notes the consistency. */
 void save_note_time(struct saver *s, int64_t wall_ms);
 /* Closes the images. */
 void save_write(struct saver *s);

@@ -238,16 +238,19 @@ def sequences(clusters: list[Any]) -> None:
         expect(Path(s.file(1, disks(s, "web")[0])).read_bytes() == data, f"seed {seed}: {name} restores bit for bit")
 
 
-@case("backup: the guest is frozen for the instant, and thawed even if its agent freezes it late", lasts=60)
+@case("backup: the guest is frozen for the instant, and thawed even if its agent freezes it late", lasts=120)
 def freezing(clusters: list[Any]) -> None:
-    v = Vault(clusters).add()
-    s, unfrozen = v.s, "no guest agent froze"
+    v = Vault(clusters).add_cheap()
+    s, unfrozen = v.s, "as after a power cut"
     definition = Path(s.h.definition("web", more=AGENT_CHANNEL))
     definition.write_text(definition.read_text().replace("</cmdline>", " agent</cmdline>"))
     v.run("vm", "define", definition, "--node", "n1")
     v.run("vm", "start", "web")
     wait_for(lambda: s.h[1].virsh("domtime", "web", check=False).returncode == 0, "the agent answers", 300, 1)
     live = Path(s.h.shared, "web.raw")
+    with open(live, "r+b") as disk:
+        disk.seek(1536)
+        disk.write(b"slow\n")
     wait_for(lambda: unfrozen not in v.run("backup", "run", "web"), "a freeze is in time, which load can prevent", 300)
     saved = v.unpack(v.listed()[0]) / "vda.raw"
     expect([path.read_bytes()[1024:1030] for path in (saved, live)] == [b"frozen", b"thawed"],
@@ -255,7 +258,29 @@ def freezing(clusters: list[Any]) -> None:
 
     with open(live, "r+b") as disk:
         disk.seek(1536)
-        disk.write(b"slow\n")
+        disk.write(b"late\n")
     expect(unfrozen in v.run("backup", "run", "web"), "a late freeze is not claimed")
     wait_for(lambda: s.h[1].virsh("domtime", "web", check=False).returncode == 0, "the agent has caught up", 300, 1)
     expect(live.read_bytes()[1024:1030] == b"thawed" and not v.guest_files(), "and it is undone")
+    expect([v.manifest(backup)["consistency"] for backup in v.listed()[:2]] == ["freeze_failed", "frozen"],
+           "the manifests tell both apart")
+
+
+@case("backup: it has the disks that the guest runs with, and names those that it omits", lasts=30)
+def live_disks(clusters: list[Any]) -> None:
+    v = Vault(clusters).add_cheap()
+    s, data = v.s, os.urandom(MIB)
+    v.run("vm", "define", s.h.definition("web"), "--node", "n1")
+    v.run("backup", "run", "web")
+    v.run("vm", "start", "web")
+    for target, options in (("vdb", ()), ("vdc", ("--mode", "shareable"))):
+        s.file(1, f"{FOLDER}/{target}.img").write_bytes(data)
+        s.h[1].virsh("attach-disk", "web", f"{FOLDER}/{target}.img", target, *options)
+    v.run("vm", "set", "web", "--disk-bus", "sata")
+    expect("no guest agent froze" in v.run("backup", "run", "web"), "it has no agent")
+    found = [(one["consistency"], one["omitted"], [disk["target"] for disk in one["disks"] if disk["id"]])
+             for one in map(v.manifest, v.listed())]
+    expect(found == [("unfrozen", ["vdc"], ["sda", "vdb"]), ("stopped", [], ["vda"])], found)
+    v.run("backup", "restore", "web", "--as", "copy", "--storage", "local")
+    expect(data in [s.file(1, path).read_bytes() for path in disks(s, "copy") if "copy" in path],
+           "the plugged disk is restored")
