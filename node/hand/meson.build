@@ -183,6 +183,7 @@ virt_uri_sources = files('virt/guard/halt.c', 'virt/survey.c')
 virt_main = files('virt/main.c')
 backup_sources = files(
   'backup/catalog.c',
+  'backup/checksum.c',
   'backup/child.c',
   'backup/container.c',
   'backup/describe.c',
@@ -226,8 +227,8 @@ if libvirt.found()
     c_args: strict, dependencies: virt,
     install: true, install_dir: libexec)
   essaim_backup += executable('essaim-virt-backup', 'backup/guest.c', 'backup/machine.c',
-    'backup/machine_restore.c', virt_uri_sources,
-    c_args: strict, dependencies: [virt, backup],
+    'backup/machine_restore.c', 'backup/bitmap.c', 'backup/incremental.c', 'backup/piece_files.c', virt_uri_sources,
+    c_args: strict, dependencies: [virt, backup, libvirt_qemu, fuse],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
   essaim_virt_hook = executable('essaim-virt-hook', 'virt/guard/hook.c', permit_sources,

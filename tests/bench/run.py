@@ -14,6 +14,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from handover import handover  # noqa: E402  (first: tests/net has a module of this name too)
+from backup_changes import backup_changes  # noqa: E402
 from backup_speed import backup  # noqa: E402
 from backup_thin import backup_thin  # noqa: E402
 from disk_copy import clone, disk_copy  # noqa: E402
@@ -278,6 +279,7 @@ WORD_ONLY["migration_drbd"] = migration_drbd
 WORD_ONLY["import"] = import_speed  # It writes several GiB.
 WORD_ONLY["web_upload"] = web_upload  # It writes 5 GiB.
 WORD_ONLY["backup"] = backup  # It writes 13 GiB.
+WORD_ONLY["backup_changes"] = backup_changes
 WORD_ONLY["backup_thin"] = backup_thin
 WORD_ONLY["idle_traffic"] = idle_traffic
 WORD_ONLY["peers_idle"] = lambda: compare_idle(pick(3, 60))

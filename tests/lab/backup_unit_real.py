@@ -79,4 +79,11 @@ def own_unit(new_site: Any) -> None:
     out_of_memory(host, "near", ["root", "2", "no"])
     for name in FOLDERS:
         run(host, f"backup run web --to {name} --keep 1", says="is complete")
+    host.sh("dd if=/dev/urandom of=/srv/vms/web.raw bs=1M seek=9 count=1 conv=notrunc")
+    run(host, "vm start web")
+    for name in FOLDERS:
+        for says in ("everything was read", "only the changes"):
+            run(host, f"backup run web --to {name} --incremental", says)
+    run(host, "backup restore web --from far --as copy")
+    host.sh("cmp -i 1M /srv/vms/web.raw /srv/vms/copy.raw")
     expect("restic" not in host.sh("systemctl --failed"), "no failed unit is left")

@@ -16,12 +16,14 @@
  *     fill        writes and verifies the disks of a restore; `state` writes UEFI and TPM state
  *
  * A backup is two snapshots of restic, both with the machine's UUID as their host: a sparse tar
- * with the tag DATA_TAG, and a manifest with the tag MANIFEST_TAG, which names the first.
+ * with the tag DATA_TAG, and a manifest with the tag MANIFEST_TAG, which names the first. In
+ * PIECES_FORMAT the disks are not in the tar, but beside it as files TARGET/GROUP/PIECE.
  *
  * Invariants
  *   1. restic also saves a stream that was cut off. So the manifest is written only after both
  *      sides agree on the length, and only a pair of snapshots counts as a backup.
- *   2. A restore succeeds only if the whole tar has the manifest's checksum.
+ *   2. A restore succeeds only if the whole tar, or each disk's pieces, have the manifest's
+ * checksum.
  *   3. Only expired locks, and those of this node's ended runs, are removed from a repository.
  *
  * Functions here do not return on failure: see fail() in node/hand/copy/copy.h.
@@ -48,6 +50,12 @@
 #define CHECKSUM_SIZE 33
 #define DAMAGED "the backup is damaged, so choose another one (essaim backup list): "
 #define STREAM_BUFFER ((size_t)1 << 20)
+
+#define PIECES_FORMAT 2
+#define PIECE_BYTES ((uint64_t)4 << 20)
+#define PIECES_IN_GROUP 256 /* restic stores the list of a folder again if one file changes. */
+#define GROUP_NAME "%06llu"
+#define PIECE_NAME "%09llu"
 
 /* ---- main.c ---- */
 
@@ -105,11 +113,21 @@ void restic_interrupt(void);
 
 /* Starts `backup --stdin`, and returns the pipe to write to. */
 int snapshot_begin(const char *file, const char *host, const char *tags);
+/* Starts the backup of a FUSE file system, and returns its descriptor. `parent` may be NULL. */
+int snapshot_begin_mounted(const char *parent, const char *host, const char *tags);
 void snapshot_write(int pipe, const void *data, size_t size);
+/* Waits for restic, unless the caller has done so. */
 void snapshot_end(int pipe, uint64_t size_bytes, char out_id[BACKUP_ID_SIZE]);
 /* Returns a file with the ledger's backup, or -1. */
 int ledger_fetch(void);
 int memory_file(void);
+
+/* ---- checksum.c ---- */
+
+XXH3_state_t *checksum_new(void);
+/* Adds the line that xxh128sum prints for the file of a piece. */
+void checksum_add_piece(XXH3_state_t *list, const char *target, unsigned long long number,
+                        XXH128_hash_t hash);
 void checksum_text(const XXH3_state_t *state, char out[CHECKSUM_SIZE]);
 
 /* ---- catalog.c ---- */

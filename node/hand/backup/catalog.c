@@ -120,7 +120,8 @@ json_t *catalog_manifest(const char *id)
 	json_t *manifest = restic_json(WORDS("--no-lock", "dump", id, MANIFEST_FILE));
 	if (manifest == NULL)
 		restic_fail("read the backup's manifest from");
-	if (json_integer_value(json_object_get(manifest, "format")) != BACKUP_FORMAT)
+	json_int_t format = json_integer_value(json_object_get(manifest, "format"));
+	if (format != BACKUP_FORMAT && format != PIECES_FORMAT)
 		fail("the backup was made by a later version of essaim");
 	require_id(backup_text(manifest, "data"));
 	return manifest;

@@ -184,6 +184,8 @@ void container_save_volume(struct saver *s)
 		logical_activate(volume, volume->shared);
 		save_open_idle(source);
 	}
+	if (s->incremental)
+		save_remark(s, "everything was read, since it is a container");
 	s->consistency = snapshot_ms != NULL ? DISKS_FROZEN : DISKS_STOPPED;
 	save_note_time(s, snapshot_ms != NULL ? json_integer_value(snapshot_ms)
 	                                      : clock_ms(CLOCK_REALTIME));

@@ -220,18 +220,23 @@ enum consistency guest_begin(virDomainPtr domain, const struct saver *s)
 	return result == DISKS_FROZEN && late ? DISKS_FREEZE_FAILED : result;
 }
 
-void guest_open_disk(const char *target, struct image *out)
+void guest_open_export(const char *name, const char *context, struct image *out)
 {
 	char path[PATH_MAX];
-	*out = (struct image){.title = target, .fd = -1, .direct_fd = -1, .nbd = nbd_create()};
+	*out = (struct image){.title = name, .fd = -1, .direct_fd = -1, .nbd = nbd_create()};
 	int64_t size = -1;
-	if (out->nbd != NULL && nbd_set_export_name(out->nbd, target) == 0 &&
-	    nbd_add_meta_context(out->nbd, LIBNBD_CONTEXT_BASE_ALLOCATION) == 0 &&
+	if (out->nbd != NULL && nbd_set_export_name(out->nbd, name) == 0 &&
+	    nbd_add_meta_context(out->nbd, context) == 0 &&
 	    nbd_connect_unix(out->nbd, within(folder, SOCKET, path)) == 0)
 		size = nbd_get_size(out->nbd);
 	if (size < 0)
-		fail("cannot read %s from QEMU: %s", target, nbd_get_error());
+		fail("cannot read %s from QEMU: %s", name, nbd_get_error());
 	out->size_bytes = (uint64_t)size;
+}
+
+const char *guest_file(const char *name, char out[PATH_MAX])
+{
+	return within(folder, name, out);
 }
 
 /* ---- releasing ---- */

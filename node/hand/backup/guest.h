@@ -14,6 +14,9 @@ virDomainPtr guest_find(const char *uuid);
 _Noreturn void guest_fail(const char *action);
 /* Starts libvirt's job for the saver's disks. */
 enum consistency guest_begin(virDomainPtr domain, const struct saver *s);
-void guest_open_disk(const char *target, struct image *out);
+/* Each disk is an export with the name of its target. `context` is that of NBD's block status. */
+void guest_open_export(const char *name, const char *context, struct image *out);
+/* The path of a file that libvirt removes when the guest stops. */
+const char *guest_file(const char *name, char out[PATH_MAX]);
 
 #endif

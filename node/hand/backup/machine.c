@@ -1,6 +1,7 @@
 /*
  * machine.c: the parts of a backup that are particular to a virtual machine.
  */
+#include <libnbd.h>
 #include <libxml/parser.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +9,7 @@
 
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
-#include "node/hand/backup/guest.h"
+#include "node/hand/backup/incremental.h"
 #include "node/hand/backup/save.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/edit/edit.h"
@@ -160,6 +161,8 @@ static void describe_machine(struct saver *s, virDomainPtr domain, bool running)
 		if (present == NULL)
 			fail(NOT_RUNNING_WITH, source->target, source->target);
 		say(source->live_target, sizeof source->live_target, "%s", device_name(present));
+		say(source->live_index, sizeof source->live_index, "%s",
+		    node_get(node_child(present, "source"), "index"));
 	}
 	free(xml);
 	xmlFreeDoc(live);
@@ -177,6 +180,8 @@ static void open_running(struct saver *s, virDomainPtr domain)
 	}
 	if (s->count == 0)
 		return;
+	if (s->incremental)
+		incremental_track(s, domain);
 	s->consistency = guest_begin(domain, s);
 	if (s->consistency == DISKS_FREEZE_FAILED)
 		save_remark(s, "its guest agent answered, but the freeze failed or was not in "
@@ -186,7 +191,8 @@ static void open_running(struct saver *s, virDomainPtr domain)
 		    s,
 		    "no guest agent froze its file systems, so the disks are as after a power cut");
 	for (size_t i = 0; i < s->count; i++)
-		guest_open_disk(s->sources[i].live_target, &s->sources[i].image);
+		guest_open_export(s->sources[i].live_target, LIBNBD_CONTEXT_BASE_ALLOCATION,
+		                  &s->sources[i].image);
 }
 
 static void note_state(struct saver *s)
@@ -259,7 +265,11 @@ void machine_save(struct saver *s)
 		open_defined(s, uuid);
 	save_note_time(s, clock_ms(CLOCK_REALTIME));
 	note_state(s);
-	save_write(s);
+	if (s->incremental)
+		incremental_write(s);
+	else
+		save_write(s);
 	release(uuid, RELEASE_PATIENCE_MS);
 	save_commit(s);
+	incremental_remember(s);
 }

@@ -150,7 +150,9 @@ static void snapshot(const json_t *request)
 static void save(const json_t *request)
 {
 	static struct saver s; /* too large for the stack */
-	s = (struct saver){.request = request, .list = read_list()};
+	s = (struct saver){.request = request,
+	                   .list = read_list(),
+	                   .incremental = json_is_true(json_object_get(request, "incremental"))};
 	progress(0, 0);
 	if (vm_names_container(backup_text(request, "uuid"))) {
 		container_save_volume(&s);

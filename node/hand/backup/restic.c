@@ -281,6 +281,21 @@ int snapshot_begin(const char *file, const char *host, const char *tags)
 	return ends[1];
 }
 
+int snapshot_begin_mounted(const char *parent, const char *host, const char *tags)
+{
+	int fuse = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+	if (fuse < 0)
+		fail_errno("open", "/dev/fuse");
+	summary = memory_file();
+	launcher = launch(
+	    WORDS("backup", ".", "--json", "--quiet", "--ignore-inode", "--ignore-ctime", "--host",
+	          host, "--tag", tags, parent != NULL ? "--parent" : "--force", parent),
+	    json_pack("{s:b}", "mount", true), CHILD_FILES(fuse, summary, renew_errors()));
+	if (exit_code(launcher) != 0)
+		restic_fail("write to");
+	return fuse;
+}
+
 void snapshot_write(int pipe, const void *data, size_t size)
 {
 	for (size_t done = 0; done < size;) {
@@ -312,7 +327,7 @@ static json_t *read_summary(void)
 void snapshot_end(int pipe, uint64_t size_bytes, char out_id[BACKUP_ID_SIZE])
 {
 	close(pipe);
-	if (!restic_wait())
+	if (launcher >= 0 && !restic_wait())
 		restic_fail("write to");
 	json_t *result = read_summary();
 	json_int_t stored = json_integer_value(json_object_get(result, "total_bytes_processed"));
@@ -321,11 +336,4 @@ void snapshot_end(int pipe, uint64_t size_bytes, char out_id[BACKUP_ID_SIZE])
 		fail("restic confirms %lld of the %llu bytes that it was given", (long long)stored,
 		     (unsigned long long)size_bytes);
 	json_decref(result);
-}
-
-void checksum_text(const XXH3_state_t *state, char out[CHECKSUM_SIZE])
-{
-	XXH128_hash_t hash = XXH3_128bits_digest(state);
-	snprintf(out, CHECKSUM_SIZE, "%016llx%016llx", (unsigned long long)hash.high64,
-	         (unsigned long long)hash.low64);
 }

@@ -13,6 +13,7 @@
 #include "node/hand/backup/backup.h"
 #include "node/hand/copy/verify.h"
 #include "proto/text/text.h"
+#include "proto/text/value.h"
 
 struct filler {
 	const struct disk_list *list;
@@ -120,14 +121,10 @@ static void find_member(const struct filler *f, const char *target, uint64_t siz
 		fail(DAMAGED "%s has the wrong size", name);
 }
 
-static void fill_disk(struct filler *f, uint32_t index)
+static void open_disk(struct filler *f, uint32_t index)
 {
 	char path[DISK_KEPT_PATH_SIZE];
 	const struct disk_copy *disk = &f->list->disks[index];
-	const void *data;
-	size_t size;
-	la_int64_t offset;
-	int status;
 	target_find(f->list, index, path);
 	image_open_target(path, disk->to.path, false, &f->image);
 	if (f->image.size_bytes < disk->size_bytes)
@@ -136,27 +133,41 @@ static void fill_disk(struct filler *f, uint32_t index)
 	f->verifier.image = &f->image;
 	f->verified_bytes = 0;
 	find_chunks(f, path);
-	while ((status = archive_read_data_block(f->tar, &data, &size, &offset)) == ARCHIVE_OK)
-		write_block(f, (uint64_t)offset, (struct bytes){data, size});
+}
+
+/* Writes the current member of the tar at `start`. `hash` may be NULL. */
+static void write_member(struct filler *f, uint64_t start, XXH3_state_t *hash)
+{
+	const void *data;
+	size_t size;
+	la_int64_t offset;
+	int status;
+	while ((status = archive_read_data_block(f->tar, &data, &size, &offset)) == ARCHIVE_OK) {
+		write_block(f, start + (uint64_t)offset, (struct bytes){data, size});
+		if (hash != NULL)
+			XXH3_128bits_update(hash, data, size);
+	}
 	if (status != ARCHIVE_EOF)
 		fail(DAMAGED "%s", archive_error_string(f->tar));
+}
+
+static void close_disk(struct filler *f)
+{
 	note_zeros(f, f->image.size_bytes);
 	verify_finish(&f->verifier);
 	image_close(&f->image);
 }
 
-static void begin_reading(struct filler *f, const char *id)
+static void begin_reading(struct filler *f, const char *id, const char *path)
 {
 	int ends[2];
 	f->tar = archive_read_new();
-	f->checksum = XXH3_createState();
-	if (f->tar == NULL || XXH3_128bits_reset(f->checksum) != XXH_OK ||
-	    pipe2(ends, O_CLOEXEC) < 0)
+	if (f->tar == NULL || pipe2(ends, O_CLOEXEC) < 0)
 		fail("out of memory or descriptors");
 	fcntl(ends[0], F_SETPIPE_SZ, (int)STREAM_BUFFER);
 	/* Without a lock, a repository that is read-only, full or being checked can still be read.
 	 */
-	restic_start(WORDS("--no-lock", "dump", id, DATA_FILE), -1, ends[1]);
+	restic_start(WORDS("--no-lock", "dump", id, path), -1, ends[1]);
 	close(ends[1]);
 	f->pipe = ends[0];
 	if (archive_read_support_format_tar(f->tar) != ARCHIVE_OK ||
@@ -164,11 +175,61 @@ static void begin_reading(struct filler *f, const char *id)
 		fail(DAMAGED "%s", archive_error_string(f->tar));
 }
 
+static void end_reading(struct filler *f, const XXH3_state_t *found, const json_t *record)
+{
+	char checksum[CHECKSUM_SIZE];
+	const void *rest;
+	while (f->pipe >= 0)
+		take(f->tar, f, &rest);
+	archive_read_free(f->tar);
+	checksum_text(found, checksum);
+	if (strcmp(checksum, backup_text(record, "xxh128")) != 0)
+		fail(DAMAGED "its checksum is wrong");
+}
+
+static void fill_from_tar(struct filler *f, const json_t *manifest, const json_t *disks)
+{
+	begin_reading(f, backup_text(manifest, "data"), DATA_FILE);
+	for (uint32_t i = 0; i < f->list->count; i++) {
+		find_member(f, backup_text(json_array_get(disks, i), "target"),
+		            f->list->disks[i].size_bytes);
+		open_disk(f, i);
+		write_member(f, 0, NULL);
+		close_disk(f);
+	}
+	end_reading(f, f->checksum, manifest);
+}
+
+/* restic dumps a folder as a tar, in the order of the names. The checksum shows a missing piece. */
+static void fill_from_pieces(struct filler *f, const char *id, const json_t *disk, uint32_t index)
+{
+	char folder[VM_TARGET_MAX + 2];
+	struct archive_entry *entry;
+	const char *target = backup_text(disk, "target");
+	XXH3_state_t *list = checksum_new(), *piece = checksum_new();
+	say(folder, sizeof folder, "/%s", target);
+	begin_reading(f, id, folder);
+	open_disk(f, index);
+	while (archive_read_next_header(f->tar, &entry) == ARCHIVE_OK) {
+		const char *path = archive_entry_pathname(entry);
+		uint64_t number;
+		if (archive_entry_filetype(entry) == AE_IFDIR)
+			continue;
+		if (path == NULL || !decimal_parse(basename(path), UINT32_MAX, &number))
+			fail(DAMAGED "%s has a file that is not a piece of it", target);
+		XXH3_128bits_reset(piece);
+		write_member(f, number * PIECE_BYTES, piece);
+		checksum_add_piece(list, target, number, XXH3_128bits_digest(piece));
+	}
+	end_reading(f, list, disk);
+	close_disk(f);
+	XXH3_freeState(piece);
+	XXH3_freeState(list);
+}
+
 void restore_fill(const json_t *request, const struct disk_list *list)
 {
 	static struct filler f; /* too large for the stack */
-	char checksum[CHECKSUM_SIZE];
-	const void *rest;
 	json_t *manifest = catalog_manifest(backup_text(request, "backup"));
 	json_t *disks = json_object_get(manifest, "disks");
 	const char *only = backup_text(request, "disk");
@@ -181,17 +242,14 @@ void restore_fill(const json_t *request, const struct disk_list *list)
 	f.list = list;
 	f.guard = (struct space_guard){.disks = list->disks, .count = list->count};
 	f.total_bytes = (uint64_t)json_integer_value(json_object_get(manifest, "size"));
-	begin_reading(&f, backup_text(manifest, "data"));
-	for (uint32_t i = 0; i < list->count; i++) {
-		find_member(&f, backup_text(json_array_get(disks, i), "target"),
-		            list->disks[i].size_bytes);
-		fill_disk(&f, i);
+	f.checksum = checksum_new();
+	if (json_integer_value(json_object_get(manifest, "format")) == PIECES_FORMAT) {
+		for (uint32_t i = 0; i < list->count; i++)
+			fill_from_pieces(&f, backup_text(manifest, "data"),
+			                 json_array_get(disks, i), i);
+	} else {
+		fill_from_tar(&f, manifest, disks);
 	}
-	while (f.pipe >= 0)
-		take(f.tar, &f, &rest);
-	checksum_text(f.checksum, checksum);
-	if (strcmp(checksum, backup_text(manifest, "xxh128")) != 0)
-		fail(DAMAGED "its checksum is wrong");
 	targets_publish(list);
 	json_decref(manifest);
 }

@@ -101,7 +101,7 @@ static la_ssize_t pass_on(struct archive *tar, void *context, const void *data, 
 	struct saver *s = context;
 	snapshot_write(s->pipe, data, size);
 	XXH3_128bits_update(s->checksum, data, size);
-	s->tar_bytes += size;
+	s->given_bytes += size;
 	return (la_ssize_t)size;
 }
 
@@ -177,19 +177,26 @@ static void skip_hole(const struct saver *s, uint64_t size)
 		write_data(s, buffer, smaller(size, sizeof buffer));
 }
 
+uint64_t save_used_bytes(const uint8_t *data, size_t size)
+{
+	uint64_t used = 0;
+	for (size_t seen = 0, run; seen < size; seen += run) {
+		bool zero;
+		run = block_run((struct bytes){data + seen, size - seen}, &zero);
+		used += zero ? 0 : run;
+	}
+	return used;
+}
+
 /* Returns the number of bytes in blocks that are not all zero. */
 static uint64_t write_range(struct saver *s, const struct image *image, struct data_range range)
 {
 	uint64_t used = 0;
 	for (uint64_t at = 0, size; at < range.size; at += size) {
-		bool zero;
 		size = smaller(range.size - at, sizeof buffer);
 		image_read(image, range.offset + at, size, buffer);
 		write_data(s, buffer, size);
-		for (size_t seen = 0, run; seen < size; seen += run) {
-			run = block_run((struct bytes){buffer + seen, size - seen}, &zero);
-			used += zero ? 0 : run;
-		}
+		used += save_used_bytes(buffer, size);
 		s->done_bytes += size;
 		progress(s->done_bytes, s->total_bytes);
 	}
@@ -216,13 +223,13 @@ static uint64_t write_disk(struct saver *s, size_t index)
 	return used;
 }
 
-static void write_tar(struct saver *s)
+static void write_tar(struct saver *s, size_t disks)
 {
 	const char *xml = backup_text(s->manifest, "definition");
 	uint64_t used = 0;
 	s->tar = archive_write_new();
-	s->checksum = XXH3_createState();
-	if (s->tar == NULL || XXH3_128bits_reset(s->checksum) != XXH_OK)
+	s->checksum = checksum_new();
+	if (s->tar == NULL)
 		fail("out of memory");
 	check_tar(s, archive_write_set_format_pax(s->tar) == ARCHIVE_OK &&
 	                 archive_write_set_bytes_per_block(s->tar, 0) == ARCHIVE_OK &&
@@ -232,7 +239,7 @@ static void write_tar(struct saver *s)
 	write_ledger(s);
 	write_state_files(s, "nvram");
 	write_state_files(s, "tpm");
-	for (size_t i = 0; i < s->count; i++)
+	for (size_t i = 0; i < disks; i++)
 		used += write_disk(s, i);
 	check_tar(s, archive_write_close(s->tar) == ARCHIVE_OK);
 	archive_write_free(s->tar);
@@ -264,7 +271,20 @@ void save_write(struct saver *s)
 	s->pipe = snapshot_begin(DATA_FILE, backup_text(s->request, "uuid"), DATA_TAG);
 	for (size_t i = 0; i < s->count; i++)
 		map_source(s, &s->sources[i]);
-	write_tar(s);
+	write_tar(s, s->count);
+	save_close(s);
+}
+
+void save_write_without_disks(struct saver *s)
+{
+	s->pipe = memory_file();
+	for (size_t i = 0; i < s->count; i++)
+		map_source(s, &s->sources[i]);
+	write_tar(s, 0);
+}
+
+void save_close(struct saver *s)
+{
 	for (struct source *source = s->sources; source < s->sources + s->count; source++) {
 		if (source->idle && image_stamp(&source->image) != source->stamp)
 			fail("'%s' was written to during the backup", source->path);
@@ -275,8 +295,8 @@ void save_write(struct saver *s)
 
 void save_commit(struct saver *s)
 {
-	char id[BACKUP_ID_SIZE], checksum[CHECKSUM_SIZE], size[SIZE_SAID];
-	snapshot_end(s->pipe, s->tar_bytes, id);
+	char *id = s->backup_id, checksum[CHECKSUM_SIZE], size[SIZE_SAID];
+	snapshot_end(s->pipe, s->given_bytes, id);
 	checksum_text(s->checksum, checksum);
 	json_object_update_new(s->manifest,
 	                       json_pack("{s:s, s:s}", "data", id, "xxh128", checksum));

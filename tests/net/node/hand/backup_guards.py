@@ -42,14 +42,14 @@ def archive(name: str, data: bytes) -> bytes:
     return stream.getvalue() + bytes(STREAM_BUFFER)
 
 
-def restore(tar: bytes, refusal: str = "", fault: tuple[str, ...] = (), **changes: Any) -> None:
+def restore(tar: bytes, refusal: str = "", fault: tuple[str, ...] = (), only: str = "", **changes: Any) -> None:
     """The manifest matches `tar`, except for `changes`."""
     manifest = {"format": 1, "data": "0000000b", "disks": [{"target": "vda"}], "xxh128": checksum(tar), **changes}
     put(ROOT / "manifest.json", json.dumps(manifest))
-    (ROOT / "machine.tar").write_bytes(tar)
+    (ROOT / ("machine.tar" if manifest["format"] == 1 else "vda")).write_bytes(tar)
     disks, target = listing(ROOT / "old"), ROOT / "new"
     call(COPY, "create", given=disks)
-    call(*fault, *FILL, given=f"{json.dumps(REQUEST)}\n{json.dumps(disks)}\n", refusal=refusal)
+    call(*fault, *FILL, given=f"{json.dumps(dict(REQUEST, disk=only))}\n{json.dumps(disks)}\n", refusal=refusal)
     expect(not target.exists() if refusal else target.read_bytes() == DATA, "only a verified disk is published")
     call(COPY, "remove", given=disks)
 
@@ -71,3 +71,11 @@ def damaged_backup(clusters: list[Any]) -> None:
     restore(good, "another backup", disks=[{"target": "vda"}, {"target": "vdb"}])
     restore(archive("vdb.raw", DATA), "lacks vda.raw")
     restore(archive("vda.raw", DATA[1:]), "wrong size")
+
+    piece = "vda/000000/000000000"
+    disk = {"target": "vda", "xxh128": checksum(f"{checksum(DATA)}  {piece}\n".encode())}
+    restore(archive(piece, DATA), format=2, disks=[{"target": "sda"}, disk], only="vda")
+    for tar, refusal in ((archive(piece, b"y" + DATA[1:]), "checksum is wrong"), (bytes(10240), "checksum is wrong"),
+                         (archive(piece + "1", DATA), "longer than"), (archive("vda/x", DATA), "not a piece")):
+        restore(tar, refusal, format=2, disks=[disk])
+    restore(good, "later version", format=3)
