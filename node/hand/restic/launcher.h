@@ -10,7 +10,8 @@
  *     owner        a word that no other host uses
  *     mount        true: stdin is /dev/fuse. It is mounted as restic's working directory, and an
  *                  additional first answer of 0 confirms that.
- *     idle_ms      kill restic when it has slept this long in total, and answer RESTIC_IDLE
+ *     idle_ms      kill restic when it has slept this long in total, and answer RESTIC_IDLE.
+ *                  The count begins again whenever its ssh makes progress.
  *
  * Another message, or the end of the connection, interrupts restic.
  *

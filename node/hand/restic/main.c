@@ -17,6 +17,7 @@
 
 #define HELPER STDIN_FILENO
 #define WORDS_MAX 512
+#define LINE_SIZE 64
 #define SAMPLE_MS 100
 #define INTERRUPT_PATIENCE_MS 10000
 #define UNLOCK_IDLE_MS 5000
@@ -61,24 +62,45 @@ static bool set_environment(json_t *variables)
 	return true;
 }
 
-/* True if one of its threads runs, or waits for a CPU. */
-static bool is_runnable(pid_t pid)
+/* True if `test` holds for the beginning of that file of one of the process's threads. */
+static bool any_thread(long pid, const char *name, bool (*test)(const char *text))
 {
-	char text[64];
+	char text[LINE_SIZE];
 	glob_t threads;
-	bool runnable = false;
-	snprintf(text, sizeof text, "/proc/%d/task/*/stat", (int)pid);
+	bool found = false;
+	snprintf(text, sizeof text, "/proc/%ld/task/*/%s", pid, name);
 	if (glob(text, GLOB_NOSORT, NULL, &threads) != 0)
 		return false;
-	for (size_t i = 0; !runnable && i < threads.gl_pathc; i++) {
+	for (size_t i = 0; !found && i < threads.gl_pathc; i++) {
 		FILE *file = fopen(threads.gl_pathv[i], "re");
 		if (file == NULL)
 			continue;
-		runnable = fgets(text, sizeof text, file) != NULL && strstr(text, ") R ") != NULL;
+		found = fgets(text, sizeof text, file) != NULL && test(text);
 		fclose(file);
 	}
 	globfree(&threads);
-	return runnable;
+	return found;
+}
+
+static bool wants_cpu(const char *stat)
+{
+	return strstr(stat, ") R ") != NULL;
+}
+
+/* The first line counts the bytes that it has read. */
+static bool has_read_more(const char *io)
+{
+	static char last[LINE_SIZE];
+	bool changed = strcmp(io, last) != 0;
+	snprintf(last, sizeof last, "%s", io);
+	return changed;
+}
+
+/* ssh is restic's only child. Unlike restic it never retries, so all that it does is progress. */
+static bool ssh_advances(const char *children)
+{
+	long ssh = strtol(children, NULL, 10);
+	return any_thread(ssh, "io", has_read_more) || any_thread(ssh, "stat", wants_cpu);
 }
 
 /* An idle restic is not waited for: it may hang in a dead file system. */
@@ -88,9 +110,13 @@ static int wait_for_restic(pid_t pid, int helper, int idle_ms)
 		return CHILD_NOT_RUN;
 	struct pollfd watched[] = {{.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN},
 	                           {.fd = helper, .events = POLLIN}};
+	int slept_ms = 0;
 	while (watched[0].fd >= 0 && poll(watched, 2, idle_ms > 0 ? SAMPLE_MS : -1) == 0) {
-		idle_ms -= is_runnable(pid) ? 0 : SAMPLE_MS;
-		if (idle_ms <= 0) {
+		if (any_thread(pid, "children", ssh_advances))
+			slept_ms = 0;
+		else if (!any_thread(pid, "stat", wants_cpu))
+			slept_ms += SAMPLE_MS;
+		if (slept_ms >= idle_ms) {
 			kill(pid, SIGKILL);
 			return RESTIC_IDLE;
 		}

@@ -10,6 +10,7 @@ from backup_site import MIB, Vault
 from case import case
 from cluster import expect, wait_for
 from everyday_site import disks
+from migration_site import FOLDER
 from vm_needs import define, disk
 
 MANUAL = Path(__file__).parents[4] / "docs/incremental-backups.md"
@@ -141,3 +142,19 @@ def rollback(clusters: list[Any]) -> None:
         expect(CHANGES in v.run("backup", "run", "web", "--incremental"), "the series continues")
     v.save(CHANGES)
     v.save("every 30th")
+
+
+@case("backup: an incremental run finds changes far into a sparse disk, which then still migrates", lasts=30)
+def sparse_disk(clusters: list[Any]) -> None:
+    v = Vault(clusters).add_cheap()
+    v.s.run(1, "truncate", "-s", "9G", f"{FOLDER}/web.raw")
+    define(v.s.h, "web", disk(f"{FOLDER}/web.raw"))
+    v.run("vm", "start", "web")
+    for offset_mib in (1023, 2047, 8191):
+        v.as_guest("web", f"write -P 7 {offset_mib}M 2M")
+        v.run("backup", "run", "web", "--incremental")
+    expect([v.manifest(backup)["read"] // MIB for backup in v.listed()] == [8, 8, 16], "holes are not read")
+    v.run("backup", "restore", "web", "--as", "copy")
+    v.s.run(1, "qemu-img", "compare", "-U", f"{FOLDER}/web.raw", disks(v.s, "copy")[0])
+    v.s.migrate(2)
+    expect(FIRST in v.run("backup", "run", "web", "--incremental"), "the new host reads everything")

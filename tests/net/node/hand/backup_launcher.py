@@ -16,13 +16,13 @@ from restic_key import cheap_repository
 
 ROOT, RESTIC = Path("/run/launcher"), "/usr/bin/restic"
 NODE, OTHER_NODE = "1" * 16, "2" * 16
+SPIN = "import os, time; os.nice(19); end = time.time() + 18\nwhile time.time() < end: pass\nprint([])"
 WRAPPER = f"""#!/bin/sh
 case "$RESTIC_REPOSITORY $*" in
-*/retrying*) echo first >&2; while :; do echo 'retrying: connection refused' >&2; sleep 1; done ;;
+*/retrying*) echo first >&2; echo 'retrying: connection refused' >&2; exec sleep 900 ;;
 */slow*snapshots*) sleep 18 ;;
-*/busy*) exec python3 -c 'import os, time; os.nice(19); end = time.time() + 18
-while time.time() < end: pass
-print([])' ;;
+*/busy*) exec python3 -c '{SPIN}' ;;
+*/ssh*) (for _ in $(seq 18); do sleep 1; read -r line </etc/passwd; done); exec echo [] ;;
 esac
 (uname -n; readlink /proc/self/ns/net; grep CapPrm /proc/self/status) >{ROOT}/seen
 exec {ROOT}/restic "$@"
@@ -100,6 +100,7 @@ def dead_repositories(clusters: list[Any]) -> None:
                 (start("describe", repository=retrying, backup="0000000a"), 1, complaint),
                 (start("open", repository=mute), 1, "cannot open 'far': it does not answer"),
                 (start("list", repositories=[folder("slow")]), 0, '"unreadable":[]'),
+                (start("list", repositories=[folder("ssh")]), 0, '"unreadable":[]'),
                 (start("list", repositories=[folder("busy")]), 0, '"unreadable":[]')):
             said = helper.communicate(timeout=280)[0]
             expect(helper.returncode == code and text in said, f"expected {code} and {text}: {said}")
