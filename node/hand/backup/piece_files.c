@@ -3,7 +3,7 @@
  */
 #define FUSE_USE_VERSION 31
 #include <errno.h>
-#include <fuse_lowlevel.h>
+#include <fuse3/fuse_lowlevel.h>
 #include <stdlib.h>
 #include <string.h>
 
