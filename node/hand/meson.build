@@ -183,6 +183,7 @@ virt_uri_sources = files('virt/guard/halt.c', 'virt/survey.c')
 virt_main = files('virt/main.c')
 backup_sources = files(
   'backup/catalog.c',
+  'backup/checksum.c',
   'backup/child.c',
   'backup/container.c',
   'backup/describe.c',
@@ -207,7 +208,7 @@ backup_sources = files(
   'copy/verify.c',
   'lxc/definition.c',
   '../random_bytes.c',
-  '../runner/restic_agent.c',
+  '../runner/stream_request.c',
 )
 backup_dependencies = [hand_common, actions, proto, jansson, libarchive, libnbd, xxhash, threads]
 backup = declare_dependency(dependencies: backup_dependencies,
@@ -216,6 +217,8 @@ backup = declare_dependency(dependencies: backup_dependencies,
     c_args: strict, dependencies: backup_dependencies))
 essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sources,
   c_args: strict, dependencies: backup, install: true, install_dir: libexec)]
+essaim_backup += executable('essaim-restic', 'restic/confine.c', 'restic/main.c', '../runner/stream_request.c',
+  c_args: strict, dependencies: [hand_common, jansson], install: true, install_dir: libexec)
 essaim_virt = []
 if libvirt.found()
   virt_dependencies = [hand_common, actions, proto, libvirt, libxml, xxhash, threads]
@@ -226,8 +229,8 @@ if libvirt.found()
     c_args: strict, dependencies: virt,
     install: true, install_dir: libexec)
   essaim_backup += executable('essaim-virt-backup', 'backup/guest.c', 'backup/machine.c',
-    'backup/machine_restore.c', virt_uri_sources,
-    c_args: strict, dependencies: [virt, backup],
+    'backup/machine_restore.c', 'backup/bitmap.c', 'backup/incremental.c', 'backup/piece_files.c', virt_uri_sources,
+    c_args: strict, dependencies: [virt, backup, libvirt_qemu, fuse],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
   essaim_virt_hook = executable('essaim-virt-hook', 'virt/guard/hook.c', permit_sources,

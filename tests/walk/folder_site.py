@@ -13,11 +13,11 @@ from typing import Any
 import daemon
 import hosts
 import lab
-import quick_repository
 import stamps
 from access import Image
 from cluster import wait_for
 from everyday_site import FileServer
+from restic_key import cheap_repository
 
 LOCAL = "/var/cache/libvirt"  # Each host has its own.
 COMMON = "/run/walk"  # All hosts see it. The path is constant, so that scripts can name it.
@@ -67,7 +67,7 @@ class FolderSite:
         return states == ["fine"] * len(STORAGES) * len(self.hosts)
 
     def add_repository(self) -> None:
-        Path(COMMON, "password").write_text(quick_repository.create(VAULT))
+        Path(COMMON, "password").write_text(cheap_repository(VAULT))
         self.c.essaim(1, "repository", "add", "vault", VAULT, "--password-file", f"{COMMON}/password", as_json=False)
 
     def index(self, node: str) -> int:

@@ -89,13 +89,14 @@
 			    {"label", "WORD", "label", OPTION_TEXT, NULL, "a name for this backup, which then never expires"},
 			    {"keep", "RULES", "keep", OPTION_TEXT, NULL, "afterwards, keep only these backups of the machine: 3,7d,4w,6m,1y"},
 			    {"exclude", "A,B", "exclude", OPTION_TEXT, NULL, "disks to leave out, such as vdb"},
+			    {"incremental", NULL, "incremental", OPTION_FLAG, NULL, "read only what a running machine has changed since its last backup"},
 			    {"stop", NULL, "stop", OPTION_FLAG, NULL, "shut down a running container if its storage has no snapshots"},
 			    DETACH, DRY_RUN},
 		.summary = "back up a virtual machine or a container, running or not",
 		.help = "The backup holds the definition, the UEFI variables, the TPM state and the disks\n"
 			"as they were at one instant, and the cluster's ledger. CDs and read-only and\n"
 			"shareable disks are left out. If the guest agent answers, the guest's file\n"
-			"systems are frozen for at most two seconds.\n"
+			"systems are frozen, and thawed within two seconds of its answer.\n"
 			"\n"
 			"A running container on local LVM is frozen for a moment, and read from a\n"
 			"snapshot. On other storages it needs --stop, and is off until the backup ends.\n"

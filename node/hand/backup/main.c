@@ -20,6 +20,7 @@
 #define WATCH_MS 100
 #define STALL_MINUTES 10
 #define RELEASE_PATIENCE_S 30
+#define QUERIES "open,list,describe" /* the words that a user waits for */
 
 static _Atomic int64_t progress_ms;   /* 0: none is expected */
 static char guest_uuid[VM_UUID_TEXT]; /* of the machine that a failure must release */
@@ -64,7 +65,8 @@ static void on_failure(const char *reason)
 {
 	static pthread_mutex_t first = PTHREAD_MUTEX_INITIALIZER;
 	pthread_mutex_lock(&first);
-	alarm(RELEASE_PATIENCE_S);
+	alarm(FREEZE_PATIENCE_S +
+	      RELEASE_PATIENCE_S); /* A thaw waits for a freeze that is under way. */
 	if (guest_uuid[0] != '\0')
 		machine_release(guest_uuid); /* The operation tries again. */
 	thin_release();
@@ -148,7 +150,9 @@ static void snapshot(const json_t *request)
 static void save(const json_t *request)
 {
 	static struct saver s; /* too large for the stack */
-	s = (struct saver){.request = request, .list = read_list()};
+	s = (struct saver){.request = request,
+	                   .list = read_list(),
+	                   .incremental = json_is_true(json_object_get(request, "incremental"))};
 	progress(0, 0);
 	if (vm_names_container(backup_text(request, "uuid"))) {
 		container_save_volume(&s);
@@ -196,6 +200,7 @@ int main(int argc, char **argv)
 		signal(SIGPIPE, SIG_IGN);
 		if (!words[i].runs_lvm)
 			start_watching();
+		restic_configure(backup_text(request, "node"), backup_list_has(QUERIES, argv[1]));
 		if (json_object_get(request, "repository") != NULL)
 			restic_use(json_object_get(request, "repository"));
 		words[i].run(request);

@@ -5,11 +5,11 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-import quick_repository
 from backup_disasters import contents, fill
 from backup_site import Vault
 from case import case
 from cluster import expect, wait_for
+from restic_key import cheap_repository
 
 
 def with_guest(clusters: list[Any]) -> Vault:
@@ -51,7 +51,7 @@ def copied(clusters: list[Any]) -> None:
     v.run("backup", "run", "web")
     v.run("backup", "run", "web", "--label", "good")
     before, off = ids(v), v.folder.with_name("off")
-    quick_repository.create(off)
+    cheap_repository(off)
     restic(v, "-r", off, "copy", "--from-repo", v.folder, "--from-password-file", v.tools / "password")
     restic(v, "-r", off, "tag", "--add", "offsite")
     restic(v, "-r", off, "backup", "--tag", "essaim-data", "--host", v.listed()[0]["uuid"], v.tools / "password")
