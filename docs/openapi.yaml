@@ -2630,6 +2630,7 @@ paths:
                 "label": {"type": "string", "description": "a name for this backup, which then never expires"}
                 "keep": {"type": "string", "description": "afterwards, keep only these backups of the machine: 3,7d,4w,6m,1y"}
                 "exclude": {"type": "string", "description": "disks to leave out, such as vdb"}
+                "incremental": {"type": "boolean", "description": "read only what a running machine has changed since its last backup"}
                 "stop": {"type": "boolean", "description": "shut down a running container if its storage has no snapshots"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:

@@ -110,7 +110,7 @@ json_t *expiry_snapshots(const json_t *backups)
 	return ids;
 }
 
-size_t expiry_add_leftovers(const json_t *strays, const char *uuid, struct reader reader,
+size_t expiry_add_leftovers(const json_t *strays, const char *uuid, struct catalog_reader reader,
                             json_t *ids)
 {
 	json_t *own = json_array(), *stray;

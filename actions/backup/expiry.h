@@ -30,7 +30,7 @@ void expiry_mark(struct expiry *expiry, const json_t *backups, const json_t *new
 /* The full IDs of the snapshots that only marked entries need. The caller owns the array. */
 json_t *expiry_snapshots(const json_t *backups);
 /* Appends the IDs of what the guest's failed runs have left. Returns how many strays stay. */
-size_t expiry_add_leftovers(const json_t *strays, const char *uuid, struct reader reader,
+size_t expiry_add_leftovers(const json_t *strays, const char *uuid, struct catalog_reader reader,
                             json_t *ids);
 /* Does `backup adopt` mean this entry? The request may have `former`, `from_job`, `uuid` and
  * `backup`. */

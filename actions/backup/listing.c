@@ -159,7 +159,7 @@ bool snapshot_has_id(const json_t *snapshot, const char *id)
 	return strcmp(first, id) == 0 || strcmp(backup_text(snapshot, "short_id"), id) == 0;
 }
 
-bool snapshot_is_own(const json_t *snapshot, struct reader reader)
+bool snapshot_is_own(const json_t *snapshot, struct catalog_reader reader)
 {
 	return reader.owner[0] != '\0' &&
 	       strcmp(snapshot_tag(snapshot, "owner=", ""), reader.owner) == 0 &&
@@ -208,7 +208,7 @@ static const char *key_of(const json_t *snapshot, const char *id, char out[KEY_S
 	return out;
 }
 
-static json_t *entry_of(const json_t *s, const json_t *data, struct reader reader)
+static json_t *entry_of(const json_t *s, const json_t *data, struct catalog_reader reader)
 {
 	char id[BACKUP_ID_SIZE];
 	const char *owner = snapshot_tag(s, "owner=", "");
@@ -252,7 +252,7 @@ static void add_backup(json_t *by_key, const char *key, json_t *entry)
 	json_decref(entry);
 }
 
-json_t *listing_backups(const json_t *snapshots, struct reader reader)
+json_t *listing_backups(const json_t *snapshots, struct catalog_reader reader)
 {
 	char id[BACKUP_ID_SIZE], key[KEY_SIZE];
 	json_t *data = json_object(), *found = json_object(), *backups = json_array(), *s;

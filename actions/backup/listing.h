@@ -20,7 +20,7 @@
 #define ADOPTED_TAG "essaim-adopted"
 
 /* The cluster that reads a repository, and its name for it. */
-struct reader {
+struct catalog_reader {
 	const char *owner, *repository;
 };
 
@@ -35,12 +35,12 @@ const char *snapshot_tag(const json_t *snapshot, const char *prefix, const char 
 void snapshot_first_id(const json_t *snapshot, char out[BACKUP_ID_SIZE]);
 /* By its first or its present ID. */
 bool snapshot_has_id(const json_t *snapshot, const char *id);
-bool snapshot_is_own(const json_t *snapshot, struct reader reader);
+bool snapshot_is_own(const json_t *snapshot, struct catalog_reader reader);
 /* Is it a manifest whose tags were removed? */
 bool snapshot_lacks_tags(const json_t *snapshot);
 
 /* The complete backups, the newest first. The caller owns the array. */
-json_t *listing_backups(const json_t *snapshots, struct reader reader);
+json_t *listing_backups(const json_t *snapshots, struct catalog_reader reader);
 /* The snapshots with a tag of essaim, or of a guest, that belong to none of them. Likewise. */
 json_t *listing_strays(const json_t *snapshots, const json_t *backups);
 /* Keeps the newest first. */

@@ -172,6 +172,8 @@ static BUILD(save)
 		json_object_set_new(request, "doubtful", json_true());
 	if (step_argument(context, "incremental") != NULL)
 		json_object_set_new(request, "incremental", json_true());
+	if (host_is_dead(context))
+		json_object_set_new(request, "dead_host", json_true());
 	if (snapshot_ms != 0)
 		json_object_set_new(request, "snapshot_ms", json_integer((json_int_t)snapshot_ms));
 	return backup_call(context, "save", request, &list, out, why);

@@ -28,7 +28,7 @@ static void list_snapshots(const char *text)
 {
 	struct expiry expiry = {.date_of = same_day};
 	json_t *snapshots = json_loads(text, 0, NULL), *backup;
-	json_t *backups = listing_backups(snapshots, (struct reader){"a", "v"});
+	json_t *backups = listing_backups(snapshots, (struct catalog_reader){"a", "v"});
 	size_t i;
 	retention_parse("1", &expiry.rules);
 	expiry_mark(&expiry, backups, json_array_get(backups, 0));

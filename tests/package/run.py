@@ -152,7 +152,7 @@ def settings_of(unit):
 
 @case("each unit is exposed by at most 3.0 of 10")
 def exposure(folder):
-    for name in ("essaimd", "essaim-hand", "essaim-web", "essaim-dns"):
+    for name in ("essaimd", "essaim-hand", "essaim-web", "essaim-dns", "essaim-restic@"):
         unit = os.path.join(folder, f"unpacked/lib/systemd/system/{name}.service")
         said = run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MOST}", unit)
         print("    ", said.strip().splitlines()[-1].strip())

@@ -99,6 +99,8 @@ const char *restic_repository(void);
 /* `input` and `output` may be -1. They stay the caller's. */
 void restic_start(const char *const *words, int input, int output);
 bool restic_wait(void);
+/* Was the last command given up because the repository did not answer? */
+bool restic_was_silent(void);
 /* Fails with restic's reason: "cannot ACTION 'REPOSITORY': ...". */
 _Noreturn void restic_fail(const char *action);
 /* What the last command has printed on stderr, as one line. */

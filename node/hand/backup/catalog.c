@@ -8,9 +8,9 @@
 
 #define TAGS_SIZE 8192
 
-struct reader catalog_reader(const json_t *request)
+struct catalog_reader catalog_reader(const json_t *request)
 {
-	return (struct reader){backup_text(request, "owner"), restic_repository()};
+	return (struct catalog_reader){backup_text(request, "owner"), restic_repository()};
 }
 
 /* ---- writing ---- */

@@ -9,7 +9,7 @@
 
 /* ---- catalog.c ---- */
 
-struct reader catalog_reader(const json_t *request);
+struct catalog_reader catalog_reader(const json_t *request);
 /* Fails unless every snapshot can be read. The caller owns the array. */
 json_t *catalog_snapshots(void);
 void catalog_require_id(const char *id);

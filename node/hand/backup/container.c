@@ -186,7 +186,9 @@ void container_save_volume(struct saver *s)
 	}
 	if (s->incremental)
 		save_remark(s, "everything was read, since it is a container");
-	s->consistency = snapshot_ms != NULL ? DISKS_FROZEN : DISKS_STOPPED;
+	s->consistency = snapshot_ms != NULL                                ? DISKS_FROZEN
+	                 : json_object_get(s->request, "dead_host") != NULL ? DISKS_UNFROZEN
+	                                                                    : DISKS_STOPPED;
 	save_note_time(s, snapshot_ms != NULL ? json_integer_value(snapshot_ms)
 	                                      : clock_ms(CLOCK_REALTIME));
 	save_write(s);

@@ -33,6 +33,8 @@ void catalog_open(const json_t *request)
 	if (location[0] == '/' && (stat(location, &folder) < 0 || !S_ISDIR(folder.st_mode)))
 		fail("this node has no folder %s: mount or create it first", SHELL_WORD(location));
 	json_t *config = restic_json(WORDS("--no-lock", "cat", "config"));
+	if (restic_was_silent())
+		restic_fail("open");
 	if (config == NULL && strstr(restic_errors(), "wrong password") != NULL)
 		fail(given ? "the password does not open the repository at that location"
 		           : "that location has a repository already: give its password with "

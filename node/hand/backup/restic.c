@@ -174,6 +174,11 @@ bool restic_wait(void)
 	return code == 0;
 }
 
+bool restic_was_silent(void)
+{
+	return silent;
+}
+
 void restic_interrupt(void)
 {
 	struct pollfd answer = {.fd = launcher, .events = POLLIN};

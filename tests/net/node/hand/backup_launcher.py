@@ -99,7 +99,7 @@ def dead_repositories(clusters: list[Any]) -> None:
                 (start("list", repositories=[closed, vault]), 0, "connection refused"),
                 (start("list", repositories=[retrying, vault]), 0, complaint),
                 (start("describe", repository=retrying, backup="0000000a"), 1, complaint),
-                (start("open", repository=mute), 1, "cannot open 'far': it does not answer"),
+                (start("open", repository=mute, password_given=True), 1, "cannot open 'far': it does not answer"),
                 (start("list", repositories=[folder("slow")]), 0, '"unreadable":[]'),
                 (start("list", repositories=[folder("ssh")]), 0, '"unreadable":[]'),
                 (start("list", repositories=[folder("busy")]), 0, '"unreadable":[]')):

@@ -13,7 +13,7 @@
 #define GUEST "11111111-1111-4111-8111-111111111111"
 #define OWN "owner=a,repository=vault"
 
-static const struct reader reader = {"a", "vault"};
+static const struct catalog_reader reader = {"a", "vault"};
 
 static bool same_day(int64_t time_ms, struct backup_date *out)
 {
