@@ -37,7 +37,8 @@ expat = dependency('expat')
 libvirt = dependency('libvirt', required: get_option('libvirt'))
 libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itself is linked to
 libvirt_qemu = dependency('libvirt-qemu', required: libvirt.found())
-fuse = dependency('fuse3', version: '>=3.3', required: libvirt.found())
+fuse = dependency('fuse3', version: '>=3.3')
+file_system_libraries = [dependency('blkid'), dependency('com_err'), dependency('ext2fs'), dependency('libntfs-3g')]
 libarchive = dependency('libarchive')
 libacl = dependency('libacl')
 zstd = dependency('libzstd')

@@ -142,7 +142,7 @@ const struct program_row program_table[PROGRAM_COUNT] = {
 	},
 	[PROGRAM_BACKUP] = {
 		.name = "backup", .paths = BACKUP_HELPERS, .helper = true, .input = true, .channel = true, .options = "",
-		.words = "open reach list describe clean expire remove check verify adopt fill state", .cleanup = 5 * SECOND,
+		.words = "open reach list describe browse clean expire remove check verify adopt fill state", .cleanup = 5 * SECOND,
 		.deadline = 10 * MINUTE, .output_max = MEGABYTES(16),
 	},
 	[PROGRAM_BACKUP_SAVE] = {

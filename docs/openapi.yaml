@@ -2692,6 +2692,45 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/backups/files:
+    get:
+      operationId: backupFiles
+      summary: "list the files in a guest's newest or another backup"
+      x-command: backup files
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "query", "required": true, "schema": {"type": "string"}}
+        - {"name": "path", "in": "query", "required": false, "schema": {"type": "string"}}
+        - {"name": "at", "in": "query", "required": false, "schema": {"type": "string", "description": "the newest backup up to then: 2027-03-01 or '2027-03-01 14:30'"}}
+        - {"name": "label", "in": "query", "required": false, "schema": {"type": "string", "description": "the newest backup with this label"}}
+        - {"name": "id", "in": "query", "required": false, "schema": {"type": "string", "description": "the backup with this ID"}}
+        - {"name": "repository", "in": "query", "required": false, "schema": {"type": "string", "description": "look only in this repository"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/BackupFiles"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/backups/extract:
+    get:
+      operationId: backupExtract
+      summary: "fetch a file or a folder from a guest's backup"
+      x-command: backup extract
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "query", "required": true, "schema": {"type": "string"}}
+        - {"name": "path", "in": "query", "required": true, "schema": {"type": "string"}}
+        - {"name": "at", "in": "query", "required": false, "schema": {"type": "string", "description": "the newest backup up to then: 2027-03-01 or '2027-03-01 14:30'"}}
+        - {"name": "label", "in": "query", "required": false, "schema": {"type": "string", "description": "the newest backup with this label"}}
+        - {"name": "id", "in": "query", "required": false, "schema": {"type": "string", "description": "the backup with this ID"}}
+        - {"name": "repository", "in": "query", "required": false, "schema": {"type": "string", "description": "look only in this repository"}}
+        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
+      responses:
+        '200':
+          description: One object per line. An error is the last line.
+          content: {"application/x-ndjson": {"schema": {"anyOf": [{"$ref": "#/components/schemas/BackupExtract"}, {"$ref": "#/components/schemas/Error"}]}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/backups/check:
     post:
       operationId: backupCheck
@@ -4158,6 +4197,52 @@ components:
       type: object
       required: [name, password]
       properties: {name: {type: string}, password: {type: string}}
+    BackupFiles:
+      type: object
+      description: It has either the file systems, or the entries at a path.
+      required: [backup, repository, time_ms, consistency]
+      properties:
+        backup: {type: string}
+        repository: {type: string}
+        time_ms: {type: integer}
+        consistency: {type: string}
+        file_systems:
+          type: array
+          items:
+            type: object
+            required: [name, disk, type, label, size, supported]
+            properties: {name: {type: string}, disk: {type: string}, type: {type: string}, label: {type: string},
+                         size: {type: integer}, supported: {type: boolean}}
+        path: {type: string, description: 'With its file system, and without symbolic links.'}
+        type: {type: string}
+        disk: {type: string}
+        not_listed: {type: integer, description: 'The number of entries beyond the limit.'}
+        entries:
+          type: array
+          items:
+            type: object
+            required: [name, type]
+            properties: {
+              name: {type: string}, type: {type: string, description: 'One of file, folder, link, special and unknown.'},
+              size: {type: integer}, modified_ms: {type: integer}, mode: {type: integer}, uid: {type: integer},
+              gid: {type: integer}, target: {type: string},
+              unreadable: {type: string, description: 'Why its contents cannot be extracted.'}}
+    BackupExtract:
+      type: object
+      description: Each line but the last has a part of the file or tar in data. Without a last line that has path, it is incomplete.
+      properties:
+        data: {type: string, description: 'In base64.'}
+        backup: {type: string}
+        repository: {type: string}
+        time_ms: {type: integer}
+        consistency: {type: string}
+        path: {type: string}
+        type: {type: string, description: 'Either file, or folder for a tar.'}
+        disk: {type: string}
+        size: {type: integer, description: 'Of all the data. Absent in a dry run.'}
+        skipped_count: {type: integer, description: 'The number of files that the tar lacks.'}
+        skipped: {type: array, description: 'The first 100 of them.',
+                  items: {type: object, properties: {path: {type: string}, why: {type: string}}}}
     Backups:
       type: object
       required: [backups, unreadable]

@@ -130,10 +130,13 @@ static int plan_password(const struct plan_context *context, struct operation_pl
 	struct repository repository;
 	const char *name = arguments_get(context->arguments, "name");
 	say(out->subject, sizeof out->subject, "%s", name);
+	out->targets[out->target_count++] = view_anybody(context->view, context->from);
 	return repository_find(context->view, name, &repository, why);
 }
 
-/* This only writes the audit entry. The node that was asked then reads its own ledger. */
+static const struct verb_step password_steps[] = {{.name = "record the request", .harmless = true}};
+
+/* It only runs the hooks and is audited. The node that was asked then reads its own ledger. */
 const struct verb verb_repository_password = {
     .noun = "repository",
     .verb = "password",
@@ -141,5 +144,7 @@ const struct verb verb_repository_password = {
     .level = PASSWORD_LEVEL,
     .arguments = arguments,
     .argument_count = 1,
+    .steps = password_steps,
+    .step_count = 1,
     .plan = plan_password,
 };

@@ -150,7 +150,9 @@ bool access_may_ask(struct client *client, const struct command_row *command, co
 static bool is_remote_stream(const struct client *client)
 {
 	return client->remote && (client->state == CLIENT_FOLLOWING ||
-	                          (client->state == CLIENT_RUNNING && client->follow_operation));
+	                          (client->state == CLIENT_RUNNING &&
+	                           (client->follow_operation ||
+	                            (client->command != NULL && client->command->streams))));
 }
 
 static void run_if_valid(struct client *client)

@@ -11,6 +11,7 @@
 #include "node/cli/examine.h"
 #include "node/cli/host.h"
 #include "node/cli/local/backup.h"
+#include "node/cli/local/extract.h"
 #include "node/cli/local/import.h"
 #include "node/cli/local/password.h"
 #include "node/cli/local/upload.h"

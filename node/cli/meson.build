@@ -31,6 +31,7 @@ cli_sources = files(
   'terminal/man.c',
   'terminal/nearest.c',
   'operation.c',
+  'local/extract.c',
   'local/output_file.c',
   'local/password.c',
   'prepare.c',

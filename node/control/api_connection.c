@@ -14,7 +14,6 @@
 #include "node/body_clock.h"
 #include "node/control/api_request.h"
 #include "node/control/api_response.h"
-#include "node/requests/backup.h"
 
 #define STREAM_BLOCK ((size_t)64 * 1024)
 
@@ -102,8 +101,8 @@ static ssize_t read_stream(void *context, uint64_t position, char *out, size_t s
 	struct client *c = api->client;
 	if (c == NULL)
 		return MHD_CONTENT_READER_END_WITH_ERROR;
-	if (c->backup != NULL && c->state == CLIENT_RUNNING && evbuffer_get_length(c->out) == 0)
-		backup_more(c);
+	if (c->drained != NULL && c->state == CLIENT_RUNNING && evbuffer_get_length(c->out) == 0)
+		c->drained(c);
 	if (evbuffer_get_length(c->out) > 0)
 		return evbuffer_remove(c->out, out, size);
 	if (c->state == CLIENT_FINISHING)

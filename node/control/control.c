@@ -14,6 +14,7 @@
 
 #include "node/access/access.h"
 #include "node/requests/backup.h"
+#include "node/requests/backup_files.h"
 #include "node/body_clock.h"
 #include "node/control/api_connection.h"
 #include "node/control/control_request.h"
@@ -76,6 +77,7 @@ static void client_free(struct client *c)
 	json_decref(c->args);
 	json_decref(c->held_back);
 	backup_free(c->backup);
+	backup_files_free(c->files);
 	if (restore_awaits_head(c->restore) && c->control->forming_client == id)
 		c->control->forming = false;
 	restore_free(c->restore);
@@ -132,8 +134,8 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
 		client_free(c);
 		return;
 	}
-	if (c->backup != NULL && c->state == CLIENT_RUNNING && evbuffer_get_length(c->out) == 0)
-		backup_more(c);
+	if (c->drained != NULL && c->state == CLIENT_RUNNING && evbuffer_get_length(c->out) == 0)
+		c->drained(c);
 	if (evbuffer_get_length(c->out) > 0)
 		event_add(c->writable, NULL);
 	else if (c->state == CLIENT_FINISHING)

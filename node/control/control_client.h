@@ -43,6 +43,7 @@ struct api_connection;
 struct api_server;
 struct lock_wait;
 struct backup;
+struct backup_files;
 struct evbuffer;
 struct client;
 struct inquiry;
@@ -105,6 +106,8 @@ struct client {
 	instant reported_at; /* FOLLOW_KV */
 	bool masterless;     /* FOLLOW_KV: as it was last reported */
 	struct backup *backup;   /* `cluster backup`; owned */
+	struct backup_files *files; /* `backup files` and `extract`; owned */
+	client_step *drained;    /* Queues more of a long answer when `out` is empty. */
 	struct restore *restore; /* `cluster restore`; owned */
 	struct inquiry *inquiry; /* `doctor auth`; owned */
 	struct tunnel *tunnel;   /* `vm console`: takes the connection over when the answer is out; owned */

@@ -64,7 +64,6 @@ verb_run verb_cluster_backup, verb_cluster_restore, verb_master_seize;
 
 /* requests_engine.c: what the engine decides; views_engine.c, views_audit.c: what it decided */
 verb_run verb_op_start, verb_op_wait, verb_op_cancel, verb_job_add, verb_job_set, verb_job_run, verb_job_remove;
-verb_run verb_show_repository_password;
 verb_run verb_op_list, verb_op_show, verb_audit, verb_job_list, verb_job_show;
 void operation_progress(struct client *client, struct bytes bytes);
 

@@ -182,18 +182,21 @@ virt_sources += channel_sources + driver_sources
 virt_uri_sources = files('virt/guard/halt.c', 'virt/survey.c')
 virt_main = files('virt/main.c')
 backup_sources = files(
+  'backup/browse.c',
   'backup/catalog.c',
   'backup/checksum.c',
   'backup/child.c',
   'backup/container.c',
   'backup/describe.c',
   'backup/disk_map.c',
+  'backup/fuse_server.c',
   'backup/main.c',
   'backup/marks.c',
   'backup/repository_access.c',
   'backup/restic.c',
   'backup/restore.c',
   'backup/save.c',
+  'backup/saved_disk.c',
   'backup/thin.c',
   'backup/thin_dump.c',
   'backup/upkeep.c',
@@ -210,15 +213,20 @@ backup_sources = files(
   '../random_bytes.c',
   '../runner/stream_request.c',
 )
-backup_dependencies = [hand_common, actions, proto, jansson, libarchive, libnbd, xxhash, threads]
+backup_dependencies = [hand_common, actions, proto, fuse, jansson, libarchive, libnbd, xxhash, threads]
 backup = declare_dependency(dependencies: backup_dependencies,
   link_whole: static_library('essaim-backup', backup_sources,
     implicit_include_directories: false, # Our spawn.h would hide the system's.
     c_args: strict, dependencies: backup_dependencies))
 essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sources,
   c_args: strict, dependencies: backup, install: true, install_dir: libexec)]
-essaim_backup += executable('essaim-restic', 'restic/confine.c', 'restic/main.c', '../runner/stream_request.c',
+essaim_backup += executable('essaim-restic', 'restic/confine.c', 'restic/fusermount.c', 'restic/main.c',
+  '../runner/stream_request.c',
   c_args: strict, dependencies: [hand_common, jansson], install: true, install_dir: libexec)
+essaim_backup += executable('essaim-guest-files', 'guest_files/ext4.c', 'guest_files/extract.c', 'guest_files/layout.c',
+  'guest_files/main.c', 'guest_files/ntfs.c', 'guest_files/paths.c',
+  c_args: strict, dependencies: [hand_common, actions, proto, jansson, libarchive, file_system_libraries],
+  install: true, install_dir: libexec)
 essaim_virt = []
 if libvirt.found()
   virt_dependencies = [hand_common, actions, proto, libvirt, libxml, xxhash, threads]
@@ -230,7 +238,7 @@ if libvirt.found()
     install: true, install_dir: libexec)
   essaim_backup += executable('essaim-virt-backup', 'backup/guest.c', 'backup/machine.c',
     'backup/machine_restore.c', 'backup/bitmap.c', 'backup/incremental.c', 'backup/piece_files.c', virt_uri_sources,
-    c_args: strict, dependencies: [virt, backup, libvirt_qemu, fuse],
+    c_args: strict, dependencies: [virt, backup, libvirt_qemu],
     install: true, install_dir: libexec)
   # libvirt's hook, which asks the daemon and never libvirt.
   essaim_virt_hook = executable('essaim-virt-hook', 'virt/guard/hook.c', permit_sources,

@@ -1,5 +1,6 @@
 #include "node/procedures/backups.h"
 
+#include <limits.h>
 #include <string.h>
 #include <time.h>
 
@@ -39,6 +40,20 @@ int procedure_backup_list(struct procedure *p)
 	int code = backups_list(p, &p->result);
 	json_object_del(p->result, "uuid");
 	return code;
+}
+
+int procedure_backup_files(struct procedure *p)
+{
+	json_t *backup = NULL;
+	if (strlen(json_text(p->args, "path")) >= PATH_MAX)
+		return procedure_refuse(p, ERROR_TOO_LARGE, "a path may have at most 4095 bytes",
+		                        NULL);
+	int code = backups_choose(p, &backup);
+	if (code != CODE_DONE)
+		return code;
+	procedure_progress(p, "reading the backup %s", json_text(backup, "id"));
+	json_object_set_new(p->args, "chosen", backup);
+	return procedure_hand_over(p);
 }
 
 /* ---- dry runs ---- */

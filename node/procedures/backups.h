@@ -10,5 +10,7 @@
 int backups_ask(struct procedure *p, const char *verb, json_t *args, json_t **out);
 /* The backups that the arguments `name` and `repository` select. */
 int backups_list(struct procedure *p, json_t **out);
+/* The newest of them that fits `at`, `label` and `id`, unless the choice is ambiguous. */
+int backups_choose(struct procedure *p, json_t **out);
 
 #endif

@@ -1,5 +1,6 @@
 node_sources += files(
   'auto_node.c',
+  'backup_choice.c',
   'backup_restore.c',
   'backups.c',
   'repository_add.c',

@@ -51,6 +51,12 @@ void procedure_notice(struct procedure *p, const char *format, ...)
 	va_end(arguments);
 }
 
+int procedure_hand_over(struct procedure *p)
+{
+	p->hands_over = true;
+	return CODE_DONE;
+}
+
 int procedure_refuse(struct procedure *p, enum error_code code, const char *why, const char *hint)
 {
 	char name[64], what[96];
@@ -188,7 +194,9 @@ static void *run(void *context)
 	struct procedure *p = context;
 	const struct failure *f = &p->failure;
 	int code = p->command->procedure(p);
-	if (code == CODE_DONE)
+	if (p->hands_over)
+		tell_client(p, json_pack("{s:O}", "hand_over", p->args));
+	else if (code == CODE_DONE)
 		tell_client(p, json_pack("{s:O?}", "result", p->result));
 	else
 		tell_client(p,
@@ -210,6 +218,7 @@ struct procedure_link {
 	int fd;
 	struct event *readable;
 	struct evbuffer *in;
+	bool handed_over;
 };
 
 void procedure_link_free(struct procedure_link *link)
@@ -227,7 +236,10 @@ void procedure_link_free(struct procedure_link *link)
 static void pass_on(struct client *c, const json_t *message)
 {
 	c->cause = cause_of_number((uint32_t)json_number(message, "cause"));
-	if (json_member(message, "progress") != NULL)
+	c->procedure->handed_over = json_member(message, "hand_over") != NULL;
+	if (c->procedure->handed_over)
+		c->command->handler(c, json_member(message, "hand_over"));
+	else if (json_member(message, "progress") != NULL)
 		client_progress(c, json_text(message, "progress"));
 	else if (json_member(message, "notice") != NULL)
 		client_notice(c, json_text(message, "notice"));
@@ -252,8 +264,9 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 	if (got > 0 || (got < 0 && (errno == EINTR || errno == EAGAIN)))
 		return;
 	event_del(c->procedure->readable);
-	client_refuse(c, ERROR_OUTCOME_UNKNOWN, "essaim op list", "the outcome is unknown",
-	              "the daemon is out of memory");
+	if (!c->procedure->handed_over)
+		client_refuse(c, ERROR_OUTCOME_UNKNOWN, "essaim op list", "the outcome is unknown",
+		              "the daemon is out of memory");
 }
 
 /* Returns the thread's end of the connection, or -1. */
@@ -305,6 +318,7 @@ void procedure_start(struct client *client, const struct command_row *command, c
 		                        .role = command->writes ? ACCESS_ADMIN : client->role,
 		                        .timeout_ms = (int)(client->patience / MILLISECOND),
 		                        .to_client = fd};
+		client->command = command;
 		client_who(client, p->who);
 		snprintf(p->socket, sizeof p->socket, "%s", client->body->config.socket);
 		if (start_thread(p))

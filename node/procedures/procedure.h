@@ -30,7 +30,7 @@ struct procedure {
 	struct failure failure; /* and this by any other */
 	uint32_t level;         /* of the cluster, when it began */
 	enum access_role role;  /* of its requests */
-	bool has_changed;
+	bool has_changed, hands_over;
 	char who[64], socket[108];
 	int timeout_ms;
 	int to_client;
@@ -63,6 +63,8 @@ void procedure_progress(struct procedure *p, const char *format, ...)
 /* A line for the user's standard error. */
 void procedure_notice(struct procedure *p, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* When the procedure returns this, the row's handler gets p->args and answers the client. */
+int procedure_hand_over(struct procedure *p);
 /* Fills p->failure. `hint` may be NULL. */
 int procedure_refuse(struct procedure *p, enum error_code code, const char *why, const char *hint);
 
@@ -84,6 +86,8 @@ int procedure_on_chosen_node(struct procedure *p, int (*create)(struct procedure
 int vm_keep_defined(struct procedure *p, int code, const char *name);
 
 int procedure_repository_add(struct procedure *p);
+int procedure_repository_password(struct procedure *p);
+int procedure_backup_files(struct procedure *p);
 int procedure_backup_list(struct procedure *p);
 int procedure_backup_run(struct procedure *p);
 int procedure_backup_adopt(struct procedure *p);

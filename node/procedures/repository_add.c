@@ -1,5 +1,6 @@
 /*
- * repository_add.c: `repository add` creates or opens the repository on this node.
+ * repository_add.c: `repository add` creates or opens the repository on this node, and
+ * `repository password` lets the master record the request first.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,11 +24,13 @@ static json_t *new_password(void)
 	return json_stringn((const char *)text, sizeof text);
 }
 
-static int record_repository(struct procedure *p, const json_t *args)
+/* Runs the operation of this command to its end. */
+static int run_operation(struct procedure *p, const json_t *args)
 {
 	json_t *started = NULL, *ended = NULL;
-	int code = procedure_change(p, "op start", operation_request("repository", "add", args),
-	                            &started, &p->failure);
+	int code =
+	    procedure_change(p, "op start", operation_request("repository", p->command->verb, args),
+	                     &started, &p->failure);
 	if (code == CODE_DONE)
 		code = procedure_wait(p, json_number(started, "operation"), &ended, &p->failure);
 	if (code == CODE_DONE && strcmp(json_text(ended, "result"), "done") != 0)
@@ -52,7 +55,7 @@ static int add_repository(struct procedure *p, json_t *record, bool given)
 		                          given, "create", json_truth(p->args, "create")),
 		                &opened);
 	if (code == CODE_DONE)
-		code = record_repository(p, args);
+		code = run_operation(p, args);
 	if (code == CODE_DONE)
 		p->result = json_pack("{s:s, s:s, s:b, s:s*}", "name", json_text(record, "name"),
 		                      "location", json_text(record, "location"), "created",
@@ -83,4 +86,10 @@ int procedure_repository_add(struct procedure *p)
 	int code = add_repository(p, record, given);
 	json_decref(record);
 	return code;
+}
+
+int procedure_repository_password(struct procedure *p)
+{
+	int code = run_operation(p, p->args);
+	return code == CODE_DONE ? procedure_hand_over(p) : code;
 }

@@ -191,6 +191,7 @@ void verb_cluster_backup(struct client *client, const json_t *args)
 	add_head(b, client);
 	add_settings(b, g);
 	add_members(b, g);
+	client->drained = backup_more;
 	backup_more(client);
 }
 

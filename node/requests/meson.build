@@ -1,5 +1,6 @@
 node_sources += files(
   'backup.c',
+  'backup_files.c',
   'backup_lines.c',
   'drbd_holders.c',
   'drbd_resume.c',

@@ -24,6 +24,7 @@
 static struct query {
 	struct control *control; /* NULL: the slot is free */
 	uint64_t client;
+	backup_answered *done;
 } queries[QUERIES_MAX];
 
 static struct vm_kept machine; /* large, and used for the length of one call */
@@ -100,7 +101,7 @@ static void on_helper_done(void *context, const struct hand_result *result)
 	                     : NULL;
 	if (answer != NULL) {
 		json_object_update(answer, client->kept);
-		client_done(client, answer);
+		query->done(client, answer);
 		return;
 	}
 	volume_failed(&(struct command_result){.code = result->code, .err = result->error}, &why,
@@ -113,13 +114,14 @@ static void on_helper_done(void *context, const struct hand_result *result)
 	client_refuse(client, CODE_FAILED, "essaim repository list", FAILED, "%s", why.text);
 }
 
-/* Takes `request`. */
-static void run_helper(struct client *client, const char *word, json_t *request)
+/* Takes `request`. `line` becomes the helper's connection to the daemon. */
+static void start_helper(struct client *client, const char *word, json_t *request, int line,
+                         backup_answered *done)
 {
+	bool extracts = strcmp(json_text(request, "action"), "extract") == 0;
 	struct hand_view hand;
 	struct query *query = queries;
 	char *input = json_dumps(request, JSON_COMPACT);
-	int agent = -1;
 	json_decref(request);
 	hand_look(client->body->hand, &hand);
 	while (query < queries + QUERIES_MAX && query->control != NULL)
@@ -127,8 +129,7 @@ static void run_helper(struct client *client, const char *word, json_t *request)
 	if (hand.standing != HAND_STANDING_JOINED) {
 		client_refuse(client, CODE_FAILED, "systemctl status essaim-hand", FAILED,
 		              "essaim-hand is not running here: run the command on a host");
-	} else if (query == queries + QUERIES_MAX || input == NULL ||
-	           (agent = ledger_export_start(client->body->config.socket)) < 0) {
+	} else if (query == queries + QUERIES_MAX || input == NULL || line < 0) {
 		client_refuse(client, ERROR_LIMIT_REACHED, "essaim repository list", FAILED,
 		              "a node reads repositories for at most %d commands at once",
 		              QUERIES_MAX);
@@ -137,14 +138,22 @@ static void run_helper(struct client *client, const char *word, json_t *request)
 		                             .count = 1,
 		                             .arguments = &word,
 		                             .input = text_bytes(input),
-		                             .deadline = BACKUP_QUERY_SECONDS * SECOND,
-		                             .line = agent};
-		*query = (struct query){client->control, client->id};
+		                             .deadline = extracts ? PROGRAM_DEADLINE_MAX
+		                                                  : BACKUP_QUERY_SECONDS * SECOND,
+		                             .line = line};
+		*query = (struct query){client->control, client->id, done};
 		if (hand_run(client->body->hand, &order, on_helper_done, query) == 0)
 			query->control = NULL;
-		close(agent);
 	}
 	free(input);
+}
+
+static void run_helper(struct client *client, const char *word, json_t *request)
+{
+	int agent = ledger_export_start(client->body->config.socket);
+	start_helper(client, word, request, agent, client_done);
+	if (agent >= 0)
+		close(agent);
 }
 
 static bool find_repository(struct client *client, const char *name, struct repository *out)
@@ -156,6 +165,26 @@ static bool find_repository(struct client *client, const char *name, struct repo
 	client_refuse(client, ERROR_NOT_FOUND, "essaim repository list", "no such repository", "%s",
 	              why.text);
 	return false;
+}
+
+void verb_show_repository_password(struct client *client, const json_t *args)
+{
+	struct repository repository;
+	if (find_repository(client, json_text(args, "name"), &repository))
+		client_done(client, json_pack("{s:s, s:s}", "name", repository.name, "password",
+		                              repository.password));
+}
+
+void backup_run_browse(struct client *client, const char *repository, json_t *request, int output,
+                       backup_answered *done)
+{
+	struct repository record;
+	if (find_repository(client, repository, &record)) {
+		json_object_set_new(request, "repository", repository_json(&record));
+		start_helper(client, "browse", request, output, done);
+	} else {
+		json_decref(request);
+	}
 }
 
 /* The backups that `backup run` would make with these arguments. */

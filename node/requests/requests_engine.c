@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "proto/text/arguments.h"
-#include "actions/backup/repository.h"
 #include "actions/verbs.h"
 #include "actions/vm/migration/migration_plan.h"
 #include "node/body_clock.h"
@@ -183,7 +182,7 @@ void operation_progress(struct client *client, struct bytes bytes)
 
 /* ---- asking ---- */
 
-static void ask_and_render(struct client *client, struct engine_request *request, answer_render *render)
+static void ask(struct client *client, struct engine_request *request)
 {
 	static uint8_t bytes[ENGINE_BYTES_MAX];
 	struct command command = {.kind = COMMAND_ENGINE, .if_version = NO_VERSION};
@@ -195,12 +194,7 @@ static void ask_and_render(struct client *client, struct engine_request *request
 		return;
 	}
 	command.value = (struct bytes){bytes, size};
-	client_ask(client, &command, render);
-}
-
-static void ask(struct client *client, struct engine_request *request)
-{
-	ask_and_render(client, request, render_answer);
+	client_ask(client, &command, render_answer);
 }
 
 static bool usage(struct client *client, const struct error *error)
@@ -442,34 +436,4 @@ void verb_job_run(struct client *client, const json_t *args)
 void verb_job_remove(struct client *client, const json_t *args)
 {
 	ask_job(client, args, ASK_JOB_REMOVE);
-}
-
-/* ---- repository password ---- */
-
-/* The master answers once the audit entry is committed. */
-static json_t *render_password(struct client *client, const struct answer *answer)
-{
-	struct repository repository;
-	struct step_why why;
-	json_t *audited = render_answer(client, answer);
-	if (audited == NULL)
-		return NULL;
-	json_decref(audited);
-	if (repository_find(view_of(client), backup_text(client->kept, "name"), &repository, &why) == 0)
-		return json_pack("{s:s, s:s}", "name", repository.name, "password", repository.password);
-	client_refuse(client, ERROR_NOT_FOUND, "essaim node sync", "this node does not know the repository", "%s", why.text);
-	return NULL;
-}
-
-void verb_show_repository_password(struct client *client, const json_t *args)
-{
-	static struct engine_request r;
-	char name[NAME_MAX_SIZE + 1];
-	r = (struct engine_request){.ask = ASK_START, .noun = "repository", .verb = "password"};
-	client_who(client, r.who);
-	if (!take_word(client, args, "name", NAME_MAX_SIZE, name))
-		return;
-	client->kept = json_pack("{s:s, s:s}", "what", client->verb, "name", name);
-	arguments_add(&r.arguments, "name", name);
-	ask_and_render(client, &r, render_password);
 }

@@ -15,6 +15,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from handover import handover  # noqa: E402  (first: tests/net has a module of this name too)
 from backup_changes import backup_changes  # noqa: E402
+from backup_extract import backup_extract  # noqa: E402
 from backup_job import backup_job  # noqa: E402
 from backup_speed import backup  # noqa: E402
 from backup_thin import backup_thin  # noqa: E402
@@ -279,6 +280,7 @@ WORD_ONLY |= {"handlers": handlers, "locks": locks, "checks": checks, "prefix": 
 WORD_ONLY["migration_drbd"] = migration_drbd
 WORD_ONLY["import"] = import_speed  # It writes several GiB.
 WORD_ONLY["web_upload"] = web_upload  # It writes 5 GiB.
+WORD_ONLY["backup_extract"] = backup_extract
 WORD_ONLY["backup_job"] = backup_job
 WORD_ONLY["backup"] = backup  # It writes 13 GiB.
 WORD_ONLY["backup_changes"] = backup_changes

@@ -8,6 +8,8 @@ OLDER = {**BACKUP, "id": "0a1b2c3d", "time_ms": 1799150400000, "label": "before-
 CATALOG = {"backup catalog": done({"backups": [BACKUP, OLDER], "unreadable": []}), "backup helper": done({"format": 1})}
 PARTIAL = {"backup catalog": done({"backups": [BACKUP], "unreadable": [{"repository": "far", "why": "no route"}]})}
 REPLACES = {**STARTED, "text": "replace 'web' on n1 by the backup 4f9c21ab"}
+SOURCE = {"backup": "4f9c21ab", "repository": "vault", "time_ms": 1799236800000, "consistency": "unfrozen"}
+PART = {"event": {"row": {"data": "d2ViCg=="}}}
 
 CASES = [
     case("repository-list", "it has no secrets", "repository list",
@@ -16,7 +18,7 @@ CASES = [
          {**OPERATION, "backup helper": done({"created": False}), "op start": done(STARTED) * 2}, file=b"saved\n"),
     case("repository-add-relative", "a relative path is refused", "repository add vault backup", OPERATION),
     case("repository-password", "the output suits --password-file", "repository password vault",
-         {"repository password": done({"name": "vault", "password": "saved"})}),
+         {**OPERATION, "repository password": done({"name": "vault", "password": "saved"})}),
     case("repository-remove", "a script repeats the name", "repository remove vault --confirm vault", OPERATION),
     case("backup-list", "an unreadable repository is not taken for an empty one", "backup list", PARTIAL),
     case("backup-list-wide", "it says what a backup has and lacks", "backup list --wide",
@@ -39,6 +41,18 @@ CASES = [
     case("backup-restore-disk", "no confirmation is sent", "backup restore web --disk vdb --confirm web",
          {**CATALOG, **OPERATION}),
     case("backup-restore-unsure", "a newer backup may be out of reach", "backup restore web --as old", PARTIAL),
+    case("backup-files", "without a path it lists the file systems", "backup files web",
+         {**CATALOG, "backup files": done({**SOURCE, "file_systems": [
+             {"name": "vda1", "disk": "vda", "type": "ext4", "label": "boot", "size": 1 << 30, "supported": True},
+             {"name": "vda2", "disk": "vda", "type": "xfs", "label": "", "size": 9 << 30, "supported": False}]})}),
+    case("backup-files-folder", "a guest's names cannot control the terminal", "backup files web /etc",
+         {**CATALOG, "backup files": done({**SOURCE, "path": "/vda1/etc", "not_listed": 3, "entries": [
+             {"name": "fstab\x1b[2J", "type": "file", "size": 700, "modified_ms": 1799150400000},
+             {"name": "mtab", "type": "link", "target": "/proc/mounts", "modified_ms": 1799150400000}]})}),
+    case("backup-extract", "only the data goes to standard output", "backup extract web /etc/hostname --output -",
+         {**CATALOG, "backup extract": [PART, *done({**SOURCE, "path": "/vda1/etc/hostname", "size": 4})]}),
+    case("backup-extract-short", "missing data is an error", "backup extract web /etc/hostname --output -",
+         {**CATALOG, "backup extract": [PART, *done({**SOURCE, "path": "/vda1/etc/hostname", "size": 5})]}),
     case("backup-check", "it is an operation", "backup check vault", OPERATION),
     case("backup-remove", "a script repeats the ID", "backup remove 4f9c21ab --confirm 4f9c21ab", OPERATION),
 ]

@@ -67,6 +67,9 @@ class FakeDaemon:
             self.procedure = threading.Thread(target=self.run_procedure, args=(connection.dup(), request))
             self.procedure.start()
             return
+        self.play(connection, request)
+
+    def play(self, connection, request):
         steps = self.answers.get(request["verb"].split(" --")[0], [])
         try:
             while steps:
@@ -83,7 +86,10 @@ class FakeDaemon:
             theirs.close()
             frames = [json.loads(line) for line in ours.makefile()]
             for frame in frames if child.wait() == 0 else []:
-                send(connection, {"progress": {"text": frame["progress"]}} if "progress" in frame else frame)
+                if "hand_over" in frame:  # The script stands for the row's handler.
+                    self.play(connection, request)
+                else:
+                    send(connection, {"progress": {"text": frame["progress"]}} if "progress" in frame else frame)
 
     def take(self, connection, step):
         """Carries out one step; False ends the connection."""

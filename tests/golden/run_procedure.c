@@ -30,6 +30,8 @@ int main(int argc, char **argv)
 		? json_pack("{s:i, s:O?}", "code", code, "result", p.result)
 		: json_pack("{s:i, s:{s:s, s:s, s:s, s:s}}", "code", code, "error", "code", f->name,
 	                    "what", f->what, "why", f->why, "hint", f->hint);
+	if (p.hands_over)
+		json_object_set(frame, "hand_over", p.args);
 	int failed = json_dumpf(frame, stdout, JSON_COMPACT);
 	json_decref(frame);
 	json_decref(p.result);

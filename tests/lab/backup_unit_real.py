@@ -62,6 +62,18 @@ def out_of_memory(host: Any, repository: str, wanted: list[str]) -> None:
     expect(host.sh("systemctl show -P MainPID essaimd") == daemon, "the daemon runs on")
 
 
+def single_files(host: Any) -> None:
+    """From a file system that was copied while it was mounted."""
+    run(host, "vm create files --memory 16M --node a --disk 16M@vms")
+    host.sh("mkfs.ext4 -q -E lazy_itable_init=0 /root/files 16M && mount -o loop /root/files /mnt &&"
+            "dd if=/etc/passwd of=/mnt/note conv=fsync && cp /root/files /srv/vms/files.raw && umount /mnt &&"
+            "dumpe2fs -h /srv/vms/files.raw | grep needs_recovery", limit=120)
+    for name in FOLDERS:
+        run(host, f"backup run files --to {name}")
+        run(host, f"backup extract files /note --from {name} --output /root/{name}")
+        host.sh(f"cmp /etc/passwd /root/{name}")
+
+
 @case("backup: restic has a unit of its own, and a lack of memory fails only the backup", lasts=500)
 def own_unit(new_site: Any) -> None:
     site = new_site(count=1, whole=("a",))
@@ -80,6 +92,7 @@ def own_unit(new_site: Any) -> None:
     for name in FOLDERS:
         run(host, f"backup run web --to {name} --keep 1", says="is complete")
     host.sh("dd if=/dev/urandom of=/srv/vms/web.raw bs=1M seek=9 count=1 conv=notrunc")
+    single_files(host)
     run(host, "vm start web")
     for name in FOLDERS:
         for says in ("everything was read", "only the changes"):

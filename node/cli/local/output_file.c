@@ -97,6 +97,29 @@ const char *output_commit(struct output_file *file)
 	return NULL;
 }
 
+const char *output_open_new(struct output_file *file, const char *name)
+{
+	char beside[PATH_MAX];
+	const char *slash = strrchr(name, '/');
+	*file = (struct output_file){0};
+	/* The name itself may be too long for a suffix. */
+	snprintf(beside, sizeof beside, "%.*s.essaim", slash != NULL ? (int)(slash + 1 - name) : 0,
+	         name);
+	return draft_beside(file, beside);
+}
+
+const char *output_commit_new(struct output_file *file, const char *final_name)
+{
+	if (fflush(file->draft) != 0 || fsync(fileno(file->draft)) != 0)
+		return strerror(errno);
+	if (renameat2(AT_FDCWD, file->draft_path, AT_FDCWD, final_name, RENAME_NOREPLACE) == 0) {
+		file->draft_path[0] = '\0';
+		return NULL;
+	}
+	/* NFS lacks that flag. */
+	return errno == EINVAL && link(file->draft_path, final_name) == 0 ? NULL : strerror(errno);
+}
+
 void output_close(struct output_file *file)
 {
 	if (file->draft != NULL)

@@ -21,6 +21,9 @@ struct output_file {
 /* Both return NULL, or the reason for the failure. Call output_close in either case. */
 const char *output_open(struct output_file *file, const char *name);
 const char *output_commit(struct output_file *file);
+/* The same for a regular file that must not exist. Its final name is in the same folder. */
+const char *output_open_new(struct output_file *file, const char *name);
+const char *output_commit_new(struct output_file *file, const char *final_name);
 void output_close(struct output_file *file);
 
 /* A temporary file in memory, so that secrets stay out of /tmp. NULL with errno set on failure. */

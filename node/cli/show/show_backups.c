@@ -70,6 +70,16 @@ static void name_machine(const json_t *rows, const json_t *row, char *out, size_
 }
 
 #define TARGETS_SIZE 256
+#define TIME_SIZE 32
+
+static const char *time_text(const json_t *ms, char out[TIME_SIZE])
+{
+	struct tm date;
+	if (ms == NULL || localtime_r(&(time_t){json_integer_value(ms) / 1000}, &date) == NULL ||
+	    strftime(out, TIME_SIZE, "%Y-%m-%d %H:%M:%S", &date) == 0)
+		snprintf(out, TIME_SIZE, "?");
+	return out;
+}
 
 static void add_targets(const json_t *disks, char out[TARGETS_SIZE])
 {
@@ -108,12 +118,9 @@ static void add_note(char out[TARGETS_SIZE], const char *title, const char *text
 
 static void add_backup(struct libscols_table *table, const json_t *row, const char *machine)
 {
-	char when[32] = "?", size[HUMAN_SIZE], without[TARGETS_SIZE] = "", disks[TARGETS_SIZE] = "",
-	     notes[TARGETS_SIZE] = "";
-	time_t seconds = json_number(row, "time_ms") / 1000;
-	struct tm date;
-	if (localtime_r(&seconds, &date) != NULL)
-		strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &date);
+	char when[TIME_SIZE], size[HUMAN_SIZE], without[TARGETS_SIZE] = "",
+						disks[TARGETS_SIZE] = "", notes[TARGETS_SIZE] = "";
+	time_text(json_member(row, "time_ms"), when);
 	add_targets(json_member(row, "excluded"), without);
 	add_targets(json_member(row, "omitted"), without);
 	add_targets(json_member(row, "disks"), disks);
@@ -201,4 +208,82 @@ void show_backup_status(const struct invocation *in, const json_t *result)
 		                                       json_text(row, "repository"), problem});
 	}
 	table_end(table);
+}
+
+/* ---- files in a backup ---- */
+
+static void print_source(const json_t *result)
+{
+	char when[TIME_SIZE];
+	human_print(stdout, json_member(result, "path") != NULL ? json_text(result, "path")
+	                                                        : "The file systems");
+	printf(" in the backup %s of %s", json_text(result, "backup"),
+	       time_text(json_member(result, "time_ms"), when));
+}
+
+static void show_file_systems(const json_t *rows)
+{
+	static const struct column columns[] = {{"NAME", COLUMN_WORD},   {"TYPE", COLUMN_WORD},
+	                                        {"SIZE", COLUMN_NUMBER}, {"LABEL", COLUMN_WORD},
+	                                        {"NOTES", COLUMN_WORD},  {0}};
+	struct libscols_table *table = table_begin(columns);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		char size[HUMAN_SIZE], note[96] = "";
+		human_size(json_number(row, "size"), size);
+		if (!json_truth(row, "supported"))
+			snprintf(note, sizeof note, "needs backup restore --disk %s",
+			         json_text(row, "disk"));
+		table_row(table,
+		          (const char *const[]){json_text(row, "name"), json_text(row, "type"),
+		                                size, json_text(row, "label"), note});
+	}
+	table_end(table);
+}
+
+static void show_entries(const json_t *rows)
+{
+	static const struct column columns[] = {{"TYPE", COLUMN_WORD},     {"SIZE", COLUMN_NUMBER},
+	                                        {"MODIFIED", COLUMN_WORD}, {"NAME", COLUMN_WORD},
+	                                        {"NOTES", COLUMN_TEXT},    {0}};
+	struct libscols_table *table = table_begin(columns);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		char size[HUMAN_SIZE] = "", when[TIME_SIZE], notes[TARGETS_SIZE] = "";
+		if (strcmp(json_text(row, "type"), "file") == 0)
+			human_size(json_number(row, "size"), size);
+		add_note(notes, "to ", json_text(row, "target"));
+		add_note(notes, "", json_text(row, "unreadable"));
+		table_row(table,
+		          (const char *const[]){json_text(row, "type"), size,
+		                                time_text(json_member(row, "modified_ms"), when),
+		                                json_text(row, "name"), notes});
+	}
+	table_end(table);
+}
+
+void show_backup_files(const struct invocation *in, const json_t *result)
+{
+	print_source(result);
+	puts(":");
+	if (json_member(result, "file_systems") != NULL)
+		show_file_systems(json_member(result, "file_systems"));
+	else
+		show_entries(json_member(result, "entries"));
+	if (json_number(result, "not_listed") > 0)
+		printf("%lld more entries are not listed. 'backup extract' fetches them all.\n",
+		       json_number(result, "not_listed"));
+}
+
+void show_extracted(const struct invocation *in, const json_t *result)
+{
+	char size[HUMAN_SIZE];
+	print_source(result);
+	fputs(json_truth(in->args, "dry_run") ? " would be written to " : " was written to ",
+	      stdout);
+	human_print(stdout, json_text(result, "output"));
+	human_size(json_number(result, "size"), size);
+	if (json_member(result, "size") != NULL)
+		printf(" (%s)", size);
+	puts(".");
 }

@@ -1,5 +1,10 @@
 /* Repositories and backups: rows of the table in node/commands/commands.c. */
 #define REPOSITORY_FROM(help) {"from", "REPOSITORY", "repository", OPTION_TEXT, NULL, help}
+#define BACKUP_CHOICE \
+	{"at", "TIME", "at", OPTION_TEXT, NULL, "the newest backup up to then: 2027-03-01 or '2027-03-01 14:30'"}, \
+	{"label", "WORD", "label", OPTION_TEXT, NULL, "the newest backup with this label"}, \
+	{"id", "ID", "id", OPTION_TEXT, NULL, "the backup with this ID"}, \
+	REPOSITORY_FROM("look only in this repository")
 #define BACKUP_HOST {"node", "NAME", "node", OPTION_TEXT, NULL, "the host that does the work; default: this node"}
 	{
 		.noun = "repository", .verb = "list", .bare = true,
@@ -40,7 +45,7 @@
 		.examples = {{"essaim repository password vault", NULL}},
 		.show = CLIENT(show_repository_password),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/repositories/{name}/password", NULL}, .result = "RepositoryPassword",
-		.needs = NEEDS_LEDGER, HANDLER(verb_show_repository_password),
+		.needs = NEEDS_LEDGER, PROCEDURE(procedure_repository_password), HANDLER(verb_show_repository_password),
 	},
 	{
 		.noun = "repository", .verb = "remove", .writes = true, .verify = "essaim repository list",
@@ -114,10 +119,7 @@
 	{
 		.noun = "backup", .verb = "restore", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME},
-		.options = {{"at", "TIME", "at", OPTION_TEXT, NULL, "the newest backup up to then: 2027-03-01 or '2027-03-01 14:30'"},
-			    {"label", "WORD", "label", OPTION_TEXT, NULL, "the newest backup with this label"},
-			    {"id", "ID", "id", OPTION_TEXT, NULL, "the backup with this ID"},
-			    REPOSITORY_FROM("look only in this repository"),
+		.options = {BACKUP_CHOICE,
 			    {"as", "NEW", "as", OPTION_TEXT, NULL, "make a new machine of this name"},
 			    {"disk", "TARGET", "disk", OPTION_TEXT, NULL, "restore only this disk, such as vdb, as a new volume"},
 			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine or volume, or in place of a dead one"},
@@ -141,6 +143,41 @@
 		.perform = CLIENT(backup_restore_perform), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/backups/restore", NULL}, .result = "Outcome",
 		PROCEDURE(procedure_backup_restore),
+	},
+	{
+		.noun = "backup", .verb = "files",
+		.arguments = {VM_NAME, {.word = "GUEST_PATH", .key = "path", .count = ARGUMENT_OPTIONAL}},
+		.options = {BACKUP_CHOICE},
+		.summary = "list the files in a guest's newest or another backup",
+		.help = "Without a path, it lists the file systems, such as vda1. It can read ext2, ext3,\n"
+			"ext4 and NTFS, on a whole disk or in a partition. For any other, use\n"
+			"'backup restore --disk'.\n"
+			"\n"
+			"A path may begin with the file system, as in /vda1/etc. Otherwise it means the\n"
+			"only file system that has it. This node reads the repository.",
+		.examples = {{"essaim backup files web", NULL}, {"essaim backup files web /etc --at 2027-03-01", NULL}},
+		.show = CLIENT(show_backup_files),
+		.role = ACCESS_ADMIN, .route = {"GET", "/v1/backups/files", NULL}, .result = "BackupFiles",
+		.needs = NEEDS_LEDGER, PROCEDURE(procedure_backup_files), HANDLER(verb_backup_files),
+	},
+	{
+		.noun = "backup", .verb = "extract",
+		.arguments = {VM_NAME, {.word = "GUEST_PATH", .key = "path"}},
+		.options = {BACKUP_CHOICE,
+			    {"output", "FILE", "output", OPTION_TEXT, NULL, "a new file, or - for standard output; default: its name"},
+			    DRY_RUN},
+		.summary = "fetch a file or a folder from a guest's backup",
+		.help = "The path is as for 'backup files'. A folder becomes a tar file, with owners,\n"
+			"modes, links and extended attributes. No existing file is overwritten.\n"
+			"\n"
+			"If some files of a folder cannot be read, the tar has all others, and the\n"
+			"command names them and exits with 1.",
+		.examples = {{"essaim backup extract web /etc/fstab", NULL},
+			     {"essaim backup extract web /var/www --label before-upgrade --output - | tar -x", NULL}},
+		.perform = CLIENT(extract_perform), .show = CLIENT(show_extracted),
+		.role = ACCESS_ADMIN, .route = {"GET", "/v1/backups/extract", NULL}, .result = "BackupExtract",
+		.cli_only = "output", .streams = true,
+		.needs = NEEDS_LEDGER, PROCEDURE(procedure_backup_files), HANDLER(verb_backup_files),
 	},
 	{
 		.noun = "backup", .verb = "check", .writes = true, .verify = "essaim op list",

@@ -6,6 +6,7 @@
  *     open        creates or opens a repository
  *     list        prints the complete backups of several repositories as JSON
  *     describe    prints a backup's manifest, with the definition that a restore needs
+ *     browse      lists or extracts files, with essaim-guest-files
  *     reach       waits until the repository can be written to
  *     snapshot    freezes a container and takes an LVM snapshot; `drop` undoes both
  *     save        backs up a guest
@@ -111,6 +112,13 @@ json_t *restic_json(const char *const *words);
 /* Ends a running command. Any thread may call it before the helper exits. */
 void restic_interrupt(void);
 
+/* Starts `restic mount` for one guest's snapshots, and returns its root folder. */
+int restic_mount(const char *host);
+/* For an error in that folder. */
+_Noreturn void restic_fail_reading(void);
+/* Starts essaim-guest-files, and returns the FUSE device of its working directory. */
+int guest_files_start(const char *const *words, int output, int report);
+
 /* Starts `backup --stdin`, and returns the pipe to write to. */
 int snapshot_begin(const char *file, const char *host, const char *tags);
 /* Starts the backup of a FUSE file system, and returns its descriptor. `parent` may be NULL. */
@@ -183,8 +191,9 @@ const char *container_release(const char *uuid);
 /* Fails before a snapshot fills its thin pool. Any thread may call it. */
 void container_watch_pool(void);
 
-/* ---- describe.c and restore.c ---- */
+/* ---- browse.c, describe.c and restore.c ---- */
 
+void browse(const json_t *request);
 void restore_describe(const json_t *request);
 void restore_fill(const json_t *request, const struct disk_list *list);
 

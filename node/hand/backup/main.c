@@ -20,7 +20,7 @@
 #define WATCH_MS 100
 #define STALL_MINUTES 10
 #define RELEASE_PATIENCE_S 30
-#define QUERIES "open,list,describe" /* the words that a user waits for */
+#define QUERIES "open,list,describe,browse" /* the words that a user waits for */
 
 static _Atomic int64_t progress_ms;   /* 0: none is expected */
 static char guest_uuid[VM_UUID_TEXT]; /* of the machine that a failure must release */
@@ -176,6 +176,7 @@ static const struct {
     {"reach", catalog_reach, false},
     {"list", catalog_list, false},
     {"describe", restore_describe, false},
+    {"browse", browse, false},
     {"snapshot", snapshot, true},
     {"drop", drop, true},
     {"sweep", sweep, true},

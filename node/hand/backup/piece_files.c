@@ -1,15 +1,13 @@
 /*
  * piece_files.c: the read-only file system that restic backs up. An inode number encodes its file.
  */
-#define FUSE_USE_VERSION 31
 #include <errno.h>
-#include <fuse3/fuse_lowlevel.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/hand/backup/fuse_server.h"
 #include "node/hand/backup/incremental.h"
 
-#define CACHE_S 3600.0 /* Nothing changes while it is mounted. */
 #define NAME_SIZE 24
 #define OPEN_MAX 16 /* restic reads two files at a time. */
 
@@ -84,11 +82,7 @@ static void on_lookup(fuse_req_t request, fuse_ino_t parent, const char *wanted)
 	while (child_at(folder, at++, &child, name)) {
 		if (strcmp(name, wanted) != 0)
 			continue;
-		struct stat status = status_of(child);
-		fuse_reply_entry(request, &(struct fuse_entry_param){.ino = status.st_ino,
-		                                                     .attr = status,
-		                                                     .attr_timeout = CACHE_S,
-		                                                     .entry_timeout = CACHE_S});
+		fuse_reply_found(request, status_of(child));
 		return;
 	}
 	fuse_reply_err(request, ENOENT);
@@ -97,7 +91,7 @@ static void on_lookup(fuse_req_t request, fuse_ino_t parent, const char *wanted)
 static void on_getattr(fuse_req_t request, fuse_ino_t inode, struct fuse_file_info *info)
 {
 	struct stat status = status_of(file_of(inode));
-	fuse_reply_attr(request, &status, CACHE_S);
+	fuse_reply_attr(request, &status, FUSE_CACHE_S);
 }
 
 static void on_readdir(fuse_req_t request, fuse_ino_t inode, size_t size, off_t at,
@@ -167,7 +161,7 @@ static void on_release(fuse_req_t request, fuse_ino_t inode, struct fuse_file_in
 	fuse_reply_err(request, 0);
 }
 
-/* The loop ends with the launcher's mount namespace. restic's exit code tells the outcome. */
+/* restic's exit code tells the outcome. */
 void piece_files_serve(struct saver *s, int fuse, uint8_t run)
 {
 	static const struct fuse_lowlevel_ops operations = {.lookup = on_lookup,
@@ -176,16 +170,7 @@ void piece_files_serve(struct saver *s, int fuse, uint8_t run)
 	                                                    .open = on_open,
 	                                                    .read = on_read,
 	                                                    .release = on_release};
-	char program[] = "essaim", *words[] = {program, NULL}, mounted[32];
-	struct fuse_args arguments = FUSE_ARGS_INIT(1, words);
 	saver = s;
 	this_run = run;
-	say(mounted, sizeof mounted, "/dev/fd/%d", fuse);
-	struct fuse_session *session =
-	    fuse_session_new(&arguments, &operations, sizeof operations, NULL);
-	if (session == NULL || fuse_session_mount(session, mounted) != 0)
-		fail("cannot start a FUSE file system: leave out --incremental");
-	fuse_session_loop(session);
-	fuse_session_destroy(session);
-	fuse_opt_free_args(&arguments);
+	fuse_serve(fuse, &operations);
 }

@@ -20,6 +20,8 @@
 #include "node/runner/stream_request.h"
 
 #define INTERRUPT_PATIENCE_MS 5000 /* within the `cleanup` of actions/programs_table.c */
+#define PROGRAM_FOLDERS "/usr/bin:/bin"
+#define EXIT_PATIENCE_MS 1000
 #define POLL_MS 50
 #define ERRORS_MAX 4096
 #define REASON_MAX 260
@@ -66,25 +68,18 @@ const char *restic_repository(void)
 	return repository.name;
 }
 
-static json_t *environment(void)
+static json_t *environment(const char *path)
 {
-	return json_pack("{s:s, s:s, s:s, s:s, s:s}", "PATH", "/usr/bin:/bin", "RESTIC_REPOSITORY",
+	return json_pack("{s:s, s:s, s:s, s:s, s:s}", "PATH", path, "RESTIC_REPOSITORY",
 	                 repository.location, "RESTIC_PASSWORD", repository.password,
 	                 "AWS_ACCESS_KEY_ID", repository.s3_key, "AWS_SECRET_ACCESS_KEY",
 	                 repository.s3_password);
 }
 
-/* Takes `options`, which are further members of the request, or NULL. Returns the connection. */
-static int launch(const char *const *words, json_t *options, struct child_files files)
+/* Takes `request`. Returns the connection. */
+static int send_to_launcher(json_t *request, struct child_files files)
 {
 	const struct sockaddr_un address = {AF_UNIX, RESTIC_SOCKET};
-	json_t *list = json_pack("[s]", "--no-cache");
-	for (; *words != NULL; words++)
-		json_array_append_new(list, json_string(*words));
-	json_t *request =
-	    json_pack("{s:o, s:o, s:s, s:b}", "words", list, "environment", environment(), "owner",
-	              owner, "network", !repository_is_folder(&repository));
-	json_object_update_new(request, options);
 	int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	const int streams[] = {files.in >= 0 ? files.in : nothing,
@@ -97,6 +92,24 @@ static int launch(const char *const *words, json_t *options, struct child_files 
 	close(nothing);
 	json_decref(request);
 	return fd;
+}
+
+static json_t *with_words(json_t *list, const char *const *words)
+{
+	for (; *words != NULL; words++)
+		json_array_append_new(list, json_string(*words));
+	return list;
+}
+
+/* Takes `options`, which are further members of the request, or NULL. Returns the connection. */
+static int launch(const char *const *words, json_t *options, struct child_files files)
+{
+	json_t *request = json_pack("{s:o, s:o, s:s, s:b}", "words",
+	                            with_words(json_pack("[s]", "--no-cache"), words),
+	                            "environment", environment(PROGRAM_FOLDERS), "owner", owner,
+	                            "network", !repository_is_folder(&repository));
+	json_object_update_new(request, options);
+	return send_to_launcher(request, files);
 }
 
 static int renew_errors(void)
@@ -270,6 +283,59 @@ int ledger_fetch(void)
 	return -1;
 }
 
+/* ---- reading parts of a snapshot ---- */
+
+static int open_fuse(void)
+{
+	int fuse = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+	if (fuse < 0)
+		fail_errno("open", "/dev/fuse");
+	return fuse;
+}
+
+int restic_mount(const char *host)
+{
+	int fuse = open_fuse(), root[REQUEST_STREAMS];
+	json_t *options = json_pack("{s:i, s:o}", "fuse", FUSE_REPOSITORY, "environment",
+	                            environment(RESTIC_FOLDER ":" PROGRAM_FOLDERS)),
+	       *ignored;
+	launcher = launch(WORDS("--no-lock", "mount", "--quiet", "--host", host, RESTIC_FOLDER),
+	                  options, CHILD_FILES(fuse, -1, renew_errors()));
+	close(fuse);
+	if (exit_code(launcher) != 0 || !stream_request_receive(launcher, &ignored, root))
+		restic_fail("mount");
+	json_decref(ignored);
+	return root[0];
+}
+
+/* A restic that runs on has only answered with an I/O error, and gives no reason. */
+void restic_fail_reading(void)
+{
+	if (poll(&(struct pollfd){.fd = launcher, .events = POLLIN}, 1, EXIT_PATIENCE_MS) > 0 &&
+	    !restic_wait())
+		restic_fail("read the backup from");
+	fail(
+	    "cannot read the backup from '%s'. It may be damaged or out of reach, or an expiry may "
+	    "have moved its data: try again, or run essaim backup check",
+	    repository.name);
+}
+
+int guest_files_start(const char *const *words, int output, int report)
+{
+	char why[REASON_MAX];
+	int fuse = open_fuse();
+	/* The connection stays open, because its end would interrupt the program. */
+	int connection = send_to_launcher(json_pack("{s:o, s:{s:s}, s:s, s:b, s:i}", "words",
+	                                            with_words(json_array(), words), "environment",
+	                                            "PATH", "/usr/sbin:/sbin", "owner", owner,
+	                                            "network", false, "fuse", FUSE_DISKS),
+	                                  CHILD_FILES(fuse, output, report));
+	if (exit_code(connection) == 0)
+		return fuse;
+	child_output(report, why, sizeof why);
+	fail("%s", why);
+}
+
 /* ---- writing a snapshot ---- */
 
 int snapshot_begin(const char *file, const char *host, const char *tags)
@@ -288,14 +354,12 @@ int snapshot_begin(const char *file, const char *host, const char *tags)
 
 int snapshot_begin_mounted(const char *parent, const char *host, const char *tags)
 {
-	int fuse = open("/dev/fuse", O_RDWR | O_CLOEXEC);
-	if (fuse < 0)
-		fail_errno("open", "/dev/fuse");
+	int fuse = open_fuse();
 	summary = memory_file();
 	launcher = launch(
 	    WORDS("backup", ".", "--json", "--quiet", "--ignore-inode", "--ignore-ctime", "--host",
 	          host, "--tag", tags, parent != NULL ? "--parent" : "--force", parent),
-	    json_pack("{s:b}", "mount", true), CHILD_FILES(fuse, summary, renew_errors()));
+	    json_pack("{s:i}", "fuse", FUSE_SOURCE), CHILD_FILES(fuse, summary, renew_errors()));
 	if (exit_code(launcher) != 0)
 		restic_fail("write to");
 	return fuse;

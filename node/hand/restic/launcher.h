@@ -8,8 +8,7 @@
  *     environment  an object with restic's variables
  *     network      true: run as the user that the unit names. Otherwise as root, without a network.
  *     owner        a word that no other host uses
- *     mount        true: stdin is /dev/fuse. It is mounted as restic's working directory, and an
- *                  additional first answer of 0 confirms that.
+ *     fuse         an enum fuse_use
  *     idle_ms      kill restic when it has slept this long in total, and answer RESTIC_IDLE.
  *                  The count begins again whenever its ssh makes progress.
  *
@@ -21,18 +20,47 @@
 #ifndef ESSAIM_HAND_RESTIC_LAUNCHER_H
 #define ESSAIM_HAND_RESTIC_LAUNCHER_H
 
+#include <stdbool.h>
+
 #define RESTIC_PATH "/usr/bin/restic"
 #define RESTIC_FOLDER "/run/essaim-restic"
 #define RESTIC_SOCKET RESTIC_FOLDER "/socket"
 #define RESTIC_IDLE (-1)
 
-struct confinement {
-	const char *user; /* NULL: root, without a network */
-	const char *owner;
-	int fuse; /* to mount on RESTIC_FOLDER, or -1 */
+#define FUSE_DEVICE_FD 20 /* restic passes it on to fusermount. */
+
+/* Unless it is FUSE_UNUSED, stdin is /dev/fuse, and an additional first answer confirms its mount.
+ */
+enum fuse_use {
+	FUSE_UNUSED,
+	FUSE_SOURCE, /* The helper serves restic's working directory. */
+	/*
+	 * `restic mount RESTIC_FOLDER` serves it. The first answer is followed by a request whose
+	 * streams are the root folder.
+	 */
+	FUSE_REPOSITORY,
+	/*
+	 * The helper serves the working directory of essaim-guest-files, which runs instead of
+	 * restic: as the user nobody, and without a network or the sockets in /run.
+	 */
+	FUSE_DISKS,
 };
 
-/* Applies to this process. Returns NULL, or the action that has failed, with errno. */
-const char *confine(const struct confinement *wanted);
+struct confinement {
+	const char *user; /* NULL: root */
+	const char *owner;
+	const char *program; /* the launcher's own path */
+	bool network;
+	enum fuse_use use;
+	int fuse;
+};
+
+/*
+ * Applies to this process. Returns NULL, or the action that has failed, with errno. `out_root` gets
+ * the root folder of FUSE_REPOSITORY.
+ */
+const char *confine(const struct confinement *wanted, int *out_root);
+/* The launcher, if it is run under the name fusermount. Returns an exit code. */
+int fusermount_main(void);
 
 #endif

@@ -2,7 +2,9 @@
  * main.c: essaim-restic (launcher.h) starts restic and watches it.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -26,7 +28,8 @@ struct command {
 	const char *words[WORDS_MAX];
 	json_t *environment;
 	const char *owner;
-	int network, mount, idle_ms;
+	int network, fuse, idle_ms;
+	int root; /* of FUSE_REPOSITORY */
 	bool locks;
 };
 
@@ -34,9 +37,9 @@ static bool read_command(json_t *request, struct command *out)
 {
 	json_t *words;
 	*out = (struct command){.words = {RESTIC_PATH}, .locks = true};
-	if (json_unpack(request, "{s:o, s:o, s:s, s:b, s?b, s?i}", "words", &words, "environment",
-	                &out->environment, "owner", &out->owner, "network", &out->network, "mount",
-	                &out->mount, "idle_ms", &out->idle_ms) < 0 ||
+	if (json_unpack(request, "{s:o, s:o, s:s, s:b, s?i, s?i}", "words", &words, "environment",
+	                &out->environment, "owner", &out->owner, "network", &out->network, "fuse",
+	                &out->fuse, "idle_ms", &out->idle_ms) < 0 ||
 	    json_array_size(words) + 2 > WORDS_MAX)
 		return false;
 	for (size_t i = 0; i < json_array_size(words); i++) {
@@ -127,28 +130,63 @@ static int wait_for_restic(pid_t pid, int helper, int idle_ms)
 	return child_wait(pid);
 }
 
-static const char *prepare(const struct command *command, const char *user, int input)
+/* The user nobody may be unable to reach the program by its path. */
+static bool choose_guest_files(struct command *command, const char *launcher)
 {
-	const char *failed = confine(&(struct confinement){.user = command->network ? user : NULL,
-	                                                   .owner = command->owner,
-	                                                   .fuse = command->mount ? input : -1});
+	static char path[PATH_MAX + 32];
+	snprintf(path, sizeof path, "%.*sessaim-guest-files", (int)(basename(launcher) - launcher),
+	         launcher);
+	int fd = open(path, O_PATH | O_CLOEXEC);
+	snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+	command->words[0] = path;
+	command->locks = false;
+	return fd >= 0;
+}
+
+static const char *prepare(struct command *command, const char *user, int input)
+{
+	char program[PATH_MAX];
+	struct confinement wanted = {.user = command->network ? user : NULL,
+	                             .owner = command->owner,
+	                             .program = realpath("/proc/self/exe", program),
+	                             .network = command->network && command->fuse != FUSE_DISKS,
+	                             .use = (enum fuse_use)command->fuse,
+	                             .fuse = input};
+	if (wanted.program == NULL ||
+	    (wanted.use == FUSE_DISKS && !choose_guest_files(command, program)))
+		return "find its programs";
+	if (wanted.use == FUSE_DISKS)
+		wanted.user = "nobody";
+	const char *failed = confine(&wanted, &command->root);
 	if (failed != NULL)
 		return failed;
 	return set_environment(command->environment) ? NULL : "set its environment";
 }
 
+/* Only the server may keep the device open. Otherwise, readers would hang after its end. */
+static bool confirm_mount(const struct command *command, int *device)
+{
+	const int root[] = {command->root, command->root, command->root};
+	bool serves = command->fuse == FUSE_REPOSITORY;
+	if (serves && dup2(*device, FUSE_DEVICE_FD) < 0)
+		return false;
+	close(*device);
+	*device = -1;
+	stream_request_answer(HELPER, 0);
+	return serves ? stream_request_send(HELPER, json_object(), root)
+	              : chdir(RESTIC_FOLDER) == 0;
+}
+
 static int run(const struct command *command, int streams[REQUEST_STREAMS])
 {
 	static const char *const unlock[] = {RESTIC_PATH, "--no-cache", "unlock", NULL};
-	if (command->mount) {
-		close(streams[0]); /* Otherwise, readers would hang after the helper's end. */
-		streams[0] = -1;
-		stream_request_answer(HELPER, 0);
-	}
-	if (chdir(command->mount ? RESTIC_FOLDER : "/") < 0)
+	if (chdir("/") < 0 ||
+	    (command->fuse != FUSE_UNUSED && !confirm_mount(command, &streams[0])))
 		return CHILD_NOT_RUN;
-	pid_t pid = child_start(command->words, CHILD_FILES(streams[0], streams[1], streams[2]));
+	pid_t pid = child_start(command->words, (struct child_files){streams[0], streams[1],
+	                                                             streams[2], .inherits = true});
 	stream_request_close(streams);
+	close(FUSE_DEVICE_FD);
 	int code = wait_for_restic(pid, HELPER, command->idle_ms);
 	bool interrupted = code > CHILD_SIGNALED ||
 	                   poll(&(struct pollfd){.fd = HELPER, .events = POLLIN}, 1, 0) > 0;
@@ -163,6 +201,8 @@ int main(int argc, char **argv)
 	struct command command;
 	int streams[REQUEST_STREAMS];
 	json_t *request = NULL;
+	if (strncmp(basename(argv[0]), "fusermount", strlen("fusermount")) == 0)
+		_exit(fusermount_main());
 	if (argc != 2 || !stream_request_receive(HELPER, &request, streams) ||
 	    !read_command(request, &command)) {
 		fputs("usage: essaim-restic USER: a service for backups, see essaim-hand(8)\n",

@@ -11,7 +11,8 @@ import { CommandForm, type FormOptions } from "./CommandDialog";
 import { routeOf } from "./run";
 
 /** These stream, block, take a file as their body, or belong to the log-in. */
-const NO_FORM = /^\/v1\/(watch\/|log$|cluster\/(backup|restore)|session|master\/seize|operations\/.*\/result)/;
+const NO_FORM =
+  /^\/v1\/(watch\/|log$|cluster\/(backup|restore)|session|master\/seize|operations\/.*\/result|backups\/extract)/;
 
 export function hasForm(command: Command): boolean {
   return !command.internal && !NO_FORM.test(command.path);

@@ -29,6 +29,7 @@ OWNERS = (
     ("web guests", r"/v1/(vms/{name}/history|volumes/upload)"),  # web_guests.py
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
     ("import", r"/v1/vms/import"),  # importing.py
+    ("backup files", r"/v1/backups/(files|extract)"),  # backup_files.py
     ("backups", r"/v1/(repositories|backups)"),  # backups.py
     ("migration",
      r"/v1/(kept-disks|vms/{name}/(migrate|confirm|revert|states)|volumes/{volume}/(copy|migrate|confirm))"),
