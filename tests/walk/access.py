@@ -1,6 +1,6 @@
 """All that the walk needs from a cluster and its hosts. Another kind of storage needs only another `Site`."""
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import Any, Callable, Protocol
 
 from stamps import Contents
 
@@ -23,6 +23,8 @@ class Site(Protocol):
     storages: dict[str, bool]  # whether each is shared
     folders: list[str]  # where images can be made without essaim
     inputs: str  # a folder that all hosts see, and that `images` does not list
+    # Starts a cluster with the host n1, the local storage `ssd` and the same repository. None if the site cannot.
+    second_cluster: Callable[[], "Site"] | None
 
     def essaim(self, node: str, words: list[str]) -> tuple[int, str]:
         """Runs the command line with --json. Returns the exit code and the output."""

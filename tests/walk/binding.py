@@ -1,6 +1,6 @@
 """Finds the model's new things in a survey, and afterwards makes the model exact."""
 from model import EXPIRING, LASTING, PLAIN, Disk, Drive, Guest, Model, State
-from survey import Domain, Survey
+from survey import Domain, Survey, owner_of
 
 
 def domain_of(guest: Guest, seen: Survey) -> Domain | None:
@@ -131,6 +131,8 @@ def absorb(model: Model, seen: Survey, label: str) -> None:
         disk.may_count_as_new |= disk.pinned
     model.backups = {key: backup for key, backup in model.backups.items() if backup.id in seen.backups}
     for backup in model.backups.values():
-        backup.may_go = False
+        backup.may_go, backup.owner = False, owner_of(seen.backups[backup.id])
+        model.owner_ids[backup.owner] = seen.backups[backup.id]["owner"]
+    model.drill = model.drill if seen.drill else None
     model.unknown_backups = seen.backups.keys() - {backup.id for backup in model.backups.values()}
     model.evacuated = seen.evacuated

@@ -2,8 +2,8 @@
 from typing import Iterator
 
 from binding import domain_of, fate_of, listed_states, whole_states
-from model import EXPIRING, GENERATED, GONE, Disk, Fault, Guest, Model
-from survey import Domain, Survey
+from model import EXPIRING, GENERATED, GONE, SECOND, Disk, Fault, Guest, Model
+from survey import Domain, Survey, owner_of
 
 
 def loss_faults(model: Model, seen: Survey) -> Iterator[Fault]:
@@ -83,13 +83,17 @@ def record_faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]
         if backup.id not in seen.backups:
             if not backup.may_go:
                 yield Fault(2, "a backup is not listed", key, key)
-        elif seen.backups[backup.id]["own"] != backup.owned:
-            yield Fault(2, "a backup has the wrong owner", key, key)
+        elif (owner := owner_of(seen.backups[backup.id])) != backup.owner:
+            yield Fault(2, "a backup has the wrong owner", f"{key}: {owner}, not {backup.owner}", key)
         elif (row := seen.backups[backup.id]) != before.backups.get(backup.id):
-            expected = {**{target: disk.contents for target, disk in backup.disks.items()},
-                        **{kind: stamp for kind, stamp in backup.guest.firmware.items() if stamp}}
-            if row["contents"] != expected:
+            if row["contents"] != (expected := backup.contents()):
                 yield Fault(3, "a backup has the wrong data", f"{key}: {row['contents']}, not {expected}", key)
+
+
+def drill_faults(model: Model, seen: Survey) -> Iterator[Fault]:
+    expected = {(model.drill.guest.uuid, model.drill.guest.name): model.drill.contents()} if model.drill else {}
+    if seen.drill != expected:
+        yield Fault(1, "the second cluster has the wrong guest or data", f"{seen.drill}, not {expected}", SECOND)
 
 
 def stray_faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]:
@@ -122,4 +126,5 @@ def faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]:
     for key, disk in model.disks.items():
         yield from disk_faults(seen, key, disk)
     yield from record_faults(model, seen, before)
+    yield from drill_faults(model, seen)
     yield from stray_faults(model, seen, before)

@@ -1,8 +1,8 @@
 """The commands that the walk draws. Each function returns the words after the command's name."""
 from typing import Callable, NamedTuple
 
-from model import EXPIRING, Guest, Model
-from picker import GUEST_NAMES, Picker, require
+from model import EXPIRING, FIRST, NOBODY, SECOND, Guest, Model
+from picker import GUEST_NAMES, Picker, Unsuitable, require
 from promises import VOLUME_NAMES
 from rules_guests import free_target
 
@@ -120,6 +120,37 @@ def remove_backup(p: Picker) -> str:
     return "{{backup:{0}}} --confirm {{backup:{0}}}".format(p.one(list(p.model.backups)[:-3]))
 
 
+def adopt_backups(p: Picker, owner: str) -> str:
+    key = p.one(key for key, backup in p.model.backups.items() if backup.owner == owner)
+    if owner == NOBODY:
+        return f"--id {{backup:{key}}}"
+    return f"--owner {{owner:{key}}} {p.maybe(0.5, f'--id {{backup:{key}}}')}"
+
+
+def drill_restore(p: Picker) -> str:
+    """Mostly of a guest that the first cluster still has, so that both go on to back it up."""
+    require(p.site.second_cluster and not p.model.drill)
+    key = p.prefer(p.model.backups, lambda key: p.model.backups[key].guest.key in p.model.guests)
+    return p.one([p.model.backups[key].guest.name, f"{{uuid:{key}}}", f"{{uuid:{key}}} --id {{backup:{key}}}"])
+
+
+def drill_guest(p: Picker) -> Guest:
+    if not p.model.drill:
+        raise Unsuitable
+    p.focus = p.model.guests.get(p.model.drill.guest.key, p.model.drill.guest).name
+    return p.model.drill.guest
+
+
+def drill_backup(p: Picker) -> str:
+    keep = p.maybe(0.8, f"--keep {p.one('112')}")
+    return f"{drill_guest(p).name} {keep} {p.maybe(0.1, '--label good')}"
+
+
+def drill_adopt(p: Picker) -> str:
+    require(p.model.drill)
+    return adopt_backups(p, FIRST)
+
+
 def expire(p: Picker) -> str:
     require(any(disk.fates == {EXPIRING} for disk in p.model.disks.values()))
     return ""
@@ -199,14 +230,17 @@ DRAWS = {
     "volume forget": Draw(1, forget),
     "volume confirm": Draw(4, confirm),
     "backup run": Draw(9, back_up),
-    "backup adopt": Draw(2, lambda p: "--id {{backup:{}}}".format(
-        p.one(key for key, backup in p.model.backups.items() if not backup.owned))),
+    "backup adopt": Draw(2, lambda p: adopt_backups(p, p.one([NOBODY, NOBODY, SECOND]))),
     "walk copy": Draw(0.3, lambda p: ""),
     "walk untag": Draw(0.5, lambda p: p.guest().name),
     "backup restore": Draw(7, restore),
     "backup remove": Draw(4, remove_backup),
     "backup check": Draw(0.5, lambda p: "vault"),
     "walk expire": Draw(1, expire),
+    "drill restore": Draw(8, drill_restore),
+    "drill backup": Draw(5, drill_backup),
+    "drill adopt": Draw(1, drill_adopt),
+    "drill delete": Draw(3, lambda p: drill_guest(p).name),
     "outside define": Draw(3, outside_define),
     "outside attach": Draw(2, outside_attach),
     "outside undefine": Draw(1, outside_undefine),

@@ -5,6 +5,7 @@ from itertools import permutations, product
 from typing import Iterator
 
 import rules_backups  # noqa: F401 (These modules fill RULES.)
+import rules_drill  # noqa: F401
 import rules_guests  # noqa: F401
 import rules_states  # noqa: F401
 import rules_volumes  # noqa: F401

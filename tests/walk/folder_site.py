@@ -8,13 +8,13 @@ import socket
 import subprocess
 import tempfile
 from pathlib import Path
-from typing import Any
+from typing import Any, Callable
 
 import daemon
 import hosts
 import lab
 import stamps
-from access import Image
+from access import Image, Site
 from cluster import wait_for
 from everyday_site import FileServer
 from restic_key import cheap_repository
@@ -38,8 +38,14 @@ class FolderSite:
     def __init__(self, clusters: list[Any]) -> None:
         os.mkdir(COMMON)
         lab.run("mount", "--bind", tempfile.mkdtemp(), COMMON)
+        Path(COMMON, "password").write_text(cheap_repository(VAULT))
         hosts.RUN_IN_MEMORY = True
-        self.machines = hosts.Hosts(clusters, len(self.nodes), len(self.hosts), emulated=True, apart=True)
+        self.second_cluster: Callable[[], Site] | None = lambda: SecondCluster(clusters)
+        self.start(clusters)
+
+    def start(self, clusters: list[Any], network: lab.Island | None = None) -> None:
+        self.machines = hosts.Hosts(clusters, len(self.nodes), len(self.hosts), emulated=True, apart=True,
+                                    network=network)
         self.c = self.machines.c
         self.serials = itertools.count(1)
         self.servers: dict[str, FileServer] = {}
@@ -58,16 +64,15 @@ class FolderSite:
     def add_storages(self) -> None:
         for node, folder in itertools.product(self.hosts, self.folders):
             self.run(node, "sh", "-c", 'mkdir -p $0 $0-mount; mount --bind $0 $0-mount; ln -sfnr $0 $0-link', folder)
-        for name, path in STORAGES.items():
-            self.c.essaim(1, "storage", "add", name, "--type", "dir", "--path", path, "--nodes", ",".join(self.hosts),
-                          *["--shared"] * self.storages[name], as_json=False)
+        for name, shared in self.storages.items():
+            self.c.essaim(1, "storage", "add", name, "--type", "dir", "--path", STORAGES[name],
+                          "--nodes", ",".join(self.hosts), *["--shared"] * shared, as_json=False)
 
     def sees_storages(self, node: daemon.Daemon) -> bool:
         states = [seen["state"] for storage in node.ask("storage list")["declared"] for seen in storage["seen"]]
-        return states == ["fine"] * len(STORAGES) * len(self.hosts)
+        return states == ["fine"] * len(self.storages) * len(self.hosts)
 
     def add_repository(self) -> None:
-        Path(COMMON, "password").write_text(cheap_repository(VAULT))
         self.c.essaim(1, "repository", "add", "vault", VAULT, "--password-file", f"{COMMON}/password", as_json=False)
 
     def index(self, node: str) -> int:
@@ -157,3 +162,14 @@ class FolderSite:
         done = subprocess.run(["restic", "--no-cache", "--no-lock", "-r", VAULT, "-p", f"{COMMON}/password",
                                "dump", snapshot, "/machine.tar"], stdout=subprocess.PIPE, timeout=LIMIT_S)
         return b"" if done.returncode else done.stdout
+
+
+class SecondCluster(FolderSite):
+    """Its host and its storage have the same names and paths as in the first cluster, but other contents."""
+    nodes = hosts = ["n1"]
+    storages = {"ssd": False}
+    folders = [STORAGES["ssd"]]
+
+    def __init__(self, clusters: list[Any]) -> None:
+        self.second_cluster = None
+        self.start(clusters, lab.Island("second"))

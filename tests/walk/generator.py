@@ -11,7 +11,7 @@ from walker import Walker
 
 PHASE_STEPS = 25  # Each phase favors a few commands, which makes their sequences likely.
 DELAYS_MS = (0, 10, 30, 60, 100, 200, 400, 800)
-ALONE = ("outside", "walk", "node", "vm start", "vm pause", "volume download", "backup run --tag", "{advice")
+ALONE = ("outside", "walk", "drill", "node", "vm start", "vm pause", "volume download", "backup run --tag", "{advice")
 
 
 class Generator:
@@ -55,7 +55,7 @@ class Generator:
         command, delay = self.draw(False), p.one(DELAYS_MS)
         if command.words[0] in ("outside", "walk"):
             return replace(command, way="cli"),
-        if p.chance(0.08):
+        if command.words[0] != "drill" and p.chance(0.08):
             way = p.one([f"cancel:{delay}", *(f"kill:{delay}:{node}" for node in p.site.nodes)])
             return replace(command, way=way),
         return command,

@@ -10,6 +10,7 @@ from stamps import Contents
 
 PLAIN, EXPIRING, LASTING, GONE = "not kept", "kept until it expires", "kept without expiry", "gone"
 GENERATED = "a volume with a generated name"
+FIRST, SECOND, NOBODY = "the first cluster", "the second cluster", "nobody"  # the owners of backups
 
 
 class Fault(Exception):
@@ -88,8 +89,12 @@ class Backup:
     label: str
     id: str = ""
     job: str = ""
-    owned: bool = True
+    owner: str = FIRST
     may_go: bool = False
+
+    def contents(self) -> dict[str, object]:
+        return {**{target: disk.contents for target, disk in self.disks.items()},
+                **{kind: stamp for kind, stamp in self.guest.firmware.items() if stamp}}
 
 
 @dataclass
@@ -103,6 +108,8 @@ class Model:
     lost_volumes: set[tuple[str, str]] = field(default_factory=set)
     unknown_backups: set[str] = field(default_factory=set)  # left by a fault
     evacuated: set[str] = field(default_factory=set)
+    drill: Backup | None = None  # the second cluster's only guest, as a backup of it would be now
+    owner_ids: dict[str, str] = field(default_factory=dict)  # as `backup list` shows each owner
 
     def holder(self, storage: str | None, node: str) -> str:
         return "" if self.storages.get(storage or "") else node
@@ -152,4 +159,5 @@ class Model:
 
     def differences(self, other: "Model") -> set[str]:
         mine, theirs = ({**model.disks, **model.guests, **model.states, **model.backups} for model in (self, other))
-        return {key for key in mine.keys() | theirs.keys() if mine.get(key) != theirs.get(key)}
+        changed = {key for key in mine.keys() | theirs.keys() if mine.get(key) != theirs.get(key)}
+        return changed | ({SECOND} if self.drill != other.drill else set())

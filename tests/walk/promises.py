@@ -2,7 +2,7 @@
 
 Without these, a cluster that refuses everything would pass.
 """
-from model import PLAIN, Fault, Guest, Model
+from model import PLAIN, SECOND, Fault, Guest, Model
 from rules import Event, may_be_needed, own_disks
 from rules_backups import selected
 from rules_states import chosen_state
@@ -78,7 +78,21 @@ def migration_is_promised(model: Model, event: Event, guest: Guest) -> bool:
     return event.words[3:-1] == ("--to",) and event.value("to") != guest.node and names.isdisjoint(VOLUME_NAMES)
 
 
+def drill_is_promised(model: Model, event: Event) -> bool:
+    if event.name != "drill restore":
+        return event.name == "drill adopt" or bool(model.drill)
+    try:
+        selected(model, event, SECOND)
+    except Fault:
+        return False
+    return not model.drill
+
+
 def is_promised(model: Model, event: Event) -> bool:
+    if event.words[0] == "drill":
+        return drill_is_promised(model, event)
+    if event.name == "backup adopt":
+        return event.has("owner")
     if model.evacuated or not event.arguments:
         return False
     guest = model.find_guest(event.arguments[0])

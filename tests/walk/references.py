@@ -51,6 +51,10 @@ class Resolver:
                 return outside.input_file(self.site, f"{command.label}.xml", xml)
             case "backup":
                 return model.backups[key].id
+            case "owner":
+                return model.owner_ids[model.backups[key].owner]
+            case "uuid":
+                return model.backups[key].guest.uuid
             case "operation":
                 return str(model.states[key].operation)
             case "state":

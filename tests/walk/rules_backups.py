@@ -2,7 +2,7 @@
 from copy import deepcopy
 from dataclasses import replace
 
-from model import Backup, Drive, Fault, Guest, Model
+from model import FIRST, NOBODY, Backup, Drive, Fault, Guest, Model
 from rules import Event, add_disk, keep, own_disks, rule
 
 
@@ -25,7 +25,7 @@ def expire(model: Model, new: Backup, count: int, interrupted: bool) -> None:
     """A disk that is known only by its path may count as another one, and then its backups stay."""
     lineages = {disk.lineage for disk in new.disks.values()}
     group = {key: old for key, old in model.backups.items()
-             if old.owned and not old.label and (old.guest.key, old.job) == (new.guest.key, new.job)
+             if not old.label and (old.owner, old.guest.key, old.job) == (new.owner, new.guest.key, new.job)
              and old.excluded.keys() == new.excluded.keys()
              and {disk.lineage for disk in old.disks.values()} <= lineages}
     certain = all(disk.volume and not disk.may_count_as_new and disk.path == backup.guest.drives[target].path
@@ -45,14 +45,15 @@ def copy(model: Model, event: Event) -> None:
 def untag(model: Model, event: Event) -> None:
     for backup in list(model.backups.values()):
         if backup.guest.key == model.guest(event.arguments[0]).key:
-            backup.owned, backup.job = False, ""
+            backup.owner, backup.job = NOBODY, ""
 
 
 @rule("backup adopt")
-def adopt(model: Model, event: Event) -> None:
+def adopt(model: Model, event: Event, cluster: str = FIRST) -> None:
+    """Another cluster's backups are adopted only if --owner names it."""
     for backup in model.backups.values():
-        if backup.id == event.value("id"):
-            backup.owned = True
+        if model.owner_ids.get(backup.owner, "") == event.value("owner") and event.value("id", backup.id) == backup.id:
+            backup.owner = cluster
 
 
 @rule("backup remove")
@@ -60,16 +61,27 @@ def remove(model: Model, event: Event) -> None:
     model.backups = {key: backup for key, backup in model.backups.items() if backup.id != event.arguments[0]}
 
 
-def selected(model: Model, event: Event) -> Backup:
+def preferred(backups: dict[str, Backup], cluster: str) -> Backup:
+    """A backup without an owner may be this cluster's, so it competes with these by its age."""
+    owners = {backup.owner for backup in backups.values()}
+    if cluster in owners:
+        return [backup for backup in backups.values() if backup.owner in (cluster, NOBODY)][-1]
+    if len(owners) > 1:
+        raise Fault(1, "a restore chose among the backups of several other owners", str(sorted(owners)), *backups)
+    return list(backups.values())[-1]
+
+
+def selected(model: Model, event: Event, cluster: str = FIRST) -> Backup:
     """The name of an existing guest means that guest. That of several deleted ones is ambiguous."""
-    name, present = event.arguments[0], model.find_guest(event.arguments[0])
+    name = event.arguments[0]
+    present = model.find_guest(name) if cluster == FIRST else None
     found = {key: backup for key, backup in model.backups.items()
              if event.value("id", backup.id) == backup.id and event.value("label", backup.label) == backup.label}
     own = {key: backup for key, backup in found.items() if present and backup.guest.key == present.key}
     found = own or {key: backup for key, backup in found.items() if name in (backup.guest.name, backup.guest.uuid)}
     if len({backup.guest.key for backup in found.values()}) != 1:
         raise Fault(1, "a restore accepted a name that means no guest or several", name, *found)
-    return list(found.values())[-1]
+    return preferred(found, cluster)
 
 
 def leave_excluded(model: Model, backup: Backup, present: Guest, restored: Guest, recognizes: bool) -> None:

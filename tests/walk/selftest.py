@@ -29,7 +29,7 @@ def exemptions() -> list[str]:
 
 
 class Coverage(unittest.TestCase):
-    drawn = {name for name in DRAWS if not name.startswith(("outside ", "walk "))}
+    drawn = {name for name in DRAWS if not name.startswith(("outside ", "walk ", "drill "))}
 
     def test_each_writing_command_is_drawn_or_has_a_reason(self) -> None:
         commands = writing_commands()

@@ -1,7 +1,7 @@
 """What is really there: images and definitions from the hosts, and records from the cluster."""
 import io
 import tarfile
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
@@ -9,6 +9,7 @@ import stamps
 from access import Image, Site
 from client import Client
 from cluster import wait_for
+from model import FIRST, NOBODY, SECOND
 
 TPM_FILE = "/var/lib/libvirt/swtpm/{}/tpm2/tpm2-00.permall"
 FIRMWARE_FILES = {"nvram": "nvram", "tpm/tpm2/tpm2-00.permall": "tpm"}
@@ -53,9 +54,16 @@ class Survey:
     evacuated: set[str]
     history: dict[int, tuple[str, str]]  # for each operation, the ID of the state that it kept and the guest's UUID
     partial: set[int]  # the operations of the states that are not listed as whole
+    # The second cluster's disks and firmware, for each guest's UUID and name.
+    drill: dict[tuple[str, str], dict[str, object]] = field(default_factory=dict)
 
     def volume_of(self, identity: str) -> str:
         return next((name for (_, name), other in self.volumes.items() if other == identity), "")
+
+
+def owner_of(backup: dict[str, Any]) -> str:
+    """Of a row in the first cluster's list."""
+    return FIRST if backup["own"] else SECOND if backup["foreign"] else NOBODY
 
 
 def attribute(element: ElementTree.Element, tag: str, name: str) -> str:

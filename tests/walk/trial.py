@@ -65,7 +65,7 @@ def main(folder: Path) -> int:
     with (folder / "journal").open("w") as journal:
         for line in walk(FolderSite(clusters), json.loads((folder / "order").read_text())):
             print(json.dumps(line), file=journal, flush=True)
-    problems = clusters[0].close()
+    problems = [problem for cluster in clusters for problem in cluster.close()]
     print(*problems, sep="\n")
     return int(bool(problems))
 

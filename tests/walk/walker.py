@@ -12,14 +12,15 @@ from access import Site
 from binding import absorb, domain_of
 from client import Client, Outcome
 from cluster import Failure, expect, wait_for
+from drill import Drill
 from explanation import explain
-from model import PLAIN, Fault, Model
+from model import PLAIN, SECOND, Fault, Model
 from promises import is_promised
 from recovery import state_faults
 from references import Resolver, Unresolved
 from rules import Event
 from script import Step
-from survey import Surveyor
+from survey import Survey, Surveyor
 
 EXPIRY_PAUSE_S = 5  # The master looks for one expired state every 3 s.
 
@@ -35,11 +36,14 @@ class Report:
 class Walker:
     def __init__(self, site: Site) -> None:
         self.site, self.client, self.resolver = site, Client(site), Resolver(site)
-        self.surveyor = Surveyor(self.client)
+        self.surveyor, self.drill = Surveyor(self.client), Drill(site)
         self.model = Model(site.hosts, site.storages)
         self.stamps = itertools.count(1)
         self.surveyor.settle()
-        self.seen = self.surveyor.survey()
+        self.seen = self.survey()
+
+    def survey(self) -> Survey:
+        return replace(self.surveyor.survey(), drill=self.drill.guests())
 
     def expire(self, node: str) -> Outcome:
         """Waits while the master makes attempts. It may refuse to delete some states."""
@@ -58,6 +62,8 @@ class Walker:
     def give(self, event: Event) -> Outcome:
         if event.words[0] == "outside":
             return Outcome("done" if outside.perform(self.site, event) else "refused")
+        if event.words[0] == "drill":
+            return self.drill.give(event)
         if event.name in outside.REPOSITORY_CHANGES:
             uuids = [guest.uuid for name in event.arguments if (guest := self.model.find_guest(name))]
             return Outcome("done" if outside.change_repository(self.site, event, uuids) else "refused")
@@ -71,7 +77,7 @@ class Walker:
         if outcome.done or (plan.done and event.way.startswith(("kill", "cancel"))):
             return
         if is_promised(self.model, event):
-            invariant = 3 if event.name in ("vm revert", "backup restore", "backup check") else 1
+            invariant = 3 if event.name in ("vm revert", "backup restore", "drill restore", "backup check") else 1
             yield Fault(invariant, f"a valid command was refused ({outcome.gist()})", outcome.text)
         announced = "would be refused" in plan.text or "cannot move" in plan.text  # of one of several guests
         if plan.done and not announced:
@@ -83,8 +89,8 @@ class Walker:
             with ThreadPoolExecutor() as pool:
                 report.given = list(zip(events, pool.map(self.give, events)))
             return
-        plan = self.client.dry_run(event)
-        if self.surveyor.survey() != self.seen:
+        plan = (self.drill if event.words[0] == "drill" else self.client).dry_run(event)
+        if self.survey() != self.seen:
             report.faults.append(Fault(4, "a dry run changed something", plan.text))
         outcome = self.give(event)
         if "may still do so" in outcome.text:  # A cancel cannot take back the request to shut down.
@@ -100,7 +106,7 @@ class Walker:
         return max([outcome.operation, *(child["operation"] for child in shown.get("children", []))])
 
     def check(self, report: Report) -> None:
-        before, self.seen = self.seen, self.surveyor.survey()
+        before, self.seen = self.seen, self.survey()
         first = report.given[0][0]
         if first.words[0] == "outside":
             self.model = deepcopy(self.model)
@@ -141,6 +147,7 @@ class Walker:
         words = {word for event in events for word in event.words}
         report.subjects = {key for key, guest in old.guests.items() if guest.name in words}
         report.subjects |= {key for event in events for key in event.inputs}
+        report.subjects |= {SECOND for event in events if event.words[0] == "drill"}
         self.perform(events, report)
         self.surveyor.settle()
         self.check(report)
@@ -152,6 +159,6 @@ class Walker:
         report.subjects |= {state.owner for key, state in old.states.items() if key in report.subjects}
         if report.changed:
             self.write(old)
-            self.seen = self.surveyor.survey()
+            self.seen = self.survey()
             absorb(self.model, self.seen, step[0].label)
         return report
