@@ -18,6 +18,7 @@ import traceback
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import search_path
+import agent_guest
 import cluster
 import cloud_image
 import container_template
@@ -189,10 +190,9 @@ def main():
         return CANNOT_RUN
     if not asked.basic:
         guest.fetch()  # cases cannot reach the package archive from their namespaces
-    if any(hasattr(sys.modules[c.function.__module__], "cloud_image") for c in chosen):
-        cloud_image.fetch()
-    if any(hasattr(sys.modules[c.function.__module__], "container_template") for c in chosen):
-        container_template.fetch()
+    for image in (agent_guest, cloud_image, container_template):
+        if any(hasattr(sys.modules[c.function.__module__], image.__name__) for c in chosen):
+            image.fetch()
     more = ["--keep"] * asked.keep + ["--long"] * asked.long + ["--basic"] * asked.basic
     until = time.monotonic() + LIMIT_S
     if not asked.basic and any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):
