@@ -131,7 +131,7 @@ def drill_restore(p: Picker) -> str:
     """Mostly of a guest that the first cluster still has, so that both go on to back it up."""
     require(p.site.second_cluster and not p.model.drill)
     key = p.prefer(p.model.backups, lambda key: p.model.backups[key].guest.key in p.model.guests)
-    return p.one([p.model.backups[key].guest.name, f"{{uuid:{key}}}", f"{{uuid:{key}}} --id {{backup:{key}}}"])
+    return f"{p.model.backups[key].guest.name} {p.maybe(0.3, f'--id {{backup:{key}}}')}"
 
 
 def drill_guest(p: Picker) -> Guest:

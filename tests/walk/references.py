@@ -53,8 +53,6 @@ class Resolver:
                 return model.backups[key].id
             case "owner":
                 return model.owner_ids[model.backups[key].owner]
-            case "uuid":
-                return model.backups[key].guest.uuid
             case "operation":
                 return str(model.states[key].operation)
             case "state":
