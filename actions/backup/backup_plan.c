@@ -123,15 +123,33 @@ struct run {
 
 static struct run run; /* large, and used for the length of one plan */
 
-/* Of the planned guest. With a label, only the disks that have it are counted. */
-static uint32_t count_disks(const char *label, const char *excluded)
+/* The helper also saves a disk that only the running guest has. */
+static bool is_plugged_disk(struct vm_need need)
+{
+	bool live = need.flags & NEED_LIVE;
+	need.flags &= ~(unsigned)NEED_LIVE;
+	return live && backup_takes_disk(&need);
+}
+
+/* Of the planned guest's definition. */
+static uint32_t count_disks(const char *excluded)
 {
 	struct vm_need need;
 	uint32_t count = 0;
 	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);)
-		count += backup_takes_disk(&need) && !backup_list_has(excluded, need.label) &&
-		         (label == NULL || strcmp(label, need.label) == 0);
+		count += backup_takes_disk(&need) && !backup_list_has(excluded, need.label);
 	return count;
+}
+
+static bool has_disk(const char *label)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);) {
+		if ((backup_takes_disk(&need) || is_plugged_disk(need)) &&
+		    strcmp(label, need.label) == 0)
+			return true;
+	}
+	return false;
 }
 
 /* A job with a tag may exclude a disk that only some of its guests have, so that is only noted. */
@@ -139,13 +157,13 @@ static int check_excluded(const struct plan_context *context, struct step_why *w
 {
 	char label[VM_TARGET_MAX + 2], text[VM_TARGET_MAX + 48];
 	const char *excluded = arguments_get(context->arguments, "exclude");
-	if (count_disks(NULL, excluded) == 0 && count_disks(NULL, NULL) > 0)
+	if (count_disks(excluded) == 0 && count_disks(NULL) > 0)
 		return REFUSE(-EINVAL, "--exclude leaves none of its disks");
 	run.remark.text[0] = '\0';
 	for (struct bytes item; excluded != NULL && list_next(&excluded, &item);) {
 		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
 		say(text, sizeof text, "it has no disk %s to exclude", label);
-		if (count_disks(label, NULL) == 0)
+		if (!has_disk(label))
 			say_more(run.remark.text, sizeof run.remark.text, text);
 	}
 	return 0;
@@ -327,9 +345,15 @@ json_t *backup_planned_entry(const struct plan_context *context)
 	for (uint32_t i = 0; i < list.count; i++)
 		json_array_append_new(disks,
 		                      json_pack("{s:I}", "id", (json_int_t)list.disks[i].id));
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);) {
+		if (is_plugged_disk(need) && !backup_list_has(labels, need.label))
+			json_array_append_new(
+			    disks, json_pack("{s:I}", "id", (json_int_t)disk_id_from(need.source)));
+	}
 	for (struct bytes item; labels != NULL && list_next(&labels, &item);) {
 		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
-		if (count_disks(label, NULL) > 0)
+		if (has_disk(label))
 			json_array_append_new(excluded, json_string(label));
 	}
 	return json_pack("{s:s, s:o, s:o}", "uuid", list.owner, "disks", disks, "excluded",

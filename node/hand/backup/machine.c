@@ -127,11 +127,13 @@ static bool add_plugged_disks(const struct saver *s, xmlDocPtr live, xmlDocPtr n
 	for (xmlNodePtr disk = NULL; (disk = node_next(devices_of(live), "disk", disk)) != NULL;) {
 		const char *target = device_name(disk);
 		if (backup_list_has("cdrom,floppy", node_get(disk, "device")) ||
-		    same_disk(next, disk) != NULL ||
-		    backup_list_has(backup_text(s->request, "exclude"), target))
+		    same_disk(next, disk) != NULL)
 			continue;
-		if (device_find(next, target) != NULL)
-			fail(NOT_RUNNING_WITH, target, target);
+		if (device_find(next, target) != NULL) {
+			if (!backup_list_has(backup_text(s->request, "exclude"), target))
+				fail(NOT_RUNNING_WITH, target, target);
+			continue;
+		}
 		xmlNodePtr copy = xmlAddChild(devices_of(next), xmlDocCopyNode(disk, next, 1));
 		if (copy == NULL)
 			fail("out of memory");

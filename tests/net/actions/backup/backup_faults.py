@@ -291,3 +291,16 @@ def live_disks(clusters: list[Any]) -> None:
     expect("1 not frozen" in said and "with a disk left out" in said, f"a run of several guests tells it too: {said}")
     v.sync()
     expect("a disk is left out" in v.run("backup", "status"), "and so does the status")
+
+    for more in (("--exclude", "vdb"), ()):
+        run = ("backup", "run", "web", *more, "--keep", "1")
+        expect("no disk vdb" not in v.run(*run), "the plugged disk is known")
+        before = v.listed("web")
+        expect(before[0]["excluded"] == list(more[1:]), f"the list tells whether it is excluded: {before[0]}")
+        named = v.c.essaim(1, *run, "--dry-run")["affected"]
+        v.run(*run)
+        gone = {one["id"] for one in before} - {one["id"] for one in v.listed("web")}
+        expect(list(gone) == named == [before[0]["id"]], f"the dry run names what expires: {named} {gone}")
+        if more:
+            expect("vdb was excluded" in v.run("backup", "restore", "web", "--as", "part", "--storage", "local") and
+                   f"{FOLDER}/vdb.img" not in disks(s, "part"), "a copy does not get the original's disk")
