@@ -8,7 +8,20 @@
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 
-/* A new object, without the repositories that were removed. */
+#define START_DELAY_MAX (60 * SECOND) /* of a job that is due; it covers an election */
+
+/* Tells a repository from an earlier one of that name. 0: none has the name. */
+static json_int_t identity_of(const struct engine_view *view, const char *name)
+{
+	struct repository repository;
+	struct registry_row row;
+	if (!view->row(view->context, REGISTRY_REPOSITORY, text_bytes(name), &row) ||
+	    repository_decode(row.bytes, &repository) != NULL)
+		return 0;
+	return (uint32_t)text_hash(repository.password, text_hash(repository.location, 0)) | 1;
+}
+
+/* A new object, without the repositories that were removed. 0.2.0 records only their names. */
 static json_t *runs_of(const struct engine_view *view, const struct vm_uuid *uuid)
 {
 	char name[VM_UUID_TEXT];
@@ -20,7 +33,9 @@ static json_t *runs_of(const struct engine_view *view, const struct vm_uuid *uui
 		stored = json_loadb((const char *)row.bytes.data, row.bytes.size, 0, NULL);
 	json_object_foreach(stored, repository, run)
 	{
-		if (view->row(view->context, REGISTRY_REPOSITORY, text_bytes(repository), &row))
+		json_int_t present = identity_of(view, repository),
+			   recorded = json_integer_value(json_object_get(run, "in"));
+		if (present != 0 && (recorded == 0 || recorded == present))
 			json_object_set(runs, repository, run);
 	}
 	json_decref(stored);
@@ -70,7 +85,8 @@ bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uu
 {
 	char name[VM_UUID_TEXT];
 	json_t *runs = runs_of(view, uuid);
-	json_t *run = json_pack("{s:I}", "failed", (json_int_t)last->failed);
+	json_t *run = json_pack("{s:I, s:I}", "failed", (json_int_t)last->failed, "in",
+	                        identity_of(view, last->repository));
 	if (last->saved_seconds != 0)
 		json_object_update_new(run, json_pack("{s:I, s:I, s:s, s:b}", "saved",
 		                                      (json_int_t)last->saved_seconds, "run",
@@ -80,6 +96,22 @@ bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uu
 		json_object_set_new(run, "unsure", json_integer((json_int_t)last->unsure));
 	json_object_update_missing(run, json_object_get(runs, last->repository));
 	json_object_set_new(runs, last->repository, run);
+	vm_uuid_text(uuid, name);
+	return backup_row_change(out, REGISTRY_LAST_BACKUP, name, runs);
+}
+
+bool last_backup_revert(const struct engine_view *view, const struct vm_uuid *uuid,
+                        const struct last_backup *older, struct verb_changes *out)
+{
+	char name[VM_UUID_TEXT];
+	json_t *runs = runs_of(view, uuid), *run = json_object_get(runs, older->repository);
+	if (run == NULL) {
+		json_decref(runs);
+		return true;
+	}
+	json_object_update_new(
+	    run, json_pack("{s:I, s:i, s:s, s:b}", "saved", (json_int_t)older->saved_seconds, "run",
+	                   0, "consistency", older->consistency, "omits", older->omits));
 	vm_uuid_text(uuid, name);
 	return backup_row_change(out, REGISTRY_LAST_BACKUP, name, runs);
 }
@@ -129,6 +161,12 @@ bool last_backup_drop_orphans(const struct engine_view *view, struct verb_change
 	return good;
 }
 
+/* Its last run was not refused, and does not hold up the next. */
+static bool is_on_schedule(const struct job_row *job, instant now_wall)
+{
+	return job->note[0] == '\0' && now_wall - job->due_wall < START_DELAY_MAX;
+}
+
 bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row *machine,
                             instant now_wall)
 {
@@ -144,9 +182,12 @@ bool last_backup_is_overdue(const struct engine_view *view, const struct vm_row 
 		const struct job_row times =
 		    *job; /* The next call of the view invalidates the row. */
 		say(repository, sizeof repository, "%s", named != NULL ? named : "");
-		int64_t saved =
-		    last_backup_in(view, &machine->uuid, named != NULL ? repository : NULL)
-			.saved_seconds;
+		struct last_backup last =
+		    last_backup_in(view, &machine->uuid, named != NULL ? repository : NULL);
+		int64_t saved = last.saved_seconds;
+		/* A run leaves a record for each of its guests, so this one awaits its first. */
+		if (saved == 0 && last.failed == 0 && is_on_schedule(&times, now_wall))
+			continue;
 		if ((now_wall - saved * SECOND) / 2 > times.every &&
 		    now_wall > job_time_after(&times, job_time_after(&times, saved * SECOND)))
 			return true;

@@ -28,6 +28,10 @@ struct last_backup last_backup_in(const struct engine_view *view, const struct v
 /* Records a run to `last->repository`. A `saved_seconds` of 0 leaves the earlier one. */
 bool last_backup_change(const struct engine_view *view, const struct vm_uuid *uuid,
                         const struct last_backup *last, struct verb_changes *out);
+/* After the last backup in `older->repository` was removed. A `saved_seconds` of 0: none is left.
+ */
+bool last_backup_revert(const struct engine_view *view, const struct vm_uuid *uuid,
+                        const struct last_backup *older, struct verb_changes *out);
 /* Records this operation as a failed run for the guests that it `concerns`, over several
  * transactions if needed. */
 bool last_backup_fail_each(const struct step_context *context,

@@ -74,6 +74,7 @@ static bool was_missed(CONTEXT, const struct vm_row *row, const struct last_back
 {
 	const char *name = step_argument(context, "name"), *tag = step_argument(context, "tag");
 	return last->run != context->operation->number &&
+	       row->operation < context->operation->number &&
 	       last->saved_seconds <= context->operation->started_wall / SECOND &&
 	       (step_argument(context, "all") != NULL ||
 	        (name != NULL && strcmp(name, row->name) == 0) ||

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "actions/backup/backup_steps.h"
+#include "actions/backup/last_backup.h"
 #include "actions/storage/open_backups.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/vm/vm_steps.h"
@@ -122,6 +123,38 @@ static BUILD(find_backup)
 	return call_remove(context, "only_find", out, why);
 }
 
+/* The helper describes the guest's next older backup if this one is its newest. */
+static JUDGE(note_predecessor)
+{
+	if (result->code != 0)
+		return volume_failed(result, why, STEP_FAILED);
+	json_t *older = json_loadb((const char *)result->out.data, result->out.size, 0, NULL);
+	if (older != NULL) {
+		memo_set(context->memo, "guest", backup_text(older, "uuid"));
+		memo_set_hex(context->memo, "saved",
+		             (uint64_t)json_integer_value(json_object_get(older, "time_ms")) /
+		                 1000);
+		memo_set(context->memo, "consistency", backup_text(older, "consistency"));
+		memo_set(context->memo, "omits",
+		         json_is_true(json_object_get(older, "omits")) ? "yes" : "no");
+	}
+	json_decref(older);
+	return STEP_OK;
+}
+
+static bool remove_rows(CONTEXT, enum operation_state state, struct verb_changes *out,
+                        struct step_why *why)
+{
+	char text[VM_UUID_TEXT];
+	struct vm_uuid uuid;
+	struct last_backup older = {.saved_seconds = (int64_t)memo_get_hex(context->memo, "saved"),
+	                            .omits = volume_memo_is(context, "omits", "yes")};
+	memo_get(context->memo, "repository", older.repository, sizeof older.repository);
+	memo_get(context->memo, "consistency", older.consistency, sizeof older.consistency);
+	return state != OPERATION_DONE || !memo_get(context->memo, "guest", text, sizeof text) ||
+	       !vm_uuid_parse(text, &uuid) || last_backup_revert(context->view, &uuid, &older, out);
+}
+
 /* An interrupted attempt may have deleted it already. */
 static BUILD(remove_found)
 {
@@ -133,7 +166,7 @@ static const struct verb_step check_steps[] = {
 static const struct verb_step remove_steps[] = {BACKUP_LONG_STEP(
     "delete the backup", .check = has_no_restore, .act = {maintain, backup_reported})};
 static const struct verb_step revised_steps[] = {
-    BACKUP_LONG_STEP("find the backup", .act = {find_backup, backup_reported}),
+    BACKUP_LONG_STEP("find the backup", .act = {find_backup, note_predecessor}),
     {.name = "delete the backup",
      .check = has_no_restore,
      .act = {remove_found, backup_reported},
@@ -153,6 +186,7 @@ static const struct verb revised_remove = {.noun = "backup",
                                            .level = BACKUP_LEVEL,
                                            LIST(step, revised_steps),
                                            .deadline = DISKS_DEADLINE,
+                                           .rows = remove_rows,
                                            .silence = backup_silence};
 
 #define MAINTENANCE(word, count, text, ...)                                                        \

@@ -153,6 +153,33 @@ void catalog_expire(const json_t *request)
 
 /* ---- removal ---- */
 
+/* The first of the guest's backups that another cluster has not written, and that is not `except`.
+ */
+static const json_t *newest_of(const json_t *backups, const json_t *uuid, const json_t *except)
+{
+	for (size_t i = 0; i < json_array_size(backups); i++) {
+		const json_t *backup = json_array_get(backups, i);
+		if (backup != except && !is_set(backup, "foreign") &&
+		    json_equal(json_object_get(backup, "uuid"), uuid))
+			return backup;
+	}
+	return NULL;
+}
+
+/* If a guest loses its newest backup, `backup status` must show the one before it. */
+static void print_predecessor(const json_t *backups, const json_t *removed)
+{
+	json_t *uuid = json_object_get(removed, "uuid");
+	if (newest_of(backups, uuid, NULL) != removed)
+		return;
+	const json_t *older = newest_of(backups, uuid, removed);
+	const char *consistency = backup_text(older, "consistency");
+	print_json(json_pack("{s:O, s:O*, s:s, s:b}", "uuid", uuid, "time_ms",
+	                     json_object_get(older, "time_ms"), "consistency",
+	                     strcmp(consistency, "unknown") != 0 ? consistency : "", "omits",
+	                     json_array_size(json_object_get(older, "omitted")) > 0));
+}
+
 void catalog_remove(const json_t *request)
 {
 	const char *id = backup_text(request, "backup");
@@ -164,6 +191,8 @@ void catalog_remove(const json_t *request)
 	{
 		if (strcmp(backup_text(backup, "id"), id) == 0)
 			count += json_object_set(backup, "expires", json_true()) == 0;
+		if (is_set(backup, "expires") && is_set(request, "only_find"))
+			print_predecessor(backups, backup);
 	}
 	if (count > 1)
 		fail("several backups have the ID %s: delete the right one with restic forget", id);

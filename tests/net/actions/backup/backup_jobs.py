@@ -1,9 +1,11 @@
 """Changes of backup jobs, and the guests that they cover."""
 from typing import Any
 
+from backup_ownership import calls, ids, pause_at, with_guest
 from backup_site import Vault
 from case import case
 from cluster import expect, wait_for
+from restic_key import cheap_repository
 
 
 @case("backup: job set changes which guests are covered", lasts=40)
@@ -60,3 +62,52 @@ def coverage(clusters: list[Any]) -> None:
     expect("new" in flagged("overdue"), "it is overdue after two runs")
     v.run("job", "set", "j", "--disable")
     expect(not flagged("overdue"), "but not for a disabled job")
+
+
+@case("backup: the status blames no new guest, and forgets backups that are gone", lasts=30)
+def true_status(clusters: list[Any]) -> None:
+    v = with_guest(clusters)
+
+    def create(name: str) -> None:
+        v.run("vm", "create", name, "--node", "n1", "--disk", "1M@local", "--memory", "16M")
+
+    def status(name: str) -> dict[str, Any]:
+        v.sync()
+        return next(row for row in v.c.essaim(1, "backup", "status")["machines"] if row["name"] == name)
+
+    def run_job() -> None:
+        v.attempt("job", "run", "night")
+        wait_for(lambda: not v.c.essaim(1, "op", "list"), "the run ends", step=0.3)
+
+    v.run("job", "add", "night", "--every", "1d", "--", "backup", "run", "--all", "--to", "vault")
+    run_job()
+    v.run("vm", "start", "web")
+    run_job()
+    create("new")
+    expect(not status("new")["overdue"], "no run was due for a new guest")
+
+    for left in ("stopped", None):
+        newest = ids(v, "web")[0]
+        v.run("backup", "remove", newest, "--confirm", newest)
+        expect(status("web").get("consistency") == left and ("age_seconds" in status("web")) == bool(left),
+               f"it shows the backup that is left: {status('web')}")
+
+    gate = pause_at(v, "*machine.tar*")
+    number = v.begin("--all")
+    wait_for(lambda: calls(v, "/machine.tar"), "the run has begun")
+    create("later")
+    v.run("op", "cancel", number)
+    gate.unlink()
+    v.fails("op", "wait", number, says="cancelled")
+    expect(status("web")["failed"] and not status("later")["failed"], "a run fails only for the guests that it had")
+
+    v.run("backup", "run", "web")
+    v.run("repository", "remove", "vault", "--confirm", "vault")
+    run_job()
+    expect(status("later")["overdue"], "a job that is refused makes a new guest overdue")
+    v.run("repository", "add", "vault", v.folder, "--password-file", v.tools / "password")
+    expect("age_seconds" in status("web"), "the same repository still has the backup")
+    v.run("repository", "remove", "vault", "--confirm", "vault")
+    cheap_repository(empty := v.folder.with_name("empty"))
+    v.run("repository", "add", "vault", empty, "--password-file", v.tools / "password")
+    expect("age_seconds" not in status("web"), "another one of that name has none")
