@@ -252,6 +252,30 @@ static void add_backup(json_t *by_key, const char *key, json_t *entry)
 	json_decref(entry);
 }
 
+/* `restic repair` and `rewrite` also note the original, but change the contents. */
+static const json_t *unchanged_data(const json_t *manifest, const json_t *candidates)
+{
+	for (size_t i = json_array_size(candidates); i-- > 0;) {
+		const char *tree = backup_text(json_array_get(candidates, i), "tree");
+		if (strcmp(snapshot_tag(manifest, "tree=", tree), tree) == 0)
+			return json_array_get(candidates, i);
+	}
+	return NULL;
+}
+
+/* `restic copy` copies a snapshot again once its first copy has other tags. */
+static json_t *with_duplicates(json_t *entry, const json_t *data, const json_t *candidates)
+{
+	for (size_t i = 0; i < json_array_size(candidates); i++) {
+		const json_t *other = json_array_get(candidates, i);
+		if (other != data &&
+		    json_equal(json_object_get(other, "tree"), json_object_get(data, "tree")))
+			json_array_append(json_object_get(entry, "snapshots"),
+			                  json_object_get(other, "id"));
+	}
+	return entry;
+}
+
 json_t *listing_backups(const json_t *snapshots, struct catalog_reader reader)
 {
 	char id[BACKUP_ID_SIZE], key[KEY_SIZE];
@@ -261,19 +285,21 @@ json_t *listing_backups(const json_t *snapshots, struct catalog_reader reader)
 	json_array_foreach(snapshots, i, s)
 	{
 		snapshot_first_id(s, id);
-		if (!has_tag(s, MANIFEST_TAG))
-			json_object_set(data, key_of(s, id, key), s);
+		if (has_tag(s, MANIFEST_TAG))
+			continue;
+		if (json_object_get(data, key_of(s, id, key)) == NULL)
+			json_object_set_new(data, key, json_array());
+		json_array_append(json_object_get(data, key), s);
 	}
 	json_array_foreach(snapshots, i, s)
 	{
-		const json_t *named =
+		const json_t *candidates =
 		    json_object_get(data, key_of(s, snapshot_tag(s, "data=", "-"), key));
+		const json_t *named = unchanged_data(s, candidates);
 		snapshot_first_id(s, id);
-		/* `restic repair` and `rewrite` also note the original, but change the contents. */
-		const char *tree = backup_text(named, "tree");
-		if (named != NULL && is_tagged_manifest(s) &&
-		    strcmp(snapshot_tag(s, "tree=", tree), tree) == 0)
-			add_backup(found, key_of(s, id, key), entry_of(s, named, reader));
+		if (named != NULL && is_tagged_manifest(s))
+			add_backup(found, key_of(s, id, key),
+			           with_duplicates(entry_of(s, named, reader), named, candidates));
 	}
 	json_object_foreach(found, ignored, s) listing_insert(backups, s);
 	json_decref(found);

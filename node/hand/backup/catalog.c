@@ -90,6 +90,8 @@ const char *catalog_present_id(const char *id)
 	{
 		if (snapshot_has_id(snapshot, id))
 			say(present, sizeof present, "%s", backup_text(snapshot, "short_id"));
+		if (strcmp(backup_text(snapshot, "short_id"), id) == 0)
+			break; /* `restic rewrite` leaves the original beside a changed copy. */
 	}
 	json_decref(snapshots);
 	catalog_require_id(present);

@@ -52,8 +52,9 @@ def copied(clusters: list[Any]) -> None:
     v.run("backup", "run", "web", "--label", "good")
     before, off = ids(v), v.folder.with_name("off")
     cheap_repository(off)
-    restic(v, "-r", off, "copy", "--from-repo", v.folder, "--from-password-file", v.tools / "password")
-    restic(v, "-r", off, "tag", "--add", "offsite")
+    for _ in range(2):  # The new tag makes restic copy each snapshot again.
+        restic(v, "-r", off, "copy", "--from-repo", v.folder, "--from-password-file", v.tools / "password")
+        restic(v, "-r", off, "tag", "--add", "offsite")
     restic(v, "-r", off, "backup", "--tag", "essaim-data", "--host", v.listed()[0]["uuid"], v.tools / "password")
     v.run("repository", "add", "off", off, "--password-file", v.tools / "password")
     v.sync()

@@ -142,6 +142,26 @@ static void a_repaired_backup_takes_no_other_ones_place(void **state)
 	}
 }
 
+static void a_duplicate_of_the_data_goes_with_its_backup_unless_it_was_changed(void **state)
+{
+	for (size_t changed = 0; changed < 2; changed++) {
+		json_t *snapshots = json_array();
+		add_backup(snapshots, 1, OWN ",tree=a");
+		json_object_set_new(json_array_get(snapshots, 0), "tree", json_string("a"));
+		json_object_update_new(
+		    add(snapshots, "x", DATA_TAG),
+		    json_pack("{s:s, s:s}", "original", "d1", "tree", changed ? "b" : "a"));
+		json_t *backups = listing_backups(snapshots, reader),
+		       *strays = listing_strays(snapshots, backups);
+		assert_int_equal(json_array_size(backups), 1);
+		assert_int_equal(json_array_size(strays), changed);
+		json_object_set(json_array_get(backups, 0), "expires", json_true());
+		json_t *ids = expiry_snapshots(backups);
+		assert_int_equal(json_array_size(ids), 3 - changed);
+		json_decref(json_pack("[o, o, o, o]", ids, strays, backups, snapshots));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -149,6 +169,7 @@ int main(void)
 	    cmocka_unit_test(a_leftover_goes_only_if_nothing_unknown_may_need_it),
 	    cmocka_unit_test(a_half_adopted_backup_is_listed_once_and_is_not_ours),
 	    cmocka_unit_test(a_repaired_backup_takes_no_other_ones_place),
+	    cmocka_unit_test(a_duplicate_of_the_data_goes_with_its_backup_unless_it_was_changed),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
