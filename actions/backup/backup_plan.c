@@ -6,6 +6,7 @@
 
 #include "actions/backup/backup_steps.h"
 #include "actions/backup/container_steps.h"
+#include "actions/backup/coverage.h"
 #include "actions/backup/retention.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/engine/preflight.h"
@@ -35,7 +36,7 @@ int backup_check_job(const struct plan_context *context, struct step_why *why)
 	struct registry_row row;
 	return job == NULL || (context->view->row(context->view->context, REGISTRY_JOB,
 	                                          text_bytes(job), &row) &&
-	                       strcmp(row.job->noun, "backup") == 0)
+	                       job_makes_backups(row.job))
 	           ? 0
 	           : REFUSE(-ENOENT, "no backup job is called '%s': essaim job list", job);
 }

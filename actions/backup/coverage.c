@@ -5,9 +5,14 @@
 #include "actions/backup/verb_backup.h"
 #include "actions/vm/job_names.h"
 
+bool job_makes_backups(const struct job_row *job)
+{
+	return strcmp(job->noun, "backup") == 0 && strcmp(job->verb, "run") == 0;
+}
+
 static bool is_backup_job(const struct job_row *job)
 {
-	return job->every > 0 && strcmp(job->noun, "backup") == 0 && strcmp(job->verb, "run") == 0;
+	return job->every > 0 && job_makes_backups(job);
 }
 
 bool backup_job_covers(const struct job_row *job, const struct vm_row *guest)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "actions/backup/backup_steps.h"
+#include "actions/backup/coverage.h"
 #include "actions/backup/last_backup.h"
 #include "actions/engine/workflow.h"
 #include "actions/storage/open_backups.h"
@@ -64,7 +65,7 @@ bool backup_call_expire(CONTEXT, json_t *request, struct command_line *out, stru
 	struct registry_row row;
 	for (uint32_t cursor = 0;
 	     context->view->next_row(context->view->context, REGISTRY_JOB, &cursor, &row);) {
-		if (strcmp(row.job->noun, "backup") == 0)
+		if (job_makes_backups(row.job))
 			json_object_set(jobs, row.job->name, json_true());
 	}
 	json_object_set_new(request, "jobs", jobs);
