@@ -87,7 +87,8 @@ static const char *index_load(const struct saver *s)
 	char path[PATH_MAX];
 	int fd = open(guest_file(series, path), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
-		return "this is the first such backup after its start or migration";
+		return "this is the first such backup after its start, migration or change of "
+		       "disks";
 	bool whole = read(fd, known, index_bytes) == (ssize_t)index_bytes;
 	close(fd);
 	known->backup_id[BACKUP_ID_SIZE - 1] = known->data_id[BACKUP_ID_SIZE - 1] = '\0';

@@ -52,6 +52,12 @@ def stopped_for_it(clusters: list[Any]) -> None:
         s.start("shop", 1, 2)
         expect(s.sh("shop", "cat /note") == "first", "it is rolled back")
 
+        s.sh("shop", "echo third >/note")
+        expect("everything was read" in v.run("backup", "run", "shop", "--stop", "--incremental"), "it has no bitmap")
+        v.run("backup", "restore", "shop", "--as", "pieces", "--node", "n1")
+        s.start("pieces", 1, 3)
+        expect(s.sh("pieces", "cat /note") == "third", "a backup in pieces restores too")
+
 
 def every_ending_restarts_it(s: Site, v: Repository) -> int:
     away = v.folder.rename(v.folder.with_name("away"))

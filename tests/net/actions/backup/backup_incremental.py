@@ -158,3 +158,19 @@ def sparse_disk(clusters: list[Any]) -> None:
     v.s.run(1, "qemu-img", "compare", "-U", f"{FOLDER}/web.raw", disks(v.s, "copy")[0])
     v.s.migrate(2)
     expect(FIRST in v.run("backup", "run", "web", "--incremental"), "the new host reads everything")
+
+
+@case("backup: incremental runs miss nothing around an overlay that is committed", lasts=30)
+def overlay(clusters: list[Any]) -> None:
+    v = Series(clusters, "qcow2")
+    v.save(FIRST)
+    v.write(MIB)
+    v.s.h[1].virsh("snapshot-create-as", "web", "top", "--disk-only", "--no-metadata", "--diskspec",
+                   f"vda,file={v.s.h.shared}/top.qcow2", "--diskspec", "vdb,snapshot=no")
+    v.write(13 * MIB)
+    v.as_guest("web", "write -z -u 4M 4M")
+    v.data[4 * MIB:8 * MIB] = bytes(4 * MIB)
+    v.save("change of disks")
+    v.write(17 * MIB)
+    v.s.h[1].virsh("blockcommit", "web", "vda", "--active", "--pivot", "--wait")
+    v.save(CHANGES)
