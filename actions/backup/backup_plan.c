@@ -209,24 +209,33 @@ struct writer_search {
 	struct step_why *why;
 };
 
+/* Only for a guest that is reported to run is its host asked about other names of the file. */
+static bool is_same_disk(const struct writer_search *s, node_id node, const struct vm_seen *vm,
+                         const char *path, const struct disk_copy *disk)
+{
+	if (node == list.source && vm_state_alive(vm->state))
+		return preflight_same_file(s->context, node, path, disk->from.path);
+	return (node == list.source || disk->from.shared) && strcmp(path, disk->from.path) == 0;
+}
+
+/* vm_state_lately reads the whole audit log, so it must not be called for every guest. */
 static bool writes_to_a_disk(void *context, const struct engine_member *node,
                              const struct vm_seen *vm)
 {
 	const struct writer_search *s = context;
 	struct vm_need need;
-	if (!vm_state_alive(
-		vm_state_lately(s->context->view, vm, node->name, s->context->now_wall)))
+	if (vm_uuid_equal(&vm->uuid, &run.place.row->uuid) && node->id == list.source)
 		return false;
 	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
 		if (need.kind != NEED_DISK || (need.flags & (NEED_BACKING | NEED_READONLY)))
 			continue;
 		for (const struct disk_copy *disk = list.disks; disk < list.disks + list.count;
 		     disk++) {
-			if (node->id == list.source
-			        ? !preflight_same_file(s->context, node->id, need.source,
-			                               disk->from.path)
-			        : !disk->from.shared || strcmp(need.source, disk->from.path) != 0)
+			if (!is_same_disk(s, node->id, vm, need.source, disk))
 				continue;
+			if (!vm_state_alive(vm_state_lately(s->context->view, vm, node->name,
+			                                    s->context->now_wall)))
+				return false;
 			verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE,
 			              "%s is in use by '%s' on '%s': essaim vm shutdown %s",
 			              disk->from.path, vm->name, node->name, SHELL_WORD(vm->name));
@@ -247,8 +256,9 @@ static int rehearse_reading(const struct plan_context *context, struct step_why 
 	           : 0;
 }
 
-/* Fills `run` and `list`. */
-static int choose_method(const struct plan_context *context, struct step_why *why)
+/* Fills `run` and `list`. With `by_report`, a start or stop of the last seconds may be missed. */
+static int choose_method_by(const struct plan_context *context, bool by_report,
+                            struct step_why *why)
 {
 	int r = check_options(context, why);
 	if (r == 0)
@@ -262,9 +272,11 @@ static int choose_method(const struct plan_context *context, struct step_why *wh
 		vm_needs_written(row->definition, &run.vm.needs);
 	list = (struct disk_list){.source = run.place.node.id, .target = run.place.node.id};
 	vm_uuid_text(&row->uuid, list.owner);
-	bool runs = vm_state_alive(vm_state_lately(context->view, &run.vm, run.place.node.name,
-	                                           context->now_wall)) ||
-	            (row->restart && row->wanted == VM_WANTED_RUNNING);
+	bool runs =
+	    vm_state_alive(by_report ? run.vm.state
+	                             : vm_state_lately(context->view, &run.vm, run.place.node.name,
+	                                               context->now_wall)) ||
+	    (row->restart && row->wanted == VM_WANTED_RUNNING);
 	run.method = runs && !run.host_is_dead ? READ_RUNNING : READ_STOPPED;
 	r = list_disks(context, &run.vm, why);
 	if (r == 0)
@@ -276,6 +288,11 @@ static int choose_method(const struct plan_context *context, struct step_why *wh
 	if (r == 0 && run.method == READ_STOPPED)
 		r = rehearse_reading(context, why);
 	return r == 0 && vm_is_container(&row->uuid) ? choose_for_container(context, why) : r;
+}
+
+static int choose_method(const struct plan_context *context, struct step_why *why)
+{
+	return choose_method_by(context, false, why);
 }
 
 static int plan_guest(const struct plan_context *context, struct operation_plan *out,
@@ -340,7 +357,8 @@ json_t *backup_planned_entry(const struct plan_context *context)
 	struct step_why ignored;
 	const char *labels = arguments_get(context->arguments, "exclude");
 	char label[VM_TARGET_MAX + 2];
-	if (choose_method(context, &ignored) != 0)
+	/* This is called for all guests at once, and only a refusal depends on their state. */
+	if (choose_method_by(context, true, &ignored) != 0 && choose_method(context, &ignored) != 0)
 		return NULL;
 	json_t *disks = json_array(), *excluded = json_array();
 	for (uint32_t i = 0; i < list.count; i++)
