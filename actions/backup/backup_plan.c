@@ -6,6 +6,7 @@
 
 #include "actions/backup/backup_steps.h"
 #include "actions/backup/container_steps.h"
+#include "actions/backup/coverage.h"
 #include "actions/backup/retention.h"
 #include "actions/drbd/drbd_disks.h"
 #include "actions/engine/preflight.h"
@@ -35,7 +36,7 @@ int backup_check_job(const struct plan_context *context, struct step_why *why)
 	struct registry_row row;
 	return job == NULL || (context->view->row(context->view->context, REGISTRY_JOB,
 	                                          text_bytes(job), &row) &&
-	                       strcmp(row.job->noun, "backup") == 0)
+	                       job_makes_backups(row.job))
 	           ? 0
 	           : REFUSE(-ENOENT, "no backup job is called '%s': essaim job list", job);
 }
@@ -123,15 +124,33 @@ struct run {
 
 static struct run run; /* large, and used for the length of one plan */
 
-/* Of the planned guest. With a label, only the disks that have it are counted. */
-static uint32_t count_disks(const char *label, const char *excluded)
+/* The helper also saves a disk that only the running guest has. */
+static bool is_plugged_disk(struct vm_need need)
+{
+	bool live = need.flags & NEED_LIVE;
+	need.flags &= ~(unsigned)NEED_LIVE;
+	return live && backup_takes_disk(&need);
+}
+
+/* Of the planned guest's definition. */
+static uint32_t count_disks(const char *excluded)
 {
 	struct vm_need need;
 	uint32_t count = 0;
 	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);)
-		count += backup_takes_disk(&need) && !backup_list_has(excluded, need.label) &&
-		         (label == NULL || strcmp(label, need.label) == 0);
+		count += backup_takes_disk(&need) && !backup_list_has(excluded, need.label);
 	return count;
+}
+
+static bool has_disk(const char *label)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);) {
+		if ((backup_takes_disk(&need) || is_plugged_disk(need)) &&
+		    strcmp(label, need.label) == 0)
+			return true;
+	}
+	return false;
 }
 
 /* A job with a tag may exclude a disk that only some of its guests have, so that is only noted. */
@@ -139,13 +158,13 @@ static int check_excluded(const struct plan_context *context, struct step_why *w
 {
 	char label[VM_TARGET_MAX + 2], text[VM_TARGET_MAX + 48];
 	const char *excluded = arguments_get(context->arguments, "exclude");
-	if (count_disks(NULL, excluded) == 0 && count_disks(NULL, NULL) > 0)
+	if (count_disks(excluded) == 0 && count_disks(NULL) > 0)
 		return REFUSE(-EINVAL, "--exclude leaves none of its disks");
 	run.remark.text[0] = '\0';
 	for (struct bytes item; excluded != NULL && list_next(&excluded, &item);) {
 		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
 		say(text, sizeof text, "it has no disk %s to exclude", label);
-		if (count_disks(label, NULL) == 0)
+		if (!has_disk(label))
 			say_more(run.remark.text, sizeof run.remark.text, text);
 	}
 	return 0;
@@ -190,24 +209,33 @@ struct writer_search {
 	struct step_why *why;
 };
 
+/* Only for a guest that is reported to run is its host asked about other names of the file. */
+static bool is_same_disk(const struct writer_search *s, node_id node, const struct vm_seen *vm,
+                         const char *path, const struct disk_copy *disk)
+{
+	if (node == list.source && vm_state_alive(vm->state))
+		return preflight_same_file(s->context, node, path, disk->from.path);
+	return (node == list.source || disk->from.shared) && strcmp(path, disk->from.path) == 0;
+}
+
+/* vm_state_lately reads the whole audit log, so it must not be called for every guest. */
 static bool writes_to_a_disk(void *context, const struct engine_member *node,
                              const struct vm_seen *vm)
 {
 	const struct writer_search *s = context;
 	struct vm_need need;
-	if (!vm_state_alive(
-		vm_state_lately(s->context->view, vm, node->name, s->context->now_wall)))
+	if (vm_uuid_equal(&vm->uuid, &run.place.row->uuid) && node->id == list.source)
 		return false;
 	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
 		if (need.kind != NEED_DISK || (need.flags & (NEED_BACKING | NEED_READONLY)))
 			continue;
 		for (const struct disk_copy *disk = list.disks; disk < list.disks + list.count;
 		     disk++) {
-			if (node->id == list.source
-			        ? !preflight_same_file(s->context, node->id, need.source,
-			                               disk->from.path)
-			        : !disk->from.shared || strcmp(need.source, disk->from.path) != 0)
+			if (!is_same_disk(s, node->id, vm, need.source, disk))
 				continue;
+			if (!vm_state_alive(vm_state_lately(s->context->view, vm, node->name,
+			                                    s->context->now_wall)))
+				return false;
 			verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE,
 			              "%s is in use by '%s' on '%s': essaim vm shutdown %s",
 			              disk->from.path, vm->name, node->name, SHELL_WORD(vm->name));
@@ -228,8 +256,9 @@ static int rehearse_reading(const struct plan_context *context, struct step_why 
 	           : 0;
 }
 
-/* Fills `run` and `list`. */
-static int choose_method(const struct plan_context *context, struct step_why *why)
+/* Fills `run` and `list`. With `by_report`, a start or stop of the last seconds may be missed. */
+static int choose_method_by(const struct plan_context *context, bool by_report,
+                            struct step_why *why)
 {
 	int r = check_options(context, why);
 	if (r == 0)
@@ -243,9 +272,11 @@ static int choose_method(const struct plan_context *context, struct step_why *wh
 		vm_needs_written(row->definition, &run.vm.needs);
 	list = (struct disk_list){.source = run.place.node.id, .target = run.place.node.id};
 	vm_uuid_text(&row->uuid, list.owner);
-	bool runs = vm_state_alive(vm_state_lately(context->view, &run.vm, run.place.node.name,
-	                                           context->now_wall)) ||
-	            (row->restart && row->wanted == VM_WANTED_RUNNING);
+	bool runs =
+	    vm_state_alive(by_report ? run.vm.state
+	                             : vm_state_lately(context->view, &run.vm, run.place.node.name,
+	                                               context->now_wall)) ||
+	    (row->restart && row->wanted == VM_WANTED_RUNNING);
 	run.method = runs && !run.host_is_dead ? READ_RUNNING : READ_STOPPED;
 	r = list_disks(context, &run.vm, why);
 	if (r == 0)
@@ -257,6 +288,11 @@ static int choose_method(const struct plan_context *context, struct step_why *wh
 	if (r == 0 && run.method == READ_STOPPED)
 		r = rehearse_reading(context, why);
 	return r == 0 && vm_is_container(&row->uuid) ? choose_for_container(context, why) : r;
+}
+
+static int choose_method(const struct plan_context *context, struct step_why *why)
+{
+	return choose_method_by(context, false, why);
 }
 
 static int plan_guest(const struct plan_context *context, struct operation_plan *out,
@@ -321,15 +357,22 @@ json_t *backup_planned_entry(const struct plan_context *context)
 	struct step_why ignored;
 	const char *labels = arguments_get(context->arguments, "exclude");
 	char label[VM_TARGET_MAX + 2];
-	if (choose_method(context, &ignored) != 0)
+	/* This is called for all guests at once, and only a refusal depends on their state. */
+	if (choose_method_by(context, true, &ignored) != 0 && choose_method(context, &ignored) != 0)
 		return NULL;
 	json_t *disks = json_array(), *excluded = json_array();
 	for (uint32_t i = 0; i < list.count; i++)
 		json_array_append_new(disks,
 		                      json_pack("{s:I}", "id", (json_int_t)list.disks[i].id));
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&run.vm.needs, &cursor, &need);) {
+		if (is_plugged_disk(need) && !backup_list_has(labels, need.label))
+			json_array_append_new(
+			    disks, json_pack("{s:I}", "id", (json_int_t)disk_id_from(need.source)));
+	}
 	for (struct bytes item; labels != NULL && list_next(&labels, &item);) {
 		say(label, sizeof label, "%.*s", (int)item.size, (const char *)item.data);
-		if (count_disks(label, NULL) > 0)
+		if (has_disk(label))
 			json_array_append_new(excluded, json_string(label));
 	}
 	return json_pack("{s:s, s:o, s:o}", "uuid", list.owner, "disks", disks, "excluded",
