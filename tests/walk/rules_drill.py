@@ -9,13 +9,13 @@ from rules_backups import adopt, expire, selected
 
 @rule("drill restore")
 def restore(model: Model, event: Event) -> None:
-    """The guest keeps its UUID, and lacks the excluded disks. A disk that was no volume becomes a new one."""
+    """The guest keeps its UUID, and lacks the excluded disks. A disk that was no volume may get another ID."""
     backup = deepcopy(selected(model, event, SECOND))
     guest = replace(backup.guest, node="n1", power="off")
     guest.drives = {target: Drive("") if drive.private else drive for target, drive in guest.drives.items()
                     if target in backup.disks or not drive.private}
     disks = {target: replace(disk, volume=GENERATED, path=None,
-                             lineage=disk.lineage if disk.volume else event.key(target))
+                             may_count_as_new=disk.may_count_as_new or not disk.volume)
              for target, disk in backup.disks.items()}
     model.drill = Backup(guest, disks, {}, "", owner=SECOND)
 
