@@ -116,8 +116,16 @@ static void set_mark(const char *name)
 
 /* ---- freezing ---- */
 
+/* The agent of a frozen guest refuses this. */
+static bool tells_time(virDomainPtr domain)
+{
+	long long seconds;
+	unsigned nanoseconds;
+	return virDomainGetTime(domain, &seconds, &nanoseconds, 0) == 0;
+}
+
 /* True if nothing is left to thaw. An agent that refuses the command cannot have frozen either. */
-static bool thaw(virDomainPtr domain, const char *place)
+static bool thaw_if_marked(virDomainPtr domain, const char *place)
 {
 	char mark[PATH_MAX];
 	if (access(within(place, FREEZE_MARK, mark), F_OK) != 0)
@@ -125,13 +133,25 @@ static bool thaw(virDomainPtr domain, const char *place)
 	virDomainAgentSetResponseTimeout(domain, THAW_PATIENCE_S, 0);
 	if (virDomainFSThaw(domain, NULL, 0, 0) < 0) {
 		const char *why = virGetLastErrorMessage();
-		if (strstr(why, "has been disabled") == NULL &&
-		    strstr(why, "not been found") == NULL)
+		bool refused = strstr(why, "has been disabled") != NULL ||
+		               strstr(why, "not been found") != NULL;
+		/* The agent also reports an error if it has thawed, and then its hook fails. */
+		if (!refused && (strstr(why, "unable to execute") == NULL || !tells_time(domain)))
 			return false;
 	}
 	virDomainAgentSetResponseTimeout(domain, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
 	unlink(mark);
 	return true;
+}
+
+/* The mark stays until the agent answers, and every thaw runs the guest's hook again. */
+static bool thaw(virDomainPtr domain, const char *place)
+{
+	static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER;
+	pthread_mutex_lock(&one_at_a_time);
+	bool thawed = thaw_if_marked(domain, place);
+	pthread_mutex_unlock(&one_at_a_time);
+	return thawed;
 }
 
 /* A freeze that has timed out may still take effect, so this goes on until the agent answers. */
@@ -145,17 +165,15 @@ static void *thaw_in_time(void *domain)
 	return NULL;
 }
 
-/* The agent of a guest that somebody else has frozen does not tell the time. */
+/* A guest that somebody else has frozen is left alone. */
 static enum consistency freeze(virDomainPtr domain)
 {
-	long long seconds;
-	unsigned nanoseconds;
 	pthread_t thread;
 	int state = 0;
 	if (virDomainGetState(domain, &state, NULL, 0) < 0 || state != VIR_DOMAIN_RUNNING ||
 	    virDomainAgentSetResponseTimeout(domain, FREEZE_PATIENCE_S, 0) < 0)
 		return DISKS_UNFROZEN;
-	if (virDomainGetTime(domain, &seconds, &nanoseconds, 0) < 0) {
+	if (!tells_time(domain)) {
 		bool refused = strstr(virGetLastErrorMessage(), "unable to execute") != NULL;
 		virDomainAgentSetResponseTimeout(domain, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK,
 		                                 0);

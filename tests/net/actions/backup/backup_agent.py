@@ -1,5 +1,4 @@
 """Backups of a guest that runs the real qemu-ga."""
-import itertools
 import json
 import os
 import subprocess
@@ -40,9 +39,8 @@ def is_clean(disk: Path) -> bool:
 
 
 def hook_calls(disk: Path) -> list[str]:
-    """Without the journal, so of a clean disk only. A repeated thaw counts once."""
-    calls = subprocess.run(["debugfs", "-R", "cat /hook", disk], capture_output=True, text=True).stdout.split()
-    return [call for call, _ in itertools.groupby(calls)]
+    """Without the journal, so of a clean disk only."""
+    return subprocess.run(["debugfs", "-R", "cat /hook", disk], capture_output=True, text=True).stdout.split()
 
 
 def back_up(v: Vault) -> dict[str, Any]:
@@ -69,9 +67,20 @@ def foreign_freeze_stays(v: Vault, live: Path) -> None:
     v.s.h[1].virsh("domfsthaw", "web")
 
 
-@case("backup: the real qemu-ga freezes ext4 after a hook of three seconds, and thaws it", lasts=40)
+def failing_hook_is_reported(v: Vault) -> None:
+    ask_agent(v, "guest-file-close", handle=ask_agent(v, "guest-file-open", path="/tmp/refuse", mode="w"))
+    backup = back_up(v)
+    expect(backup["consistency"] == "freeze_failed" and "as after a power cut" in backup["outcome"],
+           f"the list and the outcome say that the freeze failed: {backup}")
+    expect(not is_clean(v.unpack(backup) / "vda.raw"), "that file system is not frozen")
+    expect(ask_agent(v, "guest-fsfreeze-status") == "thawed", "the guest is thawed")
+    expect(not v.guest_files(), f"no mark or scratch file is left: {v.guest_files()}")
+
+
+@case("backup: the real qemu-ga freezes ext4 after a hook of three seconds, and a failed freeze is listed", lasts=40)
 def real_agent(clusters: list[Any]) -> None:
     v = Vault(clusters).add()
     live = start_guest(v)
     slow_hook_is_awaited(v, live)
     foreign_freeze_stays(v, live)
+    failing_hook_is_reported(v)
