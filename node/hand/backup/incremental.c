@@ -128,8 +128,26 @@ static bool parent_exists(void)
 	return both;
 }
 
+/*
+ * A bitmap does not name what was cut off a disk that has its old size again. If any unchanged
+ * piece has lost data that way, so has the last one with data.
+ */
+static bool end_is_unchanged(struct saver *s, const struct source *source)
+{
+	static uint8_t data[PIECE_BYTES];
+	for (uint64_t n = pieces_in(source->image.size_bytes); n-- > 0;) {
+		const struct piece *piece = &source->pieces[n];
+		if (piece->run == known->run || piece->used_bytes == 0)
+			continue;
+		image_read(&source->image, n * PIECE_BYTES, piece_size(source, n), data);
+		s->done_bytes += piece_size(source, n);
+		return XXH128_isEqual(XXH3_128bits(data, piece_size(source, n)), piece->hash);
+	}
+	return true;
+}
+
 /* Returns NULL, or why everything must be read. */
-static const char *find_changes(const struct saver *s)
+static const char *find_changes(struct saver *s)
 {
 	char name[BITMAP_NAME_SIZE];
 	const char *unusable = guest == NULL ? "no running QEMU has its disks" : index_load(s);
@@ -141,6 +159,8 @@ static const char *find_changes(const struct saver *s)
 		if (!bitmap_read(guest, &s->sources[i], bitmap_name(known->bitmap, name),
 		                 known->run))
 			return "QEMU's record of the changes has a gap, as after a failed backup";
+		if (!end_is_unchanged(s, &s->sources[i]))
+			return "a disk was shrunk, or changed by another program";
 	}
 	return parent_exists() ? NULL : "the last backup was not found in the repository";
 }
@@ -222,7 +242,7 @@ void incremental_write(struct saver *s)
 	for (size_t i = 0; guest != NULL && i < s->count; i++)
 		bitmap_remove_others(guest, &s->sources[i], series, bitmap_name(new_bitmap, name));
 	save_write_without_disks(s);
-	s->total_bytes = 0;
+	s->total_bytes = s->done_bytes;
 	for (size_t i = 0; i < s->count; i++)
 		renew_changed(s, &s->sources[i], why_all != NULL);
 	int fuse =

@@ -73,7 +73,8 @@ def repositories(clusters: list[Any]) -> None:
     v.save(CHANGES, "--keep", "1")
     v.as_guest("web", "write -P 0 0 1M", disk=1)
     v.save(CHANGES, "--keep", "1")
-    expect([v.manifest(backup)["read"] for backup in v.listed()] == [4 * MIB], "one piece was read")
+    expect([v.manifest(backup)["read"] for backup in v.listed()] == [4 * MIB + (SIZE - 28 * MIB) + 4 * MIB],
+           "the changed piece was read, and the last one with data of each disk")
     expect([data[:SIZE] for data in v.restored("copy")] == [v.data, bytes(MIB) + second[MIB:]],
            "it restores after its parents have expired")
 
@@ -106,6 +107,11 @@ def lost_bitmaps(clusters: list[Any]) -> None:
     v.s.h[1].virsh("blockresize", "web", "vda", "31M")
     v.data = v.data.ljust(31 * MIB, b"\0")
     v.save("resized")
+    for size in ("6M", "31M"):
+        v.s.h[1].virsh("blockresize", "web", "vda", size)
+    v.data[6 * MIB:] = bytes(25 * MIB)
+    v.write(8 * MIB)
+    v.save("was shrunk")
     for v.node in (2, 1):
         v.s.migrate(v.node)
         v.write(v.node * 4 * MIB)
@@ -153,7 +159,8 @@ def sparse_disk(clusters: list[Any]) -> None:
     for offset_mib in (1023, 2047, 8191):
         v.as_guest("web", f"write -P 7 {offset_mib}M 2M")
         v.run("backup", "run", "web", "--incremental")
-    expect([v.manifest(backup)["read"] // MIB for backup in v.listed()] == [8, 8, 16], "holes are not read")
+    expect([v.manifest(backup)["read"] // MIB for backup in v.listed()] == [12, 12, 16],
+           "holes are not read, and only one unchanged piece is")
     v.run("backup", "restore", "web", "--as", "copy")
     v.s.run(1, "qemu-img", "compare", "-U", f"{FOLDER}/web.raw", disks(v.s, "copy")[0])
     v.s.migrate(2)
