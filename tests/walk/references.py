@@ -10,7 +10,7 @@ from model import Model
 from rules import RULES, Event, input_number
 from script import REFERENCE, Command
 
-ASKS_FOR_NAME = ("vm delete", "vm revert", "backup remove")
+ASKS_FOR_NAME = ("vm delete", "vm revert", "backup remove", "backup restore")
 
 
 class Unresolved(Exception):
@@ -31,7 +31,7 @@ class Resolver:
     def note_advice(self, model: Model, event: Event, outcome: Outcome) -> None:
         owners = frozenset(state.owner for key, state in model.states.items() if key.startswith(event.key("")))
         for number, words in enumerate(usable_advice(outcome), 1):
-            if " ".join(words[:2]) in ASKS_FOR_NAME and "--confirm" not in words:
+            if " ".join(words[:2]) in ASKS_FOR_NAME and {"--confirm", "--as"}.isdisjoint(words):
                 words += ("--confirm", words[2])
             self.advice[event.key(str(number))] = words, owners
 
