@@ -2624,7 +2624,7 @@ paths:
               properties:
                 "name": {"type": "string"}
                 "tag": {"type": "string", "description": "all machines with this tag, one after the other"}
-                "all": {"type": "boolean", "description": "all machines that essaim manages when it runs"}
+                "all": {"type": "boolean", "description": "all machines at that time, except those tagged no-backup"}
                 "job": {"type": "string", "description": "count it with the backups of this job"}
                 "repository": {"type": "string", "description": "required if there are several"}
                 "label": {"type": "string", "description": "a name for this backup, which then never expires"}

@@ -4,6 +4,7 @@
 
 #include "actions/backup/verb_backup.h"
 #include "actions/vm/job_names.h"
+#include "actions/vm/verb_vm_many.h"
 
 bool job_makes_backups(const struct job_row *job)
 {
@@ -20,7 +21,7 @@ bool backup_job_covers(const struct job_row *job, const struct vm_row *guest)
 	const char *name = arguments_get(&job->arguments, "name"),
 		   *tag = arguments_get(&job->arguments, "tag");
 	return is_backup_job(job) && !job->disabled &&
-	       (arguments_get(&job->arguments, "all") != NULL ||
+	       ((arguments_get(&job->arguments, "all") != NULL && !backup_is_waived(guest)) ||
 	        (name != NULL && strcmp(name, guest->name) == 0 &&
 	         job_may_mean(job, &guest->uuid)) ||
 	        (tag != NULL && backup_list_has(guest->tags, tag)));
@@ -35,5 +36,5 @@ bool backup_is_uncovered(const struct engine_view *view, const struct vm_row *gu
 			return false;
 		any = any || is_backup_job(row.job);
 	}
-	return any && !backup_list_has(guest->tags, BACKUP_WAIVER_TAG);
+	return any && !backup_is_waived(guest);
 }

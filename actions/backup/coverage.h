@@ -7,12 +7,10 @@
 #include "actions/engine/verb.h"
 #include "proto/records/vm.h"
 
-#define BACKUP_WAIVER_TAG "no-backup"
-
 bool job_makes_backups(const struct job_row *job);
 /* Is it an enabled, repeating `backup run` that includes the guest? */
 bool backup_job_covers(const struct job_row *job, const struct vm_row *guest);
-/* True if backup jobs exist, none covers the guest, and it lacks BACKUP_WAIVER_TAG. */
+/* True if backup jobs exist, none covers the guest, and it is not waived. */
 bool backup_is_uncovered(const struct engine_view *view, const struct vm_row *guest);
 
 #endif

@@ -76,7 +76,7 @@ static bool was_missed(CONTEXT, const struct vm_row *row, const struct last_back
 	return last->run != context->operation->number &&
 	       row->operation < context->operation->number &&
 	       last->saved_seconds <= context->operation->started_wall / SECOND &&
-	       (step_argument(context, "all") != NULL ||
+	       ((step_argument(context, "all") != NULL && !backup_is_waived(row)) ||
 	        (name != NULL && strcmp(name, row->name) == 0) ||
 	        (tag != NULL && backup_list_has(row->tags, tag)));
 }

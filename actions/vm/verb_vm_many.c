@@ -38,6 +38,11 @@ static bool has_tag(const char *tags, const char *tag)
 	return false;
 }
 
+bool backup_is_waived(const struct vm_row *guest)
+{
+	return has_tag(guest->tags, "no-backup");
+}
+
 static const char *text_of(const json_t *object, const char *key)
 {
 	const char *text = json_string_value(json_object_get(object, key));
@@ -101,13 +106,14 @@ static int find_machines(const struct plan_context *context, json_t *machines, j
 	bool tagged = false, all = arguments_get(context->arguments, "all") != NULL;
 	for (uint32_t cursor = 0;
 	     r == 0 && (all || tag != NULL) && vm_next(context->view, &cursor, &kept);) {
-		bool chosen = all || has_tag(kept.row.tags, tag);
+		bool chosen = all ? !backup_is_waived(&kept.row) : has_tag(kept.row.tags, tag);
 		tagged = tagged || chosen;
 		if (chosen && !is_listed(machines, kept.row.name))
 			insert_tagged(context, machines, named);
 	}
 	if (r == 0 && all && !tagged)
-		return REFUSE(-ENOENT, "essaim manages no machine: essaim vm list");
+		return REFUSE(
+		    -ENOENT, "essaim manages no machine without the tag no-backup: essaim vm list");
 	if (r == 0 && tag != NULL && !tagged)
 		return REFUSE(-ENOENT, "no machine has the tag '%.100s': essaim help vm set", tag);
 	if (r == 0 && json_array_size(machines) == 0)

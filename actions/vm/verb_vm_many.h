@@ -38,4 +38,9 @@ int vm_many_plan(const struct plan_context *context, vm_many_finisher *finisher,
 enum step_verdict vm_many_check(const struct step_context *context,
                                 const struct engine_request *child, struct step_why *why);
 
+struct vm_row;
+
+/* Does it have the tag no-backup? `backup run --all` then leaves it out. */
+bool backup_is_waived(const struct vm_row *guest);
+
 #endif

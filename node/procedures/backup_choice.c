@@ -55,14 +55,19 @@ static json_t *matches_of_each(const struct procedure *p, const json_t *backups,
 	return found;
 }
 
+/* Without --as or --disk, the advice would replace the guest. */
 static void add_choice(const struct procedure *p, const json_t *backup, const char *key,
                        struct step_why *why)
 {
-	char command[2 * SHELL_WORD_SIZE + 64];
-	const char *path = json_text(p->args, "path");
-	say(command, sizeof command, "essaim backup %s %s%s%s --id %s", p->command->verb,
-	    SHELL_WORD(json_text(p->args, "name")), path[0] != '\0' ? " " : "",
-	    path[0] != '\0' ? SHELL_WORD(path) : "", json_text(backup, "id"));
+	static const char *const kept[][2] = {{"path", ""}, {"as", "--as "}, {"disk", "--disk "}};
+	char command[3 * SHELL_WORD_SIZE + 64];
+	say(command, sizeof command, "essaim backup %s %s --id %s", p->command->verb,
+	    SHELL_WORD(json_text(p->args, "name")), json_text(backup, "id"));
+	for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++) {
+		if (json_member(p->args, kept[i][0]) != NULL)
+			say(command + strlen(command), sizeof command - strlen(command), " %s%s",
+			    kept[i][1], SHELL_WORD(json_text(p->args, kept[i][0])));
+	}
 	step_why_more(why, command, "the newest with the %s %.36s", key, json_text(backup, key));
 }
 
@@ -134,6 +139,34 @@ static int choose_guest(struct procedure *p, json_t *found, const char *present,
 	return procedure_refuse(p, ERROR_FAILED, why.text, "essaim backup list");
 }
 
+static bool has_disk(const json_t *backup, const char *target)
+{
+	const json_t *disks = json_member(backup, "disks");
+	for (size_t i = 0; i < json_array_size(disks); i++) {
+		if (strcmp(json_text(json_array_get(disks, i), "target"), target) == 0)
+			return true;
+	}
+	return disks == NULL; /* 0.2.0 does not list them. */
+}
+
+/* If none of a guest's backups has the disk, they all stay, and the restore names their disks. */
+static void keep_those_with(const char *target, json_t *by_guest)
+{
+	const char *uuid;
+	json_t *backups;
+	json_object_foreach(by_guest, uuid, backups)
+	{
+		json_t *kept = json_array();
+		for (size_t i = 0; i < json_array_size(backups); i++) {
+			if (has_disk(json_array_get(backups, i), target))
+				json_array_append(kept, json_array_get(backups, i));
+		}
+		if (json_array_size(kept) > 0)
+			json_object_set(by_guest, uuid, kept);
+		json_decref(kept);
+	}
+}
+
 static int choose_newest(struct procedure *p, const json_t *listed, json_int_t latest_ms,
                          json_t **out)
 {
@@ -149,6 +182,8 @@ static int choose_newest(struct procedure *p, const json_t *listed, json_int_t l
 		return procedure_refuse(p, ERROR_FAILED, why, "essaim backup list");
 	}
 	json_t *newest = matches_of_each(p, backups, latest_ms);
+	if (json_member(p->args, "disk") != NULL)
+		keep_those_with(json_text(p->args, "disk"), newest);
 	bool found = json_object_size(newest) > 0;
 	int code = found ? choose_guest(p, newest, json_text(listed, "uuid"), out) : CODE_FAILED;
 	json_decref(newest);

@@ -9,6 +9,7 @@
 #include "actions/backup/verb_backup.h"
 #include "actions/programs.h"
 #include "actions/storage/open_backups.h"
+#include "actions/vm/verb_vm_many.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
@@ -193,7 +194,7 @@ static json_t *plan_of_run(const struct engine_view *view, const json_t *args, i
 	json_t *planned = json_array();
 	for (uint32_t cursor = 0; vm_next(view, &cursor, &machine);) {
 		struct arguments arguments = {0};
-		if (!json_truth(args, "all") &&
+		if ((!json_truth(args, "all") || backup_is_waived(&machine.row)) &&
 		    strcmp(json_text(args, "name"), machine.row.name) != 0 &&
 		    (json_member(args, "tag") == NULL ||
 		     !backup_list_has(machine.row.tags, json_text(args, "tag"))))

@@ -41,6 +41,8 @@ CASES = [
     case("backup-restore-disk", "no confirmation is sent", "backup restore web --disk vdb --confirm web",
          {**CATALOG, **OPERATION}),
     case("backup-restore-unsure", "a newer backup may be out of reach", "backup restore web --as old", PARTIAL),
+    case("backup-restore-namesakes", "the advice does not replace a guest either", "backup restore web --as old",
+         {"backup catalog": done({"backups": [BACKUP, {**OLDER, "uuid": "v"}], "unreadable": []})}),
     case("backup-files", "without a path it lists the file systems", "backup files web",
          {**CATALOG, "backup files": done({**SOURCE, "file_systems": [
              {"name": "vda1", "disk": "vda", "type": "ext4", "label": "boot", "size": 1 << 30, "supported": True},

@@ -88,7 +88,7 @@
 		.noun = "backup", .verb = "run", .writes = true, .verify = "essaim backup list",
 		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
 		.options = {{"tag", "WORD", "tag", OPTION_TEXT, NULL, "all machines with this tag, one after the other"},
-			    {"all", NULL, "all", OPTION_FLAG, NULL, "all machines that essaim manages when it runs"},
+			    {"all", NULL, "all", OPTION_FLAG, NULL, "all machines at that time, except those tagged no-backup"},
 			    {"job", "NAME", "job", OPTION_TEXT, NULL, "count it with the backups of this job"},
 			    {"to", "REPOSITORY", "repository", OPTION_TEXT, NULL, "required if there are several"},
 			    {"label", "WORD", "label", OPTION_TEXT, NULL, "a name for this backup, which then never expires"},

@@ -55,11 +55,14 @@ def coverage(clusters: list[Any]) -> None:
     expect(flagged("uncovered") == {"new"}, "the status names the guest")
     v.run("job", "set", "j", "--", "backup", "run", "--all")
     expect(not flagged("uncovered"), "--all covers it")
+    planned = v.run("backup", "run", "--all", "--dry-run")
+    expect("new" in planned and "scratch" not in planned, f"but not a guest that needs no backup: {planned}")
     v.folder.rename(v.folder.with_name("away"))
     for _ in range(2):
         v.run("job", "run", "j")
         wait_for(lambda: not c.essaim(1, "op", "list"), "the run fails", step=0.3)
     expect("new" in flagged("overdue"), "it is overdue after two runs")
+    expect("scratch" not in flagged("overdue") | flagged("failed"), "the other one is not blamed")
     v.run("job", "set", "j", "--disable")
     expect(not flagged("overdue"), "but not for a disabled job")
 

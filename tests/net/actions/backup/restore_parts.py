@@ -24,6 +24,7 @@ def one_disk(clusters: list[Any]) -> None:
     v.run("vm", "start", "db")
     v.fails("backup", "restore", "db", "--disk", "vdc", says="only vda, vdb")
     v.fails("backup", "restore", "db", "--disk", "vdb", "--as", "x", says="only one of them", code=2)
+    v.run("backup", "run", "db", "--exclude", "vdb")
     said = v.run("backup", "restore", "db", "--disk", "vdb")
     expect("local/db-vdb-restored on n2" in said, said)
     expect(s.file(2, f"{FOLDER}/db-vdb-restored.raw").read_bytes() == data, "the volume has the data")
