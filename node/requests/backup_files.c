@@ -77,13 +77,13 @@ static bool tell_progress(struct client *client, char *out, size_t size)
 
 static void refuse(struct client *client, const json_t *answer)
 {
-	char hint[2 * SHELL_WORD_SIZE + 96], what[64];
+	char hint[3 * SHELL_WORD_SIZE + 96], what[64];
 	const char *disk = json_text(answer, "disk");
 	snprintf(what, sizeof what, "'backup %s' failed", client->command->verb);
-	snprintf(hint, sizeof hint, "essaim backup %s %s --id %s%s%s",
+	snprintf(hint, sizeof hint, "essaim backup %s %s --id %s --from %s%s%s",
 	         disk[0] != '\0' ? "restore" : "files", SHELL_WORD(json_text(client->args, "name")),
-	         json_text(answer, "backup"), disk[0] != '\0' ? " --disk " : "",
-	         disk[0] != '\0' ? SHELL_WORD(disk) : "");
+	         json_text(answer, "backup"), SHELL_WORD(json_text(answer, "repository")),
+	         disk[0] != '\0' ? " --disk " : "", disk[0] != '\0' ? SHELL_WORD(disk) : "");
 	client_refuse(client, json_truth(answer, "missing") ? ERROR_NOT_FOUND : ERROR_FAILED, hint,
 	              what, "%.1200s", json_text(answer, "error"));
 }

@@ -53,6 +53,8 @@ CASES = [
          {**CATALOG, "backup extract": [PART, *done({**SOURCE, "path": "/vda1/etc/hostname", "size": 4})]}),
     case("backup-extract-short", "missing data is an error", "backup extract web /etc/hostname --output -",
          {**CATALOG, "backup extract": [PART, *done({**SOURCE, "path": "/vda1/etc/hostname", "size": 5})]}),
+    case("backup-extract-json", "JSON is not mixed with the data", "backup extract web /etc/hostname --output - --json",
+         {}),
     case("backup-check", "it is an operation", "backup check vault", OPERATION),
     case("backup-remove", "a script repeats the ID", "backup remove 4f9c21ab --confirm 4f9c21ab", OPERATION),
 ]

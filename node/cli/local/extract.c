@@ -30,6 +30,21 @@ static void remove_draft(int number)
 	raise(number);
 }
 
+/* Under nohup, SIGHUP must stay ignored. */
+static void remove_draft_on(int number)
+{
+	if (signal(number, remove_draft) == SIG_IGN)
+		signal(number, SIG_IGN);
+}
+
+/* In a file, zeros become a hole. Their last byte is written, so that the file has its size. */
+static bool write_part(FILE *to, const uint8_t *data, size_t size)
+{
+	if (to != stdout && size > 0 && data[0] == 0 && memcmp(data, data + 1, size - 1) == 0)
+		return fseeko(to, (off_t)size - 1, SEEK_CUR) == 0 && fputc(0, to) != EOF;
+	return fwrite(data, 1, size, to) == size;
+}
+
 static bool take_part(void *context, const json_t *event)
 {
 	static uint8_t data[EXTRACT_PART_BYTES];
@@ -38,7 +53,7 @@ static bool take_part(void *context, const json_t *event)
 	size_t size = 0;
 	if (!base64_decode(text, strlen(text), data, sizeof data, &size))
 		d->error = EPROTO;
-	else if (fwrite(data, 1, size, d->to) != size)
+	else if (!write_part(d->to, data, size))
 		d->error = errno;
 	d->size_bytes += (json_int_t)size;
 	return d->error == 0;
@@ -74,16 +89,29 @@ static void output_name(const json_t *args, bool is_folder, char out[PATH_MAX])
 	         is_folder ? ".tar" : "");
 }
 
+static bool exists(const char *name)
+{
+	return lstat(name, &(struct stat){0}) == 0;
+}
+
 /* Unless the name is final, it may still get the ending ".tar". */
 static const char *open_draft(const char *name, bool is_final)
 {
-	struct stat status;
-	if (is_final && lstat(name, &status) == 0)
+	if (is_final && exists(name))
 		return strerror(EEXIST);
-	signal(SIGINT, remove_draft);
-	signal(SIGTERM, remove_draft);
-	signal(SIGHUP, remove_draft);
+	remove_draft_on(SIGINT);
+	remove_draft_on(SIGTERM);
+	remove_draft_on(SIGHUP);
 	return output_open_new(&file, name);
+}
+
+static void name_source(const json_t *args, const json_t *result)
+{
+	if (strcmp(json_text(args, "path"), json_text(result, "path")) == 0)
+		return;
+	fputs("essaim: the data is from ", stderr);
+	human_print(stderr, json_text(result, "path"));
+	fputc('\n', stderr);
 }
 
 static void warn_of_flaws(const json_t *result)
@@ -119,8 +147,7 @@ static int deliver(const struct invocation *in, struct download *d, json_t *resu
 		                   "the data is incomplete");
 	const char *why = NULL;
 	if (json_truth(in->args, "dry_run"))
-		why = d->to != stdout && lstat(name, &(struct stat){0}) == 0 ? strerror(EEXIST)
-		                                                             : NULL;
+		why = d->to != stdout && exists(name) ? strerror(EEXIST) : NULL;
 	else if (d->to != stdout)
 		why = output_commit_new(&file, name);
 	if (why != NULL)
@@ -128,14 +155,37 @@ static int deliver(const struct invocation *in, struct download *d, json_t *resu
 	json_object_set_new(result, "output", json_string(name));
 	if (d->to != stdout || json_truth(in->args, "dry_run"))
 		request_show(in, result);
+	else
+		name_source(in->args, result);
 	warn_of_flaws(result);
 	if (json_number(result, "skipped_count") == 0)
 		return CODE_DONE;
+	if (in->globals->json) /* The result names them, and is the only object in the output. */
+		return CODE_FAILED;
 	failure_set(f, CODE_FAILED, "the tar is incomplete", "some files could not be read");
-	failure_hint(f, "essaim backup restore %s --id %s --disk %s",
+	failure_hint(f, "essaim backup restore %s --id %s --from %s --disk %s",
 	             SHELL_WORD(json_text(in->args, "name")), json_text(result, "backup"),
+	             SHELL_WORD(json_text(result, "repository")),
 	             SHELL_WORD(json_text(result, "disk")));
 	return CODE_FAILED;
+}
+
+/* The name depends on what the path is, so a dry run finds a clash before a long transfer. */
+static int check_name(const struct invocation *in, struct exchange x, struct failure *f)
+{
+	char as_file[PATH_MAX], as_folder[PATH_MAX];
+	output_name(in->args, false, as_file);
+	output_name(in->args, true, as_folder);
+	if (!exists(as_file) && !exists(as_folder))
+		return CODE_DONE;
+	json_t *result = NULL;
+	x.args = json_copy(x.args);
+	json_object_set_new(x.args, "dry_run", json_true());
+	int code = request_exchange(in, &x, &result, f);
+	const char *name = strcmp(json_text(result, "type"), "folder") == 0 ? as_folder : as_file;
+	json_decref(result);
+	json_decref(x.args);
+	return code == CODE_DONE && exists(name) ? cannot_write(f, name, strerror(EEXIST)) : code;
 }
 
 int extract_perform(struct invocation *in, struct failure *f)
@@ -143,6 +193,12 @@ int extract_perform(struct invocation *in, struct failure *f)
 	char name[PATH_MAX];
 	const char *output = json_text(in->args, "output"), *why = NULL;
 	struct download d = {.to = stdout};
+	if (strcmp(output, "-") == 0 && in->globals->json) {
+		failure_set(f, CODE_USAGE, "option '--json'",
+		            "with '--output -', standard output has only the data");
+		failure_hint(f, "leave out --json, or name a file with --output FILE");
+		return CODE_USAGE;
+	}
 	if (strcmp(output, "-") != 0) {
 		output_name(in->args, false, name);
 		why = open_draft(name, strcmp(name, output) == 0);
@@ -156,7 +212,11 @@ int extract_perform(struct invocation *in, struct failure *f)
 	                     .on_event = take_part,
 	                     .collects = d.to != stdout,
 	                     .context = &d};
-	int code = why != NULL ? cannot_write(f, name, why) : request_exchange(in, &x, &result, f);
+	int code = why != NULL ? cannot_write(f, name, why) : CODE_DONE;
+	if (code == CODE_DONE && d.to != stdout)
+		code = check_name(in, x, f);
+	if (code == CODE_DONE)
+		code = request_exchange(in, &x, &result, f);
 	if (code == CODE_DONE)
 		code = deliver(in, &d, result, f);
 	output_close(&file);

@@ -99,16 +99,33 @@ static dev_t device_of(const struct ext2_inode_large *inode)
 	return makedev((number >> 8) & 0xfff, (number & 0xff) | ((number >> 12) & 0xfff00));
 }
 
+static bool has_known_type(mode_t mode)
+{
+	return S_ISREG(mode) || S_ISDIR(mode) || S_ISLNK(mode) || S_ISCHR(mode) || S_ISBLK(mode) ||
+	       S_ISFIFO(mode) || S_ISSOCK(mode);
+}
+
+/* The library's iterators would take a damaged root of the extents for an empty file or folder. */
+static bool has_sound_root(struct ext2_inode_large *inode)
+{
+	return (!S_ISREG(inode->i_mode) && !S_ISDIR(inode->i_mode)) ||
+	       (inode->i_flags & (EXT4_EXTENTS_FL | EXT4_INLINE_DATA_FL)) != EXT4_EXTENTS_FL ||
+	       ext2fs_extent_header_verify(inode->i_block, sizeof inode->i_block) == 0;
+}
+
 static const char *examine(const struct file_system *fs, uint64_t id, struct file_info *out)
 {
+	ext2_filsys handle = fs->handle;
 	struct ext2_inode_large inode = {0};
 	errcode_t error =
-	    ext2fs_read_inode_full(fs->handle, (ext2_ino_t)id, EXT2_INODE(&inode), sizeof inode);
+	    ext2fs_read_inode_full(handle, (ext2_ino_t)id, EXT2_INODE(&inode), sizeof inode);
 	if (error != 0)
 		return reason(error);
 	uint64_t size = EXT2_I_SIZE(&inode);
 	mode_t mode = inode.i_mode;
-	if (inode.i_links_count == 0 || size > INT64_MAX || (S_ISLNK(mode) && size >= PATH_MAX))
+	if (inode.i_links_count == 0 || !has_known_type(mode) || !has_sound_root(&inode) ||
+	    size / handle->blocksize > UINT32_MAX ||
+	    (S_ISLNK(mode) && (size == 0 || size >= PATH_MAX)))
 		return "its inode is damaged";
 	*out = (struct file_info){
 	    .id = id,
@@ -118,7 +135,7 @@ static const char *examine(const struct file_system *fs, uint64_t id, struct fil
 	               .st_gid = inode_gid(inode),
 	               .st_size = (off_t)size,
 	               .st_rdev = S_ISCHR(mode) || S_ISBLK(mode) ? device_of(&inode) : 0,
-	               .st_mtim = modified(fs->handle, &inode)},
+	               .st_mtim = modified(handle, &inode)},
 	    .unreadable = inode.i_flags & EXT4_ENCRYPT_FL ? "the guest has encrypted it" : NULL};
 	if (!S_ISLNK(mode))
 		return NULL;
@@ -130,26 +147,42 @@ static const char *examine(const struct file_system *fs, uint64_t id, struct fil
 
 /* ---- holes and attributes ---- */
 
+struct block_map {
+	struct archive_entry *entry;
+	e2_blkcnt_t next;
+	errcode_t error;
+};
+
 static int add_block(ext2_filsys handle, blk64_t *block, e2_blkcnt_t number, blk64_t parent,
-                     int parent_offset, void *entry)
+                     int parent_offset, void *context)
 {
-	la_int64_t offset = number * handle->blocksize, rest = archive_entry_size(entry) - offset;
-	if (rest > 0) /* libarchive joins adjacent ranges. */
-		archive_entry_sparse_add_entry(entry, offset,
+	struct block_map *map = context;
+	la_int64_t offset = number * handle->blocksize,
+		   rest = archive_entry_size(map->entry) - offset;
+	if (number < map->next || *block >= ext2fs_blocks_count(handle->super)) {
+		map->error = EXT2_ET_BAD_BLOCK_NUM;
+		return BLOCK_ABORT;
+	}
+	map->next = number + 1;
+	if (rest > 0) /* libarchive joins adjacent ranges, and drops one that covers the file. */
+		archive_entry_sparse_add_entry(map->entry, offset,
 		                               rest < handle->blocksize ? rest : handle->blocksize);
 	return 0;
 }
 
-static errcode_t add_ranges(ext2_filsys handle, ext2_ino_t id, struct archive_entry *entry)
+static const char *add_ranges(const struct file_system *fs, uint64_t id,
+                              struct archive_entry *entry)
 {
 	struct ext2_inode inode;
-	errcode_t error = ext2fs_read_inode(handle, id, &inode);
-	if (error != 0 || (inode.i_flags & EXT4_INLINE_DATA_FL) != 0 ||
-	    ext2fs_get_stat_i_blocks(handle, &inode) * 512 >= EXT2_I_SIZE(&inode))
-		return error;
+	struct block_map map = {.entry = entry};
+	errcode_t error = ext2fs_read_inode(fs->handle, (ext2_ino_t)id, &inode);
+	if (error != 0 || (inode.i_flags & EXT4_INLINE_DATA_FL) != 0)
+		return reason(error);
 	archive_entry_sparse_add_entry(entry, 0, 0); /* It may have no data at all. */
-	return ext2fs_block_iterate3(handle, id, BLOCK_FLAG_READ_ONLY | BLOCK_FLAG_DATA_ONLY, NULL,
-	                             add_block, entry);
+	error = ext2fs_block_iterate3(fs->handle, (ext2_ino_t)id,
+	                              BLOCK_FLAG_READ_ONLY | BLOCK_FLAG_DATA_ONLY, NULL, add_block,
+	                              &map);
+	return reason(error != 0 ? error : map.error);
 }
 
 static int add_name(char *name, char *value, size_t size, void *names)
@@ -160,13 +193,14 @@ static int add_name(char *name, char *value, size_t size, void *names)
 }
 
 /* Only ext2fs_xattr_get converts an ACL to the format of the system calls. */
-static errcode_t add_attributes(ext2_filsys handle, ext2_ino_t id, struct archive_entry *entry)
+static const char *add_attributes(const struct file_system *fs, uint64_t id,
+                                  struct archive_entry *entry)
 {
 	struct ext2_xattr_handle *attributes;
 	struct folder names = {0};
-	errcode_t error = ext2fs_xattrs_open(handle, id, &attributes);
+	errcode_t error = ext2fs_xattrs_open(fs->handle, (ext2_ino_t)id, &attributes);
 	if (error != 0)
-		return error == EXT2_ET_MISSING_EA_FEATURE ? 0 : error;
+		return error == EXT2_ET_MISSING_EA_FEATURE ? NULL : reason(error);
 	error = ext2fs_xattrs_read(attributes);
 	if (error == 0)
 		error = ext2fs_xattrs_iterate(attributes, add_name, &names);
@@ -180,15 +214,7 @@ static errcode_t add_attributes(ext2_filsys handle, ext2_ino_t id, struct archiv
 	}
 	folder_free(&names);
 	ext2fs_xattrs_close(&attributes);
-	return error;
-}
-
-static const char *annotate(const struct file_system *fs, const struct file_info *file,
-                            struct archive_entry *entry)
-{
-	ext2_ino_t id = (ext2_ino_t)file->id;
-	errcode_t error = S_ISREG(file->status.st_mode) ? add_ranges(fs->handle, id, entry) : 0;
-	return reason(error != 0 ? error : add_attributes(fs->handle, id, entry));
+	return reason(error);
 }
 
 const struct driver ext4_driver = {.root = EXT2_ROOT_INO,
@@ -196,4 +222,5 @@ const struct driver ext4_driver = {.root = EXT2_ROOT_INO,
                                    .list = list,
                                    .examine = examine,
                                    .read = read_file,
-                                   .annotate = annotate};
+                                   .map = add_ranges,
+                                   .annotate = add_attributes};

@@ -86,7 +86,11 @@ static const char *write_member(struct extraction *e, const struct file_info *fi
 		archive_entry_copy_symlink(entry, file->target);
 	if (!S_ISREG(file->status.st_mode))
 		archive_entry_set_size(entry, 0);
-	const char *why = e->fs->driver->annotate(e->fs, file, entry);
+	const struct driver *driver = e->fs->driver;
+	const char *why =
+	    S_ISREG(file->status.st_mode) ? driver->map(e->fs, file->id, entry) : NULL;
+	if (why == NULL && driver->annotate != NULL)
+		why = driver->annotate(e->fs, file->id, entry);
 	if (why == NULL) {
 		archive_entry_linkify(e->hard_links, &entry, &deferred);
 		bool is_repeated = archive_entry_hardlink(entry) != NULL;
@@ -136,9 +140,12 @@ static const char *write_tree(struct extraction *e, uint64_t id, size_t depth)
 	for (size_t i = 0; i < folder.count; i++) {
 		const char *name = folder.entries[i].name;
 		say(e->path + size, sizeof e->path - size, "/%s", name);
-		skip(e, is_component(name) && size + 1 + strlen(name) < sizeof e->path
+		/* A second entry of a name could be unpacked through the first, if that is a link.
+		 */
+		bool is_new = i == 0 || strcmp(name, folder.entries[i - 1].name) != 0;
+		skip(e, is_new && is_component(name) && size + 1 + strlen(name) < sizeof e->path
 		            ? write_tree(e, folder.entries[i].id, depth + 1)
-		            : "its name is illegal or too long");
+		            : "its name is illegal, repeated or too long");
 	}
 	e->path[size] = '\0';
 	folder_free(&folder);
@@ -160,6 +167,19 @@ static void write_tar(struct extraction *e, uint64_t id)
 	check_tar(e, archive_write_close(e->tar) == ARCHIVE_OK);
 }
 
+static void write_file(struct extraction *e, const struct file_info *file)
+{
+	struct archive_entry *entry = archive_entry_new();
+	if (entry == NULL)
+		give_up(NULL, false, "out of memory");
+	archive_entry_set_size(entry, file->status.st_size);
+	const char *why = e->fs->driver->map(e->fs, file->id, entry);
+	archive_entry_free(entry);
+	if (why != NULL)
+		give_up(e->fs->disk, false, "cannot read '%.300s': %s", e->path, why);
+	write_range(e, file->id, 0, (uint64_t)file->status.st_size, false);
+}
+
 void extract(const struct place *place, json_t *result)
 {
 	static struct extraction e;
@@ -168,7 +188,7 @@ void extract(const struct place *place, json_t *result)
 	if (S_ISDIR(place->file.status.st_mode))
 		write_tar(&e, place->file.id);
 	else
-		write_range(&e, place->file.id, 0, (uint64_t)place->file.status.st_size, false);
+		write_file(&e, &place->file);
 	json_object_update_new(result, json_pack("{s:I, s:o, s:I}", "size",
 	                                         (json_int_t)e.written_bytes, "skipped", e.skipped,
 	                                         "skipped_count", (json_int_t)e.skipped_count));

@@ -62,8 +62,13 @@ struct driver {
 	const char *(*examine)(const struct file_system *fs, uint64_t id, struct file_info *out);
 	const char *(*read)(const struct file_system *fs, uint64_t id, uint64_t offset, size_t size,
 	                    void *out);
-	/* Adds the ranges that hold data, if it is sparse, and its extended attributes. */
-	const char *(*annotate)(const struct file_system *fs, const struct file_info *file,
+	/*
+	 * Adds the ranges of a sparse file that hold data. It finds a damaged map of blocks in
+	 * advance, because a file cannot be skipped once a tar has its header.
+	 */
+	const char *(*map)(const struct file_system *fs, uint64_t id, struct archive_entry *entry);
+	/* Adds its extended attributes. May be NULL. */
+	const char *(*annotate)(const struct file_system *fs, uint64_t id,
 	                        struct archive_entry *entry);
 };
 

@@ -6,11 +6,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "actions/engine/verb.h"
 #include "node/hand/guest_files/guest_files.h"
 
 #define BLKID_SECTOR 512
+#define LARGE_SECTOR 4096
 
 static void identify(struct file_system *fs)
 {
@@ -30,6 +32,15 @@ static void identify(struct file_system *fs)
 		fs->driver = &ntfs_driver;
 }
 
+/* An image does not tell the size of its sectors, but a GPT begins in the second. */
+static bool has_gpt_at(blkid_probe probe, off_t offset)
+{
+	char signature[8];
+	return pread(blkid_probe_get_fd(probe), signature, sizeof signature, offset) ==
+	           sizeof signature &&
+	       memcmp(signature, "EFI PART", sizeof signature) == 0;
+}
+
 size_t layout_add_disk(const char *disk, struct file_system all[FILE_SYSTEMS_MAX], size_t count)
 {
 	struct stat status;
@@ -37,8 +48,11 @@ size_t layout_add_disk(const char *disk, struct file_system all[FILE_SYSTEMS_MAX
 		give_up(disk, false, "cannot open %s: %s", disk, strerror(errno));
 	struct file_system whole = {.disk = disk, .size_bytes = (uint64_t)status.st_size};
 	say(whole.image, sizeof whole.image, "%s", disk);
-	say(whole.name, sizeof whole.name, "%s", disk);
+	/* A container's disk is called root, but /root must mean the folder. */
+	say(whole.name, sizeof whole.name, "%s", strcmp(disk, "root") == 0 ? "rootfs" : disk);
 	blkid_probe probe = blkid_new_probe_from_filename(disk);
+	if (probe != NULL && has_gpt_at(probe, LARGE_SECTOR) && !has_gpt_at(probe, BLKID_SECTOR))
+		blkid_probe_set_sectorsize(probe, LARGE_SECTOR);
 	blkid_partlist list = probe != NULL ? blkid_probe_get_partitions(probe) : NULL;
 	int partitions = list != NULL ? blkid_partlist_numof_partitions(list) : 0;
 	if (count + (size_t)(partitions > 0 ? partitions : 1) > FILE_SYSTEMS_MAX)

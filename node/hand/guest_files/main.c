@@ -161,7 +161,9 @@ static void list(const struct place *place, json_t *result)
 	size_t shown = 0, bytes = 0;
 	const char *why = NULL;
 	if (S_ISDIR(place->file.status.st_mode))
-		why = folder_read(place->fs, place->file.id, &folder);
+		why = place->file.unreadable != NULL
+		          ? place->file.unreadable
+		          : folder_read(place->fs, place->file.id, &folder);
 	else
 		json_array_append_new(
 		    entries, entry_json(place->fs, strrchr(place->path, '/') + 1, place->file.id));

@@ -17,9 +17,11 @@
 #include <ntfs-3g/reparse.h>
 #include <ntfs-3g/unistr.h>
 
+#define DAMAGED "its NTFS records are damaged"
+
 static const char *reason(void)
 {
-	return errno == EIO || errno == ENOENT || errno == EINVAL ? "its NTFS records are damaged"
+	return errno == EIO || errno == ENOENT || errno == EINVAL ? DAMAGED
 	                                                          : strerrordesc_np(errno);
 }
 
@@ -52,16 +54,28 @@ static const char *list(const struct file_system *fs, uint64_t id, struct folder
 	return why;
 }
 
-/* Deduplication, CompactOS and OneDrive leave a reparse point whose main stream reads as zeros. */
+static bool has_entries(ntfs_inode *inode)
+{
+	s64 position = 0;
+	struct folder folder = {0};
+	ntfs_readdir(inode, &position, &folder, add_entry);
+	folder_free(&folder);
+	return folder.count > 0;
+}
+
+/*
+ * Deduplication, CompactOS and OneDrive leave a reparse point whose main stream reads as zeros. A
+ * folder that is on a server, or only in the cloud, looks empty.
+ */
 static void examine_reparse_point(ntfs_inode *inode, struct file_info *out)
 {
 	char *target = ntfs_make_symlink(inode, "");
 	if (target != NULL) {
 		say(out->target, sizeof out->target, "%s", target);
 		out->status.st_mode = S_IFLNK | 0777;
-	} else if (!S_ISDIR(out->status.st_mode)) {
+	} else if (!S_ISDIR(out->status.st_mode) || !has_entries(inode)) {
 		out->unreadable = "Windows stores its data elsewhere, as with deduplication, "
-				  "CompactOS or OneDrive";
+				  "CompactOS, OneDrive or a link";
 	}
 	free(target);
 }
@@ -112,35 +126,51 @@ static const char *read_file(const struct file_system *fs, uint64_t id, uint64_t
 		return reason();
 	s64 got = ntfs_attr_pread(data, (s64)offset, (s64)size, out);
 	close_data(data);
-	return got == (s64)size ? NULL : "its NTFS records are damaged";
+	return got == (s64)size ? NULL : DAMAGED;
+}
+
+/* The runs must cover the file, and lie within the volume. */
+static bool has_sound_runs(ntfs_attr *data)
+{
+	const ntfs_volume *volume = data->ni->vol;
+	if (!NAttrNonResident(data) || data->data_size == 0)
+		return true;
+	if (ntfs_attr_map_whole_runlist(data) != 0 || data->rl == NULL)
+		return false;
+	const runlist_element *run = data->rl;
+	for (; run->length > 0; run++) {
+		if (run->lcn != LCN_HOLE &&
+		    (run->lcn < 0 || run->lcn > volume->nr_clusters - run->length))
+			return false;
+	}
+	return data->data_size > 0 && run->vcn > (data->data_size - 1) >> volume->cluster_size_bits;
 }
 
 /* The holes of a compressed file are not zeros, but the space that the compression has saved. */
-static const char *annotate(const struct file_system *fs, const struct file_info *file,
-                            struct archive_entry *entry)
+static const char *add_ranges(const struct file_system *fs, uint64_t id,
+                              struct archive_entry *entry)
 {
 	const ntfs_volume *volume = fs->handle;
-	if (!S_ISREG(file->status.st_mode))
-		return NULL;
-	ntfs_attr *data = open_data(fs, file->id);
+	ntfs_attr *data = open_data(fs, id);
 	if (data == NULL)
 		return reason();
-	bool sparse = NAttrNonResident(data) && (data->data_flags & ATTR_IS_SPARSE) != 0 &&
-	              (data->data_flags & ATTR_COMPRESSION_MASK) == 0 &&
-	              ntfs_attr_map_whole_runlist(data) == 0;
+	bool sound = has_sound_runs(data);
+	bool sparse = sound && NAttrNonResident(data) && data->data_size > 0 &&
+	              (data->data_flags & ATTR_IS_SPARSE) != 0 &&
+	              (data->data_flags & ATTR_COMPRESSION_MASK) == 0;
 	if (sparse)
 		archive_entry_sparse_add_entry(entry, 0, 0); /* It may have no data at all. */
 	for (const runlist_element *run = data->rl; sparse && run->length > 0; run++) {
 		uint64_t offset = (uint64_t)run->vcn << volume->cluster_size_bits,
 			 size = (uint64_t)run->length << volume->cluster_size_bits,
-			 end = (uint64_t)file->status.st_size;
+			 end = (uint64_t)archive_entry_size(entry);
 		if (run->lcn != LCN_HOLE && offset < end)
 			archive_entry_sparse_add_entry(
 			    entry, (la_int64_t)offset,
 			    (la_int64_t)(size < end - offset ? size : end - offset));
 	}
 	close_data(data);
-	return NULL;
+	return sound ? NULL : DAMAGED;
 }
 
 const struct driver ntfs_driver = {.root = FILE_root,
@@ -149,4 +179,4 @@ const struct driver ntfs_driver = {.root = FILE_root,
                                    .list = list,
                                    .examine = examine,
                                    .read = read_file,
-                                   .annotate = annotate};
+                                   .map = add_ranges};

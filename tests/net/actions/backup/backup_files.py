@@ -1,6 +1,7 @@
 """`backup files` and `backup extract` on file systems that the usual tools have made."""
 import base64
 import contextlib
+import json
 import os
 import random
 import shutil
@@ -12,10 +13,13 @@ import tarfile
 from pathlib import Path
 from typing import Any, Iterator
 
+import container_site
+import container_template
 import daemon
 import guest_disks
 import release
 from api_routes import Calls
+from backup_containers import repository
 from backup_site import MIB, Vault
 from case import case
 from cluster import expect, wait_for
@@ -122,6 +126,7 @@ def ext4(clusters: list[Any]) -> None:
     v = Site(clusters)
     big = random.Random(1).randbytes(9 * MIB + 1)
     root = v.tree("root", {"etc/fstab": b"root", "big": big, "data/0/.keep": b"", "etc/bad-\udce9": b"bytes"})
+    os.truncate(v.tree("root", {"hollow": b"start"}) / "hollow", 8 * MIB)
     shutil.rmtree(root / "data/0")
     random_tree(root / "data", random.Random(2))
     os.truncate(v.tree("root", {"log/lastlog": b"start"}) / "log/lastlog", 1 << 30)
@@ -167,6 +172,9 @@ def ext4(clusters: list[Any]) -> None:
         v.extract("/vdb/etc/fstab", *words, code=1, says="File exists")
     expect(sorted(os.listdir(v.out)) == ["etc.tar", "fstab"] and (v.out / "fstab").read_text() == "root",
            f"nothing is overwritten: {os.listdir(v.out)}")
+    v.extract("/hollow")
+    expect((v.out / "hollow").read_bytes() == (root / "hollow").read_bytes() and
+           (v.out / "hollow").stat().st_blocks * 512 < 2 * MIB, "a single file has holes too")
 
 
 @case("backup files: a journal is replayed, and a damaged or unknown file system is an error", lasts=40)
@@ -177,20 +185,23 @@ def half_broken(clusters: list[Any]) -> None:
     guest_disks.only_in_journal(dirty, f"write {source} new", "rm old")
     expect("synced" not in guest_disks.run("debugfs", "-R", "cat new", dirty), "only the journal has the new file")
     odd = guest_disks.ext4(v.work / "odd", 8, v.tree("odd-tree", {
-        f"d/{name}": b"data" for name in ("good", "secret", "freed", "___escape")}), "-O", "^metadata_csum")
-    guest_disks.debugfs(odd, "sif d/secret flags 0x80800", "sif d/freed links_count 0", "ln d d/self")
-    odd.write_bytes(odd.read_bytes().replace(b"___escape", b"../escape"))
+        f"d/{name}": b"data" for name in ("good", "secret", "freed", "___escape", "no-type", "endless", "no-map",
+                                          "outside", "folder/lost", "twice-1", "twice-2")}), "-O", "^metadata_csum")
+    guest_disks.debugfs(odd, "sif d/secret flags 0x80800", "sif d/freed links_count 0", "ln d d/self",
+                        "sif d/no-type mode 0644", f"sif d/endless size {1 << 60}", "sif d/no-map block[0] 1",
+                        "sif d/folder block[0] 1", "sif d/outside block[5] 999999")
+    odd.write_bytes(odd.read_bytes().replace(b"___escape", b"../escape").replace(b"twice-2", b"twice-1"))
     swap = guest_disks.empty(v.work / "swap", 2)
     guest_disks.run("mkswap", swap)
     many = v.tree("many-tree", {f"many/{number:05}": b"" for number in range(10002)})
     v.guest(guest_disks.partitioned(v.work / "a.img", "dos", dirty, odd, swap),
-            guest_disks.ext4(v.work / "b.img", 16, many, "-N", "11000"))
+            guest_disks.large_sectors(v.work / "b.img", guest_disks.ext4(v.work / "b1", 16, many, "-N", "11000")))
     v.run("backup", "run", "web")
 
-    expect([fs["name"] for fs in v.files()["file_systems"]] == ["vda1", "vda5", "vda6", "vdb"], v.files())
+    expect([fs["name"] for fs in v.files()["file_systems"]] == ["vda1", "vda5", "vda6", "vdb1"], v.files())
     expect(v.read("/new") == b"synced", "what the guest has synced is there")
     v.extract("/vda1/old", code=1, says="no such file")
-    advice = f"essaim backup restore web --id {v.listed()[0]['id']} --disk vda"
+    advice = f"essaim backup restore web --id {v.listed()[0]['id']} --from vault --disk vda"
     for path in ("/vda6/x", "/old"):
         v.extract(path, code=1, says="its type is swap, and not ext4 or NTFS")
         v.extract(path, code=1, says=advice)
@@ -198,7 +209,8 @@ def half_broken(clusters: list[Any]) -> None:
     v.extract("/d/secret", code=1, says="encrypted")
     v.extract("/d", code=1, says="skipped /vda5/d/../escape: its name is illegal")
     with tarfile.open(v.out / "d.tar") as tar:
-        expect(tar.getnames() == ["d", "d/good"], f"the tar has only what can be read: {tar.getnames()}")
+        expect(tar.getnames() == ["d", "d/good", "d/twice-1"], f"the tar has only what can be read: {tar.getnames()}")
+    expect(json.loads(v.extract("/d", "--json", "--output", "again", code=1))["skipped_count"] == 10, "in JSON too")
     listed = v.files("/many")
     expect((len(listed["entries"]), listed["not_listed"]) == (10000, 2), "a long list says what it leaves out")
 
@@ -221,10 +233,17 @@ def ntfs(clusters: list[Any]) -> None:
         wanted = {path.relative_to(root): path.read_bytes() for path in root.rglob("*") if path.is_file()}
         os.truncate(guest_disks.empty(home / "deduplicated", 0), MIB)
         os.setxattr(home / "deduplicated", "system.ntfs_reparse_data", struct.pack("<IHH", 0x80000013, 0, 0))
+        for name in ("only-in-cloud", "synced"):
+            (home / name).mkdir()
+            if name == "synced":
+                (home / name / "note").write_bytes(wanted.setdefault(Path("Users/Zoë/synced/note"), b"here"))
+            os.setxattr(home / name, "system.ntfs_reparse_data", struct.pack("<IHH", 0x9000001a, 0, 0))
+        (home / "endless").write_bytes(text[:54321])
         (root / "Documents").mkdir()
         target = "\\??\\C:\\Users".encode("utf-16-le")
         os.setxattr(root / "Documents", "system.ntfs_reparse_data", struct.pack(
             "<I6H", 0xa0000003, len(target) + 12, 0, 0, len(target), len(target) + 2, 0) + target + bytes(4))
+    image.write_bytes(image.read_bytes().replace(struct.pack("<2Q", 54321, 54321), struct.pack("<2Q", 1 << 60, 54321)))
     v.guest(guest_disks.partitioned(v.work / "a.img", "gpt", guest_disks.empty(v.work / "reserved", 1), image))
     v.run("backup", "run", "web")
 
@@ -233,10 +252,24 @@ def ntfs(clusters: list[Any]) -> None:
     v.extract("c:\\documents\\ZOË\\long report.TXT")
     expect((v.out / "long report.TXT").read_text() == "small", "a path of Windows is understood")
     v.extract("/Users/Zoë/deduplicated", code=1, says="stores its data elsewhere")
+    v.fails("backup", "files", "web", "/Users/Zoë/only-in-cloud", says="stores its data elsewhere")
+    v.extract("/Users/Zoë/endless", code=1, says="records are damaged")
     folder = v.unpacked("/Users", code=1, says="skipped /vda2/Users/Zoë/deduplicated")
     got = {path.relative_to(folder): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
     expect(got == wanted, f"the others are whole: {list(got)}")
     expect((folder / "Users/Zoë/sparse").stat().st_blocks * 512 < MIB, "with their holes")
+
+
+@case("backup files: in a container, /root is the folder of that name", lasts=15)
+def container(clusters: list[Any]) -> None:
+    with container_site.site(clusters) as s:
+        v = repository(s).add()
+        s.create("shop", s.template("tiny.tar.gz", container_template.busybox()))
+        s.start("shop")
+        s.sh("shop", "mkdir -p /root; echo outer >/note; echo inner >/root/note")
+        v.run("backup", "run", "shop", "--stop")
+        said = v.run("backup", "extract", "shop", "/root/note", "--output", "-")
+        expect(said == "inner essaim: the data is from /rootfs/root/note", said)
 
 
 @case("api routes: the files of a backup are listed and streamed", lasts=20)
@@ -284,6 +317,17 @@ def endings(clusters: list[Any]) -> None:
         expect(first.stdout.read() == big[1:] and first.wait() == 0, "a slow client gets everything")
     wait_for(v.is_idle, "all processes end after a client has gone")
 
+    for ignored in (False, True):
+        before = signal.signal(signal.SIGHUP, signal.SIG_IGN if ignored else signal.SIG_DFL)
+        with v.start_extract("/big") as command:
+            signal.signal(signal.SIGHUP, before)
+            wait_for(lambda: os.listdir(v.out), "the draft is there", step=0.01)
+            command.send_signal(signal.SIGHUP)
+            command.wait()
+        expect(os.listdir(v.out) == ["big"] * ignored, f"a hang-up ends it, except under nohup: {os.listdir(v.out)}")
+    (v.out / "big").unlink()
+    wait_for(v.is_idle, "all processes end")
+
     with stalled(v) as command:
         os.kill(v.processes("restic")[0], signal.SIGKILL)
         expect(len(command.stdout.read()) < len(big) - 1 and command.wait() == 1, "the death of restic is an error")
@@ -296,3 +340,5 @@ def endings(clusters: list[Any]) -> None:
             file.write(bytes(16))
     v.extract("/big", code=1, says="essaim backup check")
     expect(not list(v.out.iterdir()), "no part of a damaged file is left")
+    (v.out / "big").touch()
+    v.extract("/big", code=1, says="File exists")  # before any data is fetched
