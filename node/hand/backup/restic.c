@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +24,7 @@
 #define PROGRAM_FOLDERS "/usr/bin:/bin"
 #define EXIT_PATIENCE_MS 1000
 #define POLL_MS 50
+#define WATCH_MS 500
 #define ERRORS_MAX 4096
 #define REASON_MAX 260
 #define PROBE_AFTER_MS 3000
@@ -293,8 +295,18 @@ static int open_fuse(void)
 	return fuse;
 }
 
+/* restic never starts ssh again, but version 0.14 retries each read for a minute. */
+static void *watch_connection(void *unused)
+{
+	char text[ERRORS_MAX + 1];
+	while (read_errors(text) == 0 || strstr(text, ": connection lost") == NULL)
+		poll(NULL, 0, WATCH_MS);
+	fail("the connection to the server of '%s' was lost: try again", repository.name);
+}
+
 int restic_mount(const char *host)
 {
+	pthread_t watcher;
 	int fuse = open_fuse(), root[REQUEST_STREAMS];
 	json_t *options = json_pack("{s:i, s:o}", "fuse", FUSE_REPOSITORY, "environment",
 	                            environment(RESTIC_FOLDER ":" PROGRAM_FOLDERS)),
@@ -305,6 +317,8 @@ int restic_mount(const char *host)
 	if (exit_code(launcher) != 0 || !stream_request_receive(launcher, &ignored, root))
 		restic_fail("mount");
 	json_decref(ignored);
+	if (pthread_create(&watcher, NULL, watch_connection, NULL) != 0)
+		fail("cannot start a thread");
 	return root[0];
 }
 

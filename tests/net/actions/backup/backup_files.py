@@ -27,6 +27,7 @@ from migration_site import FOLDER
 from vm_needs import define, disk
 
 ACL = struct.pack("<I" + "HHi" * 5, 2, 1, 6, -1, 2, 4, 1234, 4, 4, -1, 16, 4, -1, 32, 0, -1)  # user:1234:r--
+SFTP_SERVER = "/usr/lib/openssh/sftp-server"
 NAMES = (b"two words", b"line\nbreak", b"latin1-\xe9", "e\u0301 composed".encode(), b"-dash", b"n" * 255)
 
 
@@ -287,12 +288,30 @@ def routes(clusters: list[Any]) -> None:
 
 
 @contextlib.contextmanager
-def stalled(v: Site) -> Iterator[Any]:
+def stalled(v: Site, *words: str) -> Iterator[Any]:
     """An extraction whose reader has taken one byte."""
-    with v.start_extract("/big", "--output", "-") as command:
+    with v.start_extract("/big", "--output", "-", *words) as command:
         expect(command.stdout.read(1), "the data begins")
-        yield command
-        command.kill()
+        try:
+            yield command
+        finally:
+            command.kill()
+
+
+def lose_sftp_server(v: Site) -> None:
+    """The server of SFTP itself stands in for ssh."""
+    guest_disks.run(SFTP_SERVER, "-Q", "requests")
+    (v.tools / "ssh").write_text(f"#!/bin/sh\nexec {SFTP_SERVER}\n")
+    (v.tools / "ssh").chmod(0o755)
+    v.s.run(1, "mount", "--bind", str(v.tools / "ssh"), "/usr/bin/ssh")
+    far = shutil.copytree(v.folder, v.work / "far")
+    v.run("repository", "add", "far", f"sftp:root@127.0.0.1:{far}", "--password-file", v.tools / "password")
+    with stalled(v, "--from", "far") as command:
+        os.kill(v.processes("sftp-server")[0], signal.SIGKILL)
+        command.communicate(timeout=120)
+        expect(command.returncode == 1, "a lost SFTP server is an error, long before the limit of 10 minutes")
+    wait_for(v.is_idle, "and ends the other processes")
+    v.run("repository", "remove", "far", "--confirm", "far")
 
 
 @case("backup files: the reader is confined, and an interruption or a damaged backup leaves nothing", lasts=40)
@@ -332,6 +351,8 @@ def endings(clusters: list[Any]) -> None:
         os.kill(v.processes("restic")[0], signal.SIGKILL)
         expect(len(command.stdout.read()) < len(big) - 1 and command.wait() == 1, "the death of restic is an error")
     wait_for(v.is_idle, "and ends the other processes")
+
+    lose_sftp_server(v)
 
     for pack in sorted((v.folder / "data").rglob("?" * 64), key=lambda path: path.stat().st_size)[-1:]:
         pack.chmod(0o600)
