@@ -322,8 +322,9 @@ def endings(clusters: list[Any]) -> None:
     v.run("backup", "run", "web")
 
     with stalled(v) as first:
-        reader, = (Path(f"/proc/{pid}") for pid in v.processes(".*") if v.parent_of(pid) in v.processes("essaim-restic")
-                   and pid not in v.processes("restic"))
+        reader, = (Path(f"/proc/{pid}") for launcher in v.processes("essaim-restic")
+                   for pid in Path(f"/proc/{launcher}/task/{launcher}/children").read_text().split()
+                   if int(pid) not in v.processes("restic"))
         status = (reader / "status").read_text()
         expect("Uid:\t65534\t65534" in status and "CapPrm:\t" + 16 * "0" in status and "NoNewPrivs:\t1" in status,
                status)
