@@ -65,7 +65,7 @@ static void print_why(const char *why)
 {
 	char head[sizeof ((struct failure *)0)->why];
 	size_t size = strcspn(why, "\n");
-	snprintf(head, sizeof head, "%.*s", (int)(size >= 2 && why[size] == '\n' ? size - 2 : size), why); /* "start it: " */
+	snprintf(head, sizeof head, "%.*s", (int)(size >= 2 && strncmp(why + size - 1, " \n", 2) == 0 ? size - 2 : size), why); /* "start it: " */
 	if (*head != '\0') {
 		fprintf(stderr, ": ");
 		human_print(stderr, head);
