@@ -224,10 +224,24 @@ static void check_again(struct engine *e, struct execution *x, const struct verb
 	execution_wait(x, e->now.boot + CHECK_AGAIN, TASK_DECIDE);
 }
 
+/* The master's order can arrive before this node has applied the entry with the request's data. */
+static bool lacks_blob(const struct step_context *context)
+{
+	uint8_t name[OPERATION_NAME_SIZE];
+	struct registry_row row;
+	operation_name(&context->operation->id, name);
+	return context->operation->blob_size > 0 &&
+	       !context->view->row(context->view->context, REGISTRY_BLOB, (struct bytes){name, sizeof(name)}, &row);
+}
+
 static void consider(struct engine *e, struct execution *x, const struct verb_step *step)
 {
 	struct step_why why = {""};
 	struct step_context context = context_of(e, x);
+	if (lacks_blob(&context) && !is_cancelled(e, x)) {
+		check_again(e, x, step, "this node's ledger is behind");
+		return;
+	}
 	enum step_verdict verdict = step->check ? step->check(&context, &why) : STEP_OK;
 	x->cause = why.cause;
 	switch (verdict) {

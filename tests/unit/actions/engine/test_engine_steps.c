@@ -54,6 +54,22 @@ static void a_failed_optional_step_is_undone_only_if_it_may_have_had_an_effect(v
 	}
 }
 
+static void no_step_runs_before_the_ledger_has_the_data_of_the_request(void **state)
+{
+	target_begin();
+	t.row.blob_size = 9;
+	give_order();
+	alone_pass(a, CHECK_AGAIN);
+	assert_int_equal(t.check_count, 0);
+	struct alone_row *blob = &a->rows[ALONE_ROWS_MAX - 1];
+	*blob = (struct alone_row){
+	    .used = true, .kind = REGISTRY_BLOB, .name_size = OPERATION_NAME_SIZE};
+	operation_name(&t.row.id, blob->name);
+	give_row();
+	alone_pass(a, 0);
+	assert_true(runs("first"));
+}
+
 static void a_halt_ends_the_leg_without_probe_or_undo(void **state)
 {
 	target_begin();
@@ -396,6 +412,7 @@ int main(void)
 	    cmocka_unit_test(a_resumable_step_runs_again_when_its_verdict_asks_for_it),
 	    cmocka_unit_test(a_resumable_step_is_undone_if_it_was_ever_begun),
 	    cmocka_unit_test(a_failed_optional_step_is_undone_only_if_it_may_have_had_an_effect),
+	    cmocka_unit_test(no_step_runs_before_the_ledger_has_the_data_of_the_request),
 	    cmocka_unit_test(a_halt_ends_the_leg_without_probe_or_undo),
 	    cmocka_unit_test(a_hook_that_hangs_after_the_point_of_no_return_is_only_reported),
 	    cmocka_unit_test(the_result_of_an_unknown_command_is_ignored),
