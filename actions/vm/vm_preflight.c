@@ -326,6 +326,25 @@ static int note_demand(const struct plan_context *context, const struct vm_row *
 	           : REFUSE("the names of its disks' folders are too long together");
 }
 
+/* The ledger does not know a file that is no volume, such as a detached qcow2 image. */
+static int check_new_files(const struct plan_context *context, const struct disk_list *disks,
+                           struct step_why *why)
+{
+	struct bytes found;
+	for (const struct disk_copy *disk = disks->disks; disk < disks->disks + disks->count;
+	     disk++) {
+		int status = disk->to.kind == DISK_FILE
+		                 ? preflight_identify(context, disks->target, disk->to.path, &found)
+		                 : -ENOENT;
+		if (status == -EINPROGRESS)
+			return status;
+		if (status == 0 && found.size > 0)
+			return REFUSE("'%s' exists already: rename it, or choose another storage",
+			              disk->to.path);
+	}
+	return 0;
+}
+
 static int rehearse_migration(const struct plan_context *context, const json_t *promised,
                               struct step_why *why)
 {
@@ -351,7 +370,7 @@ static int rehearse_migration(const struct plan_context *context, const json_t *
 	    !migration_has_room(view, &disks, plan.memo, promised, why))
 		return REFUSED;
 	if (migration_has(plan.memo, MIGRATION_LOCAL))
-		return 0;
+		return check_new_files(context, &disks, why);
 	words[0] = "receives";
 	count = 2 + migration_arrival_words(view, plan.memo, &disks, promised, words + 2);
 	status = preflight_ask(context,
