@@ -62,7 +62,8 @@ def install(model: Model, event: Event, guest: Guest, successors: frozenset[str]
     returning = guest.disks() & model.disks.keys()
     if present := model.guests.get(guest.key):
         guest.name = present.name
-        lineages = {model.disks[key].lineage for key in returning if not model.disks[key].may_count_as_new}
+        lineages = {model.disks[key].lineage for key in returning - present.disks()
+                    if not model.disks[key].may_count_as_new}
         leaving = (own_disks(model, present) | (successors & present.disks() & model.disks.keys())) - returning
         indirect = {drive.disk for owner in [present, *(state.guest for state in model.states.values())] if owner
                     for drive in owner.drives.values() if "-mount/" in str(drive.path)}
