@@ -104,7 +104,9 @@ def keep_replaced(model: Model, event: Event, backup: Backup, present: Guest, re
                  if drive.disk in replaced and (lineage := model.disks[drive.disk].lineage) in twins
                  and (target not in backup.disks or backup.disks[target].lineage != lineage)
                  and not model.disks[drive.disk].may_count_as_new}
-    keep(model, event, present, replaced, {key for key in replaced if model.disks[key].may_count_as_new})
+    certain = {disk.lineage for disk in backup.disks.values() if not disk.may_count_as_new}
+    keep(model, event, present, replaced,
+         {key for key in replaced if model.disks[key].may_count_as_new or model.disks[key].lineage not in certain})
     for key in leaving - replaced:
         model.disks[key].may_count_as_new = True
 
