@@ -12,10 +12,16 @@ struct hearing {
 	uint32_t tellers[DIAGNOSIS_MAX];
 };
 
+/* The first number of these is a place or a reason, and not a measurement. */
+static bool number_identifies(const struct finding *f)
+{
+	return f->code == DOCTOR_DRBD_BAD_SECTOR || f->code == DOCTOR_VM_UNPROTECTED || f->code == DOCTOR_VM_DOWN;
+}
+
 bool finding_is_same(const struct finding *a, const struct finding *b)
 {
 	return a->code == b->code && a->about == b->about && strcmp(a->detail, b->detail) == 0 &&
-	       (a->code != DOCTOR_DRBD_BAD_SECTOR || a->numbers[0] == b->numbers[0]);
+	       (!number_identifies(a) || a->numbers[0] == b->numbers[0]);
 }
 
 static bool told_before(const struct findings_fact *told, const struct finding *f)

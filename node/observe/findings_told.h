@@ -18,7 +18,7 @@
 #define FINDINGS_ENOUGH 3
 #define FINDINGS_LOOK (15 * SECOND) /* between two looks of a node of a large swarm */
 
-/* Whether both report one problem. Their numbers may differ, unless a number says where the problem is. */
+/* Whether both report one problem. Their numbers may differ, unless a number says where the problem is or why. */
 bool finding_is_same(const struct finding *a, const struct finding *b);
 /*
  * `told` is what was told last, and becomes what is to be told. True: something was left out, look again. `large`:

@@ -95,10 +95,20 @@ static void what_one_alone_finds_of_others_is_told_at_its_second_look(void **sta
 	swarm_free(s);
 }
 
+static void a_new_reason_is_news_but_a_new_measurement_is_not(void **state)
+{
+	static const enum doctor_code codes[] = {DOCTOR_DISK_SLOW, DOCTOR_VM_UNPROTECTED, DOCTOR_VM_DOWN};
+	for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+		const struct finding before = {.code = codes[i], .numbers = {1}}, after = {.code = codes[i], .numbers = {2}};
+		assert_int_equal(finding_is_same(&before, &after), codes[i] == DOCTOR_DISK_SLOW);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(what_all_find_is_told_by_a_few_and_until_it_is_over),
+	    cmocka_unit_test(a_new_reason_is_news_but_a_new_measurement_is_not),
 	    cmocka_unit_test(in_a_small_swarm_everybody_tells_all),
 	    cmocka_unit_test(what_one_alone_finds_of_others_is_told_at_its_second_look),
 	};
