@@ -141,9 +141,8 @@ def fails_cleanly(clusters):
         fault(number)
         site.ends(number, "undone", says)
         expect(site.files(1) == ["web.raw"] and set(site.files(2)) <= {"filler"}, f"{says}: {site.files(2)}")
-    wait_for(lambda: "needed" in c.refused(1, "volume", "migrate", "local/web", "--to", "n2"),
-             "n2 no longer reports the storage as completely full", 90, 1)
-    c.refused(1, "volume", "migrate", "local/web", "--to", "n2", says=["free", "needed"])
+    wait_for(lambda: "free, and" in (said := c.refused(1, "volume", "migrate", "local/web", "--to", "n2"))
+             and "needed" in said, "the refusal names the free and the needed space", 90, 1)
     expect(set(recorded(c, 1)) == {("local", "web", "n1")}, f"{recorded(c, 1)}")
     lab.run("umount", "-l", str(site.folder(2)))
 
