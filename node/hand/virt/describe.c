@@ -365,5 +365,8 @@ int describe_all(virConnectPtr libvirt, domain_described *each, void *context)
 		virDomainFree(list[i]);
 	}
 	free(list);
+	/* Otherwise the machines would count as unreadable, and replace the host's last report. */
+	if (virConnectIsAlive(libvirt) != 1)
+		return virt_fail(VIRT_AWAY, "libvirt has closed the connection");
 	return VIRT_DONE;
 }

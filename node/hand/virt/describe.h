@@ -10,7 +10,10 @@
 void describe_definition(virConnectPtr libvirt, const char *xml, struct vm_needs *out);
 /* As domain_see, with the needs of its next start, of its present run, and of its history. */
 bool describe_domain(virDomainPtr domain, struct vm_seen *out);
-/* Every machine of this host. `vm` is NULL for one that libvirt lists but does not show. */
+/*
+ * Every machine of this host. `vm` is NULL for one that libvirt lists but does not show.
+ * Discard the descriptions unless it returns VIRT_DONE.
+ */
 typedef void domain_described(void *context, const char *name, const struct vm_seen *vm);
 int describe_all(virConnectPtr libvirt, domain_described *each, void *context);
 

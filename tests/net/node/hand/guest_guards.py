@@ -227,3 +227,21 @@ def failing_libvirt(clusters: list[Any]) -> None:
                      "virDomainListAllCheckpoints", "virDomainHasManagedSaveImage", "virDomainManagedSaveGetXMLDesc",
                      "virStoragePoolGetXMLDesc"):
         expect_never_unused(guests, FREE, function)
+
+
+@case("guards: a host reports no list of machines if libvirt ends while it is read")
+def lost_connection(clusters: list[Any]) -> None:
+    make_disks()
+    guests, host = machines(clusters)
+    guests.define(DISK)
+    host.virsh("snapshot-create-as", WEB, "earlier")
+    *prefix, program = guests.helper
+    for number in itertools.count(1):
+        helper = (*prefix, *with_fault("disconnect", number), program)
+        output = start(*helper, "users", FREE, "n1").communicate(timeout=120)[0]
+        if INJECTED not in output:
+            break
+        expect("libvirt" in output and MAYBE not in output, f"call {number} blames libvirt, not a guest: {output}")
+        report = call(*helper, "watch", refusal="libvirt")
+        expect("end" not in report.splitlines(), f"call {number} leaves the last report in force: {report}")
+    expect(number > 1, f"the connection was broken: {output}")
