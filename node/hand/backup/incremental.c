@@ -232,6 +232,16 @@ static void describe_run(struct saver *s, const char *why_all)
 	save_remark(s, text);
 }
 
+/* restic reads an unchanged piece only if its data is missing. Version 0.14 gives no reason. */
+static void explain_failure(const struct saver *s)
+{
+	if (s->done_bytes > s->total_bytes && strstr(restic_errors(), "Fatal: ") == NULL)
+		fail("'%s' lacks data of the previous backup, so the next run reads everything. "
+		     "To check the repository: essaim backup check %s",
+		     restic_repository(), restic_repository());
+	restic_fail("write to");
+}
+
 void incremental_write(struct saver *s)
 {
 	char name[BITMAP_NAME_SIZE];
@@ -250,7 +260,7 @@ void incremental_write(struct saver *s)
 	                           backup_text(s->request, "uuid"), catalog_data_tags(s->request));
 	piece_files_serve(s, fuse, known->run);
 	if (!restic_wait())
-		restic_fail("write to");
+		explain_failure(s);
 	describe_run(s, why_all);
 	save_close(s);
 }

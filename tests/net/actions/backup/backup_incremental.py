@@ -181,3 +181,14 @@ def overlay(clusters: list[Any]) -> None:
     v.write(17 * MIB)
     v.s.h[1].virsh("blockcommit", "web", "vda", "--active", "--pivot", "--wait")
     v.save(CHANGES)
+
+
+@case("backup: an incremental run does not build on data that a repair has dropped", lasts=20)
+def repaired_repository(clusters: list[Any]) -> None:
+    v = Series(clusters)
+    v.save(FIRST)
+    max(v.folder.glob("data/*/*"), key=lambda pack: pack.stat().st_size).unlink()
+    expect(v.restic("rebuild-index", stdout=subprocess.DEVNULL).wait() == 0, "the index is rebuilt")
+    v.fails("backup", "run", "web", "--incremental", says="the next run reads everything")
+    expect(len(v.listed()) == 1, "that run is not listed")
+    v.save("everything was read")
