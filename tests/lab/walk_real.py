@@ -24,6 +24,7 @@ OPENING = """
 906 n1 cli vm delete web --confirm web
 907 n1 cli vm revert web --to {state:906.state} --confirm web
 908 n1 cli volume confirm {operation:905.state}
+909 n1 cli backup run web --incremental
 """
 
 

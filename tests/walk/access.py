@@ -63,4 +63,4 @@ class Site(Protocol):
         """The files in the repository's folder `snapshots`."""
 
     def dump(self, snapshot: str) -> bytes:
-        """The tar of a backup, read without essaim. Empty if that fails."""
+        """A tar of the snapshot's files, read without essaim. Empty if that fails."""

@@ -92,12 +92,17 @@ def forget(p: Picker) -> str:
     return f"{p.one(lost) if lost else p.volume()} --missing"
 
 
+def backup_format(p: Picker) -> str:
+    """The command's number decides, so that the format does not change the other draws of a seed."""
+    return "--incremental" if int(p.label) % 3 == 0 else ""
+
+
 def back_up(p: Picker) -> str:
     guest, keep = p.guest(), p.maybe(0.5, f"--keep {p.one('112')}")
     if guest.tags and p.chance(0.5):
-        return f"--tag {guest.tags} {keep}"
+        return f"--tag {guest.tags} {keep} {backup_format(p)}"
     exclude = p.maybe(0.25 * (len(guest.drives) > 1), f"--exclude {p.one(guest.drives)}")
-    return f"{guest.name} {exclude} {keep} {p.maybe(0.2, '--label good')}"
+    return f"{guest.name} {exclude} {keep} {p.maybe(0.2, '--label good')} {backup_format(p)}"
 
 
 def restore(p: Picker) -> str:
@@ -143,7 +148,7 @@ def drill_guest(p: Picker) -> Guest:
 
 def drill_backup(p: Picker) -> str:
     keep = p.maybe(0.8, f"--keep {p.one('112')}")
-    return f"{drill_guest(p).name} {keep} {p.maybe(0.1, '--label good')}"
+    return f"{drill_guest(p).name} {keep} {p.maybe(0.1, '--label good')} {backup_format(p)}"
 
 
 def drill_adopt(p: Picker) -> str:

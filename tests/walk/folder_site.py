@@ -160,7 +160,7 @@ class FolderSite:
 
     def dump(self, snapshot: str) -> bytes:
         done = subprocess.run(["restic", "--no-cache", "--no-lock", "-r", VAULT, "-p", f"{COMMON}/password",
-                               "dump", snapshot, "/machine.tar"], stdout=subprocess.PIPE, timeout=LIMIT_S)
+                               "dump", snapshot, "/"], stdout=subprocess.PIPE, timeout=LIMIT_S)
         return b"" if done.returncode else done.stdout
 
 

@@ -145,5 +145,5 @@ class LabSite:
         with tempfile.TemporaryDirectory() as folder:
             subprocess.run(["tar", "-x"], input=archive, cwd=folder, check=True)
             done = subprocess.run(["restic", "--no-cache", "--no-lock", "-r", "vault", "-p", "password", "dump",
-                                   snapshot, "/machine.tar"], cwd=folder, stdout=subprocess.PIPE, timeout=LIMIT_S)
+                                   snapshot, "/"], cwd=folder, stdout=subprocess.PIPE, timeout=LIMIT_S)
         return b"" if done.returncode else done.stdout

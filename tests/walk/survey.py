@@ -13,6 +13,7 @@ from model import FIRST, NOBODY, SECOND
 
 TPM_FILE = "/var/lib/libvirt/swtpm/{}/tpm2/tpm2-00.permall"
 FIRMWARE_FILES = {"nvram": "nvram", "tpm/tpm2/tpm2-00.permall": "tpm"}
+PIECE_BYTES = 4 * stamps.MIB
 
 
 class Source(NamedTuple):
@@ -86,19 +87,23 @@ def read_domain(site: Site, node: str, definition: str, status: str) -> Domain:
                   {kind: stamps.find(stamps.STAMP, site.read(node, path)) for kind, path in paths.items()})
 
 
-def saved_contents(archive: bytes) -> dict[str, object]:
-    """Reads a backup as the section "Without essaim" of docs/backup.md does."""
-    found: dict[str, object] = {}
-    if not archive:
-        return found
+def files_in(archive: bytes) -> dict[str, bytes]:
     with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
-        for member in tar:
-            file = tar.extractfile(member)
-            if file and member.name.endswith(".raw"):
-                found[member.name.removesuffix(".raw")] = stamps.contents(file.read())
-            elif file and member.name in FIRMWARE_FILES:
-                found[FIRMWARE_FILES[member.name]] = stamps.find(stamps.STAMP, file.read())
-    return found
+        return {member.name.lstrip("/"): file.read() for member in tar if (file := tar.extractfile(member))}
+
+
+def saved_contents(archive: bytes) -> dict[str, object]:
+    """Reads a backup without essaim, as docs/backup.md and docs/incremental-backups.md describe."""
+    if not archive:
+        return {}
+    pieces = files_in(archive)
+    files = files_in(pieces.pop("machine.tar"))
+    for path, data in sorted(pieces.items()):
+        target, _, number = path.split("/")
+        files[f"{target}.raw"] = files.get(f"{target}.raw", b"").ljust(int(number) * PIECE_BYTES, b"\0") + data
+    disks = {name.removesuffix(".raw"): stamps.contents(data) for name, data in files.items() if name.endswith(".raw")}
+    firmware = {kind: stamps.find(stamps.STAMP, files[name]) for name, kind in FIRMWARE_FILES.items() if name in files}
+    return {**disks, **firmware}
 
 
 class Surveyor:
