@@ -223,10 +223,11 @@ essaim_backup = [executable('essaim-backup', 'backup/no_libvirt.c', driver_sourc
 essaim_backup += executable('essaim-restic', 'restic/confine.c', 'restic/fusermount.c', 'restic/main.c',
   '../runner/stream_request.c',
   c_args: strict, dependencies: [hand_common, jansson], install: true, install_dir: libexec)
-essaim_backup += executable('essaim-guest-files', 'guest_files/ext4.c', 'guest_files/extract.c', 'guest_files/layout.c',
+essaim_guest_files = executable('essaim-guest-files', 'guest_files/ext4.c', 'guest_files/extract.c', 'guest_files/layout.c',
   'guest_files/main.c', 'guest_files/ntfs.c', 'guest_files/paths.c',
   c_args: strict, dependencies: [hand_common, actions, proto, jansson, libarchive, file_system_libraries],
   install: true, install_dir: libexec)
+essaim_backup += essaim_guest_files
 essaim_virt = []
 if libvirt.found()
   virt_dependencies = [hand_common, actions, proto, libvirt, libxml, xxhash, threads]

@@ -61,6 +61,9 @@ foreach name, target : fuzz_targets
   endif
 endforeach
 
+test('fuzz guest_files', python, args: [files('guest_files.py'), essaim_guest_files],
+  env: in_build, suite: 'fuzz', timeout: 600)
+
 executable('make_corpus', 'make_corpus.c', '../unit/fixtures/samples.c',
   c_args: strict,
   dependencies: proto)

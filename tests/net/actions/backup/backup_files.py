@@ -241,9 +241,7 @@ def ntfs(clusters: list[Any]) -> None:
             os.setxattr(home / name, "system.ntfs_reparse_data", struct.pack("<IHH", 0x9000001a, 0, 0))
         (home / "endless").write_bytes(text[:54321])
         (root / "Documents").mkdir()
-        target = "\\??\\C:\\Users".encode("utf-16-le")
-        os.setxattr(root / "Documents", "system.ntfs_reparse_data", struct.pack(
-            "<I6H", 0xa0000003, len(target) + 12, 0, 0, len(target), len(target) + 2, 0) + target + bytes(4))
+        guest_disks.junction(root / "Documents", "C:\\Users")
     image.write_bytes(image.read_bytes().replace(struct.pack("<2Q", 54321, 54321), struct.pack("<2Q", 1 << 60, 54321)))
     v.guest(guest_disks.partitioned(v.work / "a.img", "gpt", guest_disks.empty(v.work / "reserved", 1), image))
     v.run("backup", "run", "web")
