@@ -15,6 +15,7 @@
 #include "actions/storage/open_backups.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/disk_writers.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
@@ -204,56 +205,16 @@ static int check_replicated(const struct engine_view *view, struct step_why *why
 	return replicated ? 0 : vm_refuse_stranded(view, run.place.row, why);
 }
 
-struct writer_search {
-	const struct plan_context *context;
-	struct step_why *why;
-};
-
-/* Only for a guest that is reported to run is its host asked about other names of the file. */
-static bool is_same_disk(const struct writer_search *s, node_id node, const struct vm_seen *vm,
-                         const char *path, const struct disk_copy *disk)
+static int check_writers(const struct plan_context *context, struct step_why *why)
 {
-	if (node == list.source && vm_state_alive(vm->state))
-		return preflight_same_file(s->context, node, path, disk->from.path);
-	return (node == list.source || disk->from.shared) && strcmp(path, disk->from.path) == 0;
-}
-
-/* vm_state_lately reads the whole audit log, so it must not be called for every guest. */
-static bool writes_to_a_disk(void *context, const struct engine_member *node,
-                             const struct vm_seen *vm)
-{
-	const struct writer_search *s = context;
+	const char *excluded = arguments_get(context->arguments, "exclude");
 	struct vm_need need;
-	if (vm_uuid_equal(&vm->uuid, &run.place.row->uuid) && node->id == list.source)
-		return false;
-	for (uint32_t cursor = 0; vm_needs_next(&vm->needs, &cursor, &need);) {
-		if (need.kind != NEED_DISK || (need.flags & (NEED_BACKING | NEED_READONLY)))
-			continue;
-		for (const struct disk_copy *disk = list.disks; disk < list.disks + list.count;
-		     disk++) {
-			if (!is_same_disk(s, node->id, vm, need.source, disk))
-				continue;
-			if (!vm_state_alive(vm_state_lately(s->context->view, vm, node->name,
-			                                    s->context->now_wall)))
-				return false;
-			verdict_cause(s->why, STEP_FAILED, CAUSE_IN_USE,
-			              "%s is in use by '%s' on '%s': essaim vm shutdown %s",
-			              disk->from.path, vm->name, node->name, SHELL_WORD(vm->name));
-			return true;
-		}
+	int r = 0;
+	for (uint32_t cursor = 0; r == 0 && vm_needs_next(&run.vm.needs, &cursor, &need);) {
+		if (backup_takes_disk(&need) && !backup_list_has(excluded, need.label))
+			r = disk_refuse_writers(context, list.source, &run.vm, need.label, why);
 	}
-	return false;
-}
-
-/* The real run looks at the disks themselves, so an outdated report cannot prevent a backup. */
-static int rehearse_reading(const struct plan_context *context, struct step_why *why)
-{
-	bool rehearses =
-	    context->preflight != NULL && context->preflight->request.dry_run && !run.host_is_dead;
-	return rehearses && vm_walk(context->view, writes_to_a_disk,
-	                            &(struct writer_search){context, why})
-	           ? -EBUSY
-	           : 0;
+	return r;
 }
 
 /* Fills `run` and `list`. With `by_report`, a start or stop of the last seconds may be missed. */
@@ -286,7 +247,7 @@ static int choose_method_by(const struct plan_context *context, bool by_report,
 	if (r == 0 && run.method == READ_STOPPED)
 		r = drbd_require_sources(context->view, &list, DRBD_TO_BACK_UP, why);
 	if (r == 0 && run.method == READ_STOPPED)
-		r = rehearse_reading(context, why);
+		r = check_writers(context, why);
 	return r == 0 && vm_is_container(&row->uuid) ? choose_for_container(context, why) : r;
 }
 

@@ -211,6 +211,12 @@ uint64_t disks_headroom(uint64_t storage_bytes)
 	return storage_bytes / 20 < most ? storage_bytes / 20 : most;
 }
 
+const char *disk_file_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	return slash != NULL ? slash + 1 : path;
+}
+
 bool disk_path_is_device(const char *path)
 {
 	return strncmp(path, "/dev/", 5) == 0 && strncmp(path, "/dev/shm/", 9) != 0 &&

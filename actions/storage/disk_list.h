@@ -127,6 +127,7 @@ void disk_kept_name(const char *path, const char *tag, char out[DISK_KEPT_PATH_S
  * machine's volume, which stays a volume (disk_kept.h). */
 bool disk_kept_path(const struct disk_list *list, uint32_t index, char out[DISK_KEPT_PATH_SIZE]);
 
+const char *disk_file_name(const char *path);
 bool disk_path_is_device(const char *path);
 bool disk_path_is_below(const char *path, const char *folder);
 

@@ -3,6 +3,7 @@ actions_sources += files(
   'definition/disk_rewrite.c',
   'disk_release.c',
   'disk_release_hosts.c',
+  'disk_writers.c',
   'driver.c',
   'job_names.c',
   'edit/verb_vm_attach.c',

@@ -19,6 +19,7 @@
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/disk_writers.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_survivor.h"
@@ -92,7 +93,9 @@ static int copy_disk(struct cloner *c, const struct written_need *written)
 		request.storage = storage.name;
 	volume_name_for_disk(c->context->view, request.storage, given(c, "new"), c->disks.count,
 	                     name);
-	int r = disks_add_free(c->context, &c->disks, &request, c->why);
+	int r = disk_refuse_writers(c->context, c->node.id, &c->source, image.label, c->why);
+	if (r == 0)
+		r = disks_add_free(c->context, &c->disks, &request, c->why);
 	if (r < 0)
 		return r;
 	const struct disk_end *to = &c->disks.disks[c->disks.count - 1].to;
