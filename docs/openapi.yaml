@@ -3819,6 +3819,7 @@ components:
         cause: {$ref: '#/components/schemas/Cause'}
         id: {type: string}
         backup: {type: string, description: 'In the dry run of a restore, the ID of the chosen backup.'}
+        confirm: {type: string, description: 'In a dry run, a value for `confirm` that no other guest of that name accepts.'}
         affected: {type: array, items: {type: string}, description: 'In a dry run, the backups that would expire or be adopted.'}
         what: {type: string}
         state: {type: string, enum: ['', queued, running, cancelling, done, failed, undone, unknown]}

@@ -26,6 +26,7 @@ enum engine_ask {
 	ASK_JOB_SET = 8, /* as ASK_JOB_ADD, with disable or enable; an empty field changes nothing */
 };
 
+#define ENGINE_CONFIRM_MAX 36 /* a UUID */
 #define ENGINE_DEMAND_MAX 2047 /* see migration_demand */
 
 struct engine_request {
@@ -74,6 +75,7 @@ struct engine_answer {
 	enum refusal_cause cause;
 	enum refusal_cause category; /* of a refusal, from the plan's errno; it stands in for the cause */
 	char demand[ENGINE_DEMAND_MAX + 1]; /* dry run: what it would take on its target */
+	char confirm[ENGINE_CONFIRM_MAX + 1]; /* dry run: the argument that confirms it for this guest only */
 };
 
 /* Unknown sizes are 0, unknown times -1. */

@@ -23,6 +23,7 @@
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/replicas/vm_survivor.h"
+#include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -109,7 +110,6 @@ static int place_machine(struct restorer *r)
 {
 	static struct vm_kept existing; /* too large for the stack */
 	struct plan_context with_definition = *r->context;
-	const char *typed = given(r, "confirm");
 	with_definition.blob = r->xml;
 	if (given(r, "as") != NULL || !vm_find(r->context->view, given(r, "name"), &existing, NULL))
 		return vm_place_new(&with_definition, &r->definition, &r->place, r->why);
@@ -124,10 +124,11 @@ static int place_machine(struct restorer *r)
 		return status;
 	vm_described(r->context->view, r->place.row, &r->present);
 	status = r->leaves_dead_host ? 0 : check_off(r);
-	if (status == 0 && (typed == NULL || strcmp(typed, r->place.row->name) != 0))
-		return REFUSE(-EINVAL,
-		              "this replaces the machine, so --confirm must repeat its name");
-	return status;
+	if (status != 0)
+		return status;
+	verdict_why(r->why, STEP_FAILED,
+	            "this replaces the machine, so --confirm must repeat its name");
+	return vm_check_confirmed(r->context, r->place.row, r->why);
 }
 
 /* ---- the disks ---- */

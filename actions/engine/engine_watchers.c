@@ -44,6 +44,7 @@ void answer_dry_run(struct engine *e, const struct request_id *request)
 	*answer = (struct engine_answer){.request = *request, .result = ENGINE_DONE};
 	copy_text(answer->text, sizeof(answer->text), e->plan.told);
 	copy_text(answer->demand, sizeof(answer->demand), e->checked->demand);
+	copy_text(answer->confirm, sizeof(answer->confirm), e->checked->confirm);
 	output_add(e, DO_ANSWER)->answer = output_copy(e, answer, sizeof(*answer));
 }
 

@@ -175,7 +175,7 @@ int preflight_plan(struct preflight *p, const struct preflight_call *call, struc
 	                                     .now_wall = call->now_wall,
 	                                     .preflight = p};
 	p->unasked = p->retries = p->planned = p->refused = p->incomplete = p->waits = false;
-	p->demand[0] = why->text[0] = '\0';
+	p->demand[0] = p->confirm[0] = why->text[0] = '\0';
 	why->cause = CAUSE_OTHER;
 	p->request = *request;
 	if (verb == NULL)

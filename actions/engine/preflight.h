@@ -62,7 +62,7 @@ struct preflight {
 	bool waits;
 	struct step_why waits_for;
 	struct engine_request request; /* with the arguments that the verb has added */
-	char demand[ENGINE_DEMAND_MAX + 1];
+	char demand[ENGINE_DEMAND_MAX + 1], confirm[ENGINE_CONFIRM_MAX + 1];
 
 	preflight_sender *send;
 	void *send_context;

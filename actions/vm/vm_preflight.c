@@ -44,6 +44,30 @@ int vm_ask_in_dry_run(const struct plan_context *context, struct host_question q
 	return preflight_ask(context, question, answer, why);
 }
 
+int vm_check_confirmed(const struct plan_context *context, const struct vm_row *row,
+                       struct step_why *why)
+{
+	const char *typed = arguments_get(context->arguments, "confirm");
+	struct vm_uuid shown;
+	if (context->preflight != NULL)
+		vm_uuid_text(&row->uuid, context->preflight->confirm);
+	if (typed == NULL)
+		return -EINVAL;
+	if (strcmp(typed, row->name) != 0 &&
+	    strcmp(typed, arguments_get(context->arguments, "name")) != 0) {
+		if (!vm_uuid_parse(typed, &shown))
+			return -EINVAL;
+		verdict_why(
+		    why, STEP_FAILED,
+		    "'%s' is now another machine than the one that was confirmed: essaim vm list",
+		    row->name);
+		if (!vm_uuid_equal(&shown, &row->uuid))
+			return -EINVAL;
+	}
+	why->text[0] = '\0';
+	return 0;
+}
+
 bool volume_found_in_dry_run(const struct plan_context *context, const struct volume_place *place)
 {
 	char path[1024];

@@ -6,6 +6,7 @@
 #define ESSAIM_VM_PREFLIGHT_H
 
 #include "actions/engine/preflight.h"
+#include "proto/records/vm.h"
 
 /* False for a host that is away, has no hypervisor or runs a release that answers no questions. */
 bool vm_host_can_be_asked(const struct engine_view *view, const struct engine_member *node);
@@ -14,6 +15,13 @@ bool vm_host_can_be_asked(const struct engine_view *view, const struct engine_me
  * program has failed; another -errno: there is no answer, and the plan goes on without one. */
 int vm_ask_in_dry_run(const struct plan_context *context, struct host_question question,
                       struct bytes *answer, struct step_why *why);
+
+/*
+ * Checks the argument `confirm`: the guest's name, or the UUID that a dry run has answered with.
+ * On entry, `why` has the refusal for any other word.
+ */
+int vm_check_confirmed(const struct plan_context *context, const struct vm_row *row,
+                       struct step_why *why);
 
 /* These wait until the host's report is current, because their plans take the disks from it. */
 int vm_preflight_delete(const struct plan_context *context, struct step_why *why);

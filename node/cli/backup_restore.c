@@ -1,8 +1,5 @@
 #include "node/cli/backup_restore.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "node/cli/client.h"
 #include "node/cli/operation.h"
 #include "node/cli/request.h"
@@ -12,17 +9,15 @@
 /* The backup that the plan names is the one that is restored, even if a newer one appears. */
 static int confirm_plan(struct invocation *in, struct failure *f)
 {
-	char warning[sizeof f->why];
 	json_t *args = json_copy(in->args), *plan = NULL;
 	json_object_set_new(args, "dry_run", json_true());
 	json_object_set(args, "confirm", json_member(args, "name"));
 	struct exchange x = {.verb = "backup restore", .args = args, .procedure = true};
 	int code = request_exchange(in, &x, &plan, f);
-	const char *text = json_text(plan, "text");
-	snprintf(warning, sizeof warning, "This will %s.", text);
 	json_object_set(in->args, "id", json_member(plan, "backup"));
-	if (code == CODE_DONE && strncmp(text, "replace ", strlen("replace ")) == 0)
-		code = confirm_by_name(in, warning, f);
+	if (code == CODE_DONE && (json_member(plan, "confirm") != NULL ||
+	                          old_plan_replaces_guest(json_text(plan, "text"))))
+		code = confirm_planned(in, plan, f);
 	json_decref(plan);
 	json_decref(args);
 	return code;

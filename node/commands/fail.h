@@ -33,6 +33,8 @@ bool failure_is(const struct failure *f, enum error_code code);
 /* Both return CAUSE_OTHER for an unknown one. See old_sentences.c. */
 enum refusal_cause cause_named(const char *name);
 enum refusal_cause cause_of_old_sentence(const char *text, size_t size);
+/* Whether the dry run of a restore by 0.2.0 needs a confirmation. */
+bool old_plan_replaces_guest(const char *text);
 
 /* From a final frame's {"code","cause","what","why","hint"}; all of them may be missing. */
 int failure_from_json(struct failure *f, int code, const json_t *error);

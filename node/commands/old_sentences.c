@@ -45,3 +45,8 @@ enum refusal_cause cause_of_old_sentence(const char *text, size_t size)
 	}
 	return CAUSE_OTHER;
 }
+
+bool old_plan_replaces_guest(const char *text)
+{
+	return strncmp(text, "replace ", strlen("replace ")) == 0;
+}

@@ -53,11 +53,12 @@ static json_t *render_told(const struct client *client, const struct engine_answ
 	char id[64];
 	views_operation_id(&a->operation, id);
 	json_object_set_new(client->kept, "demand", json_loads(a->demand, 0, NULL));
-	return json_pack("{s:I, s:s, s:O, s:s, s:s, s:s, s:s*, s:O*}", "operation", (json_int_t)a->number, "id", id,
+	return json_pack("{s:I, s:s, s:O, s:s, s:s, s:s, s:s*, s:O*, s:s*}", "operation", (json_int_t)a->number, "id", id,
 	                 "what", json_object_get(client->kept, "what"), "result",
 	                 result_name(a->result), "state",
 	                 a->number == 0 ? "" : operation_state_name(a->state), "text", a->text,
-	                 "cause", cause_name(a->cause, NULL), "demand", json_object_get(client->kept, "demand"));
+	                 "cause", cause_name(a->cause, NULL), "demand", json_object_get(client->kept, "demand"),
+	                 "confirm", a->confirm[0] != '\0' ? a->confirm : NULL);
 }
 
 /* `before` and `after` stand around the words that were typed. */

@@ -113,6 +113,7 @@ size_t engine_told_encode(const struct engine_told *in, uint8_t *out, size_t cap
 	wire.state = in->answer.state;
 	wire.cause = in->answer.cause;
 	wire.category = in->answer.category;
+	wire.confirm = put_line(in->answer.confirm, ENGINE_CONFIRM_MAX);
 	wire.demand = put_line(in->answer.demand, ENGINE_DEMAND_MAX);
 	wire.text = put_line(in->answer.text, OPERATION_TEXT_MAX);
 	if (in->is_progress)
@@ -136,6 +137,7 @@ bool engine_told_decode(struct bytes in, struct arena *arena, struct engine_told
 	out->answer.category = cause_of_number(wire->category);
 	out->is_progress = wire->progress != NULL;
 	return take_line(&wire->text, OPERATION_TEXT_MAX, out->answer.text) &&
+	       take_line(&wire->confirm, ENGINE_CONFIRM_MAX, out->answer.confirm) &&
 	       take_line(&wire->demand, ENGINE_DEMAND_MAX, out->answer.demand) &&
 	       take_progress(wire->progress, &out->progress);
 }

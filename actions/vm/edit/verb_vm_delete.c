@@ -112,7 +112,6 @@ static void format_digest(const struct vm_row *row, char out[DIGEST_SIZE])
 static int check_machine(const struct deletion *d, const struct vm_seen *vm, struct step_why *why)
 {
 	const struct vm_row *row = d->place.row;
-	const char *typed = arguments_get(d->context->arguments, "confirm");
 	const char *planned = arguments_get(d->context->arguments, "digest");
 	char digest[DIGEST_SIZE];
 	format_digest(row, digest);
@@ -132,11 +131,10 @@ static int check_machine(const struct deletion *d, const struct vm_seen *vm, str
 	vm_object_to_history(vm, why);
 	if (why->text[0] != '\0')
 		return -EBUSY;
-	if (typed == NULL || strcmp(typed, row->name) != 0)
-		return REFUSE(-EINVAL,
-		              "--confirm must repeat its name: essaim vm delete %s --confirm %s",
-		              SHELL_WORD(row->name), SHELL_WORD(row->name));
-	return 0;
+	verdict_why(why, STEP_FAILED,
+	            "--confirm must repeat its name: essaim vm delete %s --confirm %s",
+	            SHELL_WORD(row->name), SHELL_WORD(row->name));
+	return vm_check_confirmed(d->context, row, why);
 }
 
 /* Fills `list`. */
@@ -168,6 +166,17 @@ static int choose(struct deletion *d, struct step_why *why)
 	return r == -EBUSY ? -ETXTBSY : r; /* released with the error code `failed` */
 }
 
+static bool name_silent_holder(void *told, const struct engine_member *node,
+                               const struct vm_seen *vm)
+{
+	char uuid[VM_UUID_TEXT], text[NAME_MAX_SIZE + 80];
+	vm_uuid_text(&vm->uuid, uuid);
+	say(text, sizeof text, "leave its old definition on %s, which does not answer", node->name);
+	if (node->state == UNREACHABLE && strcmp(uuid, list.owner) == 0)
+		say_more(told, OPERATION_TEXT_MAX + 1, text);
+	return false;
+}
+
 static void describe_plan(const struct deletion *d, struct operation_plan *out)
 {
 	const char *goes = d->goes.text, *stays = d->stays.text;
@@ -175,6 +184,7 @@ static void describe_plan(const struct deletion *d, struct operation_plan *out)
 	    d->place.node.name, goes[0] != '\0' ? " with " : "", goes,
 	    goes[0] != '\0' ? ", which can be recovered until they expire" : "",
 	    stays[0] != '\0' ? "; leave " : "", stays);
+	vm_walk(d->context->view, name_silent_holder, out->told);
 }
 
 static int plan(const struct plan_context *context, struct operation_plan *out,
@@ -336,6 +346,7 @@ static int plan_workflow(const struct plan_context *context, struct operation_pl
 	if (r != 0)
 		return r;
 	describe_plan(&d, out);
+	memo_set(out->memo, "guest", list.owner);
 	say(subject, sizeof subject, "%s on %s", list.deleted, d.place.node.name);
 	format_digest(d.place.row, digest);
 	json_t *children = json_pack(

@@ -72,5 +72,7 @@ BUILD(revert_observe_newer);
 JUDGE(revert_judge_newer);
 CHECK(revert_is_still_off);
 enum silence_action revert_silence(CONTEXT, node_id node, struct step_why *why);
+/* For a job: the state of --to must exist. */
+int revert_validate(const struct plan_context *context, struct step_why *why);
 
 #endif

@@ -64,6 +64,11 @@ static int choose_state(const struct plan_context *context, struct step_why *why
 	return status;
 }
 
+int revert_validate(const struct plan_context *context, struct step_why *why)
+{
+	return arguments_get(context->arguments, "to") != NULL ? choose_state(context, why) : 0;
+}
+
 /* ---- the host ---- */
 
 static bool needs_its_host(const struct revert *r)
@@ -277,6 +282,29 @@ static int plan_state_volume(const struct revert *r, const struct vm_row *revert
 	return drbd_require_access(&access, r->why);
 }
 
+/* A kept disk is no volume, so its storage may have been changed or removed. */
+static int check_storages(const struct revert *r)
+{
+	char path[DISK_PATH_SIZE];
+	struct storage_row storage;
+	for (uint32_t i = 0; i < r->returning.count; i++) {
+		const struct disk_end *end = &r->returning.disks[i].to;
+		if (end->volume[0] == '\0' ||
+		    strcmp(r->returning.disks[i].from.path, end->path) == 0 ||
+		    (storage_find(r->context->view, end->storage, &storage, NULL) &&
+		     storage_on(&storage, r->place.node.id) && storage.shared == end->shared &&
+		     storage_volume_path(&storage, end->volume, path, sizeof path) &&
+		     disk_hash(path, 0) == disk_hash(end->path, 0)))
+			continue;
+		return REFUSE(
+		    -EINVAL,
+		    "%s belongs to the %s storage '%s' on %s, which was changed or removed; "
+		    "declare it again: essaim help storage",
+		    end->path, end->shared ? "shared" : "local", end->storage, r->place.node.name);
+	}
+	return 0;
+}
+
 static void describe_plan(const struct revert *r, const char *name, struct operation_plan *out)
 {
 	const char *age = revert_age(r->context, &r->record), *host = r->place.node.name;
@@ -317,6 +345,8 @@ int revert_plan(const struct plan_context *context, struct operation_plan *out,
 	status = vm_plan(&r->place, row->name, &row->uuid, out, why);
 	if (status == 0)
 		status = revert_choose_disks(r);
+	if (status == 0)
+		status = check_storages(r);
 	if (status == 0)
 		status = revert_check_guest(context, row, why);
 	if (status != 0)

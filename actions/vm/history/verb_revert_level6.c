@@ -256,17 +256,15 @@ const char *revert_age(const struct plan_context *context, const struct disk_lis
 int revert_check_guest(const struct plan_context *context, const struct vm_row *row,
                        struct step_why *why)
 {
-	const char *typed = arguments_get(context->arguments, "confirm"),
-		   *name = arguments_get(context->arguments, "name");
+	const char *name = arguments_get(context->arguments, "name");
 	const char *id = arguments_get(context->arguments, "to");
 	if (vm_walk(context->view, runs_there, &(struct sighting){context, row, why}))
 		return -EBUSY;
-	if (typed == NULL || (strcmp(typed, name) != 0 && strcmp(typed, row->name) != 0))
-		return REFUSE(
-		    "--confirm must repeat its name: essaim vm revert %s%s%s --confirm %s",
-		    SHELL_WORD(name), id != NULL ? " --to " : "", id != NULL ? SHELL_WORD(id) : "",
-		    SHELL_WORD(name));
-	return 0;
+	verdict_why(why, STEP_FAILED,
+	            "--confirm must repeat its name: essaim vm revert %s%s%s --confirm %s",
+	            SHELL_WORD(name), id != NULL ? " --to " : "", id != NULL ? SHELL_WORD(id) : "",
+	            SHELL_WORD(name));
+	return vm_check_confirmed(context, row, why);
 }
 
 static int plan(const struct plan_context *context, struct operation_plan *out,
@@ -505,6 +503,7 @@ const struct verb verb_vm_revert = {
     .argument_count = sizeof arguments / sizeof arguments[0],
     .steps = steps,
     .step_count = sizeof steps / sizeof steps[0],
+    .validate = revert_validate,
     .preflight = vm_preflight_revert,
     .plan = plan,
     .rows = rows,

@@ -46,18 +46,25 @@ int shrink_perform(struct invocation *in, struct failure *f)
 	return code == CODE_DONE ? operation_perform(in, f) : code;
 }
 
+int confirm_planned(struct invocation *in, const json_t *plan, struct failure *f)
+{
+	char warning[sizeof f->why];
+	snprintf(warning, sizeof warning, "This will %s.", json_text(plan, "text"));
+	int code = confirm_by_name(in, warning, f);
+	if (code == CODE_DONE)
+		json_object_set(in->args, "confirm", json_member(plan, "confirm"));
+	return code;
+}
+
 /* The plan states the age of the disks, so it is the warning. */
 int revert_perform(struct invocation *in, struct failure *f)
 {
-	char warning[sizeof f->why] = "";
+	json_t *plan = NULL;
 	int code = CODE_DONE;
-	if (json_member(in->args, "confirm") == NULL && !json_truth(in->args, "dry_run")) {
-		json_t *plan = NULL;
+	if (json_member(in->args, "confirm") == NULL && !json_truth(in->args, "dry_run"))
 		code = operation_plan(in, &plan, f);
-		snprintf(warning, sizeof warning, "This will %s.", json_text(plan, "text"));
-		json_decref(plan);
-	}
 	if (code == CODE_DONE)
-		code = confirm_by_name(in, warning, f);
+		code = confirm_planned(in, plan, f);
+	json_decref(plan);
 	return code == CODE_DONE ? operation_perform(in, f) : code;
 }

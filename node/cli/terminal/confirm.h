@@ -12,6 +12,8 @@
  * code.
  */
 int confirm_by_name(struct invocation *in, const char *warning, struct failure *f);
+/* The same with a dry run's answer, which may be NULL. It confirms only the guest of that plan. */
+int confirm_planned(struct invocation *in, const json_t *plan, struct failure *f);
 
 int shrink_perform(struct invocation *in, struct failure *f);
 int revert_perform(struct invocation *in, struct failure *f);

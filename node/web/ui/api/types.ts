@@ -54,7 +54,9 @@ export interface Clocks {
 }
 export interface Dns { servers: { node: string; server: string; verdict: string }[]; unknown: string[] }
 
-export interface Outcome { operation: number; result: string; text: string; guest?: { report: string } }
+export interface Outcome {
+  operation: number; result: string; text: string; guest?: { report: string }; confirm?: string;
+}
 /** An operation, or an entry of the audit log. */
 export interface Operation {
   operation: number | null; noun: string; verb: string; subject: string; who: string; from: string; state: string;

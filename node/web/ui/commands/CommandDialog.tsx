@@ -76,7 +76,9 @@ export function CommandDialog({ command, args, ready, check, line, wide, childre
     if (!allowed) return;
     setBusy(true);
     setFailure(undefined);
-    run(command, confirmed, { ...options, line: shownLine })
+    // The name may have passed to another guest since the dry run.
+    const bound = name !== null && verdict?.confirm ? { ...args, confirm: verdict.confirm } : confirmed;
+    run(command, bound, { ...options, line: shownLine })
       .then(finish, (error) => fail(refusalOf(error))).finally(() => setBusy(false));
   };
 
