@@ -203,6 +203,8 @@ static bool of_kind(const struct verb_argument *argument, const struct engine_vi
 	case ARGUMENT_TEXT:
 	case ARGUMENT_GUEST:
 	case ARGUMENT_VOLUME:
+	case ARGUMENT_KEPT:
+	case ARGUMENT_DEVICE:
 		return true;
 	case ARGUMENT_FLAG:
 		if (!*value || !strcmp(value, "yes"))

@@ -245,6 +245,8 @@ enum argument_kind {
 	ARGUMENT_FLAG,
 	ARGUMENT_GUEST,  /* the name of one that exists; a job is bound to its ID */
 	ARGUMENT_VOLUME, /* likewise */
+	ARGUMENT_KEPT,   /* kept disks; a job is bound to their guest or volume */
+	ARGUMENT_DEVICE, /* of the guest; a job is bound to its disk */
 };
 
 struct verb_argument {

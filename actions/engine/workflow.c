@@ -297,6 +297,8 @@ int workflow_try_child(const struct verb_table *table, const struct plan_context
 	context.blob = (struct bytes){NULL, 0};
 	memset(&plan, 0, offsetof(struct operation_plan, blob));
 	const struct verb *verb = verb_find(table, context.noun, context.verb);
+	if (verb->level != 0) /* Its memo may be longer. */
+		memo_set(plan.memo, MEMO_COMMITTED, "0");
 	bool rehearses = context.preflight != NULL && context.preflight->request.dry_run &&
 	                 verb->preflight != NULL;
 	why->text[0] = '\0';

@@ -244,10 +244,10 @@ int kept_volume_refuse(const struct engine_view *view, const struct volume_row *
 	return 0;
 }
 
-static bool answers(const struct engine_view *view, node_id node)
+static bool is_silent(const struct engine_view *view, node_id node)
 {
 	struct engine_member member;
-	return view_member_by_id(view, node, &member) && member.state != UNREACHABLE;
+	return view_member_by_id(view, node, &member) && member.state == UNREACHABLE;
 }
 
 duration kept_lifetime(const struct engine_view *view)
@@ -260,5 +260,5 @@ bool kept_has_expired(const struct engine_view *view, const struct disk_list *ke
 {
 	return !kept->reverts &&
 	       now_wall / SECOND - keep / SECOND > (int64_t)kept->kept_at_seconds &&
-	       answers(view, kept->source) && answers(view, kept->target);
+	       !is_silent(view, kept->source) && !is_silent(view, kept->target);
 }

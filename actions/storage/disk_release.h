@@ -42,6 +42,7 @@ struct disk_release {
 	                   guests */
 	bool leaves;    /* The owner goes on with other disks: see invariant 3. */
 	bool unchecked; /* Kept disks: not every host answered when they were renamed. */
+	bool deleted_here; /* Kept disks: `node` deleted their guest, and so it did answer then. */
 	uint32_t count;
 	struct released_disk {
 		const char *path, *storage; /* storage "": outside of the declared ones */

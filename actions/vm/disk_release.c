@@ -13,21 +13,15 @@
 
 /* ---- kept states ---- */
 
-static const char *file_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-	return slash != NULL ? slash + 1 : path;
-}
-
 /* It saves locating every disk of every state. A guest may have been given a kept disk by hand. */
 static bool may_be_same(const struct state_disk *needed, const struct released_disk *disk)
 {
-	if (strstr(file_name(disk->path), ".kept-") != NULL &&
+	if (strstr(disk_file_name(disk->path), ".kept-") != NULL &&
 	    (disk->tag[0] == '\0' || disk->storage[0] == '\0'))
 		return true;
-	return needed->end.volume[0] == '\0'
-	           ? strcmp(file_name(state_disk_path(needed)), file_name(disk->path)) == 0
-	           : disk->storage[0] == '\0';
+	return needed->end.volume[0] == '\0' ? strcmp(disk_file_name(state_disk_path(needed)),
+	                                              disk_file_name(disk->path)) == 0
+	                                     : disk->storage[0] == '\0';
 }
 
 /* The host of the search is the state's. A second mount of a folder has the same file names. */
@@ -43,7 +37,7 @@ static bool state_loses(const struct host_check *s, const struct state_disk *nee
 	if (strcmp(disk->tag, needed->end.tag) == 0)
 		return !follows;
 	if (!may_be_same(needed, disk) || !state_locate(s->context->view, needed, &at) ||
-	    strcmp(file_name(at.path), file_name(disk->path)) != 0)
+	    strcmp(disk_file_name(at.path), disk_file_name(disk->path)) != 0)
 		return false;
 	if (strcmp(at.path, disk->path) == 0 && (needed->end.shared || s->host.id == release->node))
 		return !follows || disk->tag[0] != '\0' || at.record[0] != '\0';
@@ -129,11 +123,12 @@ static int check_second_mounts(struct host_check *s)
 	     disk < s->release->disks + s->release->count; disk++) {
 		for (uint32_t cursor = 0;
 		     disk->storage[0] == '\0' && volume_next(view, &cursor, &volume);) {
-			if (strncmp(file_name(disk->path), volume.name, strlen(volume.name)) != 0 ||
+			if (strncmp(disk_file_name(disk->path), volume.name, strlen(volume.name)) !=
+			        0 ||
 			    (volume.node != 0 && volume.node != s->release->node) ||
 			    !storage_find(view, volume.storage, &storage, NULL) ||
 			    !storage_volume_path(&storage, volume.name, path, sizeof path) ||
-			    strcmp(file_name(path), file_name(disk->path)) != 0 ||
+			    strcmp(disk_file_name(path), disk_file_name(disk->path)) != 0 ||
 			    !preflight_same_file(s->context, s->release->node, disk->path, path))
 				continue;
 			verdict_why(s->why, STEP_FAILED,
@@ -221,6 +216,8 @@ int kept_may_go(const struct plan_context *context, const struct disk_list *kept
 	                               .node = kept->source,
 	                               .former_owner = kept->owner,
 	                               .unchecked = !kept->checked,
+	                               .deleted_here =
+	                                   kept->deleted[0] != '\0' && kept->source == kept->target,
 	                               .deleted = kept->deleted[0] != '\0'};
 	for (uint32_t i = 0; i < kept->count; i++) {
 		const struct disk_end *from = &kept->disks[i].from;

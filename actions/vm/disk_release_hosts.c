@@ -172,11 +172,7 @@ static int ask_host(const struct host_check *s)
 /* The hypervisors' folders for definitions and firmware state hold no disks of other hosts. */
 static bool is_undeclared_disk(const struct released_disk *disk)
 {
-	return disk->storage[0] == '\0' &&
-	       strncmp(disk->path, VM_ARCHIVE_PREFIX, strlen(VM_ARCHIVE_PREFIX)) != 0 &&
-	       !disk_path_is_below(disk->path, VM_NVRAM_FOLDER) &&
-	       !disk_path_is_below(disk->path, VM_TPM_FOLDER) &&
-	       !disk_path_is_below(disk->path, CONTAINER_FOLDER);
+	return disk->storage[0] == '\0' && !path_is_hypervisor_state(disk->path);
 }
 
 static bool must_answer(const struct host_check *s, uint32_t index)
@@ -286,7 +282,7 @@ static bool may_have_lost_disk(const struct host_check *s, uint32_t index)
 {
 	struct bytes answer = {0};
 	if (!s->release->unchecked || is_assumed_unused(s) ||
-	    (s->release->deleted && s->host.id == s->release->node))
+	    (s->release->deleted_here && s->host.id == s->release->node))
 		return false;
 	if (s->reach[index] == REACH_CERTAIN || s->host.state == UNREACHABLE)
 		return true;

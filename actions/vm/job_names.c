@@ -3,11 +3,13 @@
 #include <errno.h>
 #include <string.h>
 
-#include "actions/storage/disk_list.h"
+#include "actions/storage/disk_kept.h"
 #include "actions/storage/volume_rows.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/history/guest_state.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/verb_vm_many.h"
+#include "actions/vm/vm_preflight.h"
 #include "actions/vm/vm_rows.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
@@ -99,6 +101,71 @@ static int bind_volume(const struct engine_view *view, const struct job_row *job
 	return 0;
 }
 
+/* A guest or volume that has no kept disks yet may have some when the job runs. */
+static int bind_kept(const struct engine_view *view, const struct job_row *job, bool bound,
+                     const char *title, uint64_t *id, struct step_why *why)
+{
+	static struct disk_list kept; /* too large for the stack */
+	char uuid[VM_UUID_TEXT];
+	bool of_volume = strchr(title, '/') != NULL, has_old_record = false;
+	if (kept_title_is_ambiguous(view, title, why))
+		return -EINVAL;
+	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+		if (!kept_is_meant(&kept, title))
+			continue;
+		uint64_t owner = of_volume ? kept.disks[0].id : disk_id_from(kept.owner);
+		has_old_record |= owner == 0; /* 0.2.0 kept it, so it is of no later volume. */
+		if (owner == 0)
+			continue;
+		if (bound && *id != owner &&
+		    !(of_volume && is_run_of_job(view, kept_operation(&kept))))
+			return REFUSE(-ENOENT, GONE, of_volume ? "volume" : "machine", title,
+			              job->name);
+		*id = owner;
+		bound = true;
+	}
+	if (bound)
+		return *id != 0 || has_old_record
+		           ? 0
+		           : REFUSE(-ENOENT, GONE, "kept state", title, job->name);
+	if (of_volume) {
+		int status = bind_volume(view, job, false, title, id, why);
+		return has_old_record ? 0 : status;
+	}
+	if (state_find_guest(view, title, uuid, why) != 0)
+		return REFUSE(-ENOENT, "no old disks of '%.170s' are kept: essaim volume kept",
+		              title);
+	*id = disk_id_from(uuid);
+	return 0;
+}
+
+/* `device` is a drive or a volume of `guest`. While it means no disk, it is not bound. */
+static int bind_device(const struct engine_view *view, const struct job_row *job,
+                       const char *device, uint64_t *id, struct step_why *why)
+{
+	char title[DISK_OWNER_SIZE];
+	struct volume_row volume;
+	uint64_t present = vm_drive_id(view, &guest.row, device);
+	bool made_by_job = false;
+	if (*id != 0 && vm_drive_has(view, &guest.row, device, *id))
+		return 0;
+	for (uint32_t cursor = 0; volume_next(view, &cursor, &volume);) {
+		say(title, sizeof title, "%s/%s", volume.storage, volume.name);
+		if (strcmp(title, device) == 0 &&
+		    (volume.node == 0 ||
+		     view_known_as(view, volume.node) == view_known_as(view, guest.row.node)))
+			present = disk_id_of(&volume);
+		made_by_job |=
+		    present == disk_id_of(&volume) && is_run_of_job(view, volume.operation);
+	}
+	if (present == 0)
+		return 0;
+	if (*id != 0 && *id != present && !made_by_job)
+		return REFUSE(-ENOENT, GONE, "disk", device, job->name);
+	*id = present;
+	return 0;
+}
+
 /* An excluded disk is followed to another drive. A new one in its drive is not excluded. */
 static bool bind_excluded(const struct engine_view *view, struct job_row *job, uint32_t *count,
                           struct arguments *present)
@@ -127,36 +194,36 @@ static bool bind_excluded(const struct engine_view *view, struct job_row *job, u
 }
 
 /* A run would be refused for these, whatever the state of the guest. */
-static int check_selection(const struct verb *verb, const struct arguments *arguments,
-                           struct step_why *why)
+static int check_selection(const struct engine_view *view, const struct verb *verb,
+                           const struct arguments *arguments, struct step_why *why)
 {
 	const struct verb_argument *argument = verb_argument_find(verb, "name");
-	const char *name = arguments_get(arguments, "name"),
-		   *typed = arguments_get(arguments, "confirm");
+	const char *name = arguments_get(arguments, "name");
 	if (argument == NULL || argument->kind != ARGUMENT_GUEST)
 		return 0;
 	if (name == NULL && arguments_get(arguments, "more") == NULL &&
 	    arguments_get(arguments, "tag") == NULL && arguments_get(arguments, "all") == NULL)
 		return REFUSE(-EINVAL, "'%s %s' needs the name of a machine, or a tag", verb->noun,
 		              verb->verb);
-	if (name != NULL && verb_argument_find(verb, "confirm") != NULL &&
-	    (typed == NULL || strcmp(typed, name) != 0))
-		return REFUSE(-EINVAL, "--confirm must repeat its name");
-	return 0;
+	if (name == NULL || verb_argument_find(verb, "confirm") == NULL ||
+	    !vm_find(view, name, &guest, NULL))
+		return 0;
+	verdict_why(why, STEP_FAILED, "--confirm must repeat its name");
+	return vm_check_confirmed(&(struct plan_context){.arguments = arguments}, &guest.row, why);
 }
 
 int job_bind_names(const struct engine_view *view, const struct verb *verb, struct job_row *job,
                    struct step_why *why)
 {
 	char key[NAME_MAX_SIZE + 1], name[VM_NAME_MAX + 1] = "";
-	const char *value = NULL;
+	const char *value = NULL, *device = NULL;
 	struct arguments present = {0};
 	uint32_t count = 0;
 	bool fits = true, confirms = verb_argument_find(verb, "name") != NULL &&
 	                             arguments_get(&job->arguments, "confirm") != NULL;
 	bool excludes =
 	    arguments_get(&job->arguments, "exclude") != NULL && !vm_many_named(&job->arguments);
-	int status = check_selection(verb, &job->arguments, why);
+	int status = check_selection(view, verb, &job->arguments, why);
 	if (status != 0)
 		return status;
 	for (uint32_t cursor = 0;
@@ -171,7 +238,10 @@ int job_bind_names(const struct engine_view *view, const struct verb *verb, stru
 		                 ? bind_guest(view, job, bound, &value, &job->ids[count++], why)
 		             : kind == ARGUMENT_VOLUME
 		                 ? bind_volume(view, job, bound, value, &job->ids[count++], why)
+		             : kind == ARGUMENT_KEPT
+		                 ? bind_kept(view, job, bound, value, &job->ids[count++], why)
 		                 : 0;
+		device = kind == ARGUMENT_DEVICE ? value : device;
 		status = result != 0 ? result : status;
 		if (kind == ARGUMENT_GUEST)
 			say(name, sizeof name, "%s", value);
@@ -179,6 +249,8 @@ int job_bind_names(const struct engine_view *view, const struct verb *verb, stru
 		                (excludes && strcmp(key, "exclude") == 0) ||
 		                arguments_add(&present, key, value));
 	}
+	if (device != NULL && status == 0 && count < JOB_IDS_MAX)
+		status = bind_device(view, job, device, &job->ids[count++], why);
 	if (excludes)
 		fits = fits &&
 		       (status == 0 ? bind_excluded(view, job, &count, &present)

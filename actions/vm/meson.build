@@ -16,6 +16,8 @@ actions_sources += files(
   'ha/placement_rule.c',
   'history/confirm_volumes.c',
   'history/guest_state.c',
+  'history/detached_successors.c',
+  'history/kept_stand_in.c',
   'history/kept_successor.c',
   'history/revert_disks.c',
   'history/revert_plan.c',

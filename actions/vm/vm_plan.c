@@ -28,6 +28,8 @@ static int node_serves(const struct plan_context *context, const struct engine_m
 	if (node->state == UNREACHABLE) {
 		verdict_why(why, STEP_FAILED, "'%s' does not answer, and the command has to run there: essaim node show %s", node->name,
 		            node->name);
+		if (view_is_declared_dead(context->view, node->id))
+			say_more(why->text, sizeof why->text, "a guest on shared storage can leave a dead host: essaim help vm migrate");
 		return -EHOSTUNREACH;
 	}
 	switch (vm_driver_of(context->view, node->id, vm_is_container(guest))) {

@@ -14,6 +14,8 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/vm_rows.h"
 #include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/history/guest_state.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 
@@ -91,6 +93,19 @@ static const char *doubt(const struct engine_view *view, const struct engine_mem
 	return NULL;
 }
 
+/* The last report of a dead host still has the guests that were taken from it and then deleted. */
+static bool was_deleted_since(const struct engine_view *view, const struct engine_member *node, const struct vm_seen *vm)
+{
+	static struct disk_list record; /* Both are too large for the stack. */
+	static struct guest_state state;
+	char uuid[VM_UUID_TEXT];
+	if (!leave_surely_off(view, node->id) || vm_find_by_uuid(view, &vm->uuid, &state.guest))
+		return false;
+	vm_uuid_text(&vm->uuid, uuid);
+	return kept_latest(view, uuid, &record) && record.deleted[0] != '\0' && record.source != node->id &&
+	       state_of_record(view, &record, &state) && vm_report_is_outdated(view, node, &state.guest.row);
+}
+
 static bool seen(void *context, const struct engine_member *node, const struct vm_seen *vm)
 {
 	struct search *s = context;
@@ -101,7 +116,7 @@ static bool seen(void *context, const struct engine_member *node, const struct v
 	enum disk_use use = disk_use_by(vm, s->path, &reason);
 	if (use == DISK_UNUSED && (reason = doubt(s->view, node, vm)) != NULL)
 		use = DISK_USE_UNKNOWN;
-	if (use <= s->use)
+	if (use <= s->use || was_deleted_since(s->view, node, vm))
 		return false;
 	vm_done_lately(s->view, vm->name, &vm->uuid, node->name, s->now_wall, last);
 	if (strcmp(last, "undefine") != 0 && strcmp(last, "delete") != 0) /* else that node has not told yet */

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "actions/storage/disk_kept.h"
+#include "actions/vm/history/kept_stand_in.h"
 #include "node/body_clock.h"
 #include "node/rounds.h"
 #include "node/runner/engine_body.h"
@@ -46,7 +46,7 @@ static uint32_t look(void *context)
 	const struct engine_view *view = engine_body_view(body->engine, &now);
 	for (kept.tag[0] = '\0'; kept_next_in_order(view, &kept);) {
 		if (kept_has_expired(view, &kept, kept_lifetime(view), now.wall) &&
-		    may_attempt(kept.tag, now.boot)) {
+		    kept_can_expire(view, &kept) && may_attempt(kept.tag, now.boot)) {
 			struct arguments arguments = {0};
 			arguments_add(&arguments, "volume", kept.tag);
 			arguments_add(&arguments, "expired", "yes");

@@ -30,8 +30,9 @@ Group = collections.namedtuple("Group", "files units operations wanted")
 # In these files, only the functions that refuse a request or spare a disk are changed.
 GUARDS = {
     "confirm_volumes.c": "volume_removals has_volumes plan_removals",
-    "disk_kept.c": "kept_is_of_operation kept_is_meant kept_is_confirmed kept_volume_find answers kept_has_expired",
-    "guest_state.c": "need_is_not_own",
+    "disk_kept.c": "kept_is_of_operation kept_is_meant kept_is_confirmed kept_volume_find is_silent "
+                   "kept_has_expired",
+    "guest_state.c": "need_is_not_own path_is_hypervisor_state",
     "preflight.c": "preflight_identify preflight_same_file",
     "restore_plan.c": "check_off place_present place_machine had_path is_saved_disk claim_present add_disk "
                       "is_excluded_disk check_state_volume plan_manifest",
@@ -39,11 +40,12 @@ GUARDS = {
                       "backs_kept_disk list_record is_taken can_be_kept check_drive check_other_guests "
                       "revert_choose_disks present_copy predecessor",
     "revert_plan.c": "find_latest choose_host place_present place_deleted choose_place plan_state_volume revert_plan "
-                     "was_kept_with_state",
+                     "was_kept_with_state check_storages",
     "state_names.c": "is_of state_find names_several kept_title_is_ambiguous",
     "verb_confirm.c": "needs_kept_disk successor_answers plan_observation may_delete choose check_unused plan_for "
                       "plan_volume plan_vm next_due find_successor observe observed any_due delete_next deleted "
-                      "spare_needed leave_out kept_is_no_longer_due drop_record rows",
+                      "spare_needed leave_out kept_is_no_longer_due drop_record rows plan_stand_in reduce_as_planned "
+                      "find_replacement must_be_chosen",
     "verb_drbd_volume.c": "drbd_volume_plan drbd_volume_resource plan_rename renamed rename_rows plan_remove "
                           "mark_removing skipped_copy keep_rest remove_rows",
     "verb_maintenance.c": "plan_on_host",
@@ -59,6 +61,8 @@ GUARDS = {
     "verb_volume_copy.c": "find_source",
     "verb_volume_missing.c": "plan storage_is_fine is_missing rows",
     "verb_volume_shrink.c": "prefer_declared require_local plan_shrink helper_done",
+    "vm_preflight.c": "vm_check_confirmed",
+    "volume_disks.c": "was_deleted_since",
     "volume_files.c": "volume_storage files_only begin read_state files_looked files_is_missing files_is_renamed "
                       "files_taken files_is_taken files_is_gone",
     "volume_lvm.c": "lvm_exclusive read_words lvm_only tagged take_row read_seen lvm_looked below_drbd lvm_unused "
@@ -83,8 +87,10 @@ GROUPS = {
         ["fencing", "model migration"],
         0.9),
     "deletion": Group(
-        [f"actions/**/{name}" for name in ("disk_release.c", "disk_release_hosts.c", *GUARDS)],
-        [f"decide_{name}" for name in ("confirm", "deletion", "release", "restore", "revert", "volume")],
+        [f"actions/**/{name}" for name in ("disk_release.c", "disk_release_hosts.c", "detached_successors.c",
+                                           "kept_stand_in.c", *GUARDS)],
+        [f"decide_{name}" for name in ("confirm", "deletion", "identity", "kept", "release", "restore", "revert",
+                                       "volume")],
         ["model deletion"],
         0.9),
 }

@@ -459,7 +459,7 @@ static const struct verb_argument attach_arguments[] = {
 };
 static const struct verb_argument detach_arguments[] = {
     {"name", ARGUMENT_GUEST, true, "the machine"},
-    {"device", ARGUMENT_TEXT, true, "a target, a volume or a MAC address"},
+    {"device", ARGUMENT_DEVICE, true, "a target, a volume or a MAC address"},
 };
 
 #define DEVICE_VERB(word, text, describe)                                                          \

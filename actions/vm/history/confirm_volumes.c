@@ -100,6 +100,15 @@ static int try_removals(const struct plan_context *context, const json_t *remova
 	return r;
 }
 
+/* For the audit log. */
+static void note_guest(const struct engine_view *view, const char *title, char *memo)
+{
+	for (uint32_t cursor = 0; kept_next(view, &cursor, &kept);) {
+		if (kept_is_confirmed(&kept, title))
+			memo_set(memo, "guest", kept.owner);
+	}
+}
+
 /* A replaced volume goes last, since the child for the files first checks the new disks. */
 static int plan_removals(const struct plan_context *context, struct operation_plan *out,
                          struct step_why *why)
@@ -117,6 +126,7 @@ static int plan_removals(const struct plan_context *context, struct operation_pl
 	                                           "yes", ASSUME_UNUSED_KEY, assumption(context))));
 	for (size_t i = 0; i < json_array_size(replaced); i++)
 		json_array_append_new(children, json_incref(json_array_get(replaced, i)));
+	note_guest(context->view, title, out->memo);
 	int r = try_removals(context, children, out, why);
 	if (r == 0)
 		r = workflow_plan_children(context, "the kept volumes", title, children, out, why);

@@ -170,6 +170,14 @@ void state_archive_path(const char *uuid, char out[DISK_PATH_SIZE])
 	    vm_names_container(uuid) ? CONTAINER_ARCHIVE_PATH : VM_ARCHIVE_PATH, uuid);
 }
 
+bool path_is_hypervisor_state(const char *path)
+{
+	return strncmp(path, VM_ARCHIVE_PREFIX, strlen(VM_ARCHIVE_PREFIX)) == 0 ||
+	       disk_path_is_below(path, VM_NVRAM_FOLDER) ||
+	       disk_path_is_below(path, VM_TPM_FOLDER) ||
+	       disk_path_is_below(path, CONTAINER_FOLDER);
+}
+
 const char *need_is_not_own(const struct vm_need *need)
 {
 	if (need->kind == NEED_REMOTE_DISK)

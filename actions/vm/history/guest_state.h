@@ -76,6 +76,8 @@ static inline const char *state_disk_path(const struct state_disk *disk)
 
 /* Where `vm delete` writes the definition of the guest with that UUID. */
 void state_archive_path(const char *uuid, char out[DISK_PATH_SIZE]);
+/* Is it in a hypervisor's folder for definitions or firmware state? */
+bool path_is_hypervisor_state(const char *path);
 /* Why a guest cannot give this up as its own; NULL: it can. */
 const char *need_is_not_own(const struct vm_need *need);
 

@@ -53,11 +53,13 @@ static bool find_volume(const struct engine_view *view, const struct disk_list *
 	return found;
 }
 
-static node_id any_node_of(const struct engine_view *view, const struct storage_row *storage,
-                           node_id preferred)
+node_id kept_volume_host(const struct engine_view *view, const struct volume_row *volume,
+                         const struct storage_row *storage, node_id preferred)
 {
 	struct engine_member member;
 	node_id found = 0;
+	if (volume->node != 0)
+		return view_known_as(view, volume->node);
 	for (uint32_t i = 0; view->member(view->context, i, &member); i++) {
 		if (storage_on(storage, member.id) && member.state != UNREACHABLE &&
 		    member.role != ROLE_WITNESS && (found == 0 || member.id == preferred))
@@ -81,8 +83,7 @@ static void follow_volume(const struct engine_view *view, struct disk_list *move
 	           : disk_path_is_device(end.path) ? DISK_DEVICE
 	                                           : DISK_FILE;
 	move->disks[0].to = end;
-	move->target = volume.node != 0 ? view_known_as(view, volume.node)
-	                                : any_node_of(view, &storage, move->target);
+	move->target = kept_volume_host(view, &volume, &storage, move->target);
 }
 
 void kept_successor_find(const struct engine_view *view, const struct disk_list *kept,

@@ -9,6 +9,7 @@
 #define ESSAIM_KEPT_SUCCESSOR_H
 
 #include "actions/storage/disk_kept.h"
+#include "proto/records/storage.h"
 #include "proto/records/vm.h"
 
 struct kept_successor {
@@ -20,6 +21,13 @@ struct kept_successor {
 
 void kept_successor_find(const struct engine_view *view, const struct disk_list *kept,
                          struct kept_successor *out);
+
+/* The host of a local volume, or one that answers and reaches a shared one. */
+node_id kept_volume_host(const struct engine_view *view, const struct volume_row *volume,
+                         const struct storage_row *storage, node_id preferred);
+/* Has a guest's kept disk a successor that is not among those, and that no host shows? */
+bool kept_misses_successor(const struct plan_context *context, const struct disk_list *kept,
+                           const struct kept_successor *successor, struct step_why *why);
 
 /* For an expiry: keep-sources or the record may have changed while the hosts were asked. */
 bool kept_is_no_longer_due(const struct plan_context *context, const char *tag,

@@ -13,6 +13,7 @@
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/kept_stand_in.h"
 #include "actions/vm/history/kept_successor.h"
 #include "actions/vm/migration/migration.h"
 #include "actions/vm/vm_preflight.h"
@@ -48,6 +49,14 @@ static const char *spared_key(void)
 {
 	static char key[VOLUME_TAG_MAX + 16];
 	say(key, sizeof key, "spared-%s", kept.tag);
+	return key;
+}
+
+/* The memo has the host that stands in for the record's own. */
+static const char *stand_in_key(void)
+{
+	static char key[VOLUME_TAG_MAX + 16];
+	say(key, sizeof key, "host-%s", kept.tag);
 	return key;
 }
 
@@ -105,15 +114,21 @@ static bool successor_answers(const struct engine_view *view, struct step_why *w
 	return false;
 }
 
+/* Fills `successor`. Nothing replaces the disks of a deleted machine. */
+static bool find_replacement(const struct engine_view *view)
+{
+	kept_successor_find(view, &kept, &successor);
+	return kept.deleted[0] == '\0' &&
+	       (kept.deleted_since[0] == '\0' || successor.machine[0] != '\0');
+}
+
 /* One operation observes one successor, on its first target. */
 static bool plan_observation(const struct plan_context *context, struct operation_plan *plan,
                              struct step_why *why)
 {
 	char first[DISK_PATH_SIZE];
-	kept_successor_find(context->view, &kept, &successor);
-	if (kept.deleted[0] != '\0' ||
-	    (kept.deleted_since[0] != '\0' && successor.machine[0] == '\0'))
-		return true; /* Nothing replaces the disks of a deleted machine. */
+	if (!find_replacement(context->view))
+		return true;
 	const char *name =
 	    successor.machine[0] != '\0' ? "machine" : successor.disks.disks[0].from.path;
 	if (!successor_answers(context->view, why))
@@ -150,6 +165,7 @@ static bool choose(const struct plan_context *context, struct operation_plan *pl
 	bool deletes = member && arguments_get(context->arguments, "forget") == NULL &&
 	               (node.state != UNREACHABLE || kept_has_disks(&kept));
 	if ((deletes && !may_delete(context, &node, plan, why)) ||
+	    !memo_set(plan->memo, "guest", kept.owner) ||
 	    !memo_set(plan->memo, kept.tag, deletes ? "due" : "gone"))
 		return false;
 	for (uint32_t i = 0; i < kept.count; i++) {
@@ -186,6 +202,16 @@ static bool spare_needed(const struct plan_context *context, struct operation_pl
 	return any_other;
 }
 
+static bool plan_stand_in(const struct engine_view *view, struct operation_plan *plan)
+{
+	node_id host = kept_stand_in(view, &kept);
+	if (host == 0)
+		return true;
+	kept_hand_over(view, host, &kept);
+	say_more(plan->told, sizeof plan->told, "leave any local files on the host that is gone");
+	return memo_set_hex(plan->memo, stand_in_key(), host);
+}
+
 /* `choose` deals with a node that is away. A record that is in use refuses the whole command. */
 static int check_unused(const struct plan_context *context, const char *title,
                         struct operation_plan *plan, struct step_why *why)
@@ -196,10 +222,22 @@ static int check_unused(const struct plan_context *context, const char *title,
 	if (!spare_needed(&with_chosen, plan, why) && kept_is_of_operation(&kept, title) &&
 	    arguments_get(context->arguments, "child") == NULL)
 		return -ETXTBSY;
-	if (arguments_get(context->arguments, "forget") != NULL ||
-	    !view_member_by_id(context->view, kept.source, &node) || node.state == UNREACHABLE)
+	if (arguments_get(context->arguments, "forget") != NULL)
+		return 0;
+	if (!plan_stand_in(context->view, plan))
+		return -E2BIG;
+	if (!view_member_by_id(context->view, kept.source, &node) || node.state == UNREACHABLE)
 		return 0;
 	int status = kept_may_go(&with_chosen, &kept, why);
+	struct step_why missing;
+	if (find_replacement(context->view) &&
+	    kept_misses_successor(context, &kept, &successor, &missing)) {
+		/* One option waives this check and that of a dead host, so both are named. */
+		if (status != 0)
+			say_more(missing.text, sizeof missing.text, why->text);
+		*why = missing;
+		return -ETXTBSY;
+	}
 	return status == -EBUSY ? -ETXTBSY : status; /* released with the error code `failed` */
 }
 
@@ -241,6 +279,23 @@ static int rehearse_observation(const struct plan_context *context, const char *
 	return -EIO;
 }
 
+/* The workflow removes replaced volumes after this child, and relies on its checks. */
+static bool must_be_chosen(const struct plan_context *context, struct step_why *why)
+{
+	for (uint32_t i = 0; i < kept.count; i++) {
+		if (!kept_under_own_name(&kept, i) ||
+		    arguments_get(context->arguments, "child") == NULL)
+			continue;
+		unsigned long long id = kept_operation(&kept);
+		verdict_why(
+		    why, STEP_FAILED,
+		    "the state %llu cannot be deleted with the others: essaim volume confirm %llu",
+		    id, id);
+		return true;
+	}
+	return false;
+}
+
 static int plan_for(const struct plan_context *context, const char *title, const char *subject,
                     struct operation_plan *out, struct step_why *why)
 {
@@ -265,6 +320,8 @@ static int plan_for(const struct plan_context *context, const char *title, const
 		if (chosen < RECORDS_MAX && (chosen > 0 || kept_lock(&kept, &out->locks)) &&
 		    choose(context, out, why))
 			chosen++;
+		else if (!kept_is_of_operation(&kept, title) && must_be_chosen(context, why))
+			return -ENOENT;
 		else
 			memo_set(out->memo, "more", "yes");
 	}
@@ -286,7 +343,9 @@ bool kept_is_no_longer_due(const struct plan_context *context, const char *tag,
                            struct step_why *why)
 {
 	if (arguments_get(context->arguments, "expired") == NULL ||
-	    !kept_find(context->view, tag, &kept) ||
+	    !kept_find(context->view, tag, &kept))
+		return false;
+	if (kept_can_expire(context->view, &kept) &&
 	    kept_has_expired(context->view, &kept, kept_lifetime(context->view), context->now_wall))
 		return false;
 	verdict_why(why, STEP_FAILED, "it is no longer due to expire");
@@ -312,15 +371,23 @@ static int plan_vm(const struct plan_context *context, struct operation_plan *ou
 	if (!vm_find(context->view, name, &machine, NULL))
 		return refuse_unknown_vm(context->view, name, why);
 	vm_uuid_text(&machine.row.uuid, uuid);
-	memo_set(out->memo, "guest", uuid);
 	return plan_for(context, uuid, name, out, why);
 }
 
 /* ---- the steps ---- */
 
+static void reduce_as_planned(CONTEXT)
+{
+	node_id stand_in = memo_get_hex(context->memo, stand_in_key());
+	leave_out(memo_get_hex(context->memo, spared_key()));
+	if (stand_in != 0)
+		kept_hand_over(context->view, stand_in, &kept);
+}
+
 static bool next_due(CONTEXT)
 {
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
+		reduce_as_planned(context);
 		if (kept.source == context->self && volume_memo_is(context, kept.tag, "due"))
 			return true;
 	}
@@ -378,7 +445,6 @@ static CHECK(any_due)
 		return STEP_WAIT;
 	if (!next_due(context))
 		return STEP_SKIP;
-	leave_out(memo_get_hex(context->memo, spared_key()));
 	if (vm_walk(context->view, needs_kept_disk, why))
 		return STEP_FAILED;
 	memo_set(context->memo, "deleting", kept.tag);
@@ -389,7 +455,7 @@ static BUILD(delete_next)
 {
 	for (uint32_t cursor = 0; kept_next(context->view, &cursor, &kept);) {
 		char tag[VOLUME_TAG_MAX + 1];
-		leave_out(memo_get_hex(context->memo, spared_key()));
+		reduce_as_planned(context);
 		if (memo_get(context->memo, "deleting", tag, sizeof tag) &&
 		    strcmp(tag, kept.tag) == 0)
 			return disks_call(&kept, "delete", out);
@@ -404,6 +470,8 @@ static JUDGE(deleted)
 	if (result->code != COPY_DONE || !memo_get(context->memo, "deleting", tag, sizeof tag) ||
 	    !memo_set(context->memo, tag, "gone"))
 		return volume_failed(result, why, STEP_FAILED);
+	if (result->out.size > 0)
+		memo_set(context->memo, "absent", (const char *)result->out.data);
 	step_commit(context);
 	return STEP_AGAIN;
 }
@@ -425,6 +493,18 @@ static bool drop_record(CONTEXT, struct verb_changes *out, struct step_why *why)
 	return !changes || state_drop(context->view, &kept, out);
 }
 
+/* A file that was moved away on purpose looks like one on a local storage that is not mounted. */
+static void report_absent(CONTEXT, struct step_why *why)
+{
+	char path[DISK_KEPT_PATH_SIZE], text[DISK_KEPT_PATH_SIZE + 128];
+	if (!memo_get(context->memo, "absent", path, sizeof path))
+		return;
+	say(text, sizeof text,
+	    "%s was not found; if its storage is not mounted, remove the kept files by hand later",
+	    path);
+	say_more(why->text, sizeof why->text, text);
+}
+
 static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
                  struct step_why *why)
 {
@@ -438,6 +518,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	}
 	if (volume_memo_is(context, "more", "yes"))
 		verdict_why(why, STEP_OK, "some old disks remain: run the command again");
+	report_absent(context, why);
 	return true;
 }
 
@@ -465,7 +546,7 @@ static const struct verb_argument vm_arguments[] = {
     ASSUME_UNUSED_ARGUMENT,
 };
 static const struct verb_argument volume_arguments[] = {
-    {"volume", ARGUMENT_TEXT, true, "STORAGE/NAME, or the number of a migration"},
+    {"volume", ARGUMENT_KEPT, true, "STORAGE/NAME, or the number of a migration"},
     {"forget", ARGUMENT_FLAG, false, "drop the record, and leave the disks where they are"},
     {"child", ARGUMENT_FLAG, false, "a workflow removes the volumes"},
     {"expired", ARGUMENT_FLAG, false, "only if its time is still over"},

@@ -102,7 +102,8 @@ static JUDGE(is_undefined)
 	return vm_was_missing(context, why) == STEP_OK
 	           ? STEP_OK
 	           : verdict_why(why, STEP_FAILED,
-	                         "its host has this machine again: essaim help vm adopt");
+	                         "its host has a definition of this machine. If that is left from "
+	                         "a fail-over, undefine it there; otherwise: essaim help vm adopt");
 }
 
 static BUILD(recover)

@@ -74,8 +74,8 @@
 			"machine uses, and never a CD image or a backing file.\n"
 			"\n"
 			"They are renamed, and deleted after the cluster setting keep-sources or by\n"
-			"'volume confirm NAME'. Until then 'volume kept' lists them, with a copy of the\n"
-			"definition, and 'volume rename' recovers a volume.",
+			"'volume confirm ID'. Until then 'vm history NAME' shows that ID, and\n"
+			"'vm revert NAME --to ID' brings the machine back.",
 		.examples = {{"essaim vm delete web", "asks you to type web"}, {"essaim vm delete web --dry-run", "only list what would go"}},
 		.perform = CLIENT(revert_perform), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms/{name}/delete", NULL}, .result = "Outcome",

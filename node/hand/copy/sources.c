@@ -227,6 +227,19 @@ static bool require_deletable(enum disk_kind kind, const char *path)
 	return volume.exists;
 }
 
+/* Prints the first disk of a storage that was not there. */
+static void print_absent(const struct disk_list *list, const bool found[DISKS_MAX])
+{
+	char kept[DISK_KEPT_PATH_SIZE];
+	for (uint32_t i = 0; i < list->count; i++) {
+		if (!found[i] && list->disks[i].from.storage[0] != '\0' &&
+		    disk_kept_path(list, i, kept)) {
+			fputs(kept, stdout);
+			return;
+		}
+	}
+}
+
 /* All are checked first, so that a refusal leaves the state whole. */
 void sources_delete(const struct disk_list *list)
 {
@@ -241,4 +254,5 @@ void sources_delete(const struct disk_list *list)
 			                                      : file_delete)(kept[i]);
 	}
 	firmware_delete(list);
+	print_absent(list, found);
 }

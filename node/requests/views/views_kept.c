@@ -7,6 +7,7 @@
 
 #include "actions/storage/disk_kept.h"
 #include "actions/vm/history/guest_state.h"
+#include "actions/vm/history/kept_stand_in.h"
 #include "actions/vm/vm_rows.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
@@ -27,13 +28,13 @@ static json_t *record_json(const struct engine_view *view, const struct disk_lis
                            instant now_wall)
 {
 	struct engine_member node;
+	bool expires = !kept->reverts && !kept_is_stranded(view, kept);
 	json_int_t left =
 	    (json_int_t)kept->kept_at_seconds + (kept_lifetime(view) - now_wall) / SECOND;
 	return json_pack(
 	    "{s:I, s:s, s:I, s:b}", "operation", (json_int_t)kept_operation(kept), "node",
 	    view_member_by_id(view, kept->source, &node) ? node.name : "a node that left",
-	    "expires_in_ms", left > 0 && !kept->reverts ? left * 1000 : 0, "expires",
-	    !kept->reverts);
+	    "expires_in_ms", left > 0 && expires ? left * 1000 : 0, "expires", expires);
 }
 
 void verb_volume_kept(struct client *client, const json_t *args)

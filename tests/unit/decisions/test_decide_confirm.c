@@ -93,7 +93,7 @@ static void migrate_to(node_id node)
 	update_record();
 }
 
-static void a_record_expires_in_time_and_while_both_hosts_answer(void **state)
+static void a_record_expires_in_time_unless_a_host_is_silent(void **state)
 {
 	FOR_VARIANTS("due early reverted source-silent target-silent target-left")
 	{
@@ -102,8 +102,9 @@ static void a_record_expires_in_time_and_while_both_hosts_answer(void **state)
 		list.reverts = is("reverted");
 		if (is("source-silent target-silent"))
 			silence(is("source-silent") ? A : B, false);
-		assert_only_in("due", kept_has_expired(view, &list, 60 * SECOND,
-		                                       (is("early") ? 159 : 161) * SECOND));
+		assert_only_in(
+		    "due target-left",
+		    kept_has_expired(view, &list, 60 * SECOND, (is("early") ? 159 : 161) * SECOND));
 	}
 }
 
@@ -579,7 +580,7 @@ int main(void)
 	    cmocka_unit_test(the_name_of_two_deleted_guests_is_refused_with_the_choices),
 	    cmocka_unit_test(so_is_the_name_of_two_volumes),
 	    cmocka_unit_test(a_title_means_only_its_own_records),
-	    cmocka_unit_test(a_record_expires_in_time_and_while_both_hosts_answer),
+	    cmocka_unit_test(a_record_expires_in_time_unless_a_host_is_silent),
 	    cmocka_unit_test(an_expiry_checks_the_time_again),
 	    cmocka_unit_test(old_disks_go_only_if_the_new_ones_can_be_checked),
 	    cmocka_unit_test(one_check_does_not_cover_another_successor),

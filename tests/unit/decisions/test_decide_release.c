@@ -534,7 +534,7 @@ static void a_new_disk_at_a_former_path_frees_only_a_disk_that_was_checked(void 
 		const char *former = is("device device-checked") ? "/dev/pair/was" : "/pair/was";
 		release.disks[0].former_path = former;
 		release.unchecked = !is("checked device-checked");
-		release.deleted = is("own-host-deleted deleted");
+		release.deleted_here = is("own-host-deleted deleted");
 		stranger(node, former);
 		truth[node].missing = is("outsider")                ? NULL
 		                      : is("device device-checked") ? former

@@ -1,0 +1,148 @@
+/*
+ * detached_successors.c: checks the successors of kept disks that their guest no longer has.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "actions/storage/disk_plan.h"
+#include "actions/storage/disk_release.h"
+#include "actions/storage/storage_rows.h"
+#include "actions/storage/volume_rows.h"
+#include "actions/vm/history/kept_successor.h"
+#include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/vm_preflight.h"
+#include "actions/vm/vm_rows.h"
+
+/* Where a record says that a disk went. */
+struct trace {
+	struct disk_end end;
+	node_id node;
+	uint64_t inherited_id; /* 0 in a record of 0.2.0 */
+	uint64_t own_id;       /* that it has if it has not inherited one */
+};
+
+static struct trace trace_of(const struct disk_list *record, uint32_t index)
+{
+	char tag[VOLUME_TAG_MAX + 1];
+	const struct disk_copy *disk = &record->disks[index];
+	disk_tag(record, index, tag);
+	return (struct trace){disk->to, record->target, disk->id,
+	                      disk_id_from(disk->to.volume[0] != '\0' ? tag : disk->to.path)};
+}
+
+/* A new volume may have the path of a lost one, so the path counts only without an ID. */
+static bool leads_to(const struct trace *trace, uint64_t id, const char *path)
+{
+	return id == trace->own_id ||
+	       (trace->inherited_id != 0 ? id == trace->inherited_id
+	                                 : strcmp(path, trace->end.path) == 0);
+}
+
+static bool is_among(const struct engine_view *view, const struct trace *trace, node_id node,
+                     const struct vm_needs *needs)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(needs, &cursor, &need);) {
+		struct disk_copy disk = {0};
+		if (!vm_need_at_next_start(&need))
+			continue;
+		disks_describe_source(view, node, need.source, &disk);
+		if (leads_to(trace, disk.id, disk.from.path))
+			return true;
+	}
+	return false;
+}
+
+/* Whether the operation's first step is going to look at that disk. */
+static bool is_observed(const struct engine_view *view, const struct kept_successor *successor,
+                        const struct trace *trace)
+{
+	static struct vm_kept guest; /* Both are too large for the stack. */
+	static struct vm_seen described;
+	if (vm_find_by_uuid(view, &successor->uuid, &guest)) {
+		vm_described_as_recorded(view, &guest.row, &described);
+		return is_among(view, trace, successor->node, &described.needs);
+	}
+	for (uint32_t i = 0; i < successor->disks.count; i++) {
+		const struct disk_copy *disk = &successor->disks.disks[i];
+		if (leads_to(trace, disk->id, disk->from.path))
+			return true;
+	}
+	return false;
+}
+
+static void follow_later_records(const struct engine_view *view, const struct disk_list *kept,
+                                 struct trace *trace)
+{
+	static struct disk_list later; /* too large for the stack */
+	memcpy(later.tag, kept->tag, sizeof later.tag);
+	while (kept_next_in_order(view, &later)) {
+		for (uint32_t i = 0; i < later.count && strcmp(later.owner, kept->owner) == 0;
+		     i++) {
+			if (leads_to(trace, later.disks[i].id, later.disks[i].from.path)) {
+				*trace = trace_of(&later, i);
+				break;
+			}
+		}
+	}
+}
+
+/* An outstanding answer counts as yes, because the plan is then made again. */
+static bool host_has(const struct plan_context *context, node_id node, const char *path)
+{
+	struct engine_member host;
+	struct bytes answer;
+	if (!view_member_by_id(context->view, node, &host) ||
+	    !vm_host_can_be_asked(context->view, &host))
+		return false;
+	int status = preflight_identify(context, node, path, &answer);
+	return status == -EINPROGRESS || (status == 0 && answer.size > 0);
+}
+
+/* A DRBD volume that a restore has replaced is still a volume, and has its successor's ID. */
+static bool exists(const struct plan_context *context, const struct trace *trace,
+                   const struct disk_end *old)
+{
+	const struct engine_view *view = context->view;
+	struct storage_row storage;
+	struct volume_row volume;
+	if (trace->end.volume[0] == '\0')
+		return host_has(context, trace->node, trace->end.path);
+	for (uint32_t cursor = 0; volume_next(view, &cursor, &volume);) {
+		char path[DISK_PATH_SIZE];
+		if (leads_to(trace, disk_id_of(&volume), "") && strcmp(volume.tag, old->tag) != 0 &&
+		    storage_find(view, volume.storage, &storage, NULL) &&
+		    storage_volume_path(&storage, volume.name, path, sizeof path) &&
+		    host_has(context, kept_volume_host(view, &volume, &storage, trace->node), path))
+			return true;
+	}
+	return false;
+}
+
+bool kept_misses_successor(const struct plan_context *context, const struct disk_list *kept,
+                           const struct kept_successor *successor, struct step_why *why)
+{
+	char path[DISK_KEPT_PATH_SIZE];
+	struct vm_uuid owner;
+	if (!vm_uuid_parse(kept->owner, &owner) || kept->reverts || context->preflight == NULL ||
+	    view_level(context->view) < PREFLIGHT_LEVEL ||
+	    arguments_get(context->arguments, ASSUME_UNUSED_KEY) != NULL)
+		return false;
+	for (uint32_t i = 0; i < kept->count; i++) {
+		struct trace trace = trace_of(kept, i);
+		if (!kept_present_path(context->view, kept, i, path) ||
+		    is_observed(context->view, successor, &trace))
+			continue;
+		follow_later_records(context->view, kept, &trace);
+		if (is_observed(context->view, successor, &trace) ||
+		    exists(context, &trace, &kept->disks[i].from))
+			continue;
+		verdict_why(
+		    why, STEP_FAILED,
+		    "%s may be the only copy, because its successor cannot be found. If you do not "
+		    "need it, add --assume-unused; to go back to it: essaim vm history %s",
+		    path, kept->owner);
+		return true;
+	}
+	return false;
+}

@@ -1,0 +1,21 @@
+/*
+ * kept_stand_in.h: another host deletes the shared disks of a record whose own host is gone.
+ */
+#ifndef ESSAIM_KEPT_STAND_IN_H
+#define ESSAIM_KEPT_STAND_IN_H
+
+#include "actions/storage/disk_kept.h"
+
+/* Its host has left, and the record is the only list of what that host keeps. It never expires. */
+bool kept_is_stranded(const struct engine_view *view, const struct disk_list *kept);
+/* False if its host has left, unless a stand-in can delete all its disks. */
+bool kept_can_expire(const struct engine_view *view, const struct disk_list *kept);
+/*
+ * A host that reaches all its shared disks, or 0. The record's host must have left, or be dead and
+ * have none of its other disks.
+ */
+node_id kept_stand_in(const struct engine_view *view, const struct disk_list *kept);
+/* Makes that host the source, and leaves out what is not shared. */
+void kept_hand_over(const struct engine_view *view, node_id host, struct disk_list *kept);
+
+#endif

@@ -1,0 +1,313 @@
+/* Kept disks whose successor was detached, or whose host or storage is gone. */
+#include "actions/vm/history/kept_stand_in.h"
+#include "actions/vm/history/kept_successor.h"
+#include "tests/unit/decisions/fixtures/deletion.h"
+
+#define DISK_ID 5
+
+static void add_copy(const char *name, node_id node, const char *tag)
+{
+	struct volume_row volume = add_volume("srv", name, node, tag);
+	volume.disk_id = DISK_ID;
+	committed(volume_change(&changes, &volume, false, REGISTRY_ANY));
+}
+
+/* The operation 7 has moved a disk of web on A to /srv/new.raw, which web does not have. */
+static void move_disk(const char *volume)
+{
+	begin("");
+	add_local_storage();
+	keep_state("essaim-7-0", web, "/srv/old", "/srv/new.raw");
+	list.disks[0].id = DISK_ID;
+	say(list.disks[0].from.tag, VOLUME_TAG_MAX, "old");
+	say(list.disks[0].to.volume, VOLUME_TITLE_MAX, "%s", volume);
+	give("volume", "7");
+}
+
+static void a_detached_volume_must_exist_before_its_old_disk_goes(void **state)
+{
+	FOR_VARIANTS("there renamed by-tag lost forgotten original silent left fails no-storage "
+	             "assumed reverted old-cluster no-source")
+	{
+		move_disk("new");
+		list.reverts = is("reverted");
+		if (is("no-source"))
+			list.disks[0].from = (struct disk_end){DISK_DEVICE, .path = NO_SOURCE};
+		update_record();
+		add_volume("srv", "unrelated", A, "other");
+		if (is("there renamed lost original silent left fails"))
+			add_copy(is("renamed") ? "data" : "new", is("left") ? GONE : B,
+			         is("original") ? "old" : "later");
+		if (is("by-tag no-storage"))
+			add_volume(is("by-tag") ? "srv" : "gone", "new", B, "essaim-7-0");
+		truth[B].missing = is("lost renamed") ? "/srv/new.raw" : NULL;
+		truth[B].cannot_identify = is("fails");
+		if (is("silent"))
+			silence(B, false);
+		if (is("assumed"))
+			give(ASSUME_UNUSED_KEY, "yes");
+		if (is("old-cluster"))
+			w.status.level = PREFLIGHT_LEVEL - 1;
+		bool accepted = is_accepted("volume", "confirm");
+		assert_only_in("there renamed by-tag assumed reverted old-cluster no-source",
+		               accepted);
+		assert_true(accepted || says("may be the only copy"));
+	}
+}
+
+/* The first step looks at attached disks, also at inactive ones that a question cannot find. */
+static void a_new_volume_does_not_stand_in_for_a_lost_one_of_its_name(void **state)
+{
+	FOR_VARIANTS("by-id by-tag old-record namesake only-live")
+	{
+		move_disk("new");
+		list.disks[0].id = is("old-record") ? 0 : DISK_ID;
+		update_record();
+		if (is("by-id only-live"))
+			add_copy("new", A, "later");
+		else
+			add_volume("srv", "new", A, is("by-tag") ? "essaim-7-0" : "other");
+		if (is("only-live"))
+			vm_needs_add(
+			    &hosts[A].guests[0].needs,
+			    &(struct vm_need){NEED_DISK, NEED_LIVE, "vda", "/srv/new.raw"});
+		else
+			equip(web, DISK("/srv/new.raw"));
+		report(A);
+		truth[A].missing = "/srv/new.raw";
+		assert_only_in("by-id by-tag old-record", is_accepted("volume", "confirm"));
+	}
+}
+
+static void a_plain_file_is_followed_through_later_moves(void **state)
+{
+	FOR_VARIANTS("there lost attached other-host became-volume moved unrelated other-guest "
+	             "moved-back unmanaged "
+	             "unmanaged-lost")
+	{
+		move_disk("");
+		list.target = is("other-host") ? B : A;
+		update_record();
+		if (is("moved unrelated other-guest moved-back unmanaged unmanaged-lost"))
+			keep_state("essaim-8-0", is("other-guest") ? machine("db", B) : web,
+			           is("unrelated unmanaged-lost") ? "/srv/x" : "/srv/new.raw",
+			           "/srv/last.raw");
+		if (is("became-volume")) {
+			struct volume_row volume = add_volume("srv", "last", A, "later");
+			volume.disk_id = disk_id_from("/srv/new.raw");
+			committed(volume_change(&changes, &volume, false, REGISTRY_ANY));
+		}
+		equip(web, is("attached other-host moved-back") ? DISK("/srv/new.raw")
+		                                                : DISK("/srv/last.raw"));
+		if (is("unmanaged unmanaged-lost"))
+			delete_web();
+		truth[A].identity = truth[B].identity = is("there") ? NULL : "";
+		assert_only_in("there attached other-host became-volume moved moved-back unmanaged",
+		               is_accepted("volume", "confirm"));
+	}
+}
+
+static void the_refusal_names_all_that_the_option_would_waive(void **state)
+{
+	FOR_VARIANTS("dead alive")
+	{
+		move_disk("new");
+		list.disks[0].from =
+		    (struct disk_end){.path = "/vms/old", .storage = "vms", .shared = true};
+		update_record();
+		if (is("dead"))
+			silence(C, true);
+		assert_true(!is_accepted("volume", "confirm") && says("only copy") &&
+		            !says("no old disks"));
+		assert_only_in("dead", says("'c' is off"));
+	}
+}
+
+static void a_replaced_volume_stays_if_its_record_is_left_for_later(void **state)
+{
+	FOR_VARIANTS("volume file recovered by-number")
+	{
+		begin(DISK("/vms/new"));
+		keep_state("essaim-6-0", web, NULL, NULL);
+		keep_state("essaim-7-0", web, "/srv/old", "/vms/new");
+		list.source = C;
+		list.keeps_volumes = true;
+		if (!is("file"))
+			list.disks[0].from = (struct disk_end){DISK_DEVICE, .path = "/dev/data",
+			                                       .storage = "vms", .volume = "data"};
+		update_record();
+		silence(C, false);
+		give("volume", is("by-number") ? "7" : WEB_UUID);
+		if (!is("recovered"))
+			give("child", "yes");
+		assert_only_in("file recovered", is_accepted("volume", "confirm"));
+		assert_only_in("volume", says("essaim volume confirm 7"));
+	}
+}
+
+static void another_host_stands_in_only_for_shared_disks_of_one_that_is_gone(void **state)
+{
+	FOR_VARIANTS("dead left left-local device answers silent local unshared old-cluster "
+	             "no-storage now-local others-away others-excluded unmounted")
+	{
+		begin("");
+		add_local_storage();
+		keep_disk("essaim-7-0", ONE_UUID);
+		list.source = is("left left-local unshared") ? GONE : C;
+		if (is("unshared"))
+			list.count = 0;
+		struct disk_end *second = &list.disks[list.count++].from;
+		*second = (struct disk_end){0};
+		state_archive_path(ONE_UUID, second->path);
+		if (is("local left-local device"))
+			*second =
+			    (struct disk_end){is("device") ? DISK_DEVICE : DISK_FILE, .path = "/x"};
+		if (is("no-storage now-local"))
+			say(list.disks[0].from.storage, NAME_MAX_SIZE,
+			    is("now-local") ? "srv" : "gone");
+		if (!is("answers"))
+			silence(C, !is("silent"));
+		if (is("old-cluster"))
+			w.status.level = HISTORY_LEVEL - 1;
+		if (is("others-away")) {
+			silence(A, false);
+			silence(B, false);
+		}
+		if (is("others-excluded"))
+			store_storage((struct storage_row){.name = "vms",
+			                                   .type = STORAGE_DIR,
+			                                   .path = "/vms",
+			                                   .shared = true,
+			                                   .node_count = 1,
+			                                   .nodes = {C}});
+		if (is("unmounted"))
+			set_folder(A, INVENTORY_UNKNOWN);
+		assert_int_equal(kept_stand_in(view, &list), is("unmounted") ? B
+		                                             : is("dead left left-local device")
+		                                                 ? A
+		                                                 : 0);
+		assert_only_in("left-local unshared", kept_is_stranded(view, &list));
+		assert_only_in("left-local unshared", !kept_can_expire(view, &list));
+	}
+}
+
+static duration no_time(void *context)
+{
+	return 0;
+}
+
+static void a_stand_in_makes_the_checks_and_touches_no_local_path(void **state)
+{
+	static struct engine_view expiring;
+	const struct verb *verb = &verb_volume_confirm;
+	FOR_VARIANTS("left assumed dead used overlooked unreached forgotten only-local")
+	{
+		begin("");
+		keep_disk("essaim-7-0", ONE_UUID);
+		list.source = list.target = is("assumed dead") ? C : GONE;
+		list.disks[0].from.shared = !is("only-local");
+		list.disks[list.count++] =
+		    (struct disk_copy){.from.path = VM_NVRAM_FOLDER "/own", .to.path = "/x"};
+		say(list.firmware[0], DISK_PATH_SIZE, "/own");
+		say(list.firmware[1], DISK_PATH_SIZE, "/vms/tpm");
+		if (is("unreached forgotten"))
+			say(list.disks[0].from.storage, NAME_MAX_SIZE, "gone");
+		update_record();
+		if (is("assumed dead"))
+			silence(C, true);
+		truth[B].needed = is("used") ? "/vms/old.kept-7-0" : NULL;
+		if (is("overlooked"))
+			stranger(A, "/vms/old");
+		give("volume", list.tag);
+		if (!is("dead forgotten"))
+			give(is("assumed") ? ASSUME_UNUSED_KEY : "expired", "yes");
+		expiring = *view;
+		expiring.keep_sources = no_time;
+		view = &expiring;
+		assert_only_in("left assumed forgotten", is_accepted("volume", "confirm"));
+		if (!is("left assumed"))
+			continue;
+		launch();
+		assert_true(may_begin(verb, "delete the old disks") &&
+		            builds(verb, "delete the old disks"));
+		assert_non_null(strstr(built.input, "/vms/tpm"));
+		assert_null(strstr(built.input, "/own"));
+		assert_true(announces("delete /vms/old.kept-7-0 on a"));
+		assert_plan_is_never_partial(verb);
+		judge(verb, "delete the old disks", 0, is("left") ? "/vms/old.kept-7-0" : "");
+		assert_true(finish(verb));
+		assert_only_in("left", says("kept-7-0 was not found"));
+	}
+}
+
+static void a_dead_hosts_report_of_a_deleted_guest_holds_no_volume(void **state)
+{
+	FOR_VARIANTS("dead silent undefined migrated deleted-there defined-since restored no-state")
+	{
+		begin(DISK("/vms/data.raw"));
+		add_volume("vms", "data", 0, "data");
+		guest(C, web, VM_OFF);
+		equip(web, "");
+		web->former_hosts[0] = C;
+		web->former_host_count = !is("defined-since");
+		keep_state("essaim-7-0", is("undefined") ? machine("db", A) : web, "/srv/x",
+		           "/srv/x");
+		list.deleted[0] = is("migrated") ? '\0' : 'x';
+		list.source = is("deleted-there") ? C : A;
+		update_record();
+		if (is("no-state"))
+			committed(kept_change(&changes, &list, false));
+		delete_web();
+		if (is("restored"))
+			store(web);
+		silence(C, !is("silent"));
+		give("volume", "vms/data");
+		give("new", "other");
+		assert_only_in("dead", is_accepted("volume", "rename"));
+		assert_only_in("dead", !says("it is in use"));
+	}
+}
+
+static void a_volume_returns_only_to_the_storage_that_it_left(void **state)
+{
+	FOR_VARIANTS("same removed other-path other-host shared")
+	{
+		struct storage_row storage = {.name = "srv", .type = STORAGE_DIR, .path = "/srv"};
+		begin(DISK("/srv/data.raw"));
+		store_storage(storage);
+		add_volume("srv", "data", A, "data");
+		keep_state("essaim-7-0", web, "/srv/data.raw", "/vms/new");
+		drop_volume("srv", "data", A);
+		equip(web, DISK("/vms/new"));
+		guest(A, web, VM_OFF);
+		storage.path[1] = is("other-path") ? 'x' : 's';
+		storage.shared = is("shared");
+		storage.node_count = is("other-host");
+		storage.nodes[0] = B;
+		store_storage(storage);
+		if (is("removed"))
+			committed(storage_change(&changes, "srv", NULL, REGISTRY_ANY));
+		truth[A].missing = "/srv/data.raw";
+		give("name", "web");
+		give("confirm", "web");
+		give("to", "7");
+		assert_only_in("same", is_accepted("vm", "revert"));
+		assert_only_in("same", !says("declare it again"));
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(a_detached_volume_must_exist_before_its_old_disk_goes),
+	    cmocka_unit_test(a_new_volume_does_not_stand_in_for_a_lost_one_of_its_name),
+	    cmocka_unit_test(a_plain_file_is_followed_through_later_moves),
+	    cmocka_unit_test(the_refusal_names_all_that_the_option_would_waive),
+	    cmocka_unit_test(a_replaced_volume_stays_if_its_record_is_left_for_later),
+	    cmocka_unit_test(another_host_stands_in_only_for_shared_disks_of_one_that_is_gone),
+	    cmocka_unit_test(a_stand_in_makes_the_checks_and_touches_no_local_path),
+	    cmocka_unit_test(a_dead_hosts_report_of_a_deleted_guest_holds_no_volume),
+	    cmocka_unit_test(a_volume_returns_only_to_the_storage_that_it_left),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
