@@ -98,6 +98,8 @@ GROUPS = {
 UNINITIALIZED = {
     "disk_kept.c kept_is_of_operation true decimal_parse(": "test_decide_confirm",
     "disk_release.c check_second_mounts false !storage_find(": "test_decide_release",
+    "kept_stand_in.c reaches_all true storage_find(": "test_decide_kept",
+    "revert_plan.c check_storages true storage_find(": "test_decide_kept",
     "revert_plan.c was_kept_with_state false !volume_find(": "test_decide_revert_steps",
     "state_names.c is_of true vm_uuid_parse(name,": "test_decide_revert_steps",
     "verb_confirm.c delete_next true memo_get(": "test_decide_confirm",

@@ -401,7 +401,8 @@ static void a_confirmation_needs_its_whole_memo_and_all_locks(void **state)
 		migrate_to(B);
 		if (is("unmanaged"))
 			delete_web();
-		say(list.disks[0].to.path, DISK_PATH_SIZE, "/srv/longer-than-the-rest-of-the-memo");
+		say(list.disks[0].to.path, DISK_PATH_SIZE, "/srv/%0100d",
+		    0 /* longer than the rest of the memo */);
 		if (is("shared-lvm"))
 			list.disks[0].from = (struct disk_end){
 			    DISK_LVM, .shared = true, .path = "/dev/vg/old", .storage = "lv"};

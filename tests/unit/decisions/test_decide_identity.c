@@ -2,6 +2,7 @@
 #include "actions/backup/verb_backup.h"
 #include "actions/engine/workflow.h"
 #include "actions/vm/job_names.h"
+#include "actions/vm/vm_preflight.h"
 #include "tests/unit/decisions/fixtures/deletion.h"
 
 static void a_child_follows_its_renamed_guest_and_refuses_a_replaced_one(void **state)
@@ -137,6 +138,15 @@ static void a_job_cannot_revert_to_a_state_that_does_not_exist(void **state)
 	}
 }
 
+static void a_revert_by_a_former_name_is_confirmed_with_that_name(void **state)
+{
+	begin("");
+	give("name", "former");
+	give("confirm", "former");
+	const struct plan_context request = {.view = view, .arguments = &op->arguments};
+	assert_int_equal(vm_check_confirmed(&request, web, &why), 0);
+}
+
 static void a_uuid_confirms_only_its_own_guest(void **state)
 {
 	FOR_VARIANTS("own other word")
@@ -161,6 +171,7 @@ int main(void)
 	    cmocka_unit_test(a_job_confirms_only_the_old_disks_of_its_own_volume),
 	    cmocka_unit_test(a_job_detaches_only_its_own_disk),
 	    cmocka_unit_test(a_job_cannot_revert_to_a_state_that_does_not_exist),
+	    cmocka_unit_test(a_revert_by_a_former_name_is_confirmed_with_that_name),
 	    cmocka_unit_test(a_uuid_confirms_only_its_own_guest),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,10 +27,17 @@ static void move_disk(const char *volume)
 static void a_detached_volume_must_exist_before_its_old_disk_goes(void **state)
 {
 	FOR_VARIANTS("there renamed by-tag lost forgotten original silent left fails no-storage "
-	             "assumed reverted old-cluster no-source")
+	             "assumed reverted old-cluster no-source deleted of-volume")
 	{
 		move_disk("new");
 		list.reverts = is("reverted");
+		list.deleted[0] = is("deleted") ? 'x' : '\0';
+		if (is("of-volume")) {
+			say(list.owner, sizeof list.owner, "srv/new");
+			list.disks[0].id = 0;
+			add_volume("srv", "renamed", A, list.tag);
+			truth[A].identity = "";
+		}
 		if (is("no-source"))
 			list.disks[0].from = (struct disk_end){DISK_DEVICE, .path = NO_SOURCE};
 		update_record();
@@ -49,8 +56,9 @@ static void a_detached_volume_must_exist_before_its_old_disk_goes(void **state)
 		if (is("old-cluster"))
 			w.status.level = PREFLIGHT_LEVEL - 1;
 		bool accepted = is_accepted("volume", "confirm");
-		assert_only_in("there renamed by-tag assumed reverted old-cluster no-source",
-		               accepted);
+		assert_only_in(
+		    "there renamed by-tag assumed reverted old-cluster no-source deleted of-volume",
+		    accepted);
 		assert_true(accepted || says("may be the only copy"));
 	}
 }
@@ -92,6 +100,10 @@ static void a_plain_file_is_followed_through_later_moves(void **state)
 			keep_state("essaim-8-0", is("other-guest") ? machine("db", B) : web,
 			           is("unrelated unmanaged-lost") ? "/srv/x" : "/srv/new.raw",
 			           "/srv/last.raw");
+		if (is("moved-back")) {
+			list.disks[0].id = DISK_ID;
+			update_record();
+		}
 		if (is("became-volume")) {
 			struct volume_row volume = add_volume("srv", "last", A, "later");
 			volume.disk_id = disk_id_from("/srv/new.raw");
@@ -162,9 +174,11 @@ static void another_host_stands_in_only_for_shared_disks_of_one_that_is_gone(voi
 		if (is("local left-local device"))
 			*second =
 			    (struct disk_end){is("device") ? DISK_DEVICE : DISK_FILE, .path = "/x"};
-		if (is("no-storage now-local"))
-			say(list.disks[0].from.storage, NAME_MAX_SIZE,
-			    is("now-local") ? "srv" : "gone");
+		if (is("no-storage"))
+			say(list.disks[0].from.storage, NAME_MAX_SIZE, "gone");
+		if (is("now-local"))
+			store_storage((struct storage_row){
+			    .name = "vms", .type = STORAGE_DIR, .path = "/vms"});
 		if (!is("answers"))
 			silence(C, !is("silent"));
 		if (is("old-cluster"))
@@ -240,6 +254,20 @@ static void a_stand_in_makes_the_checks_and_touches_no_local_path(void **state)
 	}
 }
 
+static void only_the_host_that_deleted_a_guest_is_known_to_have_answered(void **state)
+{
+	FOR_VARIANTS("deleted migrated")
+	{
+		begin("");
+		keep_disk("essaim-7-0", ONE_UUID);
+		list.deleted[0] = is("deleted") ? 'x' : '\0';
+		update_record();
+		stranger(A, "/vms/old");
+		give("volume", "7");
+		assert_only_in("deleted", is_accepted("volume", "confirm"));
+	}
+}
+
 static void a_dead_hosts_report_of_a_deleted_guest_holds_no_volume(void **state)
 {
 	FOR_VARIANTS("dead silent undefined migrated deleted-there defined-since restored no-state")
@@ -250,9 +278,10 @@ static void a_dead_hosts_report_of_a_deleted_guest_holds_no_volume(void **state)
 		equip(web, "");
 		web->former_hosts[0] = C;
 		web->former_host_count = !is("defined-since");
-		keep_state("essaim-7-0", is("undefined") ? machine("db", A) : web, "/srv/x",
-		           "/srv/x");
+		keep_state("essaim-7-0", web, "/srv/x", "/srv/x");
 		list.deleted[0] = is("migrated") ? '\0' : 'x';
+		if (is("undefined"))
+			say(list.owner, sizeof list.owner, ONE_UUID);
 		list.source = is("deleted-there") ? C : A;
 		update_record();
 		if (is("no-state"))
@@ -292,7 +321,7 @@ static void a_volume_returns_only_to_the_storage_that_it_left(void **state)
 		give("confirm", "web");
 		give("to", "7");
 		assert_only_in("same", is_accepted("vm", "revert"));
-		assert_only_in("same", !says("declare it again"));
+		assert_only_in("same", !says("local storage 'srv' on a, which was changed"));
 	}
 }
 
@@ -306,6 +335,7 @@ int main(void)
 	    cmocka_unit_test(a_replaced_volume_stays_if_its_record_is_left_for_later),
 	    cmocka_unit_test(another_host_stands_in_only_for_shared_disks_of_one_that_is_gone),
 	    cmocka_unit_test(a_stand_in_makes_the_checks_and_touches_no_local_path),
+	    cmocka_unit_test(only_the_host_that_deleted_a_guest_is_known_to_have_answered),
 	    cmocka_unit_test(a_dead_hosts_report_of_a_deleted_guest_holds_no_volume),
 	    cmocka_unit_test(a_volume_returns_only_to_the_storage_that_it_left),
 	};

@@ -132,6 +132,22 @@ static void a_backup_is_removed_only_by_its_confirmed_id(void **state)
 	}
 }
 
+static void an_open_restore_prevents_a_removal_but_no_check(void **state)
+{
+	begin("");
+	struct operation_row restore = *op;
+	say(restore.noun, sizeof restore.noun, "backup");
+	say(restore.verb, sizeof restore.verb, "restore");
+	restore.number = 9;
+	memo_set(restore.memo, "repository", "safe");
+	store_operation(&restore);
+	add_repository();
+	assert_true(is_accepted("backup", "check"));
+	give("backup", "0123abcd");
+	give("confirm", "0123abcd");
+	assert_true(!is_accepted("backup", "remove") && says("op wait 9"));
+}
+
 static void a_backup_check_deletes_nothing_and_needs_a_member(void **state)
 {
 	FOR_VARIANTS("member former-member")
@@ -240,6 +256,7 @@ int main(void)
 	    cmocka_unit_test(a_volume_counts_as_missing_only_if_its_host_shows_that),
 	    cmocka_unit_test(an_unreadable_answer_of_lvm_is_no_proof_of_a_missing_volume),
 	    cmocka_unit_test(a_backup_is_removed_only_by_its_confirmed_id),
+	    cmocka_unit_test(an_open_restore_prevents_a_removal_but_no_check),
 	    cmocka_unit_test(a_backup_check_deletes_nothing_and_needs_a_member),
 	    cmocka_unit_test(the_disk_of_a_stopped_guest_can_be_copied_but_not_migrated),
 	    cmocka_unit_test(shrink_ignores_other_storages_with_the_same_group_name),
