@@ -31,7 +31,8 @@ def bound(clusters: list[Any]) -> None:
     run(s, "vm", "rename", "web", "old")
     refused(s, "job", "run", "end", says="no longer exists", dry_run=False)
     verbs = [row["verb"] for row in s.c.essaim(3, "audit", "--lines", "100") if uuid in row.get("guests", [])]
-    expect(verbs == ["create", "rename", "delete"], f"the audit log tells the two guests apart: {verbs}")
+    # The deletion is a workflow and its child.
+    expect(verbs == ["create", "rename", "delete", "delete"], f"the audit log tells the two guests apart: {verbs}")
 
     run(s, "volume", "create", "vms/data", "1M")
     run(s, "job", "add", "take", *LATER, "volume", "snapshot", "vms/data", "nightly")
