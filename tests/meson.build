@@ -82,9 +82,9 @@ test('a short random walk, and the scripts of the faults that walks have found',
   depends: [essaimd, essaim, essaim_virt, hand_held],
   is_parallel: false, timeout: 1800)
 
-# Builds the sources again, as a package of Debian's.
+# Builds the sources again, as a package of Debian's. It gets little CPU time until the net suite ends.
 test('the packages build, are clean and work', python, suite: 'package',
-  args: files('package/run.py'), is_parallel: false, timeout: 2400)
+  args: files('package/run.py'), is_parallel: false, timeout: 4800)
 
 # Machines of QEMU with real LVM and DRBD. By itself the smoke; `tools/test --lab` runs every scenario.
 lab_agent = executable('lab-agent', 'lab/agent.c', c_args: strict, link_args: '-static',

@@ -54,7 +54,7 @@ def build(folder, copy=copy_source):
     source, checks = os.path.join(folder, "essaim"), __name__ == "__main__" and "--long" in sys.argv
     copy(source)
     said = run(os.path.join(ROOT, "tools/build-packages"), "--no-install", "--source", source, "--output", folder,
-               *["--check"] * checks, limit=3600 if checks else 1800,
+               *["--check"] * checks, limit=4200,
                env={"DEB_CFLAGS_APPEND": "-g0", **os.environ, "DEB_BUILD_OPTIONS": "parallel=2 noautodbgsym"})
     assert not checks or re.search(r"^Ok: +[1-9]", said, re.M), f"no unit test has run:\n{said[-3000:]}"
     debs = sorted(name.split("_")[0] for name in os.listdir(folder) if name.endswith(".deb"))
