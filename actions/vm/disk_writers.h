@@ -1,5 +1,5 @@
 /*
- * disk_writers.h: a backup or clone of a stopped guest cannot read what another guest writes to.
+ * disk_writers.h: a backup or copy of a stopped guest cannot read what another guest writes to.
  */
 #ifndef ESSAIM_DISK_WRITERS_H
 #define ESSAIM_DISK_WRITERS_H

@@ -1,4 +1,5 @@
 #include "actions/vm/migration/migration_plan.h"
+#include "actions/vm/disk_writers.h"
 
 #include <errno.h>
 #include <string.h>
@@ -369,6 +370,21 @@ static bool renames_any(const struct disk_list *list)
 	return false;
 }
 
+/* sources_may_go has covered the disks themselves, but not their backing files. */
+static int refuse_writers(const struct planner *p)
+{
+	char label[VM_TARGET_MAX + 3];
+	struct vm_need need;
+	int r = 0;
+	for (uint32_t cursor = 0; r == 0 && vm_needs_next(&p->vm.needs, &cursor, &need);) {
+		say(label, sizeof label, ",%s,", need.label);
+		if ((need.flags & NEED_BACKING) && strstr(p->labels, label) != NULL)
+			r = disk_refuse_writers(p->context, p->disks.source, &p->vm, need.label,
+			                        p->why);
+	}
+	return r;
+}
+
 int migration_plan(const struct plan_context *context, struct operation_plan *out,
                    struct step_why *why)
 {
@@ -393,6 +409,8 @@ int migration_plan(const struct plan_context *context, struct operation_plan *ou
 		r = choose_disks(&p);
 	if (r == 0)
 		r = sources_may_go(context, &p.disks, why);
+	if (r == 0 && !p.disks.live)
+		r = refuse_writers(&p);
 	if (r == 0)
 		r = vm_plan(&p.place, row->name, &row->uuid, out, why);
 	if (r == 0)
