@@ -4319,7 +4319,8 @@ components:
               operation: {type: integer}
               command: {type: string}
               node: {type: string}
-              whole: {type: boolean, description: False if a disk or the definition is missing}
+              whole: {type: boolean, description: False if a disk or the definition is missing or out of reach}
+              out_of_reach: {type: boolean, description: The state needs a host that has left the cluster}
               age_ms: {type: integer}
               expires: {type: boolean}
               expires_in_ms: {type: integer}

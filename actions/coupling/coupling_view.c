@@ -69,6 +69,17 @@ static bool member(void *context, uint32_t position, struct engine_member *out)
 	return false;
 }
 
+static node_id next_departed(void *context, instant after_wall, uint32_t *cursor)
+{
+	struct coupling *c = context;
+	struct member_view view;
+	while (gossip_member_at(c->gossip, &c->now, (*cursor)++, &view)) {
+		if (view.departed_wall > after_wall && view.successor == 0 && view.role != ROLE_WITNESS)
+			return view.id;
+	}
+	return 0;
+}
+
 static bool fact(void *context, node_id owner, struct bytes key, struct fact_view *out)
 {
 	struct coupling *c = context;
@@ -142,5 +153,5 @@ static uint32_t level(void *context)
 void view_fill(struct coupling *c)
 {
 	c->view = (struct engine_view){c, applied, row, next_row, member, fact, hooked, fence, guarded, permit_wait, known_as,
-	                               c->settings.engine.weakened, level, keep_sources, generation_id};
+	                               c->settings.engine.weakened, level, keep_sources, generation_id, next_departed};
 }

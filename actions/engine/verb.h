@@ -85,6 +85,8 @@ struct engine_view {
 	duration (*keep_sources)(void *context);
 	/* Identifies the cluster and its generation, so `cluster restore` and `master seize` change it. NULL: unknown. */
 	uint64_t (*generation_id)(void *context);
+	/* Walks the hosts that have left after that time; start with *cursor = 0. Returns 0 at the end. NULL: none has. */
+	node_id (*next_departed)(void *context, instant after_wall, uint32_t *cursor);
 };
 
 /* The wire version that every member understands, as this node has applied it. It never falls. */

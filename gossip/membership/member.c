@@ -265,6 +265,7 @@ void member_release(struct gossip *g, struct member *m)
 		member_end(g, m, MEMBER_REMOVED);
 	m->released = true;
 	m->successor = 0;
+	m->departed_wall = 0;
 	g->membership.released++;
 }
 
@@ -313,6 +314,7 @@ void members_put(struct gossip *g, const struct member_row *row)
 	addresses_put(g, m, &record->address, &record->more);
 	m->role = record->role;
 	m->successor = row->successor;
+	m->departed_wall = row->state == MEMBER_ACTIVE ? 0 : row->changed_wall;
 	if (m->admitted == 0)
 		m->admitted = row->changed_index;
 	if (!m->ever_heard) { /* else it has told us itself */
@@ -673,6 +675,7 @@ bool membership_view_at(const struct gossip *g, const struct now *now, uint32_t 
 		out->commit = g->log.commit;
 	}
 	out->successor = m->successor;
+	out->departed_wall = m->departed_wall;
 	clone_view(g, m, now, out);
 	out->wire_min = m->wire_min;
 	out->wire_max = member_wire_max(g, m->id);

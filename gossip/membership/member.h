@@ -136,6 +136,7 @@ struct member {
 	instant since; /* of `state` */
 	instant heard;
 	struct claim claim;
+	instant departed_wall; /* when its membership ended; 0: it has not */
 	uint64_t admitted;  /* index of the entry that made it a member; 0: not known */
 	uint32_t suspicion; /* index + 1 into the suspicions, while SUSPECT or UNREACHABLE */
 	uint32_t dispute;   /* index + 1 into the disputes; 0: it never had a part in any */

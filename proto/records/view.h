@@ -72,6 +72,7 @@ struct member_view {
 	duration since;       /* how long in this state */
 	duration heard_ago;   /* since we heard anything sealed by it; -1: never */
 	node_id successor; /* removed because its key was changed: the id it has now; 0: not so */
+	instant departed_wall; /* when its membership ended; 0: it has not */
 	uint32_t wire_min, wire_max; /* as last heard */
 	bool stopped; /* its daemon announced an orderly stop or sent its exit notice, and has not been heard since */
 	bool exited; /* its exit notice has arrived; after a crash, no farewell precedes it */

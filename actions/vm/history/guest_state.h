@@ -90,6 +90,12 @@ bool state_of_another_needs(const struct plan_context *context, const struct dis
 bool kept_disk_is_needed(const struct plan_context *context, const struct disk_list *kept,
                          uint32_t index, struct step_why *why);
 
+/* ---- revert_plan.c ---- */
+
+/* Does the state have a disk, firmware or device that only the record's host reaches? */
+bool state_needs_its_host(const struct engine_view *view, const struct disk_list *record,
+                          const struct guest_state *state);
+
 /* ---- state_names.c ---- */
 
 /* The name of the record's guest: its present one, or else the one in the record. False: it is a

@@ -15,12 +15,15 @@ static bool has_shared_disks(const struct disk_list *kept)
 	return false;
 }
 
+static bool is_local_disk(const struct disk_end *disk)
+{
+	return !disk->shared && disk->kind != DISK_DEVICE && !path_is_hypervisor_state(disk->path);
+}
+
 static bool has_local_disks(const struct disk_list *kept)
 {
 	for (uint32_t i = 0; i < kept->count; i++) {
-		const struct disk_end *from = &kept->disks[i].from;
-		if (!from->shared && from->kind != DISK_DEVICE &&
-		    !path_is_hypervisor_state(from->path))
+		if (is_local_disk(&kept->disks[i].from))
 			return true;
 	}
 	return false;
@@ -54,18 +57,45 @@ node_id kept_stand_in(const struct engine_view *view, const struct disk_list *ke
 	return 0;
 }
 
+/* Hosts may share a folder that is no declared storage. */
+static bool other_hosts_may_reach(const struct disk_list *kept)
+{
+	for (uint32_t i = 0; i < kept->count; i++) {
+		const struct disk_end *from = &kept->disks[i].from;
+		if (from->storage[0] == '\0' && is_local_disk(from))
+			return true;
+	}
+	return has_shared_disks(kept);
+}
+
+static bool former_host_may_run(const struct engine_view *view, const struct disk_list *kept)
+{
+	instant kept_wall = (instant)kept->kept_at_seconds * SECOND;
+	node_id host;
+	for (uint32_t cursor = 0;
+	     view->next_departed != NULL &&
+	     (host = view->next_departed(view->context, kept_wall, &cursor)) != 0;) {
+		if (!leave_surely_off(view, host))
+			return true;
+	}
+	return false;
+}
+
 bool kept_is_stranded(const struct engine_view *view, const struct disk_list *kept)
 {
 	struct engine_member host;
+	if (other_hosts_may_reach(kept) && former_host_may_run(view, kept))
+		return true;
 	return !view_member_by_id(view, kept->source, &host) &&
-	       (has_local_disks(kept) || !has_shared_disks(kept));
+	       (has_local_disks(kept) || !has_shared_disks(kept) ||
+	        !leave_surely_off(view, kept->source));
 }
 
 bool kept_can_expire(const struct engine_view *view, const struct disk_list *kept)
 {
 	struct engine_member host;
-	return view_member_by_id(view, kept->source, &host) ||
-	       (!has_local_disks(kept) && kept_stand_in(view, kept) != 0);
+	return !kept_is_stranded(view, kept) &&
+	       (view_member_by_id(view, kept->source, &host) || kept_stand_in(view, kept) != 0);
 }
 
 void kept_hand_over(const struct engine_view *view, node_id host, struct disk_list *kept)

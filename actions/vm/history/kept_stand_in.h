@@ -6,9 +6,12 @@
 
 #include "actions/storage/disk_kept.h"
 
-/* Its host has left, and the record is the only list of what that host keeps. It never expires. */
+/*
+ * It does not expire, because a host has left: either the record is the only list of what that host
+ * keeps, or the host was not declared dead and may still run a guest on one of the disks.
+ */
 bool kept_is_stranded(const struct engine_view *view, const struct disk_list *kept);
-/* False if its host has left, unless a stand-in can delete all its disks. */
+/* False if it is stranded, or if its host has left and no other can stand in. */
 bool kept_can_expire(const struct engine_view *view, const struct disk_list *kept);
 /*
  * A host that reaches all its shared disks, or 0. The record's host must have left, or be dead and

@@ -71,21 +71,22 @@ int revert_validate(const struct plan_context *context, struct step_why *why)
 
 /* ---- the host ---- */
 
-static bool needs_its_host(const struct revert *r)
+bool state_needs_its_host(const struct engine_view *view, const struct disk_list *record,
+                          const struct guest_state *state)
 {
 	bool local = false;
 	for (size_t i = 0; i < FIRMWARE_MAX; i++)
-		local |= r->record.firmware[i][0] != '\0' &&
-		         !disk_is_shared(r->context->view, r->record.firmware[i]);
-	for (uint32_t i = 0; i < r->state.count; i++)
-		local |= !disk_is_shared(r->context->view, r->state.disks[i].end.path);
+		local |=
+		    record->firmware[i][0] != '\0' && !disk_is_shared(view, record->firmware[i]);
+	for (uint32_t i = 0; i < state->count; i++)
+		local |= !disk_is_shared(view, state->disks[i].end.path);
 	struct vm_needs written;
 	struct vm_need need;
-	vm_needs_written(r->state.guest.row.definition, &written);
+	vm_needs_written(state->guest.row.definition, &written);
 	for (uint32_t cursor = 0; vm_needs_next(&written, &cursor, &need);)
 		local |= need.kind == NEED_HOST_DEVICE || need.kind == NEED_UNKNOWN ||
 		         (vm_need_is_disk(&need) && !(need.flags & NEED_REMOVABLE) &&
-		          !need_is_shared(r->context->view, &need));
+		          !need_is_shared(view, &need));
 	return local;
 }
 
@@ -108,7 +109,7 @@ static int choose_host(const struct revert *r, struct engine_member *out)
 {
 	const struct engine_view *view = r->context->view;
 	const node_id preferred[] = {r->record.source, r->place.node.id};
-	bool portable = r->whole && !needs_its_host(r);
+	bool portable = r->whole && !state_needs_its_host(view, &r->record, &r->state);
 	for (size_t i = 0; portable && i < sizeof preferred / sizeof preferred[0]; i++) {
 		if (view_member_by_id(view, preferred[i], out) && can_serve(r, out))
 			return 0;

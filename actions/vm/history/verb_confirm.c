@@ -202,11 +202,19 @@ static bool spare_needed(const struct plan_context *context, struct operation_pl
 	return any_other;
 }
 
-static bool plan_stand_in(const struct engine_view *view, struct operation_plan *plan)
+static bool plan_stand_in(const struct plan_context *context, struct operation_plan *plan)
 {
+	const struct engine_view *view = context->view;
 	node_id host = kept_stand_in(view, &kept);
 	if (host == 0)
 		return true;
+	if (!leave_surely_off(view, kept.source) &&
+	    arguments_get(context->arguments, ASSUME_UNUSED_KEY) == NULL) {
+		say_more(plan->told, sizeof plan->told,
+		         "leave the shared disks, which the node that left may still use; "
+		         "--assume-unused deletes them");
+		return true;
+	}
 	kept_hand_over(view, host, &kept);
 	say_more(plan->told, sizeof plan->told, "leave any local files on the host that is gone");
 	return memo_set_hex(plan->memo, stand_in_key(), host);
@@ -224,7 +232,7 @@ static int check_unused(const struct plan_context *context, const char *title,
 		return -ETXTBSY;
 	if (arguments_get(context->arguments, "forget") != NULL)
 		return 0;
-	if (!plan_stand_in(context->view, plan))
+	if (!plan_stand_in(context, plan))
 		return -E2BIG;
 	if (!view_member_by_id(context->view, kept.source, &node) || node.state == UNREACHABLE)
 		return 0;

@@ -48,13 +48,28 @@ void show_kept_disks(const struct invocation *in, const json_t *result)
 	table_end(table);
 }
 
+static bool has_definition(const json_t *state)
+{
+	return json_truth(state, "whole") ||
+	       json_text(json_array_get(json_member(state, "disks"), 0), "target")[0] != '\0';
+}
+
+static bool can_revert_to_any(const json_t *states)
+{
+	for (size_t i = 0; i < json_array_size(states); i++) {
+		const json_t *state = json_array_get(states, i);
+		if (has_definition(state) && !json_truth(state, "out_of_reach"))
+			return true;
+	}
+	return false;
+}
+
 static void format_disks(const json_t *state, char *out, size_t size)
 {
 	const json_t *disks = json_member(state, "disks");
-	bool defined =
-	    json_truth(state, "whole") || json_text(json_array_get(disks, 0), "target")[0] != '\0';
-	snprintf(out, size, "%s", defined ? "definition" : "only disks");
-	for (size_t i = 0; defined && i < json_array_size(disks); i++) {
+	snprintf(out, size, "%s%s", json_truth(state, "out_of_reach") ? "out of reach: " : "",
+	         has_definition(state) ? "definition" : "only disks");
+	for (size_t i = 0; has_definition(state) && i < json_array_size(disks); i++) {
 		const char *contents = json_text(json_array_get(disks, i), "contents");
 		bool kept = strcmp(contents, "kept") == 0;
 		snprintf(out + strlen(out), size - strlen(out), ", %s%s%s%s",
@@ -95,7 +110,10 @@ void show_history(const struct invocation *in, const json_t *result)
 		printf("No earlier state is kept.\n");
 	else
 		show_states(json_member(result, "states"));
-	if (json_truth(result, "deleted"))
+	if (json_truth(result, "deleted") && !can_revert_to_any(json_member(result, "states")))
+		show_notice("the machine no longer exists, and no revert can bring it back; for "
+		            "its disks: essaim volume kept");
+	else if (json_truth(result, "deleted"))
 		show_notice(
 		    "the machine no longer exists; to bring it back: essaim vm revert %s --to ID",
 		    SHELL_WORD(json_text(result, "name")));

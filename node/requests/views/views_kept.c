@@ -68,6 +68,7 @@ static json_t *state_json(const struct engine_view *view, const struct disk_list
 {
 	static struct guest_state state; /* too large for the stack */
 	struct disk_location at;
+	struct engine_member host;
 	json_t *disks = json_array();
 	json_int_t age = now_wall / SECOND - (json_int_t)kept->kept_at_seconds;
 	bool whole = state_of_record(view, kept, &state), complete = true;
@@ -93,10 +94,12 @@ static json_t *state_json(const struct engine_view *view, const struct disk_list
 	                      : kept->reverts          ? "vm revert"
 	                      : kept->keeps_volumes    ? "backup restore"
 	                                               : "vm migrate";
-	return json_pack("{s:o, s:s, s:b, s:I, s:o}", "id",
+	bool out_of_reach = !view_member_by_id(view, kept->source, &host) &&
+	                    (!whole || state_needs_its_host(view, kept, &state));
+	return json_pack("{s:o, s:s, s:b, s:b, s:I, s:o}", "id",
 	                 json_sprintf("%llu", (unsigned long long)kept_operation(kept)), "command",
-	                 command, "whole", whole && complete, "age_ms", age > 0 ? age * 1000 : 0,
-	                 "disks", disks);
+	                 command, "whole", whole && complete && !out_of_reach, "out_of_reach",
+	                 out_of_reach, "age_ms", age > 0 ? age * 1000 : 0, "disks", disks);
 }
 
 static void add_once(json_t *list, const char *text)

@@ -166,6 +166,7 @@ static void another_host_stands_in_only_for_shared_disks_of_one_that_is_gone(voi
 		add_local_storage();
 		keep_disk("essaim-7-0", ONE_UUID);
 		list.source = is("left left-local unshared") ? GONE : C;
+		store_host((struct host_row){.node = GONE, .dead = true});
 		if (is("unshared"))
 			list.count = 0;
 		struct disk_end *second = &list.disks[list.count++].from;
@@ -205,6 +206,50 @@ static void another_host_stands_in_only_for_shared_disks_of_one_that_is_gone(voi
 	}
 }
 
+static void nothing_expires_that_a_former_host_may_still_use(void **state)
+{
+	FOR_VARIANTS("shared undeclared own local firmware dead earlier witness rekeyed")
+	{
+		begin("");
+		keep_disk("essaim-7-0", ONE_UUID);
+		struct disk_end *disk = &list.disks[0].from;
+		if (is("undeclared local firmware"))
+			*disk = (struct disk_end){.path = "/srv/old"};
+		if (is("local"))
+			say(disk->storage, sizeof disk->storage, "srv");
+		if (is("firmware"))
+			state_archive_path(ONE_UUID, disk->path);
+		if (is("own"))
+			list.source = GONE;
+		if (is("witness"))
+			w.members[GONE].role = ROLE_WITNESS;
+		list.kept_at_seconds = 7;
+		w.members[GONE].departed_wall = (is("earlier own") ? 6 : 8) * SECOND;
+		w.members[GONE].successor = is("rekeyed") ? C : 0;
+		store_host((struct host_row){.node = GONE, .dead = is("dead")});
+		assert_only_in("shared undeclared own", kept_is_stranded(view, &list));
+		assert_only_in("shared undeclared own", !kept_can_expire(view, &list));
+	}
+}
+
+static void the_disks_of_a_former_host_go_only_with_proof_or_consent(void **state)
+{
+	FOR_VARIANTS("dead assumed unknown")
+	{
+		begin("");
+		keep_disk("essaim-7-0", ONE_UUID);
+		list.source = list.target = GONE;
+		update_record();
+		store_host((struct host_row){.node = GONE, .dead = is("dead")});
+		give("volume", list.tag);
+		if (is("assumed"))
+			give(ASSUME_UNUSED_KEY, "yes");
+		assert_true(is_accepted("volume", "confirm"));
+		assert_only_in("dead assumed", announces("delete /vms/old.kept-7-0"));
+		assert_only_in("unknown", announces("--assume-unused deletes them"));
+	}
+}
+
 static duration no_time(void *context)
 {
 	return 0;
@@ -227,6 +272,7 @@ static void a_stand_in_makes_the_checks_and_touches_no_local_path(void **state)
 		if (is("unreached forgotten"))
 			say(list.disks[0].from.storage, NAME_MAX_SIZE, "gone");
 		update_record();
+		store_host((struct host_row){.node = GONE, .dead = true});
 		if (is("assumed dead"))
 			silence(C, true);
 		truth[B].needed = is("used") ? "/vms/old.kept-7-0" : NULL;
@@ -334,6 +380,8 @@ int main(void)
 	    cmocka_unit_test(the_refusal_names_all_that_the_option_would_waive),
 	    cmocka_unit_test(a_replaced_volume_stays_if_its_record_is_left_for_later),
 	    cmocka_unit_test(another_host_stands_in_only_for_shared_disks_of_one_that_is_gone),
+	    cmocka_unit_test(nothing_expires_that_a_former_host_may_still_use),
+	    cmocka_unit_test(the_disks_of_a_former_host_go_only_with_proof_or_consent),
 	    cmocka_unit_test(a_stand_in_makes_the_checks_and_touches_no_local_path),
 	    cmocka_unit_test(only_the_host_that_deleted_a_guest_is_known_to_have_answered),
 	    cmocka_unit_test(a_dead_hosts_report_of_a_deleted_guest_holds_no_volume),

@@ -2,6 +2,7 @@
 import os
 import select
 import subprocess
+import time
 from pathlib import Path
 from typing import Any
 
@@ -117,3 +118,31 @@ def host_is_gone(clusters: list[Any]) -> None:
     run(s, "cluster", "set", "keep-sources", "1s")
     wait_for(lambda: not s.c.essaim(3, "volume", "kept")["kept"], "the other states expire", step=1)
     expect(not files(), f"with their disks: {files()}")
+
+
+@case("kept states: nothing expires that a removed host may use, and its local states are out of reach", lasts=40)
+def host_is_removed_alive(clusters: list[Any]) -> None:
+    s = site(clusters)
+    states = {}
+    for name, storage, node in (("own", "vms", "n2"), ("other", "vms", "n1"), ("lost", "local", "n2")):
+        create(s, name, storage, node=node)
+        states[name] = delete(s, name)["id"]
+    s.lead(3)
+    run(s, "node", "remove", "n2", "--yes")
+    time.sleep(1)  # A record has its time in whole seconds.
+    create(s, "later", "vms")
+    delete(s, "later")
+    run(s, "cluster", "set", "keep-sources", "1s")
+
+    def listed() -> dict[str, bool]:
+        return {row["owner"]: row["expires"] for row in s.c.essaim(3, "volume", "kept")["kept"]}
+
+    wait_for(lambda: "later" not in listed(), "a state from after the removal expires", step=1)
+    expect(listed() == dict.fromkeys(states, False), f"the earlier ones stay: {listed()}")
+    history = run(s, "vm", "history", "lost")
+    expect("out of reach" in history and "vm revert" not in history, history)
+    expect("vm revert own" in run(s, "vm", "history", "own"), "a shared state can return")
+    expect("may still use" in run(s, "volume", "confirm", states["own"], "--dry-run"), "the plan says what stays")
+    run(s, "volume", "confirm", states["own"], "--assume-unused")
+    run(s, "volume", "confirm", states["other"])
+    expect(not list(Path(s.h.shared).glob("*.raw*")), "both are deleted on request")
