@@ -41,6 +41,8 @@ fuse = dependency('fuse3', version: '>=3.3')
 file_system_libraries = [dependency('blkid'), dependency('com_err'), dependency('ext2fs'), dependency('libntfs-3g')]
 libarchive = dependency('libarchive')
 libacl = dependency('libacl')
+libmount = dependency('mount')
+libudev = dependency('libudev')
 zstd = dependency('libzstd')
 nettle = dependency('nettle') # what libarchive itself is linked to
 libnbd = dependency('libnbd')

@@ -69,6 +69,7 @@ WORD("attach", STEP, 2, VM(EXISTING | MORE, edit_attach(domain, words)), CT(EXIS
 WORD("detach", STEP, 2, VM(EXISTING | MORE, edit_detach(domain, words)), CT(EXISTING, detach))
 WORD("plug", STEP, 2, VM(EXISTING | MORE, edit_plug(domain, words)), CT(EXISTING, plug))
 WORD("unplug", STEP, 2, VM(EXISTING | MORE, edit_unplug(domain, words)), CT(EXISTING, unplug))
+WORD("pass", STEP, 3, VM(EXISTING | MORE, passthrough_change(domain, words)), CT(EXISTING, word_pass))
 WORD("drives", LINE, 1, VM(EXISTING | MORE, virt_drives(domain, words)), CT(0, refuse_drives))
 WORD("media", STEP, 1, VM(EXISTING | READS_XML | SHOWN, define_with_media(domain, uuid, xml)), NONE)
 
@@ -113,6 +114,11 @@ WORD("users", LINE, 2, VM(EVEN_IF_AWAY, survey_users(libvirt, words)), ALL(searc
 WORD("other-users", LINE, 3, VM(EVEN_IF_AWAY | MORE, survey_other_users(libvirt, words)), ALL(search_others(argv)))
 WORD("identify", LINE, 1, VM(NO_LIBVIRT, inspect_print_identity(words[0])), ALL(inspect_print_identity(argv[2])))
 WORD("grow", STEP, 2, VM(0, virt_grow(libvirt, words[0], words[1])), ALL(search_one(argv, grow_if_user)))
+
+/* Folders and devices of the host */
+WORD("attachment", LINE, 2, VM(NO_LIBVIRT | MORE, host_examine_attachment(words)), ALL(host_examine_attachment(argv + 2)))
+WORD("resolve", LINE, 1, VM(NO_LIBVIRT, host_resolve(words[0])), ALL(host_resolve(argv[2])))
+WORD("devices", LINE, 0, VM(NO_LIBVIRT, host_list_devices()), ALL(host_list_devices()))
 
 #undef WORD
 #undef VM

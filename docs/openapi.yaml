@@ -208,6 +208,20 @@ paths:
           description: Done.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Position"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/members/{name}/devices:
+    get:
+      operationId: nodeDevices
+      summary: "list the devices that a host can give to its guests"
+      x-command: node devices
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/HostDevices"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/members/{name}/declare-dead:
     post:
       operationId: nodeDeclareDead
@@ -2063,6 +2077,10 @@ paths:
                 "vlan": {"type": "integer", "description": "with --bridge: the card's VLAN; needs libvirt 11"}
                 "network": {"type": "string", "description": "a network card on this libvirt network"}
                 "model": {"type": "string", "enum": ["virtio", "e1000", "e1000e", "rtl8139", "vmxnet3"], "description": "default: as its first card"}
+                "mount": {"type": "string", "description": "for a container: a folder of its host"}
+                "device": {"type": "string", "description": "for a container: a device node of its host, or a folder of them"}
+                "pci": {"type": "string", "description": "for a machine: a PCI device of its host, such as 01:00.0"}
+                "usb": {"type": "string", "description": "for a machine: a USB device of its host"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
@@ -2075,7 +2093,7 @@ paths:
   /v1/vms/{name}/detach:
     post:
       operationId: vmDetach
-      summary: "remove a disk or a network card from a virtual machine"
+      summary: "remove a disk, a network card, or a folder or device of the host"
       x-command: vm detach
       x-role: admin
       parameters:
@@ -2120,6 +2138,7 @@ paths:
                 "ip": {"type": "string", "description": "a static address for the first card: 192.0.2.10/24"}
                 "gateway": {"type": "string", "description": "with --ip: the default gateway"}
                 "dns": {"type": "string", "description": "with --ip: the name servers"}
+                "host_devices": {"type": "boolean", "description": "also attach its folders and devices of the host"}
                 "limit_rate": {"type": "string", "description": "bytes per second, such as 50M"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
                 "user_data": {"type": "string", "description": "cloud-init's user data, at most 16 KiB"}
@@ -2682,6 +2701,7 @@ paths:
                 "ip": {"type": "string", "description": "a static address for the first card: 192.0.2.10/24"}
                 "gateway": {"type": "string", "description": "with --ip: the default gateway"}
                 "dns": {"type": "string", "description": "with --ip: the name servers"}
+                "host_devices": {"type": "boolean", "description": "also attach its folders and devices of the host"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["name"]
       responses:
@@ -4539,6 +4559,37 @@ components:
             type: object
             required: [device, change]
             properties: {device: {type: string}, change: {type: string, enum: [attach, detach]}}
+        host_devices:
+          type: array
+          description: The folders and devices of its host that `vm attach` has added.
+          items:
+            type: object
+            required: [kind, value, id]
+            properties:
+              kind: {type: string, enum: [mount, device, pci, usb]}
+              value: {type: string, description: As the option of that name takes it}
+              id: {type: string, description: As `vm detach` takes it}
+              identity: {type: string, description: A hash that is compared at each start}
+    HostDevices:
+      type: object
+      required: [node, devices]
+      properties:
+        node: {type: string}
+        devices:
+          type: array
+          items:
+            type: object
+            required: [kind, value, usable, guests]
+            properties:
+              kind: {type: string, enum: [device, pci, usb]}
+              value: {type: string, description: As that option of `vm attach` takes it}
+              model: {type: string, description: 'VENDOR:PRODUCT, or empty'}
+              name: {type: string}
+              driver: {type: string}
+              iommu_group: {type: string}
+              usable: {type: boolean}
+              reason: {type: string, description: Why it is not usable}
+              guests: {type: array, items: {type: string}}
     Machines:
       type: object
       required: [vms, nodes, more]

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/storage/open_backups.h"
 #include "proto/text/text.h"
 
 #define ROW_TEXT_MAX 4096
@@ -151,4 +152,16 @@ bool backup_row_change(struct verb_changes *out, enum registry_kind kind, const 
 		return false;
 	out->list[out->count++] = (struct registry_change){row, deleted, REGISTRY_ANY};
 	return true;
+}
+
+const char *repository_next_folder(const struct engine_view *view, uint32_t *cursor,
+                                   const char **out_name)
+{
+	static struct repository repository;
+	*out_name = repository.name;
+	while (repository_next(view, cursor, &repository)) {
+		if (repository_is_folder(&repository))
+			return repository.location;
+	}
+	return NULL;
 }

@@ -12,6 +12,7 @@
 #include "actions/storage/disk_release.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_names.h"
+#include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -42,6 +43,7 @@ struct restorer {
 	struct disk_list disks;
 	struct disk_changes changes;
 	struct step_why unsaved;
+	struct attachment_taker taker;
 	char claimed[DISK_LABELS_SIZE]; /* the present disks that are replaced, or stay attached */
 };
 
@@ -129,6 +131,37 @@ static int place_machine(struct restorer *r)
 	verdict_why(r->why, STEP_FAILED,
 	            "this replaces the machine, so --confirm must repeat its name");
 	return vm_check_confirmed(r->context, r->place.row, r->why);
+}
+
+/* The same guest keeps what it had on the same host, and what it has now. */
+static int carry_attachments(struct restorer *r)
+{
+	const struct vm_row *row = r->place.row;
+	struct attachments granted = {0}, present = {0};
+	node_id host = 0;
+	if (given(r, "as") == NULL && node_id_parse(backup_text(r->manifest, "host"), &host) &&
+	    view_known_as(r->context->view, host) == r->place.node.id)
+		attachments_read(r->xml, &granted);
+	if (row != NULL && !r->leaves_dead_host)
+		attachments_read(row->definition, &present);
+	for (uint32_t i = 0; i < present.count; i++)
+		attachments_put(&granted, &present.list[i]);
+	r->taker = (struct attachment_taker){.name = r->definition.vm.name,
+	                                     .node = r->place.node.id,
+	                                     .container = vm_is_container(&r->definition.vm.uuid),
+	                                     .fails_over = row != NULL && row->restart,
+	                                     .granted = &granted};
+	int status = attachments_carry(r->context, &r->taker, &r->xml, r->why);
+	r->taker.granted = NULL;
+	attachments_read(r->xml, &granted);
+	for (const struct attachment *a = present.list; a < present.list + present.count; a++) {
+		struct step_why text;
+		verdict_why(&text, STEP_OK, "%s is not in the backup, and is detached",
+		            ATTACHMENT_VALUE(a));
+		if (!attachments_have(&granted, a))
+			say_more(r->unsaved.text, sizeof r->unsaved.text, text.text);
+	}
+	return status;
 }
 
 /* ---- the disks ---- */
@@ -469,6 +502,7 @@ static bool describe_plan(const struct restorer *r, struct operation_plan *out)
 	say_more(out->told, sizeof out->told, omissions.text);
 	if (r->disks.move)
 		say_more(out->told, sizeof out->told, "keep the replaced disks until they expire");
+	attachments_note(&r->taker, out);
 	verdict_why(&outcome, STEP_OK, "'%s' is restored from %s, and is off",
 	            r->definition.vm.name, backup);
 	say_more(outcome.text, sizeof outcome.text, omissions.text);
@@ -551,6 +585,8 @@ static int plan_manifest(struct restorer *r, struct operation_plan *out)
 		    vm_plan(&r->place, r->definition.vm.name, &r->definition.vm.uuid, out, r->why);
 	if (status == 0)
 		status = check_state_volume(r);
+	if (status == 0)
+		status = carry_attachments(r);
 	if (status == 0)
 		status = list_disks(r);
 	if (status == 0 && r->disks.move)

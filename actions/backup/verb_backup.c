@@ -18,6 +18,7 @@
 #include "actions/drbd/drbd_disks.h"
 #include "actions/programs.h"
 #include "actions/storage/open_backups.h"
+#include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/placement_rule.h"
@@ -111,7 +112,7 @@ static CHECK(is_as_planned)
 	if (container && vm.digest != vm_digest(row->definition))
 		vm_needs_written(row->definition, &vm.needs);
 	for (uint32_t cursor = 0; container && vm_needs_next(&vm.needs, &cursor, &need);) {
-		if (need.kind == NEED_DISK &&
+		if (need.kind == NEED_DISK && strcmp(need.label, FOLDER_LABEL) != 0 &&
 		    disk_hash(need.source, 0) != disk_hash(list.disks[0].from.path, 0))
 			return verdict_why(why, STEP_FAILED,
 			                   "it has another volume now, %s: try again", need.source);

@@ -21,6 +21,7 @@
 #include "actions/drbd/drbd_disks.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/volume_disks.h"
+#include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -414,6 +415,7 @@ static bool machine_rows(CONTEXT, struct verb_changes *out, struct step_why *why
 		apply_settings(context, row, why);
 	else
 		describe_old_disks(context, why);
+	attachments_report(context->memo, why);
 	vm_want(context->view, row, VM_WANTED_OFF);
 	if (leaves_dead_host(context)) {
 		vm_row_move(context->view, row, made.node);
@@ -449,6 +451,7 @@ static const struct verb_argument arguments[] = {
     {"disk", ARGUMENT_TEXT, false, "the only disk to restore, as a new volume"},
     {"new_seed", ARGUMENT_FLAG, false, "the manifest has the files of a cloud-init disk"},
     {"seed", ARGUMENT_TEXT, false, "the path of the cloud-init disk that replaces the saved one"},
+    HOST_DEVICES_ARGUMENT,
     {"confirm", ARGUMENT_TEXT, false, "the name again, to replace the machine"},
 };
 

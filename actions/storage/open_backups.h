@@ -26,4 +26,11 @@ int backup_refuse_guest(const struct engine_view *view, const char *uuid, struct
 int backup_refuse_volume(const struct engine_view *view, const char *volume_tag,
                          struct step_why *why);
 
+/*
+ * Walks the repositories that are folders; start with *cursor = 0. Returns the folder, or NULL at
+ * the end. Both texts are valid until the next call.
+ */
+const char *repository_next_folder(const struct engine_view *view, uint32_t *cursor,
+                                   const char **out_name);
+
 #endif

@@ -11,6 +11,7 @@
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
 #include "actions/view_names.h"
+#include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_rows.h"
 
 static const char *given(const struct plan_context *context, const char *name)
@@ -74,6 +75,8 @@ static int plan_add(const struct plan_context *context, struct operation_plan *o
 	int r = storage_row_from(context->view, context->arguments, &row, why);
 	if (r == 0)
 		r = storage_may_add(context->view, &row, why);
+	if (r == 0)
+		r = attachments_refuse_storage(context->view, &row, why);
 	if (r == 0)
 		r = plan_marking(context, &row, true, out, why);
 	if (r == 0)

@@ -36,4 +36,8 @@ int disk_unused(const struct plan_context *context, const char *path, const char
  */
 bool volume_found_in_dry_run(const struct plan_context *context, const struct volume_place *place);
 
+/* -EBUSY if a container's folder would contain that storage (actions/vm/attachments/). */
+int attachments_refuse_storage(const struct engine_view *view, const struct storage_row *storage,
+                               struct step_why *why);
+
 #endif

@@ -1,4 +1,8 @@
 actions_sources += files(
+  'attachments/attachment.c',
+  'attachments/attachment_change.c',
+  'attachments/attachment_plan.c',
+  'attachments/attachment_xml.c',
   'definition/disk_image.c',
   'definition/disk_rewrite.c',
   'disk_release.c',

@@ -15,6 +15,7 @@
 #include "actions/vm/replicas/vm_replicas.h"
 #include "proto/text/shell.h"
 #include "actions/vm/ha/vm_since_boot.h"
+#include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/ha/vm_wanted.h"
 
 struct objections {
@@ -278,6 +279,7 @@ int vm_startable(const struct plan_context *context, const struct vm_place *plac
 	vm_walk(context->view, consider, o);
 	object_to_storages(o);
 	vm_object_to_replicas(o->view, place->row, o->node.id, false, why);
+	attachments_object(o->view, place->row, o->node.id, why);
 	if (o->placed != o->node.id) {
 		if (o->left)
 			object_to_failover(o, place->row, arguments_get(context->arguments, "without_state") != NULL);
@@ -297,6 +299,7 @@ void vm_object_to_migration(const struct plan_context *context, const struct vm_
 	o->node = place->node;
 	o->now_wall = context->now_wall;
 	o->shuts_down = true;
+	attachments_object(o->view, place->row, o->node.id, why);
 	vm_walk(context->view, consider, o);
 	object_to_storages(o);
 	object_to_bridges(o);

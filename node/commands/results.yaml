@@ -1143,6 +1143,37 @@ Hardware:
         type: object
         required: [device, change]
         properties: {device: {type: string}, change: {type: string, enum: [attach, detach]}}
+    host_devices:
+      type: array
+      description: The folders and devices of its host that `vm attach` has added.
+      items:
+        type: object
+        required: [kind, value, id]
+        properties:
+          kind: {type: string, enum: [mount, device, pci, usb]}
+          value: {type: string, description: As the option of that name takes it}
+          id: {type: string, description: As `vm detach` takes it}
+          identity: {type: string, description: A hash that is compared at each start}
+HostDevices:
+  type: object
+  required: [node, devices]
+  properties:
+    node: {type: string}
+    devices:
+      type: array
+      items:
+        type: object
+        required: [kind, value, usable, guests]
+        properties:
+          kind: {type: string, enum: [device, pci, usb]}
+          value: {type: string, description: As that option of `vm attach` takes it}
+          model: {type: string, description: 'VENDOR:PRODUCT, or empty'}
+          name: {type: string}
+          driver: {type: string}
+          iommu_group: {type: string}
+          usable: {type: boolean}
+          reason: {type: string, description: Why it is not usable}
+          guests: {type: array, items: {type: string}}
 Machines:
   type: object
   required: [vms, nodes, more]

@@ -26,6 +26,7 @@
 		"print the operation's number and do not wait for it to finish"}
 #define ASSUME_UNUSED {"assume-unused", NULL, "assume_unused", OPTION_FLAG, NULL, \
 		"go on although a host could not be asked whether a guest needs the data"}
+#define HOST_DEVICES_OPTION {"host-devices", NULL, "host_devices", OPTION_FLAG, NULL, "also attach its folders and devices of the host"}
 #define DRY_RUN {"dry-run", NULL, "dry_run", OPTION_FLAG, NULL, \
 		 "only show what would be done, or why it would be refused"}
 #define STORAGE_NAME {.word = "NAME", .key = "name"}

@@ -23,6 +23,7 @@ void vm_refuse_unknown(struct client *client, const char *name);
 /* requests_vms.c: what only the libvirt of a machine's own node can answer */
 verb_run verb_vm_choose, verb_vm_targets;
 verb_run verb_command_list, verb_vm_samples;
+verb_run verb_node_devices;
 verb_run verb_vm_definition, verb_vm_resize, verb_vm_compose, verb_vm_check, verb_vm_console, verb_ct_exec, verb_vm_why;
 verb_run verb_vm_draft; /* requests_vm_clone.c */
 verb_run verb_vm_examine; /* node/requests/requests_vm_import.c */

@@ -102,6 +102,9 @@ essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_
   c_args: strict, install: true, install_dir: libexec)
 # Both drivers of guests have these.
 driver_sources = files('virt/host.c', 'virt/inactive_volume.c', 'virt/inspect.c')
+device_sources = files('devices/check.c', 'devices/device.c', 'devices/folder.c', 'devices/list.c', 'devices/sysfs.c')
+devices = declare_dependency(dependencies: [libmount, libudev],
+  link_with: static_library('essaim-devices', device_sources, c_args: strict, dependencies: [hand_common, actions, proto, jansson, libmount, libudev]))
 permit_sources = files('virt/guard/permit.c', '../control/control_frame.c')
 lxc_sources = files(
   'copy/stamp.c',
@@ -112,6 +115,7 @@ lxc_sources = files(
   'lxc/definition.c',
   'lxc/edit.c',
   'lxc/guest_setup.c',
+  'lxc/host_mounts.c',
   'lxc/hotplug.c',
   'lxc/main.c',
   'lxc/moves.c',
@@ -130,7 +134,7 @@ lxc_sources = files(
   '../net/exec_stream.c',
   '../random_bytes.c',
 )
-lxc_dependencies = [hand_common, actions, proto, jansson, libacl, libarchive, zstd, threads]
+lxc_dependencies = [devices, hand_common, actions, proto, jansson, libacl, libarchive, zstd, threads]
 lxc = declare_dependency(dependencies: lxc_dependencies,
   link_whole: static_library('essaim-lxc', lxc_sources, driver_sources, permit_sources,
     c_args: strict, dependencies: lxc_dependencies))
@@ -152,6 +156,7 @@ virt_sources = files(
   'virt/edit/mirror.c',
   'virt/edit/nodes.c',
   'virt/edit/settings.c',
+  'virt/edit/passthrough.c',
   'virt/edit/snapshots.c',
   'virt/line.c',
   'virt/migration/migrate.c',
@@ -230,7 +235,7 @@ essaim_guest_files = executable('essaim-guest-files', 'guest_files/ext4.c', 'gue
 essaim_backup += essaim_guest_files
 essaim_virt = []
 if libvirt.found()
-  virt_dependencies = [hand_common, actions, proto, libvirt, libxml, xxhash, threads]
+  virt_dependencies = [devices, hand_common, actions, proto, libvirt, libxml, xxhash, threads]
   virt = declare_dependency(dependencies: virt_dependencies,
     link_whole: static_library('essaim-virt', virt_sources,
       c_args: [strict, '-DESSAIM_COMMON_OBJECT'], dependencies: virt_dependencies))

@@ -139,6 +139,11 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 	}
 	if (request.count == 2 && strcmp(list[0], "history") == 0)
 		return give_history(t, pair[1], list[1]);
+	if (request.count == 3 && strcmp(list[0], "attachment") == 0) {
+		list[request.count++] = t->all->body->config.data;
+		list[request.count++] = t->all->body->config.socket;
+		list[request.count++] = t->all->body->config.hooks;
+	}
 	if (strcmp(list[0], "inspect") == 0)
 		request.program = PROGRAM_DRBD_LINE;
 	if (strcmp(list[0], "examine") == 0)

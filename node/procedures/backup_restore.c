@@ -61,6 +61,7 @@ static int start_restore(struct procedure *p, const json_t *backup)
 	    args, json_pack("{s:O*, s:O*, s:O*, s:s*}", "node", json_member(p->args, "node"),
 	                    "storage", json_member(p->args, "storage"), "confirm",
 	                    json_member(p->args, "confirm"), "definition", text));
+	json_object_set(args, "host_devices", json_member(p->args, "host_devices"));
 	if (code == CODE_DONE)
 		code = start_when_reported(p, args);
 	if (code == CODE_DONE && json_truth(p->args, "dry_run"))

@@ -43,6 +43,7 @@ node_sources += files(
   'views/views_topology.c',
   'views/views_vms.c',
   'views/views_volumes.c',
+  'host_devices.c',
   'usage.c',
   'watch.c',
 )

@@ -31,6 +31,21 @@ static void check_definition(struct bytes xml)
 	free(written);
 }
 
+/* Attachments survive being removed from a definition and put back. */
+static void check_attachments(struct bytes xml, const struct attachments *all)
+{
+	static char bare[VM_DEFINITION_MAX], filled[VM_DEFINITION_MAX];
+	struct attachments again = {0};
+	if (attachments_replace(xml, &again, bare, sizeof bare) == 0 ||
+	    attachments_replace(text_bytes(bare), all, filled, sizeof filled) == 0)
+		return;
+	assert(attachments_read(text_bytes(bare), &again) && again.count == 0);
+	assert(attachments_read(text_bytes(filled), &again) && again.count == all->count);
+	for (uint32_t i = 0; i < all->count; i++)
+		assert(attachments_match(&again, ATTACHMENT_VALUE(&all->list[i]))->identity ==
+		       all->list[i].identity);
+}
+
 static void check_frames(struct bytes stream)
 {
 	static struct exec_buffer in, out;
@@ -50,6 +65,9 @@ static void check_frames(struct bytes stream)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	check_definition((struct bytes){data, size});
+	struct attachments all;
+	if (attachments_read((struct bytes){data, size}, &all))
+		check_attachments((struct bytes){data, size}, &all);
 	check_frames((struct bytes){data, size});
 	return 0;
 }

@@ -10,6 +10,11 @@ LISTED = {"vms": [{**MACHINE, "name": "web", "usage": USAGE, "addresses": ["192.
 
 CASES = [
     case("vm-attach", "a disk is added", "vm attach web --disk 20G@fast", OPERATION),
+    case("node-devices", "each device has its option and its use", "node devices n1", {"node devices": done({
+        "node": "n1", "devices": [
+            {"kind": "pci", "value": "0000:01:00.0", "model": "1234:11e8", "iommu_group": "7", "guests": ["web"]},
+            {"kind": "usb", "value": "fffe:0001", "name": "Stick", "reason": "the host uses the disk /dev/sdb"},
+            {"kind": "device", "value": "/dev/dri/renderD128", "driver": "i915", "usable": True}]})}),
     case("vm-detach", "a device is named", "vm detach web vdb", OPERATION),
     case("vm-delete", "what goes is listed before the name is typed", "vm delete web",
          {"op start": done({**STARTED, "text": GOES})}),

@@ -12,6 +12,7 @@
 #include "actions/storage/volume_plan.h"
 #include "actions/storage/volume_steps.h"
 #include "actions/verbs.h"
+#include "actions/vm/attachments/attachment_change.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/migration_steps.h"
@@ -158,8 +159,8 @@ static int plan_addition(const struct plan_context *context, const struct vm_pla
 	int disks = (given(context, "disk") != NULL) + (given(context, "volume") != NULL);
 	int cards = (given(context, "bridge") != NULL) + (given(context, "network") != NULL);
 	if (disks + cards != 1)
-		return REFUSE(-EINVAL,
-		              "give exactly one of --disk, --volume, --bridge and --network");
+		return REFUSE(-EINVAL, "give exactly one of --disk, --volume, --bridge, --network, "
+		                       "--mount, --device, --pci and --usb");
 	json_t *device = json_object();
 	json_object_set_new(change, "add", device);
 	return (disks > 0 ? plan_disk : plan_card)(context, place, device, out, why);
@@ -195,7 +196,9 @@ int vm_device_plan(const struct plan_context *context, struct operation_plan *ou
 	int r = vm_place_alive(context, &place, why);
 	if (r == 0)
 		r = vm_plan(&place, place.row->name, &place.row->uuid, out, why);
-	if (r != 0)
+	if (r == 0)
+		r = attachment_change_plan(context, &place, out, why);
+	if (r <= 0)
 		return r;
 	json_t *change = json_object();
 	r = (strcmp(context->verb, "attach") == 0 ? plan_addition : plan_removal)(context, &place,
@@ -239,6 +242,8 @@ static void device_id(CONTEXT, char out[OPERATION_ARGUMENTS_MAX])
 static bool ask_with_json(CONTEXT, const char *word, const char *part, struct command_line *out)
 {
 	char text[2 * OPERATION_ARGUMENTS_MAX] = "";
+	if (attachment_is_changed(context->memo))
+		return attachment_change_call(context, word, out);
 	json_t *change = change_of(context);
 	json_dumpb(part == NULL ? change : json_object_get(change, part), text, sizeof text - 1,
 	           JSON_COMPACT);
@@ -251,10 +256,18 @@ static bool ask_with_json(CONTEXT, const char *word, const char *part, struct co
 static bool ask_with_id(CONTEXT, const char *word, struct command_line *out)
 {
 	char id[OPERATION_ARGUMENTS_MAX];
+	if (attachment_is_changed(context->memo))
+		return attachment_change_call(context, word, out);
 	bool built = vm_ask_driver(context, word, out);
 	device_id(context, id);
 	command_word(out, "%s", id);
 	return built;
+}
+
+/* The plan has examined a folder or device of the host. */
+static CHECK(is_untried)
+{
+	return attachment_is_changed(context->memo) ? STEP_SKIP : STEP_OK;
 }
 
 static BUILD(try_change)
@@ -313,6 +326,8 @@ static JUDGE(plugged)
 {
 	if (result->out.size > 0 && strstr((const char *)result->out.data, "qcow2") != NULL)
 		memo_set(context->memo, "qcow2", "yes");
+	else if (result->out.size > 0)
+		memo_set(context->memo, "pending", (const char *)result->out.data);
 	return migration_insist(context, result, why);
 }
 
@@ -356,7 +371,7 @@ static CHECK(must_activate)
 #define PREPARE \
 	STEP("check that it is placed here", .check = migration_ledger_follows, .harmless = true, .cancellable = true), LOOK, \
 	STEP("define it on its host", .check = vm_was_missing, .act = {vm_define_kept, vm_did}, .repeatable = true, .harmless = true), \
-	STEP("check the device", .act = {try_change, tried}, .repeatable = true, .harmless = true, .cancellable = true)
+	STEP("check the device", .check = is_untried, .act = {try_change, tried}, .repeatable = true, .harmless = true, .cancellable = true)
 #define AWAIT_RECORD \
 	{.name = "wait until its definition is recorded", .check = is_recorded, .harmless = true, .cancellable = true, .timeout = RECORDED}
 
@@ -384,7 +399,9 @@ static bool describe_attached(CONTEXT, enum operation_state state, struct verb_c
 	char id[OPERATION_ARGUMENTS_MAX], target[VM_TARGET_MAX + 1];
 	const char *volume = step_argument(context, "volume");
 	device_id(context, id);
-	if (state == OPERATION_DONE && volume == NULL)
+	if (state == OPERATION_DONE && attachment_is_changed(context->memo))
+		attachment_change_outcome(context, why);
+	else if (state == OPERATION_DONE && volume == NULL)
 		verdict_why(why, STEP_OK, "the new card has the MAC address %s", id);
 	else if (state == OPERATION_DONE &&
 	         memo_get(context->memo, "target", target, sizeof target))
@@ -398,7 +415,10 @@ static bool describe_detached(CONTEXT, enum operation_state state, struct verb_c
                               struct step_why *why)
 {
 	char reason[256];
-	if (state == OPERATION_DONE && memo_get(context->memo, "pending", reason, sizeof reason))
+	if (state == OPERATION_DONE && attachment_is_changed(context->memo))
+		attachment_change_outcome(context, why);
+	else if (state == OPERATION_DONE &&
+	         memo_get(context->memo, "pending", reason, sizeof reason))
 		verdict_why(
 		    why, STEP_OK,
 		    "the detach is pending: %s. The guest keeps the device until it releases "
@@ -456,6 +476,10 @@ static const struct verb_argument attach_arguments[] = {
     {"network", ARGUMENT_TEXT, false, "a card on this libvirt network"},
     {"vlan", ARGUMENT_TEXT, false, "the card's tag"},
     {"model", ARGUMENT_TEXT, false, "of the card"},
+    {"mount", ARGUMENT_TEXT, false, "a folder of the host: HOST:GUEST[:ro]"},
+    {"device", ARGUMENT_TEXT, false, "a device node of the host"},
+    {"pci", ARGUMENT_TEXT, false, "the address of a PCI device"},
+    {"usb", ARGUMENT_TEXT, false, "a USB device: VENDOR:PRODUCT"},
 };
 static const struct verb_argument detach_arguments[] = {
     {"name", ARGUMENT_GUEST, true, "the machine"},

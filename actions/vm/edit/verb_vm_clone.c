@@ -16,6 +16,7 @@
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/volume_names.h"
 #include "actions/verbs.h"
+#include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
@@ -213,6 +214,11 @@ static int plan(const struct plan_context *asked, struct operation_plan *out, st
 	int r = find_source(&c, out);
 	if (r == 0)
 		r = check_definition(&c);
+	struct attachment_taker taker = {.name = given(&c, "new"),
+	                                 .node = c.node.id,
+	                                 .container = vm_is_container(&c.source.uuid)};
+	if (r == 0)
+		r = attachments_carry(context, &taker, &split.blob, why);
 	if (r != 0)
 		return r;
 	out->targets[out->target_count++] = c.disks.source = c.disks.target = c.node.id;
@@ -224,6 +230,7 @@ static int plan(const struct plan_context *asked, struct operation_plan *out, st
 	if (r == 0)
 		r = drbd_disks_plan(context, out, why);
 	describe_plan(&c, out);
+	attachments_note(&taker, out);
 	return r != 0 ? r : store(&c, out);
 }
 
@@ -340,6 +347,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 		    why, STEP_OK,
 		    "the clone has the source's network configuration; if that has a static "
 		    "address, change it before both run");
+	attachments_report(context->memo, why);
 	return vm_defined_rows(context, OPERATION_DONE, out, why);
 }
 
@@ -349,6 +357,7 @@ static const struct verb_argument arguments[] = {
     {"storage", ARGUMENT_TEXT, false, "of the new disks"},
     {"seed", ARGUMENT_TEXT, false, "the path of its cloud-init disk, which is not copied"},
     {"same_network", ARGUMENT_FLAG, false, "a container's clone gets no address of its own"},
+    HOST_DEVICES_ARGUMENT,
     DISKS_ARGUMENTS,
 };
 

@@ -5,6 +5,7 @@
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/storage/storage_rows.h"
+#include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "proto/text/text.h"
@@ -186,10 +187,10 @@ const char *need_is_not_own(const struct vm_need *need)
 		return "a backing file";
 	if (need->flags & NEED_REMOVABLE)
 		return "a CD image";
-	if (need->flags & (NEED_READONLY | NEED_SHAREABLE))
-		return "read-only or shareable";
 	if (strcmp(need->label, "filesystem") == 0 || strcmp(need->label, "memory") == 0)
 		return "attached from the host";
+	if (need->flags & (NEED_READONLY | NEED_SHAREABLE))
+		return "read-only or shareable";
 	if (need->kind == NEED_TPM && !disk_path_is_below(need->source, VM_TPM_FOLDER))
 		return "outside of libvirt's folder";
 	return strlen(need->source) + DISK_KEPT_SUFFIX_MAX < DISK_PATH_SIZE
@@ -283,7 +284,8 @@ static struct bytes describe(const struct plan_context *context, const struct vm
 		    need.source[0] == '/' && !disk_path_is_device(need.source))
 			say(list->firmware[need.kind == NEED_TPM], DISK_PATH_SIZE, "%s",
 			    need.source);
-		if (need.kind == NEED_DISK && !add_disk(context, list, &need, &state))
+		if (need.kind == NEED_DISK && strcmp(need.label, FOLDER_LABEL) != 0 &&
+		    !add_disk(context, list, &need, &state))
 			return text_bytes("");
 	}
 	vm_needs_walk(row->definition, note_format, &state);

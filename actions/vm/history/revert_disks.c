@@ -9,6 +9,7 @@
 #include "actions/storage/disk_release.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_names.h"
+#include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/revert.h"
@@ -75,7 +76,8 @@ static void list_present(const struct revert *r)
 	for (uint32_t cursor = 0;
 	     present.count < DISKS_MAX && vm_needs_next(&r->present.needs, &cursor, &need);) {
 		struct disk_copy found = {0};
-		if (!migration_is_top_image(&need) || need.source[0] != '/')
+		if (!migration_is_top_image(&need) || need.source[0] != '/' ||
+		    strcmp(need.label, FOLDER_LABEL) == 0)
 			continue;
 		disks_describe_source(r->context->view, r->leaving.source, need.source, &found);
 		struct drive *drive = &present.list[present.count++];

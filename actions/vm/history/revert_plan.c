@@ -10,6 +10,7 @@
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/verbs.h"
+#include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/history/revert.h"
@@ -124,6 +125,17 @@ static int choose_host(const struct revert *r, struct engine_member *out)
 	              "the node that has its old disks is no longer a member: essaim volume kept");
 }
 
+/* On another host, the same path or address is another folder or device. */
+static void object_to_attachments(const struct revert *r)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_needs_next(&r->present.needs, &cursor, &need);) {
+		if (need.kind == NEED_HOST_DEVICE || (strcmp(need.label, FOLDER_LABEL) == 0 &&
+		                                      !need_is_shared(r->context->view, &need)))
+			vm_object_to_attached(&r->present, &need, r->why);
+	}
+}
+
 static int place_present(struct revert *r)
 {
 	struct arguments by_name = {0};
@@ -143,6 +155,8 @@ static int place_present(struct revert *r)
 		return status;
 	vm_described_as_recorded(context.view, r->place.row, &r->present);
 	r->why->text[0] = '\0';
+	if (!r->whole && host.id != r->place.row->node)
+		object_to_attachments(r);
 	if (r->place.leaves == LEAVE_ASKED)
 		vm_object_to_history(&r->present, r->why);
 	return r->why->text[0] == '\0' ? 0 : -EINVAL;

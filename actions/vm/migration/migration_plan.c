@@ -9,6 +9,7 @@
 #include "actions/storage/disk_release.h"
 #include "actions/storage/open_backups.h"
 #include "actions/storage/storage_rows.h"
+#include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_definition.h"
 #include "actions/vm/definition/vm_disks.h"
@@ -242,12 +243,7 @@ static int refuse_uncopied(struct planner *p, const struct vm_need *need, const 
 	const char *name = p->vm.name;
 	p->why->text[0] = '\0';
 	if (strcmp(need->label, "filesystem") == 0 || strcmp(need->label, "memory") == 0) {
-		say(command, sizeof command, "on its host: virsh edit %s", SHELL_WORD(name));
-		step_why_more(
-		    p->why, command,
-		    "%s is attached from its host and cannot be copied: move it to a shared "
-		    "storage, or detach it",
-		    need->source);
+		vm_object_to_attached(&p->vm, need, p->why);
 	} else if (storage == NULL && need_is_shared(p->context->view, need)) {
 		if (is_active(p->context))
 			say(command, sizeof command, "on its host: virsh blockpull %s %s --wait",
@@ -271,7 +267,9 @@ static int choose_disks(struct planner *p)
 	struct vm_need need;
 	int r = read_mappings(p);
 	for (uint32_t cursor = 0; r == 0 && vm_needs_next(&p->vm.needs, &cursor, &need);) {
-		if (!migration_is_top_image(&need))
+		if (!migration_is_top_image(&need) ||
+		    (strcmp(need.label, FOLDER_LABEL) == 0 &&
+		     (p->local || need_is_shared(p->context->view, &need))))
 			continue;
 		bool local = has_local_image(p, need.label);
 		const char *to = mapped(p, need.label);
@@ -281,10 +279,8 @@ static int choose_disks(struct planner *p)
 			to = mapped(p, storage.name);
 		if (to == NULL && (local || p->local))
 			to = mapped(p, "");
-		if (p->local && (to == NULL ||
-		                 (stored && strcmp(to, storage.name) == 0 &&
-		                  given(p->context, "format") == NULL) ||
-		                 strcmp(need.label, "filesystem") == 0))
+		if (p->local && (to == NULL || (stored && strcmp(to, storage.name) == 0 &&
+		                                given(p->context, "format") == NULL)))
 			continue;
 		if (local)
 			r = refuse_uncopied(p, &need, to);

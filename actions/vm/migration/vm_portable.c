@@ -4,6 +4,7 @@
 
 #include "actions/storage/disk_kept.h"
 #include "actions/storage/disk_plan.h"
+#include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/migration/vm_leave.h"
@@ -92,6 +93,10 @@ static void object_to_local_disk(const struct engine_view *view, const struct vm
 {
 	static struct disk_list kept; /* too large for the stack */
 	char uuid[VM_UUID_TEXT], command[COMMAND_SIZE] = "essaim storage list";
+	if (strcmp(need->label, FOLDER_LABEL) == 0) {
+		vm_object_to_attached(vm, need, why);
+		return;
+	}
 	vm_uuid_text(&vm->uuid, uuid);
 	bool may_revert = kept_latest(view, uuid, &kept) && leave_surely_off(view, kept.target);
 	if (may_revert)
@@ -99,6 +104,29 @@ static void object_to_local_disk(const struct engine_view *view, const struct vm
 	step_why_more(why, command, "its %s %s is not on a storage that is declared as shared%s",
 	              need->flags & NEED_BACKING ? "backing file" : "disk", need->source,
 	              may_revert ? ", but its last migration has kept an older copy" : "");
+}
+
+void vm_object_to_attached(const struct vm_seen *vm, const struct vm_need *need,
+                           struct step_why *why)
+{
+	char command[COMMAND_SIZE];
+	bool folder = need->kind == NEED_DISK, container = vm_is_container(&vm->uuid);
+	if (container && folder)
+		say(command, sizeof command, "essaim vm detach %s %s", SHELL_WORD(vm->name),
+		    SHELL_WORD(need->source));
+	else if (container || strcmp(need->source, "pci") == 0 || strcmp(need->source, "usb") == 0)
+		say(command, sizeof command, "essaim vm show %s", SHELL_WORD(vm->name));
+	else
+		say(command, sizeof command, "on its host: virsh edit %s", SHELL_WORD(vm->name));
+	if (folder)
+		step_why_more(why, command,
+		              "%s is attached from its host and cannot be copied: move it to a "
+		              "shared storage, or detach it",
+		              need->source);
+	else
+		step_why_more(why, command,
+		              "a %s%sdevice of its host is passed through to it: detach it first",
+		              container ? "" : need->source, container ? "" : " ");
 }
 
 void vm_object_to_local(const struct engine_view *view, const struct vm_seen *vm, unsigned checks,
@@ -116,8 +144,7 @@ void vm_object_to_local(const struct engine_view *view, const struct vm_seen *vm
 		    !need_is_shared(view, &need))
 			object_to_local_disk(view, vm, &need, why);
 		else if ((checks & PORTABLE_DISKS) && need.kind == NEED_HOST_DEVICE)
-			step_why_more(why, edit, "a %s device of its host is passed through to it",
-			              need.source);
+			vm_object_to_attached(vm, &need, why);
 		else if ((checks & PORTABLE_STATE) && vm_need_is_state(&need) &&
 		         !need_is_shared(view, &need) && !vm_state_is_replicated(view, vm))
 			object_to_state(&need, why);
@@ -212,6 +239,7 @@ bool vm_can_fail_over(const struct engine_view *view, const struct vm_row *row,
 	if (vm_armed(row) && vm.needs.state != NEEDS_RESOLVED)
 		return true;
 	vm_object_to_local(view, &vm, PORTABLE_DISKS | PORTABLE_STATE | PORTABLE_UNDERSTOOD, why);
+	attachments_object(view, row, row->node, why);
 	vm_object_to_restart(view, row, vm_state_alive(vm.state), why);
 	return why->text[0] == '\0';
 }

@@ -56,4 +56,8 @@ bool vm_can_fail_over(const struct engine_view *view, const struct vm_row *row,
 /* Does the ledger have the definition with that digest? */
 bool vm_is_recorded(const struct vm_row *row, uint64_t digest, struct step_why *why);
 
+/* Adds the reason for a folder, memory file or device of its host. */
+void vm_object_to_attached(const struct vm_seen *vm, const struct vm_need *need,
+                           struct step_why *why);
+
 #endif

@@ -16,6 +16,7 @@ void show_status(const struct invocation *in, const json_t *result);
 void show_event(const struct invocation *in, const json_t *event);
 void show_version(const struct invocation *in, const json_t *result);
 void show_nodes(const struct invocation *in, const json_t *result);
+void show_host_devices(const struct invocation *in, const json_t *result);
 void show_node(const struct invocation *in, const json_t *result);
 void show_master(const struct invocation *in, const json_t *result);
 void show_transfer(const struct invocation *in, const json_t *result);

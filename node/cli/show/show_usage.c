@@ -106,6 +106,14 @@ static void show_cards(const json_t *cards)
 	}
 }
 
+static void show_attachments(const json_t *all)
+{
+	for (size_t i = 0; i < json_array_size(all); i++)
+		show_field(i == 0 ? "from host" : "", "%s %s",
+		           json_text(json_array_get(all, i), "kind"),
+		           json_text(json_array_get(all, i), "value"));
+}
+
 static void show_buses(json_t *buses)
 {
 	char text[512] = "";
@@ -136,6 +144,7 @@ static void show_hardware(const json_t *hardware, bool container)
 	const json_t *pending = json_member(hardware, "pending");
 	show_buses(json_member(hardware, "buses"));
 	show_cards(json_member(hardware, "cards"));
+	show_attachments(json_member(hardware, "host_devices"));
 	for (size_t i = 0; i < json_array_size(pending); i++) {
 		const json_t *change = json_array_get(pending, i);
 		show_field(i == 0 ? "pending" : "", "%s %s", json_text(change, "device"),

@@ -125,7 +125,7 @@
 			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the host of a new machine or volume, or in place of a dead one"},
 			    {"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the storage of the disks; default: the one they had"},
 			    {"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "for scripts: the name again, to replace the machine"},
-			    ADDRESS_OPTIONS, DETACH, DRY_RUN},
+			    ADDRESS_OPTIONS, HOST_DEVICES_OPTION, DETACH, DRY_RUN},
 		.summary = "restore a guest from its newest or another backup",
 		.help = "The disks are written to new raw volumes and verified. The machine stays off.\n"
 			"\n"

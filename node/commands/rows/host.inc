@@ -1,5 +1,18 @@
 /* Members as hosts of virtual machines: rows of the table in node/commands/commands.c. */
 	{
+		.noun = "node", .verb = "devices",
+		.arguments = {{.word = "NAME", .key = "name", .count = ARGUMENT_OPTIONAL}},
+		.summary = "list the devices that a host can give to its guests",
+		.help = "It lists the PCI and USB devices and the usual device nodes of that host, or of\n"
+			"this one. The first column is the option for 'vm attach'. The last names the\n"
+			"guests that have the device, or says why it cannot be attached. PCI devices of\n"
+			"one IOMMU group can only go to one guest together.",
+		.examples = {{"essaim node devices n1", NULL}},
+		.show = CLIENT(show_host_devices),
+		.role = ACCESS_ADMIN, .route = {"GET", "/v1/members/{name}/devices", NULL}, .result = "HostDevices",
+		HANDLER(verb_node_devices),
+	},
+	{
 		.noun = "node", .verb = "declare-dead", .writes = true, .verify = "essaim node show",
 		.arguments = {NODE_NAME},
 		.options = {{"confirm", "NAME", "confirm", OPTION_TEXT, NULL, "the name again, instead of typing it when asked"},

@@ -9,6 +9,10 @@
 			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with --bridge: the card's VLAN; needs libvirt 11"},
 			    {"network", "NAME", "network", OPTION_TEXT, NULL, "a network card on this libvirt network"},
 			    {"model", "virtio|e1000|e1000e|rtl8139|vmxnet3", "model", OPTION_CHOICE, NULL, "default: as its first card"},
+			    {"mount", "HOST:GUEST[:ro]", "mount", OPTION_TEXT, NULL, "for a container: a folder of its host"},
+			    {"device", "PATH", "device", OPTION_TEXT, NULL, "for a container: a device node of its host, or a folder of them"},
+			    {"pci", "ADDRESS", "pci", OPTION_TEXT, NULL, "for a machine: a PCI device of its host, such as 01:00.0"},
+			    {"usb", "VENDOR:PRODUCT", "usb", OPTION_TEXT, NULL, "for a machine: a USB device of its host"},
 			    DETACH, DRY_RUN},
 		.summary = "add a disk or a network card to a virtual machine",
 		.help = "Give one of --disk, --volume, --bridge and --network. A running guest gets the\n"
@@ -27,9 +31,10 @@
 		.noun = "vm", .verb = "detach", .writes = true, .verify = "essaim vm show",
 		.arguments = {VM_NAME, {.word = "DEVICE", .key = "device"}},
 		.options = {DETACH, DRY_RUN},
-		.summary = "remove a disk or a network card from a virtual machine",
+		.summary = "remove a disk, a network card, or a folder or device of the host",
 		.help = "DEVICE is a disk's target such as vdb, its volume, or a card's MAC address, as\n"
 			"'vm show' lists them. No data is deleted. Unmount a disk in the guest first.\n"
+			"Name a folder by its path, and a device of the host as you attached it.\n"
 			"\n"
 			"A running guest is asked to release the device. If it does not within five\n"
 			"seconds, the detach is pending: 'vm show' says so, and the volume stays in use\n"
@@ -43,7 +48,7 @@
 		.noun = "vm", .verb = "clone", .writes = true, .verify = "essaim vm list",
 		.arguments = {VM_NAME, {.word = "NEW", .key = "new"}},
 		.options = {{"storage", "STORAGE", "storage", OPTION_TEXT, NULL, "the storage of the new disks; default: that of each source"},
-			    CLOUD_INIT_OPTIONS,
+			    CLOUD_INIT_OPTIONS, HOST_DEVICES_OPTION,
 			    {"limit-rate", "RATE", "limit_rate", OPTION_TEXT, NULL, "bytes per second, such as 50M"},
 			    DETACH, DRY_RUN},
 		.summary = "make a full copy of a virtual machine",

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "proto/text/base64.h"
 #include "proto/text/text.h"
@@ -16,6 +17,20 @@
 static uint8_t buffer[STREAM_BUFFER];
 
 /* ---- the manifest ---- */
+
+/* A restore attaches them unasked only on the same host. */
+static void note_attachments(struct saver *s, const char *definition)
+{
+	char text[ATTACHMENT_VALUE_SIZE];
+	struct attachments all;
+	attachments_read(text_bytes(definition), &all);
+	for (uint32_t i = 0; i < all.count; i++) {
+		json_object_set(s->manifest, "host", json_object_get(s->request, "node"));
+		say(text, sizeof text, "%s is left out, since it is a %s of the host",
+		    all.list[i].source, all.list[i].kind == ATTACH_MOUNT ? "folder" : "device");
+		save_remark(s, text);
+	}
+}
 
 void save_begin(struct saver *s, const char *name, const char *definition)
 {
@@ -30,6 +45,7 @@ void save_begin(struct saver *s, const char *name, const char *definition)
 	    "definition", definition, "disks", s->disks, "excluded", "omitted", "state");
 	if (s->manifest == NULL)
 		fail("its name or definition is not UTF-8");
+	note_attachments(s, definition);
 	json_object_set(s->manifest, "excluded_ids", json_object_get(s->request, "excluded_ids"));
 	if (json_is_true(json_object_get(s->request, "doubtful")))
 		json_object_set_new(s->manifest, "doubtful", json_true());

@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "node/hand/devices/host_devices.h"
 #include "node/hand/lxc/lxc.h"
 #include "proto/text/text.h"
 

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "node/hand/lxc/host_mounts.h"
 #include "node/hand/lxc/lxc.h"
 
 /*
@@ -38,6 +39,7 @@ int config_write(const struct container *container, const char *cgroup, uint32_t
 	fprintf(out, "lxc.rootfs.path = dir:%s\n", run_path(container->uuid, "/root"));
 	fprintf(out, "lxc.idmap = u 0 %u %u\nlxc.idmap = g 0 %u %u\n", first_id, GUEST_IDS,
 	        first_id, GUEST_IDS);
+	fprintf(out, "lxc.include = %s\n", run_path(container->uuid, HOST_MOUNTS_CONFIG));
 	if (d->card_count == 0)
 		fputs("lxc.net.0.type = empty\n", out);
 	for (uint32_t i = 0; i < d->card_count; i++) {

@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_definition.h"
+#include "node/hand/devices/host_devices.h"
+#include "node/hand/lxc/host_mounts.h"
 #include "node/hand/lxc/lxc.h"
 #include "proto/text/text.h"
 
@@ -120,6 +122,7 @@ void container_describe(const struct container *container, bool resolve, struct 
 	out->needs = (struct vm_needs){.state = NEEDS_RESOLVED};
 	if (d->disk[0] != '\0')
 		add_disk(d->disk, 0, &out->needs);
+	host_mounts_add_needs(&d->attachments, 0, &out->needs);
 	for (uint32_t i = 0; i < d->card_count; i++)
 		vm_needs_add(&out->needs,
 		             &(struct vm_need){NEED_BRIDGE, 0, "", d->cards[i].bridge});
@@ -139,6 +142,8 @@ void container_see(const struct container *container, bool resolve, struct vm_se
 	if (resolve && record.volume[0] != '\0' &&
 	    strcmp(record.volume, container->definition.disk) != 0)
 		add_disk(record.volume, NEED_LIVE, &out->needs);
+	if (resolve)
+		host_mounts_add_detached(container, &out->needs);
 }
 
 int container_ready(const struct container *container, bool starting)
@@ -154,6 +159,8 @@ int container_ready(const struct container *container, bool starting)
 		    VIRT_DONE)
 			code = VIRT_REFUSED;
 	}
+	if (host_has_attachments(container->xml, d->name) != VIRT_DONE)
+		code = VIRT_REFUSED;
 	if (access(CGROUP_ROOT "/cgroup.controllers", F_OK) < 0)
 		code = virt_fail(
 		    VIRT_REFUSED,

@@ -11,6 +11,8 @@
 
 #define DISK "domain/devices/disk"
 #define CARD "domain/devices/interface"
+#define FOLDER "domain/devices/filesystem"
+#define DEVICE "domain/devices/hostdev"
 
 /* All that a definition may have. The first row of each path allows the element and its text. */
 static const struct {
@@ -36,11 +38,22 @@ static const struct {
     {CARD "/guest", "dev", NULL},
     {"domain/description", NULL, NULL},
     {DISK "/driver", "cache", "writethrough"},
+    {FOLDER, "type", "mount"},
+    {FOLDER "/source", "dir", NULL},
+    {FOLDER "/target", "dir", NULL},
+    {FOLDER "/readonly", NULL, NULL},
+    {FOLDER "/alias", "name", NULL},
+    {DEVICE, "mode", "capabilities"},
+    {DEVICE, "type", "misc"},
+    {DEVICE "/source", NULL, NULL},
+    {DEVICE "/source/char", NULL, NULL},
+    {DEVICE "/alias", "name", NULL},
 };
 
 struct reading {
 	struct container_definition *out;
 	bool is_lxc;
+	uint32_t attachment_count;
 	char *wrong;
 	size_t wrong_size;
 };
@@ -122,6 +135,8 @@ static void on_seen(void *context, const char *path, const char *attribute, cons
 		    VM_BRIDGES_MAX);
 	else if (is(path, CARD) && value == NULL)
 		add_card(d);
+	else if ((is(path, FOLDER) || is(path, DEVICE)) && value == NULL)
+		r->attachment_count++;
 	else if (is(path, "domain/description") && value != NULL)
 		read_description(r, value);
 	else if (value != NULL && strncmp(path, CARD "/", sizeof CARD) == 0)
@@ -168,6 +183,10 @@ const char *container_definition_read(struct bytes xml, struct container_definit
 	xml_walk(xml, on_seen, &r, NULL);
 	if (reason[0] != '\0')
 		return reason;
+	if (!attachments_read(xml, &out->attachments) ||
+	    out->attachments.count != r.attachment_count)
+		return "a container cannot have a filesystem or hostdev that 'vm attach' has not "
+		       "added";
 	return r.is_lxc ? check(&read, out) : "its <domain> is not of type 'lxc'";
 }
 
@@ -212,6 +231,11 @@ char *container_definition_write(const struct container_definition *definition)
 			              "'/>\n");
 		write_escaped(out, "      <source bridge='", definition->cards[i].bridge,
 		              "'/>\n    </interface>\n");
+	}
+	for (uint32_t i = 0; i < definition->attachments.count; i++) {
+		char element[ATTACHMENT_XML_SIZE];
+		attachment_xml(&definition->attachments.list[i], element);
+		fprintf(out, "    %s\n", element);
 	}
 	fputs("  </devices>\n</domain>\n", out);
 	fclose(out);

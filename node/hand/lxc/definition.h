@@ -5,6 +5,7 @@
 #ifndef ESSAIM_LXC_DEFINITION_H
 #define ESSAIM_LXC_DEFINITION_H
 
+#include "actions/vm/attachments/attachment.h"
 #include "proto/records/vm.h"
 
 #define CONTAINER_MEMORY_MIN ((uint64_t)16 << 20)
@@ -25,6 +26,7 @@ struct container_definition {
 	uint64_t memory_bytes;
 	uint32_t cpus, card_count;
 	struct container_card cards[VM_BRIDGES_MAX];
+	struct attachments attachments;
 };
 
 /*

@@ -28,7 +28,8 @@
  *      closed.
  *   2. Reading the state and stopping need neither the service, nor LXC, nor libvirt.
  *   3. Each mount is in a namespace of its own, which ends with its processes.
- *   4. Files keep the guest's own IDs. A container gets a free range of host IDs at each start.
+ *   4. Files keep the guest's own IDs. A container gets a free range of host IDs at each start,
+ *      unless it has a folder of the host (host_mounts.h).
  *
  * A function that returns an int returns an enum virt_exit, and explains a failure on stderr.
  */

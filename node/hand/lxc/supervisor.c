@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "node/hand/copy/changes.h"
+#include "node/hand/lxc/host_mounts.h"
 #include "node/hand/lxc/lxc.h"
 
 /* systemd leaves the IDs from 0x70000000 to 0x7ffdffff unused. The package reserves them. */
@@ -311,11 +312,15 @@ int supervise(const struct container *container)
 	int code = take_lock(&r);
 	if (code != VIRT_DONE)
 		return code;
-	code = take_ids(&r.first_id);
+	r.first_id = FOLDER_FIRST_ID;
+	if (!host_mounts_have_folder(&container->definition))
+		code = take_ids(&r.first_id);
 	if (code == VIRT_DONE)
 		code = make_cgroup(&r);
 	if (code == VIRT_DONE)
 		code = mount_root(&r);
+	if (code == VIRT_DONE)
+		code = host_mounts_prepare(container, r.first_id);
 	if (code == VIRT_DONE)
 		code = run_until_off(&r, &signals);
 	release(&r);

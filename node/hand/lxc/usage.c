@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/hand/lxc/host_mounts.h"
 #include "node/hand/lxc/lxc.h"
 
 #define INTERVAL_US 100000 /* between the two samples of a rate */
@@ -135,7 +136,8 @@ static json_t *with_hardware(const char *uuid)
 {
 	static struct container container; /* too large for the stack */
 	return uuid != NULL && container_load(uuid, &container) == VIRT_DONE
-	           ? json_pack("{s:{s:o}}", uuid, "hardware", container_hardware(&container))
+	           ? json_pack("{s:{s:o}}", uuid, "hardware",
+	                       host_mounts_describe(&container, container_hardware(&container)))
 	           : json_object();
 }
 

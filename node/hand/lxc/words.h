@@ -33,4 +33,7 @@ int word_receives(struct task *t);
 int word_track(struct task *t);
 int word_discard(struct task *t);
 
+/* host_mounts.c: see actions/vm/attachments/attachment_change.h. */
+int word_pass(struct task *t);
+
 #endif

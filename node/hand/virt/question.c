@@ -11,6 +11,7 @@
 #include "node/hand/virt/state/state.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
+#include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_definition.h"
 
 int virt_definition(virConnectPtr libvirt, virDomainPtr domain)
@@ -92,7 +93,10 @@ int virt_accept(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *x
 	int code = virt_ready(libvirt, xml, false, out);
 	if (screens_check_definition(xml, out->vm.name, false) != VIRT_DONE)
 		code = VIRT_REFUSED;
-	return code != VIRT_DONE ? code : ask_libvirt(libvirt, xml);
+	/* libvirt locates the host's devices only at a start. virt_ready has checked them. */
+	static char bare[VM_DEFINITION_MAX];
+	bool stripped = attachments_replace(text_bytes(xml), &(struct attachments){0}, bare, sizeof bare) > 0;
+	return code != VIRT_DONE ? code : ask_libvirt(libvirt, stripped ? bare : xml);
 }
 
 /* Reasons are said as when it is started, but here they are the answer. */

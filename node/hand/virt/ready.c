@@ -12,6 +12,7 @@
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/volumes.h"
 #include "proto/text/shell.h"
+#include "node/hand/devices/host_devices.h"
 #include "proto/text/text.h"
 
 static int look_at_medium(const struct vm_need *medium, const char *machine, bool starting)
@@ -127,7 +128,8 @@ int virt_ready(virConnectPtr libvirt, const char *xml, bool starting, struct vm_
 		if (status != VIRT_DONE && code == VIRT_DONE)
 			code = cause_of_exit(status) != CAUSE_OTHER ? status : VIRT_REFUSED;
 	}
-	return code;
+	int devices = host_has_attachments(xml, out->vm.name);
+	return code != VIRT_DONE ? code : devices;
 }
 
 int virt_has_disks(virConnectPtr libvirt, const char *xml)

@@ -14,6 +14,7 @@
 
 #include "node/hand/virt/addresses.h"
 #include "node/hand/virt/edit/edit.h"
+#include "node/hand/virt/edit/passthrough.h"
 
 #define SAMPLE_PATH "/run/libvirt/essaim-usage.json"
 #define SHORTEST_MS 100
@@ -179,7 +180,8 @@ static int describe_one(virConnectPtr libvirt, const char *uuid, json_t *answer)
 		return virt_failed();
 	virDomainPtr running[2] = {virDomainIsActive(domain) == 1 ? domain : NULL, NULL};
 	json_object_set_new(answer, uuid,
-	                    json_pack("{s:o*}", "hardware", hardware_describe(domain)));
+	                    json_pack("{s:o*}", "hardware",
+	                              passthrough_describe(domain, hardware_describe(domain))));
 	int code = describe(running, false, answer);
 	virDomainFree(domain);
 	return code;

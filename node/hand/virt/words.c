@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/hand/devices/host_devices.h"
+#include "node/hand/virt/edit/passthrough.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"

@@ -33,7 +33,7 @@ OWNERS = (
     ("backups", r"/v1/(repositories|backups)"),  # backups.py
     ("migration",
      r"/v1/(kept-disks|vms/{name}/(migrate|confirm|revert|states)|volumes/{volume}/(copy|migrate|confirm))"),
-    ("machines", r"/v1/(vms|storages|volumes|drbd|members/{name}/(evacuate|restore))"),
+    ("machines", r"/v1/(vms|storages|volumes|drbd|members/{name}/(evacuate|restore|devices))"),
     ("operations", r"/v1/(operations|jobs|hooks|audit)"),
     ("identity", r"/v1/(node/(rejoin|moved)|master/seize)"),
     ("membership", r"/v1/(node/(?!position)|master/transfer|cluster/(backup|restore)|tokens|members/{name}/)"
@@ -364,6 +364,7 @@ def power(call, h):
     call(1, "POST /v1/vms/web/start", {"dry_run": True})
     for verb in ("start", "pause", "resume", "reboot", "reset", "shutdown", "start"):
         call.run(1, f"POST /v1/vms/web/{verb}")
+    call(1, "GET /v1/members/n1/devices")
     call(1, "POST /v1/members/n1/evacuate", {"offline": True, "dry_run": True})
     for verb, node in (("evacuate", "n2"), ("restore", "n1")):
         expect(call.run(1, f"POST /v1/members/n1/{verb}", {"offline": True})["children"], "it has children")

@@ -1,0 +1,77 @@
+#include "node/hand/virt/edit/passthrough.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/hand/devices/host_devices.h"
+#include "proto/text/text.h"
+
+static bool read_attachments(virDomainPtr domain, unsigned flags, struct attachments *out)
+{
+	char *xml = virDomainGetXMLDesc(domain, flags);
+	bool known = xml != NULL && attachments_read(text_bytes(xml), out);
+	free(xml);
+	return known;
+}
+
+static int change_definition(virDomainPtr domain, const struct attachment *a, bool wanted)
+{
+	static char changed[VM_DEFINITION_MAX];
+	struct attachments all;
+	struct vm_uuid uuid;
+	char *xml = virDomainGetUUID(domain, uuid.bytes) == 0 ? virt_whole_xml(domain) : NULL;
+	if (xml == NULL)
+		return virt_failed();
+	attachments_read(text_bytes(xml), &all);
+	attachments_remove(&all, attachment_id(a));
+	bool fits = (!wanted || attachments_put(&all, a)) &&
+	            attachments_replace(text_bytes(xml), &all, changed, sizeof changed) > 0;
+	free(xml);
+	if (!fits)
+		return virt_fail(
+		    VIRT_REFUSED,
+		    "its definition is too long, or has a malformed device of the host");
+	int code = virt_define(virDomainGetConnect(domain), &uuid, text_bytes(changed));
+	return code == VIRT_DONE ? virt_describe(virDomainGetConnect(domain), &uuid) : code;
+}
+
+static bool guest_agrees(virDomainPtr domain, const struct attachment *a, bool wanted)
+{
+	struct attachments running;
+	return virDomainIsActive(domain) == 0 ||
+	       (read_attachments(domain, 0, &running) && attachments_have(&running, a) == wanted);
+}
+
+static int change_guest(virDomainPtr domain, const struct attachment *a, bool wanted)
+{
+	char xml[ATTACHMENT_XML_SIZE];
+	attachment_xml(a, xml);
+	if (a->kind == ATTACH_USB && !guest_agrees(domain, a, wanted) &&
+	    (wanted ? virDomainAttachDeviceFlags
+	            : virDomainDetachDeviceFlags)(domain, xml, VIR_DOMAIN_AFFECT_LIVE) < 0 &&
+	    wanted)
+		return virt_fail(VIRT_REFUSED, "%s", virGetLastErrorMessage());
+	if (!guest_agrees(domain, a, wanted))
+		fputs(UNTIL_NEXT_START, stdout);
+	return VIRT_DONE;
+}
+
+int passthrough_change(virDomainPtr domain, char **words)
+{
+	struct attachment a;
+	if (!attachment_decode(words[1], &a) || attachment_is_for_container(&a))
+		return virt_fail(VIRT_USAGE, "the device is malformed");
+	if (strcmp(words[0], "attach") == 0 || strcmp(words[0], "detach") == 0)
+		return change_definition(domain, &a, strcmp(words[0], "attach") == 0);
+	return change_guest(domain, &a, strcmp(words[0], "plug") == 0);
+}
+
+json_t *passthrough_describe(virDomainPtr domain, json_t *hardware)
+{
+	struct attachments next, running;
+	if (read_attachments(domain, VIR_DOMAIN_XML_INACTIVE, &next) &&
+	    read_attachments(domain, 0, &running))
+		attachments_describe(&next, &running, hardware);
+	return hardware;
+}
