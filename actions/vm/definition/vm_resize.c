@@ -11,6 +11,7 @@
 struct sizes {
 	char memory[NUMBER_TEXT], current[NUMBER_TEXT]; /* as they stand there; "": not at all */
 	uint64_t topology; /* how many processors it makes; 0: there is none */
+	uint64_t sockets, threads;
 	const char *against_memory, *against_cpus;
 };
 
@@ -27,6 +28,15 @@ static const struct {
 	{"domain/vcpus", NULL, false, true, "its CPUs are configured individually (vcpus)"},
 };
 
+static void on_topology(struct sizes *s, const char *attribute, uint64_t count)
+{
+	s->topology = (s->topology == 0 ? 1 : s->topology) * count;
+	if (strcmp(attribute, "sockets") == 0)
+		s->sockets = count;
+	else if (strcmp(attribute, "threads") == 0)
+		s->threads = count;
+}
+
 static void on_seen(void *context, const char *path, const char *attribute, const char *value)
 {
 	struct sizes *s = context;
@@ -41,8 +51,20 @@ static void on_seen(void *context, const char *path, const char *attribute, cons
 		snprintf(s->memory, sizeof s->memory, "%s", value);
 	else if (value != NULL && attribute == NULL && strcmp(path, "domain/currentMemory") == 0)
 		snprintf(s->current, sizeof s->current, "%s", value);
-	else if (attribute != NULL && strcmp(path, "domain/cpu/topology") == 0) /* sockets, dies, cores, threads */
-		s->topology = (s->topology == 0 ? 1 : s->topology) * xml_number(value);
+	else if (attribute != NULL && strcmp(path, "domain/cpu/topology") == 0)
+		on_topology(s, attribute, xml_number(value));
+}
+
+/* The number of cores changes. Sockets and threads stay if the CPUs divide among them. */
+static bool put_topology(const struct sizes *s, uint32_t cpus, char *xml, size_t *size, size_t room)
+{
+	char tag[sizeof "<topology sockets='' cores='' threads=''/>" + 3 * NUMBER_TEXT];
+	if (s->topology == 0 || s->topology == cpus)
+		return true;
+	uint32_t sockets = s->sockets > 0 && cpus % s->sockets == 0 ? (uint32_t)s->sockets : 1;
+	uint32_t threads = s->threads > 0 && cpus / sockets % s->threads == 0 ? (uint32_t)s->threads : 1;
+	snprintf(tag, sizeof tag, "<topology sockets='%u' cores='%u' threads='%u'/>", sockets, cpus / sockets / threads, threads);
+	return xml_put_tag(xml, size, room, "domain/cpu/topology", tag);
 }
 
 /* Of what the XML says, what is in the way? */
@@ -54,8 +76,6 @@ static const char *objection(const struct sizes *s, uint64_t memory, uint32_t cp
 		return "its current memory differs from its maximum (currentMemory)";
 	if (cpus > 0 && s->against_cpus != NULL)
 		return s->against_cpus;
-	if (cpus > 0 && s->topology > 0 && s->topology != cpus)
-		return "its sockets, cores and threads give a different CPU count (topology)";
 	return NULL;
 }
 
@@ -76,7 +96,7 @@ const char *vm_resize(struct bytes xml, uint64_t memory, uint32_t cpus, char *ou
 	snprintf(count, sizeof count, "%u", cpus);
 	if ((memory > 0 && !xml_put_text(out, &size, room, "domain/memory", kib)) ||
 	    (memory > 0 && sizes.current[0] != '\0' && !xml_put_text(out, &size, room, "domain/currentMemory", kib)) ||
-	    (cpus > 0 && !xml_put_text(out, &size, room, "domain/vcpu", count)))
+	    (cpus > 0 && (!xml_put_text(out, &size, room, "domain/vcpu", count) || !put_topology(&sizes, cpus, out, &size, room))))
 		return "its definition has no <memory> or <vcpu> value to change, or is too long";
 	if (vm_definition_read((struct bytes){(const uint8_t *)out, size}, &read) != NULL ||
 	    (memory > 0 && read.vm.memory != wanted * 1024) || (cpus > 0 && read.vm.cpus != cpus))

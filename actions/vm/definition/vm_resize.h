@@ -2,8 +2,8 @@
  * vm_resize.h: another size of memory or another number of processors in libvirt's XML, and nothing else of it changed.
  *
  * Each is one number there, as long as nobody has asked for more: NUMA cells, room to plug something in, memory or processors
- * that are not there at first, a topology of processors. Then it is not guessed what somebody wants, but refused: libvirt's own
- * XML can say it.
+ * that are not there at first. Then it is not guessed what somebody wants, but refused: libvirt's own
+ * XML can say it. A CPU topology is adjusted.
  */
 #ifndef ESSAIM_VM_RESIZE_H
 #define ESSAIM_VM_RESIZE_H

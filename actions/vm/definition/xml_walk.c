@@ -19,7 +19,7 @@ struct walk {
 	char text[XML_VALUE_MAX + 1]; /* of the element that is open, so far */
 	size_t text_size, inside;
 	const char *wanted; /* the element whose text is looked for; NULL: none */
-	size_t from, size;
+	size_t tag, from, size; /* where its start tag and its text begin */
 	bool open;
 	const char *wrong; /* what expat does not mind */
 };
@@ -65,6 +65,7 @@ static void on_start(void *context, const char *name, const char **attributes)
 	memcpy(w->path + used, name, size + 1);
 	if (w->wanted != NULL && w->from == 0 && strcmp(w->path, w->wanted) == 0) {
 		w->from = (size_t)BYTE_INDEX(w->parser) + (size_t)BYTE_COUNT(w->parser);
+		w->tag = (size_t)BYTE_INDEX(w->parser);
 		w->open = true;
 	}
 	w->seen(w->context, w->path, NULL, NULL);
@@ -139,15 +140,25 @@ static void pass(void *context, const char *path, const char *attribute, const c
 	/* only its place is asked for */
 }
 
+static bool replace(char *xml, size_t *size, size_t room, size_t from, size_t old, const char *text)
+{
+	size_t length = strlen(text);
+	if (old == 0 || from + old > *size || *size - old + length > room)
+		return false;
+	memmove(xml + from + length, xml + from + old, *size - from - old);
+	memcpy(xml + from, text, length);
+	*size = *size - old + length;
+	return true;
+}
+
 bool xml_put_text(char *xml, size_t *size, size_t room, const char *path, const char *text)
 {
 	struct walk w = {.seen = pass, .wanted = path};
-	size_t length = strlen(text);
-	if (go(&w, (struct bytes){(const uint8_t *)xml, *size}) != NULL || w.size == 0 || w.from + w.size > *size ||
-	    *size - w.size + length > room)
-		return false;
-	memmove(xml + w.from + length, xml + w.from + w.size, *size - w.from - w.size);
-	memcpy(xml + w.from, text, length);
-	*size = *size - w.size + length;
-	return true;
+	return go(&w, (struct bytes){(const uint8_t *)xml, *size}) == NULL && replace(xml, size, room, w.from, w.size, text);
+}
+
+bool xml_put_tag(char *xml, size_t *size, size_t room, const char *path, const char *tag)
+{
+	struct walk w = {.seen = pass, .wanted = path};
+	return go(&w, (struct bytes){(const uint8_t *)xml, *size}) == NULL && replace(xml, size, room, w.tag, w.from - w.tag, tag);
 }

@@ -30,5 +30,7 @@ uint64_t xml_number(const char *text);
  * no text, the document is not legal, or would be longer than `room`.
  */
 bool xml_put_text(char *xml, size_t *size, size_t room, const char *path, const char *text);
+/* The same for its start tag, which is all of an element such as <a b="c"/>. */
+bool xml_put_tag(char *xml, size_t *size, size_t room, const char *path, const char *tag);
 
 #endif

@@ -140,6 +140,13 @@ static void memory_and_processors_are_changed_and_nothing_else(void **state)
 	length = printed(after, sizeof after, "  <memory unit='KiB'>4096</memory>\n", CPUS("4"), topology);
 	assert_null(vm_resize(xml, 4 << 20, 4, out, sizeof out, &size)); /* as many as its topology makes */
 	assert_true(size == length && memcmp(out, after, size) == 0);
+	static const unsigned shapes[][4] = {{12, 2, 3, 2}, {6, 2, 3, 1}, {5, 1, 5, 1}}; /* CPUs, sockets, cores, threads */
+	xml.size = printed(before, sizeof before, "", CPUS("8"), "<cpu><topology sockets='2' dies='2' cores='1' threads='2'/></cpu>");
+	for (size_t i = 0; i < sizeof shapes / sizeof shapes[0]; i++) {
+		snprintf(after, sizeof after, "<cpu><topology sockets='%u' cores='%u' threads='%u'/></cpu>", shapes[i][1], shapes[i][2], shapes[i][3]);
+		assert_null(vm_resize(xml, 0, shapes[i][0], out, sizeof out, &size));
+		assert_non_null(memmem(out, size, after, strlen(after)));
+	}
 }
 
 static void what_one_number_cannot_say_is_refused(void **state)
@@ -155,7 +162,6 @@ static void what_one_number_cannot_say_is_refused(void **state)
 		{plain, one, "  <devices><memory model='dimm'/></devices>\n", "memory devices", NULL},
 		{plain, "<vcpu placement='static' current='1'>4</vcpu>", "", NULL, "(vcpu current)"},
 		{plain, one, "  <vcpus><vcpu id='0' enabled='yes'/></vcpus>\n", NULL, "(vcpus)"},
-		{plain, one, "  <cpu><topology sockets='1' dies='1' cores='1' threads='1'/></cpu>\n", NULL, "(topology)"},
 		{"  <memory unit='MiB'>1024</memory>\n", one, "", "usual form", NULL},
 		{"", "", "", "value to change", "value to change"},
 		{"<memory>1</memory><memory>2</memory>", "<vcpu>1</vcpu><vcpu>2</vcpu>", "", "usual form", "usual form"},
