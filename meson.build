@@ -35,7 +35,7 @@ inih = dependency('inih')
 libssh = dependency('libssh')
 expat = dependency('expat')
 libvirt = dependency('libvirt', required: get_option('libvirt'))
-libxml = dependency('libxml-2.0', required: libvirt.found()) # what libvirt itself is linked to
+libxml = dependency('libxml-2.0') # libvirt and libarchive link it too
 libvirt_qemu = dependency('libvirt-qemu', required: libvirt.found())
 fuse = dependency('fuse3', version: '>=3.3')
 file_system_libraries = [dependency('blkid'), dependency('com_err'), dependency('ext2fs'), dependency('libntfs-3g')]

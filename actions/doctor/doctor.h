@@ -87,6 +87,8 @@ struct patient {
 	const struct patient_storage *storages;
 	uint32_t vm_count;
 	const struct patient_vm *vms; /* seen so twice in a row */
+	uint32_t emulated_count;      /* of the machines that are placed here */
+	char first_emulated[VM_NAME_MAX + 1];
 	/* DRBD pairs that one of self's resources is part of, judged alike twice in a row */
 	uint32_t pair_count;
 	const struct drbd_pair *pairs;

@@ -22,6 +22,10 @@
 	     "It was renamed, its definition exceeds a limit, or an upgrade is not finished. It cannot be moved, and another " \
 	     "host would start the old definition.", \
 	     "essaim vm show {quoted}") \
+	CODE(135, VM_EMULATED, HOST, INFO, "{where} emulates {1} of its virtual machines without KVM, such as '{detail}'", \
+	     "They are many times slower, and some systems do not boot. A machine that was made on a host without KVM stays " \
+	     "emulated until it is switched. Turn on virtualization (VT-x or AMD-V) in the host's firmware first.", \
+	     "essaim vm set {quoted} --kvm yes   # once 'virt-host-validate qemu' passes on {where}") \
 	CODE(139, VM_IO_ERROR, HOST, WARNING, "the virtual machine '{detail}' on {where} is paused by an I/O error", \
 	     "Its storage is full or has failed. The guest repeats the failed write when it is resumed. If a local storage " \
 	     "is full, 'vm migrate' can move the machine.", \

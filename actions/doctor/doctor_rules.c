@@ -364,6 +364,8 @@ void doctor_hosts(struct exam *exam)
 	judge_same_name(exam);
 	if (p->configured_name != NULL && strcmp(p->configured_name, p->status->name) != 0)
 		exam_find(exam, DOCTOR_NAME_IGNORED, SEVERITY_INFO, self, 0, 0, p->configured_name);
+	if (p->emulated_count > 0)
+		exam_find(exam, DOCTOR_VM_EMULATED, SEVERITY_INFO, self, p->emulated_count, 0, p->first_emulated);
 	for (uint32_t i = 0; i < p->vm_count; i++) {
 		const struct patient_vm *vm = &p->vms[i];
 		if (vm->warning != 0)

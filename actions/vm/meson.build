@@ -71,6 +71,7 @@ actions_sources += files(
   'replicas/vm_replica_steps.c',
   'replicas/vm_replicas.c',
   'replicas/vm_survivor.c',
+  'definition/vm_options.c',
   'definition/vm_resize.c',
   'vm_rows.c',
   'ha/vm_since_boot.c',

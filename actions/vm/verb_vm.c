@@ -14,6 +14,7 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/verb_vm_many.h"
+#include "actions/vm/verb_vm_set.h"
 #include "actions/vm/vm_preflight.h"
 
 /* What leaves no trace that a probe could find. */
@@ -26,6 +27,8 @@ static int plan_define(const struct plan_context *context, struct operation_plan
 	static struct vm_definition definition; /* large, and used for the length of one call */
 	struct vm_place place;
 	int r = vm_place_new(context, &definition, &place, why);
+	if (r == 0)
+		r = vm_settings_check_new(context, &definition, place.node.id, why);
 	if (r < 0)
 		return r;
 	say(out->told, sizeof out->told, "define the virtual machine '%s' on %s", definition.vm.name, place.node.name);
@@ -45,6 +48,7 @@ bool vm_defined_rows(const struct step_context *context, enum operation_state st
 	memcpy(row.name, read.vm.name, sizeof row.name);
 	row.autostart = step_argument(context, "autostart") != NULL || memo_get(context->memo, "auto", text, sizeof text);
 	row.definition = (struct bytes){(const uint8_t *)whole, size};
+	vm_settings_take_new(context, &row, why);
 	if (size > 0 && vm_memo_uuid(context, &row.uuid) && vm_change(out, &row, false, REGISTRY_ABSENT))
 		return true;
 	verdict_why(why, STEP_FAILED, "the machine was defined in libvirt, but its record does not fit in the ledger");
@@ -183,6 +187,7 @@ static int preflight_power(const struct plan_context *context, struct step_why *
 static const struct verb_argument define_arguments[] = {
 	{"node", ARGUMENT_NODE, false, "where; else where it is already, or where the command is given"},
 	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
+	VM_RECORD_ARGUMENTS,
 };
 static const struct verb_argument power_arguments[] = {VM_MANY_ARGUMENTS};
 static const struct verb_argument name_arguments[] = {{"name", ARGUMENT_GUEST, true, "the machine"}};

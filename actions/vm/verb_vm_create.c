@@ -15,6 +15,7 @@
 #include "actions/drbd/verb_drbd.h"
 #include "actions/programs.h"
 #include "actions/verbs.h"
+#include "actions/vm/verb_vm_set.h"
 #include "actions/vm/vm_steps.h"
 #include "actions/storage/volume_steps.h"
 
@@ -58,6 +59,8 @@ static int plan_create(const struct plan_context *asked, struct operation_plan *
 	int r = volume_size(arguments_get(context->arguments, "size"), 0, &size, why);
 	if (r == 0)
 		r = vm_place_new(context, &definition, &place, why);
+	if (r == 0)
+		r = vm_settings_check_new(context, &definition, place.node.id, why);
 	if (r == 0)
 		r = volume_place_new(context, &disk, why);
 	if (r == 0)
@@ -168,6 +171,7 @@ static const struct verb_argument create_arguments[] = {
 	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
 	{"image", ARGUMENT_TEXT, false, "the path of a qcow2 or raw image to write into the disk"},
 	{"template", ARGUMENT_TEXT, false, "for a container: the path of a tar archive to unpack into the disk"},
+	VM_RECORD_ARGUMENTS,
 };
 
 #define CREATE(list) \

@@ -11,7 +11,8 @@
 #include <string.h>
 
 #include "actions/verbs.h"
-#include "actions/vm/ha/placement_rule.h"
+#include "actions/vm/definition/vm_options.h"
+#include "actions/vm/verb_vm_set.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/vm/migration/vm_portable.h"
@@ -73,6 +74,39 @@ static int take_settings(const struct arguments *arguments, struct vm_row *row, 
 		return 0;
 	}
 	return -EINVAL;
+}
+
+static bool has_record_options(const struct arguments *arguments)
+{
+	static const struct verb_argument options[] = {VM_RECORD_ARGUMENTS};
+	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+		if (arguments_get(arguments, options[i].name) != NULL)
+			return true;
+	}
+	return false;
+}
+
+int vm_settings_check_new(const struct plan_context *context, const struct vm_definition *definition, node_id node, struct step_why *why)
+{
+	struct vm_row row = {.uuid = definition->vm.uuid, .definition = context->blob};
+	if (!has_record_options(context->arguments))
+		return 0;
+	memcpy(row.name, definition->vm.name, sizeof row.name);
+	if (take_settings(context->arguments, &row, why) < 0 || placement_take(context->view, context->arguments, &row, why) < 0)
+		return -EINVAL;
+	if (!placement_allows(context->view, &row, node)) {
+		verdict_why(why, STEP_FAILED, "--nodes does not include its host: choose one of them with --node");
+		return -EINVAL;
+	}
+	row.node = node;
+	return !row.restart || vm_can_fail_over(context->view, &row, why) ? 0 : -EINVAL;
+}
+
+void vm_settings_take_new(const struct step_context *context, struct vm_row *row, struct step_why *why)
+{
+	const struct arguments *arguments = &context->operation->arguments;
+	if (has_record_options(arguments) && take_settings(arguments, row, why) == 0 && placement_take(context->view, arguments, row, why) < 0)
+		row->placement.node_count = 0;
 }
 
 /* The definition that the operation brought: is it of that machine, and can it be kept? */
@@ -237,7 +271,7 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 	    (is_redefined(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
 		return false;
 	const char *hardware = step_argument(context, "hardware");
-	if ((is_resized(&context->operation->arguments) || (hardware != NULL && strcmp(hardware, "description") != 0)) && vm_alive(context, why) == STEP_OK)
+	if ((is_resized(&context->operation->arguments) || (hardware != NULL && vm_options_need_restart(hardware))) && vm_alive(context, why) == STEP_OK)
 		verdict_why(why, STEP_OK, "the change takes effect when the machine is shut down and started again; a reboot is not enough");
 	return true;
 }
@@ -305,10 +339,7 @@ static const struct verb_argument set_arguments[] = {
 	{"hardware", ARGUMENT_TEXT, false, "names the other settings that the definition changes"},
 	{"recorded", ARGUMENT_TEXT, false, "the digest of the recorded definition when the new one was made"},
 	{"autostart", ARGUMENT_TEXT, false, "yes or no: start it when its node has booted"},
-	{"order", ARGUMENT_TEXT, false, "then the lower ones first: 1 to 999, or none"},
-	{"tags", ARGUMENT_TEXT, false, "words with commas between"},
-	{"ha", ARGUMENT_TEXT, false, "restart or no: start it elsewhere if its host dies"},
-	PLACEMENT_ARGUMENTS,
+	VM_RECORD_ARGUMENTS,
 };
 
 #define LIST(field, list) .field##s = list, .field##_count = sizeof list / sizeof list[0]

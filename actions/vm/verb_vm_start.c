@@ -21,6 +21,7 @@
 #include "proto/text/shell.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/verbs.h"
+#include "actions/vm/definition/vm_options.h"
 #include "actions/vm/verb_vm_many.h"
 #include "actions/vm/vm_activation.h"
 #include "actions/vm/migration/vm_choose.h"
@@ -144,10 +145,20 @@ static bool start_leg_rows(CONTEXT, struct verb_changes *out, struct step_why *w
 	                note.proof == LEAVE_ASKED ? LEAVE_NOT : note.proof, out, why);
 }
 
+static void warn_if_emulated(CONTEXT, struct step_why *why)
+{
+	struct step_why ignored;
+	const struct vm_row *row = vm_row_now(context, NULL, &ignored);
+	if (row != NULL && vm_is_emulated(row->definition))
+		verdict_why(why, STEP_OK, "warning: '%s' " VM_EMULATED_TEXT ": essaim doctor explain VM_EMULATED", row->name);
+}
+
 /* Nothing of it is left there: it belongs where it was. */
 static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
 {
 	const struct leave_note note = leave_read(context->memo);
+	if (state == OPERATION_DONE)
+		warn_if_emulated(context, why);
 	if (state == OPERATION_DONE || (state == OPERATION_FAILED && vm_node_was_lost(context)))
 		return vm_want_rows(context, VM_WANTED_RUNNING, out);
 	if (state != OPERATION_UNDONE || note.proof == LEAVE_NOT)

@@ -71,7 +71,7 @@ struct example {
 	const char *means;
 };
 
-#define COMMAND_OPTIONS_MAX 24
+#define COMMAND_OPTIONS_MAX 40
 
 /* Each role may do what the ones before it may. */
 enum access_role { ACCESS_UNSET, ACCESS_VIEWER, ACCESS_OPERATOR, ACCESS_ADMIN };

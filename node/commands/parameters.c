@@ -127,8 +127,13 @@ bool command_has_cli_only(const struct command_row *command, const json_t *args)
 const char *operation_procedure_key(const json_t *args)
 {
 	static const char *const keys[] = {
-	    "without_master", "memory",     "cpus",      "iso",       "boot",
-	    "disk_bus",       "card_model", "cpu_model", "localtime", "description"};
+	    "without_master",
+	    "memory",
+	    "cpus",
+	    "iso",
+#define VM_OPTION(key, ...) key,
+#include "actions/vm/definition/vm_options.inc"
+	};
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
 		if (is_given(json_object_get(args, keys[i])))
 			return keys[i];

@@ -1133,6 +1133,8 @@ Hardware:
           name: {type: string, description: Only for a container. The guest's name of the card.}}
     boot: {type: array, items: {type: string}}
     buses: {type: object, additionalProperties: {type: string}, description: By the target of each drive.}
+    os: {type: string, description: 'linux or windows; empty if it is not known. Only for a machine.'}
+    kvm: {type: boolean, description: False if the CPU is emulated. Only for a machine.}
     cpu_model: {type: string}
     localtime: {type: boolean}
     description: {type: string}

@@ -94,6 +94,7 @@ copy_sources = files(
   'copy/targets.c',
   'copy/verify.c',
 )
+subdir('virt/edit')
 subdir('import')
 essaim_copy = executable('essaim-copy', copy_sources, import_sources, '../net/channel_message.c',
   c_args: strict, dependencies: [import_readers, hand_common, actions, proto, jansson, libarchive, libnbd, xxhash, threads],
@@ -145,12 +146,10 @@ virt_sources = files(
   'virt/describe.c',
   'virt/domain.c',
   'virt/edit/clone.c',
-  'virt/edit/devices.c',
   'virt/edit/edit.c',
   'virt/edit/hardware.c',
   'virt/edit/hotplug.c',
   'virt/edit/mirror.c',
-  'virt/edit/nodes.c',
   'virt/edit/settings.c',
   'virt/edit/snapshots.c',
   'virt/line.c',
@@ -175,7 +174,6 @@ virt_sources = files(
   'virt/watch.c',
   'virt/words.c',
   'virt/write_image.c',
-  'virt/xpath.c',
 )
 virt_sources += channel_sources + driver_sources
 # The files that use VIRT_URI or VIRT_NOTES. The tests compile them again with other values.
@@ -230,7 +228,7 @@ essaim_guest_files = executable('essaim-guest-files', 'guest_files/ext4.c', 'gue
 essaim_backup += essaim_guest_files
 essaim_virt = []
 if libvirt.found()
-  virt_dependencies = [hand_common, actions, proto, libvirt, libxml, xxhash, threads]
+  virt_dependencies = [hand_common, actions, proto, libvirt, guest_xml, xxhash, threads]
   virt = declare_dependency(dependencies: virt_dependencies,
     link_whole: static_library('essaim-virt', virt_sources,
       c_args: [strict, '-DESSAIM_COMMON_OBJECT'], dependencies: virt_dependencies))

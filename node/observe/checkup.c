@@ -341,6 +341,7 @@ static void examine(struct checkup *c, const struct now *now)
 		patient.storages = own.list;
 		patient.vms = astray;
 		patient.vm_count = astray_again(c, now, members[patient.self].view.id, astray);
+		patient.emulated_count = definition_sync_emulated(c->body, patient.first_emulated);
 		patient.drbd = drbd_checkup(c->body, now);
 		patient.holders = holders.list;
 		patient.pairs = pairs;

@@ -7,10 +7,13 @@
 #include <string.h>
 
 #include "actions/storage/disk_release.h"
+#include "actions/vm/definition/vm_options.h"
+#include "actions/vm/verb_vm_set.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_rows.h"
 #include "node/procedures/cloud_init.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define REPORT_MS 50 /* This node hears of a new machine within a moment. */
 #define REPORT_TRIES 40
@@ -76,20 +79,34 @@ int procedure_vm_define(struct procedure *p)
 
 /* ---- vm set ---- */
 
+static int refuse_new_option(struct procedure *p, const char *name)
+{
+	char why[128];
+	snprintf(why, sizeof why, "--%s needs every member to run this version of essaim", name);
+	return procedure_refuse(p, ERROR_STATE_CONFLICT, why, "essaim node list");
+}
+
+/* The command itself takes the options from the level `least` on. */
+static int check_levels(struct procedure *p, uint32_t least)
+{
+	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
+		if (json_member(p->args, option->key) != NULL &&
+		    (p->level < option->level || p->level < least))
+			return refuse_new_option(p, option->name);
+	}
+	return CODE_DONE;
+}
+
 /* Moves the options that essaim-virt applies to "settings", and names them in "hardware". */
 static void gather_settings(json_t *args)
 {
-	static const char *const keys[][2] = {
-	    {"boot", "boot order"},     {"disk_bus", "disk bus"}, {"card_model", "card model"},
-	    {"cpu_model", "CPU model"}, {"localtime", "clock"},   {"description", "description"}};
-	char names[128] = "";
-	json_t *settings = json_object();
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+	char names[256] = "";
+	json_t *settings = vm_options_given(args);
+	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
 		size_t used = strlen(names);
-		if (json_object_set(settings, keys[i][0], json_member(args, keys[i][0])) == 0)
+		if (json_object_del(args, option->key) == 0)
 			snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "",
-			         keys[i][1]);
-		json_object_del(args, keys[i][0]);
+			         option->title);
 	}
 	if (names[0] != '\0')
 		json_object_update_new(
@@ -128,8 +145,9 @@ static int until_unchanged(struct procedure *p, int (*attempt)(struct procedure 
 
 int procedure_vm_set(struct procedure *p)
 {
+	int code = check_levels(p, 0);
 	gather_settings(p->args);
-	return until_unchanged(p, set_once);
+	return code == CODE_DONE ? until_unchanged(p, set_once) : code;
 }
 
 /* ---- vm create, vm clone ---- */
@@ -228,6 +246,9 @@ static int ask_definition(struct procedure *p, const char *request, json_t **out
 	return procedure_ask(p, request, args, out, &p->failure);
 }
 
+static const struct verb_argument record_options[] = {VM_RECORD_ARGUMENTS, {0}};
+
+/* Sets "emulated" in p->args. The trials of --node auto have arguments of their own. */
 static int create(struct procedure *p)
 {
 	json_t *answer = NULL;
@@ -240,6 +261,11 @@ static int create(struct procedure *p)
 	json_object_del(args, "seed");
 	json_object_del(args, "seed_path");
 	json_object_set(args, "autostart", json_member(p->args, "autostart"));
+	for (const struct verb_argument *option = record_options; option->name != NULL; option++)
+		json_object_set(args, option->name, json_member(p->args, option->name));
+	json_object_set_new(
+	    p->args, "emulated",
+	    json_boolean(vm_is_emulated(text_bytes(json_text(answer, "definition")))));
 	code = make_machine(p, json_text(p->args, "name"), answer,
 	                    json_truth(answer, "define") ? "define" : "create", args);
 	json_decref(answer);
@@ -248,7 +274,22 @@ static int create(struct procedure *p)
 
 int procedure_vm_create(struct procedure *p)
 {
-	return procedure_on_chosen_node(p, create);
+	for (const struct verb_argument *option = record_options; option->name != NULL; option++) {
+		if (p->level < VM_CREATE_OPTIONS_LEVEL &&
+		    json_member(p->args, option->name) != NULL)
+			return refuse_new_option(p, option->name);
+	}
+	int code = check_levels(p, VM_CREATE_OPTIONS_LEVEL);
+	if (code == CODE_DONE)
+		code = procedure_on_chosen_node(p, create);
+	if (code == CODE_DONE && json_truth(p->args, "emulated") &&
+	    json_member(p->args, "kvm") == NULL)
+		procedure_notice(p,
+		                 "warning: the machine " VM_EMULATED_TEXT
+		                 ". Turn on virtualization in its host's firmware, then: essaim vm "
+		                 "set %s --kvm yes",
+		                 SHELL_WORD(json_text(p->args, "name")));
+	return code;
 }
 
 /* Appends the guest's settings to the definition in `args`. */

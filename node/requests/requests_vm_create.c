@@ -11,6 +11,7 @@
 #include "actions/storage/volume_names.h"
 #include "actions/storage/volume_plan.h"
 #include "actions/vm/definition/vm_disks.h"
+#include "actions/vm/definition/vm_options.h"
 #include "node/body_clock.h"
 #include "node/control/control_verbs.h"
 #include "node/random_bytes.h"
@@ -297,7 +298,10 @@ static void set_all_but_first(json_t *object, const char *key, json_t *array)
 /* The last argument of `compose`. It is left out if empty, so that an older host understands. */
 static json_t *further_options(const json_t *args, const struct machine_files *files)
 {
-	json_t *more = json_object();
+	json_t *more = json_object(), *settings = vm_options_given(args);
+	if (json_object_size(settings) > 0)
+		json_object_set(more, "settings", settings);
+	json_decref(settings);
 	set_all_but_first(more, "disks", files->disks);
 	set_all_but_first(more, "isos", files->isos);
 	if (plain_card(args, "network")[0] != '\0')

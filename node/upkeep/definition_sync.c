@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/vm/definition/vm_options.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_rows.h"
@@ -145,6 +146,19 @@ uint32_t definition_sync_warnings(struct body *body, struct vm_warning *out, uin
 		out[count].io_error = machine->io_error;
 		if (machine->io_error || !vm_is_recorded(&kept.row, machine->digest, &why))
 			memcpy(out[count++].name, kept.row.name, sizeof out->name);
+	}
+	return count;
+}
+
+uint32_t definition_sync_emulated(struct body *body, char out_name[VM_NAME_MAX + 1])
+{
+	const struct engine_view *view = view_of(body);
+	uint32_t count = 0;
+	for (uint32_t cursor = 0; machine_count > 0 && vm_next(view, &cursor, &kept);) {
+		if (machine_of(body, &kept.row) == NULL || !vm_is_emulated(kept.row.definition))
+			continue;
+		if (count++ == 0)
+			memcpy(out_name, kept.row.name, sizeof kept.row.name);
 	}
 	return count;
 }

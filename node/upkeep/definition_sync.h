@@ -22,5 +22,7 @@ struct vm_warning {
 
 /* For the doctor, about the machines that are placed here. Returns how many. */
 uint32_t definition_sync_warnings(struct body *body, struct vm_warning *out, uint32_t max);
+/* How many of them are defined without KVM, and the name of the first. */
+uint32_t definition_sync_emulated(struct body *body, char out_name[VM_NAME_MAX + 1]);
 
 #endif

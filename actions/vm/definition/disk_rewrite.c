@@ -101,8 +101,7 @@ static const char *put_new_attributes(struct rewriter *r, const char *element)
 	put_attribute(r, "type", change->qcow2 ? "qcow2" : "raw");
 	if (strncmp(change->path, REPLICATED_PREFIX, strlen(REPLICATED_PREFIX)) != 0)
 		return change->qcow2 ? ",type," : ",type," QCOW2_ATTRIBUTES;
-	/* With direct I/O a guest can change a page between DRBD's two reads of it. */
-	put_attribute(r, "cache", "writethrough");
+	put_attribute(r, "cache", DISK_REPLICATED_CACHE);
 	return ",type,cache,io," QCOW2_ATTRIBUTES;
 }
 

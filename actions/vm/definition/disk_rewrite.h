@@ -6,6 +6,9 @@
 
 #include "proto/records/vm.h"
 
+/* With direct I/O a guest can change a page between DRBD's two reads of it. */
+#define DISK_REPLICATED_CACHE "writethrough"
+
 struct disk_change {
 	char label[VM_TARGET_MAX + 1]; /* "vda" */
 	const char *path;              /* NULL: the disk is removed */

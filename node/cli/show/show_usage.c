@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "actions/vm/definition/vm_options.h"
 #include "node/cli/show/show.h"
 #include "node/cli/terminal/human.h"
 #include "node/cli/terminal/table.h"
@@ -121,14 +122,60 @@ static void show_buses(json_t *buses)
 		show_field("buses", "%s", text);
 }
 
-static void show_firmware(const json_t *hardware)
+static void show_plain(const json_t *hardware, const char *key)
+{
+	char label[HUMAN_SIZE];
+	snprintf(label, sizeof label, "%s", key);
+	for (char *at = label; (at = strchr(at, '_')) != NULL;)
+		*at = ' ';
+	if (json_text(hardware, key)[0] != '\0')
+		show_field(label, "%s", json_text(hardware, key));
+}
+
+static void show_boot(const json_t *hardware, const char *key)
 {
 	char boot[256];
-	show_names(json_member(hardware, "boot"), "libvirt's default", boot, sizeof boot);
-	show_field("boot", "%s", boot);
-	if (json_text(hardware, "cpu_model")[0] != '\0')
-		show_field("cpu model", "%s", json_text(hardware, "cpu_model"));
-	show_field("clock", "%s", json_truth(hardware, "localtime") ? "local time" : "UTC");
+	show_names(json_member(hardware, key), "libvirt's default", boot, sizeof boot);
+	show_field(key, "%s", boot);
+}
+
+static void show_kvm(const json_t *hardware, const char *key)
+{
+	show_field(key, "%s", json_truth(hardware, key) ? "yes" : "no: it " VM_EMULATED_TEXT);
+}
+
+static void show_clock_base(const json_t *hardware, const char *key)
+{
+	show_field("clock", "%s", json_truth(hardware, key) ? "local time" : "UTC");
+}
+
+static void show_notes(const json_t *hardware, const char *key)
+{
+	const char *label = "notes";
+	for (const char *at = json_text(hardware, key); *at != '\0'; label = "") {
+		show_field(label, "%.*s", (int)strcspn(at, "\n"), at);
+		at += strcspn(at, "\n");
+		at += *at == '\n';
+	}
+}
+
+/* An older host does not report every option. */
+static void show_options(const json_t *hardware, bool container)
+{
+	static const struct printer {
+		const char *key;
+		unsigned flags;
+		void (*show)(const json_t *hardware, const char *key);
+	} options[] = {
+#define VM_OPTION(key, name, value, kind, flags, level, title, write, read, show, help)            \
+	{key, flags, show},
+#include "actions/vm/definition/vm_options.inc"
+	    {0}};
+	for (const struct printer *o = options; o->key != NULL; o++) {
+		if (o->show != NULL && json_member(hardware, o->key) != NULL &&
+		    (!container || (o->flags & VM_OPTION_CONTAINERS)))
+			o->show(hardware, o->key);
+	}
 }
 
 static void show_hardware(const json_t *hardware, bool container)
@@ -143,14 +190,7 @@ static void show_hardware(const json_t *hardware, bool container)
 		               ? "is detached, but the running guest still has it"
 		               : "is attached from the next start on");
 	}
-	if (!container)
-		show_firmware(hardware);
-	const char *label = "notes";
-	for (const char *at = json_text(hardware, "description"); *at != '\0'; label = "") {
-		show_field(label, "%.*s", (int)strcspn(at, "\n"), at);
-		at += strcspn(at, "\n");
-		at += *at == '\n';
-	}
+	show_options(hardware, container);
 }
 
 void show_vm_usage(const json_t *row)

@@ -1,4 +1,11 @@
 /* Listing, defining and configuring virtual machines: rows of the table in node/commands/commands.c. */
+#define COMMAND_OPTION(key, name, value, kind, flags, level, title, write, read, show, help) {name, value, key, kind, NULL, help},
+#define RECORD_OPTIONS \
+	{"order", "N", "order", OPTION_TEXT, NULL, "the autostart order, 1 to 999, lowest first; 'none' starts last"}, \
+	{"tags", "A,B", "tags", OPTION_TEXT, NULL, "your own tags; an empty value removes all"}, \
+	{"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "the only nodes it may run on, at most 16; 'any' allows all"}, \
+	{"apart", "GROUP", "apart", OPTION_TEXT, NULL, "prefer hosts without machines of this group; 'none' leaves it"}, \
+	{"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "restart the machine on another node if its host fails"}
 	{
 		.noun = "vm", .verb = "list", .bare = true,
 		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "show only this node"},
@@ -95,15 +102,20 @@
 			    {"tpm", NULL, "tpm", OPTION_FLAG, NULL, "an emulated TPM 2.0"},
 			    {"network", "NAME", "network", OPTION_MANY, NULL, "a network card on this libvirt network; can be repeated"},
 			    {"bridge", "NAME", "bridge", OPTION_MANY, NULL, "a network card on this bridge of the host; can be repeated"},
+#define VM_OPTION COMMAND_OPTION
+#include "actions/vm/definition/vm_options.inc"
 			    CLOUD_INIT_OPTIONS,
 			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the node to create it on, or 'auto'; default: this node"},
 			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start the machine when its node boots"},
-			    DETACH, DRY_RUN},
+			    RECORD_OPTIONS, DETACH, DRY_RUN},
 		.summary = "create a virtual machine and its disks",
 		.help = "The disks are new volumes called NAME, NAME-disk2 and so on. If the command\n"
 			"fails, it removes them. The machine has a serial console, a screen (see\n"
 			"'vm console') and a channel for the guest agent. It stays off until\n"
 			"'vm start'. For other hardware, use 'vm define' with libvirt's XML.\n"
+			"\n"
+			"--os chooses the q35 machine type and suitable devices. Windows gets SATA disks\n"
+			"and e1000e cards, for which it has drivers. Other options override these.\n"
 			"\n"
 			"FILE is STORAGE/FILE, STORAGE/VOLUME or a path on the machine's host. See\n"
 			"'volume upload'. Existing volumes come before new disks, unless there is an\n"
@@ -119,7 +131,7 @@
 			"daemon stops.",
 		.examples = {{"essaim vm create web --memory 2G --cpus 2 --disk 20G@fast --bridge br0", NULL},
 			     {"essaim vm create web --disk 20G@fast --image vms/debian --ssh-key id.pub", "from a cloud image"},
-			     {"essaim vm create win --disk 80G@fast --firmware uefi --tpm --iso vms/w.iso", NULL}},
+			     {"essaim vm create win --os windows --disk 80G@fast --firmware uefi --tpm", NULL}},
 		.prepare = CLIENT(prepare_vm_files), .show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms", NULL}, .result = "Outcome",
 		CLOUD_INIT_API, PROCEDURE(procedure_vm_create),
@@ -173,18 +185,10 @@
 		.options = {{"memory", "SIZE", "memory", OPTION_TEXT, NULL, "the memory size, such as 2G; applies at the next start"},
 			    {"cpus", "N", "cpus", OPTION_NUMBER, NULL, "the number of virtual CPUs; applies at the next start"},
 			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD, as in 'vm create'; can be repeated; 'none' ejects all"},
-			    {"boot", "A,B", "boot", OPTION_TEXT, NULL, "the boot order: disk, cdrom, network, or devices such as vdb"},
-			    {"disk-bus", "[DISK=]BUS", "disk_bus", OPTION_TEXT, NULL, "virtio, scsi, sata or ide, for all disks or for one"},
-			    {"card-model", "[MAC=]MODEL", "card_model", OPTION_TEXT, NULL, "as --model of 'vm attach', for all cards or for one"},
-			    {"cpu-model", "MODEL", "cpu_model", OPTION_TEXT, NULL, "host-model, host-passthrough, or a name of 'virsh cpu-models'"},
-			    {"localtime", "yes|no", "localtime", OPTION_CHOICE, NULL, "keep the guest's clock in local time, as Windows expects"},
-			    {"description", "TEXT", "description", OPTION_TEXT, NULL, "your notes, at most 2000 bytes; an empty value removes them"},
+#define VM_OPTION COMMAND_OPTION
+#include "actions/vm/definition/vm_options.inc"
 			    {"autostart", "yes|no", "autostart", OPTION_CHOICE, NULL, "start the machine when its node boots"},
-			    {"order", "N", "order", OPTION_TEXT, NULL, "the autostart order, 1 to 999, lowest first; 'none' starts last"},
-			    {"tags", "A,B", "tags", OPTION_TEXT, NULL, "your own tags; an empty value removes all"},
-			    {"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "the only nodes it may run on, at most 16; 'any' allows all"},
-			    {"apart", "GROUP", "apart", OPTION_TEXT, NULL, "prefer hosts without machines of this group; 'none' leaves it"},
-			    {"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "restart the machine on another node if its host fails"}, DETACH, DRY_RUN},
+			    RECORD_OPTIONS, DETACH, DRY_RUN},
 		.summary = "change a virtual machine's hardware, startup and tags",
 		.help = "Only the given settings change. The hardware is changed in the definition,\n"
 			"which libvirt must accept. A running machine keeps its current values until it\n"

@@ -14,7 +14,7 @@ reader_sources = files(
   'vmx.c',
   '../../commands/json.c',
 )
-reader_dependencies = [actions, proto, jansson, expat, nettle]
+reader_dependencies = [guest_xml, actions, proto, jansson, expat, nettle]
 import_readers = declare_dependency(dependencies: reader_dependencies,
   link_with: static_library('essaim-import', reader_sources, c_args: strict, dependencies: reader_dependencies))
 import_sources = files(

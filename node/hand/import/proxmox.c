@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/hand/import/guest.h"
+#include "node/hand/virt/edit/guest_xml.h"
 #include "proto/text/base64.h"
 #include "proto/text/text.h"
 
@@ -134,46 +135,89 @@ static void add_cpu_flags(struct reader *r, const char *text)
 	}
 }
 
-/* The levels of the x86-64 psABI. QEMU has no models of these names. */
-#define V2 "+cx16;+lahf_lm;+popcnt;+pni;+sse4.1;+sse4.2;+ssse3"
-#define V3 V2 ";+aes;+avx;+avx2;+bmi1;+bmi2;+f16c;+fma;+abm;+movbe;+xsave"
-#define V4 V3 ";+avx512f;+avx512bw;+avx512cd;+avx512dq;+avx512vl"
-
-static void read_cpu(struct reader *r)
+static void read_cpu(struct reader *r, const char *system)
 {
-	static const char *const levels[] = {
-	    "x86-64-v2", V2, "x86-64-v2-AES", V2 ";+aes", "x86-64-v3", V3, "x86-64-v4", V4, NULL};
 	setting_split(r, "cpu", "cputype");
-	const char *model = setting_take(r, "cpu.cputype"), *flags = translate(levels, model);
+	const char *model = setting_take(r, "cpu.cputype");
+	const char *flags = model != NULL ? cpu_level_flags(model) : NULL;
 	json_object_set_new(r->guest, "cpu_flags", json_array());
 	if (flags != NULL)
 		guest_change(r->guest, "Proxmox's CPU model becomes qemu64 with the same flags, "
 		                       "because QEMU lacks its name");
-	put_text(r->guest, "cpu_model", flags != NULL ? "qemu64" : model != NULL ? model : "kvm64");
+	put_text(r->guest, "cpu_model",
+	         flags != NULL   ? CPU_LEVEL_BASE
+	         : model != NULL ? model
+	                         : "kvm64");
 	add_cpu_flags(r, model == NULL || same_word(model, "kvm64") ? "+lahf_lm;+sep" : flags);
+	if (same_word(system, "solaris"))
+		add_cpu_flags(r, "-x2apic");
 	add_cpu_flags(r, setting_take(r, "cpu.flags"));
 }
 
-/* Every supported QEMU has the versions from 4.0 to 7.2. */
-static void read_machine_type(struct reader *r)
+#define MINORS 100
+#define VERSION(major, minor) (MINORS * (major) + (minor))
+
+/* Of "8.1.2" or "pc-q35-8.1+pve0". 0: it has none. */
+static unsigned version_of(const char *text)
+{
+	uint64_t major = 0, minor = 0;
+	if (text == NULL)
+		return 0;
+	text = strrchr(text, '-') != NULL ? strrchr(text, '-') + 1 : text;
+	if (decimal_scan(&text, &major) && *text++ == '.')
+		decimal_scan(&text, &minor);
+	return major < MINORS && minor < MINORS ? (unsigned)VERSION(major, minor) : 0;
+}
+
+/* What Proxmox makes of a machine type without a version. 0: the newest. */
+static unsigned implied_version(const char *system, bool q35, unsigned created)
+{
+	/* The ACPI tables of 5.2 make Windows take its cards for new ones. */
+	if (begins_with(system, "w"))
+		return created >= VERSION(9, 1) ? created : VERSION(5, 1);
+	/* 6.1 brought ACPI hotplug on bridges, which turns ens18 into enp6s18. Proxmox turns it off
+	 * for older guests; libvirt has no such switch. */
+	return q35 && same_word(system, "l26") && created < VERSION(6, 1) ? VERSION(6, 0) : 0;
+}
+
+/* Every supported QEMU has the versions from 4.0 to OLDEST_QEMU. */
+static void read_machine_type(struct reader *r, const char *system)
 {
 	char type[32];
-	uint64_t major = 0, minor = 0;
 	setting_split(r, "machine", "type");
+	setting_split(r, "meta", "ctime");
+	setting_take(r, "meta.ctime");
 	const char *given = setting_take(r, "machine.type");
-	if (given == NULL)
+	bool q35 = given != NULL && strcasestr(given, "q35") != NULL;
+	unsigned created = version_of(setting_take(r, "meta.creation-qemu"));
+	unsigned wanted = version_of(given), newest = version_of(OLDEST_QEMU);
+	wanted = wanted != 0 ? wanted : implied_version(system, q35, created);
+	if (given == NULL && wanted == 0)
 		return;
-	const char *version = strrchr(given, '-') != NULL ? strrchr(given, '-') + 1 : "";
-	if (decimal_scan(&version, &major) && *version++ == '.')
-		decimal_scan(&version, &minor);
-	bool kept = major >= 4 && major <= 7 && minor <= 2;
-	snprintf(type, sizeof type, "pc-%s-%d.%d",
-	         strcasestr(given, "q35") != NULL ? "q35" : "i440fx", kept ? (int)major : 7,
-	         kept ? (int)minor : 2);
+	unsigned version = wanted == 0 || wanted > newest || wanted % MINORS > 2 ? newest : wanted;
+	version = wanted != 0 && wanted < VERSION(4, 0) ? VERSION(4, 0) : version;
+	snprintf(type, sizeof type, "pc-%s-%u.%u", q35 ? "q35" : "i440fx", version / MINORS,
+	         version % MINORS);
 	put_text(r->guest, "machine", type);
-	if (major != 0 && !kept)
+	if (wanted != 0 && wanted != version)
 		guest_change(r->guest,
 		             "the machine type becomes %s, which every supported QEMU has", type);
+}
+
+static void read_system(struct reader *r, const char *system)
+{
+	static const struct {
+		const char *name;
+		enum windows_version version;
+	} older[] = {{"w2k", WINDOWS_XP},       {"wxp", WINDOWS_XP},     {"w2k3", WINDOWS_XP},
+	             {"wvista", WINDOWS_VISTA}, {"w2k8", WINDOWS_VISTA}, {"win7", WINDOWS_7}};
+	for (size_t i = 0; i < COUNT_OF(older); i++) {
+		if (same_word(system, older[i].name))
+			put_number(r->guest, "windows_version", older[i].version);
+	}
+	put_flag(r->guest, "linux", begins_with(system, "l2"));
+	put_flag(r->guest, "windows", begins_with(system, "w"));
+	put_flag(r->guest, "localtime", setting_flag(r, "localtime", begins_with(system, "w")));
 }
 
 static void read_smbios(struct reader *r)
@@ -208,8 +252,7 @@ static void read_platform(struct reader *r)
 	static const char *const screens[] = {"std",    "vga",   "cirrus", "cirrus",
 	                                      "vmware", "vmvga", "virtio", "virtio",
 	                                      "qxl",    "qxl",   NULL};
-	const char *bios = setting_take(r, "bios"), *system = setting_take(r, "ostype"),
-		   *arch = setting_take(r, "arch");
+	const char *bios = setting_take(r, "bios"), *arch = setting_take(r, "arch");
 	if (same_word(bios, "ovmf"))
 		put_text(r->guest, "firmware", "uefi");
 	else if (bios != NULL && !same_word(bios, "seabios"))
@@ -217,8 +260,6 @@ static void read_platform(struct reader *r)
 	if (arch != NULL && !same_word(arch, "x86_64"))
 		reader_refuse(r, "its architecture is '%.40s', and only x86_64 can be imported",
 		              arch);
-	put_flag(r->guest, "windows", begins_with(system, "w"));
-	put_flag(r->guest, "localtime", setting_flag(r, "localtime", begins_with(system, "w")));
 	put_flag(r->guest, "acpi", setting_flag(r, "acpi", true));
 	setting_split(r, "agent", "enabled");
 	put_flag(r->guest, "agent", setting_flag(r, "agent.enabled", false));
@@ -272,8 +313,10 @@ static void read_machine(struct reader *r)
 	put_text(r->guest, "name", setting_take(r, "name"));
 	put_flag(r->guest, "template", setting_flag(r, "template", false));
 	read_sizes(r);
-	read_cpu(r);
-	read_machine_type(r);
+	const char *system = setting_take(r, "ostype");
+	read_cpu(r, system);
+	read_machine_type(r, system);
+	read_system(r, system);
 	read_smbios(r);
 	read_platform(r);
 	read_proxmox_devices(r);

@@ -43,6 +43,20 @@ static void put_source(struct reader *r, json_t *drive, const char *source)
 		put_number(drive, "member_bytes", bytes);
 }
 
+/* The IDE disks of a q35 machine are SATA disks. */
+static void read_wwn(struct reader *r, json_t *disk, const char *device)
+{
+	const char *wwn = setting_take(r, "%s.wwn", device);
+	bool q35 = strstr(json_text(r->guest, "machine"), "q35") != NULL;
+	if (begins_with(device, "scsi") || (begins_with(device, "ide") && !q35))
+		put_text(disk, "wwn", wwn);
+	else if (wwn != NULL)
+		guest_change(r->guest,
+		             "%s loses its WWN, which libvirt allows only on SCSI and IDE: the "
+		             "guest must not use /dev/disk/by-id/wwn-*",
+		             device);
+}
+
 static void read_disk_options(struct reader *r, json_t *disk, const char *device)
 {
 	put_flag(disk, "in_backups", option_flag(r, device, "backup", true));
@@ -50,7 +64,7 @@ static void read_disk_options(struct reader *r, json_t *disk, const char *device
 	put_flag(disk, "ssd", option_flag(r, device, "ssd", false));
 	put_flag(disk, "discard", same_word(setting_take(r, "%s.discard", device), "on"));
 	put_text(disk, "serial", setting_take(r, "%s.serial", device));
-	put_text(disk, "wwn", setting_take(r, "%s.wwn", device));
+	read_wwn(r, disk, device);
 }
 
 static void read_drive(struct reader *r, const char *bus, unsigned unit)

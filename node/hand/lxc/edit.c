@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "actions/vm/definition/vm_options.h"
 #include "node/hand/lxc/lxc.h"
 #include "node/random_bytes.h"
 #include "proto/text/shell.h"
@@ -145,15 +146,20 @@ static void make_clone(struct container_definition *d, const char *name)
 int container_edit(struct container *container, const json_t *changes)
 {
 	int code = VIRT_DONE;
+	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
+		if (!(option->flags & VM_OPTION_CONTAINERS) &&
+		    json_object_get(changes, option->key) != NULL)
+			return virt_fail(VIRT_REFUSED,
+			                 "--%s is for virtual machines: of a container's hardware, "
+			                 "set only --memory and --cpus",
+			                 option->name);
+	}
+	if (json_object_get(changes, "isos") != NULL)
+		return virt_fail(VIRT_REFUSED, "a container has no CD drives");
 	if (json_object_get(changes, "clone") != NULL)
 		make_clone(&container->definition, text_at(changes, "clone"));
-	else if (json_object_get(changes, "description") != NULL && json_object_size(changes) == 1)
+	if (json_object_get(changes, "description") != NULL)
 		code = set_description(&container->definition, text_at(changes, "description"));
-	else
-		return virt_fail(
-		    VIRT_REFUSED,
-		    "a container has no CD drives, boot order, buses, models or clock: "
-		    "of its hardware, set only --memory and --cpus");
 	return code == VIRT_DONE ? container_rewrite(container) : code;
 }
 

@@ -18,29 +18,6 @@ static xmlNodePtr next_drive(xmlDocPtr document, xmlNodePtr node)
 	return node;
 }
 
-static xmlNodePtr add_drive(xmlDocPtr document)
-{
-	xmlNodePtr drive = node_add(devices_of(document), "disk", NULL);
-	node_set(drive, "device", "cdrom");
-	device_set_bus(document, NULL, drive, "sata");
-	node_add(drive, "readonly", NULL);
-	return drive;
-}
-
-/* An empty path ejects the CD. */
-static void load(xmlNodePtr drive, const char *path)
-{
-	static const char *const of_medium[] = {"source", "backingStore", "auth", "encryption"};
-	bool device = strncmp(path, "/dev/", 5) == 0;
-	for (size_t i = 0; i < sizeof of_medium / sizeof of_medium[0]; i++)
-		node_remove_children(drive, of_medium[i]);
-	node_set(drive, "type", device ? "block" : "file");
-	node_set(node_child(drive, "driver"), "type", "raw");
-	node_set(node_child(drive, "target"), "tray", NULL);
-	if (path[0] != '\0')
-		node_set(node_add(drive, "source", NULL), device ? "dev" : "file", path);
-}
-
 int cd_drives_load(xmlDocPtr document, const char *const *paths, bool running)
 {
 	xmlNodePtr drive = NULL;
@@ -53,8 +30,8 @@ int cd_drives_load(xmlDocPtr document, const char *const *paths, bool running)
 			return virt_fail(
 			    VIRT_REFUSED,
 			    "it has too few CD drives: shut it down, so that one can be added");
-		drive = drive == NULL ? add_drive(document) : drive;
-		load(drive, path);
+		drive = drive == NULL ? device_add_cd_drive(document, "sata") : drive;
+		device_load_cd(drive, path);
 	}
 	return VIRT_DONE;
 }

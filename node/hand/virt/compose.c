@@ -1,7 +1,6 @@
 /*
  * The definition of a new machine, as libvirt of this host can run it: what is not said is left to libvirt.
  */
-#include <libxml/xmlwriter.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,18 +71,31 @@ static bool is_pc(const struct host *host)
 	return strcmp(host->arch, "x86_64") == 0 || strcmp(host->arch, "i686") == 0;
 }
 
+static const char *system_of(const json_t *more)
+{
+	return edit_text(json_object_get(more, "settings"), "os");
+}
+
+static bool is_windows(const json_t *more)
+{
+	return strcmp(system_of(more), "windows") == 0;
+}
+
+/* An unknown system may be too old for PCI Express. */
+static bool is_express(const json_t *more)
+{
+	return wants(more, "uefi") || system_of(more)[0] != '\0';
+}
+
 /* NULL: libvirt's default. */
 static const char *machine_type(const struct host *host, const json_t *more)
 {
-	return !wants(more, "uefi") ? NULL : is_pc(host) ? "q35" : "virt";
+	return !is_express(more) ? NULL : is_pc(host) ? "q35" : "virt";
 }
-
-/* Hosts are upgraded one at a time, so a new machine gets the newest type that the oldest supported QEMU offers. */
-#define OLDEST_QEMU "7.2"
 
 static const char *common_machine_type(virConnectPtr libvirt, const struct host *host, const json_t *more)
 {
-	const char *common = !is_pc(host) ? "virt-" OLDEST_QEMU : wants(more, "uefi") ? "pc-q35-" OLDEST_QEMU : "pc-i440fx-" OLDEST_QEMU;
+	const char *common = !is_pc(host) ? "virt-" OLDEST_QEMU : is_express(more) ? "pc-q35-" OLDEST_QEMU : "pc-i440fx-" OLDEST_QEMU;
 	char *text = virConnectGetDomainCapabilities(libvirt, NULL, host->arch, common, host->type, 0);
 	bool offered = text != NULL;
 	free(text);
@@ -140,100 +152,40 @@ static int check_image(const json_t *more)
 
 /* ---- writing ---- */
 
-#define X(text) ((const xmlChar *)(text))
-
-/* <NAME A="…" B="…">: names and values in turn, ended by NULL; `closed`: with its end. */
-static void element(xmlTextWriterPtr w, bool closed, const char *name, const char *const *attributes)
+/* Takes `device`. The installer of Windows has no virtio drivers. */
+static void add_device(xmlDocPtr document, const json_t *more, json_t *device)
 {
-	xmlTextWriterStartElement(w, X(name));
-	for (; attributes[0] != NULL; attributes += 2)
-		xmlTextWriterWriteAttribute(w, X(attributes[0]), X(attributes[1]));
-	if (closed)
-		xmlTextWriterEndElement(w);
-}
-#define OPEN(w, name, ...) element(w, false, name, (const char *const[]){__VA_ARGS__})
-#define LEAF(w, name, ...) element(w, true, name, (const char *const[]){__VA_ARGS__})
-#define TEXT(w, name, text) xmlTextWriterWriteElement(w, X(name), X(text))
-#define END(w) xmlTextWriterEndElement(w)
-
-static void write_disk(xmlTextWriterPtr w, const char *path, bool iso, size_t index, bool replicated)
-{
-	const char target[] = {iso ? 's' : 'v', 'd', (char)('a' + index), '\0'};
-	bool device = strncmp(path, "/dev/", 5) == 0;
-	OPEN(w, "disk", "type", device ? "block" : "file", "device", iso ? "cdrom" : "disk", NULL);
-	if (iso)
-		LEAF(w, "driver", "name", "qemu", "type", "raw", NULL);
-	else if (replicated) /* With O_DIRECT, a guest could change a page between DRBD's two writes of it. */
-		LEAF(w, "driver", "name", "qemu", "type", "raw", "cache", "writethrough", "discard", "unmap", NULL);
-	else /* past the host's own cache: another host may go on with it */
-		LEAF(w, "driver", "name", "qemu", "type", "raw", "cache", "none", "discard", "unmap", NULL);
-	LEAF(w, "source", device ? "dev" : "file", path, NULL);
-	LEAF(w, "target", "dev", target, "bus", iso ? "sata" : "virtio", NULL);
-	if (iso)
-		LEAF(w, "readonly", NULL);
-	END(w);
+	if (is_windows(more))
+		json_object_update_missing_new(device, json_pack("{s:s, s:s}", "bus", "sata", "model", "e1000e"));
+	device_add_new(document, device);
 }
 
-/* `kind`: "bridge" or "network". */
-static void write_interface(xmlTextWriterPtr w, const char *kind, const char *name)
+static int add_drives(xmlDocPtr document, char **words, const json_t *more)
 {
-	if (name[0] == '\0')
-		return;
-	OPEN(w, "interface", "type", kind, NULL);
-	LEAF(w, "source", kind, name, NULL);
-	LEAF(w, "model", "type", "virtio", NULL);
-	END(w);
-}
-
-/* `replicated` has a bit for each disk on DRBD. */
-static int write_disks(xmlTextWriterPtr w, const char *first, const json_t *others, bool iso, json_int_t replicated)
-{
-	for (size_t i = 0; first[0] != '\0' && i <= json_array_size(others); i++) {
-		const char *path = i == 0 ? first : text_of(json_array_get(others, i - 1));
-		char found[PATH_MAX];
-		int code = iso ? virt_find_file(VIRT_CD, path, found) : VIRT_DONE;
-		if (code != VIRT_DONE)
-			return code;
-		write_disk(w, iso ? found : path, iso, i, i < 63 && (replicated >> i & 1));
+	const json_t *disks = json_object_get(more, "disks"), *isos = json_object_get(more, "isos");
+	const char *cds[VM_DISKS_MAX + 1] = {words[4][0] != '\0' ? words[4] : NULL};
+	json_int_t replicated = json_integer_value(json_object_get(more, "replicated")); /* a bit for each disk */
+	for (size_t i = 0; words[3][0] != '\0' && i <= json_array_size(disks); i++, replicated >>= 1) {
+		const char *path = i == 0 ? words[3] : text_of(json_array_get(disks, i - 1));
+		add_device(document, more, json_pack("{s:s, s:b}", "disk", path, "replicated", (int)(replicated & 1)));
 	}
-	return VIRT_DONE;
+	for (size_t i = 1; i < VM_DISKS_MAX; i++)
+		cds[i] = json_string_value(json_array_get(isos, i - 1));
+	return cd_drives_load(document, cds, false);
 }
 
-/* A running guest cannot get more ports. libvirt's own devices take three, and the first disk and card two. */
-static void write_ports(xmlTextWriterPtr w, const json_t *more)
+static int add_devices(xmlDocPtr document, char **words, const json_t *more)
 {
-	size_t count = 5 + json_array_size(json_object_get(more, "disks")) + json_array_size(json_object_get(more, "add")) + VM_SPARE_PORTS;
-	LEAF(w, "controller", "type", "pci", "model", "pcie-root", NULL);
-	while (count-- > 0)
-		LEAF(w, "controller", "type", "pci", "model", "pcie-root-port", NULL);
-}
-
-static int write_devices(xmlTextWriterPtr w, const struct host *host, char **words, const json_t *more)
-{
-	OPEN(w, "devices", NULL);
-	write_disks(w, words[3], json_object_get(more, "disks"), false, json_integer_value(json_object_get(more, "replicated")));
-	int code = write_disks(w, words[4], json_object_get(more, "isos"), true, 0);
-	write_interface(w, "bridge", words[5]);
-	write_interface(w, "network", text_of(json_object_get(more, "network")));
-	if (wants(more, "uefi"))
-		write_ports(w, more);
-	LEAF(w, "serial", "type", "pty", NULL); /* `vm console` */
-	LEAF(w, "graphics", "type", "vnc", "port", "-1", "autoport", "yes", "listen", "127.0.0.1", NULL);
-	OPEN(w, "channel", "type", "unix", NULL);
-	LEAF(w, "target", "type", "virtio", "name", "org.qemu.guest_agent.0", NULL);
-	END(w);
-	if (is_pc(host)) {
-		LEAF(w, "input", "type", "tablet", "bus", "usb", NULL); /* so that the pointer follows a VNC client's */
-		OPEN(w, "video", NULL);
-		LEAF(w, "model", "type", "vga", NULL);
-		END(w);
-	}
-	if (wants(more, "tpm")) {
-		OPEN(w, "tpm", "model", is_pc(host) ? "tpm-crb" : "tpm-tis", NULL);
-		LEAF(w, "backend", "type", "emulator", "version", "2.0", NULL);
-		END(w);
-	}
-	END(w);
+	const json_t *others = json_object_get(more, "add");
+	int code = add_drives(document, words, more);
+	if (words[5][0] != '\0')
+		add_device(document, more, json_pack("{s:s}", "bridge", words[5]));
+	if (edit_text(more, "network")[0] != '\0')
+		add_device(document, more, json_pack("{s:s}", "network", edit_text(more, "network")));
+	for (size_t i = 0; i < json_array_size(others); i++)
+		add_device(document, more, json_copy(json_array_get(others, i)));
+	if (wants(more, "tpm"))
+		platform_add_tpm(document, platform_is_pc(document) ? "tpm-crb" : "tpm-tis", "2.0");
 	return code;
 }
 
@@ -245,53 +197,47 @@ void virt_new_nvram_path(const char *name, char out[PATH_MAX])
 	while (access(out, F_OK) == 0);
 }
 
-static void write_nvram(xmlTextWriterPtr w, const char *name)
+static void set_firmware(xmlDocPtr document, const char *name, const json_t *more)
 {
 	char path[PATH_MAX];
-	virt_new_nvram_path(name, path);
-	TEXT(w, "nvram", path);
+	xmlNodePtr os = section_of(document, "os");
+	if (wants(more, "uefi")) {
+		virt_new_nvram_path(name, path);
+		node_set(os, "firmware", "efi");
+		node_add(os, "nvram", path);
+	}
+	NODE(os, "boot", "dev", "hd");
+	NODE(os, "boot", "dev", "cdrom"); /* While the disk is empty, the installer boots. */
+	if (!platform_is_pc(document))
+		return;
+	/* A sleeping guest serves nobody, and cannot migrate. */
+	NODE(section_of(document, "pm"), "suspend-to-mem", "enabled", "no");
+	NODE(section_of(document, "pm"), "suspend-to-disk", "enabled", "no");
+	if (is_windows(more))
+		section_of(document, "genid"); /* It tells a domain controller that it was restored or cloned. */
 }
 
-static int write_domain(xmlTextWriterPtr w, const struct host *host, char **words, const json_t *more)
+static int write_domain(virConnectPtr libvirt, const struct host *host, char **words, const json_t *more)
 {
-	const char *machine = host->machine;
-	OPEN(w, "domain", "type", host->type, NULL);
-	TEXT(w, "name", words[0]);
-	OPEN(w, "memory", "unit", "b", NULL);
-	xmlTextWriterWriteString(w, X(words[1]));
-	END(w);
-	TEXT(w, "vcpu", words[2]);
-	OPEN(w, "os", wants(more, "uefi") ? "firmware" : NULL, "efi", NULL);
-	OPEN(w, "type", "arch", host->arch, machine != NULL ? "machine" : NULL, machine, NULL);
-	xmlTextWriterWriteString(w, X("hvm"));
-	END(w);
-	if (wants(more, "uefi"))
-		write_nvram(w, words[0]);
-	LEAF(w, "boot", "dev", "hd", NULL);
-	LEAF(w, "boot", "dev", "cdrom", NULL); /* an empty disk boots nothing: then its installer */
-	END(w);
-	OPEN(w, "features", NULL);
-	LEAF(w, "acpi", NULL);
-	if (is_pc(host))
-		LEAF(w, "apic", NULL);
-	END(w);
-	if (strcmp(host->type, "kvm") == 0)
-		LEAF(w, "cpu", "mode", "host-model", NULL);
-	LEAF(w, "clock", "offset", "utc", NULL);
-	int code = write_devices(w, host, words, more);
-	END(w);
-	return code;
-}
-
-static bool print_with_devices(const char *xml, const json_t *devices)
-{
-	if (devices == NULL)
-		return fputs(xml, stdout) >= 0;
-	xmlDocPtr document = xpath_parse(xml);
-	device_add_all(document, devices);
-	bool printed = definition_print(document) == VIRT_DONE;
+	const json_t *settings = json_object_get(more, "settings");
+	xmlDocPtr document = platform_new(&(struct skeleton){.type = host->type, .arch = host->arch, .machine = host->machine, .name = words[0],
+	                                                     .memory_bytes = xml_number(words[1]), .cpus = (uint32_t)xml_number(words[2])});
+	set_firmware(document, words[0], more);
+	if (!is_windows(more))
+		platform_suit_linux(document);
+	int code = add_devices(document, words, more);
+	char *before = node_text(xmlDocGetRootElement(document));
+	if (code == VIRT_DONE)
+		code = settings_apply(libvirt, document, settings);
+	if (is_express(more))
+		pci_add_ports(document);
+	if (code == VIRT_DONE && settings != NULL)
+		code = settings_check_start(libvirt, before, document);
+	if (code == VIRT_DONE)
+		code = definition_print(document);
+	free(before);
 	xmlFreeDoc(document);
-	return printed;
+	return code;
 }
 
 int virt_compose(virConnectPtr libvirt, char **words)
@@ -313,19 +259,7 @@ int virt_compose_more(virConnectPtr libvirt, char **words, const json_t *more)
 		code = check_network(libvirt, edit_text(json_array_get(json_object_get(more, "add"), i), "network"));
 	if (code == VIRT_DONE)
 		code = check_image(more);
-	xmlBufferPtr out = code == VIRT_DONE ? xmlBufferCreate() : NULL;
-	xmlTextWriterPtr w = out == NULL ? NULL : xmlNewTextWriterMemory(out, 0);
-	if (code != VIRT_DONE)
-		return code;
-	if (w == NULL)
-		return virt_fail(VIRT_FAILED, "out of memory");
-	xmlTextWriterSetIndent(w, 1);
-	code = write_domain(w, &host, words, more);
-	bool whole = code == VIRT_DONE && xmlTextWriterEndDocument(w) >= 0;
-	xmlFreeTextWriter(w);
-	whole = whole && print_with_devices((const char *)xmlBufferContent(out), json_object_get(more, "add"));
-	xmlBufferFree(out);
-	return whole || code != VIRT_DONE ? code : virt_fail(VIRT_FAILED, "the definition cannot be written");
+	return code == VIRT_DONE ? write_domain(libvirt, &host, words, more) : code;
 }
 
 int virt_compose_json(virConnectPtr libvirt, char **words)

@@ -4,7 +4,8 @@
  *     compose NAME MEMORY CPUS DISK ISO BRIDGE [MORE]
  *         Prints the XML of a new machine for this host. MEMORY is in bytes; ISO and BRIDGE may be
  *         empty. MORE is a JSON object: "disks" and "isos" (further paths), "network", "uefi",
- *         "tpm", "image" with the "size" that it must fit into, and "add" (edit/edit.h).
+ *         "tpm", "image" with the "size" that it must fit into, "add" (edit/edit.h), and
+ *         "settings" with the options of vm_options.inc.
  *     drives UUID [PATH...]
  *         Prints the machine's XML with these files in its CD drives and the other drives empty.
  *     media UUID

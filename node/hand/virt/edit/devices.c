@@ -6,9 +6,9 @@
 #include <sys/random.h>
 
 #include "actions/storage/disk_list.h"
+#include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_needs_xml.h"
-#include "node/hand/virt/edit/edit.h"
-#include "node/hand/virt/xpath.h"
+#include "node/hand/virt/edit/guest_xml.h"
 
 #define LETTERS 26
 
@@ -63,21 +63,44 @@ static xmlNodePtr add_disk(xmlDocPtr document, xmlDocPtr live, const json_t *dev
 	const char *bus = like_first(document, edit_text(device, "bus"),
 	                             "//devices/disk[@device='disk'][1]/target/@bus");
 	bool block = disk_path_is_device(path);
+	bool replicated = json_is_true(json_object_get(device, "replicated"));
 	xmlNodePtr disk = node_add(devices_of(document), "disk", NULL);
 	xmlNodePtr driver = node_add(disk, "driver", NULL);
 	node_set(disk, "type", block ? "block" : "file");
 	node_set(disk, "device", "disk");
 	node_set(driver, "name", "qemu");
 	node_set(driver, "type", "raw");
-	/* With direct I/O a guest can change a page between DRBD's two reads of it. */
-	node_set(driver, "cache",
-	         json_is_true(json_object_get(device, "replicated")) ? "writethrough" : "none");
+	/* Other disks bypass the host's cache, because another host may take them over. */
+	node_set(driver, "cache", replicated ? DISK_REPLICATED_CACHE : "none");
+	node_set(driver, "io", block && !replicated ? "native" : NULL);
 	node_set(driver, "discard", "unmap");
 	node_set(node_add(disk, "source", NULL), block ? "dev" : "file", path);
 	device_set_bus(document, live, disk, bus);
 	if (json_is_true(json_object_get(device, "seed")))
 		node_add(disk, "serial", VM_SEED_SERIAL);
 	return disk;
+}
+
+xmlNodePtr device_add_cd_drive(xmlDocPtr document, const char *bus)
+{
+	xmlNodePtr drive = NODE(devices_of(document), "disk", "device", "cdrom");
+	NODE(drive, "driver", "name", "qemu");
+	device_set_bus(document, NULL, drive, bus);
+	node_add(drive, "readonly", NULL);
+	return drive;
+}
+
+void device_load_cd(xmlNodePtr drive, const char *path)
+{
+	static const char *const of_medium[] = {"source", "backingStore", "auth", "encryption"};
+	bool device = disk_path_is_device(path);
+	for (size_t i = 0; i < sizeof of_medium / sizeof of_medium[0]; i++)
+		node_remove_children(drive, of_medium[i]);
+	node_set(drive, "type", device ? "block" : "file");
+	node_set(node_child(drive, "driver"), "type", "raw");
+	node_set(node_child(drive, "target"), "tray", NULL);
+	if (path[0] != '\0')
+		node_set(node_add(drive, "source", NULL), device ? "dev" : "file", path);
 }
 
 void device_set_random_mac(xmlNodePtr card)
@@ -121,6 +144,13 @@ void device_add_all(xmlDocPtr document, const json_t *devices)
 {
 	for (size_t i = 0; i < json_array_size(devices); i++)
 		device_add(document, NULL, json_array_get(devices, i));
+}
+
+xmlNodePtr device_add_new(xmlDocPtr document, json_t *device)
+{
+	xmlNodePtr added = device_add(document, NULL, device);
+	json_decref(device);
+	return added;
 }
 
 /* A disk's target changes with its bus, and a CD drive's source with its CD. */

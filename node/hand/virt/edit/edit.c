@@ -1,16 +1,41 @@
 #include "node/hand/virt/edit/edit.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/virt/state/state.h"
+#include "proto/text/text.h"
 
-const char *edit_text(const json_t *object, const char *key)
+xmlDocPtr definition_read(virDomainPtr domain, bool live)
 {
-	const char *text = json_string_value(json_object_get(object, key));
-	return text == NULL ? "" : text;
+	char *xml = live ? virDomainGetXMLDesc(domain, 0) : virt_whole_xml(domain);
+	xmlDocPtr document = xpath_parse(xml);
+	free(xml);
+	return document;
+}
+
+int definition_print(xmlDocPtr document)
+{
+	char *xml = node_text(xmlDocGetRootElement(document));
+	bool printed = xml != NULL && puts(xml) >= 0;
+	free(xml);
+	return printed ? VIRT_DONE : virt_fail(VIRT_FAILED, "the definition cannot be written");
+}
+
+int definition_save(virDomainPtr domain, xmlDocPtr document)
+{
+	struct vm_uuid uuid;
+	if (virDomainGetUUID(domain, uuid.bytes) < 0)
+		return virt_failed();
+	pci_place_new(document);
+	char *xml = node_text(xmlDocGetRootElement(document));
+	int code = xml == NULL ? virt_fail(VIRT_REFUSED, "out of memory")
+	                       : virt_define(virDomainGetConnect(domain), &uuid, text_bytes(xml));
+	free(xml);
+	return code;
 }
 
 int edit_read_disks(char **words, struct disk_changes *out)

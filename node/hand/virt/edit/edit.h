@@ -40,37 +40,36 @@
 #include <jansson.h>
 
 #include "actions/vm/definition/disk_rewrite.h"
-#include "node/hand/virt/edit/nodes.h"
+#include "node/hand/virt/edit/guest_xml.h"
+#include "node/hand/virt/virt.h"
+
+/* Of the running guest if `live`, else of its next start. NULL: libvirt says why. */
+xmlDocPtr definition_read(virDomainPtr domain, bool live);
+/* Both return an exit code. */
+int definition_print(xmlDocPtr document);
+int definition_save(virDomainPtr domain, xmlDocPtr document);
 
 int edit_archive(virDomainPtr domain);
 
 /* The other functions return an exit code and explain a failure on stderr. `words` follow UUID. */
 
-/* "" if it is not a string. */
-const char *edit_text(const json_t *object, const char *key);
 int edit_read_disks(char **words, struct disk_changes *out);
 
 /* ---- settings.c ---- */
 
 /*
- * The keys are "boot", "disk_bus", "card_model", "cpu_model", "localtime" and "description" as in
- * `vm set`, "isos" with a list of paths, and "clone" with a new name. "add" is a list of devices.
+ * The keys are those of vm_options.inc, "isos" with a list of paths, and "clone" with a new name.
+ * "add" is a list of devices.
  */
 int edit_settings(virDomainPtr domain, char **words);
+/* Writes the options among `values`, and checks them against this host. */
+int settings_apply(virConnectPtr libvirt, xmlDocPtr document, const json_t *values);
+/* Refuses a definition that libvirt would not start, unless that is also true of `before`. */
+int settings_check_start(virConnectPtr libvirt, const char *before, xmlDocPtr document);
 
 /* ---- clone.c ---- */
 
 void edit_identity(xmlDocPtr document, const char *name, bool keeps_seed);
-
-/* ---- devices.c ---- */
-
-/* `live` is the running guest's definition, or NULL. */
-xmlNodePtr device_add(xmlDocPtr document, xmlDocPtr live, const json_t *device);
-void device_add_all(xmlDocPtr document, const json_t *devices);
-void device_set_bus(xmlDocPtr document, xmlDocPtr live, xmlNodePtr disk, const char *bus);
-void device_set_random_mac(xmlNodePtr card);
-/* The same device in another definition of the machine, or NULL. */
-xmlNodePtr device_counterpart(xmlNodePtr device, xmlDocPtr other);
 
 /* ---- hotplug.c ---- */
 

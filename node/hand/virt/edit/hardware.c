@@ -27,32 +27,6 @@ static json_t *cards_of(xmlDocPtr document)
 	return cards;
 }
 
-static json_t *boot_order(xmlDocPtr document)
-{
-	json_t *order = json_array();
-	xmlNodePtr os = node_child(xmlDocGetRootElement(document), "os");
-	for (xmlNodePtr kind = NULL; (kind = node_next(os, "boot", kind)) != NULL;)
-		json_array_append_new(
-		    order,
-		    json_string(node_is(kind, "dev", "hd") ? "disk" : node_get(kind, "dev")));
-	for (long last = 0;;) {
-		struct xpath_value next =
-		    xpath(document,
-		          "//devices/*/boot[@order>%ld][not(@order>//devices/*/"
-		          "boot[@order>%ld]/@order)]/@order",
-		          last, last);
-		if (!next.found)
-			return order;
-		last = strtol(next.text, NULL, 10);
-		json_array_append_new(
-		    order, json_string(xpath(document,
-		                             "//devices/disk[boot/@order=%ld]/target/@dev | "
-		                             "//devices/interface[boot/@order=%ld]/mac/@address",
-		                             last, last)
-		                           .text));
-	}
-}
-
 static json_t *buses_of(xmlDocPtr document)
 {
 	json_t *buses = json_object();
@@ -80,20 +54,11 @@ json_t *hardware_describe(virDomainPtr domain)
 	xmlDocPtr next = definition_read(domain, false), live = definition_read(domain, true);
 	json_t *hardware = NULL, *pending = json_array();
 	if (next != NULL && live != NULL) {
-		xmlNodePtr root = xmlDocGetRootElement(next);
-		xmlChar *description = xmlNodeGetContent(node_child(root, "description"));
-		struct xpath_value model =
-		    xpath(next, "/domain/cpu[not(@mode) or @mode='custom']/model");
 		add_pending(live, next, "detach", pending);
 		add_pending(next, live, "attach", pending);
-		hardware = json_pack(
-		    "{s:o, s:o, s:o, s:s, s:b, s:s, s:O}", "cards", cards_of(next), "boot",
-		    boot_order(next), "buses", buses_of(next), "cpu_model",
-		    model.found ? model.text : node_get(node_child(root, "cpu"), "mode"),
-		    "localtime", node_is(node_child(root, "clock"), "offset", "localtime"),
-		    "description", description == NULL ? "" : (const char *)description, "pending",
-		    pending);
-		xmlFree(description);
+		hardware = json_pack("{s:o, s:o, s:O}", "cards", cards_of(next), "buses",
+		                     buses_of(next), "pending", pending);
+		json_object_update_new(hardware, options_read(next));
 	}
 	json_decref(pending);
 	xmlFreeDoc(next);

@@ -5,38 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "node/hand/virt/xpath.h"
-#include "proto/text/text.h"
-
 #define X(text) ((const xmlChar *)(text))
-
-xmlDocPtr definition_read(virDomainPtr domain, bool live)
-{
-	char *xml = live ? virDomainGetXMLDesc(domain, 0) : virt_whole_xml(domain);
-	xmlDocPtr document = xpath_parse(xml);
-	free(xml);
-	return document;
-}
-
-int definition_print(xmlDocPtr document)
-{
-	char *xml = node_text(xmlDocGetRootElement(document));
-	bool printed = xml != NULL && puts(xml) >= 0;
-	free(xml);
-	return printed ? VIRT_DONE : virt_fail(VIRT_FAILED, "the definition cannot be written");
-}
-
-int definition_save(virDomainPtr domain, xmlDocPtr document)
-{
-	struct vm_uuid uuid;
-	if (virDomainGetUUID(domain, uuid.bytes) < 0)
-		return virt_failed();
-	char *xml = node_text(xmlDocGetRootElement(document));
-	int code = xml == NULL ? virt_fail(VIRT_REFUSED, "out of memory")
-	                       : virt_define(virDomainGetConnect(domain), &uuid, text_bytes(xml));
-	free(xml);
-	return code;
-}
 
 char *node_text(xmlNodePtr node)
 {
@@ -92,6 +61,28 @@ xmlNodePtr node_ensure(xmlNodePtr parent, const char *name)
 	return node != NULL ? node : node_add(parent, name, NULL);
 }
 
+xmlNodePtr node_ensure_named(xmlNodePtr parent, const char *element, const char *name)
+{
+	xmlNodePtr node = node_child(parent, element);
+	while (node != NULL && !node_is(node, "name", name))
+		node = node_next(parent, element, node);
+	return node != NULL ? node : NODE(parent, element, "name", name);
+}
+
+xmlNodePtr node_add_with(xmlNodePtr parent, const char *name, const char *const *attributes)
+{
+	xmlNodePtr node = node_add(parent, name, NULL);
+	for (; attributes[0] != NULL; attributes += 2)
+		node_set(node, attributes[0], attributes[1]);
+	return node;
+}
+
+const char *node_decimal(uint64_t number, char out[DECIMAL_SIZE])
+{
+	snprintf(out, DECIMAL_SIZE, "%llu", (unsigned long long)number);
+	return out;
+}
+
 void node_remove(xmlNodePtr node)
 {
 	xmlUnlinkNode(node);
@@ -102,6 +93,11 @@ void node_remove_children(xmlNodePtr parent, const char *name)
 {
 	for (xmlNodePtr node; (node = node_child(parent, name)) != NULL;)
 		node_remove(node);
+}
+
+xmlNodePtr section_of(xmlDocPtr document, const char *name)
+{
+	return node_ensure(xmlDocGetRootElement(document), name);
 }
 
 xmlNodePtr devices_of(xmlDocPtr document)

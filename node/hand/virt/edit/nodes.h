@@ -6,14 +6,8 @@
 #define ESSAIM_VIRT_NODES_H
 
 #include <libxml/tree.h>
-
-#include "node/hand/virt/virt.h"
-
-/* Of the running guest if `live`, else of its next start. NULL: libvirt says why. */
-xmlDocPtr definition_read(virDomainPtr domain, bool live);
-/* Both return an exit code. */
-int definition_print(xmlDocPtr document);
-int definition_save(virDomainPtr domain, xmlDocPtr document);
+#include <stdbool.h>
+#include <stdint.h>
 
 /* The element as text, which the caller frees, or NULL. */
 char *node_text(xmlNodePtr node);
@@ -29,9 +23,21 @@ void node_set(xmlNodePtr node, const char *attribute, const char *value);
 xmlNodePtr node_add(xmlNodePtr parent, const char *name, const char *text);
 /* The first child of that name, which is added if there is none. */
 xmlNodePtr node_ensure(xmlNodePtr parent, const char *name);
+/* The same for the child that has this attribute "name". */
+xmlNodePtr node_ensure_named(xmlNodePtr parent, const char *element, const char *name);
+/* Adds an element. The names and values of its attributes alternate. */
+#define NODE(parent, name, ...)                                                                    \
+	node_add_with(parent, name, (const char *const[]){__VA_ARGS__, NULL})
+xmlNodePtr node_add_with(xmlNodePtr parent, const char *name, const char *const *attributes);
+/* A number as text, which is valid in the enclosing block. */
+#define DECIMAL(number) node_decimal((uint64_t)(number), (char[DECIMAL_SIZE]){0})
+#define DECIMAL_SIZE 21
+const char *node_decimal(uint64_t number, char out[DECIMAL_SIZE]);
 void node_remove(xmlNodePtr node);
 void node_remove_children(xmlNodePtr parent, const char *name);
 
+/* That child of <domain>, which is added if there is none. */
+xmlNodePtr section_of(xmlDocPtr document, const char *name);
 xmlNodePtr devices_of(xmlDocPtr document);
 /* The file, device or pool volume of a <disk>, or "". */
 const char *disk_source(xmlNodePtr disk);

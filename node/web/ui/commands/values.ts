@@ -9,6 +9,7 @@ const LABELS: Record<string, string> = {
   cpu_model: "CPU model", localtime: "Clock in local time", boot: "Boot order", new: "New name", vlan: "VLAN",
   url: "URL", sha256: "SHA-256", vg: "Volume group", ssh_keys: "SSH keys", description: "Notes", ttl_ms: "Lifetime",
   autostart: "Start at boot", order: "Start order", apart: "Keep apart", limit_rate: "Rate limit",
+  os: "Operating system", kvm: "KVM",
 };
 
 export function labelOf({ key, option }: Parameter): string {

@@ -11,7 +11,7 @@ import { storageChoices } from "../storage/storages";
 import { firstPossible, HostVerdicts, useHostsByLoad, useHostVerdicts } from "./HostVerdicts";
 
 const CLOUD_INIT = ["image", "ssh_keys", "user_data", "ip", "gateway", "dns"];
-const PLACED = ["name", "node", "cpus", "memory", "firmware", "autostart", ...CLOUD_INIT];
+const PLACED = ["name", "node", "cpus", "memory", "os", "firmware", "autostart", ...CLOUD_INIT];
 const UPLOAD = "You can upload one on the page Storage.";
 const KINDS: [string, string][] = [["vm", "Virtual machine"], ["container", "Container"]];
 
@@ -33,7 +33,7 @@ interface Form { command: Command; values: Values; setValues: (values: Values) =
 
 function MachineOptions(form: Form) {
   return <>
-    <Fields {...form} parameters={parametersNamed(form.command, ["firmware", "autostart"])} />
+    <Fields {...form} parameters={parametersNamed(form.command, ["os", "firmware", "autostart"])} />
     <details>
       <summary>Cloud image and cloud-init</summary>
       <Fields {...form} parameters={parametersNamed(form.command, CLOUD_INIT)} />

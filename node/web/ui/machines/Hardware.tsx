@@ -2,9 +2,9 @@
 import type { ComponentChildren } from "preact";
 import { useVolumes } from "../api/cluster";
 import type { Machine } from "../api/types";
-import { useWhyNot } from "../commands/run";
+import { useCommand, useWhyNot } from "../commands/run";
 import { Action } from "../commands/Action";
-import type { Values } from "../commands/values";
+import { labelOf, type Values } from "../commands/values";
 import { commaList, size, sizeWord } from "../shared/format";
 import { Menu } from "../shared/Menu";
 import { Badge, Badges, Card, Fact, Facts, Note } from "../shared/parts";
@@ -106,6 +106,21 @@ export function Hardware({ machine }: { machine: Machine }) {
   </>;
 }
 
+const OWN_ROWS = ["boot", "cpu_model", "localtime", "description"];
+
+/** Each further option of `vm set` whose value the host reports. */
+function OtherOptions({ machine }: { machine: Machine }) {
+  const reported: Record<string, unknown> = { ...machine.hardware };
+  return <>{useCommand("vm set")?.parameters.map((parameter) => {
+    const { key } = parameter, title = labelOf(parameter), value = reported[key];
+    const text = typeof value === "boolean" ? yesNo(value) : value;
+    return typeof text === "string" && !OWN_ROWS.includes(key) &&
+      <Fact key={key} name={title} actions={<Edit machine={machine} title={title} current={{ [key]: text }} />}>
+        {text}
+      </Fact>;
+  })}</>;
+}
+
 export function Options({ machine }: { machine: Machine }) {
   const { hardware } = machine, nodes = machine.nodes?.join(",") || "any", boot = hardware?.boot.join(",") ?? "";
   const setting = (title: string, current: Values, text: ComponentChildren) =>
@@ -123,6 +138,7 @@ export function Options({ machine }: { machine: Machine }) {
         {setting("Clock", { localtime: hardware ? yesNo(hardware.localtime) : "" },
           hardware && (hardware.localtime ? "local time" : "UTC"))}
       </>}
+      <OtherOptions machine={machine} />
       {setting("Tags", { tags: machine.tags }, machine.tags && <Badges texts={commaList(machine.tags)} />)}
       <Fact name="UUID"><code>{machine.uuid}</code></Fact>
     </Facts>

@@ -15,6 +15,7 @@
 
 #include "node/hand/import/binary_formats.h"
 #include "node/hand/import/guest.h"
+#include "node/hand/virt/edit/guest_xml.h"
 #include "proto/text/text.h"
 
 #define FILE_MAX 8192
@@ -41,16 +42,16 @@ static char *load(const char *name)
 	return text;
 }
 
-/* A text that begins with '!' must be absent. The guest's JSON has ' for ". */
+/* A text that begins with '!' must be absent. The guest's JSON and XML have ' for ". */
 static void check(const char *name, const char *const *in_guest, const char *const *in_xml)
 {
 	json_t *guest = read_bytes(text_bytes(load(name)), name);
 	assert_string_equal(reader.problem, "");
 	char *texts[] = {json_dumps(guest, JSON_COMPACT),
 	                 in_xml == NULL ? NULL : guest_definition(guest, "kvm")};
-	for (char *at = texts[0]; (at = strchr(at, '"')) != NULL;)
-		*at = '\'';
 	for (size_t i = 0; i < 2 && texts[i] != NULL; i++) {
+		for (char *at = texts[i]; (at = strchr(at, '"')) != NULL;)
+			*at = '\'';
 		for (const char *const *wanted = i == 0 ? in_guest : in_xml; *wanted != NULL;
 		     wanted++) {
 			bool absent = **wanted == '!';
@@ -65,22 +66,21 @@ static void check(const char *name, const char *const *in_guest, const char *con
 /* NOLINTBEGIN(bugprone-suspicious-missing-comma): long texts continue on the next line. */
 static void proxmox_keeps_what_the_guest_sees(void **state)
 {
-	check(
-	    "310.conf",
-	    TEXTS("'name':'books','memory_mib':3072,'vcpus':4,'firmware':'uefi'", "'args'",
-	          "'hookscript'", "'cipassword'", "'[PENDING]','[before]'",
-	          "'agent.fstrim_cloned_disks'", "'cpu.flags +hv-evmcs'", "'vlan':30",
-	          "'version':'v2.0'", "!secret", "!shadow", "!sata0"),
-	    TEXTS(
-		"<uuid>31000000-0000-4000-8000-000000000310<", "Café &#60;books&#62; &#38; more",
-		"<vcpu current='4'>6<", "'disable' name='aes'", "!'require' name='aes'",
-		"'require' name='pcid'", "machine='pc-q35-7.2'", "offset='localtime'",
-		"<entry name='serial'>A-1<",
-		"<serial>drive-scsi1</serial>\n<boot order='1'/>\n<address type='drive' "
-		"controller='0' bus='0' target='0' unit='1'/>",
-		"<serial>ledger</serial>\n<address type='pci' bus='6' slot='12'/>",
-		"<model type='virtio'/>\n<address type='pci' bus='6' slot='18'/>",
-		"<link state='down'/>\n<boot order='3'/>\n<address type='pci' bus='7' slot='2'/>"));
+	check("310.conf",
+	      TEXTS("'name':'books','memory_mib':3072,'vcpus':4,'firmware':'uefi'", "'args'",
+	            "'hookscript'", "'cipassword'", "'[PENDING]','[before]'",
+	            "'agent.fstrim_cloned_disks'", "'cpu.flags +hv-evmcs'", "'vlan':30",
+	            "'version':'v2.0'", "!secret", "!shadow", "!sata0"),
+	      TEXTS("<uuid>31000000-0000-4000-8000-000000000310<", "Café &lt;books&gt; &amp; more",
+	            "<vcpu current='4'>6<", "'aes' policy='disable'", "!'aes' policy='require'",
+	            "'pcid' policy='require'", "machine='pc-q35-7.2'", "offset='localtime'",
+	            "<entry name='serial'>A-1<",
+	            "<serial>drive-scsi1</serial><boot order='1'/><address type='drive' "
+	            "controller='0' bus='0' target='0' unit='1'/>",
+	            "<serial>ledger</serial><address type='pci' bus='0x06' slot='0x0c'/>",
+	            "<model type='virtio'/><address type='pci' bus='0x06' slot='0x12'/>",
+	            "<link state='down'/><boot order='3'/><address type='pci' bus='0x07' "
+	            "slot='0x02'/>"));
 }
 
 static void version_1_has_bridges_and_not_vlans(void **state)
@@ -89,8 +89,8 @@ static void version_1_has_bridges_and_not_vlans(void **state)
 	      TEXTS("'name':'vm77','memory_mib':512,'vcpus':2", "'boot_order':['ide2','scsi8']",
 	            "'unused':[]", "!'vlan'", "'description':'first\\nsecond'",
 	            "'member':'vm-disk-ide1.raw','member_bytes':1048576"),
-	      TEXTS("<mac address='02:00:00:00:00:72'/>\n<source bridge='vmbr3'/>\n<model "
-	            "type='e1000'/>\n<address type='pci' bus='0' slot='19'/>",
+	      TEXTS("<mac address='02:00:00:00:00:72'/><source bridge='vmbr3'/><model "
+	            "type='e1000'/><address type='pci' bus='0x00' slot='0x13'/>",
 	            "<interface type='user'>", "controller='1' bus='0' target='0' unit='1'",
 	            "index='1' model='lsilogic'"));
 }
@@ -127,7 +127,82 @@ static void vmware_devices_get_the_nearest_model(void **state)
 	      TEXTS("model='vmpvscsi'", "<model type='vmxnet3'/>"));
 }
 
+static xmlDocPtr definition_of(const char *configuration, const char *type)
+{
+	json_t *guest = read_bytes(text_bytes(configuration), "1.conf");
+	assert_string_equal(reader.problem, "");
+	char *text = guest_definition(guest, type);
+	xmlDocPtr document = xpath_parse(text);
+	free(text);
+	json_decref(guest);
+	return document;
+}
+
+static void proxmox_derives_hardware_from_the_system(void **state)
+{
+	static const char *const cases[][2] = {
+	    {"ostype: l26\nmachine: q35", "//@machine='pc-q35-6.0' and not(//rng | //timer)"},
+	    {"ostype: l26\nmachine: q35\nmeta: creation-qemu=6.0.1", "//@machine='pc-q35-6.0'"},
+	    {"ostype: l26\nmachine: q35\nmeta: creation-qemu=6.1.0,ctime=1",
+	     "//@machine='pc-q35-7.2'"},
+	    {"ostype: l26\nmachine: pc-q35-6.2", "//@machine='pc-q35-6.2'"},
+	    {"ostype: l26\nmachine: pc-q35-2.11", "//@machine='pc-q35-4.0'"},
+	    {"ostype: l26", "//@machine='pc-i440fx-7.2' and //metadata='linux'"},
+	    {"ostype: other\nmachine: q35", "//@machine='pc-q35-7.2' and not(//metadata)"},
+	    {"ostype: win10\nmeta: creation-qemu=9.0.2", "//@machine='pc-i440fx-5.1'"},
+	    {"ostype: win11\nmeta: creation-qemu=10.0.2", "//@machine='pc-i440fx-7.2'"},
+	    {"ostype: win7", "count(//hyperv/* | //timer[@name='hypervclock'])=10"},
+	    {"ostype: w2k8", "//vapic and not(//stimer) and //timer[@name='hpet']/@present='no'"},
+	    {"ostype: wxp", "not(//hyperv) and count(//timer)=1 and //@offset='localtime'"},
+	    {"ostype: solaris", "//feature[@name='x2apic']/@policy='disable'"},
+	    {"ide0: a,wwn=0x1\nsata0: b,wwn=0x2\nscsi0: c,wwn=0x3",
+	     "count(//wwn)=2 and not(//wwn='0x2')"},
+	    {"machine: q35\nide0: a,wwn=0x1", "//disk and not(//wwn)"},
+	    {"#a%01b\ncores: 2", "//description='a b'"},
+	};
+	for (size_t i = 0; i < COUNT_OF(cases); i++) {
+		xmlDocPtr document = definition_of(cases[i][0], "kvm");
+		if (!xpath(document, "%s", cases[i][1]).found)
+			fail_msg("%s: not %s", cases[i][0], cases[i][1]);
+		xmlFreeDoc(document);
+	}
+}
+
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
+
+static void a_switch_of_kvm_keeps_a_chosen_cpu_and_unknown_elements(void **state)
+{
+	static const char *const cases[][4] = {{"cpu: qemu64", "qemu", "yes", "host-model"},
+	                                       {"cpu: x86-64-v3", "qemu", "yes", "x86-64-v3"},
+	                                       {"cpu: qemu64", "kvm", "yes", "qemu64"},
+	                                       {"cpu: host", "kvm", "no", "host-model"}};
+	for (size_t i = 0; i < COUNT_OF(cases); i++) {
+		xmlDocPtr document = definition_of(cases[i][0], cases[i][1]);
+		json_t *given = json_pack("{s:s, s:s}", "kvm", cases[i][2], "os", "windows");
+		node_add(section_of(document, "metadata"), "os", "another program's");
+		assert_null(options_write(document, given));
+		json_t *read = options_read(document);
+		assert_true(json_truth(read, "kvm") == same_word(cases[i][2], "yes"));
+		assert_string_equal(json_text(read, "cpu_model"), cases[i][3]);
+		assert_true(xpath(document, "//hyperv/stimer").found == json_truth(read, "kvm"));
+		assert_true(xpath(document, "//metadata/os").found);
+		json_decref(read);
+		json_decref(given);
+		xmlFreeDoc(document);
+	}
+}
+
+static void a_full_bridge_is_followed_by_another(void **state)
+{
+	xmlDocPtr document = definition_of("machine: q35", "kvm");
+	for (int i = 0; i < 32; i++)
+		device_add_new(document, json_pack("{s:s}", "bridge", "br0"));
+	pci_place_new(document);
+	assert_string_equal(xpath(document, "count(//interface/address[@bus='0x07'])").text, "3");
+	assert_true(
+	    xpath(document, "//controller[@index=7]/address[@bus='0x05'][@slot='0x02']").found);
+	xmlFreeDoc(document);
+}
 
 static void expect_same(const json_t *clean, const char *name, char *text, const char *encoding)
 {
@@ -225,6 +300,9 @@ int main(int argc, char **argv)
 	    cmocka_unit_test(version_1_has_bridges_and_not_vlans),
 	    cmocka_unit_test(containers_and_storages_are_recognized),
 	    cmocka_unit_test(vmware_devices_get_the_nearest_model),
+	    cmocka_unit_test(proxmox_derives_hardware_from_the_system),
+	    cmocka_unit_test(a_switch_of_kvm_keeps_a_chosen_cpu_and_unknown_elements),
+	    cmocka_unit_test(a_full_bridge_is_followed_by_another),
 	    cmocka_unit_test(windows_files_give_the_same_guest),
 	    cmocka_unit_test(bad_configurations_are_refused_with_the_cause),
 	    cmocka_unit_test(images_that_name_other_files_are_refused),

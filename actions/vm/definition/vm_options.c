@@ -1,0 +1,45 @@
+#include "actions/vm/definition/vm_options.h"
+
+#include <string.h>
+
+#include "actions/vm/definition/xml_walk.h"
+
+#define FIRST_TAG_MAX 512
+
+const struct vm_option vm_options[] = {
+#define VM_OPTION(key, name, value, kind, flags, level, title, ...)                                \
+	{key, name, flags, level, title},
+#include "actions/vm/definition/vm_options.inc"
+    {0}};
+
+json_t *vm_options_given(const json_t *args)
+{
+	json_t *given = json_object();
+	for (const struct vm_option *option = vm_options; option->key != NULL; option++)
+		json_object_set(given, option->key, json_object_get(args, option->key));
+	return given;
+}
+
+bool vm_options_need_restart(const char *titles)
+{
+	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
+		if (!(option->flags & VM_OPTION_LIVE) && strstr(titles, option->title) != NULL)
+			return true;
+	}
+	return false;
+}
+
+static void note_type(void *emulated, const char *path, const char *attribute, const char *value)
+{
+	if (attribute != NULL && strcmp(path, "domain") == 0 && strcmp(attribute, "type") == 0)
+		*(bool *)emulated = strcmp(value, "qemu") == 0;
+}
+
+/* The doctor asks this of every machine, so only the start of the XML is parsed. */
+bool vm_is_emulated(struct bytes xml)
+{
+	bool emulated = false;
+	xml.size = xml.size < FIRST_TAG_MAX ? xml.size : FIRST_TAG_MAX;
+	xml_walk(xml, note_type, &emulated, NULL);
+	return emulated;
+}
