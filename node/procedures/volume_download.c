@@ -14,7 +14,7 @@
 
 /*
  * Some servers refuse HEAD, so this begins the download and ends it after the headers. Returns the
- * length in the last answer, or 0, and sets its HTTP status.
+ * length in the last answer unless that is a redirect, or 0, and sets its HTTP status.
  */
 static long long read_length(int fd, const char *url, long *out_status)
 {
@@ -26,7 +26,7 @@ static long long read_length(int fd, const char *url, long *out_status)
 		if (strncmp(line, "HTTP/", 5) == 0) {
 			*out_status = strtol(line + strcspn(line, " "), NULL, 10);
 			length = 0;
-		} else if (strncasecmp(line, "content-length:", 15) == 0) {
+		} else if (strncasecmp(line, "content-length:", 15) == 0 && *out_status < 300) {
 			length = strtoll(line + 15, NULL, 10);
 		} else if (ftp && strncmp(line, "213 ", 4) == 0) { /* the answer to SIZE */
 			length = strtoll(line + 4, NULL, 10);
@@ -39,9 +39,10 @@ static long long read_length(int fd, const char *url, long *out_status)
 
 static int ask_size(struct procedure *p, const char *url, long long *out_bytes)
 {
+	/* The first byte of the file ends it. --max-filesize would also stop at a redirect's body.
+	 */
 	static const char *const options[] = {
-	    "--dump-header", "-",  "--output", "/dev/null", "--max-filesize", "1",
-	    "--max-time",    "20", NULL};
+	    "--dump-header", "-", "--output", "/dev/full", "--no-buffer", "--max-time", "20", NULL};
 	char message[400] = "";
 	struct curl curl;
 	int code = curl_start(url, options, &curl);
@@ -61,9 +62,10 @@ static int ask_size(struct procedure *p, const char *url, long long *out_bytes)
 		         status);
 		return procedure_refuse(p, ERROR_FAILED, message, NULL);
 	}
-	bool unsized = *out_bytes <= 0 && strstr(message, "bytes received") != NULL;
-	if (got > 0 && strstr(message, "(63)") == NULL &&
-	    !unsized) /* 63: it is larger than 1 byte. */
+	/* 23: it could not write. 18: the body broke off, which the download itself deals with. */
+	bool answered = strstr(message, "(23)") != NULL || strstr(message, "(18)") != NULL ||
+	                (status != 0 && strstr(message, "bytes received") != NULL);
+	if (got > 0 && !answered)
 		return procedure_refuse(p, ERROR_FAILED, message, NULL);
 	return *out_bytes > 0
 	           ? CODE_DONE
