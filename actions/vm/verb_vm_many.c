@@ -76,6 +76,29 @@ static bool is_listed(const json_t *machines, const char *name)
 	return false;
 }
 
+static int add_named(const struct engine_view *view, const char *name, json_t *machines,
+                     struct step_why *why)
+{
+	if (!vm_find(view, name, &kept, NULL))
+		return refuse_unknown_vm(view, name, why);
+	if (!is_listed(machines, name))
+		json_array_append_new(machines, json_pack("{s:s}", "name", name));
+	return 0;
+}
+
+static int read_blob(const struct plan_context *context, json_t *machines, struct step_why *why)
+{
+	json_t *names = json_loadb((const char *)context->blob.data, context->blob.size, 0, NULL);
+	int r = 0;
+	for (size_t i = 0; r == 0 && i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		r = name == NULL ? REFUSE(-EINVAL, "a machine's name is not a string")
+		                 : add_named(context->view, name, machines, why);
+	}
+	json_decref(names);
+	return r;
+}
+
 /* The other arguments go to every child. Only --storage can be repeated, and it takes a list. */
 static int read_arguments(const struct plan_context *context, json_t *machines, json_t *options,
                           struct step_why *why)
@@ -85,16 +108,15 @@ static int read_arguments(const struct plan_context *context, json_t *machines, 
 	for (uint32_t cursor = 0; arguments_next(context->arguments, &cursor, key, &value);) {
 		const char *before = text_of(options, key);
 		bool names = strcmp(key, "name") == 0 || strcmp(key, "more") == 0;
-		if (names && !vm_find(context->view, value, &kept, NULL))
-			return refuse_unknown_vm(context->view, value, why);
-		if (names && !is_listed(machines, value))
-			json_array_append_new(machines, json_pack("{s:s}", "name", value));
-		else if (!names && strcmp(key, "tag") != 0 && strcmp(key, "all") != 0)
+		int r = names ? add_named(context->view, value, machines, why) : 0;
+		if (r != 0)
+			return r;
+		if (!names && strcmp(key, "tag") != 0 && strcmp(key, "all") != 0)
 			json_object_set_new(
 			    options, key,
 			    json_pack("s++", before, before[0] != '\0' ? "," : "", value));
 	}
-	return 0;
+	return read_blob(context, machines, why);
 }
 
 static int find_machines(const struct plan_context *context, json_t *machines, json_t *options,
@@ -173,6 +195,17 @@ static void add_signals(const json_t *machines, size_t first, json_t *children)
 	}
 }
 
+/* Signals only save time, so they give way if the list is too long. False: there is none. */
+static bool drop_signals(json_t *children)
+{
+	size_t before = json_array_size(children);
+	for (size_t i = before; i-- > 0;) {
+		if (strcmp(text_of(json_array_get(children, i), "verb"), "signal") == 0)
+			json_array_remove(children, i);
+	}
+	return json_array_size(children) < before;
+}
+
 static int plan_children(const struct plan_context *context, const json_t *machines,
                          json_t *options, vm_many_finisher *finisher, struct operation_plan *out,
                          struct step_why *why)
@@ -214,6 +247,10 @@ static int plan_children(const struct plan_context *context, const json_t *machi
 		say(kind + strlen(kind), sizeof kind - strlen(kind), " %08x",
 		    (unsigned)text_hash(job, 0));
 	int r = workflow_plan_children(context, kind, subject, children, out, why);
+	if (r == -E2BIG && drop_signals(children)) {
+		why->text[0] = '\0';
+		r = workflow_plan_children(context, kind, subject, children, out, why);
+	}
 	json_decref(children);
 	return r;
 }

@@ -13,6 +13,9 @@
 
 #include "actions/engine/verb.h"
 
+/* From this level on, the request's blob can be a JSON array of further names. */
+#define VM_MANY_BLOB_LEVEL 7
+
 /* They replace the required argument "name". */
 #define VM_MANY_ARGUMENTS                                                                          \
 	{"name", ARGUMENT_GUEST, false, "the machine"},                                            \

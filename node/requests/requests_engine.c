@@ -1,9 +1,11 @@
 /*
  * requests_engine.c: what users ask of the operation engine: op, job, and every verb that is an operation.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "actions/vm/verb_vm_many.h"
 #include "proto/text/arguments.h"
 #include "actions/verbs.h"
 #include "actions/vm/migration/migration_plan.h"
@@ -225,7 +227,8 @@ static bool take_arguments(struct client *client, const json_t *args, struct arg
 			fits = fits && json_is_string(one) &&
 			       arguments_add(out, name, json_string_value(one));
 		if (!fits || (!json_is_string(value) && !json_is_array(value))) {
-			error_set(&error, 0, "argument '%.60s' is not a string, or is too long", name);
+			error_set(&error, 0, "argument '%.60s' is not a string, or is too long: all arguments together have at most %d bytes%s", name,
+			          OPERATION_ARGUMENTS_MAX, strcmp(name, "more") == 0 ? "; choose the machines with --tag" : "");
 			return usage(client, &error);
 		}
 	}
@@ -302,8 +305,7 @@ static void warn_of_restart(struct client *client, const struct engine_request *
 		client_notice(client, "a container cannot migrate live: it will be shut down and started again");
 }
 
-/* It is committed when this is answered; whoever wants its end asks `op wait`. */
-void verb_op_start(struct client *client, const json_t *args)
+static void start_operation(struct client *client, const json_t *args)
 {
 	static struct engine_request r;
 	r = (struct engine_request){.ask = ASK_START, .detach = true,
@@ -318,6 +320,29 @@ void verb_op_start(struct client *client, const json_t *args)
 	}
 	warn_of_restart(client, &r);
 	preflight_locally(client, &r, ask);
+}
+
+/* Returns a copy in which a list of machines that does not fit the arguments is the blob, or else NULL. */
+static json_t *with_names_as_blob(const json_t *args)
+{
+	const json_t *arguments = json_object_get(args, "arguments"), *names = json_object_get(arguments, "more");
+	size_t at_most = json_dumpb(arguments, NULL, 0, JSON_COMPACT) + json_array_size(names) * strlen("more=");
+	if (json_array_size(names) == 0 || at_most < OPERATION_ARGUMENTS_MAX || json_object_get(args, "blob") != NULL)
+		return NULL;
+	char *text = json_dumps(names, JSON_COMPACT);
+	json_t *copy = json_deep_copy(args);
+	if (json_object_set_new(copy, "blob", json_string(text)) == 0)
+		json_object_set(json_object_get(copy, "arguments"), "more", json_array_get(names, 0));
+	free(text);
+	return copy;
+}
+
+/* It is committed when this is answered; whoever wants its end asks `op wait`. */
+void verb_op_start(struct client *client, const json_t *args)
+{
+	json_t *copy = gossip_level(client->body->gossip) >= VM_MANY_BLOB_LEVEL ? with_names_as_blob(args) : NULL;
+	start_operation(client, copy != NULL ? copy : args);
+	json_decref(copy);
 }
 
 static void name_what(struct client *client, uint64_t number)
