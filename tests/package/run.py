@@ -89,6 +89,7 @@ def contents(folder):
                  "usr/libexec/essaim/essaim-hand", "usr/libexec/essaim/essaim-files", "usr/libexec/essaim/essaim-virt", "usr/libexec/essaim/essaim-virt-hook",
                  "usr/libexec/essaim/essaim-backup", "usr/libexec/essaim/essaim-virt-backup", "usr/libexec/essaim/essaim-lxc", "lib/systemd/system/essaim-lxc.socket",
                  "lib/systemd/system/essaim-lxc@.service", "etc/apparmor.d/lxc-essaim",
+                 "etc/needrestart/conf.d/essaim.conf", "usr/lib/sysctl.d/40-essaim-lxc.conf",
                  "etc/libvirt/hooks/qemu.d/essaim", "lib/systemd/system/essaim-hand.service",
                  "lib/systemd/system/essaim-hand.socket", "usr/share/man/man8/essaim-hand.8.gz", "lib/systemd/system/essaimd.service",
                  "usr/share/man/man1/essaim.1.gz", "usr/share/man/man8/essaimd.8.gz",
