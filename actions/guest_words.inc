@@ -41,7 +41,7 @@ WORD("personalize", IMAGE, 2, NONE, CT(0, personalize))
 WORD("import", IMPORT, 3, NONE, CT(0, import))
 
 /* Power */
-WORD("start", STEP, 1, VM(EXISTING | SHOWN, start(domain)), CT(EXISTING | SHOWN, start))
+WORD("start", STEP, 1, VM(EXISTING | SHOWN, power_start(domain)), CT(EXISTING | SHOWN, start))
 WORD("shutdown", STEP, 1, VM(EXISTING | SHOWN, ask_shutdown(domain)), CT(EXISTING | SHOWN, shut_down))
 WORD("stop", STEP, 1, VM(EXISTING | SHOWN, checked(virDomainDestroy(domain))), CT(EXISTING | SHOWN, word_stop))
 WORD("reboot", STEP, 1, VM(EXISTING | SHOWN, checked(virDomainReboot(domain, 0))), CT(EXISTING | SHOWN, ask_reboot))

@@ -160,13 +160,14 @@ static const struct verb_step undefine_everywhere_steps[] = {
 static const struct verb_step shutdown_steps[] = {
 	PLACED,
 	LOOK,
-	{.name = "ask the guest to shut down", .check = vm_hears, .act = {vm_shutdown, vm_was_asked}, .repeatable = true, .harmless = true},
+	{.name = "ask the guest to shut down", .check = vm_hears_or_crashed, .act = {vm_shutdown_or_stop, vm_was_asked},
+	 .repeatable = true, .harmless = true},
 	ASK_AGAIN(vm_went_off, true),
 	ASK_AGAIN(vm_went_off, true),
 	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING},
 };
 
-static const struct verb_step stop_steps[] = {PLACED, LOOK, CHANGE("stop it", vm_alive, vm_stop, vm_is_off)};
+static const struct verb_step stop_steps[] = {PLACED, LOOK, CHANGE("stop it", vm_alive_or_crashed, vm_stop, vm_is_off)};
 static const struct verb_step reboot_steps[] = {PLACED, LOOK, NUDGE("ask the guest to reboot", vm_must_run, vm_reboot)};
 static const struct verb_step reset_steps[] = {PLACED, LOOK, NUDGE("reset it", vm_must_run, vm_reset)};
 static const struct verb_step pause_steps[] = {PLACED, LOOK, CHANGE("pause it", vm_runs, vm_pause, vm_has_paused)};

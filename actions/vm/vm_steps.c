@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "actions/storage/disk_plan.h"
+#include "actions/vm/definition/vm_needs_xml.h"
 #include "proto/text/arguments.h"
 #include "actions/engine/engine_weaken.h"
 #include "actions/programs.h"
@@ -178,13 +180,48 @@ bool vm_ask_driver(CONTEXT, const char *word, struct command_line *out)
 ASK(vm_show, "show")
 ASK(vm_make_manual, "manual")
 ASK(vm_make_automatic, "automatic")
-ASK(vm_start, "start")
 ASK(vm_shutdown, "shutdown")
 ASK(vm_stop, "stop")
 ASK(vm_reboot, "reboot")
 ASK(vm_reset, "reset")
 ASK(vm_pause, "pause")
 ASK(vm_resume, "resume")
+
+/* Only the ledger knows whether a file's space is reserved: mkfs leaves holes in any file, and a sparse one can be full. */
+static bool has_thin_root(CONTEXT, const struct vm_row *container)
+{
+	struct vm_needs needs;
+	struct vm_need root;
+	struct storage_row storage, below;
+	struct disk_copy disk = {0};
+	vm_needs_written(container->definition, &needs);
+	if (!vm_needs_find(&needs, NEED_DISK, &root) || !disk_storage_of(context->view, context->self, root.source, &storage))
+		return false;
+	if (storage.type == STORAGE_DRBD)
+		return storage_find(context->view, storage.source, &below, NULL) && storage_has_pool(below.type);
+	if (storage_has_group(storage.type))
+		return storage_has_pool(storage.type);
+	disks_describe_source(context->view, context->self, root.source, &disk);
+	return disk.from.volume[0] != '\0' && !disk.allocate;
+}
+
+BUILD(vm_start)
+{
+	struct vm_uuid uuid;
+	struct step_why ignored;
+	if (!vm_memo_uuid(context, &uuid))
+		return false;
+	driver_ask(out, "start", &uuid);
+	const struct vm_row *container = vm_is_container(&uuid) ? vm_row_now(context, NULL, &ignored) : NULL;
+	if (container != NULL && has_thin_root(context, container))
+		command_word(out, "thin");
+	return true;
+}
+
+BUILD(vm_shutdown_or_stop)
+{
+	return vm_ask_driver(context, state_of(context) == VM_CRASHED ? "stop" : "shutdown", out);
+}
 
 /* The weakened one leaves it in its old host's libvirt, where anybody may start it. */
 static bool leaves_it_there(CONTEXT)
@@ -463,6 +500,16 @@ CHECK(vm_alive)
 CHECK(vm_hears)
 {
 	return state_of(context) == VM_PAUSED ? refuse(context, why, CAUSE_NOT_RUNNING, "resume") : vm_alive(context, why);
+}
+
+CHECK(vm_alive_or_crashed)
+{
+	return state_of(context) == VM_CRASHED ? STEP_OK : vm_alive(context, why);
+}
+
+CHECK(vm_hears_or_crashed)
+{
+	return state_of(context) == VM_CRASHED ? STEP_OK : vm_hears(context, why);
 }
 
 CHECK(vm_must_be_off)

@@ -47,6 +47,10 @@ BUILD(vm_make_automatic);
 
 CHECK(vm_alive);        /* skips what is off */
 CHECK(vm_hears);        /* the same; refuses what is paused, as its guest would not hear its power button */
+/* libvirt can keep the process of a crashed guest. `vm stop` and `vm shutdown` end it. */
+CHECK(vm_alive_or_crashed);
+CHECK(vm_hears_or_crashed);
+BUILD(vm_shutdown_or_stop);
 CHECK(vm_must_be_off);
 CHECK(vm_must_run);
 CHECK(vm_runs);         /* pause: skips what is paused, refuses what is off */

@@ -16,6 +16,8 @@
 #define KEYS_MAX 8192
 #define HOSTNAME_MAX 63
 #define MAC_SIZE 18
+#define SCOPE "%eth0"
+#define DUAL_STACK_LEVEL 7 /* An older host would give a container only its first address. */
 #define REFUSE(text) procedure_refuse(p, ERROR_INVALID_REQUEST, text, NULL)
 
 bool cloud_init_wanted(const json_t *args)
@@ -23,12 +25,6 @@ bool cloud_init_wanted(const json_t *args)
 	return json_member(args, "user_data") != NULL || json_member(args, "ssh_keys") != NULL ||
 	       json_member(args, "ip") != NULL || json_member(args, "gateway") != NULL ||
 	       json_member(args, "dns") != NULL;
-}
-
-static bool is_address(const char *text, int family)
-{
-	struct in6_addr address;
-	return inet_pton(family, text, &address) == 1;
 }
 
 static int family_of(const char *address)
@@ -48,13 +44,64 @@ static json_t *keys_of(const json_t *args)
 	return keys;
 }
 
-static json_t *name_servers(const json_t *args)
+/* All addresses belong to eth0, so that scope is dropped. */
+static json_t *addresses_of(const json_t *args, const char *key)
 {
-	json_t *servers = json_array();
-	const char *rest = json_text(args, "dns");
-	for (struct bytes item; list_next(&rest, &item);)
-		json_array_append_new(servers, json_stringn((const char *)item.data, item.size));
-	return servers;
+	json_t *addresses = json_array();
+	const char *rest = json_text(args, key);
+	for (struct bytes item; list_next(&rest, &item);) {
+		if (item.size > strlen(SCOPE) &&
+		    memcmp(item.data + item.size - strlen(SCOPE), SCOPE, strlen(SCOPE)) == 0)
+			item.size -= strlen(SCOPE);
+		json_array_append_new(addresses, json_stringn((const char *)item.data, item.size));
+	}
+	return addresses;
+}
+
+static size_t count_of(const json_t *args, const char *key)
+{
+	json_t *addresses = addresses_of(args, key);
+	size_t count = json_array_size(addresses);
+	json_decref(addresses);
+	return count;
+}
+
+/* A new reference, or NULL. */
+static json_t *address_in(const json_t *args, const char *key, int family)
+{
+	json_t *addresses = addresses_of(args, key), *found = NULL;
+	for (size_t i = 0; found == NULL && i < json_array_size(addresses); i++) {
+		if (family_of(json_string_value(json_array_get(addresses, i))) == family)
+			found = json_incref(json_array_get(addresses, i));
+	}
+	json_decref(addresses);
+	return found;
+}
+
+/* [{"ip", "gateway"}], with at most one for each IP version. */
+static json_t *subnets_of(const json_t *args)
+{
+	static const int families[] = {AF_INET, AF_INET6};
+	json_t *subnets = json_array();
+	for (size_t i = 0; i < sizeof families / sizeof families[0]; i++) {
+		json_t *ip = address_in(args, "ip", families[i]);
+		if (ip != NULL)
+			json_array_append_new(subnets,
+			                      json_pack("{s:o, s:o*}", "ip", ip, "gateway",
+			                                address_in(args, "gateway", families[i])));
+	}
+	return subnets;
+}
+
+/* Does each address of that option have a subnet to itself? */
+static bool all_are_used(const json_t *args, const char *key)
+{
+	json_t *subnets = subnets_of(args);
+	size_t used = 0;
+	for (size_t i = 0; i < json_array_size(subnets); i++)
+		used += json_member(json_array_get(subnets, i), key) != NULL;
+	json_decref(subnets);
+	return used == count_of(args, key);
 }
 
 static bool is_public_key(const char *line)
@@ -63,9 +110,16 @@ static bool is_public_key(const char *line)
 	       (strstr(line, "ssh-") != NULL || strstr(line, "ecdsa-") != NULL);
 }
 
-static bool is_name_server(const char *text)
+static bool is_address(const char *text)
 {
-	return is_address(text, family_of(text));
+	struct in6_addr address;
+	return inet_pton(family_of(text), text, &address) == 1;
+}
+
+static bool has_prefix_length(const char *text)
+{
+	struct ip_network network;
+	return strchr(text, '/') != NULL && ip_network_parse(text, &network);
 }
 
 /* Takes the list. */
@@ -80,21 +134,26 @@ static bool has_only(json_t *list, bool (*is_valid)(const char *text))
 
 static int check_network(struct procedure *p)
 {
-	struct ip_network network;
-	const char *ip = json_text(p->args, "ip");
 	bool gateway = json_member(p->args, "gateway") != NULL,
 	     dns = json_member(p->args, "dns") != NULL;
 	if (json_member(p->args, "ip") == NULL)
 		return gateway || dns ? REFUSE("--gateway and --dns need --ip") : CODE_DONE;
-	if (strchr(ip, '/') == NULL || !ip_network_parse(ip, &network))
+	if (!has_only(addresses_of(p->args, "ip"), has_prefix_length))
 		return REFUSE(
 		    "--ip takes an address with its prefix length, such as 192.0.2.10/24");
-	if (gateway && !is_address(json_text(p->args, "gateway"), family_of(ip)))
+	if (!all_are_used(p->args, "ip"))
+		return REFUSE("--ip takes at most one IPv4 and one IPv6 address");
+	if (gateway && (!has_only(addresses_of(p->args, "gateway"), is_address) ||
+	                !all_are_used(p->args, "gateway")))
 		return REFUSE(
-		    "--gateway takes an address of the same family as --ip, such as 192.0.2.1");
-	return !dns || has_only(name_servers(p->args), is_name_server)
+		    "--gateway takes one address for each family of --ip, such as 192.0.2.1");
+	if (count_of(p->args, "ip") > 1 && p->level < DUAL_STACK_LEVEL)
+		return REFUSE(
+		    "--ip takes only one address until every member runs this version of essaim");
+	return !dns || has_only(addresses_of(p->args, "dns"), is_address)
 	           ? CODE_DONE
-	           : REFUSE("--dns takes IP addresses, with commas between them");
+	           : REFUSE("--dns takes IP addresses, with commas between them and no scope other "
+	                    "than " SCOPE);
 }
 
 int cloud_init_check(struct procedure *p)
@@ -124,15 +183,40 @@ static void find_mac(void *context, const char *path, const char *attribute, con
 		say(mac, MAC_SIZE, "%s", value);
 }
 
+/*
+ * Debian 12's cloud-init does not tell netplan that a gateway outside the subnet is on the link. A
+ * route to it through the unspecified address does. NULL: none is needed.
+ */
+static json_t *routes_to(const char *gateway, const char *ip)
+{
+	char text[IP_NETWORK_TEXT_MAX + 1];
+	struct ip_network subnet, host;
+	bool v6 = family_of(ip) == AF_INET6;
+	say(text, sizeof text, "%s/%s", gateway, v6 ? "128" : "32");
+	if (strncasecmp(gateway, "fe80:", strlen("fe80:")) == 0 || !ip_network_parse(text, &host) ||
+	    !ip_network_parse(ip, &subnet) || ip_network_contains(&subnet, &host.address))
+		return NULL;
+	return json_pack("[{s:s, s:s}]", "network", text, "gateway", v6 ? "::" : "0.0.0.0");
+}
+
 static json_t *network_config(const json_t *args, const char *mac)
 {
-	const char *ip = json_text(args, "ip");
-	json_t *subnet = json_pack("{s:s, s:s, s:O*, s:o*}", "type",
-	                           family_of(ip) == AF_INET6 ? "static6" : "static", "address", ip,
-	                           "gateway", json_member(args, "gateway"), "dns_nameservers",
-	                           json_member(args, "dns") != NULL ? name_servers(args) : NULL);
-	return json_pack("{s:i, s:[{s:s, s:s, s:s, s:[o]}]}", "version", 1, "config", "type",
-	                 "physical", "name", "eth0", "mac_address", mac, "subnets", subnet);
+	json_t *given = subnets_of(args), *subnets = json_array();
+	for (size_t i = 0; i < json_array_size(given); i++) {
+		const json_t *one = json_array_get(given, i);
+		const char *ip = json_text(one, "ip");
+		json_array_append_new(
+		    subnets, json_pack("{s:s, s:s, s:O*, s:o*}", "type",
+		                       family_of(ip) == AF_INET6 ? "static6" : "static", "address",
+		                       ip, "gateway", json_member(one, "gateway"), "routes",
+		                       routes_to(json_text(one, "gateway"), ip)));
+	}
+	json_decref(given);
+	if (json_member(args, "dns") != NULL)
+		json_object_set_new(json_array_get(subnets, 0), "dns_nameservers",
+		                    addresses_of(args, "dns"));
+	return json_pack("{s:i, s:[{s:s, s:s, s:s, s:o}]}", "version", 1, "config", "type",
+	                 "physical", "name", "eth0", "mac_address", mac, "subnets", subnets);
 }
 
 static json_t *host_name(const char *name)
@@ -182,8 +266,13 @@ int cloud_init_seed(struct procedure *p, const char *name, const char *definitio
 
 json_t *container_address(const json_t *args)
 {
-	return json_pack("{s:b, s:O*, s:O*, s:o}", "network", true, "ip", json_member(args, "ip"),
-	                 "gateway", json_member(args, "gateway"), "dns", name_servers(args));
+	json_t *subnets = subnets_of(args), *first = json_array_get(subnets, 0);
+	json_t *address =
+	    json_pack("{s:b, s:O*, s:O*, s:o, s:O*}", "network", true, "ip",
+	              json_object_get(first, "ip"), "gateway", json_object_get(first, "gateway"),
+	              "dns", addresses_of(args, "dns"), "second", json_array_get(subnets, 1));
+	json_decref(subnets);
+	return address;
 }
 
 json_t *container_settings(const json_t *args, const char *name, bool network)

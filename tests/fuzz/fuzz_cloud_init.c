@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const char *const keys[] = {"ssh_keys", "ip", "gateway", "dns", "user_data"};
 	static const struct command_row command = {.noun = "vm", .verb = "create"};
-	struct procedure p = {.command = &command, .args = json_object()};
+	struct procedure p = {.command = &command, .args = json_object(), .level = UINT32_MAX};
 	json_t *seed = NULL;
 	for (size_t i = 0, at = 0; i < sizeof keys / sizeof keys[0] && at < size; i++) {
 		const uint8_t *end = memchr(data + at, '\f', size - at);

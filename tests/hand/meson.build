@@ -15,6 +15,9 @@ test('what the kernel says of DRBD',
     dependencies: cmocka), suite: 'unit')
 # As the one that is installed, but it also starts containers where cgroup v2 has no controllers.
 lxc_for_tests = executable('essaim-lxc-test', 'test_lxc_limits.c', c_args: strict, dependencies: lxc)
+test('the CPUs of containers',
+  executable('test_cpu_sets', 'test_cpu_sets.c', '../../node/hand/lxc/cpu_spread.c', c_args: strict,
+    dependencies: [proto, cmocka]), suite: 'unit')
 virt_for_tests = []
 if libvirt.found()
   # As the one that is installed, but it asks libvirtd's test driver: machines without QEMU.

@@ -58,6 +58,10 @@ def is_confined(site: Site) -> None:
     expect(facts.split()[:5] == [str(128 << 20), "100000", "100000", "MemTotal:", str(128 << 10)], facts)
     expect(inside(site, "echo max 2>&1 >/sys/fs/cgroup/memory.max || true; cat /sys/fs/cgroup/memory.max")
            .endswith(str(128 << 20)), "the guest cannot raise its limit")
+    expect(site["a"].sh("find /sys/fs/cgroup -path '*6c786331/cpuset.cpus' -exec cat {} +").split() == ["0"],
+           "it is bound to a CPU")
+    expect(site["a"].sh("cat /proc/sys/fs/inotify/max_user_instances") == "65536", "the package has raised the limit")
+    expect(site["a"].try_("systemctl restart 'essaim-lxc@*'")[0] != 0, "systemd refuses to restart its service")
     expect("/dev/drbd" not in site["a"].sh("cat /proc/1/mounts"), "the host does not see the mount")
     labels = set(site["a"].sh(LABELS).splitlines())
     expect(labels == {"lxc-essaim (enforce)"}, f"all its processes have the AppArmor profile: {labels}")

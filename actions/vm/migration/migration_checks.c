@@ -201,7 +201,7 @@ static bool read_answer(struct bytes answer, const char *memo, struct vm_seen *o
 static bool state_is_as_planned(const struct vm_seen *vm, const char *memo)
 {
 	if (migration_has(memo, MIGRATION_LIVE))
-		return vm->state == VM_RUNNING || vm->state == VM_PAUSED;
+		return vm->state == VM_RUNNING || vm->state == VM_PAUSED || vm->state == VM_ASLEEP;
 	return migration_has(memo, MIGRATION_ACTIVE) || !vm_state_alive(vm->state);
 }
 
@@ -253,6 +253,12 @@ bool migration_can_depart(const struct engine_view *view, const struct vm_row *r
 	struct bytes rest;
 	if (!read_answer(answer, memo, &vm, &rest, why))
 		return false;
+	if (vm.state == VM_CRASHED) {
+		verdict_why(why, STEP_FAILED,
+		            "it has crashed, and still holds its disks: essaim vm stop %s",
+		            SHELL_WORD(row->name));
+		return false;
+	}
 	if (!state_is_as_planned(&vm, memo)) {
 		verdict_why(why, STEP_FAILED, "it is %s now: essaim vm show %s",
 		            vm_state_name(vm.state), SHELL_WORD(row->name));

@@ -39,7 +39,10 @@ static bool ask(CONTEXT, const char *word, const char *more, bool old, struct co
 /* "state" is from just before the switch. */
 static const char *after_pause(CONTEXT)
 {
-	return volume_memo_is(context, "state", "running") ? "resume" : "hold";
+	return volume_memo_is(context, "state", "running") ||
+	               volume_memo_is(context, "state", "asleep")
+	           ? "resume"
+	           : "hold";
 }
 
 static bool is_held(CONTEXT, struct step_why *why)

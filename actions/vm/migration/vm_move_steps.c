@@ -168,7 +168,7 @@ BUILD(vm_run_again)
 {
 	char text[8];
 	bool paused = memo_get(context->memo, "paused", text, sizeof text);
-	return vm_ask_driver(context, paused ? "resume" : "start", out);
+	return paused ? vm_resume(context, out, why) : vm_start(context, out, why);
 }
 
 CHECK(vm_has_state)

@@ -103,7 +103,8 @@
 		.arguments = {VM_NAMES}, .cli_only = "more,tag",
 		.options = {VM_TAG, DETACH, DRY_RUN},
 		.summary = "resume a paused virtual machine",
-		.help = "If the machine is already running, nothing changes.",
+		.help = "It also wakes a guest that is asleep. If the machine is already running,\n"
+			"nothing changes.",
 		.examples = {{"essaim vm resume web", NULL}},
 		.prepare = CLIENT(prepare_vm_names), .show = CLIENT(show_done),
 		.operator_keys = "tag",

@@ -15,6 +15,8 @@
 #include "proto/text/text.h"
 
 #define HOST_KEY "/etc/ssh/ssh_host_%s_key%s"
+#define TLS_KEY "/etc/ssl/private/ssl-cert-snakeoil.key"
+#define TLS_CERTIFICATE "/etc/ssl/certs/ssl-cert-snakeoil.pem"
 #define NETWORKD_UNIT "/lib/systemd/system/systemd-networkd.service"
 #define INITTAB "/etc/inittab"
 #define WANTED "/etc/systemd/system/multi-user.target.wants"
@@ -23,11 +25,33 @@
 static const char *const key_types[] = {"ed25519", "ecdsa"};
 static const char *const key_parts[] = {"", ".pub"};
 
+/* A failure matters only if the guest turns out to have such a key. */
+static void make_tls_key(const char *folder, json_t *settings)
+{
+	char key[PATH_MAX], certificate[PATH_MAX], subject[2 * VM_NAME_MAX], names[2 * VM_NAME_MAX],
+	    text[2048];
+	say(key, sizeof key, "%s/tls.key", folder);
+	say(certificate, sizeof certificate, "%s/tls.pem", folder);
+	say(subject, sizeof subject, "/CN=%s", text_at(settings, "hostname"));
+	say(names, sizeof names, "subjectAltName=DNS:%s", text_at(settings, "hostname"));
+	if (tool_run(WORDS("openssl", "req", "-config", "/dev/null", "-x509", "-newkey", "ec",
+	                   "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-days", "3650",
+	                   "-subj", subject, "-addext", names, "-addext",
+	                   "basicConstraints=CA:FALSE", "-keyout", key, "-out", certificate),
+	             text, sizeof text) != 0)
+		json_object_set_new(settings, "tls_failure", json_string(text));
+	if (file_read(key, text, sizeof text))
+		json_object_set_new(settings, TLS_KEY, json_string(text));
+	if (file_read(certificate, text, sizeof text))
+		json_object_set_new(settings, TLS_CERTIFICATE, json_string(text));
+}
+
 int guest_make_host_keys(const char *folder, json_t *settings)
 {
 	char path[PATH_MAX], text[2048];
 	json_t *keys = json_object();
 	json_object_set_new(settings, "host_keys", keys);
+	make_tls_key(folder, settings);
 	for (size_t i = 0; i < sizeof key_types / sizeof key_types[0]; i++) {
 		say(path, sizeof path, "%s/%s", folder, key_types[i]);
 		if (tool_run(WORDS("ssh-keygen", "-q", "-t", key_types[i], "-N", "", "-C", "", "-f",
@@ -220,6 +244,23 @@ static int set_host_keys(json_t *keys)
 	return code;
 }
 
+/* Debian's ssl-cert makes this pair once, and services read the key through its group. */
+static int set_tls_key(const json_t *settings)
+{
+	const char *key = text_at(settings, TLS_KEY),
+		   *certificate = text_at(settings, TLS_CERTIFICATE);
+	struct stat old;
+	if (lstat(TLS_KEY, &old) < 0 || !S_ISREG(old.st_mode))
+		return VIRT_DONE;
+	if (key[0] == '\0' || certificate[0] == '\0')
+		return virt_fail(VIRT_REFUSED, "cannot make a TLS key: %s\tapt install openssl",
+		                 text_at(settings, "tls_failure"));
+	if (!file_write(TLS_KEY, key))
+		return fail_errno(VIRT_REFUSED, "write the guest's", TLS_KEY);
+	mkdir("/etc/ssl/certs", 0755);
+	return put_file(TLS_CERTIFICATE, false, 0644, certificate);
+}
+
 static int add_user_keys(const json_t *keys)
 {
 	static const char path[] = "/root/.ssh/authorized_keys";
@@ -237,27 +278,52 @@ static int add_user_keys(const json_t *keys)
 
 /* ---- the network ---- */
 
-static int set_ifupdown(const json_t *settings)
+/* The settings have "ip" and "gateway", and "second" has them for the other IP version. */
+static void print_addresses(FILE *out, const json_t *settings,
+                            void (*print)(FILE *out, const char *ip, const char *gateway))
 {
-	static const char path[] = "/etc/network/interfaces";
-	const char *ip = text_at(settings, "ip"), *gateway = text_at(settings, "gateway");
-	FILE *out = open_file(path, false, 0644);
-	if (out == NULL)
-		return close_file(out, path);
-	fprintf(out, "auto lo\niface lo inet loopback\n\nauto eth0\niface eth0 %s %s\n",
-	        strchr(ip, ':') != NULL ? "inet6" : "inet", ip[0] != '\0' ? "static" : "dhcp");
+	const json_t *second = json_object_get(settings, "second");
+	print(out, text_at(settings, "ip"), text_at(settings, "gateway"));
+	if (second != NULL)
+		print(out, text_at(second, "ip"), text_at(second, "gateway"));
+}
+
+static void print_for_ifupdown(FILE *out, const char *ip, const char *gateway)
+{
+	fprintf(out, "iface eth0 %s %s\n", strchr(ip, ':') != NULL ? "inet6" : "inet",
+	        ip[0] != '\0' ? "static" : "dhcp");
 	if (ip[0] != '\0')
 		fprintf(out, "\taddress %s\n", ip);
 	if (gateway[0] != '\0')
 		fprintf(out, "\tgateway %s\n", gateway);
+}
+
+static int set_ifupdown(const json_t *settings)
+{
+	static const char path[] = "/etc/network/interfaces";
+	FILE *out = open_file(path, false, 0644);
+	if (out == NULL)
+		return close_file(out, path);
+	fputs("auto lo\niface lo inet loopback\n\nauto eth0\n", out);
+	print_addresses(out, settings, print_for_ifupdown);
 	return close_file(out, path);
+}
+
+/* The gateway may lie outside the subnet. Old versions know only this spelling of GatewayOnLink. */
+static void print_for_networkd(FILE *out, const char *ip, const char *gateway)
+{
+	if (ip[0] == '\0')
+		fputs("DHCP=yes\n", out);
+	else
+		fprintf(out, "\n[Address]\nAddress=%s\n", ip);
+	if (gateway[0] != '\0')
+		fprintf(out, "\n[Route]\nGateway=%s\nGatewayOnlink=yes\n", gateway);
 }
 
 /* The first file that matches counts, and this name sorts before those of templates and netplan. */
 static int set_networkd(const json_t *settings)
 {
 	static const char path[] = "/etc/systemd/network/05-eth0.network";
-	const char *ip = text_at(settings, "ip"), *gateway = text_at(settings, "gateway");
 	mkdir("/etc/systemd/network", 0755);
 	mkdir(WANTED, 0755);
 	if (symlink(NETWORKD_UNIT, WANTED "/systemd-networkd.service") < 0 && errno != EEXIST)
@@ -265,11 +331,9 @@ static int set_networkd(const json_t *settings)
 	FILE *out = open_file(path, false, 0644);
 	if (out == NULL)
 		return close_file(out, path);
-	fprintf(out, "[Match]\nName=eth0\n\n[Network]\n%s%s\n",
-	        ip[0] != '\0' ? "Address=" : "DHCP=yes", ip);
-	if (gateway[0] != '\0')
-		fprintf(out, "Gateway=%s\n", gateway);
+	fputs("[Match]\nName=eth0\n\n[Network]\n", out);
 	print_each(out, "DNS=", json_object_get(settings, "dns"));
+	print_addresses(out, settings, print_for_networkd);
 	return close_file(out, path);
 }
 
@@ -282,7 +346,12 @@ static int set_name_servers(const json_t *servers, bool has_networkd)
 	    (has_networkd && lstat(path, &file) == 0 && S_ISLNK(file.st_mode)))
 		return VIRT_DONE;
 	FILE *out = open_file(path, false, 0644);
-	print_each(out, "nameserver ", servers);
+	for (size_t i = 0; out != NULL && i < json_array_size(servers); i++) {
+		const char *server = json_string_value(json_array_get(servers, i));
+		if (server != NULL)
+			fprintf(out, "nameserver %s%s\n", server,
+			        strncasecmp(server, "fe80:", strlen("fe80:")) == 0 ? "%eth0" : "");
+	}
 	return close_file(out, path);
 }
 
@@ -311,6 +380,8 @@ int guest_setup(const char *uuid, const json_t *settings)
 		code = set_identity(uuid, text_at(settings, "hostname"));
 	if (code == VIRT_DONE)
 		code = set_host_keys(json_object_get(settings, "host_keys"));
+	if (code == VIRT_DONE)
+		code = set_tls_key(settings);
 	if (code == VIRT_DONE)
 		code = add_user_keys(json_object_get(settings, "keys"));
 	return code == VIRT_DONE ? set_network(settings) : code;

@@ -18,6 +18,7 @@
  *                                   volumes, or without any from a tar archive on its input. JSON
  *                                   also has "shifted", "from_lxc", "total_bytes" and the address
  *     personalize UUID VOLUME       gives a copy of a root its own identity, with the same input
+ *     start UUID [thin]             with "thin", freed blocks return to the storage
  *     track UUID TAG SECONDS        starts a tracker for that operation. It ends with the run, or
  *                                   once no copy has read the volume for that long
  *     exec UUID JSON                '+', then the frames of node/net/exec_stream.h. JSON has
@@ -109,6 +110,7 @@ int container_each(container_visit *visit, void *context);
 #define RUN_RESET ".reset"   /* the supervisor is to boot it again */
 #define RUN_ENDING ".ending" /* it was asked to shut down ... */
 #define RUN_AGAIN ".again"   /* ... and then to start, so the supervisor boots it once it is off */
+#define RUN_THIN ".thin"     /* the next supervisor is to discard the blocks that the guest frees */
 #define RUN_LOG ".log"       /* the output of lxc-start */
 
 /* What a run holds. It is written before the container can use any of it. */

@@ -29,7 +29,10 @@ int word_observe(struct task *t)
 
 int word_check(struct task *t)
 {
-	return run_state(t->uuid) == VM_OFF ? container_ready(&t->container, false) : VIRT_DONE;
+	if (run_state(t->uuid) == VM_RUNNING)
+		return VIRT_DONE;
+	int code = task_require_state(t, VM_OFF);
+	return code == VIRT_DONE ? container_ready(&t->container, false) : code;
 }
 
 int word_accepts(struct task *t)

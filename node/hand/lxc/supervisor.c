@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "node/hand/copy/changes.h"
+#include "node/hand/lxc/cpu_sets.h"
 #include "node/hand/lxc/lxc.h"
 
 /* systemd leaves the IDs from 0x70000000 to 0x7ffdffff unused. The package reserves them. */
@@ -82,7 +83,7 @@ static int take_ids(uint32_t *out_first)
 /* A cgroup that passes controllers on cannot have processes, so this one moves to a leaf. */
 static int make_cgroup(struct run *r)
 {
-	static const char *const controllers[] = {"+memory", "+cpu", "+io", "+pids"};
+	static const char *const controllers[] = {"+memory", "+cpu", "+cpuset", "+io", "+pids"};
 	char text[PATH_MAX] = "\n", path[PATH_MAX];
 	file_read("/proc/self/cgroup", text + 1, sizeof text - 1);
 	char *own = strstr(text, "\n0::/");
@@ -107,6 +108,7 @@ static int make_cgroup(struct run *r)
 
 static int mount_root(struct run *r)
 {
+	bool thin = unlink(run_path(r->uuid, RUN_THIN)) == 0;
 	int code = mounts_make_private();
 	if (code == VIRT_DONE)
 		code = volume_attach(r->container.definition.disk, &r->record, &r->device_fd);
@@ -119,6 +121,9 @@ static int mount_root(struct run *r)
 	mkdir(run_path(r->uuid, "/root"), 0700);
 	code = volume_mount(&r->record, run_path(r->uuid, "/root"), MS_NODEV);
 	r->mounted = code == VIRT_DONE;
+	if (r->mounted && thin &&
+	    mount(NULL, run_path(r->uuid, "/root"), NULL, MS_REMOUNT | MS_NODEV, "discard") < 0)
+		service_warn(r->uuid, "the space that it frees will not return to its storage");
 	if (r->mounted && volume_fill(&r->record) != VIRT_DONE)
 		service_warn(r->uuid,
 		             "its file system could not be grown, and it starts with the old size");
@@ -191,6 +196,7 @@ static int boot(struct run *r)
 	int code = config_write(&r->container, r->record.cgroup, r->first_id);
 	if (code != VIRT_DONE)
 		return code;
+	cpu_sets_balance();
 	r->booted_ms = clock_ms();
 	r->lxc = fork();
 	if (r->lxc == 0)
@@ -290,6 +296,7 @@ static void release(struct run *r)
 	if (r->record.cgroup[0] != '\0')
 		run_cgroup_remove(&r->record);
 	unlink(run_path(r->uuid, RUN_RECORD));
+	cpu_sets_balance();
 }
 
 int supervise(const struct container *container)

@@ -20,7 +20,7 @@ static int show(struct task *t)
 	return VIRT_DONE;
 }
 
-static int require_state(const struct task *t, enum vm_state wanted)
+int task_require_state(const struct task *t, enum vm_state wanted)
 {
 	enum vm_state state = run_state(t->uuid);
 	if (state == wanted)
@@ -57,7 +57,7 @@ static int define(struct task *t)
 
 int word_undefine(struct task *t)
 {
-	int code = t->defined ? require_state(t, VM_OFF) : VIRT_DONE;
+	int code = t->defined ? task_require_state(t, VM_OFF) : VIRT_DONE;
 	return t->defined && code == VIRT_DONE ? container_remove(&t->container) : code;
 }
 
@@ -73,7 +73,7 @@ static int release(struct task *t)
 
 static int change_name(struct task *t)
 {
-	int code = require_state(t, VM_OFF);
+	int code = task_require_state(t, VM_OFF);
 	if (code != VIRT_DONE)
 		return code;
 	size_t size = vm_name_legal(t->words[0])
@@ -93,7 +93,7 @@ static int repoint(struct task *t)
 	                                 .path = t->words[3],
 	                                 strcmp(t->words[1], "block") == 0,
 	                                 strcmp(t->words[2], "raw") != 0}}};
-	int code = require_state(t, VM_OFF);
+	int code = task_require_state(t, VM_OFF);
 	if (code == VIRT_DONE &&
 	    disk_rewrite(text_bytes(t->container.xml), &changes, t->xml, sizeof t->xml) == 0)
 		return virt_fail(VIRT_REFUSED, "its definition cannot take the new disk");
@@ -184,7 +184,7 @@ static int start(struct task *t)
 	outlast_shutdown(t->uuid);
 	if (run_state(t->uuid) == VM_RUNNING)
 		return VIRT_DONE;
-	int code = require_state(t, VM_OFF);
+	int code = task_require_state(t, VM_OFF);
 	if (code == VIRT_DONE)
 		code = container_ready(&t->container, true);
 	if (code != VIRT_DONE)
@@ -193,7 +193,12 @@ static int start(struct task *t)
 	if (refused < 0)
 		return virt_fail(VIRT_REFUSED, "essaimd does not answer at " PERMIT_SOCKET
 		                               "\tsystemctl status essaimd");
-	return refused > 0 ? VIRT_REFUSED : service_call(WORDS("start", t->uuid));
+	if (refused > 0)
+		return VIRT_REFUSED;
+	unlink(run_path(t->uuid, RUN_THIN));
+	if (t->words[0] != NULL && strcmp(t->words[0], "thin") == 0)
+		file_write(run_path(t->uuid, RUN_THIN), "");
+	return service_call(WORDS("start", t->uuid));
 }
 
 int word_stop(struct task *t)
@@ -206,7 +211,7 @@ int word_stop(struct task *t)
 
 static int signal_supervisor(const struct task *t, int number)
 {
-	int code = require_state(t, VM_RUNNING);
+	int code = task_require_state(t, VM_RUNNING);
 	pid_t supervisor = run_supervisor(t->uuid);
 	if (code == VIRT_DONE && (supervisor <= 0 || kill(supervisor, number) < 0))
 		return virt_fail(VIRT_FAILED, "its supervisor cannot be reached");
@@ -228,7 +233,7 @@ static int ask_reboot(struct task *t)
 static int reset(struct task *t)
 {
 	struct run_record record;
-	int code = require_state(t, VM_RUNNING);
+	int code = task_require_state(t, VM_RUNNING);
 	if (code != VIRT_DONE)
 		return code;
 	if (!run_record_read(t->uuid, &record) || !file_write(run_path(t->uuid, RUN_RESET), ""))
@@ -310,13 +315,13 @@ static int unplug(struct task *t)
 
 static int console(struct task *t)
 {
-	int code = require_state(t, VM_RUNNING);
+	int code = task_require_state(t, VM_RUNNING);
 	return code == VIRT_DONE ? service_call(WORDS("serial", t->uuid)) : code;
 }
 
 static int execute(struct task *t)
 {
-	int code = require_state(t, VM_RUNNING);
+	int code = task_require_state(t, VM_RUNNING);
 	return code == VIRT_DONE ? service_call(WORDS("exec", t->uuid, t->words[0])) : code;
 }
 

@@ -18,6 +18,7 @@ struct task {
 
 /* From stdin, into `container`. */
 int task_read_definition(struct task *t);
+int task_require_state(const struct task *t, enum vm_state wanted);
 int word_undefine(struct task *t);
 int word_stop(struct task *t);
 

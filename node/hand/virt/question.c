@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "node/hand/virt/describe.h"
+#include "node/hand/virt/power.h"
+#include "node/hand/virt/qemu_files.h"
 #include "node/hand/virt/screens.h"
 #include "node/hand/virt/state/state.h"
 #include "proto/text/shell.h"
@@ -101,14 +103,17 @@ int virt_check(virConnectPtr libvirt, virDomainPtr domain)
 	struct vm_seen vm;
 	if (!domain_see(domain, &vm))
 		return virt_failed();
-	if (vm_state_alive(vm.state))
-		return VIRT_DONE;
 	dup2(STDOUT_FILENO, STDERR_FILENO);
+	if (vm_state_alive(vm.state)) {
+		power_may_start(&vm);
+		return VIRT_DONE;
+	}
 	struct vm_definition resolved;
 	char *xml = virt_whole_xml(domain);
 	if (xml == NULL)
 		return virt_failed();
-	virt_accept(libvirt, &vm.uuid, xml, &resolved);
+	if (virt_accept(libvirt, &vm.uuid, xml, &resolved) == VIRT_DONE)
+		qemu_files_report_closed(libvirt, xml, &resolved.vm.needs);
 	free(xml);
 	return VIRT_DONE;
 }

@@ -10,6 +10,7 @@
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/migration/migrate.h"
+#include "node/hand/virt/power.h"
 #include "node/hand/virt/qemu_process.h"
 #include "node/hand/virt/setup.h"
 #include "node/hand/virt/state/state.h"
@@ -17,7 +18,6 @@
 #include "node/hand/virt/survey.h"
 #include "node/hand/virt/volumes.h"
 #include "node/hand/virt/words.h"
-#include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/vm/definition/vm_definition.h"
 
@@ -54,23 +54,6 @@ static int undefine(virDomainPtr domain)
 	if (virDomainUndefineFlags(domain, VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | (tpm ? VIR_DOMAIN_UNDEFINE_KEEP_TPM : 0)) == 0)
 		return VIRT_DONE;
 	return !tpm && virGetLastErrorCode() == VIR_ERR_INVALID_ARG && virDomainUndefine(domain) == 0 ? VIRT_DONE : virt_failed();
-}
-
-static int start(virDomainPtr domain)
-{
-	struct vm_seen vm;
-	if (!domain_see(domain, &vm))
-		return virt_failed();
-	if (vm.state == VM_RUNNING)
-		return VIRT_DONE;
-	if (vm_state_alive(vm.state))
-		return virt_fail(VIRT_REFUSED, "it is %s\tessaim vm %s %s", vm_state_name(vm.state),
-		                 vm.state == VM_STOPPING ? "show" : "resume", SHELL_WORD(vm.name));
-	struct vm_definition resolved;
-	char *xml = virt_whole_xml(domain);
-	int code = xml == NULL ? virt_failed() : virt_ready(virDomainGetConnect(domain), xml, true, &resolved);
-	free(xml);
-	return code != VIRT_DONE ? code : virDomainCreate(domain) < 0 ? virt_failed() : VIRT_DONE;
 }
 
 /* It is defined whole or not at all: whatever libvirt itself answers, nothing has changed. */
@@ -132,6 +115,9 @@ static int checked(int result)
 static int ask_shutdown(virDomainPtr domain)
 {
 	char reason[512];
+	int code = power_wake(domain);
+	if (code != VIRT_DONE)
+		return code;
 	if (virDomainShutdown(domain) == 0)
 		return VIRT_DONE;
 	if (virGetLastErrorCode() != VIR_ERR_OPERATION_INVALID)
@@ -152,6 +138,8 @@ static int pause_it(virDomainPtr domain)
 static int resume(virDomainPtr domain)
 {
 	int state;
+	if (virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_PMSUSPENDED)
+		return power_wake(domain);
 	if (virDomainResume(domain) == 0)
 		return VIRT_DONE;
 	int code = virt_failed();

@@ -1,6 +1,7 @@
 /* The guards of `volume remove`, `rename`, `migrate`, `shrink` and `forget`, and of `backup
  * remove`. */
 #include "actions/programs.h"
+#include "actions/vm/vm_steps.h"
 #include "tests/unit/decisions/fixtures/volume_group.h"
 
 static void a_volume_must_be_recorded_unused_and_inactive_elsewhere(void **state)
@@ -247,9 +248,46 @@ static void a_volume_loses_its_record_only_when_the_operation_is_done(void **sta
 	}
 }
 
+static void only_a_container_on_a_thin_volume_discards(void **state)
+{
+	FOR_VARIANTS("pool thick drbd_pool drbd_thick sparse reserved unrecorded machine")
+	{
+		static struct verb_changes rows;
+		static struct command_line line;
+		char noted[OPERATION_MEMO_MAX + 1] = "", uuid[VM_UUID_TEXT];
+		struct storage_row fast = {
+		    .name = "fast", .type = STORAGE_LVM_THIN, .group = "vg0", .pool = "pool"};
+		struct volume_row root = {
+		    .name = "disk", .size = MIB, .tag = "tag", .sparse = is("sparse machine")};
+		new_world();
+		struct vm_row *row = machine("disk", A);
+		if (!is("machine"))
+			vm_uuid_mark_container(&row->uuid);
+		if (is("thick drbd_thick"))
+			fast = (struct storage_row){
+			    .name = "fast", .type = STORAGE_LVM, .group = "vg0"};
+		store_storage(fast);
+		equip(row, is("pool thick") ? DISK("/dev/vg0/disk") : DISK("/vms/disk.raw"));
+		say(root.storage, sizeof root.storage, "%s", is("pool thick") ? "fast" : "vms");
+		if (is("drbd_pool drbd_thick"))
+			say(root.storage, sizeof root.storage, "%s",
+			    mirror(row, DRBD_PER_DISK).storage);
+		assert_true(is("unrecorded") || volume_change(&rows, &root, false, REGISTRY_ANY));
+		commit(&rows);
+		vm_uuid_text(&row->uuid, uuid);
+		assert_true(memo_set(noted, "name", "disk") && memo_set(noted, "uuid", uuid));
+		memset(&line, 0, sizeof line);
+		assert_true(vm_start(&(struct step_context){.view = view, .self = A, .memo = noted},
+		                     &line, &why));
+		assert_only_in("pool drbd_pool sparse",
+		               strcmp(line.words[line.word_count - 1], "thin") == 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(only_a_container_on_a_thin_volume_discards),
 	    cmocka_unit_test(a_volume_must_be_recorded_unused_and_inactive_elsewhere),
 	    cmocka_unit_test(only_an_unused_volume_of_one_host_is_shrunk),
 	    cmocka_unit_test(only_the_volume_of_a_former_member_is_forgotten),

@@ -14,6 +14,7 @@
 
 #include "actions/storage/disk_list.h"
 #include "node/hand/virt/edit/edit.h"
+#include "node/hand/virt/power.h"
 #include "node/hand/virt/qemu_process.h"
 #include "proto/text/text.h"
 
@@ -194,7 +195,9 @@ static void end_copies(virDomainPtr domain, const struct disk_changes *disks, un
 
 static int pause_guest(virDomainPtr domain)
 {
-	int state = VIR_DOMAIN_NOSTATE;
+	int state = VIR_DOMAIN_NOSTATE, code = power_wake(domain);
+	if (code != VIRT_DONE)
+		return code;
 	if (virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_RUNNING)
 		qemu_note_running(domain);
 	return state == VIR_DOMAIN_PAUSED || virDomainSuspend(domain) == 0 ? VIRT_DONE

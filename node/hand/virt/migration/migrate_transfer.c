@@ -27,6 +27,7 @@
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/migration/migrate_pause.h"
+#include "node/hand/virt/power.h"
 #include "node/hand/virt/qemu_process.h"
 #include "node/hand/virt/xpath.h"
 #include "proto/text/text.h"
@@ -56,7 +57,7 @@ struct sender {
 	int code;
 	int returned_fd; /* readable once libvirt's call has returned */
 	int qemu_fd;     /* readable once the source's QEMU has ended; -1: not available */
-	bool edited, handed_over;
+	bool edited, handed_over, slept;
 };
 
 static bool read_words(char **words, struct sender *t)
@@ -236,14 +237,30 @@ static bool notice_edit(struct sender *t)
 	return t->edited;
 }
 
+/*
+ * QEMU would wake the guest just as it stops it, and libvirt would then wait for that stop for
+ * ever. libvirt allows no wake-up during a migration.
+ */
+static void abort_for_sleep(struct sender *t)
+{
+	if (virDomainAbortJob(t->domain) == 0 && !t->slept) {
+		t->slept = true;
+		virt_fail(VIRT_REFUSED, "the guest fell asleep during the migration: turn off its "
+		                        "suspend timer, or use --offline");
+	}
+}
+
 static void look_at_transfer(struct sender *t)
 {
 	virDomainJobInfo job;
 	int state;
 	if (notice_edit(t))
 		virDomainAbortJob(t->domain);
-	if (virDomainGetState(t->domain, &state, NULL, 0) < 0 ||
-	    virDomainGetJobInfo(t->domain, &job) < 0 || job.dataTotal == 0)
+	if (virDomainGetState(t->domain, &state, NULL, 0) < 0)
+		return;
+	if (state == VIR_DOMAIN_PMSUSPENDED)
+		abort_for_sleep(t);
+	if (virDomainGetJobInfo(t->domain, &job) < 0 || job.dataTotal == 0)
 		return;
 	pause_watch_sample(state, &job);
 	printf("progress %llu %llu\n", job.dataProcessed, job.dataProcessed + job.dataRemaining);
@@ -363,6 +380,8 @@ int virt_transfer(virDomainPtr domain, char **words)
 		return virt_fail(VIRT_REFUSED,
 		                 "a disk, CD or network of the running guest was changed "
 		                 "during the migration: try again");
+	if (power_wake(domain) != VIRT_DONE)
+		return VIRT_REFUSED;
 	pid_t forwarder = start_forwarder(&t);
 	if (forwarder < 0)
 		return virt_fail(VIRT_FAILED, "cannot connect libvirt to the target");

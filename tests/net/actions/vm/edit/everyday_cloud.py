@@ -29,7 +29,8 @@ def logs_in(clusters: list[Any]) -> None:
     run(s, "volume", "upload", f"{image}/root.raw", "vms/debian", node=1)
     definition = TEMPLATE.format(image=image, disk=disk(f"{s.h.shared}/debian.raw"), folder=s.c.folder)
     run(s, "vm", "define", xml_file(s.h, definition), "--node", "n1")
-    run(s, "vm", "clone", "debian", "web", "--ssh-key", f"{key}.pub", "--ip", "192.0.2.10/24", "--gateway", "192.0.2.1",
+    run(s, "vm", "clone", "debian", "web", "--ssh-key", f"{key}.pub", "--ip", "192.0.2.10/32,2001:db8:1::7/128",
+        "--gateway", "192.0.2.1,2001:db8:2::1", "--dns", "fe80::1%eth0",
         "--cloud-init", local_file(s, "user-data", USER_DATA))
     run(s, "vm", "start", "web")
 
@@ -37,13 +38,15 @@ def logs_in(clusters: list[Any]) -> None:
         return subprocess.run(
             [*in_host, "ssh", "-F", "none", "-i", key, "-o", "BatchMode=yes", "-o", "IdentitiesOnly=yes",
              "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "ConnectTimeout=30",
-             "debian@192.0.2.10", "hostname; uname -r; ip route show default; cat /etc/greeting"],
+             "debian@192.0.2.10",
+             "hostname; uname -r; ip route show default; ip -6 route show default; cat /etc/greeting"],
             stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
     try:
         said = wait_for(log_in, "the key logs in", 480, 3)
     except Exception:
         print(Path(s.c.folder, "web-console.log").read_text(errors="replace")[-6000:])
         raise
-    name, release, route, greeting = said.splitlines()
+    name, release, route, route6, greeting = said.splitlines()
     expect((name, greeting) == ("web", "hello") and "cloud" in release and "via 192.0.2.1 " in route, said)
+    expect("via 2001:db8:2::1 " in route6, said)
     expect(shown(s, "web", "addresses")["addresses"] == ["192.0.2.10"], "vm show has its address")

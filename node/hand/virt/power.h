@@ -1,0 +1,15 @@
+/*
+ * power.h: starts a machine from any of libvirt's states. The results are an enum virt_exit.
+ */
+#ifndef ESSAIM_VIRT_POWER_H
+#define ESSAIM_VIRT_POWER_H
+
+#include "node/hand/virt/virt.h"
+
+/* Wakes a guest that has suspended itself to memory, and leaves any other as it is. */
+int power_wake(virDomainPtr domain);
+/* Refuses a machine that is paused or stopping. */
+int power_may_start(const struct vm_seen *vm);
+int power_start(virDomainPtr domain);
+
+#endif
