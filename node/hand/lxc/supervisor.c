@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #include "node/hand/copy/changes.h"
-#include "node/hand/lxc/host_mounts.h"
 #include "node/hand/lxc/cpu_sets.h"
+#include "node/hand/lxc/host_mounts.h"
 #include "node/hand/lxc/lxc.h"
 
 /* systemd leaves the IDs from 0x70000000 to 0x7ffdffff unused. The package reserves them. */

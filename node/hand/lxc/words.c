@@ -270,7 +270,7 @@ static int edit(struct task *t)
 
 static int refuse_drives(struct task *t)
 {
-	return container_edit(&t->container, NULL);
+	return virt_fail(VIRT_REFUSED, "a container has no CD drives");
 }
 
 static int try_change(struct task *t)

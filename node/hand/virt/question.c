@@ -29,6 +29,9 @@ int virt_definition(virConnectPtr libvirt, virDomainPtr domain)
 /* Would it take its processors, machine type and devices? It says so when it makes QEMU's command line. */
 bool virt_would_start(virConnectPtr libvirt, const char *xml)
 {
+	static char bare[VM_DEFINITION_MAX]; /* libvirt locates the host's devices only at a start. */
+	if (xml != NULL && attachments_replace(text_bytes(xml), &(struct attachments){0}, bare, sizeof bare) > 0)
+		xml = bare;
 	char *line = xml == NULL ? NULL : virConnectDomainXMLToNative(libvirt, "qemu-argv", xml, 0);
 	bool fine = line != NULL || virGetLastErrorCode() == VIR_ERR_NO_SUPPORT;
 	free(line);
@@ -95,10 +98,7 @@ int virt_accept(virConnectPtr libvirt, const struct vm_uuid *uuid, const char *x
 	int code = virt_ready(libvirt, xml, false, out);
 	if (screens_check_definition(xml, out->vm.name, false) != VIRT_DONE)
 		code = VIRT_REFUSED;
-	/* libvirt locates the host's devices only at a start. virt_ready has checked them. */
-	static char bare[VM_DEFINITION_MAX];
-	bool stripped = attachments_replace(text_bytes(xml), &(struct attachments){0}, bare, sizeof bare) > 0;
-	return code != VIRT_DONE ? code : ask_libvirt(libvirt, stripped ? bare : xml);
+	return code != VIRT_DONE ? code : ask_libvirt(libvirt, xml);
 }
 
 /* Reasons are said as when it is started, but here they are the answer. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/hand/devices/host_devices.h"
+#include "node/hand/virt/edit/edit.h"
 #include "proto/text/text.h"
 
 static bool read_attachments(virDomainPtr domain, unsigned flags, struct attachments *out)
@@ -32,7 +33,9 @@ static int change_definition(virDomainPtr domain, const struct attachment *a, bo
 		return virt_fail(
 		    VIRT_REFUSED,
 		    "its definition is too long, or has a malformed device of the host");
-	int code = virt_define(virDomainGetConnect(domain), &uuid, text_bytes(changed));
+	xmlDocPtr document = xpath_parse(changed);
+	int code = definition_save(domain, document);
+	xmlFreeDoc(document);
 	return code == VIRT_DONE ? virt_describe(virDomainGetConnect(domain), &uuid) : code;
 }
 
