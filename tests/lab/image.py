@@ -24,10 +24,11 @@ PROGRAMS = ("/sbin/lvm", "/sbin/dmsetup", "/sbin/kpartx", "/sbin/thin_check", "/
             "/sbin/mkfs.ext4", "/sbin/resize2fs", "/sbin/e2fsck", "/sbin/mkfs.xfs", "/bin/findmnt", "/sbin/losetup",
             "/sbin/mount.nfs", "/usr/sbin/exportfs", "/usr/sbin/rpc.nfsd", "/usr/sbin/rpc.mountd",
             "/usr/bin/qemu-img", "/usr/bin/qemu-nbd", "/sbin/blkdiscard", "/sbin/blockdev", "/sbin/dumpe2fs", "/sbin/fdisk",
-            "/sbin/fsfreeze", "/sbin/tc")
+            "/sbin/fsfreeze", "/sbin/tc", "/sbin/bridge")
 MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "virtio_console", "dm-mod", "dm-snapshot", "dm-thin-pool",
            "dm-mirror", "loop", "drbd", "nf_tables", "ext4", "xfs", "nfsd", "nfsv4", "softdog",
-           "crc32c_generic", "sch_tbf", "bridge", "veth", "fuse", "tun")
+           "crc32c_generic", "sch_tbf", "bridge", "veth", "fuse", "tun", "8021q", "bonding", "vfio",
+           "vfio_iommu_type1", "vfio-pci")
 # A whole Debian, for what only systemd and dpkg can show: what it has beside the packages above.
 WHOLE = ("systemd", "systemd-sysv", "dbus", "libevent-core-2.1-7", "libevent-extra-2.1-7", "libsodium23",
          "libprotobuf-c1", "libsqlite3-0", "libjansson4", "libsmartcols1", "libinih1", "libssh-4",
