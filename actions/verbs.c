@@ -1,6 +1,7 @@
 #include "actions/verbs.h"
 
 #include "actions/backup/verb_backup.h"
+#include "actions/vm/network/networks.h"
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/drbd/verb_drbd.h"
 #include "actions/import/verb_vm_import.h"
@@ -29,6 +30,8 @@ static const struct verb *const list[] = {
 	&verb_restore_disk,
 	&verb_restore_seeded,
 	&verb_restore_state,
+	&verb_network_add,
+	&verb_network_remove,
 	&verb_storage_add,
 	&verb_storage_set,
 	&verb_storage_remove,

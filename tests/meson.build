@@ -89,11 +89,12 @@ test('the packages build, are clean and work', python, suite: 'package',
 # Machines of QEMU with real LVM and DRBD. By itself the smoke; `tools/test --lab` runs every scenario.
 lab_agent = executable('lab-agent', 'lab/agent.c', c_args: strict, link_args: '-static',
   override_options: ['b_sanitize=none', 'b_lto=false'])
+lab_vlan = executable('lab-vlan', 'lab/build_vlan.c', driver_sources, c_args: strict, dependencies: [hand_common, actions, proto])
 test('real storage in emulated machines', python, suite: 'lab', env: in_build,
-  args: files('lab/run.py'), depends: [essaimd, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, lab_agent], is_parallel: false, timeout: 2700)
+  args: files('lab/run.py'), depends: [essaimd, essaim, essaim_hand, essaim_files, essaim_lvm, essaim_kernel_log, lab_agent, lab_vlan], is_parallel: false, timeout: 2700)
 
 put_client = executable('put_client', 'bench/put_client.c')
-alias_target('test-programs', essaimd_clock, virt_for_tests, lxc_for_tests, hand_held, hand_for_tests, lab_agent, put_client, run_procedure)
+alias_target('test-programs', essaimd_clock, virt_for_tests, lxc_for_tests, hand_held, hand_for_tests, lab_agent, lab_vlan, put_client, run_procedure)
 foreach name : ['failover', 'handover', 'death', 'puts', 'footprint', 'idle', 'simulator', 'swarm', 'bootstrap', 'watch',
   'check', 'storm', 'loss', 'scale200', 'facts', 'inventory', 'volumes', 'vms', 'abuse']
   benchmark(name, python, env: in_build, args: [files('bench/run.py'), name],

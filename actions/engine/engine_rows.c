@@ -183,6 +183,7 @@ void rows_input(struct engine *e, const struct engine_input *input)
 	case REGISTRY_KEPT:
 	case REGISTRY_REPOSITORY:
 	case REGISTRY_LAST_BACKUP:
+	case REGISTRY_NETWORK:
 	case REGISTRY_USER:
 	case REGISTRY_API_TOKEN:
 	case REGISTRY_MACHINE:

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/vm/network/networks.h"
 #include "proto/text/arguments.h"
 #include "actions/storage/storage_rows.h"
 #include "actions/storage/storage_seen.h"
@@ -150,7 +151,7 @@ static void object_to_bridges(struct objections *o)
 	struct vm_need need;
 	for (uint32_t cursor = 0; vm_needs_next(&o->vm.needs, &cursor, &need);) {
 		if (need.kind == NEED_BRIDGE && !vm_bridge_on(o->view, o->node.id, need.source))
-			step_why_more(o->why, command, "there is no bridge '%s' on '%s'", need.source, o->node.name);
+			step_why_more(o->why, command, "there is no %s on '%s'", network_describe_need(o->view, need.source), o->node.name);
 	}
 }
 

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "actions/vm/network/uplinks.h"
 #include "proto/text/shell.h"
 #include "proto/text/text.h"
 #include "actions/view_names.h"
@@ -128,6 +129,9 @@ bool vm_bridge_on(const struct engine_view *view, node_id node, const char *brid
 {
 	struct vm_head head;
 	char wanted[VM_BRIDGE_MAX + 3];
+	struct vlan vlan;
+	if (vlan_of_bridge(bridge, &vlan))
+		return vm_head_of(view, node, &head) && uplinks_report_allows(head.uplinks, &vlan);
 	say(wanted, sizeof wanted, " %s ", bridge);
 	return !vm_head_of(view, node, &head) || head.bridges[0] == '\0' || strstr(head.bridges, wanted) != NULL;
 }

@@ -35,7 +35,7 @@ enum inventory_state vm_libvirt_of(const struct engine_view *view, node_id node)
 enum inventory_state vm_driver_of(const struct engine_view *view, node_id node, bool container);
 /* Has that node the driver for this kind of guest? 0, or -errno with the reason. `why` may be NULL. */
 int vm_driver_check(const struct engine_view *view, const struct engine_member *node, const struct vm_uuid *uuid, struct step_why *why);
-/* Has that node's host such a bridge? True, too, if it does not say. */
+/* Has that node's host such a bridge? True, too, if it does not say. For a VLAN's bridge: has it reported that it can build it? */
 bool vm_bridge_on(const struct engine_view *view, node_id node, const char *bridge);
 /* Each machine that any node sees, until `seen` says that it has enough: then true. `vm` is valid for the call. */
 typedef bool vm_seen_by(void *context, const struct engine_member *node, const struct vm_seen *vm);

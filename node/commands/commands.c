@@ -31,6 +31,7 @@ const struct noun nouns[] = {
     {"volume", "the volumes of all nodes"},
     {"vm", "the virtual machines of all nodes"},
     {"ct", "system containers; the verbs of 'vm' work here too"},
+    {"network", "VLANs for machines and containers"},
     {"repository", "the places that hold backups"},
     {"backup", "backups of virtual machines"},
     {"drbd", "disks that are replicated between two nodes"},

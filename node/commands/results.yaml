@@ -778,6 +778,23 @@ LogicalVolume:
     active: {type: boolean, nullable: true}, open: {type: boolean, nullable: true}, sick: {type: boolean},
     data_percent: {type: number, nullable: true}, metadata_percent: {type: number, nullable: true},
     origin: {type: string}, pool: {type: string}, tags: {type: string}}
+Networks:
+  type: object
+  required: [networks]
+  properties:
+    networks:
+      type: array
+      items:
+        type: object
+        required: [name, uplink, vlan, bridge, nodes, unavailable_on, guests]
+        properties:
+          name: {type: string}
+          uplink: {type: string}
+          vlan: {type: integer}
+          bridge: {type: string, description: The bridge that hosts build and that definitions name.}
+          nodes: {type: array, items: {type: string}, description: The hosts whose last report has a usable uplink.}
+          unavailable_on: {type: array, items: {type: string}, description: The other hosts.}
+          guests: {type: array, items: {type: string}}
 Repositories:
   type: object
   required: [repositories]

@@ -66,6 +66,7 @@ const struct command_row commands[] = {
 #include "node/commands/rows/vm_power.inc"
 #include "node/commands/rows/vm_confirm.inc"
 #include "node/commands/rows/ct.inc"
+#include "node/commands/rows/network.inc"
 #include "node/commands/rows/backup.inc"
 #include "node/commands/rows/drbd.inc"
 #include "node/commands/rows/drbd_override.inc"

@@ -110,6 +110,10 @@ json_t *views_hosts(const struct gossip *g, const struct now *now, node_id only)
 
 void client_status(const struct client *client, struct status_view *out);
 
+void verb_network_list(struct client *client, const json_t *args);
+/* False: the client was refused, because that host cannot build a VLAN among the bridges in `args`. */
+bool vm_check_uplinks(struct client *client, const char *node, const json_t *args);
+
 /* A usage error (code 2) with that sentence. */
 void client_usage(struct client *client, const struct error *error);
 

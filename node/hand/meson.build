@@ -101,7 +101,7 @@ essaim_copy = executable('essaim-copy', copy_sources, import_sources, '../net/ch
 essaim_kernel_log = executable('essaim-kernel-log', 'kernel_log.c', 'kernel_log_main.c',
   c_args: strict, install: true, install_dir: libexec)
 # Both drivers of guests have these.
-driver_sources = files('virt/host.c', 'virt/inactive_volume.c', 'virt/inspect.c')
+driver_sources = files('network/vlan_build.c', '../net/host_links.c', 'virt/host.c', 'virt/inactive_volume.c', 'virt/inspect.c')
 permit_sources = files('virt/guard/permit.c', '../control/control_frame.c')
 lxc_sources = files(
   'copy/stamp.c',

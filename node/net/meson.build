@@ -1,5 +1,6 @@
 node_sources += files(
   'channel_message.c',
+  'host_links.c',
   'host_lookup.c',
   'knock.c',
   'net_address.c',

@@ -1,38 +1,30 @@
 #include "node/observe/bridges.h"
 
-#include <linux/ethtool.h>
-#include <linux/sockios.h>
-#include <net/if.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/ioctl.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <stdlib.h>
 
-/* Who drives it says what it is; /sys may be another namespace's. */
-static bool is_bridge(int fd, const char *name)
+#include "node/net/host_links.h"
+
+static void list_bridges(const struct host_links *links, char out[VM_HOST_BRIDGES_MAX + 1])
 {
-	struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
-	struct ifreq request = {.ifr_data = (void *)&info};
-	snprintf(request.ifr_name, sizeof request.ifr_name, "%s", name);
-	return ioctl(fd, SIOCETHTOOL, &request) == 0 &&
-	       (strcmp(info.driver, "bridge") == 0 || strcmp(info.driver, "openvswitch") == 0);
+	size_t used = (size_t)snprintf(out, VM_HOST_BRIDGES_MAX + 1, " ");
+	for (size_t i = 0; i < links->count && used <= VM_HOST_BRIDGES_MAX; i++) {
+		const struct host_link *link = &links->list[i];
+		if (!link->ours && (link->kind == LINK_BRIDGE || link->kind == LINK_OPEN_VSWITCH))
+			used += (size_t)snprintf(out + used, VM_HOST_BRIDGES_MAX + 1 - used, "%s ",
+			                         link->name);
+	}
+	if (used > VM_HOST_BRIDGES_MAX)
+		out[0] = '\0';
 }
 
-void bridges_see(char out[VM_HOST_BRIDGES_MAX + 1])
+void bridges_see(struct vm_head *head)
 {
-	struct if_nameindex *list = if_nameindex();
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	size_t used = 1;
-	strcpy(out, " ");
-	for (const struct if_nameindex *at = list; fd >= 0 && at != NULL && at->if_name != NULL; at++) {
-		if (is_bridge(fd, at->if_name) && used <= VM_HOST_BRIDGES_MAX)
-			used += (size_t)snprintf(out + used, VM_HOST_BRIDGES_MAX + 1 - used, "%s ", at->if_name);
+	struct host_links links = {0};
+	head->bridges[0] = head->uplinks[0] = '\0';
+	if (host_links_read(0, &links) == 0) {
+		list_bridges(&links, head->bridges);
+		uplinks_report(&links, head->uplinks);
 	}
-	if (list == NULL || fd < 0 || used > VM_HOST_BRIDGES_MAX)
-		out[0] = '\0';
-	if (list != NULL)
-		if_freenameindex(list);
-	if (fd >= 0)
-		close(fd);
+	free(links.list);
 }

@@ -6,7 +6,7 @@
 
 #include "proto/records/vm.h"
 
-/* As struct vm_head has them; "" if they cannot be looked at, or are too many. */
-void bridges_see(char out[VM_HOST_BRIDGES_MAX + 1]);
+/* Fills its bridges and uplinks; "" if they cannot be looked at, or are too many. */
+void bridges_see(struct vm_head *head);
 
 #endif

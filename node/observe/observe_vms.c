@@ -42,7 +42,7 @@ struct vms_watch {
 
 static void tell_head(struct vms_watch *w)
 {
-	bridges_see(w->head.bridges);
+	bridges_see(&w->head);
 	w->head.describes = true;
 	size_t size = vm_head_encode(&w->head, w->value, sizeof w->value);
 	inventory_publish(w->body, FACT_KEY_VM, w->value, size);
@@ -107,12 +107,12 @@ static void tell_all(struct vms_watch *w)
 /* Nobody says when there is another one. */
 static void look_at_bridges(struct vms_watch *w)
 {
-	char now[sizeof w->head.bridges];
+	struct vm_head now;
 	if (!w->whole || ++w->bridges_seen < BRIDGES_EVERY)
 		return;
 	w->bridges_seen = 0;
-	bridges_see(now);
-	if (strcmp(now, w->head.bridges) != 0)
+	bridges_see(&now);
+	if (strcmp(now.bridges, w->head.bridges) != 0 || strcmp(now.uplinks, w->head.uplinks) != 0)
 		tell_head(w);
 }
 

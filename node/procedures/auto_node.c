@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "node/procedures/network_options.h"
 #include "node/procedures/procedure.h"
 
 /* Returns CODE_FAILED, with the reason in `refused`, if that host cannot create the machine. */
@@ -71,10 +72,13 @@ static int choose(struct procedure *p, int (*create)(struct procedure *), json_t
 
 int procedure_on_chosen_node(struct procedure *p, int (*create)(struct procedure *))
 {
+	int code = network_resolve_cards(p);
+	if (code != CODE_DONE)
+		return code;
 	if (strcasecmp(json_text(p->args, "node"), "auto") != 0)
 		return create(p);
 	json_t *refused = json_object();
-	int code = choose(p, create, refused);
+	code = choose(p, create, refused);
 	json_decref(refused);
 	return code == CODE_DONE ? create(p) : code;
 }

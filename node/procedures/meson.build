@@ -8,6 +8,7 @@ node_sources += files(
   'drbd_recover.c',
   'evacuate.c',
   'move_method.c',
+  'network_options.c',
   'procedure.c',
   'vm_adopt.c',
   'vm_create.c',

@@ -79,7 +79,7 @@ int workflow_describe(struct procedure *p, const json_t *plans);
 /* Appends the answer of a dry run to `plans`, unless it is there already. */
 int workflow_plan_child(struct procedure *p, const json_t *child, json_t *plans, struct failure *f);
 
-/* Runs `create`, after replacing the node "auto". `create` is also called for dry runs. */
+/* Resolves the networks and the node "auto", then runs `create`, which also serves dry runs. */
 int procedure_on_chosen_node(struct procedure *p, int (*create)(struct procedure *));
 
 /* Below VM_SYNC_LEVEL: waits for the result's operation, and records what libvirt has added. */

@@ -8,6 +8,7 @@
 
 #include "actions/import/verb_vm_import.h"
 #include "node/procedures/cloud_init.h"
+#include "node/procedures/network_options.h"
 #include "proto/text/shell.h"
 
 #define SEARCH_MS (30 * 60 * 1000) /* A compressed tar archive may have to be read to its end. */
@@ -53,6 +54,7 @@ static int describe_source(struct procedure *p, json_t *source, char **out)
 		if (!json_is_false(json_member(p->args, keys[i])))
 			json_object_set(source, keys[i], json_member(p->args, keys[i]));
 	}
+	json_object_set(source, "no_vlans", json_member(p->args, "no_vlans"));
 	if (json_member(p->args, "ip") != NULL)
 		json_object_set_new(source, "address", container_address(p->args));
 	*out = json_dumps(source, JSON_COMPACT);
@@ -147,6 +149,8 @@ int procedure_vm_import(struct procedure *p)
 		                        "it needs every member to run this version of essaim",
 		                        "essaim node list");
 	int code = cloud_init_check(p);
+	if (code == CODE_DONE)
+		code = network_resolve_mappings(p);
 	if (code == CODE_DONE)
 		code = examine(p, &source, &examined);
 	if (code == CODE_DONE && json_truth(p->args, "inspect"))

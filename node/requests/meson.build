@@ -17,6 +17,7 @@ node_sources += files(
   'requests_events.c',
   'requests_identity.c',
   'requests_locks.c',
+  'requests_networks.c',
   'requests_placement.c',
   'requests_tags.c',
   'requests_vm_clone.c',

@@ -347,6 +347,8 @@ static void ask_host(struct client *c, const json_t *args, const struct machine_
 	say(cpus, sizeof cpus, "%u", count);
 	if (node[0] == '\0')
 		node = gossip_name(c->body->gossip, default_host(c->body, words[4]));
+	if (!vm_check_uplinks(c, node, args))
+		return;
 	c->kept = json_copy(files->result);
 	json_object_set_new(c->kept, "node", json_string(node));
 	json_object_set(c->kept, "image", json_array_get(files->image, 0));

@@ -339,6 +339,7 @@ bool registry_row_decode(struct bytes key, struct bytes value, struct arena *are
 	case REGISTRY_KEPT:
 	case REGISTRY_REPOSITORY:
 	case REGISTRY_LAST_BACKUP:
+	case REGISTRY_NETWORK:
 	case REGISTRY_USER:
 	case REGISTRY_API_TOKEN:
 	case REGISTRY_PERMIT:
@@ -366,6 +367,7 @@ size_t registry_row_encode(const struct registry_row *row, uint8_t *out, size_t 
 	case REGISTRY_KEPT:
 	case REGISTRY_REPOSITORY:
 	case REGISTRY_LAST_BACKUP:
+	case REGISTRY_NETWORK:
 	case REGISTRY_USER:
 	case REGISTRY_API_TOKEN:
 	case REGISTRY_PERMIT:

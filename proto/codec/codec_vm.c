@@ -90,6 +90,7 @@ size_t vm_head_encode(const struct vm_head *in, uint8_t *out, size_t room)
 	w.lacks_virt = in->lacks_virt;
 	w.containers_seen = in->containers_seen;
 	w.bridges = put_line(in->bridges, VM_HOST_BRIDGES_MAX);
+	w.uplinks = put_line(in->uplinks, VM_HOST_BRIDGES_MAX);
 	return part_pack(&w.base, out, room);
 }
 
@@ -108,7 +109,8 @@ bool vm_head_decode(struct bytes in, struct arena *arena, struct vm_head *out)
 		.lacks_virt = w->lacks_virt != 0,
 		.containers_seen = w->containers_seen != 0,
 		.more = w->more};
-	return take_word(&w->bridges, VM_HOST_BRIDGES_MAX, out->bridges);
+	return take_word(&w->bridges, VM_HOST_BRIDGES_MAX, out->bridges) &&
+	       take_word(&w->uplinks, VM_HOST_BRIDGES_MAX, out->uplinks);
 }
 
 size_t vm_page_encode(const struct vm_page *in, struct arena *scratch, uint8_t *out, size_t room)

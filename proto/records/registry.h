@@ -44,6 +44,7 @@ enum registry_kind {
 	REGISTRY_DRBD = 'd',
 	REGISTRY_REPOSITORY = 'r',  /* actions/backup/repository.h */
 	REGISTRY_LAST_BACKUP = 'p', /* actions/backup/last_backup.h */
+	REGISTRY_NETWORK = 'w',     /* actions/vm/network/networks.h */
 	REGISTRY_USER = 'u',
 	REGISTRY_API_TOKEN = 't',
 };

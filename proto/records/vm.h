@@ -101,6 +101,7 @@ struct vm_head {
 	bool has_lxc, lacks_virt; /* It has essaim-lxc; it has no essaim-virt beside that. */
 	bool containers_seen;     /* `state` is only libvirt's: what it tells of its containers is current. */
 	char bridges[VM_HOST_BRIDGES_MAX + 1]; /* its host's, each with a blank on both sides: " br0 br1 "; "": it does not say */
+	char uplinks[VM_HOST_BRIDGES_MAX + 1]; /* see uplinks_report; "": it builds no VLANs, or does not say */
 };
 
 struct vm_page {

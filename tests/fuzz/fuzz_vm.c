@@ -2,6 +2,7 @@
  * Virtual machines: any bytes as libvirt's XML, as a driver's line, as a page and as a row are refused, or say what
  * reads back to the same.
  */
+#include "actions/vm/network/vlan.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "actions/vm/definition/disk_rewrite.h"
@@ -97,6 +98,16 @@ static void try_needs(struct bytes in)
 		assert(strlen(header.backing_file) <= in.size && strlen(header.data_file) <= in.size);
 }
 
+static void try_vlan(struct bytes in)
+{
+	char name[4 * LINK_NAME_SIZE] = "";
+	struct vlan vlan;
+	if (in.size > 0 && in.size < sizeof name)
+		memcpy(name, in.data, in.size);
+	if (vlan_of_bridge(name, &vlan))
+		assert(vlan.id >= 1 && vlan.id <= VLAN_ID_MAX && strlen(name) <= VM_BRIDGE_MAX && vm_name_legal(name));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes in = {data, size};
@@ -107,5 +118,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	try_page(in);
 	try_row(in);
 	try_needs(in);
+	try_vlan(in);
 	return 0;
 }

@@ -33,6 +33,7 @@ class Machine:
         self.process = self.port = self._ended_port = None
         self.volatile = {}  # path: the VolatileDisk that serves it
         self.more_devices = []  # QEMU's arguments
+        self.cable_to = 0  # eth1 leads only to that machine. The shared link echoes frames, which misleads a bridge.
         self._ids, self._answers, self._news = itertools.count(1), {}, threading.Condition()
 
     # ---- power ----
@@ -47,7 +48,10 @@ class Machine:
                  "-device", "virtio-serial-pci", "-chardev", f"socket,id=agent,path={agent},server=on,wait=off",
                  "-device", "virtserialport,chardev=agent,name=agent"]
         for i, group in enumerate((12345, 12346)):
-            words += ["-netdev", f"socket,id=n{i},mcast=230.9.0.{i + 1}:{group},localaddr=127.0.0.1", "-device",
+            wire = f"mcast=230.9.0.{i + 1}:{group},localaddr=127.0.0.1"
+            if i == 1 and self.cable_to:
+                wire = f"udp=127.0.0.1:{group + self.cable_to},localaddr=127.0.0.1:{group + self.number}"
+            words += ["-netdev", f"socket,id=n{i},{wire}", "-device",
                       f"virtio-net-pci,netdev=n{i},id=link{i},mac=52:54:00:09:0{i}:0{self.number},romfile="]
         for i, disk in enumerate(self.disks):
             source = (f"{self.volatile[disk].address},cache=writeback,werror=report" if disk in self.volatile

@@ -55,6 +55,7 @@ unit_tests = {
   'guard': {'sources': ['actions/vm/test_guard.c'], 'deps': [actions]},
   'migration': {'sources': ['actions/vm/test_migration.c'], 'deps': [actions]},
   'replicas': {'sources': ['actions/vm/test_replicas.c'], 'deps': [actions]},
+  'vlans': {'sources': ['actions/vm/test_vlans.c'], 'deps': [actions]},
   'vm': {'sources': ['actions/vm/test_vm.c'], 'deps': [actions]},
   'vm_disks': {'sources': ['actions/vm/test_vm_disks.c'], 'deps': [actions]},
   'vm_leave': {'sources': ['actions/vm/test_vm_leave.c'], 'deps': [actions]},

@@ -16,6 +16,7 @@
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/network/networks.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/vm_activation.h"
@@ -25,7 +26,6 @@
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define TITLE_SIZE (NAME_MAX_SIZE + VOLUME_TITLE_MAX + 2)
-#define VLAN_MAX 4094
 #define RECORDED (45 * SECOND) /* A host looks at its machines at least every 30 s. */
 
 static const char *given(const struct plan_context *context, const char *name)
@@ -139,8 +139,8 @@ static int plan_card(const struct plan_context *context, const struct vm_place *
 		return REFUSE(-EINVAL, "--bus applies only to a disk");
 	if (model != NULL && !disk_labels_have(VM_CARD_MODELS, model))
 		return REFUSE(-EINVAL, "--model must be virtio, e1000, e1000e, rtl8139 or vmxnet3");
-	if (vlan != NULL && (!decimal_parse(vlan, VLAN_MAX, &number) || number == 0))
-		return REFUSE(-EINVAL, "--vlan must be 1 to %d, not '%.20s'", VLAN_MAX, vlan);
+	if (vlan != NULL && (!decimal_parse(vlan, VLAN_ID_MAX, &number) || number == 0))
+		return REFUSE(-EINVAL, "--vlan must be 1 to %d, not '%.20s'", VLAN_ID_MAX, vlan);
 	if (vlan != NULL && given(context, "bridge") == NULL)
 		return REFUSE(-EINVAL, "--vlan applies only to a card on a --bridge");
 	if (vlan != NULL)
@@ -149,7 +149,7 @@ static int plan_card(const struct plan_context *context, const struct vm_place *
 	                                         "vlan", text, "model", model));
 	say(out->told, sizeof out->told, "attach a card on the %s '%s' to '%s' on %s", kind,
 	    given(context, kind), place->row->name, place->node.name);
-	return 0;
+	return network_resolve_card(context->view, device, why);
 }
 
 static int plan_addition(const struct plan_context *context, const struct vm_place *place,
@@ -453,7 +453,7 @@ static const struct verb_argument attach_arguments[] = {
     {"volume", ARGUMENT_TEXT, false, "an existing volume: STORAGE/NAME"},
     {"bus", ARGUMENT_TEXT, false, "of the disk"},
     {"bridge", ARGUMENT_TEXT, false, "a card on this bridge"},
-    {"network", ARGUMENT_TEXT, false, "a card on this libvirt network"},
+    {"network", ARGUMENT_TEXT, false, "a card on this network"},
     {"vlan", ARGUMENT_TEXT, false, "the card's tag"},
     {"model", ARGUMENT_TEXT, false, "of the card"},
 };

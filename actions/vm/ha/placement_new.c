@@ -7,6 +7,7 @@
 #include "actions/storage/volume_rows.h"
 #include "actions/vm/ha/ability.h"
 #include "actions/vm/ha/host_rows.h"
+#include "actions/vm/network/networks.h"
 #include "proto/text/text.h"
 
 #define UNSUITED(...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), false)
@@ -134,7 +135,7 @@ bool placement_suits(const struct engine_view *view, const struct placement_host
 	}
 	for (size_t i = 0; (value = value_at(options, "bridge", i)) != NULL; i++) {
 		if (!vm_bridge_on(view, node, value))
-			return UNSUITED("it has no bridge '%.40s'", value);
+			return UNSUITED("it has no %s", network_describe_need(view, value));
 	}
 	if (!host->memory_known)
 		return UNSUITED("it has not reported its memory yet");

@@ -5,6 +5,7 @@
 #include "actions/programs.h"
 #include "actions/storage/disk_steps.h"
 #include "actions/vm/migration/migration_checks.h"
+#include "actions/vm/network/vlan.h"
 #include "proto/text/shell.h"
 
 #define ENDED_EARLY "ended"
@@ -159,6 +160,9 @@ BUILD(migration_ask_target)
 	uint32_t count = migration_arrival_words(context->view, context->memo, disks, NULL, words);
 	for (uint32_t i = 0; i < count; i++)
 		command_word(out, "%s", words[i]);
+	if (migration_has(context->memo, MIGRATION_LIVE) &&
+	    view_level(context->view) >= NETWORK_LEVEL)
+		command_word(out, "vlans");
 	memcpy(out->input, row->definition.data, row->definition.size);
 	out->input_size = (uint32_t)row->definition.size;
 	return true;

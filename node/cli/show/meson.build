@@ -7,6 +7,7 @@ cli_sources += files(
   'show_kept.c',
   'show_kv.c',
   'show_master.c',
+  'show_networks.c',
   'show_node.c',
   'show_operation.c',
   'show_page.c',

@@ -91,4 +91,6 @@ void show_nodes_usage(const json_t *members);
 void show_vm_usage(const json_t *row);
 void show_protection(const json_t *row);
 
+void show_networks(const struct invocation *in, const json_t *result);
+
 #endif

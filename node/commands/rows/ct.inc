@@ -7,6 +7,8 @@
 			    {"memory", "SIZE", "memory", OPTION_TEXT, "1G", "the memory limit, such as 2G or 512M"},
 			    {"cpus", "N", "cpus", OPTION_NUMBER, "1", "the limit of processor time, in CPUs"},
 			    {"bridge", "NAME", "bridge", OPTION_MANY, NULL, "a network card on this bridge of the host; at most 4"},
+			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with one --bridge: the card's VLAN"},
+			    {"network", "NAME", "network", OPTION_MANY, NULL, "a network card on this network of the cluster; can be repeated"},
 			    {"ssh-key", "FILE", "ssh_key", OPTION_MANY, NULL, "public keys for the guest's root; can be repeated"},
 			    {"ip", "CIDR", "ip", OPTION_TEXT, NULL, "a static address for eth0: 192.0.2.10/24; default: DHCP"},
 			    {"gateway", "ADDRESS", "gateway", OPTION_TEXT, NULL, "with --ip: the default gateway"},

@@ -6,8 +6,8 @@
 			    {"volume", "STORAGE/NAME", "volume", OPTION_TEXT, NULL, "an existing volume"},
 			    {"bus", "virtio|scsi|sata|ide", "bus", OPTION_CHOICE, NULL, "the disk's bus; default: that of the first disk"},
 			    {"bridge", "NAME", "bridge", OPTION_TEXT, NULL, "a network card on this bridge of the host"},
-			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with --bridge: the card's VLAN; needs libvirt 11"},
-			    {"network", "NAME", "network", OPTION_TEXT, NULL, "a network card on this libvirt network"},
+			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with --bridge: the card's VLAN"},
+			    {"network", "NAME", "network", OPTION_TEXT, NULL, "a network card on this network of the cluster, or else of libvirt"},
 			    {"model", "virtio|e1000|e1000e|rtl8139|vmxnet3", "model", OPTION_CHOICE, NULL, "default: as its first card"},
 			    DETACH, DRY_RUN},
 		.summary = "add a disk or a network card to a virtual machine",
@@ -16,7 +16,7 @@
 			"removed.\n"
 			"\n"
 			"A new disk is the volume NAME-disk2, or the next number that is free. A machine\n"
-			"can have 24 drives, counting CD drives. A container takes only --bridge.",
+			"can have 24 drives, counting CD drives. A container takes no disks.",
 		.examples = {{"essaim vm attach web --disk 20G@fast", NULL}, {"essaim vm attach web --volume fast/data", NULL},
 			     {"essaim vm attach web --bridge br0 --vlan 20", NULL}},
 		.show = CLIENT(show_done),

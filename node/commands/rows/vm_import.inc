@@ -5,6 +5,8 @@
 		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "the node that has the files and gets the guest; default: this node"},
 			    {"storage", "FROM=TO", "storage", OPTION_MANY, NULL, "where the disks of an old storage, or one disk, go; can be repeated"},
 			    {"bridge", "FROM=TO", "bridge", OPTION_MANY, NULL, "the bridge for an old network, or for one card; can be repeated"},
+			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with one --bridge: the VLAN on the new bridge"},
+			    {"network", "FROM=TO", "network", OPTION_MANY, NULL, "like --bridge, but TO is a network of the cluster"},
 			    {"name", "NAME", "name", OPTION_TEXT, NULL, "the guest's new name"},
 			    {"copy", NULL, "copy", OPTION_FLAG, NULL, "give it a new UUID and new MAC addresses, to run beside the original"},
 			    {"storage-cfg", "FILE", "storage_cfg", OPTION_TEXT, NULL, "Proxmox's storage.cfg, if it is not in its usual place"},
@@ -28,7 +30,7 @@
 			"\n"
 			"FROM is an old storage or bridge, or a device such as scsi1 or net0. A card\n"
 			"with a VLAN tag is on BRIDGE.TAG. TO alone applies to all others, and the TO\n"
-			"'none' leaves a device out. By default the names stay.",
+			"'none' leaves a device out. By default the names and tags stay.",
 		.examples = {{"essaim vm import /etc/pve/qemu-server/104.conf --inspect", NULL},
 			     {"essaim vm import /etc/pve/qemu-server --storage local-lvm=fast", "all guests of this host"},
 			     {"ssh old vzdump 104 --stdout | essaim vm import - --bridge vmbr0=br0", NULL},

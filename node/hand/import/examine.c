@@ -14,6 +14,7 @@
 
 #include "actions/engine/verb.h"
 #include "node/hand/import/import.h"
+#include "node/hand/import/vlans.h"
 #include "node/hand/lxc/definition.h"
 #include "node/random_bytes.h"
 #include "proto/records/vm.h"
@@ -87,10 +88,10 @@ static bool is_bridge(const char *name)
 	return found;
 }
 
-/* A card with a VLAN tag needs a bridge for that VLAN, which Proxmox calls vmbr0v20. False: it is
- * left out. */
-static bool choose_bridge(json_t *guest, json_t *card, const json_t *option)
+/* A tagged card prefers a bridge with Proxmox's name, such as vmbr0v20. False: it is left out. */
+static bool choose_bridge(json_t *guest, json_t *card, const json_t *request)
 {
+	const json_t *option = json_member(request, "bridge");
 	char from[2 * KEY_SIZE], usual[2 * KEY_SIZE];
 	int vlan = (int)json_number(card, "vlan");
 	const char *device = json_text(card, "device"), *bridge = json_text(card, "bridge"),
@@ -103,11 +104,14 @@ static bool choose_bridge(json_t *guest, json_t *card, const json_t *option)
 	}
 	to = to != NULL || bridge[0] == '\0' ? to : mapped(option, from);
 	to = to != NULL || bridge[0] == '\0' || vlan != 0 ? to : mapped(option, NULL);
+	to = to != NULL || is_bridge(usual) ? to : vlan_for_tag(card, request);
 	if (same_word(to, "none")) {
 		guest_change(guest, "%s is left out, as --bridge asks", device);
 		return false;
 	}
 	to = to != NULL ? to : usual;
+	if (vlan_connect(guest, card, to))
+		return true;
 	if (to[0] != '\0' && !is_bridge(to))
 		fail("%s needs the bridge '%s'%s, which its host does not have: create it, or "
 		     "choose one with --bridge %s=BRIDGE",
@@ -251,7 +255,7 @@ static json_t *examine(const json_t *request)
 	choose_identity(guest, json_truth(request, "copy"));
 	choose_cpu(guest);
 	for (size_t i = 0; i < json_array_size(cards);) {
-		if (choose_bridge(guest, json_array_get(cards, i), json_member(request, "bridge")))
+		if (choose_bridge(guest, json_array_get(cards, i), request))
 			i++;
 		else
 			json_array_remove(cards, i);

@@ -29,6 +29,8 @@ import_sources = files(
   'source.c',
   'stream.c',
   'unpack.c',
+  'vlans.c',
+  '../../net/host_links.c',
   '../lxc/definition.c',
   '../../random_bytes.c',
 )

@@ -49,7 +49,8 @@ static bool names_device(const char *text, const json_t *device, char *known, si
 	else
 		say(place, sizeof place, "local");
 	say(known + used, room - used, "%s%s on %s", used > 0 ? ", " : "", name, place);
-	return maps(text, name) || maps(text, place) || maps(text, source);
+	return maps(text, name) || maps(text, place) || maps(text, source) ||
+	       maps(text, json_text(device, "bridge"));
 }
 
 static void check_mappings(const json_t *request, const char *key, const json_t *devices)

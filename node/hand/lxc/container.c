@@ -10,6 +10,7 @@
 
 #include "actions/vm/definition/vm_definition.h"
 #include "node/hand/lxc/lxc.h"
+#include "node/hand/network/vlan_build.h"
 #include "proto/text/text.h"
 
 #define UUID_PATTERN "????????[-]????[-]????[-]????[-]????????????"
@@ -161,5 +162,7 @@ int container_ready(const struct container *container, bool starting)
 	if (access(SERVICE_SOCKET, F_OK) < 0)
 		code = virt_fail(VIRT_REFUSED, "the service for containers does not "
 		                               "listen\tsystemctl start essaim-lxc.socket");
+	for (uint32_t i = 0; starting && code == VIRT_DONE && i < d->card_count; i++)
+		code = vlan_build(d->cards[i].bridge);
 	return code;
 }

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "node/hand/lxc/lxc.h"
+#include "node/hand/network/vlan_build.h"
 #include "node/random_bytes.h"
 #include "proto/text/shell.h"
 
@@ -84,13 +85,13 @@ static int try_add(struct container *container, const json_t *device)
 		return virt_fail(VIRT_REFUSED, "a container has only its root volume: make that "
 		                               "larger instead\tessaim help volume extend");
 	if (text_at(device, "vlan")[0] != '\0')
-		return virt_fail(
-		    VIRT_REFUSED,
-		    "a container's card cannot have a VLAN tag: create a bridge on the "
-		    "VLAN's interface, and attach that without --vlan");
-	if (json_object_get(device, "network") != NULL || json_object_get(device, "model") != NULL)
-		return virt_fail(VIRT_REFUSED, "--network and --model are for virtual machines: "
-		                               "give a container only --bridge");
+		return virt_fail(VIRT_REFUSED, "a container's VLAN tag needs every member to run "
+		                               "this version of essaim\tessaim node list");
+	if (json_object_get(device, "network") != NULL)
+		return virt_fail(VIRT_REFUSED, "no network is called '%s'\tessaim network list",
+		                 text_at(device, "network"));
+	if (json_object_get(device, "model") != NULL)
+		return virt_fail(VIRT_REFUSED, "--model is for virtual machines");
 	int code = virt_has_link(&(struct vm_need){NEED_BRIDGE, 0, "", text_at(device, "bridge")});
 	return code == VIRT_DONE ? container_attach(container, device) : code;
 }
@@ -172,6 +173,7 @@ json_t *container_hardware(const struct container *container)
 			json_array_append_new(pending, json_pack("{s:s, s:s}", "device", card->mac,
 			                                         "change", "attach"));
 	}
+	vlan_describe_cards(cards);
 	return json_pack("{s:o, s:[], s:{}, s:s, s:b, s:s, s:o}", "cards", cards, "boot", "buses",
 	                 "cpu_model", "", "localtime", false, "description", d->description,
 	                 "pending", pending);

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "node/hand/lxc/lxc.h"
+#include "node/hand/network/vlan_build.h"
 
 /* Each boot has a new cgroup, and the kernel does not reuse a cgroup's inode number. */
 void card_link_name(const char *cgroup, const struct container_card *card, char out[IF_NAMESIZE])
@@ -54,6 +55,8 @@ static int run_ip(const char *const *words)
 static int create_pair(const struct container_card *card, const char *link, pid_t init)
 {
 	char path[PATH_MAX], mtu[16], pid[16], address[sizeof card->mac];
+	if (vlan_build(card->bridge) != VIRT_DONE)
+		return VIRT_REFUSED;
 	say(path, sizeof path, "/sys/class/net/%s/mtu", card->bridge);
 	if (!file_read(path, mtu, sizeof mtu))
 		return fail_errno(VIRT_REFUSED, "read", path);

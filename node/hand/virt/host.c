@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "actions/storage/disk_list.h"
+#include "node/net/host_links.h"
 #include "proto/text/shell.h"
 
 /* ---- input and output ---- */
@@ -113,6 +114,11 @@ int virt_has_file(const struct vm_need *disk, bool starting)
 
 int virt_has_link(const struct vm_need *link)
 {
+	struct step_why why;
+	struct vlan vlan;
+	if (link->kind == NEED_BRIDGE && vlan_of_bridge(link->source, &vlan))
+		return host_can_build(&vlan, &why) ? VIRT_DONE
+		                                   : virt_fail(VIRT_REFUSED, "%s", why.text);
 	if (if_nametoindex(link->source) != 0)
 		return VIRT_DONE;
 	return virt_fail(VIRT_REFUSED, "there is no %s '%s'\tip link show%s",

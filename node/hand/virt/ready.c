@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/hand/network/vlan_build.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/volumes.h"
@@ -127,7 +128,7 @@ int virt_ready(virConnectPtr libvirt, const char *xml, bool starting, struct vm_
 		if (status != VIRT_DONE && code == VIRT_DONE)
 			code = cause_of_exit(status) != CAUSE_OTHER ? status : VIRT_REFUSED;
 	}
-	return code;
+	return code == VIRT_DONE && starting ? vlan_build_for_machine(xml) : code;
 }
 
 int virt_has_disks(virConnectPtr libvirt, const char *xml)

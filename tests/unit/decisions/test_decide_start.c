@@ -272,6 +272,22 @@ static void another_host_must_have_its_bridges(void **state)
 	}
 }
 
+static void a_vlan_needs_only_a_reported_uplink(void **state)
+{
+	FOR_VARIANTS("uplink other-uplink obstacle unreported")
+	{
+		begin();
+		need(NEED_BRIDGE, 0, is("other-uplink") ? "v20--br1" : "v20--br0");
+		say(hosts[B].libvirt.bridges, sizeof hosts[B].libvirt.bridges, " br0 v20--br1 ");
+		if (!is("unreported"))
+			say(hosts[B].libvirt.uplinks, sizeof hosts[B].libvirt.uplinks,
+			    " br0 !v%d--br0 ", is("obstacle") ? 20 : 200);
+		report(B);
+		assert_only_in("uplink", may_start_on(B));
+		assert_only_in("obstacle unreported", says("no usable uplink 'br0' for VLAN 20"));
+	}
+}
+
 /* ---- what it takes along ---- */
 
 static void a_fail_over_leaves_no_disk_and_no_state_behind(void **state)
@@ -430,6 +446,7 @@ int main(void)
 	    cmocka_unit_test(one_unseen_storage_is_enough_to_wait),
 	    cmocka_unit_test(the_hosts_of_a_shared_group_must_see_the_same_one),
 	    cmocka_unit_test(another_host_must_have_its_bridges),
+	    cmocka_unit_test(a_vlan_needs_only_a_reported_uplink),
 	    cmocka_unit_test(a_fail_over_leaves_no_disk_and_no_state_behind),
 	    cmocka_unit_test(a_planned_move_leaves_the_rest_to_its_steps),
 	    cmocka_unit_test(during_an_upgrade_only_the_recorded_definition_moves),

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/hand/network/vlan_build.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/xpath.h"
 
@@ -24,6 +25,7 @@ static json_t *cards_of(xmlDocPtr document)
 		                                       node_get(node_child(card, "model"), "type"),
 		                                       "vlan", (int)vlan));
 	}
+	vlan_describe_cards(cards);
 	return cards;
 }
 

@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "node/hand/network/vlan_build.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
 #include "node/hand/virt/survey.h"
@@ -315,6 +316,8 @@ static int plug(struct machine *m)
 		puts("qcow2");
 	if (m->live == NULL || device_counterpart(device, m->live) != NULL)
 		return VIRT_DONE;
+	if (vlan_build(node_get(node_child(device, "source"), "bridge")) != VIRT_DONE)
+		return VIRT_REFUSED;
 	if (node_is(node_child(device, "target"), "bus", "scsi") &&
 	    !xpath(m->live, "//controller[@type='scsi']").found) {
 		do

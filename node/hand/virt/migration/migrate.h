@@ -4,8 +4,9 @@
  *     departs LABELS live|offline [media]
  *                                   can it leave? Its description, a line with its platform and
  *                                   those disks' capacity and allocation, and a line GUEST
- *     receives LABELS PLATFORM [OPTIONS] [NEW-FILE]...
+ *     receives LABELS PLATFORM [OPTIONS] [NEW-FILE]... [vlans]
  *                                   could the definition on stdin run here, given those disks?
+ *                                   "vlans" also builds the bridges of its VLANs.
  *     migrate TAG NODE RATE resume|hold DIGEST DEVICES
  *             [LABEL file|block raw|qcow2 thin|full PATH]...
  *     sent TAG, received            the source's and the target's state (migration_recovery.h);
@@ -62,6 +63,7 @@ int virt_has_media(const char *line, const char *xml);
  * what the definition in `vm` does not need), "screens" (screens.h), "memory" and "devices".
  */
 json_t *running_describe(virDomainPtr domain, const struct vm_seen *vm);
+int running_build_vlans(const json_t *running);
 int running_check(virConnectPtr libvirt, const json_t *running, const char *machine);
 /* Changes with the files, CDs and networks that the guest uses. 0: libvirt does not say. */
 uint64_t running_devices_hash(virDomainPtr domain);

@@ -12,6 +12,7 @@
 
 #include "actions/storage/disk_list.h"
 #include "actions/vm/definition/disk_rewrite.h"
+#include "node/hand/network/vlan_build.h"
 #include "node/hand/virt/describe.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/inspect.h"
@@ -443,6 +444,15 @@ static int check_options(virConnectPtr libvirt, const char *xml, xmlDocPtr docum
 	return code;
 }
 
+static int build_vlans(const char *xml, const char *word)
+{
+	json_t *options = json_loads(word, 0, NULL);
+	int code =
+	    running_build_vlans(json_object_get(json_object_get(options, "guest"), "running"));
+	json_decref(options);
+	return code == VIRT_DONE ? vlan_build_for_machine(xml) : code;
+}
+
 int virt_receives(virConnectPtr libvirt, const struct vm_uuid *uuid, char **words)
 {
 	static char given[VM_DEFINITION_MAX + 1], xml[VM_DEFINITION_MAX + 1];
@@ -457,11 +467,16 @@ int virt_receives(virConnectPtr libvirt, const struct vm_uuid *uuid, char **word
 		                 "the target does not have its latest definition yet: try again");
 	xmlDocPtr document = xpath_parse(xml);
 	int code = platform_check(libvirt, document, words[1]);
+	bool builds = false;
 	for (char **word = words + 2; *word != NULL; word++) {
-		if ((**word == '{' ? check_options(libvirt, xml, document, *word)
-		                   : virt_check_new_file(*word)) != VIRT_DONE)
+		if (strcmp(*word, "vlans") == 0)
+			builds = true;
+		else if ((**word == '{' ? check_options(libvirt, xml, document, *word)
+		                        : virt_check_new_file(*word)) != VIRT_DONE)
 			code = VIRT_REFUSED;
 	}
 	xmlFreeDoc(document);
+	if (code == VIRT_DONE && builds)
+		code = build_vlans(xml, words[2]);
 	return code == VIRT_DONE ? virt_admit(libvirt, uuid, xml, NULL) : code;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "node/hand/network/vlan_build.h"
 #include "node/hand/virt/migration/migrate.h"
 #include "node/hand/virt/screens.h"
 #include "node/hand/virt/xpath.h"
@@ -110,4 +111,18 @@ int running_check(virConnectPtr libvirt, const json_t *running, const char *mach
 	    "it cannot migrate live: the running guest differs from its definition, and "
 	    "%s\tessaim vm migrate %s --to NODE --offline",
 	    obstacle, SHELL_WORD(machine));
+}
+
+int running_build_vlans(const json_t *running)
+{
+	const json_t *needs = json_object_get(running, "needs");
+	int code = VIRT_DONE;
+	for (size_t i = 0; code == VIRT_DONE && i < json_array_size(needs); i++) {
+		const char *source = NULL;
+		int kind = NEED_UNKNOWN;
+		if (json_unpack(json_array_get(needs, i), "[i, s]", &kind, &source) == 0 &&
+		    kind == NEED_BRIDGE)
+			code = vlan_build(source);
+	}
+	return code;
 }

@@ -28,6 +28,7 @@ OWNERS = (
     ("access", r"/v1/(web|users|api-tokens|session|commands)"),  # web_access.py
     ("web guests", r"/v1/(vms/{name}/history|volumes/upload)"),  # web_guests.py
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
+    ("networks", r"/v1/networks"),  # guest_networks.py
     ("import", r"/v1/vms/import"),  # importing.py
     ("backup files", r"/v1/backups/(files|extract)"),  # backup_files.py
     ("backups", r"/v1/(repositories|backups)"),  # backups.py

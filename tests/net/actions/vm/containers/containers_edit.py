@@ -30,7 +30,7 @@ def cards_change(s: Site) -> None:
     expect(f"{second} eth1, bridge br1" in s.run("ct", "show", "web"), "and is shown")
     for words, says in (("attach web --disk 1M@vms", "only its root volume"), ("detach web root", "its root volume"),
                         ("attach web --bridge br9", "no bridge 'br9'"), (f"detach web {first}", "no network card"),
-                        ("attach web --bridge br0 --vlan 5", "VLAN tag"), ("set web --boot disk", "--cpus"),
+                        ("attach web --bridge br9 --vlan 5", "no uplink 'br9'"), ("set web --boot disk", "--cpus"),
                         ("set web --iso none", "no CD drives"), ("clone web twin", "it is running")):
         s.refused("ct", *words.split(), says=says)
     expect([path.name for path in s.shared.glob("*.raw")] == ["web.raw"], "the refusals have left no volume")

@@ -50,8 +50,7 @@ def hot_plug(clusters: list[Any]) -> None:
     refused(s, "vm", "attach", "web", "--disk", "1M@local", "--bridge", "br0", says="exactly one of")
     refused(s, "vm", "attach", "web", "--bridge", "br0", "--vlan", "5000", says="1 to 4094")
     refused(s, "vm", "detach", "web", "vdz", says="no disk or network card 'vdz'")
-    if int(s.h[1].virsh("--version").stdout.split(".")[0]) < 11:
-        refused(s, "vm", "attach", "web", "--bridge", "br0", "--vlan", "5", says="create a bridge on the VLAN")
+    refused(s, "vm", "attach", "web", "--bridge", "br9", "--vlan", "5", says="no uplink 'br9' for VLAN 5")
     run(s, "volume", "create", "local/lost", "1M", "--node", "n1")
     s.file(1, f"{FOLDER}/lost.raw").unlink()
     refused(s, "vm", "attach", "web", "--volume", "local/lost", says="lost.raw", dry_run=False)
@@ -71,8 +70,6 @@ def vlan(clusters: list[Any]) -> None:
     if subprocess.call("unshare -n ip link add br0 type bridge vlan_filtering 1".split(), stderr=subprocess.DEVNULL):
         raise Skip("the kernel's bridges cannot filter VLANs")
     s = site(clusters)
-    if int(s.h[1].virsh("--version").stdout.split(".")[0]) < 11:
-        raise Skip("--vlan needs libvirt 11: tools/test --fresh=trixie")
 
     def on_host(*words: str) -> str:
         return subprocess.check_output(["nsenter", "-t", str(s.h[1].holder.pid), "-m", "-n", *words], text=True)
@@ -85,7 +82,6 @@ def vlan(clusters: list[Any]) -> None:
     on_host("mount", "-t", "sysfs", "sysfs", "/sys")
     run(s, "vm", "create", "web", "--memory", "32M", "--disk", "1M@local", "--node", "n1")
     run(s, "vm", "start", "web")
-    refused(s, "vm", "attach", "web", "--bridge", "br0", "--vlan", "20", says="br0 type bridge vlan_filtering 1")
     on_host(*"ip link set br0 type bridge vlan_filtering 1".split())
     run(s, "vm", "attach", "web", "--bridge", "br0", "--vlan", "20")
     is_in_vlan()

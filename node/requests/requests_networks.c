@@ -1,0 +1,40 @@
+/*
+ * requests_networks.c: `network list`, and the check of a new machine's VLANs.
+ */
+#include "actions/vm/network/networks.h"
+#include "actions/vm/vm_rows.h"
+#include "node/body_clock.h"
+#include "node/control/control_verbs.h"
+#include "node/runner/engine_body.h"
+
+static const struct engine_view *view_of(const struct client *client)
+{
+	struct now now;
+	body_clock_read(&now);
+	return engine_body_view(client->body->engine, &now);
+}
+
+void verb_network_list(struct client *client, const json_t *args)
+{
+	client_done(client, json_pack("{s:o}", "networks", networks_json(view_of(client))));
+}
+
+bool vm_check_uplinks(struct client *client, const char *node, const json_t *args)
+{
+	const struct engine_view *view = view_of(client);
+	const json_t *bridges = json_object_get(args, "bridge");
+	struct engine_member host;
+	struct vlan vlan;
+	if (!view_member_by_name(view, node, &host))
+		return true; /* The caller refuses that name. */
+	for (size_t i = 0; i < json_array_size(bridges); i++) {
+		const char *bridge = json_string_value(json_array_get(bridges, i));
+		if (bridge == NULL || !vlan_of_bridge(bridge, &vlan) ||
+		    vm_bridge_on(view, host.id, bridge))
+			continue;
+		client_refuse(client, 1, "on that host: ip -d link show", "'vm create' was refused",
+		              "'%s' reports no %s", host.name, network_describe_need(view, bridge));
+		return false;
+	}
+	return true;
+}
