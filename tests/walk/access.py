@@ -64,3 +64,8 @@ class Site(Protocol):
 
     def dump(self, snapshot: str) -> bytes:
         """A tar of the snapshot's files, read without essaim. Empty if that fails."""
+
+
+def sees_uplinks(site: Site) -> bool:
+    code, output = site.essaim("", "network add dmz --on br0 --vlan 20 --dry-run".split())
+    return code == 0 and "cannot run" not in output

@@ -101,7 +101,7 @@ def absorb_guests(model: Model, seen: Survey, label: str, keys: dict[str, str]) 
                       for target, source in found.drives.items()}
             model.guests[key] = Guest(key, found.name, found.node, drives, found.uuid, bool(record), found.power,
                                       found.description, dict(found.firmware), record.get("tags", ""),
-                                      record.get("home", ""))
+                                      record.get("home", ""), found.bridges)
         else:
             del model.guests[key]
 
@@ -135,4 +135,4 @@ def absorb(model: Model, seen: Survey, label: str) -> None:
         model.owner_ids[backup.owner] = seen.backups[backup.id]["owner"]
     model.drill = model.drill if seen.drill else None
     model.unknown_backups = seen.backups.keys() - {backup.id for backup in model.backups.values()}
-    model.evacuated = seen.evacuated
+    model.evacuated, model.networks = seen.evacuated, dict(seen.networks)

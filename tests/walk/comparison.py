@@ -45,7 +45,7 @@ def guest_faults(model: Model, seen: Survey, guest: Guest) -> Iterator[Fault]:
         yield Fault(1, "a guest is missing", f"{guest.name} on {guest.node}")
         return
     yield from drive_faults(model, seen, guest, domain)
-    for name in ("name", "node", "power", "description", "firmware"):
+    for name in ("name", "node", "power", "description", "firmware", "bridges"):
         if getattr(guest, name) not in (None, getattr(domain, name)):
             yield Fault(1, f"a guest has the wrong {name}",
                         f"{guest.name}: {getattr(domain, name)!r}, not {getattr(guest, name)!r}")
@@ -126,5 +126,7 @@ def faults(model: Model, seen: Survey, before: Survey) -> Iterator[Fault]:
     for key, disk in model.disks.items():
         yield from disk_faults(seen, key, disk)
     yield from record_faults(model, seen, before)
+    if model.networks != seen.networks:
+        yield Fault(1, "the networks differ", f"{seen.networks} instead of {model.networks}")
     yield from drill_faults(model, seen)
     yield from stray_faults(model, seen, before)

@@ -7,6 +7,7 @@ from promises import VOLUME_NAMES
 from rules_guests import free_target
 
 DRIVES_MAX = 3
+NETWORK_NAMES = ("dmz", "lan")
 
 
 class Draw(NamedTuple):
@@ -27,7 +28,9 @@ def create(p: Picker) -> str:
     p.focus, node = p.new_name(), p.host()
     disks = f"--disk 1M@{p.storage()} " + p.maybe(0.5, f"--disk 1M@{p.storage()}")
     source = f"--volume {{volume:{p.volume_key(node)}}}" if p.chance(0.1) else p.maybe(0.1, "--image {file}")
-    return f"{p.focus} --memory 16M --node {node} {disks} {source} {p.maybe(0.25, '--firmware uefi --tpm')}"
+    # Only guests that never boot get cards, so the kernel need not support VLANs.
+    extras = "--firmware uefi --tpm" + "".join(f" --network {name}" for name in p.model.networks)
+    return f"{p.focus} --memory 16M --node {node} {disks} {source} {p.maybe(0.25, extras)}"
 
 
 def define(p: Picker) -> str:
@@ -223,6 +226,8 @@ DRAWS = {
     "vm confirm": Draw(2, lambda p: p.guest(lambda guest: p.model.history(guest.key)).name),
     "node evacuate": Draw(4, lambda p: p.guest(is_on).node),
     "node restore": Draw(40, lambda p: p.one(sorted(p.model.evacuated))),
+    "network add": Draw(1.5, lambda p: f"{p.one(NETWORK_NAMES)} --on br0 --vlan {p.one([20, 30])}"),
+    "network remove": Draw(1, lambda p: p.one(NETWORK_NAMES)),
     "volume create": Draw(3, lambda p: f"{p.new_volume()} 1M --node {p.host()} {p.maybe(0.5, '--sparse')}"),
     "volume upload": Draw(0.5, lambda p: f"{{file}} {p.new_volume()} --node {p.host()}"),
     "volume download": Draw(0.5, lambda p: f"{{url}} {p.new_volume()} --sha256 {{sha256}} --node {p.host()}"),

@@ -7,6 +7,7 @@ from typing import Iterator
 import rules_backups  # noqa: F401 (These modules fill RULES.)
 import rules_drill  # noqa: F401
 import rules_guests  # noqa: F401
+import rules_networks  # noqa: F401
 import rules_states  # noqa: F401
 import rules_volumes  # noqa: F401
 from binding import bind

@@ -14,7 +14,7 @@ import daemon
 import hosts
 import lab
 import stamps
-from access import Image, Site
+from access import Image, Site, sees_uplinks
 from cluster import wait_for
 from everyday_site import FileServer
 from restic_key import cheap_repository
@@ -51,9 +51,13 @@ class FolderSite:
         self.servers: dict[str, FileServer] = {}
         self.known: dict[tuple[object, ...], Image] = {}
         self.install_helpers()
+        for node in self.hosts:
+            holder = self.machines[self.index(node)].holder.pid
+            self.run(node, *f"nsenter -t {holder} -n ip link add br0 up type bridge".split())
         self.add_storages()
         self.add_repository()
         wait_for(lambda: all(map(self.sees_storages, self.c)), "all nodes see the storages")
+        wait_for(lambda: sees_uplinks(self), "the hosts report their bridge", step=0.5)
 
     def install_helpers(self) -> None:
         for helper in Path(daemon.HAND).parent.glob("essaim-*"):

@@ -11,7 +11,8 @@ from walker import Walker
 
 PHASE_STEPS = 25  # Each phase favors a few commands, which makes their sequences likely.
 DELAYS_MS = (0, 10, 30, 60, 100, 200, 400, 800)
-ALONE = ("outside", "walk", "drill", "node", "vm start", "vm pause", "volume download", "backup run --tag", "{advice")
+ALONE = ("outside", "walk", "drill", "node", "vm start", "vm pause", "volume download", "backup run --tag", "{advice",
+         "network remove")  # A guest that is created meanwhile keeps its VLAN, without the name.
 
 
 class Generator:

@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from access import Image
+from access import Image, sees_uplinks
 from cluster import expect, wait_for
 from walk_hosts import COMMON, NODES
 
@@ -36,11 +36,13 @@ class LabSite:
         machines.at_once(self.prepare)
         self.add_repository()
         self.wait_until_whole()
+        wait_for(lambda: sees_uplinks(self), "the hosts report their bridge", LIMIT_S, 1)
 
     def prepare(self, host: Any) -> None:
         for name in ("lab_probe.py", "stamps.py"):
             host.put(f"{PROBE}/{name}", (HERE / name).read_bytes())
         host.sh(f"mkfifo {PROBE}/calls; systemd-run -u walk-probe python3 {PROBE}/lab_probe.py")
+        host.sh("ip link add br0 up type bridge")
         for path in self.folders:
             host.sh(f"mkdir -p {path} {path}-mount; mount --bind {path} {path}-mount && ln -sfn {path} {path}-link")
 

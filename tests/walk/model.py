@@ -61,6 +61,7 @@ class Guest:
     firmware: dict[str, int] = field(default_factory=dict)
     tags: str = ""
     home: str = ""
+    bridges: tuple[str, ...] = ()
 
     def disks(self) -> set[str]:
         return {drive.disk for drive in self.drives.values()}
@@ -108,6 +109,7 @@ class Model:
     lost_volumes: set[tuple[str, str]] = field(default_factory=set)
     unknown_backups: set[str] = field(default_factory=set)  # left by a fault
     evacuated: set[str] = field(default_factory=set)
+    networks: dict[str, str] = field(default_factory=dict)  # the bridge for each name
     drill: Backup | None = None  # the second cluster's only guest, as a backup of it would be now
     owner_ids: dict[str, str] = field(default_factory=dict)  # as `backup list` shows each owner
 

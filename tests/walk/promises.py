@@ -5,6 +5,7 @@ Without these, a cluster that refuses everything would pass.
 from model import PLAIN, SECOND, Fault, Guest, Model
 from rules import Event, may_be_needed, own_disks
 from rules_backups import selected
+from rules_networks import network_is_promised
 from rules_states import chosen_state
 
 VOLUME_NAMES = ("data", "logs")  # The user chooses these, so they may clash. All other names are generated.
@@ -91,6 +92,8 @@ def drill_is_promised(model: Model, event: Event) -> bool:
 def is_promised(model: Model, event: Event) -> bool:
     if event.words[0] == "drill":
         return drill_is_promised(model, event)
+    if event.words[0] == "network":
+        return network_is_promised(model, event)
     if event.name == "backup adopt":
         return event.has("owner")
     if model.evacuated or not event.arguments:
@@ -98,7 +101,8 @@ def is_promised(model: Model, event: Event) -> bool:
     guest = model.find_guest(event.arguments[0])
     match event.name:
         case "vm create":
-            return not event.has("volume") and model.name_is_free(event.arguments[0])
+            return not event.has("volume") and model.name_is_free(event.arguments[0]) and \
+                set(event.values("network")) <= model.networks.keys()
         case "vm import":
             return model.name_is_free(event.value("name"))
         case "vm revert":

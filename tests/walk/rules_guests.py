@@ -34,6 +34,7 @@ def add_drives(model: Model, event: Event, guest: Guest) -> None:
 def create(model: Model, event: Event) -> None:
     guest = add_guest(model, event, event.arguments[0], event.host)
     guest.firmware = {kind: 0 for kind, option in (("nvram", "firmware"), ("tpm", "tpm")) if event.has(option)}
+    guest.bridges = tuple(model.networks.get(name, name) for name in event.values("network"))
     add_drives(model, event, guest)
 
 
@@ -62,7 +63,7 @@ def adopt(model: Model, event: Event) -> None:
 def clone(model: Model, event: Event) -> None:
     source = model.guest(event.arguments[0])
     guest = add_guest(model, event, event.arguments[1], source.node)
-    guest.description = None
+    guest.description, guest.bridges = None, source.bridges
     guest.firmware = {kind: 0 if kind == "tpm" else stamp for kind, stamp in source.firmware.items()}
     for target, drive in source.drives.items():
         if drive.private:

@@ -33,6 +33,7 @@ class Domain:
     drives: dict[str, Source]
     firmware_paths: dict[str, str]
     firmware: dict[str, int]  # the stamps of "nvram" and "tpm"
+    bridges: tuple[str, ...] = ()
 
 
 class Kept(NamedTuple):
@@ -55,6 +56,7 @@ class Survey:
     evacuated: set[str]
     history: dict[int, tuple[str, str]]  # for each operation, the ID of the state that it kept and the guest's UUID
     partial: set[int]  # the operations of the states that are not listed as whole
+    networks: dict[str, str] = field(default_factory=dict)
     # The second cluster's disks and firmware, for each guest's UUID and name.
     drill: dict[tuple[str, str], dict[str, object]] = field(default_factory=dict)
 
@@ -84,7 +86,8 @@ def read_domain(site: Site, node: str, definition: str, status: str) -> Domain:
     return Domain(uuid, root.findtext("name", ""), node,
                   ElementTree.fromstring(status).attrib["state"] if status else "off",
                   root.findtext("description", ""), drives, paths,
-                  {kind: stamps.find(stamps.STAMP, site.read(node, path)) for kind, path in paths.items()})
+                  {kind: stamps.find(stamps.STAMP, site.read(node, path)) for kind, path in paths.items()},
+                  tuple(attribute(card, "source", "bridge") for card in root.findall("devices/interface")))
 
 
 def files_in(archive: bytes) -> dict[str, bytes]:
@@ -173,4 +176,5 @@ class Surveyor:
             volumes[node, f"{volume['storage']}/{volume['name']}"] = self.site.identity(node, volume["path"])
         evacuated = {member["name"] for member in self.client.get("members") if member.get("mark")}
         return Survey(images, bases, self.domains(), placed, volumes, self.list_kept(volumes), self.list_backups(),
-                      evacuated, *self.list_history(set(placed)))
+                      evacuated, *self.list_history(set(placed)),
+                      {row["name"]: row["bridge"] for row in self.client.get("networks")["networks"]})
