@@ -100,8 +100,9 @@
 			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD drive with this file; can be repeated"},
 			    {"firmware", "bios|uefi", "firmware", OPTION_CHOICE, NULL, "bios by default; uefi uses the q35 machine type"},
 			    {"tpm", NULL, "tpm", OPTION_FLAG, NULL, "an emulated TPM 2.0"},
-			    {"network", "NAME", "network", OPTION_MANY, NULL, "a network card on this libvirt network; can be repeated"},
+			    {"network", "NAME", "network", OPTION_MANY, NULL, "a network card on this network of the cluster, or else of libvirt; can be repeated"},
 			    {"bridge", "NAME", "bridge", OPTION_MANY, NULL, "a network card on this bridge of the host; can be repeated"},
+			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with one --bridge: the card's VLAN"},
 #define VM_OPTION COMMAND_OPTION
 #include "actions/vm/definition/vm_options.inc"
 			    CLOUD_INIT_OPTIONS,

@@ -12,6 +12,7 @@
 #include "node/hand/devices/host_devices.h"
 #include "node/hand/lxc/host_mounts.h"
 #include "node/hand/lxc/lxc.h"
+#include "node/hand/network/vlan_build.h"
 #include "proto/text/text.h"
 
 #define UUID_PATTERN "????????[-]????[-]????[-]????[-]????????????"
@@ -168,5 +169,7 @@ int container_ready(const struct container *container, bool starting)
 	if (access(SERVICE_SOCKET, F_OK) < 0)
 		code = virt_fail(VIRT_REFUSED, "the service for containers does not "
 		                               "listen\tsystemctl start essaim-lxc.socket");
+	for (uint32_t i = 0; starting && code == VIRT_DONE && i < d->card_count; i++)
+		code = vlan_build(d->cards[i].bridge);
 	return code;
 }
