@@ -1,1 +1,1 @@
-actions_sources += files('verb_vm_import.c')
+actions_sources += files('comparison.c', 'verb_vm_import.c')

@@ -1,7 +1,7 @@
 /*
  * verb_vm_import.c: `vm import`. The machine's host has examined the source (node/hand/import/),
- * and the request brings {"definition", "copies"}. The plan stores the list of new disks, a NUL,
- * and the definition with those disks.
+ * and the request brings {"definition", "copies", "tags", "order"}. The plan stores the list of new
+ * disks, a NUL, and the definition with those disks.
  *
  * The machine is defined before its disks are filled, so that libvirt's objections come at once.
  */
@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "actions/drbd/drbd_disks.h"
+#include "actions/import/comparison.h"
 #include "actions/import/verb_vm_import.h"
 #include "actions/programs.h"
 #include "actions/storage/disk_plan.h"
@@ -196,6 +197,20 @@ static int plan_examined(const struct plan_context *context, const json_t *copie
 	                    VM_DEFINITION_MAX);
 }
 
+/* vm_defined_rows reads them. */
+static int plan_labels(const json_t *examined, struct operation_plan *out, struct step_why *why)
+{
+	char text[CANONICAL_SIZE];
+	const char *tags = text_of(examined, "tags");
+	json_int_t order = json_integer_value(json_object_get(examined, "order"));
+	say(text, sizeof text, "%lld", order);
+	if (strlen(tags) > VM_TAGS_MAX || !vm_tags_legal(tags) ||
+	    (tags[0] != '\0' && !memo_set(out->memo, "guest_tags", tags)) ||
+	    (order != 0 && !memo_set(out->memo, "start_order", text)))
+		return REFUSE(-EINVAL, "its tags are malformed or too long");
+	return 0;
+}
+
 static int plan(const struct plan_context *context, struct operation_plan *out,
                 struct step_why *why)
 {
@@ -204,6 +219,8 @@ static int plan(const struct plan_context *context, struct operation_plan *out,
 	struct plan_context with_xml = *context;
 	with_xml.blob = text_bytes(text_of(examined, "definition"));
 	int r = plan_examined(&with_xml, json_object_get(examined, "copies"), out, why);
+	if (r == 0)
+		r = plan_labels(examined, out, why);
 	json_decref(examined);
 	return r;
 }
@@ -244,6 +261,17 @@ static BUILD(unpack)
 	return add_state_words(context, out);
 }
 
+static JUDGE(unpacked)
+{
+	const char *comparison =
+	    result->out.size > 0 ? comparison_find((const char *)result->out.data) : NULL;
+	enum step_verdict verdict = disks_done(context, result, why);
+	if (verdict != STEP_OK || comparison == NULL)
+		return verdict;
+	return verdict_why(why, STEP_OK, "its files were read back %.*s",
+	                   (int)strcspn(comparison, "\n"), comparison);
+}
+
 static BUILD(unstage)
 {
 	return disks_of(context, &list) && disks_call(&list, "unstage", out) &&
@@ -266,7 +294,7 @@ static const struct verb_step steps[] = {
 	DRBD_CREATE_TARGETS(TARGET),
 	DISKS_CREATE(TARGET),
 	STEP("define it on its host", TARGET, .act = {vm_define_given, vm_did}, .probe = {vm_show, vm_is_made}, .undo = {vm_forget, vm_did}),
-	DISKS_STEP("copy the disks", TARGET, .act = {unpack, disks_done}, .undo = {unstage, disks_done}, .cancellable = true,
+	DISKS_STEP("copy the disks", TARGET, .act = {unpack, unpacked}, .undo = {unstage, disks_done}, .cancellable = true,
 	           .timeout = DISKS_COPY_TIMEOUT),
 	DRBD_CLOSE_STEP(TARGET),
 	DISKS_STEP("give the disks their names", TARGET, .act = {install, disks_done}, .harmless = true, .pivot = true,

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/text/value.h"
 #include "actions/verbs.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/ha/vm_wanted.h"
@@ -44,6 +45,10 @@ bool vm_defined_rows(const struct step_context *context, enum operation_state st
 	size_t size = vm_given_definition(context, &read, whole, sizeof whole);
 	memcpy(row.name, read.vm.name, sizeof row.name);
 	row.autostart = step_argument(context, "autostart") != NULL || memo_get(context->memo, "auto", text, sizeof text);
+	uint64_t order = 0;
+	if (memo_get(context->memo, "start_order", text, sizeof text) && decimal_parse(text, VM_ORDER_MAX, &order))
+		row.order = (uint32_t)order;
+	memo_get(context->memo, "guest_tags", row.tags, sizeof row.tags);
 	row.definition = (struct bytes){(const uint8_t *)whole, size};
 	if (size > 0 && vm_memo_uuid(context, &row.uuid) && vm_change(out, &row, false, REGISTRY_ABSENT))
 		return true;

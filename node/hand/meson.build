@@ -123,6 +123,15 @@ lxc_sources = files(
   'lxc/system.c',
   'lxc/template.c',
   'lxc/tracker.c',
+  'lxc/tree/acl.c',
+  'lxc/tree/attributes.c',
+  'lxc/tree/compare.c',
+  'lxc/tree/differences.c',
+  'lxc/tree/extract.c',
+  'lxc/tree/id_names.c',
+  'lxc/tree/link_table.c',
+  'lxc/tree/members.c',
+  'lxc/tree/paths.c',
   'lxc/usage.c',
   'lxc/volume.c',
   'lxc/watch.c',
@@ -130,7 +139,7 @@ lxc_sources = files(
   '../net/exec_stream.c',
   '../random_bytes.c',
 )
-lxc_dependencies = [hand_common, actions, proto, jansson, libacl, libarchive, zstd, threads]
+lxc_dependencies = [hand_common, actions, proto, jansson, libacl, libarchive, xxhash, zstd, threads]
 lxc = declare_dependency(dependencies: lxc_dependencies,
   link_whole: static_library('essaim-lxc', lxc_sources, driver_sources, permit_sources,
     c_args: strict, dependencies: lxc_dependencies))

@@ -11,6 +11,7 @@
 #include "proto/text/shell.h"
 
 #define SEARCH_MS (30 * 60 * 1000) /* A compressed tar archive may have to be read to its end. */
+#define OLDER_MEMBER "a member runs an older essaim, so run this afterwards: "
 
 /* `source` may be NULL. */
 static int ask_host(struct procedure *p, const char *source, json_t **out)
@@ -46,9 +47,9 @@ static int find_hypervisor(struct procedure *p, json_t *source)
 /* Adds the options that the host needs. The caller frees the text. */
 static int describe_source(struct procedure *p, json_t *source, char **out)
 {
-	static const char *const keys[] = {"file",    "piped",  "storage_cfg", "name",
-	                                   "storage", "bridge", "in_place",    "inspect",
-	                                   "root",    "disk",   "copy",        "several"};
+	static const char *const keys[] = {
+	    "file",    "piped", "storage_cfg", "name", "storage", "bridge",     "in_place",
+	    "inspect", "root",  "disk",        "copy", "several", "old_passwd", "old_group"};
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
 		if (!json_is_false(json_member(p->args, keys[i])))
 			json_object_set(source, keys[i], json_member(p->args, keys[i]));
@@ -113,6 +114,22 @@ static int require_confirmation(struct procedure *p, const char *name)
 	return CODE_FAILED;
 }
 
+static void add_labels(struct procedure *p, const json_t *guest, json_t *parts)
+{
+	const char *name = json_text(guest, "name");
+	if (p->level >= IMPORT_EXACT_LEVEL) {
+		json_object_set(parts, "tags", json_member(guest, "tags"));
+		json_object_set(parts, "order", json_member(guest, "order"));
+		return;
+	}
+	if (json_member(guest, "tags") != NULL)
+		procedure_notice(p, OLDER_MEMBER "essaim vm set %s --tags=%s", name,
+		                 json_text(guest, "tags"));
+	if (json_member(guest, "order") != NULL)
+		procedure_notice(p, OLDER_MEMBER "essaim vm set %s --order %d", name,
+		                 (int)json_number(guest, "order"));
+}
+
 static int start(struct procedure *p, const char *source, const json_t *examined)
 {
 	const json_t *guest = json_member(examined, "guest");
@@ -126,6 +143,7 @@ static int start(struct procedure *p, const char *source, const json_t *examined
 		return code;
 	json_t *parts = json_pack("{s:O, s:O}", "definition", json_member(examined, "definition"),
 	                          "copies", json_member(examined, "copies"));
+	add_labels(p, guest, parts);
 	char *blob = json_dumps(parts, JSON_COMPACT);
 	code = procedure_finish(p, "import",
 	                        json_pack("{s:s, s:s, s:s, s:s*}", "node",
@@ -147,6 +165,13 @@ int procedure_vm_import(struct procedure *p)
 		                        "it needs every member to run this version of essaim",
 		                        "essaim node list");
 	int code = cloud_init_check(p);
+	if (code == CODE_DONE && p->level < IMPORT_EXACT_LEVEL &&
+	    (json_member(p->args, "old_passwd") != NULL ||
+	     json_member(p->args, "old_group") != NULL))
+		code = procedure_refuse(
+		    p, ERROR_INVALID_REQUEST,
+		    "--old-passwd and --old-group need every member to run this version of essaim",
+		    "essaim node list");
 	if (code == CODE_DONE)
 		code = examine(p, &source, &examined);
 	if (code == CODE_DONE && json_truth(p->args, "inspect"))

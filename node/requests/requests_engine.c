@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "proto/text/arguments.h"
+#include "actions/import/comparison.h"
 #include "actions/verbs.h"
 #include "actions/vm/migration/migration_plan.h"
 #include "node/body_clock.h"
@@ -53,12 +54,12 @@ static json_t *render_told(const struct client *client, const struct engine_answ
 	char id[64];
 	views_operation_id(&a->operation, id);
 	json_object_set_new(client->kept, "demand", json_loads(a->demand, 0, NULL));
-	return json_pack("{s:I, s:s, s:O, s:s, s:s, s:s, s:s*, s:O*, s:s*}", "operation", (json_int_t)a->number, "id", id,
+	return json_pack("{s:I, s:s, s:O, s:s, s:s, s:s, s:s*, s:O*, s:s*, s:o*}", "operation", (json_int_t)a->number, "id", id,
 	                 "what", json_object_get(client->kept, "what"), "result",
 	                 result_name(a->result), "state",
 	                 a->number == 0 ? "" : operation_state_name(a->state), "text", a->text,
 	                 "cause", cause_name(a->cause, NULL), "demand", json_object_get(client->kept, "demand"),
-	                 "confirm", a->confirm[0] != '\0' ? a->confirm : NULL);
+	                 "confirm", a->confirm[0] != '\0' ? a->confirm : NULL, "comparison", comparison_read(a->text));
 }
 
 /* `before` and `after` stand around the words that were typed. */

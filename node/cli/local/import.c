@@ -13,9 +13,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "node/cli/client.h"
 #include "node/cli/local/import_pipe.h"
 #include "node/cli/operation.h"
 #include "node/cli/prepare.h"
+#include "node/cli/request.h"
 #include "node/cli/terminal/human.h"
 #include "node/cli/terminal/reasons.h"
 #include "node/commands/json.h"
@@ -137,10 +139,11 @@ static int list_files(json_t *args, json_t *files, struct failure *f)
 			                  : "it has no NUMBER.conf, VMX, OVF or archive in it; "
 			                    "name other files themselves");
 	}
-	if (json_member(args, "root") != NULL)
-		json_object_set_new(args, "root", absolute(json_text(args, "root")));
-	if (json_member(args, "storage_cfg") != NULL)
-		json_object_set_new(args, "storage_cfg", absolute(json_text(args, "storage_cfg")));
+	static const char *const paths[] = {"root", "storage_cfg", "old_passwd", "old_group", NULL};
+	for (const char *const *key = paths; *key != NULL; key++) {
+		if (json_member(args, *key) != NULL)
+			json_object_set_new(args, *key, absolute(json_text(args, *key)));
+	}
 	if (json_array_size(files) == 0)
 		return refuse(f, CODE_USAGE, json_text(args, "file"), "no guest is named");
 	if (json_array_size(files) > 1 &&
@@ -229,12 +232,78 @@ static void let_confirm(const struct invocation *in, const char *file)
 	json_decref(guest);
 }
 
+/* ---- asking before data is left out ---- */
+
+/* -1: nobody can be asked. An archive on standard input leaves the terminal of standard error. */
+static int open_terminal(const struct invocation *in, const char *file)
+{
+	if (in->yes || in->globals->json || in->job != NULL || json_truth(in->args, "dry_run") ||
+	    !isatty(STDERR_FILENO))
+		return -1;
+	if (isatty(STDIN_FILENO))
+		return dup(STDIN_FILENO);
+	return strcmp(file, "-") == 0 && tcgetpgrp(STDERR_FILENO) == getpgrp()
+	           ? open("/dev/tty", O_RDONLY | O_CLOEXEC)
+	           : -1;
+}
+
+/* Returns whether there is any that the command line has not asked to leave out. */
+static bool list_data_left_out(const json_t *guest)
+{
+	bool any = false;
+	const json_t *data = NULL;
+	for (size_t i = 0; (data = json_array_get(json_member(guest, "data_left_out"), i)) != NULL;
+	     i++) {
+		if (json_truth(data, "asked"))
+			continue;
+		fputs(any ? "  " : "The import leaves out this data:\n  ", stderr);
+		human_print(stderr, json_text(data, "device"));
+		fputs(", ", stderr);
+		tell_about(json_text(data, "source"), "");
+		any = true;
+	}
+	return any;
+}
+
+static bool agrees(int terminal)
+{
+	char line[MAX_CANON] = "";
+	fputs("Keep the old server until you have copied it. Import without it? [y/N] ", stderr);
+	bool answered = read(terminal, line, sizeof line - 1) > 0;
+	line[strcspn(line, " \r\n")] = '\0';
+	return answered && matches(line, (const char *const[]){"y", "yes", NULL});
+}
+
+/* The guest's host is asked, because the file may be only there. */
+static int confirm_data_left_out(const struct invocation *in, const char *file, struct failure *f)
+{
+	json_t *result = NULL;
+	int terminal = open_terminal(in, file);
+	if (terminal < 0)
+		return CODE_DONE;
+	struct exchange x = {.verb = "vm import", .args = json_copy(in->args), .procedure = true};
+	json_object_set_new(x.args, "inspect", json_true());
+	int code = request_exchange(in, &x, &result, f);
+	if (code == CODE_DONE && list_data_left_out(json_member(result, "guest")) &&
+	    !agrees(terminal)) {
+		code = refuse(f, CODE_FAILED, file, "it was not confirmed; nothing was changed");
+		f->cause = CAUSE_NOT_CONFIRMED;
+	}
+	json_decref(result);
+	json_decref(x.args);
+	close(terminal);
+	return code;
+}
+
 /* ---- importing ---- */
 
 static int import_file(struct invocation *in, const char *file, json_t *guests, struct failure *f)
 {
 	if (json_truth(in->args, "inspect"))
 		return inspect(in, file, guests, f);
+	int code = confirm_data_left_out(in, file, f);
+	if (code != CODE_DONE)
+		return code;
 	let_confirm(in, file);
 	return operation_perform(in, f);
 }

@@ -15,16 +15,20 @@
 			    {"ip", "CIDR", "ip", OPTION_TEXT, NULL, "a new static address for a container's eth0: 192.0.2.10/24"},
 			    {"gateway", "ADDRESS", "gateway", OPTION_TEXT, NULL, "with --ip: the default gateway"},
 			    {"dns", "A,B", "dns", OPTION_TEXT, NULL, "with --ip: the name servers"},
-			    {"inspect", NULL, "inspect", OPTION_FLAG, NULL, "only show what the file describes"},
-			    DETACH, DRY_RUN},
+			    {"old-passwd", "FILE", "old_passwd", OPTION_TEXT, NULL, "the old host's /etc/passwd, for the ACLs in a container's backup"},
+			    {"old-group", "FILE", "old_group", OPTION_TEXT, NULL, "the old host's /etc/group, for the same"},
+			    {"inspect", NULL, "inspect", OPTION_FLAG, NULL, "only show what the file describes, and the verdict"},
+			    YES, DETACH, DRY_RUN},
 		.summary = "import a machine or container from Proxmox or VMware",
 		.help = "FILE is the configuration of a Proxmox guest, a vzdump archive, a VMX, OVF or\n"
 			"OVA file, or a disk image. '-' is an archive on standard input. A folder stands\n"
 			"for the guests in it. Each guest is one operation, and arrives off, without HA\n"
 			"or autostart. The sources are never changed, and a failure leaves nothing.\n"
 			"\n"
-			"The command prints what it understood, what it changed, and each key that it\n"
-			"did not use. --inspect needs neither a daemon nor the disks.\n"
+			"The command prints what it understood, what it changed, each key that it did\n"
+			"not use, and a verdict: complete, degraded or cannot work. --inspect needs\n"
+			"neither a daemon nor the disks. On a terminal, the import asks before it leaves\n"
+			"data out. A container's files are read back, and each difference is reported.\n"
 			"\n"
 			"FROM is an old storage or bridge, or a device such as scsi1 or net0. A card\n"
 			"with a VLAN tag is on BRIDGE.TAG. TO alone applies to all others, and the TO\n"

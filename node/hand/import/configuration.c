@@ -120,6 +120,13 @@ static bool is_openvz(const char *text)
 	       strcasestr(text, "ostemplate") != NULL;
 }
 
+static void read_proxmox_guest(struct reader *r, char *text, const char *file)
+{
+	read_proxmox(r, text, file);
+	read_labels(r);
+	read_host_devices(r);
+}
+
 void read_configuration(struct reader *r, struct bytes contents, const char *file)
 {
 	if (contents.size > CONFIGURATION_MAX) {
@@ -139,7 +146,7 @@ void read_configuration(struct reader *r, struct bytes contents, const char *fil
 	else if (is_storage_section(line))
 		read_storages(r, text);
 	else if (separator == ':')
-		read_proxmox(r, text, file);
+		read_proxmox_guest(r, text, file);
 	else if (separator == '=' && !is_openvz(text))
 		read_vmx(r, text, file);
 	else if (separator == '=')

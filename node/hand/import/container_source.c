@@ -119,42 +119,20 @@ static void examine_path(json_t *disk, const char *path)
 		     path);
 }
 
-/* NULL: it is imported. */
-static const char *reason_to_omit(const struct locator *l, const json_t *disk, bool allowed)
-{
-	const char *device = json_text(disk, "device");
-	bool archive = l->source->kind == SOURCE_TAR, bound = json_text(disk, "source")[0] == '/',
-	     root = same_word(device, "rootfs"), none = same_word(json_text(disk, "to"), "none");
-	if (archive && !root && (bound || !json_truth(disk, "in_backups")))
-		return "because the backup does not contain it";
-	if (none && (root || archive))
-		fail("%s cannot be left out%s", device, root ? "" : " of a backup");
-	if (none)
-		return "as --storage asks";
-	return bound && !root && !allowed
-	           ? "because it is a folder of the host. --storage PATH=STORAGE copies it"
-	           : NULL;
-}
-
-bool container_locate(const struct locator *l, json_t *disk, bool allowed)
+void container_locate(const struct locator *l, json_t *disk)
 {
 	char path[PATH_MAX];
-	const char *device = json_text(disk, "device"), *reason = reason_to_omit(l, disk, allowed),
+	const char *device = json_text(disk, "device"),
 		   *given = json_text(l->source->request, "root");
-	bool root = same_word(device, "rootfs");
-	if (reason != NULL) {
-		guest_change(l->guest, "%s is left out, %s", device, reason);
-		return false;
-	}
-	if (!root)
-		guest_change(
-		    l->guest,
-		    "%s becomes a folder of the root volume, because a container has one volume",
-		    device);
+	bool root = same_word(device, "rootfs"), left_out = json_truth(disk, "left_out");
+	if (left_out && (root || (l->source->kind == SOURCE_TAR && json_truth(disk, "in_backups"))))
+		fail("%s cannot be left out%s", device, root ? "" : " of a backup");
+	if (left_out)
+		return;
 	if (l->source->kind == SOURCE_TAR && given[0] != '\0')
 		fail("a backup has its own root: leave out --root");
 	if (l->source->kind == SOURCE_TAR)
-		return true;
+		return;
 	if (json_truth(l->guest, "own_id_map"))
 		fail("its files have the owners of its lxc.idmap: import a backup, which has the "
 		     "guest's own IDs");
@@ -162,10 +140,9 @@ bool container_locate(const struct locator *l, json_t *disk, bool allowed)
 		fail("--root needs an absolute path");
 	if (root && given[0] != '\0')
 		say(path, sizeof path, "%s", given);
-	else if (allowed && json_text(disk, "source")[0] == '/')
+	else if (json_truth(disk, "path_allowed") && json_text(disk, "source")[0] == '/')
 		say(path, sizeof path, "%s", json_text(disk, "source"));
 	else
 		find_path(l, disk, path);
 	examine_path(disk, path);
-	return true;
 }

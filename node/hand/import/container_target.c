@@ -18,6 +18,7 @@
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "node/hand/import/import.h"
 #include "node/hand/lxc/definition.h"
+#include "node/hand/lxc/tree/id_names.h"
 #include "node/random_bytes.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
@@ -66,10 +67,23 @@ static void choose_size(json_t *guest, const json_t *request)
 	put_number(guest, "data_bytes", data);
 }
 
+static void check_names(const json_t *request, const char *key, const char *file)
+{
+	const char *path = json_text(request, key);
+	json_t *names = path[0] == '/' ? id_names_read(path) : NULL;
+	if (json_member(request, key) != NULL && names == NULL)
+		fail("--old-%s needs a copy of the old host's /etc/%s, of at most %d MiB and "
+		     "outside of /tmp and /var/tmp. '%s' is none",
+		     file, file, ID_NAMES_BYTES_MAX >> 20, path);
+	json_decref(names);
+}
+
 void container_complete(json_t *guest, const json_t *request)
 {
 	if (json_truth(request, "in_place"))
 		fail("the files of a container must be copied into a volume: leave out --in-place");
+	check_names(request, "old_passwd", "passwd");
+	check_names(request, "old_group", "group");
 	choose_size(guest, request);
 	if (json_member(request, "address") != NULL)
 		guest_change(guest, "its network configuration is replaced, and eth0 gets %s",
@@ -136,6 +150,7 @@ char *container_definition(json_t *guest)
 	random_uuid(&d.uuid);
 	vm_uuid_mark_container(&d.uuid);
 	say(d.name, sizeof d.name, "%s", json_text(guest, "name"));
+	say(d.description, sizeof d.description, "%s", json_text(guest, "notes"));
 	say(d.disk, sizeof d.disk, "/imported");
 	for (size_t i = 0; i < json_array_size(cards); i++) {
 		name_card(guest, json_array_get(cards, i));
@@ -161,11 +176,15 @@ static char *settings_of(const struct source *source)
 		    parts,
 		    json_pack("{s:s, s:s}", "path", json_text(json_array_get(disks, i), "path"),
 		              "at", json_text(json_array_get(disks, i), "mount_point")));
+	/* vzdump runs tar in the guest's user namespace, so a backup has the guest's IDs. */
+	bool shifted = source->kind != SOURCE_TAR && json_truth(guest, "unprivileged");
 	json_t *settings = json_pack(
-	    "{s:o, s:b, s:b, s:I}", "parts", parts, "shifted", json_truth(guest, "unprivileged"),
-	    "from_lxc", same_word(json_text(guest, "format"), "lxc"), "total_bytes",
+	    "{s:o, s:b, s:b, s:I}", "parts", parts, "shifted", shifted, "from_lxc",
+	    same_word(json_text(guest, "format"), "lxc"), "total_bytes",
 	    json_number(guest, json_number(guest, "data_bytes") > 0 ? "data_bytes" : "root_bytes"));
 	json_object_update(settings, json_member(source->request, "address"));
+	json_object_set(settings, "old_passwd", json_member(source->request, "old_passwd"));
+	json_object_set(settings, "old_group", json_member(source->request, "old_group"));
 	char *text = json_dumps(settings, JSON_COMPACT);
 	json_decref(settings);
 	return text;

@@ -12,8 +12,15 @@
 #define VLAN_MAX 4094
 #define PAGE_BYTES 4096
 #define QUOTA_BLOCK_BYTES 1024
-#define UNPRIVILEGED                                                                               \
-	"it becomes unprivileged, so it has no device files and cannot mount disks or NFS"
+
+static void lose_privileges(json_t *guest)
+{
+	guest_change(
+	    guest,
+	    "it becomes unprivileged, so it has no device files and cannot mount disks or NFS");
+	guest_lose(guest, DEGRADED,
+	           "it was privileged, and now has only the user and group IDs 0 to 65535");
+}
 
 static void begin_container(struct reader *r, const char *format)
 {
@@ -46,7 +53,12 @@ static void read_mount(struct reader *r, const char *device)
 	    (decimal_parse(size, INT64_MAX, &bytes) || size_parse(size, &bytes, &ignored) == 0))
 		put_number(disk, "size_bytes", bytes);
 	snprintf(key, sizeof key, "%s.backup", device);
-	put_flag(disk, "in_backups", root || setting_flag(r, key, false));
+	/* vzdump saves only volumes, whatever backup= says. */
+	put_flag(disk, "in_backups",
+	         root || (setting_flag(r, key, false) && json_text(disk, "source")[0] != '/'));
+	snprintf(key, sizeof key, "%s.ro", device);
+	if (!root && setting_flag(r, key, false))
+		put_flag(disk, "read_only", true);
 }
 
 static void read_card(struct reader *r, const char *device, const char *name_option,
@@ -85,7 +97,7 @@ static void read_isolation(struct reader *r)
 	             json_member(r->settings, "lxc.id_map") != NULL);
 	put_flag(r->guest, "unprivileged", setting_flag(r, "unprivileged", false));
 	if (!json_truth(r->guest, "unprivileged"))
-		guest_change(r->guest, UNPRIVILEGED);
+		lose_privileges(r->guest);
 }
 
 void read_lxc(struct reader *r)
@@ -186,7 +198,9 @@ void read_openvz(struct reader *r, char *text, const char *file)
 	}
 	read_openvz_cards(r);
 	read_venet(r);
-	guest_change(r->guest, UNPRIVILEGED);
+	put_text(r->guest, "description", setting_take(r, "description"));
+	read_labels(r);
+	lose_privileges(r->guest);
 	guest_change(r->guest, "if it has SysV init, /etc/inittab gets the lines that LXC's "
 	                       "console and shutdown need");
 }

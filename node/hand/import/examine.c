@@ -154,6 +154,7 @@ void import_prepare(const json_t *request, struct source *out)
 	    4 * VM_DISKS_MAX)
 		fail("it has far more drives than the %d that a machine can have", VM_DISKS_MAX);
 	choose_name(guest, request);
+	plan_disks(out);
 	locate_disks(out);
 	if (json_array_size(disks) + json_array_size(json_member(guest, "cd_drives")) >
 	    VM_DISKS_MAX)
@@ -210,6 +211,7 @@ static json_t *list_copies(const struct source *source)
 
 static void add_report(json_t *guest)
 {
+	guest_judge(guest);
 	char *report = guest_report(guest);
 	put_text(guest, "report", report);
 	free(report);
@@ -274,6 +276,7 @@ static json_t *describe(const json_t *request)
 	struct source source;
 	source_read(request, &source);
 	put_text(source.guest, "name", json_string_value(json_member(request, "name")));
+	plan_disks(&source);
 	add_report(source.guest);
 	json_decref(source.members);
 	return source.guest;

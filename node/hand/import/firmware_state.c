@@ -46,6 +46,7 @@ static void choose_uefi(json_t *guest)
 	if (is_small(state) && access(OVMF "CODE.fd", R_OK) != 0) {
 		guest_change(guest, "the UEFI variables start empty, because this host lacks the 2 "
 		                    "MiB firmware that they belong to");
+		guest_lose(guest, DEGRADED, "efidisk0: its boot entries and keys are left out");
 		json_array_remove(json_member(guest, "firmware_state"), index);
 		state = NULL;
 	}

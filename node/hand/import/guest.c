@@ -19,6 +19,9 @@ void reader_begin(struct reader *r)
 	              "kind", "machine", "format", "", "name", "memory_mib", 0, "vcpus", 1,
 	              "firmware", "bios", "disks", "cd_drives", "firmware_state", "network_cards",
 	              "boot_order", "changes", "unused");
+	json_object_update_new(r->guest,
+	                       json_pack("{s:[], s:[], s:[], s:[]}", "losses", "data_left_out",
+	                                 "not_in_backups", "host_devices"));
 }
 
 json_t *reader_end(struct reader *r)
@@ -26,6 +29,11 @@ json_t *reader_end(struct reader *r)
 	for (void *at = json_object_iter(r->settings); at != NULL;
 	     at = json_object_iter_next(r->settings, at))
 		guest_unused(r->guest, "%s", json_object_iter_key(at));
+	const json_t *unused = json_member(r->guest, "unused");
+	for (size_t i = 0; i < json_array_size(unused); i++) {
+		const char *key = json_string_value(json_array_get(unused, i));
+		guest_weigh_unused(r->guest, key, json_text(r->settings, key));
+	}
 	json_decref(r->settings);
 	json_decref(r->kept);
 	if (r->problem[0] == '\0')
@@ -62,11 +70,16 @@ void setting_add(struct reader *r, const char *key, const char *value)
 	for (char *at = lower; *at != '\0'; at++)
 		*at = (char)tolower((unsigned char)*at);
 	const json_t *earlier = json_object_get(r->settings, lower);
-	if (earlier != NULL && strcmp(json_string_value(earlier), value) != 0)
+	bool adds = earlier != NULL && begins_with(lower, "lxc.");
+	r->lxc_lines += adds;
+	if (earlier != NULL && !adds && strcmp(json_string_value(earlier), value) != 0)
 		guest_change(r->guest, "%s is given more than once, and the last value counts",
 		             lower);
-	if (json_object_size(r->settings) >= SETTINGS_MAX)
+	if (json_object_size(r->settings) + r->lxc_lines >= SETTINGS_MAX)
 		reader_refuse(r, "it has more than %d settings", SETTINGS_MAX);
+	else if (adds)
+		json_object_set_new(r->settings, lower,
+		                    json_sprintf("%s\n%s", json_string_value(earlier), value));
 	else
 		put_text(r->settings, lower, value);
 }

@@ -6,7 +6,8 @@
  *   1. A reader takes each setting that it understands. The rest is listed in "unused", by key
  *      only, because a value can be a password.
  *   2. Whatever the guest will see differently has a sentence in "changes".
- *   3. Paths are only recorded. locate.c decides which of them may be opened.
+ *   3. Whatever it will lack is in "losses", "data_left_out" or "host_devices".
+ *   4. Paths are only recorded. locate.c decides which of them may be opened.
  */
 #ifndef ESSAIM_IMPORT_GUEST_H
 #define ESSAIM_IMPORT_GUEST_H
@@ -29,6 +30,7 @@ struct reader {
 	json_t *guest;
 	json_t *settings; /* not yet taken; the keys are in lower case */
 	json_t *kept;     /* owns the strings that were handed out */
+	size_t lxc_lines;
 	char problem[512];
 };
 
@@ -41,6 +43,7 @@ json_t *reader_end(struct reader *r);
 void reader_refuse(struct reader *r, const char *format, ...) PRINTF(2);
 /* A copy that lives until reader_end. */
 char *reader_copy(struct reader *r, const char *text, size_t size);
+/* The values of a repeated key of LXC become lines. */
 void setting_add(struct reader *r, const char *key, const char *value);
 /* NULL: there is none. */
 const char *setting_take(struct reader *r, const char *format, ...) PRINTF(2);
@@ -95,6 +98,27 @@ void read_storages(struct reader *r, char *text);
 void read_vmx(struct reader *r, char *text, const char *file);
 void read_ovf(struct reader *r, const char *text);
 void read_bare_image(struct reader *r, const char *file);
+
+/* ---- labels.c, host_devices.c: they take what read_proxmox has left ---- */
+
+/* Sets "tags", "order" and a container's "notes". */
+void read_labels(struct reader *r);
+/* Fills "host_devices". A mount point joins them only if the plan does not copy it. */
+void read_host_devices(struct reader *r);
+void host_mount_add(json_t *guest, const char *device, const char *source, const char *target,
+                    bool read_only);
+
+/* ---- verdict.c ---- */
+
+enum import_verdict { COMPLETE, DEGRADED, CANNOT_WORK };
+
+void guest_lose(json_t *guest, enum import_verdict verdict, const char *format, ...) PRINTF(3);
+/* `list` is "data_left_out" or "not_in_backups". Returns the new item. */
+json_t *guest_add_data(json_t *guest, const char *list, const char *device, const char *source);
+/* Notes a loss, if the guest depends on that setting. */
+void guest_weigh_unused(json_t *guest, const char *key, const char *value);
+/* Sets "verdict". */
+void guest_judge(json_t *guest);
 
 /* ---- vmware.c: what VMX and OVF share ---- */
 

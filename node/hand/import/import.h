@@ -90,6 +90,13 @@ const char *mapped(const json_t *option, const char *from);
 /* With "several" in the request, an option may be meant for another guest. */
 void check_options(const json_t *guest, const json_t *request);
 
+/* ---- plan.c ---- */
+
+bool has_storages(const json_t *guest);
+/* Gives each disk its "storage" and "to", "path_allowed" if the request names its source, and
+ * "left_out" if it is. */
+void plan_disks(const struct source *source);
+
 /* ---- locate.c ---- */
 
 struct locator {
@@ -110,9 +117,8 @@ void require_idle(const json_t *disk, bool readers);
 
 /* ---- container_source.c, container_target.c: all file systems go into one root volume ---- */
 
-/* Gives it a "path", unless it is in the archive. `allowed`: the request names its source. False:
- * it is left out. */
-bool container_locate(const struct locator *l, json_t *disk, bool allowed);
+/* Gives it a "path", unless it is in the archive or left out. */
+void container_locate(const struct locator *l, json_t *disk);
 /* Fills in what a container needs and the configuration lacks. */
 void container_complete(json_t *guest, const json_t *request);
 /* The caller frees it. */

@@ -22,12 +22,6 @@ static bool is_file(const char *path)
 
 /* ---- Proxmox's storages ---- */
 
-static bool has_storages(const json_t *guest)
-{
-	return same_word(json_text(guest, "format"), "proxmox") ||
-	       same_word(json_text(guest, "format"), "lxc");
-}
-
 /* A guest's file is /etc/pve/qemu-server/N.conf, or the same below /etc/pve/nodes/NAME. */
 static json_t *read_storage_cfg(const struct locator *l)
 {
@@ -72,6 +66,18 @@ static bool path_in_folder(const struct locator *l, const char *folder, const ch
 	return cd || name == volume || (digits > 0 && name == volume + digits + 1);
 }
 
+/* On btrfs, the volume NAME.raw is the file disk.raw in the subvolume NAME. */
+static void enter_subvolume(char path[PATH_MAX])
+{
+	struct stat folder;
+	size_t size = strlen(path) - strlen(".raw");
+	path[size] = '\0';
+	if (lstat(path, &folder) == 0 && S_ISLNK(folder.st_mode))
+		fail("'%s' is a link, which could lead anywhere: put the folder itself there",
+		     path);
+	say(path + size, PATH_MAX - size, "/disk.raw");
+}
+
 bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, bool cd,
                     char out[PATH_MAX])
 {
@@ -101,6 +107,8 @@ bool path_of_volume(const struct locator *l, json_t *drive, const char *volume, 
 			fail("%s is a linked clone, or leaves its storage: '%s'. Make a full clone "
 			     "in Proxmox, or import a backup",
 			     json_text(drive, "device"), volume);
+		if (same_word(type, "btrfs") && !cd && ends_with(out, ".raw"))
+			enter_subvolume(out);
 		return true;
 	} else {
 		return false;
@@ -193,20 +201,13 @@ static void locate_in_ova(const struct locator *l, json_t *disk)
 	image_examine(disk);
 }
 
-/* False: the backup does not have it. */
-static bool locate_in_backup(const struct locator *l, json_t *disk)
+static void locate_in_backup(const struct locator *l, json_t *disk)
 {
-	char name[KEY_SIZE];
 	size_t size;
 	struct image_header header;
 	if (l->source->kind == SOURCE_VMA) {
-		say(name, sizeof name, "drive-%s%s", json_text(disk, "device"),
-		    begins_with(json_text(disk, "device"), "tpm") ? "-backup" : "");
-		if (json_member(disk, "member") == NULL &&
-		    json_member(l->source->members, name) != NULL)
-			put_text(disk, "member", name);
 		json_t *member = json_member(l->source->members, json_text(disk, "member"));
-		if (member == NULL && json_member(disk, "member") != NULL)
+		if (member == NULL)
 			fail("the archive is damaged: it lacks the disk %s",
 			     json_text(disk, "device"));
 		json_object_update(disk, member);
@@ -215,8 +216,8 @@ static bool locate_in_backup(const struct locator *l, json_t *disk)
 	}
 	const char *member = json_text(disk, "member");
 	put_text(disk, "format", l->source->kind == SOURCE_VMA ? "raw" : format_by_name(member));
-	if (member[0] == '\0' || same_word(json_text(disk, "format"), "raw"))
-		return member[0] != '\0';
+	if (same_word(json_text(disk, "format"), "raw"))
+		return;
 	char *start = source_member_start(l->source, member, &size);
 	const char *wrong = image_header_read((struct bytes){(uint8_t *)start, size}, &header);
 	free(start);
@@ -224,38 +225,18 @@ static bool locate_in_backup(const struct locator *l, json_t *disk)
 		fail("'%s' in the archive cannot be used: %s", member,
 		     wrong != NULL ? wrong : "it is not in the format of its name");
 	put_number(disk, "size_bytes", header.size_bytes);
-	return true;
 }
 
 /* ---- all drives ---- */
 
-static void note_storage(const struct locator *l, json_t *drive)
-{
-	const char *source = json_text(drive, "source"), *colon = strchr(source, ':');
-	if (has_storages(l->guest) && source[0] != '/')
-		json_object_set_new(drive, "storage",
-		                    colon != NULL ? json_stringn(source, (size_t)(colon - source))
-		                                  : json_string("local"));
-}
-
 /* False: it is left out. */
 static bool locate_disk(const struct locator *l, json_t *disk)
 {
-	const json_t *option = json_member(l->source->request, "storage");
 	const char *device = json_text(disk, "device");
-	note_storage(l, disk);
-	const char *by_path = mapped(option, json_text(disk, "source")),
-		   *to = mapped(option, device);
-	to = to != NULL        ? to
-	     : by_path != NULL ? by_path
-	                       : mapped(option, json_text(disk, "storage"));
-	put_text(disk, "to", to != NULL ? to : mapped(option, NULL));
 	if (is_container(l->guest))
-		return container_locate(l, disk, by_path != NULL);
-	if (same_word(json_text(disk, "to"), "none")) {
-		guest_change(l->guest, "%s is left out, as --storage asks", device);
-		return false;
-	}
+		container_locate(l, disk);
+	if (is_container(l->guest) || json_truth(disk, "left_out"))
+		return !json_truth(disk, "left_out");
 	if (json_truth(disk, "in_parts"))
 		fail(
 		    "%s is split or depends on another disk: export the machine again with ovftool",
@@ -264,14 +245,11 @@ static bool locate_disk(const struct locator *l, json_t *disk)
 	if (ovf && json_member(disk, "source") == NULL)
 		put_text(disk, "format", "empty");
 	else if (l->source->kind == SOURCE_CONFIGURATION || l->source->kind == SOURCE_IMAGE)
-		locate_file(l, disk, by_path != NULL);
+		locate_file(l, disk, json_truth(disk, "path_allowed"));
 	else if (ovf)
 		locate_in_ova(l, disk);
-	else if (!locate_in_backup(l, disk)) {
-		guest_change(l->guest, "%s is left out, because the backup does not contain it",
-		             device);
-		return false;
-	}
+	else
+		locate_in_backup(l, disk);
 	uint64_t size = (uint64_t)json_number(disk, "size_bytes");
 	if (size == 0 || size > IMPORT_DISK_MAX)
 		fail("%s is empty, has no size, or is larger than the limit of 64 TiB", device);
@@ -283,7 +261,6 @@ static void locate_cd(const struct locator *l, json_t *drive)
 	char path[PATH_MAX];
 	if (json_member(drive, "source") == NULL)
 		return;
-	note_storage(l, drive);
 	if (l->source->kind == SOURCE_CONFIGURATION &&
 	    ends_with(json_text(drive, "source"), ".iso") && find_file(l, drive, true, path)) {
 		put_text(drive, "path", path);

@@ -84,4 +84,8 @@ void check_options(const json_t *guest, const json_t *request)
 	    (json_member(request, "root") != NULL || json_member(request, "address") != NULL ||
 	     json_member(request, "disk") != NULL))
 		fail("it is a machine, and --root, --disk and --ip are for containers");
+	if (!is_container(guest) && !json_truth(request, "several") &&
+	    (json_member(request, "old_passwd") != NULL ||
+	     json_member(request, "old_group") != NULL))
+		fail("it is a machine, and --old-passwd and --old-group are for containers");
 }

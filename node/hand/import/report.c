@@ -6,6 +6,7 @@
 
 #include "actions/engine/verb.h"
 #include "node/hand/import/guest.h"
+#include "proto/text/shell.h"
 
 #define WIDTH 100
 
@@ -60,6 +61,44 @@ static void write_words(FILE *out, const char *title, const json_t *words)
 		fputc('\n', out);
 }
 
+static void write_line(FILE *out, const char *before, const char *text)
+{
+	write_plain(out, before, text);
+	if (text[0] != '\0')
+		fputc('\n', out);
+}
+
+static void write_data(FILE *out, const char *before, const json_t *list)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		write_plain(out, before, json_text(json_array_get(list, i), "device"));
+		write_plain(out, ", ", json_text(json_array_get(list, i), "source"));
+		fputc('\n', out);
+	}
+}
+
+static void write_verdict(FILE *out, const json_t *guest)
+{
+	const json_t *item = NULL;
+	const char *name = json_text(guest, "name")[0] != '\0' ? json_text(guest, "name") : "NAME";
+	for (size_t i = 0; (item = json_array_get(json_member(guest, "losses"), i)) != NULL; i++)
+		write_line(out,
+		           same_word(json_text(item, "verdict"), "degraded") ? "  loss     "
+		                                                             : "  fatal    ",
+		           json_text(item, "text"));
+	write_data(out, "  loss     the import leaves out the data of ",
+	           json_member(guest, "data_left_out"));
+	write_data(out, "  warning  no vzdump archive holds the data of ",
+	           json_member(guest, "not_in_backups"));
+	for (size_t i = 0; (item = json_array_get(json_member(guest, "host_devices"), i)) != NULL;
+	     i++) {
+		write_plain(out, "  attach   essaim vm attach ", SHELL_WORD(name));
+		write_plain(out, " --", json_text(item, "kind"));
+		write_line(out, " ", SHELL_WORD(json_text(item, "value")));
+	}
+	write_line(out, "  verdict  ", json_text(guest, "verdict"));
+}
+
 static void write_guest(FILE *out, const json_t *guest)
 {
 	const json_t *changes = json_member(guest, "changes");
@@ -79,11 +118,13 @@ static void write_guest(FILE *out, const json_t *guest)
 	write_devices(out, "state", json_member(guest, "firmware_state"));
 	write_devices(out, "card", json_member(guest, "network_cards"));
 	write_words(out, "boot", json_member(guest, "boot_order"));
-	for (size_t i = 0; i < json_array_size(changes); i++) {
-		write_plain(out, "  changed  ", json_string_value(json_array_get(changes, i)));
-		fputc('\n', out);
-	}
+	write_line(out, "  tags     ", json_text(guest, "tags"));
+	if (json_member(guest, "order") != NULL)
+		fprintf(out, "  order    %d\n", (int)json_number(guest, "order"));
+	for (size_t i = 0; i < json_array_size(changes); i++)
+		write_line(out, "  changed  ", json_string_value(json_array_get(changes, i)));
 	write_words(out, "unused", json_member(guest, "unused"));
+	write_verdict(out, guest);
 }
 
 char *guest_report(const json_t *guest)

@@ -16,7 +16,8 @@
  *                                   "hostname", "keys", "network", "ip", "gateway" and "dns"
  *     import UUID VOLUME JSON       the same from "parts": [{"path", "at"}], which are folders and
  *                                   volumes, or without any from a tar archive on its input. JSON
- *                                   also has "shifted", "from_lxc", "total_bytes" and the address
+ *                                   also has "shifted", "from_lxc", "total_bytes", "old_passwd",
+ *                                   "old_group" and the address. It prints the comparison
  *     personalize UUID VOLUME       gives a copy of a root its own identity, with the same input
  *     track UUID TAG SECONDS        starts a tracker for that operation. It ends with the run, or
  *                                   once no copy has read the volume for that long

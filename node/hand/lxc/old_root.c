@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
-#include <locale.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -17,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/hand/lxc/lxc.h"
+#include "node/hand/lxc/tree/tree.h"
 
 #define SOURCES RUN_FOLDER "/sources"
 #define PIPE_BYTES (1 << 20)
@@ -82,7 +81,9 @@ static int enter_sources(const json_t *parts)
 
 struct packer {
 	struct archive *disk, *tar;
-	struct archive_entry_linkresolver *links;
+	int links;
+	json_t *places; /* the normalized mount point of each part */
+	size_t part;
 };
 
 static int cannot_read(struct archive *archive, const char *name)
@@ -112,24 +113,55 @@ static int pack_data(const struct packer *p, struct archive_entry *entry)
 	                             : cannot_read(p->disk, archive_entry_pathname(entry));
 }
 
-/* A warning of the writer is about a name that is not UTF-8, which it keeps as it is. */
+static const char *place_of(const struct packer *p, size_t part)
+{
+	return json_string_value(json_array_get(p->places, part));
+}
+
+/* What follows the mount point of another part that covers this path, or NULL. */
+static const char *below_mount_point(const struct packer *p, const char *path)
+{
+	size_t own = strlen(place_of(p, p->part));
+	for (size_t i = 0; i < json_array_size(p->places); i++) {
+		size_t size = strlen(place_of(p, i));
+		if ((size > own || (size == own && i > p->part)) &&
+		    strncmp(path, place_of(p, i), size) == 0 &&
+		    (path[size] == '/' || path[size] == '\0'))
+			return path + size;
+	}
+	return NULL;
+}
+
+static void mark_left_out(struct archive_entry *entry, uint8_t difference)
+{
+	archive_entry_set_filetype(entry, AE_IFIFO);
+	archive_entry_set_symlink(entry, NULL);
+	archive_entry_xattr_add_entry(entry, LEFT_OUT_ATTRIBUTE, &difference, 1);
+}
+
 static int pack_entry(const struct packer *p, struct archive_entry *entry, const char *at,
                       size_t prefix)
 {
-	struct archive_entry *none = NULL;
 	char *name = NULL;
-	if (archive_entry_filetype(entry) == AE_IFSOCK)
-		return VIRT_DONE;
-	if (asprintf(&name, ".%s%s", strcmp(at, "/") == 0 ? "" : at,
-	             archive_entry_pathname(entry) + prefix) < 0)
+	const char *rest = archive_entry_pathname(entry) + prefix;
+	mode_t type = archive_entry_filetype(entry);
+	if (asprintf(&name, "%s%s", at[1] == '\0' && rest[0] != '\0' ? "" : at, rest) < 0)
 		return fail_errno(VIRT_FAILED, "read", at);
 	archive_entry_copy_pathname(entry, name);
+	if (archive_entry_sparse_count(entry) > 0)
+		archive_entry_xattr_add_entry(entry, PATH_ATTRIBUTE, name, strlen(name) + 1);
 	free(name);
+	const char *hidden = below_mount_point(p, archive_entry_pathname(entry));
+	if (hidden != NULL && hidden[0] == '\0' && type == AE_IFDIR)
+		return VIRT_DONE;
+	if (hidden != NULL || type == AE_IFSOCK)
+		mark_left_out(entry, hidden != NULL ? HIDDEN_LEFT_OUT : SOCKET_LEFT_OUT);
+	else if (type != AE_IFDIR && archive_entry_nlink(entry) > 1 &&
+	         !link_table_resolve(p->links, p->part, entry))
+		return fail_errno(VIRT_REFUSED, "note the hard links in", "/var/tmp");
 	if (archive_entry_filetype(entry) != AE_IFREG)
 		archive_entry_set_size(entry, 0);
-	else
-		archive_entry_linkify(p->links, &entry, &none);
-	if (archive_write_header(p->tar, entry) < ARCHIVE_WARN)
+	if (archive_write_header(p->tar, entry) != ARCHIVE_OK)
 		return cannot_read(p->tar, archive_entry_pathname(entry));
 	return archive_entry_size(entry) > 0 ? pack_data(p, entry) : VIRT_DONE;
 }
@@ -140,7 +172,6 @@ static int pack_folder(struct packer *p, const char *folder, const char *at)
 	int code = VIRT_DONE;
 	p->disk = archive_read_disk_new();
 	archive_read_disk_set_symlink_physical(p->disk);
-	archive_read_disk_set_behavior(p->disk, ARCHIVE_READDISK_NO_FFLAGS);
 	int result = archive_read_disk_open(p->disk, folder);
 	while (code == VIRT_DONE && result == ARCHIVE_OK &&
 	       (result = archive_read_next_header(p->disk, &entry)) == ARCHIVE_OK) {
@@ -153,21 +184,40 @@ static int pack_folder(struct packer *p, const char *folder, const char *at)
 	return code;
 }
 
+static int list_places(const json_t *parts, json_t *places)
+{
+	for (size_t i = 0; i < json_array_size(parts); i++) {
+		const char *given = text_at(json_array_get(parts, i), "at");
+		char *place = path_in_root(given);
+		if (place == NULL)
+			return virt_fail(VIRT_REFUSED, "cannot unpack to %s: it contains '..'",
+			                 given);
+		json_array_append_new(places, json_string(place));
+		free(place);
+	}
+	return VIRT_DONE;
+}
+
 /* The archive gets its end mark only if all was read. */
 static int pack(const json_t *parts, int out)
 {
 	char folder[32];
-	setlocale(LC_CTYPE, "C.UTF-8");
-	struct packer p = {.tar = archive_write_new(), .links = archive_entry_linkresolver_new()};
+	struct packer p = {
+	    .tar = archive_write_new(), .links = link_table_create(), .places = json_array()};
+	if (p.links < 0)
+		return fail_errno(VIRT_REFUSED, "create a file in", "/var/tmp");
 	archive_write_set_format_pax(p.tar);
+	if (archive_write_set_options(p.tar, "hdrcharset=BINARY,xattrheader=SCHILY") != ARCHIVE_OK)
+		return cannot_read(p.tar, "files");
 	archive_write_set_bytes_per_block(p.tar, PIECE);
 	archive_write_set_bytes_in_last_block(p.tar, 1);
-	archive_entry_linkresolver_set_strategy(p.links, archive_format(p.tar));
 	archive_write_open_fd(p.tar, out);
-	int code = enter_sources(parts);
-	for (size_t i = 0; code == VIRT_DONE && i < json_array_size(parts); i++) {
-		say(folder, sizeof folder, "/%zu", i);
-		code = pack_folder(&p, folder, text_at(json_array_get(parts, i), "at"));
+	int code = list_places(parts, p.places);
+	if (code == VIRT_DONE)
+		code = enter_sources(parts);
+	for (; code == VIRT_DONE && p.part < json_array_size(parts); p.part++) {
+		say(folder, sizeof folder, "/%zu", p.part);
+		code = pack_folder(&p, folder, place_of(&p, p.part));
 	}
 	return code == VIRT_DONE && archive_write_close(p.tar) != ARCHIVE_OK ? VIRT_FAILED : code;
 }

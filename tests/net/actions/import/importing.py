@@ -79,7 +79,8 @@ def configuration(clusters: list[Any]) -> None:
     image(images / "vm-310-disk-1.qcow2", first, "qcow2")
     tpm = tpm_volume(images / "vm-310-disk-2.raw")
     write(images / "vm-310-disk-3.raw", second)
-    file, before = str(write(old / "qemu-server/310.conf", TODAY)), snapshot(old)
+    labels = "#The ledgers\ntags: prod;erp\nstartup: order=3\n"
+    file, before = str(write(old / "qemu-server/310.conf", labels + TODAY)), snapshot(old)
 
     refused(s, "vm", "import", file, *HERE, says="--bridge vmbr0=BRIDGE", dry_run=False)
     request = {"file": file, "node": "n1", "storage": ["shelf=local"], "bridge": ["vmbr0=br0"]}
@@ -90,6 +91,8 @@ def configuration(clusters: list[Any]) -> None:
     root, files = xml(s, "books"), state_files(s.h, 1, "books", UUID)
     expect(sorted(data_of(s, "books")) == sorted([first, second]), "the disks have their data")
     expect(volumes(s) == {"local/books", "local/books-disk2"}, "and are volumes")
+    row = next(vm for vm in s.c[3].ask("vm list")["vms"] if vm["name"] == "books")
+    expect((row["tags"], row["order"]) == ("prod,erp", 3) and "The ledgers" in root.findtext("description"), f"{row}")
     expect(values(root, "devices/interface/address", "slot") == ["0x13"], "net1 is in slot 19")
     expect(values(root, "devices/interface/mac", "address") == ["02:00:00:00:03:10"], "with its address")
     expect(files[0].read_bytes() == variables and files[1].read_bytes() in tpm, "the firmware has its state")
