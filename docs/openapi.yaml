@@ -1869,13 +1869,27 @@ paths:
                 "iso": {"type": "array", "items": {"type": "string"}, "description": "a CD drive with this file; can be repeated"}
                 "firmware": {"type": "string", "enum": ["bios", "uefi"], "description": "bios by default; uefi uses the q35 machine type"}
                 "tpm": {"type": "boolean", "description": "an emulated TPM 2.0"}
-                "network": {"type": "array", "items": {"type": "string"}, "description": "a network card on this libvirt network; can be repeated"}
+                "network": {"type": "array", "items": {"type": "string"}, "description": "a network card on this network of the cluster, or else of libvirt; can be repeated"}
                 "bridge": {"type": "array", "items": {"type": "string"}, "description": "a network card on this bridge of the host; can be repeated"}
+                "vlan": {"type": "integer", "description": "with one --bridge: the card's VLAN"}
+                "boot": {"type": "string", "description": "the boot order: disk, cdrom, network, or devices such as vdb"}
+                "disk_bus": {"type": "string", "description": "virtio, scsi, sata or ide, for all disks or for one"}
+                "card_model": {"type": "string", "description": "as --model of 'vm attach', for all cards or for one"}
+                "os": {"type": "string", "enum": ["linux", "windows"], "description": "the guest's operating system, for hardware that suits it"}
+                "kvm": {"type": "string", "enum": ["yes", "no"], "description": "use hardware virtualization; without it, the CPU is emulated"}
+                "cpu_model": {"type": "string", "description": "host-model, host-passthrough, a level such as x86-64-v2-AES, or a name of 'virsh cpu-models'"}
+                "localtime": {"type": "string", "enum": ["yes", "no"], "description": "keep the guest's clock in local time, as Windows expects"}
+                "description": {"type": "string", "description": "your notes, at most 2000 bytes; an empty value removes them"}
                 "ip": {"type": "string", "description": "a static address for the first card: 192.0.2.10/24"}
                 "gateway": {"type": "string", "description": "with --ip: the default gateway"}
                 "dns": {"type": "string", "description": "with --ip: the name servers"}
                 "node": {"type": "string", "description": "the node to create it on, or 'auto'; default: this node"}
                 "autostart": {"type": "boolean", "description": "start the machine when its node boots"}
+                "order": {"type": "string", "description": "the autostart order, 1 to 999, lowest first; 'none' starts last"}
+                "tags": {"type": "string", "description": "your own tags; an empty value removes all"}
+                "nodes": {"type": "string", "description": "the only nodes it may run on, at most 16; 'any' allows all"}
+                "apart": {"type": "string", "description": "prefer hosts without machines of this group; 'none' leaves it"}
+                "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the machine on another node if its host fails"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
                 "user_data": {"type": "string", "description": "cloud-init's user data, at most 16 KiB"}
                 "ssh_keys": {"type": "string", "description": "public keys, one on each line"}
@@ -1940,7 +1954,9 @@ paths:
                 "boot": {"type": "string", "description": "the boot order: disk, cdrom, network, or devices such as vdb"}
                 "disk_bus": {"type": "string", "description": "virtio, scsi, sata or ide, for all disks or for one"}
                 "card_model": {"type": "string", "description": "as --model of 'vm attach', for all cards or for one"}
-                "cpu_model": {"type": "string", "description": "host-model, host-passthrough, or a name of 'virsh cpu-models'"}
+                "os": {"type": "string", "enum": ["linux", "windows"], "description": "the guest's operating system, for hardware that suits it"}
+                "kvm": {"type": "string", "enum": ["yes", "no"], "description": "use hardware virtualization; without it, the CPU is emulated"}
+                "cpu_model": {"type": "string", "description": "host-model, host-passthrough, a level such as x86-64-v2-AES, or a name of 'virsh cpu-models'"}
                 "localtime": {"type": "string", "enum": ["yes", "no"], "description": "keep the guest's clock in local time, as Windows expects"}
                 "description": {"type": "string", "description": "your notes, at most 2000 bytes; an empty value removes them"}
                 "autostart": {"type": "string", "enum": ["yes", "no"], "description": "start the machine when its node boots"}
@@ -2057,7 +2073,7 @@ paths:
   /v1/vms/{name}/attach:
     post:
       operationId: vmAttach
-      summary: "add a disk or a network card to a virtual machine"
+      summary: "add a disk, a network card, or a folder or device of the host"
       x-command: vm attach
       x-role: admin
       parameters:
@@ -2074,8 +2090,8 @@ paths:
                 "volume": {"type": "string", "description": "an existing volume"}
                 "bus": {"type": "string", "enum": ["virtio", "scsi", "sata", "ide"], "description": "the disk's bus; default: that of the first disk"}
                 "bridge": {"type": "string", "description": "a network card on this bridge of the host"}
-                "vlan": {"type": "integer", "description": "with --bridge: the card's VLAN; needs libvirt 11"}
-                "network": {"type": "string", "description": "a network card on this libvirt network"}
+                "vlan": {"type": "integer", "description": "with --bridge: the card's VLAN"}
+                "network": {"type": "string", "description": "a network card on this network of the cluster, or else of libvirt"}
                 "model": {"type": "string", "enum": ["virtio", "e1000", "e1000e", "rtl8139", "vmxnet3"], "description": "default: as its first card"}
                 "mount": {"type": "string", "description": "for a container: a folder of its host"}
                 "device": {"type": "string", "description": "for a container: a device node of its host, or a folder of them"}
@@ -2197,6 +2213,8 @@ paths:
                 "node": {"type": "string", "description": "the node that has the files and gets the guest; default: this node"}
                 "storage": {"type": "array", "items": {"type": "string"}, "description": "where the disks of an old storage, or one disk, go; can be repeated"}
                 "bridge": {"type": "array", "items": {"type": "string"}, "description": "the bridge for an old network, or for one card; can be repeated"}
+                "vlan": {"type": "integer", "description": "with one --bridge: the VLAN on the new bridge"}
+                "network": {"type": "array", "items": {"type": "string"}, "description": "like --bridge, but TO is a network of the cluster"}
                 "name": {"type": "string", "description": "the guest's new name"}
                 "copy": {"type": "boolean", "description": "give it a new UUID and new MAC addresses, to run beside the original"}
                 "storage_cfg": {"type": "string", "description": "Proxmox's storage.cfg, if it is not in its usual place"}
@@ -2207,7 +2225,10 @@ paths:
                 "ip": {"type": "string", "description": "a new static address for a container's eth0: 192.0.2.10/24"}
                 "gateway": {"type": "string", "description": "with --ip: the default gateway"}
                 "dns": {"type": "string", "description": "with --ip: the name servers"}
-                "inspect": {"type": "boolean", "description": "only show what the file describes"}
+                "old_passwd": {"type": "string", "description": "the old host's /etc/passwd, for the ACLs in a container's backup"}
+                "old_group": {"type": "string", "description": "the old host's /etc/group, for the same"}
+                "inspect": {"type": "boolean", "description": "only show what the file describes, and the verdict"}
+                "host_devices": {"type": "boolean", "description": "also attach its folders and devices of the host"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
               required: ["file"]
       responses:
@@ -2517,6 +2538,8 @@ paths:
                 "memory": {"type": "string", "default": "1G", "description": "the memory limit, such as 2G or 512M"}
                 "cpus": {"type": "integer", "default": 1, "description": "the limit of processor time, in CPUs"}
                 "bridge": {"type": "array", "items": {"type": "string"}, "description": "a network card on this bridge of the host; at most 4"}
+                "vlan": {"type": "integer", "description": "with one --bridge: the card's VLAN"}
+                "network": {"type": "array", "items": {"type": "string"}, "description": "a network card on this network of the cluster; can be repeated"}
                 "ip": {"type": "string", "description": "a static address for eth0: 192.0.2.10/24; default: DHCP"}
                 "gateway": {"type": "string", "description": "with --ip: the default gateway"}
                 "dns": {"type": "string", "description": "with --ip: the name servers"}
@@ -2525,6 +2548,64 @@ paths:
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
                 "ssh_keys": {"type": "string", "description": "public keys, one on each line"}
               required: ["name", "template", "disk"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/networks:
+    get:
+      operationId: networkList
+      summary: "list the networks for guests"
+      x-command: network list
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Networks"}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: networkAdd
+      summary: "declare a VLAN for machines and containers"
+      x-command: network add
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "name": {"type": "string"}
+                "on": {"type": "string", "description": "a bridge, bond or card with this name on each host"}
+                "vlan": {"type": "integer", "description": "the tag, from 1 to 4094; required"}
+                "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
+              required: ["name", "on"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        '202':
+          description: The operation goes on. The header Location names it.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/networks/{name}:
+    delete:
+      operationId: networkRemove
+      summary: "forget a network"
+      x-command: network remove
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+        - {"name": "dry_run", "in": "query", "required": false, "schema": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}}
       responses:
         '200':
           description: Done.
@@ -3851,6 +3932,28 @@ components:
         orphans: {type: array, items: {type: string}}
         unseen: {type: array, items: {type: string}, description: Machines of former members that no host has.}
         guest: {$ref: '#/components/schemas/ImportedGuest'}
+        comparison: {$ref: '#/components/schemas/Comparison'}
+    Comparison:
+      type: object
+      required: [compared, differences, kinds]
+      description: How the files of an imported container differ from their source.
+      properties:
+        compared: {type: integer}
+        differences: {type: integer}
+        kinds:
+          type: array
+          items:
+            type: object
+            required: [kind, count, first]
+            properties:
+              kind: {type: string}
+              count: {type: integer}
+              first: {type: array, items: {type: string}, description: 'Percent-encoded paths. A long one ends with three dots.'}
+        list: {type: string, description: The file in the guest that lists every difference.}
+    ImportedData:
+      type: object
+      required: [device, source]
+      properties: {device: {type: string}, source: {type: string}, asked: {type: boolean, description: The request leaves it out.}}
     ImportedGuest:
       type: object
       required: [kind, format, name, memory_mib, vcpus, firmware, disks, network_cards, changes, unused]
@@ -3867,6 +3970,25 @@ components:
         network_cards: {type: array, items: {type: object, additionalProperties: true}}
         changes: {type: array, items: {type: string}, description: What the guest will see differently and why.}
         unused: {type: array, items: {type: string}, description: The keys and sections that were not used.}
+        verdict: {type: string, enum: [complete, degraded, cannot work]}
+        losses:
+          type: array
+          items:
+            type: object
+            required: [verdict, text]
+            properties: {verdict: {type: string, enum: [degraded, cannot work]}, text: {type: string}}
+        data_left_out: {type: array, items: {$ref: '#/components/schemas/ImportedData'}}
+        not_in_backups: {type: array, items: {$ref: '#/components/schemas/ImportedData'}, description: No vzdump archive holds these.}
+        host_devices:
+          type: array
+          description: 'Options of `vm attach`, and their values.'
+          items:
+            type: object
+            required: [kind, value]
+            properties: {kind: {type: string, enum: [mount, device, pci, usb]}, value: {type: string}}
+        attaches: {type: boolean, description: The import attaches them itself.}
+        tags: {type: string}
+        order: {type: integer}
         report: {type: string, description: The same for people.}
     Arguments: {type: object, additionalProperties: {anyOf: [{type: string}, {type: array, items: {type: string}}]}}
     Operation:
@@ -4196,6 +4318,23 @@ components:
         active: {type: boolean, nullable: true}, open: {type: boolean, nullable: true}, sick: {type: boolean},
         data_percent: {type: number, nullable: true}, metadata_percent: {type: number, nullable: true},
         origin: {type: string}, pool: {type: string}, tags: {type: string}}
+    Networks:
+      type: object
+      required: [networks]
+      properties:
+        networks:
+          type: array
+          items:
+            type: object
+            required: [name, uplink, vlan, bridge, nodes, unavailable_on, guests]
+            properties:
+              name: {type: string}
+              uplink: {type: string}
+              vlan: {type: integer}
+              bridge: {type: string, description: The bridge that hosts build and that definitions name.}
+              nodes: {type: array, items: {type: string}, description: The hosts whose last report has a usable uplink.}
+              unavailable_on: {type: array, items: {type: string}, description: The other hosts.}
+              guests: {type: array, items: {type: string}}
     Repositories:
       type: object
       required: [repositories]
@@ -4549,6 +4688,8 @@ components:
               name: {type: string, description: Only for a container. The guest's name of the card.}}
         boot: {type: array, items: {type: string}}
         buses: {type: object, additionalProperties: {type: string}, description: By the target of each drive.}
+        os: {type: string, description: 'linux or windows; empty if it is not known. Only for a machine.'}
+        kvm: {type: boolean, description: False if the CPU is emulated. Only for a machine.}
         cpu_model: {type: string}
         localtime: {type: boolean}
         description: {type: string}

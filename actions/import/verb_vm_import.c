@@ -15,6 +15,7 @@
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/volume_disks.h"
 #include "actions/storage/volume_names.h"
+#include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/definition/xml_walk.h"
@@ -152,7 +153,7 @@ static int check_disks_in_place(const struct plan_context *context, const struct
 	for (uint32_t cursor = 0; vm_needs_next(&definition.vm.needs, &cursor, &need);) {
 		struct disk_copy disk = {0};
 		if (need.kind != NEED_DISK || (need.flags & NEED_READONLY) != 0 ||
-		    strcmp(need.source, TO_BE_COPIED) == 0)
+		    strcmp(need.label, FOLDER_LABEL) == 0 || strcmp(need.source, TO_BE_COPIED) == 0)
 			continue;
 		disks_describe_source(context->view, place->node.id, need.source, &disk);
 		if (disk_used_by_another(context, &disk.from, &place->node, &definition.vm.uuid,
@@ -164,7 +165,7 @@ static int check_disks_in_place(const struct plan_context *context, const struct
 	return 0;
 }
 
-static int plan_examined(const struct plan_context *context, const json_t *copies,
+static int plan_examined(struct plan_context *context, const json_t *copies,
                          struct operation_plan *out, struct step_why *why)
 {
 	struct vm_place place;
@@ -175,6 +176,10 @@ static int plan_examined(const struct plan_context *context, const json_t *copie
 		r = vm_plan(&place, definition.vm.name, &definition.vm.uuid, out, why);
 	if (r != 0)
 		return r;
+	struct attachment_taker taker = {.name = definition.vm.name,
+	                                 .node = place.node.id,
+	                                 .container = vm_is_container(&definition.vm.uuid)};
+	r = attachments_carry(context, &taker, &context->blob, why);
 	list = (struct disk_list){.source = place.node.id, .target = place.node.id};
 	changes.count = 0;
 	out->targets[out->target_count++] = place.node.id;
@@ -188,6 +193,7 @@ static int plan_examined(const struct plan_context *context, const json_t *copie
 	if (r != 0)
 		return r;
 	describe_plan(copies, place.node.name, out);
+	attachments_note(&taker, out);
 	size_t size = disk_rewrite(context->blob, &changes, (char *)out->blob + out->blob_size,
 	                           VM_DEFINITION_MAX - 64); /* A UUID may be added. */
 	out->blob_size += (uint32_t)size;
@@ -319,6 +325,7 @@ static bool rows(CONTEXT, enum operation_state state, struct verb_changes *out,
 	            "'%s' is imported and off. To start it with its host: essaim vm set %s "
 	            "--autostart yes; to restart it after a failure: essaim vm set %s --ha restart",
 	            name, name, name);
+	attachments_report(context->memo, why);
 	return vm_defined_rows(context, OPERATION_DONE, out, why);
 }
 
@@ -326,6 +333,7 @@ static const struct verb_argument arguments[] = {
     {"node", ARGUMENT_NODE, true, "the host that has the files and gets the machine"},
     {"source", ARGUMENT_TEXT, true, "the request that it has examined"},
     {"digest", ARGUMENT_TEXT, true, "of the disks that it has found"},
+    HOST_DEVICES_ARGUMENT,
 };
 
 const struct verb verb_vm_import = {

@@ -427,6 +427,28 @@ Outcome:
     orphans: {type: array, items: {type: string}}
     unseen: {type: array, items: {type: string}, description: Machines of former members that no host has.}
     guest: {$ref: '#/components/schemas/ImportedGuest'}
+    comparison: {$ref: '#/components/schemas/Comparison'}
+Comparison:
+  type: object
+  required: [compared, differences, kinds]
+  description: How the files of an imported container differ from their source.
+  properties:
+    compared: {type: integer}
+    differences: {type: integer}
+    kinds:
+      type: array
+      items:
+        type: object
+        required: [kind, count, first]
+        properties:
+          kind: {type: string}
+          count: {type: integer}
+          first: {type: array, items: {type: string}, description: 'Percent-encoded paths. A long one ends with three dots.'}
+    list: {type: string, description: The file in the guest that lists every difference.}
+ImportedData:
+  type: object
+  required: [device, source]
+  properties: {device: {type: string}, source: {type: string}, asked: {type: boolean, description: The request leaves it out.}}
 ImportedGuest:
   type: object
   required: [kind, format, name, memory_mib, vcpus, firmware, disks, network_cards, changes, unused]
@@ -443,6 +465,25 @@ ImportedGuest:
     network_cards: {type: array, items: {type: object, additionalProperties: true}}
     changes: {type: array, items: {type: string}, description: What the guest will see differently and why.}
     unused: {type: array, items: {type: string}, description: The keys and sections that were not used.}
+    verdict: {type: string, enum: [complete, degraded, cannot work]}
+    losses:
+      type: array
+      items:
+        type: object
+        required: [verdict, text]
+        properties: {verdict: {type: string, enum: [degraded, cannot work]}, text: {type: string}}
+    data_left_out: {type: array, items: {$ref: '#/components/schemas/ImportedData'}}
+    not_in_backups: {type: array, items: {$ref: '#/components/schemas/ImportedData'}, description: No vzdump archive holds these.}
+    host_devices:
+      type: array
+      description: 'Options of `vm attach`, and their values.'
+      items:
+        type: object
+        required: [kind, value]
+        properties: {kind: {type: string, enum: [mount, device, pci, usb]}, value: {type: string}}
+    attaches: {type: boolean, description: The import attaches them itself.}
+    tags: {type: string}
+    order: {type: integer}
     report: {type: string, description: The same for people.}
 Arguments: {type: object, additionalProperties: {anyOf: [{type: string}, {type: array, items: {type: string}}]}}
 Operation:

@@ -48,9 +48,10 @@ static int find_hypervisor(struct procedure *p, json_t *source)
 /* Adds the options that the host needs. The caller frees the text. */
 static int describe_source(struct procedure *p, json_t *source, char **out)
 {
-	static const char *const keys[] = {
-	    "file",    "piped", "storage_cfg", "name", "storage", "bridge",     "in_place",
-	    "inspect", "root",  "disk",        "copy", "several", "old_passwd", "old_group"};
+	static const char *const keys[] = {"file",       "piped",     "storage_cfg", "name",
+	                                   "storage",    "bridge",    "in_place",    "inspect",
+	                                   "root",       "disk",      "copy",        "several",
+	                                   "old_passwd", "old_group", "host_devices"};
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
 		if (!json_is_false(json_member(p->args, keys[i])))
 			json_object_set(source, keys[i], json_member(p->args, keys[i]));
@@ -148,9 +149,10 @@ static int start(struct procedure *p, const char *source, const json_t *examined
 	add_labels(p, guest, parts);
 	char *blob = json_dumps(parts, JSON_COMPACT);
 	code = procedure_finish(p, "import",
-	                        json_pack("{s:s, s:s, s:s, s:s*}", "node",
+	                        json_pack("{s:s, s:s, s:s, s:s*, s:O*}", "node",
 	                                  json_text(p->args, "node"), "source", source, "digest",
-	                                  json_text(examined, "digest"), "definition", blob));
+	                                  json_text(examined, "digest"), "definition", blob,
+	                                  "host_devices", json_member(p->args, "host_devices")));
 	if (code == CODE_DONE)
 		json_object_set(p->result, "guest", json_member(examined, "guest"));
 	free(blob);
@@ -169,11 +171,11 @@ int procedure_vm_import(struct procedure *p)
 	int code = cloud_init_check(p);
 	if (code == CODE_DONE && p->level < IMPORT_EXACT_LEVEL &&
 	    (json_member(p->args, "old_passwd") != NULL ||
-	     json_member(p->args, "old_group") != NULL))
-		code = procedure_refuse(
-		    p, ERROR_INVALID_REQUEST,
-		    "--old-passwd and --old-group need every member to run this version of essaim",
-		    "essaim node list");
+	     json_member(p->args, "old_group") != NULL || json_truth(p->args, "host_devices")))
+		code = procedure_refuse(p, ERROR_INVALID_REQUEST,
+		                        "--host-devices, --old-passwd and --old-group need every "
+		                        "member to run this version of essaim",
+		                        "essaim node list");
 	if (code == CODE_DONE)
 		code = network_resolve_mappings(p);
 	if (code == CODE_DONE)

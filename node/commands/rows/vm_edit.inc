@@ -14,15 +14,20 @@
 			    {"pci", "ADDRESS", "pci", OPTION_TEXT, NULL, "for a machine: a PCI device of its host, such as 01:00.0"},
 			    {"usb", "VENDOR:PRODUCT", "usb", OPTION_TEXT, NULL, "for a machine: a USB device of its host"},
 			    DETACH, DRY_RUN},
-		.summary = "add a disk or a network card to a virtual machine",
-		.help = "Give one of --disk, --volume, --bridge and --network. A running guest gets the\n"
-			"device at once. If that fails, the definition is restored and a new disk is\n"
-			"removed.\n"
+		.summary = "add a disk, a network card, or a folder or device of the host",
+		.help = "Give one device. A running guest gets a disk, a card or a USB device at once. If\n"
+			"that fails, the definition is restored and a new disk is removed. Other devices\n"
+			"and folders apply at the next start.\n"
+			"\n"
+			"'node devices' lists what a host has. A device binds the guest to its host, and\n"
+			"so does a folder outside a shared storage. In a folder, the guest's root is the\n"
+			"host's user 100000. Backups leave folders out.\n"
 			"\n"
 			"A new disk is the volume NAME-disk2, or the next number that is free. A machine\n"
 			"can have 24 drives, counting CD drives. A container takes no disks.",
 		.examples = {{"essaim vm attach web --disk 20G@fast", NULL}, {"essaim vm attach web --volume fast/data", NULL},
-			     {"essaim vm attach web --bridge br0 --vlan 20", NULL}},
+			     {"essaim vm attach web --bridge br0 --vlan 20", NULL},
+			     {"essaim vm attach media --mount /tank/photos:/photos:ro", NULL}},
 		.show = CLIENT(show_done),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/vms/{name}/attach", NULL}, .result = "Outcome",
 		.operation = true,

@@ -20,7 +20,7 @@
 			    {"old-passwd", "FILE", "old_passwd", OPTION_TEXT, NULL, "the old host's /etc/passwd, for the ACLs in a container's backup"},
 			    {"old-group", "FILE", "old_group", OPTION_TEXT, NULL, "the old host's /etc/group, for the same"},
 			    {"inspect", NULL, "inspect", OPTION_FLAG, NULL, "only show what the file describes, and the verdict"},
-			    YES, DETACH, DRY_RUN},
+			    HOST_DEVICES_OPTION, YES, DETACH, DRY_RUN},
 		.summary = "import a machine or container from Proxmox or VMware",
 		.help = "FILE is the configuration of a Proxmox guest, a vzdump archive, a VMX, OVF or\n"
 			"OVA file, or a disk image. '-' is an archive on standard input. A folder stands\n"

@@ -267,9 +267,12 @@ static json_t *examine(const json_t *request)
 	char *definition = is_container(guest)
 	                       ? container_definition(guest)
 	                       : guest_definition(guest, json_text(request, "domain_type"));
+	json_t *whole = with_host_devices(guest, definition);
+	if (whole == NULL)
+		fail("its definition is longer than %d bytes, or not UTF-8", VM_DEFINITION_MAX);
 	add_report(guest);
-	json_t *answer = json_pack("{s:o, s:s, s:s, s:o}", "copies", list_copies(&source),
-	                           "definition", definition, "digest", digest, "guest", guest);
+	json_t *answer = json_pack("{s:o, s:o, s:s, s:o}", "copies", list_copies(&source),
+	                           "definition", whole, "digest", digest, "guest", guest);
 	free(definition);
 	json_decref(source.members);
 	return answer;

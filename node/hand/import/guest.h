@@ -107,6 +107,8 @@ void read_labels(struct reader *r);
 void read_host_devices(struct reader *r);
 void host_mount_add(json_t *guest, const char *device, const char *source, const char *target,
                     bool read_only);
+/* The definition, with "host_devices" if the guest "attaches" them. NULL: they do not fit. */
+json_t *with_host_devices(const json_t *guest, const char *xml);
 
 /* ---- verdict.c ---- */
 

@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "actions/engine/verb.h"
+#include "actions/vm/attachments/attachment.h"
 #include "node/hand/import/guest.h"
+#include "proto/text/text.h"
 
 #define DEVICES_MAX 256 /* of each kind of key */
 #define HEX2 "[0-9a-f][0-9a-f]"
@@ -23,7 +25,16 @@ static void add(json_t *guest, const char *kind, json_t *value)
 	size_t i = 0;
 	while (i < json_array_size(list) && !json_equal(json_array_get(list, i), item))
 		i++;
-	if (i == json_array_size(list))
+	struct attachment parsed;
+	const char *wrong = attachment_parse(kind, json_text(item, "value"), &parsed);
+	if (wrong != NULL)
+		guest_lose(guest, DEGRADED, "%s cannot be attached: %s", json_text(item, "value"),
+		           wrong);
+	else if (i == ATTACHMENTS_MAX)
+		guest_lose(guest, DEGRADED,
+		           "%s cannot be attached: a guest can have %d folders and devices",
+		           parsed.source, ATTACHMENTS_MAX);
+	else if (i == json_array_size(list))
 		json_array_append(list, item);
 	json_decref(item);
 }
@@ -34,13 +45,6 @@ static bool matches(const char *pattern, const char *text)
 }
 
 /* ---- containers ---- */
-
-static bool is_printable(const char *path)
-{
-	while (*path != '\0' && !iscntrl((unsigned char)*path))
-		path++;
-	return *path == '\0';
-}
 
 static bool is_device_path(const char *path)
 {
@@ -54,12 +58,6 @@ void host_mount_add(json_t *guest, const char *device, const char *source, const
 		guest_lose(guest, DEGRADED,
 		           "%s is the disk %s: mount it on the host, and attach that folder",
 		           device, source);
-	else if (strchr(source, ':') != NULL || strchr(target, ':') != NULL ||
-	         !is_printable(source) || !is_printable(target))
-		guest_lose(guest, DEGRADED,
-		           "%s cannot be attached, because a path of %s has a colon or a control "
-		           "character",
-		           source, device);
 	else
 		add(guest, "mount",
 		    json_sprintf("%s:/%s%s", source, target + strspn(target, "/"),
@@ -69,7 +67,7 @@ void host_mount_add(json_t *guest, const char *device, const char *source, const
 /* Every container has TUN and FUSE. */
 static void add_device(json_t *guest, const char *key, const char *path)
 {
-	if (!is_device_path(path) || !is_printable(path))
+	if (!is_device_path(path))
 		guest_lose(guest, DEGRADED, "%s is left out, because it names no device in /dev",
 		           key);
 	else if (strcmp(path, "/dev/net") != 0 && strcmp(path, "/dev/net/tun") != 0 &&
@@ -238,4 +236,19 @@ void read_host_devices(struct reader *r)
 		read_each(r, "hostpci", read_pci);
 		read_each(r, "usb", read_usb);
 	}
+}
+
+json_t *with_host_devices(const json_t *guest, const char *xml)
+{
+	static char result[VM_DEFINITION_MAX];
+	const json_t *list = json_member(guest, "host_devices");
+	struct attachments all = {0};
+	struct attachment one;
+	if (!json_truth(guest, "attaches"))
+		return json_string(xml);
+	for (size_t i = 0; attachment_from_json(json_array_get(list, i), &one); i++)
+		attachments_put(&all, &one);
+	return attachments_replace(text_bytes(xml), &all, result, sizeof result) > 0
+	           ? json_string(result)
+	           : NULL;
 }

@@ -127,6 +127,8 @@ static const json_t *boot_disk(const json_t *guest)
 void plan_disks(const struct source *source)
 {
 	json_t *guest = source->guest, *disk = NULL;
+	if (json_truth(source->request, "host_devices"))
+		put_flag(guest, "attaches", true);
 	for (size_t i = 0; (disk = json_array_get(json_member(guest, "disks"), i)) != NULL; i++)
 		plan_disk(source, disk);
 	for (size_t i = 0; (disk = json_array_get(json_member(guest, "firmware_state"), i)) != NULL;

@@ -92,7 +92,10 @@ static void write_verdict(FILE *out, const json_t *guest)
 	           json_member(guest, "not_in_backups"));
 	for (size_t i = 0; (item = json_array_get(json_member(guest, "host_devices"), i)) != NULL;
 	     i++) {
-		write_plain(out, "  attach   essaim vm attach ", SHELL_WORD(name));
+		if (json_truth(guest, "attaches"))
+			fputs("  attached", out);
+		else
+			write_plain(out, "  attach   essaim vm attach ", SHELL_WORD(name));
 		write_plain(out, " --", json_text(item, "kind"));
 		write_line(out, " ", SHELL_WORD(json_text(item, "value")));
 	}

@@ -80,7 +80,8 @@ void guest_judge(json_t *guest)
 	const json_t *losses = json_member(guest, "losses");
 	bool lacks = json_array_size(losses) > 0 ||
 	             json_array_size(json_member(guest, "data_left_out")) > 0 ||
-	             json_array_size(json_member(guest, "host_devices")) > 0;
+	             (json_array_size(json_member(guest, "host_devices")) > 0 &&
+	              !json_truth(guest, "attaches"));
 	enum import_verdict verdict = lacks ? DEGRADED : COMPLETE;
 	for (size_t i = 0; i < json_array_size(losses); i++) {
 		if (same_word(json_text(json_array_get(losses, i), "verdict"),

@@ -149,9 +149,12 @@ void read_vmx(struct reader *r, char *text, const char *file)
 	}
 	for (unsigned number = 0; number < CARDS_MAX; number++)
 		read_card(r, number);
-	if (is_present(r, "vtpm"))
+	bool has_tpm = is_present(r, "vtpm");
+	if (has_tpm)
 		guest_change(r->guest, "the TPM is left out, because VMware encrypts its state: "
 		                       "suspend BitLocker first");
+	if (has_tpm)
+		guest_lose(r->guest, DEGRADED, "vtpm: the keys in its TPM are left out");
 	read_boot_disk(r);
 	vmware_finish(r, setting_take(r, "guestos"));
 }

@@ -35,6 +35,7 @@ def verdicts(old: Path) -> None:
             ("complete", CONTAINER + "features: nesting=1,fuse=1\ndev0: /dev/net/tun\nswap: 512\n[PENDING]"),
             ("complete", CONTAINER + "mp0: /srv,mp=/srv", "--storage", "/srv=fast"),
             ("degraded", CONTAINER + "mp0: /srv,mp=/srv"), ("degraded", CONTAINER + "dev0: /dev/kvm"),
+            ("complete", CONTAINER + "dev0: /dev/kvm", "--host-devices"),
             ("degraded", "rootfs: a:b"), ("cannot work", CONTAINER + "features: mount=nfs"),
             ("complete", MACHINE + "balloon: 0"), ("degraded", MACHINE + "[monday]"),
             ("degraded", MACHINE + "sata0: /dev/sdb"), ("degraded", MACHINE, "--storage", "scsi0=none"),
@@ -87,3 +88,12 @@ def before_the_copy(clusters: list[Any]) -> None:
         expect((row["tags"], row["order"]) == ("media,prod", 1), f"{row}")
         notes = hardware(s, "piped")["description"]
         expect(notes == "Notes with  café\n<" + "é" * 240, notes)
+        expect(hardware(s, "piped")["host_devices"] == [], "it gets nothing of the host unasked")
+
+        text = f"rootfs: a:b,size=16M\nhostname: files\nmp0: {old}/files,mp=/files,ro=1\n"
+        words = ("vm", "import", write(old / "b.tar", lxc_dump(old / "root", text)), *HERE, "--host-devices")
+        s.refused(*words, says="No such file")
+        (old / "files").mkdir()
+        s.run(*words)
+        s.becomes("files", {"n1": "off"})
+        expect(hardware(s, "files")["host_devices"][0]["value"] == f"{old}/files:/files:ro", "but on request")
