@@ -20,6 +20,7 @@ from backup_job import backup_job  # noqa: E402
 from backup_speed import backup  # noqa: E402
 from backup_thin import backup_thin  # noqa: E402
 from disk_copy import clone, disk_copy  # noqa: E402
+from import_container import import_container  # noqa: E402
 from import_speed import import_speed  # noqa: E402
 from web_upload import web_upload  # noqa: E402
 from drbd_bench import drbd  # noqa: E402
@@ -278,6 +279,7 @@ BENCHES["containers"] = containers
 WORD_ONLY = {"drbd": drbd, "scale300": scale300, "scale600": scale600, "scale1000": scale1000}  # minutes, gigabytes: if asked for
 WORD_ONLY |= {"handlers": handlers, "locks": locks, "checks": checks, "prefix": prefix}  # They need serf and etcd.
 WORD_ONLY["migration_drbd"] = migration_drbd
+WORD_ONLY["import_container"] = import_container
 WORD_ONLY["import"] = import_speed  # It writes several GiB.
 WORD_ONLY["web_upload"] = web_upload  # It writes 5 GiB.
 WORD_ONLY["backup_extract"] = backup_extract

@@ -206,7 +206,8 @@ def from_a_backup(s: Site, old: Path) -> None:
         expect(kinds(comparison) == always | {"name_guessed": ["group:postfix=110"], "acl_guessed": ["/mail"],
                                               "acl_incomplete": ["/share"]}, f"{comparison}")
         listed = (root / comparison["list"][1:]).read_text().splitlines()
-        expect(len(listed) == comparison["differences"] and "attribute_left_out /large trusted.a" in listed, f"{listed}")
+        expect(len(listed) == comparison["differences"] and "attribute_left_out /large trusted.a" in listed,
+               f"{listed}")
         expect([(root / name).stat().st_uid for name in ("podman", "minus")] == [SHIFT, 65534], "neither is root's")
         expect(os.getxattr(root / "large", "user.a") == b"x" * 6000, "a large attribute is kept")
         expect(not {"null", "null2", "a disk"} & set(os.listdir(root)), "the guest has no device")
