@@ -79,6 +79,20 @@ static void a_revert_needs_disks_that_fit_the_guest(void **state)
 	}
 }
 
+#define FOLDER(path) "<filesystem><source dir='" path "'/></filesystem>"
+
+static void the_hosts_folders_and_devices_do_not_follow_to_another_host(void **state)
+{
+	FOR_VARIANTS("folder device shared same-host whole")
+	{
+		begin_migrated(is("same-host") ? A : B,
+		               is("device")   ? DISK("/vms/new") "<hostdev type='pci'/>"
+		               : is("shared") ? DISK("/vms/new") FOLDER("/vms/files")
+		                              : DISK("/vms/new") FOLDER("/tank"));
+		assert_only_in("shared same-host whole", reverts(is("whole") ? WHOLE : ONLY_DISKS));
+	}
+}
+
 static void the_state_of_another_guest_is_never_chosen(void **state)
 {
 	FOR_VARIANTS("own-uuid other-uuid latest")
@@ -665,6 +679,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_revert_needs_a_guest_that_is_surely_off),
 	    cmocka_unit_test(a_revert_needs_disks_that_fit_the_guest),
+	    cmocka_unit_test(the_hosts_folders_and_devices_do_not_follow_to_another_host),
 	    cmocka_unit_test(the_state_of_another_guest_is_never_chosen),
 	    cmocka_unit_test(a_replaced_drbd_volume_must_still_be_the_same),
 	    cmocka_unit_test(a_disk_from_another_guests_record_must_be_unused_and_is_locked),
