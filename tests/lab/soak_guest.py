@@ -66,8 +66,8 @@ def image() -> bytes:
     return boot_sector() + blocks[SECTOR:]
 
 
-def boot_sector() -> bytes:
-    source = Path(__file__).with_suffix(".s")
+def boot_sector(name: str = "soak_guest.s") -> bytes:
+    source = Path(__file__).with_name(name)
     with tempfile.TemporaryDirectory() as folder:
         for command in (["as", "--32", f"--defsym=RECORDS={RECORDS}", "-o", "guest.o", str(source)],
                         ["ld", "-m", "elf_i386", "-Ttext=0x7c00", "-e0x7c00", "--oformat=binary", "guest.o"]):
