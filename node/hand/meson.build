@@ -135,6 +135,7 @@ lxc_sources = files(
   'lxc/tree/compare.c',
   'lxc/tree/differences.c',
   'lxc/tree/extract.c',
+  'lxc/tree/input.c',
   'lxc/tree/id_names.c',
   'lxc/tree/link_table.c',
   'lxc/tree/members.c',

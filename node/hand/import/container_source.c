@@ -1,6 +1,7 @@
 /*
  * container_source.c: finds the folders and volumes of a container, within the bounds of import.h.
  */
+#include <mntent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -119,6 +120,40 @@ static void examine_path(json_t *disk, const char *path)
 		     path);
 }
 
+static bool is_configured(const json_t *guest, const char *at, const char *rest)
+{
+	char place[PATH_MAX];
+	const json_t *disks = json_member(guest, "disks");
+	say(place, sizeof place, "%s%s", strcmp(at, "/") == 0 ? "" : at, rest);
+	for (size_t i = 0; i < json_array_size(disks); i++) {
+		if (strcmp(json_text(json_array_get(disks, i), "mount_point"), place) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The copy does not enter them, because they may be the host's own, as /proc is. */
+static void note_mounts_below(json_t *guest, const json_t *disk)
+{
+	char folder[PATH_MAX];
+	const char *device = json_text(disk, "device");
+	FILE *mounts = setmntent("/proc/self/mounts", "re");
+	if (mounts == NULL || realpath(json_text(disk, "path"), folder) == NULL)
+		fail_errno("list the mounts below", json_text(disk, "path"));
+	size_t size = strlen(folder);
+	for (const struct mntent *m; (m = getmntent(mounts)) != NULL;) {
+		if (strncmp(m->mnt_dir, folder, size) != 0 || m->mnt_dir[size] != '/' ||
+		    is_configured(guest, json_text(disk, "mount_point"), m->mnt_dir + size))
+			continue;
+		guest_add_data(guest, "data_left_out", device, m->mnt_dir);
+		guest_change(guest,
+		             "a file system that is mounted below %s is left out: give it a mount "
+		             "point in the configuration",
+		             device);
+	}
+	endmntent(mounts);
+}
+
 void container_locate(const struct locator *l, json_t *disk)
 {
 	char path[PATH_MAX];
@@ -145,4 +180,6 @@ void container_locate(const struct locator *l, json_t *disk)
 	else
 		find_path(l, disk, path);
 	examine_path(disk, path);
+	if (json_truth(disk, "folder"))
+		note_mounts_below(l->source->guest, disk);
 }

@@ -1,6 +1,7 @@
 /*
  * containers.c: the configurations of Proxmox's LXC and OpenVZ containers.
  */
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -69,6 +70,12 @@ static void read_card(struct reader *r, const char *device, const char *name_opt
 		return;
 	json_t *card = guest_add(r->guest, "network_cards", device);
 	put_text(card, "name", setting_take(r, "%s.%s", device, name_option));
+	if (json_member(card, "name") != NULL &&
+	    fnmatch("eth[0-9]", json_text(card, "name"), 0) != 0)
+		guest_lose(
+		    r->guest, DEGRADED,
+		    "%s gets another name, which the guest's network configuration must follow",
+		    device);
 	put_text(card, "bridge", setting_take(r, "%s.bridge", device));
 	card_put_mac(r, card, setting_take(r, "%s.%s", device, mac_option));
 	snprintf(key, sizeof key, "%s.tag", device);

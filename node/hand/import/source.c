@@ -80,6 +80,10 @@ static void read_tar(struct source *source, struct stream *s, uint64_t file_byte
 		stream_fail(
 		    s,
 		    "the tar archive has no qemu-server.conf, OVF file or container configuration");
+	/* vzdump puts the firewall rules next, and an empty file if there are none. */
+	const char *next = is_container(r->guest) ? stream_next_member(s, &size) : NULL;
+	if (next != NULL && same_word(next, "etc/vzdump/pct.fw") && size > 0)
+		guest_unused(r->guest, "pct.fw");
 }
 
 static void read_vma(struct source *source, struct stream *s, struct reader *r)

@@ -223,8 +223,7 @@ int template_import(const char *uuid, const char *volume, const char *settings_t
 	int code = t.from_folders ? old_root_read(parts) : VIRT_DONE;
 	t.archive = archive_read_new();
 	archive_read_support_format_tar(t.archive);
-	if (code == VIRT_DONE &&
-	    archive_read_open_fd(t.archive, STDIN_FILENO, TREE_PIECE) != ARCHIVE_OK)
+	if (code == VIRT_DONE && !input_open(t.archive))
 		code = tree_fail_archive(&t);
 	if (code == VIRT_DONE)
 		code = mounts_make_private();

@@ -63,10 +63,13 @@ static int refuse(const struct tree *t, const char *path, const char *reason)
 
 int tree_fail(const struct tree *t, const char *path)
 {
+	struct statvfs system;
 	if (tree_is_full())
-		return virt_fail(VIRT_REFUSED,
-		                 "the %s does not fit into the volume: give a larger --disk",
-		                 noun(t));
+		return virt_fail(
+		    VIRT_REFUSED, "the %s does not fit into the volume%s: give a larger --disk",
+		    noun(t),
+		    statvfs("/", &system) == 0 && system.f_ffree == 0 ? ", which has too few inodes"
+								      : "");
 	return refuse(t, path, strerror(errno));
 }
 
@@ -272,7 +275,8 @@ int tree_extract(const struct tree *t)
 	}
 	/* libarchive also accepts an archive that is cut off between two members. */
 	if (result != ARCHIVE_EOF ||
-	    archive_filter_bytes(t->archive, 0) <= archive_read_header_position(t->archive))
+	    archive_filter_bytes(t->archive, 0) <= archive_read_header_position(t->archive) ||
+	    (t->imported && !input_has_ended(t->archive)))
 		return tree_fail_archive(t);
 	return fflush(t->members) == 0 ? VIRT_DONE : tree_fail(t, "/");
 }

@@ -157,4 +157,10 @@ int link_table_create(void);
 /* Makes `entry` a hard link if the table has its inode, or else adds it. False: see errno. */
 bool link_table_resolve(int table, size_t part, struct archive_entry *entry);
 
+/* ---- input.c ---- */
+
+bool input_open(struct archive *archive);
+/* After ARCHIVE_EOF. False, with the archive's error: more than zeros follows. */
+bool input_has_ended(struct archive *archive);
+
 #endif

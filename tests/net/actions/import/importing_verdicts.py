@@ -37,6 +37,9 @@ def verdicts(old: Path) -> None:
             ("degraded", CONTAINER + "mp0: /srv,mp=/srv"), ("degraded", CONTAINER + "dev0: /dev/kvm"),
             ("complete", CONTAINER + "dev0: /dev/kvm", "--host-devices"),
             ("degraded", "rootfs: a:b"), ("cannot work", CONTAINER + "features: mount=nfs"),
+            ("cannot work", CONTAINER + "entrypoint: /app"), ("complete", CONTAINER + "entrypoint: /sbin/init"),
+            ("degraded", CONTAINER + "net0: name=wan"), ("degraded", CONTAINER + "net0: name=eth0,link_down=1"),
+            ("complete", CONTAINER + "net0: name=eth0"), ("degraded", MACHINE + "cicustom: user=a:b"),
             ("complete", MACHINE + "balloon: 0"), ("degraded", MACHINE + "[monday]"),
             ("degraded", MACHINE + "sata0: /dev/sdb"), ("degraded", MACHINE, "--storage", "scsi0=none"),
             ("cannot work", MACHINE, "--storage", "scsi1=none")):
@@ -97,3 +100,23 @@ def before_the_copy(clusters: list[Any]) -> None:
         s.run(*words)
         s.becomes("files", {"n1": "off"})
         expect(hardware(s, "files")["host_devices"][0]["value"] == f"{old}/files:/files:ro", "but on request")
+
+
+@case("import: a zeroed header, a nested mount and firewall rules are not lost silently", lasts=10)
+def hidden_losses(clusters: list[Any]) -> None:
+    with site(clusters) as s:
+        old = Path(s.c.folder, "old")
+        root = small_root(old / "root")
+        file = write(root / "etc/vzdump/pct.conf", "rootfs: a:b,size=16M\nhostname: a\nunprivileged: 1\n")
+        for rules, verdict in (("[RULES]\n", "degraded"), ("", "complete")):
+            write(root / "etc/vzdump/pct.fw", rules)
+            data = subprocess.check_output(["tar", "-C", root, "-c", "./etc/vzdump/pct.conf", "./etc/vzdump/pct.fw",
+                                            "./sbin", "./trees", "./etc/group"])
+            expect(json.loads(inspect(write(old / "a.tar", data), "--json"))["verdict"] == verdict, rules)
+        at = data.index(b"./trees/")
+        damaged = write(old / "a.tar", data[:at] + bytes(512) + data[at + 512:])
+        s.refused("vm", "import", damaged, *HERE, says="data follows its end mark")
+
+        s.hosts[1].run("mount", "-t", "tmpfs", "tmpfs", str(root / "trees"))
+        guest = s.c.essaim(3, "vm", "import", file, "--root", root, *HERE, "--dry-run")["guest"]
+        expect(guest["verdict"] == "degraded" and guest["data_left_out"][0]["source"] == f"{root}/trees", f"{guest}")
