@@ -13,10 +13,12 @@
 #include "actions/vm/attachments/attachment.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
+#include "actions/vm/definition/xml_walk.h"
 #include "actions/vm/history/revert.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "proto/text/shell.h"
+#include "proto/text/text.h"
 
 #define REFUSE(code, ...) (verdict_why(r->why, STEP_FAILED, __VA_ARGS__), (code))
 
@@ -197,7 +199,7 @@ struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *
 {
 	static char renamed[VM_DEFINITION_MAX], xml[VM_DEFINITION_MAX];
 	static struct vm_row result;
-	char labels[DISK_LABELS_SIZE];
+	char labels[DISK_LABELS_SIZE], generation[VM_UUID_TEXT];
 	struct disk_changes changes;
 	result = *row;
 	if (!memo_get(memo, "name", result.name, sizeof result.name) ||
@@ -216,6 +218,8 @@ struct vm_row *revert_rewrite(const struct vm_row *row, const struct disk_list *
 		    vm_definition_renamed(row->definition, result.name, renamed, sizeof renamed)};
 	result.definition = (struct bytes){
 	    (const uint8_t *)xml, disk_rewrite(result.definition, &changes, xml, sizeof xml)};
+	if (memo_get(memo, "genid", generation, sizeof generation))
+		xml_put_text(xml, &result.definition.size, sizeof xml, "domain/genid", generation);
 	result.node = returning->target;
 	return result.definition.size > 0 ? &result : NULL;
 }
@@ -249,6 +253,17 @@ static bool store_list(const struct disk_list *list, struct operation_plan *out)
 	return size > 0 && disks_lock_groups(list, false, &out->locks);
 }
 
+/* A new ID tells Windows that its disks went back. A kept state returns once, so its tag is new. */
+static bool store_generation(const struct revert *r, struct operation_plan *out)
+{
+	char text[VM_UUID_TEXT];
+	struct vm_uuid id;
+	for (size_t i = 0; i < sizeof id.bytes; i++)
+		id.bytes[i] = (uint8_t)(text_hash(r->record.tag, i) >> 32);
+	vm_uuid_text(&id, text);
+	return view_level(r->context->view) < HISTORY_LEVEL || memo_set(out->memo, "genid", text);
+}
+
 static bool store(struct revert *r, struct operation_plan *out)
 {
 	char labels[2 * DISK_LABELS_SIZE];
@@ -261,7 +276,7 @@ static bool store(struct revert *r, struct operation_plan *out)
 	return store_list(&r->leaving, out) && store_list(&r->returning, out) &&
 	       kept_lock(&r->record, &out->locks) &&
 	       disks_lock(r->context->view, &r->present, r->leaving.source, &out->locks) &&
-	       memo_set(out->memo, "labels", labels) &&
+	       memo_set(out->memo, "labels", labels) && store_generation(r, out) &&
 	       memo_set_hex(out->memo, "repointed", r->repointed) &&
 	       (r->place.row == NULL ||
 	        memo_set_hex(out->memo, "digest", vm_digest(r->place.row->definition)));

@@ -51,6 +51,9 @@ def definition(clusters: list[Any]) -> None:
     v.run("backup", "run", "dc")
     v.run("backup", "restore", "dc", "--confirm", "dc")
     expect(before and xml(s, "dc").findtext("genid") not in (before, "", None), "it has a new generation ID")
+    restored = xml(s, "dc").findtext("genid")
+    v.run("vm", "revert", "dc", "--confirm", "dc")
+    expect(xml(s, "dc").findtext("genid") not in (before, restored, "", None), "and another after a revert")
 
     v.fails("backup", "restore", "dc", "--as", "twin", "--node", "n2", says="--disk restores")
     expect(not s.files(2), "a host without its emulator gets no disk")
