@@ -40,6 +40,11 @@ void device_set_bus(xmlDocPtr document, xmlDocPtr live, xmlNodePtr disk, const c
 	node_set(target, "bus", bus);
 	node_set(disk, "model", NULL);
 	node_remove_children(disk, "address");
+	bool ide_or_scsi = strcmp(bus, "ide") == 0 || strcmp(bus, "scsi") == 0;
+	if (!ide_or_scsi)
+		node_remove_children(disk, "wwn");
+	if (!ide_or_scsi && strcmp(bus, "sata") != 0)
+		node_set(target, "rotation_rate", NULL);
 	/* libvirt would add an LSI controller, for which few guests have a driver. */
 	if (strcmp(bus, "scsi") != 0 || xpath(document, "//controller[@type='scsi']").found)
 		return;
@@ -50,18 +55,21 @@ void device_set_bus(xmlDocPtr document, xmlDocPtr live, xmlNodePtr disk, const c
 }
 
 /* An old guest may have drivers only for the bus and the card that it already uses. */
-static const char *like_first(xmlDocPtr document, const char *given, const char *expression)
+static const char *like_first(xmlDocPtr document, const char *given, const char *expression,
+                              const char *for_windows)
 {
 	static struct xpath_value first;
 	first = xpath(document, "%s", expression);
-	return given[0] != '\0' ? given : first.found ? first.text : "virtio";
+	if (given[0] != '\0' || first.found)
+		return given[0] != '\0' ? given : first.text;
+	return strcmp(platform_system(document).text, "windows") == 0 ? for_windows : "virtio";
 }
 
 static xmlNodePtr add_disk(xmlDocPtr document, xmlDocPtr live, const json_t *device)
 {
 	const char *path = edit_text(device, "disk");
 	const char *bus = like_first(document, edit_text(device, "bus"),
-	                             "//devices/disk[@device='disk'][1]/target/@bus");
+	                             "//devices/disk[@device='disk'][1]/target/@bus", "sata");
 	bool block = disk_path_is_device(path);
 	bool replicated = json_is_true(json_object_get(device, "replicated"));
 	xmlNodePtr disk = node_add(devices_of(document), "disk", NULL);
@@ -117,8 +125,8 @@ void device_set_random_mac(xmlNodePtr card)
 static xmlNodePtr add_card(xmlDocPtr document, const json_t *device)
 {
 	const char *kind = edit_text(device, "bridge")[0] != '\0' ? "bridge" : "network";
-	const char *model =
-	    like_first(document, edit_text(device, "model"), "//devices/interface[1]/model/@type");
+	const char *model = like_first(document, edit_text(device, "model"),
+	                               "//devices/interface[1]/model/@type", "e1000e");
 	xmlNodePtr card = node_add(devices_of(document), "interface", NULL);
 	node_set(card, "type", kind);
 	if (edit_text(device, "mac")[0] == '\0')

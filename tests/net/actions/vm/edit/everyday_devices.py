@@ -167,7 +167,7 @@ def settings(clusters: list[Any]) -> None:
     hardware = shown(s, "win", "hardware")["hardware"]
     expect(hardware | {"cards": [c["model"] for c in hardware["cards"]]} == {
         "boot": ["cdrom", "disk"], "buses": {"sda": "sata", "sdb": "sata", "sdc": "sata"}, "cards": ["e1000e"] * 2,
-        "os": "", "kvm": False,
+        "os": "", "kvm": False, "host_devices": [],
         "cpu_model": "Nehalem", "localtime": True, "description": notes, "pending": []}, f"all is set: {hardware}")
     expect(xml(s, "win").findtext("memory") == str(80 * 1024), "the memory too")
     run(s, "vm", "start", "win")

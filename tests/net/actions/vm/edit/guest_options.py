@@ -138,3 +138,17 @@ def addresses(clusters: list[Any]) -> None:
     run(s, "vm", "detach", "new", values(xml(s, "new"), "devices/interface/mac", "address")[0])
     run(s, "vm", "attach", "new", "--bridge", "br0", "--model", "e1000")
     expect(first_card(s, "new") == (2, 0), "the bridge for an older card has not taken the port before the other card")
+
+
+@case("guest options: a new bus drops what it cannot have, and Windows gets a first card that it can drive", lasts=15)
+def suitable_devices(clusters: list[Any]) -> None:
+    s, old = options_site(clusters)
+    write(old / "a.raw", bytes(1 << 20))
+    file = write(old / "7.conf", "ostype: win10\nmemory: 64\nscsi0: shelf:7/a.raw,ssd=1,wwn=0x5000c50015ea71ac\n")
+    run(s, "vm", "import", str(file), "--storage", "vms", "--node", "n1")
+    s.h.become(3, "vm7", {"n1": "off"})
+    for bus in ("sata", "virtio"):
+        run(s, "vm", "set", "vm7", "--disk-bus", bus)
+        expect(values(xml(s, "vm7"), "devices/disk/target", "bus") == [bus], bus)
+    run(s, "vm", "attach", "vm7", "--bridge", "br0")
+    expect(values(xml(s, "vm7"), "devices/interface/model", "type") == ["e1000e"], "Windows has that driver")
