@@ -103,8 +103,8 @@ static const char legal[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXY
 
 bool vm_name_legal(const char *name)
 {
-	size_t size = strnlen(name, VM_NAME_MAX + 1);
-	return size > 0 && size <= VM_NAME_MAX && name[0] != '-' && name[0] != '.' && strspn(name, legal) == size;
+	size_t size = strspn(name, legal);
+	return size > 0 && size <= VM_NAME_MAX && name[0] != '-' && name[0] != '.' && name[size] == '\0';
 }
 
 bool vm_name_adoptable(const char *name)
