@@ -43,6 +43,7 @@ WORD("import", IMPORT, 3, NONE, CT(0, import))
 /* Power */
 WORD("start", STEP, 1, VM(EXISTING | SHOWN, power_start(domain)), CT(EXISTING | SHOWN, start))
 WORD("shutdown", STEP, 1, VM(EXISTING | SHOWN, ask_shutdown(domain)), CT(EXISTING | SHOWN, shut_down))
+WORD("interrupt", STEP, 1, VM(EXISTING | SHOWN, interrupt(domain)), CT(EXISTING | SHOWN, interrupt))
 WORD("stop", STEP, 1, VM(EXISTING | SHOWN, checked(virDomainDestroy(domain))), CT(EXISTING | SHOWN, word_stop))
 WORD("reboot", STEP, 1, VM(EXISTING | SHOWN, checked(virDomainReboot(domain, 0))), CT(EXISTING | SHOWN, ask_reboot))
 WORD("reset", STEP, 1, VM(EXISTING | SHOWN, checked(virDomainReset(domain, 0))), CT(EXISTING | SHOWN, reset))

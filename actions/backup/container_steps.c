@@ -48,6 +48,12 @@ CHECK(container_must_stop)
 	return verdict_why(why, STEP_FAILED, "it was started just now: try again");
 }
 
+JUDGE(container_was_asked)
+{
+	return (guest_has_attachments(context) ? vm_was_asked : vm_was_asked_again)(context, result,
+	                                                                            why);
+}
+
 CHECK(container_was_stopped)
 {
 	return volume_memo_is(context, "state", "running") ? STEP_OK : STEP_SKIP;

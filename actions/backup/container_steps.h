@@ -20,6 +20,7 @@ void container_needs_stop(const char *obstacle, struct step_why *why);
 
 CHECK(container_is_locked);
 CHECK(container_must_stop);
+JUDGE(container_was_asked);
 CHECK(container_was_stopped);
 CHECK(container_has_snapshot);
 BUILD(container_take_snapshot);

@@ -238,7 +238,7 @@ static const struct verb_step verified_steps[] = {RELEASE, CHECK_REPLICAS, SAVE,
 	RELEASE, \
 	{.name = "open the repository", .check = is_as_planned, .act = {reach, disks_done}, LOOKS, .timeout = DISKS_COPY_TIMEOUT}, \
 	{.name = "read its state", .check = container_is_locked, .act = {vm_show, vm_looked}, LOOKS}, \
-	{.name = "ask it to shut down", .check = container_must_stop, .act = {vm_shutdown, vm_was_asked_again}, \
+	{.name = "ask it to shut down", .check = container_must_stop, .act = {vm_shutdown_for_restart, container_was_asked}, \
 	 .undo = {vm_start, migration_retry}, .resumable = true, .timeout = CHANGING}, \
 	{.name = "wait until it is off", .check = vm_went_off, .harmless = true, .cancellable = true, .timeout = OBEYING}, \
 	CHECK_REPLICAS, \

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "actions/backup/verb_backup.h"
+#include "actions/vm/attachments/attachment_plan.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
 #define PASSWORD_LEVEL 7
@@ -38,6 +39,9 @@ static int plan_add(const struct plan_context *context, struct operation_plan *o
 			              "list",
 			              other.name, other.location);
 	}
+	if (repository_is_folder(&added) &&
+	    attachments_refuse_repository(context->view, added.location, why) < 0)
+		return -EBUSY;
 	if (count >= REPOSITORIES_MAX)
 		return REFUSE(-E2BIG, "a cluster has at most %d repositories", REPOSITORIES_MAX);
 	say(out->told, sizeof out->told, "add the repository '%s' at %s", added.name,

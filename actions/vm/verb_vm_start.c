@@ -29,6 +29,7 @@
 #include "actions/vm/vm_ready.h"
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/attachments/attachment_change.h"
 #include "actions/vm/vm_preflight.h"
 
 #define LOOKED_AT (15 * SECOND) /* a node looks at its folders every 5 s */
@@ -177,7 +178,7 @@ static bool rows_start(CONTEXT, enum operation_state state, struct verb_changes 
 	 .timeout = RECORDED}
 #define SHUT_DOWN \
 	QUESTION("read its state on the old host", OLD, vm_is_asked, vm_show, vm_looked), \
-	{.name = "ask the guest to shut down", .where = OLD, .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
+	{.name = "ask the guest to shut down", .where = OLD, .check = vm_was_alive, .act = {vm_shutdown_for_restart, vm_was_asked}, \
 	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_runs_again}, .timeout = CHANGING}, \
 	ASK_AGAIN(vm_obeyed, false), \
 	ASK_AGAIN(vm_obeyed, false), \

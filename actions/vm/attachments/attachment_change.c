@@ -118,3 +118,18 @@ void attachment_change_outcome(CONTEXT, struct step_why *why)
 	memo_get(context->memo, "pending", why->text, sizeof why->text);
 	attachments_report(context->memo, why);
 }
+
+bool guest_has_attachments(CONTEXT)
+{
+	static struct vm_kept guest; /* too large for the stack */
+	struct attachments all;
+	struct vm_uuid uuid;
+	return vm_memo_uuid(context, &uuid) && vm_find_by_uuid(context->view, &uuid, &guest) &&
+	       attachments_read(guest.row.definition, &all) && all.count > 0;
+}
+
+BUILD(vm_shutdown_for_restart)
+{
+	return vm_ask_driver(context, guest_has_attachments(context) ? "interrupt" : "shutdown",
+	                     out);
+}

@@ -19,4 +19,8 @@ bool attachment_is_changed(const char *memo);
 bool attachment_change_call(CONTEXT, const char *word, struct command_line *out);
 void attachment_change_outcome(CONTEXT, struct step_why *why);
 
+bool guest_has_attachments(CONTEXT);
+/* As vm_shutdown, but the host refuses if an attachment would prevent the next start. */
+BUILD(vm_shutdown_for_restart);
+
 #endif

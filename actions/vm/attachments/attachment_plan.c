@@ -138,25 +138,70 @@ void attachments_object(const struct engine_view *view, const struct vm_row *row
 	}
 }
 
-int attachments_refuse_storage(const struct engine_view *view, const struct storage_row *storage,
-                               struct step_why *why)
+/* ---- a new storage or repository ---- */
+
+struct new_folder {
+	const struct engine_view *view;
+	const char *path;
+	const struct storage_row *storage; /* NULL: it is a repository */
+	struct step_why *why;
+};
+
+static bool is_reached(const struct new_folder *f, node_id node, const char *guest,
+                       const char *source)
+{
+	bool reached =
+	    f->storage == NULL
+		? path_is_within(f->path, source) || path_is_within(source, f->path)
+		: path_is_within(f->path, source) &&
+		      (f->storage->shared || storage_on(f->storage, view_known_as(f->view, node)));
+	if (reached)
+		verdict_why(f->why, STEP_FAILED,
+		            "the container '%s' has %s, and would reach the %s. Detach that "
+		            "folder, and shut the container down: essaim vm show %s",
+		            guest, source, f->storage != NULL ? "storage's volumes" : "backups",
+		            SHELL_WORD(guest));
+	return reached;
+}
+
+/* A running container keeps a folder that was detached. */
+static bool is_reached_while_running(void *context, const struct engine_member *node,
+                                     const struct vm_seen *vm)
+{
+	struct vm_need need;
+	for (uint32_t cursor = 0; vm_is_container(&vm->uuid) && vm_state_alive(vm->state) &&
+	                          vm_needs_next(&vm->needs, &cursor, &need);) {
+		if (need.kind == NEED_DISK && strcmp(need.label, FOLDER_LABEL) == 0 &&
+		    is_reached(context, node->id, vm->name, need.source))
+			return true;
+	}
+	return false;
+}
+
+static int refuse_folder(struct new_folder f)
 {
 	static struct vm_kept guest; /* too large for the stack */
 	struct attachments all;
-	for (uint32_t cursor = 0; vm_next(view, &cursor, &guest);) {
+	for (uint32_t cursor = 0; vm_next(f.view, &cursor, &guest);) {
 		attachments_read(guest.row.definition, &all);
 		for (const struct attachment *a = all.list; a < all.list + all.count; a++) {
-			if (path_is_within(storage->path, a->source) &&
-			    (storage->shared ||
-			     storage_on(storage, view_known_as(view, guest.row.node))))
-				return REFUSE(-EBUSY,
-				              "the container '%s' has %s, and would reach the "
-				              "storage's volumes: essaim vm detach %s %s",
-				              guest.row.name, a->source, SHELL_WORD(guest.row.name),
-				              SHELL_WORD(attachment_id(a)));
+			if (is_reached(&f, guest.row.node, guest.row.name, a->source))
+				return -EBUSY;
 		}
 	}
-	return 0;
+	return vm_walk(f.view, is_reached_while_running, &f) ? -EBUSY : 0;
+}
+
+int attachments_refuse_storage(const struct engine_view *view, const struct storage_row *storage,
+                               struct step_why *why)
+{
+	return refuse_folder((struct new_folder){view, storage->path, storage, why});
+}
+
+int attachments_refuse_repository(const struct engine_view *view, const char *folder,
+                                  struct step_why *why)
+{
+	return refuse_folder((struct new_folder){view, folder, NULL, why});
 }
 
 /* ---- a new attachment ---- */
@@ -200,9 +245,15 @@ static int judge_answer(const struct plan_context *context, struct attachment_ta
 		if (e.status != 0)
 			return REFUSE(e.status, "%s", e.found.text);
 	}
+	const char *mount_point = json_string_value(json_object_get(answer, "mount_point"));
+	if (mount_point != NULL && disk_is_shared(context->view, mount_point))
+		return REFUSE(-EINVAL,
+		              "%s is a separate file system inside a shared storage, so other "
+		              "hosts may see other files there: mount it outside the storage",
+		              mount_point);
+	/* Hosts mount a shared storage differently, and its marker identifies it. */
 	if (is_portable(context->view, a))
-		a->identity =
-		    0; /* Hosts mount it differently, and the storage's marker proves it. */
+		a->identity = 0;
 	else if (taker->fails_over)
 		return REFUSE(-EINVAL,
 		              "with %s it could not fail over; only a folder on a shared storage "
@@ -253,15 +304,16 @@ int attachments_carry(const struct plan_context *context, struct attachment_take
 	if (all.count == 0)
 		return 0;
 	for (struct attachment *a = all.list; a < all.list + all.count; a++) {
-		if (arguments_get(context->arguments, HOST_DEVICES_KEY) != NULL) {
+		/* Admitting it anew would accept the empty mount point of a missing disk. */
+		if (taker->granted != NULL && attachments_have(taker->granted, a) &&
+		    (!taker->fails_over || is_portable(context->view, a))) {
+			kept.list[kept.count++] =
+			    *attachments_find(taker->granted, attachment_id(a));
+		} else if (arguments_get(context->arguments, HOST_DEVICES_KEY) != NULL) {
 			int status = attachment_admit(context, taker, a, why);
 			if (status != 0)
 				return status;
 			kept.list[kept.count++] = *a;
-		} else if (taker->granted != NULL && attachments_have(taker->granted, a) &&
-		           (!taker->fails_over || is_portable(context->view, a))) {
-			kept.list[kept.count++] =
-			    *attachments_find(taker->granted, attachment_id(a));
 		} else {
 			say(text, sizeof text, "%sessaim vm attach %s --%s %s",
 			    taker->remarks.text[0] == '\0'

@@ -46,4 +46,8 @@ void attachments_report(const char *memo, struct step_why *outcome);
 void attachments_object(const struct engine_view *view, const struct vm_row *row, node_id node,
                         struct step_why *why);
 
+/* -EBUSY if a container's folder would contain that of a new repository, or lie in it. */
+int attachments_refuse_repository(const struct engine_view *view, const char *folder,
+                                  struct step_why *why);
+
 #endif

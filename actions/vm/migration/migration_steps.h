@@ -5,6 +5,7 @@
 #define ESSAIM_MIGRATION_STEPS_H
 
 #include "actions/storage/disk_list.h"
+#include "actions/vm/attachments/attachment_change.h"
 #include "actions/vm/definition/disk_rewrite.h"
 #include "actions/vm/migration/migration.h"
 #include "actions/vm/migration/migration_recovery.h"
@@ -48,7 +49,7 @@ JUDGE(migration_retry);
 
 /* clang-format off */
 #define MIGRATION_SHUT_DOWN \
-	{.name = "ask the guest to shut down", .check = vm_was_alive, .act = {vm_shutdown, vm_was_asked}, \
+	{.name = "ask the guest to shut down", .check = vm_was_alive, .act = {vm_shutdown_for_restart, vm_was_asked}, \
 	 .probe = {vm_show, vm_is_halted}, .undo = {vm_run_again, vm_runs_again}, .timeout = CHANGING}, \
 	ASK_AGAIN(vm_obeyed, false), \
 	ASK_AGAIN(vm_obeyed, false), \

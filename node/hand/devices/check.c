@@ -29,6 +29,7 @@ int host_examine_attachment(char **words)
 	                                 json_sprintf("%s cannot be attached: %s", e.found.source,
 	                                              e.refusal.text));
 	json_object_set_new(answer, "exposes", e.exposes);
+	json_object_set_new(answer, "mount_point", json_string(e.mount_point));
 	json_object_set_new(answer, "remark", json_string(e.remark.text));
 	int result = json_dumpf(answer, stdout, JSON_COMPACT);
 	json_decref(answer);

@@ -85,6 +85,7 @@ static bool expose_all_paths(struct examination *e, struct libmnt_table *mounts,
 	if (own == NULL || !path_is_within(source, mnt_fs_get_target(own)))
 		return EXAMINATION_FAILS(e,
 		                         "its file system cannot be found\ton its host: findmnt");
+	say(e->mount_point, sizeof e->mount_point, "%s", mnt_fs_get_target(own));
 	rebase(source, mnt_fs_get_target(own), mnt_fs_get_root(own), inner);
 	/* An empty mount point has another path in its file system than what is mounted on it. */
 	e->found.identity = text_hash(inner, 0);

@@ -2,8 +2,8 @@
  * host_devices.h: examines the folders and devices that guests get from this host
  * (actions/vm/attachments/attachment.h). Both drivers have these commands:
  *
- *     attachment KIND VALUE PATH...  prints attachment_json with "exposes" and "remark", or
- *                                    {"refused"}. The daemon appends its own paths
+ *     attachment KIND VALUE PATH...  prints attachment_json with "exposes", "mount_point" and
+ *                                    "remark", or {"refused"}. The daemon appends its own paths
  *     resolve PATH                   prints it without links
  *     devices                        prints the list of `node devices`
  */
@@ -32,6 +32,7 @@ struct examination {
 	const struct attachments *with; /* at a start: all of the guest's; otherwise NULL */
 	char **own_paths;               /* of the daemon; ends with NULL, or is NULL */
 	json_t *exposes;                /* gets the paths that it gives access to; may be NULL */
+	char mount_point[ATTACHMENT_PATH_MAX + 1]; /* of a folder's file system */
 	struct step_why refusal, remark;
 };
 

@@ -1,5 +1,6 @@
 #include "node/hand/lxc/host_mounts.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <stdlib.h>
@@ -32,6 +33,80 @@ bool host_mounts_have_folder(const struct container_definition *definition)
 			return true;
 	}
 	return false;
+}
+
+/* ---- mount points ---- */
+
+static const struct attachment *enclosing_folder(const struct attachments *all,
+                                                 const struct attachment *inner)
+{
+	const struct attachment *found = NULL;
+	for (const struct attachment *a = all->list; a < all->list + all->count; a++) {
+		if (a != inner && path_is_within(inner->target, a->target) &&
+		    (found == NULL || path_is_within(a->target, found->target)))
+			found = a;
+	}
+	return found;
+}
+
+/* Returns 0 or an errno. Like LXC, it follows no link. */
+static int look_for_folder(const char *root, const char *path)
+{
+	struct open_how how = {.flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
+	                       .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS};
+	int base = open(root, O_PATH | O_CLOEXEC);
+	if (base < 0)
+		return errno;
+	int folder = (int)syscall(SYS_openat2, base, path, &how, sizeof how);
+	int error = folder < 0 ? errno : 0;
+	if (folder >= 0)
+		close(folder);
+	close(base);
+	return error;
+}
+
+static bool guest_may_write(const struct attachment *a)
+{
+	struct stat folder;
+	return !a->readonly && stat(a->source, &folder) == 0 &&
+	       (folder.st_uid - FOLDER_FIRST_ID <= UINT16_MAX || (folder.st_mode & S_IWOTH));
+}
+
+/* `root` is NULL if the guest's root is not mounted. */
+static int check_mount_points(const struct attachments *all, const char *root)
+{
+	for (const struct attachment *a = all->list; a < all->list + all->count; a++) {
+		const struct attachment *outer = enclosing_folder(all, a);
+		if (a->kind != ATTACH_MOUNT || (outer == NULL && root == NULL))
+			continue;
+		const char *rest = a->target + (outer != NULL ? strlen(outer->target) : 0);
+		int error = look_for_folder(outer != NULL ? outer->source : root, rest);
+		if (error == ELOOP || error == ENOTDIR)
+			return virt_fail(VIRT_REFUSED,
+			                 "the guest's path %s contains a link or a file: attach "
+			                 "the folder at another path",
+			                 a->target);
+		if (error == ENOENT && outer != NULL && !guest_may_write(outer))
+			return virt_fail(
+			    VIRT_REFUSED,
+			    "the guest cannot create the mount point %s: create %s%s on its host",
+			    a->target, outer->source, rest);
+	}
+	return VIRT_DONE;
+}
+
+static int check_next_mount_points(const struct task *t)
+{
+	char root[64];
+	pid_t init = run_init(t->uuid);
+	say(root, sizeof root, "/proc/%d/root", (int)init);
+	return check_mount_points(&t->container.definition.attachments, init > 0 ? root : NULL);
+}
+
+int host_mounts_allow_restart(const struct task *t)
+{
+	int code = host_has_attachments(t->container.xml, t->container.definition.name);
+	return code == VIRT_DONE ? check_next_mount_points(t) : code;
 }
 
 /* ---- a start ---- */
@@ -114,6 +189,9 @@ static int stage_all(struct staging *s, struct attachments all)
 int host_mounts_prepare(const struct container *container, uint32_t first_id)
 {
 	struct staging s = {.uuid = container->uuid, .first_id = first_id};
+	if (check_mount_points(&container->definition.attachments, run_path(s.uuid, "/root")) !=
+	    VIRT_DONE)
+		return VIRT_REFUSED;
 	if (!file_replace(run_path(s.uuid, STARTED_DEFINITION), container->xml, false))
 		return fail_errno(VIRT_REFUSED, "write", run_path(s.uuid, STARTED_DEFINITION));
 	/* /run allows no devices. A folder is mounted only in this file system, so run_forget
@@ -176,7 +254,9 @@ static int change_definition(struct task *t, const struct attachment *a, bool wa
 	attachments_remove(all, attachment_id(a));
 	if (wanted && !attachments_put(all, a))
 		return virt_fail(VIRT_REFUSED, "it has too many folders and devices of its host");
-	int code = container_rewrite(&t->container);
+	int code = wanted ? check_next_mount_points(t) : VIRT_DONE;
+	if (code == VIRT_DONE)
+		code = container_rewrite(&t->container);
 	if (code == VIRT_DONE)
 		code = container_save(&t->container);
 	return code == VIRT_DONE ? word_describe(t) : code;

@@ -225,6 +225,14 @@ static int shut_down(struct task *t)
 	return signal_supervisor(t, SIGNAL_SHUT_DOWN);
 }
 
+static int interrupt(struct task *t)
+{
+	if (run_state(t->uuid) == VM_OFF)
+		return VIRT_DONE;
+	int code = host_mounts_allow_restart(t);
+	return code == VIRT_DONE ? shut_down(t) : code;
+}
+
 static int ask_reboot(struct task *t)
 {
 	return signal_supervisor(t, SIGNAL_REBOOT);

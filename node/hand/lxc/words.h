@@ -36,5 +36,6 @@ int word_discard(struct task *t);
 
 /* host_mounts.c: see actions/vm/attachments/attachment_change.h. */
 int word_pass(struct task *t);
+int host_mounts_allow_restart(const struct task *t);
 
 #endif

@@ -128,6 +128,12 @@ static int ask_shutdown(virDomainPtr domain)
 	return virDomainIsActive(domain) == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", reason);
 }
 
+static int interrupt(virDomainPtr domain)
+{
+	int code = passthrough_allows_restart(domain);
+	return code == VIRT_DONE ? ask_shutdown(domain) : code;
+}
+
 static int pause_it(virDomainPtr domain)
 {
 	int state;

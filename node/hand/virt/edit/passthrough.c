@@ -70,6 +70,15 @@ int passthrough_change(virDomainPtr domain, char **words)
 	return change_guest(domain, &a, strcmp(words[0], "plug") == 0);
 }
 
+int passthrough_allows_restart(virDomainPtr domain)
+{
+	char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
+	int code =
+	    xml != NULL ? host_has_attachments(xml, virDomainGetName(domain)) : virt_failed();
+	free(xml);
+	return code;
+}
+
 json_t *passthrough_describe(virDomainPtr domain, json_t *hardware)
 {
 	struct attachments next, running;

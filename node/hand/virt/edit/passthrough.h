@@ -12,5 +12,6 @@
 int passthrough_change(virDomainPtr domain, char **words);
 /* Adds "host_devices" and their pending changes to hardware_describe, which it returns. */
 json_t *passthrough_describe(virDomainPtr domain, json_t *hardware);
+int passthrough_allows_restart(virDomainPtr domain);
 
 #endif

@@ -140,3 +140,38 @@ def copies(clusters: list[Any]) -> None:
         s.run("vm", "set", "other", "--ha", "restart")
         refused(s, "vm", "attach", "other", "--mount", local, says="could not fail over")
         s.run("vm", "attach", "other", "--mount", shared)
+
+
+@case("host folders: no command stops a container that could not start again, or gives it other files", lasts=30)
+def restarts(clusters: list[Any]) -> None:
+    with site(clusters) as s:
+        host, v = s.hosts[1], repository(s)
+        s.create("shop", s.template("tiny.tar.gz", busybox()))
+        outer = make_folder(s, f"{s.shared}/outer")
+        s.run("vm", "attach", "shop", "--mount", f"{outer}:/vault")
+        v.fails("repository", "add", "inner", f"{outer}/x", says="would reach the backups")
+        s.run("vm", "detach", "shop", "/vault")
+        v.add()
+
+        disk, inner = make_folder(s, f"{LOCAL}/disk"), make_folder(s, f"{s.shared}/inner")
+        for folder in (disk, inner):
+            host.run("mount", "-t", "tmpfs", "tmpfs", folder)
+        refused(s, "vm", "attach", "shop", "--mount", f"{inner}:/inner", says="separate file system")
+        s.run("vm", "attach", "shop", "--mount", f"{disk}:/disk:ro")
+        s.start("shop")
+        v.run("backup", "run", "shop", "--stop")
+        s.has_booted("shop", 1, 2)
+        s.sh("shop", "ln -s etc /link")
+        for target, says in (("/link/x", "a link or a file"), ("/bin/busybox", "a link or a file"),
+                             ("/disk/sub", "cannot create the mount point")):
+            v.fails("vm", "attach", "shop", "--mount", f"{disk}:{target}", says=says)
+
+        host.run("umount", "-l", disk)
+        v.fails("backup", "run", "shop", "--stop", says="not mounted as it was")
+        v.fails("vm", "migrate", "shop", "--storage", "local", says="not mounted as it was")
+        expect(s.sh("shop", "echo running") == "running", "neither has stopped it")
+        s.run("vm", "detach", "shop", "/disk")
+        s.refused("storage", "add", "inner", "--type", "dir", "--path", f"{disk}/x", says="would reach")
+        s.run("vm", "stop", "shop")
+        v.run("backup", "restore", "shop", "--confirm", "shop", "--host-devices")
+        refused(s, "vm", "start", "shop", says="not mounted as it was")

@@ -93,3 +93,6 @@ def passthrough(clusters: list[Any]) -> None:
     run(s, "vm", "start", "web")
     expect("started again" in run(s, "vm", "attach", "web", "--pci", ADAPTER), "a PCI device is not hot-plugged")
     expect(shown(s, "web", "hardware")["hardware"]["pending"] == [{"device": ADAPTER, "change": "attach"}], "it waits")
+    sysfs.file(f"{ADAPTER}/device").write_text("0xB\n")
+    refused(s, "vm", "migrate", "web", "--storage", "local", "--offline", says="not the device", dry_run=False)
+    expect(s.h[1].running() == {"web"}, "it is not shut down if it could not start again")
