@@ -3,7 +3,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <libmount.h>
+#include <libmount/libmount.h>
 #include <stdlib.h>
 #include <string.h>
 
