@@ -100,6 +100,7 @@ static int add_link(const struct ifinfomsg *head, struct bytes all, struct host_
 	uint32_t group = 0;
 	uint8_t mode = IN6_ADDR_GEN_MODE_NONE;
 	READ(all, IFLA_IFNAME, link.name);
+	link.name[sizeof link.name - 1] = '\0';
 	READ(all, IFLA_ADDRESS, link.address);
 	READ(all, IFLA_MASTER, link.master);
 	READ(all, IFLA_MTU, link.mtu);
@@ -143,6 +144,8 @@ static int take_message(const struct nlmsghdr *message, unsigned vlan_id, struct
 		return -EAGAIN;
 	if (message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR) {
 		const int *error = (const void *)(message + 1);
+		if (message->nlmsg_len < NLMSG_LENGTH(sizeof *error))
+			return -EPROTO;
 		return *error < 0 ? *error : 1;
 	}
 	const struct ifinfomsg *head = (const void *)(message + 1);
@@ -161,19 +164,28 @@ static int take_message(const struct nlmsghdr *message, unsigned vlan_id, struct
 	return 0;
 }
 
+int host_links_parse(struct bytes datagram, unsigned vlan_id, struct host_links *links)
+{
+	int status = 0;
+	for (size_t at = 0; status == 0 && at < datagram.size;) {
+		const struct nlmsghdr *message = (const void *)(datagram.data + at);
+		if (datagram.size - at < sizeof *message || message->nlmsg_len > datagram.size - at)
+			return -EPROTO;
+		status = take_message(message, vlan_id, links);
+		at += NLMSG_ALIGN(message->nlmsg_len);
+	}
+	return status;
+}
+
 static int receive(int fd, unsigned vlan_id, struct host_links *links)
 {
 	_Alignas(struct nlmsghdr) uint8_t datagram[DATAGRAM_SIZE];
 	ssize_t size = recv(fd, datagram, sizeof datagram, MSG_TRUNC);
 	if (size < 0)
 		return errno == EINTR ? 0 : -errno;
-	int status = size > DATAGRAM_SIZE ? -EMSGSIZE : 0;
-	for (size_t at = 0; status == 0 && at < (size_t)size;) {
-		const struct nlmsghdr *message = (const void *)(datagram + at);
-		status = take_message(message, vlan_id, links);
-		at += NLMSG_ALIGN(message->nlmsg_len);
-	}
-	return status;
+	return size > DATAGRAM_SIZE
+	           ? -EMSGSIZE
+	           : host_links_parse((struct bytes){datagram, (size_t)size}, vlan_id, links);
 }
 
 static int dump(unsigned vlan_id, struct host_links *links)

@@ -12,6 +12,8 @@
  * or -errno; in both cases the caller frees links->list.
  */
 int host_links_read(unsigned vlan_id, struct host_links *links);
+/* One aligned datagram of such a dump. Returns 1 at the end of the dump, 0 or -errno. */
+int host_links_parse(struct bytes datagram, unsigned vlan_id, struct host_links *links);
 /* vlan_can_be_built for the present links. */
 bool host_can_build(const struct vlan *vlan, struct step_why *why);
 

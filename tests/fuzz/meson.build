@@ -17,6 +17,7 @@ fuzz_targets = {
   'lvm': {'deps': [actions], 'corpus': ['tests/captures/lvm']},
   'drbd': {'deps': [actions], 'corpus': ['tests/captures/drbd']},
   'hand': {'deps': [node]},
+  'links': {'deps': [node]},
   'vm': {'deps': [actions]},
   'value': {'deps': [proto]},
   'watchdog_state': {'deps': [proto]},
