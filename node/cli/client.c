@@ -93,9 +93,35 @@ static const char *new_option(const struct exchange *x)
 	return "";
 }
 
+/* A daemon of 0.2.0 accepts any appended option. Operations refuse unknown arguments themselves. */
+static const char *level_mark(const struct exchange *x)
+{
+	static const char *const added[][2] = {
+	    {"vm create", " os kvm boot disk_bus card_model cpu_model localtime description vlan tags order nodes apart ha "},
+	    {"vm set", " os kvm "},
+	    {"vm clone", " host_devices "},
+	    {"vm import", " host_devices network vlan old_passwd old_group "},
+	    {"ct create", " network vlan "},
+	    {"backup run", " all job incremental "},
+	    {"backup restore", " disk ip dns gateway host_devices "},
+	    {"job add", " days "},
+	};
+	const char *key;
+	json_t *value;
+	json_object_foreach((json_t *)x->args, key, value) {
+		char word[64];
+		snprintf(word, sizeof word, " %s ", key);
+		for (size_t i = 0; i < sizeof added / sizeof added[0] && !json_is_false(value); i++) {
+			if (strcmp(x->verb, added[i][0]) == 0 && strstr(added[i][1], word) != NULL)
+				return LEVEL_7_MARK;
+		}
+	}
+	return "";
+}
+
 static int send_request(int fd, const struct exchange *x)
 {
-	json_t *request = json_pack("{s:s+, s:O, s:i}", "verb", x->verb, x->procedure ? PROCEDURE_SUFFIX : new_option(x), "args",
+	json_t *request = json_pack("{s:s++, s:O, s:i}", "verb", x->verb, level_mark(x), x->procedure ? PROCEDURE_SUFFIX : new_option(x), "args",
 				    x->args, "timeout_ms", x->timeout_ms);
 	assert(request != NULL);
 	char *text = json_dumps(request, JSON_COMPACT);

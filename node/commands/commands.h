@@ -159,6 +159,8 @@ const struct command_row *command_next(const struct command_row *previous);
 const struct command_row *command_of_request(const char *name, bool procedure);
 /* Follows a request's name if it is for the row's procedure. A daemon of 0.1.0 refuses that. */
 #define PROCEDURE_SUFFIX " --procedure"
+/* It follows the verb if a daemon of 0.2.0 would ignore an argument, and makes that refuse. */
+#define LEVEL_7_MARK "/7"
 
 /* Returns their number. */
 size_t command_parameters(const struct command_row *command, struct parameter out[PARAMETERS_MAX]);

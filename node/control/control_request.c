@@ -23,6 +23,9 @@ static int take_verb(const json_t *root, struct control_request *out, struct err
 	const char *option = strstr(verb, " --");
 	snprintf(out->verb, sizeof out->verb, "%.*s",
 	         (int)(option != NULL ? (size_t)(option - verb) : strlen(verb)), verb);
+	char *mark = strchr(out->verb, '/');
+	if (mark != NULL && strcmp(mark, LEVEL_7_MARK) == 0)
+		*mark = '\0';
 	out->procedure = option != NULL && strcmp(option, PROCEDURE_SUFFIX) == 0;
 	snprintf(out->who, sizeof out->who, "%s", json_text(root, "who"));
 	out->role = (int)(json_number(root, "role") & 3);

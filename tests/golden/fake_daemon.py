@@ -70,7 +70,7 @@ class FakeDaemon:
         self.play(connection, request)
 
     def play(self, connection, request):
-        steps = self.answers.get(request["verb"].split(" --")[0], [])
+        steps = self.answers.get(request["verb"].split(" --")[0].split("/")[0], [])
         try:
             while steps:
                 step = steps.pop(0)
@@ -81,7 +81,7 @@ class FakeDaemon:
 
     def run_procedure(self, connection, request):
         ours, theirs = socket.socketpair()
-        command = [self.runner, self.path, str(self.level), request["verb"].split(" --")[0], json.dumps(request["args"])]
+        command = [self.runner, self.path, str(self.level), request["verb"].split(" --")[0].split("/")[0], json.dumps(request["args"])]
         with connection, ours, subprocess.Popen(command, stdout=theirs) as child:
             theirs.close()
             frames = [json.loads(line) for line in ours.makefile()]
