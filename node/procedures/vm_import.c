@@ -56,6 +56,7 @@ static int describe_source(struct procedure *p, json_t *source, char **out)
 		if (!json_is_false(json_member(p->args, keys[i])))
 			json_object_set(source, keys[i], json_member(p->args, keys[i]));
 	}
+	json_object_set_new(source, "labels", json_true());
 	json_object_set(source, "no_vlans", json_member(p->args, "no_vlans"));
 	if (json_member(p->args, "ip") != NULL)
 		json_object_set_new(source, "address", container_address(p->args));

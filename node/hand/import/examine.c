@@ -247,6 +247,17 @@ static void choose_identity(json_t *guest, bool copy)
 		json_object_del(guest, "generation_id");
 }
 
+/* A daemon of 0.2.0 does not ask for labels, and records none. */
+static void drop_labels(json_t *guest)
+{
+	if (json_member(guest, "tags") != NULL)
+		guest_unused(guest, "tags");
+	if (json_member(guest, "order") != NULL)
+		guest_unused(guest, "startup");
+	json_object_del(guest, "tags");
+	json_object_del(guest, "order");
+}
+
 static json_t *examine(const json_t *request)
 {
 	char digest[17];
@@ -256,6 +267,8 @@ static json_t *examine(const json_t *request)
 	import_digest(guest, digest);
 	choose_identity(guest, json_truth(request, "copy"));
 	choose_cpu(guest);
+	if (!json_truth(request, "labels"))
+		drop_labels(guest);
 	for (size_t i = 0; i < json_array_size(cards);) {
 		if (choose_bridge(guest, json_array_get(cards, i), request))
 			i++;

@@ -37,19 +37,24 @@ static bool is_small(const json_t *variables)
 	return same_word(json_text(variables, "version"), "2m");
 }
 
+void firmware_plan(json_t *guest)
+{
+	size_t index;
+	if (!same_word(json_text(guest, "firmware"), "uefi") ||
+	    !is_small(find_state(guest, "efidisk0", &index)) || access(OVMF "CODE.fd", R_OK) == 0)
+		return;
+	guest_change(guest, "the UEFI variables start empty, because this host lacks the 2 "
+	                    "MiB firmware that they belong to");
+	guest_lose(guest, DEGRADED, "efidisk0: its boot entries and keys are left out");
+	json_array_remove(json_member(guest, "firmware_state"), index);
+}
+
 /* Only Proxmox's q35 machines have the firmware that protects its keys. */
 static void choose_uefi(json_t *guest)
 {
 	char path[PATH_MAX];
 	size_t index;
 	const json_t *state = find_state(guest, "efidisk0", &index);
-	if (is_small(state) && access(OVMF "CODE.fd", R_OK) != 0) {
-		guest_change(guest, "the UEFI variables start empty, because this host lacks the 2 "
-		                    "MiB firmware that they belong to");
-		guest_lose(guest, DEGRADED, "efidisk0: its boot entries and keys are left out");
-		json_array_remove(json_member(guest, "firmware_state"), index);
-		state = NULL;
-	}
 	bool secure =
 	    state != NULL && !is_small(state) && strstr(json_text(guest, "machine"), "q35") != NULL;
 	const char *code = is_small(state) ? OVMF "CODE.fd"

@@ -96,6 +96,8 @@ bool has_storages(const json_t *guest);
 /* Gives each disk its "storage" and "to", "path_allowed" if the request names its source, and
  * "left_out" if it is. */
 void plan_disks(const struct source *source);
+/* Is there a file with contents at that path, relative to the folder of the source? */
+bool lies_beside(const struct source *source, const char *path);
 
 /* ---- locate.c ---- */
 
@@ -168,6 +170,8 @@ void import_unpack(const json_t *request, const char *digest, const struct disk_
 
 /* Sets "uefi" and "tpm" from what this host has installed. */
 void firmware_choose(json_t *guest);
+/* Leaves out UEFI variables for which this host has no firmware. */
+void firmware_plan(json_t *guest);
 /* `words` are VARIABLES and UUID. */
 void firmware_stage(const struct target *state, const char *tag, char **words);
 void firmware_install(const char *tag, char **words);

@@ -2,7 +2,9 @@
  * plan.c: decides which disks are copied and which are left out. It opens none of them, so that
  * --inspect and the import share it.
  */
+#include <fnmatch.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "actions/engine/verb.h"
 #include "node/hand/import/import.h"
@@ -85,6 +87,23 @@ static void leave_out(json_t *guest, json_t *disk, const char *reason)
 		               json_truth(disk, "read_only"));
 }
 
+bool lies_beside(const struct source *source, const char *path)
+{
+	char whole[PATH_MAX];
+	struct stat status;
+	const char *file = json_text(source->request, "file");
+	say(whole, sizeof whole, "%.*s%s", (int)(base_name(file) - file), file, path);
+	return stat(whole, &status) == 0 && status.st_size > 0;
+}
+
+/* On other storages than folders, a linked clone reads as a whole disk. */
+static bool needs_its_template(const struct source *source, const char *volume)
+{
+	return source->kind == SOURCE_CONFIGURATION &&
+	       fnmatch("*:[0-9]*/base-*/*", volume, 0) == 0 &&
+	       !lies_beside(source, base_name(volume));
+}
+
 static void plan_disk(const struct source *source, json_t *disk)
 {
 	json_t *guest = source->guest;
@@ -96,6 +115,10 @@ static void plan_disk(const struct source *source, json_t *disk)
 	const char *reason = reason_to_omit(source, disk);
 	if (reason != NULL)
 		leave_out(guest, disk, reason);
+	else if (needs_its_template(source, from))
+		guest_lose(guest, CANNOT_WORK,
+		           "%s is a linked clone: make a full clone in Proxmox, or import a backup",
+		           device);
 	else if (is_mount_point(disk))
 		guest_change(
 		    guest,
@@ -136,6 +159,7 @@ void plan_disks(const struct source *source)
 		plan_disk(source, disk);
 	for (size_t i = 0; (disk = json_array_get(json_member(guest, "cd_drives"), i)) != NULL; i++)
 		note_storage(guest, disk);
+	firmware_plan(guest);
 	if (json_truth(boot_disk(guest), "left_out") && !is_mount_point(boot_disk(guest)))
 		guest_lose(guest, CANNOT_WORK, "it boots from %s, which is left out",
 		           json_text(boot_disk(guest), "device"));

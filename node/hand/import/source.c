@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "actions/engine/verb.h"
 #include "node/hand/import/import.h"
 
 #define TAR_MEMBERS_MAX 10000
@@ -148,6 +149,20 @@ static enum source_kind recognize(const json_t *request, uint64_t file_bytes)
 	                                                              : SOURCE_CONFIGURATION;
 }
 
+/* /etc/pve/firewall/N.fw, from the places where a guest's file is, or a copy beside that. */
+static void find_firewall(const struct source *source, json_t *guest)
+{
+	static const char *const places[] = {"", "firewall/", "../firewall/", "../../../firewall/"};
+	char path[PATH_MAX];
+	for (size_t i = 0; i < COUNT_OF(places) && has_storages(guest); i++) {
+		say(path, sizeof path, "%s%d.fw", places[i], (int)json_number(guest, "id"));
+		if (lies_beside(source, path)) {
+			guest_unused(guest, "%s", base_name(path));
+			return;
+		}
+	}
+}
+
 void source_read(const json_t *request, struct source *out)
 {
 	const char *file = json_text(request, "file");
@@ -165,6 +180,7 @@ void source_read(const json_t *request, struct source *out)
 	} else if (out->kind == SOURCE_CONFIGURATION) {
 		char *text = read_start(fd, 0, CONFIGURATION_MAX + 1, &size);
 		read_configuration(&r, (struct bytes){(uint8_t *)text, size}, file);
+		find_firewall(out, r.guest);
 		free(text);
 	} else {
 		stream_open(request, false, &s);

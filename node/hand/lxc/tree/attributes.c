@@ -142,6 +142,16 @@ static void record_owner(const struct tree *t, struct archive_entry *entry, stru
 	members_note(t, doubt, path, owner);
 }
 
+/* libarchive reads GNU tar's "-1.25" as -1 + 0.25, which is also how it writes a time itself. */
+static struct timespec modification_time(const struct tree *t, struct archive_entry *entry)
+{
+	const long second_ns = 1000000000;
+	struct timespec time = {archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
+	if (!t->from_folders && time.tv_sec < 0 && time.tv_nsec > 0)
+		return (struct timespec){time.tv_sec - 1, second_ns - time.tv_nsec};
+	return time;
+}
+
 /* A change of the owner clears the setuid bit and capabilities, so it comes first. */
 int attributes_set(const struct tree *t, struct archive_entry *entry, const char *name,
                    struct member *m)
@@ -151,7 +161,7 @@ int attributes_set(const struct tree *t, struct archive_entry *entry, const char
 	const struct timespec times[2] = {
 	    {archive_entry_atime(entry),
 	     archive_entry_atime_is_set(entry) ? archive_entry_atime_nsec(entry) : UTIME_OMIT},
-	    {archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)}};
+	    modification_time(t, entry)};
 	memcpy(m->head.times, times, sizeof times);
 	if (!acls_record(entry, m) || lchown(name, m->head.uid, m->head.gid) < 0 ||
 	    (!S_ISLNK(m->head.mode) && chmod(name, m->head.mode & ALLPERMS) < 0) ||

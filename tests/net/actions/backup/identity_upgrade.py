@@ -21,6 +21,18 @@ def upgrade(s: Site, index: int) -> None:
     s.c.wait_caught_up(index)
 
 
+def drops_nothing_silently(s: Site) -> None:
+    for line in ("vm create db --disk 1M@local --tags a", "backup restore web --disk vda", "vm set web --os linux",
+                 "backup run web --incremental"):
+        said = s.c.refused(1, *line.split())
+        expect("daemon is older" in said, f"{line}: {said}")
+    file = Path(s.c.folder, "7.conf")
+    file.write_text("memory: 64\ntags: shop\n")
+    for node, carried in ((1, False), (3, True)):
+        guest = s.c.essaim(node, "vm", "import", file, "--node", "n1", "--dry-run")["guest"]
+        expect(("tags" in guest) == carried != ("tags" in guest["unused"]), f"{guest}")
+
+
 @case("identity: under a master of 0.2.0 a command still asks the hosts, and its jobs and backups get IDs", lasts=50)
 def from_previous(clusters: list[Any]) -> None:
     old = release.previous(6)[0]
@@ -31,6 +43,7 @@ def from_previous(clusters: list[Any]) -> None:
     v.run("vm", "create", "web", "--disk", "1M@local", "--node", "n1")
     v.run("backup", "run", "web", "--label", "old")
     v.run("backup", "run", "web")
+    drops_nothing_silently(s)
     v.run("job", "add", "later", "--at", "2037-01-01", "--", "backup", "run", "db")
     v.run("job", "add", "night", "--at", "2037-01-01", "--", "backup", "run", "web")
     run(s, "volume", "create", "vms/data", "1M")

@@ -69,7 +69,7 @@ def decorate(r: random.Random, path: bytes, shift: int) -> None:
     if stat.S_ISREG(mode) and r.random() < 0.2:
         os.setxattr(path, "security.capability", struct.pack("<6I", 0x03000001, 1 << 13, 0, 0, 0,
                                                              shift + r.choice((0, 1000))))
-    os.utime(path, ns=(0, r.choice((0, -10**15, r.randrange(10**19)))), follow_symlinks=False)
+    os.utime(path, ns=(0, r.choice((0, -10**15 - 25 * 10**7, r.randrange(10**19)))), follow_symlinks=False)
 
 
 def random_tree(top: bytes, seed: int, shift: int) -> None:

@@ -42,9 +42,15 @@ def verdicts(old: Path) -> None:
             ("complete", CONTAINER + "net0: name=eth0"), ("degraded", MACHINE + "cicustom: user=a:b"),
             ("complete", MACHINE + "balloon: 0"), ("degraded", MACHINE + "[monday]"),
             ("degraded", MACHINE + "sata0: /dev/sdb"), ("degraded", MACHINE, "--storage", "scsi0=none"),
+            ("cannot work", "scsi0: a:9/base-9-disk-0.raw/1/vm-1-disk-0.qcow2"),
+            ("complete", "scsi0: a:base-9-disk-0/vm-1-disk-0"),
+            ("complete" if os.path.exists("/usr/share/OVMF/OVMF_CODE.fd") else "degraded",
+             MACHINE + "bios: ovmf\nefidisk0: a:d"),
             ("cannot work", MACHINE, "--storage", "scsi1=none")):
         guest = json.loads(inspect(write(old / "1.conf", text), "--json", *words))
         expect(guest["verdict"] == verdict, f"{text} {words} is {verdict}: {guest}")
+    write(old / "firewall/2.fw", "[RULES]\n")
+    expect("firewall are not applied" in inspect(write(old / "lxc/2.conf", CONTAINER)), "its rules are found")
     report = inspect(SAMPLES / "311.conf")
     expect(attachments(report) == [["--pci", "0000:0a:00.0"], ["--pci", "0000:02:00.0"], ["--pci", "0000:02:00.1"],
                                    ["--usb", "046d:c52b"]] and "order    7" in report and
