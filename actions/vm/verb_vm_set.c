@@ -260,6 +260,13 @@ static bool keep_given(CONTEXT, struct vm_row *row)
 	return size > 0;
 }
 
+/* Such a machine resumes with its old hardware. */
+static bool is_saved(const struct engine_view *view, const struct vm_row *row)
+{
+	struct vm_seen vm;
+	return vm_seen_at_home(view, row, &vm) && vm_needs_find(&vm.needs, NEED_SAVED_MEMORY, NULL);
+}
+
 static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
 {
 	uint64_t version;
@@ -271,7 +278,8 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 	    (is_redefined(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
 		return false;
 	const char *hardware = step_argument(context, "hardware");
-	if ((is_resized(&context->operation->arguments) || (hardware != NULL && vm_options_need_restart(hardware))) && vm_alive(context, why) == STEP_OK)
+	if ((is_resized(&context->operation->arguments) || (hardware != NULL && vm_options_need_restart(hardware))) &&
+	    (vm_alive(context, why) == STEP_OK || is_saved(context->view, row)))
 		verdict_why(why, STEP_OK, "the change takes effect when the machine is shut down and started again; a reboot is not enough");
 	return true;
 }

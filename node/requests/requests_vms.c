@@ -23,6 +23,7 @@
 #include "actions/engine/verb.h"
 #include "node/requests/views/views_engine.h"
 #include "actions/vm/definition/vm_resize.h"
+#include "actions/vm/definition/vm_options.h"
 #include "actions/vm/vm_rows.h"
 
 static const char *text_of(const json_t *args, const char *key)
@@ -238,7 +239,11 @@ void verb_vm_resize(struct client *c, const json_t *args)
 	bool cds = json_object_get(args, "iso") != NULL;
 	const char *words[2 + VM_CDS_MAX] = {cds ? "drives" : "definition", text_of(row, "uuid")};
 	json_t *paths = json_array();
-	json_t *settings = json_object_get(args, "settings");
+	json_t *settings = json_copy(json_object_get(args, "settings"));
+	if (cpus > 0 && gossip_level(c->body->gossip) >= VM_CREATE_OPTIONS_LEVEL) { /* The host checks that number. */
+		settings = settings != NULL ? settings : json_object();
+		json_object_set_new(settings, "cpus", json_integer(cpus));
+	}
 	c->kept = row;
 	note_recorded(c, row);
 	if (cds && gossip_level(c->body->gossip) < 5) {
@@ -253,6 +258,7 @@ void verb_vm_resize(struct client *c, const json_t *args)
 			words[2 + i] = json_string_value(json_array_get(paths, i));
 		ask(c, text_of(row, "node"), words, 2 + (uint32_t)json_array_size(paths), on_resized, false);
 	}
+	json_decref(settings);
 	json_decref(paths);
 }
 

@@ -10,6 +10,7 @@
 #include "proto/text/text.h"
 
 #define ALIAS_PREFIX "ua-essaim-host-" /* libvirt keeps only aliases that begin with "ua-". */
+#define ALIAS_SIZE 80
 #define ESCAPED_SIZE (5 * ATTACHMENT_PATH_MAX + 1)
 
 enum { DEPTH_DEVICES = 2, DEPTH_DEVICE, DEPTH_CHILD, DEPTH_IN_SOURCE };
@@ -30,17 +31,22 @@ static unsigned long take_number(const char **text)
 	return number;
 }
 
+static void write_alias(const struct attachment *a, char out[ALIAS_SIZE])
+{
+	say(out, ALIAS_SIZE, "<alias name='" ALIAS_PREFIX "%016llx-%08x'/>",
+	    (unsigned long long)a->identity, (uint32_t)text_hash(attachment_id(a), 0));
+}
+
 void attachment_xml(const struct attachment *a, char out[ATTACHMENT_XML_SIZE])
 {
-	char source[ESCAPED_SIZE], target[ESCAPED_SIZE], alias[80];
+	char source[ESCAPED_SIZE], target[ESCAPED_SIZE], alias[ALIAS_SIZE];
 	const char *rest = source;
 	unsigned long n[4];
 	escape(a->source, source);
 	escape(a->target, target);
 	for (size_t i = 0; i < sizeof n / sizeof n[0]; i++)
 		n[i] = take_number(&rest);
-	say(alias, sizeof alias, "<alias name='" ALIAS_PREFIX "%016llx-%08x'/>",
-	    (unsigned long long)a->identity, (uint32_t)text_hash(attachment_id(a), 0));
+	write_alias(a, alias);
 	if (a->kind == ATTACH_MOUNT)
 		say(out, ATTACHMENT_XML_SIZE,
 		    "<filesystem type='mount'><source dir='%s'/><target "
@@ -68,6 +74,10 @@ void attachment_xml(const struct attachment *a, char out[ATTACHMENT_XML_SIZE])
 
 /* ---- reading ---- */
 
+struct span {
+	size_t start, end;
+};
+
 /* The open child of <devices>. */
 struct element {
 	const char *kind; /* NULL: it is no attachment */
@@ -75,6 +85,7 @@ struct element {
 	bool ours, readonly, in_path;
 	uint64_t identity;
 	size_t start;
+	struct span alias;
 };
 
 struct reader {
@@ -83,9 +94,8 @@ struct reader {
 	bool in_devices, malformed;
 	struct element open;
 	struct attachments found;
-	struct {
-		size_t start, end;
-	} spans[ATTACHMENTS_MAX];
+	struct span spans[ATTACHMENTS_MAX], aliases[ATTACHMENTS_MAX];
+	size_t child_start;
 	size_t devices_end; /* the offset of </devices>, or 0 */
 };
 
@@ -154,6 +164,8 @@ static void on_start(void *context, const char *name, const char **attributes)
 		read_child(&r->open, name, attributes);
 	else if (r->open.kind != NULL && r->depth == DEPTH_IN_SOURCE)
 		read_source(&r->open, name, attributes);
+	if (r->depth == DEPTH_CHILD)
+		r->child_start = (size_t)XML_GetCurrentByteIndex(r->parser);
 }
 
 static void on_text(void *context, const char *text, int size)
@@ -177,8 +189,8 @@ static void finish_element(struct reader *r, size_t end)
 		return;
 	}
 	a.identity = e->identity;
-	r->spans[r->found.count].start = e->start;
-	r->spans[r->found.count].end = end;
+	r->spans[r->found.count] = (struct span){e->start, end};
+	r->aliases[r->found.count] = e->alias;
 	r->found.list[r->found.count++] = a;
 }
 
@@ -188,6 +200,8 @@ static void on_end(void *context, const char *name)
 	size_t at = (size_t)XML_GetCurrentByteIndex(r->parser),
 	       size = (size_t)XML_GetCurrentByteCount(r->parser);
 	r->open.in_path = false;
+	if (r->depth == DEPTH_CHILD && is(name, "alias"))
+		r->open.alias = (struct span){r->child_start, at + size};
 	if (r->depth == DEPTH_DEVICE && r->open.ours)
 		finish_element(r, at + size);
 	if (r->depth-- == DEPTH_DEVICES && r->in_devices && size > 0)
@@ -252,13 +266,19 @@ size_t attachments_replace(struct bytes xml, const struct attachments *all, char
 	struct attachments added = *all;
 	for (uint32_t i = 0; i < r.found.count; i++) {
 		const struct attachment *old = &r.found.list[i];
-		if (attachments_have(all, old) &&
-		    attachments_find(all, attachment_id(old))->identity == old->identity) {
+		struct span replaced = r.spans[i];
+		element[0] = '\0';
+		if (attachments_have(all, old)) {
+			const struct attachment *same = attachments_find(all, attachment_id(old));
 			attachments_remove(&added, attachment_id(old));
-			continue;
+			if (same->identity == old->identity)
+				continue;
+			replaced = r.aliases[i];
+			write_alias(same, element);
 		}
-		put(&result, xml.data + done, r.spans[i].start - done);
-		done = r.spans[i].end;
+		put(&result, xml.data + done, replaced.start - done);
+		put(&result, element, strlen(element));
+		done = replaced.end;
 	}
 	put(&result, xml.data + done, r.devices_end - done);
 	for (uint32_t i = 0; i < added.count; i++) {

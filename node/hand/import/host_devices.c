@@ -10,6 +10,7 @@
 #include "actions/engine/verb.h"
 #include "actions/vm/attachments/attachment.h"
 #include "node/hand/import/guest.h"
+#include "node/hand/virt/edit/guest_xml.h"
 #include "proto/text/text.h"
 
 #define DEVICES_MAX 256 /* of each kind of key */
@@ -238,6 +239,17 @@ void read_host_devices(struct reader *r)
 	}
 }
 
+static json_t *with_addresses(const char *xml)
+{
+	xmlDocPtr document = xpath_parse(xml);
+	usb_place_new(document);
+	char *text = node_text(xmlDocGetRootElement(document));
+	json_t *result = json_string(text);
+	free(text);
+	xmlFreeDoc(document);
+	return result;
+}
+
 json_t *with_host_devices(const json_t *guest, const char *xml)
 {
 	static char result[VM_DEFINITION_MAX];
@@ -248,7 +260,7 @@ json_t *with_host_devices(const json_t *guest, const char *xml)
 		return json_string(xml);
 	for (size_t i = 0; attachment_from_json(json_array_get(list, i), &one); i++)
 		attachments_put(&all, &one);
-	return attachments_replace(text_bytes(xml), &all, result, sizeof result) > 0
-	           ? json_string(result)
-	           : NULL;
+	if (attachments_replace(text_bytes(xml), &all, result, sizeof result) == 0)
+		return NULL;
+	return is_container(guest) ? json_string(result) : with_addresses(result);
 }

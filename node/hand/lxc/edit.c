@@ -157,6 +157,9 @@ int container_edit(struct container *container, const json_t *changes)
 	}
 	if (json_object_get(changes, "isos") != NULL)
 		return virt_fail(VIRT_REFUSED, "a container has no CD drives");
+	if (json_integer_value(json_object_get(changes, "cpus")) > CONTAINER_CPUS_MAX)
+		return virt_fail(VIRT_REFUSED, "a container can have at most %d CPUs",
+		                 CONTAINER_CPUS_MAX);
 	if (json_object_get(changes, "clone") != NULL)
 		make_clone(&container->definition, text_at(changes, "clone"));
 	if (json_object_get(changes, "description") != NULL)

@@ -213,8 +213,6 @@ static void set_firmware(xmlDocPtr document, const char *name, const json_t *mor
 	/* A sleeping guest serves nobody, and cannot migrate. */
 	NODE(section_of(document, "pm"), "suspend-to-mem", "enabled", "no");
 	NODE(section_of(document, "pm"), "suspend-to-disk", "enabled", "no");
-	if (is_windows(more))
-		section_of(document, "genid"); /* It tells a domain controller that it was restored or cloned. */
 }
 
 static int write_domain(virConnectPtr libvirt, const struct host *host, char **words, const json_t *more)
@@ -233,6 +231,8 @@ static int write_domain(virConnectPtr libvirt, const struct host *host, char **w
 		pci_add_ports(document);
 	if (code == VIRT_DONE && settings != NULL)
 		code = settings_check_start(libvirt, before, document);
+	if (code == VIRT_DONE)
+		code = settings_check_cpus(libvirt, document, (uint32_t)xml_number(words[2]));
 	if (code == VIRT_DONE)
 		code = definition_print(document);
 	free(before);

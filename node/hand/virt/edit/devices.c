@@ -167,3 +167,33 @@ xmlNodePtr device_counterpart(xmlNodePtr device, xmlDocPtr other)
 	bool by_source = node_is(device, "device", "disk") && disk_source(device)[0] != '\0';
 	return device_find(other, by_source ? disk_source(device) : device_name(device));
 }
+
+struct xpath_value usb_fast_bus(xmlDocPtr document)
+{
+	return xpath(document,
+	             "//controller[contains(@model, 'xhci') or contains(@model, 'ehci')]/@index");
+}
+
+/* The old controller stays, because an old system may need it for its tablet. */
+static void add_fast_usb(xmlDocPtr document)
+{
+	unsigned index = 0;
+	if (!xpath(document, "//controller[@type='usb']").found)
+		NODE(devices_of(document), "controller", "type", "usb", "index", "0");
+	while (xpath(document, "//controller[@type='usb'][@index=%u]", index).found)
+		index++;
+	NODE(devices_of(document), "controller", "type", "usb", "index", DECIMAL(index), "model",
+	     "qemu-xhci", "ports", "15");
+}
+
+void usb_place_new(xmlDocPtr document)
+{
+	for (xmlNodePtr node = NULL;
+	     (node = node_next(devices_of(document), "hostdev", node)) != NULL;) {
+		if (!node_is(node, "type", "usb") || node_child(node, "address") != NULL)
+			continue;
+		if (!usb_fast_bus(document).found)
+			add_fast_usb(document);
+		NODE(node, "address", "type", "usb", "bus", usb_fast_bus(document).text);
+	}
+}

@@ -66,6 +66,8 @@ int edit_settings(virDomainPtr domain, char **words);
 int settings_apply(virConnectPtr libvirt, xmlDocPtr document, const json_t *values);
 /* Refuses a definition that libvirt would not start, unless that is also true of `before`. */
 int settings_check_start(virConnectPtr libvirt, const char *before, xmlDocPtr document);
+/* Refuses a number of CPUs with which libvirt would not start it, though it would with one. */
+int settings_check_cpus(virConnectPtr libvirt, xmlDocPtr document, uint32_t count);
 
 /* ---- clone.c ---- */
 

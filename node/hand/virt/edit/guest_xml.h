@@ -77,6 +77,10 @@ xmlNodePtr device_add_cd_drive(xmlDocPtr document, const char *bus);
 void device_load_cd(xmlNodePtr drive, const char *path);
 void device_set_bus(xmlDocPtr document, xmlDocPtr live, xmlNodePtr disk, const char *bus);
 void device_set_random_mac(xmlNodePtr card);
+/* The index of a controller for USB 2 or later. */
+struct xpath_value usb_fast_bus(xmlDocPtr document);
+/* Connects the host's new USB devices to such a controller, which is added if there is none. */
+void usb_place_new(xmlDocPtr document);
 /* The same device in another definition of the machine, or NULL. */
 xmlNodePtr device_counterpart(xmlNodePtr device, xmlDocPtr other);
 

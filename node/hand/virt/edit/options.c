@@ -244,6 +244,9 @@ static const char *set_os(xmlDocPtr document, const char *name)
 		platform_suit_windows(document, WINDOWS_8_OR_LATER);
 	else
 		platform_suit_linux(document);
+	/* This ID tells a domain controller that it was restored or cloned. */
+	if (windows && platform_is_pc(document))
+		section_of(document, "genid");
 	if (!xpath(document, "/domain/cpu[topology or numa]").found)
 		cpu_set_sockets(document, 1);
 	return set_localtime(document, windows ? "yes" : "no");
@@ -276,14 +279,19 @@ static const struct accessors {
 #include "actions/vm/definition/vm_options.inc"
     {0}};
 
+/* One option gets a second try, because it may name a device as a later option renames it. */
 const char *options_write(xmlDocPtr document, const json_t *values)
 {
-	const char *refusal = NULL;
-	for (const struct accessors *o = options; o->key != NULL && refusal == NULL; o++) {
-		if (json_object_get(values, o->key) != NULL)
-			refusal = o->write(document, edit_text(values, o->key));
+	const struct accessors *again = NULL;
+	for (const struct accessors *o = options; o->key != NULL; o++) {
+		if (json_object_get(values, o->key) == NULL)
+			continue;
+		const char *refusal = o->write(document, edit_text(values, o->key));
+		if (refusal != NULL && again != NULL)
+			return refusal;
+		again = refusal != NULL ? o : again;
 	}
-	return refusal;
+	return again != NULL ? again->write(document, edit_text(values, again->key)) : NULL;
 }
 
 json_t *options_read(xmlDocPtr document)

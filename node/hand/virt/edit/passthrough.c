@@ -34,6 +34,7 @@ static int change_definition(virDomainPtr domain, const struct attachment *a, bo
 		    VIRT_REFUSED,
 		    "its definition is too long, or has a malformed device of the host");
 	xmlDocPtr document = xpath_parse(changed);
+	usb_place_new(document);
 	int code = definition_save(domain, document);
 	xmlFreeDoc(document);
 	return code == VIRT_DONE ? virt_describe(virDomainGetConnect(domain), &uuid) : code;
@@ -46,18 +47,40 @@ static bool guest_agrees(virDomainPtr domain, const struct attachment *a, bool w
 	       (read_attachments(domain, 0, &running) && attachments_have(&running, a) == wanted);
 }
 
+/* A running guest cannot get a controller, so the device may have to wait for the next start. */
+static int plug_usb(virDomainPtr domain, const char *xml)
+{
+	xmlDocPtr live = definition_read(domain, true);
+	if (live == NULL)
+		return virt_failed();
+	struct xpath_value bus = usb_fast_bus(live);
+	xmlFreeDoc(live);
+	if (!bus.found)
+		return VIRT_DONE;
+	xmlDocPtr device = xpath_parse(xml);
+	NODE(xmlDocGetRootElement(device), "address", "type", "usb", "bus", bus.text);
+	char *placed = node_text(xmlDocGetRootElement(device));
+	int result = virDomainAttachDeviceFlags(domain, placed, VIR_DOMAIN_AFFECT_LIVE);
+	free(placed);
+	xmlFreeDoc(device);
+	return result == 0 ? VIRT_DONE : virt_fail(VIRT_REFUSED, "%s", virGetLastErrorMessage());
+}
+
 static int change_guest(virDomainPtr domain, const struct attachment *a, bool wanted)
 {
 	char xml[ATTACHMENT_XML_SIZE];
+	int code = VIRT_DONE;
 	attachment_xml(a, xml);
-	if (a->kind == ATTACH_USB && !guest_agrees(domain, a, wanted) &&
-	    (wanted ? virDomainAttachDeviceFlags
-	            : virDomainDetachDeviceFlags)(domain, xml, VIR_DOMAIN_AFFECT_LIVE) < 0 &&
-	    wanted)
-		return virt_fail(VIRT_REFUSED, "%s", virGetLastErrorMessage());
-	if (!guest_agrees(domain, a, wanted))
+	if (a->kind == ATTACH_USB && !guest_agrees(domain, a, wanted)) {
+		if (wanted)
+			code = plug_usb(domain, xml);
+		else
+			virDomainDetachDeviceFlags(domain, xml, VIR_DOMAIN_AFFECT_LIVE);
+	}
+	if (code == VIRT_DONE &&
+	    (!guest_agrees(domain, a, wanted) || virDomainHasManagedSaveImage(domain, 0) == 1))
 		fputs(UNTIL_NEXT_START, stdout);
-	return VIRT_DONE;
+	return code;
 }
 
 int passthrough_change(virDomainPtr domain, char **words)

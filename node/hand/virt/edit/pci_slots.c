@@ -44,7 +44,8 @@ static bool needs_slot(xmlNodePtr device)
 	       (is_element(device, "interface") || is_element(device, "rng") ||
 	        (is_element(device, "disk") &&
 	         node_is(node_child(device, "target"), "bus", "virtio")) ||
-	        (is_element(device, "controller") && node_is(device, "type", "scsi")) ||
+	        (is_element(device, "controller") &&
+	         (node_is(device, "type", "scsi") || node_is(device, "model", "qemu-xhci"))) ||
 	        (is_element(device, "hostdev") && node_is(device, "type", "pci")));
 }
 

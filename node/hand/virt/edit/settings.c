@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/vm/definition/vm_resize.h"
 #include "node/hand/virt/edit/edit.h"
 #include "node/hand/virt/setup.h"
+#include "proto/text/text.h"
 
 #define REFUSE(...) virt_fail(VIRT_REFUSED, __VA_ARGS__)
 
@@ -82,6 +84,28 @@ int settings_check_start(virConnectPtr libvirt, const char *before, xmlDocPtr do
 	              : VIRT_DONE;
 }
 
+static bool fails_with_cpus(virConnectPtr libvirt, const char *xml, uint32_t count)
+{
+	static char resized[VM_DEFINITION_MAX + 1];
+	size_t size = 0;
+	if (vm_resize(text_bytes(xml), 0, count, resized, VM_DEFINITION_MAX, &size) != NULL)
+		return false; /* The daemon refuses that. */
+	resized[size] = '\0';
+	return !virt_would_start(libvirt, resized);
+}
+
+int settings_check_cpus(virConnectPtr libvirt, xmlDocPtr document, uint32_t count)
+{
+	char reason[512];
+	char *xml = node_text(xmlDocGetRootElement(document));
+	bool fails = count > 1 && xml != NULL && fails_with_cpus(libvirt, xml, count);
+	say(reason, sizeof reason, "%s", virGetLastErrorMessage());
+	fails = fails && !fails_with_cpus(libvirt, xml, 1);
+	free(xml);
+	return fails ? REFUSE("libvirt would not start it with %u CPUs: %s", count, reason)
+	             : VIRT_DONE;
+}
+
 int edit_settings(virDomainPtr domain, char **words)
 {
 	xmlDocPtr document = definition_read(domain, false);
@@ -93,6 +117,10 @@ int edit_settings(virDomainPtr domain, char **words)
 	                           : virt_fail(VIRT_USAGE, "the changes are not JSON");
 	if (code == VIRT_DONE && json_object_get(changes, "clone") == NULL)
 		code = settings_check_start(virDomainGetConnect(domain), before, document);
+	if (code == VIRT_DONE)
+		code = settings_check_cpus(
+		    virDomainGetConnect(domain), document,
+		    (uint32_t)json_integer_value(json_object_get(changes, "cpus")));
 	if (code == VIRT_DONE)
 		code = definition_print(document);
 	free(before);

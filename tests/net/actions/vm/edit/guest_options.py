@@ -64,6 +64,8 @@ def create(clusters: list[Any]) -> None:
                         ("--os linux --disk-bus ide", "IDE"), ("--nodes n2", "does not include"),
                         ("--order 0", "--order must"), ("--ha restart --disk 1M@local", "bad-disk2")):
         refused(s, "vm", "create", "bad", *SMALL, *words.split(), says=says, dry_run=False)
+    refused(s, "vm", "create", "bad", *SMALL, "--cpus", "300", says="300 CPUs")
+    run(s, "vm", "create", "win", *SMALL, "--os", "windows", "--disk-bus", "virtio", "--boot", "vda", "--dry-run")
     expect(not volumes(s), "the refusals have left no volume")
 
     made = s.c.essaim(3, "vm", "create", "win", *SMALL, "--os", "windows", "--cpus", "4", "--cpu-model",
@@ -77,6 +79,7 @@ def create(clusters: list[Any]) -> None:
     expect({key: (win | win["hardware"])[key] for key in wanted} == wanted, f"it has its options: {win}")
     expect(topology(s, "win") == ["1", "4"], "its CPUs are cores")
     wait_for(lambda: "emulated" in run(s, "vm", "show", "win"), "vm show says that it is emulated")
+    refused(s, "vm", "set", "win", "--cpus", "300", says="300 CPUs")
     run(s, "vm", "set", "win", "--cpus", "2")
     run(s, "vm", "clone", "win", "twin")
     expect(xml(s, "twin").findtext("genid") not in (xml(s, "win").findtext("genid"), "", None), "its genid is new")
@@ -138,6 +141,10 @@ def addresses(clusters: list[Any]) -> None:
     run(s, "vm", "detach", "new", values(xml(s, "new"), "devices/interface/mac", "address")[0])
     run(s, "vm", "attach", "new", "--bridge", "br0", "--model", "e1000")
     expect(first_card(s, "new") == (2, 0), "the bridge for an older card has not taken the port before the other card")
+    s.h[1].virsh("managedsave", "new")
+    s.h.become(3, "new", {"n1": "off"})
+    expect("started again" in run(s, "vm", "set", "new", "--os", "windows"), "a saved guest keeps its hardware")
+    expect(xml(s, "new").findtext("genid"), "Windows gets a generation ID")
 
 
 @case("guest options: a new bus drops what it cannot have, and Windows gets a first card that it can drive", lasts=15)
