@@ -115,8 +115,11 @@ WORD("users", LINE, 2, VM(EVEN_IF_AWAY, survey_users(libvirt, words)), ALL(searc
 WORD("other-users", LINE, 3, VM(EVEN_IF_AWAY | MORE, survey_other_users(libvirt, words)), ALL(search_others(argv)))
 WORD("identify", LINE, 1, VM(NO_LIBVIRT, inspect_print_identity(words[0])), ALL(inspect_print_identity(argv[2])))
 WORD("grow", STEP, 2, VM(0, virt_grow(libvirt, words[0], words[1])), ALL(search_one(argv, grow_if_user)))
+WORD("vlan", STEP, 1, VM(NO_LIBVIRT, vlan_build(words[0])), ALL(vlan_build(argv[2])))
 
 /* Folders and devices of the host */
+WORD("restartable", LINE, 1, VM(EXISTING | OBJECTIONS, passthrough_allows_restart(domain)), CT(EXISTING | OBJECTIONS, word_restartable))
+WORD("mountable", LINE, 2, NONE, CT(EXISTING | OBJECTIONS, word_mountable))
 WORD("attachment", LINE, 2, VM(NO_LIBVIRT | MORE, host_examine_attachment(words)), ALL(host_examine_attachment(argv + 2)))
 WORD("resolve", LINE, 1, VM(NO_LIBVIRT, host_resolve(words[0])), ALL(host_resolve(argv[2])))
 WORD("devices", LINE, 0, VM(NO_LIBVIRT, host_list_devices()), ALL(host_list_devices()))

@@ -39,6 +39,7 @@
 #include "node/upkeep/config_tags.h"
 #include "node/upkeep/host_back.h"
 #include "node/upkeep/backup_sweep.h"
+#include "node/upkeep/vlan_repair.h"
 #include "node/upkeep/kept_expiry.h"
 #include "node/upkeep/vm_boot.h"
 #include "node/upkeep/vm_guard.h"
@@ -224,7 +225,7 @@ static int open_parts(struct body *b, struct error *error)
 	b->checkup = checkup_create(b);
 	b->vm_boot = vm_boot_create(b);
 	b->host_back = host_back_create(b);
-	if (!kept_expiry_start(b) || !backup_sweep_start(b))
+	if (!kept_expiry_start(b) || !backup_sweep_start(b) || !vlan_repair_start(b))
 		return error_set(error, -ENOMEM, "out of memory");
 	b->tunnels = tunnels_create(b);
 	b->usage_history = usage_history_create(b);

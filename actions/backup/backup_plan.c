@@ -13,6 +13,7 @@
 #include "actions/engine/workflow.h"
 #include "actions/storage/disk_plan.h"
 #include "actions/storage/open_backups.h"
+#include "actions/vm/attachments/attachment_change.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/definition/vm_needs_xml.h"
 #include "actions/vm/disk_writers.h"
@@ -179,8 +180,10 @@ static int choose_for_container(const struct plan_context *context, struct step_
 		return 0;
 	const char *obstacle = container_snapshot_obstacle(context->view, list.source, list.disks);
 	run.method = obstacle == NULL ? READ_SNAPSHOT : STOP_AND_READ;
-	if (obstacle == NULL || arguments_get(context->arguments, "stop") != NULL)
+	if (obstacle == NULL)
 		return 0;
+	if (arguments_get(context->arguments, "stop") != NULL)
+		return attachments_rehearse_restart(context, run.place.row, why);
 	container_needs_stop(obstacle, why);
 	return -EBUSY;
 }

@@ -22,6 +22,7 @@
 #include "actions/vm/history/guest_state.h"
 #include "actions/vm/migration/migration_steps.h"
 #include "actions/vm/migration/vm_portable.h"
+#include "actions/vm/network/networks.h"
 #include "actions/vm/replicas/vm_replica_steps.h"
 #include "actions/vm/replicas/vm_survivor.h"
 #include "actions/vm/vm_preflight.h"
@@ -133,6 +134,20 @@ static int place_machine(struct restorer *r)
 	return vm_check_confirmed(r->context, r->place.row, r->why);
 }
 
+/* This is no reason to refuse, because its data may be needed without its network. */
+static void note_missing_bridge(void *context, const struct written_need *written)
+{
+	struct restorer *r = context;
+	const struct engine_view *view = r->context->view;
+	struct step_why text;
+	if (written->need.kind != NEED_BRIDGE ||
+	    vm_bridge_on(view, r->place.node.id, written->need.source))
+		return;
+	verdict_why(&text, STEP_OK, "it cannot start until '%s' has a %s", r->place.node.name,
+	            network_describe_need(view, written->need.source));
+	say_more(r->unsaved.text, sizeof r->unsaved.text, text.text);
+}
+
 /* The same guest keeps what it had on the same host, and what it has now. */
 static int carry_attachments(struct restorer *r)
 {
@@ -153,6 +168,7 @@ static int carry_attachments(struct restorer *r)
 	                                     .granted = &granted};
 	int status = attachments_carry(r->context, &r->taker, &r->xml, r->why);
 	r->taker.granted = NULL;
+	vm_needs_walk(r->xml, note_missing_bridge, r);
 	attachments_read(r->xml, &granted);
 	for (const struct attachment *a = present.list; a < present.list + present.count; a++) {
 		struct step_why text;

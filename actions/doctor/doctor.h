@@ -85,6 +85,7 @@ struct patient {
 	const struct lvm_seen *volumes; /* not NULL if lvm is not */
 	uint32_t storage_count;
 	const struct patient_storage *storages;
+	const char *cut_bridge; /* of a VLAN whose guests do not reach its uplink; NULL: none */
 	uint32_t vm_count;
 	const struct patient_vm *vms; /* seen so twice in a row */
 	uint32_t emulated_count;      /* of the machines that are placed here */

@@ -26,6 +26,9 @@
 	     "They are many times slower, and some systems do not boot. A machine that was made on a host without KVM stays " \
 	     "emulated until it is switched. Turn on virtualization (VT-x or AMD-V) in the host's firmware first.", \
 	     "essaim vm set {quoted} --kvm yes   # once 'virt-host-validate qemu' passes on {where}") \
+	CODE(136, VLAN_CUT, HOST, WARNING, "the guests on the bridge {detail} of {where} are cut off from their VLAN", \
+	     "Its uplink is missing or down, or another link takes the VLAN. The host reconnects the bridge as soon as it can.", \
+	     "essaim network list; ip -d link show   # on {where}") \
 	CODE(139, VM_IO_ERROR, HOST, WARNING, "the virtual machine '{detail}' on {where} is paused by an I/O error", \
 	     "Its storage is full or has failed. The guest repeats the failed write when it is resumed. If a local storage " \
 	     "is full, 'vm migrate' can move the machine.", \

@@ -366,6 +366,8 @@ void doctor_hosts(struct exam *exam)
 		exam_find(exam, DOCTOR_NAME_IGNORED, SEVERITY_INFO, self, 0, 0, p->configured_name);
 	if (p->emulated_count > 0)
 		exam_find(exam, DOCTOR_VM_EMULATED, SEVERITY_INFO, self, p->emulated_count, 0, p->first_emulated);
+	if (p->cut_bridge != NULL)
+		exam_find(exam, DOCTOR_VLAN_CUT, SEVERITY_WARNING, self, 0, 0, p->cut_bridge);
 	for (uint32_t i = 0; i < p->vm_count; i++) {
 		const struct patient_vm *vm = &p->vms[i];
 		if (vm->warning != 0)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "actions/storage/volume_disks.h"
+#include "actions/vm/attachments/attachment_change.h"
 #include "actions/vm/edit/verb_vm_attach.h"
 #include "actions/vm/migration/migration_checks.h"
 #include "actions/vm/migration/migration_plan.h"
@@ -160,7 +161,8 @@ static int check_departure(const struct plan_context *context, const struct vm_r
 		return REFUSED;
 	if (driver_read(answer, &vm) != DRIVER_VM || !vm.persistent)
 		return 0;
-	if (!vm_can_leave(context->view, row, &vm, why))
+	if (!vm_can_leave(context->view, row, &vm, why) ||
+	    (vm_state_alive(vm.state) && attachments_rehearse_restart(context, row, why) != 0))
 		return REFUSED;
 	*fingerprint = vm_fingerprint(&vm, false);
 	return vm_is_recorded(row, vm.digest, why) ? 0 : preflight_retry(context, why->text);
@@ -392,6 +394,10 @@ static int rehearse_migration(const struct plan_context *context, const json_t *
 		return status;
 	if (!migration_can_depart(view, place.row, answer, plan.memo, why) ||
 	    !migration_has_room(view, &disks, plan.memo, promised, why))
+		return REFUSED;
+	if (migration_has(plan.memo, MIGRATION_ACTIVE) &&
+	    !migration_has(plan.memo, MIGRATION_LIVE) &&
+	    attachments_rehearse_restart(context, place.row, why) != 0)
 		return REFUSED;
 	if (migration_has(plan.memo, MIGRATION_LOCAL))
 		return check_new_files(context, &disks, why);

@@ -23,6 +23,7 @@
 #include "node/observe/vms_own.h"
 #include "node/requests/watch.h"
 #include "node/upkeep/definition_sync.h"
+#include "node/upkeep/vlan_repair.h"
 #include "node/upkeep/vm_guard.h"
 
 #define EVERY_S 5
@@ -339,6 +340,7 @@ static void examine(struct checkup *c, const struct now *now)
 		own_storages(g, now, members[patient.self].view.id, &own);
 		patient.storage_count = own.count;
 		patient.storages = own.list;
+		patient.cut_bridge = vlan_repair_failure();
 		patient.vms = astray;
 		patient.vm_count = astray_again(c, now, members[patient.self].view.id, astray);
 		patient.emulated_count = definition_sync_emulated(c->body, patient.first_emulated);

@@ -6,6 +6,7 @@ node_sources += files(
   'host_back.c',
   'kept_expiry.c',
   'backup_sweep.c',
+  'vlan_repair.c',
   'rekeyed.c',
   'state_volumes.c',
   'vm_alone.c',

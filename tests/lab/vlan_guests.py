@@ -70,6 +70,16 @@ def migrate(site: Site) -> None:
     gets_answers(site["b"])
 
 
+def recreate_uplink(site: Site) -> None:
+    def is_reported() -> bool:
+        return "VLAN_CUT" in site["b"].try_("essaim doctor --json")[1]
+    site["b"].sh("ip link delete br0")
+    wait_for(is_reported, "the doctor reports the cut", 200, 3)
+    site["b"].sh("ip link add br0 up type bridge vlan_filtering 1; ip link set eth1 master br0")
+    gets_answers(site["b"])
+    wait_for(lambda: not is_reported(), "the finding ends", 200, 3)
+
+
 def fail_over(site: Site) -> None:
     a = site["a"]
     a.sh("ip link delete v30--br0 && ip link delete t30--br0")
@@ -119,4 +129,5 @@ def guests(new_site: Any) -> None:
         lost_nothing(a, address)
     after = a.sh(ADDRESSES), b.sh(ADDRESSES)
     expect(after == before, f"the hosts keep their addresses: {before}, {after}")
+    recreate_uplink(site)
     fail_over(site)

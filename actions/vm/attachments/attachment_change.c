@@ -6,6 +6,7 @@
 #include "actions/vm/attachments/attachment_plan.h"
 #include "actions/vm/definition/vm_disks.h"
 #include "actions/vm/verb_vm_sync.h"
+#include "actions/vm/vm_preflight.h"
 #include "proto/text/shell.h"
 
 #define REFUSE(code, ...) (verdict_why(why, STEP_FAILED, __VA_ARGS__), (code))
@@ -43,6 +44,30 @@ static int read_option(const struct arguments *arguments, struct attachment *out
 	return wrong == NULL ? 0 : REFUSE(-EINVAL, "--%s: %s", kind, wrong);
 }
 
+/* In a real run, a step makes the same check. `more` may be NULL. */
+static int rehearse(const struct plan_context *context, const struct vm_row *row, const char *word,
+                    const char *more, struct step_why *why)
+{
+	char uuid[VM_UUID_TEXT];
+	const char *const words[] = {word, uuid, more};
+	struct bytes reasons;
+	vm_uuid_text(&row->uuid, uuid);
+	int status = vm_ask_in_dry_run(
+	    context, (struct host_question){row->node, words, more != NULL ? 3 : 2}, &reasons, why);
+	if (status != 0 || reasons.size == 0)
+		return status == -EIO ? status : 0;
+	context->preflight->refused = true;
+	return REFUSE(-EIO, "\n%.*s", (int)reasons.size - 1, (const char *)reasons.data);
+}
+
+int attachments_rehearse_restart(const struct plan_context *context, const struct vm_row *row,
+                                 struct step_why *why)
+{
+	struct attachments all;
+	attachments_read(row->definition, &all);
+	return all.count > 0 ? rehearse(context, row, "restartable", NULL, why) : 0;
+}
+
 static int plan_addition(const struct plan_context *context, const struct vm_place *place,
                          const struct attachments *present, struct operation_plan *out,
                          struct step_why *why)
@@ -65,6 +90,8 @@ static int plan_addition(const struct plan_context *context, const struct vm_pla
 		              "vm show %s",
 		              ATTACHMENTS_MAX, SHELL_WORD(row->name));
 	status = attachment_admit(context, &taker, &a, why);
+	if (status == 0 && a.kind == ATTACH_MOUNT)
+		status = rehearse(context, row, "mountable", ATTACHMENT_VALUE(&a), why);
 	if (status != 0)
 		return status;
 	if (!disk_is_shared(context->view, a.source))
@@ -86,8 +113,16 @@ int attachment_change_plan(const struct plan_context *context, const struct vm_p
 	attachments_read(place->row->definition, &present);
 	if (strcmp(context->verb, "attach") == 0)
 		return plan_addition(context, place, &present, out, why);
-	const struct attachment *a =
-	    attachments_match(&present, arguments_get(context->arguments, "device"));
+	const char *typed = arguments_get(context->arguments, "device");
+	const struct attachment *a = attachments_match(&present, typed);
+	for (uint32_t i = 0; a == NULL && i < present.count; i++) {
+		if (strcmp(present.list[i].source, typed) == 0)
+			return REFUSE(-EINVAL,
+			              "it has that folder more than once, so give the guest's "
+			              "path: essaim vm detach %s %s",
+			              SHELL_WORD(place->row->name),
+			              SHELL_WORD(present.list[i].target));
+	}
 	if (a == NULL)
 		return OTHER_DEVICE;
 	say(out->told, sizeof out->told, "detach %s from '%s' on %s; no data is deleted",

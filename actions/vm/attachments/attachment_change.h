@@ -22,5 +22,8 @@ void attachment_change_outcome(CONTEXT, struct step_why *why);
 bool guest_has_attachments(CONTEXT);
 /* As vm_shutdown, but the host refuses if an attachment would prevent the next start. */
 BUILD(vm_shutdown_for_restart);
+/* Makes that check in a dry run. 0 or -errno. */
+int attachments_rehearse_restart(const struct plan_context *context, const struct vm_row *row,
+                                 struct step_why *why);
 
 #endif

@@ -102,6 +102,63 @@ bool vlan_can_be_built(const struct host_links *links, const struct vlan *vlan,
 	return true;
 }
 
+/* ---- a VLAN that was built ---- */
+
+const struct host_link *uplink_outer_port(const struct host_links *links, uint32_t uplink,
+                                          bool member)
+{
+	for (size_t i = 0; i < links->count; i++) {
+		const struct host_link *link = &links->list[i];
+		if (link->master == uplink && link->kind != LINK_TAP && link->kind != LINK_VETH &&
+		    (link->membership != VLAN_ABSENT) == member)
+			return link;
+	}
+	return NULL;
+}
+
+bool vlan_next_in_use(const struct host_links *links, uint32_t *index, struct vlan *out)
+{
+	uint32_t next = 0;
+	for (size_t i = 0; i < links->count; i++) {
+		const struct host_link *card = &links->list[i];
+		if (card->ours || card->master <= *index || (next != 0 && card->master >= next))
+			continue;
+		const struct host_link *bridge = link_at(links, card->master);
+		if (bridge != NULL && bridge->ours && vlan_of_bridge(bridge->name, out))
+			next = bridge->index;
+	}
+	*index = next;
+	return next != 0;
+}
+
+/* NULL unless it is up. */
+static const struct host_link *live_part(const struct host_links *links, const struct vlan *vlan,
+                                         enum vlan_part part)
+{
+	char name[LINK_NAME_SIZE];
+	const struct host_link *link = link_named(links, vlan_link_name(vlan, part, name));
+	return link != NULL && link->up ? link : NULL;
+}
+
+bool vlan_is_connected(const struct host_links *links, const struct vlan *vlan)
+{
+	struct step_why ignored;
+	const struct host_link *uplink = uplink_of(links, vlan);
+	const struct host_link *bridge = live_part(links, vlan, VLAN_BRIDGE);
+	const struct host_link *trunk = live_part(links, vlan, VLAN_TRUNK);
+	const struct host_link *port = live_part(links, vlan, VLAN_UPLINK_PORT);
+	if (uplink == NULL || bridge == NULL || trunk == NULL || trunk->master != bridge->index ||
+	    !vlan_can_be_built(links, vlan, &ignored))
+		return false;
+	if (uplink->kind != LINK_BRIDGE)
+		return trunk->parent == uplink->index;
+	if (port == NULL || port->master != uplink->index || trunk->membership != VLAN_TAGGED)
+		return false;
+	return !uplink->filters || (port->membership == VLAN_TAGGED &&
+	                            (uplink_outer_port(links, uplink->index, true) != NULL ||
+	                             uplink_outer_port(links, uplink->index, false) == NULL));
+}
+
 /* ---- the report ---- */
 
 static bool append(char *report, const char *prefix, const char *word)

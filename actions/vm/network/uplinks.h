@@ -49,6 +49,14 @@ const struct host_link *uplink_of(const struct host_links *links, const struct v
 bool vlan_can_be_built(const struct host_links *links, const struct vlan *vlan,
                        struct step_why *why);
 
+/* A port of the uplink that is no guest's, and is a member of the VLAN or not. NULL: none. */
+const struct host_link *uplink_outer_port(const struct host_links *links, uint32_t uplink,
+                                          bool member);
+/* Finds our next bridge that has a guest's card. `*index` begins at 0. */
+bool vlan_next_in_use(const struct host_links *links, uint32_t *index, struct vlan *out);
+/* Do its frames reach the uplink? The links must have their memberships in that VLAN. */
+bool vlan_is_connected(const struct host_links *links, const struct vlan *vlan);
+
 /* The label of each usable uplink, and the bridges that it cannot have: " br0 !v20--br0 eth1 ". */
 void uplinks_report(const struct host_links *links, char out[VM_HOST_BRIDGES_MAX + 1]);
 bool uplinks_report_allows(const char *report, const struct vlan *vlan);

@@ -73,8 +73,8 @@ static int check_new(const struct engine_view *view, const struct guest_network 
 	return 0;
 }
 
-static void name_unable_hosts(const struct engine_view *view, const struct guest_network *network,
-                              char *text, size_t size)
+static void add_remarks(const struct engine_view *view, const struct guest_network *network,
+                        char *text, size_t size)
 {
 	char sentence[NAME_MAX_SIZE + 100];
 	json_t *hosts = network_hosts(view, network, false);
@@ -87,6 +87,10 @@ static void name_unable_hosts(const struct engine_view *view, const struct guest
 		say_more(text, size, sentence);
 	}
 	json_decref(hosts);
+	if (network->vlan.id == 1)
+		say_more(text, size,
+		         "unless the uplink filters VLANs, VLAN 1 is tagged too: for the native "
+		         "VLAN, give guests --bridge alone");
 }
 
 static int plan_add(const struct plan_context *context, struct operation_plan *out,
@@ -110,7 +114,7 @@ static int plan_add(const struct plan_context *context, struct operation_plan *o
 		              added.uplink, added.vlan.id);
 	say(out->told, sizeof out->told, "add the network '%s' as VLAN %u on %s", added.name,
 	    added.vlan.id, added.uplink);
-	name_unable_hosts(context->view, &added, out->told, sizeof out->told);
+	add_remarks(context->view, &added, out->told, sizeof out->told);
 	return plan_row(context, &added, out, why);
 }
 
@@ -133,7 +137,7 @@ static bool rows_add(const struct step_context *context, enum operation_state st
 	if (!read_arguments(&context->operation->arguments, &added, why) ||
 	    check_new(context->view, &added, why) != 0)
 		return false;
-	name_unable_hosts(context->view, &added, why->text, sizeof why->text);
+	add_remarks(context->view, &added, why->text, sizeof why->text);
 	return network_change(out, &added, false);
 }
 

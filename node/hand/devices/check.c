@@ -2,7 +2,10 @@
  * check.c: examines an attachment when it is added, and again at each start.
  */
 #include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
+#include "actions/programs.h"
 #include "node/hand/devices/host_devices.h"
 #include "node/hand/virt/inspect.h"
 #include "proto/text/shell.h"
@@ -45,6 +48,20 @@ int host_resolve(const char *path)
 	return VIRT_DONE;
 }
 
+/* Does another file system begin between the folder and the nearest storage around it? */
+static bool hides_storage(const struct examination *e)
+{
+	char marker[PATH_MAX];
+	const char *source = e->found.source;
+	for (const char *end = source + strlen(source); end != NULL;
+	     end = memrchr(source, '/', (size_t)(end - source))) {
+		say(marker, sizeof marker, "%.*s/" FILE_MARKER, (int)(end - source), source);
+		if (access(marker, F_OK) == 0)
+			return !path_is_within(marker, e->mount_point);
+	}
+	return false;
+}
+
 int host_has_attachments(const char *xml, const char *guest)
 {
 	struct attachments all;
@@ -59,6 +76,11 @@ int host_has_attachments(const char *xml, const char *guest)
 		if (!examine_attachment(&e))
 			code = virt_fail(VIRT_REFUSED, "it cannot have %s: %s", a->source,
 			                 e.refusal.text);
+		else if (a->identity == 0 && a->kind == ATTACH_MOUNT && hides_storage(&e))
+			code = virt_fail(VIRT_REFUSED,
+			                 "another file system covers the shared storage at %s\ton "
+			                 "its host: findmnt %s",
+			                 e.mount_point, SHELL_WORD(e.mount_point));
 		else if (a->identity != 0 && a->identity != e.found.identity)
 			code = virt_fail(VIRT_REFUSED,
 			                 "%s is %s. If that is intended, detach it and attach it "

@@ -44,7 +44,7 @@ static bool check_group_member(struct examination *e, const char *link)
 	}
 	if (!other || matches("?(vfio-pci|pci-stub)", sysfs_read(device, "driver").text))
 		return true;
-	say(text, sizeof text, "%s is in the same IOMMU group, and must be attached too", address);
+	say(text, sizeof text, "%s is in the same IOMMU group, so the machine needs both", address);
 	say_more(e->remark.text, sizeof e->remark.text, text);
 	return e->with == NULL || attachments_find(e->with, address) != NULL ||
 	       EXAMINATION_FAILS(e, "%s\tessaim help vm attach", text);

@@ -103,10 +103,19 @@ static int check_next_mount_points(const struct task *t)
 	return check_mount_points(&t->container.definition.attachments, init > 0 ? root : NULL);
 }
 
-int host_mounts_allow_restart(const struct task *t)
+int word_restartable(struct task *t)
 {
 	int code = host_has_attachments(t->container.xml, t->container.definition.name);
 	return code == VIRT_DONE ? check_next_mount_points(t) : code;
+}
+
+int word_mountable(struct task *t)
+{
+	struct attachment a;
+	if (attachment_parse("mount", t->words[0], &a) != NULL ||
+	    !attachments_put(&t->container.definition.attachments, &a))
+		return virt_fail(VIRT_USAGE, "the folder is malformed, or one too many");
+	return check_next_mount_points(t);
 }
 
 /* ---- a start ---- */

@@ -229,7 +229,7 @@ static int interrupt(struct task *t)
 {
 	if (run_state(t->uuid) == VM_OFF)
 		return VIRT_DONE;
-	int code = host_mounts_allow_restart(t);
+	int code = word_restartable(t);
 	return code == VIRT_DONE ? shut_down(t) : code;
 }
 

@@ -36,6 +36,8 @@ int word_discard(struct task *t);
 
 /* host_mounts.c: see actions/vm/attachments/attachment_change.h. */
 int word_pass(struct task *t);
-int host_mounts_allow_restart(const struct task *t);
+int word_restartable(struct task *t);
+/* Could the guest mount this further HOST:GUEST? */
+int word_mountable(struct task *t);
 
 #endif

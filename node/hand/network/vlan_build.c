@@ -137,25 +137,14 @@ static void join_uplink(struct build *b)
 	bring_up(b, b->port);
 }
 
-/* A port of the uplink that is no guest's, and is a member of the VLAN or not. NULL: none. */
-static const struct host_link *outer_port(const struct build *b, bool member)
-{
-	for (size_t i = 0; i < b->links.count; i++) {
-		const struct host_link *link = &b->links.list[i];
-		if (link->master == b->uplink.index && link->kind != LINK_TAP &&
-		    link->kind != LINK_VETH && (link->membership != VLAN_ABSENT) == member)
-			return link;
-	}
-	return NULL;
-}
-
 /* If one of them has the VLAN, the administrator has chosen its way. */
 static void open_outer_ports(struct build *b)
 {
-	if (outer_port(b, true) != NULL)
+	if (uplink_outer_port(&b->links, b->uplink.index, true) != NULL)
 		return;
-	for (size_t left = b->links.count; left > 0 && outer_port(b, false) != NULL; left--) {
-		struct host_link port = *outer_port(b, false);
+	for (size_t left = b->links.count;
+	     left > 0 && uplink_outer_port(&b->links, b->uplink.index, false) != NULL; left--) {
+		struct host_link port = *uplink_outer_port(&b->links, b->uplink.index, false);
 		add_tagged(b, port.name);
 	}
 }

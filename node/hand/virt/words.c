@@ -21,6 +21,7 @@
 #include "node/hand/virt/volumes.h"
 #include "node/hand/virt/words.h"
 #include "proto/text/text.h"
+#include "node/hand/network/vlan_build.h"
 #include "actions/vm/definition/vm_definition.h"
 
 /* ---- what takes more than one call ---- */

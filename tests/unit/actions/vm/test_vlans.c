@@ -86,12 +86,48 @@ static void a_full_report_hides_no_obstacle(void **state)
 	assert_string_equal(report, " br0 ");
 }
 
+static void each_break_on_the_way_to_the_uplink_is_seen(void **state)
+{
+	enum { CARD, UPLINK, BRIDGE, TRUNK, PORT, GUEST, COUNT };
+	struct host_link list[COUNT] = {
+	    {.name = "eth0", .kind = LINK_ETHERNET, .master = UPLINK + 1},
+	    {.name = "br0", .kind = LINK_BRIDGE, .filters = true},
+	    {.name = "v20--br0", .kind = LINK_BRIDGE, .ours = true},
+	    {.name = "t20--br0", .kind = LINK_VETH, .ours = true, .master = BRIDGE + 1},
+	    {.name = "u20--br0", .kind = LINK_VETH, .ours = true, .master = UPLINK + 1},
+	    {.name = "vnet0", .kind = LINK_TAP, .master = BRIDGE + 1}};
+	const struct host_links links = {list, COUNT};
+	struct vlan vlan;
+	uint32_t index = 0;
+	for (uint32_t i = 0; i < COUNT; i++) {
+		list[i].index = i + 1;
+		list[i].up = true;
+		list[i].membership = VLAN_TAGGED;
+	}
+	assert_false(vlan_next_in_use(&(struct host_links){list, GUEST}, &index, &vlan));
+	assert_true(vlan_next_in_use(&links, &index, &vlan) && vlan.id == 20);
+	assert_false(vlan_next_in_use(&links, &index, &vlan));
+	for (uint32_t i = 0; i < GUEST; i++) {
+		const struct host_link whole = list[i];
+		list[i].up = false;
+		assert_int_equal(vlan_is_connected(&links, &vlan), i == CARD);
+		list[i] = whole;
+		list[i].master = 0;
+		assert_int_equal(vlan_is_connected(&links, &vlan), i != TRUNK && i != PORT);
+		list[i] = whole;
+		list[i].membership = VLAN_ABSENT;
+		assert_int_equal(vlan_is_connected(&links, &vlan), whole.kind == LINK_BRIDGE);
+		list[i] = whole;
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(stored_names_keep_their_meaning),
 	    cmocka_unit_test(other_names_are_ordinary_bridges),
 	    cmocka_unit_test(a_report_gives_the_verdict_of_its_host),
+	    cmocka_unit_test(each_break_on_the_way_to_the_uplink_is_seen),
 	    cmocka_unit_test(a_full_report_hides_no_obstacle),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

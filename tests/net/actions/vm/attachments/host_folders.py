@@ -150,7 +150,13 @@ def restarts(clusters: list[Any]) -> None:
         outer = make_folder(s, f"{s.shared}/outer")
         s.run("vm", "attach", "shop", "--mount", f"{outer}:/vault")
         v.fails("repository", "add", "inner", f"{outer}/x", says="would reach the backups")
-        s.run("vm", "detach", "shop", "/vault")
+        host.run("mount", "-t", "tmpfs", "tmpfs", outer)
+        refused(s, "vm", "start", "shop", says="covers the shared storage")
+        host.run("umount", outer)
+        s.run("vm", "attach", "shop", "--mount", f"{outer}:/again")
+        s.refused("vm", "detach", "shop", outer, says="more than once")
+        for target in ("/vault", outer):
+            s.run("vm", "detach", "shop", target)
         v.add()
 
         disk, inner = make_folder(s, f"{LOCAL}/disk"), make_folder(s, f"{s.shared}/inner")
@@ -164,11 +170,13 @@ def restarts(clusters: list[Any]) -> None:
         s.sh("shop", "ln -s etc /link")
         for target, says in (("/link/x", "a link or a file"), ("/bin/busybox", "a link or a file"),
                              ("/disk/sub", "cannot create the mount point")):
-            v.fails("vm", "attach", "shop", "--mount", f"{disk}:{target}", says=says)
+            for more in (["--dry-run"], []):
+                v.fails("vm", "attach", "shop", "--mount", f"{disk}:{target}", *more, says=says)
 
         host.run("umount", "-l", disk)
-        v.fails("backup", "run", "shop", "--stop", says="not mounted as it was")
-        v.fails("vm", "migrate", "shop", "--storage", "local", says="not mounted as it was")
+        for more in (["--dry-run"], []):
+            v.fails("backup", "run", "shop", "--stop", *more, says="not mounted as it was")
+            v.fails("vm", "migrate", "shop", "--storage", "local", *more, says="not mounted as it was")
         expect(s.sh("shop", "echo running") == "running", "neither has stopped it")
         s.run("vm", "detach", "shop", "/disk")
         s.refused("storage", "add", "inner", "--type", "dir", "--path", f"{disk}/x", says="would reach")

@@ -60,6 +60,12 @@ def refuses_used_disks(s: Site, sysfs: Sysfs) -> None:
         sysfs.file(f"/sys/class/block/{os.path.basename(disk)}").unlink()
 
 
+def has_usb_3(s: Site, name: str) -> bool:
+    devices = xml(s, name).find("devices")
+    bus = devices.find("hostdev/address[@type='usb']").get("bus")
+    return devices.find(f"controller[@model='qemu-xhci'][@index='{bus}']") is not None
+
+
 @case("host devices: a machine gets only a whole IOMMU group that the host can spare, and no changed device", lasts=20)
 def passthrough(clusters: list[Any]) -> None:
     s = site(clusters)
@@ -73,10 +79,11 @@ def passthrough(clusters: list[Any]) -> None:
     refuses_used_disks(s, sysfs)
 
     expect(f"{AUDIO} is in the same IOMMU group" in run(s, "vm", "attach", "web", "--pci", GPU.upper()), "it says so")
-    refused(s, "vm", "start", "web", says="must be attached too")
+    refused(s, "vm", "start", "web", says="the machine needs both")
     run(s, "vm", "attach", "web", "--pci", AUDIO)
     run(s, "vm", "attach", "web", "--usb", "0xFFFE:0x0001")
     run(s, "vm", "start", "web", "--dry-run")
+    expect(has_usb_3(s, "web"), "a machine with only USB 1.1 gets a second controller")
     expect([item["id"] for item in shown(s, "web", "hardware")["hardware"]["host_devices"]]
            == [GPU, AUDIO, "fffe:0001"], "vm show lists them")
     rows = {row["value"]: row for row in s.c.essaim(3, "node", "devices", "n1")["devices"]}
@@ -84,6 +91,10 @@ def passthrough(clusters: list[Any]) -> None:
     refused(s, "vm", "migrate", "web", "--to", "n2", says="passed through")
     run(s, "vm", "clone", "web", "bare")
     expect(xml(s, "bare").find("devices/hostdev") is None, "a clone gets none")
+    sysfs.file("1-1/serial").write_text("C\n")
+    run(s, "vm", "clone", "web", "twin", "--host-devices")
+    run(s, "vm", "start", "twin", "--dry-run")
+    expect(has_usb_3(s, "twin"), "another device of that model takes the same port")
 
     for attribute, device in (("1-1/serial", "fffe:0001"), (f"{GPU}/device", GPU)):
         sysfs.file(attribute).write_text("0xB\n")
@@ -94,5 +105,5 @@ def passthrough(clusters: list[Any]) -> None:
     expect("started again" in run(s, "vm", "attach", "web", "--pci", ADAPTER), "a PCI device is not hot-plugged")
     expect(shown(s, "web", "hardware")["hardware"]["pending"] == [{"device": ADAPTER, "change": "attach"}], "it waits")
     sysfs.file(f"{ADAPTER}/device").write_text("0xB\n")
-    refused(s, "vm", "migrate", "web", "--storage", "local", "--offline", says="not the device", dry_run=False)
+    refused(s, "vm", "migrate", "web", "--storage", "local", "--offline", says="not the device")
     expect(s.h[1].running() == {"web"}, "it is not shut down if it could not start again")
