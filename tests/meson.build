@@ -78,7 +78,7 @@ test('daemons on a private network', python, suite: 'net', env: in_build,
 test('no code matches our own sentences', python, suite: 'purity', args: [files('purity/sentences.py'), root])
 test('the walk covers the command table, and its scripts shrink', python, suite: 'purity', args: files('walk/selftest.py'))
 test('a short random walk, and the scripts of the faults that walks have found', python, suite: 'walk', env: in_build,
-  args: [files('walk/run.py'), meson.current_source_dir() / 'walk/fixed', '--commands=150', '--seed=1'],
+  args: [files('walk/run.py'), meson.current_source_dir() / 'walk/fixed', '--commands=150', '--containers=80', '--seed=1'],
   depends: [essaimd, essaim, essaim_virt, hand_held],
   is_parallel: false, timeout: 1800)
 

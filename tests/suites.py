@@ -30,7 +30,7 @@ BASIC = [*QUICK, "sweep", "net"]
 NOT_IN_BASIC = ("most tests with real daemons (guests, storage, backups, upgrades, the web interface),\n"
                 "the other simulator tests, the models, the packages, the linters and the lab")
 TARGETS = {"sanitized": ["all"], "optimized": ["programs", "simulator/essaim-sim-blind", "tests/lab-agent",
-                                               "tests/hand/essaim-hand-held"]}
+                                               "tests/hand/essaim-hand-held", "tests/hand/essaim-lxc-test"]}
 SKIPPED = 77  # the exit code of a test that cannot run
 SKIP_LINES = re.compile(r"^(?:skip\w*:?|\[  SKIPPED \](?! \d)) +(?:.* s CPU +)?(.*(?:\n     .*)?)", re.M)
 BUILD_LIMIT_S = 3600
@@ -78,6 +78,7 @@ def test_job(suite: str, test: dict, asked: argparse.Namespace) -> Job:
     if asked.walk and suite == "walk":
         job.name = "random commands on guests, volumes and backups"
         job.command = [sys.executable, str(ROOT / "tests/walk/run.py"), f"--commands={asked.walk}",
+                       f"--containers={asked.walk // 2}",
                        f"--save={ROOT / LOGS}", *[f"--seed={asked.seed}"] * (asked.seed is not None)]
     if asked.long or asked.lab or asked.soak or asked.walk:
         job.limit_s = LONG_LIMIT_S + 60 * (asked.long + (asked.soak or 0))

@@ -17,14 +17,9 @@ class Image:
     backing: str  # a path
 
 
-class Site(Protocol):
+class Cluster(Protocol):
     nodes: list[str]
     hosts: list[str]
-    storages: dict[str, bool]  # whether each is shared
-    folders: list[str]  # where images can be made without essaim
-    inputs: str  # a folder that all hosts see, and that `images` does not list
-    # Starts a cluster with the host n1, the local storage `ssd` and the same repository. None if the site cannot.
-    second_cluster: Callable[[], "Site"] | None
 
     def essaim(self, node: str, words: list[str]) -> tuple[int, str]:
         """Runs the command line with --json. Returns the exit code and the output."""
@@ -34,6 +29,15 @@ class Site(Protocol):
 
     def crash(self, node: str) -> None:
         """Kills essaimd, starts it again, and waits until the cluster is whole."""
+
+
+class Site(Cluster, Protocol):
+    devices: list[str]  # the options that attach a mock device which each host has
+    storages: dict[str, bool]  # whether each is shared
+    folders: list[str]  # where images can be made without essaim
+    inputs: str  # a folder that all hosts see, and that `images` does not list
+    # Starts a cluster with the host n1, the local storage `ssd` and the same repository. None if the site cannot.
+    second_cluster: Callable[[], "Site"] | None
 
     def run(self, node: str, *words: str) -> bool:
         """Runs a program on a host. Returns whether it succeeded."""

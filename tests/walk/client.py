@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import quote
 
-from access import Site
+from access import Cluster
 from cluster import expect, wait_for
 from script import Command
 
@@ -50,7 +50,7 @@ def last_object(output: str) -> dict[str, Any]:
 
 
 class Client:
-    def __init__(self, site: Site) -> None:
+    def __init__(self, site: Cluster) -> None:
         self.site = site
         self.rows = {row["name"]: row for row in self.get("commands") if not row["internal"]}
 

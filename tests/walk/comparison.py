@@ -45,7 +45,7 @@ def guest_faults(model: Model, seen: Survey, guest: Guest) -> Iterator[Fault]:
         yield Fault(1, "a guest is missing", f"{guest.name} on {guest.node}")
         return
     yield from drive_faults(model, seen, guest, domain)
-    for name in ("name", "node", "power", "description", "firmware", "bridges"):
+    for name in ("name", "node", "power", "description", "firmware", "bridges", "devices"):
         if getattr(guest, name) not in (None, getattr(domain, name)):
             yield Fault(1, f"a guest has the wrong {name}",
                         f"{guest.name}: {getattr(domain, name)!r}, not {getattr(guest, name)!r}")

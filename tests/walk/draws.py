@@ -20,8 +20,8 @@ def is_on(guest: Guest) -> bool:
 
 
 def can_boot(guest: Guest) -> bool:
-    """The stamps in UEFI variables and TPM state are no valid contents."""
-    return not guest.firmware
+    """The stamps in UEFI variables and TPM state are no valid contents, and the devices are mocks."""
+    return not guest.firmware and not guest.devices
 
 
 def create(p: Picker) -> str:
@@ -43,7 +43,18 @@ def adopt(p: Picker) -> str:
     return f"{guest.name} --node {guest.node}"
 
 
+def host_devices(p: Picker, guest: Guest) -> str:
+    return p.maybe(0.5, "--host-devices") if guest.devices else ""
+
+
+def clone(p: Picker) -> str:
+    guest = p.guest()
+    return f"{guest.name} {p.new_name()} {p.maybe(0.3, f'--storage {p.storage()}')} {host_devices(p, guest)}"
+
+
 def attach(p: Picker) -> str:
+    if p.site.devices and p.chance(0.3):
+        return f"{p.guest(lambda guest: not is_on(guest)).name} {p.one(p.site.devices)}"
     guest = p.guest(lambda guest: len(guest.drives) < DRIVES_MAX)
     disk = f"--disk 1M@{p.storage()}" if p.chance(0.6) else f"--volume {{volume:{p.volume_key(guest.node)}}}"
     return f"{guest.name} {disk}"
@@ -51,8 +62,8 @@ def attach(p: Picker) -> str:
 
 def detach(p: Picker) -> str:
     """A running guest of the walk never releases a device."""
-    guest = p.guest(lambda guest: len(guest.drives) > 1 and not is_on(guest))
-    return f"{guest.name} {p.one(guest.drives)}"
+    guest = p.guest(lambda guest: (guest.devices or len(guest.drives) > 1) and not is_on(guest))
+    return f"{guest.name} {p.one(sorted(guest.devices) + list(guest.drives) * (len(guest.drives) > 1))}"
 
 
 def start(p: Picker) -> str:
@@ -120,6 +131,8 @@ def restore(p: Picker) -> str:
         where = f"--as {p.new_name()} --node {p.host()}"
     else:
         where = f"--confirm {name}" if p.model.find_guest(name) else f"--node {p.host()}"
+    if "--disk" not in where:
+        where += f" {host_devices(p, backup.guest)}"
     return f"{name} {which} {where} {p.maybe(0.25, f'--storage {p.storage()}')}"
 
 
@@ -208,7 +221,7 @@ DRAWS = {
     "vm define": Draw(1, define),
     "vm import": Draw(1, lambda p: f"{{file}} --name {p.new_name()} --node {p.host()} --storage {p.storage()}"),
     "vm adopt": Draw(4, adopt),
-    "vm clone": Draw(3, lambda p: f"{p.guest().name} {p.new_name()} {p.maybe(0.3, f'--storage {p.storage()}')}"),
+    "vm clone": Draw(3, clone),
     "vm attach": Draw(7, attach),
     "vm detach": Draw(7, detach),
     "vm set": Draw(2, lambda p: f"{p.guest().name} {p.one([f'--description note{p.label}', '--tags prod'])}"),

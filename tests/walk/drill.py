@@ -3,7 +3,7 @@ from dataclasses import replace
 
 import stamps
 from access import Site
-from client import Client, Outcome
+from client import Outcome
 from cluster import Failure
 from rules import Event, input_number
 from survey import Surveyor
@@ -27,7 +27,7 @@ class Drill:
     def surveyor(self) -> Surveyor:
         if not self.start:
             raise Failure("this site has no second cluster")
-        self.started = self.started or Surveyor(Client(self.start()))
+        self.started = self.started or Surveyor(self.start())
         return self.started
 
     def dry_run(self, event: Event) -> Outcome:

@@ -26,11 +26,44 @@ FOLDERS = STORAGES | {"": f"{COMMON}/undeclared"}
 VAULT = Path(COMMON, "vault")
 IDENTITY = "trusted.walk"
 LIMIT_S = 180
+PCI, USB = "00aa:01:00.0", "fffe:0001"
+MOCK_DEVICES = f"""mount -t tmpfs tmpfs /sys/bus; mkdir -p /sys/bus/usb/devices/1-1; cd /sys/bus/usb/devices/1-1
+echo {USB[:4]} >idVendor; echo {USB[5:]} >idProduct; echo $0 >serial
+mkdir -p /sys/bus/pci/devices/{PCI}/iommu_group/devices; cd /sys/bus/pci/devices/{PCI}
+echo 0x1234 >vendor; echo 0x11e8 >device; echo pci >subsystem; ln -s $PWD iommu_group/devices"""
 
 
-class FolderSite:
+class Daemons:
     nodes = ["n1", "n2", "n3"]
     hosts = ["n1", "n2"]
+
+    def __init__(self, cluster: Any) -> None:
+        self.c = cluster
+
+    def index(self, node: str) -> int:
+        return self.nodes.index(node or self.hosts[0]) + 1
+
+    def essaim(self, node: str, words: list[str]) -> tuple[int, str]:
+        done = self.c.essaim(self.index(node), "--timeout", "50s", *words, check=False, timeout=LIMIT_S)
+        return done.returncode, done.stdout or done.stderr
+
+    def request(self, node: str, method: str, path: str, body: Any = None) -> tuple[int, Any]:
+        connection = http.client.HTTPConnection("localhost")
+        with socket.socket(socket.AF_UNIX) as connection.sock:
+            connection.sock.settimeout(LIMIT_S)
+            connection.sock.connect(self.c[self.index(node)].socket)
+            connection.request(method, path, json.dumps(body) if body else None)
+            response = connection.getresponse()
+            return response.status, json.loads(response.read() or "{}")
+
+    def crash(self, node: str) -> None:
+        self.c[self.index(node)].crash()
+        self.c[self.index(node)].start()
+        self.c.wait_out_quarantine()
+
+
+class FolderSite(Daemons):
+    devices = [f"--pci {PCI}", f"--usb {USB}"]
     storages = {name: path.startswith(COMMON) for name, path in STORAGES.items()}
     folders = list(FOLDERS.values())
     inputs = f"{COMMON}/inputs"
@@ -54,6 +87,7 @@ class FolderSite:
         for node in self.hosts:
             holder = self.machines[self.index(node)].holder.pid
             self.run(node, *f"nsenter -t {holder} -n ip link add br0 up type bridge".split())
+            self.run(node, "sh", "-ec", MOCK_DEVICES, node)
         self.add_storages()
         self.add_repository()
         wait_for(lambda: all(map(self.sees_storages, self.c)), "all nodes see the storages")
@@ -79,29 +113,11 @@ class FolderSite:
     def add_repository(self) -> None:
         self.c.essaim(1, "repository", "add", "vault", VAULT, "--password-file", f"{COMMON}/password", as_json=False)
 
-    def index(self, node: str) -> int:
-        return self.nodes.index(node or self.hosts[0]) + 1
-
     def file(self, node: str, path: str) -> Path:
         return Path(f"/proc/{self.machines[self.index(node)].holder.pid}/root{path}")
 
-    def essaim(self, node: str, words: list[str]) -> tuple[int, str]:
-        done = self.c.essaim(self.index(node), "--timeout", "50s", *words, check=False, timeout=LIMIT_S)
-        return done.returncode, done.stdout or done.stderr
-
-    def request(self, node: str, method: str, path: str, body: Any = None) -> tuple[int, Any]:
-        connection = http.client.HTTPConnection("localhost")
-        with socket.socket(socket.AF_UNIX) as connection.sock:
-            connection.sock.settimeout(LIMIT_S)
-            connection.sock.connect(self.c[self.index(node)].socket)
-            connection.request(method, path, json.dumps(body) if body else None)
-            response = connection.getresponse()
-            return response.status, json.loads(response.read() or "{}")
-
     def crash(self, node: str) -> None:
-        self.c[self.index(node)].crash()
-        self.c[self.index(node)].start()
-        self.c.wait_out_quarantine()
+        super().crash(node)
         wait_for(lambda: all(map(self.sees_storages, self.c)), "all nodes see the storages")
 
     def run(self, node: str, *words: str) -> bool:

@@ -36,6 +36,7 @@ class Generator:
         require("--ha" not in options)  # The model has no guests that start by themselves.
         if guest := p.model.find_guest(name):
             require(verb != "start" or (can_boot(guest) and not any(map(is_on, p.model.guests.values()))))
+            require(not is_on(guest) or {"--pci", "--usb"}.isdisjoint(options))
             require(verb != "detach" or (len(guest.drives) > 1 and not is_on(guest)))
         return f"{{advice:{key}}}"
 

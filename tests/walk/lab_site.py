@@ -28,6 +28,7 @@ class LabSite:
     storages = {"ssd": False, "nas": True}
     folders = ["/srv/local", f"{COMMON}/undeclared"]
     inputs = f"{COMMON}/inputs"
+    devices: list[str] = []
     second_cluster = None
 
     def __init__(self, machines: Any) -> None:

@@ -62,6 +62,7 @@ class Guest:
     tags: str = ""
     home: str = ""
     bridges: tuple[str, ...] = ()
+    devices: frozenset[str] = frozenset()  # the IDs of its PCI and USB devices
 
     def disks(self) -> set[str]:
         return {drive.disk for drive in self.drives.values()}

@@ -50,6 +50,8 @@ def revert_is_promised(model: Model, event: Event) -> bool:
         return False
     if not is_ordinary(model, present):
         return False  # A disk that something else needs is not renamed.
+    if present.devices and present.node != state.guest.node:
+        return False
     later = present.disks() - state.successors
     return present.node == state.guest.node or all(key and model.storages.get(str(model.disks[key].storage))
                                                    for key in later)
@@ -73,7 +75,7 @@ def restore_is_promised(model: Model, event: Event) -> bool:
 
 
 def migration_is_promised(model: Model, event: Event, guest: Guest) -> bool:
-    if any(other.name == guest.name and other is not guest for other in model.guests.values()):
+    if guest.devices or any(other.name == guest.name and other is not guest for other in model.guests.values()):
         return False
     names = {str(model.disks[key].volume).split("/")[1] for key in guest.disks()}
     return event.words[3:-1] == ("--to",) and event.value("to") != guest.node and names.isdisjoint(VOLUME_NAMES)
@@ -117,7 +119,7 @@ def is_promised(model: Model, event: Event) -> bool:
         case "vm clone" | "vm rename":
             return model.name_is_free(event.arguments[1])
         case "vm attach":
-            return event.has("disk")
+            return event.has("disk") or bool({*event.values("pci"), *event.values("usb")} - guest.devices)
         case "vm migrate":
             return migration_is_promised(model, event, guest)
         case "backup run":

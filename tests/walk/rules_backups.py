@@ -123,6 +123,8 @@ def restore(model: Model, event: Event, recognizes: bool = True) -> None:
         guest.key, guest.name, guest.uuid = event.key("guest"), event.value("as"), ""
     if present := model.guests.get(guest.key):
         guest.name, guest.node = present.name, present.node
+    if not event.has("host-devices") and (event.has("as") or guest.node != backup.guest.node):
+        guest.devices &= present.devices if present else set()
     for target, drive in backup.guest.drives.items():
         if saved := backup.disks.get(target):
             key = add_disk(model, event.key(target), saved.contents, guest.node, event.value("storage") or None,

@@ -64,6 +64,7 @@ def clone(model: Model, event: Event) -> None:
     source = model.guest(event.arguments[0])
     guest = add_guest(model, event, event.arguments[1], source.node)
     guest.description, guest.bridges = None, source.bridges
+    guest.devices = source.devices if event.has("host-devices") else frozenset()
     guest.firmware = {kind: 0 if kind == "tpm" else stamp for kind, stamp in source.firmware.items()}
     for target, drive in source.drives.items():
         if drive.private:
@@ -75,12 +76,15 @@ def clone(model: Model, event: Event) -> None:
 
 @rule("vm attach")
 def attach(model: Model, event: Event) -> None:
-    add_drives(model, event, model.guest(event.arguments[0]))
+    guest = model.guest(event.arguments[0])
+    guest.devices |= {*event.values("pci"), *event.values("usb")}
+    add_drives(model, event, guest)
 
 
 @rule("vm detach")
 def detach(model: Model, event: Event) -> None:
     guest, device = model.guest(event.arguments[0]), event.arguments[1]
+    guest.devices -= {device}
     for target, drive in list(guest.drives.items()):
         disk = model.disks.get(drive.disk)
         if device in (target, disk and disk.volume):
@@ -150,6 +154,8 @@ def new_storage(model: Model, event: Event, guest: Guest, target: str) -> str | 
 def migrate(model: Model, event: Event) -> None:
     guest = model.guest(event.arguments[0])
     node, drives = event.value("to", guest.node), dict(guest.drives)
+    if guest.devices and node != guest.node:
+        raise Fault(1, "a guest has left the host of its devices", guest.name, guest.key)
     for target, drive in guest.drives.items():
         if (storage := new_storage(model, event, guest, target)) is not None:
             key = add_disk(model, event.key(target), model.visible(drive.disk), node, storage, None,

@@ -113,6 +113,7 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("scripts", nargs="*", type=Path, metavar="SCRIPT", help="replay these files or folders")
     parser.add_argument("--commands", type=int, metavar="N", help="how many to draw (100; none after scripts)")
+    parser.add_argument("--containers", type=int, metavar="N", help="how many to draw in a walk over containers")
     parser.add_argument("--seed", type=int, default=random.randrange(10 ** 6), metavar="N")
     parser.add_argument("--go-on", action="store_true", help="continue after a fault")
     parser.add_argument("--shrink", type=int, metavar="SECONDS", help="the time for each fault (300; 0 for a replay)")
@@ -132,6 +133,8 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     paths = [file for path in asked.scripts for file in sorted(path.glob("*.walk")) or [path]]
     orders: dict[str, dict[str, Any]] = {str(path): {"script": path.read_text()} for path in paths}
+    if asked.containers:
+        orders[f"containers, seed {asked.seed}"] = {"seed": asked.seed, "containers": asked.containers}
     if asked.commands or not orders:
         orders[f"seed {asked.seed}"] = {"seed": asked.seed, "commands": asked.commands or 100}
     results = []

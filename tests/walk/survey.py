@@ -34,6 +34,7 @@ class Domain:
     firmware_paths: dict[str, str]
     firmware: dict[str, int]  # the stamps of "nvram" and "tpm"
     bridges: tuple[str, ...] = ()
+    devices: frozenset[str] = frozenset()  # the IDs of its PCI and USB devices
 
 
 class Kept(NamedTuple):
@@ -73,6 +74,12 @@ def attribute(element: ElementTree.Element, tag: str, name: str) -> str:
     return next((child.get(name, "") for child in element.findall(tag)), "")
 
 
+def device_id(source: ElementTree.Element) -> str:
+    if (address := source.find("address")) is not None:
+        return "{domain}:{bus}:{slot}.{function}".format(**address.attrib).replace("0x", "")
+    return ":".join(attribute(source, tag, "id").removeprefix("0x") for tag in ("vendor", "product"))
+
+
 def read_domain(site: Site, node: str, definition: str, status: str) -> Domain:
     root = ElementTree.fromstring(definition)
     uuid, drives = root.findtext("uuid", ""), {}
@@ -87,7 +94,8 @@ def read_domain(site: Site, node: str, definition: str, status: str) -> Domain:
                   ElementTree.fromstring(status).attrib["state"] if status else "off",
                   root.findtext("description", ""), drives, paths,
                   {kind: stamps.find(stamps.STAMP, site.read(node, path)) for kind, path in paths.items()},
-                  tuple(attribute(card, "source", "bridge") for card in root.findall("devices/interface")))
+                  tuple(attribute(card, "source", "bridge") for card in root.findall("devices/interface")),
+                  frozenset(map(device_id, root.findall("devices/hostdev/source"))))
 
 
 def files_in(archive: bytes) -> dict[str, bytes]:
@@ -110,8 +118,8 @@ def saved_contents(archive: bytes) -> dict[str, object]:
 
 
 class Surveyor:
-    def __init__(self, client: Client) -> None:
-        self.client, self.site = client, client.site
+    def __init__(self, site: Site) -> None:
+        self.client, self.site = Client(site), site
         self.with_history: set[str] = set()
         self.snapshots: set[str] = set()
         self.backups: dict[str, dict[str, Any]] = {}

@@ -10,10 +10,13 @@ from subprocess import TimeoutExpired
 from typing import Any, Iterable, Iterator
 
 import fixtures_path  # noqa: F401
+import container_site
 import lab
 import script
 from access import Site
 from cluster import Failure
+from container_draws import container_steps
+from container_walker import ContainerWalker
 from folder_site import FolderSite
 from generator import Generator
 from model import Fault
@@ -44,6 +47,18 @@ def walk(site: Site, order: dict[str, Any]) -> Iterator[dict[str, Any]]:
     steps: Iterable[Step] = script.parse(order.get("script", ""))
     if "seed" in order:
         steps = itertools.chain(steps, Generator(walker, order["seed"]).steps(order["commands"]))
+    return follow(walker, steps, order["go_on"])
+
+
+def walk_containers(clusters: list[Any], order: dict[str, Any]) -> Iterator[dict[str, Any]]:
+    with container_site.site(clusters) as site:
+        walker = ContainerWalker(site)
+        steps = container_steps(lambda: walker.model, order["seed"], order["containers"]) if "seed" in order else \
+            script.parse(order["script"])
+        yield from follow(walker, steps, order["go_on"])
+
+
+def follow(walker: Walker | ContainerWalker, steps: Iterable[Step], go_on: bool) -> Iterator[dict[str, Any]]:
     for step in steps:
         started, stuck = time.monotonic(), False
         try:
@@ -53,7 +68,7 @@ def walk(site: Site, order: dict[str, Any]) -> Iterator[dict[str, Any]]:
             report, stuck = Report(faults=[Fault(5, "the cluster is stuck", str(error))]), True
         narrate(step, report, time.monotonic() - started)
         yield entry(step, report)
-        if stuck or (report.faults and not order["go_on"]):
+        if stuck or (report.faults and not go_on):
             return
 
 
@@ -62,8 +77,10 @@ def main(folder: Path) -> int:
     os.environ["TMPDIR"] = str(folder)
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     clusters: list[Any] = []
+    order = json.loads((folder / "order").read_text())
+    containers = "containers" in order or " ct create " in order.get("script", "")
     with (folder / "journal").open("w") as journal:
-        for line in walk(FolderSite(clusters), json.loads((folder / "order").read_text())):
+        for line in walk_containers(clusters, order) if containers else walk(FolderSite(clusters), order):
             print(json.dumps(line), file=journal, flush=True)
     problems = [problem for cluster in clusters for problem in cluster.close()]
     print(*problems, sep="\n")

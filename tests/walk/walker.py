@@ -36,7 +36,7 @@ class Report:
 class Walker:
     def __init__(self, site: Site) -> None:
         self.site, self.client, self.resolver = site, Client(site), Resolver(site)
-        self.surveyor, self.drill = Surveyor(self.client), Drill(site)
+        self.surveyor, self.drill = Surveyor(site), Drill(site)
         self.model = Model(site.hosts, site.storages)
         self.stamps = itertools.count(1)
         self.surveyor.settle()
