@@ -6,6 +6,7 @@
 
 #include "actions/engine/verb.h"
 #include "actions/vm/attachments/attachment.h"
+#include "actions/vm/definition/xml_offsets.h"
 #include "actions/vm/definition/xml_walk.h"
 #include "proto/text/text.h"
 
@@ -159,13 +160,13 @@ static void on_start(void *context, const char *name, const char **attributes)
 	else if (r->depth == DEPTH_DEVICE)
 		r->open = (struct element){
 		    .kind = r->in_devices ? kind_of(name, attribute(attributes, "type")) : NULL,
-		    .start = (size_t)XML_GetCurrentByteIndex(r->parser)};
+		    .start = (size_t)BYTE_INDEX(r->parser)};
 	else if (r->open.kind != NULL && r->depth == DEPTH_CHILD)
 		read_child(&r->open, name, attributes);
 	else if (r->open.kind != NULL && r->depth == DEPTH_IN_SOURCE)
 		read_source(&r->open, name, attributes);
 	if (r->depth == DEPTH_CHILD)
-		r->child_start = (size_t)XML_GetCurrentByteIndex(r->parser);
+		r->child_start = (size_t)BYTE_INDEX(r->parser);
 }
 
 static void on_text(void *context, const char *text, int size)
@@ -197,8 +198,7 @@ static void finish_element(struct reader *r, size_t end)
 static void on_end(void *context, const char *name)
 {
 	struct reader *r = context;
-	size_t at = (size_t)XML_GetCurrentByteIndex(r->parser),
-	       size = (size_t)XML_GetCurrentByteCount(r->parser);
+	size_t at = (size_t)BYTE_INDEX(r->parser), size = (size_t)BYTE_COUNT(r->parser);
 	r->open.in_path = false;
 	if (r->depth == DEPTH_CHILD && is(name, "alias"))
 		r->open.alias = (struct span){r->child_start, at + size};

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/vm/definition/xml_offsets.h"
 #include "actions/vm/definition/xml_walk.h"
 
 #define REPLICATED_PREFIX "/dev/essaim/"
@@ -137,7 +138,7 @@ static void on_start(void *context, const char *element, const char **attributes
 	}
 	r->depth += r->change != NULL;
 	if (r->change != NULL && r->depth == 1) {
-		r->start = (size_t)XML_GetCurrentByteIndex(r->parser);
+		r->start = (size_t)BYTE_INDEX(r->parser);
 		if (r->change->element.size > 0)
 			put_bytes(r, (const char *)r->change->element.data,
 			          (int)r->change->element.size);
@@ -174,8 +175,7 @@ static void on_end(void *context, const char *element)
 		r->dropped_at = 0;
 	if (r->depth > 0 && --r->depth == 0) {
 		r->change = NULL;
-		r->end = (size_t)(XML_GetCurrentByteIndex(r->parser) +
-		                  XML_GetCurrentByteCount(r->parser));
+		r->end = (size_t)(BYTE_INDEX(r->parser) + BYTE_COUNT(r->parser));
 	}
 }
 

@@ -3,13 +3,7 @@
 #include <expat.h>
 #include <string.h>
 
-#if XML_MAJOR_VERSION > 2 || XML_MINOR_VERSION >= 9 /* deprecates the narrower functions */
-#define BYTE_INDEX XML_GetCurrentByteIndex64
-#define BYTE_COUNT XML_GetCurrentByteCount64
-#else
-#define BYTE_INDEX XML_GetCurrentByteIndex
-#define BYTE_COUNT XML_GetCurrentByteCount
-#endif
+#include "actions/vm/definition/xml_offsets.h"
 
 struct walk {
 	XML_Parser parser;
