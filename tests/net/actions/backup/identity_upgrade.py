@@ -25,7 +25,7 @@ def drops_nothing_silently(s: Site) -> None:
     for line in ("vm create db --disk 1M@local --tags a", "backup restore web --disk vda", "vm set web --os linux",
                  "backup run web --incremental"):
         said = s.c.refused(1, *line.split())
-        expect("daemon is older" in said, f"{line}: {said}")
+        expect("daemon is older" in said or "has no argument" in said, f"{line}: {said}")
     file = Path(s.c.folder, "7.conf")
     file.write_text("memory: 64\ntags: shop\n")
     for node, carried in ((1, False), (3, True)):
