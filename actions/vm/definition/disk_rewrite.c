@@ -175,7 +175,7 @@ static void on_end(void *context, const char *element)
 		r->dropped_at = 0;
 	if (r->depth > 0 && --r->depth == 0) {
 		r->change = NULL;
-		r->end = (size_t)(BYTE_INDEX(r->parser) + BYTE_COUNT(r->parser));
+		r->end = (size_t)BYTE_INDEX(r->parser) + (size_t)BYTE_COUNT(r->parser);
 	}
 }
 
