@@ -104,6 +104,8 @@ size_t driver_write(const struct vm_seen *vm, char *out, size_t room)
 	put_value(&l, "autostart", vm->autostart ? "yes" : "no");
 	if (vm->io_error)
 		put_value(&l, "io_error", "yes");
+	if (vm->saved)
+		put_value(&l, "saved", "yes");
 	if (vm->failed)
 		put_value(&l, "failed", "yes");
 	put(&l, ", \"disks\": [");
@@ -224,6 +226,7 @@ static bool take_vm(const json_t *in, struct vm_seen *out)
 	            take_flag(json_object_get(in, "autostart"), &out->autostart) &&
 	            take_disks(json_object_get(in, "disks"), out) && take_bridges(json_object_get(in, "bridges"), out);
 	take_flag(json_object_get(in, "failed"), &out->failed);
+	take_flag(json_object_get(in, "saved"), &out->saved);
 	out->cpus = good ? (uint32_t)cpus : 0;
 	take_flag(json_object_get(in, "io_error"), &out->io_error);
 	return good && take_description(in, out);

@@ -261,10 +261,10 @@ static bool keep_given(CONTEXT, struct vm_row *row)
 }
 
 /* Such a machine resumes with its old hardware. */
-static bool is_saved(const struct engine_view *view, const struct vm_row *row)
+static bool is_saved(CONTEXT)
 {
-	struct vm_seen vm;
-	return vm_seen_at_home(view, row, &vm) && vm_needs_find(&vm.needs, NEED_SAVED_MEMORY, NULL);
+	char answer[4];
+	return memo_get(context->memo, "saved_memory", answer, sizeof answer);
 }
 
 static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *out, struct step_why *why)
@@ -279,7 +279,7 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 		return false;
 	const char *hardware = step_argument(context, "hardware");
 	if ((is_resized(&context->operation->arguments) || (hardware != NULL && vm_options_need_restart(hardware))) &&
-	    (vm_alive(context, why) == STEP_OK || is_saved(context->view, row)))
+	    (vm_alive(context, why) == STEP_OK || is_saved(context)))
 		verdict_why(why, STEP_OK, "the change takes effect when the machine is shut down and started again; a reboot is not enough");
 	return true;
 }

@@ -315,6 +315,8 @@ JUDGE(vm_looked)
 	memo_set(context->memo, "state", found == DRIVER_NONE ? "none" : vm_state_name(vm.state));
 	if (found == DRIVER_VM && vm.autostart)
 		memo_set(context->memo, "auto", "yes");
+	if (found == DRIVER_VM && vm.saved)
+		memo_set(context->memo, "saved_memory", "yes");
 	return STEP_OK;
 }
 

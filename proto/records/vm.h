@@ -84,6 +84,7 @@ struct vm_seen {
 	uint64_t memory; /* bytes, at most */
 	uint32_t cpus;
 	bool persistent, autostart; /* by libvirt's own words */
+	bool saved;                 /* it will resume from saved memory; only in a driver's answer, not in reports */
 	bool io_error;              /* it is paused because its storage is full or has failed */
 	bool failed;                /* It is off, and nothing shows that its guest or a user has stopped it. */
 	uint32_t disk_count, bridge_count;

@@ -79,6 +79,7 @@ bool domain_see(virDomainPtr domain, struct vm_seen *out)
 	char *xml = virDomainGetXMLDesc(domain, 0);
 	bool seen = xml != NULL && domain_see_xml(domain, xml, out);
 	free(xml);
+	out->saved = seen && out->state == VM_OFF && virDomainHasManagedSaveImage(domain, 0) == 1;
 	return seen;
 }
 
