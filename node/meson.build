@@ -31,7 +31,7 @@ subdir('web')
 # The web page as it lies here, within the daemon.
 http_page = custom_target('http_page', input: 'web/page.html', output: 'http_page.S',
   command: [embed, '@INPUT@', '@OUTPUT@', 'http_page'])
-node_dependencies = [libevent, libevent_extra, microhttpd, sqlite, jansson, inih, threads]
+node_dependencies = [libevent, libevent_extra, microhttpd, oath, sqlite, jansson, inih, threads]
 node_lib = static_library('essaim-node', node_sources, http_page,
   c_args: strict,
   dependencies: node_dependencies)

@@ -34,7 +34,7 @@ WHOLE = ("systemd", "systemd-sysv", "dbus", "libevent-core-2.1-7", "libevent-ext
          "libprotobuf-c1", "libsqlite3-0", "libjansson4", "libsmartcols1", "libinih1", "libssh-4",
          "libexpat1", "libmicrohttpd12", "libvirt0", "libxml2", "libpam-systemd", "libvirt-daemon-system", "qemu-system-x86",
          "apparmor", "ovmf", "swtpm", "swtpm-tools", "libarchive13", "curl", "libwebsockets17", "lxc", "lxcfs",
-         "openssh-client", "libfuse3-3", "libntfs-3g89")
+         "openssh-client", "libfuse3-3", "libntfs-3g89", "liboath0")
 WHOLE_MIB = 2000
 AGENT_UNIT = """[Unit]
 DefaultDependencies=no
