@@ -48,8 +48,8 @@ zstd = dependency('libzstd')
 nettle = dependency('nettle') # what libarchive itself is linked to
 libnbd = dependency('libnbd')
 xxhash = dependency('libxxhash')
-websockets = dependency('libwebsockets', version: '>=4.1', required: get_option('web'))
-openssl = dependency('openssl', version: '>=3', required: websockets.found())
+wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h', required: get_option('web'))
+openssl = dependency('openssl', version: '>=3', required: wslay.found())
 threads = dependency('threads')
 cmocka = dependency('cmocka', required: get_option('tests'))
 

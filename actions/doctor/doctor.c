@@ -144,6 +144,7 @@ void doctor_examine(const struct patient *patient, instant now_wall, struct diag
 	doctor_versions(&exam);
 	doctor_hosts(&exam);
 	doctor_storage(&exam);
+	doctor_web(&exam);
 	qsort(out->list, out->count, sizeof out->list[0], worst_first);
 }
 

@@ -55,6 +55,15 @@ struct patient_vm {
 	uint32_t warning; /* a doctor_code that is reported instead; 0: none */
 };
 
+/* Of this node's essaim-web. */
+struct patient_certificate {
+	bool known, reload_failed;
+	instant from_wall, until_wall;
+};
+
+enum certificate_state { CERTIFICATE_VALID, CERTIFICATE_EXPIRING, CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID };
+enum certificate_state doctor_certificate_state(const struct patient_certificate *c, instant now_wall);
+
 struct thresholds {
 	duration clock_info, clock_warning, clock_error;
 	uint32_t disk_slow_ms, disk_full_percent, root_full_percent, dns_slow_ms, late_ms;
@@ -78,6 +87,7 @@ struct patient {
 	const struct usage_fact *usage;
 	const struct clock_fact *clock;
 	const struct dns_fact *dns;
+	struct patient_certificate certificate;
 	bool hand_gone;
 	duration hand_gone_for;
 	bool drbd_tools_missing; /* for a DRBD that runs */

@@ -42,5 +42,6 @@ void doctor_quorum(struct exam *exam);
 void doctor_versions(struct exam *exam);
 void doctor_hosts(struct exam *exam);
 void doctor_storage(struct exam *exam);  /* doctor_storage.c */
+void doctor_web(struct exam *exam);      /* doctor_web.c */
 
 #endif

@@ -5,6 +5,7 @@ actions_sources += files(
   'doctor_drbd.c',
   'doctor_rules.c',
   'doctor_storage.c',
+  'doctor_web.c',
   'marzullo.c',
   'remedy.c',
 )

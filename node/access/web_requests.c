@@ -9,6 +9,7 @@
 #include "node/access/requests.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
+#include "node/web/announcement.h"
 #include "proto/crypto/seal.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
@@ -21,17 +22,6 @@ void verb_web_announce(struct client *client, const json_t *args)
 		client_refuse(
 		    client, ERROR_PERMISSION_DENIED, NULL, "the announcement was refused",
 		    "only the account essaim-web and administrators may serve the web interface");
-}
-
-static const json_t *announcement(const struct control *control)
-{
-	const struct client *other;
-	TAILQ_FOREACH(other, &control->clients, link)
-	{
-		if (other->state == CLIENT_RUNNING && json_member(other->kept, "web") != NULL)
-			return json_member(other->kept, "web");
-	}
-	return NULL;
 }
 
 /* A server that listens on all addresses is named by the node's own, which needs no DNS. */
@@ -51,11 +41,31 @@ static json_t *base_url(const struct client *client, const json_t *web)
 	                    web != NULL ? json_number(web, "port") : WEB_PORT);
 }
 
+/* NULL if the server is of a release that does not announce the dates. */
+static json_t *certificate_json(const json_t *web)
+{
+	static const char *const states[] = {[CERTIFICATE_VALID] = "valid",
+	                                     [CERTIFICATE_EXPIRING] = "expiring",
+	                                     [CERTIFICATE_EXPIRED] = "expired",
+	                                     [CERTIFICATE_NOT_YET_VALID] = "not yet valid"};
+	struct patient_certificate certificate = announced_certificate(web);
+	char expires[WALL_TEXT_SIZE];
+	struct now now;
+	if (!certificate.known)
+		return NULL;
+	body_clock_read(&now);
+	wall_format(certificate.until_wall, expires);
+	return json_pack("{s:s, s:s, s:O*}", "state",
+	                 states[doctor_certificate_state(&certificate, now.wall)], "expires",
+	                 expires, "reload_error", json_member(web, "reload_error"));
+}
+
 static json_t *web_json(const struct client *client)
 {
-	const json_t *web = announcement(client->control);
-	return json_pack("{s:b, s:o, s:O?}", "running", web != NULL, "url", base_url(client, web),
-	                 "fingerprint", json_member(web, "fingerprint"));
+	const json_t *web = web_announcement(client->control);
+	return json_pack("{s:b, s:o, s:O?, s:o*}", "running", web != NULL, "url",
+	                 base_url(client, web), "fingerprint", json_member(web, "fingerprint"),
+	                 "certificate", certificate_json(web));
 }
 
 void verb_web_show(struct client *client, const json_t *args)

@@ -1303,6 +1303,13 @@ Web:
     running: {type: boolean}
     url: {type: string}
     fingerprint: {type: string, nullable: true, description: SHA-256 of the certificate.}
+    certificate:
+      type: object
+      required: [state, expires]
+      properties:
+        state: {type: string, enum: [valid, expiring, expired, not yet valid]}
+        expires: {type: string}
+        reload_error: {type: string, description: Why the last reload has kept the old certificate.}
 Command:
   type: object
   required: [name, noun, verb, summary, help, role, method, path, writes, operation, internal, parameters]

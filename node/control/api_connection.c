@@ -2,24 +2,22 @@
 
 #include <event2/buffer.h>
 #include <fcntl.h>
-#include <microhttpd.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include "node/access/access.h"
 #include "node/body_clock.h"
 #include "node/control/api_request.h"
 #include "node/control/api_response.h"
+#include "node/control/http_library.h"
 
 #define STREAM_BLOCK ((size_t)64 * 1024)
 
 struct api_server {
-	struct MHD_Daemon *library;
-	struct event *ready, *again;
+	struct http_library library;
 	LIST_HEAD(, api_connection) connections;
 };
 
@@ -49,8 +47,7 @@ static void wake(struct api_connection *api)
 	if (!api->suspended)
 		return;
 	api->suspended = false;
-	MHD_resume_connection(api->library);
-	event_active(api->server->ready, EV_READ, 0);
+	http_library_resume(&api->server->library, api->library);
 }
 
 static void suspend(struct api_connection *api)
@@ -394,7 +391,6 @@ static void on_connection(void *context, struct MHD_Connection *connection, void
 
 bool api_connection_open(struct client *client)
 {
-	const struct sockaddr_un peer = {.sun_family = AF_UNIX};
 	struct api_server *server = client->control->api;
 	struct api_connection *api = client->api = malloc(sizeof *api);
 	if (api == NULL)
@@ -410,28 +406,10 @@ bool api_connection_open(struct client *client)
 	if (api->body == NULL || api->hang_up == NULL || event_add(api->hang_up, NULL) < 0)
 		return false;
 	api->library_fd = fcntl(client->fd, F_DUPFD_CLOEXEC, 0);
-	event_active(server->ready, EV_READ, 0);
-	return api->library_fd >= 0 &&
-	       MHD_add_connection(server->library, api->library_fd, (const struct sockaddr *)&peer,
-	                          sizeof peer) == MHD_YES;
+	return api->library_fd >= 0 && http_library_add(&server->library, api->library_fd);
 }
 
 /* ---- the server ---- */
-
-/* Returns whether the library has more work that no descriptor would announce. */
-static bool run_library(struct api_server *server)
-{
-	MHD_UNSIGNED_LONG_LONG wait_ms = 1;
-	MHD_run(server->library);
-	return MHD_get_timeout(server->library, &wait_ms) == MHD_YES && wait_ms == 0;
-}
-
-static void on_ready(evutil_socket_t fd, short what, void *context)
-{
-	struct api_server *server = context;
-	if (run_library(server)) /* A timer, so that the other descriptors get their turn. */
-		event_add(server->again, &(struct timeval){0, 0});
-}
 
 struct api_server *api_server_open(struct event_base *base)
 {
@@ -439,18 +417,12 @@ struct api_server *api_server_open(struct event_base *base)
 	if (server == NULL)
 		return NULL;
 	/* The lenient mode accepts a request without Host, as release 0.1.0 did. */
-	server->library = MHD_start_daemon(
-	    MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
-	    on_request, server, MHD_OPTION_URI_LOG_CALLBACK, on_target, server,
-	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, server, MHD_OPTION_NOTIFY_CONNECTION,
-	    on_connection, server, MHD_OPTION_STRICT_FOR_CLIENT, -1, MHD_OPTION_END);
-	int fd = server->library == NULL
-	             ? -1
-	             : MHD_get_daemon_info(server->library, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-	if (fd >= 0 && evutil_make_socket_nonblocking(fd) == 0) /* as libevent requires */
-		server->ready = event_new(base, fd, EV_READ | EV_PERSIST, on_ready, server);
-	server->again = event_new(base, -1, 0, on_ready, server);
-	if (server->ready != NULL && server->again != NULL && event_add(server->ready, NULL) == 0)
+	struct MHD_Daemon *daemon = MHD_start_daemon(
+	    HTTP_LIBRARY_FLAGS, 0, NULL, NULL, on_request, server, MHD_OPTION_URI_LOG_CALLBACK,
+	    on_target, server, MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
+	    MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_STRICT_FOR_CLIENT, -1,
+	    MHD_OPTION_CONNECTION_LIMIT, 2U * ALL_CLIENTS_MAX, MHD_OPTION_END);
+	if (http_library_open(&server->library, base, daemon))
 		return server;
 	api_server_close(server);
 	return NULL;
@@ -468,23 +440,15 @@ static bool is_answering(const struct api_server *server)
 
 void api_server_drain(struct api_server *server, instant until)
 {
-	struct pollfd ready = {.fd = event_get_fd(server->ready), .events = POLLIN};
+	struct pollfd ready = {.fd = event_get_fd(server->library.ready), .events = POLLIN};
 	while (is_answering(server) && body_clock_monotonic() < until) {
-		if (!run_library(server) && is_answering(server))
+		if (!http_library_run(&server->library) && is_answering(server))
 			poll(&ready, 1, 10);
 	}
 }
 
 void api_server_close(struct api_server *server)
 {
-	if (server->library != NULL)
-		MHD_run(
-		    server->library); /* It must not have suspended connections when it stops. */
-	if (server->ready != NULL)
-		event_free(server->ready);
-	if (server->again != NULL)
-		event_free(server->again);
-	if (server->library != NULL)
-		MHD_stop_daemon(server->library);
+	http_library_close(&server->library);
 	free(server);
 }

@@ -5,13 +5,14 @@
 #define ESSAIM_API_RESPONSE_H
 
 #include "node/control/api_request.h"
+#include "node/control/forwarding.h"
 
 struct evbuffer;
 
 struct api_response {
 	unsigned status;
-	char location[48], tag[24]; /* headers; "": none */
-	char session[72];           /* "": no header */
+	char location[48], tag[24];    /* headers; "": none */
+	char session[CREDENTIAL_SIZE]; /* "": no header */
 };
 
 /* For a final frame. Appends the body to `out`. False if it is too long. */

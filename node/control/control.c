@@ -30,6 +30,8 @@
 #include "node/net/tunnel.h"
 #include "node/requests/views/views_engine.h"
 
+#define BACKLOG 512 /* essaim-web connects once for each request of a burst. */
+
 /* ---- the end of a client ---- */
 
 static bool answer_sent(const struct client *c)
@@ -61,8 +63,7 @@ static void client_free(struct client *c)
 	bool abandon = c->abandon, restoring = restore_under_way(c->restore), answered = answer_sent(c);
 	struct lock_wait *lock_wait = c->lock_wait;
 	TAILQ_REMOVE(&c->control->clients, c, link);
-	c->control->client_count--;
-	c->control->reader_count -= !c->may_write;
+	c->control->in_pool[c->pool]--;
 	if (c->readable != NULL)
 		event_free(c->readable);
 	if (c->writable != NULL)
@@ -304,7 +305,7 @@ static bool make_events(struct client *c)
 }
 
 /* `api`: it is a further request of that HTTP connection. */
-static void client_create(struct control *control, int fd, bool may_write, struct api_connection *api)
+static void client_create(struct control *control, int fd, enum client_pool pool, struct api_connection *api)
 {
 	struct client *c = calloc(1, sizeof *c);
 	if (c == NULL) {
@@ -317,14 +318,14 @@ static void client_create(struct control *control, int fd, bool may_write, struc
 	c->body = control->body;
 	c->id = ++control->last_id;
 	c->fd = fd;
-	c->may_write = may_write;
-	c->role = may_write ? ACCESS_ADMIN : access_is_account(fd, control->web_account) ? ACCESS_UNSET : ACCESS_VIEWER;
+	c->pool = c->connection_pool = pool;
+	c->may_write = pool == POOL_WRITERS;
+	c->role = c->may_write ? ACCESS_ADMIN : pool == POOL_WEB ? ACCESS_UNSET : ACCESS_VIEWER;
 	c->api = api;
 	if (api != NULL)
 		api_connection_renew(api, c);
 	TAILQ_INSERT_TAIL(&control->clients, c, link);
-	control->client_count++;
-	control->reader_count += !c->may_write;
+	control->in_pool[pool]++;
 	struct timeval limit;
 	duration_timeval(api != NULL ? API_IDLE_LIMIT : REQUEST_LIMIT, &limit);
 	if (!make_events(c) || event_add(c->limit, &limit) < 0)
@@ -333,10 +334,10 @@ static void client_create(struct control *control, int fd, bool may_write, struc
 
 void client_end(struct client *c, bool keep)
 {
-	if (keep) {
+	if (keep && (c->pool == c->connection_pool || pool_takes_connection(c->control, c->connection_pool))) {
 		int fd = c->fd;
 		c->fd = -1;
-		client_create(c->control, fd, c->may_write, c->api);
+		client_create(c->control, fd, c->connection_pool, c->api);
 	}
 	client_free(c);
 }
@@ -367,17 +368,17 @@ static void on_acceptable(evutil_socket_t listener, short what, void *context)
 		rest(control, errno);
 		return;
 	}
-	bool may_write = access_may_write(fd, control->group);
-	if (control->client_count >= CLIENTS_MAX || (!may_write && control->reader_count >= READERS_MAX))
+	enum client_pool pool = pool_of_connection(control, fd);
+	if (!pool_takes_connection(control, pool))
 		control_turn_away(control, fd);
 	else
-		client_create(control, fd, may_write, NULL);
+		client_create(control, fd, pool, NULL);
 }
 
 bool control_attach(struct control *control, int fd)
 {
-	if (control->client_count < CLIENTS_MAX && control->reader_count < READERS_MAX) {
-		client_create(control, fd, false, NULL);
+	if (pool_takes_connection(control, POOL_READERS)) {
+		client_create(control, fd, POOL_READERS, NULL);
 		return true;
 	}
 	close(fd);
@@ -511,7 +512,7 @@ static int bind_socket(struct control *control, const char *path, struct error *
 	control->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	/* Everybody may connect and read; who may write is checked by credentials. */
 	if (control->fd < 0 || bind(control->fd, (struct sockaddr *)&name, sizeof name) < 0 ||
-	    chmod(path, 0666) < 0 || listen(control->fd, CLIENTS_MAX) < 0)
+	    chmod(path, 0666) < 0 || listen(control->fd, BACKLOG) < 0)
 		return error_set(error, -errno, "cannot open control socket '%s': %s", path,
 		                 strerror(errno));
 	return 0;

@@ -8,8 +8,8 @@
  *     READING --request--> WAITING --the ledger has it, or a second is over--> RUNNING
  *
  * Invariants
- *   1. One request per connection of frames (its verb may want further frames); at most CLIENTS_MAX
- *      connections, READERS_MAX of them of those who may only read; each frame must arrive within
+ *   1. One request per connection of frames (its verb may want further frames); client_pools.h limits
+ *      the connections; each frame must arrive within
  *      REQUEST_LIMIT; what waits to be read by a client is bounded.
  *   2. Everybody may read, but kv values only if `readers` in [kv] allows it.
  *      Only uid 0, our own uid and members of group `essaim` may write; the

@@ -17,7 +17,6 @@
 #include "node/journal.h"
 #include "proto/text/text.h"
 
-#define CLIENTS_HINT "pgrep -ax essaim   # lists the commands that are running"
 #define SURPLUS_MAX 64
 #define SURPLUS_PATIENCE (100 * MILLISECOND) /* for the first byte, which tells the protocol */
 #define CATCH_UP_POLL (2 * MILLISECOND)
@@ -214,30 +213,8 @@ void client_uploaded(struct client *client)
 	event_del(client->limit);
 }
 
-/* The limit that one more follower would exceed, or 0. */
-static int follower_limit(const struct client *client)
-{
-	const struct client *other;
-	int all = 0, readers = 0;
-	TAILQ_FOREACH(other, &client->control->clients, link) {
-		all += other->follow != FOLLOW_NOTHING;
-		readers += other->follow != FOLLOW_NOTHING && !other->may_write;
-	}
-	if (all >= FOLLOWERS_MAX)
-		return FOLLOWERS_MAX;
-	return !client->may_write && readers >= READING_FOLLOWERS_MAX ? READING_FOLLOWERS_MAX : 0;
-}
-
 void client_follow(struct client *client, enum follow_kind kind)
 {
-	char why[96];
-	int limit = follower_limit(client);
-	if (limit != 0) {
-		snprintf(why, sizeof why, "the limit of %d for 'kv watch', 'event watch' and 'events --follow' is reached", limit);
-		control_log_limit(client->control, why);
-		client_refuse(client, ERROR_LIMIT_REACHED, CLIENTS_HINT, "too many watches on this node", "%s", why);
-		return;
-	}
 	client->state = CLIENT_FOLLOWING;
 	client->follow = kind;
 	if (client->api != NULL)

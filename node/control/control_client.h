@@ -9,16 +9,13 @@
 
 #include "node/access/caller.h"
 #include "node/commands/commands.h"
+#include "node/control/client_pools.h"
 #include "node/control/control.h"
 #include "node/control/control_frame.h"
 #include "node/control/forwarding.h"
 #include "node/commands/error_code.h"
 
-#define CLIENTS_MAX 128
-#define READERS_MAX 48 /* of those, who may only read: nobody shuts the administrator out */
-/* Watches never end by themselves, so they get only a part of each limit. */
-#define FOLLOWERS_MAX 64
-#define READING_FOLLOWERS_MAX 40
+#define CLIENTS_HINT "pgrep -ax essaim   # lists the commands that are running"
 #define REQUEST_LIMIT (5 * SECOND)
 #define FINISH_LIMIT (5 * SECOND)
 #define CATCH_UP_LIMIT SECOND
@@ -66,7 +63,9 @@ struct client {
 	struct body *body;
 	uint64_t id;
 	enum client_state state;
-	bool may_write; /* its account does; that decides which limit it counts against */
+	bool may_write; /* its Unix account does */
+	enum client_pool pool, connection_pool;
+	char account[WHO_MAX_SIZE + 1]; /* whose share of the pool it uses */
 	enum access_role role;
 	char who[WHO_MAX_SIZE + 1]; /* "": see client_who */
 	/* node/access/access.h */
@@ -113,6 +112,8 @@ struct client {
 	struct tunnel *tunnel;   /* `vm console`: takes the connection over when the answer is out; owned */
 	bool tunnel_text;
 	bool follow_operation; /* `op wait`: progress is told as events */
+	uint64_t awaited;      /* its operation */
+	instant waiting_since; /* monotonic */
 	upload_take *upload;
 	progress_tell *progress;
 	char told[160]; /* the last progress */
@@ -133,7 +134,7 @@ struct control {
 	struct event *acceptable;
 	struct event *accept_again; /* after the process ran out of descriptors */
 	struct client_list clients;
-	uint32_t client_count, reader_count;
+	uint32_t in_pool[CLIENT_POOLS];
 	uint32_t surplus_count; /* connections beyond the limits that have not been refused yet */
 	uint64_t last_id;
 	instant quiet_until;     /* refusals at a limit are not logged before this (monotonic) */
@@ -178,7 +179,6 @@ enum error_code refusal_code(const struct client *client, const struct answer *a
 
 /* An intermediate frame {"event": …}; takes `event` over. A follower that is too slow gets an error. */
 void client_event(struct client *client, json_t *event);
-/* Refuses the client if there are too many followers. */
 void client_follow(struct client *client, enum follow_kind kind);
 
 /* An intermediate frame {"progress": {"text"}}: for people who wait. */

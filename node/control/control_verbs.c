@@ -96,7 +96,7 @@ static void run_verb(struct client *client, const struct control_request *reques
 		              "this daemon does not know '%s'", request->verb);
 		return;
 	}
-	if (access_may_use(client, command))
+	if (access_may_use(client, command) && pool_admit(client, command, request->args))
 		access_confirm(client, command, request->args, run_checked);
 }
 

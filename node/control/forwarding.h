@@ -14,6 +14,7 @@
 #define FORWARDED_PREFIX "/forwarded"
 #define FORWARDED_ADDRESS_HEADER "X-Forwarded-For"
 #define FORWARDED_ADDRESS_SIZE 48
+#define CREDENTIAL_SIZE 513
 
 /* Frames: the verb has this prefix, and the request has "credential" beside "args". */
 #define FORWARDED_VERB_PREFIX "forwarded "

@@ -2,6 +2,7 @@ node_sources += files(
   'api_connection.c',
   'api_response.c',
   'api_routes.c',
+  'client_pools.c',
   'command_list.c',
   'command_table.c',
   'control.c',
@@ -11,5 +12,6 @@ node_sources += files(
   'control_refusal.c',
   'control_request.c',
   'control_verbs.c',
+  'http_library.c',
   'key_requests.c',
 )

@@ -16,6 +16,7 @@
 #include "node/observe/observe_storage.h"
 #include "node/observe/observer.h"
 #include "node/rounds.h"
+#include "node/web/announcement.h"
 #include "proto/records/setting.h"
 #include "node/requests/storages.h"
 #include "proto/text/text.h"
@@ -330,6 +331,7 @@ static void examine(struct checkup *c, const struct now *now)
 		patient.usage = observer_usage(c->body->observer);
 		patient.clock = observer_clock(c->body->observer);
 		patient.dns = dns_watch_fact(c->body->dns);
+		patient.certificate = announced_certificate(web_announcement(c->body->control));
 		hand_look(c->body->hand, &hand);
 		patient.hand_gone = hand.standing == HAND_STANDING_GONE;
 		patient.hand_gone_for = hand.gone_for;

@@ -20,6 +20,9 @@
 #include "node/requests/preflight.h"
 #include "node/requests/views/views_engine.h"
 
+/* A node can have 64 requests at the master. Waits must leave room for changes and for renewals of locks. */
+#define WAITS_AT_MASTER 20
+#define ENDED_WAITS_AT_MASTER 8 /* more, for operations that are not known to be running */
 #define WAIT_PATIENCE (600 * SECOND) /* as long as the mind waits; then the command line asks anew */
 
 /* ---- answers ---- */
@@ -353,17 +356,50 @@ static void name_what(struct client *client, uint64_t number)
 	keep_what(client, what);
 }
 
-void verb_op_wait(struct client *client, const json_t *args)
+static int waits_at_master(const struct control *control)
+{
+	const struct client *client;
+	int count = 0;
+	TAILQ_FOREACH(client, &control->clients, link)
+		count += client->follow_operation && client->abandon;
+	return count;
+}
+
+/* An operation that has just begun may be missing from this node's ledger. */
+static bool seems_running(const struct client *client, duration waited)
+{
+	struct registry_row row;
+	if (views_audit_row(client->body->gossip, client->awaited, &row))
+		return row.audit->ended_wall == 0;
+	return waited < CATCH_UP_LIMIT;
+}
+
+/* Without room at the master, it watches this node's ledger and shows no progress. */
+static void wait_for_operation(struct client *client)
 {
 	static struct engine_request r;
-	r = (struct engine_request){.ask = ASK_WAIT};
-	client_who(client, r.who);
-	if (!take_number(client, args, &r.number))
+	duration waited = body_clock_monotonic() - client->waiting_since;
+	int room = WAITS_AT_MASTER + (seems_running(client, waited) ? 0 : ENDED_WAITS_AT_MASTER);
+	if (waited >= WAIT_PATIENCE) {
+		client_refuse(client, ERROR_OUTCOME_UNKNOWN, "essaim op list", "no answer in time", "the operation may still be running");
+	} else if (waits_at_master(client->control) >= room) {
+		client_later(client, PROGRESS_PERIOD, wait_for_operation);
+	} else {
+		r = (struct engine_request){.ask = ASK_WAIT, .number = client->awaited};
+		client_who(client, r.who);
+		client->patience = WAIT_PATIENCE - waited;
+		ask(client, &r);
+	}
+}
+
+void verb_op_wait(struct client *client, const json_t *args)
+{
+	if (!take_number(client, args, &client->awaited))
 		return;
-	name_what(client, r.number);
-	client->patience = WAIT_PATIENCE;
+	name_what(client, client->awaited);
 	client->follow_operation = true;
-	ask(client, &r);
+	client->waiting_since = body_clock_monotonic();
+	wait_for_operation(client);
 	client_tell(client, tell_pause);
 }
 

@@ -1,4 +1,5 @@
 node_sources += files(
+  'announcement.c',
   'http.c',
   'http_call.c',
   'metrics.c',
@@ -7,24 +8,29 @@ node_sources += files(
 )
 
 web_programs = []
-if websockets.found()
+if wslay.found()
   web_programs += executable('essaim-web',
     'server/announce.c',
     'server/assets.c',
     'server/certificate.c',
+    'server/client_address.c',
     'server/compression.c',
-    'server/daemon_link.c',
+    'server/connection.c',
+    'server/exchange.c',
     'server/header_values.c',
+    'server/link.c',
+    'server/listener.c',
     'server/main.c',
     'server/proxy.c',
     'server/request.c',
-    'server/request_line.c',
     'server/response.c',
-    'server/server.c',
+    'server/self_signed.c',
     'server/websocket.c',
-    '../commands/json.c', '../control/control_frame.c', '../random_bytes.c',
+    'server/websocket_handshake.c',
+    '../commands/json.c', '../control/control_frame.c', '../control/http_library.c', '../random_bytes.c',
     c_args: [strict, '-DESSAIM_WEB_ASSETS="@0@"'.format(get_option('prefix') / get_option('datadir') / 'essaim/web')],
-    dependencies: [websockets, openssl, dependency('zlib'), libevent, jansson, proto],
+    dependencies: [microhttpd, wslay, openssl, dependency('zlib'), libevent, dependency('libevent_openssl'),
+      jansson, proto],
     install: true, install_dir: get_option('sbindir'))
 endif
 subdir('ui')

@@ -22,6 +22,7 @@ from backup_thin import backup_thin  # noqa: E402
 from disk_copy import clone, disk_copy  # noqa: E402
 from import_container import import_container  # noqa: E402
 from import_speed import import_speed  # noqa: E402
+from web_requests import web_requests  # noqa: E402
 from web_upload import web_upload  # noqa: E402
 from drbd_bench import drbd  # noqa: E402
 from idle_traffic import idle_traffic  # noqa: E402
@@ -271,7 +272,7 @@ def abuse():
 
 
 ALWAYS = (failover, handover, death, puts, footprint, idle, simulator, check, swarm, bootstrap, watch, storm, scale200, inventory, volumes, vms, machine_failover, facts, abuse)
-ALWAYS += (migration, web_interface)
+ALWAYS += (migration, web_interface, web_requests)
 BENCHES = {f.__name__: f for f in ALWAYS} | {"loss": only_loss}
 BENCHES["disk_copy"] = disk_copy
 BENCHES["clone"] = clone

@@ -33,8 +33,8 @@ MODULES = ("virtio_pci", "virtio_blk", "virtio_net", "virtio_console", "dm-mod",
 WHOLE = ("systemd", "systemd-sysv", "dbus", "libevent-core-2.1-7", "libevent-extra-2.1-7", "libsodium23",
          "libprotobuf-c1", "libsqlite3-0", "libjansson4", "libsmartcols1", "libinih1", "libssh-4",
          "libexpat1", "libmicrohttpd12", "libvirt0", "libxml2", "libpam-systemd", "libvirt-daemon-system", "qemu-system-x86",
-         "apparmor", "ovmf", "swtpm", "swtpm-tools", "libarchive13", "curl", "libwebsockets17", "lxc", "lxcfs",
-         "openssh-client", "libfuse3-3", "libntfs-3g89", "liboath0")
+         "apparmor", "ovmf", "swtpm", "swtpm-tools", "libarchive13", "curl", "libwslay1", "lxc", "lxcfs",
+         "openssh-client", "libfuse3-3", "libntfs-3g89", "liboath0", "libevent-openssl-2.1-7")
 WHOLE_MIB = 2000
 AGENT_UNIT = """[Unit]
 DefaultDependencies=no

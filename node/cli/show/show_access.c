@@ -21,6 +21,12 @@ void show_web(const struct invocation *in, const json_t *result)
 	}
 	show_field("address", "%s", json_text(result, "url"));
 	show_field("SHA-256", "%s", json_text(result, "fingerprint"));
+	const json_t *certificate = json_member(result, "certificate");
+	if (certificate != NULL)
+		show_field("expiry", "%.10s (%s)", json_text(certificate, "expires"),
+		           json_text(certificate, "state"));
+	if (json_member(certificate, "reload_error") != NULL)
+		show_field("reload", "failed: %s", json_text(certificate, "reload_error"));
 }
 
 void show_web_link(const struct invocation *in, const json_t *result)

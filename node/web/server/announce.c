@@ -1,69 +1,74 @@
 /*
- * announce.c: keeps one request open at the daemon, so that `essaim web` knows this server's
- * address and certificate.
+ * announce.c: keeps one request open at the daemon, so that `essaim web` and the doctor know this
+ * server's address and certificate.
  */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "node/control/control_frame.h"
 #include "node/web/server/server.h"
 
-#define AGAIN_US (LWS_US_PER_SEC / 2)
+static const struct timeval after_failure = {0, 500000}, after_refusal = {10, 0};
 
-static lws_sorted_usec_list_t timer;
-static struct lws *watched;
+static struct event *timer, *changed;
+static struct link *announcement;
 static bool refused;
 
-static void announce(lws_sorted_usec_list_t *unused)
+static char *request_text(void)
 {
-	json_t *request =
-	    json_pack("{s:s, s:{s:s, s:i, s:s}}", "verb", "web announce", "args", "host",
-	              server.host, "port", server.port, "fingerprint", server.fingerprint);
+	const struct certificate *c = &server.certificate;
+	json_t *request = json_pack(
+	    "{s:s, s:{s:s, s:i, s:s, s:I, s:I, s:o*}}", "verb", "web announce", "args", "host",
+	    server.host, "port", server.port, "fingerprint", c->fingerprint, "valid_from",
+	    (json_int_t)c->valid_from, "valid_until", (json_int_t)c->valid_until, "reload_error",
+	    c->failure.text[0] != '\0' ? json_string(c->failure.text) : NULL);
 	char *text = json_dumps(request, JSON_COMPACT);
-	int fd = text == NULL ? -1 : daemon_connect();
-	if (fd >= 0 && control_frame_write(fd, text, strlen(text)) == 0)
-		watched = server_watch(fd, NULL);
-	if (fd >= 0)
-		close(fd);
-	free(text);
 	json_decref(request);
-	if (watched == NULL)
-		lws_sul_schedule(server.context, 0, &timer, announce, AGAIN_US);
+	return text;
 }
 
-void announce_start(void)
+void announce_again(void)
 {
-	announce(&timer);
+	struct link *old = announcement;
+	announcement = link_connect(server.socket, changed);
+	if (announcement != NULL && frame_add(announcement->out, request_text()))
+		link_update(announcement);
+	else
+		event_add(timer, &after_failure);
+	link_close(&old);
+}
+
+static void on_timer(evutil_socket_t none, short what, void *context)
+{
+	announce_again();
 }
 
 /* The daemon answers only to refuse, or when it stops. */
-static void read_answer(int fd)
+static void on_changed(evutil_socket_t none, short what, void *context)
 {
 	static const char denied[] = "\"permission_denied\"";
-	char answer[1024];
-	ssize_t size = read(fd, answer, sizeof answer);
-	if (refused || size <= 0 || memmem(answer, (size_t)size, denied, strlen(denied)) == NULL)
+	if (announcement == NULL || !announcement->ended)
 		return;
-	refused = true;
-	fputs(
-	    "essaim-web: 'essaim web' will not show this server, because the daemon does not know "
-	    "its account as " WEB_ACCOUNT "\n",
-	    stderr);
+	if (!refused && evbuffer_search(announcement->in, denied, strlen(denied), NULL).pos >= 0) {
+		refused = true;
+		fputs("essaim-web: 'essaim web' will not show this server, because the daemon "
+		      "does not know its account as " WEB_ACCOUNT "\n",
+		      stderr);
+	}
+	link_close(&announcement);
+	event_add(timer, refused ? &after_refusal : &after_failure);
 }
 
-bool announce_callback(struct lws *wsi, enum lws_callback_reasons reason, int *out_result)
+bool announce_start(void)
 {
-	if (wsi != watched)
-		return false;
-	if (reason == LWS_CALLBACK_RAW_RX_FILE) {
-		read_answer(lws_get_socket_fd(wsi));
-		*out_result = -1;
-	} else if (reason == LWS_CALLBACK_RAW_CLOSE_FILE) {
-		watched = NULL;
-		lws_sul_schedule(server.context, 0, &timer, announce,
-		                 refused ? 20 * AGAIN_US : AGAIN_US);
-	}
-	return true;
+	timer = evtimer_new(server.base, on_timer, NULL);
+	changed = event_new(server.base, -1, 0, on_changed, NULL);
+	return timer != NULL && changed != NULL && event_add(timer, &(struct timeval){0, 0}) == 0;
+}
+
+void announce_stop(void)
+{
+	link_close(&announcement);
+	event_free(timer);
+	event_free(changed);
 }

@@ -2,6 +2,7 @@
  * assets.c: the files of the page, from one folder without subfolders.
  */
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -44,44 +45,43 @@ static int open_asset(const char *name, const char *suffix, struct stat *out)
 	return -1;
 }
 
-static void send_asset(struct connection *c, const char *type, const struct stat *file,
-                       bool compressed)
+static void send_asset(struct connection *c, int fd, const char *type, const struct stat *file)
 {
-	char tag[64], known[64];
+	char tag[64];
 	snprintf(tag, sizeof tag, "\"%llx-%llx-%lx\"", (unsigned long long)file->st_size,
 	         (unsigned long long)file->st_ctim.tv_sec, (unsigned long)file->st_ctim.tv_nsec);
-	bool unchanged =
-	    strcmp(request_header(c->client, WSI_TOKEN_HTTP_IF_NONE_MATCH, known, sizeof known),
-	           tag) == 0;
-	connection_await_response(c);
-	response_begin(c, unchanged ? 304 : 200);
-	evbuffer_add_printf(c->to_client,
-	                    "Content-Type: %s\r\nContent-Length: %lld\r\nETag: %s\r\n"
-	                    "Cache-Control: no-cache\r\nVary: Accept-Encoding\r\n%s",
-	                    type, (long long)file->st_size, tag,
-	                    compressed ? "Content-Encoding: gzip\r\n" : "");
-	response_end_head(c);
-	c->source_ended = unchanged || c->head_only;
+	bool unchanged = strstr(request_header(c, "If-None-Match"), tag) != NULL;
+	struct MHD_Response *response = MHD_create_response_from_fd64((uint64_t)file->st_size, fd);
+	if (response == NULL)
+		close(fd);
+	response_set(c, unchanged ? MHD_HTTP_NOT_MODIFIED : MHD_HTTP_OK, response);
+	response_header(c, "Content-Type", type);
+	response_header(c, "ETag", tag);
+	response_header(c, "Cache-Control", "no-cache");
+	response_header(c, "Vary", "Accept-Encoding");
 }
 
-void assets_serve(struct connection *c, const struct request *request)
+void assets_serve(struct connection *c)
 {
 	struct stat file = {0};
-	bool is_index = request->path[1] == '\0';
-	const char *name = is_index ? "index.html" : request->path + 1, *type = media_type(name);
-	if (type != NULL && accepts_gzip(c->client))
-		c->file = open_asset(name, ".gz", &file);
-	bool compressed = c->file >= 0;
+	bool is_index = c->request.path[1] == '\0';
+	const char *name = is_index ? "index.html" : c->request.path + 1, *type = media_type(name);
+	int fd = type != NULL && accepts_gzip(c) ? open_asset(name, ".gz", &file) : -1;
+	bool compressed = fd >= 0;
 	if (type != NULL && !compressed)
-		c->file = open_asset(name, "", &file);
-	if (c->file < 0)
+		fd = open_asset(name, "", &file);
+	if (fd < 0) {
 		response_refuse(c, ERROR_ROUTE_NOT_FOUND, "%s",
 		                is_index
 		                    ? "essaim-web was built without its pages, or --assets is wrong"
 		                    : "no such file; the API is under /v1/");
-	else if ((strcmp(request->method, "GET") != 0 && !c->head_only) || request->body_size > 0)
+	} else if (!c->request.reads || !buffer_is_empty(c->request.body)) {
+		close(fd);
 		response_refuse(c, ERROR_METHOD_NOT_ALLOWED,
 		                "a file takes GET or HEAD, without a body");
-	else
-		send_asset(c, type, &file, compressed);
+	} else {
+		send_asset(c, fd, type, &file);
+		if (compressed)
+			response_header(c, "Content-Encoding", "gzip");
+	}
 }

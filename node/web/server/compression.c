@@ -12,50 +12,42 @@
 #define MEMORY_LEVEL 6
 #define GZIP_FORMAT 16
 
-bool accepts_gzip(struct lws *wsi)
+bool accepts_gzip(const struct connection *c)
 {
-	char encodings[128];
-	return strstr(
-		   request_header(wsi, WSI_TOKEN_HTTP_ACCEPT_ENCODING, encodings, sizeof encodings),
-		   "gzip") != NULL;
+	return strstr(request_header(c, "Accept-Encoding"), "gzip") != NULL;
 }
 
-bool compression_begin(struct connection *c, size_t size)
+bool compression_begin(struct request *r)
 {
-	c->gzip = calloc(1, sizeof *c->gzip);
-	c->gzip_missing = size;
-	if (c->gzip != NULL &&
-	    deflateInit2(c->gzip, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_FORMAT + WINDOW_BITS,
+	r->gzip = calloc(1, sizeof *r->gzip);
+	if (r->gzip != NULL &&
+	    deflateInit2(r->gzip, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_FORMAT + WINDOW_BITS,
 	                 MEMORY_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
-		compression_end(c);
-	return c->gzip != NULL;
+		compression_end(r);
+	return r->gzip != NULL;
 }
 
-/* An answer that is cut off gets no trailer, so the client notices. */
-void compression_pass(struct connection *c)
+ssize_t compression_read(struct request *r, struct evbuffer *in, char *out, size_t size)
 {
-	static uint8_t piece[PIECE_SIZE];
-	z_stream *z = c->gzip;
-	size_t size = evbuffer_get_length(c->from_daemon);
-	size = size < c->gzip_missing ? size : c->gzip_missing;
-	if (size == 0)
-		return;
-	c->gzip_missing -= size;
-	z->next_in = evbuffer_pullup(c->from_daemon, (ssize_t)size);
-	z->avail_in = (uInt)size;
-	do {
-		z->next_out = piece;
-		z->avail_out = sizeof piece;
-		deflate(z, c->gzip_missing == 0 ? Z_FINISH : Z_NO_FLUSH);
-		evbuffer_add(c->to_client, piece, sizeof piece - z->avail_out);
-	} while (z->avail_out == 0);
-	evbuffer_drain(c->from_daemon, size);
+	z_stream *z = r->gzip;
+	size_t offered = evbuffer_get_length(in);
+	offered = offered < r->missing ? offered : (size_t)r->missing;
+	z->next_in = evbuffer_pullup(in, (ssize_t)offered);
+	z->avail_in = (uInt)offered;
+	z->next_out = (Bytef *)out;
+	z->avail_out = (uInt)size;
+	int status = deflate(z, offered == r->missing ? Z_FINISH : Z_NO_FLUSH);
+	r->missing -= offered - z->avail_in;
+	evbuffer_drain(in, offered - z->avail_in);
+	size -= z->avail_out;
+	return size == 0 && status == Z_STREAM_END ? MHD_CONTENT_READER_END_OF_STREAM
+	                                           : (ssize_t)size;
 }
 
-void compression_end(struct connection *c)
+void compression_end(struct request *r)
 {
-	if (c->gzip != NULL)
-		deflateEnd(c->gzip);
-	free(c->gzip);
-	c->gzip = NULL;
+	if (r->gzip != NULL)
+		deflateEnd(r->gzip);
+	free(r->gzip);
+	r->gzip = NULL;
 }

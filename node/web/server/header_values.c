@@ -3,6 +3,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "proto/text/value.h"
+
+#define HTTPS_PORT 443
 #define CREDENTIAL_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._@-"
 
 /* One of `enders`, or the end of the text, must follow the credential. */
@@ -16,15 +19,35 @@ static bool copy_credential(const char *text, const char *enders, char *out, siz
 	return true;
 }
 
-const char *request_target(const char *line, size_t *out_size)
+const char *request_target(const char *target)
 {
-	const char *target = line + strcspn(line, " ");
-	size_t size = 0;
-	target += strspn(target, " ");
-	while ((unsigned char)target[size] > ' ' && target[size] != '\x7f')
-		size++;
-	*out_size = target[0] == '/' && target[size] == ' ' ? size : 0;
-	return target;
+	static const char scheme[] = "https://";
+	for (const char *at = target; *at != '\0'; at++) {
+		if ((unsigned char)*at <= ' ' || *at == '\x7f')
+			return NULL;
+	}
+	if (strncasecmp(target, scheme, strlen(scheme)) == 0)
+		target += strlen(scheme) + strcspn(target + strlen(scheme), "/?");
+	return target[0] == '/' ? target : NULL;
+}
+
+bool has_token(const char *list, const char *token)
+{
+	while (*list != '\0') {
+		size_t size = strcspn(list, ", \t");
+		if (size == strlen(token) && strncasecmp(list, token, size) == 0)
+			return true;
+		list += size > 0 ? size : 1;
+	}
+	return false;
+}
+
+int host_port(const char *host)
+{
+	const char *colon = strrchr(host, ':');
+	uint64_t port;
+	return colon != NULL && decimal_parse(colon + 1, UINT16_MAX, &port) ? (int)port
+	                                                                    : HTTPS_PORT;
 }
 
 bool bearer_token(const char *authorization, char *out, size_t size)

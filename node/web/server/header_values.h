@@ -1,5 +1,5 @@
 /*
- * header_values.h: reads a request's target and the values of Authorization, Cookie and Origin.
+ * header_values.h: reads a request's target and the values of its headers.
  *
  * A credential is returned only if it fits and has only letters, digits and . _ @ -, so that it can
  * be put into another header as it is.
@@ -10,8 +10,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The path and query in a request line; its size is 0 unless it is a path without controls. */
-const char *request_target(const char *line, size_t *out_size);
+/* The path and query of a request's target. NULL unless it has a path, and no blank or control. */
+const char *request_target(const char *target);
+/* Whether a list with commas has that word, in any case. */
+bool has_token(const char *list, const char *token);
+/* The port of the header Host, or that of HTTPS. */
+int host_port(const char *host);
 /* True if the scheme is Bearer. `out` is "" if the token is not acceptable. */
 bool bearer_token(const char *authorization, char *out, size_t size);
 /* True if there is an acceptable cookie of that name. */

@@ -4,15 +4,17 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <getopt.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "node/random_bytes.h"
-#include "node/web/server/certificate.h"
+#include "node/web/server/server.h"
 #include "proto/text/text.h"
 #include "proto/text/value.h"
 
@@ -23,7 +25,11 @@
 #define EXIT_USAGE 2
 #define REQUESTS_A_SECOND 100
 #define REQUEST_BURST 300
-#define DESCRIPTORS_MAX 1100 /* four for each connection */
+/* Clients may have pinned the self-signed certificate. The doctor therefore warns first, and the
+ * administrator can choose the moment of its renewal by a reload. */
+#define RENEW_ON_RELOAD_S (30 * DAY_S)
+#define RENEW_UNASKED_S (7 * DAY_S)
+#define RENEWAL_CHECK_S 3600
 
 static const char usage[] =
     "usage: essaim-web [OPTION]...\n"
@@ -34,8 +40,11 @@ static const char usage[] =
     "  --data DIR             where its own certificate is kept (default /var/lib/essaim-web)\n"
     "  --certificate FILE     use this certificate and its chain instead, in PEM format\n"
     "  --key FILE             its private key, unless that is in the same file\n"
+    "  --trusted-proxy LIST   believe X-Forwarded-For from these addresses or networks\n"
     "  --assets DIR           the files of the page\n"
-    "  --help, --version\n";
+    "  --help, --version\n"
+    "\n"
+    "SIGHUP reloads the certificate.\n";
 
 struct options {
 	const char *listen, *data, *certificate, *key;
@@ -43,12 +52,17 @@ struct options {
 	char own_certificate[PATH_MAX], own_assets[PATH_MAX];
 };
 
-static volatile sig_atomic_t stopping;
+struct server server = {.connections = TAILQ_HEAD_INITIALIZER(server.connections)};
 
-static void on_signal(int number)
+static bool take_proxies(const char *list)
 {
-	stopping = 1;
-	lws_cancel_service(server.context); /* It only writes to a pipe. */
+	if (trusted_proxies_add(&server.proxies, list))
+		return true;
+	fprintf(stderr,
+	        "essaim-web: --trusted-proxy takes up to %d IP addresses or networks, such as "
+	        "192.0.2.9,2001:db8::/64, not '%.80s'\n",
+	        TRUSTED_PROXIES_MAX, list);
+	return false;
 }
 
 /* Returns -1 to go on, or an exit code. */
@@ -60,15 +74,21 @@ static int read_options(int count, char **words, struct options *o)
 	                                      {"certificate", required_argument, NULL, 3},
 	                                      {"key", required_argument, NULL, 4},
 	                                      {"assets", required_argument, NULL, 5},
+	                                      {"trusted-proxy", required_argument, NULL, 'p'},
 	                                      {"help", no_argument, NULL, 'h'},
 	                                      {"version", no_argument, NULL, 'v'},
 	                                      {0}};
 	const char **values[] = {&server.socket,  &o->listen, &o->data,
 	                         &o->certificate, &o->key,    &server.assets};
 	int found;
-	while ((found = getopt_long(count, words, "h", known, NULL)) >= 0 &&
-	       found < (int)(sizeof values / sizeof values[0]))
-		*values[found] = optarg;
+	while ((found = getopt_long(count, words, "h", known, NULL)) >= 0) {
+		if (found < (int)(sizeof values / sizeof values[0]))
+			*values[found] = optarg;
+		else if (found != 'p')
+			break;
+		else if (!take_proxies(optarg))
+			return EXIT_USAGE;
+	}
 	if (found == 'h' || found == 'v')
 		return fputs(found == 'h' ? usage : "essaim-web " ESSAIM_VERSION "\n", stdout) < 0;
 	if (found < 0 && optind == count)
@@ -125,94 +145,122 @@ static int prepare(struct options *o, struct error *error)
 		         o->data);
 		o->certificate = o->own_certificate;
 		mkdir(o->data, 0700);
-		status = certificate_ensure(o->certificate, error);
+		server.certificate.in_data_folder = true;
 	}
-	o->key = o->key != NULL ? o->key : o->certificate;
+	server.certificate.path = o->certificate;
+	server.certificate.key_path = o->key != NULL ? o->key : o->certificate;
 	if (server.assets == NULL)
 		server.assets = find_assets(o->own_assets);
-	snprintf(server.cookie_name, sizeof server.cookie_name, "__Host-essaim-%d", server.port);
-	server.requests.burst = REQUEST_BURST;
-	server.requests.interval = SECOND / REQUESTS_A_SECOND;
-	server.requests.seed = random_number();
-	return status < 0 ? status
-	                  : certificate_check(o->certificate, o->key, server.fingerprint, error);
+	server.by_address.burst = REQUEST_BURST;
+	server.by_address.interval = SECOND / REQUESTS_A_SECOND;
+	server.by_address.seed = random_number();
+	server.by_credential = server.by_address;
+	if (status == 0 && !certificate_load(&server.certificate))
+		status = error_set(error, -EINVAL, "%s", server.certificate.failure.text);
+	return status;
 }
 
-static bool has_ipv6(void)
+/* ---- the certificate ---- */
+
+static void log_certificate(void)
 {
-	int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	return fd >= 0 && close(fd) == 0;
+	const struct certificate *c = &server.certificate;
+	char until[32];
+	struct tm parts;
+	strftime(until, sizeof until, "%F %R UTC", gmtime_r(&c->valid_until, &parts));
+	if (c->failure.text[0] != '\0')
+		fprintf(stderr, "essaim-web: the old certificate stays in use: %s\n",
+		        c->failure.text);
+	fprintf(stderr, "essaim-web: the certificate %s on %s; SHA-256 %s\n",
+	        c->valid_until < time(NULL) ? "expired" : "expires", until, c->fingerprint);
 }
 
-static bool open_server(const struct options *o)
+/* If the certificate is not valid yet, the clock may be wrong, so only a reload replaces it. */
+static bool is_renewal_due(bool asked)
 {
-	static const struct lws_protocols protocols[] = {
-	    {.name = PROTOCOL, .callback = server_callback, .rx_buffer_size = PIECE_SIZE}, {0}};
-	static const lws_retry_bo_t pings = {.secs_since_valid_ping = SILENCE_LIMIT_S,
-	                                     .secs_since_valid_hangup = 3 * SILENCE_LIMIT_S};
-	bool v4 = o->address[0] != '\0' ? strchr(o->address, ':') == NULL : !has_ipv6();
-	uint64_t options =
-	    LWS_SERVER_OPTION_EXPLICIT_VHOSTS | LWS_SERVER_OPTION_DISABLE_OS_CA_CERTS |
-	    LWS_SERVER_OPTION_FAIL_UPON_UNABLE_TO_BIND | (v4 ? LWS_SERVER_OPTION_DISABLE_IPV6 : 0);
-	/* Together, these two answer plain HTTP only with a redirection. */
-	options |= LWS_SERVER_OPTION_ALLOW_NON_SSL_ON_SSL_PORT;
-	options |= LWS_SERVER_OPTION_REDIRECT_HTTP_TO_HTTPS;
-	struct lws_context_creation_info info = {
-	    .port = server.port,
-	    .iface = server.host[0] != '\0' ? o->address : NULL,
-	    .protocols = protocols,
-	    .options = options,
-	    .ssl_cert_filepath = o->certificate,
-	    .ssl_private_key_filepath = o->key,
-	    .ssl_options_set = SSL_OP_NO_TLSv1 | SSL_OP_NO_TLSv1_1 | SSL_OP_NO_RENEGOTIATION,
-	    .alpn = "http/1.1", /* Large bodies fail over the library's HTTP/2. */
-	    .max_http_header_data = HEAD_MAX,
-	    .pt_serv_buf_size = PIECE_SIZE,
-	    .fd_limit_per_thread = DESCRIPTORS_MAX,
-	    .timeout_secs = SILENCE_LIMIT_S,
-	    .retry_and_idle_policy = &pings,
-	    .ka_time = 2 * SILENCE_LIMIT_S, /* A quiet watch must notice that its client is gone. */
-	    .ka_interval = 10,
-	    .ka_probes = 3,
-	};
-	lws_set_log_level(LLL_ERR, NULL);
-	server.context = lws_create_context(&info);
-	server.vhost = server.context == NULL ? NULL : lws_create_vhost(server.context, &info);
-	lws_set_log_level(0, NULL); /* Anybody on the network could fill the log with its errors. */
-	return server.vhost != NULL;
+	const struct certificate *c = &server.certificate;
+	time_t now = time(NULL);
+	return certificate_is_renewable(c) &&
+	       (c->valid_until - now < (asked ? RENEW_ON_RELOAD_S : RENEW_UNASKED_S) ||
+	        (asked && now < c->valid_from));
+}
+
+/* The file is read before a renewal too, because it may have been replaced by another. */
+static void on_reload(evutil_socket_t number, short what, void *context)
+{
+	bool asked = (what & EV_SIGNAL) != 0;
+	if (!asked && !is_renewal_due(false))
+		return;
+	if (certificate_load(&server.certificate) && is_renewal_due(asked))
+		certificate_renew(&server.certificate);
+	log_certificate();
+	announce_again();
+}
+
+/* ---- the event loop ---- */
+
+static void on_stop(evutil_socket_t number, short what, void *context)
+{
+	event_base_loopbreak(server.base);
+}
+
+static bool open_loop(void)
+{
+	static struct event *terminate, *interrupt, *reload;
+	server.base = event_base_new();
+	if (server.base == NULL)
+		return false;
+	terminate = evsignal_new(server.base, SIGTERM, on_stop, NULL);
+	interrupt = evsignal_new(server.base, SIGINT, on_stop, NULL);
+	reload = evsignal_new(server.base, SIGHUP, on_reload, NULL);
+	return terminate != NULL && interrupt != NULL && reload != NULL &&
+	       event_add(terminate, NULL) == 0 && event_add(interrupt, NULL) == 0 &&
+	       event_add(reload, &(struct timeval){RENEWAL_CHECK_S, 0}) == 0 &&
+	       exchange_start_library() && announce_start();
+}
+
+static void shut_down(void)
+{
+	struct connection *c;
+	listener_close();
+	TAILQ_FOREACH(c, &server.connections, entry)
+	{
+		connection_drop(c);
+	}
+	while (!TAILQ_EMPTY(&server.connections) && event_base_loop(server.base, EVLOOP_ONCE) == 0)
+		continue;
+	announce_stop();
+	http_library_close(&server.library);
 }
 
 int main(int count, char **words)
 {
 	static struct options o = {.listen = "", .data = "/var/lib/essaim-web"};
 	struct error error;
+	signal(SIGPIPE, SIG_IGN);
 	server.socket = "/run/essaim/essaim.sock";
 	int code = read_options(count, words, &o);
 	if (code >= 0)
 		return code;
+	if (!open_loop()) {
+		fputs("essaim-web: out of memory or descriptors\n", stderr);
+		return EXIT_FAILURE;
+	}
 	if (prepare(&o, &error) < 0) {
 		fprintf(stderr, "essaim-web: %s\n", error.text);
 		return EXIT_USAGE;
 	}
-	signal(SIGPIPE, SIG_IGN);
-	if (!open_server(&o)) {
-		fprintf(
-		    stderr,
-		    "essaim-web: cannot listen on %s:%d: the port is in use, or the address is not "
-		    "one of this host; see --listen\n",
-		    server.host, server.port);
+	const char *host = server.host[0] != '\0' ? server.host : "*";
+	if (!listener_open(o.address)) {
+		fprintf(stderr, "essaim-web: cannot listen on %s:%d: %s; see --listen\n", host,
+		        server.port, strerror(errno));
 		return EXIT_FAILURE;
 	}
-	const struct sigaction stop = {.sa_handler = on_signal};
-	sigaction(SIGTERM, &stop, NULL);
-	sigaction(SIGINT, &stop, NULL);
-	fprintf(stderr, "essaim-web: listening on https://%s:%d; certificate SHA-256 %s\n",
-	        server.host[0] != '\0' ? server.host : "*", server.port, server.fingerprint);
-	announce_start();
-	while (stopping == 0 && lws_service(server.context, 0) >= 0)
-		continue;
-	signal(SIGTERM, SIG_IGN);
-	signal(SIGINT, SIG_IGN);
-	lws_context_destroy(server.context);
-	return stopping != 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+	if (is_renewal_due(false))
+		certificate_renew(&server.certificate);
+	log_certificate();
+	fprintf(stderr, "essaim-web: listening on https://%s:%d\n", host, server.port);
+	code = event_base_dispatch(server.base) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+	shut_down();
+	return code;
 }

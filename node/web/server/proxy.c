@@ -9,141 +9,148 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/web/server/header_values.h"
 #include "node/web/server/server.h"
 
 #define COMPRESS_FROM 4096 /* bytes */
+#define BLOCK_SIZE 16384   /* one TLS record */
+#define HEAD_END "\r\n\r\n"
+#define LENGTH_HEADER "\r\nContent-Length:"
 
 /* ---- the request ---- */
 
 /* A condition that cannot be passed on becomes one that the daemon refuses. */
-static void add_condition(struct connection *c, const char *name, enum lws_token_indexes token)
+static void add_condition(struct connection *c, const char *name)
 {
-	char value[64];
-	if (lws_hdr_total_length(c->client, token) == 0)
+	if (!request_has_header(c, name))
 		return;
-	request_header(c->client, token, value, sizeof value);
+	const char *value = request_header(c, name);
 	bool plain = value[0] != '\0' && value[strspn(value, "\"*0123456789")] == '\0';
-	evbuffer_add_printf(c->to_daemon, "%s: %s\r\n", name, plain ? value : "unsupported");
+	evbuffer_add_printf(c->daemon->out, "%s: %s\r\n", name, plain ? value : "unsupported");
 }
 
-static void forward(struct connection *c)
+void proxy_forward(struct connection *c)
 {
-	const char *why = NULL;
-	c->stage = STAGE_WAITING;
-	connection_await_response(c);
-	/* The library would offer us such bytes again and again, for as long as the watch lasts. */
-	if (c->watches &&
-	    (c->after_head > c->body_size || SSL_pending(lws_get_ssl(c->client)) > 0)) {
-		response_refuse(c, ERROR_INVALID_REQUEST,
-		                "nothing may follow the request for a watch");
+	struct request *r = &c->request;
+	c->daemon = link_connect(server.socket, c->work);
+	if (c->daemon == NULL) {
+		response_refuse(c, ERROR_DAEMON_UNAVAILABLE, NO_DAEMON);
+		/* Unlike the other causes of 503, this one is a reason to try another node. */
+		if (is_trusted_proxy(&server.proxies, &c->peer))
+			r->status = MHD_HTTP_BAD_GATEWAY;
 		return;
 	}
-	lws_set_timeout(c->client, NO_PENDING_TIMEOUT, 0);
-	int code = link_open(c, c->watches ? SLOT_WATCH : SLOT_REQUEST, &why);
-	if (code != 0)
-		response_refuse(c, (enum error_code)code, "%s", why);
-}
-
-void proxy_begin(struct connection *c, const struct request *request)
-{
-	size_t size;
-	const char *target = request_target(c->line, &size);
-	if (size == 0) {
-		response_refuse(c, ERROR_INVALID_REQUEST, "the request line is malformed");
-		return;
-	}
-	evbuffer_add_printf(c->to_daemon, "%s " FORWARDED_PREFIX "%.*s", request->method, (int)size,
-	                    target);
-	evbuffer_add_printf(c->to_daemon,
-	                    " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+	struct evbuffer *out = c->daemon->out;
+	evbuffer_add_printf(out,
+	                    "%s " FORWARDED_PREFIX
+	                    "%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
 	                    "Content-Length: %zu\r\n" FORWARDED_ADDRESS_HEADER ": %s\r\n",
-	                    request->body_size, c->address);
-	if (request->credential[0] != '\0')
-		evbuffer_add_printf(c->to_daemon, "Authorization: Bearer %s\r\n",
-		                    request->credential);
-	add_condition(c, "If-Match", WSI_TOKEN_HTTP_IF_MATCH);
-	add_condition(c, "If-None-Match", WSI_TOKEN_HTTP_IF_NONE_MATCH);
-	add_condition(c, "If-Unmodified-Since", WSI_TOKEN_HTTP_IF_UNMODIFIED_SINCE);
-	evbuffer_add_printf(c->to_daemon, "\r\n");
-	c->body_size = c->body_missing = request->body_size;
-	c->changes = strcmp(request->method, "GET") != 0 && !c->head_only;
-	c->watches = strncmp(request->path, "/v1/watch/", strlen("/v1/watch/")) == 0;
-	c->may_compress = strcmp(request->method, "GET") == 0 && accepts_gzip(c->client);
-	c->stage = STAGE_BODY;
-	if (c->body_missing == 0)
-		forward(c);
+	                    r->method, r->target, evbuffer_get_length(r->body), r->address);
+	if (r->credential[0] != '\0')
+		evbuffer_add_printf(out, "Authorization: Bearer %s\r\n", r->credential);
+	add_condition(c, "If-Match");
+	add_condition(c, "If-None-Match");
+	add_condition(c, "If-Unmodified-Since");
+	evbuffer_add_printf(out, "\r\n");
+	evbuffer_add_buffer(out, r->body);
+	link_update(c->daemon);
+	r->stage = STAGE_WAITING;
 }
 
-void proxy_take_body(struct connection *c, const void *data, size_t size)
+/* ---- the response's body ---- */
+
+static ssize_t read_body(void *context, uint64_t position, char *out, size_t size)
 {
-	if (c->stage != STAGE_BODY)
-		return;
-	size = size < c->body_missing ? size : c->body_missing;
-	evbuffer_add(c->to_daemon, data, size);
-	c->body_missing -= size;
-	if (c->body_missing == 0)
-		forward(c);
+	struct connection *c = context;
+	struct request *r = &c->request;
+	if (c->daemon == NULL)
+		return MHD_CONTENT_READER_END_WITH_ERROR;
+	ssize_t got = r->gzip != NULL ? compression_read(r, c->daemon->in, out, size)
+	                              : evbuffer_remove(c->daemon->in, out, size);
+	link_update(c->daemon);
+	if (got > 0)
+		r->within_line = out[got - 1] != '\n';
+	if (got != 0)
+		return got;
+	if (c->daemon->ended)
+		return r->missing == MHD_SIZE_UNKNOWN ? MHD_CONTENT_READER_END_OF_STREAM
+		                                      : MHD_CONTENT_READER_END_WITH_ERROR;
+	exchange_suspend(c);
+	return 0;
 }
 
-/* ---- the response ---- */
-
-/* NULL if the line is another header. */
-static const char *value_of(const char *line, const char *name)
+void proxy_heartbeat(struct connection *c)
 {
-	size_t size = strlen(name);
-	return strncasecmp(line, name, size) == 0 && line[size] == ':'
-	           ? line + size + 1 + strspn(line + size + 1, " ")
-	           : NULL;
+	const struct request *r = &c->request;
+	if (r->heartbeat_s > 0 && r->missing == MHD_SIZE_UNKNOWN && c->suspended && !r->within_line)
+		evbuffer_prepend(c->daemon->in, "\n", 1);
 }
 
-/* Cookies are shared by all ports of a host, so the name has the port. */
+/* ---- the response's head ---- */
+
 static void add_cookie(struct connection *c, const char *secret)
 {
+	char cookie[2 * CREDENTIAL_SIZE];
 	bool ended = strcmp(secret, SESSION_ENDED) == 0;
-	evbuffer_add_printf(c->to_client,
-	                    "Set-Cookie: %s=%s; Path=/; Secure; HttpOnly; SameSite=Strict%s\r\n",
-	                    server.cookie_name, ended ? "" : secret, ended ? "; Max-Age=0" : "");
+	snprintf(cookie, sizeof cookie, "%s=%s; Path=/; Secure; HttpOnly; SameSite=Strict%s",
+	         c->request.cookie_name, ended ? "" : secret, ended ? "; Max-Age=0" : "");
+	response_header(c, "Set-Cookie", cookie);
 }
 
-static void pass_header(struct connection *c, const char *line)
+static void pass_header(struct connection *c, char *line)
 {
-	const char *session = value_of(line, SESSION_HEADER);
-	const char *length = value_of(line, "Content-Length");
-	size_t size = length != NULL ? strtoul(length, NULL, 10) : 0;
-	if (session != NULL)
-		add_cookie(c, session);
-	else if (c->may_compress && size >= COMPRESS_FROM && compression_begin(c, size))
-		evbuffer_add_printf(c->to_client, "Content-Encoding: gzip\r\n");
-	else if (value_of(line, "Connection") == NULL)
-		evbuffer_add_printf(c->to_client, "%s\r\n", line);
+	const char *name = strsep(&line, ":");
+	if (line == NULL)
+		return;
+	const char *value = line + strspn(line, " ");
+	if (strcasecmp(name, SESSION_HEADER) == 0)
+		add_cookie(c, value);
+	else if (strcasecmp(name, "Connection") != 0 && strcasecmp(name, "Content-Length") != 0)
+		response_header(c, name, value);
 }
 
-static void pass_head(struct connection *c)
+static void pass_head(struct connection *c, char *head)
 {
-	char *line = evbuffer_readln(c->from_daemon, NULL, EVBUFFER_EOL_CRLF);
-	response_begin(c, line == NULL ? 502 : (int)strtol(line + strcspn(line, " "), NULL, 10));
-	for (;;) {
-		free(line);
-		line = evbuffer_readln(c->from_daemon, NULL, EVBUFFER_EOL_CRLF);
-		if (line == NULL || line[0] == '\0')
-			break;
-		pass_header(c, line);
-	}
-	free(line);
-	response_end_head(c);
+	struct request *r = &c->request;
+	const char *length = strcasestr(head, LENGTH_HEADER);
+	r->missing =
+	    length != NULL ? strtoull(length + strlen(LENGTH_HEADER), NULL, 10) : MHD_SIZE_UNKNOWN;
+	bool compressed = length != NULL && r->missing >= COMPRESS_FROM &&
+	                  strcmp(r->method, "GET") == 0 && accepts_gzip(c) && compression_begin(r);
+	response_set(c, (unsigned)strtoul(head + strcspn(head, " "), NULL, 10),
+	             MHD_create_response_from_callback(compressed ? MHD_SIZE_UNKNOWN : r->missing,
+	                                               BLOCK_SIZE, read_body, c, NULL));
+	if (compressed)
+		response_header(c, "Content-Encoding", "gzip");
+	if (length == NULL) /* Otherwise nginx holds events back until its buffer is full. */
+		response_header(c, "X-Accel-Buffering", "no");
+	while (head != NULL)
+		pass_header(c, strsep(&head, "\r\n"));
 }
 
-void proxy_pass_response(struct connection *c)
+/* Only a log-in gets past the daemon's check without a valid credential. */
+static bool was_authenticated(const struct request *r)
 {
-	if (c->stage == STAGE_WAITING &&
-	    evbuffer_search(c->from_daemon, "\r\n\r\n", 4, NULL).pos >= 0)
-		pass_head(c);
-	if (c->stage == STAGE_WAITING && c->source_ended)
-		response_refuse(c, c->changes ? ERROR_OUTCOME_UNKNOWN : ERROR_DAEMON_UNAVAILABLE,
+	return r->credential[0] != '\0' && r->status != MHD_HTTP_UNAUTHORIZED &&
+	       (r->reads || strncmp(r->path, "/v1/session", strlen("/v1/session")) != 0);
+}
+
+void proxy_take_head(struct connection *c)
+{
+	struct evbuffer *in = c->daemon->in;
+	char head[HEAD_MAX];
+	ssize_t size = evbuffer_search(in, HEAD_END, strlen(HEAD_END), NULL).pos;
+	if (size < 0 && !c->daemon->ended)
+		return;
+	if (size < 0 || size >= HEAD_MAX) {
+		response_refuse(c,
+		                c->request.reads ? ERROR_DAEMON_UNAVAILABLE : ERROR_OUTCOME_UNKNOWN,
 		                "essaimd ended before it answered");
-	if (c->gzip != NULL)
-		compression_pass(c);
-	else if (c->stage == STAGE_RESPONDING)
-		evbuffer_add_buffer(c->to_client, c->from_daemon);
+		return;
+	}
+	evbuffer_remove(in, head, (size_t)size);
+	evbuffer_drain(in, strlen(HEAD_END));
+	head[size] = '\0';
+	pass_head(c, head);
+	if (was_authenticated(&c->request))
+		rate_limit_refund(&server.by_address, c->request.address);
 }

@@ -1,182 +1,182 @@
 /*
  * server.h: essaim-web. It ends TLS, serves the page's files, and passes /v1/ to the daemon.
  *
- *     browser --HTTP/1.1--> proxy.c -----HTTP----> control socket
- *             --WebSocket-> websocket.c --frames-> control socket
+ *     client --TLS--> connection.c --socket pair--> libmicrohttpd --> proxy.c --HTTP--> daemon
+ *                                  \--after an upgrade--> websocket.c ------frames----> daemon
  *
  * Invariants
  *   1. Every request to the daemon is marked as forwarded, so only its credential gives it rights.
  *      The one exception is the announcement of this server.
- *   2. Sizes, rates and origins are checked before a body is read.
- *   3. A connection carries one request. libwebsockets 4.1 loops for ever if a request with a body
- *      arrives before the previous one has ended.
- *   4. Each direction holds little more than one buffer: a slow reader stops the writer.
+ *   2. Declared sizes, rates and origins are checked before a body is read.
+ *   3. Each buffer holds little more than PIECE_SIZE: a slow reader stops the writer.
+ *   4. The daemon limits the requests of each account. A connection without a request at the
+ *      daemon is idle, and can be closed to make room for a new one.
+ *   5. A connection is freed only by its own event `work`, after the library has let go of it.
  */
 #ifndef ESSAIM_WEB_SERVER_H
 #define ESSAIM_WEB_SERVER_H
 
-#include <event2/buffer.h>
-#include <libwebsockets.h>
-#include <stdbool.h>
+#include <event2/bufferevent.h>
 #include <sys/queue.h>
 
 #include "node/commands/error_code.h"
-#include "node/control/forwarding.h"
+#include "node/control/http_library.h"
+#include "node/web/server/certificate.h"
+#include "node/web/server/client_address.h"
+#include "node/web/server/link.h"
 #include "proto/rate_limit.h"
 
-#define PIECE_SIZE ((size_t)64 * 1024)
-#define HEAD_MAX 8192
-#define CREDENTIAL_SIZE 128
+#define CONNECTIONS_MAX 2048U /* more than the daemon's pools and the idle ones together */
+#define HEAD_MAX 16384
 #define SILENCE_LIMIT_S 30 /* of a client that owes a request, or does not read its response */
-#define FINGERPRINT_SIZE (32 * 3)
-
-/* The only protocol, under the subprotocol name that VNC clients ask for. */
-#define PROTOCOL "binary"
+#define NO_DAEMON "essaimd is not running on this node, or does not answer"
 
 enum stage {
-	STAGE_IDLE,
-	STAGE_BODY,       /* it is being read */
-	STAGE_WAITING,    /* for the head of the daemon's response */
-	STAGE_RESPONDING, /* the head is queued */
-	STAGE_FRAMES,     /* WebSocket: the daemon's frames become text messages */
-	STAGE_BYTES,      /* WebSocket: bytes pass both ways */
+	STAGE_HEAD,
+	STAGE_BODY,
+	STAGE_WAITING, /* for the head of the daemon's response */
+	STAGE_RESPONDING,
 };
 
-/* What the present request has of the daemon's limited connections. */
-enum slot { SLOT_NONE, SLOT_REQUEST, SLOT_WATCH };
+/* The present request of a connection, and its response. */
+struct request {
+	enum stage stage;
+	const char *method;
+	char *target;                         /* as it was sent; NULL if it is malformed */
+	char *path;                           /* decoded */
+	char address[FORWARDED_ADDRESS_SIZE]; /* of the client, also behind a trusted proxy */
+	char credential[CREDENTIAL_SIZE];
+	char cookie_name[32];
+	bool reads, upgrades;
+	bool carries_bytes; /* WebSocket: they follow the result. */
+	struct evbuffer *body;
+	struct MHD_Response *response; /* until the library takes it */
+	unsigned status;
+	uint64_t missing;        /* bytes of the daemon's body, or MHD_SIZE_UNKNOWN */
+	struct z_stream_s *gzip; /* NULL: the body is passed on as it is */
+	int heartbeat_s;         /* 0: none */
+	bool within_line;        /* of a stream */
+};
 
 struct connection {
-	LIST_ENTRY(connection) link;
-	struct lws *client;
-	struct lws *hang_up; /* watches the client's socket after its request; may be NULL */
-	char address[FORWARDED_ADDRESS_SIZE]; /* of IPv6, the network /64 */
-	char line[HEAD_MAX];                  /* request_line.c */
-	bool has_line;
-	unsigned empty_line; /* line ends in a row; two end the head */
-	size_t after_head;   /* the bytes that have followed it */
-	enum stage stage;
-	struct evbuffer *to_client, *to_daemon, *from_daemon;
-	struct lws *daemon; /* NULL: there is none, or it has closed */
-	int daemon_fd;      /* our own duplicate, which outlives the library's */
-	enum slot slot;
-	bool source_ended; /* Nothing follows what is queued for the client. */
-	bool head_only, changes, watches;
-	size_t body_size, body_missing;
-	bool may_compress;
-	struct z_stream_s *gzip; /* NULL: the answer is passed on as it is */
-	size_t gzip_missing;     /* bytes that the daemon has yet to send */
-	int file;                /* the asset that is being sent, or -1 */
-	bool answered;           /* WebSocket: its first message was sent */
+	TAILQ_ENTRY(connection) entry;
+	int fd;
+	struct in6_addr peer;
+	unsigned peer_group; /* the same for all connections of one host */
+	struct event *first_byte, *work, *timer;
+	struct bufferevent *client; /* NULL before the first byte */
+	bool encrypted, client_gone, lingering, dropped;
+	struct link *parser; /* our end of the socket pair */
+	int library_fd;      /* the other end */
+	struct MHD_Connection *library;
+	bool suspended;
+	struct request request;
+	struct link *daemon;
+	struct websocket *websocket;
 };
 
 struct server {
 	const char *socket, *assets;
 	char host[64]; /* as in a URL; "": all addresses */
 	int port;
-	char fingerprint[FINGERPRINT_SIZE];
-	char cookie_name[32];
-	struct lws_context *context;
-	struct lws_vhost *vhost;
-	LIST_HEAD(, connection) connections;
-	struct rate_limit requests;
+	struct trusted_proxies proxies;
+	struct certificate certificate;
+	struct event_base *base;
+	struct http_library library;
+	TAILQ_HEAD(, connection) connections; /* the least recently active first */
+	struct rate_limit by_address, by_credential;
 };
 
 /* The program has one thread and one server. */
 extern struct server server;
 
-/* ---- server.c ---- */
+/* ---- listener.c ---- */
 
-int server_callback(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in,
-                    size_t size);
-/* Lets the library watch a duplicate of `fd` on behalf of `owner`. NULL if it cannot. */
-struct lws *server_watch(int fd, void *owner);
-/* `wsi` may be NULL. */
-void server_unwatch(struct lws *wsi);
-void allow_reading(struct lws *wsi, bool allow);
-/* The request is complete: from now on, the connection ends if the client closes or sends more. */
-void connection_await_response(struct connection *c);
-/* There may be something to write to the client. */
-void connection_wake(struct connection *c);
-/* Forgets the request and what is queued for it. */
-void connection_reset(struct connection *c);
+/* `address` "" stands for all. Sets errno if it fails. */
+bool listener_open(const char *address);
+void listener_close(void);
+
+/* ---- connection.c ---- */
+
+/* Takes over `fd`. */
+void connection_open(int fd, const struct in6_addr *peer, unsigned peer_group);
+/* Closes it soon, without sending what is queued. */
+void connection_drop(struct connection *c);
+/* Restarts its timer, and makes it the most recently active connection. */
+void connection_set_timer(struct connection *c, int seconds);
+/* The library has sent its last response, and the WebSocket takes over. */
+void connection_upgrade(struct connection *c);
+
+/* ---- exchange.c ---- */
+
+bool exchange_start_library(void);
+/* The library leaves the connection alone until it is resumed. */
+void exchange_suspend(struct connection *c);
+void exchange_resume(struct connection *c);
 
 /* ---- request.c ---- */
 
-struct request {
-	const char *method;
-	char path[HEAD_MAX]; /* decoded, and normalized by the library */
-	char credential[CREDENTIAL_SIZE];
-	size_t body_size;
-};
-
-/* False: the refusal is queued. */
-bool request_accept(struct connection *c, bool websocket, struct request *out);
-/* "" if it is missing or too long. */
-const char *request_header(struct lws *wsi, enum lws_token_indexes token, char *out, size_t size);
+/* These two may set a refusal as the response. */
+void request_take_head(struct connection *c);
+void request_take_body(struct connection *c, const char *data, size_t size);
+/* All values of that header, joined; "" if it is missing. Valid until the next call. */
+const char *request_header(const struct connection *c, const char *name);
+bool request_has_header(const struct connection *c, const char *name);
+bool request_has_body(const struct connection *c);
 
 /* ---- response.c ---- */
 
-/* The status line and the headers of every response. */
-void response_begin(struct connection *c, int status);
-void response_end_head(struct connection *c);
-/* Queues an error in the API's form. */
-void response_refuse(struct connection *c, enum error_code code, const char *why, ...)
+/* Sets the response, with the headers that all have. NULL drops the connection. */
+void response_set(struct connection *c, unsigned status, struct MHD_Response *response);
+void response_header(struct connection *c, const char *name, const char *value);
+/* Sets an error in the API's form. Returns false. */
+bool response_refuse(struct connection *c, enum error_code code, const char *why, ...)
     __attribute__((format(printf, 3, 4)));
 /* The caller frees it. */
 char *error_text(enum error_code code, const char *why);
-/* For the library's callback: -1 closes the connection. */
-int response_write(struct connection *c);
 
 /* ---- assets.c ---- */
 
-void assets_serve(struct connection *c, const struct request *request);
-
-/* ---- daemon_link.c ---- */
-
-/* A connection that does not block, or -1. */
-int daemon_connect(void);
-/* Connects and sends c->to_daemon. Returns 0, or an enum error_code with the reason. */
-int link_open(struct connection *c, enum slot slot, const char **out_why);
-void link_close(struct connection *c);
-/* Reads into c->from_daemon. `all`: the daemon has hung up. */
-void link_read(struct connection *c, bool all);
-/* Sends what it can, and resumes reading from the client once all is sent. */
-void link_write(struct connection *c);
-/* Reads from the daemon only while little is waiting for the client. */
-void link_regulate(struct connection *c);
-/* Appends a frame of the control socket. Frees `text`. */
-bool frame_add(struct evbuffer *out, char *text);
+void assets_serve(struct connection *c);
 
 /* ---- proxy.c ---- */
 
-void proxy_begin(struct connection *c, const struct request *request);
-void proxy_take_body(struct connection *c, const void *data, size_t size);
-/* Moves c->from_daemon to the client's queue. */
-void proxy_pass_response(struct connection *c);
+void proxy_forward(struct connection *c);
+/* Sets the response if the daemon's head has arrived. */
+void proxy_take_head(struct connection *c);
+/* The client has been sent nothing since the timer was set. */
+void proxy_heartbeat(struct connection *c);
 
 /* ---- compression.c ---- */
 
-bool accepts_gzip(struct lws *wsi);
-/* For a body of that size. False: out of memory. */
-bool compression_begin(struct connection *c, size_t size);
-/* Compresses c->from_daemon into the client's queue. */
-void compression_pass(struct connection *c);
-void compression_end(struct connection *c);
+bool accepts_gzip(const struct connection *c);
+/* False: out of memory. */
+bool compression_begin(struct request *r);
+/* Compresses from `in`. Returns the size of the output, or MHD_CONTENT_READER_END_OF_STREAM. */
+ssize_t compression_read(struct request *r, struct evbuffer *in, char *out, size_t size);
+void compression_end(struct request *r);
+
+/* ---- websocket_handshake.c ---- */
+
+/* Sets the response: a refusal or the upgrade. */
+void websocket_accept(struct connection *c);
 
 /* ---- websocket.c ---- */
 
-/* Prepares the request for the daemon. False: the refusal is queued. */
-bool websocket_accept(struct connection *c, const struct request *request);
-void websocket_start(struct connection *c);
-/* For the library's callback: -1 closes the connection. */
-int websocket_receive(struct connection *c, const void *data, size_t size);
-int websocket_write(struct connection *c);
+/* Sends the request's body to the daemon. False: out of memory. */
+bool websocket_open(struct connection *c);
+/* Moves what it can in both directions. False: it has ended. */
+bool websocket_pass(struct connection *c);
+/* Call this every SILENCE_LIMIT_S. False: the client does not answer. */
+bool websocket_ping(struct connection *c);
+void websocket_free(struct connection *c);
 
 /* ---- announce.c ---- */
 
 /* Tells the daemon about this server, now and whenever the daemon has restarted. */
-void announce_start(void);
-/* Handles the callback if `wsi` is the announcement's connection. */
-bool announce_callback(struct lws *wsi, enum lws_callback_reasons reason, int *out_result);
+bool announce_start(void);
+/* The certificate has changed. */
+void announce_again(void);
+void announce_stop(void);
 
 #endif

@@ -8,204 +8,226 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <wslay/wslay.h>
 
 #include "node/commands/json.h"
 #include "node/control/control_frame.h"
 #include "node/web/server/server.h"
-#include "proto/text/value.h"
 
-#define PATIENCE_MS 10000
 #define READY "{\"result\":{}}"
+#define DAEMON_FRAME_MAX (2 * PIECE_SIZE)
+#define UNANSWERED_PINGS_MAX 2
+#define QUEUED_MESSAGES_MAX 16 /* Each ping of a client that does not read queues a pong. */
 
-/* ---- the request ---- */
+struct websocket {
+	wslay_event_context_ptr frames;
+	char address[FORWARDED_ADDRESS_SIZE];
+	bool carries_bytes, passes_bytes; /* after the result; by now */
+	bool answered, closing, in_control_frame;
+	int unanswered_pings;
+};
 
-/* What stands between `before` and `after`, as a new string; NULL if the path has another form. */
-static json_t *between(const char *path, const char *before, const char *after)
+static void queue_message(struct websocket *w, uint8_t kind, const void *data, size_t size)
 {
-	size_t size = strlen(path), start = strlen(before), end = strlen(after);
-	if (size <= start + end || strncmp(path, before, start) != 0 ||
-	    strcmp(path + size - end, after) != 0)
-		return NULL;
-	return json_stringn(path + start, size - start - end);
+	wslay_event_queue_msg(w->frames, &(struct wslay_event_msg){kind, data, size});
 }
 
-static json_t *query_value(const char *key, const char *text)
+/* wslay sends a close before all queued messages. */
+static void queue_close(struct websocket *w, uint16_t code)
 {
-	bool flag = true;
-	if (strcmp(key, "kind") == 0)
-		return strcmp(text, "vnc") == 0 || strcmp(text, "serial") == 0 ? json_string(text)
-		                                                               : NULL;
-	if (strcmp(key, "take_over") == 0)
-		return text[0] == '\0' || boolean_parse(text, &flag) ? json_boolean(flag) : NULL;
-	return NULL;
+	w->closing = true;
+	wslay_event_queue_close(w->frames, code, NULL, 0);
 }
 
-static bool take_console_parameter(json_t *args, const char *key, const char *text)
+static ssize_t would_block(wslay_event_context_ptr frames)
 {
-	return json_object_set_new(args, key, query_value(key, text)) == 0;
+	wslay_event_set_error(frames, WSLAY_ERR_WOULDBLOCK);
+	return -1;
 }
 
-/* `command` is repeated for each word. Any of the others asks for a terminal. */
-static bool take_exec_parameter(json_t *args, const char *key, const char *text)
+/* ---- from the client ---- */
+
+static bool daemon_is_behind(const struct connection *c)
 {
-	uint64_t number = 0;
-	if (strcmp(key, "command") == 0)
-		return json_array_append_new(json_object_get(args, key), json_string(text)) == 0;
-	if (json_object_get(args, "terminal") == NULL)
-		json_object_set_new(args, "terminal", json_object());
-	json_t *terminal = json_object_get(args, "terminal");
-	if (strcmp(key, "term") == 0)
-		return json_object_set_new(terminal, "type", json_string(text)) == 0;
-	return (strcmp(key, "rows") == 0 || strcmp(key, "columns") == 0) &&
-	       decimal_parse(text, UINT16_MAX, &number) &&
-	       json_object_set_new(terminal, key, json_integer((json_int_t)number)) == 0;
+	return c->daemon != NULL && buffer_is_full(c->daemon->out);
 }
 
-static bool take_query(struct lws *wsi, bool exec, json_t *args)
+static ssize_t read_client(wslay_event_context_ptr frames, uint8_t *out, size_t size, int flags,
+                           void *context)
 {
-	char part[HEAD_MAX];
-	for (int i = 0;
-	     lws_hdr_copy_fragment(wsi, part, sizeof part, WSI_TOKEN_HTTP_URI_ARGS, i) >= 0; i++) {
-		char *value = part, *key = strsep(&value, "=");
-		if (key[0] != '\0' && !(exec ? take_exec_parameter : take_console_parameter)(
-					  args, key, value != NULL ? value : ""))
-			return false;
+	struct connection *c = context;
+	struct evbuffer *in = bufferevent_get_input(c->client);
+	if (buffer_is_empty(in) || daemon_is_behind(c) ||
+	    wslay_event_get_queued_msg_count(frames) > QUEUED_MESSAGES_MAX)
+		return would_block(frames);
+	c->websocket->unanswered_pings = 0;
+	return evbuffer_remove(in, out, size);
+}
+
+static void on_frame(wslay_event_context_ptr frames,
+                     const struct wslay_event_on_frame_recv_start_arg *frame, void *context)
+{
+	struct connection *c = context;
+	c->websocket->in_control_frame = wslay_is_ctrl_frame(frame->opcode);
+}
+
+static void on_payload(wslay_event_context_ptr frames,
+                       const struct wslay_event_on_frame_recv_chunk_arg *piece, void *context)
+{
+	struct connection *c = context;
+	if (c->websocket->in_control_frame || c->websocket->closing)
+		return;
+	if (!c->websocket->passes_bytes)
+		queue_close(c->websocket, WSLAY_CODE_UNSUPPORTED_DATA);
+	else if (evbuffer_add(c->daemon->out, piece->data, piece->data_length) < 0)
+		queue_close(c->websocket, WSLAY_CODE_INTERNAL_SERVER_ERROR);
+}
+
+/* ---- to the client ---- */
+
+static ssize_t write_client(wslay_event_context_ptr frames, const uint8_t *data, size_t size,
+                            int flags, void *context)
+{
+	struct connection *c = context;
+	if (c->client_gone)
+		return (ssize_t)size;
+	if (buffer_is_full(bufferevent_get_output(c->client)))
+		return would_block(frames);
+	return bufferevent_write(c->client, data, size) == 0 ? (ssize_t)size : -1;
+}
+
+static void pass_frame(struct websocket *w, const char *text, size_t size)
+{
+	json_t *frame = json_loadb(text, size, 0, NULL);
+	bool is_event = json_member(frame, "event") != NULL,
+	     is_result = json_member(frame, "result") != NULL;
+	const char *code = json_text(json_member(frame, "error"), "code");
+	if (is_event && !w->answered) /* A watch has no result before its first event. */
+		queue_message(w, WSLAY_TEXT_FRAME, READY, strlen(READY));
+	if (is_event || json_member(frame, "code") != NULL) {
+		if (!w->answered &&
+		    (is_event || is_result || error_code_named(code) == ERROR_LIMIT_REACHED))
+			rate_limit_refund(&server.by_address, w->address);
+		queue_message(w, WSLAY_TEXT_FRAME, text, size);
+		w->answered = true;
 	}
+	w->passes_bytes = w->carries_bytes && is_result;
+	json_decref(frame);
+}
+
+/* These three return whether they have taken or queued something. */
+static bool take_frame(struct websocket *w, struct evbuffer *in)
+{
+	static char text[DAEMON_FRAME_MAX - CONTROL_LENGTH_SIZE];
+	uint8_t length[CONTROL_LENGTH_SIZE];
+	uint32_t size;
+	if (evbuffer_copyout(in, length, sizeof length) < (ssize_t)sizeof length)
+		return false;
+	if (!control_length_read(length, sizeof text, &size)) {
+		queue_close(w, WSLAY_CODE_INTERNAL_SERVER_ERROR);
+		return true;
+	}
+	if (evbuffer_get_length(in) < sizeof length + size)
+		return false;
+	evbuffer_drain(in, sizeof length);
+	evbuffer_remove(in, text, size);
+	pass_frame(w, text, size);
 	return true;
 }
 
-/* Returns the verb, or NULL. */
-static const char *take_path(const char *path, json_t *args)
+static bool take_bytes(struct websocket *w, struct evbuffer *in)
 {
-	if (json_object_set_new(args, "name", between(path, "/v1/vms/", "/console")) == 0)
-		return "vm console";
-	if (json_object_set_new(args, "name", between(path, "/v1/containers/", "/exec")) == 0)
-		return json_object_set_new(args, "command", json_array()) == 0 ? "ct exec" : NULL;
-	if (json_object_set_new(args, "stamp", between(path, "/v1/uploads/", "")) == 0)
-		return "volume feed";
-	json_t *operation = between(path, "/v1/operations/", "/result");
-	uint64_t number = 0;
-	bool numbered =
-	    operation != NULL && decimal_parse(json_string_value(operation), INT64_MAX, &number);
-	json_decref(operation);
-	if (numbered &&
-	    json_object_set_new(args, "operation", json_integer((json_int_t)number)) == 0)
-		return "op wait";
-	return strcmp(path, "/v1/watch/events") == 0 ? "event watch" : NULL;
-}
-
-bool websocket_accept(struct connection *c, const struct request *request)
-{
-	json_t *args = json_object();
-	const char *verb = take_path(request->path, args);
-	bool exec = verb != NULL && strcmp(verb, "ct exec") == 0;
-	if (verb == NULL) {
-		response_refuse(c, ERROR_ROUTE_NOT_FOUND, "no WebSocket has this path");
-	} else if (!take_query(c->client, exec, args)) {
-		response_refuse(c, ERROR_INVALID_REQUEST,
-		                exec ? "the parameters are command, term, rows and columns"
-		                     : "the parameters are kind=vnc|serial and take_over");
-	} else {
-		json_t *frame =
-		    json_pack("{s:s+, s:O, s:s, s:i}", "verb", FORWARDED_VERB_PREFIX, verb, "args",
-		              args, "credential", request->credential, "timeout_ms", PATIENCE_MS);
-		c->watches = strcmp(verb, "event watch") == 0 || strcmp(verb, "op wait") == 0;
-		if (!frame_add(c->to_daemon, json_dumps(frame, JSON_COMPACT)))
-			response_refuse(c, ERROR_FAILED, "out of memory");
-		json_decref(frame);
-	}
-	json_decref(args);
-	return c->stage == STAGE_IDLE;
-}
-
-void websocket_start(struct connection *c)
-{
-	const char *why = NULL;
-	c->stage = STAGE_FRAMES;
-	int code = link_open(c, c->watches ? SLOT_WATCH : SLOT_REQUEST, &why);
-	if (code == 0)
-		return;
-	frame_add(c->from_daemon, error_text((enum error_code)code, why));
-	c->source_ended = true;
-	lws_callback_on_writable(c->client);
-}
-
-/* ---- passing on ---- */
-
-int websocket_receive(struct connection *c, const void *data, size_t size)
-{
-	if (c->stage != STAGE_BYTES)
-		return -1;
-	/* The answer to a ping waits behind the data of an upload. */
-	lws_validity_confirmed(c->client);
-	if (c->daemon == NULL)
-		return 0;
-	if (evbuffer_add(c->to_daemon, data, size) < 0)
-		return -1;
-	link_write(c);
-	return 0;
-}
-
-/* Room for the library's header, then the message. */
-static uint8_t message[LWS_PRE + 2 * PIECE_SIZE - CONTROL_LENGTH_SIZE];
-
-static int send_message(struct connection *c, size_t size, enum lws_write_protocol kind)
-{
-	c->answered = true;
-	lws_callback_on_writable(c->client);
-	link_regulate(c);
-	return lws_write(c->client, message + LWS_PRE, size, kind) < (int)size ? -1 : 0;
-}
-
-/* Returns the size of the next frame, which is then in `message`; 0 if it is incomplete; or -1. */
-static ssize_t peek_frame(struct evbuffer *in)
-{
-	uint8_t length[CONTROL_LENGTH_SIZE];
-	uint32_t size;
-	struct evbuffer_ptr text;
-	if (evbuffer_copyout(in, length, sizeof length) < (ssize_t)sizeof length)
-		return 0;
-	if (!control_length_read(length, sizeof message - LWS_PRE, &size))
-		return -1;
-	if (evbuffer_get_length(in) < sizeof length + size)
-		return 0;
-	evbuffer_ptr_set(in, &text, sizeof length, EVBUFFER_PTR_SET);
-	return evbuffer_copyout_from(in, &text, message + LWS_PRE, size);
-}
-
-static int pass_frame(struct connection *c, size_t size)
-{
-	json_t *frame = json_loadb((const char *)message + LWS_PRE, size, 0, NULL);
-	bool is_event = json_member(frame, "event") != NULL,
-	     is_final = json_member(frame, "code") != NULL;
-	bool opens = !c->watches && json_member(frame, "result") != NULL;
-	json_decref(frame);
-	if (is_event && !c->answered) { /* A watch has no result before its first event. */
-		memcpy(message + LWS_PRE, READY, sizeof READY);
-		return send_message(c, strlen(READY), LWS_WRITE_TEXT);
-	}
-	evbuffer_drain(c->from_daemon, CONTROL_LENGTH_SIZE + size);
-	if (opens) { /* The daemon no longer counts this connection. */
-		c->stage = STAGE_BYTES;
-		c->slot = SLOT_NONE;
-	}
-	if (is_event || is_final)
-		return send_message(c, size, LWS_WRITE_TEXT);
-	lws_callback_on_writable(c->client);
-	return 0;
-}
-
-int websocket_write(struct connection *c)
-{
-	ssize_t size = c->stage == STAGE_BYTES
-	                   ? evbuffer_remove(c->from_daemon, message + LWS_PRE, PIECE_SIZE)
-	                   : peek_frame(c->from_daemon);
+	static uint8_t piece[PIECE_SIZE];
+	int size = evbuffer_remove(in, piece, sizeof piece);
 	if (size > 0)
-		return c->stage == STAGE_BYTES ? send_message(c, (size_t)size, LWS_WRITE_BINARY)
-		                               : pass_frame(c, (size_t)size);
-	if (size == 0 && !c->source_ended)
-		return 0;
-	allow_reading(c->client, true); /* The client's confirmation of the close must be read. */
-	lws_close_reason(c->client, LWS_CLOSE_STATUS_NORMAL, NULL, 0);
-	return -1;
+		queue_message(w, WSLAY_BINARY_FRAME, piece, (size_t)size);
+	return size > 0;
+}
+
+static bool take_from_daemon(struct websocket *w, struct link *daemon)
+{
+	if (daemon != NULL && (w->passes_bytes ? take_bytes : take_frame)(w, daemon->in))
+		return true;
+	if (daemon == NULL || daemon->ended)
+		queue_close(w, WSLAY_CODE_NORMAL_CLOSURE);
+	return w->closing;
+}
+
+static bool send_all(struct connection *c)
+{
+	struct websocket *w = c->websocket;
+	do {
+		if (wslay_event_send(w->frames) < 0)
+			return false;
+	} while (!w->closing && !wslay_event_want_write(w->frames) &&
+	         take_from_daemon(w, c->daemon));
+	return true;
+}
+
+/* ---- both directions ---- */
+
+bool websocket_pass(struct connection *c)
+{
+	wslay_event_context_ptr frames = c->websocket->frames;
+	if (wslay_event_recv(frames) < 0 || !send_all(c))
+		return false;
+	/* The end of an upload still reaches the daemon after its client has closed. */
+	bool delivering = c->daemon != NULL && !buffer_is_empty(c->daemon->out);
+	if (c->daemon != NULL)
+		link_update(c->daemon);
+	return delivering || !(c->client_gone || wslay_event_get_close_sent(frames));
+}
+
+bool websocket_ping(struct connection *c)
+{
+	struct websocket *w = c->websocket;
+	/* The answer may be waiting behind data that we do not read. */
+	if (!daemon_is_behind(c) || c->client_gone || !wslay_event_want_read(w->frames))
+		w->unanswered_pings++;
+	queue_message(w, WSLAY_PING, "", 0);
+	return w->unanswered_pings <= UNANSWERED_PINGS_MAX;
+}
+
+/* A browser does not show scripts why a handshake failed, so this error is a message too. */
+static void ask_daemon(struct connection *c)
+{
+	c->daemon = link_connect(server.socket, c->work);
+	if (c->daemon != NULL) {
+		c->daemon->in_limit = DAEMON_FRAME_MAX;
+		evbuffer_add_buffer(c->daemon->out, c->request.body);
+		return;
+	}
+	char *text = error_text(ERROR_DAEMON_UNAVAILABLE, NO_DAEMON);
+	if (text != NULL)
+		queue_message(c->websocket, WSLAY_TEXT_FRAME, text, strlen(text));
+	free(text);
+}
+
+bool websocket_open(struct connection *c)
+{
+	static const struct wslay_event_callbacks callbacks = {
+	    .recv_callback = read_client,
+	    .send_callback = write_client,
+	    .on_frame_recv_start_callback = on_frame,
+	    .on_frame_recv_chunk_callback = on_payload};
+	struct websocket *w = calloc(1, sizeof *w);
+	if (w == NULL || wslay_event_context_server_init(&w->frames, &callbacks, c) != 0) {
+		free(w);
+		return false;
+	}
+	wslay_event_config_set_no_buffering(w->frames, 1);
+	wslay_event_config_set_max_recv_msg_length(w->frames, INT64_MAX);
+	memcpy(w->address, c->request.address, sizeof w->address);
+	w->carries_bytes = c->request.carries_bytes;
+	c->websocket = w;
+	ask_daemon(c);
+	return true;
+}
+
+void websocket_free(struct connection *c)
+{
+	if (c->websocket != NULL)
+		wslay_event_context_free(c->websocket->frames);
+	free(c->websocket);
+	c->websocket = NULL;
 }

@@ -1,11 +1,14 @@
 import { Store } from "../shared/store";
 import { dropSocket, openSocket } from "./request";
 import { patchResource, refreshResources } from "./resources";
-import type { ClusterEvent, Machines } from "./types";
+import type { ClusterEvent, Machines, Refusal } from "./types";
 
 const RETRY_MS = 2000;
 
 export const lastEvent = new Store<ClusterEvent | null>(null);
+
+/** Why this tab gets no events. */
+export const eventsFailure = new Store<Refusal | undefined>(undefined);
 
 /** A long list takes time to fetch, so a machine's new state is shown from the event itself. */
 function patchMachines({ vm, change }: ClusterEvent): void {
@@ -35,15 +38,20 @@ export function watchEvents(): () => void {
   const connect = () => {
     socket = openSocket("/v1/watch/events", {
       ready() {
+        eventsFailure.set(undefined);
         socket.onmessage = receive;
         socket.onclose = retry;
       },
-      refused: retry,
+      refused(refusal) {
+        eventsFailure.set(refusal);
+        retry();
+      },
     });
   };
   connect();
   return () => {
     clearTimeout(timer);
     dropSocket(socket);
+    eventsFailure.set(undefined);
   };
 }

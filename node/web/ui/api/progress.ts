@@ -4,7 +4,7 @@ import { Store, useStore } from "../shared/store";
 import { dropSocket, openSocket, url } from "./request";
 import type { Operation } from "./types";
 
-const WATCHES_MAX = 2; // A node has 24 watches for all its pages.
+const WATCHES_MAX = 2; // They count against the account's share.
 const WORTH_MS = 700; // Most operations have ended by then.
 
 type Progress = Pick<Operation, "progress" | "phase" | "waits" | "done_bytes" | "total_bytes">;

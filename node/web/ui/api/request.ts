@@ -1,7 +1,7 @@
 import { Store } from "../shared/store";
 import type { Args, Refusal, Session } from "./types";
 
-const IN_FLIGHT_MAX = 16; // The server's limit for one page.
+const IN_FLIGHT_MAX = 16; // Half of an account's share.
 const READ_TIMEOUT_MS = 20_000; // Twice the time that the daemon waits for a master.
 const SESSION_ENDS = "It has expired, your account was changed or removed, or this node's daemon has restarted.";
 
@@ -19,6 +19,11 @@ export class ApiError extends Error {
 
 export function refusalOf(error: unknown): Refusal {
   return error instanceof ApiError ? error.refusal : { code: "failed", what: "the page failed", why: String(error) };
+}
+
+/** The address of a path of the API. A reverse proxy can serve the page below any prefix. */
+export function addressOf(path: string): string {
+  return location.pathname.replace(/\/[^/]*$/, "") + path;
 }
 
 let inFlight = 0;
@@ -47,7 +52,7 @@ function noAnswer(mayHaveActed: boolean): ApiError {
 async function exchange(method: string, path: string, body?: Args): Promise<unknown> {
   const reads = method === "GET";
   try {
-    const response = await fetch(path, {
+    const response = await fetch(addressOf(path), {
       method,
       cache: "no-store",
       headers: reads ? {} : { "X-Essaim-Page": "1", "Content-Type": "application/json" },
@@ -84,7 +89,7 @@ interface SocketHandlers<T> {
 
 /** Opens one of the server's WebSockets, whose first message is a result or an error. */
 export function openSocket<T>(path: string, handlers: SocketHandlers<T>): WebSocket {
-  const socket = new WebSocket(location.origin.replace(/^http/, "ws") + path);
+  const socket = new WebSocket(location.origin.replace(/^http/, "ws") + addressOf(path));
   socket.binaryType = "arraybuffer";
   socket.onclose = () => handlers.refused(noAnswer(false).refusal);
   socket.onmessage = (message: MessageEvent<string>) => {

@@ -1,7 +1,9 @@
 import { useMembers, useStatus } from "../api/cluster";
+import { eventsFailure } from "../api/events";
 import type { Member, Session } from "../api/types";
 import { capital, time } from "../shared/format";
 import { Note } from "../shared/parts";
+import { useStore } from "../shared/store";
 
 const LINKS_MAX = 5;
 
@@ -14,10 +16,20 @@ const sentence = (text: string) => capital(text).replace(/\.?$/, ". ");
 
 function OtherNodes() {
   const others = (useMembers().data ?? []).filter((member) => !member.self && member.state === "reachable");
-  if (others.length === 0) return null;
+  if (others.length === 0 || location.pathname !== "/") return null; // A prefix means that a proxy chooses the node.
   return <> Try {others.slice(0, LINKS_MAX).map((member, i) =>
     <span key={member.id}>{i > 0 && ", "}<a href={pageOn(member)}>{member.name}</a></span>)},
     if they serve the page at their cluster addresses.</>;
+}
+
+function MissingEvents() {
+  const failure = useStore(eventsFailure);
+  if (!failure) return null;
+  return <div class="banner"><Note tone="warn">
+    <strong>This tab gets no live updates. </strong>
+    {sentence(failure.why || "its WebSocket does not connect; a proxy may be blocking it")}
+    Changes appear late until it has reconnected.
+  </Note></div>;
 }
 
 /** Says when the whole page is stale or read-only. */
@@ -31,7 +43,7 @@ export function Banner({ user }: { user: Session }) {
       <OtherNodes />
     </Note></div>;
   }
-  if (!user.read_only) return null;
+  if (!user.read_only) return <MissingEvents />;
   return <div class="banner"><Note tone="warn">
     {sentence(user.why ?? "this node is read-only")}<OtherNodes />
   </Note></div>;

@@ -47,12 +47,12 @@ def limits(clusters):
     expect(events and [e["version"] for e in events] == versions[:len(events)], "there is no gap before the error")
     wait_for(lambda: "turned away" in c[1].tail(200), "the daemon logs it")
     with contextlib.ExitStack() as stack:
-        watches = [stack.enter_context(watch(c[1], "")) for _ in range(64)]
-        c.refused(1, "kv", "watch", says=("too many watches", "64"))
+        watches = [stack.enter_context(watch(c[1], "")) for _ in range(128)]
+        c.refused(1, "kv", "watch", says=("too many watches", "root", "128"))
         expect(c.essaim(1, "status")["node"] == "n1", "commands still work")
-        idle = [stack.enter_context(connect(c[1])) for _ in range(65)]
+        idle = [stack.enter_context(connect(c[1])) for _ in range(129)]
         expect("limit of 128 connections" in read_to_end(idle[-1])[1], "the surplus connection gets the reason")
-        expect(not select.select(watches, [], [], 0)[0], "the watches are undisturbed")
+        expect(not select.select(watches + idle[:100], [], [], 0)[0], "the watches are undisturbed, and take no room")
         c[1].terminate()
         expect("the daemon is stopping" in read_to_end(watches[0])[1], "a stop is announced")
 

@@ -4,8 +4,7 @@ import hashlib
 import http.client
 import json
 import os
-import select
-import socket
+import re
 import ssl
 import subprocess
 from pathlib import Path
@@ -16,6 +15,17 @@ from case import case
 from cluster import expect, wait_for
 from web_access import add_token, cluster
 from web_site import ESSAIM_WEB, Client, Web
+
+# Node.js sends a body from write() in chunks.
+NODE_CLIENT = """const [url, token] = process.argv.slice(1), https = require('https');
+const agent = new https.Agent({keepAlive: true});
+const put = (then) => {
+    const request = https.request(url, {method: 'PUT', agent, headers: {Authorization: `Bearer ${token}`}}, (answer) =>
+        answer.resume().on('end', () => { console.log(answer.statusCode, request.reusedSocket); setImmediate(then); }));
+    request.write('{"value": ');
+    request.end('"node"}');
+};
+put(() => put(() => agent.destroy()));"""
 
 
 def fingerprint(web: Web) -> str:
@@ -56,6 +66,7 @@ def certificates(c: Any, web: Web) -> None:
     refused_start("does not belong", *here, "--certificate", web.data / "certificate.pem", "--key", key)
     refused_start("--data", *here, "--data", key)
     refused_start("--listen", "--listen", "127.0.0.1:99999", "--data", web.data)
+    refused_start("--trusted-proxy", *here, "--data", web.data, "--trusted-proxy", "127.0.0.1/33")
     refused_start("in use", *here, "--data", web.data, code=1)
     web.stop()
     wait_for(lambda: not c[1].ask("web show")["running"], "the daemon notices the end")
@@ -103,39 +114,51 @@ def passing_on(web: Web, token: str) -> None:
             f"Authorization: Bearer {token}"]
     said = subprocess.check_output([*curl, "-X", "POST", f"{web.origin}/v1/events?name=deploy"], text=True)
     expect("error" not in json.loads(said), f"a POST without a body: {said}")
+    done = subprocess.run([*curl, "-v", "--expect100-timeout", "60", "-T", "-", f"{web.origin}/v1/keys/by/curl"],
+                          input='{"value": "curl"}', text=True, capture_output=True)
+    expect("< HTTP/1.1 100 " in done.stderr and api("GET /v1/keys/by/curl")["value"] == "curl", done.stderr)
+    said = subprocess.check_output(["node", "-e", NODE_CLIENT, f"{web.origin}/v1/keys/by/node", token], text=True,
+                                   env=os.environ | {"NODE_EXTRA_CA_CERTS": web.options[-3]}, timeout=90)
+    expect(said == "200 false\n200 true\n" and api("GET /v1/keys/by/node")["value"] == "node", said)
+
+
+def kept_connections(web: Web, token: str) -> None:
+    requests = (f"GET /v1/status HTTP/1.1\r\nAuthorization: Bearer {token}\r\n\r\n\r\n",
+                "GET /v1/status HTTP/1.1\r\n\r\n", "POST /v1/session HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}\r\n",
+                "OPTIONS / HTTP/1.1\r\n\r\n", "HEAD /app.js HTTP/1.1\r\n\r\n",
+                f"GET {web.origin}/ HTTP/1.1\r\nConnection: close\r\n\r\n")
+    statuses = re.findall(rb"HTTP/1.1 (\d+)", raw(web, "".join(requests).encode()))
+    expect(statuses == b"200 401 400 405 200 200".split(), f"each request has only its own credential: {statuses}")
+    browser = Client(web).follow_link()
+    browser("GET /v1/status", Cookie=f"other={'x' * 15000}; {browser.headers['Cookie']}")
+
+
+def streams(web: Web, token: str) -> None:
+    api = Client(web, token)
+    quiet = api.begin("GET /v1/watch/keys?prefix=w").getresponse()
+    beating = api.begin("GET /v1/watch/keys?prefix=w", X_Essaim_Heartbeat="1").getresponse()
+    expect(beating.chunked and [beating.readline(), beating.readline()] == [b"\n"] * 2, "heartbeats are empty lines")
+    api("PUT /v1/keys/w", {"value": "1"})
+    expect(json.loads(quiet.readline())["key"] == "w", "only for those who ask")
+    api("GET /v1/watch/keys", status=400, X_Essaim_Heartbeat="often")
 
 
 def limits(web: Web, token: str) -> None:
     """No body is sent, so an answer shows that none was awaited."""
     bearer = f"Authorization: Bearer {token}\r\n"
-    for headers, status in ((bearer + "Content-Length: 5000000000", 413), (bearer + "Transfer-Encoding: chunked", 411),
-                            ("Content-Length: 100000", 401)):
+    for headers, status in ((bearer + "Content-Length: 5000000000", 413), ("Content-Length: 100000", 401),
+                            ("Content-Length: 5\r\nTransfer-Encoding: chunked", 400),
+                            ("Content-Length: 5\r\nContent-Length: 6", 400)):
         answer = raw(web, f"PUT /v1/keys/x HTTP/1.1\r\nHost: h\r\n{headers}\r\n\r\n".encode())
         expect(answer.startswith(f"HTTP/1.1 {status} ".encode()), f"{headers}: {answer!r}")
-    for text in (b"\0\xff" * 50, b"GET /" + b"a" * 20000 + b" HTTP/1.1\r\n\r\n", b"OPTIONS /v1/status HTTP/1.1\r\n\r\n",
+    for text in (b"\xff\0" * 50, b"GET /" + b"a" * 20000 + b" HTTP/1.1\r\n\r\n", b"OPTIONS /v1/status HTTP/1.1\r\n\r\n",
                  f"PUT /v1/keys/x HTTP/1.1\r\n{bearer}Content-Length: -1\r\n\r\n".encode(),
                  b"GET /v1/status HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nHTTP2-Settings: AA\r\n\r\n"):
-        expect(b" 200 " not in raw(web, text), text[:30])
-    # Bytes that follow a request are not another request, and a client that leaves frees its watch.
-    post = b"POST /v1/session HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}"
-    expect(raw(web, b"GET /v1/status HTTP/1.1\r\n\r\n" + post * 2).count(b"HTTP/1.1 ") == 1, "one response")
-    for more, status in ((b"", b"200"), (post, b"400")):  # The library would spin on them during a watch.
-        with web.connect() as connection:
-            connection.sendall(f"GET /v1/watch/keys?progress HTTP/1.1\r\n{bearer}\r\n".encode() + more)
-            expect(connection.recv(12) == b"HTTP/1.1 " + status, "the watch begins, unless something follows")
-    Client(web, token)("GET /v1/status")
-    watchers = [Client(web, token).websocket("/v1/watch/events") for _ in range(25)]
-    expect([w.code for w in watchers] == [None] * 24 + ["limit_reached"], "watches are limited")
-    Client(web, token)("GET /v1/status")
-    for watcher in watchers:
-        watcher.close()
-    wait_for(lambda: Client(web, token).websocket("/v1/watch/events").code is None, "and are given back")
-    crowd = [socket.create_connection(("127.0.0.1", web.port), 60, ("127.0.0.7", 0)) for _ in range(65)]
-    closed = select.select(crowd, [], [], 60)[0]
-    expect(closed == crowd[64:], f"one address has at most 64 connections: {len(closed)} were closed")
-    Client(web, token)("GET /v1/status")
-    for connection in crowd:
-        connection.close()
+        expect(b" 200 " not in raw(web, text.removesuffix(b"\r\n") + b"Connection: close\r\n\r\n"), text[:30])
+    Client(web, token)("PUT /v1/keys/x", bytes(8 << 20), 413)  # This client reads only after it has sent everything.
+    Client(web, token)("PUT /v1/keys/x", [bytes(100000)] * 3, 413)
+    Client(web)("POST /v1/session", [bytes(3000)] * 2, 401)
+    Client(web, token)("GET /v1/status", status=413, Cookie="x" * 17000)
 
 
 @case("web server: certificates, files, escapes, conditions, streams, and limits before the body", lasts=15)
@@ -150,4 +173,6 @@ def server(clusters: list[Any]) -> None:
     certificates(c, web)
     files(web, script)
     passing_on(web, token)
+    kept_connections(web, token)
+    streams(web, token)
     limits(web, token)

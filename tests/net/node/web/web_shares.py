@@ -1,0 +1,85 @@
+"""Waiting requests and streams beside short requests."""
+import json
+import resource
+import socket
+from typing import Any
+
+from case import case
+from cluster import expect, wait_for
+from operations import hook, hooked, let_go, start
+from api_routes import wait_for_level
+from web_access import PASSWORD, add_token, add_user
+from web_site import Client, Web
+
+SHARE, POOL_WITHOUT_ADMINS = 64, 768
+EVENTS = "/v1/watch/events"
+
+
+def allow_many_files() -> None:
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+
+
+def send_locally(node: Any, token: str, target: str, count: int) -> list[socket.socket]:
+    """On the control socket, which saves the handshakes."""
+    lines = [socket.socket(socket.AF_UNIX) for _ in range(count)]
+    for line in lines:
+        line.connect(node.socket)
+        line.settimeout(60)
+        line.sendall(f"GET {target} HTTP/1.1\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
+    return lines
+
+
+def use_share(node: Any, token: str) -> list[socket.socket]:
+    lines = send_locally(node, token, EVENTS, SHARE)
+    expect(all(line.recv(12) == b"HTTP/1.1 200" for line in lines), "an account gets its whole share")
+    return lines
+
+
+def waiting(c: Any, web: Web) -> None:
+    hook(c, 1, "slow", "10", "until [ -e go ] || [ ! -d $PWD ]; do sleep 0.2; done\n")
+    number, script = start(c, 1, 1), Client(web, add_token(c, "script", "operator"))
+    holder = Client(web, add_token(c, "holder", "admin"))
+    ticket = holder("POST /v1/locks/job", {"ttl_ms": 600000})["ticket"]
+    waits = [script.begin(f"GET /v1/operations/{number}/result") for _ in range(SHARE)]
+    script("GET /v1/status")
+    expect("token script has used its share of 64" in str(script.websocket(EVENTS).first), "the share is stated")
+    watches = [use_share(c[1], add_token(c, f"v{i}", "viewer")) for i in range(POOL_WITHOUT_ADMINS // SHARE - 1)]
+    late = Client(web, add_token(c, "late", "viewer"))
+    expect("limit of 768" in late(f"GET {EVENTS}", status=429)["error"]["why"], "and so is the node's limit")
+    late("GET /v1/status")
+    holder("PUT /v1/locks/job", {"ticket": ticket})
+    for admin in (Client(web).log_in("ops", PASSWORD), Client(web).follow_link()):
+        expect(admin.websocket(EVENTS).first == {"result": {}}, "an admin logs in and gets events")
+    waits.pop().close()
+    wait_for(lambda: script.websocket(EVENTS).code is None, "a client that leaves gives its place back")
+    watches.clear()
+    let_go(c, 1)
+    results = {json.load(wait.getresponse()).get("result") for wait in waits}
+    expect(results == {"done"}, f"every wait gets the result: {results}")
+
+
+def short_requests(c: Any, web: Web) -> None:
+    """Without a master, a change stays open."""
+    busy, other = (Client(web, add_token(c, name, "admin")) for name in ("busy", "other"))
+    c[2].stop()
+    c[3].stop()
+    wait_for(lambda: other("GET /v1/session")["read_only"], "the master is lost", step=0.2)
+    changes = [busy.begin("PUT /v1/keys/a?timeout_ms=60000", {"value": ""}) for _ in range(32)]
+    other("GET /v1/status")
+    expect(f"share of {len(changes)}" in busy("GET /v1/status", status=429)["error"]["why"], "they have a share too")
+    busy("PUT /v1/locks/job?timeout_ms=100", {"ticket": "1" * 16}, 503)  # A renewal is still let in.
+    c[2].cont()
+    c[3].cont()
+
+
+@case("web shares: waits and watches leave room for log-ins, renewals and other accounts", lasts=25)
+def shares(clusters: list[Any]) -> None:
+    allow_many_files()
+    c = hooked(clusters)
+    wait_for_level(c)
+    c.wait_out_quarantine()
+    add_user(c, "ops", "admin")
+    web = Web(clusters, c, 1)
+    waiting(c, web)
+    short_requests(c, web)
