@@ -1,6 +1,7 @@
 #include "gossip/settings.h"
 
 #include "gossip/core.h"
+#include "proto/records/account.h"
 #include "proto/text/text.h"
 
 static bool get_row(const struct gossip *g, struct bytes name, struct kv_row *out)
@@ -41,6 +42,8 @@ int settings_check(struct gossip *g, const struct command *command, struct error
 		return level_error(g, PERMIT_TIMES_LEVEL, error);
 	if (code == 0 && setting == SETTING_FORGET_AFTER && level_of(g) < TURNOVER_LEVEL)
 		return level_error(g, TURNOVER_LEVEL, error);
+	if (code == 0 && setting == SETTING_ADMIN_TOTP && level_of(g) < LOGIN_LEVEL)
+		return level_error(g, LOGIN_LEVEL, error);
 	return code < 0 ? code : setting_check(setting, command->value, error);
 }
 

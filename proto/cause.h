@@ -42,7 +42,8 @@
 	ROW(TIMED_OUT, "timed_out")                                                                \
 	ROW(HAS_CLUSTER, "has_cluster")                                                            \
 	ROW(NOT_CONFIRMED, "not_confirmed")                                                        \
-	ROW(UNKNOWN_COMMAND, "unknown_command")
+	ROW(UNKNOWN_COMMAND, "unknown_command")                                                    \
+	ROW(CODE_REQUIRED, "code_required")
 
 #define CAUSE_CONSTANT(constant, name) CAUSE_##constant,
 enum refusal_cause { CAUSE_TABLE(CAUSE_CONSTANT) CAUSES };

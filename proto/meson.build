@@ -14,6 +14,7 @@ proto_sources = files(
   'crypto/checksum.c',
   'codec/codec.c',
   'codec/codec_account.c',
+  'codec/codec_session.c',
   'codec/codec_drbd.c',
   'codec/codec_engine.c',
   'codec/codec_facts.c',

@@ -186,6 +186,7 @@ void rows_input(struct engine *e, const struct engine_input *input)
 	case REGISTRY_NETWORK:
 	case REGISTRY_USER:
 	case REGISTRY_API_TOKEN:
+	case REGISTRY_SESSIONS:
 	case REGISTRY_MACHINE:
 	case REGISTRY_HOST:
 	case REGISTRY_PERMIT:

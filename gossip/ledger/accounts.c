@@ -3,6 +3,8 @@
 #include "gossip/core.h"
 #include "proto/records/account.h"
 #include "proto/records/registry.h"
+#include "proto/records/session.h"
+#include "proto/text/text.h"
 
 static bool names_account(struct bytes key)
 {
@@ -19,15 +21,23 @@ static uint32_t count_accounts(const struct gossip *g)
 	return count;
 }
 
+bool writes_sessions(const struct gossip *g, const struct command *c)
+{
+	return is_account_command(c->kind) && level_of(g) >= LOGIN_LEVEL &&
+	       bytes_are(c->key, SESSIONS_KEY);
+}
+
 enum outcome accounts_apply(struct gossip *g, uint64_t index, const struct command *c)
 {
 	struct kv_view old;
-	if (!names_account(c->key) || c->value.size > ACCOUNT_ROW_MAX)
+	bool sessions = writes_sessions(g, c);
+	if ((!sessions && !names_account(c->key)) ||
+	    c->value.size > (sessions ? SESSION_ROW_MAX : ACCOUNT_ROW_MAX))
 		return LEDGER_MALFORMED;
 	bool exists = gossip_registry(g, c->key, &old);
 	if (c->kind == COMMAND_ACCOUNT_ADD && exists)
 		return LEDGER_ACCOUNT_EXISTS;
-	if (c->kind == COMMAND_ACCOUNT_ADD && count_accounts(g) >= ACCOUNTS_MAX)
+	if (c->kind == COMMAND_ACCOUNT_ADD && !sessions && count_accounts(g) >= ACCOUNTS_MAX)
 		return LEDGER_ACCOUNTS_FULL;
 	if (c->kind != COMMAND_ACCOUNT_ADD && !exists)
 		return LEDGER_ACCOUNT_UNKNOWN;

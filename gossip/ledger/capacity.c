@@ -1,11 +1,13 @@
 #include "gossip/ledger/capacity.h"
 
+#include "gossip/ledger/accounts.h"
 #include "gossip/ledger/expiry.h"
 #include "gossip/ledger/keys.h"
 #include "gossip/membership/member.h"
 #include "gossip/tags.h"
 #include "proto/records/lock.h"
 #include "proto/records/registry.h"
+#include "proto/records/session.h"
 #include "proto/text/text.h"
 
 #define KIB 1024u
@@ -229,8 +231,20 @@ static bool sets_a_tag(const struct command *c)
 	return tag_set_apply(&set, c->value, NULL) < 0 || set.size > 0;
 }
 
+/* A full ledger takes no new session, but still takes a log-out or the use of a code. */
+static struct demand sessions_demand(const struct gossip *g, const struct command *c)
+{
+	struct kv_view old;
+	size_t before = gossip_registry(g, c->key, &old) ? old.value.size : 0;
+	if (c->value.size <= before + SESSION_ROW_SLACK)
+		return (struct demand){WRITE_ALWAYS, 0};
+	return (struct demand){WRITE_OPERATION, c->value.size - before + ROW_OVERHEAD};
+}
+
 static struct demand demand_of(const struct gossip *g, const struct command *c)
 {
+	if (writes_sessions(g, c))
+		return sessions_demand(g, c);
 	if (c->kind == COMMAND_KV_PUT)
 		return put_demand(g, c);
 	if (c->kind == COMMAND_KV_PUT_TTL && gossip_kv_expiry(g, c->key) != 0)

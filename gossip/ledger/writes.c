@@ -72,7 +72,7 @@ static bool asked_for(const struct gossip *g, const struct command *c, uint64_t 
 {
 	if (c->kind == COMMAND_CLAIM) /* of a hand-over; one of a ballot that lost changed nothing */
 		return c->who.size > 0 && g->ledger.epoch > epoch;
-	return c->kind == COMMAND_SEIZED || c->request.origin != 0;
+	return c->kind == COMMAND_SEIZED || (c->request.origin != 0 && !writes_sessions(g, c));
 }
 
 /* Programs send these in large numbers, which must not displace the records of administration. */

@@ -10,6 +10,7 @@
 #include "node/control/control_verbs.h"
 #include "node/net/tunnel.h"
 #include "node/random_bytes.h"
+#include "proto/records/setting.h"
 #include "proto/records/vm.h"
 
 /* Consoles outlast a fail-over, but not a partition in which revocations cannot arrive. */
@@ -17,6 +18,7 @@
 #define FAILURES_BY_ADDRESS 5
 #define FAILURES_BY_USER 20
 #define FAILURE_INTERVAL (12 * SECOND)
+#define CONFIRM_PATIENCE (3 * SECOND) /* Anybody can make a request wait so long. */
 #define ENDED "the session or API token has ended"
 
 _Static_assert((int)ACCOUNT_VIEWER == ACCESS_VIEWER && (int)ACCOUNT_OPERATOR == ACCESS_OPERATOR &&
@@ -53,11 +55,62 @@ struct caller access_caller_of(const struct account_id *id, const struct account
 	return caller;
 }
 
+struct caller access_session_caller(const struct access *access, const struct web_session *session)
+{
+	struct account_id id = session->account;
+	struct account account;
+	struct caller caller = {.role = (enum access_role)session->role,
+	                        .account = id,
+	                        .session = session_number(&session->secret),
+	                        .read_only = session->state == SESSION_READ_ONLY};
+	memcpy(caller.who, session->who, sizeof caller.who);
+	if (account_find(access->body->gossip, &id, &account) && account.role == ACCOUNT_OPERATOR)
+		memcpy(caller.tag, account.tag, sizeof caller.tag);
+	return caller;
+}
+
+uint64_t access_open(struct access *access, enum session_state state, const struct caller *caller,
+                     char out_secret[SECRET_TEXT_SIZE])
+{
+	struct web_session terms = {
+	    .state = state, .role = (enum account_role)caller->role, .account = caller->account};
+	memcpy(terms.who, caller->who, sizeof terms.who);
+	session_store_read(access->store);
+	return sessions_open(access->sessions, &terms, access_now(), out_secret);
+}
+
+enum totp_state access_totp_state(const struct access *access, const struct caller *caller)
+{
+	const struct gossip *g = access->body->gossip;
+	struct account_id id = caller->account;
+	struct account user;
+	struct setting_view setting;
+	if (id.key[0] != REGISTRY_USER || !account_find(g, &id, &user))
+		return TOTP_UNAVAILABLE;
+	if (user.totp.id != 0)
+		return TOTP_ON;
+	bool required = user.role == ACCOUNT_ADMIN &&
+	                gossip_setting_at(g, SETTING_ADMIN_TOTP, &setting) &&
+	                setting_value(SETTING_ADMIN_TOTP, setting.value) != 0;
+	return required ? TOTP_REQUIRED : TOTP_OFF;
+}
+
+const char *access_restriction(const struct access *access, const struct caller *caller)
+{
+	if (caller->read_only)
+		return "this session is read-only, because its code was checked without a master; "
+		       "log in again when there is one";
+	if (access_totp_state(access, caller) == TOTP_REQUIRED)
+		return "this cluster requires TOTP for admins, so you can only read until you have "
+		       "set it up";
+	return NULL;
+}
+
 bool access_is_valid(const struct access *access, const struct caller *caller)
 {
 	return caller->role != ACCESS_UNSET &&
 	       (caller->session == 0 ||
-	        sessions_has(&access->sessions, caller->session, access_now())) &&
+	        session_is_live(sessions_get(access->sessions, caller->session), access_now())) &&
 	       (caller->account.key[0] == '\0' ||
 	        account_is_current(access->body->gossip, &caller->account));
 }
@@ -78,20 +131,41 @@ static struct caller caller_of_token(const struct gossip *g, const char *text)
 	return access_caller_of(&id, &account);
 }
 
-void access_present(struct client *client, const char *secret, const char *address)
+static struct caller caller_of_session(const struct access *access, const struct hash *secret)
+{
+	bool current = session_store_read(access->store);
+	const struct web_session *session = sessions_find(access->sessions, secret);
+	struct caller unknown = {.unconfirmed = gossip_level(access->body->gossip) >= LOGIN_LEVEL,
+	                         .secret = *secret};
+	if (session == NULL)
+		return unknown;
+	if (session->state == SESSION_LINK || !session_is_live(session, access_now()))
+		return (struct caller){0};
+	struct caller caller = access_session_caller(access, session);
+	return current || access_is_valid(access, &caller) ? caller : unknown;
+}
+
+static void set_caller(struct client *client, struct caller caller)
 {
 	const struct access *access = client->control->access;
+	client->caller =
+	    caller.unconfirmed || access_is_valid(access, &caller) ? caller : (struct caller){0};
+	client->role = access_restriction(access, &client->caller) != NULL ? ACCESS_VIEWER
+	                                                                   : client->caller.role;
+	memcpy(client->who, client->caller.who, sizeof client->who);
+}
+
+void access_present(struct client *client, const char *secret, const char *address)
+{
 	const size_t prefix = strlen(API_TOKEN_PREFIX);
-	const struct caller *session =
-	    secret == NULL ? NULL
-			   : sessions_find(&access->sessions, SESSION_LOGIN, secret, access_now());
-	struct caller caller = session != NULL ? *session : (struct caller){0};
+	struct caller caller = {0};
+	struct hash hash;
 	if (secret != NULL && strncmp(secret, API_TOKEN_PREFIX, prefix) == 0)
 		caller = caller_of_token(client->body->gossip, secret + prefix);
+	else if (secret != NULL && secret_hash(secret, &hash))
+		caller = caller_of_session(client->control->access, &hash);
 	client->remote = true;
-	client->caller = access_is_valid(access, &caller) ? caller : (struct caller){0};
-	client->role = client->caller.role;
-	memcpy(client->who, client->caller.who, sizeof client->who);
+	set_caller(client, caller);
 	snprintf(client->address, sizeof client->address, "%s", address != NULL ? address : "");
 }
 
@@ -110,7 +184,12 @@ static bool deny(struct client *client, const struct command_row *command, const
 bool access_may_use(struct client *client, const struct command_row *command)
 {
 	char why[160];
-	if (command != NULL && (command->anonymous || client->role >= command->role))
+	/* access_confirm asks again about an unconfirmed session. */
+	if (command != NULL &&
+	    (command->anonymous || (client->caller.unconfirmed && !command->uploads)))
+		return true;
+	if (command != NULL && client->role >= command->role &&
+	    !(client->caller.read_only && command->writes))
 		return true;
 	if (client->role == ACCESS_UNSET) {
 		client_refuse(client, ERROR_UNAUTHENTICATED, "essaim web login",
@@ -120,6 +199,9 @@ bool access_may_use(struct client *client, const struct command_row *command)
 	}
 	if (command == NULL)
 		return true;
+	const char *restriction = access_restriction(client->control->access, &client->caller);
+	if (restriction != NULL)
+		return deny(client, command, restriction);
 	if (client->remote)
 		snprintf(why, sizeof why, "it needs the role %s, and %s has the role %s",
 		         access_role_name(command->role), client->who,
@@ -149,10 +231,11 @@ bool access_may_ask(struct client *client, const struct command_row *command, co
 
 static bool is_remote_stream(const struct client *client)
 {
-	return client->remote && (client->state == CLIENT_FOLLOWING ||
-	                          (client->state == CLIENT_RUNNING &&
-	                           (client->follow_operation ||
-	                            (client->command != NULL && client->command->streams))));
+	return client->remote && !client->caller.unconfirmed &&
+	       (client->state == CLIENT_FOLLOWING ||
+	        (client->state == CLIENT_RUNNING &&
+	         (client->follow_operation ||
+	          (client->command != NULL && client->command->streams))));
 }
 
 static void run_if_valid(struct client *client)
@@ -164,8 +247,11 @@ static void run_if_valid(struct client *client)
 	client->key[0] = '\0';
 	event_del(client->limit);
 	has_master(client->control->access);
-	if (!access_is_valid(client->control->access, &client->caller))
-		client->role = ACCESS_UNSET;
+	session_store_read(client->control->access->store);
+	if (client->caller.unconfirmed)
+		client->caller = caller_of_session(client->control->access, &client->caller.secret);
+	client->caller.unconfirmed = false;
+	set_caller(client, client->caller);
 	if (access_may_use(client, client->command))
 		client->granted(client, client->command, args);
 	if (is_remote_stream(client))
@@ -176,11 +262,23 @@ static void run_if_valid(struct client *client)
 void access_confirm(struct client *client, const struct command_row *command, const json_t *args,
                     access_granted *run)
 {
-	if (client->remote && (command->role > ACCESS_VIEWER || command->writes)) {
+	bool unconfirmed = client->caller.unconfirmed && !command->anonymous;
+	if (unconfirmed && !has_master(client->control->access)) {
+		client_refuse(client, ERROR_NO_MASTER, "essaim status",
+		              "the session cannot be checked",
+		              "this node does not know it and has no master; log in here, or use "
+		              "another node");
+		return;
+	}
+	if (unconfirmed || (client->remote && (command->role > ACCESS_VIEWER || command->writes))) {
+		duration patience = client->patience;
 		client->command = command;
 		client->granted = run;
 		client->awaits_revocations = true;
+		if (unconfirmed && patience > CONFIRM_PATIENCE)
+			client->patience = CONFIRM_PATIENCE;
 		client_read_fresh(client, args, run_if_valid);
+		client->patience = patience;
 		return;
 	}
 	if (client->remote && client->role > ACCESS_VIEWER && !has_master(client->control->access))
@@ -213,6 +311,9 @@ static const char *why_console_ends(struct body *body, const void *context)
 	const struct access *access = body->control->access;
 	if (!access_is_valid(access, &holder->caller))
 		return ENDED;
+	const char *restriction = access_restriction(access, &holder->caller);
+	if (restriction != NULL)
+		return restriction;
 	if (!scope_has_guest(body, holder->caller.tag, holder->uuid))
 		return "the machine has lost the operator's tag";
 	return access_now() - access->master_seen_at > CONSOLE_WITHOUT_MASTER ? READ_ONLY_REASON
@@ -225,15 +326,20 @@ static void on_review(evutil_socket_t none, short what, void *context)
 	struct access *access = context;
 	struct client *client;
 	has_master(access);
+	session_store_read(access->store);
 	size_t open = tunnels_review(access->body->tunnels, why_console_ends);
 	TAILQ_FOREACH(client, &access->body->control->clients, link)
 	{
 		if (!is_remote_stream(client))
 			continue;
 		open++;
+		const char *restriction = access_restriction(access, &client->caller);
 		if (!access_is_valid(access, &client->caller))
 			client_refuse(client, ERROR_UNAUTHENTICATED, "essaim web login",
 			              "further changes are not shown", ENDED);
+		else if (restriction != NULL && client->role > ACCESS_VIEWER)
+			client_refuse(client, ERROR_PERMISSION_DENIED, NULL,
+			              "further changes are not shown", "%s", restriction);
 	}
 	if (open > 0)
 		event_add(access->review, &(struct timeval){1, 0});
@@ -246,9 +352,12 @@ void access_review(struct access *access)
 
 void access_rows(struct control *control, const struct effect *effect)
 {
-	if (control != NULL &&
-	    (effect->kind == EFFECT_ROWS || effect->row.key.data[0] == REGISTRY_USER ||
-	     effect->row.key.data[0] == REGISTRY_API_TOKEN))
+	if (control == NULL)
+		return;
+	int kind = effect->kind == EFFECT_ROWS ? REGISTRY_SESSIONS : effect->row.key.data[0];
+	if (kind == REGISTRY_SESSIONS)
+		session_store_changed(control->access->store);
+	if (kind == REGISTRY_SESSIONS || kind == REGISTRY_USER || kind == REGISTRY_API_TOKEN)
 		access_review(control->access);
 }
 
@@ -266,7 +375,10 @@ struct access *access_create(struct body *body)
 	access->failures_by_address.seed = access->failures_by_user.seed = random_number();
 	access->passwords = password_worker_create(body);
 	access->review = evtimer_new(body->base, on_review, access);
-	if (access->passwords != NULL && access->review != NULL)
+	access->sessions = calloc(1, sizeof *access->sessions);
+	if (access->sessions != NULL)
+		access->store = session_store_create(body, access->sessions);
+	if (access->store != NULL && access->passwords != NULL && access->review != NULL)
 		return access;
 	access_destroy(access);
 	return NULL;
@@ -279,5 +391,7 @@ void access_destroy(struct access *access)
 	password_worker_destroy(access->passwords);
 	if (access->review != NULL)
 		event_free(access->review);
+	session_store_destroy(access->store);
+	free(access->sessions);
 	free(access);
 }

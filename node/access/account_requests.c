@@ -9,6 +9,7 @@
 
 #include "node/access/access.h"
 #include "node/access/requests.h"
+#include "node/access/totp.h"
 #include "node/body_clock.h"
 #include "node/commands/json.h"
 #include "node/control/control_request.h"
@@ -43,7 +44,19 @@ static json_t *account_json(const struct account_id *id, const struct account *a
 	if (id->key[0] == REGISTRY_API_TOKEN) {
 		json_object_set_new(out, "expires", wall_json(a->expires_wall));
 		json_object_set_new(out, "expired", json_boolean(account_has_expired(a)));
+	} else {
+		json_object_set_new(out, "totp", json_boolean(a->totp.id != 0));
 	}
+	return out;
+}
+
+static json_t *listed_json(const struct access *access, const struct account_id *id,
+                           const struct account *a)
+{
+	json_t *out = account_json(id, a);
+	struct code_use use = sessions_code_use(access->sessions, &a->totp, id->version);
+	if (id->key[0] == REGISTRY_USER)
+		json_object_set_new(out, "locked", json_boolean(use.failures >= TOTP_FAILURES_MAX));
 	return out;
 }
 
@@ -52,7 +65,7 @@ static void list_accounts(struct client *client, enum registry_kind kind)
 	json_t *list = json_array();
 	struct kv_view row;
 	for (uint32_t cursor = 0; gossip_registry_at(client->body->gossip, &cursor, &row);) {
-		struct account_id id = {0};
+		struct account_id id = {.version = row.version};
 		struct account account;
 		if (row.key.size == 0 || row.key.size >= sizeof id.key || row.key.data[0] != kind ||
 		    !account_decode(row.value, &account))
@@ -62,7 +75,8 @@ static void list_accounts(struct client *client, enum registry_kind kind)
 		while (at < json_array_size(list) &&
 		       strcmp(json_text(json_array_get(list, at), "name"), id.key + 1) < 0)
 			at++;
-		json_array_insert_new(list, at, account_json(&id, &account));
+		json_array_insert_new(list, at,
+		                      listed_json(client->control->access, &id, &account));
 	}
 	client_done(client, list);
 }
@@ -129,7 +143,8 @@ static int check_password(const json_t *args, const struct draft *d, struct erro
 static int check_change(const json_t *args, const struct draft *d, struct error *error)
 {
 	static const char *const keys[] = {"role", "tag", "password", "expires_ms"};
-	bool given = d->change != COMMAND_ACCOUNT_SET || json_truth(args, "never_expires");
+	bool given = d->change != COMMAND_ACCOUNT_SET || json_truth(args, "never_expires") ||
+	             json_truth(args, "reset_totp");
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
 		given = given || json_member(args, keys[i]) != NULL;
 	return given ? 0
@@ -172,6 +187,8 @@ static bool make_draft(struct client *client, struct draft *d)
 		status = take_expiry(args, &d->account, &error);
 	if (status == 0)
 		status = check_password(args, d, &error);
+	if (json_truth(args, "reset_totp"))
+		d->account.totp = (struct totp){0};
 	if (status < 0)
 		client_invalid(client, status, &error);
 	return status == 0;

@@ -14,13 +14,6 @@
 /* An API token is this prefix, its name, a dot and its secret. */
 #define API_TOKEN_PREFIX "essaim-api."
 
-/* One version of an account. Any change gives it another. */
-struct account_id {
-	char key[1 + ACCOUNT_NAME_MAX + 1]; /* of its row: the kind, then the name; "": none */
-	uint64_t version;
-	instant changed_wall;
-};
-
 /* Checks the name, and sets only the key, in lower case. Returns 0 or a negative errno. */
 int account_name(enum registry_kind kind, const char *name, struct account_id *out,
                  struct error *error);

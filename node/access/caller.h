@@ -13,6 +13,10 @@ struct caller {
 	char who[WHO_MAX_SIZE + 1]; /* for the audit log */
 	struct account_id account;  /* none for a link that a local administrator made */
 	uint64_t session;           /* 0: an API token */
+	bool read_only;             /* Its TOTP code was checked without a master. */
+	/* This node does not know the session with this secret, but the master may. */
+	bool unconfirmed;
+	struct hash secret;
 };
 
 #endif

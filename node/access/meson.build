@@ -4,7 +4,11 @@ node_sources += files(
   'accounts.c',
   'guest_scope.c',
   'password_worker.c',
+  'session_file.c',
   'session_requests.c',
+  'session_store.c',
   'sessions.c',
+  'totp.c',
+  'totp_requests.c',
   'web_requests.c',
 )

@@ -78,28 +78,10 @@ void verb_web_login(struct client *client, const json_t *args)
 	client_who(client, who);
 	if (!client->remote)
 		snprintf(caller.who, sizeof caller.who, "link of %.23s", who);
-	sessions_open(&client->control->access->sessions, SESSION_LINK, &caller, access_now(),
-	              secret);
+	access_open(client->control->access, SESSION_LINK, &caller, secret);
 	json_t *result = web_json(client);
 	json_object_set_new(result, "url",
 	                    json_sprintf("%s#login=%s", json_text(result, "url"), secret));
 	bytes_wipe(secret, sizeof secret);
 	client_done(client, result);
-}
-
-void verb_web_logout(struct client *client, const json_t *args)
-{
-	struct access *access = client->control->access;
-	bool dry_run = json_truth(args, "dry_run");
-	json_t *ended = json_array();
-	for (size_t i = 0; i < SESSIONS_MAX; i++) {
-		const struct session *s = &access->sessions.slots[i];
-		if (!access_is_valid(access, &s->caller))
-			continue;
-		json_array_append_new(ended, json_string(s->caller.who));
-		if (!dry_run)
-			sessions_close(&access->sessions, s->caller.session);
-	}
-	access_review(access);
-	client_done(client, json_pack("{s:o, s:b}", "sessions", ended, "dry_run", dry_run));
 }

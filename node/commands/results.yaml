@@ -30,7 +30,7 @@ Error:
 Cause:
   type: string
   description: 'The most precise reason that is known: an error code, or one of running, not_running, in_use, missing, changed,
-    timed_out, has_cluster, not_confirmed and unknown_command. Later releases may add values.'
+    timed_out, has_cluster, not_confirmed, unknown_command and code_required. Later releases may add values.'
 Reason:
   type: object
   required: [why, command]
@@ -1279,6 +1279,8 @@ Account:
     created: {type: string, format: date-time}
     expires: {type: string, format: date-time, nullable: true, description: Of a token.}
     expired: {type: boolean}
+    totp: {type: boolean, description: The user has set up TOTP.}
+    locked: {type: boolean, description: The user has given too many wrong codes. Only in the list.}
     token: {type: string, description: Only when the token is created.}
     dry_run: {type: boolean}
 Session:
@@ -1289,13 +1291,27 @@ Session:
     role: {$ref: '#/components/schemas/AccessRole'}
     tag: {type: string, nullable: true}
     node: {type: string}
-    read_only: {type: boolean, description: The node has no master.}
+    read_only: {type: boolean, description: 'The caller is only a viewer, for the reason in `why`.'}
     why: {type: string, nullable: true}
     has_password: {type: boolean}
+    totp: {type: string, nullable: true, description: '`on`, `off`, or `required` if the user must set it up. Null unless the caller is a user.'}
+TotpSecret:
+  type: object
+  required: [secret, uri]
+  properties:
+    secret: {type: string, description: In base32.}
+    uri: {type: string, description: The text for a QR code.}
+Logout:
+  type: object
+  properties:
+    everywhere: {type: boolean, description: False if other nodes may not know of the log-out yet.}
 Sessions:
   type: object
   required: [sessions, dry_run]
-  properties: {sessions: {type: array, items: {type: string}}, dry_run: {type: boolean}}
+  properties:
+    sessions: {type: array, items: {type: string}}
+    dry_run: {type: boolean}
+    everywhere: {type: boolean, description: False if other nodes may not know of the log-out yet.}
 Web:
   type: object
   required: [running, url, fingerprint]

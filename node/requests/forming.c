@@ -272,7 +272,7 @@ static bool holds_user_data(const struct gossip *g)
 	if (gossip_kv_at(g, &cursor, &row))
 		return true;
 	for (cursor = 0; gossip_registry_at(g, &cursor, &row);) {
-		if (row.key.data[0] != REGISTRY_AUDIT)
+		if (row.key.data[0] != REGISTRY_AUDIT && row.key.data[0] != REGISTRY_SESSIONS)
 			return true;
 	}
 	return false;

@@ -19,6 +19,9 @@ size_t account_encode(const struct account *in, uint8_t *out, size_t capacity)
 	wire.salt = (ProtobufCBinaryData){PASSWORD_SALT_SIZE, copy.password.salt};
 	wire.password_hash = (ProtobufCBinaryData){HASH_SIZE, copy.password.hash.bytes};
 	wire.token_hash = (ProtobufCBinaryData){HASH_SIZE, copy.token.bytes};
+	wire.totp_id = in->totp.id;
+	wire.totp_secret = put_exact(in->totp.secret, TOTP_SECRET_SIZE);
+	wire.totp_first_step = in->totp.first_step;
 	return part_pack(&wire.base, out, capacity);
 }
 
@@ -40,5 +43,7 @@ bool account_decode(struct bytes in, struct account *out)
 	memcpy(out->password.salt, wire->salt.data, PASSWORD_SALT_SIZE);
 	memcpy(out->password.hash.bytes, wire->password_hash.data, HASH_SIZE);
 	memcpy(out->token.bytes, wire->token_hash.data, HASH_SIZE);
-	return take_line(&wire->tag, ACCOUNT_TAG_MAX, out->tag);
+	out->totp = (struct totp){.id = wire->totp_id, .first_step = wire->totp_first_step};
+	return take_exact(&wire->totp_secret, out->totp.secret, TOTP_SECRET_SIZE) &&
+	       take_line(&wire->tag, ACCOUNT_TAG_MAX, out->tag);
 }

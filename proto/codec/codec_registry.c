@@ -342,6 +342,7 @@ bool registry_row_decode(struct bytes key, struct bytes value, struct arena *are
 	case REGISTRY_NETWORK:
 	case REGISTRY_USER:
 	case REGISTRY_API_TOKEN:
+	case REGISTRY_SESSIONS:
 	case REGISTRY_PERMIT:
 		break;
 	}
@@ -370,6 +371,7 @@ size_t registry_row_encode(const struct registry_row *row, uint8_t *out, size_t 
 	case REGISTRY_NETWORK:
 	case REGISTRY_USER:
 	case REGISTRY_API_TOKEN:
+	case REGISTRY_SESSIONS:
 	case REGISTRY_PERMIT:
 		break;
 	}

@@ -47,6 +47,7 @@ enum registry_kind {
 	REGISTRY_NETWORK = 'w',     /* actions/vm/network/networks.h */
 	REGISTRY_USER = 'u',
 	REGISTRY_API_TOKEN = 't',
+	REGISTRY_SESSIONS = 'e', /* proto/records/session.h */
 };
 
 #define REGISTRY_NAME_MAX 200

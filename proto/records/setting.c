@@ -24,6 +24,7 @@ struct row {
 
 static const struct word voters_words[] = {{"auto", 0}, {"3", 3}, {"5", 5}, {"7", 7}, {NULL, 0}};
 static const struct word off_words[] = {{"off", 0}, {NULL, 0}};
+static const struct word required_words[] = {{"optional", 0}, {"required", 1}, {NULL, 0}};
 static const struct word profile_words[] = {
 	{"default", PROFILE_DEFAULT}, {"lan", PROFILE_LAN}, {NULL, 0}};
 
@@ -53,6 +54,9 @@ static const struct row rows[SETTINGS] = {
 	[SETTING_FORGET_AFTER] = {{"forget-after", "off", "off, or a duration from 10s to 3650d",
 		"how long a member without a vote, machines or volumes may be unreachable before it is dropped"},
 		off_words, 10 * SECOND, 3650 * 24 * HOUR},
+	[SETTING_ADMIN_TOTP] = {{"admin-totp", "optional", "optional or required",
+		"if required, a user with the role admin may only read until they have set up TOTP"},
+		required_words, 0, 0},
 };
 
 const struct setting_info *setting_info(enum setting setting)

@@ -13,6 +13,7 @@
  *     ha-permit       10s to 30s       30s        gossip/ledger/permit: how long a permit lasts
  *     ha-watchdog     4s to 10s        10s        gossip/ledger/permit: from its end to the host's reset
  *     forget-after    off, 10s to 3650d  off      gossip/cluster/turnover: until an unreachable member is dropped
+ *     admin-totp      optional, required  optional  node/access: whether an admin without TOTP may only read
  */
 #ifndef ESSAIM_SETTING_H
 #define ESSAIM_SETTING_H
@@ -31,6 +32,7 @@ enum setting {
 	SETTING_HA_PERMIT,
 	SETTING_HA_WATCHDOG,
 	SETTING_FORGET_AFTER,
+	SETTING_ADMIN_TOTP,
 	SETTINGS /* how many */
 };
 

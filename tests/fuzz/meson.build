@@ -28,6 +28,7 @@ fuzz_targets = {
   'nbd_filter': {'deps': [proto, declare_dependency(sources: files('../../node/hand/copy/nbd_filter.c'))]},
   'api': {'deps': [node]},
   'web': {'deps': [proto, declare_dependency(sources: files('../../node/web/server/header_values.c'))]},
+  'login': {'deps': [node]},
   'tags': {'deps': [proto]},
   'cloud_init': {'deps': [node]},
   'container': {'deps': [actions, declare_dependency(sources: files('../../node/hand/lxc/definition.c', '../../node/net/exec_stream.c'))]},

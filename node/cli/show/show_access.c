@@ -43,18 +43,33 @@ void show_web_logout(const struct invocation *in, const json_t *result)
 {
 	const json_t *sessions = json_member(result, "sessions");
 	if (json_array_size(sessions) == 0)
-		puts("Nobody is logged in to this node.");
+		puts("Nobody is logged in.");
 	for (size_t i = 0; i < json_array_size(sessions); i++) {
 		const char *who = json_string_value(json_array_get(sessions, i));
 		fputs(json_truth(result, "dry_run") ? "would end: " : "ended: ", stdout);
 		human_print(stdout, who != NULL ? who : "");
 		putchar('\n');
 	}
+	if (json_is_false(json_member(result, "everywhere")))
+		fputs("This holds only on this node so far, because it has no master or a member "
+		      "is not upgraded.\nRun 'essaim web logout' on the other nodes too.\n",
+		      stderr);
 }
 
 static const char *or_else(const char *text, const char *otherwise)
 {
 	return text[0] != '\0' ? text : otherwise;
+}
+
+static const char *totp_text(const json_t *user)
+{
+	return json_truth(user, "locked") ? "locked" : json_truth(user, "totp") ? "on" : "off";
+}
+
+static const char *expiry_text(const json_t *token)
+{
+	return json_truth(token, "expired") ? "expired"
+	                                    : or_else(json_text(token, "expires"), "never");
 }
 
 void show_accounts(const struct invocation *in, const json_t *result)
@@ -64,7 +79,7 @@ void show_accounts(const struct invocation *in, const json_t *result)
 	                                 {"ROLE", COLUMN_WORD},
 	                                 {"TAG", COLUMN_WORD},
 	                                 {"CREATED", COLUMN_WORD},
-	                                 {users ? NULL : "EXPIRES", COLUMN_WORD},
+	                                 {users ? "TOTP" : "EXPIRES", COLUMN_WORD},
 	                                 {0}};
 	if (json_array_size(result) == 0) {
 		puts(users ? "No users (essaim user add makes one)."
@@ -74,12 +89,10 @@ void show_accounts(const struct invocation *in, const json_t *result)
 	struct libscols_table *table = table_begin(columns);
 	for (size_t i = 0; i < json_array_size(result); i++) {
 		const json_t *a = json_array_get(result, i);
-		table_row(table, (const char *const[]){
-				     json_text(a, "name"), json_text(a, "role"),
-				     or_else(json_text(a, "tag"), "-"), json_text(a, "created"),
-				     json_truth(a, "expired")
-					 ? "expired"
-					 : or_else(json_text(a, "expires"), "never")});
+		table_row(table, (const char *const[]){json_text(a, "name"), json_text(a, "role"),
+		                                       or_else(json_text(a, "tag"), "-"),
+		                                       json_text(a, "created"),
+		                                       users ? totp_text(a) : expiry_text(a)});
 	}
 	table_end(table);
 }

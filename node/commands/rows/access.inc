@@ -31,9 +31,9 @@
 	{
 		.noun = "web", .verb = "logout",
 		.options = {DRY_RUN},
-		.summary = "end all sessions and unused links of this node",
-		.help = "Their consoles are closed too. To end one user's sessions on all nodes, change\n"
-			"or remove the user.",
+		.summary = "end all sessions and unused links, on all nodes",
+		.help = "Their consoles are closed too. Without a master, the other nodes follow when\n"
+			"there is one again. To end one user's sessions, change or remove the user.",
 		.examples = {{"essaim web logout --dry-run", "only list who is logged in"}},
 		.show = CLIENT(show_web_logout),
 		.role = ACCESS_ADMIN, .route = {"POST", "/v1/web/logout", NULL}, .result = "Sessions",
@@ -71,10 +71,13 @@
 		.arguments = {ACCOUNT_NAME},
 		.options = {CHANGED_ACCOUNT_OPTIONS,
 			    {"password", NULL, "ask_password", OPTION_FLAG, NULL, "set a new password, which is read as for 'user add'"},
-			    PASSWORD_FILE, DRY_RUN},
+			    PASSWORD_FILE,
+			    {"reset-totp", NULL, "reset_totp", OPTION_FLAG, NULL, "remove the user's TOTP, so that the password alone logs in"},
+			    DRY_RUN},
 		.cli_only = "ask_password,password_file", .api_only = {API_TEXT("password", "the new password")},
-		.summary = "change a user's role, tag or password",
-		.help = "Any change ends the user's sessions and consoles on all nodes.",
+		.summary = "change a user's role, tag or password, or reset their TOTP",
+		.help = "Any change ends the user's sessions and consoles on all nodes. It also unlocks\n"
+			"a user who has given too many wrong TOTP codes.",
 		.examples = {{"essaim user set ops --password", NULL}, {"essaim user set shop --role viewer", NULL}},
 		.prepare = CLIENT(prepare_changed_password), .show = CLIENT(show_account),
 		.role = ACCESS_ADMIN, .route = {"PATCH", "/v1/users/{name}", NULL}, .result = "Account",

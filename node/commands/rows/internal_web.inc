@@ -8,7 +8,8 @@
 		HANDLER(verb_session_create),
 		.summary = "log in, and get a session cookie",
 		.api_only = {API_TEXT("user", "the user's name"), API_TEXT("password", "the user's password"),
-			     API_TEXT("link", "instead of both: the secret of a link from 'web login'")},
+			     API_TEXT("code", "the present code, if the user has TOTP"),
+			     API_TEXT("link", "instead of these: the secret of a link from 'web login'")},
 		.route = {"POST", "/v1/session", NULL}, .result = "Session",
 	},
 	{
@@ -19,7 +20,7 @@
 	{
 		.noun = "session", .verb = "delete", .role = ACCESS_VIEWER, .needs = NEEDS_NOTHING, HANDLER(verb_session_delete),
 		.summary = "log out",
-		.route = {"DELETE", "/v1/session", NULL}, .result = "Done",
+		.route = {"DELETE", "/v1/session", NULL}, .result = "Logout",
 	},
 	{
 		.noun = "session", .verb = "password", .role = ACCESS_VIEWER, .writes = true, HANDLER(verb_session_password),
@@ -27,6 +28,19 @@
 		.api_only = {API_REQUIRED("old_password", TYPE_TEXT, "the present password"),
 			     API_REQUIRED("password", TYPE_TEXT, "the new password")},
 		.route = {"POST", "/v1/session/password", NULL}, .result = "Account",
+	},
+	{
+		.noun = "session", .verb = "totp-secret", .role = ACCESS_VIEWER, HANDLER(verb_session_totp_secret),
+		.summary = "make a secret for an authenticator app, without storing it",
+		.route = {"POST", "/v1/session/totp-secret", NULL}, .result = "TotpSecret",
+	},
+	{
+		.noun = "session", .verb = "totp", .role = ACCESS_VIEWER, .writes = true, HANDLER(verb_session_totp),
+		.summary = "set up TOTP for oneself, which replaces one's sessions by a new one",
+		.api_only = {API_REQUIRED("password", TYPE_TEXT, "the user's password"),
+			     API_REQUIRED("secret", TYPE_TEXT, "from POST /v1/session/totp-secret"),
+			     API_REQUIRED("code", TYPE_TEXT, "the present code of that secret")},
+		.route = {"POST", "/v1/session/totp", NULL}, .result = "Session",
 	},
 	{
 		.noun = "command", .verb = "list", .role = ACCESS_VIEWER, .needs = NEEDS_NOTHING, HANDLER(verb_command_list),

@@ -126,11 +126,11 @@ def sessions(c: Any, one: Web, two: Web) -> list[Client]:
     expect(all(word in answer.headers["Set-Cookie"] for word in ("__Host-", "Secure", "HttpOnly", "SameSite=Strict"))
            and secret.encode() not in answer.body, answer)
     Client(one)("POST /v1/session", link, 401)
-    Client(two, secret)("GET /v1/status", status=401)
-    watch = first.websocket("/v1/watch/events")
+    Client(two, secret)("GET /v1/status")
+    watch = Client(two, secret).websocket("/v1/watch/events")
     first("DELETE /v1/session")
     Client(one, secret)("GET /v1/status", status=401)
-    expect(b"unauthenticated" in watch.rest(), "logging out ends the session's watch")
+    expect(b"unauthenticated" in watch.rest(), "logging out ends the session's watch on the other node")
 
     here, there = Client(one).log_in("OPS ", PASSWORD), Client(two).log_in("ops", PASSWORD)
     expect(there("GET /v1/session")["user"] == "ops", "the session names its user")
@@ -181,7 +181,8 @@ def accounts(clusters: list[Any]) -> None:
     admin("POST /v1/web/logout")
     admin("GET /v1/session", status=401)
     check_schemas([exchange for client in clients + [boss] for exchange in client.exchanges],
-                  [route for route in routes() if owner_of(route) == "access"])
+                  [route for route in routes()
+                   if owner_of(route) == "access" and "totp" not in route])  # web_login.py
 
 
 @case("web access: a node that is cut off is read-only, and never acts for a user who was removed meanwhile", lasts=25)
