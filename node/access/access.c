@@ -135,7 +135,8 @@ static struct caller caller_of_session(const struct access *access, const struct
 {
 	bool current = session_store_read(access->store);
 	const struct web_session *session = sessions_find(access->sessions, secret);
-	struct caller unknown = {.unconfirmed = gossip_level(access->body->gossip) >= LOGIN_LEVEL,
+	struct caller unknown = {.who = "an unknown session",
+	                         .unconfirmed = gossip_level(access->body->gossip) >= LOGIN_LEVEL,
 	                         .secret = *secret};
 	if (session == NULL)
 		return unknown;

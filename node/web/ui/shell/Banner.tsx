@@ -1,9 +1,12 @@
 import { useMembers, useStatus } from "../api/cluster";
-import type { Member, Session } from "../api/types";
+import type { Member } from "../api/types";
 import { capital, time } from "../shared/format";
 import { Note } from "../shared/parts";
+import { logOut, setUpTotp } from "../users/sessionActions";
+import type { TotpSession } from "../users/totp";
 
 const LINKS_MAX = 5;
+const IN_LINE = { minHeight: 0, paddingBlock: 0 };
 
 /** The same page on another node, which is assumed to use the same port. */
 function pageOn(member: Member): string {
@@ -20,8 +23,14 @@ function OtherNodes() {
     if they serve the page at their cluster addresses.</>;
 }
 
+function WayOut({ user }: { user: TotpSession }) {
+  if (!useStatus().data?.master) return <OtherNodes />;
+  if (user.totp === "required") return <button style={IN_LINE} onClick={setUpTotp}>Set up TOTP…</button>;
+  return user.totp === "on" ? <button style={IN_LINE} onClick={logOut}>Log in again</button> : null;
+}
+
 /** Says when the whole page is stale or read-only. */
-export function Banner({ user }: { user: Session }) {
+export function Banner({ user }: { user: TotpSession }) {
   const { error, fetched } = useStatus();
   if (error) {
     return <div class="banner"><Note tone="bad">
@@ -33,6 +42,6 @@ export function Banner({ user }: { user: Session }) {
   }
   if (!user.read_only) return null;
   return <div class="banner"><Note tone="warn">
-    {sentence(user.why ?? "this node is read-only")}<OtherNodes />
+    {sentence(user.why ?? "this node is read-only")}<WayOut user={user} />
   </Note></div>;
 }

@@ -1,5 +1,4 @@
 import { useEffect } from "preact/hooks";
-import { refusalOf, request, session } from "../api/request";
 import type { Session } from "../api/types";
 import { Action } from "../commands/Action";
 import { CreateDialog } from "../machines/CreateDialog";
@@ -7,8 +6,9 @@ import { openDialog } from "../shared/Dialog";
 import { Icon } from "../shared/Icon";
 import { Menu } from "../shared/Menu";
 import { preference, useStore } from "../shared/store";
-import { toast } from "../shared/toasts";
 import { PasswordDialog } from "../users/PasswordDialog";
+import { logOut, setUpTotp } from "../users/sessionActions";
+import type { TotpSession } from "../users/totp";
 import { Search } from "./Search";
 
 const THEMES = { system: "Theme of the system", light: "Light theme", dark: "Dark theme" };
@@ -16,11 +16,6 @@ const theme = preference("theme", "system");
 const applyTheme = () => document.documentElement.setAttribute("data-theme", theme.value);
 applyTheme();
 theme.watch(applyTheme);
-
-function logOut(): void {
-  request("DELETE", "/v1/session")
-    .then(() => session.set(null), (error) => toast("bad", "You are still logged in", refusalOf(error).what));
-}
 
 function searchOnKey(event: KeyboardEvent): void {
   const target = event.target as Element;
@@ -31,15 +26,17 @@ function searchOnKey(event: KeyboardEvent): void {
   openDialog(<Search />);
 }
 
-function UserMenu({ user }: { user: Session }) {
+function UserMenu({ user }: { user: TotpSession }) {
   const current = useStore(theme);
   return <Menu label={user.user} icon="user" text>
     <p class="muted">Role {user.role}{user.tag && `, for the tag ${user.tag}`}</p>
+    {user.totp === "on" && <p class="muted">TOTP is on</p>}
     <hr />
     {Object.entries(THEMES).map(([key, title]) =>
       <button key={key} aria-pressed={key === current} onClick={() => theme.set(key)}>{title}</button>)}
     <hr />
     {user.has_password && <button onClick={() => openDialog(<PasswordDialog />)}>Change password…</button>}
+    {user.totp && user.totp !== "on" && <button onClick={setUpTotp}>Set up TOTP…</button>}
     <a href="licences.txt" target="_blank">Licences</a>
     <button onClick={logOut}>Log out</button>
   </Menu>;

@@ -7,6 +7,7 @@ import { Menu } from "../shared/Menu";
 import { Badge, Card, Fact, Facts, Note, Page } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { type Column, Table } from "../shared/Table";
+import type { TotpUser } from "./totp";
 
 const FRESHNESS = { everyMs: 4000 }; // Accounts have no events.
 
@@ -17,6 +18,14 @@ const COLUMNS: Column<User>[] = [
   { title: "Created", value: ({ created }) => created, cell: ({ created }) => time(created), style: "wide" },
 ];
 
+const TOTP_COLUMN: Column<TotpUser> = {
+  title: "TOTP",
+  value: ({ totp, locked }) => locked ? "locked" : totp ? "on" : "off",
+  cell: ({ totp, locked }) => locked
+    ? <span title="There were too many wrong codes. Set a new password."><Badge tone="bad">locked</Badge></span>
+    : totp ? <Badge tone="good">on</Badge> : "off",
+};
+
 function EditRole({ path, account: { name, role, tag } }: { path: string; account: User }) {
   return <Action command={`PATCH ${path}/{name}`} label="Change role…" title={`Role of ${name}`} verb="Save"
     args={{ name }} fields={["role", "tag"]} current={{ role, tag: tag ?? "" }} />;
@@ -25,12 +34,15 @@ function EditRole({ path, account: { name, role, tag } }: { path: string; accoun
 function Users() {
   return <Card title="Users"
     actions={<Action command="POST /v1/users" label="Add user" icon="plus" initial={{ role: "viewer" }} />}>
-    <Await loaded={useResource<User[]>("/v1/users", FRESHNESS)}>{(users) =>
-      <Table name="users" rows={users} keyOf={({ name }) => name} columns={[...COLUMNS,
+    <Await loaded={useResource<TotpUser[]>("/v1/users", FRESHNESS)}>{(users) =>
+      <Table<TotpUser> name="users" rows={users} keyOf={({ name }) => name} columns={[...COLUMNS, TOTP_COLUMN,
         { title: "", style: "end", cell: (user) => <Menu label={`Actions for ${user.name}`}>
           <EditRole path="/v1/users" account={user} />
           <Action command="PATCH /v1/users/{name}" label="Set password…" title={`Password of ${user.name}`} verb="Save"
             args={{ name: user.name }} fields={["password"]} />
+          <Action command="PATCH /v1/users/{name}" label="Reset TOTP…" title={`Reset the TOTP of ${user.name}`}
+            verb="Reset" args={{ name: user.name, reset_totp: true }} fields={[]} danger
+            unless={!user.totp && "This user has no TOTP."} />
           <Action command="DELETE /v1/users/{name}" label="Remove…" title={`Remove ${user.name}`}
             args={{ name: user.name }} />
         </Menu> },
@@ -70,7 +82,8 @@ export function UsersPage() {
     <Card title="Roles"><Facts>
       <Fact name="viewer">Sees the cluster, and changes nothing.</Fact>
       <Fact name="operator">Also starts, stops and migrates machines, and opens consoles. A tag limits that.</Fact>
-      <Fact name="admin">May do everything, which amounts to root on every node.</Fact>
+      <Fact name="admin">May do everything, which amounts to root on every node. The cluster
+        setting <code>admin-totp</code> can require TOTP for this role.</Fact>
     </Facts></Card>
   </Page>;
 }
