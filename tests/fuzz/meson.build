@@ -29,6 +29,7 @@ fuzz_targets = {
   'api': {'deps': [node]},
   'web': {'deps': [proto, declare_dependency(sources: files('../../node/web/server/header_values.c',
     '../../node/web/server/client_address.c'))]},
+  'login': {'deps': [node]},
   'tags': {'deps': [proto]},
   'cloud_init': {'deps': [node]},
   'container': {'deps': [actions, declare_dependency(sources: files('../../node/hand/lxc/definition.c', '../../node/net/exec_stream.c'))]},
