@@ -8,6 +8,7 @@
 #include "node/control/control_client.h"
 
 #define RENEWAL_RESERVE 16 /* beyond both limits, because a refused renewal can cost a lock */
+#define UNCONFIRMED_MAX 16 /* Anybody can send an unknown session, and each asks the master. */
 
 struct limits {
 	unsigned all, share;
@@ -57,7 +58,8 @@ static unsigned used_by_account(const struct client *client, enum client_pool po
 	unsigned count = 0;
 	TAILQ_FOREACH(other, &client->control->clients, link)
 	{
-		count += other->pool == pool && strcmp(other->account, client->account) == 0;
+		count += other != client && other->pool == pool &&
+		         strcmp(other->account, client->account) == 0;
 	}
 	return count;
 }
@@ -69,7 +71,6 @@ static bool check_limits(struct client *client, enum client_pool pool)
 	    client->role == ACCESS_ADMIN ? shared_pools[pool].admins : shared_pools[pool].others;
 	unsigned reserve = strcmp(client->verb, "lock renew") == 0 ? RENEWAL_RESERVE : 0;
 	char what[64], why[160];
-	client_who(client, client->account);
 	if (used_by_account(client, pool) >= limits.share + reserve)
 		snprintf(why, sizeof why, "%s has used its share of %u %s on this node",
 		         client->account, limits.share, name);
@@ -86,14 +87,33 @@ static bool check_limits(struct client *client, enum client_pool pool)
 	return false;
 }
 
+static bool check_unconfirmed(struct client *client)
+{
+	if (used_by_account(client, POOL_REMOTE) < UNCONFIRMED_MAX)
+		return true;
+	client_refuse(client, ERROR_DAEMON_UNAVAILABLE, NULL, "the session cannot be checked",
+	              "this node is already checking %d unknown sessions; try again",
+	              UNCONFIRMED_MAX);
+	return false;
+}
+
 bool pool_admit(struct client *client, const struct command_row *command, const json_t *args)
 {
-	enum client_pool pool = waits(client->verb, command, args) ? POOL_WAITING : POOL_REMOTE;
+	bool unconfirmed = client->caller.unconfirmed;
+	enum client_pool pool =
+	    !unconfirmed && waits(client->verb, command, args) ? POOL_WAITING : POOL_REMOTE;
+	char who[WHO_MAX_SIZE + 1];
 	if (pool == POOL_REMOTE && (!client->remote || command->anonymous))
 		return true;
+	client_who(client, who);
+	if (pool == client->pool && strcmp(who, client->account) == 0)
+		return true;
 	/* Procedures and the status page have limits of their own. */
-	if (!access_is_own_process(client->fd) && !check_limits(client, pool))
-		return false;
+	if (!access_is_own_process(client->fd)) {
+		memcpy(client->account, who, sizeof who);
+		if (!(unconfirmed ? check_unconfirmed(client) : check_limits(client, pool)))
+			return false;
+	}
 	client->control->in_pool[client->pool]--;
 	client->control->in_pool[pool]++;
 	client->pool = pool;

@@ -25,7 +25,8 @@ struct control;
 
 enum client_pool pool_of_connection(const struct control *control, int fd);
 bool pool_takes_connection(const struct control *control, enum client_pool pool);
-/* Moves the client to the pool of its request, or refuses it. */
+/* Moves the client to the pool of its request, or refuses it. Call it again once its credential is
+ * confirmed. */
 bool pool_admit(struct client *client, const struct command_row *command, const json_t *args);
 
 #endif

@@ -74,7 +74,7 @@ static void run_checked(struct client *client, const struct command_row *command
 	snprintf(what, sizeof what, "'%s' was refused", client->verb);
 	client_status(client, &status);
 	const char *lacking = lacks(&status, need_of(command, args, &status), &hint);
-	if (!access_may_ask(client, command, args))
+	if (!pool_admit(client, command, args) || !access_may_ask(client, command, args))
 		return;
 	if (reads_values(command, args) && client->role < ACCESS_ADMIN &&
 	         client->body->config.kv_readers == KV_READERS_GROUP)

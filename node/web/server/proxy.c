@@ -127,10 +127,13 @@ static void pass_head(struct connection *c, char *head)
 		pass_header(c, strsep(&head, "\r\n"));
 }
 
-/* Only a log-in gets past the daemon's check without a valid credential. */
+/* The daemon can give these statuses, and answer a log-in, without a valid credential. */
 static bool was_authenticated(const struct request *r)
 {
-	return r->credential[0] != '\0' && r->status != MHD_HTTP_UNAUTHORIZED &&
+	bool unchecked = r->status == MHD_HTTP_BAD_REQUEST || r->status == MHD_HTTP_UNAUTHORIZED ||
+	                 r->status == MHD_HTTP_CONTENT_TOO_LARGE ||
+	                 r->status >= MHD_HTTP_INTERNAL_SERVER_ERROR;
+	return r->credential[0] != '\0' && !unchecked &&
 	       (r->reads || strncmp(r->path, "/v1/session", strlen("/v1/session")) != 0);
 }
 

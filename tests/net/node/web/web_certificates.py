@@ -123,7 +123,8 @@ def acme(clusters: list[Any]) -> None:
     env = {"PATH": os.environ["PATH"], "PEBBLE_VA_NOSLEEP": "1", "LEGO_CA_CERTIFICATES": str(own)}
     lego = ["lego", "--server", "https://127.0.0.1:14000/dir", "--path", f"{web.data}/lego", "--accept-tos", "--email",
             "ops@example.org", "--domains", "localhost", "--http", "--http.port", ":5002"]
-    pebble = subprocess.Popen(["pebble", "-config", settings], env=env, stdout=subprocess.DEVNULL)
+    pebble = subprocess.Popen(["pebble", "-config", settings], env=env, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL)
     try:
         wait_for_port(14000)
         wait_for_port(15000)

@@ -37,7 +37,7 @@ def use_share(node: Any, token: str) -> list[socket.socket]:
 
 
 def waiting(c: Any, web: Web) -> None:
-    hook(c, 1, "slow", "10", "until [ -e go ] || [ ! -d $PWD ]; do sleep 0.2; done\n")
+    hook(c, 1, "run", "slow", "until [ -e go ] || [ ! -d $PWD ]; do sleep 0.2; done\n")
     number, script = start(c, 1, 1), Client(web, add_token(c, "script", "operator"))
     holder = Client(web, add_token(c, "holder", "admin"))
     ticket = holder("POST /v1/locks/job", {"ttl_ms": 600000})["ticket"]
