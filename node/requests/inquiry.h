@@ -8,7 +8,7 @@
  *        --all over, or late--> evidence --actions/doctor_auth--> the client's answer
  *
  * Invariants
- *   1. Over within INQUIRY_LIMIT, or the client's patience; at most CLIENTS_MAX at once.
+ *   1. Over within INQUIRY_LIMIT, or the client's patience; at most one for each client.
  *   2. The mind is only read: neither the stream nor its frames reach it.
  *   3. Whoever frees it has no stream left that knows it.
  */

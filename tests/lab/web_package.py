@@ -31,6 +31,10 @@ def installed(new_site: Any) -> None:
     a.sh("echo 'a long password' | essaim user add ops --role admin --timeout 60s", limit=120)
     log_in = f"""{CURL} -c /root/cookies {URL}/v1/session -d '{{"user": "ops", "password": "a long password"}}'"""
     expect(json.loads(a.sh(log_in, limit=90))["role"] == "admin", "the daemon hashes passwords in its sandbox")
+    old, pid = fingerprint, a.sh("systemctl show -P MainPID essaim-web")
+    a.sh("rm /var/lib/essaim-web/certificate.pem && systemctl reload essaim-web")
+    fingerprint = wait_for(lambda: (new := announced()) != old and new, "a reload makes a new certificate")
+    expect(a.sh("systemctl show -P MainPID essaim-web") == pid, "in the same process")
     a.sh("kill -KILL $(systemctl show -P MainPID essaim-web)")
     wait_for(lambda: '"ops"' in a.try_(f"{CURL} -b /root/cookies {URL}/v1/session")[1], "the session outlasts a crash")
     a.sh("systemctl restart essaimd", limit=120)

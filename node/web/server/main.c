@@ -52,7 +52,8 @@ struct options {
 	char own_certificate[PATH_MAX], own_assets[PATH_MAX];
 };
 
-struct server server = {.connections = TAILQ_HEAD_INITIALIZER(server.connections)};
+struct server server = {.socket = "/run/essaim/essaim.sock",
+                        .connections = TAILQ_HEAD_INITIALIZER(server.connections)};
 
 static bool take_proxies(const char *list)
 {
@@ -238,7 +239,6 @@ int main(int count, char **words)
 	static struct options o = {.listen = "", .data = "/var/lib/essaim-web"};
 	struct error error;
 	signal(SIGPIPE, SIG_IGN);
-	server.socket = "/run/essaim/essaim.sock";
 	int code = read_options(count, words, &o);
 	if (code >= 0)
 		return code;

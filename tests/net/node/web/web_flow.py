@@ -125,7 +125,7 @@ def crowds(script: Script, web: Web, client: Client) -> None:
 
 def rates(script: Script, web: Web, client: Client) -> None:
     """The requests are pipelined, so that the case's own speed does not matter."""
-    requests = "".join(f"HEAD /missing HTTP/1.1\r\nAuthorization: Bearer t{i}\r\n\r\n" for i in range(2000))
+    requests = "".join(f"HEAD /missing HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer t{i}\r\n\r\n" for i in range(2000))
     with web.connect("127.0.0.3") as line:
         line.sendall(requests.encode())
         expect(any(b" 429 " in text for text in line.makefile("rb")), "unchecked tokens do not raise an address's rate")
@@ -135,7 +135,7 @@ def rates(script: Script, web: Web, client: Client) -> None:
 @case("web flow: slow readers stop the writer, departed clients are freed, and idle ones make room", lasts=15)
 def flow(clusters: list[Any]) -> None:
     script = Script()
-    web = Web(clusters, script, 1, announces=False)
+    web = Web(clusters, script, 1, "--listen", ":7851", announces=False)  # all addresses of the case's namespace
     with script.answer(b""):  # the announcement
         client, before = Client(web, "x" * 512), web.descriptors()
         for part in (slow_readers, departures, crowds, rates):

@@ -34,9 +34,9 @@ def fingerprint(web: Web) -> str:
 
 
 def raw(web: Web, text: bytes) -> bytes:
-    """Everything that the server sends until it closes."""
+    """Everything that the server sends until it closes. Each request gets the header Host."""
     with web.connect() as connection, connection.makefile("rb") as answer:
-        connection.sendall(text)
+        connection.sendall(text.replace(b" HTTP/1.1\r\n", b" HTTP/1.1\r\nHost: h\r\n"))
         try:
             return bytes(answer.read())
         except (ConnectionError, ssl.SSLError):
@@ -149,7 +149,7 @@ def limits(web: Web, token: str) -> None:
     for headers, status in ((bearer + "Content-Length: 5000000000", 413), ("Content-Length: 100000", 401),
                             ("Content-Length: 5\r\nTransfer-Encoding: chunked", 400),
                             ("Content-Length: 5\r\nContent-Length: 6", 400)):
-        answer = raw(web, f"PUT /v1/keys/x HTTP/1.1\r\nHost: h\r\n{headers}\r\n\r\n".encode())
+        answer = raw(web, f"PUT /v1/keys/x HTTP/1.1\r\n{headers}\r\n\r\n".encode())
         expect(answer.startswith(f"HTTP/1.1 {status} ".encode()), f"{headers}: {answer!r}")
     for text in (b"\xff\0" * 50, b"GET /" + b"a" * 20000 + b" HTTP/1.1\r\n\r\n", b"OPTIONS /v1/status HTTP/1.1\r\n\r\n",
                  f"PUT /v1/keys/x HTTP/1.1\r\n{bearer}Content-Length: -1\r\n\r\n".encode(),
