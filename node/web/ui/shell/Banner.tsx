@@ -25,6 +25,12 @@ function OtherNodes() {
     if they serve the page at their cluster addresses.</>;
 }
 
+function WayOut({ user }: { user: TotpSession }) {
+  if (!useStatus().data?.master) return <OtherNodes />;
+  if (user.totp === "required") return <button style={IN_LINE} onClick={setUpTotp}>Set up TOTP…</button>;
+  return user.totp === "on" ? <button style={IN_LINE} onClick={logOut}>Log in again</button> : null;
+}
+
 function MissingEvents() {
   const failure = useStore(eventsFailure);
   if (!failure) return null;
@@ -33,12 +39,6 @@ function MissingEvents() {
     {sentence(failure.why || "its WebSocket does not connect; a proxy may be blocking it")}
     Changes appear late until it has reconnected.
   </Note></div>;
-}
-
-function WayOut({ user }: { user: TotpSession }) {
-  if (!useStatus().data?.master) return <OtherNodes />;
-  if (user.totp === "required") return <button style={IN_LINE} onClick={setUpTotp}>Set up TOTP…</button>;
-  return user.totp === "on" ? <button style={IN_LINE} onClick={logOut}>Log in again</button> : null;
 }
 
 /** Says when the whole page is stale or read-only. */
