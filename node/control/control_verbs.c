@@ -74,7 +74,7 @@ static void run_checked(struct client *client, const struct command_row *command
 	snprintf(what, sizeof what, "'%s' was refused", client->verb);
 	client_status(client, &status);
 	const char *lacking = lacks(&status, need_of(command, args, &status), &hint);
-	if (!access_may_ask(client, command, args))
+	if (!pool_admit(client, command, args) || !access_may_ask(client, command, args))
 		return;
 	if (reads_values(command, args) && client->role < ACCESS_ADMIN &&
 	         client->body->config.kv_readers == KV_READERS_GROUP)
@@ -96,7 +96,7 @@ static void run_verb(struct client *client, const struct control_request *reques
 		              "this daemon does not know '%s'", request->verb);
 		return;
 	}
-	if (access_may_use(client, command))
+	if (access_may_use(client, command) && pool_admit(client, command, request->args))
 		access_confirm(client, command, request->args, run_checked);
 }
 
