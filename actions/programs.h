@@ -64,6 +64,7 @@ enum program {
 	PROGRAM_BACKUP,         /* helper: works on restic repositories (node/hand/backup/backup.h) */
 	PROGRAM_BACKUP_SAVE,    /* its word `save`, which releases the guest by itself if the daemon dies */
 	PROGRAM_BACKUP_LVM,     /* its words that run LVM */
+	PROGRAM_FILE_LINE,      /* helper: essaim-files contents, asked by a tunnel; changes nothing */
 	PROGRAM_COUNT
 };
 

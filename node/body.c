@@ -19,7 +19,7 @@
 #include "node/observe/checkup.h"
 #include "node/runner/hand_client.h"
 #include "node/observe/usage_history.h"
-#include "node/requests/usage.h"
+#include "node/requests/host_query.h"
 #include "node/web/http.h"
 #include "node/observe/observe_dns.h"
 #include "node/observe/observe_links.h"
@@ -366,7 +366,7 @@ int body_run(struct body *b, struct error *error)
 
 void body_close(struct body *b)
 {
-	usage_stop(b);
+	host_queries_stop();
 	usage_history_destroy(b->usage_history);
 	http_close(b->http);
 	hand_close(b->hand);

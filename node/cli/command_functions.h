@@ -22,6 +22,7 @@
 #include "node/cli/seize.h"
 #include "node/cli/show/show.h"
 #include "node/cli/show/show_backups.h"
+#include "node/cli/show/show_browse.h"
 #include "node/cli/terminal/confirm.h"
 #include "node/cli/terminal/help.h"
 #include "node/cli/vm.h"

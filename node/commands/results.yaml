@@ -1214,6 +1214,72 @@ Hardware:
           value: {type: string, description: As the option of that name takes it}
           id: {type: string, description: As `vm detach` takes it}
           identity: {type: string, description: A hash that is compared at each start}
+StorageFiles:
+  type: object
+  required: [storage, path, shared, nodes]
+  properties:
+    storage: {type: string}
+    path: {type: string}
+    shared: {type: boolean}
+    nodes:
+      type: array
+      items:
+        type: object
+        required: [node]
+        properties:
+          node: {type: string}
+          unknown: {type: string, description: Why the node has no answer. The other fields are then absent.}
+          complete: {type: boolean, description: False if a limit was reached or something could not be read}
+          files:
+            type: array
+            items:
+              type: object
+              required: [name, size, allocated, modified_ms]
+              properties: {name: {type: string, description: Relative to the storage's path}, size: {type: integer},
+                           allocated: {type: integer}, modified_ms: {type: integer}}
+HostUsage:
+  type: object
+  required: [period_ms, nodes]
+  properties:
+    period_ms: {type: integer}
+    nodes:
+      type: array
+      items:
+        type: object
+        required: [node]
+        properties:
+          node: {type: string}
+          unknown: {type: string, description: Why the node has no answer. The other fields are then absent.}
+          samples:
+            type: array
+            description: The oldest comes first.
+            items:
+              type: object
+              required: [age_ms]
+              properties:
+                age_ms: {type: integer}
+                cpu_percent: {type: number, nullable: true, description: 100 is all processors fully used.}
+                load: {type: number, nullable: true, description: The load average of one minute}
+                memory_bytes: {type: number, nullable: true, description: Without caches that the kernel can drop}
+                memory_percent: {type: number, nullable: true}
+                network_in_bps: {type: number, nullable: true, description: In bytes per second}
+                network_out_bps: {type: number, nullable: true}
+OperationSteps:
+  type: object
+  required: [operation, steps, silent]
+  properties:
+    operation: {type: integer}
+    silent: {type: array, items: {type: string}, description: The members that have not answered}
+    steps:
+      type: array
+      items:
+        type: object
+        required: [node, time_ms, event, text]
+        properties:
+          node: {type: string}
+          time_ms: {type: integer}
+          event: {type: string, enum: [started, done, failed, undoing]}
+          text: {type: string, description: 'The name of the step, or why it failed'}
 HostDevices:
   type: object
   required: [node, devices]

@@ -73,6 +73,7 @@ const struct command_row commands[] = {
 #include "node/commands/rows/drbd_override.inc"
 #include "node/commands/rows/drbd_stack.inc"
 #include "node/commands/rows/doctor.inc"
+#include "node/commands/rows/browse.inc"
 	{0},
 };
 

@@ -9,6 +9,7 @@
 #include "node/observe/checkup.h"
 #include "node/procedures/procedure.h"
 #include "node/requests/backup_files.h"
+#include "node/requests/browse.h"
 #include "node/requests/inquiry.h"
 #include "node/requests/requests_backups.h"
 #include "node/requests/requests_identity.h"

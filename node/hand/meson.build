@@ -10,6 +10,7 @@ essaim_hand = executable('essaim-hand', 'group_signal.c', 'watchdog_device.c',
 # Its helpers: programs of their own, one process a job.
 hand_common = declare_dependency(link_with: static_library('essaim-hand-common', 'common/child.c', c_args: strict))
 files_sources = files(
+  'files/contents.c',
   'files/folder.c',
   'files/in_use.c',
   'files/list.c',
@@ -20,7 +21,7 @@ files_sources = files(
   'files/volume.c',
 )
 essaim_files = executable('essaim-files', files_sources,
-  c_args: strict, dependencies: [actions, proto],
+  c_args: strict, dependencies: [actions, proto, jansson],
   install: true, install_dir: libexec)
 lvm_sources = files(
   'lvm/drbd_devices.c',

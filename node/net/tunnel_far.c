@@ -9,12 +9,15 @@
 #include <unistd.h>
 
 #include "node/observe/usage_history.h"
+#include "node/requests/storages.h"
 #include "node/runner/hand_client.h"
+#include "node/runner/step_log.h"
 #include "actions/programs.h"
 #include "proto/records/vm.h"
 
 #define FAR_MAX 32 /* helpers for others at once: the hand has other work */
 #define CONSOLES_MAX 20 /* of those, so that queries are still answered */
+#define LISTINGS_MAX 8 /* likewise: a helper can hang on a dead file server */
 #define WORDS_MAX 48
 
 /* The helper has ended, and all it said is on its way. */
@@ -97,17 +100,48 @@ static const char *taken(struct tunnel *t, const char *word, const char *uuid, b
 	return consoles < CONSOLES_MAX ? NULL : "the node has too many open consoles: close one";
 }
 
-/* The daemon answers this in place of a helper. The samples of an hour fit the socket's buffer. */
-static const char *give_history(struct tunnel *t, int line, const char *uuid)
+/* NULL: the question is for a helper. */
+static json_t *own_answer(const struct body *body, const char *word, const char *argument)
 {
-	json_t *samples = usage_history_json(t->all->body->usage_history, uuid);
-	char *text = json_dumps(samples, JSON_COMPACT | JSON_REAL_PRECISION(6));
+	if (strcmp(word, "history") == 0)
+		return usage_history_json(body->usage_history, argument);
+	if (strcmp(word, "host-usage") == 0)
+		return json_pack("{s:o}", "samples", usage_history_of_host(body->usage_history, strcmp(argument, "latest") == 0));
+	if (strcmp(word, "steps") == 0)
+		return step_log_json(body->gossip, strtoull(argument, NULL, 10));
+	return NULL;
+}
+
+/* Takes one of those answers, which all fit the socket's buffer. */
+static const char *give_answer(struct tunnel *t, int line, json_t *answer)
+{
+	char *text = json_dumps(answer, JSON_COMPACT | JSON_REAL_PRECISION(6));
 	bool sent = text != NULL && send(line, text, strlen(text), MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)strlen(text);
 	free(text);
-	json_decref(samples);
+	json_decref(answer);
 	close(line);
 	t->job_ended = true;
 	return sent ? NULL : "out of memory";
+}
+
+/* Replaces the name of a storage by its folder, so that no other folder can be listed. NULL, or why not. */
+static const char *begin_listing(struct tunnel *t, const char **name)
+{
+	static struct storage_row row;
+	const struct tunnel *other;
+	uint32_t listings = 0;
+	TAILQ_FOREACH(other, &t->all->list, link)
+		listings += other->lists_files;
+	if (listings >= LISTINGS_MAX)
+		return "it is busy with other lists of files";
+	for (uint32_t cursor = 0; storages_next(t->all->body->gossip, &cursor, &row);) {
+		if (strcmp(row.name, *name) != 0 || !storage_has_path(row.type))
+			continue;
+		*name = row.path;
+		t->lists_files = true;
+		return NULL;
+	}
+	return "it does not know that storage yet";
 }
 
 /* NULL, or why not. */
@@ -124,6 +158,10 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 	                 (strcmp(list[0], "serial") == 0 || strcmp(list[0], "vnc") == 0);
 	request.count -= take_over;
 	const char *why = request.count == 2 ? taken(t, list[0], list[1], take_over) : NULL;
+	if (request.count == 2 && strcmp(list[0], "contents") == 0) {
+		request.program = PROGRAM_FILE_LINE;
+		why = begin_listing(t, &list[1]);
+	}
 	if (why != NULL)
 		return why;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
@@ -137,8 +175,9 @@ static const char *start_helper(struct tunnel *t, struct bytes words)
 		close(pair[1]);
 		return "its host does not know that machine yet: try again";
 	}
-	if (request.count == 2 && strcmp(list[0], "history") == 0)
-		return give_history(t, pair[1], list[1]);
+	json_t *answer = request.count == 2 ? own_answer(t->all->body, list[0], list[1]) : NULL;
+	if (answer != NULL)
+		return give_answer(t, pair[1], answer);
 	if (request.count == 3 && strcmp(list[0], "attachment") == 0) {
 		list[request.count++] = t->all->body->config.data;
 		list[request.count++] = t->all->body->config.socket;

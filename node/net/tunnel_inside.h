@@ -42,6 +42,7 @@ struct tunnel {
 	/* the helper's */
 	uint64_t job;
 	bool line_ended, job_ended;
+	bool lists_files;
 	char console[8 + VM_UUID_TEXT]; /* "serial UUID", "vnc UUID"; "": it is none */
 };
 

@@ -4,6 +4,7 @@ node_sources += files(
   'drbd_checkup.c',
   'drbd_held.c',
   'findings_told.c',
+  'host_counters.c',
   'host_keys.c',
   'lvm_parser.c',
   'observe_clock.c',

@@ -7,6 +7,8 @@
 #include "node/body_clock.h"
 #include "node/commands/json.h"
 #include "node/control/control_verbs.h"
+#include "node/net/host_links.h"
+#include "node/observe/host_counters.h"
 #include "node/requests/usage.h"
 #include "node/rounds.h"
 #include "proto/records/vm.h"
@@ -14,14 +16,23 @@
 #define KEPT (3600 * SECOND)
 #define SAMPLES (3600 * 1000 / USAGE_PERIOD_MS)
 #define FIGURES 6
+#define FIRST_HOST_SAMPLE_MS 2000
 
-static const struct {
+struct figure {
 	const char *measured, *shown;
 	float factor;
-} figures[FIGURES] = {
+};
+
+static const struct figure guest_figures[FIGURES] = {
     {"cpus", "cpu_percent", 100},          {"memory", "memory_bytes", 1},
     {"read_rate", "disk_read_bps", 1},     {"write_rate", "disk_write_bps", 1},
     {"receive_rate", "network_in_bps", 1}, {"send_rate", "network_out_bps", 1},
+};
+
+static const struct figure host_figures[FIGURES] = {
+    {"cpu_percent", "cpu_percent", 1},       {"load", "load", 1},
+    {"memory_bytes", "memory_bytes", 1},     {"memory_percent", "memory_percent", 1},
+    {"network_in_bps", "network_in_bps", 1}, {"network_out_bps", "network_out_bps", 1},
 };
 
 struct sample {
@@ -38,7 +49,8 @@ struct series {
 
 struct usage_history {
 	struct body *body;
-	struct series *guests;
+	struct series *guests, host;
+	struct host_counters counters;
 };
 
 static instant boot_clock(void)
@@ -56,6 +68,18 @@ static struct series *series_of(const struct usage_history *h, const char *uuid)
 	return s;
 }
 
+static void append(struct series *s, const struct figure *figures, const json_t *usage)
+{
+	s->newest = (s->newest + 1) % SAMPLES;
+	struct sample *sample = &s->samples[s->newest];
+	sample->at = boot_clock();
+	for (size_t i = 0; i < FIGURES; i++) {
+		const json_t *value = json_member(usage, figures[i].measured);
+		sample->values[i] =
+		    value == NULL ? -1 : (float)json_number_value(value) * figures[i].factor;
+	}
+}
+
 static void record(struct usage_history *h, const char *uuid, const json_t *usage)
 {
 	struct series *s = series_of(h, uuid);
@@ -67,14 +91,7 @@ static void record(struct usage_history *h, const char *uuid, const json_t *usag
 		s->next = h->guests;
 		h->guests = s;
 	}
-	s->newest = (s->newest + 1) % SAMPLES;
-	struct sample *sample = &s->samples[s->newest];
-	sample->at = boot_clock();
-	for (size_t i = 0; i < FIGURES; i++) {
-		const json_t *value = json_member(usage, figures[i].measured);
-		sample->values[i] =
-		    value == NULL ? -1 : (float)json_number_value(value) * figures[i].factor;
-	}
+	append(s, guest_figures, usage);
 }
 
 static void on_usage(struct body *body, const json_t *answers, void *context)
@@ -122,12 +139,32 @@ static uint32_t take_sample(void *context)
 	return USAGE_PERIOD_MS;
 }
 
-json_t *usage_history_json(const struct usage_history *h, const char *uuid)
+static struct host_counters read_host(void)
 {
-	const struct series *s = series_of(h, uuid);
+	struct host_links links = {0};
+	if (host_links_read(0, &links) < 0)
+		links.count = 0;
+	struct host_counters counters = host_counters_read("/proc", &links, boot_clock());
+	free(links.list);
+	return counters;
+}
+
+static uint32_t sample_host(void *context)
+{
+	struct usage_history *h = context;
+	struct host_counters now = read_host();
+	json_t *usage = host_counters_usage(&h->counters, &now);
+	append(&h->host, host_figures, usage);
+	json_decref(usage);
+	h->counters = now;
+	return USAGE_PERIOD_MS;
+}
+
+static json_t *series_json(const struct series *s, const struct figure *figures, size_t count)
+{
 	instant now = boot_clock();
 	json_t *list = json_array();
-	for (size_t i = 1; s != NULL && i <= SAMPLES; i++) {
+	for (size_t i = SAMPLES - count + 1; s != NULL && i <= SAMPLES; i++) {
 		const struct sample *sample = &s->samples[(s->newest + i) % SAMPLES];
 		if (sample->at == 0 || now - sample->at > KEPT)
 			continue;
@@ -142,13 +179,25 @@ json_t *usage_history_json(const struct usage_history *h, const char *uuid)
 	return list;
 }
 
+json_t *usage_history_json(const struct usage_history *h, const char *uuid)
+{
+	return series_json(series_of(h, uuid), guest_figures, SAMPLES);
+}
+
+json_t *usage_history_of_host(const struct usage_history *h, bool only_latest)
+{
+	return series_json(&h->host, host_figures, only_latest ? 1 : SAMPLES);
+}
+
 struct usage_history *usage_history_create(struct body *body)
 {
 	struct usage_history *h = calloc(1, sizeof *h);
 	if (h == NULL)
 		return NULL;
 	h->body = body;
-	if (rounds_join(body->rounds, USAGE_PERIOD_MS, take_sample, h))
+	h->counters = read_host();
+	if (rounds_join(body->rounds, USAGE_PERIOD_MS, take_sample, h) &&
+	    rounds_join(body->rounds, FIRST_HOST_SAMPLE_MS, sample_host, h))
 		return h;
 	free(h);
 	return NULL;

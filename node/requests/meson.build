@@ -45,6 +45,8 @@ node_sources += files(
   'views/views_vms.c',
   'views/views_volumes.c',
   'host_devices.c',
+  'host_query.c',
+  'browse.c',
   'usage.c',
   'watch.c',
 )

@@ -1,26 +1,16 @@
 /*
  * usage.h: asks hosts for the addresses and the resource use of their guests
- * (node/hand/virt/usage.c). Requests that overlap share one question to a host. A host that does
- * not answer in time is left out, so its guests' values are unknown.
+ * (node/hand/virt/usage.c). The values of a host that does not answer in time are unknown.
  */
 #ifndef ESSAIM_USAGE_H
 #define ESSAIM_USAGE_H
 
-#include <jansson.h>
-
-#include "node/body.h"
-
-struct client;
+#include "node/requests/host_query.h"
 
 #define USAGE_LEVEL 6
 
-/* `answers` maps node names to what essaim-virt printed. It is NULL if the daemon is stopping. */
-typedef void usage_ready(struct body *body, const json_t *answers, void *context);
-
-/* `nodes` is borrowed: {NAME: UUID of one machine, or ""}. `ready` is called once, later. */
-void usage_ask(struct body *body, json_t *nodes, usage_ready *ready, void *context);
-/* Ends all requests. */
-void usage_stop(struct body *body);
+/* host_query, with `nodes` as {NAME: UUID of one machine, or ""}. */
+void usage_ask(struct body *body, json_t *nodes, host_query_ready *ready, void *context);
 
 /* Adds the answers to rows of `vm list`. */
 void usage_add_to_machines(const json_t *answers, json_t *rows);

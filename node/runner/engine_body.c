@@ -7,6 +7,7 @@
 #include "node/body_clock.h"
 #include "actions/coupling/coupling.h"
 #include "node/runner/engine_runner.h"
+#include "node/runner/step_log.h"
 #include "node/journal.h"
 #include "node/net/tunnel.h"
 #include "actions/programs.h"
@@ -60,6 +61,7 @@ static void carry_trace(struct engine_body *e, const struct engine_trace *trace)
 	enum rule_level level = (enum rule_level)engine_rule_level(trace->rule);
 	const char *node = trace->node == 0 ? "" : gossip_name(e->body->gossip, trace->node);
 	char text[1400];
+	step_log_record(e->body->gossip, trace);
 	if (!journal_wants(level))
 		return;
 	engine_trace_sentence(trace, node, text, sizeof text);

@@ -6,6 +6,7 @@ node_sources += files(
   'hand_client.c',
   'hand_message.c',
   'ledger_export.c',
+  'step_log.c',
   'stream_request.c',
   'stream_source.c',
 )

@@ -15,6 +15,15 @@ CASES = [
             {"kind": "pci", "value": "0000:01:00.0", "model": "1234:11e8", "iommu_group": "7", "guests": ["web"]},
             {"kind": "usb", "value": "fffe:0001", "name": "Stick", "reason": "the host uses the disk /dev/sdb"},
             {"kind": "device", "value": "/dev/dri/renderD128", "driver": "i915", "usable": True}]})}),
+    case("storage-files", "a silent host is not an empty one", "storage files local", {"storage files": done({
+        "nodes": [{"node": "n1", "complete": False, "files": [{"name": "iso/a.iso", "size": 1 << 30, "allocated": 0}]},
+                  {"node": "n2", "complete": True, "files": []}, {"node": "n3", "unknown": "it cannot be reached"}]})}),
+    case("node-usage", "an unknown figure is not shown as zero", "node usage", {"node usage": done({"nodes": [
+        {"node": "n1", "samples": [{"age_ms": 4000, "cpu_percent": 37.2, "load": 20.8, "memory_bytes": 3e9,
+                                    "network_in_bps": None, "network_out_bps": 2048.0}]}]})}),
+    case("op-steps", "the steps have their hosts", "op steps 7", {"op steps": done({"silent": ["n3"], "steps": [
+        {"node": "n1", "time_ms": 1000, "event": "started", "text": "create the file"},
+        {"node": "n1", "time_ms": 3500, "event": "failed", "text": "No space left on device"}]})}),
     case("vm-detach", "a device is named", "vm detach web vdb", OPERATION),
     case("vm-delete", "what goes is listed before the name is typed", "vm delete web",
          {"op start": done({**STARTED, "text": GOES})}),

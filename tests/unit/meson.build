@@ -114,6 +114,7 @@ unit_tests = {
   'paths': {'sources': ['gossip/membership/test_paths.c'], 'deps': [fixture['swarm'], gossip]},
   'relay': {'sources': ['gossip/membership/test_relay.c'], 'deps': [fixture['band'], gossip]},
   'replay': {'sources': ['gossip/membership/test_replay.c'], 'deps': [gossip]},
+  'host_counters': {'sources': ['node/test_host_counters.c'], 'deps': [node]},
   'usage_update': {'sources': ['gossip/membership/test_usage_update.c'], 'deps': [node]},
   'add_words': {'sources': ['node/test_add_words.c'], 'deps': [add_words]},
   'client_limit': {'sources': ['node/test_client_limit.c'], 'deps': [node]},

@@ -4,6 +4,7 @@ cli_sources += files(
   'show_cluster.c',
   'show_facts.c',
   'show_host.c',
+  'show_browse.c',
   'show_host_devices.c',
   'show_kept.c',
   'show_kv.c',

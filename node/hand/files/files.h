@@ -48,6 +48,8 @@ int files_failed(int error, const char *what);
 /* ---- folder.c ---- */
 
 int folder_open(const char *path, struct folder *out); /* FILE_DONE, or why not */
+/* A descriptor of the subfolder "a/b/", or of the folder itself for ""; negative errno. */
+int folder_open_below(const struct folder *folder, const char *path);
 void volume_file(const char *name, char out[FILES_NAME_SIZE]);
 void pending_file(const char *operation, const char *name, char out[FILES_NAME_SIZE]);
 void part_file(const char *operation, const char *name, char out[FILES_NAME_SIZE]);
@@ -90,6 +92,8 @@ int files_list(const struct files_call *call);
 void files_names(const struct folder *folder);
 /* "; most there is taken by web.raw (1048576), …": three volumes at most, "" if there are none. */
 void files_largest(const struct folder *folder, char *out, size_t size);
+/* Prints {"files", "complete"} as JSON. Unlike the other words, it reports the size of a file behind a link. */
+int files_contents(const struct files_call *call);
 int files_state(const struct files_call *call);
 int files_create(const struct files_call *call);
 int files_copy(const struct files_call *call);

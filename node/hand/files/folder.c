@@ -83,6 +83,16 @@ static int enter(int at, const char *name, bool last)
 	return fd;
 }
 
+int folder_open_below(const struct folder *folder, const char *path)
+{
+	char parts[PATH_MAX], *rest = parts, *name;
+	int fd = open_one(folder->fd, ".", O_DIRECTORY | O_RDONLY, 0);
+	snprintf(parts, sizeof parts, "%s", path);
+	while (fd >= 0 && (name = strsep(&rest, "/")) != NULL && name[0] != '\0')
+		fd = enter(fd, name, true);
+	return fd;
+}
+
 static int open_path(const char *path)
 {
 	char name[NAME_MAX + 1];

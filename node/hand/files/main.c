@@ -21,7 +21,7 @@ static const struct {
 	{"list", "", files_list},        {"state", "nO", files_state},   {"create", "nsoz", files_create},
 	{"copy", "nmo", files_copy},     {"place", "no", files_place},   {"withdraw", "no", files_withdraw},
 	{"drop", "no", files_drop},      {"extend", "nsz", files_extend}, {"rename", "nm", files_rename},
-	{"remove", "n", files_remove},
+	{"remove", "n", files_remove},   {"contents", "", files_contents},
 };
 
 static bool take_name(const char *text, const char **out)
