@@ -8,14 +8,16 @@ import { OperationTable, useRecentOperations } from "../operations/OperationTabl
 import { Badge, Card, Empty, NodeLink, Note, Page, Tabs } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { MachineButtons } from "./actions";
+import { Backups } from "./Backups";
 import { type Guest, MachineState, mainRow, useGuests } from "./guests";
 import { Hardware, Options } from "./Hardware";
+import { KeptStates } from "./KeptStates";
 import { Busy } from "./MachinesPage";
 import { Summary } from "./Summary";
 
 const TABS = {
   summary: "Summary", console: "Console", serial: "Serial console", shell: "Shell", hardware: "Hardware",
-  options: "Options", history: "Task history",
+  options: "Options", backups: "Backups", history: "Task history",
 };
 
 function MachineHistory({ name, uuid }: { name: string; uuid: string }) {
@@ -48,6 +50,7 @@ function Shown({ guest, tab }: { guest: Guest; tab: string }) {
     {tab === "console" || tab === "serial" ? <Console key={kind} guest={guest} kind={kind} />
       : tab === "shell" && !screen ? <Shell key={guest.name} guest={guest} />
         : tab === "history" ? <MachineHistory name={guest.name} uuid={guest.uuid} />
+        : tab === "backups" ? <><Backups guest={guest} />{guest.managed && <KeptStates guest={guest} />}</>
         : <Details guest={guest} tab={tab} />}
   </Page>;
 }

@@ -1,30 +1,21 @@
-import { useState } from "preact/hooks";
 import { MACHINE_EVENTS } from "../api/cluster";
 import { url } from "../api/request";
 import { useResource } from "../api/resources";
 import type { History, Machine, Reason } from "../api/types";
 import { Action } from "../commands/Action";
-import { Choice } from "../commands/fields";
 import { commaList, count, size } from "../shared/format";
 import { Badges, Card, Empty, Fact, Facts, Meter, NodeLink, Note } from "../shared/parts";
 import { Await, Reasons } from "../shared/Problem";
-import { Graph } from "./Graph";
+import { Graph, Graphs, rate } from "./Graph";
 import { type Guest, isAlive, isAtRisk, MachineState, Protection } from "./guests";
 import { useHistory } from "./history";
 
-const SPANS: [string, string][] = [["300000", "5 minutes"], ["900000", "15 minutes"], ["3600000", "1 hour"]];
-const rate = (bytes: number) => `${size(bytes)}/s`;
-
-function Graphs({ machine, history }: { machine: Machine; history: History }) {
-  const [chosen, choose] = useState<string>(), oldest = history.samples[0]?.age_ms;
+function Usage({ machine, history }: { machine: Machine; history: History }) {
+  const oldest = history.samples[0]?.age_ms, cpus = Math.max(machine.cpus, 1);
   if (oldest === undefined) return <Card><Empty>Graphs appear once the machine has run for a moment.</Empty></Card>;
-  const span = chosen ?? SPANS.find(([ms]) => Number(ms) >= oldest)?.[0] ?? "3600000";
-  const shared = { history, spanMs: Number(span) }, cpus = Math.max(machine.cpus, 1);
-  return <>
-    <div class="section-head">
-      <h2>Usage</h2><Choice name="span" aria-label="Time span" value={span} set={choose} options={SPANS} />
-    </div>
-    <div class="columns">
+  return <Graphs oldestMs={oldest}>{(spanMs) => {
+    const shared = { history, spanMs };
+    return <>
       <Graph {...shared} title="CPU" series={[["cpu_percent", "used"]]} floor={12.5 * cpus}
         format={(percent) => `${Number((percent / cpus).toFixed(1))} %`} />
       <Graph {...shared} title="Memory" series={[["memory_bytes", "on the host"]]} floor={machine.memory || 1 << 20}
@@ -33,8 +24,8 @@ function Graphs({ machine, history }: { machine: Machine; history: History }) {
         floor={1 << 16} format={rate} />
       <Graph {...shared} title="Network" series={[["network_in_bps", "in"], ["network_out_bps", "out"]]}
         floor={1 << 14} format={rate} />
-    </div>
-  </>;
+    </>;
+  }}</Graphs>;
 }
 
 function Obstacles({ name }: { name: string }) {
@@ -78,6 +69,6 @@ export function Summary({ guest, details }: { guest: Guest; details: Machine | u
           : <Empty>{notes === undefined ? "Not known." : "No notes."}</Empty>}
       </Card>
     </div>
-    <Await loaded={history}>{(data) => <Graphs machine={guest} history={data} />}</Await>
+    <Await loaded={history}>{(data) => <Usage machine={guest} history={data} />}</Await>
   </>;
 }

@@ -48,7 +48,7 @@ function useColumns(): Column<Member>[] {
     const own = guests.get(name);
     return !own ? NONE : `${state === "reachable" ? own.filter(isAlive).length : "?"} of ${own.length}`;
   };
-  const meter = (title: string, key: "load" | "memory" | "root"): Column<Member> => ({
+  const meter = (title: string, key: "cpu" | "memory" | "root"): Column<Member> => ({
     title, value: (member) => facts(member)[key] ?? -1, cell: (member) => <Meter percent={facts(member)[key]} />,
     style: "wide",
   });
@@ -57,7 +57,10 @@ function useColumns(): Column<Member>[] {
       <a class="name" href={link("nodes", member.name)}>{member.name}</a><MemberRoles member={member} /></span> },
     { title: "State", value: ({ state }) => state, cell: (member) => <MemberState member={member} /> },
     { title: "Running", value: machines, style: "wide" },
-    meter("Load", "load"), meter("Memory", "memory"), meter("Root disk", "root"),
+    meter("CPU", "cpu"),
+    { title: "Load", value: (member) => facts(member).load ?? -1, style: "number wide",
+      cell: (member) => facts(member).load?.toFixed(2) ?? NONE },
+    meter("Memory", "memory"), meter("Root disk", "root"),
     { title: "Address", value: ({ address }) => address, style: "wide" },
     { title: "Version", value: ({ version }) => version ?? NONE, style: "wide" },
     { title: "Tags", cell: (member) => <Badges texts={tagTexts(member)} />, style: "wide" },

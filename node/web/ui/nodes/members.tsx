@@ -5,8 +5,9 @@ import { Action } from "../commands/Action";
 import { OtherActions } from "../commands/CommandsPage";
 import { duration } from "../shared/format";
 import { Badge, State, type Tone } from "../shared/parts";
+import { type HostSample, useHostUsage } from "./usage";
 
-const PLACED = ["node evacuate", "node restore", "node set"];
+const PLACED = ["node evacuate", "node restore", "node set", "node devices"];
 
 export function memberTone({ state, mark }: Member): Tone {
   if (state === "reachable") return mark ? "warn" : "good";
@@ -31,21 +32,22 @@ export function tagTexts({ tags }: Member): string[] {
   return Object.entries(tags).map(([key, value]) => value ? `${key}=${value}` : key);
 }
 
-export interface HostFacts { host?: Host; load?: number; memory?: number; root?: number }
-
-export function factsOf(wide: Member | undefined): HostFacts {
-  const usage = wide?.state === "reachable" && !wide.usage?.unknown ? wide.usage : undefined;
-  return { host: typeof wide?.host === "object" ? wide.host : undefined,
-    load: usage?.load_percent, memory: usage?.memory_percent, root: usage?.root_percent };
-}
+export interface HostFacts { host?: Host; cpu?: number; load?: number; memory?: number; root?: number }
 
 /** The usage of a member that is not reachable is unknown, however recent the last report. */
+export function factsOf({ state }: Member, wide: Member | undefined, sample: HostSample | undefined): HostFacts {
+  const host = typeof wide?.host === "object" ? wide.host : undefined;
+  const rounded = wide?.usage?.unknown ? undefined : wide?.usage;
+  return state !== "reachable" ? { host } : {
+    host, cpu: sample?.cpu_percent ?? undefined, load: sample?.load ?? undefined,
+    memory: sample?.memory_percent ?? rounded?.memory_percent, root: rounded?.root_percent,
+  };
+}
+
 export function useHostFacts(): (member: Member) => HostFacts {
   const wide = new Map(useMemberUsage().data?.map((member) => [member.id, member]));
-  return (member) => {
-    const found = wide.get(member.id);
-    return factsOf(found && { ...found, state: member.state });
-  };
+  const latest = new Map(useHostUsage().data?.nodes.map(({ node, samples }) => [node, samples?.at(-1)]));
+  return (member) => factsOf(member, wide.get(member.id), latest.get(member.name));
 }
 
 export function MaintenanceActions({ member }: { member: Member }) {

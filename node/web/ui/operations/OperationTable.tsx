@@ -10,7 +10,10 @@ import { Progress, State, type Tone } from "../shared/parts";
 import { link } from "../shared/route";
 import { type Column, Table } from "../shared/Table";
 
-const TONES: Record<string, Tone> = { done: "good", failed: "bad", undone: "warn", refused: "warn", unknown: "bad" };
+const TONES: Record<string, Tone> = { done: "good", failed: "bad", undone: "bad", refused: "bad", unknown: "bad" };
+export const UNDONE = "It failed or was cancelled, and has left no change behind.";
+
+export const hasFailed = ({ state }: Operation) => TONES[state] === "bad";
 
 /** A host's recording of a definition is routine, so only the audit log lists it. */
 const isRoutine = ({ verb, noun, state }: Operation) => noun === "vm" && verb === "sync" && state === "done";
@@ -30,7 +33,10 @@ export function operationTitle(operation: Operation): string {
 }
 
 export function OperationState({ operation }: { operation: Operation }) {
-  return <State tone={TONES[operation.state] ?? "busy"}>{operation.undoing ? "undoing" : operation.state}</State>;
+  const { state, undoing } = operation;
+  return <State tone={TONES[state] ?? "busy"} title={state === "undone" ? UNDONE : undefined}>
+    {undoing ? "undoing" : state}
+  </State>;
 }
 
 export function OperationProgress({ operation }: { operation: Operation }) {

@@ -28,12 +28,12 @@ function arcsIn(map: HTMLElement, cuts: { from: string; to: string }[]): string 
 }
 
 function Tile({ member, guests }: { member: Member; guests: Guest[] }) {
-  const { load, memory } = useHostFacts()(member);
+  const { cpu, memory } = useHostFacts()(member);
   return <a class={`tile ${memberTone(member)}`} data-node={member.name} href={link("nodes", member.name)}>
     <div class="tile-head"><strong>{member.name}</strong><MemberRoles member={member} /></div>
     <MemberState member={member} />
     <div class="tile-meters">
-      <span>Load</span><Meter percent={load} /><span>Memory</span><Meter percent={memory} />
+      <span>CPU</span><Meter percent={cpu} /><span>Memory</span><Meter percent={memory} />
     </div>
     <div class="dots">
       {guests.slice(0, DOTS_MAX).map((guest) =>

@@ -3,21 +3,29 @@ import { type Loaded, useResource } from "../api/resources";
 import type { Finding, Findings, Member, Status, Storage } from "../api/types";
 import { type Guest, isAlive, isAtRisk, useGuests } from "../machines/guests";
 import { Copyable } from "../shared/Copyable";
-import { capital, count, NONE, size, time } from "../shared/format";
+import { capital, count, groupBy, NONE, size, time } from "../shared/format";
 import { Icon } from "../shared/Icon";
 import { Badge, Card, Empty, Page, type Tone } from "../shared/parts";
-import { Await } from "../shared/Problem";
+import { Await, Reasons } from "../shared/Problem";
 import { link } from "../shared/route";
 import { ClockCard, DnsCard } from "./ClocksAndDns";
 import { ClusterMap, cutLinks, DETAILED_MAX } from "./ClusterMap";
 
 const SEVERITIES = { error: "bad", warning: "warn", info: "idle" } as const;
 const RANKS = Object.keys(SEVERITIES);
+const NAMED_MAX = 8;
 
 interface Facts { status: Status; members: Member[]; guests: Guest[]; findings: Findings }
 
+/** The findings that differ only in their node and their figures, the worst first. */
+function alike(findings: Finding[]): Finding[][] {
+  const sorted = [...findings].sort((a, b) => RANKS.indexOf(a.severity) - RANKS.indexOf(b.severity));
+  return [...groupBy(sorted, ({ code, severity, about, detail = "", what }) =>
+    [code, severity, about ? detail : what].join()).values()];
+}
+
 function troublesOf({ status, members, guests, findings }: Facts): [Tone, string][] {
-  const of = (severity: string) => findings.findings.filter((finding) => finding.severity === severity).length;
+  const of = (severity: string) => alike(findings.findings).filter(([first]) => first?.severity === severity).length;
   const counts: [Tone, number, string, string][] = [
     ["bad", members.filter(({ state }) => state !== "reachable").length, "node", " not reachable"],
     ["bad", of("error"), "error", ""],
@@ -84,7 +92,17 @@ function Figures({ status, members, guests }: Omit<Facts, "findings">) {
   </div>;
 }
 
-function FindingItem({ finding }: { finding: Finding }) {
+function OtherNodes({ findings }: { findings: Finding[] }) {
+  const names = findings.length > NAMED_MAX ? count(findings.length, "more node")
+    : findings.map(({ about }) => about).join(", ");
+  return <details>
+    <summary>The same for {names}</summary>
+    <Reasons reasons={findings.map(({ what, command }) => ({ why: what, command }))} />
+  </details>;
+}
+
+function FindingItem({ group: [finding, ...others] }: { group: Finding[] }) {
+  if (!finding) return null;
   return <div class="finding">
     <div class="badges">
       <Badge tone={SEVERITIES[finding.severity]}>{finding.severity}</Badge><strong>{finding.what}</strong>
@@ -93,14 +111,14 @@ function FindingItem({ finding }: { finding: Finding }) {
     {finding.detail && !finding.what.includes(finding.detail) && <p class="lines">{finding.detail}</p>}
     <p class="muted">{finding.why}</p>
     {finding.command && <Copyable text={finding.command} />}
+    {others.length > 0 && <OtherNodes findings={others} />}
   </div>;
 }
 
 function FindingList({ loaded, guests }: { loaded: Loaded<Findings>; guests: Guest[] }) {
   const atRisk = guests.filter(isAtRisk);
   return <Card title="Findings"><Await loaded={loaded}>{({ findings, silent }) => <div class="findings">
-    {[...findings].sort((a, b) => RANKS.indexOf(a.severity) - RANKS.indexOf(b.severity))
-      .map((finding, i) => <FindingItem key={i} finding={finding} />)}
+    {alike(findings).map((group, i) => <FindingItem key={i} group={group} />)}
     {atRisk.map(({ name, node, ha_reason }) => <div key={`${name} ${node}`} class="finding">
       <div class="badges">
         <Badge tone="warn">HA</Badge><strong><a href={link("machines", name)}>{name}</a> is not protected</strong>

@@ -4,6 +4,7 @@ const PATHS = {
   node: "M2 2.5h12V7H2zM2 9h12v4.5H2zM4.5 4.75h.5M4.5 11.25h.5",
   storage: "M2.5 4c0-2.7 11-2.7 11 0s-11 2.7-11 0v8c0 2.7 11 2.7 11 0V4M2.5 8c0 2.7 11 2.7 11 0",
   drbd: "M2 5.5h11l-3-3M14 10.5H3l3 3",
+  network: "M6 1.5h4v4H6zM1.5 10.5h4v4h-4zM10.5 10.5h4v4h-4zM8 5.5V8M3.5 10.5V8h9v2.5",
   operations: "M1.5 8h3l2-5 3 10 2-5h3",
   clock: "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 2",
   audit: "M3 1.5h10v13H3zM5.5 5h5M5.5 8h5M5.5 11h3",

@@ -51,7 +51,7 @@ function MoreRows({ store, left }: { store: Store<View>; left: number }) {
     if (button.current) observer.observe(button.current);
     return () => observer.disconnect();
   }, [left]);
-  return <button ref={button} class="plain more-rows"
+  return <button ref={button} type="button" class="plain more-rows"
     onClick={() => store.set({ ...store.value, limit: store.value.limit + 4 * BATCH })}>
     Show more ({left} left)
   </button>;
@@ -61,7 +61,8 @@ function Heading<T>({ column, store }: { column: Column<T>; store: Store<View> }
   const view = store.value, current = view.column === column.title;
   if (!column.value) return <th class={column.style}>{column.title}</th>;
   return <th class={column.style} aria-sort={current ? (view.descending ? "descending" : "ascending") : undefined}>
-    <button onClick={() => store.set({ ...view, column: column.title, descending: current && !view.descending })}>
+    <button type="button"
+      onClick={() => store.set({ ...view, column: column.title, descending: current && !view.descending })}>
       {column.title}
     </button>
   </th>;

@@ -44,9 +44,9 @@ export function duration(ms: number): string {
 }
 
 /** A time in the browser's zone. Today's date is left out. */
-export function time(iso: string | null | undefined): string {
-  if (!iso) return NONE;
-  const date = new Date(iso), two = (part: number) => String(part).padStart(2, "0");
+export function time(when: string | number | null | undefined): string {
+  if (!when) return NONE;
+  const date = new Date(when), two = (part: number) => String(part).padStart(2, "0");
   const clock = [date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(":");
   if (date.toDateString() === new Date().toDateString()) return clock;
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${clock.slice(0, 5)}`;

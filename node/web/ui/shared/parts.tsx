@@ -92,3 +92,7 @@ export function Fact({ name, actions, children }: Children & { name: string; act
 export function NodeLink({ name }: { name: string }) {
   return <a class="quiet" href={link("nodes", name)}>{name}</a>;
 }
+
+export function MachineLinks({ names }: { names: string[] }) {
+  return <span class="badges">{names.map((name) => <a key={name} href={link("machines", name)}>{name}</a>)}</span>;
+}

@@ -13,8 +13,8 @@ const UNFOLDED_MAX = 40; // With more machines, nodes start folded.
 
 export const SECTIONS: [string, string, IconName][] = [
   ["", "Overview", "overview"], ["machines", "Machines", "machine"], ["nodes", "Nodes", "node"],
-  ["storage", "Storage", "storage"], ["drbd", "DRBD", "drbd"], ["backups", "Backups", "shield"],
-  ["operations", "Operations", "operations"],
+  ["storage", "Storage", "storage"], ["drbd", "DRBD", "drbd"], ["networks", "Networks", "network"],
+  ["backups", "Backups", "shield"], ["operations", "Operations", "operations"],
   ["jobs", "Jobs", "clock"], ["audit", "Audit log", "audit"], ["users", "Users", "user"],
   ["settings", "Settings", "settings"], ["commands", "Commands", "terminal"],
 ];

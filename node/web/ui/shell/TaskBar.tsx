@@ -1,7 +1,7 @@
 import { useOpenOperations } from "../api/cluster";
 import { hasEnded } from "../api/operations";
 import { useProgress, useProgressWatches } from "../api/progress";
-import { OperationTable, operationTitle, useRecentOperations } from "../operations/OperationTable";
+import { hasFailed, OperationState, OperationTable, operationTitle, useRecentOperations } from "../operations/OperationTable";
 import { Icon } from "../shared/Icon";
 import { Progress } from "../shared/parts";
 import { preference, useStore } from "../shared/store";
@@ -20,7 +20,9 @@ export function TaskBar() {
     <button class="task-summary" aria-expanded={open} onClick={() => tasks.set(open ? "closed" : "open")}>
       <Icon name={open ? "down" : "right"} /><strong>Tasks</strong>
       {running.length > 0 && <><span>{running.length} running</span><Progress done={progress} /></>}
-      {first && <span class="muted">{operationTitle(first)}: {phase || first.state}</span>}
+      {first && <span class="muted">
+        {operationTitle(first)}: {hasFailed(first) ? <OperationState operation={first} /> : phase || first.state}
+      </span>}
     </button>
     {open && <div class="task-list"><OperationTable name="tasks" rows={operations} /></div>}
   </aside>;

@@ -4,6 +4,7 @@ import { ConsoleWindow } from "../console/Console";
 import { DrbdPage } from "../drbd/DrbdPage";
 import { MachinePage } from "../machines/MachinePage";
 import { MachinesPage } from "../machines/MachinesPage";
+import { NetworksPage } from "../nodes/NetworksPage";
 import { NodePage } from "../nodes/NodePage";
 import { NodesPage } from "../nodes/NodesPage";
 import { SettingsPage } from "../nodes/SettingsPage";
@@ -18,8 +19,9 @@ export function OtherPage({ parts: [section, name, tab] }: { parts: string[] }) 
   switch (section) {
   case "console": return <ConsoleWindow name={name ?? ""} kind={tab === "serial" ? tab : "vnc"} />;
   case "machines": return name ? <MachinePage name={name} tab={tab} /> : <MachinesPage />;
-  case "nodes": return name ? <NodePage name={name} /> : <NodesPage />;
+  case "nodes": return name ? <NodePage name={name} tab={tab} /> : <NodesPage />;
   case "storage": return name ? <StoragePage name={name} /> : <StoragesPage />;
+  case "networks": return <NetworksPage />;
   case "backups": return <BackupsPage />;
   case "drbd": return <DrbdPage />;
   case "operations": return name ? <OperationPage number={name} /> : <OperationsPage />;

@@ -12,6 +12,7 @@ import { Badge, Card, Empty, Meter, NodeLink, Page, State } from "../shared/part
 import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
 import { type Column, Table } from "../shared/Table";
+import { OtherFiles } from "./OtherFiles";
 import { placeOf } from "./storages";
 import { UploadButton } from "./UploadDialog";
 import { KeptDisks, VolumeList } from "./Volumes";
@@ -89,6 +90,7 @@ export function StoragesPage() {
   </>}>
     <Await loaded={loaded}>{({ declared }) => <SideBySide storages={declared} />}</Await>
     <VolumeList />
+    {loaded.data?.declared.map(({ name, path }) => path && <OtherFiles key={name} storage={name} />)}
     <KeptDisks />
     <VolumeGroups groups={loaded.data?.storages ?? []} />
   </Page>;
@@ -116,6 +118,7 @@ export function StoragePage({ name }: { name: string }) {
         ]} />
       </Card>
       <VolumeList storage={name} group={storage.vg} />
+      {storage.path && <OtherFiles storage={name} />}
     </Page>;
   }}</Await>;
 }

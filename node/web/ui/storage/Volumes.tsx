@@ -4,9 +4,8 @@ import type { KeptDisk, Machine, Volume, Volumes } from "../api/types";
 import { Action } from "../commands/Action";
 import { compareText, count, duration, groupBy, matches, size, sizeWord } from "../shared/format";
 import { Menu } from "../shared/Menu";
-import { Card, NodeLink, Note, State } from "../shared/parts";
+import { Card, MachineLinks, NodeLink, Note, State } from "../shared/parts";
 import { Await } from "../shared/Problem";
-import { link } from "../shared/route";
 import { Table, useFilter } from "../shared/Table";
 import { diskVolume, volumeTitle } from "./storages";
 
@@ -64,8 +63,8 @@ export function VolumeList({ storage, group }: { storage?: string; group?: strin
             { title: "Node", value: (row) => row.node,
               cell: (row) => row.node ? <NodeLink name={row.node} /> : "shared" },
             { title: "Size", value: (row) => row.size, cell: (row) => size(row.size), style: "number" },
-            { title: "Used by", value: (row) => usedBy(row).join(), style: "wide", cell: (row) => <span class="badges">
-              {usedBy(row).map((vm) => <a key={vm} href={link("machines", vm)}>{vm}</a>)}</span> },
+            { title: "Used by", value: (row) => usedBy(row).join(), style: "wide",
+              cell: (row) => <MachineLinks names={usedBy(row)} /> },
             { title: "State", value: (row) => row.there, style: "wide",
               cell: ({ there }) => <State tone={there === "yes" ? "good" : "warn"}>{PRESENCE[there] ?? there}</State> },
             { title: "", cell: (row) => <VolumeMenu volume={row} />, style: "end" },

@@ -27,6 +27,7 @@ OWNERS = (
     ("containers", r"/v1/containers"),  # containers.py
     ("access", r"/v1/(web|users|api-tokens|session|commands)"),  # web_access.py
     ("web guests", r"/v1/(vms/{name}/history|volumes/upload)"),  # web_guests.py
+    ("host views", r"/v1/(usage|storages/{name}/files|operations/{operation}/steps)"),  # web_views.py
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
     ("networks", r"/v1/networks"),  # guest_networks.py
     ("import", r"/v1/vms/import"),  # importing.py
