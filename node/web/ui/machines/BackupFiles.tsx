@@ -63,7 +63,7 @@ function Folder({ backup, path, busy, open, take }: {
   const [loaded, setLoaded] = useState<Loaded<Listing>>({}), query = queryOf(backup, path);
   const name = `files in ${backup.id}${path}`, [words, filter] = useFilter(name);
   useEffect(() => {
-    request<Listing>("GET", `v1/backups/files?${query}`)
+    request<Listing>("GET", `/v1/backups/files?${query}`)
       .then((data) => setLoaded({ data }), (error) => setLoaded({ error: refusalOf(error) }));
   }, [query]);
   return <>
@@ -81,7 +81,9 @@ function Folder({ backup, path, busy, open, take }: {
           { title: "Changed", style: "wide", cell: (row) => time(row.modified_ms) },
           { title: "", style: "end", cell: (row) => !row.unreadable && ["file", "folder"].includes(row.type) &&
             <button type="button" class="plain" aria-label={`Download ${row.name}`} disabled={busy}
-              onClick={() => take(row)}>{row.type === "folder" ? "Download tar" : "Download"}</button> },
+              onClick={() => take(row)}>
+              <span class="label">{row.type === "folder" ? "Download tar" : "Download"}</span>
+            </button> },
         ]} /></Card>
     </>}</Await>
   </>;

@@ -20,11 +20,12 @@ const CATALOG_MS = 300_000; // Each fetch runs restic on the node.
 
 function Actions({ guest, backup: { id, repository, time_ms } }: { guest: Guest; backup: Backup }) {
   const { name } = guest, args = { name, id, repository };
+  const copy = { as: `${name}-restored` }; // Also for an emptied field, which would otherwise replace the machine.
   return <Menu label={`Actions for the backup ${id}`}>
     <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={args} fields={["storage"]}
       unless={isAlive(guest) && "Shut the machine down first, or restore a copy."} />
-    <Action command="backup restore" label="Restore a copy…" title={`Restore a copy of ${name}`} args={args}
-      fields={["as", "node", "storage"]} initial={{ as: `${name}-restored` }} />
+    <Action command="backup restore" label="Restore a copy…" title={`Restore a copy of ${name}`}
+      args={{ ...args, ...copy }} fields={["as", "node", "storage"]} initial={copy} />
     <Action command="backup files" label="Browse files…"
       dialog={() => <BackupFilesDialog title={`Files of ${name}, ${time(time_ms)}`} backup={args} />} />
     <hr />
@@ -44,7 +45,7 @@ function Remarks({ backup: { label, excluded = [], omitted = [], doubtful, forei
 }
 
 function BackupList({ guest }: { guest: Guest }) {
-  const loaded = useResource<Catalog>(url`v1/backups?name=${guest.name}`, { on: CHANGES, everyMs: CATALOG_MS });
+  const loaded = useResource<Catalog>(url`/v1/backups?name=${guest.name}`, { on: CHANGES, everyMs: CATALOG_MS });
   return <Await loaded={loaded}>{({ backups, unreadable }) => {
     const own = backups.filter(({ uuid }) => uuid === guest.uuid);
     return <>
@@ -57,7 +58,7 @@ function BackupList({ guest }: { guest: Guest }) {
         empty="No backups were found." columns={[
           { title: "Time", value: (row) => row.time_ms, cell: (row) => time(row.time_ms) },
           { title: "Label", value: (row) => row.label, cell: (row) => <Remarks backup={row} /> },
-          { title: "State", value: ({ consistency = "unknown" }) => consistency.replace("_", " "), style: "wide" },
+          { title: "Consistency", value: ({ consistency = "unknown" }) => consistency.replace("_", " "), style: "wide" },
           { title: "Repository", value: (row) => row.repository, style: "wide" },
           { title: "Data", value: (row) => row.size, cell: (row) => size(row.size), style: "number" },
           { title: "", style: "end", cell: (row) => <Actions guest={guest} backup={row} /> },
@@ -67,7 +68,7 @@ function BackupList({ guest }: { guest: Guest }) {
 }
 
 export function Backups({ guest }: { guest: Guest }) {
-  const loaded = useResource<{ repositories: unknown[] }>("v1/repositories", { on: CHANGES });
+  const loaded = useResource<{ repositories: unknown[] }>("/v1/repositories", { on: CHANGES });
   const { name } = guest, none = loaded.data?.repositories.length === 0 && "There is no repository.";
   return <Card title="Backups" actions={<Action command="backup run" label="Back up…" title={`Back up ${name}`}
     verb="Back up" args={{ name }} unless={none}

@@ -26,11 +26,12 @@ function Disks({ state }: { state: KeptState }) {
 
 export function KeptStates({ guest }: { guest: Guest }) {
   const { name } = guest;
-  const loaded = useResource<{ states: KeptState[] }>(url`v1/vms/${name}/states`, { on: /^operation-end/ });
+  const loaded = useResource<{ states: KeptState[] }>(url`/v1/vms/${name}/states`, { on: /^operation-end/ });
   return <Card title="Earlier states"><Await loaded={loaded}>{({ states }) =>
     <Table name={`states of ${name}`} rows={states} keyOf={({ id }) => id}
       empty="None is kept. A restore, a revert or a move of disks keeps the state that it replaces." columns={[
-        { title: "Age", value: (row) => row.age_ms, cell: (row) => duration(Math.max(0, row.age_ms)) },
+        { title: "Age", value: (row) => row.age_ms,
+          cell: (row) => row.age_ms < 60_000 ? "under 1 min" : duration(row.age_ms) },
         { title: "Replaced by", cell: (row) => <a href={link("operations", row.operation)}>{row.command}</a> },
         { title: "Node", value: (row) => row.node, style: "wide" },
         { title: "Disks", cell: (row) => <Disks state={row} /> },

@@ -20,7 +20,7 @@ function Use({ device: { guests, usable, reason } }: { device: Device }) {
 
 export function Devices({ node }: { node: string }) {
   const denied = useWhyNot("admin", false), name = `devices of ${node}`, [query, filter] = useFilter(name);
-  const loaded = useResource<{ devices: Device[] }>(denied ? "" : url`v1/members/${node}/devices`,
+  const loaded = useResource<{ devices: Device[] }>(denied ? "" : url`/v1/members/${node}/devices`,
     { on: /^operation-end vm/, everyMs: 30_000 });
   if (denied) return <Card><Empty>{denied}</Empty></Card>;
   return <Card title="Devices for guests" actions={filter}><Await loaded={loaded}>{({ devices }) =>

@@ -30,7 +30,7 @@ function OtherBridges({ networks }: { networks: Network[] }) {
 }
 
 export function NetworksPage() {
-  const loaded = useResource<{ networks: Network[] }>("v1/networks", { on: /^(member-|operation-end)/ });
+  const loaded = useResource<{ networks: Network[] }>("/v1/networks", { on: /^(member-|operation-end)/ });
   return <Page title="Networks" actions={<Action command="network add" label="Add network" icon="plus" />}>
     <Await loaded={loaded}>{({ networks }) => <>
       <Card title="VLANs">

@@ -47,8 +47,8 @@ function Details({ member, details }: { member: Member; details: Member | undefi
       <Fact name="Root disk"><Meter percent={root} /></Fact>
       {useStorages().data?.declared.map(({ name, seen }) => {
         const view = seen.find(({ node }) => node === member.name);
-        return view && <Fact key={name} name={`Storage ${name}`} actions={<a href={link("storage", name)}>Open</a>}>
-          <StorageCell view={view} />
+        return view && <Fact key={name} name={`Storage ${name}`}>
+          <a class="quiet" href={link("storage", name)}><StorageCell view={view} /></a>
         </Fact>;
       })}
     </Facts></Card>
@@ -72,7 +72,7 @@ function Details({ member, details }: { member: Member; details: Member | undefi
 
 function Summary({ member }: { member: Member }) {
   const { name } = member, guests = useGuests().data?.filter(({ node }) => node === name);
-  const details = useResource<Member>(url`v1/members/${name}`, { on: MEMBER_EVENTS }).data;
+  const details = useResource<Member>(url`/v1/members/${name}`, { on: MEMBER_EVENTS }).data;
   return <>
     <Details member={member} details={details} />
     {isCurrentMember(member) && <Usage name={name} host={factsOf(member, details, undefined).host} />}

@@ -8,5 +8,5 @@ interface HostUsage { period_ms: number; nodes: { node: string; unknown?: string
 
 /** The last hour of one member, or the latest sample of each. */
 export function useHostUsage(name?: string) {
-  return useResource<HostUsage>(name ? url`v1/usage?name=${name}` : "v1/usage", { everyMs: 15_000 });
+  return useResource<HostUsage>(name ? url`/v1/usage?name=${name}` : "/v1/usage", { everyMs: 15_000 });
 }

@@ -11,7 +11,7 @@ import { link } from "../shared/route";
 import { type Column, Table } from "../shared/Table";
 
 const TONES: Record<string, Tone> = { done: "good", failed: "bad", undone: "bad", refused: "bad", unknown: "bad" };
-export const UNDONE = "It failed or was cancelled, and has left no change behind.";
+export const UNDONE = "It failed or was cancelled, and was rolled back.";
 
 export const hasFailed = ({ state }: Operation) => TONES[state] === "bad";
 

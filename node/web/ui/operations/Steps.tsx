@@ -27,7 +27,7 @@ function rowsOf(lines: Line[]): Line[] {
 }
 
 export function Steps({ title, operation }: { title: string; operation: Operation }) {
-  const loaded = useResource<{ steps: Line[]; silent: string[] }>(url`v1/operations/${operation.operation ?? 0}/steps`,
+  const loaded = useResource<{ steps: Line[]; silent: string[] }>(url`/v1/operations/${operation.operation ?? 0}/steps`,
     { on: /^operation-end/, everyMs: hasEnded(operation) ? 60_000 : 5000 });
   if (loaded.error?.code === "upgrade_required") return null;
   return <Card title={title}><Await loaded={loaded}>{({ steps, silent }) => <>

@@ -93,8 +93,8 @@ function Figures({ status, members, guests }: Omit<Facts, "findings">) {
 }
 
 function OtherNodes({ findings }: { findings: Finding[] }) {
-  const names = findings.length > NAMED_MAX ? count(findings.length, "more node")
-    : findings.map(({ about }) => about).join(", ");
+  const nodes = [...new Set(findings.map(({ about }) => about))];
+  const names = nodes.length > NAMED_MAX ? count(nodes.length, "more node") : nodes.join(", ");
   return <details>
     <summary>The same for {names}</summary>
     <Reasons reasons={findings.map(({ what, command }) => ({ why: what, command }))} />

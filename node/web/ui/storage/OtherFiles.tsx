@@ -5,10 +5,11 @@ import { Action } from "../commands/Action";
 import { CommandDialog } from "../commands/CommandDialog";
 import { Choice, Field } from "../commands/fields";
 import { groupBy, matches, size, time } from "../shared/format";
-import { Card, MachineLinks, NodeLink, Note } from "../shared/parts";
+import { Badge, Card, MachineLinks, NodeLink, Note } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { Table, useFilter } from "../shared/Table";
 import { type StorageFiles, type StoredFile, useStorageFiles } from "./files";
+import { useKeptDisks } from "./Volumes";
 
 /** As for a volume, `node` is empty on a shared storage. */
 interface Row extends StoredFile { node: string; path: string }
@@ -28,6 +29,11 @@ function InsertDialog({ command, file }: { command: Command; file: Row }) {
         options={[["", "Choose…"], ...machines.map((one): [string, string] => [one.name, one.name])]} />
     </Field>
   </CommandDialog>;
+}
+
+function FileName({ file: { name, node, path } }: { file: Row }) {
+  const kept = useKeptDisks()?.find((disk) => disk.path === path && (node === "" || disk.node === node));
+  return <span class="badges"><span class="name">{name}</span>{kept && <Badge>kept for {kept.owner}</Badge>}</span>;
 }
 
 function Files({ name, query, listing: { path, shared, nodes } }: {
@@ -51,7 +57,7 @@ function Files({ name, query, listing: { path, shared, nodes } }: {
     <Table name={name} rows={rows} keyOf={(row) => `${row.node} ${row.name}`}
       empty={lacking.length > 0 ? "No other files are known." : "The folder has no files other than volumes."}
       columns={[
-        { title: "File", value: (row) => row.name, cell: (row) => <span class="name">{row.name}</span>, style: "wrap" },
+        { title: "File", value: (row) => row.name, cell: (row) => <FileName file={row} />, style: "wrap" },
         { title: "Node", value: (row) => row.node, cell: ({ node }) => node ? <NodeLink name={node} /> : "shared" },
         { title: "Size", value: (row) => row.size, cell: (row) => size(row.size), style: "number" },
         { title: "Allocated", value: (row) => row.allocated, cell: (row) => size(row.allocated), style: "number wide" },

@@ -113,7 +113,7 @@ export function StoragePage({ name }: { name: string }) {
       <Card title="Nodes">
         <Table name={`nodes of ${name}`} rows={storage.seen} keyOf={({ node }) => node} empty="None." columns={[
           { title: "Node", value: ({ node }) => node, cell: ({ node }) => <NodeLink name={node} /> },
-          { title: "Space", value: ({ free }) => free, cell: (view) => <StorageCell view={view} /> },
+          { title: "Space", value: ({ free }) => free, cell: (view) => <StorageCell view={view} />, style: "stacked" },
           { title: "Remarks", cell: ({ why }) => why, style: "wrap" },
         ]} />
       </Card>

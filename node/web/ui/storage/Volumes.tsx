@@ -76,8 +76,11 @@ export function VolumeList({ storage, group }: { storage?: string; group?: strin
   }}</Await>;
 }
 
+export const useKeptDisks = () =>
+  useResource<{ kept: KeptDisk[] }>("/v1/kept-disks", { on: /^operation-end/ }).data?.kept;
+
 export function KeptDisks() {
-  const kept = useResource<{ kept: KeptDisk[] }>("/v1/kept-disks", { on: /^operation-end/ }).data?.kept;
+  const kept = useKeptDisks();
   return !kept?.length ? null : <Card title="Disks kept after a migration or deletion">
     <Table name="kept disks" rows={kept} keyOf={(row) => `${row.node} ${row.path}`} empty="" columns={[
       { title: "Owner", value: (row) => row.owner },

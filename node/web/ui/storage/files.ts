@@ -11,6 +11,6 @@ export interface StorageFiles {
 }
 
 export function useStorageFiles(storage: string): Loaded<StorageFiles> {
-  return useResource(url`v1/storages/${storage}/files`,
+  return useResource(url`/v1/storages/${storage}/files`,
     { on: /^(member-|operation-end (volume|storage))/, everyMs: LISTED_MS });
 }

@@ -23,6 +23,7 @@ from web_site import Client, Web
 ISO = "iso/Win 11 <b>é & more.ISO"
 ODD = "a+b &c#é.bin"
 BACKUP_MENU = "[aria-label=Backups] .menu > button"
+STATE_MENU = "[aria-label='Earlier states'] .menu > button"
 # The next download ends before its last line.
 CUT_DOWNLOAD = """const usual = window.fetch;
 window.fetch = async (...all) => {
@@ -89,7 +90,12 @@ def restore_and_revert(v: Site, b: Browser) -> None:
         return v.s.file(1, disks(v.s, "web")[0])
     saved = disk().read_bytes()
     disk().write_bytes(later := b"later" + saved[5:])
-    for menu, verb, wanted in ((BACKUP_MENU, "Restore", saved), ("[aria-label^='Actions for the state']", "Revert", later)):
+    b.press(BACKUP_MENU)
+    b.click("Restore a copy…")
+    b.fill(**{"as": ""})
+    b.sees("--as web-restored")
+    b.click("Cancel")
+    for menu, verb, wanted in ((BACKUP_MENU, "Restore", saved), (STATE_MENU, "Revert", later)):
         b.press(menu)
         b.click(f"{verb}…")
         b.fill(confirm="web")
@@ -147,10 +153,10 @@ def networks(b: Browser, call: Calls) -> None:
 
 def as_operator(b: Browser, web: Web) -> None:
     """The findings are prepared, because the real ones depend on the machine that runs the test."""
-    b.can({f"GET {root}v1/findings": {"silent": [], "findings": [
+    b.can({"GET /v1/findings": {"silent": [], "findings": [
         {"code": "STORAGE_FULL", "severity": "warning", "about": node, "where": [node], "detail": name, "why": "",
          "what": f"{name} is full on {node}", "command": f"df   # on {node}", "since": "2026-01-01T00:00:00Z"}
-        for node, name in (("n1", "local"), ("n2", "local"), ("n3", "local"), ("n1", "vms"))]} for root in ("", "/")})
+        for node, name in (("n1", "local"), ("n2", "local"), ("n3", "local"), ("n1", "vms"))]}})
     b.open("about:blank")
     b.log_in(web.link("--role", "operator"))
     b.sees("2 warnings", "local is full on n1", "vms is full on n1")
@@ -173,7 +179,7 @@ def silent_host(v: Site, b: Browser, call: Calls) -> None:
         expect(first["node"] == "n1" and set(second) == {"node", "unknown"}, second)
     die(v.s.h, 2)
     b.go("storage")
-    b.sees("The files on n2 are unknown", ISO)
+    b.sees("The files on n2 are unknown", ISO, "kept for web")
     b.go("storage/local")
     b.sees("Remarks", "The files on n2 are unknown")
     fits(b, "storage-files")
