@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "node/commands/form_fields.h"
 #include "node/control/control_verbs.h"
 
 static const char *kind_name(const struct option *o)
@@ -62,6 +63,26 @@ static json_t *parameter_json(const struct command_row *c, const struct paramete
 	                     strcmp(p->key, "link") == 0);
 }
 
+static bool job_takes(const struct command_row *c, const char *key)
+{
+	json_t *args = json_pack("{s:b}", key, true);
+	char reason[200];
+	bool takes = command_can_be_job(c, args, reason, sizeof reason);
+	json_decref(args);
+	return takes;
+}
+
+static json_t *field_json(const struct command_row *c, const struct parameter *p)
+{
+	const struct form_field *field = form_field_of(c, p->key);
+	json_t *out = parameter_json(c, p);
+	json_object_set_new(out, "value_type", json_string(field != NULL ? field->type : "plain"));
+	json_object_set_new(out, "label", json_string(field != NULL ? field->label : p->key));
+	if (c->operation && !job_takes(c, p->key))
+		json_object_set_new(out, "job", json_false());
+	return out;
+}
+
 static json_t *command_json(const struct command_row *c)
 {
 	struct parameter list[PARAMETERS_MAX];
@@ -69,7 +90,7 @@ static json_t *command_json(const struct command_row *c)
 	json_t *parameters = json_array();
 	size_t count = command_parameters(c, list);
 	for (size_t i = 0; i < count; i++)
-		json_array_append_new(parameters, parameter_json(c, &list[i]));
+		json_array_append_new(parameters, field_json(c, &list[i]));
 	command_name(c, name, sizeof name);
 	return json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:o}",
 	                 "name", name, "noun", c->noun, "verb", c->verb, "summary", c->summary,

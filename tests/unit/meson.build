@@ -120,6 +120,7 @@ unit_tests = {
   'config': {'sources': ['node/test_config.c'], 'deps': [node]},
   'control': {'sources': ['node/test_control.c'], 'deps': [node]},
   'findings_told': {'sources': ['node/test_findings_told.c'], 'deps': [fixture['swarm'], node]},
+  'form_fields': {'sources': ['node/test_form_fields.c'], 'deps': [node]},
   'near_names': {'sources': ['node/test_near_names.c'], 'deps': [node]},
   'observe_links': {'sources': ['node/test_observe_links.c'], 'deps': [node]},
   'observe_peers': {'sources': ['node/test_observe_peers.c'], 'deps': [node]},

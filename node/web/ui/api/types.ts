@@ -16,6 +16,7 @@ export interface Parameter {
   kind: "text" | "choice" | "duration" | "list" | "word" | "many" | "flag" | "number";
   required: boolean; positional: boolean; is_node: boolean; secret: boolean;
   help: string | null; word: string | null; option: string | null;
+  label: string; value_type: string; job?: boolean;
   choices?: string[] | null; default?: string | number | null;
 }
 export interface Command {
@@ -83,6 +84,7 @@ export interface Hardware {
   cards: { mac: string; name?: string; type: string; source: string; model: string; vlan: number }[];
   boot: string[]; buses: Record<string, string>; cpu_model: string; localtime: boolean; description: string;
   pending: { device: string; change: "attach" | "detach" }[];
+  host_devices?: { kind: "mount" | "device" | "pci" | "usb"; value: string; id: string }[];
 }
 export interface Machines { vms: Machine[]; nodes: { node: string; libvirt: string }[]; more: number }
 export interface Sample {

@@ -41,6 +41,7 @@ export function Action({ command: name, label, icon, look, unless, machines, atO
     run(command, args, { title }).catch(fail).finally(() => sending.current = false);
   };
   return <button type="button" class={look} disabled={Boolean(why)} onClick={act}
+    aria-haspopup={atOnce ? undefined : "dialog"}
     title={why || (dialog ? undefined : commandLine(command, args))}>
     {icon && <Icon name={icon} />}<span class="label">{label}</span>
   </button>;

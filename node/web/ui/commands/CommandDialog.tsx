@@ -4,18 +4,21 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { refusalOf, session } from "../api/request";
 import type { Args, Command, Refusal } from "../api/types";
 import { Copyable } from "../shared/Copyable";
-import { CancelButton, closeDialog, Dialog } from "../shared/Dialog";
+import { CancelButton, closeDialog, Dialog, openDialog } from "../shared/Dialog";
 import { capital } from "../shared/format";
 import { type Children, Note } from "../shared/parts";
-import { Problem, ResultText } from "../shared/Problem";
+import { Problem, ResultText, Why } from "../shared/Problem";
 import { useStore } from "../shared/store";
 import { toast } from "../shared/toasts";
 import { commandLine } from "./commandLine";
 import { nameToType } from "./danger";
 import { useDryRun, type Verdict } from "./dryRun";
-import { Field, Fields, parametersExcept, parametersNamed, TextInput } from "./fields";
+import { DialogRequest, Field, Fields, parametersExcept, parametersNamed, TextInput } from "./fields";
+import { useMissing } from "./missing";
 import { hasParameter, run, useWhyNot } from "./run";
 import { argsOf, isComplete, type Values } from "./values";
+
+const UNKNOWN_OUTCOME = ["no_answer", "outcome_unknown"];
 
 export interface DialogOptions {
   title: string;
@@ -29,9 +32,13 @@ export interface DialogOptions {
   showAnswer?: (answer: unknown, args: Args) => ComponentChildren;
 }
 
-export function VerdictNote({ verdict }: { verdict: Verdict | undefined }) {
+/** A refusal of an `untouched` form is about the cluster's state, and is no mistake of the user. */
+export function VerdictNote({ verdict, untouched }: { verdict: Verdict | undefined; untouched?: boolean }) {
   if (!verdict) return <Note tone="idle">Checking…</Note>;
   const { refusal } = verdict;
+  if (refusal?.why && untouched) {
+    return <Note tone="warn"><strong>This would be refused now</strong><Why refusal={refusal} /></Note>;
+  }
   if (refusal) return <Problem refusal={{ ...refusal, what: `Dry run: ${refusal.what}` }} />;
   return <Note tone="good"><strong>The dry run passed</strong><ResultText text={verdict.plan} /></Note>;
 }
@@ -43,7 +50,7 @@ function Help({ command }: { command: Command }) {
   </details> : null;
 }
 
-export function CommandDialog({ command, args, ready, check, line, wide, children, ...options }:
+export function CommandDialog({ command, args, ready: filled, check, line, wide, children, ...options }:
   Children & DialogOptions & {
     command: Command; args: Args; ready: boolean; wide?: boolean;
     /** False if the caller shows verdicts itself. */
@@ -53,6 +60,7 @@ export function CommandDialog({ command, args, ready, check, line, wide, childre
   const [typed, setTyped] = useState(""), [busy, setBusy] = useState(false);
   const [failure, setFailure] = useState<{ asked: string; refusal: Refusal }>();
   const [answer, setAnswer] = useState<ComponentChildren>();
+  const missing = useMissing(command, args), ready = filled && !missing;
   const name = nameToType(command, args, useStore(session)?.node ?? "");
   const denied = useWhyNot(command.role, command.writes, []);
   const confirmed = name !== null && hasParameter(command, "confirm") ? { ...args, confirm: name } : args;
@@ -60,16 +68,23 @@ export function CommandDialog({ command, args, ready, check, line, wide, childre
   const verdict = useDryRun(command, checks ? confirmed : null);
   const shownLine = line ?? commandLine(command, args), asked = JSON.stringify(args);
   const allowed = ready && !busy && !denied && (name === null || typed === name);
-  const open = useRef(true);
+  const open = useRef(true), [firstAsked] = useState(asked);
+  const mayHaveActed = busy || Boolean(answer) || UNKNOWN_OUTCOME.includes(failure?.refusal.code ?? "");
   useLayoutEffect(() => () => { open.current = false; }, []);
 
   const fail = (refusal: Refusal) => {
     if (open.current) setFailure({ asked, refusal });
     else toast("bad", `${options.title}: failed`, <Problem refusal={refusal} />);
   };
+  const answerDialog = (shown: ComponentChildren) =>
+    <Dialog title={options.title} wide={wide} keep footer={<CancelButton label="Done" />}>{shown}</Dialog>;
   const finish = (result: unknown) => {
-    if (options.showAnswer && open.current) return setAnswer(options.showAnswer(result, args));
-    if (!command.operation) toast("good", `${options.title}: done`, <Copyable text={shownLine} />);
+    const shown = options.showAnswer?.(result, args);
+    if (shown && open.current) return setAnswer(shown);
+    if (!command.operation) {
+      toast("good", `${options.title}: done`, !shown ? <Copyable text={shownLine} />
+        : <div><button onClick={() => openDialog(answerDialog(shown))}>Show the answer</button></div>);
+    }
     if (open.current) closeDialog();
   };
   const submit = () => {
@@ -82,22 +97,21 @@ export function CommandDialog({ command, args, ready, check, line, wide, childre
       .then(finish, (error) => fail(refusalOf(error))).finally(() => setBusy(false));
   };
 
-  if (answer && command.method !== "GET") {
-    return <Dialog title={options.title} wide={wide} footer={<CancelButton label="Done" />}>{answer}</Dialog>;
-  }
+  if (answer && command.method !== "GET") return answerDialog(answer);
   return <Dialog title={options.title} wide={wide || Boolean(answer)} onSubmit={submit} footer={<>
     {failure?.asked === asked && <Problem refusal={failure.refusal} />}
     {busy && command.writes && <Note tone="idle">The command goes on if you close this dialog.</Note>}
     <Copyable text={shownLine} />
-    <CancelButton label={answer || busy ? "Close" : undefined} />
+    <CancelButton label={mayHaveActed || command.verb === "cancel" ? "Close" : undefined} />
     <button type="submit" class={options.danger || name !== null ? "danger" : "primary"} disabled={!allowed}>
       {busy ? "Working…" : options.verb ?? capital(command.verb.replaceAll("-", " "))}
     </button>
   </>}>
-    {children}
+    <DialogRequest.Provider value={{ command, args }}>{children}</DialogRequest.Provider>
+    {filled && missing && <Note tone="idle">{missing}</Note>}
     {denied && <Note tone="warn">{denied}</Note>}
-    {checks && failure?.asked !== asked && <VerdictNote verdict={verdict} />}
-    {name !== null && ready && <Field label="Confirm" help={<>Type <strong>{name}</strong> to continue.</>}>
+    {checks && failure?.asked !== asked && <VerdictNote verdict={verdict} untouched={asked === firstAsked} />}
+    {name !== null && ready && <Field label="Confirmation" help={<>Type <strong>{name}</strong> to continue.</>}>
       <TextInput name="confirm" value={typed} set={setTyped} />
     </Field>}
     {answer ?? <Help command={command} />}
@@ -127,6 +141,7 @@ export function CommandForm({ command, args = {}, fields, initial, current, ...o
   const check = !parameters.some(({ key, secret }) => secret || key === "url");
   return <CommandDialog {...options} command={command} args={{ ...args, ...given }} ready={ready} check={check}>
     {!fields?.length && <p class="muted">{capital(command.summary)}.</p>}
-    <Fields command={command} parameters={parameters} values={values} setValues={setValues} />
+    {parameters.length > 0 &&
+      <Fields command={command} parameters={parameters} values={values} setValues={setValues} />}
   </CommandDialog>;
 }

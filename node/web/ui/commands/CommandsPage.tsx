@@ -13,9 +13,10 @@ import { routeOf } from "./run";
 /** These stream, block, take a file as their body, or belong to the log-in. */
 const NO_FORM =
   /^\/v1\/(watch\/|log$|cluster\/(backup|restore)|session|master\/seize|operations\/.*\/result|backups\/extract)/;
+const ON_JOBS_PAGE = ["job add", "job set"];
 
 export function hasForm(command: Command): boolean {
-  return !command.internal && !NO_FORM.test(command.path);
+  return !command.internal && !NO_FORM.test(command.path) && !ON_JOBS_PAGE.includes(command.name);
 }
 
 /** Labels for commands whose verb alone says too little. */

@@ -9,14 +9,16 @@ const TYPING_PAUSE_MS = 350;
 const AGAIN_MS = 5000; // A refusal is checked again, because its reason may pass or be fixed meanwhile.
 const AT_ONCE = 4; // The daemon prepares 32 commands at once, for all users.
 
-export type Verdict =
-  { plan: string; confirm?: string; refusal?: undefined } | { plan?: undefined; confirm?: undefined; refusal: Refusal };
+/** What `vm import` has read. */
+export type Imported = Partial<Record<"disks" | "network_cards", { device: string; source?: string; bridge?: string }[]>>;
+export type Verdict = { confirm?: string; guest?: Imported } &
+  ({ plan: string; refusal?: undefined } | { plan?: undefined; refusal: Refusal });
 export type Verdicts = Record<string, Verdict | undefined>;
 
 async function dryRun(command: Command, args: Args): Promise<Verdict> {
   try {
     const { text = "", guest, confirm } = await send<Partial<Outcome>>(command, { ...args, dry_run: true });
-    return { plan: guest ? `${text}\n${guest.report}` : text, confirm };
+    return { plan: guest ? `${text}\n${guest.report}` : text, confirm, guest: guest as Imported | undefined };
   } catch (error) {
     return { refusal: refusalOf(error) };
   }

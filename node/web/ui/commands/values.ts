@@ -4,16 +4,12 @@ import { capital, commaList, parseDuration } from "../shared/format";
 
 export type Values = Record<string, string>;
 
-const LABELS: Record<string, string> = {
-  cpus: "Processors", ha: "High availability", iso: "CD images", ip: "IP address", dns: "Name servers", tpm: "TPM",
-  cpu_model: "CPU model", localtime: "Clock in local time", boot: "Boot order", new: "New name", vlan: "VLAN",
-  url: "URL", sha256: "SHA-256", vg: "Volume group", ssh_keys: "SSH keys", description: "Notes", ttl_ms: "Lifetime",
-  autostart: "Start at boot", order: "Start order", apart: "Keep apart", limit_rate: "Rate limit",
-  os: "Operating system", kvm: "KVM",
-};
+/** Matches a value of that type while one of its parts is still empty. */
+const UNFINISHED: [RegExp, RegExp][] =
+  [[/^new_disk$/, /@$/m], [/^new_volume$/, /^\/|\/$/], [/_map$/, /=($|,)/m], [/^mount$/, /^:|:(:ro)?$/]];
 
-export function labelOf({ key, option }: Parameter): string {
-  return LABELS[key] ?? capital((option ?? key).replace(/[-_]/g, " "));
+export function labelOf({ label }: Parameter): string {
+  return capital(label);
 }
 
 /** Undefined if the text is not valid. */
@@ -52,6 +48,7 @@ export function argsOf(parameters: Parameter[], values: Values, current: Values 
 export function isComplete(parameters: Parameter[], values: Values): boolean {
   return parameters.every((parameter) => {
     const text = values[parameter.key] ?? "";
+    if (UNFINISHED.some(([type, value]) => type.test(parameter.value_type) && value.test(text))) return false;
     return text === "" ? !parameter.required : !errorOf(parameter, text);
   });
 }

@@ -1,15 +1,20 @@
 // The tabs Hardware and Options.
 import type { ComponentChildren } from "preact";
 import { useVolumes } from "../api/cluster";
-import type { Machine } from "../api/types";
+import type { Hardware as Devices, Machine } from "../api/types";
 import { useCommand, useWhyNot } from "../commands/run";
 import { Action } from "../commands/Action";
+import { useNetworks } from "../commands/choices";
 import { labelOf, type Values } from "../commands/values";
 import { commaList, size, sizeWord } from "../shared/format";
 import { Menu } from "../shared/Menu";
 import { Badge, Badges, Card, Fact, Facts, Note } from "../shared/parts";
 import { diskVolume, volumeTitle } from "../storage/storages";
+import { CardDialog } from "./CardDialog";
 import { isContainer } from "./guests";
+
+const HOST_DEVICES = { mount: "Host folder", device: "Host device", pci: "PCI device", usb: "USB device" };
+const VLAN_BRIDGE = /^v(\d+)--([^_].*)$/; // See actions/vm/network/vlan.h.
 
 const yesNo = (truth: boolean) => truth ? "yes" : "no";
 
@@ -33,9 +38,12 @@ function Pending({ machine, device }: { machine: Machine; device: string }) {
 
 function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][number] }) {
   const { name, hardware } = machine, { target, removable } = disk;
-  const volume = diskVolume(useVolumes().data?.recorded, machine, disk);
+  const volumes = useVolumes().data?.recorded, volume = diskVolume(volumes, machine, disk);
   const notAdmin = useWhyNot("admin", true) ?? undefined;
-  const isos = machine.disks.filter((other) => other.removable && other.source).map(({ source }) => source);
+  const isos = machine.disks.filter((other) => other.removable && other.source).map((drive) => {
+    const image = diskVolume(volumes, machine, drive);
+    return image ? volumeTitle(image) : drive.source;
+  });
   const actions = removable ? <>
     <Edit machine={machine} title="CD images" label="Change" current={{ iso: isos.join("\n") }} />
     <Action command="vm set" label="Eject all" look="plain" title={`Eject the CDs of ${name}`} verb="Eject"
@@ -56,6 +64,36 @@ function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][num
   </Fact>;
 }
 
+function NetworkCard({ machine, card }: { machine: Machine; card: Devices["cards"][number] }) {
+  const network = useNetworks().data?.networks.find(({ bridge }) => bridge === card.source);
+  const [, tag, source = card.source] = VLAN_BRIDGE.exec(card.source) ?? [];
+  const vlan = network?.vlan ?? Number(tag ?? card.vlan);
+  return <Fact name="Network card" actions={<Detach machine={machine} device={card.mac} />}>
+    {network ? `network ${network.name}` : `${card.type} ${source}`}{vlan > 0 && `, VLAN ${vlan}`}
+    <span class="muted">, {card.name ?? card.model}, {card.mac}</span>
+    <Pending machine={machine} device={card.mac} />
+  </Fact>;
+}
+
+function mountText(value: string): string {
+  const [host, guest, mode] = value.split(":");
+  return `${host} at ${guest}${mode === "ro" ? ", read-only" : ""}`;
+}
+
+/** A device that has left the definition stays in the running guest until its detach is no longer pending. */
+function HostDevices({ machine }: { machine: Machine }) {
+  const { host_devices: devices = [], pending = [], cards = [] } = machine.hardware ?? {};
+  const shown = [...devices.map(({ id }) => id), ...cards.map(({ mac }) => mac), ...machine.disks.map((d) => d.target)];
+  return <>
+    {devices.map(({ kind, value, id }) =>
+      <Fact key={id} name={HOST_DEVICES[kind]} actions={<Detach machine={machine} device={id} />}>
+        {kind === "mount" ? mountText(value) : value}<Pending machine={machine} device={id} />
+      </Fact>)}
+    {pending.filter(({ device, change }) => change === "detach" && !shown.includes(device)).map(({ device }) =>
+      <Fact key={device} name="Removed device">{device}<Pending machine={machine} device={device} /></Fact>)}
+  </>;
+}
+
 export function Hardware({ machine }: { machine: Machine }) {
   const { name, hardware } = machine, next = machine.defined ?? machine, args = { name };
   const container = isContainer(machine);
@@ -71,8 +109,11 @@ export function Hardware({ machine }: { machine: Machine }) {
         <Action command="vm attach" label="Existing volume…" title={`Add a volume to ${name}`} args={args} verb="Add"
           fields={["volume", "bus"]} current={{}} />
       </>}
-      <Action command="vm attach" label="Network card…" title={`Add a network card to ${name}`} args={args} verb="Add"
-        fields={container ? ["bridge"] : ["bridge", "vlan", "network", "model"]} current={{}} />
+      <Action command="vm attach" label="Network card…"
+        dialog={(command) => <CardDialog command={command} machine={machine} />} />
+      {(container ? ["mount", "device"] as const : ["pci", "usb"] as const).map((kind) =>
+        <Action key={kind} command="vm attach" label={`${HOST_DEVICES[kind]}…`} args={args} verb="Add"
+          title={`${HOST_DEVICES[kind]} for ${name}`} fields={[kind]} current={{}} />)}
       {!container && !machine.disks.some((disk) => disk.removable) &&
         <Edit machine={machine} title="CD images" label="CD drive…" current={{ iso: "" }} />}
     </Menu>}>
@@ -90,12 +131,8 @@ export function Hardware({ machine }: { machine: Machine }) {
         {unreported.map(([target, bus]) => <Fact key={target} name={`Drive ${target}`}>
           <span class="muted">{bus}, not yet in its host's report</span><Pending machine={machine} device={target} />
         </Fact>)}
-        {hardware?.cards.map((card) =>
-          <Fact key={card.mac} name="Network card" actions={<Detach machine={machine} device={card.mac} />}>
-            {card.type} {card.source}{card.vlan > 0 && `, VLAN ${card.vlan}`}
-            <span class="muted">, {card.name ?? card.model}, {card.mac}</span>
-            <Pending machine={machine} device={card.mac} />
-          </Fact>)}
+        {hardware?.cards.map((card) => <NetworkCard key={card.mac} machine={machine} card={card} />)}
+        <HostDevices machine={machine} />
         {!container && <Fact name="Buses and models"
           actions={<Edit machine={machine} title="Buses and models" current={{ disk_bus: "", card_model: "" }} />}>
           {[...new Set([...Object.values(hardware?.buses ?? {}), ...hardware?.cards.map(({ model }) => model) ?? []])]

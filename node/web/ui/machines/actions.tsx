@@ -57,7 +57,7 @@ function RareActions({ guest }: { guest: Guest }) {
     {!guest.managed && <Action command="vm adopt" label="Adopt…" title={`Adopt ${name}`}
       args={{ name, node: guest.node }} />}
     <Action command="vm start" label="Start on another node…" title={`Start ${name} on another node`} args={args}
-      fields={["on", "shutdown", "without_state"]} machines={[guest]} unless={unmanaged(guest)} />
+      fields={["on", "shutdown", "without_state"]} current={{}} machines={[guest]} unless={unmanaged(guest)} />
     <Action command="vm clone" label="Clone…" unless={notOff}
       dialog={(command) => <CloneDialog command={command} machine={guest} />} />
     <Action command="vm rename" label="Rename…" title={`Rename ${name}`} args={args} unless={notOff} then={leave} />

@@ -1,5 +1,8 @@
 import { useResource } from "../api/resources";
 import { Action } from "../commands/Action";
+import { BACKUP, commandOf, JobDialog } from "../commands/JobDialog";
+import { BACKUP_EVENTS, type Repository, useRepositories } from "../commands/missing";
+import { jobColumns, useJobs } from "../operations/JobsPage";
 import { Copyable } from "../shared/Copyable";
 import { duration, NONE, size, time } from "../shared/format";
 import { Menu } from "../shared/Menu";
@@ -8,7 +11,6 @@ import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
 import { Table } from "../shared/Table";
 
-interface Repository { name: string; location: string; damaged?: boolean }
 interface Backup {
   id: string; repository: string; name: string; time_ms: number; label: string; size: number; excluded?: string[];
   doubtful?: boolean; omitted?: string[]; consistency?: string; foreign?: boolean;
@@ -18,7 +20,6 @@ interface LastBackup {
   name: string; failed: boolean; overdue: boolean; uncovered?: boolean; operation?: number; age_seconds?: number;
 }
 
-const CHANGES = /^operation-end (backup|repository)/;
 const CATALOG_MS = 300_000; // Each fetch runs restic on the node.
 
 function Added({ password }: { password?: string }) {
@@ -32,6 +33,7 @@ function Added({ password }: { password?: string }) {
 
 function Repositories({ rows }: { rows: Repository[] }) {
   return <Card title="Repositories" actions={<Action command="repository add" label="Add repository" icon="plus"
+    fields={["name", "location", "password", "create", "s3_key", "s3_password"]}
     showAnswer={(answer) => <Added {...answer as { password?: string }} />} />}>
     <Table name="repositories" rows={rows} keyOf={({ name }) => name}
       empty="There is no repository. It can be a folder, an SFTP server or an S3 bucket." columns={[
@@ -48,6 +50,21 @@ function Repositories({ rows }: { rows: Repository[] }) {
   </Card>;
 }
 
+function Schedules() {
+  return <Card title="Schedules" actions={<Action command="job add" label="Add schedule" icon="plus"
+    dialog={(command) => <JobDialog command={command} backup />} />}>
+    <Await loaded={useJobs()}>{(jobs) =>
+      <Table name="schedules" rows={jobs.filter((job) => commandOf(job) === BACKUP)} keyOf={({ name }) => name}
+        empty="No backups are scheduled." columns={jobColumns(
+          { title: "Guests", value: ({ arguments: { all, tag, name } }) =>
+            all ? "all guests" : tag ? `tag ${String(tag)}` : String(name ?? NONE) },
+          { title: "Repository", value: (job) => String(job.arguments.repository ?? NONE), style: "wide" },
+          { title: "Retention", value: (job) => String(job.arguments.keep ?? "all"), style: "wide" },
+        )} />}
+    </Await>
+  </Card>;
+}
+
 function problemOf({ failed, overdue, uncovered, operation }: LastBackup) {
   if (failed) return <State tone="bad"><a href={link("operations", operation ?? "")}>failed</a></State>;
   if (uncovered) return <State tone="warn">no job backs it up</State>;
@@ -55,7 +72,7 @@ function problemOf({ failed, overdue, uncovered, operation }: LastBackup) {
 }
 
 function LastBackups() {
-  const loaded = useResource<{ machines: LastBackup[] }>("/v1/backups/status", { on: CHANGES });
+  const loaded = useResource<{ machines: LastBackup[] }>("/v1/backups/status", { on: BACKUP_EVENTS });
   return <Card title="Machines"><Await loaded={loaded}>{({ machines }) =>
     <Table name="last backups" rows={machines} keyOf={({ name }) => name} empty="There are no machines." columns={[
       { title: "Name", value: ({ name }) => name },
@@ -78,7 +95,7 @@ function BackupActions({ backup: { id, name, repository } }: { backup: Backup })
 }
 
 function Backups() {
-  const loaded = useResource<Catalog>("/v1/backups", { on: CHANGES, everyMs: CATALOG_MS });
+  const loaded = useResource<Catalog>("/v1/backups", { on: BACKUP_EVENTS, everyMs: CATALOG_MS });
   return <Card title="Backups"><Await loaded={loaded}>{({ backups, unreadable }) => <>
     {unreadable.map(({ repository, why }) =>
       <Note key={repository} tone="warn">Backups of {repository} may be missing: {why}</Note>)}
@@ -102,9 +119,8 @@ function Backups() {
 }
 
 export function BackupsPage() {
-  const loaded = useResource<{ repositories: Repository[] }>("/v1/repositories", { on: CHANGES });
-  return <Page title="Backups"><Await loaded={loaded}>{({ repositories }) => <>
+  return <Page title="Backups"><Await loaded={useRepositories()}>{({ repositories }) => <>
     <Repositories rows={repositories} />
-    {repositories.length > 0 && <><LastBackups /><Backups /></>}
+    {repositories.length > 0 && <><Schedules /><LastBackups /><Backups /></>}
   </>}</Await></Page>;
 }

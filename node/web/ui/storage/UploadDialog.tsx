@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useMembers, useOpenOperations, useStorages } from "../api/cluster";
 import { useProgress } from "../api/progress";
 import { refusalOf, session } from "../api/request";
@@ -13,7 +13,7 @@ import { Copyable } from "../shared/Copyable";
 import { CancelButton, closeDialog, Dialog } from "../shared/Dialog";
 import { size } from "../shared/format";
 import { Icon } from "../shared/Icon";
-import { Progress } from "../shared/parts";
+import { Note, Progress } from "../shared/parts";
 import { Problem, ResultText } from "../shared/Problem";
 import { useStore } from "../shared/store";
 import { toast } from "../shared/toasts";
@@ -44,18 +44,24 @@ function UploadDialog({ command, initial }: { command: Command; initial?: string
     setFile(picked);
     setName(picked?.name.replace(/[^\w.+-]+/g, "_") ?? "");
   };
+  const open = useRef(true);
+  useLayoutEffect(() => () => { open.current = false; }, []);
+  const fail = (refusal: Refusal) =>
+    open.current ? setFailure(refusal) : toast("bad", `Upload ${volume}: failed`, <Problem refusal={refusal} />);
   const submit = () => {
     if (!file) return;
     setBusy(true);
     startUpload(file, destination, ({ state, text }) =>
       toast(state === "done" ? "good" : "bad", `Upload ${destination.volume}: ${state}`, <ResultText text={text} />))
-      .then(closeDialog, (error) => setFailure(refusalOf(error))).finally(() => setBusy(false));
+      .then(() => open.current && closeDialog(), (error) => fail(refusalOf(error))).finally(() => setBusy(false));
   };
   return <Dialog title="Upload an ISO or disk image" onSubmit={submit} footer={<>
     <Problem refusal={failure} />
+    {busy && <Note tone="idle">The upload goes on if you close this dialog.</Note>}
     <Copyable text={essaim(["volume", "upload", file?.name ?? "FILE", destination.volume,
       ...node ? ["--node", node] : [], ...destination.sha256 ? ["--sha256", destination.sha256] : []])} />
-    <CancelButton /><button type="submit" class="primary" disabled={!file || !name || !storage || busy}>Upload</button>
+    <CancelButton label={busy ? "Close" : undefined} />
+    <button type="submit" class="primary" disabled={!file || !name || !storage || busy}>Upload</button>
   </>}>
     <Field label="File" help={file ? size(file.size) : "To resume an interrupted upload, choose the same file again."}>
       <input type="file" name="file" onChange={(event) => choose(event.currentTarget.files?.[0])} />

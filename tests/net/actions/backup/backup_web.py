@@ -38,6 +38,11 @@ def in_the_browser(clusters: list[Any]) -> None:
             b.click("Close", "dialog footer")
         b.run("release()")
         b.sees(v.run("repository", "password", "vault") if waits else "Password of vault: done")
+        if not waits:
+            b.click("Show the answer")
+            b.type("\ue00c")  # Escape
+            b.sees(v.run("repository", "password", "vault"), within="dialog")
+            b.click("Done")
     b.click("Close", "dialog")
     b.click("Back up…")
     b.fill(label="monday")

@@ -15,7 +15,7 @@ from web_site import Web
 
 MARKUP = "<img src=x id=planted><b id=planted>it's"
 PASSWORD = "correct horse"
-ENTER, ESCAPE = "\ue007", "\ue00c"
+ENTER = "\ue007"
 PAGES = {  # address: what only that page shows
     "": "Nodes reachable", "machines": "CPU use", "machines/web": "Notes", "machines/web/hardware": "Disk vda",
     "machines/web/options": "Boot order", "machines/web/history": "vm define", "nodes": "Root disk",
@@ -90,9 +90,9 @@ def tour(clusters: list[Any]) -> None:
     b.go("machines/mail/hardware")
     b.click("Add", ".card")
     b.click("CD drive…")
-    b.fill(iso="/<b id=planted>")  # The host's essaim-virt repeats the path in its error.
+    b.fill_other(iso="/<b id=planted>")  # The host's essaim-virt repeats the path in its error.
     b.sees("<b id=planted>", within="dialog [role=alert]")
-    b.type(ESCAPE)
+    b.click("Cancel")
     visit_every_page(b)
     b.resize(*PHONE)
     b.click("link of root")
@@ -139,7 +139,7 @@ def run_shown_command(h: Hosts, b: Browser) -> None:
     program, *words = shlex.split(b.run("return document.querySelector('dialog footer code').textContent"))
     expect(program == "essaim", program)
     h.c.essaim(1, *words, as_json=False)
-    b.type(ESCAPE)
+    b.click("Cancel")
     b.lacks("dialog")
 
 
@@ -214,7 +214,7 @@ def forms(clusters: list[Any]) -> None:
 
     b.click("Create machine")
     b.fill(memory="2048", first_size="32")
-    b.sees("Taken as 2048 MiB", "--disk 32G@vms --memory 2048M")
+    b.sees("--disk 32G@vms --memory 2048M")
     b.click("Cancel")
     b.go("machines/db")
     b.until(lambda: b.has(".page-head button").is_enabled(), "db can be started")
@@ -227,7 +227,7 @@ def forms(clusters: list[Any]) -> None:
     b.go("storage")
     b.sees("Disks kept after")
     b.click("Create volume")
-    b.fill(volume="vms/data", size="1M")
+    b.fill(volume="data", volume_storage="vms", size="1M")
     b.submit("Create")
     b.succeeds("Create volume")
     b.click("Actions for vms/data")
@@ -239,12 +239,12 @@ def forms(clusters: list[Any]) -> None:
 
     b.go("jobs")
     b.click("Add job")
-    b.fill(name="morning", every_ms="1d", command="vm start")
-    b.has("dialog .field ~ .field ~ .field ~ .field ~ .field [name=name]").send_keys("mail")
+    b.fill(job_name="morning", every_ms="1d", command="vm start", name="mail")
     b.sees("essaim job add morning --every 1d -- vm start mail")
     b.shot("job")
     b.submit("Add")
-    b.click("Run now")
+    b.click("Actions for the job morning")
+    b.click("Run now…")
     b.submit("Run")
     h.become(3, "mail", {"n2": "running"})
     b.shot("jobs-listed")

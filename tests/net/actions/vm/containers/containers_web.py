@@ -5,8 +5,9 @@ from urllib.parse import urlencode
 
 from case import case
 from cluster import expect, wait_for
-from container_site import Site, site
+from container_site import LOCAL, Site, site
 from container_template import busybox
+from host_folders import attached, make_folder
 from web_pages_browser import Browser
 from web_site import Client, Web, WebSocket
 
@@ -55,6 +56,25 @@ def runs_commands(s: Site, b: Browser) -> None:
     b.sees("vms/web", "bridge br0, eth0")
 
 
+def gets_a_folder(s: Site, b: Browser) -> None:
+    folder = make_folder(s, f"{LOCAL}/photos")
+    b.click("Add", ".card")
+    b.click("Host folder…")
+    b.fill(mount_host=folder)
+    b.disabled("Add")
+    b.fill(mount_guest="/photos")
+    b.press("[name=mount_mode]")
+    b.shot("mount")
+    b.submit("Add")
+    b.succeeds("Host folder for web")
+    b.sees(f"{folder} at /photos, read-only")
+    b.shot("container-hardware")
+    expect(attached(s, "web") == [f"{folder}:/photos:ro"], "it has the folder")
+    b.click("Detach", ".facts > :last-child")
+    b.submit("Detach")
+    wait_for(lambda: not attached(s, "web"), "the folder is detached")
+
+
 @case("containers: the browser creates and starts one, and has its console and shell from another node", lasts=40,
       long=True)
 def in_the_browser(clusters: list[Any]) -> None:
@@ -65,6 +85,7 @@ def in_the_browser(clusters: list[Any]) -> None:
         b.has(".console[data-phase=connected]")
         answers(b, "echo answer $((6 * 7))", "answer 42")
         runs_commands(s, b)
+        gets_a_folder(s, b)
 
 
 def execute(client: Client, *words: str) -> WebSocket:

@@ -1,0 +1,44 @@
+// The files that the hosts find in all storages, for the choice of a CD, an image or a template.
+import { useEffect, useState } from "preact/hooks";
+import { useStorages } from "../api/cluster";
+import { refusalOf, request, url } from "../api/request";
+import type { Loaded } from "../api/resources";
+import type { Volume } from "../api/types";
+
+type Files = Loaded<Pick<Volume, "storage" | "name" | "node">[]>;
+interface Listing {
+  shared: boolean; nodes: { node: string; unknown?: string; complete?: boolean; files?: { name: string }[] }[];
+}
+
+const underway = new Map<string, Promise<Files>>(); // The fields of one form share a request.
+
+async function filesOf(storage: string): Promise<Files> {
+  try {
+    const { shared, nodes } = await request<Listing>("GET", url`/v1/storages/${storage}/files`);
+    const gap = nodes.find(({ complete }) => !complete);
+    return {
+      data: nodes.flatMap(({ node, files = [] }) => files.map(({ name }) => ({ storage, name, node: shared ? "" : node }))),
+      error: gap && { code: "failed", what: `${gap.node} has not listed all files of ${storage}`, why: "" },
+    };
+  } catch (error) {
+    return { error: refusalOf(error) };
+  } finally {
+    underway.delete(storage);
+  }
+}
+
+/** Each storage is read once, and a slow one does not hold up the others. A shared file has no node. */
+export function useStorageFiles(): Files {
+  const storages = useStorages(), [found, setFound] = useState<Record<string, Files>>({});
+  const names = storages.data?.declared.filter(({ type }) => type === "dir" || type === "nfs").map(({ name }) => name)
+    .join(" ");
+  useEffect(() => {
+    for (const name of names ? names.split(" ") : []) {
+      const answer = underway.get(name) ?? filesOf(name);
+      underway.set(name, answer);
+      void answer.then((files) => setFound((others) => ({ ...others, [name]: files })));
+    }
+  }, [names]);
+  const all = Object.values(found);
+  return { data: all.flatMap(({ data = [] }) => data), error: [storages, ...all].find(({ error }) => error)?.error };
+}

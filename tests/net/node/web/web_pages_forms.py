@@ -1,0 +1,206 @@
+"""The dialogs of the web interface: how each one opens, and what the daily ones send."""
+import os
+import re
+from pathlib import Path
+from typing import Any
+
+from backup_site import Vault
+from case import case
+from cluster import expect, wait_for
+from everyday_site import disks, shown, values, xml
+from host_hardware import CARD, make_hardware
+from web_pages_browser import DESKTOP, PHONE, Browser
+from web_site import Web
+
+ESCAPE = "\ue00c"
+PAGES = {  # address: a text that appears with its last buttons
+    "machines": "db", "machines/db": "Notes", "machines/db/hardware": "Network card",
+    "machines/db/options": "Operating system", "nodes": "n2", "nodes/n2": "Uptime", "storage": "vms/spare",
+    "storage/vms": "vms/spare", "backups": "monday", "jobs": "nightly", "drbd": "No node", "users": "monitor",
+    "settings": "keep-sources", "commands": "kv put"}
+OPENER = "button:enabled:is([aria-haspopup=dialog], .list-item)"
+# These have nothing to act on in this cluster, and say so at once.
+IMPOSSIBLE: set[str] = set()
+INSPECT = """const dialog = document.querySelector('dialog'), body = dialog?.querySelector('.dialog-body');
+if (!dialog || /(Loading|[Cc]hecking)…/.test(dialog.textContent)) return null;
+dialog.querySelectorAll('details:not(.help)').forEach((one) => one.open = true);
+const texts = (selector) => [...dialog.querySelectorAll(selector)].map((one) => one.placeholder ?? one.textContent);
+return {title: dialog.ariaLabel, labels: texts('.field > span'), errors: texts('[role=alert], small.bad'),
+        warnings: texts('.note.warn'), hints: texts('.field small, .field input').join(' '),
+        fits: body.scrollWidth <= body.clientWidth};"""
+FAIL_STORAGES = """const usual = window.fetch;
+window.fetch = (...all) => String(all[0]).endsWith('v1/storages') ? Promise.reject() : usual(...all);"""
+
+
+def furnished(clusters: list[Any]) -> tuple[Vault, Browser]:
+    v = Vault(clusters).add()
+    for node in (1, 2):
+        v.s.add_bridge(node, "lan0")
+    v.s.add_bridge(1, "docker0")
+    wait_for(lambda: len(v.c.essaim(1, "network", "list")["bridges"].get("lan0", [])) == 2, "both hosts report lan0")
+    v.run("network", "add", "dmz", "--on", "lan0", "--vlan", "20")
+    return v, Browser(clusters, v.c.folder).log_in(Web(clusters, v.c, 1).link())
+
+
+def faults_of_dialog(b: Browser) -> list[str]:
+    seen = b.until(lambda: b.run(INSPECT), "the dialog is ready")
+    faults = seen["errors"] + [f"two fields {label}" for label in seen["labels"] if seen["labels"].count(label) > 1]
+    faults += re.findall(r"SIZE@|\dG@|FROM|HOST:|STORAGE/|[A-Z]=[A-Z]|may be incomplete.*", seen["hints"])
+    faults += seen["warnings"] if seen["title"] not in IMPOSSIBLE else []
+    b.shot("dialog-" + re.sub(r"\W+", "-", seen["title"]))
+    b.resize(*PHONE)
+    faults += [] if b.until(lambda: b.run(INSPECT), "it is ready")["fits"] else ["too wide for a phone"]
+    b.resize(*DESKTOP)
+    b.type(ESCAPE)
+    b.lacks("dialog")
+    return [f"{seen['title']}: {fault}" for fault in faults]
+
+
+def faults_of_page(b: Browser) -> list[str]:
+    """Of the rows of a table, only the first is tried."""
+    def find(selector: str) -> Any:
+        return b.run("return [...document.querySelectorAll(arguments[0])]", f"main {selector}:not(tr + tr *)")
+
+    def click(selector: str, index: int) -> None:
+        b.run("[...document.querySelectorAll(arguments[0])][arguments[1]].click()",
+              f"main {selector}:not(tr + tr *)", index)
+    faults, menus, items = [], ".menu > button", f".menu-list {OPENER}"
+    expect(find(OPENER) or find(menus), "the page has dialogs")
+    for button in range(len(find(OPENER))):
+        click(OPENER, button)
+        faults += faults_of_dialog(b)
+    for menu in range(len(find(menus))):
+        click(menus, menu)
+        for item in range(len(find(items))):
+            click(items, item)
+            faults += faults_of_dialog(b)
+            click(menus, menu)
+        click(menus, menu)
+    return faults
+
+
+@case("in the web interface every dialog opens without an error, has distinct labels and fits a phone", lasts=90,
+      long=True)
+def every_dialog(clusters: list[Any]) -> None:
+    v, b = furnished(clusters)
+    for line in ("vm create db --node n1 --disk 1M@vms --memory 16M --bridge lan0", "volume create vms/spare 1M",
+                 "backup run db --label monday", "job add nightly --every 1d -- backup run --all --keep 7d",
+                 "api-token create monitor --role viewer", "token create"):
+        v.run(*line.split())
+    b.click("Create machine")
+    faults = faults_of_dialog(b)
+    for page, text in PAGES.items():
+        b.go(page)
+        b.until(lambda: text in (main := b.text("main")) and "Loading…" not in main, f"'{page}' shows '{text}'")
+        faults += faults_of_page(b)
+    expect(not faults, "\n".join(faults))
+
+
+def finish(b: Browser, button: str, title: str) -> None:
+    if os.environ.get("ESSAIM_SHOTS"):
+        b.resize(*PHONE)
+        b.run("document.documentElement.dataset.theme = 'dark'")
+        b.shot("filled-" + re.sub(r"\W+", "-", title))
+        b.resize(*DESKTOP)
+    b.submit(button)
+    b.succeeds(title)
+
+
+def creates(v: Vault, b: Browser) -> None:
+    Path(v.s.h.shared, "by hand.iso").write_bytes(bytes(2048))
+    b.click("Create machine")
+    b.has("[name=name]:focus")
+    b.fill(name="db", memory="16", first_size="1", first_size_unit="M", first_storage="vms")
+    b.fill(first_iso="vms/by hand.iso")
+    b.type(ESCAPE * 3)
+    b.sees("Use a button", "n1 possible", "--disk 1M@vms --memory 16M", "--bridge lan0", within="dialog")
+    finish(b, "Create", "Create machine")
+    expect(f"{v.s.h.shared}/by hand.iso" in disks(v.s, "db"), "the ISO that was copied in is its CD")
+
+
+def changes_hardware(v: Vault, b: Browser) -> None:
+    def add(item: str, **fields: str) -> None:
+        b.click("Add", ".card")
+        b.click(item)
+        b.fill(**fields)
+    b.go("machines/db/hardware")
+    b.click("Move")
+    b.disabled("Move")
+    b.fill(storage="local")
+    b.sees("--storage vda=local")
+    finish(b, "Move", "Move disks of db to another storage")
+    for fields in ({"first_bridge": "network:dmz"}, {"vlan": "30", "first_bridge": "lan0"}):
+        add("Network card…", **fields)
+        finish(b, "Add", "Add a network card to db")
+    b.sees("network dmz, VLAN 20", "bridge lan0, VLAN 30")
+    bridges = values(xml(v.s, "db"), "devices/interface/source", "bridge")
+    expect(bridges == ["lan0", "v20--lan0", "v30--lan0"], bridges)
+
+    b.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": FAIL_STORAGES})
+    b.driver.refresh()
+    b.watch_toasts()
+    add("New disk…", disk="2M")
+    b.sees("The list may be incomplete")
+    b.disabled("Add")
+    b.fill_other(disk_storage="vms")
+    finish(b, "Add", "Add a disk to db")
+    b.sees("vms/db-disk2, 2 MiB")
+
+    make_hardware(v.s)
+    add("PCI device…")
+    expect("eno1" in b.has(f"option[value='{CARD}']:disabled").text, "a device that the host needs says why")
+    b.click("Cancel")
+    add("USB device…", usb="fffe:0001")
+    finish(b, "Add", "USB device for db")
+    b.sees("USB device fffe:0001")
+    b.press("[title='essaim vm detach db fffe:0001']")
+    finish(b, "Detach", "Detach fffe:0001 from db")
+    expect(not shown(v.s, "db", "hardware")["hardware"].get("host_devices"), "it is detached")
+
+
+def schedules(v: Vault, b: Browser) -> None:
+    def job() -> Any:
+        return v.c.essaim(1, "job", "show", "nightly")
+
+    def choose(item: str) -> None:
+        b.click("Actions for the job nightly")
+        b.click(item)
+
+    def backups_after_a_run() -> list[str]:
+        choose("Run now…")
+        finish(b, "Run", "Run nightly")
+        return [one["id"] for one in v.c.essaim(1, "backup", "list")["backups"]]
+    b.go("backups")
+    b.click("Add schedule")
+    b.fill(job_name="nightly")
+    b.run("arguments[0].value = '2090-01-02T02:00'; arguments[0].dispatchEvent(new Event('input'))",
+          b.has("[name=first]"))
+    b.press("[name=days][value=sat]")
+    finish(b, "Add", "Schedule backups")
+    b.sees("all guests", "1d on sat", "2090-01-07 02:00", within="[aria-label=Schedules]")
+    before, first = job(), backups_after_a_run()
+    expect(before["arguments"] == {"all": "yes", "keep": "7d,4w,6m"}, before)
+    choose("Edit…")
+    b.disabled("Save")
+    b.fill(scope="name", name="db", keep_="1", keep_d="", keep_w="0", keep_m="")
+    finish(b, "Save", "Edit nightly")
+    b.sees("nightly db", within="[aria-label=Schedules]")
+    expect(job()["arguments"] == {"name": "db", "keep": "1"} and job()["due"] == before["due"], job())
+    second = backups_after_a_run()
+    expect(len(first) == len(second) == 1 and first != second, "the edited job still owns its first backup")
+    choose("Edit…")
+    b.press("[name=days][value=sat]")
+    expect(b.text("dialog footer code") == "essaim job set nightly --days all", "an unchanged command is not sent")
+    finish(b, "Save", "Edit nightly")
+    choose("Disable…")
+    finish(b, "Disable", "Disable nightly")
+    b.sees("1d disabled", within="[aria-label=Schedules]")
+    b.shot("schedules")
+
+
+@case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=50)
+def daily_forms(clusters: list[Any]) -> None:
+    v, b = furnished(clusters)
+    creates(v, b)
+    changes_hardware(v, b)
+    schedules(v, b)
