@@ -823,6 +823,14 @@ Networks:
   type: object
   required: [networks]
   properties:
+    bridges:
+      type: object
+      description: The hosts that last reported each bridge. The bridges that essaim builds for VLANs are left out.
+      additionalProperties: {type: array, items: {type: string}}
+    uplinks:
+      type: object
+      description: The same for links that can carry VLANs. Hosts report only names of up to 8 characters.
+      additionalProperties: {type: array, items: {type: string}}
     networks:
       type: array
       items:
@@ -1336,6 +1344,9 @@ Command:
           choices: {type: array, items: {type: string}, nullable: true}
           default: {nullable: true}
           is_node: {type: boolean}
+          label: {type: string, description: A noun that no other parameter of the command has.}
+          value_type: {type: string, description: 'What the value names, such as guest, node, storage or size; else plain. More types may be added.'}
+          job: {type: boolean, description: 'False if a job can run the command, but not with this parameter.'}
           secret: {type: boolean}
 History:
   type: object

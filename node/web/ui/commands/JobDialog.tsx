@@ -11,7 +11,7 @@ import { nameToType } from "./danger";
 import {
   Choice, Field, Fields, type FieldsProps, type Option, parametersExcept, parametersNamed, TextInput,
 } from "./fields";
-import { useMissing } from "./missing";
+import { NEED_A_REPOSITORY, useMissing, useRepositories } from "./missing";
 import { argsOf, isComplete, type Values } from "./values";
 
 export const BACKUP = "backup run";
@@ -109,6 +109,9 @@ export function JobDialog({ command, job, backup }: { command: Command; job?: Jo
   const given = jobArguments(parameters, values, before), missing = useMissing(inner, given);
   // A command that is sent again is bound to the guests that have its names now, so an unchanged one is left out.
   const replaces = !before || JSON.stringify(given) !== JSON.stringify(jobArguments(parameters, valuesOf(job), before));
+  // The job names the only repository, so that it still runs once there is a second one.
+  const [only, second] = useRepositories(NEED_A_REPOSITORY.includes(inner?.name ?? "")).data?.repositories ?? [];
+  if (only && !second) given.repository ??= only.name;
   const dangerous = replaces && inner !== undefined && nameToType(inner, given, "") !== null;
   const args = { name, ...schedule.args, ...replaces && { noun: inner?.noun, verb: inner?.verb, arguments: given } };
   const hasTimes = Object.keys(schedule.args).length > 0;

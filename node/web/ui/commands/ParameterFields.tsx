@@ -25,6 +25,11 @@ const HELP: Record<string, string> = {
   node_map: "The node to keep, for each volume that both sides changed",
   retention: "How many backups of each guest to keep. Older ones are deleted. Without a number, all stay.",
 };
+const HELP_BY_KEY: Record<string, string> = {
+  location: "A folder that every host has mounted, sftp:user@host:path or s3:https://host/bucket",
+  file: "A path on the node: a Proxmox configuration, a vzdump archive, a VMX, OVF or OVA file, or a disk image",
+  vlan: "The tag, from 1 to 4094", every_ms: "",
+};
 /** The types of a mapping's two sides, and the label of the empty source. */
 const MAPPINGS: Record<string, [source: string, target: string, all: string]> = {
   storage_map: ["guest_disk", "storage", "All disks"], bus_map: ["guest_disk", "bus", "All disks"],
@@ -35,13 +40,15 @@ const MAPPINGS: Record<string, [source: string, target: string, all: string]> = 
 function MappingInput({ command, parameter, subject, imported, input }: Props) {
   const [source = "", target = "", all = ""] = MAPPINGS[parameter.value_type] ?? [];
   const words = useCommand("vm attach")?.parameters.find(({ key }) => key === target)?.choices;
+  const changesHost = Boolean(useContext(DialogRequest)?.args.to); // Shared disks then stay where they are.
   let sources = useChoices(source, subject), targets = useChoices(target);
   if (command.name === "vm import") {
     const devices = (source === "guest_disk" ? imported?.disks : imported?.network_cards) ?? [];
     sources = { data: devices.map((one) => [one.device, `${one.device} (${one.bridge ?? one.source})`]) };
     if (targets.data && target !== "network") targets = { ...targets, data: [...targets.data, ["none", "Leave out"]] };
   }
-  return <Mapping {...input} sources={sources} targets={words ? fixedChoices(words) : targets} all={all} />;
+  return <Mapping {...input} sources={sources} targets={words ? fixedChoices(words) : targets}
+    all={changesHost ? "Local disks" : all} />;
 }
 
 const isCommaList = ({ kind, word }: Parameter) => kind === "list" || Boolean(word?.startsWith("A,B"));
@@ -107,8 +114,8 @@ function separatorOf(parameter: Parameter): string | undefined {
 }
 
 /** Options are called by their labels. A text that begins with a value keeps that value's case. */
-function helpOf(command: Command, { help, choices, value_type }: Parameter): string {
-  const text = (HELP[value_type] ?? help ?? "").replace(/; (can|may) be repeated/, "")
+function helpOf(command: Command, { key, help, choices, value_type }: Parameter): string {
+  const text = (HELP[value_type] ?? HELP_BY_KEY[key] ?? help ?? "").replace(/; (can|may) be repeated/, "")
     .replace(/--([\w-]+)/g, (whole, name) => {
       const other = command.parameters.find(({ option }) => option === name);
       return other ? `“${labelOf(other)}”` : whole;

@@ -94,9 +94,10 @@ const isDisk = (name: string) => !ISO.test(name) && !TEMPLATE.test(name);
 
 function useFiles(subject: Subject, fits: (name: string) => boolean): Choices {
   const host = useHostOf(subject), volumes = useVolumes(), files = useStorageFiles();
-  const data = [...volumes.data?.recorded ?? [], ...files.data ?? []];
-  return from({ data, error: volumes.error ?? files.error }, (all) => all
-    .filter((one) => fits(one.name) && (!host || !one.node || one.node === host)).map(volumeTitle).map(plain));
+  const found = [...volumes.data?.recorded ?? [], ...files.data ?? []]
+    .filter((one) => fits(one.name) && (!host || !one.node || one.node === host));
+  const data = found.length === 0 && files.waiting ? undefined : found;
+  return from({ data, error: volumes.error ?? files.error }, (all) => all.map(volumeTitle).map(plain));
 }
 
 /* eslint-disable react-hooks/rules-of-hooks -- Each entry is a hook, and an input never changes its type. */

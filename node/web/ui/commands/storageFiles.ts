@@ -4,6 +4,7 @@ import { useStorages } from "../api/cluster";
 import { refusalOf, request, url } from "../api/request";
 import type { Loaded } from "../api/resources";
 import type { Volume } from "../api/types";
+import { commaList } from "../shared/format";
 
 type Files = Loaded<Pick<Volume, "storage" | "name" | "node">[]>;
 interface Listing {
@@ -28,17 +29,20 @@ async function filesOf(storage: string): Promise<Files> {
 }
 
 /** Each storage is read once, and a slow one does not hold up the others. A shared file has no node. */
-export function useStorageFiles(): Files {
+export function useStorageFiles(): Files & { waiting: boolean } {
   const storages = useStorages(), [found, setFound] = useState<Record<string, Files>>({});
   const names = storages.data?.declared.filter(({ type }) => type === "dir" || type === "nfs").map(({ name }) => name)
-    .join(" ");
+    .join();
   useEffect(() => {
-    for (const name of names ? names.split(" ") : []) {
+    for (const name of commaList(names ?? "")) {
       const answer = underway.get(name) ?? filesOf(name);
       underway.set(name, answer);
       void answer.then((files) => setFound((others) => ({ ...others, [name]: files })));
     }
   }, [names]);
   const all = Object.values(found);
-  return { data: all.flatMap(({ data = [] }) => data), error: [storages, ...all].find(({ error }) => error)?.error };
+  return {
+    data: all.flatMap(({ data = [] }) => data), error: [storages, ...all].find(({ error }) => error)?.error,
+    waiting: names === undefined || all.length < commaList(names).length,
+  };
 }

@@ -15,6 +15,7 @@ export function labelOf({ label }: Parameter): string {
 /** Undefined if the text is not valid. */
 function convert(parameter: Parameter, text: string): unknown {
   if (parameter.kind === "duration") return parseDuration(text.trim()) ?? undefined;
+  if (parameter.value_type === "iso" && text === "") return ["none"]; // This ejects the CDs.
   switch (parameter.type) {
   case "flag": return text !== "";
   case "number": return /^\d+$/.test(text.trim()) ? Number(text) : undefined;

@@ -16,10 +16,11 @@ export function MigrateDialog({ command, machines }: { command: Command; machine
   const withheld = useWhyNot("admin", true) ? ["storage", "format"] : [];
   const options = parametersExcept(command, ["name", "to", "action", "names", "tag", ...withheld]);
   const args = { ...bulk ? { action: "migrate", names } : { name: names[0] }, ...argsOf(options, values) };
-  const verdicts = useHostVerdicts(command, args, "to", hosts), to = picked ?? firstPossible(hosts, verdicts);
+  const complete = isComplete(options, values), verdicts = useHostVerdicts(command, complete ? args : null, "to", hosts);
+  const to = picked ?? firstPossible(hosts, verdicts);
   const running = machines.filter(isAlive), live = !running.every(isContainer) && !values.shutdown;
   return <CommandDialog command={command} args={{ ...args, to }} check={false} verb="Migrate"
-    ready={to !== undefined && isComplete(options, values)}
+    ready={to !== undefined && complete}
     title={`Migrate ${bulk ? count(names.length, "machine") : names[0]}`}>
     <p class="muted">
       {bulk ? "The machines move one after the other." : `It is ${machines[0]?.state} on ${machines[0]?.node}.`}
@@ -27,7 +28,8 @@ export function MigrateDialog({ command, machines }: { command: Command; machine
       {running.some(isContainer) && " A running container is shut down, and started again on the target."}
       {hosts.length === 0 && " The cluster has no other host."}
     </p>
-    <HostVerdicts legend="Target node" hosts={hosts} verdicts={verdicts} chosen={to} choose={pick} />
+    <HostVerdicts legend="Target node" hosts={hosts} verdicts={verdicts} chosen={to} choose={pick}
+      waiting={!complete && "complete the form"} />
     <details>
       <summary>Storage, rate limit and offline migration</summary>
       <Fields command={command} parameters={options} values={values} setValues={setValues} />

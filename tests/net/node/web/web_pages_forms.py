@@ -17,10 +17,11 @@ PAGES = {  # address: a text that appears with its last buttons
     "machines": "db", "machines/db": "Notes", "machines/db/hardware": "Network card",
     "machines/db/options": "Operating system", "nodes": "n2", "nodes/n2": "Uptime", "storage": "vms/spare",
     "storage/vms": "vms/spare", "backups": "monday", "jobs": "nightly", "drbd": "No node", "users": "monitor",
-    "settings": "keep-sources", "commands": "kv put"}
+    "settings": "keep-sources", "networks": "dmz", "machines/db/backups": "monday", "commands": "kv put"}
 OPENER = "button:enabled:is([aria-haspopup=dialog], .list-item)"
-# These have nothing to act on in this cluster, and say so at once.
-IMPOSSIBLE: set[str] = set()
+# The cluster's state forbids these, and they say so at once.
+IMPOSSIBLE = {"Delete the old disks: db", "Revert to a kept state: db", "Declare dead: n1", "Declare dead: n2",
+              "Remove vms/db", "Remove vms", "node rejoin", "node moved"}
 INSPECT = """const dialog = document.querySelector('dialog'), body = dialog?.querySelector('.dialog-body');
 if (!dialog || /(Loading|[Cc]hecking)…/.test(dialog.textContent)) return null;
 dialog.querySelectorAll('details:not(.help)').forEach((one) => one.open = true);
@@ -36,8 +37,9 @@ def furnished(clusters: list[Any]) -> tuple[Vault, Browser]:
     v = Vault(clusters).add()
     for node in (1, 2):
         v.s.add_bridge(node, "lan0")
+        v.s.run(node, "nsenter", "-t", str(v.s.h[node].holder.pid), "-n", "ip", "link", "set", "lan0", "up")
     v.s.add_bridge(1, "docker0")
-    wait_for(lambda: len(v.c.essaim(1, "network", "list")["bridges"].get("lan0", [])) == 2, "both hosts report lan0")
+    wait_for(lambda: len(v.c.essaim(1, "network", "list")["uplinks"].get("lan0", [])) == 2, "both hosts report lan0")
     v.run("network", "add", "dmz", "--on", "lan0", "--vlan", "20")
     return v, Browser(clusters, v.c.folder).log_in(Web(clusters, v.c, 1).link())
 
@@ -51,19 +53,21 @@ def faults_of_dialog(b: Browser) -> list[str]:
     b.resize(*PHONE)
     faults += [] if b.until(lambda: b.run(INSPECT), "it is ready")["fits"] else ["too wide for a phone"]
     b.resize(*DESKTOP)
-    b.type(ESCAPE)
+    b.has("dialog header button").send_keys(ESCAPE)
     b.lacks("dialog")
     return [f"{seen['title']}: {fault}" for fault in faults]
 
 
-def faults_of_page(b: Browser) -> list[str]:
-    """Of the rows of a table, only the first is tried."""
+def faults_of_page(b: Browser, is_tab: bool) -> list[str]:
+    """Tries only the first row of a table. The tabs of a guest share the buttons above them."""
+    skipped = ":not(tr + tr *)" + ":not(.page-head *)" * is_tab
+
     def find(selector: str) -> Any:
-        return b.run("return [...document.querySelectorAll(arguments[0])]", f"main {selector}:not(tr + tr *)")
+        return b.run("return [...document.querySelectorAll(arguments[0])]", f"main {selector}{skipped}")
 
     def click(selector: str, index: int) -> None:
         b.run("[...document.querySelectorAll(arguments[0])][arguments[1]].click()",
-              f"main {selector}:not(tr + tr *)", index)
+              f"main {selector}{skipped}", index)
     faults, menus, items = [], ".menu > button", f".menu-list {OPENER}"
     expect(find(OPENER) or find(menus), "the page has dialogs")
     for button in range(len(find(OPENER))):
@@ -92,7 +96,7 @@ def every_dialog(clusters: list[Any]) -> None:
     for page, text in PAGES.items():
         b.go(page)
         b.until(lambda: text in (main := b.text("main")) and "Loading…" not in main, f"'{page}' shows '{text}'")
-        faults += faults_of_page(b)
+        faults += faults_of_page(b, page.startswith("machines/db/"))
     expect(not faults, "\n".join(faults))
 
 
@@ -179,13 +183,14 @@ def schedules(v: Vault, b: Browser) -> None:
     finish(b, "Add", "Schedule backups")
     b.sees("all guests", "1d on sat", "2090-01-07 02:00", within="[aria-label=Schedules]")
     before, first = job(), backups_after_a_run()
-    expect(before["arguments"] == {"all": "yes", "keep": "7d,4w,6m"}, before)
+    expect(before["arguments"] == {"all": "yes", "keep": "7d,4w,6m", "repository": "vault"}, before)
     choose("Edit…")
     b.disabled("Save")
     b.fill(scope="name", name="db", keep_="1", keep_d="", keep_w="0", keep_m="")
     finish(b, "Save", "Edit nightly")
     b.sees("nightly db", within="[aria-label=Schedules]")
-    expect(job()["arguments"] == {"name": "db", "keep": "1"} and job()["due"] == before["due"], job())
+    expect(job()["arguments"] == {"name": "db", "keep": "1", "repository": "vault"}, job())
+    expect(job()["due"] == before["due"], "its time has not changed")
     second = backups_after_a_run()
     expect(len(first) == len(second) == 1 and first != second, "the edited job still owns its first backup")
     choose("Edit…")
