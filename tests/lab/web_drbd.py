@@ -37,6 +37,7 @@ def split(lab: StackSite, b: Browser) -> None:
     b.shot("drbd-real-cut")
     lab.rejoin("data2")
     b.sees("split-brain", within=".mirror-link.bad")
+    b.lacks(".side .state.good")
     b.shot("drbd-real-split")
 
 

@@ -11,6 +11,8 @@ import { Await, Reasons } from "../shared/Problem";
 import { useFilter } from "../shared/Table";
 import { SplitBrainDialog } from "./SplitBrainDialog";
 
+const isSplit = ({ verdict }: DrbdResource) => verdict === "split-brain" || verdict === "diverged";
+
 function toneOf({ verdict, well }: DrbdResource): Tone {
   if (verdict === "resyncing" || verdict === "verifying") return "busy";
   return well ? "good" : verdict === "connecting" || verdict === "unknown" ? "warn" : "bad";
@@ -18,17 +20,19 @@ function toneOf({ verdict, well }: DrbdResource): Tone {
 
 function Side({ side, resource }: { side: DrbdSide | undefined; resource: DrbdResource }) {
   if (!side) return <div class="side stale"><strong>{resource.peer || "Unknown peer"}</strong>No report.</div>;
+  // DRBD says UpToDate also of a copy that lacks what its peer has written since they parted.
+  const outdated = resource.outdated?.includes(side.node), current = side.known && !outdated && !isSplit(resource);
   return <div class={side.known ? "side" : "side stale"}>
     <span class="badges">
       <strong><NodeLink name={side.node} /></strong>
       <Badge tone={side.role === "Primary" ? "busy" : undefined}>{side.role}</Badge>
       {!side.known && <Badge tone="warn">old report</Badge>}
       {side.suspended && <Badge tone="bad">I/O frozen</Badge>}
-      {resource.outdated?.includes(side.node) && <Badge tone="warn">outdated</Badge>}
+      {outdated && <Badge tone="warn">outdated</Badge>}
       <span class="muted">{side.connection}</span>
     </span>
     {side.volumes.map((volume) => <div key={volume.volume}>
-      <State tone={side.known && volume.disk === "UpToDate" ? "good" : "warn"}>{volume.disk}</State>
+      <State tone={current && volume.disk === "UpToDate" ? "good" : "warn"}>{volume.disk}</State>
       <span class="muted">
         , {size(volume.size)}{volume.backing && ` on ${volume.backing}`}{volume.holder && `, used by ${volume.holder}`}
       </span>
@@ -38,11 +42,12 @@ function Side({ side, resource }: { side: DrbdSide | undefined; resource: DrbdRe
 
 function Resource({ resource }: { resource: DrbdResource }) {
   const { name, verdict, done_percent: percent } = resource, tone = toneOf(resource);
-  const split = verdict === "split-brain" || verdict === "diverged";
+  const split = isSplit(resource);
   const preview = () => openDialog(<SplitBrainDialog name={name} />);
   return <Card title={resource.volume || name} actions={<>
     {split && <button class="danger" onClick={preview}>Preview and repair</button>}
-    <Action command="drbd verify" label="Verify" title={`Verify ${name}`} args={{ name }} />
+    <Action command="drbd verify" label="Verify" title={`Verify ${name}`} args={{ name }}
+      unless={split && "Repair the split brain first."} />
     <Menu label={`Actions for ${name}`}>
       <button onClick={preview}>Split-brain preview…</button>
       <OtherActions path="/v1/drbd/{name}" subject={name} except={["drbd recover"]} />

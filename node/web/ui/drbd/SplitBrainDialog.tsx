@@ -25,9 +25,10 @@ function Changes({ sides }: { sides: SplitSide[] }) {
   const volumes = sides.flatMap((side) => side.volumes);
   const machinesOf = (name: string) =>
     [...new Set(volumes.filter((volume) => volume.name === name).flatMap((volume) => volume.machines))];
-  return <Card><Table name="changes" rows={[...new Set(volumes.map(({ name }) => name))]}
-    keyOf={String} empty="" columns={[
-    { title: "Volume", cell: (name) => TITLES[name] ?? name },
+  const changed = [...new Set(volumes.map(({ name }) => name))]
+    .filter((name) => sides.some((side) => changeText(side, name) !== "no"));
+  return <Card><Table name="changes" rows={changed} keyOf={String} empty="No volume has changed." columns={[
+    { title: "Changed volume", cell: (name) => TITLES[name] ?? name },
     { title: "Machines", cell: (name) => machinesOf(name).join(", ") || NONE },
     ...sides.map((side) => ({ title: `Changed on ${side.node}`, cell: (name: string) => changeText(side, name) })),
   ]} /></Card>;

@@ -50,7 +50,7 @@ function useColumns(): Column<Member>[] {
   };
   const meter = (title: string, key: "cpu" | "memory" | "root"): Column<Member> => ({
     title, value: (member) => facts(member)[key] ?? -1, cell: (member) => <Meter percent={facts(member)[key]} />,
-    style: "wide",
+    style: "wide compact",
   });
   return [
     { title: "Name", value: ({ name }) => name, cell: (member) => <span class="badges">
@@ -63,7 +63,7 @@ function useColumns(): Column<Member>[] {
     meter("Memory", "memory"), meter("Root disk", "root"),
     { title: "Address", value: ({ address }) => address, style: "wide" },
     { title: "Version", value: ({ version }) => version ?? NONE, style: "wide" },
-    { title: "Tags", cell: (member) => <Badges texts={tagTexts(member)} />, style: "wide" },
+    { title: "Tags", cell: (member) => <Badges texts={tagTexts(member)} />, style: "wide compact" },
     { title: "", style: "end", cell: (member) => <Menu label={`Actions for ${member.name}`}>
       <MaintenanceActions member={member} /><hr /><RareNodeActions member={member} /></Menu> },
   ];
