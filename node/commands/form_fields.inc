@@ -46,6 +46,7 @@
 
 /* Nodes and the cluster */
 {"node", "drbd replace", "node", "Old node"},
+{"node", "volume copy,volume migrate", "node", "Source node"},
 {"node", "*", "node", "Node"},
 {"nodes", "vm *", "allowed_nodes", "Allowed nodes"},
 {"nodes", "*", "node", "Nodes"},
@@ -64,9 +65,11 @@ PLAIN("expires_ms", "Lifetime"), PLAIN("link", "Link"), PLAIN("never_expires", "
 PLAIN("old_password", "Present password"),
 {"password", "repository *", "plain", "Repository password"},
 PLAIN("password", "Password"), PLAIN("role", "Role"), PLAIN("token", "Token"), PLAIN("user", "User"),
+PLAIN("reset_totp", "TOTP reset"), PLAIN("secret", "Secret"),
 
 /* Operations and jobs */
-{"operation", "*", "operation", "Operation"},
+{"operation", "op cancel,op wait", "operation", "Operation"},
+PLAIN("operation", "Operation number"),
 {"job", "*", "job", "Job"},
 {"from_job", "*", "job", "Former job"},
 {"days", "*", "weekdays", "Weekdays"},
@@ -85,6 +88,7 @@ PLAIN("value_base64", "Value in base64"), PLAIN("values", "Values"), PLAIN("wait
 /* Storages and volumes */
 {"storage", "vm migrate,vm many,vm import", "storage_map", "Target storage"},
 {"storage", "drbd adopt", "plain", "New storage"},
+{"storage", "volume copy,volume migrate", "storage", "Target storage"},
 {"storage", "*", "storage", "Storage"},
 {"volume", "volume create,volume download,volume upload", "new_volume", "Volume"},
 {"volume", "volume confirm", "kept_disks", "Kept disks"},

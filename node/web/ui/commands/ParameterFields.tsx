@@ -34,7 +34,7 @@ const HELP_BY_KEY: Record<string, string> = {
 const MAPPINGS: Record<string, [source: string, target: string, all: string]> = {
   storage_map: ["guest_disk", "storage", "All disks"], bus_map: ["guest_disk", "bus", "All disks"],
   bridge_map: ["guest_card", "bridge", "All cards"], network_map: ["guest_card", "network", "All cards"],
-  model_map: ["guest_card", "model", "All cards"], node_map: ["", "node", "Volume…"],
+  model_map: ["guest_card", "model", "All cards"], node_map: ["logical_volume", "node", "Volume…"],
 };
 
 function MappingInput({ command, parameter, subject, imported, input }: Props) {
@@ -84,7 +84,7 @@ function PlainInput({ parameter, input }: Props) {
   }
   if (parameter.type.startsWith("object")) return <TextArea {...input} rows={4} placeholder="JSON" />;
   const example = parameter.word === "DURATION" ? "such as 30m, 12h or 7d"
-    : isCommaList(parameter) ? "separated by commas" : undefined;
+    : parameter.key.endsWith("_ms") ? "milliseconds" : isCommaList(parameter) ? "separated by commas" : undefined;
   return <TextInput {...input} placeholder={fallback ?? example} />;
 }
 

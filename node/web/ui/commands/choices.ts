@@ -10,7 +10,7 @@ import { commaList, compareText, duration, size, time } from "../shared/format";
 import { diskVolume, storageChoices, volumeTitle } from "../storage/storages";
 import type { Option } from "./fields";
 import { useRepositories } from "./missing";
-import { useStorageFiles } from "./storageFiles";
+import { useAllFiles } from "./storageFiles";
 
 /** What the rest of the form has chosen. */
 export interface Subject { guest?: string; node?: string }
@@ -93,8 +93,10 @@ function useUnusedVolumes(subject: Subject): Choices {
 const isDisk = (name: string) => !ISO.test(name) && !TEMPLATE.test(name);
 
 function useFiles(subject: Subject, fits: (name: string) => boolean): Choices {
-  const host = useHostOf(subject), volumes = useVolumes(), files = useStorageFiles();
-  const found = [...volumes.data?.recorded ?? [], ...files.data ?? []]
+  const host = useHostOf(subject), volumes = useVolumes(), files = useAllFiles();
+  const recorded = volumes.data?.recorded ?? [];
+  const known = new Set(recorded.map(({ node, storage, path }) => `${node} ${storage}/${path.split("/").at(-1)}`));
+  const found = [...recorded, ...files.data?.filter((file) => !known.has(`${file.node} ${volumeTitle(file)}`)) ?? []]
     .filter((one) => fits(one.name) && (!host || !one.node || one.node === host));
   const data = found.length === 0 && files.waiting ? undefined : found;
   return from({ data, error: volumes.error ?? files.error }, (all) => all.map(volumeTitle).map(plain));
@@ -126,6 +128,7 @@ const SOURCES: Record<string, (subject: Subject) => Choices> = {
   storage: () => from(useStorages(), storageChoices),
   volume_group: () => from(useStorages(), ({ storages }) => named(storages)),
   volume: () => from(useVolumes(), ({ recorded }) => recorded.map(volumeTitle).map(plain)),
+  logical_volume: () => from(useVolumes(), ({ volumes }) => named(volumes)),
   unused_volume: useUnusedVolumes,
   iso: (subject) => useFiles(subject, (name) => ISO.test(name)),
   template: (subject) => useFiles(subject, (name) => TEMPLATE.test(name)),

@@ -12,6 +12,7 @@ const ONE_OF: Record<string, [keys: string[], advice: string]> = {
   "vm migrate": [["to", "storage"], "Choose a target."],
   "volume copy": [["new", "to", "storage"], "Choose a target or a new name."],
   "volume migrate": [["to", "storage"], "Choose a target."],
+  "network add": [["vlan"], "Enter the VLAN."],
   "backup run": [["name", "tag", "all"], "Choose the guests."],
 };
 

@@ -111,11 +111,13 @@ def finish(b: Browser, button: str, title: str) -> None:
 
 
 def creates(v: Vault, b: Browser) -> None:
-    Path(v.s.h.shared, "by hand.iso").write_bytes(bytes(2048))
+    for name in ("by hand.iso", "by hand.img"):
+        Path(v.s.h.shared, name).write_bytes(bytes(2048))
     b.click("Create machine")
     b.has("[name=name]:focus")
     b.fill(name="db", memory="16", first_size="1", first_size_unit="M", first_storage="vms")
-    b.fill(first_iso="vms/by hand.iso")
+    b.click("Cloud image and cloud-init")
+    b.fill(first_iso="vms/by hand.iso", image="vms/by hand.img")
     b.type(ESCAPE * 3)
     b.sees("Use a button", "n1 possible", "--disk 1M@vms --memory 16M", "--bridge lan0", within="dialog")
     finish(b, "Create", "Create machine")
@@ -128,6 +130,10 @@ def changes_hardware(v: Vault, b: Browser) -> None:
         b.click(item)
         b.fill(**fields)
     b.go("machines/db/hardware")
+    b.click("Change")
+    b.fill(iso="")
+    b.sees("--iso none")
+    finish(b, "Save", "CD images of db")
     b.click("Move")
     b.disabled("Move")
     b.fill(storage="local")
