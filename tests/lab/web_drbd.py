@@ -77,6 +77,8 @@ def in_the_browser(new_site: Any) -> None:
         lab.essaim("drbd adopt data2")
         split(lab, b)
         repair(lab, b)
+        latest = lab.essaim("node usage b")["nodes"][0]["samples"][-1]
+        expect(latest["network_in_bps"] > 0, f"real cards are counted, which namespaces lack: {latest}")
     finally:
         errors = b.close()
     expect(not errors, errors)

@@ -34,10 +34,11 @@ static int depth_of(const char *path)
 static bool add_file(struct listing *list, const char *prefix, const char *name,
                      const struct stat *at)
 {
+	uint64_t modified_ms = (uint64_t)at->st_mtim.tv_sec * 1000;
 	json_t *row =
 	    json_pack("{s:s+, s:I, s:I, s:I}", "name", prefix, name, "size",
 	              (json_int_t)at->st_size, "allocated", (json_int_t)at->st_blocks * S_BLKSIZE,
-	              "modified_ms", (json_int_t)((uint64_t)at->st_mtim.tv_sec * 1000));
+	              "modified_ms", (json_int_t)modified_ms);
 	list->bytes += json_dumpb(row, NULL, 0, JSON_COMPACT);
 	list->full = list->bytes > ANSWER_BYTES_MAX || json_array_size(list->files) == FILES_MAX;
 	bool added = !list->full && json_array_append(list->files, row) == 0;

@@ -10,7 +10,9 @@ import { Table, useFilter } from "../shared/Table";
 import { checkSize, download, type Extracted } from "./download";
 
 interface Chosen { name: string; id: string; repository: string }
-interface Entry { name: string; type: string; size?: number; modified_ms?: number; target?: string; unreadable?: string }
+interface Entry {
+  name: string; type: string; size?: number; modified_ms?: number; target?: string; unreadable?: string;
+}
 interface Listing {
   entries?: Entry[]; not_listed?: number;
   file_systems?: { name: string; type: string; label: string; size: number; supported: boolean }[];
@@ -30,16 +32,18 @@ function entriesOf({ entries = [], file_systems }: Listing): Entry[] {
 }
 
 /** The transfer lasts as long as this is shown. */
-function Download({ backup, wanted: { path, bytes }, ended }: { backup: Chosen; wanted: Wanted; ended: () => void }) {
+function Download({ backup, wanted: { path, bytes }, setBusy }: {
+  backup: Chosen; wanted: Wanted; setBusy: (busy: boolean) => void;
+}) {
   const [received, setReceived] = useState(0), [{ data, error }, setEnd] = useState<Loaded<Extracted>>({});
   const query = queryOf(backup, path);
   useEffect(() => {
     const transfer = new AbortController();
     void Promise.resolve(bytes).then(checkSize).then(() => download(query, transfer.signal, setReceived))
       .then((data) => setEnd({ data }), (failure) => setEnd({ error: refusalOf(failure) }))
-      .finally(() => transfer.abort()).finally(ended);
+      .finally(() => transfer.abort()).finally(() => setBusy(false));
     return () => transfer.abort();
-  }, []);
+  }, [bytes, query, setBusy]);
   const hint = essaim(["backup", "extract", backup.name, path, "--id", backup.id, "--from", backup.repository]);
   if (error) return <Problem refusal={{ hint, ...error }} />;
   if (!data) return <Note tone="busy">Reading {path}: {size(received)}. Closing this dialog stops it.</Note>;
@@ -96,7 +100,7 @@ export function BackupFilesDialog({ title, backup }: { title: string; backup: Ch
     want({ path: `${path}/${entry.name}`, bytes: entry.size ?? 0, number: (wanted?.number ?? 0) + 1 });
   };
   return <Dialog title={title} wide footer={<>
-    {wanted && <Download key={wanted.number} backup={backup} wanted={wanted} ended={() => setBusy(false)} />}
+    {wanted && <Download key={wanted.number} backup={backup} wanted={wanted} setBusy={setBusy} />}
     <CancelButton label="Close" />
   </>}>
     <Folder key={path} backup={backup} path={path} busy={busy} open={open} take={take} />

@@ -58,7 +58,8 @@ function BackupList({ guest }: { guest: Guest }) {
         empty="No backups were found." columns={[
           { title: "Time", value: (row) => row.time_ms, cell: (row) => time(row.time_ms) },
           { title: "Label", value: (row) => row.label, cell: (row) => <Remarks backup={row} /> },
-          { title: "Consistency", value: ({ consistency = "unknown" }) => consistency.replace("_", " "), style: "wide" },
+          { title: "Consistency", value: ({ consistency = "unknown" }) => consistency.replace("_", " "),
+            style: "wide" },
           { title: "Repository", value: (row) => row.repository, style: "wide" },
           { title: "Data", value: (row) => row.size, cell: (row) => size(row.size), style: "number" },
           { title: "", style: "end", cell: (row) => <Actions guest={guest} backup={row} /> },

@@ -17,7 +17,7 @@ export function checkSize(bytes: number): void {
   if (bytes > DOWNLOAD_MAX) throw failure(`The page downloads at most ${size(DOWNLOAD_MAX)}.`);
 }
 
-async function* linesOf(response: Response): AsyncGenerator<Line> {
+async function* linesOf(response: Response): AsyncGenerator<Line, void, void> {
   if (!response.ok || !response.body) return yield await response.json() as Line;
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = "", part = await reader.read(); !part.done; part = await reader.read()) {

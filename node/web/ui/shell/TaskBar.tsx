@@ -1,7 +1,9 @@
 import { useOpenOperations } from "../api/cluster";
 import { hasEnded } from "../api/operations";
 import { useProgress, useProgressWatches } from "../api/progress";
-import { hasFailed, OperationState, OperationTable, operationTitle, useRecentOperations } from "../operations/OperationTable";
+import {
+  hasFailed, OperationState, OperationTable, operationTitle, useRecentOperations,
+} from "../operations/OperationTable";
 import { Icon } from "../shared/Icon";
 import { Progress } from "../shared/parts";
 import { preference, useStore } from "../shared/store";
