@@ -36,7 +36,7 @@
 			"most 128 of one operation. The lines are ordered by the hosts' clocks. The steps\n"
 			"of a workflow belong to its children, which 'op show' lists.",
 		.examples = {{"essaim op steps 57", NULL}},
-		.show = CLIENT(show_operation_steps),
+		.prepare = CLIENT(operation_prepare), .show = CLIENT(show_operation_steps),
 		.role = ACCESS_VIEWER, .route = {"GET", "/v1/operations/{operation}/steps", NULL}, .result = "OperationSteps",
 		.needs = NEEDS_LEDGER, HANDLER(verb_op_steps),
 	},
