@@ -161,3 +161,4 @@ PLAIN("stop", "Container stop"),
 /* Any command */
 PLAIN("confirm", "Confirmation"), PLAIN("dry_run", "Dry run"), PLAIN("follow", "Live updates"),
 PLAIN("force", "Override"), PLAIN("lines", "Number of lines"), PLAIN("new", "New name"), PLAIN("wide", "Details"),
+PLAIN("brief", "Short form"),

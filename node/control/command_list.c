@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/commands/form_fields.h"
+#include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 
 static const char *kind_name(const struct option *o)
@@ -83,7 +84,7 @@ static json_t *field_json(const struct command_row *c, const struct parameter *p
 	return out;
 }
 
-static json_t *command_json(const struct command_row *c)
+static json_t *command_json(const struct command_row *c, bool brief)
 {
 	struct parameter list[PARAMETERS_MAX];
 	char name[64];
@@ -94,10 +95,10 @@ static json_t *command_json(const struct command_row *c)
 	command_name(c, name, sizeof name);
 	return json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:o}",
 	                 "name", name, "noun", c->noun, "verb", c->verb, "summary", c->summary,
-	                 "help", c->help, "role", access_role_name(c->role), "method",
-	                 c->route.method, "path", c->route.path, "writes", c->writes, "operation",
-	                 strcmp(c->result, "Outcome") == 0, "job", c->operation, "internal",
-	                 command_find(c->noun, c->verb) != c, "parameters", parameters);
+	                 "help", brief ? NULL : c->help, "role", access_role_name(c->role),
+	                 "method", c->route.method, "path", c->route.path, "writes", c->writes,
+	                 "operation", strcmp(c->result, "Outcome") == 0, "job", c->operation,
+	                 "internal", command_find(c->noun, c->verb) != c, "parameters", parameters);
 }
 
 void verb_command_list(struct client *client, const json_t *args)
@@ -105,7 +106,7 @@ void verb_command_list(struct client *client, const json_t *args)
 	json_t *list = json_array();
 	for (const struct command_row *c = command_next(NULL); c != NULL; c = command_next(c)) {
 		if (c->route.path != NULL)
-			json_array_append_new(list, command_json(c));
+			json_array_append_new(list, command_json(c, args_flag(args, "brief")));
 	}
 	client_done(client, list);
 }

@@ -21,7 +21,8 @@ static void add_links(json_t *hosts_by_link, char *report, const char *host)
 {
 	struct vlan vlan;
 	for (const char *link; (link = strsep(&report, " ")) != NULL;) {
-		if (link[0] == '\0' || link[0] == '!' || link[0] == '_' || vlan_of_bridge(link, &vlan))
+		if (link[0] == '\0' || link[0] == '!' || link[0] == '_' ||
+		    vlan_of_bridge(link, &vlan))
 			continue;
 		if (json_object_get(hosts_by_link, link) == NULL)
 			json_object_set_new(hosts_by_link, link, json_array());
@@ -41,7 +42,8 @@ void verb_network_list(struct client *client, const json_t *args)
 		add_links(bridges, head.bridges, member.name);
 		add_links(uplinks, head.uplinks, member.name);
 	}
-	client_done(client, json_pack("{s:o, s:o, s:o}", "networks", networks_json(view), "bridges", bridges, "uplinks", uplinks));
+	client_done(client, json_pack("{s:o, s:o, s:o}", "networks", networks_json(view), "bridges",
+	                              bridges, "uplinks", uplinks));
 }
 
 bool vm_check_uplinks(struct client *client, const char *node, const json_t *args)

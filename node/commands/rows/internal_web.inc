@@ -31,6 +31,7 @@
 	{
 		.noun = "command", .verb = "list", .role = ACCESS_VIEWER, .needs = NEEDS_NOTHING, HANDLER(verb_command_list),
 		.summary = "list the commands that have a route, with their parameters",
+		.api_only = {API_FLAG("brief", "leave out the long help of each command")},
 		.route = {"GET", "/v1/commands", NULL}, .result = "Command[]",
 	},
 	{

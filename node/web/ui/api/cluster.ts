@@ -15,7 +15,7 @@ export const useMachines = () => useResource<Machines>("/v1/vms", { on: MACHINE_
 export const useMachineUsage = () => useResource<Machines>("/v1/vms?wide", ASKS_HOSTS);
 export const useStorages = () => useResource<Storages>("/v1/storages", { on: STORAGE_EVENTS });
 export const useVolumes = () => useResource<Volumes>("/v1/volumes", { on: STORAGE_EVENTS });
-export const useCommands = () => useResource<Command[]>("/v1/commands", { everyMs: 600_000 });
+export const useCommands = () => useResource<Command[]>("/v1/commands?brief", { everyMs: 600_000 });
 export const useDrbd = () => useResource<{ resources: DrbdResource[] }>("/v1/drbd",
   { on: STORAGE_EVENTS, everyMs: 5000, moving: ({ resources }) => resources.some((one) => one.done_percent !== null) });
 export const useOpenOperations = () =>

@@ -2,12 +2,13 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { refusalOf, session } from "../api/request";
+import { useResource } from "../api/resources";
 import type { Args, Command, Refusal } from "../api/types";
 import { Copyable } from "../shared/Copyable";
 import { CancelButton, closeDialog, Dialog, openDialog } from "../shared/Dialog";
 import { capital } from "../shared/format";
 import { type Children, Note } from "../shared/parts";
-import { Problem, ResultText, Why } from "../shared/Problem";
+import { Await, Problem, ResultText, Why } from "../shared/Problem";
 import { useStore } from "../shared/store";
 import { toast } from "../shared/toasts";
 import { commandLine } from "./commandLine";
@@ -15,7 +16,7 @@ import { nameToType } from "./danger";
 import { useDryRun, type Verdict } from "./dryRun";
 import { DialogRequest, Field, Fields, parametersExcept, parametersNamed, TextInput } from "./fields";
 import { useMissing } from "./missing";
-import { hasParameter, run, useWhyNot } from "./run";
+import { hasParameter, routeOf, run, useWhyNot } from "./run";
 import { argsOf, isComplete, type Values } from "./values";
 
 const UNKNOWN_OUTCOME = ["no_answer", "outcome_unknown"];
@@ -43,11 +44,16 @@ export function VerdictNote({ verdict, untouched }: { verdict: Verdict | undefin
   return <Note tone="good"><strong>The dry run passed</strong><ResultText text={verdict.plan} /></Note>;
 }
 
+/** The help texts are half of the list of commands, so they are fetched only for a reader. */
 function Help({ command }: { command: Command }) {
-  return command.help ? <details class="help">
+  const [open, setOpen] = useState(false);
+  const loaded = useResource<Command[]>(open ? "/v1/commands" : "", { everyMs: 600_000 });
+  const textOf = (all: Command[]) => all.find((one) => routeOf(one) === routeOf(command))?.help ?? command.summary;
+  return command.internal ? null : <details class="help" onToggle={(event) => setOpen(event.currentTarget.open)}>
     <summary>About this command</summary>
-    {command.help.split("\n\n").map((paragraph) => <p key={paragraph}>{paragraph}</p>)}
-  </details> : null;
+    {open && <Await loaded={loaded}>{(all) =>
+      textOf(all).split("\n\n").map((paragraph) => <p key={paragraph}>{paragraph}</p>)}</Await>}
+  </details>;
 }
 
 export function CommandDialog({ command, args, ready: filled, check, line, wide, children, ...options }:

@@ -69,7 +69,8 @@ function BackupFields({ parameters, ...form }: FieldsProps) {
     <Fields {...form} parameters={parametersNamed(command, main)} />
     <details>
       <summary>Label, disks and incremental backups</summary>
-      <Fields {...form} parameters={parameters.filter(({ key }) => ![...main, ...SCOPES.flat(), "job"].includes(key))} />
+      <Fields {...form}
+        parameters={parameters.filter(({ key }) => ![...main, ...SCOPES.flat(), "job"].includes(key))} />
     </details>
   </>;
 }

@@ -131,7 +131,8 @@ function subjectOf(command: Command, known: Args): Subject {
 }
 
 export function ParameterFields({ command, parameters, values, setValues }: FieldsProps) {
-  const request = useContext(DialogRequest), known: Args = { ...request?.command === command && request.args, ...values };
+  const request = useContext(DialogRequest);
+  const known: Args = { ...request?.command === command && request.args, ...values };
   const inspection = command.name === "vm import" && known.file
     ? { file: known.file, node: known.node || undefined, inspect: true } : null;
   const shared = { command, subject: subjectOf(command, known), imported: useDryRun(command, inspection)?.guest };

@@ -17,7 +17,8 @@ async function filesOf(storage: string): Promise<Files> {
     const { shared, nodes } = await request<StorageFiles>("GET", url`/v1/storages/${storage}/files`);
     const gap = nodes.find(({ complete }) => !complete);
     return {
-      data: nodes.flatMap(({ node, files = [] }) => files.map(({ name }) => ({ storage, name, node: shared ? "" : node }))),
+      data: nodes.flatMap(({ node, files = [] }) =>
+        files.map(({ name }) => ({ storage, name, node: shared ? "" : node }))),
       error: gap && { code: "failed", what: `${gap.node} has not listed all files of ${storage}`,
         why: gap.unknown ? `${storage} on ${gap.node}: ${gap.unknown}` : "" },
     };

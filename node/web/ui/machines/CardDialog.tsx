@@ -26,7 +26,8 @@ function usualPlace({ bridges, networks }: Networks, machines: Machine[], host?:
 
 /** `hosts` are those that report the chosen place. `known` is false until there is a default or a choice. */
 export function useCard(blank: string, host?: string) {
-  const { data, error } = useNetworks(), machines = useMachines().data?.vms ?? [], [chosen, choose] = useState<string>();
+  const { data, error } = useNetworks(), machines = useMachines().data?.vms ?? [];
+  const [chosen, choose] = useState<string>();
   const value = chosen ?? (data ? usualPlace(data, machines, host) : "");
   const network = value.startsWith(NETWORK) ? value.slice(NETWORK.length) : "", bridge = network ? "" : value;
   const options = data && [...linkOptions(data.bridges).map(([name, label]): Option => [name, `Bridge ${label}`]),

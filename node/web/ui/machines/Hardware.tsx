@@ -14,7 +14,6 @@ import { CardDialog } from "./CardDialog";
 import { isContainer } from "./guests";
 
 const HOST_DEVICES = { mount: "Host folder", device: "Host device", pci: "PCI device", usb: "USB device" };
-const VLAN_BRIDGE = /^v(\d+)--([^_].*)$/; // See actions/vm/network/vlan.h.
 
 const yesNo = (truth: boolean) => truth ? "yes" : "no";
 
@@ -65,9 +64,8 @@ function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][num
 }
 
 function NetworkCard({ machine, card }: { machine: Machine; card: Devices["cards"][number] }) {
-  const network = useNetworks().data?.networks.find(({ bridge }) => bridge === card.source);
-  const [, tag, source = card.source] = VLAN_BRIDGE.exec(card.source) ?? [];
-  const vlan = network?.vlan ?? Number(tag ?? card.vlan);
+  const { source, vlan } = card;
+  const network = useNetworks().data?.networks.find((one) => one.uplink === source && one.vlan === vlan);
   return <Fact name="Network card" actions={<Detach machine={machine} device={card.mac} />}>
     {network ? `network ${network.name}` : `${card.type} ${source}`}{vlan > 0 && `, VLAN ${vlan}`}
     <span class="muted">, {card.name ?? card.model}, {card.mac}</span>

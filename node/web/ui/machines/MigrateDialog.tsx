@@ -16,7 +16,8 @@ export function MigrateDialog({ command, machines }: { command: Command; machine
   const withheld = useWhyNot("admin", true) ? ["storage", "format"] : [];
   const options = parametersExcept(command, ["name", "to", "action", "names", "tag", ...withheld]);
   const args = { ...bulk ? { action: "migrate", names } : { name: names[0] }, ...argsOf(options, values) };
-  const complete = isComplete(options, values), verdicts = useHostVerdicts(command, complete ? args : null, "to", hosts);
+  const complete = isComplete(options, values);
+  const verdicts = useHostVerdicts(command, complete ? args : null, "to", hosts);
   const to = picked ?? firstPossible(hosts, verdicts);
   const running = machines.filter(isAlive), live = !running.every(isContainer) && !values.shutdown;
   return <CommandDialog command={command} args={{ ...args, to }} check={false} verb="Migrate"

@@ -89,7 +89,8 @@ def every_dialog(clusters: list[Any]) -> None:
     v, b = furnished(clusters)
     for line in ("vm create db --node n1 --disk 1M@vms --memory 16M --bridge lan0", "volume create vms/spare 1M",
                  "backup run db --label monday", "job add nightly --every 1d -- backup run --all --keep 7d",
-                 "api-token create monitor --role viewer", "token create"):
+                 "api-token create monitor --role viewer", "token create",
+                 f"user add anna --role viewer --password-file {v.tools}/password"):
         v.run(*line.split())
     b.click("Create machine")
     faults = faults_of_dialog(b)
@@ -130,6 +131,7 @@ def changes_hardware(v: Vault, b: Browser) -> None:
         b.click(item)
         b.fill(**fields)
     b.go("machines/db/hardware")
+    b.sees("by hand.iso")
     b.click("Change")
     b.fill(iso="")
     b.sees("--iso none")
@@ -139,7 +141,7 @@ def changes_hardware(v: Vault, b: Browser) -> None:
     b.fill(storage="local")
     b.sees("--storage vda=local")
     finish(b, "Move", "Move disks of db to another storage")
-    for fields in ({"first_bridge": "network:dmz"}, {"vlan": "30", "first_bridge": "lan0"}):
+    for fields in ({"first_bridge": "network:dmz"}, {"first_bridge": "lan0", "vlan": "30"}):
         add("Network card…", **fields)
         finish(b, "Add", "Add a network card to db")
     b.sees("network dmz, VLAN 20", "bridge lan0, VLAN 30")
@@ -159,6 +161,8 @@ def changes_hardware(v: Vault, b: Browser) -> None:
     make_hardware(v.s)
     add("PCI device…")
     expect("eno1" in b.has(f"option[value='{CARD}']:disabled").text, "a device that the host needs says why")
+    b.click("About this command")
+    b.sees("A device binds the guest to its host")
     b.click("Cancel")
     add("USB device…", usb="fffe:0001")
     finish(b, "Add", "USB device for db")
@@ -183,11 +187,11 @@ def schedules(v: Vault, b: Browser) -> None:
     b.go("backups")
     b.click("Add schedule")
     b.fill(job_name="nightly")
-    b.run("arguments[0].value = '2090-01-02T02:00'; arguments[0].dispatchEvent(new Event('input'))",
+    b.run("arguments[0].value = '2070-01-02T02:00'; arguments[0].dispatchEvent(new Event('input'))",
           b.has("[name=first]"))
     b.press("[name=days][value=sat]")
     finish(b, "Add", "Schedule backups")
-    b.sees("all guests", "1d on sat", "2090-01-07 02:00", within="[aria-label=Schedules]")
+    b.sees("all guests", "1d on sat", "2070-01-04 02:00", within="[aria-label=Schedules]")
     before, first = job(), backups_after_a_run()
     expect(before["arguments"] == {"all": "yes", "keep": "7d,4w,6m", "repository": "vault"}, before)
     choose("Edit…")
