@@ -37,6 +37,7 @@ def split(lab: StackSite, b: Browser) -> None:
     b.shot("drbd-real-cut")
     lab.rejoin("data2")
     b.sees("split-brain", within=".mirror-link.bad")
+    b.lacks(".side .state.good")
     b.shot("drbd-real-split")
 
 
@@ -76,6 +77,8 @@ def in_the_browser(new_site: Any) -> None:
         lab.essaim("drbd adopt data2")
         split(lab, b)
         repair(lab, b)
+        latest = lab.essaim("node usage b")["nodes"][0]["samples"][-1]
+        expect(latest["network_in_bps"] > 0, f"real cards are counted, which namespaces lack: {latest}")
     finally:
         errors = b.close()
     expect(not errors, errors)
