@@ -12,6 +12,7 @@ import { Badge, Card, Empty, Meter, NodeLink, Page, State } from "../shared/part
 import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
 import { type Column, Table } from "../shared/Table";
+import { OtherFiles } from "./OtherFiles";
 import { placeOf } from "./storages";
 import { UploadButton } from "./UploadDialog";
 import { KeptDisks, VolumeList } from "./Volumes";
@@ -89,6 +90,7 @@ export function StoragesPage() {
   </>}>
     <Await loaded={loaded}>{({ declared }) => <SideBySide storages={declared} />}</Await>
     <VolumeList />
+    {loaded.data?.declared.map(({ name, path }) => path && <OtherFiles key={name} storage={name} />)}
     <KeptDisks />
     <VolumeGroups groups={loaded.data?.storages ?? []} />
   </Page>;
@@ -111,11 +113,12 @@ export function StoragePage({ name }: { name: string }) {
       <Card title="Nodes">
         <Table name={`nodes of ${name}`} rows={storage.seen} keyOf={({ node }) => node} empty="None." columns={[
           { title: "Node", value: ({ node }) => node, cell: ({ node }) => <NodeLink name={node} /> },
-          { title: "Space", value: ({ free }) => free, cell: (view) => <StorageCell view={view} /> },
+          { title: "Space", value: ({ free }) => free, cell: (view) => <StorageCell view={view} />, style: "stacked" },
           { title: "Remarks", cell: ({ why }) => why, style: "wrap" },
         ]} />
       </Card>
       <VolumeList storage={name} group={storage.vg} />
+      {storage.path && <OtherFiles storage={name} />}
     </Page>;
   }}</Await>;
 }
