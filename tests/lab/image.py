@@ -8,6 +8,7 @@ kernel.py of tests/net.
 """
 import glob
 import os
+import platform
 import re
 import shutil
 import subprocess
@@ -80,11 +81,11 @@ def ldd(path):
     return re.findall(r"(/\S+)", done.stdout) if done.returncode == 0 else []  # static: none
 
 
-def debootstrap(root, packages):
+def debootstrap(root, packages, release="bookworm"):
     """Each package is fetched once, for both images and for the next recipe."""
     fetched = os.path.join(cache_folder(), "packages")
     try:
-        run("debootstrap", "--variant=minbase", f"--cache-dir={fetched}", "--include=" + ",".join(packages), "bookworm", root)
+        run("debootstrap", "--variant=minbase", f"--cache-dir={fetched}", "--include=" + ",".join(packages), release, root)
     except CannotBuild as reason:
         with open(os.path.join(root, "debootstrap", "debootstrap.log"), errors="replace") as log:
             raise CannotBuild(f"{reason}\n{log.read()[-3000:]}")
@@ -121,7 +122,7 @@ def build_base(folder, say):
     with tempfile.TemporaryDirectory(dir=cache_folder()) as work:
         say("the lab's image is not in the cache: debootstrap, about a minute")
         root, tree = os.path.join(work, "root"), os.path.join(work, "tree")
-        debootstrap(root, PACKAGES)
+        debootstrap(root, PACKAGES, platform.freedesktop_os_release()["VERSION_CODENAME"])  # as the kernel and our build
         say("kernel")
         kernel, version = unpack(work)
         fill_base(tree, root)
