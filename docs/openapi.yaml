@@ -646,7 +646,7 @@ paths:
   /v1/web/logout:
     post:
       operationId: webLogout
-      summary: "end all sessions and unused links of this node"
+      summary: "end all sessions and unused links, on all nodes"
       x-command: web logout
       x-role: admin
       parameters:
@@ -705,7 +705,7 @@ paths:
   /v1/users/{name}:
     patch:
       operationId: userSet
-      summary: "change a user's role, tag or password"
+      summary: "change a user's role, tag or password, or reset their TOTP"
       x-command: user set
       x-role: admin
       parameters:
@@ -720,6 +720,7 @@ paths:
               properties:
                 "role": {"type": "string", "enum": ["viewer", "operator", "admin"], "description": "the new role"}
                 "tag": {"type": "string", "description": "for an operator: the new tag; an empty value allows all machines"}
+                "reset_totp": {"type": "boolean", "description": "remove the user's TOTP, so that the password alone logs in"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
                 "password": {"type": "string", "description": "the new password"}
       responses:
@@ -3326,6 +3327,49 @@ paths:
           description: Done.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/FindingCodes"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/storages/{name}/files:
+    get:
+      operationId: storageFiles
+      summary: "list the files in a storage of type dir or nfs"
+      x-command: storage files
+      x-role: admin
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+        - {"name": "node", "in": "query", "required": false, "schema": {"type": "string", "description": "ask only this host"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/StorageFiles"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/usage:
+    get:
+      operationId: nodeUsage
+      summary: "show the members' use of CPU, memory and network"
+      x-command: node usage
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "query", "required": false, "schema": {"type": "string"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/HostUsage"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/operations/{operation}/steps:
+    get:
+      operationId: opSteps
+      summary: "show the steps that the hosts have run for an operation"
+      x-command: op steps
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "operation", "in": "path", "required": true, "schema": {"type": "integer"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/OperationSteps"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/drbd/{name}/split-brain:
     get:
       operationId: drbdSplitBrain
@@ -3388,7 +3432,8 @@ paths:
               properties:
                 "user": {"type": "string", "description": "the user's name"}
                 "password": {"type": "string", "description": "the user's password"}
-                "link": {"type": "string", "description": "instead of both: the secret of a link from 'web login'"}
+                "code": {"type": "string", "description": "the present code, if the user has TOTP"}
+                "link": {"type": "string", "description": "instead of these: the secret of a link from 'web login'"}
       responses:
         '200':
           description: Done.
@@ -3416,7 +3461,7 @@ paths:
       responses:
         '200':
           description: Done.
-          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Done"}}}
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Logout"}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/session/password:
     post:
@@ -3441,6 +3486,43 @@ paths:
           description: Done.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Account"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/session/totp-secret:
+    post:
+      operationId: sessionTotpSecret
+      summary: "make a secret for an authenticator app, without storing it"
+      x-command: session totp-secret
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/TotpSecret"}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/session/totp:
+    post:
+      operationId: sessionTotp
+      summary: "set up TOTP for oneself, which replaces one's sessions by a new one"
+      x-command: session totp
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                "password": {"type": "string", "description": "the user's password"}
+                "secret": {"type": "string", "description": "from POST /v1/session/totp-secret"}
+                "code": {"type": "string", "description": "the present code of that secret"}
+              required: ["password", "secret", "code"]
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/Session"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/commands:
     get:
       operationId: commandList
@@ -3449,6 +3531,7 @@ paths:
       x-role: viewer
       parameters:
         - $ref: '#/components/parameters/Timeout'
+        - {"name": "brief", "in": "query", "required": false, "schema": {"type": "boolean", "description": "leave out the long help of each command"}}
       responses:
         '200':
           description: Done.
@@ -3543,7 +3626,7 @@ components:
     Cause:
       type: string
       description: 'The most precise reason that is known: an error code, or one of running, not_running, in_use, missing, changed,
-        timed_out, has_cluster, not_confirmed and unknown_command. Later releases may add values.'
+        timed_out, has_cluster, not_confirmed, unknown_command and code_required. Later releases may add values.'
     Reason:
       type: object
       required: [why, command]
@@ -4322,6 +4405,14 @@ components:
       type: object
       required: [networks]
       properties:
+        bridges:
+          type: object
+          description: The hosts that last reported each bridge. The bridges that essaim builds for VLANs are left out.
+          additionalProperties: {type: array, items: {type: string}}
+        uplinks:
+          type: object
+          description: The same for links that can carry VLANs. Hosts report only names of up to 8 characters.
+          additionalProperties: {type: array, items: {type: string}}
         networks:
           type: array
           items:
@@ -4711,6 +4802,72 @@ components:
               value: {type: string, description: As the option of that name takes it}
               id: {type: string, description: As `vm detach` takes it}
               identity: {type: string, description: A hash that is compared at each start}
+    StorageFiles:
+      type: object
+      required: [storage, path, shared, nodes]
+      properties:
+        storage: {type: string}
+        path: {type: string}
+        shared: {type: boolean}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [node]
+            properties:
+              node: {type: string}
+              unknown: {type: string, description: Why the node has no answer. The other fields are then absent.}
+              complete: {type: boolean, description: False if a limit was reached or something could not be read}
+              files:
+                type: array
+                items:
+                  type: object
+                  required: [name, size, allocated, modified_ms]
+                  properties: {name: {type: string, description: Relative to the storage's path}, size: {type: integer},
+                               allocated: {type: integer}, modified_ms: {type: integer}}
+    HostUsage:
+      type: object
+      required: [period_ms, nodes]
+      properties:
+        period_ms: {type: integer}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [node]
+            properties:
+              node: {type: string}
+              unknown: {type: string, description: Why the node has no answer. The other fields are then absent.}
+              samples:
+                type: array
+                description: The oldest comes first.
+                items:
+                  type: object
+                  required: [age_ms]
+                  properties:
+                    age_ms: {type: integer}
+                    cpu_percent: {type: number, nullable: true, description: 100 is all processors fully used.}
+                    load: {type: number, nullable: true, description: The load average of one minute}
+                    memory_bytes: {type: number, nullable: true, description: Without caches that the kernel can drop}
+                    memory_percent: {type: number, nullable: true}
+                    network_in_bps: {type: number, nullable: true, description: In bytes per second}
+                    network_out_bps: {type: number, nullable: true}
+    OperationSteps:
+      type: object
+      required: [operation, steps, silent]
+      properties:
+        operation: {type: integer}
+        silent: {type: array, items: {type: string}, description: The members that have not answered}
+        steps:
+          type: array
+          items:
+            type: object
+            required: [node, time_ms, event, text]
+            properties:
+              node: {type: string}
+              time_ms: {type: integer}
+              event: {type: string, enum: [started, done, failed, undoing]}
+              text: {type: string, description: 'The name of the step, or why it failed'}
     HostDevices:
       type: object
       required: [node, devices]
@@ -4774,6 +4931,8 @@ components:
         created: {type: string, format: date-time}
         expires: {type: string, format: date-time, nullable: true, description: Of a token.}
         expired: {type: boolean}
+        totp: {type: boolean, description: The user has set up TOTP.}
+        locked: {type: boolean, description: The user has given too many wrong codes. Only in the list.}
         token: {type: string, description: Only when the token is created.}
         dry_run: {type: boolean}
     Session:
@@ -4784,13 +4943,27 @@ components:
         role: {$ref: '#/components/schemas/AccessRole'}
         tag: {type: string, nullable: true}
         node: {type: string}
-        read_only: {type: boolean, description: The node has no master.}
+        read_only: {type: boolean, description: 'The caller is only a viewer, for the reason in `why`.'}
         why: {type: string, nullable: true}
         has_password: {type: boolean}
+        totp: {type: string, nullable: true, description: '`on`, `off`, or `required` if the user must set it up. Null unless the caller is a user.'}
+    TotpSecret:
+      type: object
+      required: [secret, uri]
+      properties:
+        secret: {type: string, description: In base32.}
+        uri: {type: string, description: The text for a QR code.}
+    Logout:
+      type: object
+      properties:
+        everywhere: {type: boolean, description: False if other nodes may not know of the log-out yet.}
     Sessions:
       type: object
       required: [sessions, dry_run]
-      properties: {sessions: {type: array, items: {type: string}}, dry_run: {type: boolean}}
+      properties:
+        sessions: {type: array, items: {type: string}}
+        dry_run: {type: boolean}
+        everywhere: {type: boolean, description: False if other nodes may not know of the log-out yet.}
     Web:
       type: object
       required: [running, url, fingerprint]
@@ -4798,6 +4971,13 @@ components:
         running: {type: boolean}
         url: {type: string}
         fingerprint: {type: string, nullable: true, description: SHA-256 of the certificate.}
+        certificate:
+          type: object
+          required: [state, expires]
+          properties:
+            state: {type: string, enum: [valid, expiring, expired, not yet valid]}
+            expires: {type: string}
+            reload_error: {type: string, description: Why the last reload has kept the old certificate.}
     Command:
       type: object
       required: [name, noun, verb, summary, help, role, method, path, writes, operation, internal, parameters]
@@ -4831,6 +5011,9 @@ components:
               choices: {type: array, items: {type: string}, nullable: true}
               default: {nullable: true}
               is_node: {type: boolean}
+              label: {type: string, description: A noun that no other parameter of the command has.}
+              value_type: {type: string, description: 'What the value names, such as guest, node, storage or size; else plain. More types may be added.'}
+              job: {type: boolean, description: 'False if a job can run the command, but not with this parameter.'}
               secret: {type: boolean}
     History:
       type: object

@@ -12,7 +12,7 @@
 			"that begin with a dot and links to folders are left out.",
 		.examples = {{"essaim storage files vms", NULL}},
 		.show = CLIENT(show_storage_files),
-		.role = ACCESS_VIEWER, .route = {"GET", "/v1/storages/{name}/files", NULL}, .result = "StorageFiles",
+		.role = ACCESS_ADMIN, .route = {"GET", "/v1/storages/{name}/files", NULL}, .result = "StorageFiles",
 		.needs = NEEDS_LEDGER, HANDLER(verb_storage_files),
 	},
 	{

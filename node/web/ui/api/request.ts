@@ -3,7 +3,7 @@ import type { Args, Refusal, Session } from "./types";
 
 const IN_FLIGHT_MAX = 16; // Half of an account's share.
 const READ_TIMEOUT_MS = 20_000; // Twice the time that the daemon waits for a master.
-const SESSION_ENDS = "It has expired, your account was changed or removed, or this node's daemon has restarted.";
+const SESSION_ENDS = "It has expired or was logged out, or your account was changed or removed.";
 
 /** Undefined until the server has said whether there is a session. */
 export const session = new Store<Session | null | undefined>(undefined);

@@ -27,7 +27,7 @@ export function routeOf(command: Command): string {
 /** The daemon makes the decision. This only explains in advance why a button is disabled. */
 export function whyNot(user: Session, role: Role, writes: boolean, machines?: Machine[]): string | null {
   if (ROLES.indexOf(user.role) < ROLES.indexOf(role)) return `This needs the role ${role}.`;
-  if (writes && user.read_only) return "This node has no master, so it is read-only.";
+  if (writes && user.read_only) return `The page is read-only: ${user.why}.`;
   const { tag } = user;
   if (tag && role === "operator" && !machines?.every((machine) => commaList(machine.tags).includes(tag))) {
     return `You may act only on machines with the tag ${tag}.`;

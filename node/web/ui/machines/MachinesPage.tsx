@@ -106,7 +106,7 @@ export function MachinesPage() {
   return <Page title="Machines" actions={<>
     <Action command="vm adopt" label="Adopt…" title="Adopt a machine from libvirt" />
     <Action command="vm import" label="Import…" title="Import a guest from Proxmox or VMware"
-      fields={["file", "node", "name", "storage", "bridge", "disk", "in_place"]} />
+      fields={["file", "node", "name", "storage", "bridge", "network", "disk", "in_place"]} />
     <Action command="vm define" label="Define from XML…" title="Define a machine from libvirt's XML" />
   </>}>
     {Boolean(blind?.length) &&

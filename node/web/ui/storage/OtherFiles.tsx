@@ -4,6 +4,7 @@ import type { Command, Machine } from "../api/types";
 import { Action } from "../commands/Action";
 import { CommandDialog } from "../commands/CommandDialog";
 import { Choice, Field } from "../commands/fields";
+import { useWhyNot } from "../commands/run";
 import { groupBy, matches, size, time } from "../shared/format";
 import { Badge, Card, MachineLinks, NodeLink, Note } from "../shared/parts";
 import { Await } from "../shared/Problem";
@@ -70,11 +71,15 @@ function Files({ name, query, listing: { path, shared, nodes } }: {
   </>;
 }
 
-/** The files of a storage that are no volumes. */
-export function OtherFiles({ storage }: { storage: string }) {
+function Listing({ storage }: { storage: string }) {
   const name = `files of ${storage}`, [query, filter] = useFilter(name);
   return <Card title={`Other files in ${storage}`} actions={filter}>
     <Await loaded={useStorageFiles(storage)}>{(listing) =>
       <Files name={name} query={query} listing={listing} />}</Await>
   </Card>;
+}
+
+/** The files of a storage that are no volumes. Only admins may list them. */
+export function OtherFiles({ storage }: { storage: string }) {
+  return useWhyNot("admin", true) ? null : <Listing storage={storage} />;
 }

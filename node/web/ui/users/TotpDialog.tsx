@@ -40,7 +40,7 @@ export function TotpDialog() {
         setBusy(false);
       });
   };
-  return <Dialog title="Set up TOTP" onSubmit={submit} footer={<>
+  return <Dialog title="Set up TOTP" keep={offer !== undefined} onSubmit={submit} footer={<>
     {!busy && <CancelButton />}<button type="submit" class="primary" disabled={!offer || busy}>Turn on</button>
   </>}>
     <p class="muted">Scan the QR code with an authenticator app, or enter the secret there. Every log-in will then

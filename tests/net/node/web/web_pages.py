@@ -12,6 +12,7 @@ from case import case
 from cluster import expect, wait_for
 from everyday_site import local_file, run, site, volumes, xml
 from migration_site import Site
+from web_nginx import Nginx
 from web_pages_browser import PHONE, Browser
 from web_site import Web
 
@@ -91,7 +92,7 @@ def hold_arrivals(s: Site) -> tuple[Path, Path]:
 def whole_story(clusters: list[Any]) -> None:
     s = site(clusters)
     s.lead(3)
-    first, second = Web(clusters, s.c, 1), Web(clusters, s.c, 2)
+    first, second = Nginx(clusters, Web(clusters, s.c, 1)), Web(clusters, s.c, 2)
     b = Browser(clusters, s.c.folder).log_in(first.link())
     actor = b.window
     expect("login" not in b.driver.current_url, "the link's secret has left the address bar")
