@@ -97,7 +97,7 @@ static ssize_t read_stream(void *context, uint64_t position, char *out, size_t s
 	struct api_connection *api = context;
 	struct client *c = api->client;
 	if (c == NULL)
-		return MHD_CONTENT_READER_END_WITH_ERROR;
+		return http_library_abort(&api->server->library, api->library);
 	if (c->drained != NULL && c->state == CLIENT_RUNNING && evbuffer_get_length(c->out) == 0)
 		c->drained(c);
 	if (evbuffer_get_length(c->out) > 0)

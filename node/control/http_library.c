@@ -30,6 +30,15 @@ void http_library_resume(struct http_library *library, struct MHD_Connection *co
 	event_active(library->ready, EV_READ, 0);
 }
 
+/* Version 0.9.75 frees such a connection only when a later run looks for timeouts. That search
+ * stops at an older open connection, unless this one has a timeout of its own. */
+ssize_t http_library_abort(struct http_library *library, struct MHD_Connection *connection)
+{
+	MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, 1U);
+	event_active(library->ready, EV_READ, 0);
+	return MHD_CONTENT_READER_END_WITH_ERROR;
+}
+
 bool http_library_open(struct http_library *library, struct event_base *base,
                        struct MHD_Daemon *daemon)
 {

@@ -25,6 +25,8 @@ void http_library_close(struct http_library *library);
 bool http_library_add(struct http_library *library, int fd);
 /* The library runs later, so its own callbacks may call this. */
 void http_library_resume(struct http_library *library, struct MHD_Connection *connection);
+/* A content reader returns this to close its connection. */
+ssize_t http_library_abort(struct http_library *library, struct MHD_Connection *connection);
 /* Returns whether the library has more work that no descriptor would announce. */
 bool http_library_run(struct http_library *library);
 

@@ -63,7 +63,7 @@ static ssize_t read_body(void *context, uint64_t position, char *out, size_t siz
 	struct connection *c = context;
 	struct request *r = &c->request;
 	if (c->daemon == NULL)
-		return MHD_CONTENT_READER_END_WITH_ERROR;
+		return http_library_abort(&server.library, c->library);
 	ssize_t got = r->gzip != NULL ? compression_read(r, c->daemon->in, out, size)
 	                              : evbuffer_remove(c->daemon->in, out, size);
 	link_update(c->daemon);
@@ -72,8 +72,9 @@ static ssize_t read_body(void *context, uint64_t position, char *out, size_t siz
 	if (got != 0)
 		return got;
 	if (c->daemon->ended)
-		return r->missing == MHD_SIZE_UNKNOWN ? MHD_CONTENT_READER_END_OF_STREAM
-		                                      : MHD_CONTENT_READER_END_WITH_ERROR;
+		return r->missing == MHD_SIZE_UNKNOWN
+		           ? MHD_CONTENT_READER_END_OF_STREAM
+		           : http_library_abort(&server.library, c->library);
 	exchange_suspend(c);
 	return 0;
 }

@@ -87,6 +87,9 @@ def slow_readers(script: Script, web: Web, client: Client) -> None:
 
 
 def departures(script: Script, web: Web, client: Client) -> None:
+    older = client.begin("GET /missing")  # It must not delay the end of the others.
+    older.getresponse().read()
+    before = web.descriptors()
     for answer in (b"", STREAM):
         for more in (b"", b"\r\n", b"GET / HTTP/1.1\r\n\r\n"):
             request, link = client.begin("GET /v1/watch/keys"), script.answer(answer)
@@ -94,6 +97,7 @@ def departures(script: Script, web: Web, client: Client) -> None:
             rests(web)
             request.close()
             expect(link.recv(1) == b"", "a waiting request ends with its client")
+            wait_for(lambda: web.descriptors() == before, "and is freed", 20)
     request = client.begin("PUT /v1/keys/a")
     script.answer(b"").close()
     expect(request.getresponse().status == 504, "the outcome of a change without an answer is unknown")
