@@ -7,6 +7,7 @@ usage: run.py [--long]
 """
 import filecmp
 import glob
+import json
 import os
 import re
 import shutil
@@ -44,7 +45,9 @@ def copy_source(to):
             continue  # deleted and not committed yet
         os.makedirs(os.path.dirname(target), exist_ok=True)
         shutil.copy2(source, target, follow_symlinks=False)
-    for library in ("preact", "@novnc", "@xterm"):  # of the pages; tools/install-deps has fetched them
+    with open(os.path.join(ROOT, "node/web/ui/package.json")) as manifest:
+        libraries = json.load(manifest)["dependencies"]
+    for library in libraries:  # of the pages; tools/install-deps has fetched them
         folder = os.path.join("node/web/ui/node_modules", library)
         shutil.copytree(os.path.join(ROOT, folder), os.path.join(to, folder))
 
