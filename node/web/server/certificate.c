@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define CLOCK_TOLERANCE_S 300 /* The issuer's clock may be ahead of ours. */
+
 static SSL_CTX *new_context(void)
 {
 	static char no_password[] = ""; /* It prevents a prompt. */
@@ -57,15 +59,19 @@ static time_t seconds_of(const ASN1_TIME *when)
 	return ASN1_TIME_to_tm(when, &parts) == 1 ? timegm(&parts) : 0;
 }
 
-/* An expired certificate is better than none, but must not replace one that still works. */
+/* An invalid certificate is better than none, but must not replace one that still works. */
 static int adopt(struct certificate *c, SSL_CTX *context)
 {
 	const X509 *leaf = SSL_CTX_get0_certificate(context);
 	time_t until = seconds_of(X509_get0_notAfter(leaf)), now = time(NULL);
+	time_t from = seconds_of(X509_get0_notBefore(leaf));
 	unsigned char digest[EVP_MAX_MD_SIZE];
 	unsigned size = 0;
 	if (until < now && c->valid_until >= now)
 		return error_set(&c->failure, -EINVAL, "the certificate in '%s' has expired",
+		                 c->path);
+	if (from > now + CLOCK_TOLERANCE_S && c->valid_from <= now && c->valid_until >= now)
+		return error_set(&c->failure, -EINVAL, "the certificate in '%s' is not yet valid",
 		                 c->path);
 	if (X509_digest(leaf, EVP_sha256(), digest, &size) != 1 ||
 	    OPENSSL_buf2hexstr_ex(c->fingerprint, sizeof c->fingerprint, NULL, digest, size, ':') !=
@@ -73,7 +79,7 @@ static int adopt(struct certificate *c, SSL_CTX *context)
 		return error_set(&c->failure, -ENOMEM, "out of memory");
 	SSL_CTX_free(c->context);
 	c->context = context;
-	c->valid_from = seconds_of(X509_get0_notBefore(leaf));
+	c->valid_from = from;
 	c->valid_until = until;
 	c->failure.text[0] = '\0';
 	return 0;

@@ -68,11 +68,12 @@ def found(web: Web, code: str) -> None:
 def reloads(web: Web, api: Client) -> None:
     events, watch = api.websocket("/v1/watch/events"), api.begin("GET /v1/watch/keys").getresponse()
     for days, state in (((-61, 29), "valid"), ((-4, 2), "valid"), ((-900, 31), "valid"), ((-1, 2000000), "valid"),
-                        ((1, 90), "not yet valid"), ((-85, 5), "expiring")):
+                        ((-85, 5), "expiring")):
         expect(reload(web, pair(*days))["state"] == state, f"a certificate for the days {days} is {state}")
     good, other = pair(-1, 90), pair(-1, 90)
     for text, says in ((good[:200], "cannot read a certificate"), (good.split(KEY)[0], "cannot read a private key"),
-                       (good.split(KEY)[0] + KEY + other.split(KEY)[1], "does not belong"), (pair(-9, -1), "expired")):
+                       (good.split(KEY)[0] + KEY + other.split(KEY)[1], "does not belong"),
+                       (pair(1, 90), "not yet valid"), (pair(-9, -1), "expired")):
         expect(says in reload(web, text)["reload_error"] and says in web.log.read_text(), says)
     said = web.c.essaim(1, "web", as_json=False)
     expect("(expiring)" in said and "has expired" in said, said)
@@ -85,6 +86,7 @@ def reloads(web: Web, api: Client) -> None:
 
 
 def renewals(web: Web) -> None:
+    expect(restart(web, pair(1, 90)) == "not yet valid", "at the start, any certificate is better than none")
     expect(restart(web, pair(-9, -1)) == "expired", "a certificate that the server has not made is never replaced")
     found(web, "CERTIFICATE_INVALID")
     own = pair(-800, 20, "essaim-web")
