@@ -64,6 +64,11 @@ static void *write_file(void *context)
 		file->status = rename(fresh, path) < 0
 		                   ? errno
 		                   : write_synced(file->folder, O_DIRECTORY, NULL, 0);
+	else /* A full disk has no room for two files, and the old one would revive ended sessions.
+	      */
+		file->status = write_synced(path, O_WRONLY | O_TRUNC, file->data, file->size) == 0
+		                   ? 0
+		                   : file->status;
 	return NULL;
 }
 

@@ -75,6 +75,20 @@ def becomes(client: Client, status: int, what: str) -> None:
     wait_for(lambda: client.send("GET /v1/session").status == status, what, step=0.2)
 
 
+@case("web log-in: a log-out holds across a restart although the disk is full", lasts=8)
+def full_disk(clusters: list[Any]) -> None:
+    site = Site(clusters, 2)
+    c, client = site.c, Client(site.webs[1]).follow_link()
+    ended = site.on(1, client)
+    c[2].crash()
+    without_master(c, 1)
+    Path(c[1].data, "web.sessions.new").symlink_to("/dev/full")
+    client("DELETE /v1/session")
+    c[1].terminate()
+    c[1].start()
+    ended("GET /v1/session", status=401)
+
+
 @case("web log-in: a session holds on all nodes, across a restart and a partition, and ends on all", lasts=30)
 def shared_sessions(clusters: list[Any]) -> None:
     site = Site(clusters, 3)
