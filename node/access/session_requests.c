@@ -151,8 +151,8 @@ static bool may_try(struct client *client, const char *user)
 		rate_limit_refund(&access->failures_by_address, client->address);
 	if (wait > 0)
 		client_refuse(client, ERROR_LIMIT_REACHED, "essaim web login",
-		              "there were too many wrong passwords", "try again in %lld s",
-		              (long long)((wait + SECOND - 1) / SECOND));
+		              "there were too many failed or simultaneous log-ins",
+		              "try again in %lld s", (long long)((wait + SECOND - 1) / SECOND));
 	return wait == 0;
 }
 

@@ -25,6 +25,7 @@
 #define EXIT_USAGE 2
 #define REQUESTS_A_SECOND 100
 #define REQUEST_BURST 300
+#define ALLOWANCES_PER_ADDRESS 3 /* of requests that are not authenticated */
 /* Clients may have pinned the self-signed certificate. The doctor therefore warns first, and the
  * administrator can choose the moment of its renewal by a reload. */
 #define RENEW_ON_RELOAD_S (30 * DAY_S)
@@ -156,6 +157,8 @@ static int prepare(struct options *o, struct error *error)
 	server.by_address.interval = SECOND / REQUESTS_A_SECOND;
 	server.by_address.seed = random_number();
 	server.by_credential = server.by_address;
+	server.by_address.burst *= ALLOWANCES_PER_ADDRESS;
+	server.by_address.interval /= ALLOWANCES_PER_ADDRESS;
 	if (status == 0 && !certificate_load(&server.certificate))
 		status = error_set(error, -EINVAL, "%s", server.certificate.failure.text);
 	return status;

@@ -156,6 +156,16 @@ static bool check_encryption(struct connection *c, const char *host)
 	return false;
 }
 
+/* A script in a loop must not use up the allowance of a person who wants to log in. */
+static const char *allowance_of(const struct request *r)
+{
+	if (r->credential[0] != '\0')
+		return r->credential;
+	bool logs_in =
+	    strncmp(r->path, "/v1/", strlen("/v1/")) != 0 || strcmp(r->path, "/v1/session") == 0;
+	return logs_in ? "(log-in)" : "(anonymous)";
+}
+
 /* The address gets its use back once the daemon has accepted the credential. */
 static bool check_rate(struct connection *c)
 {
@@ -164,12 +174,12 @@ static bool check_rate(struct connection *c)
 	struct timespec clock;
 	clock_gettime(CLOCK_BOOTTIME, &clock);
 	instant now = clock.tv_sec * SECOND + clock.tv_nsec;
-	snprintf(key, sizeof key, "%s %s", r->address, r->credential);
-	if ((r->credential[0] == '\0' || rate_limit_take(&server.by_credential, key, now) == 0) &&
+	snprintf(key, sizeof key, "%s %s", r->address, allowance_of(r));
+	if (rate_limit_take(&server.by_credential, key, now) == 0 &&
 	    rate_limit_take(&server.by_address, r->address, now) == 0)
 		return true;
 	return response_refuse(c, ERROR_LIMIT_REACHED, "one client may send %d requests a second",
-	                       (int)(SECOND / server.by_address.interval));
+	                       (int)(SECOND / server.by_credential.interval));
 }
 
 /* Returns whether it is a cookie, which a browser also sends on behalf of other pages. */

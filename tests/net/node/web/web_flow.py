@@ -1,6 +1,7 @@
 """essaim-web between clients and a scripted daemon, either of which stalls or leaves."""
 import contextlib
 import http.client
+import itertools
 import os
 import select
 import socket
@@ -127,13 +128,28 @@ def crowds(script: Script, web: Web, client: Client) -> None:
     expect(request.getresponse().status == 200, "for a complete one")
 
 
-def rates(script: Script, web: Web, client: Client) -> None:
+def flood_throttles_others(web: Web, source: str, header: str) -> bool:
     """The requests are pipelined, so that the case's own speed does not matter."""
-    requests = "".join(f"HEAD /missing HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer t{i}\r\n\r\n" for i in range(2000))
-    with web.connect("127.0.0.3") as line:
-        line.sendall(requests.encode())
-        expect(any(b" 429 " in text for text in line.makefile("rb")), "unchecked tokens do not raise an address's rate")
+    with web.connect(source) as line, line.makefile("rb") as answers:
+        for first in range(0, 20000, 200):
+            line.sendall("".join(f"PUT /v1/keys/a HTTP/1.1\r\nHost: h\r\nOrigin: other\r\n{header.format(i)}\r\n\r\n"
+                                 for i in range(first, first + 200)).encode())
+            statuses = (text.split()[1] for text in answers if text.startswith(b"HTTP/"))
+            if b"429" in list(itertools.islice(statuses, 200)):
+                break
+        else:
+            expect(False, "the flood is throttled")
+        line.sendall(b"HEAD /missing HTTP/1.1\r\nHost: h\r\n\r\n" * 200)
+        return b"429" in list(itertools.islice(statuses, 200))
+
+
+def rates(script: Script, web: Web, client: Client) -> None:
+    with contextlib.suppress(PermissionError):  # On a busy machine, the server must still outrun its limit.
+        os.setpriority(os.PRIO_PROCESS, web.process.pid, -10)
+    flood_throttles_others(web, "127.0.0.3", "Authorization: Bearer t{}")  # New tokens do not raise the rate.
     expect(client.send("GET /missing").status == 404, "another address has its own")
+    expect(not flood_throttles_others(web, "127.0.0.4", "Authorization: Bearer revoked"), "one script leaves room")
+    expect(not flood_throttles_others(web, "127.0.0.5", "Accept: */*"), "also one without a token")
 
 
 @case("web flow: slow readers stop the writer, departed clients are freed, and idle ones make room", lasts=15)
