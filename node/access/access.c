@@ -230,12 +230,12 @@ bool access_may_ask(struct client *client, const struct command_row *command, co
 
 /* ---- revocation ---- */
 
-static bool is_remote_stream(const struct client *client)
+static bool is_remote_wait(const struct client *client)
 {
 	return client->remote && !client->caller.unconfirmed &&
 	       (client->state == CLIENT_FOLLOWING ||
 	        (client->state == CLIENT_RUNNING &&
-	         (client->follow_operation ||
+	         (client->follow_operation || client->lock_wait != NULL ||
 	          (client->command != NULL && client->command->streams))));
 }
 
@@ -255,7 +255,7 @@ static void run_if_valid(struct client *client)
 	set_caller(client, client->caller);
 	if (access_may_use(client, client->command))
 		client->granted(client, client->command, args);
-	if (is_remote_stream(client))
+	if (is_remote_wait(client))
 		access_review(client->control->access);
 	json_decref(args);
 }
@@ -285,7 +285,7 @@ void access_confirm(struct client *client, const struct command_row *command, co
 	if (client->remote && client->role > ACCESS_VIEWER && !has_master(client->control->access))
 		client->role = ACCESS_VIEWER;
 	run(client, command, args);
-	if (is_remote_stream(client))
+	if (is_remote_wait(client))
 		access_review(client->control->access);
 }
 
@@ -331,16 +331,18 @@ static void on_review(evutil_socket_t none, short what, void *context)
 	size_t open = tunnels_review(access->body->tunnels, why_console_ends);
 	TAILQ_FOREACH(client, &access->body->control->clients, link)
 	{
-		if (!is_remote_stream(client))
+		if (!is_remote_wait(client))
 			continue;
 		open++;
+		const char *outcome = client->lock_wait != NULL ? "the lock was not acquired"
+		                                                : "further changes are not shown";
 		const char *restriction = access_restriction(access, &client->caller);
 		if (!access_is_valid(access, &client->caller))
-			client_refuse(client, ERROR_UNAUTHENTICATED, "essaim web login",
-			              "further changes are not shown", ENDED);
+			client_refuse(client, ERROR_UNAUTHENTICATED, "essaim web login", outcome,
+			              ENDED);
 		else if (restriction != NULL && client->role > ACCESS_VIEWER)
-			client_refuse(client, ERROR_PERMISSION_DENIED, NULL,
-			              "further changes are not shown", "%s", restriction);
+			client_refuse(client, ERROR_PERMISSION_DENIED, NULL, outcome, "%s",
+			              restriction);
 	}
 	if (open > 0)
 		event_add(access->review, &(struct timeval){1, 0});

@@ -119,3 +119,24 @@ bool pool_admit(struct client *client, const struct command_row *command, const 
 	client->pool = pool;
 	return true;
 }
+
+bool pool_check_share(struct client *client, bool (*has_place)(const struct client *),
+                      unsigned limit, const char *name)
+{
+	const struct client *other;
+	bool admin = client->role == ACCESS_ADMIN;
+	unsigned used = 0, share = limit * 3 / 4;
+	char what[64];
+	TAILQ_FOREACH(other, &client->control->clients, link)
+	{
+		used += has_place(other) && (admin ? strcmp(other->account, client->account) == 0
+		                                   : other->role != ACCESS_ADMIN);
+	}
+	if (!client->remote || used < share)
+		return true;
+	snprintf(what, sizeof what, "too many %s", name);
+	client_refuse(client, ERROR_LIMIT_REACHED, "try again later, or use another node", what,
+	              "the share of %s on this node is %u",
+	              admin ? client->account : "all operators and viewers", share);
+	return false;
+}

@@ -28,5 +28,11 @@ bool pool_takes_connection(const struct control *control, enum client_pool pool)
 /* Moves the client to the pool of its request, or refuses it. Call it again once its credential is
  * confirmed. */
 bool pool_admit(struct client *client, const struct command_row *command, const json_t *args);
+/*
+ * For places that are scarcer than those of the pools. Refuses a client with a credential if its
+ * account has three quarters of the `limit`. All accounts that are not admins count as one.
+ */
+bool pool_check_share(struct client *client, bool (*has_place)(const struct client *),
+                      unsigned limit, const char *name);
 
 #endif

@@ -305,8 +305,16 @@ static bool start_thread(struct procedure *p)
 	return started && (pthread_detach(thread), true);
 }
 
+static bool has_thread(const struct client *client)
+{
+	return client->procedure != NULL && !client->procedure->handed_over &&
+	       client->state == CLIENT_RUNNING;
+}
+
 void procedure_start(struct client *client, const struct command_row *command, const json_t *args)
 {
+	if (!pool_check_share(client, has_thread, PROCEDURES_MAX, "commands for guests at once"))
+		return;
 	struct procedure *p = running < PROCEDURES_MAX ? calloc(1, sizeof *p) : NULL;
 	int fd = p == NULL ? -1 : link_client(client);
 	if (fd >= 0) {

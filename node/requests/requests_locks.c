@@ -194,13 +194,18 @@ void lock_wait_end(struct body *body, struct lock_wait *wait, bool answer_sent)
 	free(wait);
 }
 
+static bool is_waiter(const struct client *client)
+{
+	return client->lock_wait != NULL && !client->lock_wait->no_wait;
+}
+
 static int count_waiters(const struct control *control)
 {
 	const struct client *client;
 	int count = 0;
 	TAILQ_FOREACH(client, &control->clients, link)
 	{
-		count += client->lock_wait != NULL && !client->lock_wait->no_wait;
+		count += is_waiter(client);
 	}
 	return count;
 }
@@ -266,6 +271,9 @@ void verb_lock_acquire(struct client *client, const json_t *args)
 		              "not before every member runs this version of essaim");
 		return;
 	}
+	if (wait_ms != 0 &&
+	    !pool_check_share(client, is_waiter, LOCK_WAITERS_PER_NODE, "waits for locks"))
+		return;
 	if (wait_ms != 0 && count_waiters(client->control) >= LOCK_WAITERS_PER_NODE) {
 		client_refuse(
 		    client, ERROR_LIMIT_REACHED, "essaim lock list", "the lock was not acquired",

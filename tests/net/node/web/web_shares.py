@@ -1,6 +1,8 @@
 """Waiting requests and streams beside short requests."""
+import http.client
 import json
 import resource
+import select
 import socket
 from typing import Any
 
@@ -59,9 +61,26 @@ def waiting(c: Any, web: Web) -> None:
     expect(results == {"done"}, f"every wait gets the result: {results}")
 
 
+def lock_waiters(c: Any, web: Web) -> None:
+    script, other = (Client(web, add_token(c, name, "admin")) for name in ("queue", "beside"))
+    ticket = other("POST /v1/locks/busy", {"ttl_ms": 600000})["ticket"]
+    waits = [script.begin("POST /v1/locks/busy", {"ttl_ms": 600000}) for _ in range(24)]
+
+    def waiters() -> int:
+        return sum(len(lock["waiters"]) for lock in other("GET /v1/locks"))
+    wait_for(lambda: waiters() == len(waits), "all are queued", step=0.2)
+    expect("is 24" in script("POST /v1/locks/free", {}, 429)["error"]["why"], "one account cannot take all places")
+    other("POST /v1/locks/free", {})
+    c.essaim(2, "api-token", "revoke", "queue")
+    expect({wait.getresponse().status for wait in waits} == {401}, "a revoked token's waits end")
+    wait_for(lambda: waiters() == 0, "and leave the queue", step=0.2)
+    other(f"DELETE /v1/locks/busy?ticket={ticket}")
+
+
 def short_requests(c: Any, web: Web) -> None:
     """Without a master, a change stays open."""
     busy, other = (Client(web, add_token(c, name, "admin")) for name in ("busy", "other"))
+    viewers = [add_token(c, name, "viewer") for name in ("first", "second")]
     c[2].stop()
     c[3].stop()
     wait_for(lambda: other("GET /v1/session")["read_only"], "the master is lost", step=0.2)
@@ -69,6 +88,10 @@ def short_requests(c: Any, web: Web) -> None:
     other("GET /v1/status")
     expect(f"share of {len(changes)}" in busy("GET /v1/status", status=429)["error"]["why"], "they have a share too")
     busy("PUT /v1/locks/job?timeout_ms=100", {"ticket": "1" * 16}, 503)  # A renewal is still let in.
+    asked = [line for token in viewers for line in send_locally(c[1], token, "/v1/vms/a/why?timeout_ms=60000", 13)]
+    refusal = http.client.HTTPResponse(select.select(asked, [], [], 60)[0][0])
+    refusal.begin()
+    expect(b"viewers on this node is 24" in (text := refusal.read()), f"commands leave room for admins: {text!r}")
     c[2].cont()
     c[3].cont()
 
@@ -82,4 +105,5 @@ def shares(clusters: list[Any]) -> None:
     add_user(c, "ops", "admin")
     web = Web(clusters, c, 1)
     waiting(c, web)
+    lock_waiters(c, web)
     short_requests(c, web)
