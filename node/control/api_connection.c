@@ -36,7 +36,7 @@ struct api_connection {
 	char *target; /* as it was sent */
 	struct evbuffer *body;
 	size_t body_size;
-	bool streaming;
+	bool streaming, owes_end_mark;
 	struct api_request request;
 	struct api_response response;
 };
@@ -67,6 +67,11 @@ static void free_if_unused(struct api_connection *api)
 		evbuffer_free(api->body);
 	free(api->target);
 	free(api);
+}
+
+static const char *header(const struct api_connection *api, const char *name)
+{
+	return MHD_lookup_connection_value(api->library, MHD_HEADER_KIND, name);
 }
 
 /* ---- the response ---- */
@@ -100,6 +105,10 @@ static ssize_t read_stream(void *context, uint64_t position, char *out, size_t s
 		return http_library_abort(&api->server->library, api->library);
 	if (c->drained != NULL && c->state == CLIENT_RUNNING && evbuffer_get_length(c->out) == 0)
 		c->drained(c);
+	if (c->state == CLIENT_FINISHING && api->owes_end_mark) {
+		api->owes_end_mark = false;
+		evbuffer_add(c->out, "", 1);
+	}
 	if (evbuffer_get_length(c->out) > 0)
 		return evbuffer_remove(c->out, out, size);
 	if (c->state == CLIENT_FINISHING)
@@ -140,6 +149,9 @@ static enum MHD_Result respond(struct api_connection *api)
 		MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
 	add_header(response, "Content-Type",
 	           api->streaming ? "application/x-ndjson" : "application/json");
+	api->owes_end_mark =
+	    api->streaming && api->request.command->streams && header(api, END_MARK_HEADER) != NULL;
+	add_header(response, END_MARK_HEADER, api->owes_end_mark ? "1" : "");
 	add_header(response, "Cache-Control", "no-store");
 	add_header(response, "Allow", api->request.allowed);
 	add_header(response, "Location", api->response.location);
@@ -160,11 +172,6 @@ static enum MHD_Result respond(struct api_connection *api)
 static void refuse(struct api_connection *api, int code, const struct error *error)
 {
 	client_refuse(api->client, code, NULL, "the request was refused", "%s", error->text);
-}
-
-static const char *header(const struct api_connection *api, const char *name)
-{
-	return MHD_lookup_connection_value(api->library, MHD_HEADER_KIND, name);
 }
 
 static void run_request(struct api_connection *api, struct bytes body)

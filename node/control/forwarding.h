@@ -24,4 +24,8 @@
 #define SESSION_HEADER "Essaim-Session"
 #define SESSION_ENDED "ended"
 
+/* If a request and its response have this header, a NUL byte follows the stream's last line. A
+ * closed connection alone could also mean that the daemon has died. */
+#define END_MARK_HEADER "Essaim-End-Mark"
+
 #endif

@@ -41,6 +41,17 @@ void announce_again(void)
 static void on_timer(evutil_socket_t none, short what, void *context)
 {
 	announce_again();
+	if (announcement == NULL)
+		listener_drop_proxies();
+}
+
+/* A daemon that has refused the announcement still serves requests. */
+bool announce_reaches_daemon(void)
+{
+	struct link *probe = announcement == NULL ? link_connect(server.socket, changed) : NULL;
+	bool reached = announcement != NULL || probe != NULL;
+	link_close(&probe);
+	return reached;
 }
 
 /* The daemon answers only to refuse, or when it stops. */

@@ -63,6 +63,25 @@ static unsigned group_of(struct in6_addr peer)
 	return (unsigned)((hash ^ hash >> 32) % PEER_GROUPS);
 }
 
+void listener_drop_proxies(void)
+{
+	struct connection *c;
+	TAILQ_FOREACH(c, &server.connections, entry)
+	{
+		if (is_idle(c) && c->request.stage == STAGE_HEAD && c->client != NULL &&
+		    buffer_is_empty(bufferevent_get_output(c->client)) &&
+		    is_trusted_proxy(&server.proxies, &c->peer))
+			connection_drop(c);
+	}
+}
+
+/* A proxy takes a POST or a WebSocket to another node only if it has not yet sent it to this one.
+ */
+static bool is_welcome(const struct in6_addr *peer)
+{
+	return !is_trusted_proxy(&server.proxies, peer) || announce_reaches_daemon();
+}
+
 static void on_rested(evutil_socket_t none, short what, void *context)
 {
 	if (acceptable != NULL)
@@ -84,7 +103,7 @@ static void on_acceptable(evutil_socket_t listener, short what, void *context)
 	}
 	struct in6_addr peer =
 	    from.any.sa_family == AF_INET ? mapped_address(from.v4.sin_addr) : from.v6.sin6_addr;
-	if (make_room())
+	if (is_welcome(&peer) && make_room())
 		connection_open(fd, &peer, group_of(peer));
 	else
 		close(fd);

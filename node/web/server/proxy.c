@@ -50,7 +50,7 @@ void proxy_forward(struct connection *c)
 	add_condition(c, "If-Match");
 	add_condition(c, "If-None-Match");
 	add_condition(c, "If-Unmodified-Since");
-	evbuffer_add_printf(out, "\r\n");
+	evbuffer_add_printf(out, END_MARK_HEADER ": 1" HEAD_END);
 	evbuffer_add_buffer(out, r->body);
 	link_update(c->daemon);
 	r->stage = STAGE_WAITING;
@@ -67,12 +67,16 @@ static ssize_t read_body(void *context, uint64_t position, char *out, size_t siz
 	ssize_t got = r->gzip != NULL ? compression_read(r, c->daemon->in, out, size)
 	                              : evbuffer_remove(c->daemon->in, out, size);
 	link_update(c->daemon);
+	if (got > 0 && r->awaits_end_mark && out[got - 1] == '\0') {
+		r->awaits_end_mark = false;
+		got--;
+	}
 	if (got > 0)
 		r->within_line = out[got - 1] != '\n';
 	if (got != 0)
 		return got;
 	if (c->daemon->ended)
-		return r->missing == MHD_SIZE_UNKNOWN
+		return r->missing == MHD_SIZE_UNKNOWN && !r->awaits_end_mark
 		           ? MHD_CONTENT_READER_END_OF_STREAM
 		           : http_library_abort(&server.library, c->library);
 	exchange_suspend(c);
@@ -105,6 +109,8 @@ static void pass_header(struct connection *c, char *line)
 	const char *value = line + strspn(line, " ");
 	if (strcasecmp(name, SESSION_HEADER) == 0)
 		add_cookie(c, value);
+	else if (strcasecmp(name, END_MARK_HEADER) == 0)
+		c->request.awaits_end_mark = true;
 	else if (strcasecmp(name, "Connection") != 0 && strcasecmp(name, "Content-Length") != 0)
 		response_header(c, name, value);
 }
@@ -120,6 +126,10 @@ static void pass_head(struct connection *c, char *head)
 	response_set(c, (unsigned)strtoul(head + strcspn(head, " "), NULL, 10),
 	             MHD_create_response_from_callback(compressed ? MHD_SIZE_UNKNOWN : r->missing,
 	                                               BLOCK_SIZE, read_body, c, NULL));
+	/* The library would send a last chunk even after HEAD, where no client expects one. */
+	if (length == NULL && strcmp(r->method, "HEAD") == 0 && r->response != NULL)
+		MHD_set_response_options(r->response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT,
+		                         MHD_RO_END);
 	if (compressed)
 		response_header(c, "Content-Encoding", "gzip");
 	if (length == NULL) /* Otherwise nginx holds events back until its buffer is full. */

@@ -55,6 +55,7 @@ struct request {
 	uint64_t missing;        /* bytes of the daemon's body, or MHD_SIZE_UNKNOWN */
 	struct z_stream_s *gzip; /* NULL: the body is passed on as it is */
 	int heartbeat_s;         /* 0: none */
+	bool awaits_end_mark;    /* of a stream */
 	bool within_line;        /* of a stream */
 };
 
@@ -95,6 +96,8 @@ extern struct server server;
 /* `address` "" stands for all. Sets errno if it fails. */
 bool listener_open(const char *address);
 void listener_close(void);
+/* Closes the connections that trusted proxies keep for later requests. */
+void listener_drop_proxies(void);
 
 /* ---- connection.c ---- */
 
@@ -177,6 +180,7 @@ void websocket_free(struct connection *c);
 bool announce_start(void);
 /* The certificate has changed. */
 void announce_again(void);
+bool announce_reaches_daemon(void);
 void announce_stop(void);
 
 #endif

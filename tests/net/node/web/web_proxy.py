@@ -42,7 +42,15 @@ def addresses(c: Any, proxy: Nginx, direct: Web, nodes: dict[str, str]) -> None:
         wait_for(lambda: f"unknown user from {source}" in c[1].tail(200), "the log has the true address")
 
 
-def pages(c: Any, proxy: Nginx, b: Browser) -> None:
+def turns_proxy_away(web: Web) -> bool:
+    try:
+        web.connect().close()
+    except OSError:
+        return True
+    return False
+
+
+def pages(c: Any, webs: list[Web], proxy: Nginx, b: Browser) -> None:
     viewer = Client(proxy).log_in("guest", PASSWORD)
     node = c[int(viewer("GET /v1/session")["node"][1:])]
     watches = use_share(node, viewer.headers["Cookie"].split("=", 1)[1])
@@ -54,6 +62,9 @@ def pages(c: Any, proxy: Nginx, b: Browser) -> None:
     watches.clear()
     b.lacks(".banner")
     node.terminate()
+    wait_for(lambda: turns_proxy_away(webs[node.index - 1]), "the node takes no requests that it cannot serve")
+    Client(webs[node.index - 1], "token", "127.0.0.5")("GET /v1/status", status=503)
+    wait_for(lambda: viewer.websocket("/v1/watch/events").first == {"result": {}}, "a WebSocket moves", step=0.5)
     expect(viewer("GET /v1/session")["node"] != node.name, "another node takes over from a stopped daemon")
     b.go("nodes")
     b.until(lambda: any(word in b.text("main table") for word in ("stopped", "unreachable")), "the page shows that")
@@ -70,4 +81,4 @@ def behind_nginx(clusters: list[Any]) -> None:
     api(proxy, add_token(c, "ci", "admin"))
     addresses(c, proxy, webs[0], one_session(c, proxy))
     c.wait_out_quarantine()
-    pages(c, proxy, Browser(clusters, c.folder))
+    pages(c, webs, proxy, Browser(clusters, c.folder))

@@ -1,4 +1,5 @@
 """essaim-web as an HTTPS server: its certificate, files, limits, and what it passes on."""
+import contextlib
 import gzip
 import hashlib
 import http.client
@@ -161,6 +162,21 @@ def limits(web: Web, token: str) -> None:
     Client(web, token)("GET /v1/status", status=413, Cookie="x" * 17000)
 
 
+def ends_of_streams(c: Any, web: Web, token: str) -> None:
+    client = Client(web, token)
+    with client.begin("HEAD /v1/cluster/backup", Connection="close").sock as line:
+        head, _, rest = line.makefile("rb").read().partition(b"\r\n\r\n")
+    expect(b" 200 " in head and rest == b"", f"nothing follows the answer to HEAD: {rest!r}")
+    for i in range(40):
+        client(f"PUT /v1/keys/large{i}", {"value": "x" * 60000})
+    expect(client.begin("GET /v1/cluster/backup").getresponse().read().endswith(b"}\n"), "a whole backup arrives")
+    Path("/proc/sys/net/ipv4/tcp_wmem").write_text("4096 16384 65536")  # of the case's namespace
+    backup = client.begin("GET /v1/cluster/backup").getresponse()
+    c[1].crash()
+    with contextlib.suppress(http.client.IncompleteRead):
+        expect(False, f"a part of a backup looks complete: {backup.read()[-100:]!r}")
+
+
 @case("web server: certificates, files, escapes, conditions, streams, and limits before the body", lasts=15)
 def server(clusters: list[Any]) -> None:
     c = cluster(clusters, 1)
@@ -176,3 +192,4 @@ def server(clusters: list[Any]) -> None:
     kept_connections(web, token)
     streams(web, token)
     limits(web, token)
+    ends_of_streams(c, web, token)
