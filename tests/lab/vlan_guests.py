@@ -70,14 +70,16 @@ def migrate(site: Site) -> None:
     gets_answers(site["b"])
 
 
+def found(host: Any, code: str) -> bool:
+    return code in host.try_("essaim doctor --json")[1]
+
+
 def recreate_uplink(site: Site) -> None:
-    def is_reported() -> bool:
-        return "VLAN_CUT" in site["b"].try_("essaim doctor --json")[1]
     site["b"].sh("ip link delete br0")
-    wait_for(is_reported, "the doctor reports the cut", 200, 3)
+    wait_for(lambda: found(site["b"], "VLAN_CUT"), "the doctor reports the cut", 200, 3)
     site["b"].sh("ip link add br0 up type bridge vlan_filtering 1; ip link set eth1 master br0")
     gets_answers(site["b"])
-    wait_for(lambda: not is_reported(), "the finding ends", 200, 3)
+    wait_for(lambda: not found(site["b"], "VLAN_CUT"), "the finding ends", 200, 3)
 
 
 def fail_over(site: Site) -> None:
