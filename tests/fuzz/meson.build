@@ -18,6 +18,7 @@ fuzz_targets = {
   'drbd': {'deps': [actions], 'corpus': ['tests/captures/drbd']},
   'hand': {'deps': [node]},
   'links': {'deps': [node]},
+  'host_counters': {'deps': [node]},
   'vm': {'deps': [actions]},
   'value': {'deps': [proto]},
   'watchdog_state': {'deps': [proto]},

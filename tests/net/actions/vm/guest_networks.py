@@ -31,6 +31,7 @@ def declare(s: Site, call: Calls) -> None:
         except AssertionError:
             return False
     wait_for(is_reported, "only n1 reports the uplink", step=0.5)
+    expect("is tagged too" in run(s, *"network add one --on br0 --vlan 1 --dry-run".split()), "VLAN 1 gets a remark")
     call.run(3, "POST /v1/networks", {"name": "dmz", "on": "br0", "vlan": 20})
     run(s, "network", "add", "lan", "--on", LONG, "--vlan", "4094")
     for words, says in (("dmz --on br0 --vlan 21", "exists already"), ("twin --on br0 --vlan 20", "'dmz' exists"),
