@@ -56,12 +56,14 @@ function Help({ command }: { command: Command }) {
   </details>;
 }
 
-export function CommandDialog({ command, args, ready: filled, check, line, wide, children, ...options }:
+export function CommandDialog({ command, args, ready: filled, check, line, wide, precondition, children, ...options }:
   Children & DialogOptions & {
     command: Command; args: Args; ready: boolean; wide?: boolean;
     /** False if the caller shows verdicts itself. */
     check?: boolean;
     line?: string;
+    /** The command is sent only once this has resolved. */
+    precondition?: () => Promise<void>;
   }) {
   const [typed, setTyped] = useState(""), [busy, setBusy] = useState(false);
   const [failure, setFailure] = useState<{ asked: string; refusal: Refusal }>();
@@ -99,7 +101,7 @@ export function CommandDialog({ command, args, ready: filled, check, line, wide,
     setFailure(undefined);
     // The name may have passed to another guest since the dry run.
     const bound = name !== null && verdict?.confirm ? { ...args, confirm: verdict.confirm } : confirmed;
-    run(command, bound, { ...options, line: shownLine })
+    Promise.resolve(precondition?.()).then(() => run(command, bound, { ...options, line: shownLine }))
       .then(finish, (error) => fail(refusalOf(error))).finally(() => setBusy(false));
   };
 

@@ -1,6 +1,8 @@
 // Adds or changes a job.
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { useCommands } from "../api/cluster";
+import { ApiError, request, url } from "../api/request";
+import { refreshResources } from "../api/resources";
 import type { Args, Command, Job, Parameter } from "../api/types";
 import { capital, durationWord } from "../shared/format";
 import { Note } from "../shared/parts";
@@ -12,6 +14,7 @@ import {
   Choice, Field, Fields, type FieldsProps, type Option, parametersExcept, parametersNamed, TextInput,
 } from "./fields";
 import { NEED_A_REPOSITORY, useMissing, useRepositories } from "./missing";
+import { useCommand } from "./run";
 import { argsOf, isComplete, type Values } from "./values";
 
 export const BACKUP = "backup run";
@@ -41,9 +44,9 @@ function valuesOf(job: Job | undefined): Values {
   return Object.fromEntries(Object.entries(job?.arguments ?? {}).map(([key, one]) => [key, textsOf(one).join("\n")]));
 }
 
-/** A job takes its arguments as texts. Those for which the form has no field stay as they are. */
+/** A job takes its arguments as texts. Those for which the form has no field, and empty ones, are kept. */
 function jobArguments(parameters: Parameter[], values: Values, before: Args = {}): Args {
-  const kept = Object.entries(before).filter(([key]) => !parameters.some((parameter) => parameter.key === key));
+  const kept = Object.entries(before).filter(([key, value]) => value === "" || !parameters.some((one) => one.key === key));
   const given = Object.entries(argsOf(parameters, values)).map(([key, value]): [string, unknown] =>
     [key, value === true ? "yes" : Array.isArray(value) ? value : textsOf(value)[0]]);
   return Object.fromEntries([...kept, ...given]);
@@ -54,23 +57,45 @@ function canBeScheduled(command: Command): boolean {
     !command.parameters.some(({ key }) => key === "definition");
 }
 
-function BackupFields({ parameters, ...form }: FieldsProps) {
-  const { command, values, setValues } = form;
+/** The route of a command such as "vm start" takes one guest, but its job takes several, and a tag. */
+function withSelection(command: Command, many: Command | undefined): Command {
+  const [action, names, tag] = many ? parametersNamed(many, ["action", "names", "tag"]) : [];
+  if (command.noun !== "vm" || !action?.word?.split("|").includes(command.verb) || !names || !tag) return command;
+  const more = { ...names, key: "more", label: "Further guests", help: null, option: null, positional: true };
+  return { ...command, parameters: command.parameters.flatMap((one) =>
+    one.key === "name" ? [{ ...one, required: false }, { ...more, job: true }, { ...tag, job: true }] : [one]) };
+}
+
+/** Saving replaces the whole command, which could bring back a shorter retention or a guest's former name. */
+async function requireUnchanged(job: Job): Promise<void> {
+  const textOf = (one: Job) => JSON.stringify([commandOf(one), Object.entries(one.arguments).sort()]);
+  if (textOf(await request<Job>("GET", url`/v1/jobs/${job.name}`)) === textOf(job)) return;
+  refreshResources();
+  throw new ApiError({ code: "state_conflict", what: "the job has changed since this dialog was opened",
+    why: "Nothing was saved. Close the dialog, and edit the job again." });
+}
+
+function BackupFields({ parameters, command, values, setValues: store }: FieldsProps) {
+  // The same drive holds other data in another guest, so an exclusion does not pass to a new selection.
+  const setValues = (next: Values) =>
+    store(SCOPES.every(([key]) => next[key] === values[key]) ? next : { ...next, exclude: "" });
+  const form = { command, values, setValues };
   const [scope, setScope] = useState(SCOPES.find(([key]) => values[key])?.[0] ?? "name");
   const change = (key: string) => {
     setScope(key);
     setValues({ ...values, name: "", tag: "", all: key === "all" ? "yes" : "" });
   };
-  const main = [scope === "all" ? "" : scope, "repository", "keep", "stop"];
+  const main = [...["name", "tag"].filter((key) => key === scope || values[key]), "repository", "keep", "stop"];
+  const rare = parameters.filter(({ key }) => ![...main, ...SCOPES.flat(), "job"].includes(key));
+  const [hasRare] = useState(rare.some(({ key }) => values[key]));
   return <>
     <Field label="Selection" help={scope === "all" && "This includes future guests, but none with the tag no-backup."}>
       <Choice name="scope" value={scope} set={change} options={SCOPES} />
     </Field>
     <Fields {...form} parameters={parametersNamed(command, main)} />
-    <details>
+    <details open={hasRare}>
       <summary>Label, disks and incremental backups</summary>
-      <Fields {...form}
-        parameters={parameters.filter(({ key }) => ![...main, ...SCOPES.flat(), "job"].includes(key))} />
+      <Fields {...form} parameters={rare} />
     </details>
   </>;
 }
@@ -103,16 +128,18 @@ export function JobDialog({ command, job, backup }: { command: Command; job?: Jo
   const [values, setValues] = useState<Values>(backup ? BACKUP_DEFAULTS : valuesOf(job));
   const schedule = useSchedule(command, job, backup ? { every_ms: "1d", first: nextNight() } : {});
   const candidates = useCommands().data?.filter((one) => canBeScheduled(one) || (job && one.name === commandOf(job)));
-  const inner = candidates?.find((one) => one.name === (backup ? BACKUP : chosen));
+  const row = candidates?.find((one) => one.name === (backup ? BACKUP : chosen)), many = useCommand("vm many");
+  const inner = useMemo(() => row && withSelection(row, many), [row, many]);
   const before = job && commandOf(job) === chosen ? job.arguments : undefined;
-  const parameters = (inner ? parametersExcept(inner, []) : []).filter((one) => one.job !== false)
-    .map((one) => one.key === "name" && before?.tag ? { ...one, required: false } : one);
-  const given = jobArguments(parameters, values, before), missing = useMissing(inner, given);
+  const parameters = (inner ? parametersExcept(inner, []) : []).filter((one) => one.job !== false);
+  const given = jobArguments(parameters, values, before);
+  const hasNoGuest = inner !== row && !given.name && !given.more && !given.tag;
+  const missing = useMissing(inner, given) ?? (hasNoGuest && "Choose the guests.");
   // A command that is sent again is bound to the guests that have its names now, so an unchanged one is left out.
   const replaces = !before || JSON.stringify(given) !== JSON.stringify(jobArguments(parameters, valuesOf(job), before));
-  // The job names the only repository, so that it still runs once there is a second one.
+  // A new command names the only repository, so that it still runs once there is a second one.
   const [only, second] = useRepositories(NEED_A_REPOSITORY.includes(inner?.name ?? "")).data?.repositories ?? [];
-  if (only && !second) given.repository ??= only.name;
+  if (only && !second && !before) given.repository ??= only.name;
   const dangerous = replaces && inner !== undefined && nameToType(inner, given, "") !== null;
   const args = { name, ...schedule.args, ...replaces && { noun: inner?.noun, verb: inner?.verb, arguments: given } };
   const hasTimes = Object.keys(schedule.args).length > 0;
@@ -120,9 +147,10 @@ export function JobDialog({ command, job, backup }: { command: Command; job?: Jo
     (replaces ? inner !== undefined && !dangerous && !missing && (hasTimes || job !== undefined) : hasTimes);
   const line = essaim([...commandWords(command, { name: name || undefined, ...schedule.options }) ?? [],
     ...schedule.words, ...replaces ? ["--", ...(inner && commandWords(inner, given)) ?? ["WORDS"]] : []]);
-  const hasOthers = replaces && Object.keys(given).some((key) => !parameters.some((one) => one.key === key));
+  const others = Object.keys(given).filter((key) => !parameters.some((one) => one.key === key));
   const Inner = inner?.name === BACKUP ? BackupFields : Fields;
-  return <CommandDialog command={command} args={args} ready={ready} line={hasOthers ? undefined : line}
+  return <CommandDialog command={command} args={args} ready={ready} line={replaces && others[0] ? undefined : line}
+    precondition={job && replaces ? () => requireUnchanged(job) : undefined}
     title={job ? `Edit ${job.name}` : backup ? "Schedule backups" : "Add a job"} verb={job ? "Save" : "Add"}>
     {!job && <Field label="Job name"><TextInput name="job_name" value={name} set={setName} required /></Field>}
     {schedule.fields}
@@ -132,6 +160,8 @@ export function JobDialog({ command, job, backup }: { command: Command; job?: Jo
         set={(text) => (choose(text), setValues(text === BACKUP ? BACKUP_DEFAULTS : {}))} />
     </Field>}
     {inner && <Inner command={inner} parameters={parameters} values={values} setValues={setValues} />}
+    {inner && others.map((key) =>
+      <Note key={key} tone="idle">The job keeps <code>{key}={textsOf(given[key]).join(",")}</code>.</Note>)}
     {replaces && missing && <Note tone="idle">{missing}</Note>}
     {inner && !job && !hasTimes && <Note tone="idle">Enter a first run or an interval.</Note>}
     {dangerous && <Note tone="warn">This command needs a confirmation. Schedule it from the command line.</Note>}

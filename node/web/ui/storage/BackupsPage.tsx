@@ -56,8 +56,9 @@ function Schedules() {
     <Await loaded={useJobs()}>{(jobs) =>
       <Table name="schedules" rows={jobs.filter((job) => commandOf(job) === BACKUP)} keyOf={({ name }) => name}
         empty="No backups are scheduled." columns={jobColumns(
-          { title: "Guests", value: ({ arguments: { all, tag, name } }) =>
-            all ? "all guests" : tag ? `tag ${String(tag)}` : String(name ?? NONE) },
+          { title: "Guests", value: ({ arguments: { all, tag, name, exclude } }) =>
+            [name, all && "all guests", tag && `tag ${String(tag)}`, exclude && `without ${String(exclude)}`]
+              .filter(Boolean).join(", ") },
           { title: "Repository", value: (job) => String(job.arguments.repository ?? NONE), style: "wide" },
           { title: "Retention", value: (job) => String(job.arguments.keep ?? "all"), style: "wide" },
         )} />}

@@ -213,9 +213,51 @@ def schedules(v: Vault, b: Browser) -> None:
     b.shot("schedules")
 
 
-@case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=50)
+def edit_new_job(v: Vault, b: Browser, name: str, line: str) -> None:
+    v.run("job", "add", name, "--at", "2070-01-03T23:30+05:00", *line.split())
+    b.go("jobs")
+    b.run("document.dispatchEvent(new Event('visibilitychange'))")  # The lists are fetched at once.
+    b.click(f"Actions for the job {name}")
+    b.click("Edit…")
+
+
+def saved_job(v: Vault, b: Browser, name: str) -> Any:
+    finish(b, "Save", f"Edit {name}")
+    return v.c.essaim(1, "job", "show", name)
+
+
+def edits_jobs(v: Vault, b: Browser) -> None:
+    v.run(*"vm create web --node n1 --disk 1M@vms --memory 16M".split())
+    edit_new_job(v, b, "move", "-- vm migrate db web --tag shop --to n2 --limit-rate 1000000")
+    fields = [b.has(f"[name={name}]").get_attribute("value") for name in ("more", "tag", "limit_rate_unit")]
+    expect(fields == ["web", "shop", "B"], fields)
+    b.fill(limit_rate="2000000")
+    b.sees("-- vm migrate db web --tag shop --to n2 --limit-rate 2000000B")
+    b.fill(name="", more="", tag="")
+    b.sees("Choose the guests.")
+    b.fill(name="web")
+    job = saved_job(v, b, "move")
+    expect(job["arguments"] == {"name": "web", "to": "n2", "limit_rate": "2000000B"}, job)
+
+    edit_new_job(v, b, "part", "-- backup run db --exclude vdb --keep 1")
+    b.fill(label="daily")
+    v.run(*"job set part -- backup run db --exclude vdb --keep 30".split())
+    b.sees("The dry run passed", "--exclude vdb")
+    b.click("Save")
+    b.sees("Nothing was saved")
+    b.click("Cancel")
+    b.sees("keep=30")
+    b.click("Actions for the job part")
+    b.click("Edit…")
+    b.fill(scope="all")
+    job = saved_job(v, b, "part")
+    expect(job["arguments"] == {"all": "yes", "keep": "30"}, f"no exclusion and no repository: {job}")
+
+
+@case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=80)
 def daily_forms(clusters: list[Any]) -> None:
     v, b = furnished(clusters)
     creates(v, b)
     changes_hardware(v, b)
     schedules(v, b)
+    edits_jobs(v, b)
