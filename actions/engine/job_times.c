@@ -32,6 +32,7 @@ instant job_time_after(const struct job_row *job, instant wall)
 void job_reschedule(struct job_row *job, const struct engine_request *request, instant now_wall)
 {
 	bool has_begun = job->every > 0 && job->due_wall <= job_time_after(job, now_wall);
+	bool had_days = job->days.mask != 0;
 	bool has_days = request->days.mask != 0, resumes = job->disabled && request->enable;
 	job->disabled = request->disable || (job->disabled && !request->enable);
 	if (request->every != 0)
@@ -40,8 +41,11 @@ void job_reschedule(struct job_row *job, const struct engine_request *request, i
 		job->every = JOB_DAY;
 	if (has_days)
 		job->days.mask = request->days.mask == WEEKDAYS_ALL ? 0 : request->days.mask;
-	if (has_days || request->first_wall != 0)
-		job->days.offset_seconds = job->days.mask != 0 ? request->days.offset_seconds : 0;
+	/* In the zone of another caller, the unchanged time could fall on other days. */
+	if (job->days.mask == 0)
+		job->days.offset_seconds = 0;
+	else if (!had_days || request->first_wall != 0)
+		job->days.offset_seconds = request->days.offset_seconds;
 	if (request->first_wall != 0)
 		job->due_wall = request->first_wall;
 	if (job->every <= 0)

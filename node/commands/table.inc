@@ -21,7 +21,7 @@
 #define OPERATION {.word = "OP", .key = "operation", .is_number = true}
 #define JOB_NAME {.word = "NAME", .key = "name"}
 #define JOB_DAYS {"days", "DAYS", "days", OPTION_TEXT, NULL, "only on these weekdays: mon-fri, sat,sun or all"}
-#define JOB_ZONE API_NUMBER("utc_offset_seconds", "the time zone of the weekdays, east of UTC; default: this node's")
+#define JOB_ZONE API_NUMBER("utc_offset_seconds", "the time zone of the weekdays, east of UTC; default: this node's; once set, it changes only with first_ms")
 #define DETACH {"detach", NULL, "detach", OPTION_FLAG, NULL, \
 		"print the operation's number and do not wait for it to finish"}
 #define ASSUME_UNUSED {"assume-unused", NULL, "assume_unused", OPTION_FLAG, NULL, \

@@ -29,6 +29,12 @@ function localTime(date: Date): string {
   return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 }
 
+/** The time zone of a job's weekdays, unless it is the browser's. */
+export function otherZoneOf({ days, due, utc_offset_seconds: offset = 0 }: Job): string | undefined {
+  if (!days || offset === -60 * new Date(due ?? Date.now()).getTimezoneOffset()) return undefined;
+  return `UTC${offset < 0 ? "-" : "+"}${new Date(Math.abs(offset) * 1000).toISOString().slice(11, 16)}`;
+}
+
 function nextNight(): string {
   const date = new Date();
   date.setHours(BACKUP_HOUR + (date.getHours() < BACKUP_HOUR ? 0 : 24), 0);
@@ -106,7 +112,7 @@ function useSchedule(command: Command, job: Job | undefined, initial: Values) {
   const parameters = parametersNamed(command, ["every_ms", "days"])
     .map((one) => ({ ...one, required: one.key === "every_ms" && Boolean(job?.every_ms) }));
   const options = argsOf(parameters, values, before), first = values.first !== before.first && values.first;
-  const date = new Date(values.first || Date.now());
+  const date = new Date(values.first || Date.now()), zone = job && values.days !== "all" && otherZoneOf(job);
   return {
     options, words: first ? ["--at", first] : [],
     args: { ...options, ...first && { first_ms: date.getTime() },
@@ -118,6 +124,9 @@ function useSchedule(command: Command, job: Job | undefined, initial: Values) {
           set={(text) => setValues({ ...values, first: text })} />
       </Field>
       <Fields command={command} parameters={parameters} values={values} setValues={setValues} />
+      {zone && (first
+        ? <Note tone="warn">With a new time, the weekdays count in your browser's time zone instead of {zone}.</Note>
+        : <Note tone="idle">The weekdays count in {zone}.</Note>)}
     </>,
   };
 }

@@ -2,7 +2,7 @@ import { useResource } from "../api/resources";
 import type { Job } from "../api/types";
 import { Action } from "../commands/Action";
 import { textsOf } from "../commands/commandLine";
-import { JobDialog } from "../commands/JobDialog";
+import { JobDialog, otherZoneOf } from "../commands/JobDialog";
 import { durationWord, NONE, time } from "../shared/format";
 import { Menu } from "../shared/Menu";
 import { Card, Page, State } from "../shared/parts";
@@ -14,6 +14,11 @@ export const useJobs = () => useResource<Job[]>("/v1/jobs", { on: /^operation-/ 
 
 function commandText({ noun, verb, arguments: given }: Job): string {
   return [noun, verb, ...Object.entries(given).map(([key, value]) => `${key}=${textsOf(value).join(",")}`)].join(" ");
+}
+
+function intervalText(job: Job): string {
+  const { every_ms, days } = job, zone = otherZoneOf(job);
+  return every_ms ? durationWord(every_ms) + (days ? ` on ${days}` : "") + (zone ? ` (${zone})` : "") : "once";
 }
 
 function JobMenu({ job }: { job: Job }) {
@@ -33,8 +38,7 @@ export function jobColumns(...details: Column<Job>[]): Column<Job>[] {
     { title: "Name", value: ({ name }) => name, style: "wrap", cell: ({ name, note }) =>
       <><span class="name">{name}</span>{note && <div><State tone="warn">{note}</State></div>}</> },
     ...details,
-    { title: "Every", value: (job) => job.every_ms, style: "wide",
-      cell: ({ every_ms, days }) => every_ms ? durationWord(every_ms) + (days ? ` on ${days}` : "") : "once" },
+    { title: "Every", value: (job) => job.every_ms, style: "wide", cell: intervalText },
     { title: "Next run", value: ({ due }) => due ?? "",
       cell: ({ due, disabled }) => disabled ? "disabled" : time(due) },
     { title: "Runs", value: ({ runs }) => runs, style: "number wide" },

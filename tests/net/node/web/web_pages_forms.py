@@ -214,7 +214,7 @@ def schedules(v: Vault, b: Browser) -> None:
 
 
 def edit_new_job(v: Vault, b: Browser, name: str, line: str) -> None:
-    v.run("job", "add", name, "--at", "2070-01-03T23:30+05:00", *line.split())
+    v.run("job", "add", name, "--at", "2070-01-03T00:30+13:15", *line.split())
     b.go("jobs")
     b.run("document.dispatchEvent(new Event('visibilitychange'))")  # The lists are fetched at once.
     b.click(f"Actions for the job {name}")
@@ -228,7 +228,7 @@ def saved_job(v: Vault, b: Browser, name: str) -> Any:
 
 def edits_jobs(v: Vault, b: Browser) -> None:
     v.run(*"vm create web --node n1 --disk 1M@vms --memory 16M".split())
-    edit_new_job(v, b, "move", "-- vm migrate db web --tag shop --to n2 --limit-rate 1000000")
+    edit_new_job(v, b, "move", "--days mon-fri -- vm migrate db web --tag shop --to n2 --limit-rate 1000000")
     fields = [b.has(f"[name={name}]").get_attribute("value") for name in ("more", "tag", "limit_rate_unit")]
     expect(fields == ["web", "shop", "B"], fields)
     b.fill(limit_rate="2000000")
@@ -236,7 +236,10 @@ def edits_jobs(v: Vault, b: Browser) -> None:
     b.fill(name="", more="", tag="")
     b.sees("Choose the guests.")
     b.fill(name="web")
+    b.press("[name=days][value=thu]")
+    b.sees("The weekdays count in UTC+13:15")
     job = saved_job(v, b, "move")
+    expect(job["days"] == "mon,tue,wed,fri" and job["due"].startswith("2070-01-02T11:15"), f"its Friday stays: {job}")
     expect(job["arguments"] == {"name": "web", "to": "n2", "limit_rate": "2000000B"}, job)
 
     edit_new_job(v, b, "part", "-- backup run db --exclude vdb --keep 1")
