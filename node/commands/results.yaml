@@ -523,6 +523,7 @@ Job:
     arguments: {$ref: '#/components/schemas/Arguments'}, every_ms: {type: integer, description: '0 if it runs once.'},
     due: {type: string, format: date-time, nullable: true}, runs: {type: integer},
     last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}, disabled: {type: boolean},
+    last_state: {type: string, description: 'The state of that operation, as in the audit log.'},
     days: {type: string, description: 'Such as sat,sun. Empty for all days.'}, utc_offset_seconds: {type: integer}}
 
 # ---- keys and locks ----

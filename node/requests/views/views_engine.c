@@ -184,12 +184,17 @@ static json_t *job_json(const struct gossip *g, const struct job_row *j)
 {
 	char days[WEEKDAYS_TEXT_SIZE];
 	weekdays_format(j->days.mask, days);
-	return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:I, s:o, s:I, s:I, s:s, s:b, s:s, s:i}", "name", j->name, "noun",
+	json_t *out = json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:I, s:o, s:I, s:I, s:s, s:b, s:s, s:i}", "name", j->name, "noun",
 	                 j->noun, "verb", j->verb, "who", j->who, "from", views_name(g, j->from),
 	                 "arguments", arguments_json(&j->arguments), "every_ms",
 	                 (json_int_t)(j->every / MILLISECOND), "due", wall_json(j->disabled ? 0 : j->due_wall), "runs",
 	                 (json_int_t)j->run, "last", (json_int_t)j->last, "note", j->note,
 	                 "disabled", j->disabled, "days", days, "utc_offset_seconds", j->days.offset_seconds);
+	struct registry_row last; /* Reading it invalidates `j`. */
+	if (j->last != 0 && views_audit_row(g, j->last, &last))
+		json_object_set_new(out, "last_state",
+		                    json_string(last.audit->ended_wall == 0 ? "open" : operation_state_name(last.audit->state)));
+	return out;
 }
 
 static json_t *row_json(const struct gossip *g, const struct registry_row *row)

@@ -69,7 +69,7 @@ export interface Operation {
 export interface Job {
   name: string; noun: string; verb: string; who: string; arguments: Record<string, string | string[]>;
   every_ms: number; due: string | null; runs: number; last: number; note: string; days?: string; disabled?: boolean;
-  utc_offset_seconds?: number;
+  utc_offset_seconds?: number; last_state?: string;
 }
 
 export interface Usage { cpus?: number; memory?: number }

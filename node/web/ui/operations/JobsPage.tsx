@@ -9,6 +9,7 @@ import { Card, Page, State } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
 import { type Column, Table } from "../shared/Table";
+import { hasFailed } from "./OperationTable";
 
 export const useJobs = () => useResource<Job[]>("/v1/jobs", { on: /^operation-/ });
 
@@ -32,11 +33,18 @@ function JobMenu({ job }: { job: Job }) {
   </Menu>;
 }
 
-/** `details` say what each job does. A refusal is beside the name, which a phone shows too. */
+function LastRun({ job: { last, last_state: state = "", note } }: { job: Job }) {
+  if (state === "open") return <State tone="busy">running</State>;
+  if (!note && !hasFailed({ state })) return null;
+  const text = note || (state === "unknown" ? "outcome unknown" : "last run failed");
+  return <State tone="bad"><a href={link("operations", last)}>{text}</a></State>;
+}
+
+/** `details` say what each job does. A failure is beside the name, which a phone shows too. */
 export function jobColumns(...details: Column<Job>[]): Column<Job>[] {
   return [
-    { title: "Name", value: ({ name }) => name, style: "wrap", cell: ({ name, note }) =>
-      <><span class="name">{name}</span>{note && <div><State tone="warn">{note}</State></div>}</> },
+    { title: "Name", value: ({ name }) => name, style: "wrap", cell: (job) =>
+      <><span class="name">{job.name}</span><div><LastRun job={job} /></div></> },
     ...details,
     { title: "Every", value: (job) => job.every_ms, style: "wide", cell: intervalText },
     { title: "Next run", value: ({ due }) => due ?? "",

@@ -13,7 +13,7 @@ import { type Column, Table } from "../shared/Table";
 const TONES: Record<string, Tone> = { done: "good", failed: "bad", undone: "bad", refused: "bad", unknown: "bad" };
 export const UNDONE = "It failed or was cancelled, and was rolled back.";
 
-export const hasFailed = ({ state }: Operation) => TONES[state] === "bad";
+export const hasFailed = ({ state }: { state: string }) => TONES[state] === "bad";
 
 /** A host's recording of a definition is routine, so only the audit log lists it. */
 const isRoutine = ({ verb, noun, state }: Operation) => noun === "vm" && verb === "sync" && state === "done";

@@ -36,7 +36,7 @@ export function Await<T>({ loaded, children }: { loaded: Loaded<T>; children: (d
     return error ? <Problem refusal={error} /> : <Empty>Loading…</Empty>;
   }
   return <>
-    {error && <Note tone="warn">As of {time(new Date(fetched ?? 0).toISOString())}: {error.why || error.what}.</Note>}
+    {error && <Note tone="warn">As of {time(fetched)}: {(error.why || error.what).replace(/[^.?]$/, "$&.")}</Note>}
     <div class={error ? "stack stale" : "stack"}>{children(data)}</div>
   </>;
 }

@@ -22,6 +22,14 @@ interface LastBackup {
 
 const CATALOG_MS = 300_000; // Each fetch runs restic on the node.
 
+const useCatalog = () => useResource<Catalog>("/v1/backups", { on: BACKUP_EVENTS, everyMs: CATALOG_MS });
+
+function RepositoryProblem({ repository: { name, damaged } }: { repository: Repository }) {
+  const { data, error } = useCatalog(), failure = error ?? data?.unreadable.find((one) => one.repository === name);
+  if (damaged) return <State tone="bad">damaged</State>;
+  return failure ? <State tone="warn" title={failure.why}>not readable from this node</State> : <>{NONE}</>;
+}
+
 function Added({ password }: { password?: string }) {
   return password ? <>
     <Copyable text={password} />
@@ -39,7 +47,7 @@ function Repositories({ rows }: { rows: Repository[] }) {
       empty="There is no repository. It can be a folder, an SFTP server or an S3 bucket." columns={[
         { title: "Name", value: ({ name }) => name },
         { title: "Location", value: ({ location }) => location, style: "wrap" },
-        { title: "Problem", cell: ({ damaged }) => damaged ? <State tone="bad">damaged</State> : NONE },
+        { title: "Problem", cell: (row) => <RepositoryProblem repository={row} /> },
         { title: "", style: "end", cell: ({ name }) => <Menu label={`Actions for ${name}`}>
           <Action command="backup check" label="Check…" title={`Check ${name}`} args={{ repository: name }} />
           <Action command="repository password" label="Password…" title={`Password of ${name}`} verb="Show"
@@ -96,7 +104,7 @@ function BackupActions({ backup: { id, name, repository } }: { backup: Backup })
 }
 
 function Backups() {
-  const loaded = useResource<Catalog>("/v1/backups", { on: BACKUP_EVENTS, everyMs: CATALOG_MS });
+  const loaded = useCatalog();
   return <Card title="Backups"><Await loaded={loaded}>{({ backups, unreadable }) => <>
     {unreadable.map(({ repository, why }) =>
       <Note key={repository} tone="warn">Backups of {repository} may be missing: {why}</Note>)}

@@ -257,6 +257,14 @@ def edits_jobs(v: Vault, b: Browser) -> None:
     expect(job["arguments"] == {"all": "yes", "keep": "30"}, f"no exclusion and no repository: {job}")
 
 
+def shows_failed_run(v: Vault, b: Browser) -> None:
+    v.folder.rename(f"{v.folder}.away")
+    v.run("job", "run", "nightly")
+    b.go("backups")
+    b.sees("nightly last run failed", "not readable from this node")
+    b.shot("failed-schedule")
+
+
 @case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=80)
 def daily_forms(clusters: list[Any]) -> None:
     v, b = furnished(clusters)
@@ -264,3 +272,4 @@ def daily_forms(clusters: list[Any]) -> None:
     changes_hardware(v, b)
     schedules(v, b)
     edits_jobs(v, b)
+    shows_failed_run(v, b)
