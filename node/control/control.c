@@ -99,7 +99,10 @@ static void client_overdue(struct client *c)
 	uint64_t id = c->id;
 	bool abandon = c->abandon;
 	struct body *body = c->body;
-	client_refuse(c, 4, "essaim status", "no answer in time", "the change may have been made, or may still be made");
+	if (c->asks_host)
+		client_refuse(c, ERROR_NODE_UNREACHABLE, "essaim node list", "no answer in time", "the host has not answered");
+	else
+		client_refuse(c, 4, "essaim status", "no answer in time", "the change may have been made, or may still be made");
 	if (abandon)
 		body_step(body, &(struct input){.kind = INPUT_ABANDON, .abandon = {.client = id}});
 }

@@ -27,6 +27,13 @@ void client_limit(struct client *client, duration in)
 	duration_timeval(in, &after);
 	event_base_update_cache_time(client->body->base); /* Otherwise the time that a long answer took counts against its reader. */
 	event_add(client->limit, &after);
+	client->asks_host = false;
+}
+
+void client_limit_question(struct client *client, duration in)
+{
+	client_limit(client, in);
+	client->asks_host = true;
 }
 
 /* Queues one frame; takes `frame` over. False if it is too long or there is no memory. */

@@ -88,6 +88,7 @@ struct client {
 	char verb[32];
 	/* while it runs */
 	bool abandon; /* the mind works for it */
+	bool asks_host; /* client_limit_question */
 	answer_render *render;
 	char key[KEY_MAX_SIZE + 1]; /* These two: of the last command, for its error. */
 	uint64_t if_version;
@@ -198,6 +199,8 @@ void client_who(const struct client *client, char out[WHO_MAX_SIZE + 1]);
 
 /* It must be finished by then: else its outcome is unknown. */
 void client_limit(struct client *client, duration in);
+/* The same while it waits for a host's answer to a question, which changes nothing. */
+void client_limit_question(struct client *client, duration in);
 
 /* Hands the command to the mind, in the client's name; `render` (may be NULL) makes the result of an ANSWER_DONE. */
 void client_ask(struct client *client, const struct command *command, answer_render *render);

@@ -68,10 +68,13 @@ void verb_node_devices(struct client *client, const json_t *args)
 	if (!client_find_member(client, name, &member))
 		return;
 	client->kept = json_string(member.name);
-	client_limit(client, client->patience + ANSWER_GRACE);
+	client_limit_question(client, client->patience + ANSWER_GRACE);
 	if (gossip_level(client->body->gossip) < ATTACHMENTS_LEVEL)
 		client_refuse(client, ERROR_UPGRADE_REQUIRED, "essaim node list --wide", FAILED,
 		              "it needs every member to run this version of essaim");
+	else if (member.state == UNREACHABLE)
+		client_refuse(client, ERROR_NODE_UNREACHABLE, "essaim node list", FAILED,
+		              "'%s' does not answer", member.name);
 	else if (!tunnel_ask(client->body->tunnels, member.id, (const char *const[]){"devices"}, 1,
 	                     on_answer, client->id))
 		client_refuse(client, 1, NULL, FAILED,

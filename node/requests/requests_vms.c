@@ -97,7 +97,7 @@ static void ask(struct client *c, const char *node, const char *const *words, ui
 		refuse_told(c, why);
 		return;
 	}
-	client_limit(c, c->patience + ANSWER_GRACE);
+	(goes_on ? client_limit : client_limit_question)(c, c->patience + ANSWER_GRACE);
 	bool asked = (goes_on ? tunnel_open : tunnel_ask)(c->body->tunnels, member.id, words, count, told, c->id);
 	if (!asked)
 		refuse_told(c, "out of memory, or the names are too long");
@@ -336,7 +336,7 @@ static bool has_level(struct client *c, uint32_t level)
 	return gossip_level(c->body->gossip) >= level;
 }
 
-/* Otherwise the client would wait for its whole timeout, and hear that a change may have been made. */
+/* Otherwise the client would wait for its whole timeout. */
 static bool host_answers(struct client *c)
 {
 	struct member_view host;

@@ -229,5 +229,5 @@ void verb_split_preview(struct client *client, const json_t *args)
 		return;
 	}
 	LIST_INSERT_HEAD(&previews, p, link);
-	client_limit(client, client->patience + ANSWER_GRACE);
+	client_limit_question(client, client->patience + ANSWER_GRACE);
 }

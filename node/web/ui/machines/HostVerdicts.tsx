@@ -1,7 +1,7 @@
 // A choice of hosts, each with the verdict of a dry run.
 import { useState } from "preact/hooks";
 import { useHosts, useMachines } from "../api/cluster";
-import type { Args, Command } from "../api/types";
+import type { Args, Command, Member } from "../api/types";
 import { useDryRuns, type Verdict, type Verdicts } from "../commands/dryRun";
 import { compareText, groupBy } from "../shared/format";
 import { State } from "../shared/parts";
@@ -19,11 +19,13 @@ export function firstPossible(hosts: string[], verdicts: Verdicts): string | und
   return first !== undefined && verdicts[first] ? first : undefined;
 }
 
-/** The hosts, beginning with the one whose guests had the least memory when the dialog opened. */
+/** The hosts, beginning with the one whose guests had the least memory when the dialog opened. Silent ones are last. */
 export function useHostsByLoad(): string[] {
   const [running] = useState(groupBy(useMachines().data?.vms.filter(isAlive) ?? [], ({ node }) => node));
   const load = (host: string) => (running.get(host) ?? []).reduce((sum, { memory }) => sum + memory, 0);
-  return useHosts().map(({ name }) => name).sort((a, b) => load(a) - load(b) || compareText(a, b));
+  const silence = ({ state }: Member) => Number(state !== "reachable");
+  return useHosts().sort((a, b) => silence(a) - silence(b) || load(a.name) - load(b.name) ||
+    compareText(a.name, b.name)).map(({ name }) => name);
 }
 
 function Details({ verdict }: { verdict: Verdict }) {

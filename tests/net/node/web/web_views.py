@@ -177,7 +177,12 @@ def silent_host(v: Site, b: Browser, call: Calls) -> None:
     for route in ("storages/local/files", "usage"):
         first, second = call(1, f"GET /v1/{route}")["nodes"][:2]
         expect(first["node"] == "n1" and set(second) == {"node", "unknown"}, second)
+    for line in ("node devices n2", "vm create new --node n2 --disk 1M@vms --dry-run"):
+        said = v.c.refused(1, *line.split(), "--timeout", "1s", code=1)
+        expect("may have been made" not in str(said), said)
     die(v.s.h, 2)
+    b.go("nodes/n2/devices")
+    b.sees("'n2' does not answer")
     b.go("storage")
     b.sees("The files on n2 are unknown", ISO, "kept for web")
     b.go("storage/local")
