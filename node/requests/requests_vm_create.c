@@ -79,7 +79,7 @@ static bool take_file(struct client *c, const char *name, json_t *out)
 	return true;
 }
 
-bool vm_take_isos(struct client *c, const json_t *args, json_t *out)
+bool vm_take_isos(struct client *c, const json_t *args, bool gaps, json_t *out)
 {
 	const json_t *option = json_object_get(args, "iso");
 	if (json_array_size(option) > VM_CDS_MAX)
@@ -88,7 +88,17 @@ bool vm_take_isos(struct client *c, const json_t *args, json_t *out)
 	if (only != NULL && (strcmp(only, "none") == 0 || only[0] == '\0'))
 		return true;
 	for (size_t i = 0; value_at(option, i) != NULL; i++) {
-		if (!take_file(c, value_at(option, i), out))
+		bool empty = gaps && strcmp(value_at(option, i), "none") == 0;
+		if (empty && gossip_level(c->body->gossip) < VM_CD_GAPS_LEVEL) {
+			client_refuse(c, ERROR_UPGRADE_REQUIRED, "essaim node list --wide",
+			              "'vm set' failed",
+			              "an empty drive among CDs needs every member to run this "
+			              "version of essaim");
+			return false;
+		}
+		if (empty)
+			json_array_append_new(out, json_string("none"));
+		else if (!take_file(c, value_at(option, i), out))
 			return false;
 	}
 	return true;
@@ -275,7 +285,7 @@ static bool take_files(struct client *c, const json_t *args, const struct machin
 {
 	const json_t *image = json_object_get(args, "image");
 	return vm_take_name(c, text(json_object_get(args, "name")), HELP_OF(c)) &&
-	       take_disks(c, args, out) && vm_take_isos(c, args, out->isos) &&
+	       take_disks(c, args, out) && vm_take_isos(c, args, false, out->isos) &&
 	       (image == NULL || take_file(c, text(image), out->image)) &&
 	       take_devices(c, args, out);
 }

@@ -251,9 +251,9 @@ void verb_vm_resize(struct client *c, const json_t *args)
 	} else if (settings != NULL && gossip_level(c->body->gossip) < VM_EDIT_LEVEL) {
 		refuse_told(c, "these settings need every member to run this version of essaim");
 	} else if (settings != NULL) {
-		if (vm_take_isos(c, args, paths))
+		if (vm_take_isos(c, args, true, paths))
 			ask_edited(c, row, settings, cds ? paths : NULL);
-	} else if (vm_take_isos(c, args, paths)) {
+	} else if (vm_take_isos(c, args, true, paths)) {
 		for (size_t i = 0; i < json_array_size(paths); i++)
 			words[2 + i] = json_string_value(json_array_get(paths, i));
 		ask(c, text_of(row, "node"), words, 2 + (uint32_t)json_array_size(paths), on_resized, false);

@@ -6,6 +6,7 @@
 
 #include "node/control/control_client.h"
 
+#define VM_CD_GAPS_LEVEL 7 /* An older host would look for a file called "none". */
 #define VM_CDS_MAX 4       /* of one command; a SATA controller has six ports */
 #define VM_NEW_CARDS_MAX 8 /* of `vm create` */
 
@@ -29,8 +30,9 @@ bool vm_take_seed(struct client *c, const char *storage, const char *name, json_
 bool vm_take_sizes(struct client *c, const json_t *args, const char *help, uint64_t *out_memory,
                    uint32_t *out_cpus);
 
-/* Appends the path of each --iso to `out`; "none" has none. False: the client was refused. */
-bool vm_take_isos(struct client *c, const json_t *args, json_t *out);
+/* Appends the path of each --iso to `out`; "none" alone has none. With `gaps`, "none" among
+ * others stays, for an empty drive. False: the client was refused. */
+bool vm_take_isos(struct client *c, const json_t *args, bool gaps, json_t *out);
 
 /*
  * Answers `vm adopt` if it names no machine, or one whose node has left. False: it names another.

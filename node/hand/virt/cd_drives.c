@@ -23,7 +23,9 @@ int cd_drives_load(xmlDocPtr document, const char *const *paths, bool running)
 	xmlNodePtr drive = NULL;
 	while ((drive = next_drive(document, drive)) != NULL || *paths != NULL) {
 		char path[PATH_MAX] = "";
-		int code = *paths == NULL ? VIRT_DONE : virt_find_file(VIRT_CD, *paths++, path);
+		const char *file = *paths == NULL ? "none" : *paths++;
+		int code =
+		    strcmp(file, "none") == 0 ? VIRT_DONE : virt_find_file(VIRT_CD, file, path);
 		if (code != VIRT_DONE)
 			return code;
 		if (drive == NULL && running)

@@ -8,6 +8,7 @@
  *         "settings" with the options of vm_options.inc.
  *     drives UUID [PATH...]
  *         Prints the machine's XML with these files in its CD drives and the other drives empty.
+ *         The PATH "none" leaves its drive empty.
  *     media UUID
  *         Like `define`, but first gives a running guest the CDs of the new definition.
  *     image SOURCE VOLUME

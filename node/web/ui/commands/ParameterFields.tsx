@@ -11,14 +11,15 @@ import {
 import { NEED_A_REPOSITORY } from "./missing";
 import { Checkboxes, Picker, Rows } from "./pickers";
 import { useCommand } from "./run";
-import { errorOf, labelOf } from "./values";
+import { errorOf, labelOf, NO_CD } from "./values";
 
 interface Props { command: Command; parameter: Parameter; subject: Subject; imported?: Imported; input: Input }
 
 /** The table's help for these types explains a syntax that the form hides. */
 const HELP: Record<string, string> = {
-  new_disk: "", key_value: "", weekdays: "", boot_device: "", bus_map: "", model_map: "", iso: "", rate: "", mount: "",
+  new_disk: "", key_value: "", weekdays: "", boot_device: "", bus_map: "", model_map: "", rate: "", mount: "",
   pci: "", usb: "", allowed_nodes: "", unused_volume: "",
+  iso: "One for each CD drive, in order",
   storage_map: "The storage that the disks are copied to",
   bridge_map: "By default, a card keeps the name of its bridge",
   network_map: "A network of the cluster, instead of a bridge",
@@ -141,10 +142,11 @@ export function ParameterFields({ command, parameters, values, setValues }: Fiel
     const group = separator !== undefined || parameter.value_type !== "plain";
     const input = { name: key, value: values[key] ?? "", required, "aria-label": group ? label : undefined,
       set: (text: string) => setValues({ ...values, [key]: text }) };
+    const gap = command.name === "vm set" && key === "iso" ? NO_CD : undefined;
     const single = (one: Input) => <SingleInput {...shared} parameter={parameter} input={one} />;
     return <Field key={`${command.name} ${key}`} label={label} group={group} help={helpOf(command, parameter)}
       error={errorOf(parameter, input.value)}>
-      {separator ? <Rows {...input} separator={separator} row={single} /> : single(input)}
+      {separator ? <Rows {...input} separator={separator} gap={gap} row={single} /> : single(input)}
     </Field>;
   })}</>;
 }

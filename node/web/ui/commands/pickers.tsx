@@ -5,6 +5,7 @@ import { commaList, NONE } from "../shared/format";
 import { Icon } from "../shared/Icon";
 import type { Choices } from "./choices";
 import { Choice, type Input, type Option, TextInput } from "./fields";
+import { withGaps } from "./values";
 
 const OTHER = "…";
 
@@ -54,22 +55,33 @@ export function Checkboxes({ choices, every, ...input }: Input & { choices: Choi
 
 let rowsMade = 0;
 
-/** An input for each item of the value. A row keeps its own state when another is removed. */
-export function Rows({ separator, row, ...input }: Input & { separator: string; row: (input: Input) => VNode }) {
-  const rowsOf = (value: string) => value.split(separator).map((text) => ({ id: rowsMade++, text }));
+/**
+ * An input for each item of the value. A row keeps its own state when another is removed.
+ * With `gap`, positions matter: rows cannot be removed, and an empty one has that value.
+ */
+export function Rows({ separator, gap, row, ...input }: Input & {
+  separator: string; gap?: string; row: (input: Input) => VNode;
+}) {
+  const rowsOf = (value: string) =>
+    value.split(separator).map((text) => ({ id: rowsMade++, text: text === gap ? "" : text }));
   const [rows, setRows] = useState(() => rowsOf(input.value));
   const change = (next: typeof rows) => {
     setRows(next);
-    input.set(next.map(({ text }) => text).filter(Boolean).join(separator));
+    input.set(withGaps(next.map(({ text }) => text), gap ?? "").filter(Boolean).join(separator));
+  };
+  const remove = (id: number, button: Element) => {
+    button.dispatchEvent(new Event("change", { bubbles: true })); // The dialog then holds on Escape.
+    change(rows.filter((one) => one.id !== id));
   };
   return <div class="rows">
     {rows.map(({ id, text }, i) => <div key={id} class="row">
       {row({ ...input, value: text, required: input.required && i === 0,
         set: (value) => change(rows.map((one) => one.id === id ? { id, text: value } : one)) })}
-      {rows.length > 1 && <button type="button" class="plain" aria-label="Remove the row"
-        onClick={() => change(rows.filter((one) => one.id !== id))}><Icon name="close" /></button>}
+      {rows.length > 1 && !gap && <button type="button" class="plain" aria-label="Remove the row"
+        onClick={(event) => remove(id, event.currentTarget)}><Icon name="close" /></button>}
     </div>)}
-    {rows.at(-1)?.text && <button type="button" class="plain" onClick={() => setRows([...rows, ...rowsOf("")])}>
+    {(gap ?? rows.at(-1)?.text) && <button type="button" class="plain"
+      onClick={() => setRows([...rows, ...rowsOf("")])}>
       <Icon name="plus" /><span class="label">Another</span>
     </button>}
   </div>;

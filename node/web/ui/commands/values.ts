@@ -8,6 +8,13 @@ export type Values = Record<string, string>;
 const UNFINISHED: [RegExp, RegExp][] =
   [[/^new_disk$/, /@$/m], [/^new_volume$/, /^\/|\/$/], [/_map$/, /=($|,)/m], [/^mount$/, /^:|:(:ro)?$/]];
 
+export const NO_CD = "none";
+
+/** Keeps each item at its position: `gap` stands for the empty ones before the last. */
+export function withGaps(items: string[], gap: string): string[] {
+  return items.slice(0, items.map(Boolean).lastIndexOf(true) + 1).map((item) => item || gap);
+}
+
 export function labelOf({ label }: Parameter): string {
   return capital(label);
 }
@@ -15,7 +22,7 @@ export function labelOf({ label }: Parameter): string {
 /** Undefined if the text is not valid. */
 function convert(parameter: Parameter, text: string): unknown {
   if (parameter.kind === "duration") return parseDuration(text.trim()) ?? undefined;
-  if (parameter.value_type === "iso" && text === "") return ["none"]; // This ejects the CDs.
+  if (parameter.value_type === "iso" && text === "") return [NO_CD]; // This ejects the CDs.
   switch (parameter.type) {
   case "flag": return text !== "";
   case "number": return /^\d+$/.test(text.trim()) ? Number(text) : undefined;

@@ -1,17 +1,17 @@
 // The tabs Hardware and Options.
 import type { ComponentChildren } from "preact";
-import { useVolumes } from "../api/cluster";
+import { useStorages, useVolumes } from "../api/cluster";
 import type { Hardware as Devices, Machine } from "../api/types";
 import { useCommand, useWhyNot } from "../commands/run";
 import { Action } from "../commands/Action";
 import { useNetworks } from "../commands/choices";
-import { labelOf, type Values } from "../commands/values";
+import { labelOf, NO_CD, type Values, withGaps } from "../commands/values";
 import { commaList, size, sizeWord } from "../shared/format";
 import { Menu } from "../shared/Menu";
 import { Badge, Badges, Card, Fact, Facts, Note } from "../shared/parts";
-import { diskVolume, volumeTitle } from "../storage/storages";
+import { diskVolume, fileTitle, volumeTitle } from "../storage/storages";
 import { CardDialog } from "./CardDialog";
-import { isContainer } from "./guests";
+import { cdDrives, isContainer } from "./guests";
 
 const HOST_DEVICES = { mount: "Host folder", device: "Host device", pci: "PCI device", usb: "USB device" };
 
@@ -38,15 +38,15 @@ function Pending({ machine, device }: { machine: Machine; device: string }) {
 function Drive({ machine, disk }: { machine: Machine; disk: Machine["disks"][number] }) {
   const { name, hardware } = machine, { target, removable } = disk;
   const volumes = useVolumes().data?.recorded, volume = diskVolume(volumes, machine, disk);
-  const notAdmin = useWhyNot("admin", true) ?? undefined;
-  const isos = machine.disks.filter((other) => other.removable && other.source).map((drive) => {
+  const notAdmin = useWhyNot("admin", true) ?? undefined, storages = useStorages().data?.declared;
+  const isos = withGaps(cdDrives(machine).map((drive) => {
     const image = diskVolume(volumes, machine, drive);
-    return image ? volumeTitle(image) : drive.source;
-  });
+    return image ? volumeTitle(image) : fileTitle(storages, machine.node, drive.source);
+  }), NO_CD);
   const actions = removable ? <>
     <Edit machine={machine} title="CD images" label="Change" current={{ iso: isos.join("\n") }} />
     <Action command="vm set" label="Eject all" look="plain" title={`Eject the CDs of ${name}`} verb="Eject"
-      args={{ name, iso: ["none"] }} fields={[]} unless={isos.length === 0 && "The drives are empty."} />
+      args={{ name, iso: [NO_CD] }} fields={[]} unless={isos.length === 0 && "The drives are empty."} />
   </> : <>
     {volume && <Action command="volume extend" label="Resize" look="plain" title={`Extend ${volumeTitle(volume)}`}
       args={{ volume: volumeTitle(volume), node: volume.node || undefined }} fields={["size"]}

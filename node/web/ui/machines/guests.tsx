@@ -29,6 +29,9 @@ export function useGuests(): Loaded<Guest[]> {
 
 export const isContainer = ({ kind }: Machine) => kind === "container";
 
+/** In the order in which `vm set --iso` fills them. A floppy drive is removable too. */
+export const cdDrives = ({ disks }: Machine) => disks.filter((one) => one.removable && !one.target.startsWith("fd"));
+
 export function isAlive({ state }: Machine): boolean {
   return ["running", "paused", "stopping", "asleep"].includes(state);
 }

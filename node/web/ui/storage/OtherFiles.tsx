@@ -5,6 +5,8 @@ import { Action } from "../commands/Action";
 import { CommandDialog } from "../commands/CommandDialog";
 import { Choice, Field } from "../commands/fields";
 import { useWhyNot } from "../commands/run";
+import { NO_CD, withGaps } from "../commands/values";
+import { cdDrives } from "../machines/guests";
 import { groupBy, matches, size, time } from "../shared/format";
 import { Badge, Card, MachineLinks, NodeLink, Note } from "../shared/parts";
 import { Await } from "../shared/Problem";
@@ -21,10 +23,9 @@ function InsertDialog({ command, file }: { command: Command; file: Row }) {
   const [name, setName] = useState("");
   const machines = (useMachines().data?.vms ?? []).filter((one) =>
     one.managed && one.placed === one.node && one.kind !== "container" && reaches(one, file));
-  const [replaced, ...others] = machines.find((one) => one.name === name)?.disks
-    .filter(({ removable }) => removable).map(({ source }) => source) ?? [];
+  const [replaced, ...others] = machines.filter((one) => one.name === name).flatMap(cdDrives).map((one) => one.source);
   return <CommandDialog command={command} title={`Insert ${file.name}`} verb="Insert" ready={name !== ""}
-    args={{ name: name || undefined, iso: [file.path, ...others.filter(Boolean)] }}>
+    args={{ name: name || undefined, iso: withGaps([file.path, ...others], NO_CD) }}>
     <Field label="Machine" help={replaced && `It replaces ${replaced}.`}>
       <Choice name="name" value={name} set={setName}
         options={[["", "Choose…"], ...machines.map((one): [string, string] => [one.name, one.name])]} />

@@ -11,6 +11,13 @@ export function diskVolume(volumes: Volume[] | undefined, machine: Machine, disk
     (volume.path === disk.source || volumeTitle(volume) === disk.storage));
 }
 
+/** A path on a node as STORAGE/FILE, if it lies in a storage's folder. */
+export function fileTitle(storages: Storage[] | undefined, node: string, file: string): string {
+  const storage = storages?.find(({ path, all_nodes, nodes }) =>
+    path && file.startsWith(`${path}/`) && (all_nodes || nodes.includes(node)));
+  return storage ? storage.name + file.slice(storage.path.length) : file;
+}
+
 export function placeOf(storage: Storage): string {
   return [storage.source, storage.path, storage.vg, storage.pool].filter(Boolean).join(", ");
 }

@@ -112,7 +112,7 @@ def finish(b: Browser, button: str, title: str) -> None:
 
 
 def creates(v: Vault, b: Browser) -> None:
-    for name in ("by hand.iso", "by hand.img"):
+    for name in ("by hand.iso", "second.iso", "by hand.img"):
         Path(v.s.h.shared, name).write_bytes(bytes(2048))
     b.click("Create machine")
     b.has("[name=name]:focus")
@@ -130,14 +130,24 @@ def changes_hardware(v: Vault, b: Browser) -> None:
         b.click("Add", ".card")
         b.click(item)
         b.fill(**fields)
+    v.run("vm", "set", "db", "--iso", "vms/by hand.iso", "--iso", "vms/second.iso")
     b.go("machines/db/hardware")
-    b.sees("by hand.iso")
+    b.sees("by hand.iso", "second.iso")
     b.click("Change")
     b.fill(iso="")
-    b.sees("--iso none")
+    b.sees("--iso none --iso vms/second.iso")
+    finish(b, "Save", "CD images of db")
+    b.sees("CD drive sda empty", f"CD drive sdb {v.s.h.shared}/second.iso")
+    b.click("Change")
+    b.press(".row + .row [name=iso] option[value='']")
+    b.until(lambda: b.text("dialog footer code") == "essaim vm set db --iso none", "both drives are emptied")
     finish(b, "Save", "CD images of db")
     b.click("Move")
     b.disabled("Move")
+    b.click("Another")
+    b.press(".row + .row [aria-label='Remove the row']")
+    b.has("dialog header button").send_keys(ESCAPE)
+    b.sees("Use a button", within="dialog")
     b.fill(storage="local")
     b.sees("--storage vda=local")
     finish(b, "Move", "Move disks of db to another storage")
