@@ -1,6 +1,7 @@
 // The dialog around every command: its verdict, its confirmation, its command line and its answer.
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useMachines } from "../api/cluster";
 import { refusalOf, session } from "../api/request";
 import { useResource } from "../api/resources";
 import type { Args, Command, Refusal } from "../api/types";
@@ -11,7 +12,7 @@ import { type Children, Note } from "../shared/parts";
 import { Await, Problem, ResultText, Why } from "../shared/Problem";
 import { useStore } from "../shared/store";
 import { toast } from "../shared/toasts";
-import { commandLine } from "./commandLine";
+import { commandLine, textsOf } from "./commandLine";
 import { nameToType } from "./danger";
 import { useDryRun, type Verdict } from "./dryRun";
 import { DialogRequest, Field, Fields, parametersExcept, parametersNamed, TextInput } from "./fields";
@@ -56,6 +57,17 @@ function Help({ command }: { command: Command }) {
   </details>;
 }
 
+/** Says so if a guest's name in the arguments has passed to another guest while the dialog was open. */
+function useReplacedGuest(command: Command, args: Args): string | undefined {
+  const names = command.parameters.flatMap(({ key, value_type }) =>
+    value_type === "guest" ? textsOf(args[key] ?? []) : []);
+  const guests = useMachines().data?.vms.filter(({ name, managed }) => managed && names.includes(name)) ?? [];
+  const [first] = useState(new Map<string, string>());
+  for (const { name, uuid } of guests) first.set(name, first.get(name) ?? uuid);
+  const other = guests.find(({ name, uuid }) => first.get(name) !== uuid);
+  return other && `Another guest is now called ${other.name}. Close this dialog, and open it again.`;
+}
+
 export function CommandDialog({ command, args, ready: filled, check, line, wide, precondition, children, ...options }:
   Children & DialogOptions & {
     command: Command; args: Args; ready: boolean; wide?: boolean;
@@ -70,7 +82,7 @@ export function CommandDialog({ command, args, ready: filled, check, line, wide,
   const [answer, setAnswer] = useState<ComponentChildren>();
   const missing = useMissing(command, args), ready = filled && !missing;
   const name = nameToType(command, args, useStore(session)?.node ?? "");
-  const denied = useWhyNot(command.role, command.writes, []);
+  const replaced = useReplacedGuest(command, args), denied = useWhyNot(command.role, command.writes, []) ?? replaced;
   const confirmed = name !== null && hasParameter(command, "confirm") ? { ...args, confirm: name } : args;
   const checks = ready && check !== false && !denied && hasParameter(command, "dry_run");
   const verdict = useDryRun(command, checks ? confirmed : null);

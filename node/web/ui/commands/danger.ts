@@ -13,6 +13,7 @@ const VERBS = /^(delete|remove|destroy|undefine|forget|rollback|revert|prune)$/;
 
 /** The name that the user must type, or null. A command without arguments is about `node`. */
 export function nameToType(command: Command, args: Args, node: string): string | null {
+  if (command.name === "backup restore" && (args.as || args.disk)) return null; // It replaces nothing.
   const flag = WITH_FLAG[command.name];
   const dangerous = flag ? Boolean(args[flag])
     : ALWAYS.includes(command.name) || VERBS.test(command.verb) || hasParameter(command, "confirm");

@@ -7,7 +7,7 @@ import { Badge, Card, Empty, Note } from "../shared/parts";
 import { Await } from "../shared/Problem";
 import { Table } from "../shared/Table";
 import { BackupFilesDialog } from "./BackupFiles";
-import { type Guest, isAlive } from "./guests";
+import { copyName, type Guest, isAlive, useGuests } from "./guests";
 
 interface Backup {
   id: string; repository: string; uuid: string; time_ms: number; label: string; size: number; excluded?: string[];
@@ -20,7 +20,8 @@ const CATALOG_MS = 300_000; // Each fetch runs restic on the node.
 
 function Actions({ guest, backup: { id, repository, time_ms } }: { guest: Guest; backup: Backup }) {
   const { name } = guest, args = { name, id, repository };
-  const copy = { as: `${name}-restored` }; // Also for an emptied field, which would otherwise replace the machine.
+  // This is also for an emptied field, which would otherwise replace the machine.
+  const copy = { as: copyName(useGuests().data, name) };
   return <Menu label={`Actions for the backup ${id}`}>
     <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={args} fields={["storage"]}
       unless={isAlive(guest) && "Shut the machine down first, or restore a copy."} />

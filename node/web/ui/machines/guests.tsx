@@ -42,6 +42,14 @@ export function mainRow<T extends Machine>(rows: T[] | undefined, name: string):
   return named.find((row) => row.placed === row.node) ?? named.find(isAlive) ?? named[0];
 }
 
+/** A free name for a restored copy. */
+export function copyName(machines: Machine[] | undefined, name: string): string {
+  const taken = new Set(machines?.map((machine) => machine.name));
+  let copy = `${name}-restored`;
+  for (let number = 2; taken.has(copy); number++) copy = `${name}-restored${number}`;
+  return copy;
+}
+
 export function machineTone({ state, stale }: Guest): Tone {
   if (stale) return "warn";
   if (state === "running") return "good";

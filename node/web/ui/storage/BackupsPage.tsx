@@ -2,6 +2,7 @@ import { useResource } from "../api/resources";
 import { Action } from "../commands/Action";
 import { BACKUP, commandOf, JobDialog } from "../commands/JobDialog";
 import { BACKUP_EVENTS, type Repository, useRepositories } from "../commands/missing";
+import { copyName, isAlive, useGuests } from "../machines/guests";
 import { jobColumns, useJobs } from "../operations/JobsPage";
 import { Copyable } from "../shared/Copyable";
 import { duration, NONE, size, time } from "../shared/format";
@@ -13,7 +14,7 @@ import { Table } from "../shared/Table";
 
 interface Backup {
   id: string; repository: string; name: string; time_ms: number; label: string; size: number; excluded?: string[];
-  doubtful?: boolean; omitted?: string[]; consistency?: string; foreign?: boolean;
+  doubtful?: boolean; omitted?: string[]; consistency?: string; foreign?: boolean; uuid: string;
 }
 interface Catalog { backups: Backup[]; unreadable: { repository: string; why: string }[] }
 interface LastBackup {
@@ -94,10 +95,18 @@ function LastBackups() {
   </Await></Card>;
 }
 
-function BackupActions({ backup: { id, name, repository } }: { backup: Backup }) {
+/** The guest may have been renamed. A copy is proposed if it runs, or if another guest has the name. */
+function Restore({ backup: { id, uuid, name: saved, repository } }: { backup: Backup }) {
+  const guests = useGuests().data ?? [], own = guests.find((one) => one.managed && one.uuid === uuid);
+  const name = own?.name ?? saved, copies = own ? isAlive(own) && !own.stale : guests.some((one) => one.name === name);
+  return <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={{ name, id, repository }}
+    fields={["as", "disk", "node", "storage"]} initial={copies ? { as: copyName(guests, name) } : undefined} />;
+}
+
+function BackupActions({ backup }: { backup: Backup }) {
+  const { id, repository } = backup;
   return <Menu label={`Actions for the backup ${id}`}>
-    <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={{ name, id, repository }}
-      fields={["as", "disk", "node", "storage"]} />
+    <Restore backup={backup} />
     <Action command="backup remove" label="Delete…" title={`Delete the backup ${id}`} args={{ backup: id, repository }}
       fields={[]} />
   </Menu>;

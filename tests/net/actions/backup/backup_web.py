@@ -52,10 +52,10 @@ def in_the_browser(clusters: list[Any]) -> None:
     b.shot("backups-listed")
 
     s.file(1, disks(s, "db")[0]).write_bytes(bytes(MIB))
-    for name, fields in (("copy", {"as": "copy"}), ("db", {})):
+    for name, fields in (("copy", {"as": "copy"}), ("db", {"confirm": "db"})):
         b.press(ROW_MENU)
         b.click("Restore…")
-        b.fill(**fields, **{"confirm": "db"})
+        b.fill(**fields)
         b.shot(f"backups-restore-{name}")
         b.submit("Restore")
         b.succeeds("Restore db")

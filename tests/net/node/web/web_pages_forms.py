@@ -11,6 +11,7 @@ from everyday_site import disks, shown, values, xml
 from host_hardware import CARD, make_hardware
 from web_pages_browser import DESKTOP, PHONE, Browser
 from web_site import Web
+from web_views import BACKUP_MENU
 
 ESCAPE = "\ue00c"
 PAGES = {  # address: a text that appears with its last buttons
@@ -267,6 +268,28 @@ def edits_jobs(v: Vault, b: Browser) -> None:
     expect(job["arguments"] == {"all": "yes", "keep": "30"}, f"no exclusion and no repository: {job}")
 
 
+def follows_names(v: Vault, b: Browser) -> None:
+    b.go("machines/db/hardware")
+    b.press("[title='essaim vm detach db vda']")
+    b.sees("The dry run passed")
+    v.run("vm", "rename", "db", "old")
+    v.run("vm", "rename", "web", "db")
+    b.sees("Another guest is now called db")
+    b.disabled("Detach")
+    b.go("backups")
+    b.press(BACKUP_MENU)
+    b.click("Restore…")
+    b.sees("Restore old", "The dry run passed", "Type old", within="dialog")
+    v.run("vm", "rename", "db", "old-restored")
+    b.go("machines/old/backups")
+    b.sees("old-restored", "Earlier states")
+    b.press(BACKUP_MENU)
+    b.click("Restore a copy…")
+    b.sees("--as old-restored2", "The dry run passed")
+    b.lacks("[name=confirm]")
+    b.click("Cancel")
+
+
 def shows_failed_run(v: Vault, b: Browser) -> None:
     v.folder.rename(f"{v.folder}.away")
     v.run("job", "run", "nightly")
@@ -282,4 +305,5 @@ def daily_forms(clusters: list[Any]) -> None:
     changes_hardware(v, b)
     schedules(v, b)
     edits_jobs(v, b)
+    follows_names(v, b)
     shows_failed_run(v, b)
