@@ -38,14 +38,18 @@ export function openForm(command: Command): void {
 }
 
 /** Buttons for the commands about one resource that no page has placed, such as those of a later release. */
-export function OtherActions({ path, subject, except }: { path: string; subject: string; except: string[] }) {
+export function OtherActions({ path, subject, except, unless }: {
+  path: string; subject: string; except: string[];
+  /** Why the command with that verb makes no sense now. */
+  unless: (verb: string) => string | false | undefined;
+}) {
   const key = /\{(\w+)\}/.exec(path)?.[1] ?? "";
   const others = useCommands().data?.filter((command) =>
     hasForm(command) && command.path.startsWith(path) && command.writes && !except.includes(command.name));
   return <>{others?.map((command) => {
     const label = LABELS[command.name] ?? capital(command.name.replace(/^(vm|node|drbd) /, "").replaceAll("-", " "));
     return <Action key={command.name} command={routeOf(command)} label={`${label}…`} title={`${label}: ${subject}`}
-      args={{ [key]: subject }} showAnswer={answerOf(command)} />;
+      args={{ [key]: subject }} unless={unless(command.verb)} showAnswer={answerOf(command)} />;
   })}</>;
 }
 

@@ -40,6 +40,13 @@ function Side({ side, resource }: { side: DrbdSide | undefined; resource: DrbdRe
   </div>;
 }
 
+const NEED_ADOPTION = ["verify", "connect", "disconnect", "forget", "undo", "replace", "reclaim", "use-copy"];
+
+function obstacle({ managed }: DrbdResource, verb: string): string | false {
+  return managed ? verb === "adopt" && "The resource is managed already."
+    : NEED_ADOPTION.includes(verb) && "Adopt the resource first.";
+}
+
 function Resource({ resource }: { resource: DrbdResource }) {
   const { name, verdict, done_percent: percent } = resource, tone = toneOf(resource);
   const split = isSplit(resource);
@@ -47,10 +54,11 @@ function Resource({ resource }: { resource: DrbdResource }) {
   return <Card title={resource.volume || name} actions={<>
     {split && <button class="danger" onClick={preview}>Preview and repair</button>}
     <Action command="drbd verify" label="Verify" title={`Verify ${name}`} args={{ name }}
-      unless={split && "Repair the split brain first."} />
+      unless={split ? "Repair the split brain first." : obstacle(resource, "verify")} />
     <Menu label={`Actions for ${name}`}>
       <button onClick={preview}>Split-brain preview…</button>
-      <OtherActions path="/v1/drbd/{name}" subject={name} except={["drbd recover"]} />
+      <OtherActions path="/v1/drbd/{name}" subject={name} except={["drbd recover"]}
+        unless={(verb) => obstacle(resource, verb)} />
     </Menu>
   </>}>
     <div class="mirror">

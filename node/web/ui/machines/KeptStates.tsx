@@ -24,9 +24,11 @@ function Disks({ state }: { state: KeptState }) {
   </span>;
 }
 
+export const useKeptStates = (name: string) =>
+  useResource<{ states: KeptState[] }>(url`/v1/vms/${name}/states`, { on: /^operation-end/ });
+
 export function KeptStates({ guest }: { guest: Guest }) {
-  const { name } = guest;
-  const loaded = useResource<{ states: KeptState[] }>(url`/v1/vms/${name}/states`, { on: /^operation-end/ });
+  const { name } = guest, loaded = useKeptStates(name);
   return <Card title="Earlier states"><Await loaded={loaded}>{({ states }) =>
     <Table name={`states of ${name}`} rows={states} keyOf={({ id }) => id}
       empty="None is kept. A restore, a revert or a move of disks keeps the state that it replaces." columns={[

@@ -9,6 +9,7 @@ import { Menu } from "../shared/Menu";
 import { route } from "../shared/route";
 import { CloneDialog } from "./CloneDialog";
 import { type Guest, isAlive } from "./guests";
+import { useKeptStates } from "./KeptStates";
 import { MigrateDialog } from "./MigrateDialog";
 
 type Verb = "start" | "shutdown" | "reboot" | "pause" | "resume" | "reset" | "stop";
@@ -52,6 +53,9 @@ function OpenConsole({ guest, inMenu }: { guest: Guest; inMenu?: boolean }) {
 function RareActions({ guest }: { guest: Guest }) {
   const { name } = guest, args = { name };
   const notOff = unmanaged(guest) || (isAlive(guest) && "Shut the machine down first.");
+  const { data, error } = useKeptStates(name), runs = !guest.stale && notOff;
+  const noneKept = !error && (data ? data.states.length === 0 && "No earlier state is kept." : "Loading…");
+  const reasons: Record<string, string | false> = { undefine: runs, confirm: noneKept, revert: noneKept || runs };
   const leave = () => route.value[0] === "machines" && route.value[1] === name && goUnlessBusy("machines");
   return <>
     {!guest.managed && <Action command="vm adopt" label="Adopt…" title={`Adopt ${name}`}
@@ -61,7 +65,8 @@ function RareActions({ guest }: { guest: Guest }) {
     <Action command="vm clone" label="Clone…" unless={notOff}
       dialog={(command) => <CloneDialog command={command} machine={guest} />} />
     <Action command="vm rename" label="Rename…" title={`Rename ${name}`} args={args} unless={notOff} then={leave} />
-    <OtherActions path="/v1/vms/{name}" subject={name} except={PLACED} />
+    <OtherActions path="/v1/vms/{name}" subject={name} except={PLACED}
+      unless={(verb) => unmanaged(guest) || reasons[verb]} />
     <hr />
     <Action command="vm delete" label="Delete…" title={`Delete ${name}`} args={args} unless={notOff} then={leave} />
   </>;

@@ -62,9 +62,10 @@ export function MaintenanceActions({ member }: { member: Member }) {
   </>;
 }
 
-export function RareNodeActions({ member: { name } }: { member: Member }) {
+export function RareNodeActions({ member: { name, state } }: { member: Member }) {
   return <>
     <Action command="node set" label="Edit tags…" title={`Tags of ${name}`} verb="Save" args={{ name }} />
-    <OtherActions path="/v1/members/{name}" subject={name} except={PLACED} />
+    <OtherActions path="/v1/members/{name}" subject={name} except={PLACED}
+      unless={(verb) => verb === "declare-dead" && state === "reachable" && "The node is reachable."} />
   </>;
 }

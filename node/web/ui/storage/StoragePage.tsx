@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { useStorages } from "../api/cluster";
+import { useStorages, useVolumes } from "../api/cluster";
 import type { Command, Storage, Storages, StorageView } from "../api/types";
 import { Action } from "../commands/Action";
 import { CommandDialog } from "../commands/CommandDialog";
@@ -97,6 +97,7 @@ export function StoragesPage() {
 }
 
 export function StoragePage({ name }: { name: string }) {
+  const hasVolumes = useVolumes().data?.recorded.some(({ storage }) => storage === name);
   return <Await loaded={useStorages()}>{({ declared }) => {
     const storage = declared.find((one) => one.name === name);
     if (!storage) return <Page title={name}><Empty>No storage has this name.</Empty></Page>;
@@ -107,7 +108,7 @@ export function StoragePage({ name }: { name: string }) {
           current={{ nodes: storage.all_nodes ? "all" : storage.nodes.join(","),
             shared: storage.shared ? "yes" : "no" }} />
         <Action command="storage remove" label="Remove…" title={`Remove ${name}`} args={{ name }}
-          then={() => goUnlessBusy("storage")} />
+          unless={hasVolumes && "The storage still has volumes."} then={() => goUnlessBusy("storage")} />
       </Menu>
     </>} beside={<span class="muted">{storage.shared && "shared "}{storage.type} {placeOf(storage)}</span>}>
       <Card title="Nodes">

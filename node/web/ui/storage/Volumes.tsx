@@ -22,10 +22,11 @@ function usersOf(volumes: Volume[], machines: Machine[]): Map<Volume, Set<string
   return users;
 }
 
-function VolumeMenu({ volume }: { volume: Volume }) {
+function VolumeMenu({ volume, user }: { volume: Volume; user?: string }) {
   const title = volumeTitle(volume), args = { volume: title, node: volume.node || undefined };
   const item = (verb: string, label: string, current?: Record<string, string>) =>
-    <Action command={`volume ${verb}`} label={`${label}…`} title={`${label} ${title}`} args={args} current={current} />;
+    <Action command={`volume ${verb}`} label={`${label}…`} title={`${label} ${title}`} args={args} current={current}
+      unless={verb === "remove" && user && `${user} uses the volume.`} />;
   return <Menu label={`Actions for ${title}`}>
     {item("extend", "Extend", { size: sizeWord(volume.size) })}{item("shrink", "Shrink")}{item("snapshot", "Snapshot")}
     {item("copy", "Copy")}{item("migrate", "Migrate")}{item("rename", "Rename")}<hr />{item("remove", "Remove")}
@@ -67,7 +68,7 @@ export function VolumeList({ storage, group }: { storage?: string; group?: strin
               cell: (row) => <MachineLinks names={usedBy(row)} /> },
             { title: "State", value: (row) => row.there, style: "wide",
               cell: ({ there }) => <State tone={there === "yes" ? "good" : "warn"}>{PRESENCE[there] ?? there}</State> },
-            { title: "", cell: (row) => <VolumeMenu volume={row} />, style: "end" },
+            { title: "", cell: (row) => <VolumeMenu volume={row} user={usedBy(row)[0]} />, style: "end" },
           ]} />
       </Card>
       {all.more > 0 && <Note tone="warn">The nodes left out {count(all.more, "volume")}.</Note>}

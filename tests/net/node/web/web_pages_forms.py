@@ -20,9 +20,8 @@ PAGES = {  # address: a text that appears with its last buttons
     "storage/vms": "vms/spare", "backups": "monday", "jobs": "nightly", "drbd": "No node", "users": "monitor",
     "settings": "keep-sources", "networks": "dmz", "machines/db/backups": "monday", "commands": "kv put"}
 OPENER = "button:enabled:is([aria-haspopup=dialog], .list-item)"
-# The cluster's state forbids these, and they say so at once.
-IMPOSSIBLE = {"Delete the old disks: db", "Revert to a kept state: db", "Declare dead: n1", "Declare dead: n2",
-              "Remove vms/db", "Remove vms", "node rejoin", "node moved"}
+# The page Commands lists these although the cluster's state forbids them. They say so at once.
+IMPOSSIBLE = {"node rejoin", "node moved"}
 INSPECT = """const dialog = document.querySelector('dialog'), body = dialog?.querySelector('.dialog-body');
 if (!dialog || /(Loading|[Cc]hecking)…/.test(dialog.textContent)) return null;
 dialog.querySelectorAll('details:not(.help)').forEach((one) => one.open = true);

@@ -90,6 +90,9 @@ def restore_and_revert(v: Site, b: Browser) -> None:
         return v.s.file(1, disks(v.s, "web")[0])
     saved = disk().read_bytes()
     disk().write_bytes(later := b"later" + saved[5:])
+    b.click("More")
+    b.disabled("Revert to a kept state…", "No earlier state")
+    b.press("h1")
     b.press(BACKUP_MENU)
     b.click("Restore a copy…")
     b.fill(**{"as": ""})
@@ -105,6 +108,9 @@ def restore_and_revert(v: Site, b: Browser) -> None:
         b.succeeds(f"{verb} web")
         wait_for(lambda: disk().exists() and disk().read_bytes() == wanted, f"{verb} brings its data")
     fits(b, "guest-backups")
+    b.click("More")
+    b.click("Revert to a kept state…")
+    b.click("Cancel")
 
 
 def failed_operation(v: Site, b: Browser, call: Calls) -> None:
