@@ -19,6 +19,7 @@ interface Props { command: Command; parameter: Parameter; subject: Subject; impo
 const HELP: Record<string, string> = {
   new_disk: "", key_value: "", weekdays: "", boot_device: "", bus_map: "", model_map: "", rate: "", mount: "",
   pci: "", usb: "", allowed_nodes: "", unused_volume: "",
+  device: "A device node of the host, or a folder of them. Every container already has /dev/net/tun and /dev/fuse.",
   iso: "One for each CD drive, in order",
   storage_map: "The storage that the disks are copied to",
   bridge_map: "By default, a card keeps the name of its bridge",
@@ -45,7 +46,10 @@ function MappingInput({ command, parameter, subject, imported, input }: Props) {
   let sources = useChoices(source, subject), targets = useChoices(target);
   if (command.name === "vm import") {
     const devices = (source === "guest_disk" ? imported?.disks : imported?.network_cards) ?? [];
-    sources = { data: devices.map((one) => [one.device, `${one.device} (${one.bridge ?? one.source})`]) };
+    // A disk outside of Proxmox's storages is read only if the request names its path.
+    const nameOf = (device: string, path = "") => imported?.format === "proxmox" && path[0] === "/" ? path : device;
+    sources = { data: devices.map((one) =>
+      [nameOf(one.device, one.source), `${one.device} (${one.bridge ?? one.source})`]) };
     if (targets.data && target !== "network") targets = { ...targets, data: [...targets.data, ["none", "Leave out"]] };
   }
   return <Mapping {...input} sources={sources} targets={words ? fixedChoices(words) : targets}

@@ -6,7 +6,7 @@ import { url } from "../api/request";
 import { type Loaded, useResource } from "../api/resources";
 import type { Cluster, JoinToken, KeptDisk, Machine, Machines } from "../api/types";
 import { mainRow } from "../machines/guests";
-import { commaList, compareText, duration, size, time } from "../shared/format";
+import { commaList, compareText, duration, groupBy, size, time } from "../shared/format";
 import { diskVolume, storageChoices, volumeTitle } from "../storage/storages";
 import type { Option } from "./fields";
 import { useRepositories } from "./missing";
@@ -21,7 +21,9 @@ export interface Networks {
   networks: { name: string; uplink: string; vlan: number; bridge: string; nodes: string[] }[];
   bridges: HostsByLink; uplinks: HostsByLink;
 }
-interface Device { kind: string; value: string; name?: string; usable: boolean; reason?: string; guests: string[] }
+interface Device {
+  kind: string; value: string; name?: string; model?: string; usable: boolean; reason?: string; guests: string[];
+}
 interface KeptState { id: string; command: string; age_ms: number; whole: boolean }
 interface Backup { id: string; name: string; time_ms: number; label: string }
 
@@ -75,8 +77,8 @@ function useHostOf({ guest = "", node }: Subject): string | undefined {
 function useDevices(subject: Subject, kind: string): Choices {
   const host = useHostOf(subject);
   return useList<{ devices: Device[] }>(host && url`/v1/members/${host}/devices`, ({ devices }) =>
-    devices.filter((device) => device.kind === kind).map(({ value, name, usable, reason, guests }) => {
-      const notes = [name, guests.length > 0 && `attached to ${guests.join(", ")}`, !usable && reason];
+    devices.filter((device) => device.kind === kind).map(({ value, name, model, usable, reason, guests }) => {
+      const notes = [name || model, guests.length > 0 && `attached to ${guests.join(", ")}`, !usable && reason];
       return [value, detailed(value, notes.filter(Boolean).join("; "))[1], !usable];
     }));
 }
@@ -85,8 +87,11 @@ function useUnusedVolumes(subject: Subject): Choices {
   const machines = useMachines().data?.vms ?? [], host = useHostOf(subject);
   return from(useVolumes(), ({ recorded }) => {
     const used = new Set(machines.flatMap((vm) => vm.disks.map((disk) => diskVolume(recorded, vm, disk))));
-    return recorded.filter((one) => !used.has(one) && isDisk(one.name) && (!host || !one.node || one.node === host))
-      .map((one) => detailed(volumeTitle(one), size(one.size)));
+    const unused = recorded.filter((one) =>
+      !used.has(one) && isDisk(one.name) && (!host || !one.node || one.node === host));
+    // Several nodes can have a local volume of the same name.
+    return [...groupBy(unused, volumeTitle)].map(([title, volumes]) => detailed(title,
+      volumes.map((one) => size(one.size) + (one.node && ` on ${one.node}`)).sort(compareText).join(", ")));
   });
 }
 

@@ -10,7 +10,7 @@ const AGAIN_MS = 5000; // A refusal is checked again, because its reason may pas
 const AT_ONCE = 4; // The daemon prepares 32 commands at once, for all users.
 
 /** What `vm import` has read. */
-export type Imported =
+export type Imported = { format?: string } &
   Partial<Record<"disks" | "network_cards", { device: string; source?: string; bridge?: string }[]>>;
 export type Verdict = { confirm?: string; guest?: Imported } &
   ({ plan: string; refusal?: undefined } | { plan?: undefined; refusal: Refusal });

@@ -82,5 +82,7 @@ function Listing({ storage }: { storage: string }) {
 
 /** The files of a storage that are no volumes. Only admins may list them. */
 export function OtherFiles({ storage }: { storage: string }) {
-  return useWhyNot("admin", true) ? null : <Listing storage={storage} />;
+  const denied = useWhyNot("admin", true);
+  return denied ? <Note tone="idle">Other files in {storage} are not listed. {denied}</Note>
+    : <Listing storage={storage} />;
 }

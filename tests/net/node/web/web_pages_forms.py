@@ -114,7 +114,11 @@ def finish(b: Browser, button: str, title: str) -> None:
 def creates(v: Vault, b: Browser) -> None:
     for name in ("by hand.iso", "second.iso", "by hand.img"):
         Path(v.s.h.shared, name).write_bytes(bytes(2048))
+    for node in (1, 2):
+        v.run("volume", "create", "local/data", f"{node}M", "--node", f"n{node}")
     b.click("Create machine")
+    b.until(lambda: "(1 MiB on n1, 2 MiB on n2)" in b.has("[name=volume]").get_attribute("textContent"),
+            "volumes of one name are told apart")
     b.has("[name=name]:focus")
     b.fill(name="db", memory="16", first_size="1", first_size_unit="M", first_storage="vms")
     b.click("Cloud image and cloud-init")
@@ -123,6 +127,17 @@ def creates(v: Vault, b: Browser) -> None:
     b.sees("Use a button", "n1 possible", "--disk 1M@vms --memory 16M", "--bridge lan0", within="dialog")
     finish(b, "Create", "Create machine")
     expect(f"{v.s.h.shared}/by hand.iso" in disks(v.s, "db"), "the ISO that was copied in is its CD")
+
+
+def maps_imported_disk(v: Vault, b: Browser) -> None:
+    disk, configuration = Path(v.s.h.shared, "outside.raw"), Path(v.s.h.shared, "7.conf")
+    disk.write_bytes(bytes(1 << 20))
+    configuration.write_text(f"name: imported\nmemory: 64\nscsi0: {disk},size=1M\n")
+    b.go("machines")
+    b.click("Import…")
+    b.fill(file=str(configuration), storage_from=str(disk), storage="vms")
+    b.sees("The dry run passed")
+    b.click("Cancel")
 
 
 def changes_hardware(v: Vault, b: Browser) -> None:
@@ -171,6 +186,7 @@ def changes_hardware(v: Vault, b: Browser) -> None:
     make_hardware(v.s)
     add("PCI device…")
     expect("eno1" in b.has(f"option[value='{CARD}']:disabled").text, "a device that the host needs says why")
+    expect("1234:11e8" in b.has(f"option[value='{CARD}']").text, "a device without a name shows its model")
     b.click("About this command")
     b.sees("A device binds the guest to its host")
     b.click("Cancel")
@@ -301,6 +317,7 @@ def shows_failed_run(v: Vault, b: Browser) -> None:
 def daily_forms(clusters: list[Any]) -> None:
     v, b = furnished(clusters)
     creates(v, b)
+    maps_imported_disk(v, b)
     changes_hardware(v, b)
     schedules(v, b)
     edits_jobs(v, b)

@@ -169,8 +169,10 @@ def as_operator(b: Browser, web: Web) -> None:
     expect("on n3" not in b.text(".findings"), "the same finding is one line")
     b.click("The same for n2, n3")
     b.sees("# on n3")
+    b.go("storage/local")
+    b.sees("Other files in local are not listed. This needs the role admin.")
     b.go("nodes/n1/devices")
-    b.sees("needs the role admin")
+    b.sees("Devices This needs the role admin")
     b.go("machines/web/backups")
     b.press(BACKUP_MENU)
     for name in ("Browse files…", "Restore…", "Delete…"):
@@ -214,6 +216,8 @@ def views(clusters: list[Any]) -> None:
     networks(b, call)
     hosts(b, call)
     as_operator(b, web)
+    b.open("about:blank")
+    b.log_in(web.link())
     silent_host(v, b, call)
     call.check("host views")
 
