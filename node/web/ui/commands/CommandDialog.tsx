@@ -61,7 +61,8 @@ function Help({ command }: { command: Command }) {
 function useReplacedGuest(command: Command, args: Args): string | undefined {
   const names = command.parameters.flatMap(({ key, value_type }) =>
     value_type === "guest" ? textsOf(args[key] ?? []) : []);
-  const guests = useMachines().data?.vms.filter(({ name, managed }) => managed && names.includes(name)) ?? [];
+  const guests = useMachines().data?.vms.filter(({ name, managed, node, placed }) =>
+    managed && node === placed && names.includes(name)) ?? [];
   const [first] = useState(new Map<string, string>());
   for (const { name, uuid } of guests) first.set(name, first.get(name) ?? uuid);
   const other = guests.find(({ name, uuid }) => first.get(name) !== uuid);

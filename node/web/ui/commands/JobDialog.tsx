@@ -52,7 +52,8 @@ function valuesOf(job: Job | undefined): Values {
 
 /** A job takes its arguments as texts. Those for which the form has no field, and empty ones, are kept. */
 function jobArguments(parameters: Parameter[], values: Values, before: Args = {}): Args {
-  const kept = Object.entries(before).filter(([key, value]) => value === "" || !parameters.some((one) => one.key === key));
+  const kept = Object.entries(before).filter(([key, value]) =>
+    value === "" || !parameters.some((one) => one.key === key));
   const given = Object.entries(argsOf(parameters, values)).map(([key, value]): [string, unknown] =>
     [key, value === true ? "yes" : Array.isArray(value) ? value : textsOf(value)[0]]);
   return Object.fromEntries([...kept, ...given]);
