@@ -920,7 +920,7 @@ paths:
                 "verb": {"type": "string", "description": "its second word, such as start"}
                 "arguments": {"type": "object", "description": "its parameters as strings; a flag is \"yes\""}
                 "first_ms": {"type": "integer", "description": "the time of the first run, in milliseconds since 1970"}
-                "utc_offset_seconds": {"type": "integer", "description": "the time zone of the weekdays, east of UTC; default: this node's"}
+                "utc_offset_seconds": {"type": "integer", "description": "the time zone of the weekdays, east of UTC; default: this node's; once set, it changes only with first_ms"}
               required: ["name", "noun", "verb"]
       responses:
         '200':
@@ -968,7 +968,7 @@ paths:
                 "verb": {"type": "string", "description": "its second word, such as start"}
                 "arguments": {"type": "object", "description": "its parameters as strings; a flag is \"yes\""}
                 "first_ms": {"type": "integer", "description": "the time of the next run, in milliseconds since 1970"}
-                "utc_offset_seconds": {"type": "integer", "description": "the time zone of the weekdays, east of UTC; default: this node's"}
+                "utc_offset_seconds": {"type": "integer", "description": "the time zone of the weekdays, east of UTC; default: this node's; once set, it changes only with first_ms"}
       responses:
         '200':
           description: Done.
@@ -4111,6 +4111,7 @@ components:
         arguments: {$ref: '#/components/schemas/Arguments'}, every_ms: {type: integer, description: '0 if it runs once.'},
         due: {type: string, format: date-time, nullable: true}, runs: {type: integer},
         last: {type: integer, description: 'Its latest operation, or 0.'}, note: {type: string}, disabled: {type: boolean},
+        last_state: {type: string, description: 'The state of that operation, as in the audit log.'},
         days: {type: string, description: 'Such as sat,sun. Empty for all days.'}, utc_offset_seconds: {type: integer}}
     Keys: {anyOf: [{type: array, items: {$ref: '#/components/schemas/KeyInfo'}}, {$ref: '#/components/schemas/Values'}]}
     KeyInfo:
