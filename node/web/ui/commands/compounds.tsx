@@ -22,17 +22,17 @@ function useParts<Key extends string>(input: Input, first: Record<Key, string>,
   });
 }
 
-/** A unit that is typed, as in "512M", overrides the chosen one. A stored number without a unit is in bytes. */
+/** A unit that is typed, as in "512M", overrides the chosen one. A stored value may be in bytes, or lack its unit. */
 export function Size({ rate, placeholder, ...input }: Input & { rate?: boolean; placeholder?: string }) {
-  const [, number = input.value, suffix = rate ? "M" : "G"] = /^([\d.]+)([BKMGT]?)$/.exec(input.value) ?? [];
-  const unit = suffix || "B", [units] = useState<Option[]>(unit === "B" ? [["B", "B"], ...UNITS] : UNITS);
+  const [, number = input.value, unit = rate ? "M" : "G"] = /^([\d.]+)([BKMGT]?)$/.exec(input.value) ?? [];
+  const [first] = useState(unit), units: Option[] = first === "B" || !first ? [["B", "B"], ...UNITS] : UNITS;
   const hasUnit = (text: string) => /[a-z]/i.test(text);
   const part = useParts(input, { number, unit }, (parts) =>
     parts.number.trim() && parts.number.trim() + (hasUnit(parts.number) ? "" : parts.unit));
   return <div class="size">
     <TextInput {...part("number")} required={input.required} placeholder={placeholder} />
-    {!hasUnit(part("number").value) &&
-      <Choice {...part("unit", "Unit")} options={units.map(([value, label]) => [value, label + (rate ? "/s" : "")])} />}
+    {!hasUnit(part("number").value) && <Choice {...part("unit", "Unit")} blank={first ? undefined : "No unit"}
+      options={units.map(([value, label]) => [value, label + (rate ? "/s" : "")])} />}
   </div>;
 }
 

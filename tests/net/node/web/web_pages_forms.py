@@ -256,8 +256,8 @@ def edits_jobs(v: Vault, b: Browser) -> None:
     v.run(*"vm create web --node n1 --disk 1M@vms --memory 16M".split())
     edit_new_job(v, b, "move", "--days mon-fri -- vm migrate db web --tag shop --to n2 --limit-rate 1000000")
     fields = [b.has(f"[name={name}]").get_attribute("value") for name in ("more", "tag", "limit_rate_unit")]
-    expect(fields == ["web", "shop", "B"], fields)
-    b.fill(limit_rate="2000000")
+    expect(fields == ["web", "shop", ""], fields)
+    b.fill(limit_rate="2000000", limit_rate_unit="B")
     b.sees("-- vm migrate db web --tag shop --to n2 --limit-rate 2000000B")
     b.fill(name="", more="", tag="")
     b.sees("Choose the guests.")
