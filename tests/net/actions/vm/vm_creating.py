@@ -107,6 +107,8 @@ def uefi_and_cds(clusters):
     expect(cds(h, "win") == [os.path.basename(name) for name in files], cds(h, "win"))
 
     h.c.refused(1, "vm", "set", "win", "--iso", "vms/absent.iso", says=["absent.iso, cannot be used"])
+    essaim(h, 1, "set", "win", "--iso", "none", "--iso", "vms/seed.img")
+    expect(cds(h, "win") == cds(h, "win", "--inactive") == ["", "seed.img", ""], cds(h, "win"))
     for given, expected in (("vms/seed.img", ["seed.img", "", ""]), ("none", ["", "", ""])):
         essaim(h, 1, "set", "win", "--iso", given)
         expect(cds(h, "win") == cds(h, "win", "--inactive") == expected, cds(h, "win"))

@@ -185,9 +185,10 @@ def silent_host(v: Site, b: Browser, call: Calls) -> None:
     for route in ("storages/local/files", "usage"):
         first, second = call(1, f"GET /v1/{route}")["nodes"][:2]
         expect(first["node"] == "n1" and set(second) == {"node", "unknown"}, second)
-    for line in ("node devices n2", "vm create new --node n2 --disk 1M@vms --dry-run"):
-        said = v.c.refused(1, *line.split(), "--timeout", "1s", code=1)
-        expect("may have been made" not in str(said), said)
+    call.fails(503, "node_unreachable", 1, "GET /v1/members/n2/devices?timeout_ms=500")
+    status = call.send(1, "POST /v1/vms",
+                       {"name": "new", "node": "n2", "disk": ["1M@vms"], "dry_run": True, "timeout_ms": 500})[0]
+    expect(status in (422, 503), f"a dry run is refused, and has no unknown outcome: {status}")
     die(v.s.h, 2)
     b.go("nodes/n2/devices")
     b.sees("'n2' does not answer")
