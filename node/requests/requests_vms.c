@@ -97,7 +97,7 @@ static void ask(struct client *c, const char *node, const char *const *words, ui
 		refuse_told(c, why);
 		return;
 	}
-	client_limit(c, c->patience + ANSWER_GRACE);
+	(goes_on ? client_limit : client_limit_question)(c, c->patience + ANSWER_GRACE);
 	bool asked = (goes_on ? tunnel_open : tunnel_ask)(c->body->tunnels, member.id, words, count, told, c->id);
 	if (!asked)
 		refuse_told(c, "out of memory, or the names are too long");
@@ -251,9 +251,9 @@ void verb_vm_resize(struct client *c, const json_t *args)
 	} else if (settings != NULL && gossip_level(c->body->gossip) < VM_EDIT_LEVEL) {
 		refuse_told(c, "these settings need every member to run this version of essaim");
 	} else if (settings != NULL) {
-		if (vm_take_isos(c, args, paths))
+		if (vm_take_isos(c, args, true, paths))
 			ask_edited(c, row, settings, cds ? paths : NULL);
-	} else if (vm_take_isos(c, args, paths)) {
+	} else if (vm_take_isos(c, args, true, paths)) {
 		for (size_t i = 0; i < json_array_size(paths); i++)
 			words[2 + i] = json_string_value(json_array_get(paths, i));
 		ask(c, text_of(row, "node"), words, 2 + (uint32_t)json_array_size(paths), on_resized, false);
@@ -336,7 +336,7 @@ static bool has_level(struct client *c, uint32_t level)
 	return gossip_level(c->body->gossip) >= level;
 }
 
-/* Otherwise the client would wait for its whole timeout, and hear that a change may have been made. */
+/* Otherwise the client would wait for its whole timeout. */
 static bool host_answers(struct client *c)
 {
 	struct member_view host;

@@ -11,14 +11,16 @@ import {
 import { NEED_A_REPOSITORY } from "./missing";
 import { Checkboxes, Picker, Rows } from "./pickers";
 import { useCommand } from "./run";
-import { errorOf, labelOf } from "./values";
+import { errorOf, labelOf, NO_CD } from "./values";
 
 interface Props { command: Command; parameter: Parameter; subject: Subject; imported?: Imported; input: Input }
 
 /** The table's help for these types explains a syntax that the form hides. */
 const HELP: Record<string, string> = {
-  new_disk: "", key_value: "", weekdays: "", boot_device: "", bus_map: "", model_map: "", iso: "", rate: "", mount: "",
+  new_disk: "", key_value: "", weekdays: "", boot_device: "", bus_map: "", model_map: "", rate: "", mount: "",
   pci: "", usb: "", allowed_nodes: "", unused_volume: "",
+  device: "A device node of the host, or a folder of them. Every container already has /dev/net/tun and /dev/fuse.",
+  iso: "One for each CD drive, in order",
   storage_map: "The storage that the disks are copied to",
   bridge_map: "By default, a card keeps the name of its bridge",
   network_map: "A network of the cluster, instead of a bridge",
@@ -44,7 +46,10 @@ function MappingInput({ command, parameter, subject, imported, input }: Props) {
   let sources = useChoices(source, subject), targets = useChoices(target);
   if (command.name === "vm import") {
     const devices = (source === "guest_disk" ? imported?.disks : imported?.network_cards) ?? [];
-    sources = { data: devices.map((one) => [one.device, `${one.device} (${one.bridge ?? one.source})`]) };
+    // A disk outside of Proxmox's storages is read only if the request names its path.
+    const nameOf = (device: string, path = "") => imported?.format === "proxmox" && path[0] === "/" ? path : device;
+    sources = { data: devices.map((one) =>
+      [nameOf(one.device, one.source), `${one.device} (${one.bridge ?? one.source})`]) };
     if (targets.data && target !== "network") targets = { ...targets, data: [...targets.data, ["none", "Leave out"]] };
   }
   return <Mapping {...input} sources={sources} targets={words ? fixedChoices(words) : targets}
@@ -141,10 +146,11 @@ export function ParameterFields({ command, parameters, values, setValues }: Fiel
     const group = separator !== undefined || parameter.value_type !== "plain";
     const input = { name: key, value: values[key] ?? "", required, "aria-label": group ? label : undefined,
       set: (text: string) => setValues({ ...values, [key]: text }) };
+    const gap = command.name === "vm set" && key === "iso" ? NO_CD : undefined;
     const single = (one: Input) => <SingleInput {...shared} parameter={parameter} input={one} />;
     return <Field key={`${command.name} ${key}`} label={label} group={group} help={helpOf(command, parameter)}
       error={errorOf(parameter, input.value)}>
-      {separator ? <Rows {...input} separator={separator} row={single} /> : single(input)}
+      {separator ? <Rows {...input} separator={separator} gap={gap} row={single} /> : single(input)}
     </Field>;
   })}</>;
 }

@@ -29,6 +29,9 @@ export function useGuests(): Loaded<Guest[]> {
 
 export const isContainer = ({ kind }: Machine) => kind === "container";
 
+/** In the order in which `vm set --iso` fills them. A floppy drive is removable too. */
+export const cdDrives = ({ disks }: Machine) => disks.filter((one) => one.removable && !one.target.startsWith("fd"));
+
 export function isAlive({ state }: Machine): boolean {
   return ["running", "paused", "stopping", "asleep"].includes(state);
 }
@@ -37,6 +40,14 @@ export function isAlive({ state }: Machine): boolean {
 export function mainRow<T extends Machine>(rows: T[] | undefined, name: string): T | undefined {
   const named = rows?.filter((row) => row.name === name) ?? [];
   return named.find((row) => row.placed === row.node) ?? named.find(isAlive) ?? named[0];
+}
+
+/** A free name for a restored copy. */
+export function copyName(machines: Machine[] | undefined, name: string): string {
+  const taken = new Set(machines?.map((machine) => machine.name));
+  let copy = `${name}-restored`;
+  for (let number = 2; taken.has(copy); number++) copy = `${name}-restored${number}`;
+  return copy;
 }
 
 export function machineTone({ state, stale }: Guest): Tone {

@@ -2,6 +2,7 @@ import { useResource } from "../api/resources";
 import { Action } from "../commands/Action";
 import { BACKUP, commandOf, JobDialog } from "../commands/JobDialog";
 import { BACKUP_EVENTS, type Repository, useRepositories } from "../commands/missing";
+import { copyName, isAlive, useGuests } from "../machines/guests";
 import { jobColumns, useJobs } from "../operations/JobsPage";
 import { Copyable } from "../shared/Copyable";
 import { duration, NONE, size, time } from "../shared/format";
@@ -13,7 +14,7 @@ import { Table } from "../shared/Table";
 
 interface Backup {
   id: string; repository: string; name: string; time_ms: number; label: string; size: number; excluded?: string[];
-  doubtful?: boolean; omitted?: string[]; consistency?: string; foreign?: boolean;
+  doubtful?: boolean; omitted?: string[]; consistency?: string; foreign?: boolean; uuid: string;
 }
 interface Catalog { backups: Backup[]; unreadable: { repository: string; why: string }[] }
 interface LastBackup {
@@ -21,6 +22,14 @@ interface LastBackup {
 }
 
 const CATALOG_MS = 300_000; // Each fetch runs restic on the node.
+
+const useCatalog = () => useResource<Catalog>("/v1/backups", { on: BACKUP_EVENTS, everyMs: CATALOG_MS });
+
+function RepositoryProblem({ repository: { name, damaged } }: { repository: Repository }) {
+  const { data, error } = useCatalog(), failure = error ?? data?.unreadable.find((one) => one.repository === name);
+  if (damaged) return <State tone="bad">damaged</State>;
+  return failure ? <State tone="warn" title={failure.why}>not readable from this node</State> : <>{NONE}</>;
+}
 
 function Added({ password }: { password?: string }) {
   return password ? <>
@@ -39,7 +48,7 @@ function Repositories({ rows }: { rows: Repository[] }) {
       empty="There is no repository. It can be a folder, an SFTP server or an S3 bucket." columns={[
         { title: "Name", value: ({ name }) => name },
         { title: "Location", value: ({ location }) => location, style: "wrap" },
-        { title: "Problem", cell: ({ damaged }) => damaged ? <State tone="bad">damaged</State> : NONE },
+        { title: "Problem", cell: (row) => <RepositoryProblem repository={row} /> },
         { title: "", style: "end", cell: ({ name }) => <Menu label={`Actions for ${name}`}>
           <Action command="backup check" label="Check…" title={`Check ${name}`} args={{ repository: name }} />
           <Action command="repository password" label="Password…" title={`Password of ${name}`} verb="Show"
@@ -56,8 +65,9 @@ function Schedules() {
     <Await loaded={useJobs()}>{(jobs) =>
       <Table name="schedules" rows={jobs.filter((job) => commandOf(job) === BACKUP)} keyOf={({ name }) => name}
         empty="No backups are scheduled." columns={jobColumns(
-          { title: "Guests", value: ({ arguments: { all, tag, name } }) =>
-            all ? "all guests" : tag ? `tag ${String(tag)}` : String(name ?? NONE) },
+          { title: "Guests", value: ({ arguments: { all, tag, name, exclude } }) =>
+            [name, all && "all guests", tag && `tag ${String(tag)}`, exclude && `without ${String(exclude)}`]
+              .filter(Boolean).join(", ") },
           { title: "Repository", value: (job) => String(job.arguments.repository ?? NONE), style: "wide" },
           { title: "Retention", value: (job) => String(job.arguments.keep ?? "all"), style: "wide" },
         )} />}
@@ -85,17 +95,25 @@ function LastBackups() {
   </Await></Card>;
 }
 
-function BackupActions({ backup: { id, name, repository } }: { backup: Backup }) {
+/** The guest may have been renamed. A copy is proposed if it runs, or if another guest has the name. */
+function Restore({ backup: { id, uuid, name: saved, repository } }: { backup: Backup }) {
+  const guests = useGuests().data ?? [], own = guests.find((one) => one.managed && one.uuid === uuid);
+  const name = own?.name ?? saved, copies = own ? isAlive(own) && !own.stale : guests.some((one) => one.name === name);
+  return <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={{ name, id, repository }}
+    fields={["as", "disk", "node", "storage"]} initial={copies ? { as: copyName(guests, name) } : undefined} />;
+}
+
+function BackupActions({ backup }: { backup: Backup }) {
+  const { id, repository } = backup;
   return <Menu label={`Actions for the backup ${id}`}>
-    <Action command="backup restore" label="Restore…" title={`Restore ${name}`} args={{ name, id, repository }}
-      fields={["as", "disk", "node", "storage"]} />
+    <Restore backup={backup} />
     <Action command="backup remove" label="Delete…" title={`Delete the backup ${id}`} args={{ backup: id, repository }}
       fields={[]} />
   </Menu>;
 }
 
 function Backups() {
-  const loaded = useResource<Catalog>("/v1/backups", { on: BACKUP_EVENTS, everyMs: CATALOG_MS });
+  const loaded = useCatalog();
   return <Card title="Backups"><Await loaded={loaded}>{({ backups, unreadable }) => <>
     {unreadable.map(({ repository, why }) =>
       <Note key={repository} tone="warn">Backups of {repository} may be missing: {why}</Note>)}

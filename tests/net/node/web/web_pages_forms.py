@@ -11,6 +11,7 @@ from everyday_site import disks, shown, values, xml
 from host_hardware import CARD, make_hardware
 from web_pages_browser import DESKTOP, PHONE, Browser
 from web_site import Web
+from web_views import BACKUP_MENU
 
 ESCAPE = "\ue00c"
 PAGES = {  # address: a text that appears with its last buttons
@@ -19,9 +20,8 @@ PAGES = {  # address: a text that appears with its last buttons
     "storage/vms": "vms/spare", "backups": "monday", "jobs": "nightly", "drbd": "No node", "users": "monitor",
     "settings": "keep-sources", "networks": "dmz", "machines/db/backups": "monday", "commands": "kv put"}
 OPENER = "button:enabled:is([aria-haspopup=dialog], .list-item)"
-# The cluster's state forbids these, and they say so at once.
-IMPOSSIBLE = {"Delete the old disks: db", "Revert to a kept state: db", "Declare dead: n1", "Declare dead: n2",
-              "Remove vms/db", "Remove vms", "node rejoin", "node moved"}
+# The page Commands lists these although the cluster's state forbids them. They say so at once.
+IMPOSSIBLE = {"node rejoin", "node moved"}
 INSPECT = """const dialog = document.querySelector('dialog'), body = dialog?.querySelector('.dialog-body');
 if (!dialog || /(Loading|[Cc]hecking)…/.test(dialog.textContent)) return null;
 dialog.querySelectorAll('details:not(.help)').forEach((one) => one.open = true);
@@ -112,9 +112,13 @@ def finish(b: Browser, button: str, title: str) -> None:
 
 
 def creates(v: Vault, b: Browser) -> None:
-    for name in ("by hand.iso", "by hand.img"):
+    for name in ("by hand.iso", "second.iso", "by hand.img"):
         Path(v.s.h.shared, name).write_bytes(bytes(2048))
+    for node in (1, 2):
+        v.run("volume", "create", "local/data", f"{node}M", "--node", f"n{node}")
     b.click("Create machine")
+    b.until(lambda: "(1 MiB on n1, 2 MiB on n2)" in b.has("[name=volume]").get_attribute("textContent"),
+            "volumes of one name are told apart")
     b.has("[name=name]:focus")
     b.fill(name="db", memory="16", first_size="1", first_size_unit="M", first_storage="vms")
     b.click("Cloud image and cloud-init")
@@ -125,19 +129,40 @@ def creates(v: Vault, b: Browser) -> None:
     expect(f"{v.s.h.shared}/by hand.iso" in disks(v.s, "db"), "the ISO that was copied in is its CD")
 
 
+def maps_imported_disk(v: Vault, b: Browser) -> None:
+    disk, configuration = Path(v.s.h.shared, "outside.raw"), Path(v.s.h.shared, "7.conf")
+    disk.write_bytes(bytes(1 << 20))
+    configuration.write_text(f"name: imported\nmemory: 64\nscsi0: {disk},size=1M\n")
+    b.go("machines")
+    b.click("Import…")
+    b.fill(file=str(configuration), storage_from=str(disk), storage="vms")
+    b.sees("The dry run passed")
+    b.click("Cancel")
+
+
 def changes_hardware(v: Vault, b: Browser) -> None:
     def add(item: str, **fields: str) -> None:
         b.click("Add", ".card")
         b.click(item)
         b.fill(**fields)
+    v.run("vm", "set", "db", "--iso", "vms/by hand.iso", "--iso", "vms/second.iso")
     b.go("machines/db/hardware")
-    b.sees("by hand.iso")
+    b.sees("by hand.iso", "second.iso")
     b.click("Change")
     b.fill(iso="")
-    b.sees("--iso none")
+    b.sees("--iso none --iso vms/second.iso")
+    finish(b, "Save", "CD images of db")
+    b.sees("CD drive sda empty", f"CD drive sdb {v.s.h.shared}/second.iso")
+    b.click("Change")
+    b.press(".row + .row [name=iso] option[value='']")
+    b.until(lambda: b.text("dialog footer code") == "essaim vm set db --iso none", "both drives are emptied")
     finish(b, "Save", "CD images of db")
     b.click("Move")
     b.disabled("Move")
+    b.click("Another")
+    b.press(".row + .row [aria-label='Remove the row']")
+    b.has("dialog header button").send_keys(ESCAPE)
+    b.sees("Use a button", within="dialog")
     b.fill(storage="local")
     b.sees("--storage vda=local")
     finish(b, "Move", "Move disks of db to another storage")
@@ -161,6 +186,7 @@ def changes_hardware(v: Vault, b: Browser) -> None:
     make_hardware(v.s)
     add("PCI device…")
     expect("eno1" in b.has(f"option[value='{CARD}']:disabled").text, "a device that the host needs says why")
+    expect("1234:11e8" in b.has(f"option[value='{CARD}']").text, "a device without a name shows its model")
     b.click("About this command")
     b.sees("A device binds the guest to its host")
     b.click("Cancel")
@@ -213,9 +239,87 @@ def schedules(v: Vault, b: Browser) -> None:
     b.shot("schedules")
 
 
-@case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=50)
+def edit_new_job(v: Vault, b: Browser, name: str, line: str) -> None:
+    v.run("job", "add", name, "--at", "2070-01-03T00:30+13:15", *line.split())
+    b.go("jobs")
+    b.run("document.dispatchEvent(new Event('visibilitychange'))")  # The lists are fetched at once.
+    b.click(f"Actions for the job {name}")
+    b.click("Edit…")
+
+
+def saved_job(v: Vault, b: Browser, name: str) -> Any:
+    finish(b, "Save", f"Edit {name}")
+    return v.c.essaim(1, "job", "show", name)
+
+
+def edits_jobs(v: Vault, b: Browser) -> None:
+    v.run(*"vm create web --node n1 --disk 1M@vms --memory 16M".split())
+    edit_new_job(v, b, "move", "--days mon-fri -- vm migrate db web --tag shop --to n2 --limit-rate 1000000")
+    fields = [b.has(f"[name={name}]").get_attribute("value") for name in ("more", "tag", "limit_rate_unit")]
+    expect(fields == ["web", "shop", ""], fields)
+    b.fill(limit_rate="2000000", limit_rate_unit="B")
+    b.sees("-- vm migrate db web --tag shop --to n2 --limit-rate 2000000B")
+    b.fill(name="", more="", tag="")
+    b.sees("Choose the guests.")
+    b.fill(name="web")
+    b.press("[name=days][value=thu]")
+    b.sees("The weekdays count in UTC+13:15")
+    job = saved_job(v, b, "move")
+    expect(job["days"] == "mon,tue,wed,fri" and job["due"].startswith("2070-01-02T11:15"), f"its Friday stays: {job}")
+    expect(job["arguments"] == {"name": "web", "to": "n2", "limit_rate": "2000000B"}, job)
+
+    edit_new_job(v, b, "part", "-- backup run db --exclude vdb --keep 1")
+    b.fill(label="daily")
+    v.run(*"job set part -- backup run db --exclude vdb --keep 30".split())
+    b.sees("The dry run passed", "--exclude vdb")
+    b.click("Save")
+    b.sees("Nothing was saved")
+    b.click("Cancel")
+    b.sees("keep=30")
+    b.click("Actions for the job part")
+    b.click("Edit…")
+    b.fill(scope="all")
+    job = saved_job(v, b, "part")
+    expect(job["arguments"] == {"all": "yes", "keep": "30"}, f"no exclusion and no repository: {job}")
+
+
+def follows_names(v: Vault, b: Browser) -> None:
+    b.go("machines/db/hardware")
+    b.press("[title='essaim vm detach db vda']")
+    b.sees("The dry run passed")
+    v.run("vm", "rename", "db", "old")
+    v.run("vm", "rename", "web", "db")
+    b.sees("Another guest is now called db")
+    b.disabled("Detach")
+    b.go("backups")
+    b.press(BACKUP_MENU)
+    b.click("Restore…")
+    b.sees("Restore old", "The dry run passed", "Type old", within="dialog")
+    v.run("vm", "rename", "db", "old-restored")
+    b.go("machines/old/backups")
+    b.sees("old-restored", "Earlier states")
+    b.press(BACKUP_MENU)
+    b.click("Restore a copy…")
+    b.sees("--as old-restored2", "The dry run passed")
+    b.lacks("[name=confirm]")
+    b.click("Cancel")
+
+
+def shows_failed_run(v: Vault, b: Browser) -> None:
+    v.folder.rename(f"{v.folder}.away")
+    v.run("job", "run", "nightly")
+    b.go("backups")
+    b.sees("nightly last run failed", "not readable from this node")
+    b.shot("failed-schedule")
+
+
+@case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=80)
 def daily_forms(clusters: list[Any]) -> None:
     v, b = furnished(clusters)
     creates(v, b)
+    maps_imported_disk(v, b)
     changes_hardware(v, b)
     schedules(v, b)
+    edits_jobs(v, b)
+    follows_names(v, b)
+    shows_failed_run(v, b)

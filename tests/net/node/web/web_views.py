@@ -90,6 +90,9 @@ def restore_and_revert(v: Site, b: Browser) -> None:
         return v.s.file(1, disks(v.s, "web")[0])
     saved = disk().read_bytes()
     disk().write_bytes(later := b"later" + saved[5:])
+    b.click("More")
+    b.disabled("Revert to a kept state…", "No earlier state")
+    b.press("h1")
     b.press(BACKUP_MENU)
     b.click("Restore a copy…")
     b.fill(**{"as": ""})
@@ -105,6 +108,9 @@ def restore_and_revert(v: Site, b: Browser) -> None:
         b.succeeds(f"{verb} web")
         wait_for(lambda: disk().exists() and disk().read_bytes() == wanted, f"{verb} brings its data")
     fits(b, "guest-backups")
+    b.click("More")
+    b.click("Revert to a kept state…")
+    b.click("Cancel")
 
 
 def failed_operation(v: Site, b: Browser, call: Calls) -> None:
@@ -163,8 +169,10 @@ def as_operator(b: Browser, web: Web) -> None:
     expect("on n3" not in b.text(".findings"), "the same finding is one line")
     b.click("The same for n2, n3")
     b.sees("# on n3")
+    b.go("storage/local")
+    b.sees("Other files in local are not listed. This needs the role admin.")
     b.go("nodes/n1/devices")
-    b.sees("needs the role admin")
+    b.sees("Devices This needs the role admin")
     b.go("machines/web/backups")
     b.press(BACKUP_MENU)
     for name in ("Browse files…", "Restore…", "Delete…"):
@@ -177,7 +185,13 @@ def silent_host(v: Site, b: Browser, call: Calls) -> None:
     for route in ("storages/local/files", "usage"):
         first, second = call(1, f"GET /v1/{route}")["nodes"][:2]
         expect(first["node"] == "n1" and set(second) == {"node", "unknown"}, second)
+    call.fails(503, "node_unreachable", 1, "GET /v1/members/n2/devices?timeout_ms=500")
+    status = call.send(1, "POST /v1/vms",
+                       {"name": "new", "node": "n2", "disk": ["1M@vms"], "dry_run": True, "timeout_ms": 500})[0]
+    expect(status in (422, 503), f"a dry run is refused, and has no unknown outcome: {status}")
     die(v.s.h, 2)
+    b.go("nodes/n2/devices")
+    b.sees("'n2' does not answer")
     b.go("storage")
     b.sees("The files on n2 are unknown", ISO, "kept for web")
     b.go("storage/local")
@@ -203,6 +217,8 @@ def views(clusters: list[Any]) -> None:
     networks(b, call)
     hosts(b, call)
     as_operator(b, web)
+    b.open("about:blank")
+    b.log_in(web.link())
     silent_host(v, b, call)
     call.check("host views")
 
