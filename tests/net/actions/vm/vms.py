@@ -323,7 +323,7 @@ def resized(clusters):
     shown = c.essaim(2, "vm", "show", "web")["vms"][0]
     expect((shown["cpus"], shown["defined"]["cpus"]) == (1, 2), f"there, too: {shown}")
     text = c.refused(3, "vm", "set", "web", "--cpus", "5000", "--tags", "huge", says=["Maximum CPUs greater than specified machine type limit"])
-    expect("was rolled back" in text, text)
+    expect("would not start it with 5000 CPUs" in text and "rolled back" not in text, f"refused before any change: {text}")
     wait_for(lambda: row_of(h, 3, "web")["tags"] == "big", "what its libvirt refuses is not kept")
     essaim(h, 3, "shutdown", "web")
     h[1].virsh("undefine", "web")  # so that the ledger's is taken
