@@ -180,13 +180,14 @@ void show_jobs(const struct invocation *in, const json_t *result)
 	struct libscols_table *table = table_begin(columns);
 	json_array_foreach(result, i, row)
 	{
-		char what[64], due[24], runs[24], last[24] = "-", every[80];
+		char what[64], due[24], runs[24], last[48] = "-", every[80];
 		snprintf(every, sizeof every, "%s%s%s", show_duration(row, "every_ms"), *json_text(row, "days") ? " on " : "", json_text(row, "days"));
 		what_of(row, what, sizeof what);
 		short_time(row, "due", due);
 		snprintf(runs, sizeof runs, "%lld", (long long)json_number(row, "runs"));
 		if (json_number(row, "last") > 0)
-			snprintf(last, sizeof last, "%lld", (long long)json_number(row, "last"));
+			snprintf(last, sizeof last, "%lld%s%.16s", (long long)json_number(row, "last"),
+			         *json_text(row, "last_state") ? " " : "", json_text(row, "last_state"));
 		table_row(table, (const char *const[]){json_text(row, "name"), what,
 						       json_number(row, "every_ms") > 0 ? every : "once",
 						       json_truth(row, "disabled") ? "disabled" : due, runs, last, json_text(row, "who")});

@@ -311,6 +311,8 @@ def shows_failed_run(v: Vault, b: Browser) -> None:
     b.go("backups")
     b.sees("nightly last run failed", "not readable from this node")
     b.shot("failed-schedule")
+    job = v.c.essaim(1, "job", "show", "nightly")
+    expect(f"{job['last']} {job['last_state']}" in v.run("job", "list"), "the command line shows it too")
 
 
 @case("in the web interface daily forms offer what exists, keep their input, and edit a backup schedule", lasts=80)
