@@ -33,6 +33,7 @@ TARGETS = {"sanitized": ["all"], "optimized": ["programs", "simulator/essaim-sim
                                                "tests/hand/essaim-hand-held", "tests/hand/essaim-lxc-test"]}
 SKIPPED = 77  # the exit code of a test that cannot run
 SKIP_LINES = re.compile(r"^(?:skip\w*:?|\[  SKIPPED \](?! \d)) +(?:.* s CPU +)?(.*(?:\n     .*)?)", re.M)
+FAIL_LINES = re.compile(r"^(?:FAIL |\[  FAILED  \] (?!\d)) *(?:.*\d s(?: CPU)?  )?(.*)", re.M)
 BUILD_LIMIT_S = 3600
 LONG_LIMIT_S = 6 * 3600  # of one job under --long or --lab, besides the minutes of new seeds
 
@@ -106,6 +107,12 @@ def plan(suites: list[str], asked: argparse.Namespace) -> list[Job]:
 def print_failure(job: Job, line_count: int) -> None:
     lines = [line for line in job.output().splitlines() if not re.match(r"ok |\[\d+/\d+\]|\[ +(OK|RUN) ", line)]
     print("".join(f"   | {line}\n" for line in lines[-line_count:]) + f"   see {job.log}", flush=True)
+
+
+def name_failed_cases(job: Job) -> None:
+    names = list(dict.fromkeys(FAIL_LINES.findall(job.output())))
+    print(f"{count_cases(job)[1]} failed in {job.suite}: {job.name}")
+    print("".join(f"   {name[:100]}\n" for name in names[:8]), end="")
 
 
 def report_end(job: Job) -> None:
@@ -203,10 +210,12 @@ def main() -> int:
     run_jobs(jobs, report_end, report_running)
     print_table(jobs)
     print_left_out(jobs, asked)
-    for job in jobs:  # again, because a CI system may keep only the end of the output
-        if job.process and count_cases(job)[1]:
-            print(f"Failed in {job.suite}: {job.name}")
-            print_failure(job, 25)
+    failures = [job for job in jobs if job.process and count_cases(job)[1]]
+    for job in failures:  # again, because a CI system may keep only the end of the output
+        print(f"Failed in {job.suite}: {job.name}")
+        print_failure(job, 25)
+    for job in failures:
+        name_failed_cases(job)
     passed, failed, skipped = totals([job for job in jobs if job.suite != "build"])
     print(f"{time.monotonic() - started:.0f} s in all\n{passed} passed, {failed} failed, {skipped} skipped")
     return 1 if failed else 0
