@@ -30,7 +30,8 @@ BASIC = [*QUICK, "sweep", "net"]
 NOT_IN_BASIC = ("most tests with real daemons (guests, storage, backups, upgrades, the web interface),\n"
                 "the other simulator tests, the models, the packages, the linters and the lab")
 TARGETS = {"sanitized": ["all"], "optimized": ["programs", "simulator/essaim-sim-blind", "tests/lab-agent",
-                                               "tests/hand/essaim-hand-held", "tests/hand/essaim-lxc-test"]}
+                                               "tests/lab-vlan", "tests/hand/essaim-hand-held",
+                                               "tests/hand/essaim-lxc-test"]}
 SKIPPED = 77  # the exit code of a test that cannot run
 SKIP_LINES = re.compile(r"^(?:skip\w*:?|\[  SKIPPED \](?! \d)) +(?:.* s CPU +)?(.*(?:\n     .*)?)", re.M)
 FAIL_LINES = re.compile(r"^(?:FAIL |\[  FAILED  \] (?!\d)) *(?:.*\d s(?: CPU)?  )?(.*)", re.M)
