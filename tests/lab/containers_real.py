@@ -60,7 +60,7 @@ def is_confined(site: Site) -> None:
            .endswith(str(128 << 20)), "the guest cannot raise its limit")
     expect(site["a"].sh("find /sys/fs/cgroup -path '*6c786331/cpuset.cpus' -exec cat {} +").split() == ["0"],
            "it is bound to a CPU")
-    expect(site["a"].sh("cat /proc/sys/fs/inotify/max_user_instances") == "65536", "the package has raised the limit")
+    expect(int(site["a"].sh("cat /proc/sys/fs/inotify/max_user_instances")) == 65536, "the package raises the limit")
     expect(site["a"].try_("systemctl restart 'essaim-lxc@*'")[0] != 0, "systemd refuses to restart its service")
     expect("/dev/drbd" not in site["a"].sh("cat /proc/1/mounts"), "the host does not see the mount")
     labels = set(site["a"].sh(LABELS).splitlines())
