@@ -197,6 +197,9 @@ def _(clusters):
     old, epoch = c.master(), c.agree()[1]
     watch = Watch(c)
     left = [i for i in c.nodes if i != old]
+    c.put(old, "before", "1")  # Commits the last change of the voters. With an entry in flight, a master releases.
+    for i in left:
+        c.wait_caught_up(i)
     expect(c[old].terminate() == 0, "exit 0")
     c.put(left[0], "after", "1")
     name, later = wait_for(lambda: c.agree(left), "the others agree")

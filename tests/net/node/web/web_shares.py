@@ -8,6 +8,7 @@ from typing import Any
 
 from case import case
 from cluster import expect, wait_for
+from hosts import Hosts
 from operations import hook, hooked, let_go, start
 from api_routes import wait_for_level
 from web_access import PASSWORD, add_token, add_user
@@ -80,7 +81,6 @@ def lock_waiters(c: Any, web: Web) -> None:
 def short_requests(c: Any, web: Web) -> None:
     """Without a master, a change stays open."""
     busy, other = (Client(web, add_token(c, name, "admin")) for name in ("busy", "other"))
-    viewers = [add_token(c, name, "viewer") for name in ("first", "second")]
     c[2].stop()
     c[3].stop()
     wait_for(lambda: other("GET /v1/session")["read_only"], "the master is lost", step=0.2)
@@ -88,10 +88,6 @@ def short_requests(c: Any, web: Web) -> None:
     other("GET /v1/status")
     expect(f"share of {len(changes)}" in busy("GET /v1/status", status=429)["error"]["why"], "they have a share too")
     busy("PUT /v1/locks/job?timeout_ms=100", {"ticket": "1" * 16}, 503)  # A renewal is still let in.
-    asked = [line for token in viewers for line in send_locally(c[1], token, "/v1/vms/a/why?timeout_ms=60000", 13)]
-    refusal = http.client.HTTPResponse(select.select(asked, [], [], 60)[0][0])
-    refusal.begin()
-    expect(b"viewers on this node is 24" in (text := refusal.read()), f"commands leave room for admins: {text!r}")
     c[2].cont()
     c[3].cont()
 
@@ -107,3 +103,21 @@ def shares(clusters: list[Any]) -> None:
     waiting(c, web)
     lock_waiters(c, web)
     short_requests(c, web)
+
+
+@case("web shares: the commands of viewers leave room for those of admins", lasts=15)
+def command_share(clusters: list[Any]) -> None:
+    """`vm why` of a stopped machine needs the master's plan, so it stays open while there is no master."""
+    h = Hosts(clusters, 2, 1)
+    c = h.c
+    viewers = [add_token(c, name, "viewer") for name in ("first", "second")]
+    c.essaim(1, "vm", "define", h.definition("web"), "--node", "n1", as_json=False)
+    h.become(1, "web", {"n1": "off"})
+    c.wait_caught_up(1)
+    c[2].terminate()
+    wait_for(lambda: not c[1].ask("status")["master"], "the master is lost", step=0.2)
+    asked = [line for token in viewers for line in send_locally(c[1], token, "/v1/vms/web/why?timeout_ms=60000", 13)]
+    refusal = http.client.HTTPResponse(select.select(asked, [], [], 60)[0][0])
+    refusal.begin()
+    expect(b"viewers on this node is 24" in (text := refusal.read()), f"the share is stated: {text!r}")
+    c.refused(1, "vm", "why", "shop", says=["no such virtual machine"])
