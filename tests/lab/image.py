@@ -36,6 +36,10 @@ WHOLE = ("systemd", "systemd-sysv", "dbus", "libevent-core-2.1-7", "libevent-ext
          "libexpat1", "libmicrohttpd12", "libvirt0", "libxml2", "libpam-systemd", "libvirt-daemon-system", "qemu-system-x86",
          "apparmor", "ovmf", "swtpm", "swtpm-tools", "libarchive13", "curl", "libwslay1", "lxc", "lxcfs",
          "openssh-client", "libfuse3-3", "libntfs-3g89", "liboath0", "libevent-openssl-2.1-7")
+RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")  # The images match the kernel and our build.
+RENAMED = {"trixie": {"libfuse3-3": "libfuse3-4", **{name: name + "t64" for name in (
+    "libevent-core-2.1-7", "libevent-extra-2.1-7", "libevent-openssl-2.1-7", "libmicrohttpd12", "libarchive13",
+    "libntfs-3g89", "liboath0")}}}
 WHOLE_MIB = 2000
 AGENT_UNIT = """[Unit]
 DefaultDependencies=no
@@ -122,7 +126,7 @@ def build_base(folder, say):
     with tempfile.TemporaryDirectory(dir=cache_folder()) as work:
         say("the lab's image is not in the cache: debootstrap, about a minute")
         root, tree = os.path.join(work, "root"), os.path.join(work, "tree")
-        debootstrap(root, PACKAGES, platform.freedesktop_os_release()["VERSION_CODENAME"])  # as the kernel and our build
+        debootstrap(root, PACKAGES, RELEASE)
         say("kernel")
         kernel, version = unpack(work)
         fill_base(tree, root)
@@ -147,7 +151,7 @@ def build_whole(path, say):
     with tempfile.TemporaryDirectory(dir=cache_folder()) as work:
         say("the whole Debian is not in the cache: debootstrap, about two minutes")
         root = os.path.join(work, "root")
-        debootstrap(root, PACKAGES + WHOLE)
+        debootstrap(root, [RENAMED.get(RELEASE, {}).get(name, name) for name in PACKAGES + WHOLE], RELEASE)
         written = {"etc/systemd/system/lab-agent.service": AGENT_UNIT,
                    "etc/fstab": "/dev/vda / ext4 defaults,noatime 0 0\n"}
         for name, text in written.items():
