@@ -1864,15 +1864,15 @@ paths:
                 "name": {"type": "string"}
                 "disk": {"type": "array", "items": {"type": "string"}, "description": "a new disk: 20G@fast; can be repeated"}
                 "volume": {"type": "array", "items": {"type": "string"}, "description": "an existing volume as a disk; can be repeated"}
-                "memory": {"type": "string", "default": "1G", "description": "the memory size, such as 2G or 512M"}
-                "cpus": {"type": "integer", "default": 1, "description": "the number of virtual CPUs"}
                 "image": {"type": "string", "description": "a qcow2 or raw image to copy into the first disk"}
-                "iso": {"type": "array", "items": {"type": "string"}, "description": "a CD drive with this file; can be repeated"}
                 "firmware": {"type": "string", "enum": ["bios", "uefi"], "description": "bios by default; uefi uses the q35 machine type"}
                 "tpm": {"type": "boolean", "description": "an emulated TPM 2.0"}
                 "network": {"type": "array", "items": {"type": "string"}, "description": "a network card on this network of the cluster, or else of libvirt; can be repeated"}
                 "bridge": {"type": "array", "items": {"type": "string"}, "description": "a network card on this bridge of the host; can be repeated"}
                 "vlan": {"type": "integer", "description": "with one --bridge: the card's VLAN"}
+                "memory": {"type": "string", "default": "1G", "description": "the memory size, such as 2G or 512M"}
+                "cpus": {"type": "integer", "default": 1, "description": "the number of CPUs"}
+                "iso": {"type": "array", "items": {"type": "string"}, "description": "the file in a CD drive; can be repeated; 'none' for no CD"}
                 "boot": {"type": "string", "description": "the boot order: disk, cdrom, network, or devices such as vdb"}
                 "disk_bus": {"type": "string", "description": "virtio, scsi, sata or ide, for all disks or for one"}
                 "card_model": {"type": "string", "description": "as --model of 'vm attach', for all cards or for one"}
@@ -1889,8 +1889,8 @@ paths:
                 "order": {"type": "string", "description": "the autostart order, 1 to 999, lowest first; 'none' starts last"}
                 "tags": {"type": "string", "description": "your own tags; an empty value removes all"}
                 "nodes": {"type": "string", "description": "the only nodes it may run on, at most 16; 'any' allows all"}
-                "apart": {"type": "string", "description": "prefer hosts without machines of this group; 'none' leaves it"}
-                "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the machine on another node if its host fails"}
+                "apart": {"type": "string", "description": "prefer hosts without guests of this group; 'none' leaves it"}
+                "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the guest on another node if its host fails"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
                 "user_data": {"type": "string", "description": "cloud-init's user data, at most 16 KiB"}
                 "ssh_keys": {"type": "string", "description": "public keys, one on each line"}
@@ -1949,9 +1949,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                "memory": {"type": "string", "description": "the memory size, such as 2G; applies at the next start"}
-                "cpus": {"type": "integer", "description": "the number of virtual CPUs; applies at the next start"}
-                "iso": {"type": "array", "items": {"type": "string"}, "description": "a CD, as in 'vm create'; can be repeated; 'none' ejects all"}
+                "memory": {"type": "string", "description": "the memory size, such as 2G or 512M"}
+                "cpus": {"type": "integer", "description": "the number of CPUs"}
+                "iso": {"type": "array", "items": {"type": "string"}, "description": "the file in a CD drive; can be repeated; 'none' for no CD"}
                 "boot": {"type": "string", "description": "the boot order: disk, cdrom, network, or devices such as vdb"}
                 "disk_bus": {"type": "string", "description": "virtio, scsi, sata or ide, for all disks or for one"}
                 "card_model": {"type": "string", "description": "as --model of 'vm attach', for all cards or for one"}
@@ -1964,8 +1964,8 @@ paths:
                 "order": {"type": "string", "description": "the autostart order, 1 to 999, lowest first; 'none' starts last"}
                 "tags": {"type": "string", "description": "your own tags; an empty value removes all"}
                 "nodes": {"type": "string", "description": "the only nodes it may run on, at most 16; 'any' allows all"}
-                "apart": {"type": "string", "description": "prefer hosts without machines of this group; 'none' leaves it"}
-                "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the machine on another node if its host fails"}
+                "apart": {"type": "string", "description": "prefer hosts without guests of this group; 'none' leaves it"}
+                "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the guest on another node if its host fails"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
       responses:
         '200':
@@ -2536,8 +2536,10 @@ paths:
                 "name": {"type": "string"}
                 "template": {"type": "string", "description": "a tar archive of the root file system"}
                 "disk": {"type": "string", "description": "the new root volume: 8G@fast"}
-                "memory": {"type": "string", "default": "1G", "description": "the memory limit, such as 2G or 512M"}
-                "cpus": {"type": "integer", "default": 1, "description": "the limit of processor time, in CPUs"}
+                "sparse": {"type": "boolean", "description": "in a folder storage: reserve no space, and return what the guest frees"}
+                "memory": {"type": "string", "default": "1G", "description": "the memory size, such as 2G or 512M"}
+                "cpus": {"type": "integer", "default": 1, "description": "the number of CPUs"}
+                "description": {"type": "string", "description": "your notes, at most 2000 bytes; an empty value removes them"}
                 "bridge": {"type": "array", "items": {"type": "string"}, "description": "a network card on this bridge of the host; at most 4"}
                 "vlan": {"type": "integer", "description": "with one --bridge: the card's VLAN"}
                 "network": {"type": "array", "items": {"type": "string"}, "description": "a network card on this network of the cluster; can be repeated"}
@@ -2546,6 +2548,11 @@ paths:
                 "dns": {"type": "string", "description": "with --ip: the name servers"}
                 "node": {"type": "string", "description": "the node to create it on, or 'auto'; default: this node"}
                 "autostart": {"type": "boolean", "description": "start the container when its node boots"}
+                "order": {"type": "string", "description": "the autostart order, 1 to 999, lowest first; 'none' starts last"}
+                "tags": {"type": "string", "description": "your own tags; an empty value removes all"}
+                "nodes": {"type": "string", "description": "the only nodes it may run on, at most 16; 'any' allows all"}
+                "apart": {"type": "string", "description": "prefer hosts without guests of this group; 'none' leaves it"}
+                "ha": {"type": "string", "enum": ["restart", "no"], "description": "restart the guest on another node if its host fails"}
                 "dry_run": {"type": "boolean", "description": "only show what would be done, or why it would be refused"}
                 "ssh_keys": {"type": "string", "description": "public keys, one on each line"}
               required: ["name", "template", "disk"]

@@ -46,13 +46,12 @@ static int plan_create(const struct plan_context *context, struct operation_plan
 	int r = volume_size(given(context, "size"), 0, &size, why);
 	if (r == 0)
 		r = volume_place_new(context, &place, why);
+	if (r == 0)
+		r = volume_take_sparse(context, &place, why);
 	if (r < 0)
 		return r;
-	bool files = storage_has_path(place.storage.type);
-	place.volume.sparse = given(context, "sparse") != NULL;
-	if ((place.volume.sparse && !files) || (given(context, "inactive") != NULL && files)) {
-		verdict_why(why, STEP_FAILED, "%s", files ? "--inactive applies only to LVM volumes, not to files"
-		                                          : "--sparse applies only to files: use a thin pool for sparse LVM volumes");
+	if (given(context, "inactive") != NULL && storage_has_path(place.storage.type)) {
+		verdict_why(why, STEP_FAILED, "--inactive applies only to LVM volumes, not to files");
 		return -EINVAL;
 	}
 	say(out->told, sizeof out->told, "create the volume '%s/%s' of %llu bytes on %s", place.storage.name, place.volume.name,

@@ -341,3 +341,12 @@ bool volume_place_here(const struct step_context *context, struct volume_place *
 	return volume_of(context, &out->volume, &out->version) && storage_find(context->view, out->volume.storage, &out->storage, NULL) &&
 	       view_member_by_id(context->view, context->self, &out->node);
 }
+
+int volume_take_sparse(const struct plan_context *context, struct volume_place *place, struct step_why *why)
+{
+	place->volume.sparse = arguments_get(context->arguments, "sparse") != NULL;
+	if (!place->volume.sparse || storage_has_path(place->storage.type))
+		return 0;
+	verdict_why(why, STEP_FAILED, "--sparse applies only to files: use a thin pool for sparse LVM volumes");
+	return -EINVAL;
+}

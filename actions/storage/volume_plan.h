@@ -21,6 +21,8 @@ struct volume_place {
 
 /* A volume to be made: only where and how it is called is filled. 0, or -errno with why not. */
 int volume_place_new(const struct plan_context *context, struct volume_place *out, struct step_why *why);
+/* Applies the argument "sparse" to a new volume. 0, or -EINVAL. */
+int volume_take_sparse(const struct plan_context *context, struct volume_place *place, struct step_why *why);
 /* One that is recorded. On shared storage the node is the one that uses it, unless --node is given. */
 int volume_place_of(const struct plan_context *context, struct volume_place *out, struct step_why *why);
 /* One of that STORAGE/NAME whose node is no member any more: it left, or has another key. False: there is none. */

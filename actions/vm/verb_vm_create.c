@@ -64,6 +64,8 @@ static int plan_create(const struct plan_context *asked, struct operation_plan *
 	if (r == 0)
 		r = volume_place_new(context, &disk, why);
 	if (r == 0)
+		r = volume_take_sparse(context, &disk, why);
+	if (r == 0)
 		r = fits(&definition, &disk, why);
 	if (r == 0)
 		r = volume_plan(&disk, NULL, size, out, why);
@@ -171,6 +173,7 @@ static const struct verb_argument create_arguments[] = {
 	{"autostart", ARGUMENT_FLAG, false, "start it when its node has booted"},
 	{"image", ARGUMENT_TEXT, false, "the path of a qcow2 or raw image to write into the disk"},
 	{"template", ARGUMENT_TEXT, false, "for a container: the path of a tar archive to unpack into the disk"},
+	{"sparse", ARGUMENT_FLAG, false, "files: allocate space only when it is written"},
 	VM_RECORD_ARGUMENTS,
 };
 

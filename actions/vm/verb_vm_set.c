@@ -43,7 +43,7 @@ static bool is_resized(const struct arguments *arguments)
 
 static bool is_redefined(const struct arguments *arguments)
 {
-	return is_resized(arguments) || arguments_get(arguments, "iso") != NULL || arguments_get(arguments, "hardware") != NULL;
+	return vm_options_changed(arguments, 0) || arguments_get(arguments, "hardware") != NULL;
 }
 
 /* What was given, into the row. 0, or -EINVAL. */
@@ -277,9 +277,7 @@ static bool rows_set(CONTEXT, enum operation_state state, struct verb_changes *o
 	    placement_take(context->view, &context->operation->arguments, row, why) < 0 ||
 	    (is_redefined(&context->operation->arguments) && !keep_given(context, row)) || !vm_change(out, row, false, version))
 		return false;
-	const char *hardware = step_argument(context, "hardware");
-	if ((is_resized(&context->operation->arguments) || (hardware != NULL && vm_options_need_restart(hardware))) &&
-	    (vm_alive(context, why) == STEP_OK || is_saved(context)))
+	if (vm_options_changed(&context->operation->arguments, VM_OPTION_LIVE) && (vm_alive(context, why) == STEP_OK || is_saved(context)))
 		verdict_why(why, STEP_OK, "the change takes effect when the machine is shut down and started again; a reboot is not enough");
 	return true;
 }

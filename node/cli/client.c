@@ -101,7 +101,7 @@ static const char *level_mark(const struct exchange *x)
 	    {"vm set", " os kvm "},
 	    {"vm clone", " host_devices "},
 	    {"vm import", " host_devices network vlan old_passwd old_group "},
-	    {"ct create", " network vlan "},
+	    {"ct create", " network vlan sparse description tags order nodes apart ha "},
 	    {"backup run", " all job incremental "},
 	    {"backup restore", " disk ip dns gateway host_devices "},
 	    {"job add", " days "},

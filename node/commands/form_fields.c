@@ -8,7 +8,8 @@
 
 static const struct form_field fields[] = {
 #include "node/commands/form_fields.inc"
-#define VM_OPTION(key, name, value, kind, flags, level, title, ...) {key, "*", "plain", title},
+#define VM_OPTION(key, name, value, kind, fallback, field, guests, flags, level, title, ...)       \
+	{key, "*", field, title},
 #include "actions/vm/definition/vm_options.inc"
 };
 

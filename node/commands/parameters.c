@@ -128,9 +128,6 @@ const char *operation_procedure_key(const json_t *args)
 {
 	static const char *const keys[] = {
 	    "without_master",
-	    "memory",
-	    "cpus",
-	    "iso",
 #define VM_OPTION(key, ...) key,
 #include "actions/vm/definition/vm_options.inc"
 	};

@@ -2,6 +2,7 @@
  * table.inc: the table of commands. The client and the daemon each include it in their
  * command_table.c, which defines CLIENT() and DAEMON().
  */
+#include "actions/vm/definition/vm_options.h"
 #include "node/commands/commands.h"
 
 #define HANDLER(function) .handler = DAEMON(function)
@@ -33,6 +34,18 @@
 #define VOLUME_NAME {.word = "STORAGE/NAME", .key = "volume"}
 #define VOLUME_NODE {"node", "NAME", "node", OPTION_TEXT, NULL, "the node; required if the name is not unique"}
 #define VM_NAME {.word = "NAME", .key = "name"}
+/* These three expand a row of vm_options.inc. */
+#define NEW_MACHINE_OPTION(key, name, value, kind, fallback, field, guests, flags, level, title, write, read, show, help) \
+	{name, value, key, kind, fallback, help},
+#define NEW_CONTAINER_OPTION(key, name, value, kind, fallback, field, guests, ...) \
+	VM_IF_CONTAINERS(guests, NEW_MACHINE_OPTION(key, name, value, kind, fallback, field, guests, __VA_ARGS__))
+#define CHANGED_OPTION(key, name, value, kind, fallback, ...) NEW_MACHINE_OPTION(key, name, value, kind, NULL, __VA_ARGS__)
+#define RECORD_OPTIONS \
+	{"order", "N", "order", OPTION_TEXT, NULL, "the autostart order, 1 to 999, lowest first; 'none' starts last"}, \
+	{"tags", "A,B", "tags", OPTION_TEXT, NULL, "your own tags; an empty value removes all"}, \
+	{"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "the only nodes it may run on, at most 16; 'any' allows all"}, \
+	{"apart", "GROUP", "apart", OPTION_TEXT, NULL, "prefer hosts without guests of this group; 'none' leaves it"}, \
+	{"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "restart the guest on another node if its host fails"}
 #define CLOUD_INIT_OPTIONS \
 	{"cloud-init", "FILE", "cloud_init", OPTION_TEXT, NULL, "cloud-init's user data, at most 16 KiB"}, \
 	{"ssh-key", "FILE", "ssh_key", OPTION_MANY, NULL, "public keys for the guest's default user; can be repeated"}, \

@@ -86,12 +86,13 @@ static int refuse_new_option(struct procedure *p, const char *name)
 	return procedure_refuse(p, ERROR_STATE_CONFLICT, why, "essaim node list");
 }
 
-/* The command itself takes the options from the level `least` on. */
+/* The command itself takes "settings" from the level `least` on. */
 static int check_levels(struct procedure *p, uint32_t least)
 {
 	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
+		bool too_early = p->level < least && !(option->flags & VM_OPTION_ARGUMENT);
 		if (json_member(p->args, option->key) != NULL &&
-		    (p->level < option->level || p->level < least))
+		    (p->level < option->level || too_early))
 			return refuse_new_option(p, option->name);
 	}
 	return CODE_DONE;
@@ -101,10 +102,11 @@ static int check_levels(struct procedure *p, uint32_t least)
 static void gather_settings(json_t *args)
 {
 	char names[256] = "";
-	json_t *settings = vm_options_given(args);
+	json_t *settings = vm_options_settings(args);
 	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
 		size_t used = strlen(names);
-		if (json_object_del(args, option->key) == 0)
+		if (!(option->flags & VM_OPTION_ARGUMENT) &&
+		    json_object_del(args, option->key) == 0)
 			snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "",
 			         option->title);
 	}
@@ -114,13 +116,20 @@ static void gather_settings(json_t *args)
 	json_decref(settings);
 }
 
+static bool changes_definition(const json_t *args)
+{
+	const struct vm_option *option = vm_options;
+	while (option->key != NULL && json_member(args, option->key) == NULL)
+		option++;
+	return option->key != NULL || json_member(args, "settings") != NULL;
+}
+
 /* The changes are made in the definition that the machine's libvirt has. */
 static int set_once(struct procedure *p)
 {
 	json_t *changed = NULL, *args = json_copy(p->args);
 	int code = CODE_DONE;
-	if (json_member(args, "memory") != NULL || json_member(args, "cpus") != NULL ||
-	    json_member(args, "iso") != NULL || json_member(args, "settings") != NULL)
+	if (changes_definition(args))
 		code = procedure_ask(p, "vm resize", json_incref(p->args), &changed, &p->failure);
 	json_object_del(args, "settings");
 	json_object_update(args, changed);
@@ -246,7 +255,32 @@ static int ask_definition(struct procedure *p, const char *request, json_t **out
 	return procedure_ask(p, request, args, out, &p->failure);
 }
 
-static const struct verb_argument record_options[] = {VM_RECORD_ARGUMENTS, {0}};
+/* These go to the operation as they are. An older master does not know them. */
+static const struct verb_argument passed_options[] = {VM_RECORD_ARGUMENTS, {.name = "sparse"}, {0}};
+
+static bool is_passed(const struct procedure *p, const struct verb_argument *option)
+{
+	const json_t *value = json_member(p->args, option->name);
+	return value != NULL && !json_is_false(value);
+}
+
+static void pass_options(const struct procedure *p, json_t *args)
+{
+	json_object_set(args, "autostart", json_member(p->args, "autostart"));
+	for (const struct verb_argument *option = passed_options; option->name != NULL; option++) {
+		if (is_passed(p, option))
+			json_object_set(args, option->name, json_member(p->args, option->name));
+	}
+}
+
+static int check_creation_levels(struct procedure *p)
+{
+	for (const struct verb_argument *option = passed_options; option->name != NULL; option++) {
+		if (p->level < VM_CREATE_OPTIONS_LEVEL && is_passed(p, option))
+			return refuse_new_option(p, option->name);
+	}
+	return check_levels(p, VM_CREATE_OPTIONS_LEVEL);
+}
 
 /* Sets "emulated" in p->args. The trials of --node auto have arguments of their own. */
 static int create(struct procedure *p)
@@ -260,9 +294,7 @@ static int create(struct procedure *p)
 	json_object_del(args, "define");
 	json_object_del(args, "seed");
 	json_object_del(args, "seed_path");
-	json_object_set(args, "autostart", json_member(p->args, "autostart"));
-	for (const struct verb_argument *option = record_options; option->name != NULL; option++)
-		json_object_set(args, option->name, json_member(p->args, option->name));
+	pass_options(p, args);
 	json_object_set_new(
 	    p->args, "emulated",
 	    json_boolean(vm_is_emulated(text_bytes(json_text(answer, "definition")))));
@@ -274,12 +306,7 @@ static int create(struct procedure *p)
 
 int procedure_vm_create(struct procedure *p)
 {
-	for (const struct verb_argument *option = record_options; option->name != NULL; option++) {
-		if (p->level < VM_CREATE_OPTIONS_LEVEL &&
-		    json_member(p->args, option->name) != NULL)
-			return refuse_new_option(p, option->name);
-	}
-	int code = check_levels(p, VM_CREATE_OPTIONS_LEVEL);
+	int code = check_creation_levels(p);
 	if (code == CODE_DONE)
 		code = procedure_on_chosen_node(p, create);
 	if (code == CODE_DONE && json_truth(p->args, "emulated") &&
@@ -362,7 +389,7 @@ static int create_container(struct procedure *p)
 		return code;
 	add_settings(args, p->args, json_text(p->args, "name"),
 	             json_member(p->args, "bridge") != NULL);
-	json_object_set(args, "autostart", json_member(p->args, "autostart"));
+	pass_options(p, args);
 	code = procedure_finish(p, "create", args);
 	if (code == CODE_FAILED && p->failure.answered) /* The refusal names 'vm create'. */
 		snprintf(p->failure.what, sizeof p->failure.what, "'ct create' was refused");
@@ -371,5 +398,6 @@ static int create_container(struct procedure *p)
 
 int procedure_ct_create(struct procedure *p)
 {
-	return procedure_on_chosen_node(p, create_container);
+	int code = check_creation_levels(p);
+	return code == CODE_DONE ? procedure_on_chosen_node(p, create_container) : code;
 }

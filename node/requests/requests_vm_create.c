@@ -308,7 +308,7 @@ static void set_all_but_first(json_t *object, const char *key, json_t *array)
 /* The last argument of `compose`. It is left out if empty, so that an older host understands. */
 static json_t *further_options(const json_t *args, const struct machine_files *files)
 {
-	json_t *more = json_object(), *settings = vm_options_given(args);
+	json_t *more = json_object(), *settings = vm_options_settings(args);
 	if (json_object_size(settings) > 0)
 		json_object_set(more, "settings", settings);
 	json_decref(settings);
@@ -420,6 +420,7 @@ static char *container_options(struct client *c, const json_t *args,
 	    "{s:O, s:I, s:I, s:O, s:O, s:o}", "name", json_object_get(args, "name"), "memory",
 	    (json_int_t)memory, "cpus", (json_int_t)cpus, "disk", json_array_get(files->disks, 0),
 	    "template", json_array_get(files->image, 0), "bridges", bridges);
+	json_object_set_new(options, "settings", vm_options_settings(args));
 	char *word = json_dumps(options, JSON_COMPACT);
 	json_decref(options);
 	if (word == NULL)

@@ -2,28 +2,35 @@
 
 #include <string.h>
 
+#include "actions/engine/verb.h"
 #include "actions/vm/definition/xml_walk.h"
 
 #define FIRST_TAG_MAX 512
 
 const struct vm_option vm_options[] = {
-#define VM_OPTION(key, name, value, kind, flags, level, title, ...)                                \
-	{key, name, flags, level, title},
+#define VM_OPTION(key, name, value, kind, fallback, field, guests, flags, level, title, ...)       \
+	{key, name, VM_OPTION_##guests, flags, level, title},
 #include "actions/vm/definition/vm_options.inc"
     {0}};
 
-json_t *vm_options_given(const json_t *args)
+json_t *vm_options_settings(const json_t *args)
 {
 	json_t *given = json_object();
-	for (const struct vm_option *option = vm_options; option->key != NULL; option++)
-		json_object_set(given, option->key, json_object_get(args, option->key));
+	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
+		if (!(option->flags & VM_OPTION_ARGUMENT))
+			json_object_set(given, option->key, json_object_get(args, option->key));
+	}
 	return given;
 }
 
-bool vm_options_need_restart(const char *titles)
+bool vm_options_changed(const struct arguments *arguments, unsigned except)
 {
+	const char *titles = arguments_get(arguments, "hardware");
 	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
-		if (!(option->flags & VM_OPTION_LIVE) && strstr(titles, option->title) != NULL)
+		bool given = option->flags & VM_OPTION_ARGUMENT
+		                 ? arguments_get(arguments, option->key) != NULL
+		                 : titles != NULL && strstr(titles, option->title) != NULL;
+		if (given && !(option->flags & except))
 			return true;
 	}
 	return false;

@@ -172,16 +172,17 @@ static void show_options(const json_t *hardware, bool container)
 {
 	static const struct printer {
 		const char *key;
-		unsigned flags;
+		enum vm_option_guests guests;
 		void (*show)(const json_t *hardware, const char *key);
 	} options[] = {
-#define VM_OPTION(key, name, value, kind, flags, level, title, write, read, show, help)            \
-	{key, flags, show},
+#define VM_OPTION(key, name, value, kind, fallback, field, guests, flags, level, title, write,     \
+                  read, show, help)                                                                \
+	{key, VM_OPTION_##guests, show},
 #include "actions/vm/definition/vm_options.inc"
 	    {0}};
 	for (const struct printer *o = options; o->key != NULL; o++) {
 		if (o->show != NULL && json_member(hardware, o->key) != NULL &&
-		    (!container || (o->flags & VM_OPTION_CONTAINERS)))
+		    (!container || o->guests == VM_OPTION_ALL))
 			o->show(hardware, o->key);
 	}
 }

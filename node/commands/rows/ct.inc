@@ -4,8 +4,9 @@
 		.arguments = {VM_NAME},
 		.options = {{"template", "FILE", "template", OPTION_REQUIRED, NULL, "a tar archive of the root file system"},
 			    {"disk", "SIZE@STORAGE", "disk", OPTION_REQUIRED, NULL, "the new root volume: 8G@fast"},
-			    {"memory", "SIZE", "memory", OPTION_TEXT, "1G", "the memory limit, such as 2G or 512M"},
-			    {"cpus", "N", "cpus", OPTION_NUMBER, "1", "the limit of processor time, in CPUs"},
+			    {"sparse", NULL, "sparse", OPTION_FLAG, NULL, "in a folder storage: reserve no space, and return what the guest frees"},
+#define VM_OPTION NEW_CONTAINER_OPTION
+#include "actions/vm/definition/vm_options.inc"
 			    {"bridge", "NAME", "bridge", OPTION_MANY, NULL, "a network card on this bridge of the host; at most 4"},
 			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with one --bridge: the card's VLAN"},
 			    {"network", "NAME", "network", OPTION_MANY, NULL, "a network card on this network of the cluster; can be repeated"},
@@ -15,7 +16,7 @@
 			    {"dns", "A,B", "dns", OPTION_TEXT, NULL, "with --ip: the name servers"},
 			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the node to create it on, or 'auto'; default: this node"},
 			    {"autostart", NULL, "autostart", OPTION_FLAG, NULL, "start the container when its node boots"},
-			    DETACH, DRY_RUN},
+			    RECORD_OPTIONS, DETACH, DRY_RUN},
 		.summary = "create a system container from a template",
 		.help = "The template is unpacked into a new volume called NAME. The guest gets its own\n"
 			"host name, machine ID and ssh host keys. If the command fails, it removes the\n"

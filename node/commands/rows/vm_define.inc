@@ -1,11 +1,4 @@
 /* Listing, defining and configuring virtual machines: rows of the table in node/commands/commands.c. */
-#define COMMAND_OPTION(key, name, value, kind, flags, level, title, write, read, show, help) {name, value, key, kind, NULL, help},
-#define RECORD_OPTIONS \
-	{"order", "N", "order", OPTION_TEXT, NULL, "the autostart order, 1 to 999, lowest first; 'none' starts last"}, \
-	{"tags", "A,B", "tags", OPTION_TEXT, NULL, "your own tags; an empty value removes all"}, \
-	{"nodes", "A,B", "nodes", OPTION_TEXT, NULL, "the only nodes it may run on, at most 16; 'any' allows all"}, \
-	{"apart", "GROUP", "apart", OPTION_TEXT, NULL, "prefer hosts without machines of this group; 'none' leaves it"}, \
-	{"ha", "restart|no", "ha", OPTION_CHOICE, NULL, "restart the machine on another node if its host fails"}
 	{
 		.noun = "vm", .verb = "list", .bare = true,
 		.options = {{"node", "NAME", "node", OPTION_TEXT, NULL, "show only this node"},
@@ -94,16 +87,13 @@
 		.arguments = {VM_NAME},
 		.options = {{"disk", "SIZE@STORAGE", "disk", OPTION_MANY, NULL, "a new disk: 20G@fast; can be repeated"},
 			    {"volume", "STORAGE/NAME", "volume", OPTION_MANY, NULL, "an existing volume as a disk; can be repeated"},
-			    {"memory", "SIZE", "memory", OPTION_TEXT, "1G", "the memory size, such as 2G or 512M"},
-			    {"cpus", "N", "cpus", OPTION_NUMBER, "1", "the number of virtual CPUs"},
 			    {"image", "FILE", "image", OPTION_TEXT, NULL, "a qcow2 or raw image to copy into the first disk"},
-			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD drive with this file; can be repeated"},
 			    {"firmware", "bios|uefi", "firmware", OPTION_CHOICE, NULL, "bios by default; uefi uses the q35 machine type"},
 			    {"tpm", NULL, "tpm", OPTION_FLAG, NULL, "an emulated TPM 2.0"},
 			    {"network", "NAME", "network", OPTION_MANY, NULL, "a network card on this network of the cluster, or else of libvirt; can be repeated"},
 			    {"bridge", "NAME", "bridge", OPTION_MANY, NULL, "a network card on this bridge of the host; can be repeated"},
 			    {"vlan", "N", "vlan", OPTION_NUMBER, NULL, "with one --bridge: the card's VLAN"},
-#define VM_OPTION COMMAND_OPTION
+#define VM_OPTION NEW_MACHINE_OPTION
 #include "actions/vm/definition/vm_options.inc"
 			    CLOUD_INIT_OPTIONS,
 			    {"node", "NAME", "node", OPTION_TEXT, NULL, "the node to create it on, or 'auto'; default: this node"},
@@ -183,10 +173,8 @@
 	{
 		.noun = "vm", .verb = "set", .writes = true, .verify = "essaim vm show",
 		.arguments = {VM_NAME},
-		.options = {{"memory", "SIZE", "memory", OPTION_TEXT, NULL, "the memory size, such as 2G; applies at the next start"},
-			    {"cpus", "N", "cpus", OPTION_NUMBER, NULL, "the number of virtual CPUs; applies at the next start"},
-			    {"iso", "FILE", "iso", OPTION_MANY, NULL, "a CD, as in 'vm create'; can be repeated; 'none' ejects all"},
-#define VM_OPTION COMMAND_OPTION
+		.options = {
+#define VM_OPTION CHANGED_OPTION
 #include "actions/vm/definition/vm_options.inc"
 			    {"autostart", "yes|no", "autostart", OPTION_CHOICE, NULL, "start the machine when its node boots"},
 			    RECORD_OPTIONS, DETACH, DRY_RUN},
@@ -194,7 +182,7 @@
 		.help = "Only the given settings change. The hardware is changed in the definition,\n"
 			"which libvirt must accept. A running machine keeps its current values until it\n"
 			"is shut down and started again. CDs change at once: the files go into the\n"
-			"drives in order, and the other drives are emptied.\n"
+			"drives in order, and the other drives are emptied. FILE is as in 'vm create'.\n"
 			"\n"
 			"Machines with --autostart start in ascending --order. Each group starts when\n"
 			"all machines of a lower order are running, or after a minute.\n"

@@ -148,7 +148,7 @@ int container_edit(struct container *container, const json_t *changes)
 {
 	int code = VIRT_DONE;
 	for (const struct vm_option *option = vm_options; option->key != NULL; option++) {
-		if (!(option->flags & VM_OPTION_CONTAINERS) &&
+		if (option->guests != VM_OPTION_ALL &&
 		    json_object_get(changes, option->key) != NULL)
 			return virt_fail(VIRT_REFUSED,
 			                 "--%s is for virtual machines: of a container's hardware, "

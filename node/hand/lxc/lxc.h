@@ -11,7 +11,7 @@
  * These words differ from essaim-virt's:
  *
  *     compose UUID JSON             prints a new definition. JSON has "name", "memory", "cpus",
- *                                   "disk", "bridges", and a "template", which is checked
+ *                                   "disk", "bridges", "settings", and a "template" to check
  *     unpack UUID TEMPLATE VOLUME   makes the root file system. Its input is a JSON object with
  *                                   "hostname", "keys", "network", "ip", "gateway" and "dns"
  *     import UUID VOLUME JSON       the same from "parts": [{"path", "at"}], which are folders and

@@ -131,7 +131,7 @@ static int compose_from(struct task *t, const json_t *options)
 		code = card_add(&d, json_string_value(json_array_get(bridges, i)), NULL);
 	t->container.definition = d;
 	if (code == VIRT_DONE)
-		code = container_rewrite(&t->container);
+		code = container_edit(&t->container, json_object_get(options, "settings"));
 	for (uint32_t i = 0; code == VIRT_DONE && i < d.card_count; i++)
 		code = virt_has_link(&(struct vm_need){NEED_BRIDGE, 0, "", d.cards[i].bridge});
 	if (code == VIRT_DONE)

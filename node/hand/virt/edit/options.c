@@ -275,7 +275,9 @@ static const struct accessors {
 	const char *(*write)(xmlDocPtr document, const char *value);
 	json_t *(*read)(xmlDocPtr document);
 } options[] = {
-#define VM_OPTION(key, name, value, kind, flags, level, title, write, read, ...) {key, write, read},
+#define VM_OPTION(key, name, value, kind, fallback, field, guests, flags, level, title, write,     \
+                  read, ...)                                                                       \
+	{key, write, read},
 #include "actions/vm/definition/vm_options.inc"
     {0}};
 
@@ -284,7 +286,7 @@ const char *options_write(xmlDocPtr document, const json_t *values)
 {
 	const struct accessors *again = NULL;
 	for (const struct accessors *o = options; o->key != NULL; o++) {
-		if (json_object_get(values, o->key) == NULL)
+		if (o->write == NULL || json_object_get(values, o->key) == NULL)
 			continue;
 		const char *refusal = o->write(document, edit_text(values, o->key));
 		if (refusal != NULL && again != NULL)

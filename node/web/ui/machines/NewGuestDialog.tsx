@@ -14,6 +14,7 @@ import { firstPossible, HostVerdicts, useHostsByLoad, useHostVerdicts } from "./
 
 const CLOUD_INIT = ["image", "ssh_keys", "user_data", "ip", "gateway", "dns"];
 const PLACED = ["name", "node", "cpus", "memory", "os", "firmware", "autostart", "vlan", ...CLOUD_INIT];
+const CONTAINER_NETWORK = ["ip", "gateway", "dns", "bridge", "network"];
 const UPLOAD = "You can upload one on the page Storage.";
 const KINDS: [string, string][] = [["vm", "Virtual machine"], ["container", "Container"]];
 
@@ -43,7 +44,12 @@ function ContainerOptions(form: Form) {
     <Fields {...form} parameters={parametersNamed(form.command, ["ssh_keys", "autostart"])} />
     <details>
       <summary>Static address and more cards</summary>
-      <Fields {...form} parameters={parametersNamed(form.command, ["ip", "gateway", "dns", "bridge", "network"])} />
+      <Fields {...form} parameters={parametersNamed(form.command, CONTAINER_NETWORK)} />
+    </details>
+    <details>
+      <summary>Other settings</summary>
+      <Fields {...form}
+        parameters={parametersExcept(form.command, [...PLACED, ...CONTAINER_NETWORK, "template", "disk"])} />
     </details>
   </>;
 }

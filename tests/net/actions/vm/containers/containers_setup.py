@@ -36,20 +36,18 @@ def freed_bytes(s: Site, name: str) -> int:
 @case("containers: each has a TLS key of its own, and only a sparse volume returns freed space", lasts=20)
 def key_and_space(clusters: list[Any]) -> None:
     with site(clusters) as s:
-        s.create("web", s.template("tiny.tar.gz", container_template.busybox((KEY, b"known"), (CERTIFICATE, b"known"))))
+        template = s.template("tiny.tar.gz", container_template.busybox((KEY, b"known"), (CERTIFICATE, b"known")))
+        s.create("thick", template)
+        s.start("thick")
+        expect(freed_bytes(s, "thick") < 4 * MIB, "reserved space stays")
+        s.create("web", template, "--sparse", "--description", "a <b> & c", "--tags", "lab", "--order", 3,
+                 "--nodes", "n1", "--apart", "fronts", "--ha", "no", "--autostart")
+        shown = s.run("ct", "show", "web")
+        expect(all(text in shown for text in ("a <b> & c", "lab", "fronts")), f"it has the options of `set`: {shown}")
         s.start("web")
         first = tls_key(s, "web")
         s.sh("web", f"chown 0:107 /{KEY}; chmod 640 /{KEY}")
-        expect(freed_bytes(s, "web") < 4 * MIB, "reserved space stays")
-        s.run("volume", "create", "vms/thin", "32M", "--sparse")
-        with open(s.shared / "thin.raw", "r+b") as thin:
-            thin.write((s.shared / "web.raw").read_bytes())
-        definition = Path(s.c.folder, "thin.xml")
-        definition.write_text(next(s.hosts[1].file("/var/lib/essaim-lxc").glob("*.xml")).read_text()
-                              .replace("/web.raw", "/thin.raw"))
-        s.run("vm", "undefine", "web")
-        s.becomes("web", {})
-        s.run("vm", "define", definition, "--node", "n1")
+        expect(freed_bytes(s, "web") > 10 * MIB, "the space returns")
         s.run("ct", "clone", "web", "twin")
         s.start("twin", boots=2)
         expect(tls_key(s, "twin") != first, "the clone has another key")
@@ -58,7 +56,7 @@ def key_and_space(clusters: list[Any]) -> None:
         s.run("ct", "pause", "twin")
         s.refused("ct", "start", "twin", "--dry-run", says="essaim vm resume twin")
         s.run("ct", "resume", "twin")
-        expect(freed_bytes(s, "twin") > 10 * MIB, "the space returns")
+        expect(freed_bytes(s, "twin") > 10 * MIB, "and so does that of its clone")
 
 
 def has_its_network(s: Site, name: str) -> None:
