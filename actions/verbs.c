@@ -10,6 +10,7 @@
 #include "actions/vm/verb_vm_many.h"
 #include "actions/vm/verb_vm_sync.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/ha/maintenance.h"
 #include "actions/vm/history/revert.h"
 
 static const struct verb *const list[] = {
@@ -66,6 +67,7 @@ static const struct verb *const list[] = {
 	&verb_vm_keep,
 	&verb_vm_sync,
 	&verb_vm_record,
+	&verb_vm_disarm,
 	&verb_vm_rename,
 	&verb_vm_may_start,
 	&verb_node_declare_dead,

@@ -44,6 +44,8 @@ int settings_check(struct gossip *g, const struct command *command, struct error
 		return level_error(g, TURNOVER_LEVEL, error);
 	if (code == 0 && setting == SETTING_ADMIN_TOTP && level_of(g) < LOGIN_LEVEL)
 		return level_error(g, LOGIN_LEVEL, error);
+	if (code == 0 && setting == SETTING_HA_MAINTENANCE && level_of(g) < HA_MAINTENANCE_LEVEL)
+		return level_error(g, HA_MAINTENANCE_LEVEL, error);
 	return code < 0 ? code : setting_check(setting, command->value, error);
 }
 
@@ -78,6 +80,7 @@ bool gossip_setting_at(const struct gossip *g, uint32_t position, struct setting
 	                             .meaning = info->meaning,
 	                             .value = set ? row.value : standard(g, (enum setting)position),
 	                             .set = set,
-	                             .changed_wall = set ? row.changed_wall : 0};
+	                             .changed_wall = set ? row.changed_wall : 0,
+	                             .version = set ? row.version : 0};
 	return true;
 }

@@ -135,6 +135,14 @@ static duration keep_sources(void *context)
 	return gossip_setting_at(c->gossip, SETTING_KEEP_SOURCES, &setting) ? setting_value(SETTING_KEEP_SOURCES, setting.value) : NEVER;
 }
 
+static uint64_t maintenance(void *context)
+{
+	struct coupling *c = context;
+	struct setting_view setting;
+	bool on = gossip_setting_at(c->gossip, SETTING_HA_MAINTENANCE, &setting) && setting_value(SETTING_HA_MAINTENANCE, setting.value) != 0;
+	return on ? setting.version : 0;
+}
+
 static uint64_t generation_id(void *context)
 {
 	struct coupling *c = context;
@@ -153,5 +161,5 @@ static uint32_t level(void *context)
 void view_fill(struct coupling *c)
 {
 	c->view = (struct engine_view){c, applied, row, next_row, member, fact, hooked, fence, guarded, permit_wait, known_as,
-	                               c->settings.engine.weakened, level, keep_sources, generation_id, next_departed};
+	                               c->settings.engine.weakened, level, keep_sources, generation_id, next_departed, maintenance};
 }

@@ -215,6 +215,12 @@ bool ha_next_input(struct ha *ha, struct input *out)
 		                      .publish.key = text_bytes(FACT_KEY_UNABLE)};
 		if (ha->ability.lacking != 0)
 			out->publish.value = (struct bytes){&ha->ability.lacking, 1};
+	} else if (guard->maintenance.fact_due) {
+		ha->guard.maintenance.fact_due = false;
+		*out = (struct input){.kind = INPUT_PUBLISH,
+		                      .publish.key = text_bytes(FACT_KEY_RELEASED)};
+		if (guard->maintenance.confirmed[0] != '\0')
+			out->publish.value = text_bytes(guard->maintenance.confirmed);
 	} else if (ha->status.plan.due) {
 		*out = publish(FACT_KEY_VM_STATUS, &ha->status.plan);
 	} else if (ha->status.accepts.due) {

@@ -5,6 +5,7 @@
  *     ha_guard.c      on a host: permits, the hand's list, arming, and why a machine is off
  *     ha_ability.c    on every node: what it cannot do at present
  *     ha_boot.c       on a host: which machines are due after a boot
+ *     ha_maintenance.c  on a host: disarming for the setting ha-maintenance
  *     ha_reconcile.c  the steps of actions/vm/ha/vm_reconcile.h: starts, records and fences
  *     ha_status.c     whether each machine is protected
  *

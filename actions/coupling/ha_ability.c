@@ -50,7 +50,8 @@ void ha_ability_update(struct ha *ha, const struct engine_view *view,
 	struct bytes published = vm_fact_of(view, ha->self, FACT_KEY_UNABLE);
 	a->fact_due = a->lacking != (published.size > 0 ? published.data[0] : 0);
 	/* On a disk that hangs, the guard might hang too, and the watchdog would reset the host. */
-	bool gives_up = status->write_failed && should_give_up_permit(ha, view);
+	bool gives_up =
+	    status->write_failed && !ha->guard.maintenance.on && should_give_up_permit(ha, view);
 	ha->permits_due = ha->permits_due || gives_up != a->gives_up_permit;
 	a->gives_up_permit = gives_up;
 	a->restarts_in_place = status->write_failed && !gives_up;

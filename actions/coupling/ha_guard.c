@@ -127,31 +127,36 @@ static void check_movable(struct ha *ha, const struct engine_view *view, instant
 	}
 }
 
-static bool arming_is_open(const struct engine_view *view)
+/* A permit that was requested later proves that the ledger shows that operation or its result. */
+bool ha_arming_is_over(const struct ha *ha, const struct engine_view *view,
+                       const struct permit_view *permit, instant since)
 {
 	struct registry_row row;
 	for (uint32_t cursor = 0;
 	     view->next_row(view->context, REGISTRY_OPERATION, &cursor, &row);) {
-		if (bytes_are(text_bytes(row.operation->verb), "arm"))
-			return true;
+		if (bytes_are(text_bytes(row.operation->verb), "arm") &&
+		    ha_is_self(ha, row.operation->targets[0]))
+			return false;
 	}
-	return false;
+	return permit->until.boot - permit->lasts > since;
 }
 
-/*
- * A `vm arm` that passed its check before the machine became immovable may still commit. A permit
- * that was requested later proves that this node's ledger shows that operation or its result.
- */
-static void update_exempt(struct ha_guard *g, const struct engine_view *view,
+/* A `vm arm` that passed its check before the machine became immovable may still commit. */
+static void update_exempt(struct ha *ha, const struct engine_view *view,
                           const struct permit_view *permit)
 {
-	for (uint32_t i = 0; i < g->count; i++) {
-		struct ha_machine *m = &g->list[i];
-		bool proven = permit->until.boot - permit->lasts > m->immovable_since;
-		bool exempt =
-		    m->immovable && !m->armed && (m->exempt || (proven && !arming_is_open(view)));
+	struct ha_guard *g = &ha->guard;
+	for (struct ha_machine *m = g->list; m < g->list + g->count; m++) {
+		bool stays = g->maintenance.may_release ||
+		             (m->immovable && (m->exempt || ha_arming_is_over(ha, view, permit,
+		                                                              m->immovable_since)));
+		bool exempt = stays && !m->armed;
 		g->told = g->told && exempt == m->exempt;
 		m->exempt = exempt;
+		if (g->told_none && !exempt && !m->leaving) { /* The watchdog does not count yet. */
+			g->accepted = (struct deadline){0};
+			g->answered = g->good = g->released = false;
+		}
 	}
 }
 
@@ -167,6 +172,12 @@ static void tell_hand(struct ha_guard *g, const struct permit_view *permit,
 		if (!g->list[i].exempt && !g->list[i].leaving)
 			g->guarded[out->count++] = g->list[i].uuid;
 	}
+	if (g->told_none != (out->count == 0)) {
+		g->told_none = out->count == 0;
+		g->outdated = g->unanswered;
+		g->released = false;
+	}
+	g->unanswered++;
 	out->machines = g->guarded;
 	out->watchdog = permit->watchdog;
 	out->until = g->offered = permit->until;
@@ -176,6 +187,14 @@ static void tell_hand(struct ha_guard *g, const struct permit_view *permit,
 void ha_guard_answered(struct ha *ha, bool good, const char *why)
 {
 	struct ha_guard *g = &ha->guard;
+	if (!good)
+		g->unanswered = g->outdated = 0; /* A hand that is gone answers no further order. */
+	g->unanswered -= g->unanswered > 0;
+	if (g->outdated > 0) {
+		g->outdated--;
+		return;
+	}
+	g->released = g->released || (good && g->told_none);
 	g->answered = true;
 	g->good = good;
 	g->told = g->told && good;
@@ -350,7 +369,11 @@ static void act(struct ha *ha, const struct engine_view *view, const struct perm
 	struct ha_guard *g = &ha->guard;
 	g->synced = true;
 	check_movable(ha, view, now);
-	update_exempt(g, view, permit);
+	if (g->maintenance.on)
+		ha_maintenance_disarm(ha, view, permit, now);
+	update_exempt(ha, view, permit);
+	if (g->maintenance.on)
+		return;
 	if (permit->starts_wait)
 		return; /* A copy must not arm what its original runs without a guard. */
 	for (uint32_t i = 0; i < g->count && g->seen_since != NEVER && !g->shuts_down; i++)
@@ -364,6 +387,7 @@ struct ha_guard_effects ha_guard_step(struct ha *ha, const struct engine_view *v
 	struct ha_guard_effects effects = {0};
 	struct permit_view permit;
 	bool idle = ha_guard_idle(ha);
+	ha_maintenance_notice(ha, view, now->boot);
 	if (g->rows_changed)
 		read_rows(ha, view);
 	if (g->count > 0 || g->foreign_count > 0 || ha->boot.state == HA_BOOT_STARTING)
@@ -384,6 +408,8 @@ struct ha_guard_effects ha_guard_step(struct ha *ha, const struct engine_view *v
 	observe(ha, view, now);
 	if (permit.live && permit.known)
 		act(ha, view, &permit, now->boot);
+	else if (g->maintenance.may_release)
+		update_exempt(ha, view, &permit);
 	tell_hand(g, &permit, &effects);
 	effects.recheck = g->good && ha->operation_count > 0;
 	effects.save = g->synced && update_ran(g);
@@ -403,7 +429,9 @@ bool ha_guards(const struct ha *ha, const struct now *now, const struct vm_uuid 
 	struct permit_view permit;
 	gossip_permit(ha->gossip, now, &permit);
 	*out_why = "its host does not guard it yet";
-	if (!permit.live)
+	if (g->maintenance.on)
+		*out_why = "ha-maintenance is on";
+	else if (!permit.live)
 		*out_why = "this host has no permit from the master";
 	else if (!permit.known)
 		*out_why = "this node's ledger is behind its master's, so the placement may be out "

@@ -5,6 +5,7 @@
 #define ESSAIM_HA_INTERNAL_H
 
 #include "actions/coupling/ha.h"
+#include "actions/vm/ha/maintenance.h"
 #include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/ha/vm_reconcile.h"
 #include "proto/error.h"
@@ -25,7 +26,7 @@ struct ha_machine {
 	                     about it */
 	bool reported;    /* the audit log says why it cannot be armed */
 	bool immovable;   /* it could not run on another host */
-	bool exempt;      /* immovable and certainly not armed, so it runs without a permit */
+	bool exempt;      /* It is not armed and cannot become so, and runs without a permit. */
 	bool ran;         /* it was seen running, and no user has stopped it since */
 	bool interrupted; /* essaim has stopped it or is about to */
 	bool powered_off; /* by its guest or by virsh, and that is not recorded yet */
@@ -36,7 +37,15 @@ struct ha_machine {
 	instant first_seen_at; /* in the list; 0: not tracked yet */
 	instant halted_by;     /* The hand has begun to stop it, and it was not seen off since. */
 	instant immovable_since, stable_at, current_at;
-	instant arm_at, record_at, check_at, options_at; /* the earliest next attempts */
+	instant arm_at, disarm_at, record_at, check_at, options_at; /* the earliest next attempts */
+};
+
+struct ha_maintenance {
+	bool on;
+	bool may_release; /* No `vm arm` of this host can succeed any more. */
+	bool fact_due;
+	instant since;                       /* 0: before this daemon guarded anything */
+	char confirmed[MAINTENANCE_ID_SIZE]; /* the value of FACT_KEY_RELEASED */
 };
 
 struct ha_guard {
@@ -46,6 +55,9 @@ struct ha_guard {
 	uint32_t foreign_count;    /* machines with `ha = restart` on other hosts */
 	bool synced;               /* this process has had a permit, and a ledger as new as that */
 	bool told, answered, good; /* the state of the last order to the hand */
+	bool told_none, released;  /* That order lists no machine; the hand has taken it. */
+	uint32_t unanswered, outdated; /* orders; those of them whose answers must not count */
+	struct ha_maintenance maintenance;
 	char why[ERROR_TEXT_SIZE];
 	struct deadline offered,
 	    accepted;    /* the last permit that was sent to the hand, and the last that it took */
@@ -176,6 +188,14 @@ void ha_read_operations(struct ha *ha, const struct engine_view *view);
 const struct ha_operation *ha_operation_on(const struct ha *ha, const struct vm_uuid *uuid);
 /* Is that machine of this host still to be started in this boot? */
 bool ha_due_at_boot(const struct ha *ha, const struct vm_row *row);
+/* Has every `vm arm` of this host ended that may have passed its check before that time? */
+bool ha_arming_is_over(const struct ha *ha, const struct engine_view *view,
+                       const struct permit_view *permit, instant since);
+void ha_maintenance_notice(struct ha *ha, const struct engine_view *view, instant now);
+/* Needs a ledger that is as new as the permit. */
+void ha_maintenance_disarm(struct ha *ha, const struct engine_view *view,
+                           const struct permit_view *permit, instant now);
+void ha_maintenance_confirm(struct ha *ha, const struct engine_view *view);
 void ha_ability_update(struct ha *ha, const struct engine_view *view,
                        const struct status_view *status, const struct now *now);
 void ha_status_update(struct ha *ha, const struct engine_view *view, const struct now *now);

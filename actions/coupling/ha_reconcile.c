@@ -168,6 +168,7 @@ static bool decide(struct ha *ha, const struct engine_view *view, const struct v
 	                         .armed = vm_armed(row),
 	                         .wanted = row->wanted,
 	                         .locked = ha_operation_on(ha, &row->uuid) != NULL,
+	                         .maintenance = maintenance_id(view) != 0,
 	                         .records = view_level(view) >= VM_WANTED_LEVEL,
 	                         .attempts = attempt != NULL ? attempt->count : 0};
 	if (ha_is_self(ha, row->node) && (row->restart || ha_due_at_boot(ha, row)))
@@ -355,7 +356,8 @@ static bool holds_back_later_orders(struct ha *ha, const struct ha_task *task, i
 	                                     : attempt_find(&ha->reconciler, &task->uuid);
 	if (!vm_status_is_down(status) || status == VM_STATUS_NO_TARGET || attempt == NULL)
 		return false;
-	if (status == VM_STATUS_PERMIT_WAIT || status == VM_STATUS_NEEDS_PROOF)
+	if (status == VM_STATUS_PERMIT_WAIT || status == VM_STATUS_NEEDS_PROOF ||
+	    status == VM_STATUS_SUSPENDED)
 		return false; /* Its new host is silent too, so the first attempt has failed. */
 	if (attempt->fails_over && task->own && status != VM_STATUS_LOCKED)
 		return false; /* It has moved to the master, and only libvirt's report is missing.
@@ -367,7 +369,8 @@ static bool holds_back_later_orders(struct ha *ha, const struct ha_task *task, i
 
 static bool is_about_to_leave(const struct engine_view *view, const struct ha_task *task)
 {
-	if (task->own || !task->armed || task->decision.status == VM_STATUS_NO_TARGET)
+	if (task->own || !task->armed || task->decision.status == VM_STATUS_NO_TARGET ||
+	    task->decision.status == VM_STATUS_SUSPENDED)
 		return false;
 	return task->decision.status != VM_STATUS_PERMIT_WAIT ||
 	       view->permit_wait(view->context, task->host) <= SECOND;
@@ -401,6 +404,7 @@ duration ha_reconcile_step(struct ha *ha, const struct engine_view *view, const 
 		alert = alert || is_about_to_leave(view, task);
 	}
 	ha_status_update(ha, view, now);
+	ha_maintenance_confirm(ha, view);
 	bool may_fence_soon =
 	    any && r->has_fence && status.members_reachable < status.members_total;
 	return alert || may_fence_soon ? ALERT : SECOND;

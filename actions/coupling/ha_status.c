@@ -60,7 +60,9 @@ static struct vm_answer plan_machine(struct ha *ha, struct planner *p, const str
 	failover_offer(p->hosts, m->options.accepted);
 	placement_count_peers(p->view, &task->uuid, p->ignores_groups ? "" : m->options.apart);
 	const struct placement_host *host = placement_best(p->hosts, m->options.memory, 0);
-	if (!task->armed || !ha_guards(ha, now, &task->uuid, &ignored)) {
+	if (ha->guard.maintenance.on) {
+		answer.status = VM_STATUS_MAINTENANCE;
+	} else if (!task->armed || !ha_guards(ha, now, &task->uuid, &ignored)) {
 		answer.status = task->armed && m->hosts_mark != 0 && ha->guard.good
 		                    ? VM_STATUS_UNKNOWN
 		                    : VM_STATUS_NOT_ARMED;

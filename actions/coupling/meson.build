@@ -11,6 +11,7 @@ coupling_sources = files(
   'ha_ability.c',
   'ha_boot.c',
   'ha_guard.c',
+  'ha_maintenance.c',
   'ha_reconcile.c',
   'ha_status.c',
 )

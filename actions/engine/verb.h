@@ -87,6 +87,8 @@ struct engine_view {
 	uint64_t (*generation_id)(void *context);
 	/* Walks the hosts that have left after that time; start with *cursor = 0. Returns 0 at the end. NULL: none has. */
 	node_id (*next_departed)(void *context, instant after_wall, uint32_t *cursor);
+	/* The index of the entry that turned ha-maintenance on. 0, or NULL: it is off. */
+	uint64_t (*maintenance)(void *context);
 };
 
 /* The wire version that every member understands, as this node has applied it. It never falls. */

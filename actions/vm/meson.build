@@ -84,6 +84,7 @@ actions_sources += files(
   'vm_rows.c',
   'ha/vm_since_boot.c',
   'ha/vm_wanted.c',
+  'ha/maintenance.c',
   'volume_disks.c',
   'volume_names.c',
   'definition/xml_walk.c',

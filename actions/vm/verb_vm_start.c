@@ -30,6 +30,7 @@
 #include "actions/vm/ha/vm_since_boot.h"
 #include "actions/vm/ha/vm_wanted.h"
 #include "actions/vm/attachments/attachment_change.h"
+#include "actions/vm/ha/maintenance.h"
 #include "actions/vm/vm_preflight.h"
 
 #define LOOKED_AT (15 * SECOND) /* a node looks at its folders every 5 s */
@@ -55,6 +56,10 @@ static int plan_start(const struct plan_context *context, struct operation_plan 
 	if (r == 0 && arguments_get(context->arguments, "if_wanted") != NULL && (!place.row->restart || place.row->wanted == VM_WANTED_OFF)) {
 		verdict_why(why, STEP_FAILED, "it was stopped meanwhile");
 		r = -EALREADY;
+	}
+	if (r == 0 && arguments_get(context->arguments, "if_wanted") != NULL && place.leaves != LEAVE_NOT && maintenance_id(context->view) != 0) {
+		verdict_why(why, STEP_FAILED, "fail-over is suspended by ha-maintenance");
+		r = -EPERM;
 	}
 	if (r == 0)
 		r = vm_startable(context, &place, why);

@@ -12,6 +12,7 @@ node_sources += files(
   'rekey.c',
   'requests.c',
   'requests_backups.c',
+  'ha_maintenance.c',
   'requests_cluster.c',
   'requests_engine.c',
   'requests_events.c',

@@ -4,6 +4,7 @@
 #include "node/control/control_request.h"
 #include "node/control/control_verbs.h"
 #include "proto/records/setting.h"
+#include "node/requests/ha_maintenance.h"
 #include "proto/text/text.h"
 
 /* ---- settings ---- */
@@ -43,7 +44,10 @@ void verb_cluster_set(struct client *client, const json_t *args)
 		return;
 	}
 	client->kept = json_pack("{s:O, s:s}", "name", json_object_get(args, "name"), "value", stored);
-	client_ask(client, &command, render_setting);
+	if (bytes_are(command.key, setting_info(SETTING_HA_MAINTENANCE)->name) && setting_value(SETTING_HA_MAINTENANCE, command.value) != 0)
+		ha_maintenance_begin(client, &command);
+	else
+		client_ask(client, &command, render_setting);
 }
 
 /* ---- the master's seat ---- */

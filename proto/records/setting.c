@@ -24,6 +24,7 @@ struct row {
 
 static const struct word voters_words[] = {{"auto", 0}, {"3", 3}, {"5", 5}, {"7", 7}, {NULL, 0}};
 static const struct word off_words[] = {{"off", 0}, {NULL, 0}};
+static const struct word switch_words[] = {{"off", 0}, {"on", 1}, {NULL, 0}};
 static const struct word required_words[] = {{"optional", 0}, {"required", 1}, {NULL, 0}};
 static const struct word profile_words[] = {
 	{"default", PROFILE_DEFAULT}, {"lan", PROFILE_LAN}, {NULL, 0}};
@@ -57,6 +58,9 @@ static const struct row rows[SETTINGS] = {
 	[SETTING_ADMIN_TOTP] = {{"admin-totp", "optional", "optional or required",
 		"if required, a user with the role admin may only read until they have set up TOTP"},
 		required_words, 0, 0},
+	[SETTING_HA_MAINTENANCE] = {{"ha-maintenance", "off", "on or off",
+		"if on, no guest fails over, and HA guests keep running without a master"},
+		switch_words, 0, 0},
 };
 
 const struct setting_info *setting_info(enum setting setting)

@@ -14,6 +14,7 @@
  *     ha-watchdog     4s to 10s        10s        gossip/ledger/permit: from its end to the host's reset
  *     forget-after    off, 10s to 3650d  off      gossip/cluster/turnover: until an unreachable member is dropped
  *     admin-totp      optional, required  optional  node/access: whether an admin without TOTP may only read
+ *     ha-maintenance  off, on          off        actions/vm/ha/maintenance: suspends fail-over and the guard
  */
 #ifndef ESSAIM_SETTING_H
 #define ESSAIM_SETTING_H
@@ -33,9 +34,11 @@ enum setting {
 	SETTING_HA_WATCHDOG,
 	SETTING_FORGET_AFTER,
 	SETTING_ADMIN_TOTP,
+	SETTING_HA_MAINTENANCE,
 	SETTINGS /* how many */
 };
 
+#define HA_MAINTENANCE_LEVEL 7
 #define SETTING_NAME_MAX 31
 #define SETTING_VALUE_MAX 31 /* of any legal value, as text */
 

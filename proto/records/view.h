@@ -127,6 +127,7 @@ struct setting_view {
 	struct bytes value; /* committed, or the standard one; valid until the next call */
 	bool set;           /* somebody set it */
 	instant changed_wall;
+	uint64_t version; /* the index of that entry */
 };
 
 #define VOTERS_WHY_MAX 320

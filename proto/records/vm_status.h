@@ -22,6 +22,7 @@
 	S(9, UNCHECKED, "unchecked", "no other host has checked its definition yet") \
 	S(10, NO_MEMORY, "no_memory", "the other hosts lack the memory for all machines of its host") \
 	S(11, NO_ALLOWED_HOST, "no_allowed_host", "its rule (vm set --nodes) allows no other reachable host that accepts virtual machines") \
+	S(12, MAINTENANCE, "maintenance", "fail-over is suspended until 'essaim cluster set ha-maintenance off'") \
 	S(32, PERMIT_WAIT, "permit_wait", "its host is silent, and its permit has not expired yet") \
 	S(33, NEEDS_PROOF, "needs_proof", "its host is silent and must be fenced or declared dead, or has left the cluster") \
 	S(34, LOCKED, "locked", "an operation on it is still open") \
@@ -33,7 +34,8 @@
 	S(40, NO_LIBVIRT, "no_libvirt", "libvirt does not answer on its host, so its state is unknown") \
 	S(41, HOST_STOPS, "host_stops", "its host is shutting down") \
 	S(42, COPY_IN_DOUBT, "copy_in_doubt", "a host that was lost in a seizure may have newer data: 'essaim vm start' accepts that") \
-	S(43, CANNOT_WRITE, "cannot_write", "its host cannot write to its data folder, and so can start nothing")
+	S(43, CANNOT_WRITE, "cannot_write", "its host cannot write to its data folder, and so can start nothing") \
+	S(44, SUSPENDED, "suspended", "its host is silent, and fail-over is suspended by ha-maintenance")
 /* clang-format on */
 
 enum vm_status {

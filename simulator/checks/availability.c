@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "actions/vm/ha/maintenance.h"
 #include "actions/vm/ha/vm_failover.h"
 #include "actions/vm/replicas/vm_replicas.h"
 #include "actions/vm/vm_ready.h"
@@ -153,8 +154,9 @@ static bool has_host(struct world *w, const struct engine_view *view, const stru
 	for (uint32_t i = 0; view->member(view->context, i, &member); i++) {
 		const struct machine *m = world_find(w, member.id);
 		if (m != NULL && m->id == member.id && member.role != ROLE_WITNESS &&
-		    (vm_armed(row) || member.id == row->node) && m->guest.condition == HOST_SOUND &&
-		    mirrors_has_copy(w, m, guest) && m->guest.condition_since < *out_since &&
+		    ((vm_armed(row) && maintenance_id(view) == 0) || member.id == row->node) &&
+		    m->guest.condition == HOST_SOUND && mirrors_has_copy(w, m, guest) &&
+		    m->guest.condition_since < *out_since &&
 		    !vm_replicas_outdated_on(view, vm_replicas_of(view, row), member.id))
 			*out_since = m->guest.condition_since;
 	}

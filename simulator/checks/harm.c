@@ -1,5 +1,6 @@
 #include "simulator/checks/harm.h"
 
+#include "actions/vm/ha/maintenance.h"
 #include "simulator/faults/host_changes.h"
 #include "simulator/world/world.h"
 
@@ -18,10 +19,21 @@ void harm_watch(struct world *w, const struct machine *master, bool undisturbed)
 	}
 }
 
+static bool confirms_maintenance(struct world *w, const struct machine *m)
+{
+	struct now now = machine_now(w, m);
+	return machine_runs(m) && m->engine.coupling != NULL &&
+	       maintenance_is_confirmed(coupling_view(m->engine.coupling, &now), m->id);
+}
+
 void harm_guard_halts(struct world *w, const struct machine *m)
 {
 	const struct guest *g = &m->guest;
 	uint32_t stopped = g->runs & g->listed;
+	if (stopped != 0 && confirms_maintenance(w, m))
+		world_violation(w, "harm",
+		                "'%s' stops a guest, though it has confirmed ha-maintenance",
+		                m->name);
 	if (stopped != 0 && g->served_since != 0 && w->now - g->served_since > SERVED_WITHIN &&
 	    w->now - w->operations.guests.checked_at < WATCH_GAP)
 		world_violation(

@@ -14,6 +14,7 @@
 #include "actions/verbs.h"
 #include "actions/vm/replicas/verb_drbd_fence.h"
 #include "actions/vm/ha/vm_wanted.h"
+#include "actions/vm/ha/maintenance.h"
 #include "simulator/world/world.h"
 
 #define WORK_MIN (2 * MILLISECOND)
@@ -26,7 +27,7 @@
 
 /* ---- life ---- */
 
-static const struct verb *const list[] = {&verb_thing_make, &verb_thing_move, &verb_vm_start, &verb_vm_arm, &verb_vm_set, &verb_vm_record,
+static const struct verb *const list[] = {&verb_thing_make, &verb_thing_move, &verb_vm_start, &verb_vm_arm, &verb_vm_disarm, &verb_vm_set, &verb_vm_record,
                                           &verb_vm_stop, &verb_vm_shutdown, &verb_vm_reboot, &verb_vm_reset, &verb_vm_pause, &verb_vm_resume,
                                           &verb_vm_rename, &verb_vm_undefine, &verb_vm_confirm,
                                           &verb_vm_migrate, &verb_vm_migrate_live, &verb_node_declare_dead,

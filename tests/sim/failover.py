@@ -3,6 +3,7 @@
 
 Three machines run on three to six nodes, of which some do not vote and one may be a witness. Nobody starts a machine
 by hand. The simulator itself checks that none runs twice or on a witness, and that each runs somewhere in time.
+Each seed is played a second time while ha-maintenance is turned on and off.
 """
 import argparse
 import os
@@ -33,7 +34,16 @@ def fault(draw, nodes):
     ])
 
 
-def play(seed):
+def switch_maintenance(steps, nodes, draw):
+    """Changes ha-maintenance between the steps, often only a moment before the next fault."""
+    for step in steps:
+        yield step
+        while step.startswith("run ") and draw.random() < 0.4:
+            yield f"set {draw.choice(nodes)} ha-maintenance {draw.choice(['on', 'off'])}"
+            yield f"run {draw.choice([1, 5, 50, 1100, 3000, 8000])}ms"
+
+
+def play(seed, maintenance=False):
     draw = random.Random(seed)
     nodes = list("abcdef"[:draw.randint(3, 6)])
     witness = draw.choice([None, "c"])
@@ -52,6 +62,8 @@ def play(seed):
             steps += begin + [f"run {draw.randint(6000, 50000)}ms"]
         steps += draw.choice([[], ["run 110s"]]) + [step for _, end in faults for step in end]
         steps += [f"start {node}" for node in nodes] + [f"run {draw.randint(1, 40)}s"]
+    if maintenance:
+        steps = list(switch_maintenance(steps, nodes, settings))
     return "\n".join(steps + ["run 80s", "expect one master", ""])
 
 
@@ -64,16 +76,18 @@ def main():
     failed = 0
     if os.environ.get("ESSAIM_SWEEP_SECONDS"):  # tools/test --long searches new seeds
         options.first, options.seeds = int(time.time()), 1000
-    for seed in range(options.first, options.first + options.seeds):
+    seeds = range(options.first, options.first + options.seeds)
+    plays = [(seed, play(seed, maintenance)) for seed in seeds for maintenance in (False, True)]
+    for seed, text in plays:
         with tempfile.NamedTemporaryFile("w", suffix=".play") as file:
-            file.write(play(seed))
+            file.write(text)
             file.flush()
             done = subprocess.run([options.binary, "play", "--rewrite", file.name], capture_output=True, text=True,
                                   timeout=600)
         if done.returncode:
             failed += 1
-            print(f"not ok seed {seed}: {done.stdout}{done.stderr}{'; '.join(play(seed).splitlines())}")
-    print(f"{options.seeds - failed} passed, {failed} failed, 0 skipped")
+            print(f"not ok seed {seed}: {done.stdout}{done.stderr}{'; '.join(text.splitlines())}")
+    print(f"{len(plays) - failed} passed, {failed} failed, 0 skipped")
     return 1 if failed else 0
 
 

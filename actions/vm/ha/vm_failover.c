@@ -1,6 +1,7 @@
 #include "actions/vm/ha/vm_failover.h"
 
 #include "actions/vm/ha/ability.h"
+#include "actions/vm/ha/maintenance.h"
 #include "actions/vm/ha/placement_rule.h"
 #include "actions/vm/migration/vm_portable.h"
 #include "actions/vm/replicas/vm_replicas.h"
@@ -143,6 +144,7 @@ struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_ro
 		return found;
 	if (!answers(view, row->node)) {
 		answer.status = row->wanted == VM_WANTED_OFF ? VM_STATUS_STOPPED
+		                : maintenance_id(view) != 0  ? VM_STATUS_SUSPENDED
 		                : vm_armed(row)              ? VM_STATUS_PERMIT_WAIT
 		                                             : VM_STATUS_NEEDS_PROOF;
 		return answer;
@@ -150,8 +152,13 @@ struct vm_answer vm_status_of(const struct engine_view *view, const struct vm_ro
 	vm_answer_find(vm_fact_of(view, row->node, FACT_KEY_VM_STATUS), &row->uuid, &answer);
 	if (answer.status == VM_STATUS_PROTECTED && row->wanted == VM_WANTED_OFF)
 		answer.status = VM_STATUS_UNKNOWN; /* A start or a stop is not recorded yet. */
-	if (!vm_armed(row) &&
-	    (answer.status == VM_STATUS_PROTECTED || answer.status == VM_STATUS_UNKNOWN))
+	if (answer.status == VM_STATUS_MAINTENANCE)
+		answer.status = VM_STATUS_UNKNOWN; /* The ledger is newer than the report. */
+	if (maintenance_id(view) != 0 && answer.status != VM_STATUS_STOPPED &&
+	    !vm_status_is_down(answer.status))
+		answer.status = VM_STATUS_MAINTENANCE;
+	else if (!vm_armed(row) &&
+	         (answer.status == VM_STATUS_PROTECTED || answer.status == VM_STATUS_UNKNOWN))
 		answer.status = VM_STATUS_NOT_ARMED;
 	else if (answer.status == VM_STATUS_PROTECTED &&
 	         (!answers(view, answer.value) ||

@@ -47,7 +47,8 @@ static struct vm_decision on_own_host(const struct vm_situation *s)
 		return wait_for(VM_STATUS_NO_PERMIT);
 	if (!s->observed_is_current)
 		return wait_for(VM_STATUS_STARTING);
-	bool gives_up = s->ha && s->attempts % (VM_LOCAL_ATTEMPTS + 1) == VM_LOCAL_ATTEMPTS;
+	bool gives_up =
+	    s->ha && !s->maintenance && s->attempts % (VM_LOCAL_ATTEMPTS + 1) == VM_LOCAL_ATTEMPTS;
 	return start(s, gives_up ? VM_STEP_START_ELSEWHERE : VM_STEP_START);
 }
 
@@ -55,6 +56,8 @@ static struct vm_decision on_master(const struct vm_situation *s)
 {
 	if (!should_run(s))
 		return wait_for(VM_STATUS_STOPPED);
+	if (s->maintenance)
+		return wait_for(VM_STATUS_SUSPENDED);
 	if (!s->armed && !leave_is_sure(s->proof))
 		return wait_for(VM_STATUS_NEEDS_PROOF);
 	if (s->proof == LEAVE_NOT) {

@@ -29,6 +29,7 @@ struct vm_situation {
 	bool presumed; /* It should run according to the reports. This stands in for UNKNOWN. */
 	bool locked;   /* An operation on it is open. */
 	bool own;      /* It is placed on this node. */
+	bool maintenance;
 	/* On its own host. */
 	enum vm_observed observed;
 	bool observed_is_current; /* The observation is newer than the last operation on it. */

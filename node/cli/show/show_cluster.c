@@ -116,6 +116,10 @@ void show_cluster(const struct invocation *in, const json_t *result)
 void show_setting(const struct invocation *in, const json_t *result)
 {
 	printf("%s = %s\n", json_text(result, "name"), json_text(result, "value"));
+	const json_t *unreachable = json_member(result, "unreachable");
+	for (size_t i = 0; i < json_array_size(unreachable); i++)
+		fprintf(stderr, "warning: %s is unreachable and has not confirmed: its HA guests may stop, and do not fail over\n",
+		        json_string_value(json_array_get(unreachable, i)));
 }
 
 /* ---- backup, restore ---- */

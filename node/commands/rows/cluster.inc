@@ -84,7 +84,10 @@
 		.summary = "change a setting for the whole cluster",
 		.help = "Settings are stored in the ledger, so they are the same on all nodes. A change\n"
 			"that is unsafe to make at once, such as the lease timing or the number of\n"
-			"voters, is applied in steps. 'essaim cluster show' shows the progress.",
+			"voters, is applied in steps. 'essaim cluster show' shows the progress.\n"
+			"\n"
+			"'ha-maintenance on' returns when every reachable host has stopped guarding its\n"
+			"guests. If that takes longer than --timeout, it exits with 4 and stays on.",
 		.examples = {{"essaim cluster set voters 5", "five voters, if there are enough members"},
 			     {"essaim cluster set profile lan", "replace a dead master faster"}},
 		.show = CLIENT(show_setting),

@@ -56,6 +56,7 @@ def sessions_after_upgrade(clusters: list[Any]) -> None:
     elsewhere("GET /v1/session", status=401)
     expect(page("POST /v1/session/totp-secret", status=409)["error"]["code"] == "upgrade_required", "no TOTP yet")
     expect(c.essaim(2, "cluster", "set", "admin-totp", "required", check=False).returncode != 0, "nor its setting")
+    expect(c.essaim(2, "cluster", "set", "ha-maintenance", "off", check=False).returncode != 0, "nor ha-maintenance")
     page("PATCH /v1/users/ops", {"role": "viewer"})
     Client(elsewhere.web).log_in("ops", PASSWORD)  # The old daemon reads the row that the new one wrote.
     elsewhere = Client(elsewhere.web, page.log_in("ops", PASSWORD).headers["Cookie"].split("=")[1])
