@@ -107,6 +107,8 @@ def finish(b: Browser, button: str, title: str) -> None:
         b.run("document.documentElement.dataset.theme = 'dark'")
         b.shot("filled-" + re.sub(r"\W+", "-", title))
         b.resize(*DESKTOP)
+    # A dry run is refused, and repeated, while a host has not reported the previous change.
+    b.until(lambda: not re.search("Checking…|Dry run:|would be refused", b.text("dialog")), "no dry run objects")
     b.submit(button)
     b.succeeds(title)
 
@@ -198,9 +200,14 @@ def changes_hardware(v: Vault, b: Browser) -> None:
     expect(not shown(v.s, "db", "hardware")["hardware"].get("host_devices"), "it is detached")
 
 
+def stored_job(v: Vault, name: str) -> Any:
+    v.c.wait_caught_up(1)
+    return v.c.essaim(1, "job", "show", name)
+
+
 def schedules(v: Vault, b: Browser) -> None:
     def job() -> Any:
-        return v.c.essaim(1, "job", "show", "nightly")
+        return stored_job(v, "nightly")
 
     def choose(item: str) -> None:
         b.click("Actions for the job nightly")
@@ -249,7 +256,7 @@ def edit_new_job(v: Vault, b: Browser, name: str, line: str) -> None:
 
 def saved_job(v: Vault, b: Browser, name: str) -> Any:
     finish(b, "Save", f"Edit {name}")
-    return v.c.essaim(1, "job", "show", name)
+    return stored_job(v, name)
 
 
 def edits_jobs(v: Vault, b: Browser) -> None:
@@ -283,21 +290,28 @@ def edits_jobs(v: Vault, b: Browser) -> None:
     expect(job["arguments"] == {"all": "yes", "keep": "30"}, f"no exclusion and no repository: {job}")
 
 
+def rename(v: Vault, old: str, new: str) -> None:
+    v.run("vm", "rename", old, new)
+    for node in v.c:
+        v.s.h.become(node.index, old, {})
+
+
 def follows_names(v: Vault, b: Browser) -> None:
     b.go("machines/db/hardware")
     b.press("[title='essaim vm detach db vda']")
     b.sees("The dry run passed")
-    v.run("vm", "rename", "db", "old")
-    v.run("vm", "rename", "web", "db")
+    rename(v, "db", "old")
+    rename(v, "web", "db")
     b.sees("Another guest is now called db")
     b.disabled("Detach")
     b.go("backups")
-    b.press(BACKUP_MENU)
+    b.click(f"Actions for the backup {v.listed()[0]['id']}")  # The cached list may have the deleted one.
     b.click("Restore…")
     b.sees("Restore old", "The dry run passed", "Type old", within="dialog")
-    v.run("vm", "rename", "db", "old-restored")
+    rename(v, "db", "old-restored")
     b.go("machines/old/backups")
-    b.sees("old-restored", "Earlier states")
+    b.sees("old-restored", within=".sidebar")  # The task bar has the name before the list of guests does.
+    b.sees("Earlier states")
     b.press(BACKUP_MENU)
     b.click("Restore a copy…")
     b.sees("--as old-restored2", "The dry run passed")
