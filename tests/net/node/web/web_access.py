@@ -20,6 +20,7 @@ RANKS = ["anyone", "viewer", "operator", "admin"]
 def cluster(clusters: list[Any], count: int) -> Any:
     c = new(clusters, count).start().form()
     wait_for_level(c)
+    c.wait_out_quarantine()  # A node that names no master answers a log-in before the others know the session.
     return c
 
 

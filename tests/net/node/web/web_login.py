@@ -1,5 +1,6 @@
 """Sessions across nodes, restarts and partitions, and TOTP with oathtool as the user's device."""
 import base64
+import contextlib
 import json
 import struct
 import subprocess
@@ -30,6 +31,7 @@ class Site:
         for node in self.c:
             self.give_clock(node)
         wait_for_level(self.c.start().form())
+        self.c.wait_out_quarantine()
         self.webs = {node.index: Web(clusters, self.c, node.index) for node in self.c}
 
     def give_clock(self, node: Any) -> None:
@@ -71,6 +73,15 @@ class Site:
         daemon.start()
 
 
+def stored_bytes(node: Any) -> bytes:
+    """A new file may replace the old one meanwhile, so it is read first."""
+    stored = b""
+    for path in sorted(Path(node.data).iterdir(), reverse=True):
+        with contextlib.suppress(FileNotFoundError):
+            stored += path.read_bytes() if path.is_file() else b""
+    return stored
+
+
 def becomes(client: Client, status: int, what: str) -> None:
     wait_for(lambda: client.send("GET /v1/session").status == status, what, step=0.2)
 
@@ -94,7 +105,7 @@ def shared_sessions(clusters: list[Any]) -> None:
     site = Site(clusters, 3)
     c = site.c
     add_user(c, "ops", "admin")
-    master = c.master()
+    master = wait_for(c.master, "there is a master")
     lone = c.other(master)
     here, there = site.webs[master], site.webs[lone]
     site.set_clock(lone, 48 * HOUR)
@@ -125,7 +136,7 @@ def shared_sessions(clusters: list[Any]) -> None:
     expect(b"unauthenticated" in watch.rest(), "the log-out has reached the other node")
     site.on(lone, kept)("GET /v1/users")
     becomes(site.on(master, alone), 200, "the session from the partition is valid elsewhere")
-    stored = b"".join(path.read_bytes() for path in Path(c[lone].data).iterdir() if path.is_file())
+    stored = stored_bytes(c[lone])
     secret = alone.headers["Cookie"].split("=")[1]
     expect(secret.encode() not in stored and bytes.fromhex(secret) not in stored, "only a hash is stored")
     expect("sessions" not in json.dumps(kept("GET /v1/audit")), "log-ins do not fill the audit log")
@@ -140,6 +151,7 @@ def shared_sessions(clusters: list[Any]) -> None:
         client("GET /v1/session", status=401)
     Client(there)("POST /v1/session", {"link": link}, 401)
 
+    c.wait_out_quarantine()
     last = Client(there).follow_link()
     site.on(master, last)("GET /v1/session")
     c[lone].terminate()
@@ -186,7 +198,7 @@ def enrol(site: Site, root: Client) -> str:
 
 
 def codes_without_master(site: Site, secret: str) -> None:
-    master = site.c.master()
+    master = wait_for(site.c.master, "there is a master")
     web = site.webs[site.c.other(master)]
     site.cut_off(web.node)
     without_master(site.c, web.node)
@@ -219,6 +231,7 @@ def totp(clusters: list[Any]) -> None:
     expect("clock is wrong; the clock of 'n1'" in attempt(web, site.next_code(secret, 300))["why"], "it names the skew")
     codes_without_master(site, secret)
 
+    site.c.wait_whole()  # A node that misses the master counts guesses by itself.
     site.sync()
     answers = at_once(site, site.next_code(secret, HOUR), 4)
     expect(sum("locked" not in answer["error"]["why"] for answer in answers) == 10, answers)

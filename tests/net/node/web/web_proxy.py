@@ -34,10 +34,11 @@ def one_session(c: Any, proxy: Nginx) -> dict[str, str]:
 
 def addresses(c: Any, proxy: Nginx, direct: Web, nodes: dict[str, str]) -> None:
     guesser, neighbour, *_ = (Client(proxy, source=source) for source, node in nodes.items() if node == "n1")
+    # This comes first, because one address in a thousand shares the guesser's allowance.
+    Client(direct, source="127.0.0.5")("POST /v1/session", GUESS, 401, X_Forwarded_For="127.0.0.6")
     wait_for(lambda: guesser.send("POST /v1/session", GUESS, X_Forwarded_For=neighbour.source).status == 429,
              "wrong passwords are throttled", 120)
     neighbour.log_in("ops", PASSWORD)
-    Client(direct, source="127.0.0.5")("POST /v1/session", GUESS, 401, X_Forwarded_For="127.0.0.6")
     for source in (guesser.source, "127.0.0.5"):
         wait_for(lambda: f"unknown user from {source}" in c[1].tail(200), "the log has the true address")
 
@@ -80,5 +81,4 @@ def behind_nginx(clusters: list[Any]) -> None:
     proxy = Nginx(clusters, *webs)
     api(proxy, add_token(c, "ci", "admin"))
     addresses(c, proxy, webs[0], one_session(c, proxy))
-    c.wait_out_quarantine()
     pages(c, webs, proxy, Browser(clusters, c.folder))
