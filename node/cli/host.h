@@ -9,5 +9,6 @@
 
 /* `node declare-dead`: somebody types the name, or a fence is asked. */
 int host_dead_perform(struct invocation *in, struct failure *f);
+int host_ok_to_stop_perform(struct invocation *in, struct failure *f);
 
 #endif

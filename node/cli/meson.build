@@ -30,6 +30,7 @@ cli_sources = files(
   'main.c',
   'terminal/man.c',
   'terminal/nearest.c',
+  'ok_to_stop.c',
   'operation.c',
   'local/extract.c',
   'local/output_file.c',

@@ -123,6 +123,21 @@ Version:
   required: [version, wire_min, wire_max]
   properties: {version: {type: string}, wire_min: {type: integer}, wire_max: {type: integer}}
 Position: {type: object, required: [applied], properties: {applied: {type: integer}}}
+StopCheck:
+  type: object
+  required: [node, ok, reasons]
+  properties:
+    node: {type: string}
+    ok: {type: boolean, description: Whether the node can be stopped now.}
+    reasons:
+      type: array
+      items:
+        type: object
+        required: [kind, why, command]
+        properties:
+          kind: {type: string, enum: [no_master, majority, guest, operation, copy, unknown]}
+          why: {type: string}
+          command: {type: string, description: What would help.}
 LogEntry:
   type: object
   required: [time, rule, level, subject, other, text]

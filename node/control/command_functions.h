@@ -11,6 +11,7 @@
 #include "node/requests/backup_files.h"
 #include "node/requests/browse.h"
 #include "node/requests/inquiry.h"
+#include "node/requests/ok_to_stop.h"
 #include "node/requests/requests_backups.h"
 #include "node/requests/requests_identity.h"
 #include "node/requests/watch.h"

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "node/observe/usage_history.h"
+#include "node/requests/ok_to_stop.h"
 #include "node/requests/storages.h"
 #include "node/runner/hand_client.h"
 #include "node/runner/step_log.h"
@@ -107,6 +108,8 @@ static json_t *own_answer(const struct body *body, const char *word, const char 
 		return usage_history_json(body->usage_history, argument);
 	if (strcmp(word, "host-usage") == 0)
 		return json_pack("{s:o}", "samples", usage_history_of_host(body->usage_history, strcmp(argument, "latest") == 0));
+	if (strcmp(word, OK_TO_STOP_WORD) == 0)
+		return ok_to_stop_answer(body, argument);
 	if (strcmp(word, "steps") == 0)
 		return step_log_json(body->gossip, strtoull(argument, NULL, 10));
 	return NULL;

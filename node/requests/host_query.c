@@ -17,10 +17,18 @@ struct question {
 	char node[NAME_MAX_SIZE + 1], argument[NAME_MAX_SIZE + 1];
 };
 
+struct query_form {
+	bool as_text;
+	duration patience;
+};
+
+static const struct query_form usual_form = {false, HOST_QUERY_PATIENCE};
+
 struct query {
 	LIST_ENTRY(query) link;
 	struct body *body;
 	json_t *awaited, *answers; /* by node: the number of a question, and its answer */
+	bool as_text;
 	struct event *timer;
 	host_query_ready *ready;
 	void *context;
@@ -46,12 +54,13 @@ static void on_timer(evutil_socket_t none, short what, void *context)
 	end_query(r, r->answers);
 }
 
-static json_t *answer_of(const struct body *body, struct bytes said, const char *why)
+static json_t *answer_of(const struct body *body, struct bytes said, const char *why, bool as_text)
 {
 	if (why[0] != '\0')
 		return json_string(tunnels_told_cause(body->tunnels) == CAUSE_TIMED_OUT ? TOO_SLOW
 		                                                                        : why);
-	json_t *answer = json_loadb((const char *)said.data, said.size, 0, NULL);
+	json_t *answer = as_text ? json_pack("{s:s%}", "text", (const char *)said.data, said.size)
+	                         : json_loadb((const char *)said.data, said.size, 0, NULL);
 	if (json_is_object(answer))
 		return answer;
 	json_decref(answer);
@@ -67,17 +76,15 @@ static void on_answer(struct body *body, uint64_t number, struct tunnel *none, s
 		q = LIST_NEXT(q, link);
 	if (q == NULL)
 		return;
-	json_t *answer = answer_of(body, said, why);
 	LIST_FOREACH(r, &queries, link)
 	{
 		if ((uint64_t)json_integer_value(json_object_get(r->awaited, q->node)) != number)
 			continue;
-		json_object_set(r->answers, q->node, answer);
+		json_object_set_new(r->answers, q->node, answer_of(body, said, why, r->as_text));
 		json_object_del(r->awaited, q->node);
 		if (json_object_size(r->awaited) == 0)
 			event_active(r->timer, EV_TIMEOUT, 0);
 	}
-	json_decref(answer);
 	LIST_REMOVE(q, link);
 	free(q);
 }
@@ -114,8 +121,8 @@ static uint64_t ask_host(struct body *body, const char *name, const char *word,
 	return q->number;
 }
 
-void host_query(struct body *body, const char *word, json_t *nodes, host_query_ready *ready,
-                void *context)
+static void begin_query(struct body *body, const char *word, struct query_form form, json_t *nodes,
+                        host_query_ready *ready, void *context)
 {
 	struct timeval patience;
 	const char *name;
@@ -130,6 +137,7 @@ void host_query(struct body *body, const char *word, json_t *nodes, host_query_r
 	*r = (struct query){.body = body,
 	                    .awaited = json_object(),
 	                    .answers = json_object(),
+	                    .as_text = form.as_text,
 	                    .timer = timer,
 	                    .ready = ready,
 	                    .context = context};
@@ -142,8 +150,14 @@ void host_query(struct body *body, const char *word, json_t *nodes, host_query_r
 		if (number != 0)
 			json_object_set_new(r->awaited, name, json_integer((json_int_t)number));
 	}
-	duration_timeval(json_object_size(r->awaited) > 0 ? HOST_QUERY_PATIENCE : 0, &patience);
+	duration_timeval(json_object_size(r->awaited) > 0 ? form.patience : 0, &patience);
 	evtimer_add(timer, &patience);
+}
+
+void host_query(struct body *body, const char *word, json_t *nodes, host_query_ready *ready,
+                void *context)
+{
+	begin_query(body, word, usual_form, nodes, ready, context);
 }
 
 struct waiting_client {
@@ -160,8 +174,8 @@ static void finish_client(struct body *body, const json_t *answers, void *contex
 	free(waiting);
 }
 
-void host_query_for(struct client *client, const char *word, json_t *nodes,
-                    host_query_finish *finish)
+static void query_for(struct client *client, const char *word, struct query_form form,
+                      json_t *nodes, host_query_finish *finish)
 {
 	struct waiting_client *waiting =
 	    json_object_size(nodes) == 0 ? NULL : malloc(sizeof *waiting);
@@ -170,8 +184,20 @@ void host_query_for(struct client *client, const char *word, json_t *nodes,
 		return;
 	}
 	*waiting = (struct waiting_client){client->id, finish};
-	client_limit(client, HOST_QUERY_PATIENCE + ANSWER_GRACE);
-	host_query(client->body, word, nodes, finish_client, waiting);
+	client_limit(client, form.patience + ANSWER_GRACE);
+	begin_query(client->body, word, form, nodes, finish_client, waiting);
+}
+
+void host_query_for(struct client *client, const char *word, json_t *nodes,
+                    host_query_finish *finish)
+{
+	query_for(client, word, usual_form, nodes, finish);
+}
+
+void host_query_text_for(struct client *client, const char *word, duration patience, json_t *nodes,
+                         host_query_finish *finish)
+{
+	query_for(client, word, (struct query_form){true, patience}, nodes, finish);
 }
 
 void host_queries_stop(void)

@@ -27,6 +27,9 @@ typedef void host_query_finish(struct client *client, const json_t *answers);
 /* The same for a client. `finish` is called only if the client is still there. */
 void host_query_for(struct client *client, const char *word, json_t *nodes,
                     host_query_finish *finish);
+/* For a word whose answer is not a JSON object. Each answer becomes {"text": TEXT}. */
+void host_query_text_for(struct client *client, const char *word, duration patience, json_t *nodes,
+                         host_query_finish *finish);
 
 /* Ends all requests. */
 void host_queries_stop(void);

@@ -8,6 +8,7 @@ node_sources += files(
   'inquiry.c',
   'locate.c',
   'near_names.c',
+  'ok_to_stop.c',
   'preflight.c',
   'rekey.c',
   'requests.c',

@@ -63,6 +63,27 @@
 		PROCEDURE(procedure_node_evacuate),
 	},
 	{
+		.noun = "node", .verb = "ok-to-stop",
+		.arguments = {NODE_NAME},
+		.options = {{"wait", NULL, "wait", OPTION_FLAG, NULL, "repeat the check until it passes, or until --timeout"}},
+		.summary = "check whether a node can be stopped now",
+		.help = "Exits with 0 only if stopping the node costs no majority, no running guest and\n"
+			"no last current copy of a DRBD resource. Otherwise it lists the reasons and\n"
+			"exits with 1, or with 3 if there is no master. Whatever cannot be confirmed\n"
+			"counts as a reason.\n"
+			"\n"
+			"The answer reserves nothing, and assumes that all other nodes stay up. Scripts\n"
+			"on several hosts must hold a lock from the check until the node is back.\n"
+			"\n"
+			"With --wait, the reasons are printed on standard error whenever they change.\n"
+			"The wait has no limit unless --timeout is given.",
+		.examples = {{"essaim node ok-to-stop n1", NULL}, {"essaim node ok-to-stop n1 --wait --timeout 30m", "for example, during a resync"}},
+		.perform = CLIENT(host_ok_to_stop_perform),
+		.role = ACCESS_VIEWER, .route = {"GET", "/v1/members/{name}/ok-to-stop", NULL}, .result = "StopCheck",
+		.cli_only = "wait",
+		HANDLER(verb_node_ok_to_stop),
+	},
+	{
 		.noun = "node", .verb = "restore", .writes = true, .verify = "essaim vm list",
 		.arguments = {NODE_NAME},
 		.options = {{"offline", NULL, "offline", OPTION_FLAG, NULL, "shut each machine down and start it again"},
