@@ -1,4 +1,4 @@
-import { useMembers } from "../api/cluster";
+import { isCurrentMember, useMembers } from "../api/cluster";
 import { useResource } from "../api/resources";
 import type { Args, JoinToken, Member } from "../api/types";
 import { Action } from "../commands/Action";
@@ -12,8 +12,10 @@ import { Await } from "../shared/Problem";
 import { link } from "../shared/route";
 import { type Column, Table, useFilter } from "../shared/Table";
 import { MaintenanceActions, MemberRoles, MemberState, RareNodeActions, tagTexts, useHostFacts } from "./members";
+import { OkToStop } from "./OkToStop";
 
 const ADDRESSES_MAX = 3;
+const CHECKED_MAX = 5; // A check can take seconds, and a browser has only six connections.
 
 function JoinCommand({ answer, args }: { answer: { token: string; expires: string }; args: Args }) {
   const addresses = (useMembers().data ?? []).filter(({ state }) => state === "reachable")
@@ -44,6 +46,7 @@ function OpenTokens() {
 
 function useColumns(): Column<Member>[] {
   const facts = useHostFacts(), guests = groupBy(useGuests().data ?? [], ({ node }) => node);
+  const onDemand = (useMembers().data ?? []).filter(isCurrentMember).length > CHECKED_MAX;
   const machines = ({ name, state }: Member) => {
     const own = guests.get(name);
     return !own ? NONE : `${state === "reachable" ? own.filter(isAlive).length : "?"} of ${own.length}`;
@@ -57,6 +60,8 @@ function useColumns(): Column<Member>[] {
       <a class="name" href={link("nodes", member.name)}>{member.name}</a><MemberRoles member={member} /></span> },
     { title: "State", value: ({ state }) => state, cell: (member) => <MemberState member={member} /> },
     { title: "Running", value: machines, style: "wide" },
+    { title: "OK to stop", style: "wide",
+      cell: (member) => isCurrentMember(member) ? <OkToStop name={member.name} onDemand={onDemand} /> : NONE },
     meter("CPU", "cpu"),
     { title: "Load", value: (member) => facts(member).load ?? -1, style: "number wide",
       cell: (member) => facts(member).load?.toFixed(2) ?? NONE },
