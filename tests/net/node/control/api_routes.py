@@ -29,6 +29,7 @@ OWNERS = (
     ("web guests", r"/v1/(vms/{name}/history|volumes/upload)"),  # web_guests.py
     ("host views", r"/v1/(usage|storages/{name}/files|operations/{operation}/steps)"),  # web_views.py
     ("everyday", r"/v1/(vms/bulk|vms/{name}/(attach|detach|clone|delete)|volumes/download)"),  # everyday_routes.py
+    ("ok to stop", r"/ok-to-stop"),  # ok_to_stop.py
     ("networks", r"/v1/networks"),  # guest_networks.py
     ("import", r"/v1/vms/import"),  # importing.py
     ("backup files", r"/v1/backups/(files|extract)"),  # backup_files.py
