@@ -29,9 +29,9 @@ BUILD = os.environ.get("ESSAIM_BUILD", os.path.join(os.path.dirname(os.path.dirn
 def run_one(sentence, function, keep):
     started, sites, wrong = time.monotonic(), [], []
 
-    def site(**settings):
+    def site(kind=None, **settings):
         from site_of import Site
-        sites.append(Site(BUILD, **settings))
+        sites.append((kind or Site)(BUILD, **settings))
         return sites[-1]
     try:
         function(site)
