@@ -275,6 +275,20 @@ paths:
           description: The operation goes on. The header Location names it.
           content: {"application/json": {"schema": {"$ref": "#/components/schemas/Outcome"}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/members/{name}/ok-to-stop:
+    get:
+      operationId: nodeOkToStop
+      summary: "check whether a node can be stopped now"
+      x-command: node ok-to-stop
+      x-role: viewer
+      parameters:
+        - $ref: '#/components/parameters/Timeout'
+        - {"name": "name", "in": "path", "required": true, "schema": {"type": "string"}}
+      responses:
+        '200':
+          description: Done.
+          content: {"application/json": {"schema": {"$ref": "#/components/schemas/StopCheck"}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/members/{name}/restore:
     post:
       operationId: nodeRestore
@@ -3724,6 +3738,21 @@ components:
       required: [version, wire_min, wire_max]
       properties: {version: {type: string}, wire_min: {type: integer}, wire_max: {type: integer}}
     Position: {type: object, required: [applied], properties: {applied: {type: integer}}}
+    StopCheck:
+      type: object
+      required: [node, ok, reasons]
+      properties:
+        node: {type: string}
+        ok: {type: boolean, description: Whether the node can be stopped now.}
+        reasons:
+          type: array
+          items:
+            type: object
+            required: [kind, why, command]
+            properties:
+              kind: {type: string, enum: [no_master, majority, guest, operation, copy, unknown]}
+              why: {type: string}
+              command: {type: string, description: What would help.}
     LogEntry:
       type: object
       required: [time, rule, level, subject, other, text]
