@@ -211,6 +211,7 @@ static void on_enrolled(struct client *client, const struct answer *answer)
 	client->caller.account.version = answer->index;
 	client_catch_up(client, ledger_position(status.generation.number, answer->index),
 	                replace_session);
+	client->catch_up_until += CONFLICT_LIMIT; /* Giving up would end the session. */
 }
 
 static bool take_secret(struct client *client, struct totp *out)

@@ -11,7 +11,7 @@ import { capital } from "../shared/format";
 import { type Children, Note } from "../shared/parts";
 import { Await, Problem, ResultText, Why } from "../shared/Problem";
 import { useStore } from "../shared/store";
-import { toast } from "../shared/toasts";
+import { answerToast, toast } from "../shared/toasts";
 import { commandLine, textsOf } from "./commandLine";
 import { nameToType } from "./danger";
 import { useDryRun, type Verdict } from "./dryRun";
@@ -102,9 +102,10 @@ export function CommandDialog({ command, args, ready: filled, check, line, wide,
   const finish = (result: unknown) => {
     const shown = options.showAnswer?.(result, args);
     if (shown && open.current) return setAnswer(shown);
-    if (!command.operation) {
-      toast("good", `${options.title}: done`, !shown ? <Copyable text={shownLine} />
-        : <div><button onClick={() => openDialog(answerDialog(shown))}>Show the answer</button></div>);
+    if (!command.operation && shown) {
+      answerToast(`${options.title}: done`, () => openDialog(answerDialog(shown)));
+    } else if (!command.operation) {
+      toast("good", `${options.title}: done`, <Copyable text={shownLine} />);
     }
     if (open.current) closeDialog();
   };

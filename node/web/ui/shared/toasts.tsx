@@ -26,6 +26,13 @@ export function toast(tone: Tone, title: string, body?: ComponentChildren, repla
   return id;
 }
 
+/** It stays, because an answer such as a new token cannot be fetched again. */
+export function answerToast(title: string, show: () => void): void {
+  const id = ++made;
+  const body = <div><button onClick={() => { dismiss(id); show(); }}>Show the answer</button></div>;
+  toasts.set([...toasts.value, { id, tone: "good", title, body }]);
+}
+
 export function Toasts() {
   return <div class="toasts" aria-live="polite">
     {useStore(toasts).map(({ id, tone, title, body }) => <div key={id} class="toast">

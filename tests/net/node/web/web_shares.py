@@ -4,6 +4,7 @@ import json
 import resource
 import select
 import socket
+from concurrent.futures import Future, ThreadPoolExecutor, as_completed
 from typing import Any
 
 from case import case
@@ -39,12 +40,26 @@ def use_share(node: Any, token: str) -> list[socket.socket]:
     return lines
 
 
+def exceed_share(client: Client, share: int, request: str, body: Any = None) -> list[Future[tuple[int, Any]]]:
+    """Sends one request too many. Whichever arrives last is refused, and the others are returned."""
+    def answer(connection: http.client.HTTPConnection) -> tuple[int, Any]:
+        response = connection.getresponse()
+        return response.status, json.load(response)
+    pool = ThreadPoolExecutor(share + 1)
+    sent = [pool.submit(answer, client.begin(request, body)) for _ in range(share + 1)]
+    first = next(as_completed(sent))
+    expect(first.result()[0] == 429, f"one is refused: {first.result()}")
+    return [one for one in sent if one is not first]
+
+
 def waiting(c: Any, web: Web) -> None:
     hook(c, 1, "run", "slow", "until [ -e go ] || [ ! -d $PWD ]; do sleep 0.2; done\n")
     number, script = start(c, 1, 1), Client(web, add_token(c, "script", "operator"))
     holder = Client(web, add_token(c, "holder", "admin"))
     ticket = holder("POST /v1/locks/job", {"ttl_ms": 600000})["ticket"]
-    waits = [script.begin(f"GET /v1/operations/{number}/result") for _ in range(SHARE)]
+    leaving = script.begin(f"GET {EVENTS}")
+    stream = leaving.getresponse()
+    waits = exceed_share(script, SHARE - 1, f"GET /v1/operations/{number}/result")
     script("GET /v1/status")
     expect("token script has used its share of 64" in str(script.websocket(EVENTS).first), "the share is stated")
     watches = [use_share(c[1], add_token(c, f"v{i}", "viewer")) for i in range(POOL_WITHOUT_ADMINS // SHARE - 1)]
@@ -54,11 +69,12 @@ def waiting(c: Any, web: Web) -> None:
     holder("PUT /v1/locks/job", {"ticket": ticket})
     for admin in (Client(web).log_in("ops", PASSWORD), Client(web).follow_link()):
         expect(admin.websocket(EVENTS).first == {"result": {}}, "an admin logs in and gets events")
-    waits.pop().close()
+    stream.close()
+    leaving.close()
     wait_for(lambda: script.websocket(EVENTS).code is None, "a client that leaves gives its place back")
     watches.clear()
     let_go(c, 1)
-    results = {json.load(wait.getresponse()).get("result") for wait in waits}
+    results = {wait.result()[1].get("result") for wait in waits}
     expect(results == {"done"}, f"every wait gets the result: {results}")
 
 
@@ -84,7 +100,7 @@ def short_requests(c: Any, web: Web) -> None:
     c[2].stop()
     c[3].stop()
     wait_for(lambda: other("GET /v1/session")["read_only"], "the master is lost", step=0.2)
-    changes = [busy.begin("PUT /v1/keys/a?timeout_ms=60000", {"value": ""}) for _ in range(32)]
+    changes = exceed_share(busy, 32, "PUT /v1/keys/a?timeout_ms=60000", {"value": ""})
     other("GET /v1/status")
     expect(f"share of {len(changes)}" in busy("GET /v1/status", status=429)["error"]["why"], "they have a share too")
     busy("PUT /v1/locks/job?timeout_ms=100", {"ticket": "1" * 16}, 503)  # A renewal is still let in.
