@@ -17,7 +17,7 @@
 
 /* The latest choices for new machines, so that simultaneous creations see each other. */
 static struct reservation {
-	char name[VM_NAME_MAX + 1];
+	char name[VM_NAME_MAX + 1], group[VM_GROUP_MAX + 1];
 	node_id node;
 	uint32_t memory_mib;
 	instant until;
@@ -59,7 +59,7 @@ void verb_vm_targets(struct client *client, const json_t *args)
 /* Returns the place for the reservation of `name`. */
 static struct reservation *count_reservations(const struct engine_view *view,
                                               struct placement_hosts *hosts, const char *name,
-                                              instant now)
+                                              const char *group, instant now)
 {
 	struct reservation *oldest = reservations;
 	for (struct reservation *r = reservations; r < reservations + PROCEDURES_MAX; r++) {
@@ -68,6 +68,8 @@ static struct reservation *count_reservations(const struct engine_view *view,
 			r->until = 0;
 		else if (host != NULL)
 			host->off_bytes += (int64_t)r->memory_mib << 20;
+		if (r->until != 0 && host != NULL && group[0] != '\0')
+			host->peers += strcmp(r->group, group) == 0;
 		oldest = r->until < oldest->until ? r : oldest;
 	}
 	return oldest;
@@ -107,7 +109,11 @@ void verb_vm_choose(struct client *client, const json_t *args)
 	if (!vm_take_sizes(client, args, "essaim help vm create", &memory, &cpus))
 		return;
 	struct placement_hosts *hosts = placement_survey(view, PLACEMENT_CREATE);
-	struct reservation *reservation = count_reservations(view, hosts, name, now.boot);
+	char group[VM_GROUP_MAX + 1];
+	if (!vm_group_parse(json_text(args, "apart"), group))
+		group[0] = '\0'; /* The creation refuses it. */
+	placement_count_peers(view, &(struct vm_uuid){0}, group);
+	struct reservation *reservation = count_reservations(view, hosts, name, group, now.boot);
 	judge_hosts(view, hosts, args, memory, &reasons);
 	const struct placement_host *host = placement_best(hosts, memory, 0);
 	if (host == NULL) {
@@ -120,6 +126,7 @@ void verb_vm_choose(struct client *client, const json_t *args)
 		                                    .memory_mib = (uint32_t)(memory >> 20),
 		                                    .until = now.boot + RESERVED_FOR};
 		say(reservation->name, sizeof reservation->name, "%s", name);
+		say(reservation->group, sizeof reservation->group, "%s", group);
 	}
 	client_done(client, json_pack("{s:s}", "node", host->node.name));
 }

@@ -91,6 +91,8 @@ static bool has_storages(const struct engine_view *view, node_id node, const jso
 			continue;
 		if (!storage_on(&storage, node))
 			return UNSUITED("it does not have the storage '%s'", storage.name);
+		if (json_is_true(json_object_get(options, "sparse")))
+			bytes = bytes > 0; /* It needs only some room. */
 		bool mirrored = storage.type == STORAGE_DRBD &&
 		                storage_find(view, storage.source, &below, NULL);
 		if (!has_room(view, node, mirrored ? &below : &storage, bytes, why))
