@@ -3972,7 +3972,13 @@ components:
               number: {type: integer}, hash: {type: string}, how: {type: string, enum: [restored, seized]},
               by: {type: string}, when: {type: string, format: date-time}, index: {type: integer},
               dead: {type: array, items: {type: string}}, followed: {type: array, items: {type: string}}}
-    SettingChanged: {type: object, required: [name, value], properties: {name: {type: string}, value: {type: string}}}
+    SettingChanged:
+      type: object
+      required: [name, value]
+      properties:
+        name: {type: string}
+        value: {type: string}
+        unreachable: {type: array, items: {type: string}, description: The hosts that could not confirm ha-maintenance.}
     Topology:
       type: object
       required: [fence, settings, nodes, drbd, machines]
@@ -4758,7 +4764,7 @@ components:
           type: string
           enum: [unknown, protected, stopped, not_armed, no_majority, no_host, no_copy, no_storage, not_accepted, unchecked,
                  no_memory, permit_wait, needs_proof, locked, order_wait, starting, start_fails, no_target, no_permit,
-                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host, cannot_write]
+                 no_libvirt, host_stops, copy_in_doubt, no_allowed_host, cannot_write, maintenance, suspended]
         ha_reason: {type: string}
         failover_to: {type: string}
         nodes: {type: array, items: {type: string}, description: 'The only nodes it may run on; empty: any. A former member is an id.'}

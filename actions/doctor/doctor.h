@@ -44,6 +44,7 @@ struct patient_member {
 struct patient_storage {
 	char name[NAME_MAX_SIZE + 1];
 	enum storage_state state;
+	uint64_t folder_size, free; /* in bytes; the size is 0 for other types */
 };
 
 /* A machine that runs here, and should not. */

@@ -29,6 +29,10 @@
 	CODE(136, VLAN_CUT, HOST, WARNING, "the guests on the bridge {detail} of {where} are cut off from their VLAN", \
 	     "Its uplink is missing or down, or another link takes the VLAN. The host reconnects the bridge as soon as it can.", \
 	     "essaim network list; ip -d link show   # on {where}") \
+	CODE(137, CT_READ_ONLY, HOST, WARNING, "the root of the container '{detail}' on {where} is read-only after an error", \
+	     "Its storage is full or has failed, or its file system is damaged. Make room or migrate it, then stop and start it. " \
+	     "Running e2fsck on a full storage loses files.", \
+	     "essaim storage list; dmesg | tail   # on {where}") \
 	CODE(139, VM_IO_ERROR, HOST, WARNING, "the virtual machine '{detail}' on {where} is paused by an I/O error", \
 	     "Its storage is full or has failed. The guest repeats the failed write when it is resumed. If a local storage " \
 	     "is full, 'vm migrate' can move the machine.", \

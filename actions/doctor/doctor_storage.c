@@ -10,6 +10,7 @@
 /* Hundredths of a per cent. A pool has to be extended before it is full, and that takes somebody's time. */
 #define POOL_WARNING 8500
 #define POOL_ERROR 9500
+#define FOLDER_ROOM ((uint64_t)1 << 30)
 
 /* ---- LVM ---- */
 
@@ -81,8 +82,11 @@ static void judge_storage(struct exam *exam, const struct patient_storage *s)
 	case STORAGE_STALE:
 		exam_find(exam, DOCTOR_STORAGE_STALE, SEVERITY_ERROR, self, 0, 0, s->name);
 		break;
-	case STORAGE_UNSEEN:
 	case STORAGE_FINE:
+		if (s->free < s->folder_size / 100 && s->free < FOLDER_ROOM)
+			exam_find(exam, DOCTOR_STORAGE_FULL, SEVERITY_WARNING, self, 0, 0, s->name);
+		break;
+	case STORAGE_UNSEEN:
 	case STORAGE_STANDBY:
 	case STORAGE_STATES:
 		break;

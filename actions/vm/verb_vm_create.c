@@ -17,6 +17,8 @@
 #include "actions/verbs.h"
 #include "actions/vm/verb_vm_set.h"
 #include "actions/vm/vm_steps.h"
+#include "actions/storage/storage_reported.h"
+#include "proto/text/text.h"
 #include "actions/storage/volume_steps.h"
 
 /* Is the disk that will be made the one that the definition names? */
@@ -42,6 +44,18 @@ static struct bytes split_settings(struct bytes blob, struct operation_plan *out
 	memcpy(out->blob + settings.size + 1, blob.data, blob.size);
 	out->blob_size = (uint32_t)(settings.size + 1 + blob.size);
 	return blob;
+}
+
+/* The report may be old, so only the attempt can refuse. */
+static void warn_if_too_large(const struct engine_view *view, const struct volume_place *disk, uint64_t size, struct operation_plan *out)
+{
+	char amount[SIZE_SAID], text[128];
+	if (disk->volume.sparse || (!storage_has_path(disk->storage.type) && disk->storage.type != STORAGE_LVM))
+		return;
+	struct storage_seen seen = storage_reported(view, disk->node.id, &disk->storage);
+	say(text, sizeof text, "warning: this will probably fail, because the storage has only %s free", size_say(seen.free, false, amount));
+	if (seen.state == STORAGE_FINE && seen.free < size)
+		say_more(out->told, sizeof out->told, text);
 }
 
 static int plan_create(const struct plan_context *asked, struct operation_plan *out, struct step_why *why)
@@ -87,6 +101,7 @@ static int plan_create(const struct plan_context *asked, struct operation_plan *
 	    template != NULL ? "container" : "virtual machine", definition.vm.name,
 	    place.node.name, disk.storage.name, disk.volume.name, (unsigned long long)size, image != NULL ? ", from " : "",
 	    image != NULL ? image : "");
+	warn_if_too_large(context->view, &disk, size, out);
 	bool named = strcmp(definition.vm.name, disk.volume.name) == 0 || memo_set(out->memo, "machine", definition.vm.name);
 	if (disk.node.id == place.node.id && named && locks_add(&out->locks, false, lock) && memo_set(out->memo, "uuid", uuid))
 		return 0;

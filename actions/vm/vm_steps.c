@@ -187,22 +187,34 @@ ASK(vm_reset, "reset")
 ASK(vm_pause, "pause")
 ASK(vm_resume, "resume")
 
-/* Only the ledger knows whether a file's space is reserved: mkfs leaves holes in any file, and a sparse one can be full. */
-static bool has_thin_root(CONTEXT, const struct vm_row *container)
+/* A migration starts the container before it records the new volume. NULL: it starts on the recorded one. */
+static const struct disk_copy *copied_root(CONTEXT)
+{
+	static struct disk_list list; /* too large for the stack */
+	bool arrives = strcmp(context->operation->verb, "migrate") == 0 && !context->operation->undoing;
+	return arrives && disks_of(context, &list) && list.count == 1 ? list.disks : NULL;
+}
+
+/* "thin", "reserved" or NULL. Only the ledger knows this of a file: any can have holes, and a sparse one can be full. */
+static const char *root_allocation(CONTEXT, const struct vm_row *container)
 {
 	struct vm_needs needs;
 	struct vm_need root;
 	struct storage_row storage, below;
 	struct disk_copy disk = {0};
 	vm_needs_written(container->definition, &needs);
-	if (!vm_needs_find(&needs, NEED_DISK, &root) || !disk_storage_of(context->view, context->self, root.source, &storage))
-		return false;
+	const struct disk_copy *copy = copied_root(context);
+	if (!vm_needs_find(&needs, NEED_DISK, &root) ||
+	    !disk_storage_of(context->view, context->self, copy != NULL ? copy->to.path : root.source, &storage))
+		return NULL;
 	if (storage.type == STORAGE_DRBD)
-		return storage_find(context->view, storage.source, &below, NULL) && storage_has_pool(below.type);
+		return storage_find(context->view, storage.source, &below, NULL) && storage_has_pool(below.type) ? "thin" : NULL;
 	if (storage_has_group(storage.type))
-		return storage_has_pool(storage.type);
+		return storage_has_pool(storage.type) ? "thin" : NULL;
+	if (copy != NULL)
+		return disk_is_reserved(copy) ? "reserved" : "thin";
 	disks_describe_source(context->view, context->self, root.source, &disk);
-	return disk.from.volume[0] != '\0' && !disk.allocate;
+	return disk.from.volume[0] == '\0' ? NULL : disk.allocate ? "reserved" : "thin";
 }
 
 BUILD(vm_start)
@@ -213,8 +225,9 @@ BUILD(vm_start)
 		return false;
 	driver_ask(out, "start", &uuid);
 	const struct vm_row *container = vm_is_container(&uuid) ? vm_row_now(context, NULL, &ignored) : NULL;
-	if (container != NULL && has_thin_root(context, container))
-		command_word(out, "thin");
+	const char *allocation = container != NULL ? root_allocation(context, container) : NULL;
+	if (allocation != NULL)
+		command_word(out, "%s", allocation);
 	return true;
 }
 

@@ -155,7 +155,9 @@ void show_vm_why(const struct invocation *in, const json_t *result)
 		reasons_print(stdout, obstacles);
 		json_decref(obstacles);
 	}
-	if (json_truth(vm, "io_error"))
+	if (json_truth(vm, "io_error") && strcmp(json_text(vm, "kind"), "container") == 0)
+		show_field("root", "read-only after an error: essaim doctor explain CT_READ_ONLY");
+	else if (json_truth(vm, "io_error"))
 		show_field("paused", "by an I/O error: its storage is full or has failed");
 	if (json_is_object(locked))
 		show_field("locked", "by operation %lld, %s %s of %s, for %s: essaim op show %lld", (long long)json_number(locked, "operation"),

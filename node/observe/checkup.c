@@ -163,6 +163,8 @@ static void add_own(void *context, const struct storages_node *node, const struc
 	struct patient_storage *s = &own->list[own->count++];
 	memcpy(s->name, own->row->name, sizeof s->name);
 	s->state = seen->state;
+	s->folder_size = storage_has_path(own->row->type) ? seen->size : 0;
+	s->free = seen->free;
 }
 
 /* What is declared for this node, by its own facts and, where it is shared, by the others'. */
@@ -251,7 +253,7 @@ static uint32_t astray_again(struct checkup *c, const struct now *now, node_id s
 	for (uint32_t i = 0; i < warning_count; i++) {
 		found[count] = (struct patient_vm){.warning = DOCTOR_VM_EDITED};
 		if (warnings[i].io_error)
-			found[count].warning = DOCTOR_VM_IO_ERROR;
+			found[count].warning = warnings[i].container ? DOCTOR_CT_READ_ONLY : DOCTOR_VM_IO_ERROR;
 		memcpy(found[count++].name, warnings[i].name, sizeof warnings[i].name);
 	}
 	for (uint32_t i = 0; i < count; i++) {

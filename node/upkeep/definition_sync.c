@@ -143,6 +143,7 @@ uint32_t definition_sync_warnings(struct body *body, struct vm_warning *out, uin
 		const struct machine *machine = machine_of(body, &kept.row);
 		if (machine == NULL)
 			continue;
+		out[count].container = vm_is_container(&kept.row.uuid);
 		out[count].io_error = machine->io_error;
 		if (machine->io_error || !vm_is_recorded(&kept.row, machine->digest, &why))
 			memcpy(out[count++].name, kept.row.name, sizeof out->name);

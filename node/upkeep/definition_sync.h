@@ -17,7 +17,8 @@ void definition_sync_tick(struct body *body);
 
 struct vm_warning {
 	char name[VM_NAME_MAX + 1];
-	bool io_error; /* it is paused by one; else its definition is not recorded */
+	bool container;
+	bool io_error; /* It has had one; else its definition is not recorded */
 };
 
 /* For the doctor, about the machines that are placed here. Returns how many. */

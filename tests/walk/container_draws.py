@@ -29,7 +29,8 @@ def choices(r: random.Random, model: Containers, label: str) -> Choices:
         yield from for_guest(r, model, r.choice(list(model.guests)), new)
         yield 1.5 * (not model.covered), f"outside cover {host} {r.choice(FOLDERS[host])}"
     else:
-        yield 5, f"ct create {new} --template vms/tiny.tar.gz --disk 32M@vms --memory 64M --node {host}"
+        more = "--sparse --description note --tags lab" * (int(label) % 2)
+        yield 5, f"ct create {new} --template vms/tiny.tar.gz --disk 32M@vms --memory 64M --node {host} {more}"
     yield from ((1.5, f"outside uncover {node} {folder}") for node, folder in sorted(model.covered))
     if model.backups:
         name = r.choice(list(model.backups))

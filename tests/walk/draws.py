@@ -224,7 +224,8 @@ DRAWS = {
     "vm clone": Draw(3, clone),
     "vm attach": Draw(7, attach),
     "vm detach": Draw(7, detach),
-    "vm set": Draw(2, lambda p: f"{p.guest().name} {p.one([f'--description note{p.label}', '--tags prod'])}"),
+    "vm set": Draw(2, lambda p: f"{p.guest().name} "
+                   + p.one([f"--description note{p.label} --os linux", "--tags prod"])),
     "vm rename": Draw(3, lambda p: f"{p.guest().name} {p.new_name()}"),
     "vm undefine": Draw(1, lambda p: p.guest().name),
     "vm delete": Draw(6, lambda p: "{0} --confirm {0}".format(p.guest().name)),

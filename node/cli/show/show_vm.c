@@ -228,7 +228,9 @@ void show_vm(const struct invocation *in, const json_t *result)
 		else
 			show_field("placed", "nowhere, because essaim does not manage it: essaim vm adopt %s", SHELL_WORD(json_text(row, "name")));
 		show_field("state", "%s, seen %s%s", state_text(row), age, strcmp(age, "now") == 0 ? "" : " ago");
-		if (json_truth(row, "io_error"))
+		if (json_truth(row, "io_error") && strcmp(json_text(row, "kind"), "container") == 0)
+			show_field("root", "read-only after an error: essaim doctor explain CT_READ_ONLY");
+		else if (json_truth(row, "io_error"))
 			show_field("paused", "by an I/O error: its storage is full or has failed");
 		show_sizes(row);
 		show_disks(row);

@@ -140,6 +140,7 @@ void container_see(const struct container *container, bool resolve, struct vm_se
 		return;
 	out->memory = record.memory_bytes;
 	out->cpus = record.cpus;
+	out->io_error = volume_has_failed(uuid, &record);
 	if (resolve && record.volume[0] != '\0' &&
 	    strcmp(record.volume, container->definition.disk) != 0)
 		add_disk(record.volume, NEED_LIVE, &out->needs);

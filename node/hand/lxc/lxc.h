@@ -113,7 +113,9 @@ int container_each(container_visit *visit, void *context);
 #define RUN_ENDING ".ending" /* it was asked to shut down ... */
 #define RUN_AGAIN ".again"   /* ... and then to start, so the supervisor boots it once it is off */
 #define RUN_THIN ".thin"     /* the next supervisor is to discard the blocks that the guest frees */
-#define RUN_LOG ".log"       /* the output of lxc-start */
+#define RUN_RESERVED ".reserved" /* its file is to have no holes */
+#define RUN_ERRORS ".errors"     /* ext4's count of errors at the mount */
+#define RUN_LOG ".log"           /* the output of lxc-start */
 
 /* What a run holds. It is written before the container can use any of it. */
 struct run_record {
@@ -216,6 +218,11 @@ int mounts_make_private(void);
 /* Takes the volume, and fills `volume`, `device` and `loop_sequence`. Closing *out_fd frees it. */
 int volume_attach(const char *path, struct run_record *record, int *out_fd);
 int volume_mount(const struct run_record *record, const char *place, unsigned long flags);
+void volume_note_errors(const char *uuid, const struct run_record *record);
+/* Has an error made the file system read-only since volume_note_errors? */
+bool volume_has_failed(const char *uuid, const struct run_record *record);
+/* With RUN_RESERVED, fills the holes that ext4 leaves in a file when it zeroes blocks. */
+void volume_reserve(const char *uuid, const struct run_record *record);
 /* Grows the mounted file system if its device has room. */
 int volume_fill(const struct run_record *record);
 /* The same from outside, for a running container. */

@@ -197,9 +197,9 @@ static int remove_entry(const char *path, const struct stat *file, int type, str
 
 void run_forget(const char *uuid)
 {
-	static const char *const suffixes[] = {RUN_RECORD, RUN_FAILED, RUN_STOP,
-	                                       RUN_RESET,  RUN_LOG,    RUN_LOCK,
-	                                       RUN_ENDING, RUN_AGAIN,  CHANGES_SUFFIX};
+	static const char *const suffixes[] = {RUN_RECORD,   RUN_FAILED, RUN_STOP,      RUN_RESET,
+	                                       RUN_LOG,      RUN_LOCK,   RUN_ENDING,    RUN_AGAIN,
+	                                       RUN_RESERVED, RUN_ERRORS, CHANGES_SUFFIX};
 	struct run_record record;
 	if (run_record_read(uuid, &record))
 		run_cgroup_remove(&record);

@@ -110,6 +110,7 @@ static int make_cgroup(struct run *r)
 static int mount_root(struct run *r)
 {
 	bool thin = unlink(run_path(r->uuid, RUN_THIN)) == 0;
+	unlink(run_path(r->uuid, RUN_ERRORS));
 	int code = mounts_make_private();
 	if (code == VIRT_DONE)
 		code = volume_attach(r->container.definition.disk, &r->record, &r->device_fd);
@@ -122,12 +123,16 @@ static int mount_root(struct run *r)
 	mkdir(run_path(r->uuid, "/root"), 0700);
 	code = volume_mount(&r->record, run_path(r->uuid, "/root"), MS_NODEV);
 	r->mounted = code == VIRT_DONE;
-	if (r->mounted && thin &&
+	if (!r->mounted)
+		return code;
+	volume_note_errors(r->uuid, &r->record);
+	if (thin &&
 	    mount(NULL, run_path(r->uuid, "/root"), NULL, MS_REMOUNT | MS_NODEV, "discard") < 0)
 		service_warn(r->uuid, "the space that it frees will not return to its storage");
-	if (r->mounted && volume_fill(&r->record) != VIRT_DONE)
+	if (volume_fill(&r->record) != VIRT_DONE)
 		service_warn(r->uuid,
 		             "its file system could not be grown, and it starts with the old size");
+	volume_reserve(r->uuid, &r->record);
 	return code;
 }
 

@@ -10,6 +10,7 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "node/hand/lxc/lxc.h"
@@ -21,6 +22,7 @@
 #define BUSY_MS 3000 /* for a process that is ending */
 #define POLL_US 50000
 #define LOOP_ATTEMPTS 20
+#define COUNT_SIZE 24
 #define BLOCK_BYTES 4096
 /* ext4 does not add a last block group that is smaller than its own tables. */
 #define GROWTH_MIN ((uint64_t)4 << 20)
@@ -122,11 +124,62 @@ int volume_attach(const char *path, struct run_record *record, int *out_fd)
 
 int volume_mount(const struct run_record *record, const char *place, unsigned long flags)
 {
-	/* The option in a superblock could be errors=panic. */
-	if (mount(record->device, place, "ext4", flags, "errors=remount-ro") == 0)
+	/* The option in a superblock could be errors=panic. Zeroing the inode tables would punch
+	 * holes into a file whose space is reserved. */
+	bool is_file = strcmp(record->device, record->volume) != 0;
+	if (mount(record->device, place, "ext4", flags,
+	          is_file ? "errors=remount-ro,noinit_itable" : "errors=remount-ro") == 0)
 		return VIRT_DONE;
-	return virt_fail(VIRT_REFUSED, "cannot mount %s as ext4: %s\ton its host: e2fsck %s",
-	                 record->volume, strerror(errno), record->volume);
+	return virt_fail(
+	    VIRT_REFUSED,
+	    "cannot mount %s as ext4: %s. If its storage is full, make room or migrate it, "
+	    "and start it again. Do not run e2fsck before that: it would lose files\tessaim "
+	    "storage list",
+	    record->volume, strerror(errno));
+}
+
+/* ---- errors ---- */
+
+static bool read_error_count(const struct run_record *record, char out[COUNT_SIZE])
+{
+	char device[PATH_MAX], path[PATH_MAX];
+	if (realpath(record->device, device) == NULL)
+		return false;
+	say(path, sizeof path, "/sys/fs/ext4%s/errors_count", strrchr(device, '/'));
+	return file_read(path, out, COUNT_SIZE);
+}
+
+void volume_note_errors(const char *uuid, const struct run_record *record)
+{
+	char count[COUNT_SIZE];
+	if (read_error_count(record, count))
+		file_write(run_path(uuid, RUN_ERRORS), count);
+}
+
+/* Newer kernels do not show such a file system as read-only. */
+bool volume_has_failed(const char *uuid, const struct run_record *record)
+{
+	char before[COUNT_SIZE], now[COUNT_SIZE];
+	return file_read(run_path(uuid, RUN_ERRORS), before, sizeof before) && before[0] != '\0' &&
+	       read_error_count(record, now) && strcmp(before, now) != 0;
+}
+
+/* ---- reserved space ---- */
+
+/* It leaves at least as much free as it takes, so that other guests can go on writing. */
+void volume_reserve(const char *uuid, const struct run_record *record)
+{
+	struct stat file;
+	struct statvfs storage;
+	int fd = run_has(uuid, RUN_RESERVED) ? open(record->volume, O_WRONLY | O_CLOEXEC) : -1;
+	if (fd < 0)
+		return;
+	off_t missing = fstat(fd, &file) == 0 ? file.st_size - file.st_blocks * S_BLKSIZE : 0;
+	if (missing > 0 && (fstatvfs(fd, &storage) < 0 ||
+	                    storage.f_bavail * storage.f_frsize / 2 < (uint64_t)missing ||
+	                    fallocate(fd, 0, 0, file.st_size) < 0))
+		service_warn(uuid, "a part of its volume's space could not be reserved");
+	close(fd);
 }
 
 /* ---- growing ---- */
@@ -180,5 +233,7 @@ int volume_grow(const char *uuid)
 	int mounts = open(path, O_RDONLY | O_CLOEXEC);
 	if (mounts < 0 || setns(mounts, CLONE_NEWNS) < 0)
 		return fail_errno(VIRT_REFUSED, "enter", path);
-	return volume_fill(&record);
+	int code = volume_fill(&record);
+	volume_reserve(uuid, &record);
+	return code;
 }

@@ -198,6 +198,9 @@ static int start(struct task *t)
 	unlink(run_path(t->uuid, RUN_THIN));
 	if (t->words[0] != NULL && strcmp(t->words[0], "thin") == 0)
 		file_write(run_path(t->uuid, RUN_THIN), "");
+	unlink(run_path(t->uuid, RUN_RESERVED));
+	if (t->words[0] != NULL && strcmp(t->words[0], "reserved") == 0)
+		file_write(run_path(t->uuid, RUN_RESERVED), "");
 	return service_call(WORDS("start", t->uuid));
 }
 

@@ -7,7 +7,7 @@ import { commaList, count, size } from "../shared/format";
 import { Badges, Card, Empty, Fact, Facts, Meter, NodeLink, Note } from "../shared/parts";
 import { Await, Reasons } from "../shared/Problem";
 import { Graph, Graphs, rate } from "./Graph";
-import { type Guest, isAlive, isAtRisk, MachineState, Protection } from "./guests";
+import { type Guest, isAlive, isAtRisk, isContainer, MachineState, Protection } from "./guests";
 import { useHistory } from "./history";
 
 function Usage({ machine, history }: { machine: Machine; history: History }) {
@@ -40,7 +40,9 @@ export function Summary({ guest, details }: { guest: Guest; details: Machine | u
   const history = useHistory(guest);
   return <>
     {guest.managed && !isAlive(guest) && <Obstacles name={name} />}
-    {details?.io_error && <Note tone="bad">An I/O error has paused the machine: its storage is full or failed.</Note>}
+    {details?.io_error && <Note tone="bad">{isContainer(details)
+      ? "An error has made its root read-only. Check that its storage has room, then stop and start it."
+      : "An I/O error has paused the machine: its storage is full or failed."}</Note>}
     <div class="columns">
       <Card title="Status">
         <Facts>

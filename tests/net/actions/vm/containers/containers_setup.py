@@ -1,5 +1,6 @@
 """What a container gets from its host: its addresses, a TLS key, and the return of freed space."""
 import os
+import subprocess
 import ssl
 from pathlib import Path
 from typing import Any
@@ -38,8 +39,11 @@ def key_and_space(clusters: list[Any]) -> None:
     with site(clusters) as s:
         template = s.template("tiny.tar.gz", container_template.busybox((KEY, b"known"), (CERTIFICATE, b"known")))
         s.create("thick", template)
+        subprocess.run(["fallocate", "--dig-holes", s.shared / "thick.raw"], check=True)
         s.start("thick")
-        expect(freed_bytes(s, "thick") < 4 * MIB, "reserved space stays")
+        expect("noinit_itable" in s.sh("thick", "grep ' / ' /proc/mounts"), "ext4 zeroes no inode tables")
+        freed_bytes(s, "thick")
+        expect(os.stat(s.shared / "thick.raw").st_blocks * 512 >= 32 * MIB, "all its space is reserved")
         s.create("web", template, "--sparse", "--description", "a <b> & c", "--tags", "lab", "--order", 3,
                  "--nodes", "n1", "--apart", "fronts", "--ha", "no", "--autostart")
         shown = s.run("ct", "show", "web")
