@@ -73,6 +73,8 @@ struct ha_guard_effects ha_guard_step(struct ha *ha, const struct engine_view *v
                                       const struct now *now);
 /* Also call it, with `good` false, when the hand cannot be reached. */
 void ha_guard_answered(struct ha *ha, bool good, const char *why);
+/* The orders that the hand has not answered are lost. */
+void ha_guard_disconnected(struct ha *ha);
 /* From now on a guest that stops was stopped by the host's shutdown, and belongs on another host.
  */
 void ha_host_shuts_down(struct ha *ha);

@@ -184,16 +184,21 @@ static void tell_hand(struct ha_guard *g, const struct permit_view *permit,
 	out->tell = g->told = true;
 }
 
+void ha_guard_disconnected(struct ha *ha)
+{
+	ha->guard.unanswered = ha->guard.outdated = 0;
+}
+
 void ha_guard_answered(struct ha *ha, bool good, const char *why)
 {
 	struct ha_guard *g = &ha->guard;
-	if (!good)
-		g->unanswered = g->outdated = 0; /* A hand that is gone answers no further order. */
 	g->unanswered -= g->unanswered > 0;
-	if (g->outdated > 0) {
+	if (good && g->outdated > 0) {
 		g->outdated--;
 		return;
 	}
+	if (g->outdated > g->unanswered)
+		g->outdated = g->unanswered;
 	g->released = g->released || (good && g->told_none);
 	g->answered = true;
 	g->good = good;
@@ -327,6 +332,8 @@ static bool update_ran(struct ha_guard *g)
 		instant until = g->offered.boot != 0 && g->offered.boot < g->accepted.boot
 		                    ? g->offered.boot
 		                    : g->accepted.boot;
+		if (g->released)
+			until = 0; /* The hand stops nothing. */
 		changed = changed || (g->ran.until == 0 ? until != 0 : until < g->ran.until);
 		g->ran.until = until;
 	}
@@ -386,8 +393,10 @@ struct ha_guard_effects ha_guard_step(struct ha *ha, const struct engine_view *v
 	struct ha_guard *g = &ha->guard;
 	struct ha_guard_effects effects = {0};
 	struct permit_view permit;
-	bool idle = ha_guard_idle(ha);
 	ha_maintenance_notice(ha, view, now->boot);
+	/* Even without machines, because one that arrives later must not be guarded. */
+	bool needs_proof = g->maintenance.on && g->synced && !g->maintenance.may_release;
+	bool idle = ha_guard_idle(ha) && !needs_proof;
 	if (g->rows_changed)
 		read_rows(ha, view);
 	if (g->count > 0 || g->foreign_count > 0 || ha->boot.state == HA_BOOT_STARTING)
@@ -398,7 +407,8 @@ struct ha_guard_effects ha_guard_step(struct ha *ha, const struct engine_view *v
 	g->stands_by = stands_by;
 	if (idle)
 		return effects;
-	bool wanted = g->count > 0 || (!g->synced && (g->ran.count > 0 || g->wants_permits));
+	bool wanted =
+	    g->count > 0 || needs_proof || (!g->synced && (g->ran.count > 0 || g->wants_permits));
 	ha->permits_due = ha->permits_due || wanted != g->wants_permits;
 	g->wants_permits = wanted;
 	gossip_permit(ha->gossip, now, &permit);

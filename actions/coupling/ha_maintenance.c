@@ -38,9 +38,9 @@ void ha_maintenance_confirm(struct ha *ha, const struct engine_view *view)
 {
 	struct ha_guard *g = &ha->guard;
 	struct ha_maintenance *m = &g->maintenance;
-	bool released = g->synced ? g->released : !g->wants_permits;
+	bool released = g->synced ? g->released && m->may_release : !g->wants_permits;
 	m->confirmed[0] = '\0';
-	if (m->on && released && (m->may_release || g->count == 0))
+	if (m->on && released)
 		node_id_format(maintenance_id(view), m->confirmed);
 	struct bytes published = vm_fact_of(view, ha->self, FACT_KEY_RELEASED);
 	m->fact_due =

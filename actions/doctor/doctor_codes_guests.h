@@ -31,7 +31,7 @@
 	     "essaim network list; ip -d link show   # on {where}") \
 	CODE(137, CT_READ_ONLY, HOST, WARNING, "the root of the container '{detail}' on {where} is read-only after an error", \
 	     "Its storage is full or has failed, or its file system is damaged. Make room or migrate it, then stop and start it. " \
-	     "Running e2fsck on a full storage loses files.", \
+	     "If the error returns, stop it and run e2fsck on its volume, but never on a full storage: that loses files.", \
 	     "essaim storage list; dmesg | tail   # on {where}") \
 	CODE(139, VM_IO_ERROR, HOST, WARNING, "the virtual machine '{detail}' on {where} is paused by an I/O error", \
 	     "Its storage is full or has failed. The guest repeats the failed write when it is resumed. If a local storage " \

@@ -27,6 +27,10 @@ struct vm_guard {
 static void on_guarded(void *context, bool good, const char *sentence)
 {
 	struct vm_guard *v = context;
+	struct hand_view hand;
+	hand_look(v->body->hand, &hand);
+	if (hand.standing == HAND_STANDING_GONE)
+		ha_guard_disconnected(v->ha);
 	ha_guard_answered(v->ha, good, sentence);
 	if (good)
 		event_active(v->soon, 0, 0);

@@ -132,8 +132,8 @@ int volume_mount(const struct run_record *record, const char *place, unsigned lo
 		return VIRT_DONE;
 	return virt_fail(
 	    VIRT_REFUSED,
-	    "cannot mount %s as ext4: %s. If its storage is full, make room or migrate it, "
-	    "and start it again. Do not run e2fsck before that: it would lose files\tessaim "
+	    "cannot mount %s as ext4: %s. If its storage is full, make room or migrate it. "
+	    "Only if it still fails, run e2fsck on it: on a full storage, that loses files\tessaim "
 	    "storage list",
 	    record->volume, strerror(errno));
 }
@@ -177,7 +177,7 @@ void volume_reserve(const char *uuid, const struct run_record *record)
 	off_t missing = fstat(fd, &file) == 0 ? file.st_size - file.st_blocks * S_BLKSIZE : 0;
 	if (missing > 0 && (fstatvfs(fd, &storage) < 0 ||
 	                    storage.f_bavail * storage.f_frsize / 2 < (uint64_t)missing ||
-	                    fallocate(fd, 0, 0, file.st_size) < 0))
+	                    (fallocate(fd, 0, 0, file.st_size) < 0 && errno != EOPNOTSUPP)))
 		service_warn(uuid, "a part of its volume's space could not be reserved");
 	close(fd);
 }

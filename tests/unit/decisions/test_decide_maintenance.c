@@ -76,6 +76,22 @@ static void nothing_is_guarded_even_for_a_moment(void **state)
 	}
 }
 
+static void a_host_without_machines_needs_a_later_permit_too(void **state)
+{
+	begin(A, VM_RUNNING);
+	w.maintenance = 0;
+	web->restart = false;
+	disarm();
+	pass(EVENTUALLY);
+	w.maintenance = 1;
+	w.renews[A] = false;
+	pass(SOON);
+	assert_false(maintenance_is_confirmed(view, A));
+	w.renews[A] = true;
+	pass(EVENTUALLY);
+	assert_true(maintenance_is_confirmed(view, A) && !d.wants_permits);
+}
+
 static void an_earlier_confirmation_does_not_count(void **state)
 {
 	begin_released();
@@ -85,7 +101,7 @@ static void an_earlier_confirmation_does_not_count(void **state)
 
 static void afterwards_a_machine_is_armed_only_when_the_hand_has_it(void **state)
 {
-	FOR_VARIANTS("right hand-hangs old-answer")
+	FOR_VARIANTS("right hand-hangs old-answer old-refusal")
 	{
 		begin_released();
 		d.hand_is_silent = !is("right");
@@ -93,7 +109,9 @@ static void afterwards_a_machine_is_armed_only_when_the_hand_has_it(void **state
 		w.maintenance = 0;
 		assert_int_equal(vm_status_of(view, web, A).status, VM_STATUS_NOT_ARMED);
 		assert_only_in("right", await("arm", web, SOON));
-		if (is("old-answer"))
+		if (is("old-refusal"))
+			ha_guard_answered(d.ha, false, "no watchdog");
+		if (is("old-answer old-refusal"))
 			ha_guard_answered(d.ha, true, "");
 		assert_only_in("right", is_guarded(web));
 		assert_int_equal(vm_fact_of(view, A, FACT_KEY_RELEASED).size, 0);
@@ -155,6 +173,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_host_releases_only_what_cannot_be_armed_any_more),
 	    cmocka_unit_test(nothing_is_guarded_even_for_a_moment),
+	    cmocka_unit_test(a_host_without_machines_needs_a_later_permit_too),
 	    cmocka_unit_test(an_earlier_confirmation_does_not_count),
 	    cmocka_unit_test(afterwards_a_machine_is_armed_only_when_the_hand_has_it),
 	    cmocka_unit_test(a_machine_that_does_not_start_stays_on_its_host),

@@ -277,10 +277,15 @@ static void only_a_container_on_a_thin_volume_discards(void **state)
 		vm_uuid_text(&row->uuid, uuid);
 		assert_true(memo_set(noted, "name", "disk") && memo_set(noted, "uuid", uuid));
 		memset(&line, 0, sizeof line);
-		assert_true(vm_start(&(struct step_context){.view = view, .self = A, .memo = noted},
+		assert_true(vm_start(&(struct step_context){.view = view,
+		                                            .operation = operation("start", row),
+		                                            .self = A,
+		                                            .memo = noted},
 		                     &line, &why));
 		assert_only_in("pool drbd_pool sparse",
 		               strcmp(line.words[line.word_count - 1], "thin") == 0);
+		assert_only_in("reserved",
+		               strcmp(line.words[line.word_count - 1], "reserved") == 0);
 	}
 }
 
