@@ -13,7 +13,7 @@ POOL_MIB, BALLAST_MIB = 160, 12
 
 
 def used_mib(host: Any) -> float:
-    return float(host.sh("lvs --noheadings -o data_percent vg0/pool", limit=120)) * POOL_MIB / 100
+    return float(host.sh("lvs --noheadings -o data_percent vg0/pool 2>/dev/null", limit=120)) * POOL_MIB / 100
 
 
 def add_pools(site: Site) -> None:

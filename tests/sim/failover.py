@@ -36,10 +36,18 @@ def fault(draw, nodes):
 
 def switch_maintenance(steps, nodes, draw):
     """Changes ha-maintenance between the steps, often only a moment before the next fault."""
+    down = set()
     for step in steps:
         yield step
-        while step.startswith("run ") and draw.random() < 0.4:
-            yield f"set {draw.choice(nodes)} ha-maintenance {draw.choice(['on', 'off'])}"
+        verb, _, node = step.partition(" ")
+        if verb in ("crash", "kill", "pause"):
+            down.add(node)
+        elif verb == "start":
+            down.discard(node)
+        while verb == "run" and draw.random() < 0.4:
+            node = draw.choice(sorted(set(nodes) - down))
+            yield f"start {node}"  # Its watchdog may have reset it.
+            yield f"set {node} ha-maintenance {draw.choice(['on', 'off'])}"
             yield f"run {draw.choice([1, 5, 50, 1100, 3000, 8000])}ms"
 
 
