@@ -35,7 +35,7 @@ def create(b: Browser) -> None:
     b.click("Cloud image and cloud-init")
     b.fill(image="vms/typist.img")
     b.sees("n1 possible", "n2 possible", "n3 refused")
-    b.sees("essaim vm create web --disk 2M@vms --memory 16M --cpus 1 --image vms/typist.img --node n1")
+    b.sees("essaim vm create web --disk 2M@vms --image vms/typist.img --memory 16M --cpus 1 --node n1")
     b.shot("create")
     b.submit("Create")
     b.succeeds("Create machine")

@@ -126,7 +126,7 @@ def creates(v: Vault, b: Browser) -> None:
     b.click("Cloud image and cloud-init")
     b.fill(first_iso="vms/by hand.iso", image="vms/by hand.img")
     b.type(ESCAPE * 3)
-    b.sees("Use a button", "n1 possible", "--disk 1M@vms --memory 16M", "--bridge lan0", within="dialog")
+    b.sees("Use a button", "n1 possible", "--disk 1M@vms", "--bridge lan0", "--memory 16M", within="dialog")
     finish(b, "Create", "Create machine")
     expect(f"{v.s.h.shared}/by hand.iso" in disks(v.s, "db"), "the ISO that was copied in is its CD")
 
