@@ -9,7 +9,8 @@ from drbd_tutorial import essaim
 from site_of import Site, wait_for
 
 NEEDS_WHOLE_IMAGE = True
-POOL_MIB, BALLAST_MIB = 160, 12
+POOL_MIB, BALLAST_MIB = 160, 24
+GROWTH_MIB = 4  # Meanwhile ext4 initializes 3 MiB of inode tables, and the guest boots.
 
 
 def used_mib(host: Any) -> float:
@@ -29,7 +30,7 @@ def free_space(site: Site) -> None:
         essaim(site, f"vm start on-{storage}")
         before = {name: used_mib(site[name]) for name in hosts}
         site["c"].sh(f"{EXEC} on-{storage} -- sh -c 'rm /ballast; sync' </dev/null", limit=200)
-        wait_for(lambda: all(before[name] - used_mib(site[name]) > BALLAST_MIB - 2 for name in hosts),
+        wait_for(lambda: all(before[name] - used_mib(site[name]) > BALLAST_MIB - GROWTH_MIB for name in hosts),
                  f"the space returns from {storage}: {before}", 120, 3)
 
 
