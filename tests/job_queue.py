@@ -2,7 +2,8 @@
 
 Foreground jobs depend on real time (daemons, terminals, emulated machines). Background jobs only compute and run at
 the lowest priority. Each kind has one slot per core. Jobs stay in our session, because Linux may schedule each
-session as a group, and a low priority would then have no effect.
+session as a group, and a low priority would then have no effect. A background job may get no CPU while a
+foreground job runs, so that time does not count towards its limit.
 """
 import contextlib
 import os
@@ -47,8 +48,11 @@ class Job:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, number)
 
-    def poll(self) -> None:
-        self.seconds = time.monotonic() - self.started
+    def poll(self, foreground_runs: bool) -> None:
+        elapsed = time.monotonic() - self.started - self.seconds
+        self.seconds += elapsed
+        if self.background and foreground_runs and not self.problem:
+            self.limit_s += elapsed
         pid, status, usage = os.wait4(self.process.pid, os.WNOHANG)
         if pid:
             self.process.returncode = os.waitstatus_to_exitcode(status)
@@ -85,7 +89,7 @@ def run_jobs(jobs: list[Job], on_end: Callable[[Job], None], on_progress: Callab
                     running.append(job)
             time.sleep(0.05)
             for job in list(running):
-                job.poll()
+                job.poll(any(not other.background for other in running))
                 if job.code is not None:
                     running.remove(job)
                     on_end(job)

@@ -30,7 +30,7 @@ from case import CASES, Skip, load
 # The modules of --basic. They need no libvirt, browser or second user, so a user namespace can stand in for root.
 BASIC = ("admission", "exit_notice", "handover", "mastership", "membership", "paths")
 CANNOT_RUN = 77
-LIMIT_S = 3600  # of the whole run: everything in it ends then
+LIMIT_S = 4500  # of all cases together, without the builds of old releases
 CASE_LIMIT_S = 600  # of one case
 PR_SET_PDEATHSIG = 1
 ENDS = ("passed", "failed", "skipped")
@@ -194,9 +194,9 @@ def main():
         if any(hasattr(sys.modules[c.function.__module__], image.__name__) for c in chosen):
             image.fetch()
     more = ["--keep"] * asked.keep + ["--long"] * asked.long + ["--basic"] * asked.basic
-    until = time.monotonic() + LIMIT_S
     if not asked.basic and any(hasattr(sys.modules[c.function.__module__], "release") for c in chosen):
         release.build_all()  # first, so that no compiler competes with daemons
+    until = time.monotonic() + LIMIT_S
     ends = run_all(sorted(chosen, key=lambda c: (not c.alone, -c.lasts)), max(1, asked.jobs), more, until)
     passed, failed, skipped = (ends.count(end) for end in ENDS)
     print("".join(["\n--- what failed, without the logs:\n"] * bool(FAILED) + FAILED), end="")
